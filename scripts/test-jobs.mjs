@@ -26,7 +26,7 @@ const LONGEST = [
   'src/testing/scenarios/backup.process.test.ts',
   'src/testing/scenarios/backup-schedule.process.test.ts',
   'src/testing/scenarios/links.process.test.ts',
-  'src/testing/scenarios/table-files.process.test.ts',
+  'src/testing/scenarios/parquet-export.process.test.ts',
   'src/testing/scenarios/discovery.process.test.ts',
   'src/testing/deploy/cluster-script.process.test.ts',
   'src/cli/demo.process.test.ts',
@@ -34,7 +34,7 @@ const LONGEST = [
   'src/cli/restore/restore.process.test.ts',
   'src/testing/scenarios/leader-loss.process.test.ts',
   'src/testing/scenarios/disaster.process.test.ts',
-  'src/testing/node-sim/planted.sim.test.ts',
+  'src/testing/node-sim/injected-bugs.sim.test.ts',
   'src/testing/cost/command-costs.timing.test.ts',
 ]
 

@@ -14,7 +14,7 @@ export interface LiveAccount {
   hold(changed: () => void): () => void
 }
 
-export type Login =
+export type LoginResult =
   /** `verifier` is the id of the matching password, or 0 if none is needed. See throughVerifier(). */
   | { readonly kind: 'right'; readonly account: LiveAccount; readonly verifier: number }
   /** locked: for some minutes after several wrong passwords. busy: too many password checks are queued. */
@@ -34,7 +34,9 @@ export interface AccountDraft {
 export type EditAccount = (before: Account | null) => AccountDraft | string
 
 /** `failure` is null on success. A `text` is a message for the user about what is wrong with the change. */
-export type ChangeDone = (failure: { readonly text: string } | { readonly code: ErrorCode } | null) => void
+export type AccountChangeDone = (
+  failure: { readonly text: string } | { readonly code: ErrorCode } | null,
+) => void
 
 export interface Accounts {
   /**
@@ -53,9 +55,9 @@ export interface Accounts {
     options: ExecuteOptions,
     done: (account: Account | null, error: ErrorCode | null) => void,
   ): void
-  logIn(name: string, password: Buffer, options: ExecuteOptions, done: (login: Login) => void): void
+  logIn(name: string, password: Buffer, options: ExecuteOptions, done: (login: LoginResult) => void): void
   /** `edit` runs again after a concurrent change to the account. `options.note` goes to the audit log. */
-  change(name: string, edit: EditAccount, options: ExecuteOptions, done: ChangeDone): void
+  change(name: string, edit: EditAccount, options: ExecuteOptions, done: AccountChangeDone): void
   /** Visits the accounts that are not dropped, in name order, until `visit` returns false. */
   list(
     visit: (account: Account) => boolean,
@@ -63,7 +65,7 @@ export interface Accounts {
     done: (error: ErrorCode | null) => void,
   ): void
   /** False if no account was ever created, as far as this node has applied; true if that cannot be determined. */
-  areThere(options: ExecuteOptions, done: (are: boolean) => void): void
+  anyExist(options: ExecuteOptions, done: (are: boolean) => void): void
   /** Newest first; the newest signs. `id` is the key that a token names, or null to sign a token. */
   tokenKeys(
     id: number | null,
@@ -85,7 +87,7 @@ export interface Accounts {
 }
 
 /** Whether a client that logged in with this verifier may continue: the account is enabled and still has it. */
-function isStillIn({ now }: LiveAccount, verifier: number): boolean {
+function isStillAuthenticated({ now }: LiveAccount, verifier: number): boolean {
   if (now?.isOn !== true) return false
   return verifier === 0 ? now.needsNoPassword : now.verifiers.some(({ id }) => id === verifier)
 }
@@ -95,7 +97,7 @@ export function throughVerifier(account: LiveAccount, verifier: number): LiveAcc
   return {
     name: account.name,
     get now() {
-      return isStillIn(account, verifier) ? account.now : null
+      return isStillAuthenticated(account, verifier) ? account.now : null
     },
     hold: (changed) => account.hold(changed),
   }
@@ -103,12 +105,12 @@ export function throughVerifier(account: LiveAccount, verifier: number): LiveAcc
 
 const RESERVED: readonly string[] = ['root', 'default']
 const NAME_BYTES = 128
-const FORM = /^[^\s\p{C}]+$/u
+const NAME_PATTERN = /^[^\s\p{C}]+$/u
 
 /** Why a user name is invalid, or null. Names appear in row keys, in tokens and in lists that people read. */
 export function nameProblem(name: string): string | null {
   if (RESERVED.includes(name))
     return `the name '${name}' is that of the operator, whose password is --password`
   if (name === '' || Buffer.byteLength(name) > NAME_BYTES) return `a user's name has 1 to ${NAME_BYTES} bytes`
-  return FORM.test(name) ? null : "a user's name has no spaces and no control characters"
+  return NAME_PATTERN.test(name) ? null : "a user's name has no spaces and no control characters"
 }

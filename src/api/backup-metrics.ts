@@ -1,7 +1,7 @@
 /** Metrics of scheduled backups. */
 
 /** What this node knows about scheduled backups. Times are wall-clock times in ms. */
-export interface BackupFigures {
+export interface BackupMetrics {
   /** 0 if none are scheduled. */
   readonly everyMs: number
   readonly isRunning: boolean
@@ -19,7 +19,7 @@ export interface BackupFigures {
   readonly logMs: number | null
 }
 
-export const NO_BACKUPS: BackupFigures = {
+export const NO_BACKUPS: BackupMetrics = {
   everyMs: 0,
   isRunning: false,
   isFailing: false,

@@ -5,7 +5,7 @@ import type { Callback } from '../storage/disk.ts'
 /** Each change of the configuration produces a new object. */
 export interface BackupPlan {
   /** The backup destination without secrets, for messages. */
-  readonly place: string
+  readonly destination: string
   /** Retried if it fails: the encryption key or the bucket's credentials may be missing. */
   readonly open: (done: Callback<BackupTarget>) => void
   /** The destination if it is a local directory, which may share the data directory's disk; else null. */

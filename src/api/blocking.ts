@@ -2,14 +2,14 @@
  * The API for blocking commands (C14), whose clients wait until a key has something for them. A client blocks in one
  * command at a time, so its session identifies it.
  */
-import type { Wish } from '../engine/blocking/wish.ts'
+import type { BlockingRequest } from '../engine/blocking/blocking-request.ts'
 import type { Command } from '../protocol/commands.ts'
 import type { Principal, Session } from './execute.ts'
 
-export interface WaitRequest {
+export interface BlockedCommand {
   /** The non-blocking form. It replies at once with what it took or read, or with null. */
   readonly command: Command
-  readonly wish: Wish
+  readonly wish: BlockingRequest
   readonly session: Session
   readonly principal: Principal
   /** The error reply if the client is no longer authorized. Checked each time the command is submitted. */
@@ -21,12 +21,12 @@ export interface WaitRequest {
  * must close. `sinceMs` is when the answered command was submitted or the wait ended; the time before that does not
  * count as latency.
  */
-export type WaitDone = (reply: Buffer | null, sinceMs: number) => void
+export type BlockedDone = (reply: Buffer | null, sinceMs: number) => void
 
-export interface Waiting {
+export interface BlockingApi {
   /** The number of blocked clients. */
   readonly count: number
-  begin(request: WaitRequest, done: WaitDone): void
+  begin(request: BlockedCommand, done: BlockedDone): void
   /** CLIENT UNBLOCK: ends the wait as a timeout or with an error. */
   unblock(session: Session, withError: boolean): void
   /** The client has disconnected: nothing more is popped for it, and elements in flight are put back (C16). */

@@ -15,13 +15,13 @@ import type { ConfState, Role } from '../raft/types.ts'
 import type { BackupSource } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
 import type { Accounts, LiveAccount } from './accounts.ts'
-import type { BackupFigures } from './backup-metrics.ts'
-import type { Waiting } from './blocking.ts'
-import type { SnapshotDone, SnapshotOptions } from './listing.ts'
+import type { BackupMetrics } from './backup-metrics.ts'
+import type { BlockingApi } from './blocking.ts'
+import type { ListingDone, ListingOptions } from './listing.ts'
 import type { LiveQueries } from './live.ts'
-import type { MachineFigures } from './machine-metrics.ts'
+import type { MachineMetrics } from './machine-metrics.ts'
 import type { SqlExecutor } from './sql.ts'
-import type { Watch, WatchOptions } from './watch.ts'
+import type { WatchCursor, WatchRequest } from './watch.ts'
 
 /**
  * linearizable: as if there were one copy. leader: the leader's state, unconfirmed. stale: this node's applied state.
@@ -70,7 +70,7 @@ export interface ExecuteOptions {
   readonly awaitsOutcome?: boolean
 }
 
-export interface Result {
+export interface ExecuteResult {
   /** RESP3 bytes in the form of protocol/reply.ts; an error reply when `error` is set or the command itself failed. */
   readonly reply: Buffer
   /** Set when the cluster, not the command, refused or lost it. */
@@ -78,7 +78,7 @@ export interface Result {
 }
 
 /** Called exactly once: asynchronously, or within execute() if the result is available at once. */
-export type ExecuteDone = (result: Result) => void
+export type ExecuteDone = (result: ExecuteResult) => void
 
 export interface PeerStatus {
   readonly member: Member
@@ -102,7 +102,7 @@ export interface NodeStatus {
   readonly bootId: string
   readonly version: string
   /** Collects host metrics when called; null if they are unavailable, as in simulations. */
-  readonly machine: (() => MachineFigures) | null
+  readonly machine: (() => MachineMetrics) | null
   readonly role: Role | 'learner' | 'forming'
   readonly term: number
   /** Name of the leader, or '' while none is known. */
@@ -137,7 +137,7 @@ export interface NodeStatus {
 }
 
 /** This node's position in the log, cheap enough to compute for the headers of every reply. */
-export interface Position {
+export interface NodePosition {
   /** The revision of the applied state. */
   readonly revision: number
   readonly engineLevel: number
@@ -161,13 +161,13 @@ export interface HealthCheck {
 }
 
 /** The metrics that are not part of the status. Histograms are live objects: read them and do not keep them. */
-export interface Measurements extends GroupMetrics {
+export interface NodeMetrics extends GroupMetrics {
   /** Seconds per write and sync of the log. */
   readonly logSync: Histogram
-  readonly peers: readonly PeerMeasurement[]
-  readonly watches: WatchMeasurement
+  readonly peers: readonly PeerMetrics[]
+  readonly watches: WatchMetrics
   /** Scheduled backups. */
-  readonly backups: BackupFigures
+  readonly backups: BackupMetrics
 }
 
 export interface GroupMetrics {
@@ -190,7 +190,7 @@ export interface JobMetrics {
 }
 
 /** The watches of this node, and the ring buffer of recent changes that they read. */
-export interface WatchMeasurement {
+export interface WatchMetrics {
   readonly open: number
   readonly historyBytes: number
   /** The oldest revision whose changes are kept. */
@@ -198,7 +198,7 @@ export interface WatchMeasurement {
 }
 
 /** Traffic with one other member since this process started. */
-export interface PeerMeasurement {
+export interface PeerMetrics {
   readonly name: string
   /** Smoothed round trip; NaN before the first. */
   readonly rttMs: number
@@ -255,13 +255,13 @@ export interface EffectsListener {
 }
 
 /** RANDOMKEY chooses among about `rows` rows, starting at `key`. */
-export interface RandomPlace {
+export interface RandomKeyRange {
   readonly key: Buffer
   readonly rows: number
 }
 
 /** The source of backups for frontends and for the schedule. */
-export interface Backups {
+export interface BackupApi {
   /**
    * Opens the state that a linearizable read would see, or a newer one. Errors have an ErrorCode as their code. This
    * may take as long as flushing the memtable.
@@ -282,23 +282,23 @@ export interface Executor {
   closeSession(session: Session): void
   /** Every replica's effects of every command, in log order; the returned function ends it. */
   listen(listener: EffectsListener): () => void
-  /** Sets the keyspace notification classes (protocol/notice-classes.ts) that effects include; none at first. */
-  wantNotices(classes: number): void
+  /** Sets the keyspace notification classes (protocol/notification-classes.ts) that effects include; none at first. */
+  wantNotifications(classes: number): void
   /** The value that clients gave a replicated setting, as applied here; null when they never did. */
   setting(name: SettingName): string | null
   status(): NodeStatus
-  position(): Position
+  position(): NodePosition
   /** Opens a listing: pins a read snapshot of the state that a read with these options would see. */
-  openSnapshot(options: SnapshotOptions, done: SnapshotDone): void
-  readonly backups: Backups
-  readonly waiting: Waiting
+  openListing(options: ListingOptions, done: ListingDone): void
+  readonly backups: BackupApi
+  readonly waiting: BlockingApi
   /** The rows that RANDOMKEY samples (engine/values/any/scan.ts), chosen by `fraction` in [0, 1). */
-  randomPlace(database: number, fraction: number): RandomPlace
+  randomKeyRange(database: number, fraction: number): RandomKeyRange
   /** Null if limits.watchers are open already. `onReady` is called asynchronously until the watch is closed. */
-  watch(options: WatchOptions, onReady: () => void): Watch | null
+  watch(options: WatchRequest, onReady: () => void): WatchCursor | null
   /** The lowest `after` that a watch at this node can serve. */
   readonly oldestWatchRevision: number
-  measurements(): Measurements
+  measurements(): NodeMetrics
   /** Every read and write command this node can execute, by lower-case name. */
   readonly commands: ReadonlyMap<string, CommandSpec>
   admin(request: AdminRequest, done: (error: string | null) => void): void

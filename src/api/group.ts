@@ -14,7 +14,7 @@ import type { Command } from '../protocol/commands.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import type { Member, PeerId } from '../protocol/members.ts'
 import type { Callback } from '../storage/disk.ts'
-import type { PinnedState, Store, StoreSnapshot } from '../storage/store/types.ts'
+import type { PinnedState, Store, StoreSnapshot } from '../storage/lsm/types.ts'
 import type { Consistency, EffectsListener, ExecuteDone, ExecuteOptions, Session } from './execute.ts'
 
 export interface Group {

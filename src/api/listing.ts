@@ -3,7 +3,7 @@ import type { ErrorCode } from '../protocol/errors.ts'
 import type { KvItem } from '../protocol/kv-reply.ts'
 import type { ExecuteOptions } from './execute.ts'
 
-export interface SnapshotOptions extends ExecuteOptions {
+export interface ListingOptions extends ExecuteOptions {
   readonly database: number
 }
 
@@ -42,7 +42,7 @@ export interface ListingPage {
  * The keyspace of one database at `revision`. It holds memory and files until release(). It can end earlier: when a
  * Raft snapshot replaces this node's state, or when pinned read snapshots hold too much (limits.ts).
  */
-export interface PinnedSnapshot {
+export interface Listing {
   readonly revision: number
   /** The cluster's wall-clock time when it was opened. Keys that had expired by then are left out. */
   readonly timeMs: number
@@ -53,4 +53,4 @@ export interface PinnedSnapshot {
 }
 
 /** Receives the listing or an error. */
-export type SnapshotDone = (snapshot: PinnedSnapshot | null, error: ErrorCode | null) => void
+export type ListingDone = (snapshot: Listing | null, error: ErrorCode | null) => void

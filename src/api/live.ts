@@ -86,13 +86,13 @@ export interface LiveSink {
 }
 
 export interface LiveSubscription {
-  hasRoomAgain(): void
+  onDrain(): void
   /** Idempotent. The sink is not called afterwards. */
   close(): void
 }
 
 /** For `system.live`. */
-export interface LiveFacts {
+export interface LiveQueryStatus {
   readonly request: LiveRequest
   readonly user: string
   readonly namespace: string
@@ -108,7 +108,7 @@ export interface LiveFacts {
 
 export interface LiveQueries {
   open(request: LiveRequest, options: ExecuteOptions, sink: LiveSink): LiveSubscription
-  list(): readonly LiveFacts[]
+  list(): readonly LiveQueryStatus[]
   /** The length of list(). */
   readonly count: number
 }

@@ -1,6 +1,6 @@
 /** Host metrics. A node knows only those of its own machine. */
 
-export interface MachineFigures {
+export interface MachineMetrics {
   readonly hostname: string
   readonly os: string
   readonly arch: string
@@ -21,7 +21,7 @@ const UNKNOWN = {
 
 /** The host fields of both member lists. They are null for other nodes and when metrics are unavailable. */
 export function machineFields(
-  machine: (() => MachineFigures) | null,
+  machine: (() => MachineMetrics) | null,
 ): Record<keyof typeof UNKNOWN, string | number | null> {
   if (machine === null) return UNKNOWN
   const { hostname, os, arch, memoryBytes, uptimeSeconds } = machine()

@@ -2,7 +2,7 @@
 
 import type { NodeStatus, PeerStatus } from './execute.ts'
 
-export interface PeerFacts {
+export interface PeerSummary {
   /** The member is the node that reported the status. */
   readonly isSelf: boolean
   readonly isLeader: boolean
@@ -15,10 +15,10 @@ export interface PeerFacts {
   readonly lag: number | null
 }
 
-export function peerFacts(
+export function peerSummary(
   status: NodeStatus,
   { member, learner, reachable, matchIndex }: PeerStatus,
-): PeerFacts {
+): PeerSummary {
   const isSelf = member.peerId === status.peerId
   const isLeader = member.name === status.leader
   const held = isSelf ? status.appliedIndex : status.role === 'leader' && matchIndex > 0 ? matchIndex : null

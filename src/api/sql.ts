@@ -72,13 +72,13 @@ export type StatementError = (
   | { readonly kind: 'cluster'; readonly code: ErrorCode; readonly detail: string }
 ) & {
   /** What became of the statement. The default is `none` for a SQL failure, and that of the code for the cluster's. */
-  readonly effect?: Effect
+  readonly effect?: RequestEffect
 }
 
 /** What a failed request left behind. `partial`: some changes are committed, and the rest took no effect. */
-export type Effect = 'none' | 'unknown' | 'applied' | 'partial'
+export type RequestEffect = 'none' | 'unknown' | 'applied' | 'partial'
 
-export interface SqlAnswer {
+export interface SqlRunResult {
   /** The results of the executed statements, in order. */
   readonly results: readonly StatementResult[]
   /** The user that each statement ran as. */
@@ -86,7 +86,7 @@ export interface SqlAnswer {
   /** Null when all were executed. */
   readonly error: StatementError | null
   /** What the request left behind. After a success it is `applied`, or `none` if nothing was changed. */
-  readonly effect: Effect
+  readonly effect: RequestEffect
   /** The index of the statement that failed, counted from 0. */
   readonly failed: number
   /** The number of statements in the text; 0 if it could not be parsed. */
@@ -99,5 +99,5 @@ export interface SqlAnswer {
 
 export interface SqlExecutor {
   /** `done` is called once, asynchronously. The request ends early if the session is closed. */
-  run(request: SqlRequest, options: ExecuteOptions, done: (answer: SqlAnswer) => void): void
+  run(request: SqlRequest, options: ExecuteOptions, done: (answer: SqlRunResult) => void): void
 }

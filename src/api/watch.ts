@@ -2,7 +2,7 @@
 import type { KvItem } from '../protocol/kv-reply.ts'
 
 /** `after` and `afterSub` are those of the last event that was seen. */
-export interface WatchOptions {
+export interface WatchRequest {
   readonly database: number
   /** Inclusive. */
   readonly from: Buffer
@@ -18,7 +18,7 @@ export interface WatchOptions {
 }
 
 /** Buffers are views of the history: encode them at once, and keep none. */
-export interface WatchEvent {
+export interface HistoryEvent {
   /** The revision of the command, and the event's index among the command's events. */
   readonly revision: number
   readonly sub: number
@@ -37,13 +37,13 @@ export interface WatchEvent {
  * A cursor into this node's change history. Events are not buffered per watcher: all read from the shared history, and
  * one that falls too far behind gets 'compacted'.
  */
-export interface Watch {
+export interface WatchCursor {
   /**
    * Returns up to `maxEvents` events, ending with the one that reaches `maxBytes` of keys and values. If there are
    * none, `onReady` is called when there may be more. 'compacted' ends the watch: the history no longer reaches back to
    * its position.
    */
-  take(maxEvents: number, maxBytes: number): readonly WatchEvent[] | 'compacted'
+  take(maxEvents: number, maxBytes: number): readonly HistoryEvent[] | 'compacted'
   /** Everything up to this revision was taken or is irrelevant, so it is a safe `after` for resuming. */
   readonly revision: number
   /** Idempotent. */

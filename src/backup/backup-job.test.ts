@@ -5,10 +5,15 @@ import { WallTime } from '../engine/keyspace/wall-time.ts'
 import { silentLogger } from '../lib/logger.ts'
 import { idOfBackup } from '../storage/backup/names.ts'
 import { SimWorld } from '../testing/sim/world.ts'
-import { backupSource, PLACE, PlaceFixture, TEST_HEAD } from '../testing/storage/backup-fixture.ts'
+import {
+  backupSource,
+  DESTINATION_PATH,
+  DestinationFixture,
+  TEST_HEAD,
+} from '../testing/storage/backup-fixture.ts'
 import { StoreFixture } from '../testing/storage/store-fixture.ts'
-import { BackupDuty } from './backup-job.ts'
-import { LeaderPlace } from './leader-destination.ts'
+import { BackupJob } from './backup-job.ts'
+import { LeaderDestination } from './leader-destination.ts'
 
 const DAY_MS = 86_400_000
 
@@ -19,19 +24,19 @@ test('damage that is found while one is copied wants another, and wants it still
   store.store.put('key', Buffer.alloc(100))
   store.store.endEntry(1, 1)
   store.flush(1)
-  const on = new PlaceFixture(world)
+  const on = new DestinationFixture(world)
   const { target, clock } = on.user('leader')
-  const place = new LeaderPlace({
+  const place = new LeaderDestination({
     target,
     clock,
     leads: () => true,
     mayFinish: (done) => done(null),
     hasRoom: (done) => done(null),
   })
-  const patrol = { damaged: new Set<string>(), wantsBackup: false }
-  const duty = new BackupDuty({
+  const scrubber = { damaged: new Set<string>(), wantsBackup: false }
+  const duty = new BackupJob({
     plan: {
-      place: PLACE,
+      destination: DESTINATION_PATH,
       folder: null,
       open: (done) => done(null, target),
       everyMs: DAY_MS,
@@ -45,16 +50,16 @@ test('damage that is found while one is copied wants another, and wants it still
     logMs: () => clock.wallMs(),
     wallTime: new WallTime(),
     appliedIndex: () => 1,
-    place: (done) => done(null, place),
+    destination: (done) => done(null, place),
     openSource: (done) => {
       const source = backupSource(store)
       const read: typeof source.read = (...wanted) => {
-        patrol.wantsBackup = true
+        scrubber.wantsBackup = true
         source.read(...wanted)
       }
       done(null, { ...source, read })
     },
-    patrol,
+    scrubber,
     confirm: (done) => done(null),
   })
   const backupsAfterLook = (): number => {
@@ -62,12 +67,12 @@ test('damage that is found while one is copied wants another, and wants it still
     world.runFor(60_000)
     return on.files().filter((name) => idOfBackup(name) !== null).length
   }
-  assert.deepEqual([backupsAfterLook(), patrol.wantsBackup], [1, true])
+  assert.deepEqual([backupsAfterLook(), scrubber.wantsBackup], [1, true])
   // The SSTable is at the destination by now, so nothing is read.
-  assert.deepEqual([backupsAfterLook(), patrol.wantsBackup], [2, false])
+  assert.deepEqual([backupsAfterLook(), scrubber.wantsBackup], [2, false])
   assert.equal(backupsAfterLook(), 2)
-  patrol.wantsBackup = true
+  scrubber.wantsBackup = true
   on.disk.failNext({ operation: 'open', path: '.part', code: 'EIO', count: 1 })
-  assert.deepEqual([backupsAfterLook(), patrol.wantsBackup], [2, true])
-  assert.deepEqual([backupsAfterLook(), patrol.wantsBackup], [3, false])
+  assert.deepEqual([backupsAfterLook(), scrubber.wantsBackup], [2, true])
+  assert.deepEqual([backupsAfterLook(), scrubber.wantsBackup], [3, false])
 })

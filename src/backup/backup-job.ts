@@ -12,21 +12,21 @@ import type { Logger } from '../lib/logger.ts'
 import type { Random } from '../lib/random.ts'
 import { checkedListing } from '../storage/backup/checked-listing.ts'
 import { backupName, parseBackupId } from '../storage/backup/names.ts'
-import { removeOld } from '../storage/backup/remove-old.ts'
+import { applyRetention } from '../storage/backup/retention.ts'
 import { takeBackup } from '../storage/backup/take-backup.ts'
 import type { BackupSource } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
-import { decodeManifest, manifestTables } from '../storage/store/manifest.ts'
-import { Attempts } from './attempts.ts'
-import { type LeaderPlace, NOT_WANTED, notLeading } from './leader-destination.ts'
+import { decodeManifest, manifestSSTables } from '../storage/lsm/manifest.ts'
+import { type LeaderDestination, NOT_WANTED, notLeading } from './leader-destination.ts'
 import { type OwnBackup, ownBackups } from './own-backups.ts'
-import type { PlacePatrol } from './scrub.ts'
+import { RetryState } from './retry-state.ts'
+import type { BackupScrubber } from './scrub.ts'
 
 /** A gap in the log archive triggers a backup at once, but at most this often. */
 const GAP_PAUSE_MS = 5 * 60_000
 const SECOND_MS = 1_000
 
-export interface BackupDutyOptions {
+export interface BackupJobOptions {
   readonly plan: BackupPlan
   readonly clusterId: string
   readonly clock: Clock
@@ -36,18 +36,18 @@ export interface BackupDutyOptions {
   readonly logMs: () => number | null
   readonly wallTime: Pick<WallTime, 'toWall' | 'whenShown'>
   readonly appliedIndex: () => number
-  readonly place: (done: Callback<LeaderPlace>) => void
+  readonly destination: (done: Callback<LeaderDestination>) => void
   readonly openSource: (done: Callback<BackupSource>) => void
   /** The damage that the scrub has found at the destination. */
-  readonly patrol: Pick<PlacePatrol, 'damaged' | 'wantsBackup'>
+  readonly scrubber: Pick<BackupScrubber, 'damaged' | 'wantsBackup'>
   /** A linearizable read: fails unless a majority follows the leader that answers. */
   readonly confirm: (done: Callback) => void
 }
 
-export class BackupDuty {
-  readonly attempts: Attempts
-  readonly #options: BackupDutyOptions
-  readonly #removals: Attempts
+export class BackupJob {
+  readonly attempts: RetryState
+  readonly #options: BackupJobOptions
+  readonly #removals: RetryState
   /** This cluster's backups, newest last; null until they are listed in this term of leadership. */
   #backups: readonly OwnBackup[] | null = null
   #isBusy = false
@@ -58,7 +58,7 @@ export class BackupDuty {
   /** The source that is being copied. */
   #source: BackupSource | null = null
   /** The backup in progress, which has no id yet. */
-  #begun: OwnBackup | null = null
+  #inProgress: OwnBackup | null = null
   /** A backup is in progress. */
   isRunning = false
   /** The log time at which the newest backup that this node ever saw here started; 0 if it saw none. */
@@ -66,16 +66,16 @@ export class BackupDuty {
   /** The duration of the last backup. */
   durationMs = 0
 
-  constructor(options: BackupDutyOptions) {
+  constructor(options: BackupJobOptions) {
     const { logger, clock, plan } = options
-    const each = { logger, clock, place: plan.place, longestMs: plan.everyMs }
+    const each = { logger, clock, place: plan.destination, maxPauseMs: plan.everyMs }
     this.#options = options
-    this.attempts = new Attempts({
+    this.attempts = new RetryState({
       ...each,
       failed: 'A backup failed and will be tried again',
       works: 'Backups are made again',
     })
-    this.#removals = new Attempts({
+    this.#removals = new RetryState({
       ...each,
       failed: 'Old backups could not be removed, which will be tried again',
       works: 'Old backups are removed again',
@@ -88,12 +88,12 @@ export class BackupDuty {
   }
 
   /** The backups that archived log can follow: those at the destination and the one in progress, newest last. */
-  get followed(): readonly OwnBackup[] {
+  get baseBackups(): readonly OwnBackup[] {
     const known = this.#backups ?? []
-    return this.#begun === null ? known : [...known, this.#begun]
+    return this.#inProgress === null ? known : [...known, this.#inProgress]
   }
 
-  #know(backups: readonly OwnBackup[]): void {
+  #setBackups(backups: readonly OwnBackup[]): void {
     this.#backups = backups
     this.#lastLogMs = backups.at(-1)?.logMs ?? this.#lastLogMs
   }
@@ -110,7 +110,7 @@ export class BackupDuty {
     return this.attempts.failures + this.#removals.failures
   }
 
-  beginReign(): void {
+  onLeadership(): void {
     this.#backups = null
     this.hasGap = false
     this.#gapMs = 0
@@ -121,7 +121,7 @@ export class BackupDuty {
   tick(atMs: number): void {
     if (this.#isBusy || !this.attempts.mayTry || !this.#isDue(atMs)) return
     this.#isBusy = true
-    this.#consider((error) => {
+    this.#backUpIfDue((error) => {
       this.#isBusy = false
       this.isRunning = false
       if (error === null || this.#options.logMs() !== null) this.attempts.ended(error)
@@ -129,7 +129,7 @@ export class BackupDuty {
   }
 
   /** Releases the files that only the backup in progress needs. That backup fails and is retried. */
-  letGo(): void {
+  releaseSource(): void {
     this.#source?.release()
   }
 
@@ -138,7 +138,7 @@ export class BackupDuty {
     const before = this.#backups?.at(-1)?.id
     this.#options.confirm((error) => {
       if (error !== null) return done(error)
-      this.#look((failure) => {
+      this.#listBackups((failure) => {
         const isNewest = this.#backups?.at(-1)?.id === before
         if (failure !== null || isNewest) done(failure)
         else done(codedError(NOT_WANTED, 'another backup was made meanwhile'))
@@ -149,30 +149,30 @@ export class BackupDuty {
   #isDue(atMs: number): boolean {
     const newest = this.#backups?.at(-1)
     if (newest === undefined) return true
-    const { plan, patrol } = this.#options
-    if (atMs - newest.logMs >= plan.everyMs || patrol.wantsBackup) return true
+    const { plan, scrubber } = this.#options
+    if (atMs - newest.logMs >= plan.everyMs || scrubber.wantsBackup) return true
     return this.hasGap && this.#options.clock.monotonicMs() >= this.#gapMs
   }
 
   /** Lists first, because a user or another leader may have made a backup since the last listing. */
-  #consider(done: Callback): void {
-    this.#look((error, place) => {
+  #backUpIfDue(done: Callback): void {
+    this.#listBackups((error, destination) => {
       const atMs = this.#options.logMs()
       if (error !== null || atMs === null || !this.#isDue(atMs)) return done(error)
       this.isRunning = true
-      this.#take(place, atMs, done)
+      this.#take(destination, atMs, done)
     })
   }
 
-  #look(done: Callback<LeaderPlace>): void {
-    const { place: open, clusterId, appliedIndex, wallTime, logMs } = this.#options
-    open((error, place) => {
-      if (error !== null) return done(error, place)
+  #listBackups(done: Callback<LeaderDestination>): void {
+    const { destination: open, clusterId, appliedIndex, wallTime, logMs } = this.#options
+    open((error, destination) => {
+      if (error !== null) return done(error, destination)
       const known = (this.#backups ?? []).map(({ id }) => backupName(id))
-      checkedListing(place, '', known, (failure, objects) => {
+      checkedListing(destination, '', known, (failure, objects) => {
         const nowMs = logMs()
-        if (failure !== null) return done(failure, place)
-        if (nowMs === null) return done(notLeading(), place)
+        if (failure !== null) return done(failure, destination)
+        if (nowMs === null) return done(notLeading(), destination)
         const present = {
           clusterId,
           appliedIndex: appliedIndex(),
@@ -180,46 +180,52 @@ export class BackupDuty {
           wallTime,
           known: this.#backups ?? [],
         }
-        this.#know(ownBackups(objects, present))
-        done(null, place)
+        this.#setBackups(ownBackups(objects, present))
+        done(null, destination)
       })
     })
   }
 
-  #take(place: LeaderPlace, atMs: number, done: Callback): void {
-    const { openSource, clock, plan, logger, patrol } = this.#options
+  #take(destination: LeaderDestination, atMs: number, done: Callback): void {
+    const { openSource, clock, plan, logger, scrubber } = this.#options
     const begunMs = clock.monotonicMs()
     openSource((error, source) => {
       if (error !== null) return done(error)
       const { index } = source.head
       const wallMs = this.#newWallMs(atMs)
       this.#source = source
-      this.#begun = { id: '', index, logMs: atMs, wallMs }
+      this.#inProgress = { id: '', index, logMs: atMs, wallMs }
       const end = (failure: Error | null): void => {
         this.#source = null
-        this.#begun = null
+        this.#inProgress = null
         source.release()
-        if (failure === null) this.#removeOld(place, atMs, null, () => done(null))
+        if (failure === null) this.#removeOld(destination, atMs, null, () => done(null))
         // Obsolete backups may be what fills the destination. The next attempt can reuse what was copied.
-        else if (errorCode(failure) === 'ENOSPC') this.#removeOld(place, atMs, source, () => done(failure))
+        else if (errorCode(failure) === 'ENOSPC')
+          this.#removeOld(destination, atMs, source, () => done(failure))
         else done(failure)
       }
-      const options = { source, target: place, clock: withWallTime(clock, wallMs), damaged: patrol.damaged }
+      const options = {
+        source,
+        target: destination,
+        clock: withWallTime(clock, wallMs),
+        damaged: scrubber.damaged,
+      }
       // This backup covers all damage found so far. Damage that is found later triggers another one.
-      const { wantsBackup } = patrol
-      patrol.wantsBackup = false
+      const { wantsBackup } = scrubber
+      scrubber.wantsBackup = false
       takeBackup(options, (failure, taken) => {
         if (failure !== null) {
-          patrol.wantsBackup ||= wantsBackup
+          scrubber.wantsBackup ||= wantsBackup
           return end(failure)
         }
         const madeMs = parseBackupId(taken.id)?.timeMs ?? 0
-        this.#know([...(this.#backups ?? []), { id: taken.id, index, logMs: atMs, wallMs: madeMs }])
+        this.#setBackups([...(this.#backups ?? []), { id: taken.id, index, logMs: atMs, wallMs: madeMs }])
         if (this.hasGap) this.#gapMs = clock.monotonicMs() + GAP_PAUSE_MS
         this.hasGap = false
         this.durationMs = clock.monotonicMs() - begunMs
         const { id, bytes, copiedBytes } = taken
-        logger.info('Made a backup', { place: plan.place, id, bytes, copiedBytes })
+        logger.info('Made a backup', { place: plan.destination, id, bytes, copiedBytes })
         end(null)
       })
     })
@@ -235,19 +241,24 @@ export class BackupDuty {
    * Applies retention. A failure here does not harm the new backup. The SSTables of `source` are kept too. Clients with
    * wrong clocks may have made ids later than the newest backup, which must not be removed in their favor.
    */
-  #removeOld(place: LeaderPlace, atMs: number, source: BackupSource | null, done: () => void): void {
+  #removeOld(
+    destination: LeaderDestination,
+    atMs: number,
+    source: BackupSource | null,
+    done: () => void,
+  ): void {
     const { plan, clusterId, clock, random, wallTime, logMs } = this.#options
     const newest = this.#backups?.at(-1)?.id
     const options = {
-      target: place,
+      target: destination,
       clusterId,
       keep: plan.keep,
       clock: withWallTime(clock, wallTime.toWall(logMs() ?? atMs)),
       random,
       ...(newest === undefined ? {} : { newest }),
-      spare: source === null ? [] : manifestTables(decodeManifest(source.manifest)),
+      spare: source === null ? [] : manifestSSTables(decodeManifest(source.manifest)),
     }
-    removeOld(options, (error, removed) => {
+    applyRetention(options, (error, removed) => {
       this.#removals.ended(error ?? removed.unreadable?.error ?? null)
       done()
     })

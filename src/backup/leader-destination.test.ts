@@ -2,20 +2,20 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { errorCode } from '../lib/coded-error.ts'
-import { backupName, cleaningName } from '../storage/backup/names.ts'
+import { backupName, cleanupMarkerName } from '../storage/backup/names.ts'
 import type { ObjectWriter } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
 import { MemoryTarget } from '../testing/storage/memory-target.ts'
-import { LeaderPlace, NOT_WANTED } from './leader-destination.ts'
+import { LeaderDestination, NOT_WANTED } from './leader-destination.ts'
 
 const BACKUP = backupName('20260101T000000Z-7-c0ffee00-00000000')
-const MARK = cleaningName('0123456789abcdef')
+const MARK = cleanupMarkerName('0123456789abcdef')
 
 function fixture() {
   const calls: (() => void)[] = []
   const target = new MemoryTarget((fn) => calls.push(fn))
   const state = { leads: true, nowMs: 0, room: null as Error | null, refusal: null as Error | null }
-  const place = new LeaderPlace({
+  const place = new LeaderDestination({
     target,
     clock: { monotonicMs: () => state.nowMs },
     leads: () => state.leads,

@@ -5,20 +5,20 @@
  */
 import type { Clock } from '../lib/clock.ts'
 import { codedError } from '../lib/coded-error.ts'
-import { idOfBackup, isCleaningMark, isTableObject } from '../storage/backup/names.ts'
+import { idOfBackup, isCleanupMarker, isSSTableObject } from '../storage/backup/names.ts'
 import type { BackupTarget, ObjectWriter, StoredObject } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
 
 /** Free space is checked again after this many bytes. */
-const LOOK_BYTES = 16 * 1024 * 1024
+const SPACE_CHECK_BYTES = 16 * 1024 * 1024
 
-/** SSTables may be removed only for a bounded time (remove-old.ts), which must not run out behind other writes. */
+/** SSTables may be removed only for a bounded time (retention.ts), which must not run out behind other writes. */
 const REMOVAL_WAIT_MS = 5_000
 
 /** The error code of work that this node should no longer do. It is not a failure of the destination. */
 export const NOT_WANTED = 'NOT_WANTED'
 
-export interface LeaderPlaceOptions {
+export interface LeaderDestinationOptions {
   readonly target: BackupTarget
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly leads: () => boolean
@@ -28,20 +28,20 @@ export interface LeaderPlaceOptions {
   readonly hasRoom: (done: Callback) => void
 }
 
-export class LeaderPlace implements BackupTarget {
+export class LeaderDestination implements BackupTarget {
   readonly place: string
-  readonly #options: LeaderPlaceOptions
+  readonly #options: LeaderDestinationOptions
   readonly #waiting: (() => void)[] = []
   /** When the call in progress began, or null. */
   #calledMs: number | null = null
 
-  constructor(options: LeaderPlaceOptions) {
+  constructor(options: LeaderDestinationOptions) {
     this.place = options.target.place
     this.#options = options
   }
 
   /** A call is in progress. */
-  get isAsked(): boolean {
+  get isBusy(): boolean {
     return this.#calledMs !== null
   }
 
@@ -60,7 +60,7 @@ export class LeaderPlace implements BackupTarget {
 
   remove(name: string, done: Callback): void {
     const { target, clock } = this.#options
-    const untilMs = isTableObject(name) ? clock.monotonicMs() + REMOVAL_WAIT_MS : Number.POSITIVE_INFINITY
+    const untilMs = isSSTableObject(name) ? clock.monotonicMs() + REMOVAL_WAIT_MS : Number.POSITIVE_INFINITY
     this.#call((next) => {
       if (clock.monotonicMs() <= untilMs) target.remove(name, next)
       else next(codedError('BUSY', 'the place was busy for too long: the next backup removes what is left'))
@@ -80,15 +80,15 @@ export class LeaderPlace implements BackupTarget {
       )
     }
     // Removing old backups frees space, so its marker needs no check.
-    if (isCleaningMark(name)) return begin(null)
-    this.#look((error) => {
+    if (isCleanupMarker(name)) return begin(null)
+    this.#checkSpace((error) => {
       if (error !== null || idOfBackup(name) === null) begin(error)
       else this.#options.mayFinish(begin)
     })
   }
 
   #guarded(writer: ObjectWriter): ObjectWriter {
-    let left = LOOK_BYTES
+    let left = SPACE_CHECK_BYTES
     return {
       append: (bytes, done) => {
         const append = (error: Error | null): void => {
@@ -97,8 +97,8 @@ export class LeaderPlace implements BackupTarget {
         }
         left -= bytes.length
         if (left > 0) return append(null)
-        left = LOOK_BYTES
-        this.#look(append)
+        left = SPACE_CHECK_BYTES
+        this.#checkSpace(append)
       },
       commit: (done) =>
         this.#call((next) => {
@@ -109,7 +109,7 @@ export class LeaderPlace implements BackupTarget {
     }
   }
 
-  #look(done: Callback): void {
+  #checkSpace(done: Callback): void {
     this.#call(this.#options.hasRoom, done)
   }
 

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../lib/assert.ts'
-import { type Restored, restoreInto } from '../node/restore/restore.ts'
-import { folderTarget } from '../storage/backup/folder-target.ts'
-import { entriesOf } from '../storage/backup/log-reader.ts'
-import { idOfBegun, parseBackupId } from '../storage/backup/names.ts'
+import { type RestoreResult, restoreInto } from '../node/restore/restore.ts'
+import { readArchive } from '../storage/backup/archive-reader.ts'
+import { directoryTarget } from '../storage/backup/directory-target.ts'
+import { idOfInProgress, parseBackupId } from '../storage/backup/names.ts'
 import { readBackup } from '../storage/backup/read-backup.ts'
 import {
   BackupScheduleFixture,
@@ -13,10 +13,10 @@ import {
   FOLDER,
   LITTLE_LOG,
 } from '../testing/node-sim/backup-schedule-fixture.ts'
-import { DATA_FOLDER, type Machine, SMALL_COLLECTIONS } from '../testing/node-sim/machine.ts'
-import { runOn } from '../testing/node-sim/rebirth.ts'
+import { DATA_DIRECTORY, type Machine, SMALL_COLLECTIONS } from '../testing/node-sim/machine.ts'
+import { runOn } from '../testing/node-sim/restore-helpers.ts'
 import type { SmallCluster } from '../testing/node-sim/small-cluster.ts'
-import { FLUSH_MS } from './planned-backups.ts'
+import { FLUSH_MS } from './plan-runner.ts'
 
 /** As on SIGTERM; the process ends once the node has closed. */
 function shutDown(cluster: SmallCluster, machines: readonly Machine[]): void {
@@ -43,12 +43,12 @@ describe('the archive of the log', () => {
       cluster.startAll()
     }
     const copy = cluster.machine('copy', [])
-    runOn<Restored>(copy, (seams, done) => {
-      const target = folderTarget({ ...seams, disk: fixture.shared.mount(seams.process), folder: FOLDER })
+    runOn<RestoreResult>(copy, (seams, done) => {
+      const target = directoryTarget({ ...seams, disk: fixture.shared.mount(seams.process), folder: FOLDER })
       readBackup(target, must(fixture.ids()[0], 'oldest backup'), (error, backup) => {
         if (error !== null) return done(error, undefined as never)
-        const entries = entriesOf({ target, head: backup.head })
-        const nodes = [{ name: copy.name, folder: DATA_FOLDER, peerAddress: '' }]
+        const entries = readArchive({ target, head: backup.head })
+        const nodes = [{ name: copy.name, folder: DATA_DIRECTORY, peerAddress: '' }]
         const untilMs = Number.POSITIVE_INFINITY
         restoreInto({ backup, entries, untilMs, nodes, seams, collectionShape: SMALL_COLLECTIONS }, done)
       })
@@ -141,7 +141,7 @@ describe('the archive of the log', () => {
     shared.setCapacity(2 ** 40)
     const mine = fixture.untilCopying()
     assert.deepEqual(fixture.ids(), [])
-    const { index } = must(parseBackupId(idOfBegun(mine) ?? ''), 'id')
+    const { index } = must(parseBackupId(idOfInProgress(mine) ?? ''), 'id')
     const bytes = must(shared.peek(`${FOLDER}/${mine}`), 'bytes')
     const faster = mine.replace(`-${index}-`, `-${index - 10}-`).replace('.begun', '.backup')
     shared.jobDisk().open(`${FOLDER}/${faster}`, 'create').write(0, bytes)

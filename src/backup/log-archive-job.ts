@@ -4,28 +4,28 @@ import type { BackupPlan } from '../api/backup-plan.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Logger } from '../lib/logger.ts'
 import type { Callback } from '../storage/disk.ts'
-import { Attempts } from './attempts.ts'
-import type { BackupDuty } from './backup-job.ts'
-import type { LeaderPlace } from './leader-destination.ts'
-import type { LogArchiver, Outcome } from './log-archiver.ts'
+import type { BackupJob } from './backup-job.ts'
+import type { LeaderDestination } from './leader-destination.ts'
+import type { ArchiveOutcome, LogArchiver } from './log-archiver.ts'
 import type { OwnBackup } from './own-backups.ts'
+import { RetryState } from './retry-state.ts'
 
 const INTERVAL_MS = 60_000
-const MUCH_BYTES = 16 * 1024 * 1024
+const BACKLOG_BYTES = 16 * 1024 * 1024
 
-export interface LogDutyOptions {
+export interface LogArchiveJobOptions {
   readonly plan: BackupPlan
   readonly clock: Clock
   readonly logger: Logger
   readonly leads: () => boolean
   readonly archiver: LogArchiver
-  readonly backups: BackupDuty
-  readonly place: (done: Callback<LeaderPlace>) => void
+  readonly backups: BackupJob
+  readonly destination: (done: Callback<LeaderDestination>) => void
 }
 
-export class LogDuty {
-  readonly attempts: Attempts
-  readonly #options: LogDutyOptions
+export class LogArchiveJob {
+  readonly attempts: RetryState
+  readonly #options: LogArchiveJobOptions
   #isBusy = false
   /** Called when the run in progress ends. */
   #whenIdle: (() => void) | null = null
@@ -33,46 +33,46 @@ export class LogDuty {
   /** The newest backup (complete or in progress) at the last run. Each new backup triggers a run. */
   #newest: OwnBackup | null = null
   /** The log after this backup and all earlier ones is gone. Only a newer backup helps. */
-  #lacking: OwnBackup | null = null
+  #gapAfter: OwnBackup | null = null
 
-  constructor(options: LogDutyOptions) {
+  constructor(options: LogArchiveJobOptions) {
     this.#options = options
     const { logger, clock, plan } = options
-    this.attempts = new Attempts({
+    this.attempts = new RetryState({
       logger,
       clock,
-      place: plan.place,
-      longestMs: INTERVAL_MS,
+      place: plan.destination,
+      maxPauseMs: INTERVAL_MS,
       failed: 'The log could not be archived, which will be tried again',
       works: 'The log is archived again',
     })
   }
 
-  beginReign(): void {
+  onLeadership(): void {
     this.#options.archiver.forget()
     this.attempts.restart()
     this.#newest = null
-    this.#lacking = null
+    this.#gapAfter = null
   }
 
   tick(): void {
     const { clock, plan, archiver, backups } = this.#options
     const nowMs = clock.monotonicMs()
-    const followed = backups.followed
-    const newest = followed.at(-1)
+    const baseBackups = backups.baseBackups
+    const newest = baseBackups.at(-1)
     // The archive needs a base backup to follow.
-    if (this.#isBusy || newest === undefined || newest === this.#lacking) return
+    if (this.#isBusy || newest === undefined || newest === this.#gapAfter) return
     if (!this.attempts.mayTry) return
     const isNew = newest !== this.#newest
-    if (nowMs < this.#nextMs && !isNew && archiver.waitingBytes < MUCH_BYTES) return
+    if (nowMs < this.#nextMs && !isNew && archiver.waitingBytes < BACKLOG_BYTES) return
     this.#isBusy = true
     this.#newest = newest
     this.#nextMs = nowMs + Math.min(INTERVAL_MS, plan.everyMs)
     // Another node may have made it, or may have removed damaged segments.
-    if (isNew) archiver.doubt()
-    this.#archive(followed, (error, outcome) => {
+    if (isNew) archiver.requestRecheck()
+    this.#archive(baseBackups, (error, outcome) => {
       if (outcome === 'gap') {
-        this.#lacking = newest
+        this.#gapAfter = newest
         backups.hasGap = true
       }
       if (error === null && outcome === 'unknown') this.#nextMs = 0
@@ -83,17 +83,17 @@ export class LogDuty {
   }
 
   /** Archives everything that has been applied, after the run in progress. No tick() may follow. */
-  flush(done: Callback<Outcome>): void {
-    const { followed } = this.#options.backups
-    const run = (): void => this.#archive(followed, done)
+  flush(done: Callback<ArchiveOutcome>): void {
+    const { baseBackups } = this.#options.backups
+    const run = (): void => this.#archive(baseBackups, done)
     if (this.#isBusy) this.#whenIdle = run
     else run()
   }
 
-  #archive(followed: readonly OwnBackup[], done: Callback<Outcome>): void {
-    const { place: open, archiver } = this.#options
-    open((error, place) => {
-      if (error === null) archiver.archive(place, followed, done)
+  #archive(baseBackups: readonly OwnBackup[], done: Callback<ArchiveOutcome>): void {
+    const { destination: open, archiver } = this.#options
+    open((error, destination) => {
+      if (error === null) archiver.archive(destination, baseBackups, done)
       else done(error, 'unknown')
     })
   }

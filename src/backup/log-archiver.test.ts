@@ -6,13 +6,13 @@ import { errorCode } from '../lib/coded-error.ts'
 import { type Entry, entryChecksum } from '../protocol/entry.ts'
 import { limits } from '../protocol/limits.ts'
 import { encodeStamp } from '../protocol/runs.ts'
-import type { PieceSummary } from '../storage/backup/log-format.ts'
-import { type LogPiece, logPieces, readSummary } from '../storage/backup/log-pieces.ts'
-import { entriesOf } from '../storage/backup/log-reader.ts'
+import type { ArchiveSummary } from '../storage/backup/archive-format.ts'
+import { readArchive } from '../storage/backup/archive-reader.ts'
+import { type ArchiveSegment, listArchiveSegments, readSummary } from '../storage/backup/archive-segments.ts'
 import type { Callback } from '../storage/disk.ts'
 import { hardState, LogFixture, textEntry } from '../testing/storage/log-fixture.ts'
 import { MemoryTarget } from '../testing/storage/memory-target.ts'
-import { LogArchiver, type Outcome } from './log-archiver.ts'
+import { type ArchiveOutcome, LogArchiver } from './log-archiver.ts'
 import type { OwnBackup } from './own-backups.ts'
 
 const CLUSTER = 'c0ffee00c0ffee00c0ffee00c0ffee00'
@@ -24,7 +24,7 @@ function entries(term: number, first: number, last: number, text = 'a'): Entry[]
   )
 }
 
-type ReplayedHead = Parameters<typeof entriesOf>[0]['head']
+type ReplayedHead = Parameters<typeof readArchive>[0]['head']
 
 class Fixture {
   readonly log = new LogFixture()
@@ -76,13 +76,15 @@ class Fixture {
   }
 
   /** With backups at these indices, the newest last. */
-  archive(...indices: readonly number[]): Outcome {
+  archive(...indices: readonly number[]): ArchiveOutcome {
     const backups: OwnBackup[] = indices.map((index) => ({ id: String(index), index, logMs: 0, wallMs: 0 }))
     return this.wait((done) => this.archiver.archive(this.target, backups, done))
   }
 
   pieces(): string[] {
-    const found = this.wait<readonly LogPiece[]>((done) => logPieces(this.target, CLUSTER, done))
+    const found = this.wait<readonly ArchiveSegment[]>((done) =>
+      listArchiveSegments(this.target, CLUSTER, done),
+    )
     return found.map(({ first, last }) => `${first}-${last}`)
   }
 
@@ -95,7 +97,7 @@ class Fixture {
 
   /** The texts of what a restore from such a backup replays. */
   replayed(head: ReplayedHead): string {
-    const source = entriesOf({ target: this.target, head })
+    const source = readArchive({ target: this.target, head })
     let text = ''
     for (;;) {
       const some = this.wait<readonly Entry[]>((done) => source.next(done))
@@ -118,8 +120,10 @@ test('begins behind the oldest backup that the log still reaches, and goes on wh
   assert.deepEqual(fixture.pieces(), ['3-20'], 'small pieces become one')
   assert.equal(fixture.archiver.untilMs, 5_000)
   assert.equal(fixture.replayed(fixture.headAt(3)), 'a'.repeat(17))
-  const [piece] = fixture.wait<readonly LogPiece[]>((done) => logPieces(fixture.target, CLUSTER, done))
-  const { fromMs, toMs } = fixture.wait<PieceSummary>((done) =>
+  const [piece] = fixture.wait<readonly ArchiveSegment[]>((done) =>
+    listArchiveSegments(fixture.target, CLUSTER, done),
+  )
+  const { fromMs, toMs } = fixture.wait<ArchiveSummary>((done) =>
     readSummary(fixture.target, must(piece, 'piece'), done),
   )
   assert.deepEqual([fromMs, toMs], [1_003, 1_020])
@@ -189,13 +193,13 @@ test('when it is told to look, it writes again what somebody has removed, while 
   fixture.append(entries(1, 21, 22))
   assert.equal(fixture.archive(2), 'archived')
   assert.deepEqual(fixture.pieces(), ['10-22'])
-  fixture.archiver.doubt()
+  fixture.archiver.requestRecheck()
   assert.equal(fixture.archive(2), 'archived')
   assert.equal(fixture.replayed(fixture.headAt(2)), 'a'.repeat(20))
   fixture.target.objects.clear()
   fixture.log.settle()
   fixture.log.group.compact(21)
-  fixture.archiver.doubt()
+  fixture.archiver.requestRecheck()
   assert.equal(fixture.archive(2), 'gap')
 })
 
@@ -269,7 +273,7 @@ test('while an older backup lies behind a gap, it leaves out nothing before a ne
   const head = fixture.headAt(13)
   assert.equal(fixture.archive(3, 12), 'archived')
   fixture.append(entries(1, 21, 30))
-  fixture.archiver.doubt()
+  fixture.archiver.requestRecheck()
   assert.equal(fixture.archive(3, 12, 25), 'archived')
   assert.equal(fixture.replayed(head), 'a'.repeat(17))
   // Neither must another leader.

@@ -7,16 +7,21 @@ import { assert, must } from '../lib/assert.ts'
 import { codedError, errorCode } from '../lib/coded-error.ts'
 import { entryChecksum } from '../protocol/entry.ts'
 import { limits } from '../protocol/limits.ts'
-import { type PieceSummary, pieceName } from '../storage/backup/log-format.ts'
-import { endOfLog, type LogPiece, logPieces, readSummary } from '../storage/backup/log-pieces.ts'
-import { writePiece } from '../storage/backup/log-writer.ts'
+import { type ArchiveSummary, archiveSegmentName } from '../storage/backup/archive-format.ts'
+import {
+  type ArchiveSegment,
+  endOfLog,
+  listArchiveSegments,
+  readSummary,
+} from '../storage/backup/archive-segments.ts'
+import { writeArchiveSegment } from '../storage/backup/archive-writer.ts'
 import { type BackupTarget, pathIn } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
-import type { Log } from '../storage/log/types.ts'
+import type { Log } from '../storage/wal/types.ts'
 import type { OwnBackup } from './own-backups.ts'
 
 /** A segment ends with the entry that brings it to this size. */
-const PIECE_BYTES = 64 * 1024 * 1024
+const SEGMENT_BYTES = 64 * 1024 * 1024
 /** A smaller segment is rewritten with the entries after it, to avoid one object per minute. */
 const SMALL_BYTES = 1024 * 1024
 
@@ -32,16 +37,16 @@ export interface LogArchiverOptions {
 }
 
 /** gap: unarchived entries are gone, and only a new backup helps. unknown: the next call checks again. */
-export type Outcome = 'archived' | 'gap' | 'unknown'
+export type ArchiveOutcome = 'archived' | 'gap' | 'unknown'
 
 export class LogArchiver {
   readonly #options: LogArchiverOptions
   /** The last archived entry; null if unknown. */
   #index: number | null = null
   /** The segment that ends at #index, if it is small. */
-  #small: SmallPiece | null = null
+  #small: SmallSegment | null = null
   /** The destination may no longer hold what this node has put there. */
-  #isDoubted = false
+  #needsRecheck = false
   /** The archive has every write before this wall-clock time. */
   untilMs = 0
 
@@ -69,8 +74,8 @@ export class LogArchiver {
   }
 
   /** Makes the next call check the archive for gaps, and fill them if the log still has the entries. */
-  doubt(): void {
-    this.#isDoubted = true
+  requestRecheck(): void {
+    this.#needsRecheck = true
   }
 
   /**
@@ -78,16 +83,16 @@ export class LogArchiver {
    * Fails with OTHER_LOG if the destination has log from a divergent history. That may be its only copy, so nothing is
    * written next to it.
    */
-  archive(target: BackupTarget, backups: readonly OwnBackup[], done: Callback<Outcome>): void {
-    const until: Moment = { index: this.#options.appliedIndex(), wallMs: this.#options.wallMs() }
-    if (this.#index !== null && !this.#isDoubted) return this.#next(target, until, done)
+  archive(target: BackupTarget, backups: readonly OwnBackup[], done: Callback<ArchiveOutcome>): void {
+    const until: ArchiveGoal = { index: this.#options.appliedIndex(), wallMs: this.#options.wallMs() }
+    if (this.#index !== null && !this.#needsRecheck) return this.#next(target, until, done)
     const newest = backups.at(-1)
     if (newest === undefined) return done(null, 'unknown')
-    this.#ownPieces(target, (error, pieces) => {
+    this.#ownSegments(target, (error, segments) => {
       if (error !== null) return done(error, 'unknown')
-      const ends = this.#endsBehind(pieces, backups)
+      const ends = this.#endsAfter(segments, backups)
       if (ends.length === 0) return this.#gap(done)
-      this.#follow(target, [...ends, { backup: newest, piece: null }], (failure) => {
+      this.#follow(target, [...ends, { backup: newest, segment: null }], (failure) => {
         if (failure === null) this.#next(target, until, done)
         else done(failure, 'unknown')
       })
@@ -96,39 +101,43 @@ export class LogArchiver {
 
   /** Resumes at the first of `ends` that belongs to this cluster's history. */
   #follow(target: BackupTarget, ends: readonly ArchiveEnd[], done: Callback): void {
-    const { backup, piece } = must(ends[0], 'end of the archive')
-    if ((piece?.last ?? backup.index) === this.#index) return done(null)
-    if (piece === null) {
-      this.#goOn(backup.index, this.#options.toWall(backup.logMs), null)
+    const { backup, segment } = must(ends[0], 'end of the archive')
+    if ((segment?.last ?? backup.index) === this.#index) return done(null)
+    if (segment === null) {
+      this.#resumeAt(backup.index, this.#options.toWall(backup.logMs), null)
       return done(null)
     }
-    readSummary(target, piece, (error, summary) => {
+    readSummary(target, segment, (error, summary) => {
       if (error !== null) return done(error)
       // Only the newest segment was compared, so this one may still be from another history.
       this.#isOurs(summary, (isOurs) => {
-        const others = ends.filter((end) => end.piece !== piece)
+        const others = ends.filter((end) => end.segment !== segment)
         if (!isOurs) return this.#follow(target, others, done)
-        const { name, first, last, size } = piece
-        this.#goOn(last, summary.toMs, size < SMALL_BYTES ? { name, first, fromMs: summary.fromMs } : null)
+        const { name, first, last, size } = segment
+        this.#resumeAt(
+          last,
+          summary.toMs,
+          size < SMALL_BYTES ? { name, first, fromMs: summary.fromMs } : null,
+        )
         done(null)
       })
     })
   }
 
-  #goOn(index: number, untilMs: number, small: SmallPiece | null): void {
+  #resumeAt(index: number, untilMs: number, small: SmallSegment | null): void {
     this.#index = index
     this.#small = small
     this.untilMs = untilMs
   }
 
   /** Fails if the newest segment is from another history. */
-  #ownPieces(target: BackupTarget, done: Callback<readonly LogPiece[]>): void {
-    logPieces(target, this.#options.clusterId, (error, pieces) => {
-      const newest = pieces.toSorted((a, b) => a.last - b.last).at(-1)
-      if (error !== null || newest === undefined) return done(error, pieces)
+  #ownSegments(target: BackupTarget, done: Callback<readonly ArchiveSegment[]>): void {
+    listArchiveSegments(target, this.#options.clusterId, (error, segments) => {
+      const newest = segments.toSorted((a, b) => a.last - b.last).at(-1)
+      if (error !== null || newest === undefined) return done(error, segments)
       readSummary(target, newest, (failure, summary) => {
         if (failure !== null) return done(failure, [])
-        this.#isOurs(summary, (isOurs) => done(isOurs ? null : otherLog(target, newest), pieces))
+        this.#isOurs(summary, (isOurs) => done(isOurs ? null : otherLog(target, newest), segments))
       })
     })
   }
@@ -137,21 +146,21 @@ export class LogArchiver {
    * The points at which archiving can resume, oldest backup first, so that no backup lacks entries that the log still
    * has. A segment can be continued only while the log has its last entry, with which the next segment starts.
    */
-  #endsBehind(pieces: readonly LogPiece[], backups: readonly OwnBackup[]): ArchiveEnd[] {
+  #endsAfter(segments: readonly ArchiveSegment[], backups: readonly OwnBackup[]): ArchiveEnd[] {
     const { log, group } = this.#options
     const firstIndex = log.group(group).firstIndex()
     return backups
       .toSorted((a, b) => a.index - b.index)
-      .map((backup) => ({ backup, piece: endOfLog(pieces, backup.index) }))
-      .filter(({ backup, piece }) => (piece?.last ?? backup.index + 1) >= firstIndex)
+      .map((backup) => ({ backup, segment: endOfLog(segments, backup.index) }))
+      .filter(({ backup, segment }) => (segment?.last ?? backup.index + 1) >= firstIndex)
   }
 
   /** Writes segments up to `until`. Entries applied meanwhile wait for the next call, or this would never end. */
-  #next(target: BackupTarget, until: Moment, done: Callback<Outcome>): void {
+  #next(target: BackupTarget, until: ArchiveGoal, done: Callback<ArchiveOutcome>): void {
     const { log, group, clusterId, toWall } = this.#options
     const groupLog = log.group(group)
     const index = this.#index
-    this.#isDoubted = false
+    this.#needsRecheck = false
     // forget() was called meanwhile.
     if (index === null) return done(null, 'unknown')
     if (index + 1 < groupLog.firstIndex()) return this.#gap(done)
@@ -159,7 +168,7 @@ export class LogArchiver {
       this.untilMs = until.wallMs
       return done(null, 'archived')
     }
-    const last = this.#lastOfPiece(index + 1, until.index)
+    const last = this.#lastOfSegment(index + 1, until.index)
     // The log may have compacted the archived entries.
     const small = this.#small !== null && this.#small.first >= groupLog.firstIndex() ? this.#small : null
     // A segment starts with its predecessor's last entry, so that a reader can verify that they connect.
@@ -168,7 +177,7 @@ export class LogArchiver {
     const range = { first, last, sinceMs: small?.fromMs ?? this.untilMs }
     const read = groupLog.read.bind(groupLog)
     const engineLevel = log.engineLevel
-    writePiece({ target, clusterId, engineLevel, toWall, read, ...range }, (error, summary) => {
+    writeArchiveSegment({ target, clusterId, engineLevel, toWall, read, ...range }, (error, summary) => {
       if (errorCode(error) === 'COMPACTED') {
         // The log was compacted according to what was archived before. The next call checks what is left.
         this.forget()
@@ -176,9 +185,9 @@ export class LogArchiver {
       }
       if (error !== null) return done(error, 'unknown')
       if (this.#index === index) {
-        const name = pieceName(clusterId, first, last)
+        const name = archiveSegmentName(clusterId, first, last)
         const { fromMs, toMs } = summary
-        this.#goOn(last, toMs, bytes < SMALL_BYTES ? { name, first, fromMs } : null)
+        this.#resumeAt(last, toMs, bytes < SMALL_BYTES ? { name, first, fromMs } : null)
       }
       if (small === null) return this.#next(target, until, done)
       target.remove(small.name, (failure) => {
@@ -188,27 +197,27 @@ export class LogArchiver {
     })
   }
 
-  #gap(done: Callback<Outcome>): void {
+  #gap(done: Callback<ArchiveOutcome>): void {
     this.#index = null
-    this.#isDoubted = false
+    this.#needsRecheck = false
     done(null, 'gap')
   }
 
-  #lastOfPiece(first: number, applied: number): number {
+  #lastOfSegment(first: number, applied: number): number {
     const { log, group } = this.#options
     const total = log.bytesSince(group, first)
     let low = first
     let high = applied
     while (low < high) {
       const middle = Math.floor((low + high) / 2)
-      if (total - log.bytesSince(group, middle + 1) >= PIECE_BYTES) high = middle
+      if (total - log.bytesSince(group, middle + 1) >= SEGMENT_BYTES) high = middle
       else low = middle + 1
     }
     return low
   }
 
   /** A leader has every committed entry, so an entry that it lacks was never part of its history. */
-  #isOurs({ last, lastTerm, lastChecksum }: PieceSummary, done: (isOurs: boolean) => void): void {
+  #isOurs({ last, lastTerm, lastChecksum }: ArchiveSummary, done: (isOurs: boolean) => void): void {
     const { log, group } = this.#options
     const groupLog = log.group(group)
     if (last < groupLog.firstIndex()) return done(true)
@@ -223,12 +232,12 @@ export class LogArchiver {
 }
 
 /** The last entry to archive, and the wall-clock time at which it was chosen. */
-interface Moment {
+interface ArchiveGoal {
   readonly index: number
   readonly wallMs: number
 }
 
-interface SmallPiece {
+interface SmallSegment {
   readonly name: string
   readonly first: number
   /** When its first entry was written. */
@@ -239,12 +248,12 @@ interface SmallPiece {
 interface ArchiveEnd {
   readonly backup: OwnBackup
   /** The last segment; null if none follows the backup. */
-  readonly piece: LogPiece | null
+  readonly segment: ArchiveSegment | null
 }
 
-function otherLog(target: BackupTarget, piece: LogPiece): Error {
+function otherLog(target: BackupTarget, segment: ArchiveSegment): Error {
   const what =
-    `${pathIn(target, piece.name)} has entries that this cluster does not have: its machines were put back to an ` +
+    `${pathIn(target, segment.name)} has entries that this cluster does not have: its machines were put back to an ` +
     'earlier state, or a copy of them writes there, too. It may be all that is left of them. Name another place for ' +
     'backups soon: then log is kept again, and here no backup goes any more'
   return codedError('OTHER_LOG', what)

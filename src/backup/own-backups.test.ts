@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { WallTime } from '../engine/keyspace/wall-time.ts'
-import { backupName, begunName } from '../storage/backup/names.ts'
+import { backupName, inProgressName } from '../storage/backup/names.ts'
 import { type OwnBackup, ownBackups } from './own-backups.ts'
 
 const NOON = Date.UTC(2026, 0, 1, 12)
@@ -24,7 +24,7 @@ test('those of other clusters, of entries that never were, and of a time to come
     backupName('20260101T113000Z-45-0badcafe-00000000'),
     backupName('20260101T114000Z-51-c0ffee00-00000000'),
     backupName('20260101T130000Z-45-c0ffee00-00000000'),
-    begunName('20260101T115000Z-45-c0ffee00-00000000'),
+    inProgressName('20260101T115000Z-45-c0ffee00-00000000'),
     'tables/x',
     'note.txt',
   ]

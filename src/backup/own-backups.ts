@@ -16,7 +16,7 @@ export interface OwnBackup {
   readonly wallMs: number
 }
 
-export interface Present {
+export interface BackupListContext {
   readonly clusterId: string
   /** The leader's applied index. */
   readonly appliedIndex: number
@@ -31,7 +31,7 @@ export interface Present {
  * Newest last. Omits backups of entries that this cluster lacks (from a history that ended when machines were rolled
  * back), and backups that a wrong clock dated in the future.
  */
-export function ownBackups(objects: readonly StoredObject[], present: Present): OwnBackup[] {
+export function ownBackups(objects: readonly StoredObject[], present: BackupListContext): OwnBackup[] {
   const { clusterId, appliedIndex, nowMs, wallTime, known } = present
   const exactly = new Map(known.map((backup) => [backup.id, backup]))
   const found = objects.flatMap(({ name }): OwnBackup[] => {

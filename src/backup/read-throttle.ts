@@ -12,7 +12,7 @@ const PAUSE_MAX_MS = 1_000
 /** Calls `ended` once it is done. */
 type Work = (ended: () => void) => void
 
-export class ReadPace {
+export class ReadThrottle {
   readonly #clock: Clock
   readonly #waiting: Work[] = []
   #isBusy = false

@@ -1,17 +1,17 @@
 /** Tests of scheduled backups: their timing, their behavior under faults, and what the destination holds. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { BackupFigures } from '../api/backup-metrics.ts'
+import type { BackupMetrics } from '../api/backup-metrics.ts'
 import { must } from '../lib/assert.ts'
 import {
-  begunName,
   idOfBackup,
-  isCleaningMark,
-  isTableObject,
+  inProgressName,
+  isCleanupMarker,
+  isSSTableObject,
   parseBackupId,
-  tableObject,
+  sstableObjectName,
 } from '../storage/backup/names.ts'
-import { CLEANING_MS } from '../storage/backup/take-backup.ts'
+import { CLEANUP_TTL_MS } from '../storage/backup/take-backup.ts'
 import {
   BackupScheduleFixture,
   EVERY_MS,
@@ -21,7 +21,7 @@ import {
   STEP_MS,
 } from '../testing/node-sim/backup-schedule-fixture.ts'
 import { LOW_SPACE_BYTES } from '../testing/node-sim/machine.ts'
-import { hasTurn } from './scrub.ts'
+import { isScrubDue } from './scrub.ts'
 
 const DAY = 86_400_000
 
@@ -47,7 +47,7 @@ describe('scheduled backups', () => {
     fixture.pass(2_000)
     for (let i = 0; i < 6; i++) {
       fixture.write(cluster.leader, 5)
-      fixture.untilThere([isBegun, isTableObject, isComplete][i % 3] as (name: string) => boolean)
+      fixture.untilCreated([isBegun, isSSTableObject, isComplete][i % 3] as (name: string) => boolean)
       const dead = cluster.leader
       if (i % 2 === 0) dead.kill()
       else dead.crash()
@@ -66,13 +66,13 @@ describe('scheduled backups', () => {
     const left = `${FOLDER}/tables/left-1-00000000.tbl`
     fixture.shared.folders.makeFolder(`${FOLDER}/tables`)
     fixture.shared.jobDisk().open(left, 'create').write(0, Buffer.from('x'))
-    fixture.untilThere(isCleaningMark)
+    fixture.untilCreated(isCleanupMarker)
     cluster.leader.kill()
-    fixture.pass(EVERY_MS + CLEANING_MS - 5_000)
+    fixture.pass(EVERY_MS + CLEANUP_TTL_MS - 5_000)
     assert.equal(fixture.times.length, 2)
     fixture.pass(10_000)
     assert.ok(fixture.times.length > 2)
-    assert.deepEqual([fixture.ids().length, fixture.names().filter(isCleaningMark)], [1, []])
+    assert.deepEqual([fixture.ids().length, fixture.names().filter(isCleanupMarker)], [1, []])
   })
 
   test('a leader that stood still finishes none that others have made meanwhile', () => {
@@ -80,7 +80,7 @@ describe('scheduled backups', () => {
     const { cluster } = fixture
     for (let i = 0; i < 3; i++) {
       fixture.write(cluster.leader, 5)
-      fixture.untilThere(isBegun)
+      fixture.untilCreated(isBegun)
       const { leader } = cluster
       leader.sim.pause()
       fixture.pass(EVERY_MS / 2)
@@ -135,7 +135,7 @@ describe('scheduled backups', () => {
     fixture.pass(5_000)
     const [mine = ''] = fixture.ids()
     const bytes = must(fixture.shared.peek(`${FOLDER}/${mine}.backup`), 'backup')
-    const others = [`${Number(mine.slice(0, 4)) + 1}${mine.slice(4)}.backup`, begunName(mine)]
+    const others = [`${Number(mine.slice(0, 4)) + 1}${mine.slice(4)}.backup`, inProgressName(mine)]
     for (const name of others) fixture.shared.jobDisk().open(`${FOLDER}/${name}`, 'create').write(0, bytes)
     cluster.leader.sim.time.jump(2 * DAY)
     fixture.pass(3 * EVERY_MS)
@@ -163,11 +163,11 @@ describe('a place that does not work', () => {
     const fixture = new BackupScheduleFixture()
     const { cluster, shared } = fixture
     fixture.pass(5_000)
-    const figures = (): BackupFigures => must(cluster.leader.node, 'node').measurements().backups
+    const figures = (): BackupMetrics => must(cluster.leader.node, 'node').measurements().backups
     const { lastMs } = figures()
     let crc = 1
-    const name = (): string => tableObject({ name: 'other', crc })
-    while (!hasTurn(name(), lastMs + LATE_MS, lastMs + EVERY_MS - LATE_MS)) crc++
+    const name = (): string => sstableObjectName({ name: 'other', crc })
+    while (!isScrubDue(name(), lastMs + LATE_MS, lastMs + EVERY_MS - LATE_MS)) crc++
     shared.folders.makeFolder(`${FOLDER}/tables`)
     // No SSTable is removed while a backup is unreadable.
     for (const path of [name(), '20260101T000000Z-1-01234567-00000000.backup'])
@@ -216,11 +216,11 @@ describe('a place that does not work', () => {
       fixture.write(cluster.leader, 20)
       fixture.pass(EVERY_MS)
     }
-    const tables = (): string[] => fixture.names().filter(isTableObject)
+    const tables = (): string[] => fixture.names().filter(isSSTableObject)
     const before = tables()
     fixture.write(cluster.leader, 20)
     // There is space for the SSTable, but not for the object that completes the backup.
-    fixture.untilThere(isTableObject)
+    fixture.untilCreated(isSSTableObject)
     disk.setCapacity(disk.usedBytes())
     const copied = tables().filter((name) => !before.includes(name))
     cluster.until('it fails', () => fixture.notes('A backup failed and will be tried again').length > 0)
@@ -243,7 +243,7 @@ describe('a place that does not work', () => {
 
   test('whose key cannot be read for ever is told, too', () => {
     const fixture = new BackupScheduleFixture()
-    fixture.isKeyMute = true
+    fixture.isKeyFileHanging = true
     fixture.pass(70_000)
     assert.equal(fixture.notes('has not answered for a minute').length, 1)
   })

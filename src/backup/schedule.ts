@@ -3,9 +3,9 @@
  * and keeps the metrics across changes of the plan.
  */
 
-import { type BackupFigures, NO_BACKUPS } from '../api/backup-metrics.ts'
+import { type BackupMetrics, NO_BACKUPS } from '../api/backup-metrics.ts'
 import type { BackupPlan } from '../api/backup-plan.ts'
-import type { Backups } from '../api/execute.ts'
+import type { BackupApi } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
 import type { Clock, Timer } from '../lib/clock.ts'
 import { codedError } from '../lib/coded-error.ts'
@@ -13,10 +13,10 @@ import type { Logger } from '../lib/logger.ts'
 import type { Random } from '../lib/random.ts'
 import { errorMeaning } from '../protocol/errors.ts'
 import type { Callback, Disk } from '../storage/disk.ts'
-import type { Log } from '../storage/log/types.ts'
-import { PlannedBackups } from './planned-backups.ts'
+import type { Log } from '../storage/wal/types.ts'
+import { BackupPlanRunner } from './plan-runner.ts'
 
-const LOOK_MS = 250
+const POLL_MS = 250
 /** The polling interval while there is no plan. */
 const IDLE_MS = 2_000
 /** No new destination is opened while this many destinations of earlier plans hang. */
@@ -37,15 +37,15 @@ export interface BackupScheduleOptions {
   /** R6: the node's reserve on its disk. */
   readonly lowSpaceBytes: number
   readonly log: Log
-  readonly sources: Backups
+  readonly sources: BackupApi
 }
 
 export class BackupSchedule {
   readonly #options: BackupScheduleOptions
   #plan: BackupPlan | null = null
-  #planned: PlannedBackups | null = null
+  #runner: BackupPlanRunner | null = null
   /** The runners of earlier plans whose destinations have not responded yet. */
-  #former: readonly PlannedBackups[] = []
+  #former: readonly BackupPlanRunner[] = []
   /** The failures of earlier plans. */
   #failures = 0
   #timer: Timer | null = null
@@ -59,24 +59,24 @@ export class BackupSchedule {
   }
 
   start(): void {
-    this.#look()
+    this.#poll()
   }
 
-  readonly #look = (): void => {
+  readonly #poll = (): void => {
     const { plan, clock } = this.#options
     const present = plan()
     if (present !== this.#plan) {
-      this.#failures = this.figures.failures
-      this.#planned?.letGo()
-      this.#former = [...this.#former, ...(this.#planned === null ? [] : [this.#planned])].filter(
+      this.#failures = this.metrics.failures
+      this.#runner?.releaseSource()
+      this.#former = [...this.#former, ...(this.#runner === null ? [] : [this.#runner])].filter(
         ({ holdsThread }) => holdsThread,
       )
       this.#plan = present
-      this.#planned = present === null ? null : this.#carryOut(present)
+      this.#runner = present === null ? null : this.#makeRunner(present)
     }
     this.#noteLeader()
-    this.#planned?.tick()
-    this.#timer = clock.setTimer(present === null ? IDLE_MS : LOOK_MS, this.#look)
+    this.#runner?.tick()
+    this.#timer = clock.setTimer(present === null ? IDLE_MS : POLL_MS, this.#poll)
   }
 
   #noteLeader(): void {
@@ -94,31 +94,31 @@ export class BackupSchedule {
   stop(done: () => void): void {
     this.#noteLeader()
     this.#isStopped = true
-    this.#planned?.letGo()
+    this.#runner?.releaseSource()
     this.#timer?.cancel()
-    if (this.#ledLast && this.#planned !== null) this.#planned.flush(done)
+    if (this.#ledLast && this.#runner !== null) this.#runner.flush(done)
     else done()
   }
 
   /** R9: the archive allows the log to be compacted up to here. */
   get freeIndex(): number {
-    return this.#planned?.freeIndex ?? Number.POSITIVE_INFINITY
+    return this.#runner?.freeIndex ?? Number.POSITIVE_INFINITY
   }
 
   /** A normal exit of the process would wait for a destination, possibly forever. */
   get isHanging(): boolean {
-    return [...this.#former, this.#planned].some((planned) => planned?.isHanging === true)
+    return [...this.#former, this.#runner].some((runner) => runner?.isHanging === true)
   }
 
-  get figures(): BackupFigures {
-    const figures = this.#planned?.figures ?? NO_BACKUPS
-    return { ...figures, failures: this.#failures + figures.failures }
+  get metrics(): BackupMetrics {
+    const metrics = this.#runner?.metrics ?? NO_BACKUPS
+    return { ...metrics, failures: this.#failures + metrics.failures }
   }
 
-  #carryOut(plan: BackupPlan): PlannedBackups {
+  #makeRunner(plan: BackupPlan): BackupPlanRunner {
     const { group, clusterId, clock, random, logger, log, sources } = this.#options
     const { wallTime } = group.state
-    return new PlannedBackups({
+    return new BackupPlanRunner({
       clusterId,
       clock,
       random,
@@ -151,7 +151,7 @@ export class BackupSchedule {
   }
 
   /** A destination on the data disk may fill it, except for the space that the node itself may need. */
-  #hasRoom({ folder, place }: BackupPlan, done: Callback): void {
+  #hasRoom({ folder, destination }: BackupPlan, done: Callback): void {
     const { disk, folder: dataFolder, lowSpaceBytes } = this.#options
     const reserveBytes = RESERVES * lowSpaceBytes
     if (folder === null) return done(null)
@@ -161,7 +161,7 @@ export class BackupSchedule {
       disk.space(dataFolder, (failure, here) => {
         const isSame =
           failure === null && here.totalBytes === there.totalBytes && here.freeBytes < 2 * reserveBytes
-        const what = `${place} is on the disk of the data folder, which needs the last ${reserveBytes} bytes itself`
+        const what = `${destination} is on the disk of the data folder, which needs the last ${reserveBytes} bytes itself`
         done(isSame ? codedError('ENOSPC', what) : null)
       })
     })

@@ -3,19 +3,19 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { crc32 } from '../lib/crc32.ts'
 import type { Logger } from '../lib/logger.ts'
-import { pieceName } from '../storage/backup/log-format.ts'
-import { tableObject } from '../storage/backup/names.ts'
+import { archiveSegmentName } from '../storage/backup/archive-format.ts'
+import { sstableObjectName } from '../storage/backup/names.ts'
 import { SimClock, SimTime } from '../testing/sim/clock.ts'
 import { SimWorld } from '../testing/sim/world.ts'
 import { MemoryTarget } from '../testing/storage/memory-target.ts'
-import { hasTurn, PlacePatrol, ROUND_MS } from './scrub.ts'
+import { BackupScrubber, isScrubDue, ROUND_MS } from './scrub.ts'
 
 const TABLES = 20
 
 class Fixture {
   readonly world = new SimWorld(1)
   readonly target: MemoryTarget
-  readonly patrol: PlacePatrol
+  readonly scrubber: BackupScrubber
   readonly names: readonly string[]
   readonly told: string[] = []
   isLeading = true
@@ -26,15 +26,15 @@ class Fixture {
     const note = (_: string, fields?: object): void => void this.told.push(JSON.stringify(fields))
     const logger = { error: note, warn: note, info: note, debug: note } as unknown as Logger
     this.target = new MemoryTarget((fn) => this.world.schedule(1, 'place', fn))
-    this.patrol = new PlacePatrol({
+    this.scrubber = new BackupScrubber({
       clock: new SimClock(process, new SimTime(this.world)),
       logger,
       leads: () => this.isLeading,
-      place: (done) => done(null, this.target),
+      destination: (done) => done(null, this.target),
     })
     this.names = Array.from({ length: TABLES }, (_, i) => {
       const bytes = Buffer.alloc(1_000, i)
-      const name = tableObject({ name: `t${i}.tbl`, crc: crc32(bytes) })
+      const name = sstableObjectName({ name: `t${i}.tbl`, crc: crc32(bytes) })
       this.target.objects.set(name, bytes)
       return name
     })
@@ -44,7 +44,7 @@ class Fixture {
   /** Simulates another backup, `laterMs` later. */
   backup(laterMs: number): void {
     this.nowMs += laterMs
-    this.patrol.tick(this.nowMs)
+    this.scrubber.tick(this.nowMs)
     this.world.runFor(60_000)
   }
 
@@ -58,7 +58,7 @@ test('every name has its turn once a round, however the round is cut', () => {
     let turns = 0
     for (let part = 0; part < 7; part++) {
       const sinceMs = 12_345 + (part * ROUND_MS) / 7
-      if (hasTurn(`tables/${i}`, sinceMs, sinceMs + ROUND_MS / 7)) turns++
+      if (isScrubDue(`tables/${i}`, sinceMs, sinceMs + ROUND_MS / 7)) turns++
     }
     assert.equal(turns, 1)
   }
@@ -70,29 +70,29 @@ test('damaged tables are found within a round, told once, and forgotten when the
   const bytes = fixture.target.objects.get(whole) as Buffer
   for (const name of fixture.names) fixture.damage(name)
   fixture.backup(ROUND_MS / 2)
-  const found = fixture.patrol.damaged.size
+  const found = fixture.scrubber.damaged.size
   assert.ok(found > 0 && found < TABLES, `${found} in half a round`)
-  assert.equal(fixture.patrol.wantsBackup, true)
+  assert.equal(fixture.scrubber.wantsBackup, true)
   fixture.backup(ROUND_MS / 2)
-  assert.deepEqual([...fixture.patrol.damaged].sort(), [...fixture.names].sort())
+  assert.deepEqual([...fixture.scrubber.damaged].sort(), [...fixture.names].sort())
   assert.equal(fixture.told.length, TABLES)
   assert.match(fixture.told.join(), /"file":"\/backups\/tables\/t0-\w{8}\.tbl","what":/)
   fixture.target.objects.set(whole, bytes)
   fixture.target.objects.delete(gone)
-  fixture.patrol.wantsBackup = false
+  fixture.scrubber.wantsBackup = false
   fixture.backup(1_000)
-  assert.equal(fixture.patrol.damaged.size, TABLES - 2)
-  assert.equal(fixture.patrol.wantsBackup, false, 'nothing new')
+  assert.equal(fixture.scrubber.damaged.size, TABLES - 2)
+  assert.equal(fixture.scrubber.wantsBackup, false, 'nothing new')
   assert.equal(fixture.told.length, TABLES)
 })
 
 test('a piece of log that the disk cannot read is damaged, and hides nothing behind it', () => {
   const fixture = new Fixture()
-  const pieces = [1, 10].map((first) => pieceName('0123456789abcdef', first, first + 8))
+  const pieces = [1, 10].map((first) => archiveSegmentName('0123456789abcdef', first, first + 8))
   for (const name of pieces) fixture.target.objects.set(name, Buffer.alloc(1_000))
   fixture.target.unreadable.add(pieces[0] as string)
   fixture.backup(ROUND_MS)
-  assert.deepEqual([...fixture.patrol.damaged], pieces)
+  assert.deepEqual([...fixture.scrubber.damaged], pieces)
   assert.match(fixture.told.join(), /EIO/)
 })
 
@@ -104,8 +104,8 @@ test('a place that fails is read when it works again, and nobody reads who does 
   fixture.target.failure = null
   fixture.isLeading = false
   fixture.backup(1_000)
-  assert.equal(fixture.patrol.damaged.size, 0)
+  assert.equal(fixture.scrubber.damaged.size, 0)
   fixture.isLeading = true
   fixture.backup(1_000)
-  assert.equal(fixture.patrol.damaged.size, TABLES)
+  assert.equal(fixture.scrubber.damaged.size, TABLES)
 })

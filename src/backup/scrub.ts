@@ -7,14 +7,14 @@ import type { Clock } from '../lib/clock.ts'
 import { errorCode } from '../lib/coded-error.ts'
 import { crc32 } from '../lib/crc32.ts'
 import type { Logger } from '../lib/logger.ts'
-import { checkStoredTable } from '../storage/backup/check-table.ts'
-import { parsePieceName } from '../storage/backup/log-format.ts'
-import { verifyPiece } from '../storage/backup/log-verify.ts'
-import { TABLES, tableCrc } from '../storage/backup/names.ts'
-import { type BackupTarget, pathIn, type ReadablePlace, type StoredObject } from '../storage/backup/types.ts'
+import { parseArchiveSegmentName } from '../storage/backup/archive-format.ts'
+import { verifyArchiveSegment } from '../storage/backup/archive-verify.ts'
+import { SSTABLES_PREFIX, sstableCrc } from '../storage/backup/names.ts'
+import { type BackupTarget, pathIn, type ReadableTarget, type StoredObject } from '../storage/backup/types.ts'
+import { verifyStoredSSTable } from '../storage/backup/verify-sstable.ts'
 import type { OnDamage } from '../storage/damage.ts'
 import type { Callback } from '../storage/disk.ts'
-import { inTurn } from '../storage/steps.ts'
+import { eachInSeries } from '../storage/steps.ts'
 import { notLeading } from './leader-destination.ts'
 
 /** Each object is verified once in this period. */
@@ -22,15 +22,15 @@ export const ROUND_MS = 7 * 24 * 60 * 60 * 1000
 /** The pause before each read of up to 1 MiB. */
 const PAUSE_MS = 200
 
-export interface PlacePatrolOptions {
+export interface BackupScrubberOptions {
   readonly clock: Clock
   readonly logger: Logger
   readonly leads: () => boolean
-  readonly place: (done: Callback<BackupTarget>) => void
+  readonly destination: (done: Callback<BackupTarget>) => void
 }
 
-export class PlacePatrol {
-  readonly #options: PlacePatrolOptions
+export class BackupScrubber {
+  readonly #options: BackupScrubberOptions
   /** Names of the objects that are damaged. */
   readonly damaged = new Set<string>()
   /** The last pass found newly damaged SSTables, which the newest backup may need. */
@@ -38,77 +38,77 @@ export class PlacePatrol {
   #hasFoundTable = false
   #isBusy = false
   /** The log time of the newest backup at the last pass; null before the first pass as leader. */
-  #lookedMs: number | null = null
+  #lastBackupMs: number | null = null
   /** All objects that were due before this time have been read. */
   #readMs = 0
 
-  constructor(options: PlacePatrolOptions) {
+  constructor(options: BackupScrubberOptions) {
     this.#options = options
   }
 
-  beginReign(): void {
-    this.#lookedMs = null
+  onLeadership(): void {
+    this.#lastBackupMs = null
     this.damaged.clear()
     this.wantsBackup = false
   }
 
   /** `newestMs` is the log time at which the newest backup started. */
   tick(newestMs: number): void {
-    if (this.#isBusy || newestMs === this.#lookedMs) return
-    if (this.#lookedMs === null) this.#readMs = newestMs
-    this.#lookedMs = newestMs
+    if (this.#isBusy || newestMs === this.#lastBackupMs) return
+    if (this.#lastBackupMs === null) this.#readMs = newestMs
+    this.#lastBackupMs = newestMs
     this.#isBusy = true
     this.#hasFoundTable = false
     const sinceMs = this.#readMs
-    this.#options.place((error, place) => {
+    this.#options.destination((error, destination) => {
       const end = (failure: Error | null): void => {
         this.#isBusy = false
         this.wantsBackup ||= this.#hasFoundTable
         // The backup job reports problems with the destination as a whole.
         if (failure === null) this.#readMs = newestMs
       }
-      if (error === null) this.#read(place, (name) => hasTurn(name, sinceMs, newestMs), end)
+      if (error === null) this.#read(destination, (name) => isScrubDue(name, sinceMs, newestMs), end)
       else end(error)
     })
   }
 
-  #read(place: BackupTarget, isWanted: (name: string) => boolean, done: Callback): void {
-    place.list(TABLES, (error, tables) => {
+  #read(destination: BackupTarget, isWanted: (name: string) => boolean, done: Callback): void {
+    destination.list(SSTABLES_PREFIX, (error, tables) => {
       if (error !== null) return done(error)
-      place.list('log/', (failure, pieces) => {
+      destination.list('log/', (failure, segments) => {
         if (failure !== null) return done(failure)
-        const objects = [...tables, ...pieces]
+        const objects = [...tables, ...segments]
         const present = new Set(objects.map(({ name }) => name))
         for (const name of this.damaged) if (!present.has(name)) this.damaged.delete(name)
         const wanted = objects.filter(({ name }) => isWanted(name) || this.damaged.has(name))
-        inTurn(wanted, (object, next) => this.#check(place, object, next), done)
+        eachInSeries(wanted, (object, next) => this.#check(destination, object, next), done)
       })
     })
   }
 
-  #check(place: BackupTarget, object: StoredObject, done: Callback): void {
+  #check(destination: BackupTarget, object: StoredObject, done: Callback): void {
     const { clock, logger, leads } = this.#options
     const { name } = object
-    const file = pathIn(place, name)
+    const file = pathIn(destination, name)
     let found = ''
     /** Another process may remove it meanwhile. */
     let isGone = false
     const onDamage: OnDamage = (_, offset, what) => {
       found ||= `${what} at offset ${offset}`
     }
-    const slow: ReadablePlace = {
-      place: place.place,
+    const slow: ReadableTarget = {
+      place: destination.place,
       read: (_, offset, length, answer) =>
         void clock.setTimer(PAUSE_MS, () => {
           const none = Buffer.alloc(0)
           if (!leads()) return answer(notLeading(), none)
-          place.read(name, offset, length, (error, bytes) => {
+          destination.read(name, offset, length, (error, bytes) => {
             isGone ||= errorCode(error) === 'ENOENT'
             answer(error, bytes)
           })
         }),
     }
-    const crc = tableCrc(name)
+    const crc = sstableCrc(name)
     const end = (error: Error | null): void => {
       if (error !== null && !isGone) return done(error)
       if (found === '' || isGone) this.damaged.delete(name)
@@ -119,17 +119,17 @@ export class PlacePatrol {
       }
       done(null)
     }
-    const piece = parsePieceName(name)
+    const segment = parseArchiveSegmentName(name)
     if (crc !== null) {
-      checkStoredTable(slow, { ...object, path: file, crc, onRead: () => {} }, onDamage, end)
-    } else if (piece !== null) verifyPiece(slow, { ...object, ...piece }, onDamage, end)
+      verifyStoredSSTable(slow, { ...object, path: file, crc, onRead: () => {} }, onDamage, end)
+    } else if (segment !== null) verifyArchiveSegment(slow, { ...object, ...segment }, onDamage, end)
     else done(null)
   }
 }
 
 /** A hash of the name fixes its time in each round, so successive leaders need no shared state. */
-export function hasTurn(name: string, sinceMs: number, untilMs: number): boolean {
-  const turnMs = (crc32(Buffer.from(name)) / 2 ** 32) * ROUND_MS
-  const rounds = (atMs: number): number => Math.floor((atMs - turnMs) / ROUND_MS)
+export function isScrubDue(name: string, sinceMs: number, untilMs: number): boolean {
+  const offsetMs = (crc32(Buffer.from(name)) / 2 ** 32) * ROUND_MS
+  const rounds = (atMs: number): number => Math.floor((atMs - offsetMs) / ROUND_MS)
   return rounds(untilMs) > rounds(sinceMs)
 }

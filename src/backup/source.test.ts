@@ -7,8 +7,8 @@ import { errorCode } from '../lib/coded-error.ts'
 import { type Entry, entryChecksum } from '../protocol/entry.ts'
 import { limits } from '../protocol/limits.ts'
 import type { BackupSource } from '../storage/backup/types.ts'
-import { CorruptError } from '../storage/store/errors.ts'
-import { decodeManifest, manifestTables } from '../storage/store/manifest.ts'
+import { CorruptError } from '../storage/lsm/errors.ts'
+import { decodeManifest, manifestSSTables } from '../storage/lsm/manifest.ts'
 import { command } from '../testing/node-sim/commands.ts'
 import { addressOf, LOW_SPACE_BYTES, type Machine } from '../testing/node-sim/machine.ts'
 import { optionsOf, SmallCluster } from '../testing/node-sim/small-cluster.ts'
@@ -44,7 +44,7 @@ function read(
 /** Copies everything in chunks of odd sizes, and releases the source. */
 function contentOf(cluster: SmallCluster, machine: Machine, source: BackupSource): BackupContent {
   const tables = new Map<string, Buffer>()
-  for (const { name, size } of manifestTables(decodeManifest(source.manifest))) {
+  for (const { name, size } of manifestSSTables(decodeManifest(source.manifest))) {
     const pieces: Buffer[] = []
     for (let at = 0; at < size; ) {
       const piece = read(cluster, machine, source, name, at, 3_333)
@@ -182,7 +182,7 @@ test('damage is named by file and offset, and what a backup does not hold is not
   const { leader } = cluster
   cluster.run(leader, ['set', 'k', 'v'.repeat(10_000)])
   const source = open(cluster, leader)
-  const [table] = manifestTables(decodeManifest(source.manifest))
+  const [table] = manifestSSTables(decodeManifest(source.manifest))
   const { name, size } = must(table, 'table')
   leader.sim.disk.flipBit(`/data/store/${name}`, 5_000)
   const failure = read(cluster, leader, source, name)
@@ -209,7 +209,7 @@ test('R6: backups end when disk space becomes short; one that is begun then goes
   const { leader } = cluster
   cluster.run(leader, ['set', 'k', 'v'])
   const source = open(cluster, leader)
-  const [table] = manifestTables(decodeManifest(source.manifest))
+  const [table] = manifestSSTables(decodeManifest(source.manifest))
   const { name } = must(table, 'table')
   const { disk } = leader.sim
   disk.setCapacity(disk.usedBytes() + LOW_SPACE_BYTES / 2)

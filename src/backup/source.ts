@@ -4,35 +4,35 @@
  * ends. Any member can serve one.
  */
 
-import type { Backups, ExecuteOptions } from '../api/execute.ts'
+import type { BackupApi, ExecuteOptions } from '../api/execute.ts'
 import type { Checkpoint, Group } from '../api/group.ts'
-import { stateFigures } from '../engine/state-figures.ts'
+import { summarizeState } from '../engine/state-summary.ts'
 import type { Clock } from '../lib/clock.ts'
 import { codedError } from '../lib/coded-error.ts'
 import { type ErrorCode, errorMeaning } from '../protocol/errors.ts'
 import { limits } from '../protocol/limits.ts'
-import type { BackupHead, BackupSource } from '../storage/backup/types.ts'
+import type { BackupHeader, BackupSource } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
-import { GoneError } from '../storage/store/errors.ts'
-import type { StoreSnapshot } from '../storage/store/types.ts'
-import { ReadPace } from './read-throttle.ts'
+import { SnapshotGoneError } from '../storage/lsm/errors.ts'
+import type { StoreSnapshot } from '../storage/lsm/types.ts'
+import { ReadThrottle } from './read-throttle.ts'
 
 export interface BackupSourcesOptions {
   readonly clock: Clock
   readonly group: Group
   /** This node and its cluster, for the backup's header. */
-  readonly origin: () => Pick<BackupHead, 'clusterId' | 'node' | 'version'>
+  readonly origin: () => Pick<BackupHeader, 'clusterId' | 'node' | 'version'>
 }
 
-export class BackupSources implements Backups {
+export class BackupSources implements BackupApi {
   readonly #options: BackupSourcesOptions
-  readonly #pace: ReadPace
+  readonly #throttle: ReadThrottle
   readonly #held = new Set<HeldSource>()
   #open = 0
 
   constructor(options: BackupSourcesOptions) {
     this.#options = options
-    this.#pace = new ReadPace(options.clock)
+    this.#throttle = new ReadThrottle(options.clock)
   }
 
   /** The number of open sources. */
@@ -58,16 +58,16 @@ export class BackupSources implements Backups {
   }
 
   /** Disk space is short (R6), so backups must release their files. They fail, but a new one may succeed. */
-  letGo(): void {
+  releaseAll(): void {
     for (const source of [...this.#held]) source.end(codedError('GONE', 'the node is short of disk space'))
   }
 
   #hold({ snapshot, engineState, lastChecksum, read }: Checkpoint): BackupSource {
     const { index, term } = snapshot
     const held = new HeldSource({
-      head: { ...this.#options.origin(), index, term, lastChecksum, ...stateFigures(engineState) },
+      head: { ...this.#options.origin(), index, term, lastChecksum, ...summarizeState(engineState) },
       snapshot,
-      pace: this.#pace,
+      pace: this.#throttle,
       read,
       onRelease: () => {
         this.#held.delete(held)
@@ -80,15 +80,15 @@ export class BackupSources implements Backups {
 }
 
 interface HeldOptions {
-  readonly head: BackupHead
+  readonly head: BackupHeader
   readonly snapshot: StoreSnapshot
-  readonly pace: ReadPace
+  readonly pace: ReadThrottle
   readonly read: BackupSource['read']
   readonly onRelease: () => void
 }
 
 class HeldSource implements BackupSource {
-  readonly head: BackupHead
+  readonly head: BackupHeader
   readonly manifest: Buffer
   readonly #options: HeldOptions
   readonly #tables: ReadonlySet<string>
@@ -116,7 +116,7 @@ class HeldSource implements BackupSource {
   }
 
   release(): void {
-    this.end(new GoneError())
+    this.end(new SnapshotGoneError())
   }
 
   /** Later reads fail with `reason`. */

@@ -5,9 +5,9 @@ import { type Command, InvalidArgumentError, Option } from 'commander'
 import { hostName, nodeName } from '../server/config-values.ts'
 import { CA_NAME, pathsOf } from './cert/paths.ts'
 import { CliError, exitCodes, narrate, printResult } from './exit.ts'
-import { wholeNumber, withExamples, withJson } from './verb.ts'
+import { wholeNumber, withExamples, withJson } from './subcommand.ts'
 
-const DEFAULT_FOLDER = './kvorum-certs'
+const DEFAULT_DIRECTORY = './kvorum-certs'
 const CA_DAYS = 3_650
 const CERTIFICATE_DAYS = 365
 const DAYS_MAX = 36_500
@@ -48,7 +48,7 @@ export function addCertCommands(program: Command): void {
     .action((name: string, options: Options) => makeClient(name, options))
   withJson(cert.command('revoke [names...]'), 'crl, the path of the list')
     .description('Take back every certificate of these names; without names, write the list as it is.')
-    .option('--out <DIR>', 'Folder of the authority and of what it signs.', DEFAULT_FOLDER)
+    .option('--out <DIR>', 'Folder of the authority and of what it signs.', DEFAULT_DIRECTORY)
     .action((names: readonly string[], options: Options) => revokeNames(names, options))
 }
 
@@ -64,14 +64,14 @@ async function revokeNames(names: readonly string[], options: Pick<Options, 'out
 
 function common(command: Command, days: number): Command {
   return withJson(command, 'the paths of what was written')
-    .option('--out <DIR>', 'Folder of the authority and of what it signs.', DEFAULT_FOLDER)
+    .option('--out <DIR>', 'Folder of the authority and of what it signs.', DEFAULT_DIRECTORY)
     .addOption(
       new Option('--days <COUNT>', 'How long it is valid.').argParser(wholeNumber(1, DAYS_MAX)).default(days),
     )
 }
 
 async function makeCa(options: Options): Promise<void> {
-  const { makeAuthority } = await import('./cert/files.ts')
+  const { createCa: makeAuthority } = await import('./cert/files.ts')
   const made = makeAuthority(options.out, options.days)
   printResult(
     { cert: made.cert, key: made.key },
@@ -86,8 +86,8 @@ async function makeNode(name: string, options: Options): Promise<void> {
   const renew = options.renew === true
   const given = options.host ?? []
   const hosts = renew && given.length === 0 ? [] : unique([name, ...given, ...OWN_HOSTS, hostname()])
-  const made = makeCertificate({ ...wanted(options), use: 'node', name, hosts, renew })
-  if (renew) return sayRenewed(made.cert)
+  const made = makeCertificate({ ...certificateSpec(options), use: 'node', name, hosts, renew })
+  if (renew) return printRenewed(made.cert)
   const ca = pathsOf(options.out, CA_NAME).cert
   printResult(
     { cert: made.cert, key: made.key, ca, hosts },
@@ -100,19 +100,19 @@ async function makeClient(name: string, options: Options): Promise<void> {
   requireName(name)
   const { makeCertificate } = await import('./cert/files.ts')
   const renew = options.renew === true
-  const made = makeCertificate({ ...wanted(options), use: 'client', name, hosts: [], renew })
-  if (renew) return sayRenewed(made.cert)
+  const made = makeCertificate({ ...certificateSpec(options), use: 'client', name, hosts: [], renew })
+  if (renew) return printRenewed(made.cert)
   const ca = pathsOf(options.out, CA_NAME).cert
   printResult({ cert: made.cert, key: made.key, ca }, `Made ${made.cert} and ${made.key}.`)
   narrate(`Next: redis-cli --tls --cacert ${ca} --cert ${made.cert} --key ${made.key}`)
 }
 
-function sayRenewed(path: string): void {
+function printRenewed(path: string): void {
   printResult({ cert: path, renewed: true }, `Renewed ${path}.`)
   narrate('Next: kill -HUP the node that uses it; its connections stay.')
 }
 
-function wanted(options: Options): { folder: string; days: number } {
+function certificateSpec(options: Options): { folder: string; days: number } {
   return { folder: options.out, days: options.days }
 }
 
@@ -121,7 +121,7 @@ function flagsOf(made: { cert: string; key: string }, ca: string): string {
 }
 
 function outOption(options: Options): string {
-  return options.out === DEFAULT_FOLDER ? '' : ` --out ${options.out}`
+  return options.out === DEFAULT_DIRECTORY ? '' : ` --out ${options.out}`
 }
 
 function unique(hosts: readonly string[]): string[] {
@@ -135,12 +135,12 @@ function requireName(name: string): void {
 
 function hostList(text: string): readonly string[] {
   const hosts = text.split(',').map((host) => host.trim().replace(/^\[|\]$/g, ''))
-  const wrong = hosts.find((host) => host === '' || (!isPattern(host) && hostName.parse(host) === undefined))
+  const wrong = hosts.find((host) => host === '' || (!isWildcard(host) && hostName.parse(host) === undefined))
   if (wrong !== undefined) throw new InvalidArgumentError(`wanted ${hostName.wanted}, got '${wrong}'`)
   return hosts
 }
 
 /** A wildcard such as '*.db.example.com' matches all names one level below that domain. */
-function isPattern(host: string): boolean {
+function isWildcard(host: string): boolean {
   return host.startsWith('*.') && hostName.parse(host.slice(2)) !== undefined
 }

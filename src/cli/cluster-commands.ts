@@ -1,17 +1,23 @@
 /** Definitions of the `kvorum cluster` subcommands. The implementations are in cluster/. */
 import { type Command, Option } from 'commander'
-import { cleanCluster, killOne, removeEmptyFolder, showStatus, stopCluster } from './cluster/commands.ts'
+import { cleanCluster, killOne, removeEmptyDirectory, showStatus, stopCluster } from './cluster/commands.ts'
 import { runInForeground } from './cluster/foreground.ts'
 import { launchCluster } from './cluster/launch.ts'
-import { compatInline, DEFAULT_FOLDER, findNode, type LayoutWishes, requireLayout } from './cluster/layout.ts'
+import {
+  compatInline,
+  DEFAULT_CLUSTER_DIRECTORY,
+  findNode,
+  type LayoutOptions,
+  requireLayout,
+} from './cluster/layout.ts'
 import { withLock } from './cluster/lock.ts'
 import { showLogs } from './cluster/logs.ts'
 import { narrate } from './exit.ts'
-import { PORT_MAX, wholeNumber, withExamples, withJson } from './verb.ts'
+import { PORT_MAX, wholeNumber, withExamples, withJson } from './subcommand.ts'
 
 const NODES_MAX = 9
 
-interface StartOptions extends LayoutWishes {
+interface StartOptions extends LayoutOptions {
   readonly data: string
   readonly foreground?: boolean
 }
@@ -29,40 +35,40 @@ export function addClusterCommands(program: Command): void {
   addStart(cluster)
   addRestart(cluster)
   withJson(
-    verb(cluster, 'stop', 'Stop all nodes; their data is kept.'),
+    subcommand(cluster, 'stop', 'Stop all nodes; their data is kept.'),
     'the nodes that were stopped',
   ).action(({ data }) => withLock(data, () => stopCluster(data)))
-  verb(cluster, 'status', 'One line per node with its live role; exit status 7 without a leader.')
+  subcommand(cluster, 'status', 'One line per node with its live role; exit status 7 without a leader.')
     .option('--json', 'Print JSON.')
     .action(({ data, json }) => showStatus(data, json === true))
   addLogs(cluster)
-  withJson(verb(cluster, 'kill <node>', 'kill -9 a node: node2, or 2.'), 'killed and pid').action(
+  withJson(subcommand(cluster, 'kill <node>', 'kill -9 a node: node2, or 2.'), 'killed and pid').action(
     (node, { data }) => killOne(data, node),
   )
   withJson(
-    verb(cluster, 'clean', 'Remove the data of a stopped cluster.'),
+    subcommand(cluster, 'clean', 'Remove the data of a stopped cluster.'),
     'the folder, and the nodes that were removed',
   )
     .option('-y, --yes', 'Do not ask.')
     .action(async ({ data, yes }) => {
       await withLock(data, () => cleanCluster(data, yes === true))
-      removeEmptyFolder(data)
+      removeEmptyDirectory(data)
     })
 }
 
-function verb(cluster: Command, name: string, description: string): Command {
+function subcommand(cluster: Command, name: string, description: string): Command {
   return cluster
     .command(name)
     .description(description)
-    .option('--data <DIR>', 'Folder of the cluster.', DEFAULT_FOLDER)
+    .option('--data <DIR>', 'Folder of the cluster.', DEFAULT_CLUSTER_DIRECTORY)
 }
 
 function addStart(cluster: Command): void {
-  const start = verb(cluster, 'start', 'Start what is down of the cluster; make it when there is none.')
+  const start = subcommand(cluster, 'start', 'Start what is down of the cluster; make it when there is none.')
   withLaunchOptions(start)
     .option('--foreground', 'Stay, and stop the nodes on Ctrl-C; not beside nodes that run already.')
     .action(async (nodeArguments: string[], _options: StartOptions, command: Command) => {
-      const options: StartOptions = wishesOf(command)
+      const options: StartOptions = startOptionsOf(command)
       const launch = () => withLock(options.data, () => launchCluster(options.data, options, nodeArguments))
       if (options.foreground === true) await runInForeground(options.data, launch)
       else await launch()
@@ -77,10 +83,10 @@ function addStart(cluster: Command): void {
 }
 
 function addRestart(cluster: Command): void {
-  const restart = verb(cluster, 'restart', 'Stop all nodes, then start them.')
+  const restart = subcommand(cluster, 'restart', 'Stop all nodes, then start them.')
   withLaunchOptions(restart).action(
     async (nodeArguments: string[], _options: StartOptions, command: Command) => {
-      const options: StartOptions = wishesOf(command)
+      const options: StartOptions = startOptionsOf(command)
       await withLock(options.data, async () => {
         // With --json, only the result of the start is printed.
         await stopCluster(options.data, (_json, line) => narrate(line))
@@ -91,7 +97,7 @@ function addRestart(cluster: Command): void {
 }
 
 /** --tls is also a global option, so it is parsed as one. */
-function wishesOf(command: Command): StartOptions {
+function startOptionsOf(command: Command): StartOptions {
   return command.optsWithGlobals()
 }
 
@@ -120,12 +126,16 @@ function withLaunchOptions(command: Command): Command {
 }
 
 function addLogs(cluster: Command): void {
-  const logs = verb(cluster, 'logs [node]', 'The last log lines of one node, or of all in order of time.')
+  const logs = subcommand(
+    cluster,
+    'logs [node]',
+    'The last log lines of one node, or of all in order of time.',
+  )
     .option('-f, --follow', 'Go on with what is logged from now on.')
     .addOption(new Option('--lines <COUNT>', 'Lines to begin with.').argParser(wholeNumber(0)).default(50))
-    .action(async (wanted, { data, follow, lines }) => {
+    .action(async (nodeName, { data, follow, lines }) => {
       const layout = requireLayout(data)
-      const nodes = wanted === undefined ? layout.nodes : [findNode(layout, wanted)]
+      const nodes = nodeName === undefined ? layout.nodes : [findNode(layout, nodeName)]
       await showLogs(layout, { nodes, lines, follow: follow === true })
     })
   withExamples(withJson(logs, 'one record a line'), ['kvorum cluster logs', 'kvorum cluster logs 2 --follow'])

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Reply, ReplyParser } from '../client/reply.ts'
-import { RespClient } from '../testing/clients/resp-client.ts'
-import { openFixture } from '../testing/frontends/door-fixture.ts'
+import { RespTestClient } from '../testing/clients/resp-client.ts'
+import { openFixture } from '../testing/frontends/frontend-fixture.ts'
 import { findRedisServer, startRedisServer } from '../testing/redis-server.ts'
 
 /** Indexes among a command's ten fields. Tips are ignored, and subcommands are queried separately by name. */
@@ -20,7 +20,7 @@ test('COMMAND tells the facts of each command as redis-server does', async (t) =
   if (path === null && process.env.CI === undefined) return t.skip('redis-server is not installed')
   const redis = await startRedisServer(path ?? '')
   const fixture = await openFixture()
-  const ours = await RespClient.connect(fixture.doors.redisPort)
+  const ours = await RespTestClient.connect(fixture.doors.redisPort)
   try {
     for (const client of [ours, redis.client]) await client.command('HELLO', '3')
     const names = parse(await ours.command('COMMAND', 'LIST')) as string[]
@@ -43,7 +43,7 @@ test('COMMAND tells the facts of each command as redis-server does', async (t) =
 })
 
 /** The command's metadata as one line, or null if the server has no such command. */
-async function factsOf(client: RespClient, name: string): Promise<string | null> {
+async function factsOf(client: RespTestClient, name: string): Promise<string | null> {
   const [facts] = parse(await client.command('COMMAND', 'INFO', name)) as [unknown[] | null]
   if (facts === null) return null
   const isEmpty = JSON.stringify(facts[SUBCOMMANDS]) === '{"set":[]}'

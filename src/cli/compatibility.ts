@@ -3,7 +3,7 @@ import { commandTable as remote } from '../engine/commands/command-table.ts'
 import { localCommands } from '../frontends/registry/local-commands.ts'
 import { refusedCommands } from '../frontends/registry/redis-commands.ts'
 import { type ConfigParameter, configParameters } from '../frontends/settings/config-parameters.ts'
-import { shownSyntax } from '../protocol/command-syntax.ts'
+import { displaySyntax } from '../protocol/command-syntax.ts'
 import type { CommandSpec } from '../protocol/commands.ts'
 import { code, table } from './markdown.ts'
 
@@ -52,7 +52,7 @@ function commandRows(specs: readonly CommandSpec[]): string {
   return table(
     ['Command', 'Differs from Redis'],
     specs.map(({ name, syntax, note }) => [
-      code(`${shownName(name)} ${shownSyntax(syntax)}`.trimEnd()),
+      code(`${shownName(name)} ${displaySyntax(syntax)}`.trimEnd()),
       note,
     ]),
   )

@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { encodeIdentity, FORMAT_VERSION, IDENTITY } from '../storage/data-folder.ts'
+import { encodeIdentity, FORMAT_VERSION, IDENTITY } from '../storage/data-directory.ts'
 import { type CliResult, runCli } from './testing/run-cli.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kvorum-check-'))

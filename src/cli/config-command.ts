@@ -2,11 +2,11 @@
 import type { Command } from 'commander'
 import { examineConfig, type ResolvedConfig } from '../server/config.ts'
 import { fileKey, settingRows } from '../server/config-settings.ts'
-import { namedByFolder } from '../server/folder-node.ts'
+import { withStoredNodeId } from '../server/stored-node-id.ts'
 import { CliError, exitCodes, note, print } from './exit.ts'
 import { addSettingOptions, flagsOf, sourcesOf } from './start-command.ts'
+import { withExamples } from './subcommand.ts'
 import { formatTable } from './table.ts'
-import { withExamples } from './verb.ts'
 
 interface Row {
   readonly value: unknown
@@ -34,7 +34,7 @@ async function checkConfig(
   isJson: boolean,
 ): Promise<void> {
   const { resolved: given, problems } = examineConfig(sourcesOf(flagsOf(options)))
-  const resolved = given === null ? null : namedByFolder(given)
+  const resolved = given === null ? null : withStoredNodeId(given)
   const { startProblems } = await import('../server/start-checks.ts')
   const start = resolved === null ? { problems: [], warnings: [] } : startProblems(resolved.config)
   const found = {

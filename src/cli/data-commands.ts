@@ -3,9 +3,9 @@ import { type Command, Option } from 'commander'
 import type { Argument, Connection } from '../client/connection.ts'
 import { type Reply, replyText } from '../client/reply.ts'
 import { CliError, exitCodes, printBytes, printResult } from './exit.ts'
-import { bytesJson, speaksJson } from './output/json.ts'
+import { bytesJson, isJsonOutput } from './output/json.ts'
+import { targetOf, wholeNumber, withExamples, withJson } from './subcommand.ts'
 import { connectTarget, type TargetOptions } from './target.ts'
-import { targetOf, wholeNumber, withExamples, withJson } from './verb.ts'
 
 export function addDataCommands(program: Command): void {
   addGet(program)
@@ -19,10 +19,10 @@ function addGet(program: Command): void {
     .description('Print the value of a key; exit status 3 when there is none.')
     .option('-r, --raw', 'Exactly the bytes of the value, without a line end.')
     .action(async (key: string, options: { raw?: boolean }, command: Command) => {
-      const reply = await ask(targetOf(command), 'GET', key)
+      const reply = await sendCommand(targetOf(command), 'GET', key)
       if (reply.kind === 'null') throw new CliError(exitCodes.notFound, `There is no key '${key}'`)
       const value = reply.kind === 'bulk' ? reply.bytes : Buffer.from(replyText(reply) ?? '')
-      if (speaksJson()) printResult({ key, ...bytesJson('value', value) })
+      if (isJsonOutput()) printResult({ key, ...bytesJson('value', value) })
       else printBytes(value, options.raw === true ? '' : '\n')
     })
   withExamples(withJson(get, 'key, and value or value_base64'), [
@@ -49,7 +49,7 @@ function addSet(program: Command): void {
     .option('--xx', 'Only when the key exists.')
     .action(async (key: string, text: string, options: SetOptions, command: Command) => {
       const value = text === '-' ? await readStandardInput() : text
-      const reply = await ask(targetOf(command), 'SET', key, value, ...setArguments(options))
+      const reply = await sendCommand(targetOf(command), 'SET', key, value, ...setArguments(options))
       if (reply.kind !== 'null') return printResult({ key, written: true }, replyText(reply) ?? '')
       const state = options.nx === true ? 'exists already' : 'does not exist'
       throw new CliError(exitCodes.precondition, `Nothing was written: '${key}' ${state}`)
@@ -74,14 +74,14 @@ function addDelete(program: Command): void {
     .command('del <key...>')
     .description('Delete keys; prints how many existed.')
     .action(async (keys: string[], _options: object, command: Command) => {
-      const count = replyText(await ask(targetOf(command), 'DEL', ...keys)) ?? ''
+      const count = replyText(await sendCommand(targetOf(command), 'DEL', ...keys)) ?? ''
       printResult({ deleted: Number(count) }, count)
     })
   withExamples(withJson(del, 'deleted, the number'), ['kvorum del greeting', 'kvorum del a b c'])
 }
 
 /** Runs one command on a new connection. */
-export async function ask(target: TargetOptions, name: string, ...args: Argument[]): Promise<Reply> {
+export async function sendCommand(target: TargetOptions, name: string, ...args: Argument[]): Promise<Reply> {
   return withConnection(target, (connection) => connection.command(name, ...args))
 }
 

@@ -3,12 +3,12 @@
  * Every reply is checked.
  */
 import { Argument, type Command, Option } from 'commander'
+import { type DemoCluster, findDemoCluster, onTemporaryCluster } from './demo/demo-cluster.ts'
 import { runInteractive } from './demo/interactive.ts'
 import { runScenes, scenes } from './demo/scenes.ts'
-import { findStage, onTemporaryCluster, type Stage } from './demo/stage.ts'
 import { tour } from './demo/tour.ts'
 import { CliError, exitCodes, narrate } from './exit.ts'
-import { PORT_MAX, wholeNumber, withExamples, withJson } from './verb.ts'
+import { PORT_MAX, wholeNumber, withExamples, withJson } from './subcommand.ts'
 
 export function addDemoCommand(program: Command): void {
   const demo = program
@@ -45,7 +45,7 @@ interface Address {
 /** The tour kills a node, so it never runs on an existing cluster. */
 async function runDemo(scene: string, { host, port }: Address, chosen: boolean): Promise<void> {
   const hasTour = scene === 'tour' || scene === 'all'
-  const found = scene === 'tour' ? null : await findStage(host, port, chosen)
+  const found = scene === 'tour' ? null : await findDemoCluster(host, port, chosen)
   let failures = 0
   if (found === null || hasTour) {
     const stage = await onTemporaryCluster(async (own, layout) => {
@@ -62,7 +62,7 @@ async function runDemo(scene: string, { host, port }: Address, chosen: boolean):
   if (scene !== 'interactive') narrate('\nDemo complete: every answer was as expected.')
 }
 
-async function perform(stage: Stage, scene: string): Promise<void> {
+async function perform(stage: DemoCluster, scene: string): Promise<void> {
   if (scene === 'interactive') await runInteractive(stage)
   else if (scene !== 'tour') await runScenes(stage, scene)
 }

@@ -4,7 +4,13 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { resolveConfig } from '../server/config.ts'
-import { type Block, blocksOfPage, indentedBlocks, pagePaths, problemOf } from '../testing/docs/blocks.ts'
+import {
+  blocksOfPage,
+  type CodeBlock,
+  indentedBlocks,
+  pagePaths,
+  problemOf,
+} from '../testing/docs/code-blocks.ts'
 import { filesBelow } from '../testing/source-tree.ts'
 import { projectRoot } from './project-root.ts'
 
@@ -15,8 +21,8 @@ const blocks = documents.flatMap((page) => blocksOfPage(root, page))
 const testFiles = filesBelow(root, 'src').filter((path) => path.endsWith('.test.ts'))
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
-const placeOf = ({ page, line }: Block): string => `${page}:${line}`
-const marked = (mark: string): Block[] => blocks.filter(({ marks }) => marks.includes(mark))
+const placeOf = ({ page, line }: CodeBlock): string => `${page}:${line}`
+const marked = (mark: string): CodeBlock[] => blocks.filter(({ marks }) => marks.includes(mark))
 
 describe('blocks of the documents', () => {
   test('have a language, and marks that mean something', () => {

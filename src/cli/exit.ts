@@ -6,7 +6,7 @@ import { ConnectionError } from '../client/connection.ts'
 import { KvorumError } from '../client/link/error.ts'
 import { ReplyError } from '../client/reply.ts'
 import { type ErrorRow, errors } from '../protocol/errors.ts'
-import { speaksJson } from './output/json.ts'
+import { isJsonOutput } from './output/json.ts'
 import { terminalBytes, terminalJson, terminalText } from './output/terminal.ts'
 
 export const exitCodes = {
@@ -111,7 +111,7 @@ function messageOf(error: unknown): string {
 export function printError(error: unknown): void {
   const message = messageOf(error)
   const remedy = error instanceof CliError ? error.remedy : ''
-  if (speaksJson()) {
+  if (isJsonOutput()) {
     const status = exitCodeOf(error)
     const facts = { code: codeOf(error, status), message, remedy: remedy || undefined, exit_status: status }
     return note(terminalJson(JSON.stringify({ error: facts })))
@@ -122,7 +122,7 @@ export function printError(error: unknown): void {
 
 /** Prints one or more lines of data to stdout. */
 export function print(text: string): void {
-  const shown = process.stdout.isTTY ? terminalText(speaksJson() ? terminalJson(text) : text) : text
+  const shown = process.stdout.isTTY ? terminalText(isJsonOutput() ? terminalJson(text) : text) : text
   process.stdout.write(`${shown}\n`)
 }
 
@@ -135,12 +135,12 @@ export function printBytes(bytes: Buffer, end = '\n'): void {
 
 /** Prints a subcommand's result: one line of JSON with --json, otherwise the human-readable lines. */
 export function printResult(json: object, ...lines: readonly string[]): void {
-  for (const line of speaksJson() ? [JSON.stringify(json)] : lines) print(line)
+  for (const line of isJsonOutput() ? [JSON.stringify(json)] : lines) print(line)
 }
 
 /** Prints a human-readable line that is omitted with --json. */
 export function narrate(text: string): void {
-  if (!speaksJson()) print(text)
+  if (!isJsonOutput()) print(text)
 }
 
 /** Prints a diagnostic message to stderr. */

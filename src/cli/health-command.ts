@@ -10,10 +10,10 @@ import { ConfigError, type NodeConfig, resolveConfig } from '../server/config.ts
 import { type PemContent, readPem } from '../server/tls/pem-file.ts'
 import { CliError, exitCodes, printResult } from './exit.ts'
 import { HttpExchange, type TextResponse } from './http-exchange.ts'
-import { withExamples, withJson } from './verb.ts'
+import { withExamples, withJson } from './subcommand.ts'
 
-const LIMIT_MS = 4_000
-const ANSWER_BYTES = 64 * 1024
+const TIMEOUT_MS = 4_000
+const RESPONSE_BYTES_MAX = 64 * 1024
 const REMEDY = 'kvorum health --http-url http://host:port'
 
 const paths = { live: '/livez', ready: '/readyz', leader: '/readyz/leader' } as const
@@ -91,18 +91,18 @@ function tlsOf(config: NodeConfig | null): RequestOptions {
   }
 }
 
-function pemIn(path: string, setting: string, wanted: PemContent = 'certificate'): string {
+function pemIn(path: string, setting: string, content: PemContent = 'certificate'): string {
   try {
     // Skip corrupt CA certificates silently: the node warns about them and uses the rest.
-    return readPem(path, setting, wanted, () => {}).join('')
+    return readPem(path, setting, content, () => {}).join('')
   } catch (error) {
     throw new CliError(exitCodes.usage, (error as Error).message)
   }
 }
 
 async function get(url: URL, tls: RequestOptions): Promise<TextResponse> {
-  const exchange = new HttpExchange(url, { ...tls, timeout: LIMIT_MS })
-  return exchange.text(ANSWER_BYTES).catch((error: Error) => {
+  const exchange = new HttpExchange(url, { ...tls, timeout: TIMEOUT_MS })
+  return exchange.text(RESPONSE_BYTES_MAX).catch((error: Error) => {
     throw new CliError(exitCodes.unreachable, `Cannot ask ${url.origin}: ${error.message}`, REMEDY)
   })
 }

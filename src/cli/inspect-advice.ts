@@ -1,13 +1,13 @@
 /** Operator advice for `kvorum inspect`: what each finding means and which command helps. */
 
-import type { Finding } from '../node/inspect/findings.ts'
-import type { NodeFacts } from '../node/inspect/node-inspection.ts'
+import type { InspectionFinding } from '../node/inspect/findings.ts'
+import type { NodeReport } from '../node/inspect/node-inspection.ts'
 import type { Member } from '../protocol/members.ts'
 import { type LogPosition, positionText } from '../replica/apply-trace.ts'
-import { shellWord } from './shell-word.ts'
+import { shellQuote } from './shell-quote.ts'
 
 /** Returns one clause, without a full stop. */
-export function meaningOf({ kind, part }: Finding, { log, store }: NodeFacts): string {
+export function meaningOf({ kind, part }: InspectionFinding, { log, store }: NodeReport): string {
   if (kind === 'unfinished') return 'no node starts with it before that'
   if (kind === 'newer') return 'a later version of kvorum wrote it, and nothing is lost'
   if (kind === 'unreadable') return 'you may not read it, which says nothing about the file'
@@ -40,7 +40,7 @@ export interface Advice {
 }
 
 /** What to do about all findings together. */
-export function adviceFor(facts: NodeFacts): readonly Advice[] {
+export function adviceFor(facts: NodeReport): readonly Advice[] {
   const { findings } = facts
   const kinds = new Set(findings.list.map(({ kind }) => kind))
   if (findings.count === 0) return [{ text: 'Nothing is wrong.', command: '' }]
@@ -58,7 +58,7 @@ export function adviceFor(facts: NodeFacts): readonly Advice[] {
   return [...advice, ...replacement(facts)]
 }
 
-function skipping({ folder, identity }: NodeFacts, position: LogPosition): readonly Advice[] {
+function skipping({ folder: directory, identity }: NodeReport, position: LogPosition): readonly Advice[] {
   const flag = `--skip ${positionText(position)}`
   if (identity !== null && identity.unfinished !== null)
     return [{ text: `Run the same command again with ${flag} added.`, command: '' }]
@@ -69,12 +69,12 @@ function skipping({ folder, identity }: NodeFacts, position: LogPosition): reado
     },
     {
       text: 'If no node gets past it, stop them all and make a new cluster without it (docs/runbooks/crash-loop.md):',
-      command: `kvorum recover --data ${shellWord(folder)} ${flag}`,
+      command: `kvorum recover --data ${shellQuote(directory)} ${flag}`,
     },
   ]
 }
 
-function replacement(facts: NodeFacts): readonly Advice[] {
+function replacement(facts: NodeReport): readonly Advice[] {
   const members = membersOf(facts)
   const self = members.find(({ incarnation }) => incarnation === facts.identity?.incarnation)
   const others = members.filter((member) => member !== self)
@@ -83,13 +83,13 @@ function replacement(facts: NodeFacts): readonly Advice[] {
     return [{ ...backup, text: `No other node has this data. ${backup.text}` }]
   const who =
     others.length === 0 ? 'Other members, if there are any,' : `The other members (${namesOf(others)})`
-  const name = shellWord(self?.name ?? facts.identity?.node ?? 'NAME')
+  const name = shellQuote(self?.name ?? facts.identity?.node ?? 'NAME')
   return [
     {
       text:
         `${who} have all that was acknowledged. Move this folder away, start the node with an empty one, and tell ` +
         'another member:',
-      command: `kvorum node replace ${name} ${name} ${shellWord(self?.peerAddress ?? 'HOST:PORT')}`,
+      command: `kvorum node replace ${name} ${name} ${shellQuote(self?.peerAddress ?? 'HOST:PORT')}`,
     },
     {
       text:
@@ -108,6 +108,6 @@ function namesOf(members: readonly Member[]): string {
 }
 
 /** The members recorded in the store, or else the initial members. */
-export function membersOf({ store, formation }: NodeFacts): readonly Member[] {
+export function membersOf({ store, formation }: NodeReport): readonly Member[] {
   return store?.members ?? formation?.members ?? []
 }

@@ -3,11 +3,11 @@ import { existsSync, readdirSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
 import { errorCode } from '../lib/coded-error.ts'
-import type { NodeFacts } from '../node/inspect/node-inspection.ts'
+import type { NodeReport } from '../node/inspect/node-inspection.ts'
 import { exitCodes, note, print, usageError } from './exit.ts'
-import { shellWord } from './shell-word.ts'
+import { shellQuote } from './shell-quote.ts'
 import { visibleText } from './sql/text-width.ts'
-import { withExamples } from './verb.ts'
+import { withExamples } from './subcommand.ts'
 
 const NAMES_SHOWN = 5
 
@@ -19,20 +19,22 @@ export function addInspectCommand(program: Command): void {
         'Reads all of it and changes nothing. Exit status 1 when something is damaged or missing.',
     )
     .option('--json', 'Print JSON.')
-    .action((folder: string, { json }: { json?: true }) => inspectFolder(resolve(folder), json === true))
+    .action((directory: string, { json }: { json?: true }) =>
+      inspectDirectory(resolve(directory), json === true),
+    )
   withExamples(inspect, [
     'kvorum inspect ./kvorum-data               one node',
     'kvorum inspect ./kvorum-data/cluster       all nodes of a cluster on this machine',
   ])
 }
 
-async function inspectFolder(folder: string, isJson: boolean): Promise<void> {
-  const folders = nodesIn(folder)
+async function inspectDirectory(directory: string, isJson: boolean): Promise<void> {
+  const directories = nodesIn(directory)
   // Imported lazily, so that other subcommands do not load the storage code.
   const { inspectOffline } = await import('./inspect-node.ts')
   const { reportOf, jsonOf } = await import('./inspect-report.ts')
-  const found: NodeFacts[] = []
-  for (const one of folders) {
+  const found: NodeReport[] = []
+  for (const one of directories) {
     const facts = await inspectOffline(one)
     found.push(facts)
     if (!isJson) print(reportOf(facts))
@@ -45,13 +47,13 @@ async function inspectFolder(folder: string, isJson: boolean): Promise<void> {
 }
 
 /** Returns this directory if it is a node's, or else the node directories in it. Throws if there are none. */
-function nodesIn(folder: string): readonly string[] {
-  const names = namesIn(folder)
-  const shown = visibleText(folder)
-  if (isNode(folder, names)) return [folder]
+function nodesIn(directory: string): readonly string[] {
+  const names = namesIn(directory)
+  const shown = visibleText(directory)
+  if (isNode(directory, names)) return [directory]
   if (names.some((name) => name.endsWith('.backup')))
-    throw usageError(`${shown} holds backups`, visibleText(`kvorum backup verify ${shellWord(folder)}`))
-  const nodes = names.map((name) => `${folder}/${name}`).filter((path) => isNode(path, attempt(path)))
+    throw usageError(`${shown} holds backups`, visibleText(`kvorum backup verify ${shellQuote(directory)}`))
+  const nodes = names.map((name) => `${directory}/${name}`).filter((path) => isNode(path, listOrEmpty(path)))
   if (nodes.length > 0) return nodes.toSorted()
   if (names.length === 0)
     throw usageError(`${shown} is empty: a node that starts with it begins without data`)
@@ -61,12 +63,12 @@ function nodesIn(folder: string): readonly string[] {
   )
 }
 
-function namesIn(folder: string): readonly string[] {
+function namesIn(directory: string): readonly string[] {
   try {
-    return readdirSync(folder)
+    return readdirSync(directory)
   } catch (error) {
     const code = errorCode(error)
-    const shown = visibleText(folder)
+    const shown = visibleText(directory)
     if (code === 'ENOENT') throw usageError(`There is no folder ${shown}`)
     if (code === 'ENOTDIR') throw usageError(`${shown} is a file: name the folder that holds it`)
     throw error
@@ -74,20 +76,20 @@ function namesIn(folder: string): readonly string[] {
 }
 
 /** Lists a directory, or returns nothing if it cannot be read. */
-function attempt(folder: string): readonly string[] {
+function listOrEmpty(directory: string): readonly string[] {
   try {
-    return readdirSync(folder)
+    return readdirSync(directory)
   } catch {
     return []
   }
 }
 
 /** Any one of a node's files is enough, because the others may be lost. */
-function isNode(folder: string, names: readonly string[]): boolean {
+function isNode(directory: string, names: readonly string[]): boolean {
   return (
     names.includes('IDENTITY') ||
     names.includes('formation') ||
-    existsSync(`${folder}/store/manifest`) ||
-    attempt(`${folder}/log`).some((name) => /^log-\d{10}\.seg$/.test(name))
+    existsSync(`${directory}/store/manifest`) ||
+    listOrEmpty(`${directory}/log`).some((name) => /^log-\d{10}\.seg$/.test(name))
   )
 }

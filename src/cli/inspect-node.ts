@@ -1,18 +1,18 @@
 /** Offline inspection of a stopped node's data directory, with a progress bar on a terminal. */
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { inspectNode, type NodeFacts } from '../node/inspect/node-inspection.ts'
-import { folderUser } from '../server/seams/folder-lock.ts'
+import { inspectNode, type NodeReport } from '../node/inspect/node-inspection.ts'
+import { directoryUser } from '../server/seams/directory-lock.ts'
 import { CliError, exitCodes } from './exit.ts'
 import { ReadOnlyDisk } from './inspect-disk.ts'
 import { ProgressBar } from './progress.ts'
 import { visibleText } from './sql/text-width.ts'
 
-export async function inspectOffline(folder: string): Promise<NodeFacts> {
-  await refuseRunning(folder)
-  const work = inspectNode(new ReadOnlyDisk(), folder)
+export async function inspectOffline(directory: string): Promise<NodeReport> {
+  await refuseRunning(directory)
+  const work = inspectNode(new ReadOnlyDisk(), directory)
   const bar = new ProgressBar('Reading')
-  const total = bytesIn(join(folder, 'log')) + bytesIn(join(folder, 'store'))
+  const total = bytesIn(join(directory, 'log')) + bytesIn(join(directory, 'store'))
   for (let done = 0; ; ) {
     const step = work.next()
     if (step.done !== true) {
@@ -22,15 +22,15 @@ export async function inspectOffline(folder: string): Promise<NodeFacts> {
     }
     bar.clear()
     // A node that started in the meantime may have changed the files.
-    await refuseRunning(folder)
+    await refuseRunning(directory)
     return step.value
   }
 }
 
 /** Total size of the files in a directory, or 0 if it does not exist. */
-function bytesIn(folder: string): number {
+function bytesIn(directory: string): number {
   try {
-    const sizes = readdirSync(folder).map((name) => statSync(join(folder, name)).size)
+    const sizes = readdirSync(directory).map((name) => statSync(join(directory, name)).size)
     return sizes.reduce((sum, size) => sum + size, 0)
   } catch {
     return 0
@@ -38,10 +38,10 @@ function bytesIn(folder: string): number {
 }
 
 /** A running node's files change while they are read, so intact ones could look corrupt. */
-async function refuseRunning(folder: string): Promise<void> {
-  const holder = await folderUser(folder)
+async function refuseRunning(directory: string): Promise<void> {
+  const holder = await directoryUser(directory)
   if (holder === '') return
-  const what = `${visibleText(folder)} is in use by ${holder}: stop that node first`
+  const what = `${visibleText(directory)} is in use by ${holder}: stop that node first`
   throw new CliError(
     exitCodes.usage,
     what,

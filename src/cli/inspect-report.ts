@@ -1,6 +1,6 @@
 /** Output of `kvorum inspect` for one data directory. Text read from files is escaped before it is printed. */
-import type { FolderPart } from '../node/inspect/findings.ts'
-import type { NodeFacts } from '../node/inspect/node-inspection.ts'
+import type { DataDirectoryPart } from '../node/inspect/findings.ts'
+import type { NodeReport } from '../node/inspect/node-inspection.ts'
 import { adviceFor, meaningOf, membersOf } from './inspect-advice.ts'
 import { bytesText } from './progress.ts'
 import { visibleText } from './sql/text-width.ts'
@@ -8,7 +8,7 @@ import { visibleText } from './sql/text-width.ts'
 const LABEL_WIDTH = 9
 
 /** The human-readable report. */
-export function reportOf(facts: NodeFacts): string {
+export function reportOf(facts: NodeReport): string {
   const { identity, findings } = facts
   const lines = [`${facts.folder}: ${identity === null ? 'a node' : `the node ${identity.node}`}`]
   for (const [label, text] of factsOf(facts)) lines.push(`  ${label.padEnd(LABEL_WIDTH)} ${text}`)
@@ -27,11 +27,11 @@ export function reportOf(facts: NodeFacts): string {
   return lines.map(visibleText).join('\n')
 }
 
-function factsOf(facts: NodeFacts): readonly (readonly [string, string])[] {
+function factsOf(facts: NodeReport): readonly (readonly [string, string])[] {
   const { identity, formation, log, store, findings } = facts
   const rows: [string, string][] = []
   if (identity !== null) rows.push(['since', identity.created])
-  const isFound = (part: FolderPart): boolean => findings.list.some((finding) => finding.part === part)
+  const isFound = (part: DataDirectoryPart): boolean => findings.list.some((finding) => finding.part === part)
   if (!isFound('formation')) rows.push(['cluster', clusterText(formation)])
   const members = membersOf(facts).map(({ name, peerAddress }) => `${name} (${peerAddress})`)
   if (members.length > 0) rows.push(['members', members.join(', ')])
@@ -59,7 +59,7 @@ function factsOf(facts: NodeFacts): readonly (readonly [string, string])[] {
   return rows
 }
 
-function clusterText(formation: NodeFacts['formation']): string {
+function clusterText(formation: NodeReport['formation']): string {
   if (formation === null || formation.state === 'accepted') return 'none yet'
   return `${formation.clusterId} (${formation.state})`
 }
@@ -69,7 +69,7 @@ function listed<T>(items: readonly T[], text: (item: T) => string): string {
 }
 
 /** The report for --json. */
-export function jsonOf(facts: NodeFacts): object {
+export function jsonOf(facts: NodeReport): object {
   const { folder, identity, formation, log, store, findings } = facts
   const { hardState, install, ...rest } = log
   return {

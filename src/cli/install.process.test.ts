@@ -8,8 +8,8 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, write
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { after, describe, test } from 'node:test'
-import { blocksOfPage } from '../testing/docs/blocks.ts'
-import { lacksPrograms } from '../testing/processes/programs.ts'
+import { blocksOfPage } from '../testing/docs/code-blocks.ts'
+import { lacksExecutables } from '../testing/processes/executables.ts'
 import { projectRoot } from './project-root.ts'
 
 const root = projectRoot()
@@ -39,7 +39,7 @@ const TOOL_FILES = {
   'tools/types/index.d.ts': 'declare const console: { log(...words: unknown[]): void }\n',
 }
 
-describe('npm installs the program', { skip: lacksPrograms('npm', 'git') ?? false }, () => {
+describe('npm installs the program', { skip: lacksExecutables('npm', 'git') ?? false }, () => {
   const home = mkdtempSync(join(tmpdir(), 'kvorum-install-test-'))
   after(() => rmSync(home, { recursive: true, force: true }))
   const env = {

@@ -2,29 +2,29 @@
 import { exitCodes } from './exit.ts'
 
 /** An unresponsive server must not delay the exit for longer than this. */
-const PATIENCE_MS = 2_000
+const CLEANUP_TIMEOUT_MS = 2_000
 
-type Duty = (done: () => void) => void
+type CleanupHook = (done: () => void) => void
 
-const duties = new Set<Duty>()
+const hooks = new Set<CleanupHook>()
 
 /** Registers a cleanup hook. Returns a function that unregisters it. */
-export function beforeEnd(duty: Duty): () => void {
-  duties.add(duty)
-  return () => void duties.delete(duty)
+export function onInterrupt(hook: CleanupHook): () => void {
+  hooks.add(hook)
+  return () => void hooks.delete(hook)
 }
 
 /** Call from a signal handler. Runs the hooks, then `beforeExit`, and exits. */
-export function endInterrupted(farewell: () => void = () => {}): void {
+export function exitInterrupted(beforeExit: () => void = () => {}): void {
   const end = (): void => {
-    farewell()
+    beforeExit()
     process.exit(exitCodes.interrupted)
   }
-  let left = duties.size
+  let left = hooks.size
   if (left === 0) return end()
-  setTimeout(end, PATIENCE_MS)
-  for (const duty of duties)
-    duty(() => {
+  setTimeout(end, CLEANUP_TIMEOUT_MS)
+  for (const hook of hooks)
+    hook(() => {
       left--
       if (left === 0) end()
     })

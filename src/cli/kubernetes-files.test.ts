@@ -8,10 +8,10 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import fastify from 'fastify'
 import { parseAllDocuments } from 'yaml'
-import type { Door } from '../frontends/door.ts'
+import type { FrontendContext } from '../frontends/context.ts'
 import { healthRoutes } from '../frontends/http/health/health.ts'
 import { resolveConfig } from '../server/config.ts'
-import { blocksOfPage } from '../testing/docs/blocks.ts'
+import { blocksOfPage } from '../testing/docs/code-blocks.ts'
 import { environmentOf } from '../testing/kubernetes/environment.ts'
 import type { DisruptionBudget, PodContainer, Service, StatefulSet } from '../testing/kubernetes/objects.ts'
 import { projectRoot } from './project-root.ts'
@@ -77,7 +77,7 @@ test('ports of services, pods and the program are the same, and probes ask what 
   for (const { name, targetPort } of served) assert.equal(name, targetPort)
   assert.deepEqual(Object.fromEntries(served.map(({ name, port }) => [name, port])), ports)
   const app = fastify()
-  healthRoutes(app, {} as Door)
+  healthRoutes(app, {} as FrontendContext)
   for (const probe of PROBES) {
     const { path, port } = container[probe]?.httpGet ?? { path: '', port: '' }
     assert.ok(app.hasRoute({ method: 'GET', url: path }), `${probe}: ${path}`)

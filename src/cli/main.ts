@@ -3,9 +3,9 @@ import { basename } from 'node:path'
 import { CommanderError } from 'commander'
 import { packageVersion } from '../server/package-file.ts'
 import { CliError, exitCodeOf, exitCodes, printError, usageError } from './exit.ts'
-import { speakJson, speaksJson } from './output/json.ts'
+import { isJsonOutput, setJsonOutput } from './output/json.ts'
 import { buildProgram } from './program.ts'
-import { withCallVerb } from './redis/call-command.ts'
+import { withCallSubcommand } from './redis/call-command.ts'
 import { startFlagNames } from './start-command.ts'
 import { withTwoDashes } from './start-flags.ts'
 
@@ -21,7 +21,7 @@ export async function runCli(argv: readonly string[]): Promise<void> {
   } catch (error) {
     if (error instanceof CommanderError) {
       // Help and version also throw, with code 0. Commander has already printed other errors, but not as JSON.
-      if (error.exitCode !== 0 && speaksJson()) printError(usageError(mistakeIn(error)))
+      if (error.exitCode !== 0 && isJsonOutput()) printError(usageError(usageMessage(error)))
       process.exitCode = error.exitCode === 0 ? exitCodes.ok : exitCodes.usage
       return
     }
@@ -32,12 +32,12 @@ export async function runCli(argv: readonly string[]): Promise<void> {
 }
 
 async function runKvorum(argv: readonly string[]): Promise<void> {
-  speakJson(argv.find((word) => word === '--json' || word === '--') === '--json')
+  setJsonOutput(argv.find((word) => word === '--json' || word === '--') === '--json')
   const program = buildProgram()
-  await program.parseAsync(withTwoDashes(withCallVerb(argv, program), startFlagNames()))
+  await program.parseAsync(withTwoDashes(withCallSubcommand(argv, program), startFlagNames()))
 }
 
-function mistakeIn({ code, message }: CommanderError): string {
+function usageMessage({ code, message }: CommanderError): string {
   return code === 'commander.help' ? 'A verb is missing' : message.replace(/^error: /, '')
 }
 

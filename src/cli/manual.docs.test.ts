@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { LOCAL_CLUSTER, PAGE_SETUPS } from '../testing/docs/page-setups.ts'
 import { pagesToRun, TOGETHER, testPages } from '../testing/docs/page-tests.ts'
-import { LOCAL_CLUSTER, READERS } from '../testing/docs/readers.ts'
 import { projectRoot } from './project-root.ts'
 
 const root = projectRoot()
@@ -14,6 +14,7 @@ await testPages(root, 'manual')
 
 test('a page that is run says what it is run against, and none is prepared that is not there any more', () => {
   const pages = pagesToRun(root)
-  for (const page of [...Object.keys(READERS), ...TOGETHER.flat()]) assert.ok(pages.includes(page), page)
-  for (const page of pages) assert.ok(page in READERS || read(page).includes(`\`${LOCAL_CLUSTER}\``), page)
+  for (const page of [...Object.keys(PAGE_SETUPS), ...TOGETHER.flat()]) assert.ok(pages.includes(page), page)
+  for (const page of pages)
+    assert.ok(page in PAGE_SETUPS || read(page).includes(`\`${LOCAL_CLUSTER}\``), page)
 })

@@ -7,8 +7,8 @@ import { connect } from 'node:net'
 import { test } from 'node:test'
 import { replyText } from '../client/reply.ts'
 import { limits } from '../protocol/limits.ts'
-import { PROGRAM_BYTES } from '../server/memory-plan.ts'
-import { getRequest, keyOf, setRequest, Values } from '../testing/bench/requests.ts'
+import { BASELINE_BYTES } from '../server/memory-plan.ts'
+import { getRequest, keyOf, RandomValues, setRequest } from '../testing/bench/requests.ts'
 import { respLoad, times } from '../testing/bench/resp-load.ts'
 import { withCluster } from '../testing/processes/cluster.ts'
 import type { NodeProcess } from '../testing/processes/node-process.ts'
@@ -35,7 +35,7 @@ function memoryAfterLoad(flags: Readonly<Record<string, number>>): Promise<Memor
   return withCluster({ size: 1, flags }, async (cluster) => {
     const node = await cluster.leader()
     const { redisPort, host } = node.options
-    const values = new Values()
+    const values = new RandomValues()
     const set = (n: number): Buffer => setRequest(keyOf(n), Buffer.concat(Array(32).fill(values.of(n))))
     await respLoad(redisPort, 64, { next: times(KEYS, set), pipeline: 16 })
     const read = (n: number): Buffer => getRequest(keyOf((n * 7_919) % KEYS))
@@ -73,7 +73,7 @@ test('the parts of memory add up to the process, and what none of them counts is
     resident,
   )
   // Allow for a running flush, and for copies of client buffers that have not been collected yet.
-  const most = PROGRAM_BYTES + 1.4 * limits.memtableBytes + 0.7 * (memory.kvorum_memory_clients ?? 0)
+  const most = BASELINE_BYTES + 1.4 * limits.memtableBytes + 0.7 * (memory.kvorum_memory_clients ?? 0)
   assert.ok(program <= most, `${program / MiB} MiB are counted nowhere`)
   assert.ok(peak > MEMORY, `the load takes ${peak / MiB} MiB and proves nothing`)
 })

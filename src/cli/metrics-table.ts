@@ -1,6 +1,6 @@
 /** Generator of the tables in docs/metrics.md: every metric family that /metrics serves, by group. */
 import { type FamilyGroup, familyGroups } from '../frontends/http/metrics/families.ts'
-import type { Family } from '../frontends/http/metrics/family.ts'
+import type { MetricFamily } from '../frontends/http/metrics/family.ts'
 import { code, table } from './markdown.ts'
 
 /** Unit suffixes by Prometheus convention. A name without one is a count or a state. */
@@ -21,7 +21,7 @@ function section({ title, families }: FamilyGroup): string {
   return `### ${title}\n\n${table(['Metric', 'Type', 'Labels', 'Unit', 'Meaning'], rows)}`
 }
 
-function unitOf({ name }: Family): string {
+function unitOf({ name }: MetricFamily): string {
   const words = name.replace(/_total$/, '').split('_')
   return UNITS.find((unit) => words.includes(unit)) ?? ''
 }

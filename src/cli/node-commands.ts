@@ -7,16 +7,16 @@ import type { Command } from 'commander'
 import type { Argument } from '../client/connection.ts'
 import { parseHostPort } from '../lib/host-port.ts'
 import { fetchStatus, type StatusReport } from './cluster/probe.ts'
-import { ask, withConnection } from './data-commands.ts'
+import { sendCommand, withConnection } from './data-commands.ts'
 import { CliError, exitCodes, note, print, printResult } from './exit.ts'
 import { type NewMember, untilJoined } from './node-join.ts'
+import { isTimeoutGiven, targetOf, withExamples, withJson } from './subcommand.ts'
 import { formatTable } from './table.ts'
-import { isTimeGiven, targetOf, withExamples, withJson } from './verb.ts'
 
 /** How long a membership change may take when no --timeout is given. */
 const CHANGE_LIMIT_MS = 600_000
 /** A "waiting" message is printed after this long. */
-const PATIENCE_MS = 3_000
+const WAIT_NOTICE_MS = 3_000
 
 export function addNodeCommands(program: Command): void {
   addStatus(program)
@@ -126,9 +126,13 @@ function peerAddress(text: string): string {
 /** Runs the change. If it is slow, prints that it is waiting for `whom`. */
 async function change(command: Command, words: readonly Argument[], whom: string): Promise<void> {
   const target = targetOf(command)
-  const timer = setTimeout(() => note(`waiting for ${whom}`), PATIENCE_MS)
+  const timer = setTimeout(() => note(`waiting for ${whom}`), WAIT_NOTICE_MS)
   try {
-    await ask(isTimeGiven(command) ? target : { ...target, timeout: CHANGE_LIMIT_MS }, 'KVORUM', ...words)
+    await sendCommand(
+      isTimeoutGiven(command) ? target : { ...target, timeout: CHANGE_LIMIT_MS },
+      'KVORUM',
+      ...words,
+    )
   } finally {
     clearTimeout(timer)
   }
@@ -138,6 +142,6 @@ async function change(command: Command, words: readonly Argument[], whom: string
 /** Returns when the new member has caught up, however long that takes. */
 async function join(command: Command, words: readonly Argument[], member: NewMember): Promise<void> {
   const target = targetOf(command)
-  await untilJoined(isTimeGiven(command) ? target : { ...target, timeout: 0 }, words, member)
+  await untilJoined(isTimeoutGiven(command) ? target : { ...target, timeout: 0 }, words, member)
   printResult({ ok: true }, 'OK')
 }

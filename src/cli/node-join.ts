@@ -11,14 +11,14 @@ import { entriesText, ProgressBar } from './progress.ts'
 import type { TargetOptions } from './target.ts'
 
 /** How often the server reports progress. */
-const NEWS_MS = 1_000
+const PROGRESS_INTERVAL_MS = 1_000
 /** A server replies within 80 s, even if the new node or the leader is lost. */
-const ANSWER_MS = 100_000
+const REPLY_TIMEOUT_MS = 100_000
 /** Once catch-up has started, the cluster may be unreachable for this long. */
-const LOST_MS = 30_000
-const AGAIN_MS = 500
+const OUTAGE_MAX_MS = 30_000
+const RETRY_MS = 500
 /** A "waiting" message is printed after this long. */
-const PATIENCE_MS = 3_000
+const WAIT_NOTICE_MS = 3_000
 /** A server of an older version does not know WAIT. */
 const UNKNOWN = 'ERR wanted KVORUM NODE '
 
@@ -37,51 +37,53 @@ export async function untilJoined(
   terminal: Terminal = process.stderr,
 ): Promise<void> {
   const endMs = performance.now() + (target.timeout || Number.POSITIVE_INFINITY)
-  const display = new LearningDisplay(member, terminal)
+  const display = new CatchUpDisplay(member, terminal)
   let isLearning = false
   let lostMs = Number.POSITIVE_INFINITY
-  const onNews = (news: readonly Reply[]): void => {
+  const onProgress = (progress: readonly Reply[]): void => {
     isLearning = true
     lostMs = Number.POSITIVE_INFINITY
-    if (performance.now() > endMs) throw new CliError(exitCodes.unknownOutcome, display.lateText)
-    display.show(news)
+    if (performance.now() > endMs) throw new CliError(exitCodes.unknownOutcome, display.timeoutMessage)
+    display.show(progress)
   }
   try {
     for (;;) {
-      const timeout = Math.max(1, Math.min(ANSWER_MS, endMs - performance.now()))
+      const timeout = Math.max(1, Math.min(REPLY_TIMEOUT_MS, endMs - performance.now()))
       try {
-        return await withConnection({ ...target, timeout }, (connection) => pursue(connection, words, onNews))
+        return await withConnection({ ...target, timeout }, (connection) =>
+          pollJoin(connection, words, onProgress),
+        )
       } catch (error) {
         const nowMs = performance.now()
         lostMs = Math.min(lostMs, nowMs)
-        const isOver = nowMs >= endMs || nowMs - lostMs > LOST_MS
+        const isOver = nowMs >= endMs || nowMs - lostMs > OUTAGE_MAX_MS
         if (!(error instanceof ConnectionError) || !isLearning || isOver) throw error
       }
-      await sleep(AGAIN_MS)
+      await sleep(RETRY_MS)
     }
   } finally {
     display.end()
   }
 }
 
-async function pursue(
+async function pollJoin(
   connection: Connection,
   words: readonly Argument[],
-  onNews: (news: readonly Reply[]) => void,
+  onProgress: (progress: readonly Reply[]) => void,
 ): Promise<void> {
   for (;;) {
-    const reply = await connection.send(['KVORUM', ...words, 'WAIT', NEWS_MS])
+    const reply = await connection.send(['KVORUM', ...words, 'WAIT', PROGRESS_INTERVAL_MS])
     if (reply.kind === 'error' && reply.text.startsWith(UNKNOWN)) {
       await connection.command('KVORUM', ...words)
       return
     }
     if (reply.kind === 'error') throw new ReplyError(reply.text)
     if (reply.kind !== 'array') return
-    onNews(reply.items)
+    onProgress(reply.items)
   }
 }
 
-class LearningDisplay {
+class CatchUpDisplay {
   readonly #member: NewMember
   readonly #terminal: Terminal
   readonly #timer: NodeJS.Timeout
@@ -93,17 +95,17 @@ class LearningDisplay {
     this.#terminal = terminal
     const { name, address } = member
     const text = `waiting for ${name} at ${address}: it must be up, and catch up`
-    this.#timer = setTimeout(() => note(text), PATIENCE_MS)
+    this.#timer = setTimeout(() => note(text), WAIT_NOTICE_MS)
   }
 
-  get lateText(): string {
+  get timeoutMessage(): string {
     const { name } = this.#member
     return `${name} is still learning all data, and becomes a member by itself; the same command waits for that`
   }
 
   /** `progress` holds the unit ('bytes' or 'entries'), the amount done and the total. */
-  show(news: readonly Reply[]): void {
-    const [unit = '', done = '', total = ''] = news.map((item) => replyText(item) ?? '')
+  show(progress: readonly Reply[]): void {
+    const [unit = '', done = '', total = ''] = progress.map((item) => replyText(item) ?? '')
     // The bar is visible only on a terminal. Elsewhere the "waiting" message is still needed.
     if (this.#terminal.isTTY === true) clearTimeout(this.#timer)
     if (unit !== this.#unit || this.#bar === null) {

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { connect } from '../client/client.ts'
 import { statementFailure } from '../frontends/http/sql/failures.ts'
-import { type DoorFixture, openFixture } from '../testing/frontends/door-fixture.ts'
+import { type FrontendFixture, openFixture } from '../testing/frontends/frontend-fixture.ts'
 import { exitCodes } from './exit.ts'
-import { exitStatusOf, outcomeOf } from './sql/answer.ts'
+import { exitStatusOf, outcomeOf } from './sql/response.ts'
 
-let fixture: DoorFixture
+let fixture: FrontendFixture
 let url: string
 before(async () => {
   fixture = await openFixture()

@@ -15,14 +15,14 @@ import { addInspectCommand } from './inspect-command.ts'
 import { addKeyCommands } from './keys/key-commands.ts'
 import { addNodeCommands } from './node-commands.ts'
 import { addObserveCommands } from './observe/observe-commands.ts'
-import { speaksJson } from './output/json.ts'
+import { isJsonOutput } from './output/json.ts'
 import { addRedisCommands } from './redis/call-command.ts'
 import { addRecoverCommand } from './restore/recover-command.ts'
 import { addRestoreCommand } from './restore/restore-command.ts'
 import { addSqlCommand } from './sql/sql-command.ts'
 import { addStartCommand } from './start-command.ts'
+import { wholeNumber, withExamples } from './subcommand.ts'
 import { addTransferCommands } from './transfer/commands.ts'
-import { wholeNumber, withExamples } from './verb.ts'
 
 export function buildProgram(): Command {
   const program = new Command('kvorum')
@@ -52,8 +52,8 @@ export function buildProgram(): Command {
     .option('--json', 'Print JSON; errors too, on standard error.')
     .exitOverride()
     .configureHelp({ sortSubcommands: false })
-    .configureOutput({ outputError: (text) => (speaksJson() ? undefined : note(text.trimEnd())) })
-    .hook('preAction', handDown)
+    .configureOutput({ outputError: (text) => (isJsonOutput() ? undefined : note(text.trimEnd())) })
+    .hook('preAction', forwardGlobalOptions)
   withExamples(program, [
     'kvorum cluster start            three nodes on this machine, on 6379, 6380 and 6381',
     'kvorum set greeting hello       write through any node',
@@ -86,11 +86,11 @@ export function buildProgram(): Command {
 }
 
 /** The root parses its options at any position, so copy their values to a subcommand that declares them too. */
-function handDown(program: Command, verb: Command): void {
-  for (const option of verb.options) {
+function forwardGlobalOptions(program: Command, subcommand: Command): void {
+  for (const option of subcommand.options) {
     const name = option.attributeName()
     if (program.getOptionValueSource(name) === 'cli')
-      verb.setOptionValueWithSource(name, program.getOptionValue(name), 'cli')
+      subcommand.setOptionValueWithSource(name, program.getOptionValue(name), 'cli')
   }
 }
 

@@ -5,11 +5,11 @@ import { fileURLToPath } from 'node:url'
 
 /** The nearest ancestor directory that holds package.json and src/. Throws in an installed package. */
 export function projectRoot(): string {
-  let folder = dirname(fileURLToPath(import.meta.url))
-  while (!existsSync(join(folder, 'package.json')) || !existsSync(join(folder, 'src'))) {
-    const parent = dirname(folder)
-    if (parent === folder) throw new Error('Cannot find the sources of kvorum above the compiled code')
-    folder = parent
+  let directory = dirname(fileURLToPath(import.meta.url))
+  while (!existsSync(join(directory, 'package.json')) || !existsSync(join(directory, 'src'))) {
+    const parent = dirname(directory)
+    if (parent === directory) throw new Error('Cannot find the sources of kvorum above the compiled code')
+    directory = parent
   }
-  return folder
+  return directory
 }

@@ -96,10 +96,12 @@ function commandSection(command: Command, path: string): string {
   })
   const title = isRoot ? 'Options of every command' : `\`${[path, ...words].join(' ')}\``
   // Node settings have their own page.
-  const isNodes = command.options.some(({ long }) => long === '--config')
-  const options = isNodes ? command.options.filter(({ long }) => !SETTING_FLAGS.has(long)) : command.options
+  const takesNodeSettings = command.options.some(({ long }) => long === '--config')
+  const options = takesNodeSettings
+    ? command.options.filter(({ long }) => !SETTING_FLAGS.has(long))
+    : command.options
   const lines = options.filter((option) => !option.hidden).map(optionLine)
-  const more = isNodes ? ['- All settings: see [configuration](configuration.md).'] : []
+  const more = takesNodeSettings ? ['- All settings: see [configuration](configuration.md).'] : []
   const text = isRoot ? 'They may stand before or behind the verb.' : command.description()
   return [`### ${title}`, '', text, ...(lines.length + more.length > 0 ? ['', ...lines, ...more] : [])].join(
     '\n',

@@ -13,10 +13,10 @@ import { NO_REFUSALS, type TestCluster, withCluster } from '../testing/processes
 import type { NodeProcess } from '../testing/processes/node-process.ts'
 import { until } from '../testing/processes/wait.ts'
 import { revoke } from './cert/revoke.ts'
-import { TestAuthority } from './testing/certificates.ts'
+import { TestCa } from './testing/certificates.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kvorum-rotation-'))
-const authority = new TestAuthority()
+const authority = new TestCa()
 const names = ['n1', 'n2', 'n3']
 const OLD = { password: 'old password', secret: 'old secret' }
 const NEW = { password: 'new password', secret: 'new secret' }
@@ -328,7 +328,7 @@ describe('--tls-crl', () => {
 
 describe('--tls-clients required', () => {
   test('only a client with a certificate of the authority gets in; others are told why', async () => {
-    const foreign = new TestAuthority()
+    const foreign = new TestCa()
     const node1 = authority.make('node', 'lone')
     const own = authority.pem(authority.make('client', 'app', []))
     const strange = foreign.pem(foreign.make('client', 'app', []))

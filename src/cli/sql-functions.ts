@@ -1,12 +1,12 @@
 /** Generator of the tables in docs/sql-functions.md, from the function table that expressions are bound against. */
 
 import { aggregateFunctions } from '../sql/functions/aggregates.ts'
-import type { Parameter, Signature, SqlFunction } from '../sql/functions/function.ts'
-import { functionGroups } from '../sql/functions/table.ts'
+import type { FunctionSignature, ParameterType, SqlFunction } from '../sql/functions/function.ts'
+import { functionGroups } from '../sql/functions/function-table.ts'
 import { code, table } from './markdown.ts'
 
 /** Names for parameters that accept more than one type. */
-const WORDS: Readonly<Partial<Record<Parameter, string>>> = {
+const WORDS: Readonly<Partial<Record<ParameterType, string>>> = {
   whole: 'WHOLE',
   any: 'ANY',
   shown: 'ANY',
@@ -51,7 +51,7 @@ function isOperator(name: string): boolean {
 }
 
 /** SUBSTRING(TEXT, WHOLE [, WHOLE]); CONCAT([ANY …]) */
-function callText(name: string, { parameters, required, isVariadic }: Signature): string {
+function callText(name: string, { parameters, required, isVariadic }: FunctionSignature): string {
   if (isOperator(name)) {
     const [left = '', right] = parameters.map(parameterText)
     return right === undefined ? `${name} ${left}` : `${left} ${name} ${right}`
@@ -66,12 +66,12 @@ function callText(name: string, { parameters, required, isVariadic }: Signature)
   return `${name.toUpperCase()}(${text})`
 }
 
-function parameterText(parameter: Parameter): string {
+function parameterText(parameter: ParameterType): string {
   return WORDS[parameter] ?? parameter.toUpperCase()
 }
 
 /** The result type, read from the signature's text. */
-function resultText({ text, parameters }: Signature): string {
+function resultText({ text, parameters }: FunctionSignature): string {
   const result = text.split('->')[1]?.trim() ?? ''
   if (result === 'first') return parameterText(parameters[0] ?? 'any')
   return result === 'widest' ? 'WHOLE' : result.toUpperCase()

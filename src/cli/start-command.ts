@@ -9,12 +9,12 @@ import {
   resolveConfig,
 } from '../server/config.ts'
 import { envName, type Setting, settingRows } from '../server/config-settings.ts'
-import { namedByFolder } from '../server/folder-node.ts'
+import { withStoredNodeId } from '../server/stored-node-id.ts'
 import { CliError, exitCodes, note } from './exit.ts'
 import { visibleText } from './sql/text-width.ts'
-import { otherFlags, translated } from './start-flags.ts'
-import { withExamples, withJson } from './verb.ts'
-import { tellConsoleOf } from './web-console.ts'
+import { translateFlags, vikdbFlags } from './start-flags.ts'
+import { withExamples, withJson } from './subcommand.ts'
+import { printConsoleUrl } from './web-console.ts'
 
 export function addStartCommand(program: Command): void {
   const start = program
@@ -40,13 +40,13 @@ export function addSettingOptions(command: Command): void {
     'TOML file with settings; keys as the flags with _ for -. [KVORUM_CONFIG]',
   )
   for (const [, setting] of settingRows()) command.addOption(optionOf(setting))
-  for (const [flag, help] of Object.entries(otherFlags))
+  for (const [flag, help] of Object.entries(vikdbFlags))
     command.addOption(new Option(`--${flag} <VALUE>`, help).hideHelp())
 }
 
 /** Flags that may be given with one dash as well. */
 export function startFlagNames(): ReadonlySet<string> {
-  return new Set(['config', ...settingRows().map(([, { flag }]) => flag), ...Object.keys(otherFlags)])
+  return new Set(['config', ...settingRows().map(([, { flag }]) => flag), ...Object.keys(vikdbFlags)])
 }
 
 function optionOf(setting: Setting<unknown>): Option {
@@ -63,14 +63,14 @@ async function startNode(options: Readonly<Record<string, string | boolean>>): P
   const config = configure(flags)
   const { runNode } = await import('../server/main.ts')
   runNode(config, () => resolve(flags), flags.config ?? process.env.KVORUM_CONFIG ?? '')
-  tellConsoleOf(config)
+  printConsoleUrl(config)
 }
 
 /** Converts commander's options to flags, and prints notes about translated VikDB flags. */
 export function flagsOf(options: Readonly<Record<string, string | boolean>>): Record<string, string> {
   const given: Record<string, string> = {}
   for (const [name, value] of Object.entries(options)) given[toFlag(name)] = String(value)
-  const { flags, notes } = translated(given)
+  const { flags, notes } = translateFlags(given)
   for (const text of notes) note(text)
   return flags
 }
@@ -81,7 +81,7 @@ export function sourcesOf(flags: Readonly<Record<string, string>>): ConfigSource
 
 /** Resolves the configuration from all current sources and the data directory. Throws ConfigError. */
 function resolve(flags: Readonly<Record<string, string>>): ResolvedConfig {
-  return namedByFolder(resolveConfig(sourcesOf(flags)))
+  return withStoredNodeId(resolveConfig(sourcesOf(flags)))
 }
 
 function configure(flags: Readonly<Record<string, string>>): NodeConfig {

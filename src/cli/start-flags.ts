@@ -1,7 +1,7 @@
 /** VikDB compatibility for `kvorum start`: single-dash flags and VikDB's flag names. All functions are pure. */
 
 /** VikDB flags that have another name here, with their help texts. */
-export const otherFlags = {
+export const vikdbFlags = {
   'replication-port': 'Port for the other nodes: --peer-port.',
   'memtable-max-size': 'Size in bytes at which a memtable is flushed: --memtable-bytes.',
   'wal-path': 'The data folder is PATH.kvorum, unless --data says otherwise.',
@@ -15,24 +15,25 @@ const VALUED = new Set(['-u', '--url', '-n', '--node', '--user', '--timeout', '-
 
 /** Adds the second dash to single-dash flags in `names` that follow `start` or `config check`. */
 export function withTwoDashes(argv: readonly string[], names: ReadonlySet<string>): string[] {
-  const verbAt = indexOfVerb(argv)
-  const isNodes = argv[verbAt] === 'start' || (argv[verbAt] === 'config' && argv[verbAt + 1] === 'check')
-  if (!isNodes) return [...argv]
+  const subcommandAt = indexOfSubcommand(argv)
+  const takesNodeSettings =
+    argv[subcommandAt] === 'start' || (argv[subcommandAt] === 'config' && argv[subcommandAt + 1] === 'check')
+  if (!takesNodeSettings) return [...argv]
   return argv.map((word, at) => {
     const name = /^-([a-z][a-z-]+)(?:=.*)?$/s.exec(word)?.[1]
-    return at > verbAt && name !== undefined && names.has(name) ? `-${word}` : word
+    return at > subcommandAt && name !== undefined && names.has(name) ? `-${word}` : word
   })
 }
 
 /** The index of the first argument that is neither an option nor an option's value. `--` counts as one. */
-export function indexOfVerb(argv: readonly string[]): number {
+export function indexOfSubcommand(argv: readonly string[]): number {
   let at = 2
   while (argv[at]?.startsWith('-') === true && argv[at] !== '--') at += VALUED.has(argv[at] as string) ? 2 : 1
   return at
 }
 
 /** Replaces VikDB's flags with ours. Keys have no dashes in front. `notes` explain the effects to the user. */
-export function translated(flags: Readonly<Record<string, string>>): {
+export function translateFlags(flags: Readonly<Record<string, string>>): {
   readonly flags: Record<string, string>
   readonly notes: readonly string[]
 } {

@@ -17,7 +17,7 @@ import {
 import { foreignSecretIn, readFailure, secretIn } from '../lib/text-file.ts'
 import { readPem } from '../server/tls/pem-file.ts'
 import {
-  DEFAULT_FOLDER,
+  DEFAULT_CLUSTER_DIRECTORY,
   DEFAULT_PORTS,
   findNode,
   HOST,
@@ -42,13 +42,13 @@ export interface TargetOptions {
 }
 
 /** A server, and the generated CA if it belongs to a local cluster. */
-export interface Candidate {
+export interface ServerCandidate {
   readonly server: ServerUrl
   readonly caFile?: string | undefined
 }
 
 /** The servers to try, in order. Throws CliError for a URL or a name that cannot be used. */
-export function candidates(options: TargetOptions): Candidate[] {
+export function candidates(options: TargetOptions): ServerCandidate[] {
   const urls = options.url ?? (process.env.KVORUM_URL ? [process.env.KVORUM_URL] : [])
   if (options.url !== undefined && options.node !== undefined) {
     throw new CliError(exitCodes.usage, 'Give --url or --node, not both')
@@ -57,7 +57,7 @@ export function candidates(options: TargetOptions): Candidate[] {
   if (options.url === undefined && node !== undefined) return [nodeNamed(node)]
   if (urls.length > 0)
     return urls.flatMap((text) => text.split(',')).map((text) => ({ server: usableUrl(text) }))
-  const layout = loadLayout(DEFAULT_FOLDER)
+  const layout = loadLayout(DEFAULT_CLUSTER_DIRECTORY)
   const known = layout?.nodes.map(localNode) ?? []
   const own = ownPort()
   const isKnown = known.some(
@@ -82,7 +82,7 @@ export async function connectTarget(options: TargetOptions, more: ConnectOptions
 
 /** Connects to exactly this candidate. */
 export async function connectCandidate(
-  { server, caFile }: Candidate,
+  { server, caFile }: ServerCandidate,
   options: TargetOptions,
   more: ConnectOptions = {},
 ): Promise<Connection> {
@@ -106,7 +106,7 @@ export async function connectCandidate(
 }
 
 /** The connection's server with its credentials and CA, for further connections to it or to other members. */
-export function candidateOf(connection: Connection, options: TargetOptions): Candidate {
+export function candidateOf(connection: Connection, options: TargetOptions): ServerCandidate {
   const { host, port } = connection.url
   const found = candidates(options).find(({ server }) => server.host === host && server.port === port)
   return { server: connection.url, caFile: found?.caFile }
@@ -116,11 +116,12 @@ export function candidateOf(connection: Connection, options: TargetOptions): Can
  * Resolves an address advertised by the node at `reporter`. A node that knows no host name advertises 127.0.0.1, which
  * means its own machine. Connecting to ours instead would send the password to an unrelated server.
  */
-export function placeTold(address: string, teller: HostPort): HostPort | null {
-  const place = parseHostPort(address)
-  if (place === null) return null
-  const isThere = isWildcardHost(place.host) || (isLoopbackHost(place.host) && !isLoopbackHost(teller.host))
-  return isThere ? { ...place, host: teller.host } : place
+export function resolveAdvertised(address: string, reporter: HostPort): HostPort | null {
+  const advertised = parseHostPort(address)
+  if (advertised === null) return null
+  const isOnReporter =
+    isWildcardHost(advertised.host) || (isLoopbackHost(advertised.host) && !isLoopbackHost(reporter.host))
+  return isOnReporter ? { ...advertised, host: reporter.host } : advertised
 }
 
 /** The password for servers whose URL carries none: KVORUM_PASSWORD, its _FILE twin, or redis-cli's variable. */
@@ -156,12 +157,12 @@ function asRedisUrl(text: string): string {
   return `${scheme}://${username}:${password}@${hostname}:${port || usualPort}`
 }
 
-function localPort(port: number, host = HOST): Candidate {
+function localPort(port: number, host = HOST): ServerCandidate {
   return { server: { host, port, user: '', password: '', database: 0 } }
 }
 
 /** The Redis port of a node started with this environment. */
-function ownPort(): Candidate {
+function ownPort(): ServerCandidate {
   const { KVORUM_HOST = '', KVORUM_REDIS_PORT = '' } = process.env
   const port = /^[1-9]\d{0,4}$/.test(KVORUM_REDIS_PORT) ? Number(KVORUM_REDIS_PORT) : DEFAULT_PORTS.redis
   return localPort(port, hostOfNode(KVORUM_HOST))
@@ -172,7 +173,7 @@ function hostOfNode(setting: string): string {
 }
 
 /** The candidate for a node of the local cluster. */
-export function localNode(node: LocalNode): Candidate {
+export function localNode(node: LocalNode): ServerCandidate {
   const { server } = localPort(node.redisPort)
   return node.caFile === undefined ? { server } : { server: { ...server, tls: true }, caFile: node.caFile }
 }
@@ -205,8 +206,8 @@ function pem(name: keyof typeof PEM, path: string | undefined): TlsOptions {
 }
 
 /** Looks the node up in the local cluster's layout, or uses the default ports if there is none. */
-function nodeNamed(name: string): Candidate {
-  const layout = loadLayout(DEFAULT_FOLDER)
+function nodeNamed(name: string): ServerCandidate {
+  const layout = loadLayout(DEFAULT_CLUSTER_DIRECTORY)
   if (layout !== null) return localNode(findNode(layout, name))
   const match = /^(?:node)?([1-9]\d?)$/.exec(name)
   if (match !== null) {

@@ -8,9 +8,9 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { loadMaterial } from '../server/tls/material.ts'
-import { TestAuthority } from './testing/certificates.ts'
+import { TestCa } from './testing/certificates.ts'
 
-const authority = new TestAuthority()
+const authority = new TestCa()
 after(() => authority.remove())
 
 const paths = { ...authority.make('node', 'n1'), ca: authority.caFile, crl: '' }

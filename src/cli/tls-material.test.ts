@@ -9,13 +9,13 @@ import { resolveConfig } from '../server/config.ts'
 import { RealClock } from '../server/seams/real-clock.ts'
 import { loadMaterial } from '../server/tls/material.ts'
 import { NodeTls } from '../server/tls/node-tls.ts'
-import { type Authority, issueCertificate, newKey } from './cert/issue.ts'
+import { type CertificateIssuer, issueCertificate, newKey } from './cert/issue.ts'
 import { issueRevocationList } from './cert/revocation-list.ts'
 import { revoke } from './cert/revoke.ts'
-import { TestAuthority } from './testing/certificates.ts'
+import { TestCa } from './testing/certificates.ts'
 
 const PASSPHRASE = 'correct horse'
-const authority = new TestAuthority()
+const authority = new TestCa()
 after(() => authority.remove())
 
 const paths = { ...authority.make('node', 'n1'), ca: authority.caFile, crl: '' }
@@ -25,7 +25,7 @@ const file = (name: string, content: string | Buffer): string => {
   return path
 }
 
-function listOf(issuer: Authority, endsAtMs: number): string {
+function listOf(issuer: CertificateIssuer, endsAtMs: number): string {
   const nowMs = Date.now()
   return issueRevocationList({ revoked: [], number: 1, nowMs, endsAt: new Date(endsAtMs) }, issuer)
 }
@@ -87,7 +87,7 @@ describe('a revocation list', () => {
   })
 
   test('a damaged one is not written over: it says who must not come in', () => {
-    const other = new TestAuthority()
+    const other = new TestCa()
     try {
       other.make('client', 'lost', [])
       writeFileSync(join(other.folder, 'ca.crl'), 'cut off')

@@ -10,10 +10,10 @@ import { RealNetwork } from '../server/seams/real-network.ts'
 import { NodeTls } from '../server/tls/node-tls.ts'
 import { realWaiter } from '../testing/conformance/harness.ts'
 import { networkConformance } from '../testing/conformance/network.ts'
-import type { Connection, Listener } from '../transport/network.ts'
-import { TestAuthority } from './testing/certificates.ts'
+import type { Connection, NetworkListener } from '../transport/network.ts'
+import { TestCa } from './testing/certificates.ts'
 
-const authority = new TestAuthority()
+const authority = new TestCa()
 const HOST = '127.0.0.1'
 const CONNECT_MS = 60_000
 
@@ -36,7 +36,10 @@ for (const mode of ['on', 'both'] as const) {
   }))
 }
 
-function listen(network: RealNetwork, onConnection: (connection: Connection) => void): Promise<Listener> {
+function listen(
+  network: RealNetwork,
+  onConnection: (connection: Connection) => void,
+): Promise<NetworkListener> {
   return new Promise((resolve, reject) => {
     network.listen({ host: HOST, port: 0 }, onConnection, (error, listener) => {
       if (error === null) resolve(listener)

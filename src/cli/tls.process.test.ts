@@ -10,14 +10,14 @@ import { after, before, describe, test } from 'node:test'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
 import { replyText } from '../client/reply.ts'
 import { NO_REFUSALS, TestCluster, withCluster } from '../testing/processes/cluster.ts'
+import { LONG_COMMAND_TIMEOUT } from '../testing/processes/counter-load.ts'
 import { runKvorum, runProgram } from '../testing/processes/kvorum.ts'
-import { PATIENT } from '../testing/processes/load.ts'
 import type { NodeProcess } from '../testing/processes/node-process.ts'
 import { until } from '../testing/processes/wait.ts'
-import { TestAuthority } from './testing/certificates.ts'
+import { TestCa } from './testing/certificates.ts'
 
-const authority = new TestAuthority()
-const foreign = new TestAuthority()
+const authority = new TestCa()
+const foreign = new TestCa()
 const names = ['n1', 'n2', 'n3']
 const nodeFiles = names.map((name) => authority.make('node', name))
 const client = authority.make('client', 'app', [])
@@ -157,7 +157,7 @@ describe('TLS on every port', () => {
     for (const version of ['redis5', 'redis6'] as const) {
       const { createClient } = await import(version)
       const socket = { host: '127.0.0.1', port, connectTimeout, tls: true as const, ca: authority.ca }
-      const redis = createClient({ socket, commandOptions: PATIENT })
+      const redis = createClient({ socket, commandOptions: LONG_COMMAND_TIMEOUT })
       await redis.connect()
       assert.equal(await redis.incr(`${version}`), 1)
       redis.destroy()

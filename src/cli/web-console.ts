@@ -10,7 +10,7 @@ export function consoleUrl(address: string, isSecure: boolean): string {
 }
 
 /** The line follows the log's format, because stdout and stderr may go to the same file. */
-export function tellConsoleOf(config: NodeConfig): void {
+export function printConsoleUrl(config: NodeConfig): void {
   const isQuiet = config.logLevel === 'warn' || config.logLevel === 'error'
   // With port 0, the actual port is not known yet.
   if (isQuiet || (config.httpPort === 0 && config.advertiseHttp === '')) return

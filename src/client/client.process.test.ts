@@ -463,7 +463,9 @@ describe('SQL', () => {
       (await client.sql`INSERT INTO typed.t (${names}) VALUES (${sql.list(Object.values(row))})`).count,
       1,
     )
-    const rows = await client.query(sql`SELECT ${names} FROM t WHERE ts = ${row.ts}`, { namespace: 'typed' })
+    const rows = await client.query(sql`SELECT ${names} FROM t WHERE ts = ${row.ts}`, {
+      namespace: 'typed',
+    })
     assert.deepEqual([[...rows], rows.count, rows.columns[8]], [[row], 1, { name: 'de', type: 'Decimal' }])
   })
 

@@ -4,10 +4,10 @@
  * only the caller can decide whether to retry them.
  */
 import type { Socket } from 'node:net'
+import { startDeadline } from './deadline.ts'
 import { type Reply, ReplyError, ReplyParser } from './reply.ts'
-import { beginConnection, type TlsOptions, whyNot } from './socket.ts'
+import { beginConnection, describeSocketError, type TlsOptions } from './socket.ts'
 import { formatServerUrl, parseServerUrl, type ServerUrl } from './url.ts'
-import { whenLate } from './when-late.ts'
 
 /** A connection failure. `sent` is true if a command may have reached the server. */
 export class ConnectionError extends Error {
@@ -37,7 +37,7 @@ export interface ConnectOptions {
   readonly onPush?: (reply: Reply) => void
 }
 
-interface Waiting {
+interface PendingReply {
   readonly resolve: (reply: Reply) => void
   readonly reject: (error: Error) => void
 }
@@ -49,7 +49,7 @@ export class Connection {
   readonly #socket: Socket
   readonly #options: ConnectOptions
   readonly #parser = new ReplyParser()
-  readonly #waiting: Waiting[] = []
+  readonly #waiting: PendingReply[] = []
   #failure: ConnectionError | null = null
   /** Cancels the timeout of the oldest pending command. */
   #timer: (() => void) | null = null
@@ -141,7 +141,7 @@ export class Connection {
   #startTimer(): void {
     const limitMs = this.#options.commandTimeoutMs ?? 10_000
     if (limitMs === 0) return
-    this.#timer = whenLate(limitMs, () => {
+    this.#timer = startDeadline(limitMs, () => {
       this.#fail('timeout', `${formatServerUrl(this.url)} did not answer within ${limitMs} ms`)
       this.#socket.destroy()
     })
@@ -179,8 +179,8 @@ function openSocket(server: ServerUrl, options: ConnectOptions): Promise<Socket>
       socket.destroy()
       reject(new ConnectionError('connect', `Cannot connect to ${formatServerUrl(server)}: ${why}`, false))
     }
-    const inTime = whenLate(limitMs, () => fail(`no answer within ${limitMs} ms`))
-    const onError = (error: Error) => fail(whyNot(error))
+    const inTime = startDeadline(limitMs, () => fail(`no answer within ${limitMs} ms`))
+    const onError = (error: Error) => fail(describeSocketError(error))
     socket.once('error', onError)
     socket.once(readyEvent, () => {
       inTime()

@@ -12,13 +12,13 @@ export interface TlsOptions {
   readonly key?: string | Buffer
 }
 
-export interface Beginning {
+export interface PendingSocket {
   readonly socket: Socket
   /** Emitted by the socket when it can be used. */
   readonly readyEvent: 'connect' | 'secureConnect'
 }
 
-export function beginConnection(server: ServerUrl, tls: TlsOptions): Beginning {
+export function beginConnection(server: ServerUrl, tls: TlsOptions): PendingSocket {
   const { host, port } = server
   if (server.tls !== true) return { socket: createConnection({ host, port }), readyEvent: 'connect' }
   const socket = connectTls({
@@ -44,6 +44,6 @@ const REASONS: Readonly<Record<string, string>> = {
 }
 
 /** Explains why a socket could not be opened. */
-export function whyNot(error: NodeJS.ErrnoException): string {
+export function describeSocketError(error: NodeJS.ErrnoException): string {
   return REASONS[error.code ?? ''] ?? (error.message || 'connection refused')
 }

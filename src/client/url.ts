@@ -21,17 +21,17 @@ const DEFAULT_PORT = 6379
 export function parseServerUrl(text: string): ServerUrl {
   const full = text.includes('://') ? text : `redis://${text}`
   const form = 'redis[s]://[[user]:password@]host[:port][/database]'
-  const wanted = `Cannot use '${withoutPassword(text)}' as a server: wanted ${form}`
+  const message = `Cannot use '${withoutPassword(text)}' as a server: wanted ${form}`
   let url: URL
   try {
     url = new URL(full)
   } catch {
-    throw new TypeError(wanted)
+    throw new TypeError(message)
   }
   const isTls = url.protocol === 'rediss:'
-  if ((url.protocol !== 'redis:' && !isTls) || url.hostname === '') throw new TypeError(wanted)
+  if ((url.protocol !== 'redis:' && !isTls) || url.hostname === '') throw new TypeError(message)
   const database = url.pathname.replace(/^\//, '')
-  if (!/^\d{0,4}$/.test(database)) throw new TypeError(wanted)
+  if (!/^\d{0,4}$/.test(database)) throw new TypeError(message)
   return {
     host: url.hostname.replace(/^\[|\]$/g, ''),
     port: url.port === '' ? DEFAULT_PORT : Number(url.port),

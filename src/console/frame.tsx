@@ -1,10 +1,10 @@
 /** The layout around every page: navigation, the current user and node, and notices about that node. */
 import type { ComponentType } from 'preact'
 import { useEffect, useErrorBoundary, useRef, useState } from 'preact/hooks'
-import { type Carried, carried, places } from './cluster/boot.ts'
+import { carried, type HandoverState, memberOrigins } from './cluster/boot.ts'
 import { monitor, view } from './cluster/monitor.ts'
 import { logOut } from './cluster/session.ts'
-import { verdictOf } from './cluster/view.ts'
+import { healthOf } from './cluster/view.ts'
 import { Accounts } from './pages/accounts.tsx'
 import { Backups } from './pages/backups.tsx'
 import { Clients } from './pages/clients.tsx'
@@ -17,9 +17,9 @@ import { useAction, useTask } from './ui/hooks.ts'
 import { Button, Empty, Logo, PageHead, Problem, Text } from './ui/parts.tsx'
 import { hrefOf, route } from './ui/route.ts'
 import { type Destination, Shortcuts } from './ui/shortcuts.tsx'
-import { useStore } from './ui/store.ts'
+import { useObservable } from './ui/store.ts'
 import { switchTheme } from './ui/theme.ts'
-import type { Session } from './wire.ts'
+import type { ConsoleSession } from './wire.ts'
 
 const PAGES: readonly (Destination & { readonly Page: ComponentType })[] = [
   { name: 'overview', title: 'Overview', letter: 'o', Page: Overview },
@@ -32,14 +32,14 @@ const PAGES: readonly (Destination & { readonly Page: ComponentType })[] = [
   { name: 'clients', title: 'Clients', letter: 'c', Page: Clients },
 ]
 
-const REASONS: Readonly<Record<Carried['reason'], string>> = {
+const REASONS: Readonly<Record<HandoverState['reason'], string>> = {
   silent: 'stopped answering',
   unready: 'stopped serving',
   chosen: 'was left',
 }
 
-export function Frame({ who }: { who: Session }) {
-  const { page } = useStore(route)
+export function Frame({ who }: { who: ConsoleSession }) {
+  const { page } = useObservable(route)
   const { title, Page } = PAGES.find(({ name }) => name === page) ?? { title: 'Not found', Page: NotFound }
   const main = useRef<HTMLElement>(null)
   const leaving = useAction()
@@ -59,7 +59,7 @@ export function Frame({ who }: { who: Session }) {
             </a>
           ))}
         </nav>
-        <Standing who={who} />
+        <HealthBadge who={who} />
         <div class="tools">
           <Button kind="quiet" onClick={switchTheme}>
             Theme
@@ -74,23 +74,23 @@ export function Frame({ who }: { who: Session }) {
       </header>
       <main ref={main} tabIndex={-1}>
         <Problem error={leaving.error} />
-        <Moved />
+        <HandoverNotice />
         <Outage />
-        <Guarded key={page} Page={Page} />
+        <ErrorBoundary key={page} Page={Page} />
       </main>
     </div>
   )
 }
 
 /** Error boundary: a page that crashes must not break the other pages or failover. */
-function Guarded({ Page }: { Page: ComponentType }) {
+function ErrorBoundary({ Page }: { Page: ComponentType }) {
   const [error] = useErrorBoundary()
   return error ? <Problem error={error} isRead /> : <Page />
 }
 
-function Standing({ who }: { who: Session }) {
-  const now = useStore(view)
-  const { tone, title } = verdictOf(now)
+function HealthBadge({ who }: { who: ConsoleSession }) {
+  const now = useObservable(view)
+  const { tone, title } = healthOf(now)
   return (
     <a class="standing" href={hrefOf('overview')}>
       <span class={`dot ${tone}`}>
@@ -103,7 +103,7 @@ function Standing({ who }: { who: Session }) {
   )
 }
 
-function Moved() {
+function HandoverNotice() {
   const [isShown, setShown] = useState(true)
   if (carried === null || !isShown) return null
   const { from, reason, isUnsettled, isCut } = carried
@@ -125,9 +125,9 @@ function Moved() {
 }
 
 function Outage() {
-  const { own, state } = useStore(view)
+  const { own, state } = useObservable(view)
   if (state !== 'silent') return null
-  const others = places.filter(({ name }) => name !== own)
+  const others = memberOrigins.filter(({ name }) => name !== own)
   return (
     <div class="notice bad" role="alert">
       <div>

@@ -1,13 +1,13 @@
 /** The console's entry point: shows the login form until there is a session, then the pages. */
 import { render } from 'preact'
-import { renewSession, session, trouble } from './cluster/session.ts'
+import { renewSession, session, sessionError } from './cluster/session.ts'
 import { Frame } from './frame.tsx'
 import { Login } from './pages/login.tsx'
-import { useStore } from './ui/store.ts'
+import { useObservable } from './ui/store.ts'
 
 function App() {
-  const who = useStore(session)
-  const error = useStore(trouble)
+  const who = useObservable(session)
+  const error = useObservable(sessionError)
   if (who === undefined && error === null) return null
   return who ? <Frame who={who} /> : <Login trouble={error} />
 }

@@ -1,22 +1,22 @@
 /** Response types of the routes under /console (frontends/console/). Both sides compile against them. */
 
 /** The origin at which a browser reaches a member. */
-export interface MemberPlace {
+export interface MemberOrigin {
   readonly name: string
   readonly origin: string
 }
 
 /** Data embedded in the page itself. */
-export interface Boot {
+export interface BootData {
   /** The member that served the page. */
   readonly node: string
   /** All members that the page's CSP lets it reach. */
-  readonly members: readonly MemberPlace[]
+  readonly members: readonly MemberOrigin[]
   /** The state handed over by the page at another member. */
   readonly carried: string | null
 }
 
-export interface Session {
+export interface ConsoleSession {
   readonly user: string
   readonly role: string
   /** Without a password there is no login, and everybody is root. */
@@ -27,16 +27,16 @@ export interface Session {
   readonly handoverTicket: string
 }
 
-export interface Look {
+export interface PollResponse {
   readonly node: string
   readonly clusterId: string
   readonly isReady: boolean
   /** null for an account that may not run INFO. */
-  readonly figures: Figures | null
+  readonly figures: ConsoleMetrics | null
 }
 
 /** A member as seen by another member. */
-export interface PeerFigures {
+export interface ConsolePeerMetrics {
   readonly name: string
   readonly isVoter: boolean
   readonly isUp: boolean
@@ -49,7 +49,7 @@ export interface PeerFigures {
 
 export type Timed = 'read' | 'write' | 'sql' | 'sync'
 
-export interface Figures {
+export interface ConsoleMetrics {
   /** Changes at each restart, when the counters start from zero. */
   readonly bootId: string
   readonly version: string
@@ -64,7 +64,7 @@ export interface Figures {
   /** Why the node is not ready, and its warnings. */
   readonly reasons: readonly string[]
   readonly keyspace: readonly { readonly database: number; readonly keys: number }[]
-  readonly peers: readonly PeerFigures[]
+  readonly peers: readonly ConsolePeerMetrics[]
   readonly freeBytes: number | null
   readonly tableBytes: number
   readonly logBytes: number
@@ -94,7 +94,7 @@ export interface ListedBackup {
 }
 
 /** The reply of KVORUM BACKUP LIST, newest backup first. */
-export interface BackupListing {
+export interface BackupListReply {
   readonly place: string
   readonly everyMs: number
   readonly keep: number

@@ -6,28 +6,28 @@
 import type { ByteString } from '../lib/bytes.ts'
 import type { CommandSpec, DecodedCommand } from '../protocol/commands.ts'
 import { CostMeter } from '../protocol/cost-meter.ts'
-import type { NoticeClass } from '../protocol/notice-classes.ts'
+import type { NotificationClass } from '../protocol/notification-classes.ts'
 import type { AclRules } from './accounts/acl/rules.ts'
-import { Settings } from './cluster/settings.ts'
+import { ReplicatedSettings } from './cluster/settings.ts'
 import { EffectsStage, type RecordChange } from './effects/effects.ts'
+import { releaseRows } from './keyspace/collections/collection-gc.ts'
 import type { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { HEAD_START_SIZE, idOf } from './keyspace/collections/head.ts'
-import { leaveRows } from './keyspace/collections/removal.ts'
 import { Databases } from './keyspace/databases.ts'
 import { type DueKey, moveExpiryRow } from './keyspace/expiry-index.ts'
 import { Presence } from './keyspace/presence.ts'
 import { RecordLookup } from './keyspace/record-lookup.ts'
-import { RecordPad } from './keyspace/record-pad.ts'
+import { RecordScratch } from './keyspace/record-scratch.ts'
 import { encodeRecord, type KeyHeader, KeyRecord, type RecordHeader, RecordType } from './keyspace/records.ts'
 import { WallTime } from './keyspace/wall-time.ts'
 import { IdempotencyTable } from './kv/idempotency.ts'
 import { COST_METER_LEVEL, FIRST_LEVEL } from './level.ts'
 import { ScriptWork } from './scripts/script-work.ts'
+import { KeyspaceStats } from './state/keyspace-stats.ts'
 import type { WorkKind } from './state/legacy-limits.ts'
 import { Rows } from './state/rows.ts'
 import type { EngineStore } from './state/store.ts'
 import { KEY_OVERHEAD } from './state/stored-rows.ts'
-import { Tally } from './state/tally.ts'
 import { Work } from './state/work.ts'
 import { Tables } from './tables/tables.ts'
 import { ReturnedRows } from './write-plans/returned-rows.ts'
@@ -59,8 +59,8 @@ export class CommandContext {
   readonly presence = new Presence()
   readonly idempotency = new IdempotencyTable()
   readonly effects = new EffectsStage()
-  readonly settings = new Settings()
-  readonly tally = new Tally()
+  readonly settings = new ReplicatedSettings()
+  readonly keyspaceStats = new KeyspaceStats()
   readonly wallTime = new WallTime()
   readonly tables = new Tables()
   readonly returned = new ReturnedRows()
@@ -85,7 +85,7 @@ export class CommandContext {
   /** The command came from a client of this node. */
   isOwn = false
   /** The reply is used on this node: by that client, or by the enclosing command. */
-  isHeard = false
+  isReplyUsed = false
   /** The reply may contain data that the command removed, so it must not be lost (C18). */
   isTaking = false
   /** The ACL rules of the calling account, checked for nested commands; null for root. */
@@ -97,7 +97,7 @@ export class CommandContext {
   /** R7: the cluster version. Replicated state. */
   engineLevel = FIRST_LEVEL
   /** The caller of this read can read a large collection in time slices (keyspace/collections/long-read.ts). */
-  takesTurns = false
+  allowsSlicing = false
   /** Set when a read found a key that has expired by nowMs but not yet by the stamp. */
   needsTick = false
 
@@ -109,7 +109,7 @@ export class CommandContext {
   readonly scripts = new ScriptWork()
 
   readonly #lookup: RecordLookup
-  readonly #pad = new RecordPad()
+  readonly #scratch = new RecordScratch()
   readonly #header: RecordHeader = {
     type: RecordType.string,
     createRevision: 0,
@@ -139,12 +139,12 @@ export class CommandContext {
 
   /** The record of `key`, or null if there is none or it has expired (R12). */
   read(key: Buffer): KeyRecord | null {
-    return this.#looked(this.#lookup.record(this.database, key))
+    return this.#countLookup(this.#lookup.record(this.database, key))
   }
 
   /** The same without the value, which then takes no memory however large it is. */
   header(key: Buffer): KeyHeader | null {
-    return this.#looked(this.#lookup.header(this.database, key))
+    return this.#countLookup(this.#lookup.header(this.database, key))
   }
 
   /**
@@ -169,7 +169,14 @@ export class CommandContext {
     header.createdAt = alive === null ? this.stampMs : alive.createdAt
     header.updatedAt = this.stampMs
     header.expiresAt = expiresAt
-    this.#replace('put', key, before, alive, expiresAt, encodeRecord(this.#pad, header, value, contentType))
+    this.#replace(
+      'put',
+      key,
+      before,
+      alive,
+      expiresAt,
+      encodeRecord(this.#scratch, header, value, contentType),
+    )
   }
 
   /** Deletes the record of `key`. False if there is none or it has expired. */
@@ -244,8 +251,8 @@ export class CommandContext {
   readonly draw = (): number => this.scripts.seeds.draw(this.collections.hash)
 
   /** Stages a keyspace notification, with Redis' event name. Call it only once the change is certain. */
-  notify(noticeClass: NoticeClass, event: string, key: Buffer): void {
-    if (this.effects.wanted !== 0) this.effects.notice(noticeClass, event, this.database, key)
+  notify(noticeClass: NotificationClass, event: string, key: Buffer): void {
+    if (this.effects.wantedClasses !== 0) this.effects.notice(noticeClass, event, this.database, key)
   }
 
   /** Marks a change to tables or their rows, which also takes a revision (R11). */
@@ -263,10 +270,10 @@ export class CommandContext {
 
   /** Runs one command of a transaction inside the current one, then restores the context. */
   runInner(command: DecodedCommand): Buffer {
-    const { spec, database, isHeard } = this
-    this.isHeard = true
+    const { spec, database, isReplyUsed } = this
+    this.isReplyUsed = true
     const reply = this.#runInner(this, command)
-    this.isHeard = isHeard
+    this.isReplyUsed = isReplyUsed
     this.spec = spec
     this.database = database
     return reply
@@ -286,7 +293,7 @@ export class CommandContext {
     if (record === null || record.modRevision !== due.modRevision) return false
     if (record.expiresAt === 0 || record.expiresAt > this.stampMs) return false
     this.#replace('expire', due.key, record, record, 0, null)
-    this.tally.expired()
+    this.keyspaceStats.expired()
     return true
   }
 
@@ -301,21 +308,21 @@ export class CommandContext {
     this.#revision = options.revision
     this.#writable = options.writable
     this.#lookup.forget()
-    this.#pad.begin()
+    this.#scratch.begin()
     this.rows.begin(options.writable)
     this.meter.begin(this.isMetered)
     this.work.begin(options.work, this.isMetered)
     this.#lookup.readBytes = 0
     this.scannedBytes = 0
     this.isOwn = options.isOwn
-    this.isHeard = options.isOwn
+    this.isReplyUsed = options.isOwn
     this.isTaking = false
     this.mayGrow = false
     this.rules = options.rules
     this.scripts.begin(options.isOwn)
     this.#changed = false
     this.needsTick = false
-    this.tally.begin()
+    this.keyspaceStats.begin()
   }
 
   /** Writes the overlay to the store, each key once; true when the keyspace changed (R11: one revision). */
@@ -326,7 +333,7 @@ export class CommandContext {
     this.databases.commit()
     this.idempotency.commit()
     this.tables.commit()
-    if (!this.needsTick) this.tally.commit()
+    if (!this.needsTick) this.keyspaceStats.commit()
     return this.#changed
   }
 
@@ -349,16 +356,16 @@ export class CommandContext {
 
   // --- Private ---
 
-  #remove(key: Buffer, leavesRows: boolean): boolean {
+  #remove(key: Buffer, releasesRows: boolean): boolean {
     const before = this.#lookup.header(this.database, key)
     if (this.#visible(before) === null) return false
-    this.#replace('delete', key, before, before, 0, null, leavesRows)
+    this.#replace('delete', key, before, before, 0, null, releasesRows)
     return true
   }
 
-  #looked<T extends KeyHeader>(stored: T | null): T | null {
+  #countLookup<T extends KeyHeader>(stored: T | null): T | null {
     const record = this.#visible(stored)
-    if (!this.#writable) this.tally.looked(record !== null)
+    if (!this.#writable) this.keyspaceStats.countLookup(record !== null)
     return record
   }
 
@@ -377,12 +384,12 @@ export class CommandContext {
     alive: KeyHeader | null,
     expiresAt: number,
     bytes: Buffer | null,
-    leavesRows = true,
+    releasesRows = true,
   ): void {
     const expiredAt = before === null ? 0 : before.expiresAt
     this.scannedBytes += bytes?.length ?? 0
-    if (leavesRows && before !== null && before.type !== RecordType.string)
-      this.#leaveRows(key, before, bytes)
+    if (releasesRows && before !== null && before.type !== RecordType.string)
+      this.#releaseRows(key, before, bytes)
     const repeated = this.rows.put(this.#lookup.physicalKey, bytes)
     if (bytes === null && before !== null) this.presence.removed(this.#lookup.physicalKey, before.modRevision)
     if (alive === null && bytes !== null) this.presence.created(this.#lookup.physicalKey, this.database)
@@ -402,11 +409,11 @@ export class CommandContext {
   }
 
   /** C10: removing or replacing a collection must release its rows. If the id is the same, the collection lives on. */
-  #leaveRows(key: Buffer, before: KeyHeader, bytes: Buffer | null): void {
+  #releaseRows(key: Buffer, before: KeyHeader, bytes: Buffer | null): void {
     const id = idOf(before.valueStart(HEAD_START_SIZE))
     const after = bytes === null ? null : new KeyRecord(bytes)
     if (id === 0 || (after !== null && after.type !== RecordType.string && idOf(after.value) === id)) return
-    leaveRows(
+    releaseRows(
       this.rows,
       this.databases.idOf(this.database),
       this.#lookup.record(this.database, key) as KeyRecord,

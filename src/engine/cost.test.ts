@@ -5,8 +5,8 @@ import { must } from '../lib/assert.ts'
 import { SeededRandom } from '../lib/random.ts'
 import { CostMeter } from '../protocol/cost-meter.ts'
 import { limits } from '../protocol/limits.ts'
-import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
-import { MixedScript } from '../testing/engine/mixed-script.ts'
+import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
+import { MixedGenerator } from '../testing/engine/mixed-generator.ts'
 import { patch } from '../testing/patch.ts'
 import { MapStore } from '../testing/storage/map-store.ts'
 import { KvEngine } from './engine.ts'
@@ -16,7 +16,7 @@ import { ENGINE_LEVEL } from './level.ts'
 const TOO_SLOW = /^-ERR .*more than about 5 seconds of CPU time; nothing was changed/
 const TOO_LARGE = /^-ERR .*more than \d+ MiB of memory; nothing was changed/
 
-function run(client: EngineClient, words: readonly Word[]): string {
+function run(client: EngineClient, words: readonly TestArgument[]): string {
   return client.execute(must(client.commandOf(words), 'command')).toString('latin1')
 }
 
@@ -143,9 +143,9 @@ test('charges do not depend on misses, listeners or the node that the client tal
   const open = (store: MapStore) => new EngineClient(store, 1_000, ENGINE_LEVEL, new CollectionIds(tiny))
   const gateway = open(new MapStore())
   gateway.engine.onEffects(() => {})
-  gateway.engine.wantNotices(-1)
+  gateway.engine.wantNotifications(-1)
   const follower = open(new MapStore({ random: new SeededRandom(1), missShare: 0.5 }))
-  const script = new MixedScript(7)
+  const script = new MixedGenerator(7)
   const call = 'return redis.pcall(unpack(ARGV))'
   for (let i = 0; i < 3_000; i++) {
     const commands = [script.command(), script.command()].filter((words) => gateway.commandOf(words) !== null)

@@ -7,8 +7,8 @@ import { after, before, describe, test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
 import { checkCommand } from '../protocol/check-command.ts'
 import { commandCount } from '../testing/engine/command-count.ts'
-import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
-import { HashScript, hasOrder } from '../testing/engine/hash-script.ts'
+import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
+import { HashGenerator, hasOrder } from '../testing/engine/hash-generator.ts'
 import { asSent, sortedReply } from '../testing/engine/sent-reply.ts'
 import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
 import { MapStore } from '../testing/storage/map-store.ts'
@@ -18,7 +18,7 @@ import { ENGINE_LEVEL } from './level.ts'
 const COMMANDS = commandCount(3_000)
 const path = findRedisServer('7.4')
 /** Thresholds so low that a hash with a few fields is stored as rows. */
-const TINY = { smallBytes: 300, splitBytes: 96, joinBytes: 32, entryBytes: 64, turnRows: 8 }
+const TINY = { smallBytes: 300, splitBytes: 96, joinBytes: 32, entryBytes: 64, sliceRows: 8 }
 const WHOLE = /^H(GETALL|KEYS|VALS|RANDFIELD|SCAN)$/
 /** Values that depend on the clock: all remaining TTLs, and absolute times that are near. */
 const LEFT = /:\d{3,}\r\n/g
@@ -41,7 +41,7 @@ describe('hashes answer as those of redis-server', { skip: skipWithout(path) }, 
     test(`to ${COMMANDS} random commands of seed ${seed} in RESP${protocol}`, async () => {
       await redis.client.command('FLUSHALL')
       await redis.client.command('HELLO', protocol)
-      const script = new HashScript(seed)
+      const script = new HashGenerator(seed)
       const store = new MapStore({ random: new SeededRandom(seed), missShare: 0.1 })
       const client = new EngineClient(store, Date.now(), ENGINE_LEVEL, ids)
       const commands = Array.from({ length: COMMANDS }, () => script.command())
@@ -62,7 +62,7 @@ describe('hashes answer as those of redis-server', { skip: skipWithout(path) }, 
   test('within transactions, which see what they changed', async () => {
     await redis.client.command('FLUSHALL')
     await redis.client.command('HELLO', 3)
-    const script = new HashScript(34)
+    const script = new HashGenerator(34)
     const store = new MapStore({ random: new SeededRandom(34), missShare: 0.02 })
     const client = new EngineClient(store, Date.now(), ENGINE_LEVEL, new CollectionIds(TINY))
     for (let round = 0; round < 150; round++) {
@@ -91,7 +91,7 @@ function sortedLines(reply: string): string[] {
 }
 
 /** Removes times that depend on the clock, and sorts replies whose order differs from that of Redis. */
-function comparable(words: readonly Word[], reply: string, isSmall: boolean): string {
+function comparable(words: readonly TestArgument[], reply: string, isSmall: boolean): string {
   const name = String(words[0])
   if (name === 'HTTL') return reply.replace(LEFT, ':T\r\n')
   if (name === 'HEXPIRETIME') return reply.replace(NEAR, ':T\r\n')
@@ -103,6 +103,6 @@ function comparable(words: readonly Word[], reply: string, isSmall: boolean): st
 }
 
 /** Whether each field is followed by its value. */
-function isPaired([name, , , option]: readonly Word[]): boolean {
+function isPaired([name, , , option]: readonly TestArgument[]): boolean {
   return name === 'HGETALL' || String(option).toUpperCase() === 'WITHVALUES'
 }

@@ -5,11 +5,11 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
+import { checkCollections } from '../testing/engine/collection-invariants.ts'
 import { commandCount } from '../testing/engine/command-count.ts'
-import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
-import { ListScript } from '../testing/engine/list-script.ts'
+import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
+import { ListGenerator } from '../testing/engine/list-generator.ts'
 import { asSent } from '../testing/engine/sent-reply.ts'
-import { judgeCollections } from '../testing/engine/stored-collections.ts'
 import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
 import { MapStore } from '../testing/storage/map-store.ts'
 import { internalCommands } from './commands/command-table.ts'
@@ -25,7 +25,7 @@ const TINY = {
   nodeBytes: 60,
   fullBytes: 45,
   smallNodeBytes: 20,
-  anewFrom: 20,
+  rebuildFrom: 20,
   elementBytes: 20,
 }
 const LIMITS = ['list-max-listpack-size', '7']
@@ -57,7 +57,7 @@ for (const version of ['', '7.4']) {
       test(`to ${COMMANDS} random commands of seed ${seed} in RESP${protocol}`, async () => {
         await redis.client.command('FLUSHALL')
         await redis.client.command('HELLO', protocol)
-        const script = new ListScript(seed)
+        const script = new ListGenerator(seed)
         const store = new MapStore({ random: new SeededRandom(seed), missShare: 0.1 })
         const client = new EngineClient(store, Date.now(), ENGINE_LEVEL, ids)
         if (limits.length > 0) {
@@ -79,8 +79,8 @@ for (const version of ['', '7.4']) {
           }
         }
         store.missShare = 0
-        client.removeLeft()
-        assert.deepEqual(judgeCollections(store.range('', null, Infinity)), { faults: [], waiting: 0 })
+        client.runCollectionGc()
+        assert.deepEqual(checkCollections(store.range('', null, Infinity)), { faults: [], waiting: 0 })
       })
     }
   })
@@ -91,7 +91,7 @@ async function compareEncodings(redis: RedisServer): Promise<void> {
   await redis.client.command('FLUSHALL')
   const random = new SeededRandom(64)
   const client = new EngineClient()
-  const both = async (...words: Word[]): Promise<string> => {
+  const both = async (...words: TestArgument[]): Promise<string> => {
     const reply = client.run(...words)
     assert.equal(reply, await redis.client.text(...words), JSON.stringify(words).slice(0, 200))
     return reply
@@ -109,7 +109,7 @@ async function compareEncodings(redis: RedisServer): Promise<void> {
 }
 
 /** Generates elements of one kind. Each kind has a different size in a listpack. */
-function drawn(random: SeededRandom): () => Word {
+function drawn(random: SeededRandom): () => TestArgument {
   const max = [100, 4_000, 30_000, 8_000_000, 2 ** 31, 2 ** 40][random.below(10)]
   if (max !== undefined) return () => random.below(Math.min(max, 2 ** 32)) * (random.below(2) === 0 ? -1 : 1)
   const longest = [10, 70, 500, 5_000][random.below(4)] as number

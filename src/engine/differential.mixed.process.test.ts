@@ -6,11 +6,11 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
 import { limits } from '../protocol/limits.ts'
-import { assertSameReply } from '../testing/engine/command-script.ts'
+import { checkCollections } from '../testing/engine/collection-invariants.ts'
+import { assertSameReply } from '../testing/engine/command-generator.ts'
 import { EngineClient } from '../testing/engine/engine-client.ts'
-import { MixedScript } from '../testing/engine/mixed-script.ts'
+import { MixedGenerator } from '../testing/engine/mixed-generator.ts'
 import { asSent } from '../testing/engine/sent-reply.ts'
-import { judgeCollections } from '../testing/engine/stored-collections.ts'
 import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
 import {
   comparable,
@@ -24,7 +24,7 @@ import { ENGINE_LEVEL } from './level.ts'
 
 const COMMANDS = 6_000
 const path = findRedisServer('7.4')
-const TINY = { smallBytes: 300, splitBytes: 96, joinBytes: 32, entryBytes: 64, turnRows: 8 }
+const TINY = { smallBytes: 300, splitBytes: 96, joinBytes: 32, entryBytes: 64, sliceRows: 8 }
 
 describe('all types together answer as with redis-server', { skip: skipWithout(path) }, () => {
   let redis: RedisServer
@@ -42,7 +42,7 @@ describe('all types together answer as with redis-server', { skip: skipWithout(p
     test(`to ${COMMANDS} random commands of seed ${seed} in RESP${protocol}`, async () => {
       await redis.client.command('FLUSHALL')
       await redis.client.command('HELLO', protocol)
-      const script = new MixedScript(seed)
+      const script = new MixedGenerator(seed)
       const store = new MapStore({ random: new SeededRandom(seed), missShare: 0.1 })
       const client = new EngineClient(store, Date.now(), ENGINE_LEVEL, ids)
       const commands = Array.from({ length: COMMANDS }, () => comparable(script.command()))
@@ -53,7 +53,7 @@ describe('all types together answer as with redis-server', { skip: skipWithout(p
         if (isReasonedDifference(words, ours, theirs)) continue
         assertSameReply(ordered(words, ours), ordered(words, theirs), isTimed(words), what)
       }
-      assert.deepEqual(judgeCollections(store.range('', null, Number.POSITIVE_INFINITY)).faults, [])
+      assert.deepEqual(checkCollections(store.range('', null, Number.POSITIVE_INFINITY)).faults, [])
     })
   }
 })

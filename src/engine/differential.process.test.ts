@@ -8,8 +8,8 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
 import { globMatches } from '../protocol/glob.ts'
-import { assertSameReply, CommandScript } from '../testing/engine/command-script.ts'
-import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
+import { assertSameReply, CommandGenerator } from '../testing/engine/command-generator.ts'
+import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
 import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
 import { MapStore } from '../testing/storage/map-store.ts'
 
@@ -30,7 +30,7 @@ describe('the engine answers as redis-server does', { skip }, () => {
   for (const seed of SEEDS) {
     test(`to ${COMMANDS} random commands of seed ${seed}`, async () => {
       await redis.client.command('FLUSHALL')
-      const script = new CommandScript(seed)
+      const script = new CommandGenerator(seed)
       const client = new EngineClient(
         new MapStore({ random: new SeededRandom(seed), missShare: 0.1 }),
         Date.now(),
@@ -70,7 +70,7 @@ describe('the engine answers as redis-server does', { skip }, () => {
 
   test('to transactions, errors inside them included', async () => {
     const random = new SeededRandom(11)
-    const script = new CommandScript(12)
+    const script = new CommandGenerator(12)
     const client = new EngineClient(new MapStore({ random, missShare: 0.2 }), Date.now())
     await redis.client.command('FLUSHALL')
     for (let round = 0; round < 200; round++) {
@@ -84,7 +84,7 @@ describe('the engine answers as redis-server does', { skip }, () => {
 })
 
 /** A frontend rejects a command with a wrong number of arguments before it is queued. */
-function isQueued(client: EngineClient, words: Word[]): boolean {
+function isQueued(client: EngineClient, words: TestArgument[]): boolean {
   const command = client.command(...words)
   if (command === null) return false
   const { arity } = command.spec

@@ -6,9 +6,9 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
 import { commandCount } from '../testing/engine/command-count.ts'
-import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
+import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
 import { asSent, sortedReply } from '../testing/engine/sent-reply.ts'
-import { isOrdered, SetScript } from '../testing/engine/set-script.ts'
+import { isOrdered, SetGenerator } from '../testing/engine/set-generator.ts'
 import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
 import { MapStore } from '../testing/storage/map-store.ts'
 import { internalCommands } from './commands/command-table.ts'
@@ -17,7 +17,7 @@ import { ENGINE_LEVEL } from './level.ts'
 
 const COMMANDS = commandCount(3_000)
 /** Thresholds so low that a set with a few members is stored as rows. */
-const TINY = { smallBytes: 300, splitBytes: 96, joinBytes: 32, entryBytes: 64, turnRows: 8 }
+const TINY = { smallBytes: 300, splitBytes: 96, joinBytes: 32, entryBytes: 64, sliceRows: 8 }
 /** So low that small sets exceed them. */
 const LIMITS = [
   ['set-max-intset-entries', '4'],
@@ -51,7 +51,7 @@ for (const version of ['', '7.4']) {
       test(`to ${COMMANDS} random commands of seed ${seed} in RESP${protocol}`, async () => {
         await redis.client.command('FLUSHALL')
         await redis.client.command('HELLO', protocol)
-        const script = new SetScript(seed)
+        const script = new SetGenerator(seed)
         const store = new MapStore({ random: new SeededRandom(seed), missShare: 0.1 })
         const client = new EngineClient(store, Date.now(), ENGINE_LEVEL, ids)
         if (limits.length > 0) {
@@ -76,7 +76,7 @@ for (const version of ['', '7.4']) {
   })
 }
 
-function comparable(words: readonly Word[], reply: string, hasOrder: boolean): string {
+function comparable(words: readonly TestArgument[], reply: string, hasOrder: boolean): string {
   const name = String(words[0])
   if (reply.startsWith('-')) return reply
   if (CHANCE.test(name)) return reply.slice(0, reply.startsWith('$') ? 1 : reply.indexOf('\r'))

@@ -5,12 +5,12 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
+import { checkCollections } from '../testing/engine/collection-invariants.ts'
 import { commandCount } from '../testing/engine/command-count.ts'
-import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
-import { GeoScript } from '../testing/engine/geo-script.ts'
+import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
+import { GeoGenerator } from '../testing/engine/geo-generator.ts'
 import { asSent } from '../testing/engine/sent-reply.ts'
-import { SortedSetScript } from '../testing/engine/sorted-set-script.ts'
-import { judgeCollections } from '../testing/engine/stored-collections.ts'
+import { SortedSetGenerator } from '../testing/engine/sorted-set-generator.ts'
 import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
 import { MapStore } from '../testing/storage/map-store.ts'
 import { internalCommands } from './commands/command-table.ts'
@@ -24,15 +24,15 @@ const TINY = {
   splitBytes: 96,
   joinBytes: 32,
   entryBytes: 64,
-  turnRows: 8,
+  sliceRows: 8,
   endBytes: 60,
   nodeBytes: 100,
   fullBytes: 75,
   smallNodeBytes: 30,
-  anewFrom: 100,
+  rebuildFrom: 100,
 }
 /** Seeds from this one on generate geo commands. */
-const PLACES = 71
+const FIRST_GEO_SEED = 71
 /** So low that small sets exceed them. */
 const LIMITS = ['zset-max-listpack-entries', '6', 'zset-max-listpack-value', '5']
 
@@ -53,7 +53,7 @@ for (const version of ['', '7.4']) {
       const letter = (): string => 'abcdef'.charAt(random.below(6))
       const bound = (): string =>
         ['-', '+', `[${letter()}`, `[${letter()}`, `(${letter()}`][random.below(5)] as string
-      const same = async (...words: Word[]): Promise<void> => {
+      const same = async (...words: TestArgument[]): Promise<void> => {
         assert.equal(asSent(client.run(...words), 2), await redis.client.text(...words), words.join(' '))
       }
       await same('ZADD', 'z', 1, 'a', 2, 'b', 3, 'c', 4, 'd')
@@ -71,15 +71,15 @@ for (const version of ['', '7.4']) {
       [62, 3, new CollectionIds(), []],
       [63, 3, new CollectionIds(TINY), []],
       [64, 2, new CollectionIds(TINY), LIMITS],
-      [PLACES, 2, new CollectionIds(TINY), []],
-      [PLACES + 1, 3, new CollectionIds(), []],
+      [FIRST_GEO_SEED, 2, new CollectionIds(TINY), []],
+      [FIRST_GEO_SEED + 1, 3, new CollectionIds(), []],
     ] as const) {
       const isNew = version !== ''
       if (!isNew && seed > 61) continue
       test(`to ${COMMANDS} random commands of seed ${seed} in RESP${protocol}`, async () => {
         await redis.client.command('FLUSHALL')
         await redis.client.command('HELLO', protocol)
-        const script = seed < PLACES ? new SortedSetScript(seed, isNew) : new GeoScript(seed)
+        const script = seed < FIRST_GEO_SEED ? new SortedSetGenerator(seed, isNew) : new GeoGenerator(seed)
         const store = new MapStore({ random: new SeededRandom(seed), missShare: 0.1 })
         const client = new EngineClient(store, Date.now(), ENGINE_LEVEL, ids)
         if (limits.length > 0) {
@@ -92,22 +92,22 @@ for (const version of ['', '7.4']) {
         for (const [i, words] of commands.entries()) {
           const actual = asSent(client.run(...words), protocol)
           // Large sets are scanned in pages, whose boundaries differ.
-          if (words[0] === 'ZSCAN' && isLarge(client, words[1] as Word)) continue
+          if (words[0] === 'ZSCAN' && isLarge(client, words[1] as TestArgument)) continue
           const what = `command ${i}: ${JSON.stringify(words)}`
           assert.equal(comparable(words, actual), comparable(words, expected[i] as string), what)
         }
-        assert.deepEqual(judgeCollections(store.range('', null, Number.POSITIVE_INFINITY)).faults, [])
+        assert.deepEqual(checkCollections(store.range('', null, Number.POSITIVE_INFINITY)).faults, [])
       })
     }
   })
 }
 
-function isLarge(client: EngineClient, key: Word): boolean {
+function isLarge(client: EngineClient, key: TestArgument): boolean {
   return client.run('OBJECT', 'ENCODING', key).includes('skiplist')
 }
 
 /** In Redis, large sorted sets keep the sign of 0. */
-function comparable(words: readonly Word[], reply: string): string {
+function comparable(words: readonly TestArgument[], reply: string): string {
   if (words[0] === 'ZRANDMEMBER' && !reply.startsWith('-')) {
     return reply.slice(0, reply.startsWith('$') ? 1 : reply.indexOf('\r'))
   }

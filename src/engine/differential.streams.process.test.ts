@@ -5,11 +5,11 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
+import { checkCollections } from '../testing/engine/collection-invariants.ts'
 import { commandCount } from '../testing/engine/command-count.ts'
-import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
+import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
 import { asSent } from '../testing/engine/sent-reply.ts'
-import { judgeCollections } from '../testing/engine/stored-collections.ts'
-import { comparable, StreamScript } from '../testing/engine/stream-script.ts'
+import { comparable, StreamGenerator } from '../testing/engine/stream-generator.ts'
 import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
 import { MapStore } from '../testing/storage/map-store.ts'
 import { CollectionIds } from './keyspace/collections/collection-ids.ts'
@@ -22,8 +22,8 @@ const TINY = {
   nodeBytes: 90,
   fullBytes: 60,
   smallNodeBytes: 20,
-  anewFrom: 40,
-  anewBytes: 400,
+  rebuildFrom: 40,
+  rebuildBytes: 400,
   streamEntryBytes: 40,
 }
 
@@ -45,7 +45,7 @@ for (const version of ['', '7.4']) {
       test(`to ${COMMANDS} random commands of seed ${seed} in RESP${protocol}`, async () => {
         await redis.client.command('FLUSHALL')
         await redis.client.command('HELLO', protocol)
-        const script = new StreamScript(seed)
+        const script = new StreamGenerator(seed)
         const store = new MapStore({ random: new SeededRandom(seed), missShare: 0.1 })
         const client = new EngineClient(store, Date.now(), ENGINE_LEVEL, ids)
         const all = Array.from({ length: COMMANDS }, () => script.command())
@@ -56,14 +56,14 @@ for (const version of ['', '7.4']) {
           const what = `seed ${seed}, command ${i}: ${JSON.stringify(words)}`
           assert.equal(comparable(ours), comparable(inNewerWords(expected[i] as string)), what)
         }
-        assert.deepEqual(judgeCollections(store.range('', null, Number.POSITIVE_INFINITY)).faults, [])
+        assert.deepEqual(checkCollections(store.range('', null, Number.POSITIVE_INFINITY)).faults, [])
       })
     }
   })
 }
 
 /** Redis 7.0 does not accept + for the last entry, and lets XSETID go below a deleted id. */
-function isNewer(words: readonly Word[]): boolean {
+function isNewer(words: readonly TestArgument[]): boolean {
   return words[0] === 'XSETID' || (words[0] === 'XREAD' && words.includes('+'))
 }
 

@@ -11,8 +11,8 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
 import { limits } from '../protocol/limits.ts'
-import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
-import { StringScript } from '../testing/engine/string-script.ts'
+import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
+import { StringGenerator } from '../testing/engine/string-generator.ts'
 import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
 import { MapStore } from '../testing/storage/map-store.ts'
 import { commandTable } from './commands/command-table.ts'
@@ -25,7 +25,7 @@ const SUMS = 3_000
 const LONGER_SINCE: readonly string[] = ['zrank', 'zrevrank']
 /** A command that Redis lacks, and one whose argument only frontends supply. */
 const OWN_NAMES = ['delete', 'randomkey']
-/** Either side may stall for a while. The generated durations differ by more (string-script.ts, #duration). */
+/** Either side may stall for a while. The generated durations differ by more (string-generator.ts, #duration). */
 const SECONDS_APART = 19
 const path = findRedisServer()
 const skip = skipWithout(path)
@@ -45,7 +45,7 @@ describe('the engine answers as redis-server does', { skip }, () => {
     return new EngineClient(new MapStore({ random: new SeededRandom(seed), missShare: 0.1 }), Date.now())
   }
 
-  async function compareAll(client: EngineClient, commands: readonly Word[][]): Promise<void> {
+  async function compareAll(client: EngineClient, commands: readonly TestArgument[][]): Promise<void> {
     const expected = await Promise.all(commands.map((words) => redis.client.text(...words)))
     for (const [i, words] of commands.entries()) {
       if (words[0] === 'SELECT') client.database = Number(words[1])
@@ -55,7 +55,7 @@ describe('the engine answers as redis-server does', { skip }, () => {
 
   for (const seed of SEEDS) {
     test(`to ${COMMANDS} random commands on strings, bits, keys and databases of seed ${seed}`, async () => {
-      const script = new StringScript(seed)
+      const script = new StringGenerator(seed)
       const commands = Array.from({ length: COMMANDS }, () => {
         return script.below(20) === 0 ? ['SELECT', script.database()] : script.command()
       })
@@ -64,8 +64,8 @@ describe('the engine answers as redis-server does', { skip }, () => {
   }
 
   test(`to ${SUMS} sums of decimal numbers`, async () => {
-    const script = new StringScript(17)
-    const commands: Word[][] = []
+    const script = new StringGenerator(17)
+    const commands: TestArgument[][] = []
     for (let i = 0; i < SUMS; i++) {
       if (script.below(3) === 0) commands.push(['SET', 'n', script.float()])
       commands.push(['INCRBYFLOAT', 'n', script.float()])
@@ -74,7 +74,7 @@ describe('the engine answers as redis-server does', { skip }, () => {
   })
 
   test('to transactions that move, swap and flush', async () => {
-    const script = new StringScript(23)
+    const script = new StringGenerator(23)
     const client = await start(23)
     for (let round = 0; round < TRANSACTIONS; round++) {
       const commands = script.times(6, () => script.command()).filter((words) => isQueued(client, words))
@@ -181,7 +181,7 @@ describe('the engine answers as redis-server does', { skip }, () => {
   })
 })
 
-function assertSame(words: readonly Word[], actual: string, expected: string, at: number): void {
+function assertSame(words: readonly TestArgument[], actual: string, expected: string, at: number): void {
   const what = `command ${at}: ${JSON.stringify(words)}`
   if (isLenient(words) && actual.startsWith('-ERR') && /^:(0|-1)\r/.test(expected)) return
   if (!isTimed(words)) return assert.equal(resp2(actual), expected, what)
@@ -196,17 +196,17 @@ function payloadOf(reply: string): string {
 }
 
 /** Commands whose replies contain a time. */
-function isTimed(words: readonly Word[]): boolean {
+function isTimed(words: readonly TestArgument[]): boolean {
   return /^P?(TTL|EXPIRETIME)$/.test(String(words[0])) && words.length === 2
 }
 
 /** Commands that 7.0 answers without looking at all of their arguments when the key is absent. */
-function isLenient(words: readonly Word[]): boolean {
+function isLenient(words: readonly TestArgument[]): boolean {
   return words[0] === 'BITCOUNT' || words[0] === 'BITPOS'
 }
 
 /** A frontend rejects a command with a wrong number of arguments before it is queued. */
-function isQueued(client: EngineClient, words: Word[]): boolean {
+function isQueued(client: EngineClient, words: TestArgument[]): boolean {
   const command = client.command(...words)
   if (command === null) return false
   const { arity } = command.spec

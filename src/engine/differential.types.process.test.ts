@@ -6,9 +6,9 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
 import { commandCount } from '../testing/engine/command-count.ts'
-import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
+import { CrossTypeGenerator } from '../testing/engine/cross-type-generator.ts'
+import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
 import { asSent, bytesIn, sortedReply } from '../testing/engine/sent-reply.ts'
-import { TypeScript } from '../testing/engine/type-script.ts'
 import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
 import { isReasonedDifference } from '../testing/scenarios/differential-differences.ts'
 import { MapStore } from '../testing/storage/map-store.ts'
@@ -16,9 +16,9 @@ import { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { ENGINE_LEVEL } from './level.ts'
 
 const COMMANDS = commandCount(1_200)
-const TINY = { smallBytes: 300, splitBytes: 96, joinBytes: 32, entryBytes: 64, turnRows: 8 }
+const TINY = { smallBytes: 300, splitBytes: 96, joinBytes: 32, entryBytes: 64, sliceRows: 8 }
 /** The command that reads the whole value of each type. */
-const READERS: Readonly<Record<string, readonly [name: string, ...options: Word[]]>> = {
+const READERS: Readonly<Record<string, readonly [name: string, ...options: TestArgument[]]>> = {
   string: ['GET'],
   hash: ['HGETALL'],
   set: ['SMEMBERS'],
@@ -47,7 +47,7 @@ for (const version of ['', '7.4']) {
       test(`after each of ${COMMANDS} random commands of seed ${seed}`, async () => {
         await redis.client.command('FLUSHALL')
         await redis.client.command('SELECT', '0')
-        const script = new TypeScript(seed, withTimes)
+        const script = new CrossTypeGenerator(seed, withTimes)
         const store = new MapStore({ random: new SeededRandom(seed), missShare: 0.1 })
         const client = new EngineClient(store, Date.now(), ENGINE_LEVEL, ids)
         for (let i = 0; i < COMMANDS; i++) {
@@ -63,7 +63,7 @@ for (const version of ['', '7.4']) {
         store.missShare = 0
         for (client.database = 0; client.database < 2; client.database++)
           client.run('DEL', 'a', 'b', 'c', 'd', 'x')
-        client.removeLeft()
+        client.runCollectionGc()
         assert.equal(store.size, 0)
       })
     }
@@ -79,10 +79,10 @@ interface Servers {
 
 /** Compares the key's value and encoding, and restores each server's dump on the other. */
 async function compareKey({ client, redis, withTimes }: Servers, key: string, what: string): Promise<void> {
-  const both = async (...words: Word[]): Promise<string> => {
+  const both = async (...words: TestArgument[]): Promise<string> => {
     const actual = asSent(client.run(...words), 2)
-    const value = told(actual, words)
-    assert.equal(value, told(await redis.client.text(...words), words), `${words[0]}, ${what}`)
+    const value = normalized(actual, words)
+    assert.equal(value, normalized(await redis.client.text(...words), words), `${words[0]}, ${what}`)
     return value
   }
   const type = (await both('TYPE', key)).slice(1, -2)
@@ -104,7 +104,7 @@ async function compareKey({ client, redis, withTimes }: Servers, key: string, wh
 }
 
 /** Members, or fields with their values, in an order that is the same for both servers. */
-function told(reply: string, words: readonly Word[]): string {
+function normalized(reply: string, words: readonly TestArgument[]): string {
   const isOrdered = words[0] !== 'HGETALL' && words[0] !== 'SMEMBERS'
   return isOrdered ? reply : sortedReply(reply, words[0] === 'HGETALL' ? 2 : 1)
 }

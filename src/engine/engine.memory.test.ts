@@ -5,7 +5,7 @@ import { must } from '../lib/assert.ts'
 import { SeededRandom } from '../lib/random.ts'
 import type { Command } from '../protocol/commands.ts'
 import { limits } from '../protocol/limits.ts'
-import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
+import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
 import { kvDelete, kvGet, kvIfRevision, kvPut, runKv } from '../testing/engine/kv-requests.ts'
 import { MapStore } from '../testing/storage/map-store.ts'
 import type { RecordChange } from './effects/effects.ts'
@@ -58,7 +58,7 @@ for (const level of [LEASES_LEVEL, ENGINE_LEVEL]) {
   })
 
   test(`level ${level}: a lease is read, revoked and expired without the values of its keys`, () => {
-    const ask = (client: EngineClient, spec: Command['spec'], ...words: Word[]): string =>
+    const ask = (client: EngineClient, spec: Command['spec'], ...words: TestArgument[]): string =>
       String(client.execute({ spec, database: 0, args: words.map((word) => Buffer.from(`${word}`)) }))
     const client = withoutValues(level, (client) => {
       for (const id of [1, 2]) assert.equal(ask(client, leaseCommands.grantLease, 1_000, ''), `:${id}\r\n`)
@@ -115,12 +115,12 @@ test('C13: the messages that a script publishes count as its memory', () => {
 function inOneEntry(client: EngineClient) {
   let sequence = 1_000
   client.engine.beginEntry(client.nowMs)
-  const parse = (words: Word[]): Command => must(client.command(...words), 'command')
+  const parse = (words: TestArgument[]): Command => must(client.command(...words), 'command')
   const run = ({ spec, args }: Command): string =>
     String(client.engine.executeWrite({ code: spec.code, database: 0, args }, 1, sequence++))
   return {
-    run: (...words: Word[]) => run(parse(words)),
-    multi: (...commands: Word[][]) => run(transactionCommand([], commands.map(parse))),
+    run: (...words: TestArgument[]) => run(parse(words)),
+    multi: (...commands: TestArgument[][]) => run(transactionCommand([], commands.map(parse))),
   }
 }
 
@@ -156,7 +156,7 @@ test('C13: what a long script has staged does not keep the garbage of its other 
     if (value !== null) memory.add(value.buffer)
     put(key, value)
   }
-  client.engine.wantNotices(-1)
+  client.engine.wantNotifications(-1)
   client.engine.onEffects(({ changes, notices, messages }) => {
     for (const { key, record } of changes as RecordChange[])
       memory.add(key.buffer).add(must(record, 'record').buffer)

@@ -4,7 +4,7 @@ import { describe, test } from 'node:test'
 import { must } from '../lib/assert.ts'
 import { SeededRandom } from '../lib/random.ts'
 import type { Command } from '../protocol/commands.ts'
-import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
+import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
 import { MapStore, MISS } from '../testing/storage/map-store.ts'
 import { recordPrefix } from './keyspace/keys.ts'
 import { transactionCommand } from './transactions/transaction-command.ts'
@@ -25,11 +25,11 @@ function decoded(command: Command) {
   return { code: command.spec.code, database: command.database, args: command.args }
 }
 
-function commandOf(client: EngineClient, ...words: Word[]): Command {
+function commandOf(client: EngineClient, ...words: TestArgument[]): Command {
   return must(client.command(...words), 'command')
 }
 
-function transactionOf(client: EngineClient, ...commands: Word[][]): Command {
+function transactionOf(client: EngineClient, ...commands: TestArgument[][]): Command {
   return transactionCommand(
     [],
     commands.map((words) => commandOf(client, ...words)),

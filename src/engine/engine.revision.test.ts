@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../lib/assert.ts'
-import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
+import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
 import { recordPrefix } from './keyspace/keys.ts'
 import { KeyRecord } from './keyspace/records.ts'
 
@@ -12,7 +12,7 @@ function recordOf(client: EngineClient, key: string): KeyRecord {
 }
 
 /** How far each command raises the revision. */
-function steps(client: EngineClient, ...commands: Word[][]): number[] {
+function steps(client: EngineClient, ...commands: TestArgument[][]): number[] {
   return commands.map((words) => {
     const before = client.engine.revision
     client.run(...words)

@@ -11,9 +11,9 @@ import { MapStore } from '../testing/storage/map-store.ts'
 import { commandTable } from './commands/command-table.ts'
 import { KvEngine } from './engine.ts'
 import { COLLECTIONS_LEVEL, ENGINE_LEVEL } from './level.ts'
-import { KeptRows } from './sessions/kept-rows.ts'
 import { NodeSession } from './sessions/session.ts'
 import { ABOVE_WINDOW_REPLY, BELOW_FLOOR_REPLY, CLOSED_SESSION_REPLY } from './sessions/sessions.ts'
+import { SpilledReplies } from './sessions/spilled-replies.ts'
 import { CommandAborted } from './state/abort.ts'
 import { isTooNew } from './too-new.ts'
 
@@ -167,7 +167,7 @@ describe('C18: replies that tell what a command took away', () => {
     assert.match(run(10, 2, 'getdel', 'a'), /^-TRYAGAIN/)
     undo()
     assert.equal(run(10, 3, 'getdel', 'a').length, large.length + '$2500000\r\n\r\n'.length)
-    const session = new NodeSession(1, 1, 'a', new KeptRows(new MapStore()))
+    const session = new NodeSession(1, 1, 'a', new SpilledReplies(new MapStore()))
     session.record(1, Buffer.alloc(limits.keptRowsBytes), true)
     session.claimRoom(Buffer.alloc(10))
     assert.throws(() => session.claimRoom(Buffer.from(large)), CommandAborted)

@@ -10,7 +10,7 @@ import type { Command, DecodedCommand } from '../protocol/commands.ts'
 import { CostLimitExceeded } from '../protocol/cost-meter.ts'
 import { errorCodeReply } from '../protocol/reply.ts'
 import type { AclRules } from './accounts/acl/rules.ts'
-import { underWarrant } from './accounts/under-warrant.ts'
+import { runWithAuthStamp } from './accounts/auth-stamp-check.ts'
 import { encodeGrowth } from './cluster/housekeeping.ts'
 import type { SettingName } from './cluster/settings.ts'
 import type { CommandRow } from './commands/command.ts'
@@ -19,24 +19,24 @@ import { declaredKeys } from './commands/declared-keys.ts'
 import { type BeginOptions, CommandContext } from './context.ts'
 import type { Effects } from './effects/effects.ts'
 import { CollectionIds } from './keyspace/collections/collection-ids.ts'
-import { LongOrderRead } from './keyspace/collections/long-order-read.ts'
+import { LongRangeRead } from './keyspace/collections/long-range-read.ts'
 import { LongRead } from './keyspace/collections/long-read.ts'
 import { type DueKey, encodeDueKey, expiryRangeUntil, parseExpiryRow } from './keyspace/expiry-index.ts'
 import type { KeyRange } from './keyspace/keys.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
 import { errorAtLevel } from './legacy-errors.ts'
 import { ACCOUNTS_LEVEL, COLLECTIONS_LEVEL, CREATIONS_LEVEL, ENGINE_LEVEL, SQL_LEVEL } from './level.ts'
-import { revisionAnew } from './new-beginning.ts'
+import { revisionAfterRestore } from './restore-revision.ts'
 import { checkRoomInEntry, execute, liftMeterIfExempt, runInner } from './run-command.ts'
 import { loadState, saveState } from './saved-state.ts'
 import type { ScriptCallListener } from './scripts/script-work.ts'
-import { KeptRows } from './sessions/kept-rows.ts'
 import type { NodeSession } from './sessions/session.ts'
 import { ABOVE_WINDOW_REPLY, BELOW_FLOOR_REPLY, CLOSED_SESSION_REPLY, Sessions } from './sessions/sessions.ts'
+import { SpilledReplies } from './sessions/spilled-replies.ts'
 import { CommandAborted, costLimitReply } from './state/abort.ts'
+import type { KeyspaceStats } from './state/keyspace-stats.ts'
 import { workOf } from './state/legacy-limits.ts'
 import type { EngineStore, FetchPlan, RowRange } from './state/store.ts'
-import type { Tally } from './state/tally.ts'
 import type { Tables } from './tables/tables.ts'
 import { tooNew } from './too-new.ts'
 import type { Engine, ReadOutcome } from './types.ts'
@@ -72,7 +72,7 @@ export class KvEngine implements Engine {
     levelMax: number = ENGINE_LEVEL,
     collections = new CollectionIds(),
   ) {
-    this.#sessions = new Sessions(new KeptRows(store))
+    this.#sessions = new Sessions(new SpilledReplies(store))
     this.#stopwatchMs = stopwatchMs
     this.#levelMax = levelMax
     const find = (name: string): CommandRow | null => this.#findCommand(name)
@@ -118,8 +118,8 @@ export class KvEngine implements Engine {
     return this.#context.growthRefused
   }
 
-  get tally(): Tally {
-    return this.#context.tally
+  get keyspaceStats(): KeyspaceStats {
+    return this.#context.keyspaceStats
   }
 
   get sessionCount(): number {
@@ -158,11 +158,11 @@ export class KvEngine implements Engine {
    * Prepares the state for a restored cluster. Its clients may have seen later writes of the former cluster, so no
    * revision or `_seq` may be issued twice. `lastMs` is a log time that the former cluster has certainly not reached.
    */
-  beginAnew(lastMs: number, nowMs: number): void {
-    this.#revision = revisionAnew(this.#revision, lastMs)
+  beginAfterRestore(lastMs: number, nowMs: number): void {
+    this.#revision = revisionAfterRestore(this.#revision, lastMs)
     this.#sessions.closeAll()
     this.#context.growthRefused = false
-    this.#context.tables.beginAnew(lastMs, this.engineLevel >= ACCOUNTS_LEVEL ? nowMs : null)
+    this.#context.tables.beginAfterRestore(lastMs, this.engineLevel >= ACCOUNTS_LEVEL ? nowMs : null)
   }
 
   /** How long the last command took in milliseconds, if it was timed. Further calls return 0 until the next one. */
@@ -199,9 +199,9 @@ export class KvEngine implements Engine {
     const reply = this.#run(commandRow(command.code), command, this.#stampMs, true, isOwn)
     session.record(sequence, reply, this.#context.isTaking, this.engineLevel)
     const { effects, scripts } = this.#context
-    scripts.tell()
+    scripts.emitCalls()
     if (this.#onEffects !== null && !effects.isEmpty) {
-      effects.tell(this.#onEffects, this.#revision, this.#stampMs)
+      effects.emit(this.#onEffects, this.#revision, this.#stampMs)
     }
     return reply
   }
@@ -209,7 +209,7 @@ export class KvEngine implements Engine {
   onEffects(listener: ((effects: Effects) => void) | null): void {
     this.#onEffects = listener
     this.#context.effects.isOn = listener !== null
-    if (listener === null) this.wantNotices(0)
+    if (listener === null) this.wantNotifications(0)
   }
 
   wantRows(tables: ReadonlySet<number>): void {
@@ -224,8 +224,8 @@ export class KvEngine implements Engine {
     return this.#context.settings.get(name)
   }
 
-  wantNotices(classes: number): void {
-    this.#context.effects.wanted = classes
+  wantNotifications(classes: number): void {
+    this.#context.effects.wantedClasses = classes
   }
 
   declaredKeys(command: DecodedCommand): ByteString[] {
@@ -235,7 +235,7 @@ export class KvEngine implements Engine {
   executeRead(
     command: Command,
     nowMs: number,
-    takesTurns = false,
+    allowsSlicing = false,
     rules: AclRules | null = null,
   ): ReadOutcome {
     const { code } = command.spec
@@ -244,20 +244,20 @@ export class KvEngine implements Engine {
     assert(row.kind === 'read', () => `Cannot execute ${row.name} as a read`)
     const now = Math.max(Math.floor(nowMs), this.#stampMs)
     this.#context.scripts.seeds.beginRead(command, now)
-    this.#context.takesTurns = takesTurns && !row.runsCommands
+    this.#context.allowsSlicing = allowsSlicing && !row.runsCommands
     this.#begin.rules = rules
     let reply: Buffer
     try {
       reply = this.#run(row, { code, database, args }, now, false, true)
     } catch (error) {
-      if (error instanceof LongRead || error instanceof LongOrderRead) return { kind: 'long', read: error }
+      if (error instanceof LongRead || error instanceof LongRangeRead) return { kind: 'long', read: error }
       throw error
     } finally {
-      this.#context.takesTurns = false
+      this.#context.allowsSlicing = false
       this.#begin.rules = null
     }
     if (this.#context.needsTick) return { kind: 'tick', reply }
-    this.#context.scripts.tell()
+    this.#context.scripts.emitCalls()
     return { kind: 'reply', reply }
   }
 
@@ -312,7 +312,7 @@ export class KvEngine implements Engine {
   }
 
   /** Handles a command of a cluster version that has not been reached. */
-  #isAhead(row: CommandRow): Buffer {
+  #rejectTooNew(row: CommandRow): Buffer {
     if (row.level > this.#levelMax) throw tooNew(`command ${row.code}`)
     return UPGRADING
   }
@@ -347,10 +347,10 @@ export class KvEngine implements Engine {
     try {
       reply =
         (row.aloneLevel ?? row.level) > this.engineLevel
-          ? this.#isAhead(row)
-          : command.warrant === undefined
+          ? this.#rejectTooNew(row)
+          : command.authStamp === undefined
             ? execute(context, row, command.args)
-            : underWarrant(context, command.warrant, execute, row, command.args)
+            : runWithAuthStamp(context, command.authStamp, execute, row, command.args)
       if (writable && context.isTaking) context.rows.wrote(this.#session?.claimRoom(reply) ?? 0)
       if (writable) checkRoomInEntry(context)
     } catch (thrown) {

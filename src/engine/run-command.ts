@@ -6,7 +6,12 @@ import type { DecodedCommand } from '../protocol/commands.ts'
 import { limits } from '../protocol/limits.ts'
 import { errorCodeReply, errorReply, isErrorReply } from '../protocol/reply.ts'
 import type { CommandRow } from './commands/command.ts'
-import { commandRow, INTERNAL_CODE_MAX, internalCommands, PROGRAM_CODES } from './commands/command-table.ts'
+import {
+  commandRow,
+  INTERNAL_CODE_MAX,
+  internalCommands,
+  WRITE_PLAN_CODES,
+} from './commands/command-table.ts'
 import { addsData, grows, writesRecords } from './commands/growth.ts'
 import type { CommandContext } from './context.ts'
 import { errorAtLevel } from './legacy-errors.ts'
@@ -26,7 +31,7 @@ export function liftMeterIfExempt({ meter }: CommandContext, row: CommandRow, ar
 export function runInner(context: CommandContext, command: DecodedCommand): Buffer {
   const row = commandRow(command.code)
   // SQL write plans can run under an idempotency key, just as client commands can.
-  const isClients = row.code > INTERNAL_CODE_MAX || PROGRAM_CODES.includes(row.code)
+  const isClients = row.code > INTERNAL_CODE_MAX || WRITE_PLAN_CODES.includes(row.code)
   if (!isClients) return NOT_IN_TRANSACTION
   if (context.spec === internalCommands.once) liftMeterIfExempt(context, row, command.args)
   context.spec = row

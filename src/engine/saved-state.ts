@@ -17,15 +17,19 @@ const WITHOUT_CREATIONS = 3
 const WITHOUT_WALL_TIME = 4
 const WITHOUT_COLLECTIONS = 5
 const WITHOUT_TABLES = 6
-const WITHOUT_BEGINNING = 7
+const WITHOUT_SEQ_ORIGIN = 7
 
 /** How far the log has been applied, as clients see it. */
-export interface Place {
+export interface AppliedClock {
   readonly stampMs: number
   readonly revision: number
 }
 
-export function saveState(context: CommandContext, sessions: Sessions, { stampMs, revision }: Place): Buffer {
+export function saveState(
+  context: CommandContext,
+  sessions: Sessions,
+  { stampMs, revision }: AppliedClock,
+): Buffer {
   const writer = new ByteWriter()
   const version = stateVersionOf(context.engineLevel)
   writer.u32(version)
@@ -40,7 +44,7 @@ export function saveState(context: CommandContext, sessions: Sessions, { stampMs
   context.idempotency.save(writer)
   context.settings.save(writer)
   if (version > WITHOUT_COLLECTIONS) context.collections.save(writer)
-  if (version > WITHOUT_TABLES) context.tables.save(writer, version > WITHOUT_BEGINNING)
+  if (version > WITHOUT_TABLES) context.tables.save(writer, version > WITHOUT_SEQ_ORIGIN)
   sessions.save(writer)
   // Copy it to its exact length, because the store keeps it and the writer's buffer is larger.
   return Buffer.from(writer.finish())
@@ -52,7 +56,7 @@ export function loadState(
   context: CommandContext,
   sessions: Sessions,
   adoptLevel: (level: number) => void,
-): Place {
+): AppliedClock {
   const reader = new ByteReader(state)
   const version = reader.u32()
   assert(version >= 1, () => `Engine state has version ${version}`)
@@ -70,7 +74,7 @@ export function loadState(
   context.idempotency.load(version === 1 ? null : reader)
   context.settings.load(version === 1 ? null : reader)
   context.collections.load(version > WITHOUT_COLLECTIONS ? reader : null)
-  context.tables.load(version > WITHOUT_TABLES ? reader : null, version > WITHOUT_BEGINNING)
+  context.tables.load(version > WITHOUT_TABLES ? reader : null, version > WITHOUT_SEQ_ORIGIN)
   sessions.load(reader)
   reader.end()
   return { stampMs, revision }
@@ -79,7 +83,7 @@ export function loadState(
 /** The newest format that every binary of a cluster at `level` can read. */
 function stateVersionOf(level: number): number {
   if (level >= ACCOUNTS_LEVEL) return STATE_VERSION
-  if (level >= SQL_LEVEL) return WITHOUT_BEGINNING
+  if (level >= SQL_LEVEL) return WITHOUT_SEQ_ORIGIN
   if (level >= COLLECTIONS_LEVEL) return WITHOUT_TABLES
   if (level >= WALL_TIME_LEVEL) return WITHOUT_COLLECTIONS
   return level >= CREATIONS_LEVEL ? WITHOUT_WALL_TIME : WITHOUT_CREATIONS

@@ -8,13 +8,13 @@ import type { Command, DecodedCommand } from '../protocol/commands.ts'
 import type { AclRules } from './accounts/acl/rules.ts'
 import type { SettingName } from './cluster/settings.ts'
 import type { Effects } from './effects/effects.ts'
-import type { LongOrderRead } from './keyspace/collections/long-order-read.ts'
+import type { LongRangeRead } from './keyspace/collections/long-range-read.ts'
 import type { LongRead } from './keyspace/collections/long-read.ts'
 import type { DueKey } from './keyspace/expiry-index.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
 import type { ScriptCallListener } from './scripts/script-work.ts'
+import type { KeyspaceStats } from './state/keyspace-stats.ts'
 import type { FetchPlan, RowRange } from './state/store.ts'
-import type { Tally } from './state/tally.ts'
 import type { Tables } from './tables/tables.ts'
 import type { ReturnedRows } from './write-plans/returned-rows.ts'
 
@@ -26,7 +26,7 @@ export type ReadOutcome =
    */
   | { readonly kind: 'tick'; readonly reply: Buffer }
   /** Only if the caller allows slicing: the reply must be built from the rows of a pinned state. */
-  | { readonly kind: 'long'; readonly read: LongRead | LongOrderRead }
+  | { readonly kind: 'long'; readonly read: LongRead | LongRangeRead }
 
 /** The state that lives in memory and in the manifest's meta: databases, counters, revision, stamp, sessions. */
 export interface Engine {
@@ -67,8 +67,8 @@ export interface Engine {
    * are built.
    */
   onEffects(listener: ((effects: Effects) => void) | null): void
-  /** Selects the keyspace notification classes (notice-classes.ts) to include in effects. Initially none. */
-  wantNotices(classes: number): void
+  /** Selects the keyspace notification classes (notification-classes.ts) to include in effects. Initially none. */
+  wantNotifications(classes: number): void
   /** Selects the tables, by id, whose row changes are included in effects. The set is consulted on every change. */
   wantRows(tables: ReadonlySet<number>): void
   /** For MONITOR: sets the listener for the commands called by scripts of this node's clients (`isOwn`). */
@@ -79,7 +79,7 @@ export interface Engine {
   declaredKeys(command: DecodedCommand): ByteString[]
 
   /** Runs a read at `nowMs` (>= stampMs). Throws MISS as above. `rules` are the caller's ACL rules; null for root. */
-  executeRead(command: Command, nowMs: number, takesTurns?: boolean, rules?: AclRules | null): ReadOutcome
+  executeRead(command: Command, nowMs: number, allowsSlicing?: boolean, rules?: AclRules | null): ReadOutcome
 
   /** Applies a session entry: opens a session and closes the peer's older ones, unless this boot id has one already. */
   openSession(index: number, peerId: number, bootId: string): void
@@ -112,7 +112,7 @@ export interface Engine {
   readonly returned: ReturnedRows
 
   /** Counted by this replica since its process started. */
-  readonly tally: Tally
+  readonly keyspaceStats: KeyspaceStats
   /** Open sessions of nodes. */
   readonly sessionCount: number
 

@@ -8,22 +8,22 @@ import { FAILURES_MAX } from '../engine/accounts/commands.ts'
 import { commandTable } from '../engine/commands/command-table.ts'
 import { must } from '../lib/assert.ts'
 import {
-  type DoorFixture,
   eventually,
+  type FrontendFixture,
   openFixture,
   type RawClient,
-} from '../testing/frontends/door-fixture.ts'
+} from '../testing/frontends/frontend-fixture.ts'
 import type { ApiRoute } from './http/v1/api.ts'
 import { routes } from './http/v1/routes.ts'
 import { localCommands } from './registry/local-commands.ts'
 import type { Identity } from './security/identity.ts'
 import { logIn } from './security/login.ts'
-import { STRANGER } from './security/stranger.ts'
+import { UNAUTHENTICATED } from './security/unauthenticated.ts'
 
 const BASIC = (user: string): string => `Basic ${Buffer.from(`${user}:pw`).toString('base64')}`
 
 describe('accounts', () => {
-  let fixture: DoorFixture
+  let fixture: FrontendFixture
   before(async () => {
     fixture = await openFixture({ password: 'secret' })
     await set('nobody', '')
@@ -109,7 +109,7 @@ describe('accounts', () => {
       session: executor.openSession(),
       consistency: 'linearizable',
       deadlineMs: Number.POSITIVE_INFINITY,
-      principal: STRANGER,
+      principal: UNAUTHENTICATED,
     } as const
     const args = [Buffer.from('s'), Buffer.from('v')]
     const command = { spec: must(commandTable.get('set'), 'SET'), database: 0, args }
@@ -258,7 +258,7 @@ describe('accounts', () => {
     const guess = (user: string): Promise<string> =>
       new Promise((resolve) => {
         const done = (who: Identity | string): void => resolve(typeof who === 'string' ? who : 'in')
-        logIn(fixture.doors.door, '192.0.2.9:1', user, Buffer.from('pw'), 'linearizable', done)
+        logIn(fixture.doors.frontend, '192.0.2.9:1', user, Buffer.from('pw'), 'linearizable', done)
       })
     const names = Array.from({ length: 30 }, (_none, i) => `guess${i}`)
     const answers = await Promise.all(['first', ...names, 'last'].map(guess))
@@ -304,7 +304,7 @@ describe('accounts', () => {
     const root = await fixture.client()
     await replies(root, ['AUTH secret', 'CLIENT PAUSE 60000 ALL'], '+OK\r\n+OK\r\n')
     const watching = status('/v1/watch?prefix=r:', 'ray')
-    await eventually(() => fixture.doors.door.gate.pause.waitingCount > 0)
+    await eventually(() => fixture.doors.frontend.gate.pause.waitingCount > 0)
     await set('ray', '')
     await replies(root, ['CLIENT UNPAUSE'], '+OK\r\n')
     assert.equal(await watching, 403)
@@ -314,7 +314,7 @@ describe('accounts', () => {
     await set('kim', '~* &* +@all')
     const root = await fixture.client()
     await replies(root, ['AUTH secret', 'CLIENT PAUSE 60000 ALL'], '+OK\r\n+OK\r\n')
-    const { pause } = fixture.doors.door.gate
+    const { pause } = fixture.doors.frontend.gate
     const waiting = [
       status('/v1/kv/late', 'kim', { method: 'PUT', body: 'v' }),
       status('/v1/command', 'kim', { method: 'POST', body: '["SET", "late", "v"]' }),
@@ -391,7 +391,7 @@ describe('accounts', () => {
       account: { ...account, role: 'dba' },
       addedPasswords: [Buffer.from('pw')],
     }))
-    const { executor, doors } = fixture
+    const { executor, doors: frontends } = fixture
     const recorded: string[] = []
     executor.isRecording = true
     for (const [user, password] of [
@@ -403,7 +403,7 @@ describe('accounts', () => {
       executor.seen.length = 0
       const body = JSON.stringify({ user, password })
       const headers = { 'content-type': 'application/json' }
-      const url = `http://127.0.0.1:${doors.httpPort}/v1/api/auth/login`
+      const url = `http://127.0.0.1:${frontends.httpPort}/v1/api/auth/login`
       await (await fetch(url, { method: 'POST', body, headers })).body?.cancel()
       const isRecorded = executor.seen.some(({ command }) => command.spec.name === 'internal|audit')
       if (isRecorded) recorded.push(`${user}:${password}`)

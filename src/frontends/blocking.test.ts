@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import {
-  type DoorFixture,
   eventually,
+  type FrontendFixture,
   openFixture,
   type RawClient,
-} from '../testing/frontends/door-fixture.ts'
+} from '../testing/frontends/frontend-fixture.ts'
 
-let fixture: DoorFixture
+let fixture: FrontendFixture
 let client: RawClient
 let other: RawClient
 
@@ -236,7 +236,9 @@ test('C16: what was taken for somebody who is gone is where it was, and expires 
     executor.release(1)
     await eventually(() => executor.held > 0)
     gone.destroy()
-    await eventually(() => [...fixture.doors.door.clients.resp.values()].some(({ hasHungUp }) => hasHungUp))
+    await eventually(() =>
+      [...fixture.doors.frontend.clients.resp.values()].some(({ hasHalfClosed }) => hasHalfClosed),
+    )
     executor.isHolding = false
     executor.release()
     await untilWaiting(0)

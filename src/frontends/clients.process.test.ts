@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { after, before, describe, test } from 'node:test'
-import { type DoorFixture, openFixture } from '../testing/frontends/door-fixture.ts'
+import { type FrontendFixture, openFixture } from '../testing/frontends/frontend-fixture.ts'
 
 /** The clients' default timeouts of 5 and 10 s are too short for a busy machine. */
 const connectTimeout = 120_000
 const commandOptions = { timeout: 120_000 }
 
-let fixture: DoorFixture
-let locked: DoorFixture
+let fixture: FrontendFixture
+let locked: FrontendFixture
 before(async () => {
   fixture = await openFixture()
   locked = await openFixture({ password: 'secret' })

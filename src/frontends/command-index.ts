@@ -3,14 +3,14 @@
  * local commands. A local command overrides an executor command of the same name (SCAN keeps its cursors here). The
  * type parameter D is the FrontendContext, which owns this index and so cannot be imported here.
  */
-import type { CommandKind } from '../engine/accounts/acl/command-rules.ts'
+import type { AclCommandKind } from '../engine/accounts/acl/command-rules.ts'
 import { assert } from '../lib/assert.ts'
 import type { CommandSpec } from '../protocol/commands.ts'
-import type { Client } from './connection/client.ts'
+import type { RedisClient } from './connection/client.ts'
 import { NameTable } from './resp/names.ts'
 import { CommandDurations, CommandStats } from './stats/command-stats.ts'
-import type { SlowWatch } from './stats/slow-watch.ts'
-import type { TurnClock } from './stats/turn-clock.ts'
+import type { LoopClock } from './stats/loop-clock.ts'
+import type { SlowCommands } from './stats/slow-commands.ts'
 
 const NO_KEYS = [0, 0, 0] as const
 
@@ -20,7 +20,7 @@ export interface LocalCommandOf<D> {
    * Returns the reply in canonical form, or null if it comes through client.execute() or client.promise(). `args`
    * excludes the names of the command and the subcommand.
    */
-  readonly run: (client: Client, args: readonly Buffer[], door: D) => Buffer | null
+  readonly run: (client: RedisClient, args: readonly Buffer[], frontend: D) => Buffer | null
   /** Inside MULTI, the command is queued for EXEC, runs at once, or is rejected. */
   readonly inTransaction: 'queue' | 'now' | 'refuse'
   /** May be called before the client has authenticated. */
@@ -33,15 +33,15 @@ export interface LocalCommandOf<D> {
   /** The executor command that stands for this one in a transaction, if it uses the replicated state. */
   readonly remote: RemotePartOf<D> | null
   /** For commands that need a read barrier: EXEC performs one, then calls this instead of run(). */
-  readonly runAtRead: ((client: Client, args: readonly Buffer[], door: D) => Buffer) | null
+  readonly runAtRead: ((client: RedisClient, args: readonly Buffer[], frontend: D) => Buffer) | null
 }
 
 export interface RemotePartOf<D> {
   readonly spec: CommandSpec
   /** Converts the client's arguments to the executor's at submission. By default they are the same. */
-  readonly prepare?: (args: readonly Buffer[], database: number, door: D) => readonly Buffer[]
+  readonly prepare?: (args: readonly Buffer[], database: number, frontend: D) => readonly Buffer[]
   /** Converts the executor's reply to the client's, as soon as it arrives. */
-  readonly finish: (reply: Buffer, door: D, database: number) => Buffer
+  readonly finish: (reply: Buffer, frontend: D, database: number) => Buffer
 }
 
 export interface CommandEntryOf<D> {
@@ -64,11 +64,11 @@ export class CommandIndex<D> {
   constructor(
     specs: Iterable<CommandSpec>,
     local: readonly LocalCommandOf<D>[],
-    turn: TurnClock,
-    slow: SlowWatch,
+    loopClock: LoopClock,
+    slow: SlowCommands,
   ) {
     const statsOf = (spec: CommandSpec): CommandStats =>
-      new CommandStats(spec, this.durations.of(spec.kind), turn, slow)
+      new CommandStats(spec, this.durations.of(spec.kind), loopClock, slow)
     const byName = new Map<string, CommandEntryOf<D>>()
     for (const command of local) {
       assert(!byName.has(command.spec.name), () => `Local command ${command.spec.name} is there twice`)
@@ -99,7 +99,7 @@ export class CommandIndex<D> {
   }
 
   /** Classifies a command name for ACL rules. */
-  readonly kindOf = (name: string): CommandKind | null => {
+  readonly kindOf = (name: string): AclCommandKind | null => {
     const entry = this.find(name)
     if (entry === null) return null
     if (entry.local !== null && entry.local.refusal !== null) return 'absent'

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { AdminRequest } from '../api/execute.ts'
 import { learningText } from '../protocol/membership-answers.ts'
-import { type DoorFixture, openFixture } from '../testing/frontends/door-fixture.ts'
 import { FakeExecutor } from '../testing/frontends/fake-executor.ts'
+import { type FrontendFixture, openFixture } from '../testing/frontends/frontend-fixture.ts'
 
 const requests: AdminRequest[] = []
 const executor = new FakeExecutor()
@@ -13,7 +13,7 @@ executor.admin = (request, done) => {
   setImmediate(() => done(request.kind === 'removeNode' ? `${request.name} is not a member` : null))
 }
 
-let fixture: DoorFixture
+let fixture: FrontendFixture
 before(async () => {
   fixture = await openFixture({}, executor)
 })

@@ -3,13 +3,13 @@
  * passes it to the RESP or HTTP frontend. It owns every socket of its port until the socket closes.
  */
 import { BlockList, createServer, isIPv6, type Server, type Socket } from 'node:net'
-import { setPatientTimer } from '../lib/patient-timer.ts'
-import { TextClients, textLanguage } from './compat/text/clients.ts'
-import { peerOf } from './connection/ends.ts'
-import type { Door } from './door.ts'
+import { setPauseTolerantTimer } from '../lib/pause-tolerant-timer.ts'
+import { TextClients, textProtocol } from './compat/text/clients.ts'
+import { peerOf } from './connection/addresses.ts'
+import type { FrontendContext } from './context.ts'
 import { takePeer } from './peer-upgrade.ts'
 import { RespConnection } from './resp/connection.ts'
-import { TlsGate } from './security/tls-gate.ts'
+import { TlsNegotiator } from './security/tls-negotiator.ts'
 import type { TlsPort } from './security/tls-port.ts'
 import { sniff } from './sniffer.ts'
 
@@ -35,7 +35,7 @@ loopback.addAddress('::1', 'ipv6')
 loopback.addSubnet('::ffff:127.0.0.0', 104, 'ipv6')
 
 export class Listener {
-  readonly #door: Door
+  readonly #frontend: FrontendContext
   readonly #scope: HttpScope
   readonly #takeHttp: TakeHttp
   readonly #server: Server
@@ -43,22 +43,22 @@ export class Listener {
   readonly #resp = new Set<RespConnection>()
   readonly #text: TextClients
   readonly #unknown = new Set<Socket>()
-  readonly #gate: TlsGate
+  readonly #tls: TlsNegotiator
   /** The rejected connections that have not closed yet. */
   readonly #refused = new Set<Socket>()
   readonly #forNodes = new WeakSet<Socket>()
 
   /** `sockets` holds the connections of all ports. `tls` is null for a plaintext port. */
   constructor(
-    door: Door,
+    frontend: FrontendContext,
     scope: HttpScope,
     sockets: Set<Socket>,
     takeHttp: TakeHttp,
     tls: TlsPort | null = null,
   ) {
-    this.#gate = new TlsGate(door, tls)
-    this.#door = door
-    this.#text = new TextClients(door)
+    this.#tls = new TlsNegotiator(frontend, tls)
+    this.#frontend = frontend
+    this.#text = new TextClients(frontend)
     this.#scope = scope
     this.#sockets = sockets
     this.#takeHttp = takeHttp
@@ -78,7 +78,7 @@ export class Listener {
       this.#server.listen({ host, port, backlog: 511 }, () => {
         this.#server.removeListener('error', reject)
         this.#server.on('error', (error) =>
-          this.#door.log('error', 'A listener failed', { error: String(error) }),
+          this.#frontend.log('error', 'A listener failed', { error: String(error) }),
         )
         const address = this.#server.address()
         resolve(typeof address === 'object' && address !== null ? address.port : port)
@@ -98,20 +98,20 @@ export class Listener {
   }
 
   #accept(socket: Socket): void {
-    const { acceptPeer, clientLimit, stats } = this.#door
+    const { acceptPeer, clientLimit, stats } = this.#frontend
     stats.connectionsReceived++
     const over = this.#sockets.size - clientLimit.clients
     if (over >= (acceptPeer === null ? 0 : clientLimit.forNodes)) return this.#refuseTooMany(socket)
     if (over >= 0) this.#reserve(socket)
     this.#sockets.add(socket)
     this.#unknown.add(socket)
-    if (this.#gate.isOpen) this.#awaitFirstLine(socket)
+    if (this.#tls.isPlaintext) this.#awaitFirstLine(socket)
     else this.#enter(socket)
   }
 
   #refuseTooMany(socket: Socket): void {
-    this.#door.refused(peerOf(socket), 'there are as many clients as may be (CONFIG GET maxclients)')
-    refuse(this.#door, socket, TOO_MANY)
+    this.#frontend.refused(peerOf(socket), 'there are as many clients as may be (CONFIG GET maxclients)')
+    refuse(this.#frontend, socket, TOO_MANY)
     this.#refused.add(socket)
     socket.on('close', () => this.#refused.delete(socket))
     // They use descriptors too, and the oldest has had time to read its error.
@@ -120,7 +120,7 @@ export class Listener {
 
   /** Clients must not lock out peers. A connection over the limit must soon identify as a peer, or is rejected. */
   #reserve(socket: Socket): void {
-    const cut = setPatientTimer(this.#door.clock, REFUSED_MS, () => {
+    const cut = setPauseTolerantTimer(this.#frontend.clock, REFUSED_MS, () => {
       if (this.#unknown.has(socket)) socket.destroy()
     })
     this.#forNodes.add(socket)
@@ -133,11 +133,11 @@ export class Listener {
       this.#sockets.delete(socket)
       this.#unknown.delete(socket)
     })
-    this.#gate.enter(socket, (ready) => {
+    this.#tls.enter(socket, (ready) => {
       this.#unknown.delete(socket)
       this.#unknown.add(ready)
       this.#awaitFirstLine(ready)
-      if (this.#door.isClosing) ready.end()
+      if (this.#frontend.isClosing) ready.end()
     })
   }
 
@@ -165,20 +165,20 @@ export class Listener {
     }
     const data = (chunk: Buffer): void => {
       seen = seen.length === 0 ? chunk : Buffer.concat([seen, chunk])
-      const speech = sniff(seen)
-      if (speech === null) return
+      const protocol = sniff(seen)
+      if (protocol === null) return
       decided()
       const first = seen
       // The closures on the socket would otherwise retain these bytes until it closes.
       seen = NOTHING
-      if (speech === 'resp' && !this.#forNodes.has(socket) && this.#isText(first)) {
+      if (protocol === 'resp' && !this.#forNodes.has(socket) && this.#isText(first)) {
         return this.#textClient(socket, first, false)
       }
       socket.unshift(first)
-      if (speech !== 'peer' && this.#forNodes.has(socket)) this.#refuseTooMany(socket)
-      else if (speech === 'http') this.#http(socket)
-      else if (speech === 'tls') this.#gate.refuseTls(socket)
-      else if (speech === 'peer') takePeer(this.#door, socket, forget)
+      if (protocol !== 'peer' && this.#forNodes.has(socket)) this.#refuseTooMany(socket)
+      else if (protocol === 'http') this.#http(socket)
+      else if (protocol === 'tls') this.#tls.refuseTls(socket)
+      else if (protocol === 'peer') takePeer(this.#frontend, socket, forget)
       else this.#respClient(socket)
     }
     socket.on('close', forget)
@@ -194,36 +194,36 @@ export class Listener {
 
   /** Whether the input is not RESP and a text protocol is configured for it (--inline). */
   #isText(seen: Buffer): boolean {
-    return seen[0] !== STAR && textLanguage(this.#door) !== null
+    return seen[0] !== STAR && textProtocol(this.#frontend) !== null
   }
 
   #textClient(socket: Socket, first: Buffer, hasEnded: boolean): void {
-    const language = textLanguage(this.#door)
+    const language = textProtocol(this.#frontend)
     if (language === null) return void socket.destroy()
     if (this.#isTrusted(socket)) return this.#text.take(socket, { language, first, hasEnded })
-    this.#refuseStranger(socket, `${language.failure('UNAUTHENTICATED', DENIED)}\n`)
+    this.#refuseRemote(socket, `${language.failure('UNAUTHENTICATED', DENIED)}\n`)
   }
 
   #respClient(socket: Socket): void {
     if (!this.#isTrusted(socket)) {
-      return this.#refuseStranger(socket, `-DENIED ${DENIED}\r\n`)
+      return this.#refuseRemote(socket, `-DENIED ${DENIED}\r\n`)
     }
-    const connection: RespConnection = new RespConnection(this.#door, socket, () =>
+    const connection: RespConnection = new RespConnection(this.#frontend, socket, () =>
       this.#resp.delete(connection),
     )
     this.#resp.add(connection)
-    if (this.#door.isClosing) connection.finish()
+    if (this.#frontend.isClosing) connection.finish()
     else socket.resume()
   }
 
-  #refuseStranger(socket: Socket, text: string): void {
-    this.#door.refused(peerOf(socket), 'no password is set and it is not on this machine')
-    refuse(this.#door, socket, text)
+  #refuseRemote(socket: Socket, text: string): void {
+    this.#frontend.refused(peerOf(socket), 'no password is set and it is not on this machine')
+    refuse(this.#frontend, socket, text)
   }
 
   /** R19: without a password, only loopback clients are accepted. */
   #isTrusted(socket: Socket): boolean {
-    const { config, hasPassword } = this.#door
+    const { config, hasPassword } = this.#frontend
     return config.insecure || hasPassword || isLoopback(socket.remoteAddress ?? '')
   }
 }
@@ -234,8 +234,8 @@ export function isLoopback(address: string): boolean {
 }
 
 /** Sends the error and half-closes. The socket is destroyed if the client does not close in time. */
-function refuse(door: Door, socket: Socket, text: string): void {
-  const cut = door.clock.setTimer(REFUSED_MS, () => socket.destroy())
+function refuse(frontend: FrontendContext, socket: Socket, text: string): void {
+  const cut = frontend.clock.setTimer(REFUSED_MS, () => socket.destroy())
   socket.on('error', () => socket.destroy())
   socket.on('close', () => cut.cancel())
   socket.end(text, 'latin1')

@@ -2,15 +2,20 @@
 import assert from 'node:assert/strict'
 import type { Socket } from 'node:net'
 import { describe, test } from 'node:test'
-import { type DoorFixture, eventually, openFixture, RawClient } from '../testing/frontends/door-fixture.ts'
-import { HandClock } from '../testing/frontends/hand-clock.ts'
+import {
+  eventually,
+  type FrontendFixture,
+  openFixture,
+  RawClient,
+} from '../testing/frontends/frontend-fixture.ts'
+import { ManualClock } from '../testing/frontends/manual-clock.ts'
 import { UPGRADE_HEAD_MAX, UPGRADE_PATH, upgradeAgreed, upgradeRequest } from '../transport/upgrade.ts'
 
-async function withDoors(
+async function withFrontends(
   acceptPeer: ((socket: Socket) => void) | null,
-  use: (fixture: DoorFixture, client: RawClient) => Promise<void>,
+  use: (fixture: FrontendFixture, client: RawClient) => Promise<void>,
 ): Promise<void> {
-  const fixture = await openFixture({ onePort: true }, undefined, acceptPeer, new HandClock())
+  const fixture = await openFixture({ onePort: true }, undefined, acceptPeer, new ManualClock())
   const client = await RawClient.open(fixture.doors.httpPort)
   try {
     await use(fixture, client)
@@ -25,7 +30,7 @@ function takesNobody(): never {
 }
 
 test('one port speaks RESP, inline text and HTTP with every route', () =>
-  withDoors(null, async (fixture, client) => {
+  withFrontends(null, async (fixture, client) => {
     assert.equal(fixture.doors.redisPort, fixture.doors.httpPort)
     client.command('SET', 'a', '1')
     assert.equal(await client.take(5), '+OK\r\n')
@@ -48,12 +53,12 @@ describe('another node', () => {
         socket.write('frames back')
       })
     }
-    await withDoors(accept, async (fixture, client) => {
+    await withFrontends(accept, async (fixture, client) => {
       const request = upgradeRequest('localhost:1').toString()
       client.send(request.slice(0, 70))
       client.send(`${request.slice(70)}frames`)
-      const wanted = `${upgradeAgreed}frames back`
-      assert.equal(await client.take(wanted.length), wanted)
+      const expected = `${upgradeAgreed}frames back`
+      assert.equal(await client.take(expected.length), expected)
       assert.equal(heard, 'frames')
       // Closing the frontends leaves it open, because the transport owns the connection.
       await new Promise<void>((resolve) => fixture.doors.close(resolve))
@@ -64,7 +69,7 @@ describe('another node', () => {
 
   test('finds room where clients have taken all of theirs', async () => {
     const taken: Socket[] = []
-    const clock = new HandClock()
+    const clock = new ManualClock()
     const accept = (socket: Socket): unknown => taken.push(socket)
     const fixture = await openFixture({ onePort: true, maxClients: 2 }, undefined, accept, clock)
     const clients = [await fixture.webClient(), await fixture.webClient()]
@@ -93,13 +98,13 @@ describe('another node', () => {
   })
 
   test('is refused where nodes have a port of their own', () =>
-    withDoors(null, async (_fixture, client) => {
+    withFrontends(null, async (_fixture, client) => {
       client.send(upgradeRequest('localhost:1'))
       assert.match(await client.rest(), /^HTTP\/1\.1 404 /)
     }))
 
   test('that asks for something else, or sends too much, is refused', () =>
-    withDoors(takesNobody, async (fixture, client) => {
+    withFrontends(takesNobody, async (fixture, client) => {
       client.send(`GET ${UPGRADE_PATH} HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\n\r\n`)
       assert.match(await client.rest(), /^HTTP\/1\.1 404 /)
       const endless = await fixture.webClient()

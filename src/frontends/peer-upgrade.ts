@@ -3,18 +3,18 @@
  * socket to the transport, whose handshake identifies the peer. Without `acceptPeer`, it is rejected.
  */
 import type { Socket } from 'node:net'
-import { setPatientTimer } from '../lib/patient-timer.ts'
+import { setPauseTolerantTimer } from '../lib/pause-tolerant-timer.ts'
 import { readUpgradeHead, upgradeAgreed, upgradeRefused } from '../transport/upgrade.ts'
-import type { Door } from './door.ts'
+import type { FrontendContext } from './context.ts'
 
 /** How long the head may take; it is one small packet. */
 const HEAD_MS = 2_000
 
 /** Takes a paused socket whose bytes were pushed back. Calls `leave` when it stops counting as a client. */
-export function takePeer(door: Door, socket: Socket, leave: () => void): void {
-  const { acceptPeer } = door
+export function takePeer(frontend: FrontendContext, socket: Socket, leave: () => void): void {
+  const { acceptPeer } = frontend
   let seen: Buffer = Buffer.alloc(0)
-  const cut = setPatientTimer(door.clock, HEAD_MS, () => socket.destroy())
+  const cut = setPauseTolerantTimer(frontend.clock, HEAD_MS, () => socket.destroy())
   const fail = (): void => {
     socket.destroy()
   }
@@ -25,7 +25,7 @@ export function takePeer(door: Door, socket: Socket, leave: () => void): void {
     cut.cancel()
     socket.removeListener('data', data)
     socket.removeListener('end', fail)
-    if (head.kind === 'tooLarge' || !head.isUpgrade || acceptPeer === null || door.isClosing) {
+    if (head.kind === 'tooLarge' || !head.isUpgrade || acceptPeer === null || frontend.isClosing) {
       socket.end(upgradeRefused, () => socket.destroy())
       return
     }

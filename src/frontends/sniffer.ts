@@ -8,7 +8,7 @@ import { isUpgradeLine } from '../transport/upgrade.ts'
 import { isRequestLine } from './connection/http-line.ts'
 
 /** `peer`: another node that asks to upgrade. `tls`: a TLS handshake. */
-export type Speech = 'http' | 'resp' | 'peer' | 'tls'
+export type SniffedProtocol = 'http' | 'resp' | 'peer' | 'tls'
 
 const STAR = 0x2a
 const LF = 0x0a
@@ -16,7 +16,7 @@ const CR = 0x0d
 const HTTP_1 = Buffer.from(' HTTP/1.')
 
 /** Returns the detected protocol, or null if more bytes are needed. */
-export function sniff(bytes: Buffer): Speech | null {
+export function sniff(bytes: Buffer): SniffedProtocol | null {
   if (bytes.length === 0) return null
   if (bytes[0] === STAR) return 'resp'
   if (isTls(bytes) === true) return 'tls'

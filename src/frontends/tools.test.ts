@@ -1,16 +1,16 @@
 /** Tests of administrative commands: CONFIG, CLIENT, SLOWLOG, LATENCY, MONITOR, MEMORY and others. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
+import { FakeExecutor } from '../testing/frontends/fake-executor.ts'
 import {
-  type DoorFixture,
   eventually,
+  type FrontendFixture,
   openFixture,
   type RawClient,
-} from '../testing/frontends/door-fixture.ts'
-import { FakeExecutor } from '../testing/frontends/fake-executor.ts'
-import { HandClock } from '../testing/frontends/hand-clock.ts'
+} from '../testing/frontends/frontend-fixture.ts'
+import { ManualClock } from '../testing/frontends/manual-clock.ts'
 
-let fixture: DoorFixture
+let fixture: FrontendFixture
 before(async () => {
   fixture = await openFixture()
 })
@@ -103,8 +103,8 @@ describe('CONFIG', () => {
     await replies(idle, 'PING')
     monitor.send('MONITOR\r\n')
     assert.equal(await monitor.take(5), '+OK\r\n')
-    own.doors.door.tuning.idleSeconds = 1
-    for (const client of own.doors.door.clients.resp.values()) client.lastActiveMs -= 10_000
+    own.doors.frontend.tuning.idleSeconds = 1
+    for (const client of own.doors.frontend.clients.resp.values()) client.lastActiveMs -= 10_000
     await idle.until(() => idle.isClosed || idle.hasEnded)
     assert.equal(monitor.isClosed, false)
     await own.close()
@@ -112,11 +112,11 @@ describe('CONFIG', () => {
 })
 
 test('timeout does not close a client that spoke while the node stood still', async () => {
-  const clock = new HandClock()
+  const clock = new ManualClock()
   const own = await openFixture({}, new FakeExecutor(), null, clock)
   const client = await own.client()
   assert.equal(await replies(client, 'PING'), '+PONG\r\n')
-  own.doors.door.tuning.idleSeconds = 5
+  own.doors.frontend.tuning.idleSeconds = 5
   // Timers run first in an event-loop iteration, so the socket is still unread when the timeout expires.
   await new Promise((resolve) => setTimeout(resolve, 0))
   client.send('PING\r\n')
@@ -181,7 +181,7 @@ describe('CLIENT', () => {
       ['ERROR', '-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n'],
     ] as const) {
       waiting.send('WAIT 9 0\r\n')
-      await eventually(() => fixture.doors.door.clients.resp.get(id)?.unblocker != null)
+      await eventually(() => fixture.doors.frontend.clients.resp.get(id)?.unblocker != null)
       assert.match(await replies(other, 'CLIENT LIST'), / flags=b /)
       assert.equal(await replies(other, `CLIENT UNBLOCK ${id} ${how}`), ':1\r\n')
       assert.equal(await waiting.take(reply.length), reply)
@@ -308,7 +308,7 @@ describe('MONITOR', () => {
     assert.doesNotMatch(lines, /hunter2|config/)
     monitor.send('RESET\r\n')
     await monitor.takeUntil('+RESET\r\n')
-    assert.equal(fixture.doors.door.live.monitors.size, 0)
+    assert.equal(fixture.doors.frontend.pushes.monitors.size, 0)
   })
 
   test('shows what scripts call, as Redis does: those that ran, as they were written', async () => {
@@ -350,16 +350,16 @@ describe('MONITOR', () => {
 
   test('one that does not read is closed, others go on', async () => {
     const own = await openFixture()
-    const [deaf, other] = [await own.client(), await own.client()]
-    deaf.send('MONITOR\r\n')
-    assert.equal(await deaf.take(5), '+OK\r\n')
-    deaf.socket.pause()
+    const [stalled, other] = [await own.client(), await own.client()]
+    stalled.send('MONITOR\r\n')
+    assert.equal(await stalled.take(5), '+OK\r\n')
+    stalled.socket.pause()
     const value = 'x'.repeat(1024 * 1024)
-    for (let i = 0; i < 64 && own.doors.door.live.monitors.size > 0; i++) {
+    for (let i = 0; i < 64 && own.doors.frontend.pushes.monitors.size > 0; i++) {
       other.command('SET', 'big', value)
       assert.equal(await other.take(5), '+OK\r\n')
     }
-    assert.equal(own.doors.door.live.monitors.size, 0)
+    assert.equal(own.doors.frontend.pushes.monitors.size, 0)
     await own.close()
   })
 })
@@ -395,7 +395,7 @@ describe('the others', () => {
   })
 
   test('DEBUG SLEEP lets this connection wait and no other', async () => {
-    const clock = new HandClock()
+    const clock = new ManualClock()
     const own = await openFixture({}, new FakeExecutor(), null, clock)
     const [sleeper, other] = [await own.client(), await own.client()]
     const before = clock.timers

@@ -68,13 +68,13 @@ export function copyInto(to: Buffer, at: number, from: Buffer): void {
 }
 
 /** Small copies share slabs of this size. A slab stays alive while any part of it is referenced. */
-const PIECE_BYTES = 8 * 1024
+const SLAB_BYTES = 8 * 1024
 /** Longer copies get their own buffer, because they would waste much of a slab. */
 const SHARED_BYTES = 2 * 1024
 /** Up to this size a loop is quicker than Buffer.copy(). */
 const LOOP_BYTES = 32
-let piece: Buffer = Buffer.alloc(0)
-let pieceAt = 0
+let slab: Buffer = Buffer.alloc(0)
+let slabOffset = 0
 
 /**
  * Copies bytes [start, end) of `source` for long-term use. The copy retains less than 8 KiB of other memory, whereas
@@ -87,13 +87,13 @@ export function copyToKeep(source: Buffer, start: number, end: number): Buffer {
     source.copy(own, 0, start, end)
     return own
   }
-  if (length > piece.length - pieceAt) {
-    piece = Buffer.allocUnsafeSlow(PIECE_BYTES)
-    pieceAt = 0
+  if (length > slab.length - slabOffset) {
+    slab = Buffer.allocUnsafeSlow(SLAB_BYTES)
+    slabOffset = 0
   }
-  const copy = piece.subarray(pieceAt, pieceAt + length)
+  const copy = slab.subarray(slabOffset, slabOffset + length)
   if (length <= LOOP_BYTES) for (let i = 0; i < length; i++) copy[i] = source[start + i] as number
   else source.copy(copy, 0, start, end)
-  pieceAt += length
+  slabOffset += length
   return copy
 }

@@ -3,7 +3,7 @@
  * operations are used, so a rounded result is correct to within one last digit on every version of the runtime.
  */
 
-export interface Precise {
+export interface DoubleDouble {
   readonly high: number
   /** At most half a unit in the last place of `high`. */
   readonly low: number
@@ -12,25 +12,25 @@ export interface Precise {
 /** Splits a double into halves whose products are exact. */
 const SPLITTER = 134_217_729
 
-export function precise(value: number): Precise {
+export function precise(value: number): DoubleDouble {
   return { high: value, low: 0 }
 }
 
 /** a + b, where |a| >= |b|. */
-function joined(a: number, b: number): Precise {
+function quickTwoSum(a: number, b: number): DoubleDouble {
   const high = a + b
   return { high, low: b - (high - a) }
 }
 
 /** The sum of two doubles, exactly. */
-export function exactSum(a: number, b: number): Precise {
+export function exactSum(a: number, b: number): DoubleDouble {
   const high = a + b
   const back = high - a
   return { high, low: a - (high - back) + (b - back) }
 }
 
 /** The product of two doubles, exactly; both below 2^996. */
-export function exactProduct(a: number, b: number): Precise {
+export function exactProduct(a: number, b: number): DoubleDouble {
   const high = a * b
   const scaledA = SPLITTER * a
   const scaledB = SPLITTER * b
@@ -41,37 +41,37 @@ export function exactProduct(a: number, b: number): Precise {
   return { high, low: firstA * firstB - high + firstA * restB + restA * firstB + restA * restB }
 }
 
-export function add(a: Precise, b: Precise): Precise {
+export function add(a: DoubleDouble, b: DoubleDouble): DoubleDouble {
   const high = exactSum(a.high, b.high)
   const low = exactSum(a.low, b.low)
-  const sum = joined(high.high, high.low + low.high)
-  return joined(sum.high, sum.low + low.low)
+  const sum = quickTwoSum(high.high, high.low + low.high)
+  return quickTwoSum(sum.high, sum.low + low.low)
 }
 
-export function negate({ high, low }: Precise): Precise {
+export function negate({ high, low }: DoubleDouble): DoubleDouble {
   return { high: -high, low: -low }
 }
 
-export function subtract(a: Precise, b: Precise): Precise {
+export function subtract(a: DoubleDouble, b: DoubleDouble): DoubleDouble {
   return add(a, negate(b))
 }
 
-export function multiply(a: Precise, b: Precise): Precise {
+export function multiply(a: DoubleDouble, b: DoubleDouble): DoubleDouble {
   const { high, low } = exactProduct(a.high, b.high)
-  return joined(high, low + (a.high * b.low + a.low * b.high))
+  return quickTwoSum(high, low + (a.high * b.low + a.low * b.high))
 }
 
-export function divide(a: Precise, b: Precise): Precise {
+export function divide(a: DoubleDouble, b: DoubleDouble): DoubleDouble {
   const first = a.high / b.high
   const rest = subtract(a, multiply(b, precise(first)))
   const second = rest.high / b.high
   const last = subtract(rest, multiply(b, precise(second)))
-  return add(joined(first, second), precise(last.high / b.high))
+  return add(quickTwoSum(first, second), precise(last.high / b.high))
 }
 
-export function squareRoot(a: Precise): Precise {
+export function squareRoot(a: DoubleDouble): DoubleDouble {
   if (a.high <= 0) return precise(0)
   const root = Math.sqrt(a.high)
   const rest = subtract(a, exactProduct(root, root))
-  return joined(root, rest.high / (2 * root))
+  return quickTwoSum(root, rest.high / (2 * root))
 }

@@ -6,7 +6,7 @@
 import { assert } from './assert.ts'
 
 /** The number is 0.d1d2d3… * 10 ** point. */
-export interface Decimal {
+export interface DecimalDigits {
   readonly digits: string
   readonly point: number
 }
@@ -35,7 +35,7 @@ const view = new DataView(new ArrayBuffer(8))
 const powers: (Power | undefined)[] = new Array(POWER_COUNT)
 
 /** `value` must be finite and positive. */
-export function grisuDigits(value: number): Decimal {
+export function grisuDigits(value: number): DecimalDigits {
   assert(value > 0 && Number.isFinite(value), () => `${value} has no digits`)
   view.setFloat64(0, value)
   const high = view.getUint32(0)

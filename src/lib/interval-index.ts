@@ -12,7 +12,7 @@ interface Interval<T> {
   readonly from: ByteString
   readonly to: ByteString
   readonly value: T
-  isGone: boolean
+  isDeleted: boolean
 }
 
 /** Half-open ranges of byte strings with a value each. */
@@ -23,7 +23,7 @@ export class IntervalIndex<T> {
   #bounds: ByteString[] = []
   /** Node i of a bottom-up tree: leaves at #bounds.length + i, children of i at 2i and 2i + 1. */
   #nodes: (Interval<T>[] | undefined)[] = []
-  #goneCount = 0
+  #deletedCount = 0
 
   get size(): number {
     return this.#byValue.size
@@ -31,7 +31,7 @@ export class IntervalIndex<T> {
 
   /** `from` < `to`; a value has one range. */
   add(from: ByteString, to: ByteString, value: T): void {
-    const interval = { from, to, value, isGone: false }
+    const interval = { from, to, value, isDeleted: false }
     this.#byValue.set(value, interval)
     this.#fresh.push(interval)
   }
@@ -39,22 +39,22 @@ export class IntervalIndex<T> {
   delete(value: T): void {
     const interval = this.#byValue.get(value)
     if (interval === undefined) return
-    interval.isGone = true
+    interval.isDeleted = true
     this.#byValue.delete(value)
-    this.#goneCount++
+    this.#deletedCount++
   }
 
   /** Calls `visit` for the value of every range that holds `point`. */
   visit(point: ByteString, visit: (value: T) => void): void {
     const slack = FRESH_MAX + this.#byValue.size / 8
-    if (this.#fresh.length > slack || this.#goneCount > slack) this.#build()
-    for (const { from, to, value, isGone } of this.#fresh) {
-      if (!isGone && from <= point && point < to) visit(value)
+    if (this.#fresh.length > slack || this.#deletedCount > slack) this.#build()
+    for (const { from, to, value, isDeleted } of this.#fresh) {
+      if (!isDeleted && from <= point && point < to) visit(value)
     }
     const leaf = this.#leafOf(point)
     if (leaf < 0) return
     for (let node = this.#bounds.length + leaf; node >= 1; node >>= 1) {
-      for (const interval of this.#nodes[node] ?? []) if (!interval.isGone) visit(interval.value)
+      for (const interval of this.#nodes[node] ?? []) if (!interval.isDeleted) visit(interval.value)
     }
   }
 
@@ -65,7 +65,7 @@ export class IntervalIndex<T> {
     this.#bounds = [...bounds].sort()
     this.#nodes = new Array(2 * this.#bounds.length)
     this.#fresh = []
-    this.#goneCount = 0
+    this.#deletedCount = 0
     for (const interval of intervals) this.#insert(interval)
   }
 

@@ -5,7 +5,7 @@
  */
 
 /** If a frequent tick or a timer is this late, the process was paused. */
-export const STANDSTILL_MS = 200
+export const PAUSE_THRESHOLD_MS = 200
 
 export class RunningTime {
   #ranMs = 0
@@ -24,6 +24,6 @@ export class RunningTime {
 
   /** The running time in ms from construction until `nowMs`, which must not be before the last tick. */
   at(nowMs: number): number {
-    return this.#ranMs + Math.min(nowMs - this.#tickedMs, STANDSTILL_MS)
+    return this.#ranMs + Math.min(nowMs - this.#tickedMs, PAUSE_THRESHOLD_MS)
   }
 }

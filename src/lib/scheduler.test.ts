@@ -47,7 +47,7 @@ class Steps implements Task {
 
   step(slice: Slice): 'again' | 'done' {
     while (this.left > 0) {
-      if (!slice.goesOn()) return 'again'
+      if (!slice.shouldContinue()) return 'again'
       this.left--
       this.#loop.nowMs += this.#stepMs
     }
@@ -88,7 +88,7 @@ test('Q11: large rows count as many steps', () => {
   let left = 3_000
   scheduler.wake({
     step: (slice) => {
-      while (slice.goesOn()) {
+      while (slice.shouldContinue()) {
         if (left-- === 0) return 'done'
         const isLarge = left < 1_000
         if (isLarge) slice.weigh?.(32_768)

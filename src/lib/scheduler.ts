@@ -150,7 +150,7 @@ class TimedSlice implements TaskSlice {
     this.#left -= bytes / STEP_BYTES
   }
 
-  goesOn(): boolean {
+  shouldContinue(): boolean {
     return this.#left-- > 0 || this.#check()
   }
 

@@ -42,12 +42,12 @@ export class SharedMap<Key extends string | number, Value> {
   }
 
   #ownBucket(key: Key): Map<Key, Value> {
-    const place = bucketOf(key)
-    let bucket = this.#buckets[place] as Map<Key, Value>
-    if (this.#isOwn[place] !== true) {
+    const index = bucketOf(key)
+    let bucket = this.#buckets[index] as Map<Key, Value>
+    if (this.#isOwn[index] !== true) {
       bucket = new Map(bucket)
-      this.#buckets[place] = bucket
-      this.#isOwn[place] = true
+      this.#buckets[index] = bucket
+      this.#isOwn[index] = true
     }
     return bucket
   }

@@ -3,7 +3,7 @@
 /** The budget for the work that may be done now. */
 export interface Slice {
   /** Called before each step. Once it returns false, it always does. */
-  goesOn(): boolean
+  shouldContinue(): boolean
   /** Reports how many bytes the current step is about to process, so that a timed slice checks the clock sooner. */
   weigh?(bytes: number): void
 }
@@ -16,7 +16,7 @@ export class WeighedSlice implements Slice {
     this.#left = bytes
   }
 
-  goesOn(): boolean {
+  shouldContinue(): boolean {
     return this.#left > 0
   }
 

@@ -74,7 +74,7 @@ class Merge<Item> {
     const first = this.#first
     const second = this.#second
     while (this.#i < first.length || this.#j < second.length) {
-      if (!slice.goesOn()) return false
+      if (!slice.shouldContinue()) return false
       const takesFirst =
         this.#j === second.length ||
         (this.#i < first.length && this.#compare(first[this.#i] as Item, second[this.#j] as Item) <= 0)

@@ -27,10 +27,10 @@ export class StringMap<V> {
       this.#short.set(key, value)
       return
     }
-    const piece = key.slice(0, HASHED_LENGTH_MAX)
+    const chunk = key.slice(0, HASHED_LENGTH_MAX)
     this.#long ??= new Map()
-    const rest = this.#long.get(piece) ?? new StringMap()
-    this.#long.set(piece, rest)
+    const rest = this.#long.get(chunk) ?? new StringMap()
+    this.#long.set(chunk, rest)
     rest.set(key.slice(HASHED_LENGTH_MAX), value)
   }
 
@@ -39,10 +39,10 @@ export class StringMap<V> {
       this.#short.delete(key)
       return
     }
-    const piece = key.slice(0, HASHED_LENGTH_MAX)
-    const rest = this.#long?.get(piece)
+    const chunk = key.slice(0, HASHED_LENGTH_MAX)
+    const rest = this.#long?.get(chunk)
     rest?.delete(key.slice(HASHED_LENGTH_MAX))
-    if (rest?.isEmpty) this.#long?.delete(piece)
+    if (rest?.isEmpty) this.#long?.delete(chunk)
   }
 
   clear(): void {

@@ -39,7 +39,7 @@ export function decodeText(bytes: Uint8Array, onForeign = refuse, firstLine = 1)
   const text = whole ?? new TextDecoder().decode(bytes)
   if (text.includes('\0')) throw new Error('it has zero bytes: it is not a text file')
   if (whole === null) {
-    const line = firstLine + lineOfFault(bytes) - 1
+    const line = firstLine + firstInvalidLine(bytes) - 1
     onForeign(
       `line ${line} is not UTF-8: the file looks like Latin-1 or Windows-1252 ("ANSI"). ` +
         'Save it as UTF-8, or convert it: iconv -f WINDOWS-1252 -t UTF-8',
@@ -107,7 +107,7 @@ function decoded(bytes: Uint8Array, encoding: Encoding): string | null {
 }
 
 /** The first line that is not valid UTF-8. Lines can be checked separately: no multibyte sequence contains 0x0a. */
-function lineOfFault(bytes: Uint8Array): number {
+function firstInvalidLine(bytes: Uint8Array): number {
   let start = 0
   for (let line = 1; ; line++) {
     const end = bytes.indexOf(LINE_FEED, start)

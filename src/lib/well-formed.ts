@@ -3,6 +3,6 @@
 const LONE_SURROGATE = /\p{Surrogate}/u
 
 /** Can `text` be stored as UTF-8 and read back the same? */
-export function isByteValue(text: string): boolean {
+export function isWellFormed(text: string): boolean {
   return !LONE_SURROGATE.test(text)
 }

@@ -1,16 +1,16 @@
 /** Argument handling for Lua library functions: the checks, conversions and error messages of lauxlib. */
-import { type Machine, typeName } from './machine.ts'
+import { type LuaMachine, typeName } from './machine.ts'
 import { toNumber } from './operations.ts'
 import { LuaTable } from './table.ts'
-import { LuaFunction, type LuaValue, type LuaValues, type Native } from './values.ts'
+import { LuaFunction, type LuaValue, type LuaValues, type NativeFunction } from './values.ts'
 
 /** The arguments of one call of a library function; positions begin at 1. */
-export class Arguments {
-  readonly machine: Machine
+export class LuaArguments {
+  readonly machine: LuaMachine
   readonly name: string
   readonly values: LuaValues
 
-  constructor(machine: Machine, name: string, values: LuaValues) {
+  constructor(machine: LuaMachine, name: string, values: LuaValues) {
     this.machine = machine
     this.name = name
     this.values = values
@@ -70,20 +70,20 @@ export class Arguments {
     return this.machine.badArgument(position, this.name, problem)
   }
 
-  wrongType(position: number, wanted: string): never {
+  wrongType(position: number, expected: string): never {
     const found = position > this.count ? 'no value' : typeName(this.at(position))
-    return this.bad(position, `${wanted} expected, got ${found}`)
+    return this.bad(position, `${expected} expected, got ${found}`)
   }
 }
 
 /** The signature of a library function. It returns one value, several, or none. */
-export type LibraryFunction = (args: Arguments, machine: Machine) => LuaValue | LuaValues
+export type LibraryFunction = (args: LuaArguments, machine: LuaMachine) => LuaValue | LuaValues
 
 /** Wraps a library function so that scripts can call it. */
 export function native(name: string, run: LibraryFunction): LuaFunction {
-  const call: Native = (machine, values) => {
+  const call: NativeFunction = (machine, values) => {
     machine.budget.spend(CALL_STEPS)
-    const found = run(new Arguments(machine, name, values), machine)
+    const found = run(new LuaArguments(machine, name, values), machine)
     return Array.isArray(found) ? found : [found]
   }
   return new LuaFunction(name, call)

@@ -23,8 +23,8 @@ interface Node {
   readonly depth: number
 }
 
-export type Arithmetic = '+' | '-' | '*' | '/' | '%' | '^'
-export type Comparison = '==' | '~=' | '<' | '<=' | '>' | '>='
+export type LuaArithmetic = '+' | '-' | '*' | '/' | '%' | '^'
+export type LuaComparison = '==' | '~=' | '<' | '<=' | '>' | '>='
 
 export type ExpressionShape =
   | { readonly kind: 'constant'; readonly value: undefined | boolean | number | string }
@@ -32,73 +32,73 @@ export type ExpressionShape =
   | { readonly kind: 'upvalue'; readonly index: number; readonly name: string }
   | { readonly kind: 'global'; readonly name: string }
   | { readonly kind: 'varargs' }
-  | { readonly kind: 'index'; readonly object: Expression; readonly key: Expression }
-  | { readonly kind: 'call'; readonly callee: Expression; readonly args: readonly Expression[] }
+  | { readonly kind: 'index'; readonly object: LuaExpression; readonly key: LuaExpression }
+  | { readonly kind: 'call'; readonly callee: LuaExpression; readonly args: readonly LuaExpression[] }
   | {
       readonly kind: 'method'
-      readonly object: Expression
+      readonly object: LuaExpression
       readonly name: string
-      readonly args: readonly Expression[]
+      readonly args: readonly LuaExpression[]
     }
   | { readonly kind: 'function'; readonly body: FunctionBody }
   | {
       readonly kind: 'binary'
-      readonly operator: Arithmetic | Comparison
-      readonly left: Expression
-      readonly right: Expression
+      readonly operator: LuaArithmetic | LuaComparison
+      readonly left: LuaExpression
+      readonly right: LuaExpression
     }
-  | { readonly kind: 'and' | 'or'; readonly left: Expression; readonly right: Expression }
-  | { readonly kind: 'concat'; readonly parts: readonly Expression[] }
-  | { readonly kind: 'unary'; readonly operator: '-' | 'not' | '#'; readonly operand: Expression }
-  | { readonly kind: 'paren'; readonly inner: Expression }
+  | { readonly kind: 'and' | 'or'; readonly left: LuaExpression; readonly right: LuaExpression }
+  | { readonly kind: 'concat'; readonly parts: readonly LuaExpression[] }
+  | { readonly kind: 'unary'; readonly operator: '-' | 'not' | '#'; readonly operand: LuaExpression }
+  | { readonly kind: 'paren'; readonly inner: LuaExpression }
   | { readonly kind: 'table'; readonly items: readonly TableItem[] }
 
-export type Expression = Node & ExpressionShape
+export type LuaExpression = Node & ExpressionShape
 
 /** An item without a key takes the next list position. */
 export interface TableItem {
-  readonly key: Expression | null
-  readonly value: Expression
+  readonly key: LuaExpression | null
+  readonly value: LuaExpression
 }
 
 export type StatementShape =
-  | { readonly kind: 'local'; readonly locals: readonly Local[]; readonly values: readonly Expression[] }
+  | { readonly kind: 'local'; readonly locals: readonly Local[]; readonly values: readonly LuaExpression[] }
   | {
       readonly kind: 'assign'
-      readonly targets: readonly Expression[]
-      readonly values: readonly Expression[]
+      readonly targets: readonly LuaExpression[]
+      readonly values: readonly LuaExpression[]
     }
-  | { readonly kind: 'localFunction'; readonly local: Local; readonly value: Expression }
-  | { readonly kind: 'call'; readonly call: Expression }
-  | { readonly kind: 'do'; readonly body: Block }
-  | { readonly kind: 'while'; readonly condition: Expression; readonly body: Block }
-  | { readonly kind: 'repeat'; readonly condition: Expression; readonly body: Block }
+  | { readonly kind: 'localFunction'; readonly local: Local; readonly value: LuaExpression }
+  | { readonly kind: 'call'; readonly call: LuaExpression }
+  | { readonly kind: 'do'; readonly body: LuaBlock }
+  | { readonly kind: 'while'; readonly condition: LuaExpression; readonly body: LuaBlock }
+  | { readonly kind: 'repeat'; readonly condition: LuaExpression; readonly body: LuaBlock }
   | {
       readonly kind: 'if'
-      readonly branches: readonly { readonly condition: Expression; readonly body: Block }[]
-      readonly otherwise: Block | null
+      readonly branches: readonly { readonly condition: LuaExpression; readonly body: LuaBlock }[]
+      readonly otherwise: LuaBlock | null
     }
   | {
       readonly kind: 'numericFor'
       readonly local: Local
-      readonly from: Expression
-      readonly to: Expression
-      readonly step: Expression | null
-      readonly body: Block
+      readonly from: LuaExpression
+      readonly to: LuaExpression
+      readonly step: LuaExpression | null
+      readonly body: LuaBlock
     }
   | {
       readonly kind: 'genericFor'
       readonly locals: readonly Local[]
-      readonly values: readonly Expression[]
-      readonly body: Block
+      readonly values: readonly LuaExpression[]
+      readonly body: LuaBlock
     }
-  | { readonly kind: 'return'; readonly values: readonly Expression[] }
+  | { readonly kind: 'return'; readonly values: readonly LuaExpression[] }
   | { readonly kind: 'break' }
 
-export type Statement = Node & StatementShape
+export type LuaStatement = Node & StatementShape
 
-export interface Block {
-  readonly statements: readonly Statement[]
+export interface LuaBlock {
+  readonly statements: readonly LuaStatement[]
   /** The steps charged for one pass through the block, excluding nested blocks. */
   readonly cost: number
   readonly depth: number
@@ -110,5 +110,5 @@ export interface FunctionBody {
   readonly isVariadic: boolean
   readonly upvalues: readonly Upvalue[]
   readonly slotCount: number
-  readonly body: Block
+  readonly body: LuaBlock
 }

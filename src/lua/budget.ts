@@ -30,7 +30,7 @@ const BYTES_PER_STEP = 32
 /** The garbage collection cost per byte of small objects. */
 const HELD_BYTE_COST = 2
 
-export class Budget {
+export class LuaBudget {
   /** The run ends with LuaExhausted once the meter shows more than this. */
   stopAtCost = Number.POSITIVE_INFINITY
   readonly meter: CostMeter

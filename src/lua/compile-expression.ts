@@ -1,19 +1,27 @@
 /** Expression compiler: turns the syntax tree into closures, so that the tree is walked and dispatched on only once. */
-import type { Arithmetic, Comparison, Expression, FunctionBody, TableItem } from './ast.ts'
+import type { FunctionBody, LuaArithmetic, LuaComparison, LuaExpression, TableItem } from './ast.ts'
 import { SLOT_BYTES, STEP_COST } from './budget.ts'
-import { borrowing, Cell, type Evaluate, type EvaluateMany, type Frame, RETURN, type Run } from './frame.ts'
-import { CALL_WEIGHT, type Machine, SHORT_STRING } from './machine.ts'
+import {
+  borrowing,
+  type EvaluateMany,
+  type EvaluateOne,
+  type ExecuteBlock,
+  type LuaFrame,
+  RETURN,
+  UpvalueCell,
+} from './frame.ts'
+import { CALL_WEIGHT, type LuaMachine, SHORT_STRING } from './machine.ts'
 import { arithmetic, compute, concatenate, isEqual, isLess, lengthOf, negate } from './operations.ts'
 import { LuaTable } from './table.ts'
 import { isTruthy, LuaFunction, type LuaValue, type LuaValues } from './values.ts'
 
-type Of<K extends Expression['kind']> = Extract<Expression, { kind: K }>
+type Of<K extends LuaExpression['kind']> = Extract<LuaExpression, { kind: K }>
 
 /** Compiles a function body. compile-statement.ts supplies it, because that module imports this one. */
-export type CompileBody = (body: FunctionBody) => Run
+export type CompileBody = (body: FunctionBody) => ExecuteBlock
 
 /** Adds one item of a table constructor: to the table, or to the values without a key. */
-type AddItem = (frame: Frame, table: LuaTable, listed: LuaValue[]) => void
+type AddItem = (frame: LuaFrame, table: LuaTable, listed: LuaValue[]) => void
 
 /** The heap size of a closure, and of a captured variable. */
 const CLOSURE_BYTES = 160
@@ -30,7 +38,7 @@ export class ExpressionCompiler {
   }
 
   /** Compiles an expression that is adjusted to exactly one value. */
-  one(node: Expression): Evaluate {
+  one(node: LuaExpression): EvaluateOne {
     switch (node.kind) {
       case 'constant': {
         const { value } = node
@@ -40,7 +48,7 @@ export class ExpressionCompiler {
         return localGetter(node)
       case 'upvalue': {
         const { index } = node
-        return (frame) => (frame.upvalues[index] as Cell).value
+        return (frame) => (frame.upvalues[index] as UpvalueCell).value
       }
       case 'global':
         return globalGetter(node)
@@ -63,7 +71,7 @@ export class ExpressionCompiler {
   }
 
   /** Compiles an expression with all its values. Calls and varargs may yield any number. */
-  many(node: Expression): EvaluateMany {
+  many(node: LuaExpression): EvaluateMany {
     if (node.kind === 'varargs') {
       return ({ machine, varargs }) => {
         machine.handedOn(varargs.length)
@@ -77,7 +85,7 @@ export class ExpressionCompiler {
   }
 
   /** The values of a list: the last expression may give any number, the others one. */
-  list(nodes: readonly Expression[]): EvaluateMany {
+  list(nodes: readonly LuaExpression[]): EvaluateMany {
     const last = nodes.at(-1)
     if (last === undefined) return () => []
     if (nodes.length === 1) return this.many(last)
@@ -95,7 +103,7 @@ export class ExpressionCompiler {
   }
 
   /** Compiles a condition directly to a boolean. */
-  test(node: Expression): (frame: Frame) => boolean {
+  test(node: LuaExpression): (frame: LuaFrame) => boolean {
     if (node.kind === 'unary' && node.operator === 'not') {
       const inner = this.test(node.operand)
       return (frame) => !inner(frame)
@@ -104,7 +112,7 @@ export class ExpressionCompiler {
     return (frame) => isTruthy(one(frame))
   }
 
-  #operation(node: Expression): Evaluate {
+  #operation(node: LuaExpression): EvaluateOne {
     switch (node.kind) {
       case 'index':
         return this.#index(node)
@@ -133,7 +141,7 @@ export class ExpressionCompiler {
     }
   }
 
-  #index(node: Of<'index'>): Evaluate {
+  #index(node: Of<'index'>): EvaluateOne {
     const { line } = node
     const object = this.one(node.object)
     const key = this.one(node.key)
@@ -149,10 +157,10 @@ export class ExpressionCompiler {
     }
   }
 
-  #arithmetic({ line, operator, left, right }: Of<'binary'>): Evaluate {
+  #arithmetic({ line, operator, left, right }: Of<'binary'>): EvaluateOne {
     const [a, b] = [this.one(left), this.one(right)]
     const names = [nameOf(left), nameOf(right)] as const
-    const sign = operator as Arithmetic
+    const sign = operator as LuaArithmetic
     return (frame) => {
       const x = a(frame)
       const y = b(frame)
@@ -163,14 +171,14 @@ export class ExpressionCompiler {
     }
   }
 
-  #comparison({ line, operator, left, right }: Of<'binary'>): Evaluate {
+  #comparison({ line, operator, left, right }: Of<'binary'>): EvaluateOne {
     const [a, b] = [this.one(left), this.one(right)]
-    const at = (frame: Frame): Machine => {
+    const at = (frame: LuaFrame): LuaMachine => {
       const { machine } = frame
       machine.lines[machine.level] = line
       return machine
     }
-    switch (operator as Comparison) {
+    switch (operator as LuaComparison) {
       case '==':
         return (frame) => isEqual(at(frame), a(frame), b(frame))
       case '~=':
@@ -198,7 +206,7 @@ export class ExpressionCompiler {
     }
   }
 
-  #concat({ line, parts }: Of<'concat'>): Evaluate {
+  #concat({ line, parts }: Of<'concat'>): EvaluateOne {
     const all = parts.map((part) => this.one(part))
     const names = parts.map(nameOf)
     const partName = (part: number): string => names[part] ?? 'value'
@@ -210,7 +218,7 @@ export class ExpressionCompiler {
     })
   }
 
-  #unary({ line, operator, operand }: Of<'unary'>): Evaluate {
+  #unary({ line, operator, operand }: Of<'unary'>): EvaluateOne {
     if (operator === 'not') {
       const inner = this.test(operand)
       return (frame) => !inner(frame)
@@ -256,7 +264,7 @@ export class ExpressionCompiler {
     }
   }
 
-  #table(items: readonly TableItem[]): Evaluate {
+  #table(items: readonly TableItem[]): EvaluateOne {
     if (items.every(({ key }) => key === null)) {
       const list = this.list(items.map(({ value }) => value))
       return (frame) => frame.machine.listOf(list(frame))
@@ -281,18 +289,18 @@ export class ExpressionCompiler {
         for (const found of values(frame)) listed.push(found)
       }
     }
-    const [place, one] = [this.one(key), this.one(value)]
+    const [keyOf, one] = [this.one(key), this.one(value)]
     const { line } = key
     return (frame, table) => {
       const { machine } = frame
-      const at = place(frame)
+      const at = keyOf(frame)
       const found = one(frame)
       machine.lines[machine.level] = line
       machine.rawSet(table, at, found)
     }
   }
 
-  #function(body: FunctionBody): Evaluate {
+  #function(body: FunctionBody): EvaluateOne {
     const { upvalues } = body
     const make = functionMaker(body, this.#compileBody(body))
     return (frame) => {
@@ -300,7 +308,7 @@ export class ExpressionCompiler {
       machine.budget.allocate(0)
       machine.budget.hold(CLOSURE_BYTES + 8 * upvalues.length)
       const cells = upvalues.map(({ isLocal, index }) => {
-        const cell = (isLocal ? frame.slots[index] : frame.upvalues[index]) as Cell
+        const cell = (isLocal ? frame.slots[index] : frame.upvalues[index]) as UpvalueCell
         if (!cell.isHeld) machine.budget.hold(CELL_BYTES)
         cell.isHeld = true
         return cell
@@ -311,20 +319,23 @@ export class ExpressionCompiler {
 }
 
 /** Returns a factory for closures of this body, each with its own upvalues. */
-export function functionMaker(body: FunctionBody, run: Run): (upvalues: readonly Cell[]) => LuaFunction {
+export function functionMaker(
+  body: FunctionBody,
+  run: ExecuteBlock,
+): (upvalues: readonly UpvalueCell[]) => LuaFunction {
   const { parameters, isVariadic } = body
   const count = parameters.length
   const weight = CALL_WEIGHT + body.body.depth
   const captured = parameters.filter(({ isCaptured }) => isCaptured).map(({ slot }) => slot)
   return (upvalues) =>
-    new LuaFunction('?', (machine: Machine, args: LuaValues) => {
+    new LuaFunction('?', (machine: LuaMachine, args: LuaValues) => {
       machine.budget.charge(CALL_COST + count * PARAMETER_COST)
       machine.enter(weight)
-      const slots: Frame['slots'] = args.slice(0, count)
+      const slots: LuaFrame['slots'] = args.slice(0, count)
       while (slots.length < count) slots.push(undefined)
-      for (const slot of captured) slots[slot] = new Cell(slots[slot] as LuaValue)
+      for (const slot of captured) slots[slot] = new UpvalueCell(slots[slot] as LuaValue)
       const varargs = isVariadic ? args.slice(count) : []
-      const frame: Frame = { machine, slots, upvalues, varargs, result: [] }
+      const frame: LuaFrame = { machine, slots, upvalues, varargs, result: [] }
       machine.lines[++machine.level] = body.line
       const signal = run(frame)
       machine.level--
@@ -334,7 +345,7 @@ export function functionMaker(body: FunctionBody, run: Run): (upvalues: readonly
 }
 
 /** The description of an expression in error messages. */
-export function nameOf(node: Expression): string {
+export function nameOf(node: LuaExpression): string {
   switch (node.kind) {
     case 'local':
       return `local '${node.local.name}'`
@@ -349,19 +360,19 @@ export function nameOf(node: Expression): string {
   }
 }
 
-function evaluateAll(all: readonly Evaluate[], frame: Frame): LuaValues {
+function evaluateAll(all: readonly EvaluateOne[], frame: LuaFrame): LuaValues {
   const values: LuaValues = new Array(all.length)
-  for (let i = 0; i < all.length; i++) values[i] = (all[i] as Evaluate)(frame)
+  for (let i = 0; i < all.length; i++) values[i] = (all[i] as EvaluateOne)(frame)
   return values
 }
 
-function localGetter({ local }: Of<'local'>): Evaluate {
+function localGetter({ local }: Of<'local'>): EvaluateOne {
   const { slot } = local
-  if (local.isCaptured) return (frame) => (frame.slots[slot] as Cell).value
+  if (local.isCaptured) return (frame) => (frame.slots[slot] as UpvalueCell).value
   return (frame) => frame.slots[slot] as LuaValue
 }
 
-function globalGetter({ name, line }: Of<'global'>): Evaluate {
+function globalGetter({ name, line }: Of<'global'>): EvaluateOne {
   return (frame) => {
     const { machine } = frame
     const value = machine.globals.get(name)
@@ -371,14 +382,14 @@ function globalGetter({ name, line }: Of<'global'>): Evaluate {
   }
 }
 
-function isComparison(operator: Arithmetic | Comparison): operator is Comparison {
+function isComparison(operator: LuaArithmetic | LuaComparison): operator is LuaComparison {
   return ['==', '~=', '<', '<=', '>', '>='].includes(operator)
 }
 
-function isMany({ kind }: Expression): boolean {
+function isMany({ kind }: LuaExpression): boolean {
   return kind === 'call' || kind === 'method' || kind === 'varargs'
 }
 
-function single(node: Expression): Expression {
+function single(node: LuaExpression): LuaExpression {
   return isMany(node) ? { kind: 'paren', inner: node, line: node.line, depth: node.depth } : node
 }

@@ -1,17 +1,26 @@
 /** Statement compiler: turns statements into closures, and a whole chunk into its main function. */
-import type { Block, Expression, FunctionBody, Local, Statement } from './ast.ts'
+import type { FunctionBody, Local, LuaBlock, LuaExpression, LuaStatement } from './ast.ts'
 import { ExpressionCompiler, functionMaker, nameOf } from './compile-expression.ts'
-import { BREAK, borrowing, Cell, type Evaluate, type Frame, NORMAL, RETURN, type Run } from './frame.ts'
+import {
+  BREAK,
+  borrowing,
+  type EvaluateOne,
+  type ExecuteBlock,
+  type LuaFrame,
+  NORMAL,
+  RETURN,
+  UpvalueCell,
+} from './frame.ts'
 import { toNumber } from './operations.ts'
-import { parseProgram } from './parser.ts'
+import { parseChunk } from './parser.ts'
 import type { LuaFunction, LuaValue } from './values.ts'
 
-type Of<K extends Statement['kind']> = Extract<Statement, { kind: K }>
-type Assign = (frame: Frame, value: LuaValue) => void
+type Of<K extends LuaStatement['kind']> = Extract<LuaStatement, { kind: K }>
+type Assign = (frame: LuaFrame, value: LuaValue) => void
 /** Evaluates the table and key of an assignment target, before anything is assigned. */
-type Prepare = (frame: Frame) => (value: LuaValue) => void
+type Prepare = (frame: LuaFrame) => (value: LuaValue) => void
 
-export interface Program {
+export interface CompiledChunk {
   /** The main function. Its arguments are the chunk's varargs. */
   readonly main: LuaFunction
   /** An upper bound on the heap size of the compiled chunk, computed from the source. */
@@ -29,31 +38,31 @@ export const TOKEN_BYTES = 500
 const TARGET_BYTES = 160
 
 /** Throws SyntaxFailure. Older cluster versions are not `strict`: see LuaTokens.checkUpvalues(). */
-export function compileProgram(source: string, chunk: string, strict = true): Program {
-  const { body, size } = parseProgram(source, chunk, strict)
+export function compileChunk(source: string, chunk: string, strict = true): CompiledChunk {
+  const { body, size } = parseChunk(source, chunk, strict)
   return { main: functionMaker(body, compileBody(body))([]), heapBytes: source.length + size * TOKEN_BYTES }
 }
 
 const expressions = new ExpressionCompiler(compileBody)
 
-function compileBody({ body }: FunctionBody): Run {
+function compileBody({ body }: FunctionBody): ExecuteBlock {
   return compileBlock(body)
 }
 
-function compileBlock({ statements, cost }: Block): Run {
+function compileBlock({ statements, cost }: LuaBlock): ExecuteBlock {
   const runs = statements.map(compileStatement)
   const count = runs.length
   return (frame) => {
     frame.machine.budget.spend(cost)
     for (let i = 0; i < count; i++) {
-      const signal = (runs[i] as Run)(frame)
+      const signal = (runs[i] as ExecuteBlock)(frame)
       if (signal !== NORMAL) return signal
     }
     return NORMAL
   }
 }
 
-function compileStatement(node: Statement): Run {
+function compileStatement(node: LuaStatement): ExecuteBlock {
   switch (node.kind) {
     case 'local':
       return compileLocal(node)
@@ -92,12 +101,12 @@ function compileStatement(node: Statement): Run {
   }
 }
 
-function compileLocal({ locals, values }: Of<'local'>): Run {
+function compileLocal({ locals, values }: Of<'local'>): ExecuteBlock {
   const [first] = locals as [Local]
   const [value] = values
   if (locals.length === 1 && values.length <= 1) {
     const init = declare(first)
-    const one: Evaluate = value === undefined ? () => undefined : expressions.one(value)
+    const one: EvaluateOne = value === undefined ? () => undefined : expressions.one(value)
     return (frame) => {
       init(frame, one(frame))
       return NORMAL
@@ -121,11 +130,11 @@ function declare({ slot, isCaptured }: Local): Assign {
     }
   }
   return (frame, value) => {
-    frame.slots[slot] = new Cell(value)
+    frame.slots[slot] = new UpvalueCell(value)
   }
 }
 
-function compileLocalFunction({ local, value }: Of<'localFunction'>): Run {
+function compileLocalFunction({ local, value }: Of<'localFunction'>): ExecuteBlock {
   const init = declare(local)
   const one = expressions.one(value)
   const { slot, isCaptured } = local
@@ -133,15 +142,15 @@ function compileLocalFunction({ local, value }: Of<'localFunction'>): Run {
     // The function may refer to itself, so its variable must exist first.
     init(frame, undefined)
     const found = one(frame)
-    if (isCaptured) (frame.slots[slot] as Cell).value = found
+    if (isCaptured) (frame.slots[slot] as UpvalueCell).value = found
     else frame.slots[slot] = found
     return NORMAL
   }
 }
 
-function compileAssign({ targets, values, line }: Of<'assign'>): Run {
-  const [target] = targets as [Expression]
-  const [value] = values as [Expression]
+function compileAssign({ targets, values, line }: Of<'assign'>): ExecuteBlock {
+  const [target] = targets as [LuaExpression]
+  const [value] = values as [LuaExpression]
   if (targets.length === 1 && values.length === 1) {
     const prepare = prepareTarget(target, line)
     const one = expressions.one(value)
@@ -171,7 +180,7 @@ function compileAssign({ targets, values, line }: Of<'assign'>): Run {
 }
 
 /** Fast path for table[key] = value, the most common assignment. It allocates no closure. */
-function assignField(target: Extract<Expression, { kind: 'index' }>, value: Evaluate): Run {
+function assignField(target: Extract<LuaExpression, { kind: 'index' }>, value: EvaluateOne): ExecuteBlock {
   const object = expressions.one(target.object)
   const key = expressions.one(target.key)
   const what = nameOf(target.object)
@@ -187,19 +196,19 @@ function assignField(target: Extract<Expression, { kind: 'index' }>, value: Eval
   }
 }
 
-function prepareTarget(target: Expression, line: number): Prepare {
+function prepareTarget(target: LuaExpression, line: number): Prepare {
   switch (target.kind) {
     case 'local': {
       const { slot, isCaptured } = target.local
       return (frame) => (value) => {
-        if (isCaptured) (frame.slots[slot] as Cell).value = value
+        if (isCaptured) (frame.slots[slot] as UpvalueCell).value = value
         else frame.slots[slot] = value
       }
     }
     case 'upvalue': {
       const { index } = target
       return (frame) => (value) => {
-        ;(frame.upvalues[index] as Cell).value = value
+        ;(frame.upvalues[index] as UpvalueCell).value = value
       }
     }
     case 'global': {
@@ -230,18 +239,18 @@ function prepareTarget(target: Expression, line: number): Prepare {
   }
 }
 
-function compileIf({ branches, otherwise }: Of<'if'>): Run {
+function compileIf({ branches, otherwise }: Of<'if'>): ExecuteBlock {
   const compiled = branches.map(({ condition, body }) => {
     return { test: expressions.test(condition), run: compileBlock(body) }
   })
-  const last: Run = otherwise === null ? () => NORMAL : compileBlock(otherwise)
+  const last: ExecuteBlock = otherwise === null ? () => NORMAL : compileBlock(otherwise)
   return (frame) => {
     for (const { test, run } of compiled) if (test(frame)) return run(frame)
     return last(frame)
   }
 }
 
-function compileWhile({ condition, body }: Of<'while'>): Run {
+function compileWhile({ condition, body }: Of<'while'>): ExecuteBlock {
   const test = expressions.test(condition)
   const run = compileBlock(body)
   return (frame) => {
@@ -254,7 +263,7 @@ function compileWhile({ condition, body }: Of<'while'>): Run {
   }
 }
 
-function compileRepeat({ condition, body }: Of<'repeat'>): Run {
+function compileRepeat({ condition, body }: Of<'repeat'>): ExecuteBlock {
   const test = expressions.test(condition)
   const run = compileBlock(body)
   return (frame) => {
@@ -267,9 +276,9 @@ function compileRepeat({ condition, body }: Of<'repeat'>): Run {
   }
 }
 
-function compileNumericFor({ local, from, to, step, body, line }: Of<'numericFor'>): Run {
-  const bounds = [from, to].map((bound) => expressions.one(bound)) as [Evaluate, Evaluate]
-  const increment: Evaluate = step === null ? () => 1 : expressions.one(step)
+function compileNumericFor({ local, from, to, step, body, line }: Of<'numericFor'>): ExecuteBlock {
+  const bounds = [from, to].map((bound) => expressions.one(bound)) as [EvaluateOne, EvaluateOne]
+  const increment: EvaluateOne = step === null ? () => 1 : expressions.one(step)
   const init = declare(local)
   const run = compileBlock(body)
   return (frame) => {
@@ -290,7 +299,7 @@ function compileNumericFor({ local, from, to, step, body, line }: Of<'numericFor
   }
 }
 
-function compileGenericFor({ locals, values, body, line }: Of<'genericFor'>): Run {
+function compileGenericFor({ locals, values, body, line }: Of<'genericFor'>): ExecuteBlock {
   const list = expressions.list(values)
   const inits = locals.map(declare)
   const run = compileBlock(body)

@@ -3,14 +3,14 @@
  * them before its first callback. Text made only of special characters would exhaust memory before anything was
  * charged.
  */
-import type { Budget } from './budget.ts'
+import type { LuaBudget } from './budget.ts'
 
 /** In units of the cost meter: scanning and then copying one byte. */
 const BYTE_COST = 3
 
 /** Replaces each match of `special`, a global regular expression for one character, with the result of `mark`. */
 export function escapeEach(
-  budget: Budget,
+  budget: LuaBudget,
   text: string,
   special: RegExp,
   mark: (char: string) => string,

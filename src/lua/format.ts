@@ -1,7 +1,7 @@
 /** string.format(): the printf conversions that Lua 5.1 supports. */
-import type { Arguments } from './arguments.ts'
+import type { LuaArguments } from './arguments.ts'
 import { escapeEach } from './escape.ts'
-import type { Machine } from './machine.ts'
+import type { LuaMachine } from './machine.ts'
 import { exponential, fixed, general } from './numbers.ts'
 import { STRING_MAX } from './operations.ts'
 
@@ -28,7 +28,7 @@ interface Conversion {
   readonly precision: number
 }
 
-export function formatText(args: Arguments, machine: Machine): string {
+export function formatText(args: LuaArguments, machine: LuaMachine): string {
   const template = args.string(1)
   const parts: string[] = []
   let position = 1
@@ -69,8 +69,8 @@ export function formatText(args: Arguments, machine: Machine): string {
 }
 
 function convert(
-  args: Arguments,
-  machine: Machine,
+  args: LuaArguments,
+  machine: LuaMachine,
   position: number,
   letter: string,
   how: Conversion,
@@ -127,7 +127,7 @@ function unsigned(value: number, letter: string, how: Conversion): string {
   return letter === 'X' ? text.toUpperCase() : text
 }
 
-function real(machine: Machine, value: number, letter: string, how: Conversion): string {
+function real(machine: LuaMachine, value: number, letter: string, how: Conversion): string {
   const precision = how.precision < 0 ? 6 : how.precision
   machine.budget.spend(REAL_STEPS * (1 + precision))
   machine.budget.charge(EXACT_DIGITS_COST)
@@ -167,7 +167,7 @@ function padded(text: string, { flags, width }: Conversion): string {
   return flags.includes('-') ? text.padEnd(width) : text.padStart(width)
 }
 
-function quoted(machine: Machine, text: string): string {
+function quoted(machine: LuaMachine, text: string): string {
   machine.budget.work(text.length)
   const escaped = escapeEach(machine.budget, text, QUOTE_SPECIALS, (char) => {
     machine.budget.spend(MARK_STEPS)

@@ -1,6 +1,6 @@
 /** cjson.decode(): a JSON parser with the error messages of lua-cjson 2.1. */
 import { JSON_WEIGHT, type JsonSettings } from './json-encode.ts'
-import type { Machine } from './machine.ts'
+import type { LuaMachine } from './machine.ts'
 import { parseNumber } from './numbers.ts'
 import { chargeDigits } from './operations.ts'
 import type { LuaTable } from './table.ts'
@@ -73,7 +73,7 @@ const NUMBER_STEPS = 10
 const ESCAPE_STEPS = 8
 
 export class JsonDecoder {
-  readonly #machine: Machine
+  readonly #machine: LuaMachine
   readonly #settings: JsonSettings
   readonly #text: string
   readonly #null: LightUserdata
@@ -81,11 +81,11 @@ export class JsonDecoder {
   #problem = ''
 
   /** `nullValue` represents null inside tables, which cannot hold nil. */
-  constructor(machine: Machine, settings: JsonSettings, text: string, nothing: LightUserdata) {
+  constructor(machine: LuaMachine, settings: JsonSettings, text: string, nullValue: LightUserdata) {
     this.#machine = machine
     this.#settings = settings
     this.#text = text
-    this.#null = nothing
+    this.#null = nullValue
   }
 
   decode(): LuaValue {
@@ -157,9 +157,9 @@ export class JsonDecoder {
     }
   }
 
-  #expected(wanted: string, token: Token): never {
+  #expected(expected: string, token: Token): never {
     const found = token.kind === 'invalid' ? this.#problem : NAMES[token.kind]
-    return this.#machine.raise(`Expected ${wanted} but found ${found} at character ${token.at + 1}`)
+    return this.#machine.raise(`Expected ${expected} but found ${found} at character ${token.at + 1}`)
   }
 
   #next(): Token {

@@ -1,6 +1,6 @@
 /** cjson.encode(): a JSON encoder with the output of lua-cjson 2.1. */
 import { escapeEach } from './escape.ts'
-import { type Machine, REAL_TEXT_COST, typeName } from './machine.ts'
+import { type LuaMachine, REAL_TEXT_COST, typeName } from './machine.ts'
 import { general } from './numbers.ts'
 import { LuaTable } from './table.ts'
 import { LightUserdata, type LuaValue } from './values.ts'
@@ -52,11 +52,11 @@ const ESCAPES: Readonly<Record<string, string>> = {
 const SPECIALS = /[^ !#-.0-[\]-~\u0080-\u00ff]/g
 
 export class JsonEncoder {
-  readonly #machine: Machine
+  readonly #machine: LuaMachine
   readonly #settings: JsonSettings
   readonly #parts: string[] = []
 
-  constructor(machine: Machine, settings: JsonSettings) {
+  constructor(machine: LuaMachine, settings: JsonSettings) {
     this.#machine = machine
     this.#settings = settings
   }

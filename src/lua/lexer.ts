@@ -4,10 +4,10 @@ import { parseNumber } from './numbers.ts'
 /** A syntax error. As in Lua, the message starts with the source position. */
 export class SyntaxFailure extends Error {}
 
-export type TokenKind = 'name' | 'number' | 'string' | 'keyword' | 'symbol' | 'end'
+export type LuaTokenKind = 'name' | 'number' | 'string' | 'keyword' | 'symbol' | 'end'
 
-export interface Token {
-  readonly kind: TokenKind
+export interface LuaToken {
+  readonly kind: LuaTokenKind
   /** The word or symbol, or the bytes of a string literal. */
   readonly text: string
   readonly number: number
@@ -35,7 +35,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
 /** How much of a token an error text shows. */
 const QUOTED_MAX = 80
 
-export class Lexer {
+export class LuaLexer {
   readonly #source: string
   readonly #chunk: string
   #at = 0
@@ -47,7 +47,7 @@ export class Lexer {
     this.#chunk = chunk
   }
 
-  next(): Token {
+  next(): LuaToken {
     this.#skipSpace()
     const char = this.#source[this.#at]
     if (char === undefined) return this.#token('end', '<eof>', '<eof>')
@@ -70,18 +70,18 @@ export class Lexer {
   }
 
   fail(message: string, near: string | null, line = this.#line): never {
-    const place = near === null ? '' : ` near '${near.slice(0, QUOTED_MAX)}'`
-    throw new SyntaxFailure(`${this.#chunk}:${line}: ${message}${place}`)
+    const suffix = near === null ? '' : ` near '${near.slice(0, QUOTED_MAX)}'`
+    throw new SyntaxFailure(`${this.#chunk}:${line}: ${message}${suffix}`)
   }
 
   /** An invalid character becomes a token of its own, which the parser rejects. */
-  #stray(char: string): Token {
+  #stray(char: string): LuaToken {
     this.#at++
     const code = char.charCodeAt(0)
     return this.#token('symbol', char, code < 32 || code === 127 ? `char(${code})` : char)
   }
 
-  #token(kind: TokenKind, text: string, raw: string, number = 0): Token {
+  #token(kind: LuaTokenKind, text: string, raw: string, number = 0): LuaToken {
     return { kind, text, raw, number, line: this.#line }
   }
 
@@ -124,7 +124,7 @@ export class Lexer {
     return this.#source[at] === '[' ? at - this.#at - 1 : -1
   }
 
-  #long(level: number, what = 'string'): Token {
+  #long(level: number, what = 'string'): LuaToken {
     const start = this.#at
     this.#at += level + 2
     if (/[\r\n]/.test(this.#source[this.#at] ?? '')) this.#lineEnd()
@@ -142,7 +142,7 @@ export class Lexer {
     return this.#token('string', value, this.#source.slice(start, this.#at))
   }
 
-  #number(): Token {
+  #number(): LuaToken {
     let word = this.#take(/[\d.]*/y)
     if (/^[eE]$/.test(this.#source[this.#at] ?? '')) word += this.#take(/[eE][+-]?/y)
     word += this.#take(/\w*/y)
@@ -151,7 +151,7 @@ export class Lexer {
     return this.#token('number', word, word, value)
   }
 
-  #quoted(quote: string): Token {
+  #quoted(quote: string): LuaToken {
     const from = this.#at++
     let text = ''
     for (;;) {

@@ -1,9 +1,9 @@
 /** Lua's basic library: the global functions. */
-import { type Arguments, type LibraryFunction, native } from './arguments.ts'
+import { type LibraryFunction, type LuaArguments, native } from './arguments.ts'
 import { OBJECT_BYTES } from './budget.ts'
-import { COMPILE_BYTE_COST, compileProgram, TOKEN_BYTES } from './compile-statement.ts'
+import { COMPILE_BYTE_COST, compileChunk, TOKEN_BYTES } from './compile-statement.ts'
 import { SyntaxFailure } from './lexer.ts'
-import { type Machine, READONLY, typeName } from './machine.ts'
+import { type LuaMachine, READONLY, typeName } from './machine.ts'
 import { NUMBER_TEXT_MAX, parseInBase } from './numbers.ts'
 import { chargeDigits, isEqual, toNumber } from './operations.ts'
 import { LuaTable } from './table.ts'
@@ -15,7 +15,7 @@ const UNPACK_MAX = 8_000
 const COMPILE_STEPS = 500
 const COMPILE_BYTE_STEPS = 40
 /** The heap size of an empty chunk or of a syntax error. */
-const PROGRAM_BYTES = 1_024
+const CHUNK_BYTES = 1_024
 /** Longer chunk names are truncated. */
 const CHUNK_NAME_MAX = 40
 
@@ -33,7 +33,7 @@ const iterate = native('ipairs_iterator', (args, machine) => {
 })
 
 /** error() with a level prefixes a string message with the source position at that level. */
-function raiseError(args: Arguments, machine: Machine): never {
+function raiseError(args: LuaArguments, machine: LuaMachine): never {
   const value = args.at(1)
   const level = args.optionalInteger(2, 1)
   const text = typeof value === 'string' || typeof value === 'number' ? machine.text(value) : null
@@ -44,7 +44,7 @@ function raiseError(args: Arguments, machine: Machine): never {
 }
 
 /** pcall(). As in Redis, an error that is a table with an `err` field is returned as that string. */
-function protectedCall(args: Arguments, machine: Machine): LuaValues {
+function protectedCall(args: LuaArguments, machine: LuaMachine): LuaValues {
   const callee = args.any(1)
   return machine.protect<LuaValues>(
     () => withStatus(machine, true, machine.call(callee, args.values.slice(1))),
@@ -55,7 +55,7 @@ function protectedCall(args: Arguments, machine: Machine): LuaValues {
   )
 }
 
-function handledCall(args: Arguments, machine: Machine): LuaValues {
+function handledCall(args: LuaArguments, machine: LuaMachine): LuaValues {
   const callee = args.any(1)
   const handler = args.at(2)
   const failed = ({ value }: LuaError): LuaValues =>
@@ -63,29 +63,29 @@ function handledCall(args: Arguments, machine: Machine): LuaValues {
   return machine.protect<LuaValues>(() => withStatus(machine, true, machine.call(callee, [])), failed)
 }
 
-function withStatus(machine: Machine, status: boolean, results: LuaValues): LuaValues {
+function withStatus(machine: LuaMachine, status: boolean, results: LuaValues): LuaValues {
   machine.copied(2 * results.length)
   return [status, ...results]
 }
 
-function load(machine: Machine, source: string, chunk: string): LuaValues {
+function load(machine: LuaMachine, source: string, chunk: string): LuaValues {
   machine.budget.spend(COMPILE_STEPS + source.length * COMPILE_BYTE_STEPS)
   machine.budget.charge(source.length * COMPILE_BYTE_COST)
   // The tree and the closures exist at the same time.
   machine.budget.borrow(2 * source.length * TOKEN_BYTES)
   try {
-    const { main, heapBytes } = compileProgram(source, chunk, machine.budget.isMetered)
-    machine.budget.hold(heapBytes + PROGRAM_BYTES)
+    const { main, heapBytes } = compileChunk(source, chunk, machine.budget.isMetered)
+    machine.budget.hold(heapBytes + CHUNK_BYTES)
     return [main]
   } catch (error) {
     if (!(error instanceof SyntaxFailure)) throw error
-    machine.budget.hold(error.message.length + PROGRAM_BYTES)
+    machine.budget.hold(error.message.length + CHUNK_BYTES)
     return [undefined, error.message]
   }
 }
 
 /** As luaO_chunkid() shows it. */
-function chunkName(args: Arguments, position: number, source: string): string {
+function chunkName(args: LuaArguments, position: number, source: string): string {
   const name = args.optionalString(position, source)
   if (/^[=@]/.test(name)) return name.slice(1)
   const [line = ''] = name.slice(0, CHUNK_NAME_MAX + 1).split('\n')

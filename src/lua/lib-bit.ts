@@ -1,11 +1,11 @@
 /** LuaJIT's `bit` library, as shipped with Redis: operations on 32-bit integers. */
-import { type Arguments, type LibraryFunction, library } from './arguments.ts'
+import { type LibraryFunction, type LuaArguments, library } from './arguments.ts'
 import { OBJECT_BYTES } from './budget.ts'
 
 const TWO_32 = 2 ** 32
 
 /** Rounds to the nearest integer, halves to even, and keeps the lower 32 bits with a sign. */
-function toBits(args: Arguments, position: number): number {
+function toBits(args: LuaArguments, position: number): number {
   const value = args.number(position)
   if (!Number.isFinite(value) || Math.abs(value) >= 2 ** 52) return 0
   const floor = Math.floor(value)
@@ -32,7 +32,7 @@ function swapBytes(bits: number): number {
 }
 
 /** The last |n| hexadecimal digits; capital letters when n is negative. */
-function toHex(args: Arguments): string {
+function toHex(args: LuaArguments): string {
   args.machine.budget.hold(2 * OBJECT_BYTES)
   const count = args.at(2) === undefined ? 8 : toBits(args, 2)
   const digits = Math.min(Math.abs(count), 8)

@@ -1,5 +1,5 @@
 /** The cjson library. Its settings last for one run, because a run must not depend on what ran earlier on the node. */
-import { type Arguments, type LibraryFunction, library } from './arguments.ts'
+import { type LibraryFunction, type LuaArguments, library } from './arguments.ts'
 import { JsonDecoder } from './json-decode.ts'
 import { defaultJsonSettings, JsonEncoder, type JsonSettings } from './json-encode.ts'
 import type { LuaTable } from './table.ts'
@@ -12,19 +12,19 @@ const DEPTH_MAX = 1_000
 /** The heap that one copy of the library takes. */
 const LIBRARY_BYTES = 6_144
 
-function only(args: Arguments): void {
+function only(args: LuaArguments): void {
   if (args.count !== 1) args.bad(1, 'expected 1 argument')
 }
 
 /** An optional integer argument within bounds. */
-function bounded(args: Arguments, position: number, least: number, most: number): number | null {
+function bounded(args: LuaArguments, position: number, least: number, most: number): number | null {
   if (args.at(position) === undefined) return null
   const value = args.integer(position)
   if (value < least || value > most) args.bad(position, `expected integer between ${least} and ${most}`)
   return value
 }
 
-function flag(args: Arguments, position: number): boolean | null {
+function flag(args: LuaArguments, position: number): boolean | null {
   const value = args.at(position)
   if (value === undefined) return null
   return typeof value === 'boolean' ? value : args.wrongType(position, 'boolean')

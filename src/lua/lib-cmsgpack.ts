@@ -1,6 +1,6 @@
 /** The cmsgpack library: MessagePack, with the same choice of encodings as lua-cmsgpack. */
-import { type Arguments, type LibraryFunction, library } from './arguments.ts'
-import type { Machine } from './machine.ts'
+import { type LibraryFunction, type LuaArguments, library } from './arguments.ts'
+import type { LuaMachine } from './machine.ts'
 import { LuaTable } from './table.ts'
 import type { LuaValue, LuaValues } from './values.ts'
 
@@ -18,10 +18,10 @@ const NUMBER_COST = 800
 const VIEW_COST = 100
 
 class Packer {
-  readonly #machine: Machine
+  readonly #machine: LuaMachine
   readonly #parts: string[] = []
 
-  constructor(machine: Machine) {
+  constructor(machine: LuaMachine) {
     this.#machine = machine
   }
 
@@ -124,11 +124,11 @@ class Packer {
 }
 
 class Unpacker {
-  readonly #machine: Machine
+  readonly #machine: LuaMachine
   readonly #bytes: Buffer
   at: number
 
-  constructor(machine: Machine, bytes: Buffer, at: number) {
+  constructor(machine: LuaMachine, bytes: Buffer, at: number) {
     this.#machine = machine
     this.#bytes = bytes
     this.at = at
@@ -225,7 +225,7 @@ class Unpacker {
   }
 }
 
-function pack(args: Arguments, machine: Machine): string {
+function pack(args: LuaArguments, machine: LuaMachine): string {
   if (args.count === 0) args.bad(0, 'MessagePack pack needs input.')
   const packer = new Packer(machine)
   for (const value of args.values) packer.value(value)
@@ -233,7 +233,12 @@ function pack(args: Arguments, machine: Machine): string {
 }
 
 /** Unpacks up to `limit` values from `offset`. A null limit unpacks all and omits the next offset from the result. */
-function unpackFrom(args: Arguments, machine: Machine, limit: number | null, offset: number): LuaValues {
+function unpackFrom(
+  args: LuaArguments,
+  machine: LuaMachine,
+  limit: number | null,
+  offset: number,
+): LuaValues {
   const text = args.string(1)
   if (offset < 0 || (limit !== null && limit < 0)) {
     machine.raise(`Invalid request to unpack with offset of ${offset} and limit of ${text.length}.`)

@@ -17,8 +17,8 @@ import {
   sine,
   splitExponent,
 } from '../lib/mathematics.ts'
-import { type Arguments, type LibraryFunction, library } from './arguments.ts'
-import type { Machine } from './machine.ts'
+import { type LibraryFunction, type LuaArguments, library } from './arguments.ts'
+import type { LuaMachine } from './machine.ts'
 import type { LuaValue } from './values.ts'
 
 /** The cost of a function that takes many operations. */
@@ -34,12 +34,12 @@ function unary(run: (x: number) => number): LibraryFunction {
   }
 }
 
-function remainder(args: Arguments, machine: Machine): number {
+function remainder(args: LuaArguments, machine: LuaMachine): number {
   machine.budget.charge(EXPONENT_COST)
   return args.number(1) % args.number(2)
 }
 
-function extreme(args: Arguments, isBetter: (a: number, b: number) => boolean): number {
+function extreme(args: LuaArguments, isBetter: (a: number, b: number) => boolean): number {
   args.machine.budget.spend(args.count)
   let best = args.number(1)
   for (let i = 2; i <= args.count; i++) {
@@ -49,7 +49,7 @@ function extreme(args: Arguments, isBetter: (a: number, b: number) => boolean): 
   return best
 }
 
-function random(args: Arguments, machine: Machine): LuaValue {
+function random(args: LuaArguments, machine: LuaMachine): LuaValue {
   const drawn = machine.random.next()
   if (args.count === 0) return drawn
   if (args.count > 2) return machine.raise('wrong number of arguments')

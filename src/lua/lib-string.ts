@@ -1,7 +1,7 @@
 /** Lua's string library; strings are bytes, positions begin at 1. */
-import { type Arguments, type LibraryFunction, library, native } from './arguments.ts'
+import { type LibraryFunction, type LuaArguments, library, native } from './arguments.ts'
 import { formatText } from './format.ts'
-import { type Machine, typeName } from './machine.ts'
+import { type LuaMachine, typeName } from './machine.ts'
 import { STRING_MAX } from './operations.ts'
 import { Matcher } from './patterns.ts'
 import { LuaTable } from './table.ts'
@@ -31,7 +31,7 @@ function at(position: number, length: number): number {
 }
 
 /** string.find() and string.match(). */
-function search(args: Arguments, machine: Machine, isFind: boolean): LuaValue | LuaValues {
+function search(args: LuaArguments, machine: LuaMachine, isFind: boolean): LuaValue | LuaValues {
   const text = args.string(1)
   const pattern = args.string(2)
   let from = at(args.optionalInteger(3, 1), text.length) - 1
@@ -55,7 +55,7 @@ function search(args: Arguments, machine: Machine, isFind: boolean): LuaValue | 
 }
 
 /** text.indexOf(needle, from), run and charged in windows, because its worst case is the product of both lengths. */
-function findPlain(machine: Machine, text: string, needle: string, from: number): number {
+function findPlain(machine: LuaMachine, text: string, needle: string, from: number): number {
   const head = needle.slice(0, HEAD_BYTES)
   for (let start = from; start + needle.length <= text.length; start += WINDOW_BYTES) {
     const window = text.slice(start, start + WINDOW_BYTES + head.length - 1)
@@ -68,7 +68,7 @@ function findPlain(machine: Machine, text: string, needle: string, from: number)
   return -1
 }
 
-function gmatch(args: Arguments): LuaValue {
+function gmatch(args: LuaArguments): LuaValue {
   args.machine.budget.hold(ITERATOR_BYTES)
   const text = args.string(1)
   const pattern = args.string(2)
@@ -89,7 +89,7 @@ function gmatch(args: Arguments): LuaValue {
 /** Returns the replacement for the match from `start` to `end`, or undefined to keep it. */
 type Replace = (matcher: Matcher, start: number, end: number) => LuaValue
 
-function replacer(args: Arguments, machine: Machine): Replace {
+function replacer(args: LuaArguments, machine: LuaMachine): Replace {
   const by = args.at(3)
   if (typeof by === 'string' || typeof by === 'number') {
     const template = args.string(3)
@@ -105,7 +105,7 @@ function replacer(args: Arguments, machine: Machine): Replace {
   return args.bad(3, 'string/function/table expected')
 }
 
-function expand(machine: Machine, template: string, matcher: Matcher, start: number, end: number): string {
+function expand(machine: LuaMachine, template: string, matcher: Matcher, start: number, end: number): string {
   machine.budget.spend(template.length)
   const mark = machine.budget.borrowedBytes
   machine.copied(template.length)
@@ -129,7 +129,7 @@ function expand(machine: Machine, template: string, matcher: Matcher, start: num
   return text
 }
 
-function gsub(args: Arguments, machine: Machine): LuaValues {
+function gsub(args: LuaArguments, machine: LuaMachine): LuaValues {
   const text = args.string(1)
   const pattern = args.string(2)
   const replace = replacer(args, machine)
@@ -161,13 +161,13 @@ function gsub(args: Arguments, machine: Machine): LuaValues {
   return [parts.join(''), count]
 }
 
-function replacement(machine: Machine, value: LuaValue, otherwise: string): string {
+function replacement(machine: LuaMachine, value: LuaValue, otherwise: string): string {
   if (value === undefined || value === false) return otherwise
   if (typeof value === 'string' || typeof value === 'number') return machine.text(value)
   return machine.raise(`invalid replacement value (a ${typeName(value)})`)
 }
 
-function repeat(args: Arguments, machine: Machine): string {
+function repeat(args: LuaArguments, machine: LuaMachine): string {
   const text = args.string(1)
   const count = args.integer(2)
   if (count <= 0 || text === '') return ''
@@ -177,7 +177,7 @@ function repeat(args: Arguments, machine: Machine): string {
 }
 
 /** Swaps the case of the 26 letters that start at `first`. */
-function swapCase(args: Arguments, machine: Machine, first: string): string {
+function swapCase(args: LuaArguments, machine: LuaMachine, first: string): string {
   const text = args.string(1)
   machine.budget.allocate(text.length)
   machine.budget.charge(BUFFER_COST + text.length * SCANNED_BYTE_COST)
@@ -191,7 +191,7 @@ function swapCase(args: Arguments, machine: Machine, first: string): string {
   return bytes.toString('latin1')
 }
 
-function made(machine: Machine, text: string): string {
+function made(machine: LuaMachine, text: string): string {
   machine.budget.allocate(text.length)
   return text
 }

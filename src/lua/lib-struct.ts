@@ -1,7 +1,7 @@
 /** The struct library: packs values as C structures, with the type sizes of 64-bit machines. */
-import { type Arguments, type LibraryFunction, library } from './arguments.ts'
+import { type LibraryFunction, type LuaArguments, library } from './arguments.ts'
 import { toInt64 } from './format.ts'
-import type { Machine } from './machine.ts'
+import type { LuaMachine } from './machine.ts'
 import type { LuaValue, LuaValues } from './values.ts'
 
 const INTEGER_MAX = 32
@@ -23,13 +23,13 @@ interface Item {
 
 /** Iterates over a format string, tracking its byte order and alignment. */
 class Layout {
-  readonly #args: Arguments
+  readonly #args: LuaArguments
   readonly #format: string
   #at = 0
   #isLittle = true
   #alignment = 1
 
-  constructor(args: Arguments) {
+  constructor(args: LuaArguments) {
     this.#args = args
     this.#format = args.string(1)
     args.machine.budget.spend(this.#format.length)
@@ -86,7 +86,7 @@ class Layout {
   }
 }
 
-function pack(args: Arguments, machine: Machine): string {
+function pack(args: LuaArguments, machine: LuaMachine): string {
   // A missing argument counts as nil.
   args.values.push(undefined)
   const layout = new Layout(args)
@@ -104,7 +104,7 @@ function pack(args: Arguments, machine: Machine): string {
   return machine.budget.join(parts)
 }
 
-function packed(args: Arguments, position: number, item: Item): string {
+function packed(args: LuaArguments, position: number, item: Item): string {
   const { option, size } = item
   if (option === 'f' || option === 'd') return packReal(args.number(position), item)
   if (option !== 's' && option !== 'c') return packInteger(args.number(position), item)
@@ -137,7 +137,7 @@ function packInteger(value: number, { size, isLittle }: Item): string {
   return String.fromCharCode(...(isLittle ? bytes : bytes.reverse()))
 }
 
-function unpack(args: Arguments, machine: Machine): LuaValues {
+function unpack(args: LuaArguments, machine: LuaMachine): LuaValues {
   const layout = new Layout(args)
   const data = args.string(2)
   let at = args.optionalInteger(3, 1) - 1
@@ -191,7 +191,7 @@ function unpacked(bytes: string, { option, size, isLittle }: Item): LuaValue {
   return Number(isSigned ? BigInt.asIntN(width, bits) : BigInt.asUintN(64, bits))
 }
 
-function sizeOf(args: Arguments): number {
+function sizeOf(args: LuaArguments): number {
   const layout = new Layout(args)
   let length = 0
   for (let item = layout.next(0); item !== null; item = layout.next(length)) {

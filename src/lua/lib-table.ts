@@ -1,10 +1,10 @@
 /** Lua's table library. */
-import { type Arguments, type LibraryFunction, library } from './arguments.ts'
-import { type Machine, typeName } from './machine.ts'
+import { type LibraryFunction, type LuaArguments, library } from './arguments.ts'
+import { type LuaMachine, typeName } from './machine.ts'
 import { isLess, STRING_MAX } from './operations.ts'
 import { isTruthy, LuaFunction, type LuaValue, type LuaValues } from './values.ts'
 
-function concat(args: Arguments, machine: Machine): string {
+function concat(args: LuaArguments, machine: LuaMachine): string {
   const table = args.table(1)
   const separator = args.optionalString(2, '')
   const from = args.optionalInteger(3, 1)
@@ -26,7 +26,7 @@ function concat(args: Arguments, machine: Machine): string {
   return parts.join(separator)
 }
 
-function insert(args: Arguments, machine: Machine): LuaValues {
+function insert(args: LuaArguments, machine: LuaMachine): LuaValues {
   const table = args.table(1)
   const end = table.length + 1
   if (args.count === 2) machine.rawSet(table, end, args.at(2))
@@ -42,7 +42,7 @@ function insert(args: Arguments, machine: Machine): LuaValues {
   return []
 }
 
-function remove(args: Arguments, machine: Machine): LuaValues {
+function remove(args: LuaArguments, machine: LuaMachine): LuaValues {
   const table = args.table(1)
   const end = table.length
   const at = args.optionalInteger(2, end)
@@ -60,7 +60,7 @@ function remove(args: Arguments, machine: Machine): LuaValues {
 const COMPARE_STEPS = 4
 
 /** A merge sort: it is stable, and terminates safely even with an inconsistent order function. */
-function sort(args: Arguments, machine: Machine): LuaValues {
+function sort(args: LuaArguments, machine: LuaMachine): LuaValues {
   const table = args.table(1)
   const order = args.at(2)
   if (order !== undefined && !(order instanceof LuaFunction)) args.wrongType(2, 'function')
@@ -98,7 +98,7 @@ function mergeSort(values: LuaValue[], isBefore: (a: LuaValue, b: LuaValue) => b
   return from
 }
 
-function foreach(args: Arguments, machine: Machine): LuaValues {
+function foreach(args: LuaArguments, machine: LuaMachine): LuaValues {
   const table = args.table(1)
   const run = args.function(2)
   let key: LuaValue

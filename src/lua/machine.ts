@@ -3,7 +3,7 @@
  * consult metatables.
  */
 import type { CostMeter } from '../protocol/cost-meter.ts'
-import { Budget, FIELD_BYTES, OBJECT_BYTES, SLOT_BYTES, type StepLimits } from './budget.ts'
+import { FIELD_BYTES, LuaBudget, OBJECT_BYTES, SLOT_BYTES, type StepLimits } from './budget.ts'
 import { numberText } from './numbers.ts'
 import { ScriptRandom } from './random.ts'
 import { LIST_BYTES, LuaTable, NO_NEW_FIELD, TABLE_BYTES } from './table.ts'
@@ -49,8 +49,8 @@ const MESSAGE_BYTES = 320
 const INNER_CALL_COST = 80
 const VALUE_COST = 20
 
-export class Machine {
-  readonly budget: Budget
+export class LuaMachine {
+  readonly budget: LuaBudget
   readonly globals = new LuaTable()
   /** Metatable of all strings. */
   stringMetatable: LuaTable | null = null
@@ -63,7 +63,7 @@ export class Machine {
   readonly lines: number[] = [0]
 
   constructor(chunk: string, meter: CostMeter, stepLimits: StepLimits | null) {
-    this.budget = new Budget(meter, stepLimits)
+    this.budget = new LuaBudget(meter, stepLimits)
     this.chunk = chunk
   }
 

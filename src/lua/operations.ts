@@ -1,13 +1,13 @@
 /** Arithmetic, comparison and concatenation of Lua 5.1, with their metamethods. */
 
 import { power } from '../lib/mathematics.ts'
-import type { Arithmetic } from './ast.ts'
-import { described, type Machine, typeName } from './machine.ts'
+import type { LuaArithmetic } from './ast.ts'
+import { described, type LuaMachine, typeName } from './machine.ts'
 import { NUMBER_TEXT_MAX, parseNumber } from './numbers.ts'
 import { LuaTable } from './table.ts'
 import { isTruthy, type LuaValue } from './values.ts'
 
-const EVENTS: Readonly<Record<Arithmetic, string>> = {
+const EVENTS: Readonly<Record<LuaArithmetic, string>> = {
   '+': '__add',
   '-': '__sub',
   '*': '__mul',
@@ -23,7 +23,7 @@ const DIGIT_COST = 40
 export const STRING_MAX = 128 * 1024 * 1024
 
 /** Coerces a value to a number, or returns undefined. */
-export function toNumber(machine: Machine, value: LuaValue): number | undefined {
+export function toNumber(machine: LuaMachine, value: LuaValue): number | undefined {
   if (typeof value === 'number') return value
   if (typeof value !== 'string') return undefined
   machine.budget.spend(PARSE_STEPS + Math.min(value.length, NUMBER_TEXT_MAX) / 2)
@@ -32,7 +32,7 @@ export function toNumber(machine: Machine, value: LuaValue): number | undefined 
 }
 
 /** Charges reading a number digit by digit, as for any base but ten. */
-export function chargeDigits(machine: Machine, text: string): void {
+export function chargeDigits(machine: LuaMachine, text: string): void {
   machine.budget.charge(Math.min(text.length, NUMBER_TEXT_MAX) * DIGIT_COST)
 }
 
@@ -41,7 +41,7 @@ export function modulo(a: number, b: number): number {
   return a - Math.floor(a / b) * b
 }
 
-export function compute(operator: Arithmetic, a: number, b: number): number {
+export function compute(operator: LuaArithmetic, a: number, b: number): number {
   switch (operator) {
     case '+':
       return a + b
@@ -60,8 +60,8 @@ export function compute(operator: Arithmetic, a: number, b: number): number {
 
 /** An operation whose operands are not both numbers; `names` are theirs for the error text. */
 export function arithmetic(
-  machine: Machine,
-  operator: Arithmetic,
+  machine: LuaMachine,
+  operator: LuaArithmetic,
   a: LuaValue,
   b: LuaValue,
   names: readonly [string, string],
@@ -77,7 +77,7 @@ export function arithmetic(
 }
 
 /** -a */
-export function negate(machine: Machine, a: LuaValue, name: string): LuaValue {
+export function negate(machine: LuaMachine, a: LuaValue, name: string): LuaValue {
   const number = toNumber(machine, a)
   if (number !== undefined) return -number
   const handler = machine.metamethod(a, '__unm')
@@ -86,13 +86,13 @@ export function negate(machine: Machine, a: LuaValue, name: string): LuaValue {
 }
 
 /** #a */
-export function lengthOf(machine: Machine, a: LuaValue, name: string): LuaValue {
+export function lengthOf(machine: LuaMachine, a: LuaValue, name: string): LuaValue {
   if (typeof a === 'string') return a.length
   if (a instanceof LuaTable) return a.length
   return machine.raise(`attempt to get length of ${described(name, a)}`)
 }
 
-export function isEqual(machine: Machine, a: LuaValue, b: LuaValue): boolean {
+export function isEqual(machine: LuaMachine, a: LuaValue, b: LuaValue): boolean {
   if (typeof a === 'string' && typeof b === 'string' && a.length === b.length) machine.compared(a.length)
   if (a === b) return true
   if (!(a instanceof LuaTable) || !(b instanceof LuaTable)) return false
@@ -101,7 +101,7 @@ export function isEqual(machine: Machine, a: LuaValue, b: LuaValue): boolean {
 }
 
 /** a < b, or a <= b. */
-export function isLess(machine: Machine, a: LuaValue, b: LuaValue, orEqual: boolean): boolean {
+export function isLess(machine: LuaMachine, a: LuaValue, b: LuaValue, orEqual: boolean): boolean {
   if (typeof a === 'number' && typeof b === 'number') return orEqual ? a <= b : a < b
   // Code units are bytes, so this is the order of memcmp(); Redis runs with the locale C.
   if (typeof a === 'string' && typeof b === 'string') {
@@ -118,14 +118,14 @@ export function isLess(machine: Machine, a: LuaValue, b: LuaValue, orEqual: bool
   return machine.raise(`attempt to compare ${typeName(a)} with ${typeName(b)}`)
 }
 
-function sameHandler(machine: Machine, a: LuaValue, b: LuaValue, event: string): LuaValue {
+function sameHandler(machine: LuaMachine, a: LuaValue, b: LuaValue, event: string): LuaValue {
   const handler = machine.metamethod(a, event)
   return handler !== undefined && handler === machine.metamethod(b, event) ? handler : undefined
 }
 
 /** parts[0] .. parts[1] .. …, from the right, as the language says. */
 export function concatenate(
-  machine: Machine,
+  machine: LuaMachine,
   parts: readonly LuaValue[],
   nameOf: (part: number) => string,
 ): LuaValue {
@@ -149,14 +149,14 @@ export function concatenate(
 }
 
 /** Counts the new string, and makes it. */
-export function join(machine: Machine, a: string, b: string): string {
+export function join(machine: LuaMachine, a: string, b: string): string {
   const length = a.length + b.length
   machine.budget.allocate(length)
   if (length > STRING_MAX) machine.raise('string length overflow')
   return a + b
 }
 
-function textOf(machine: Machine, value: LuaValue): string | undefined {
+function textOf(machine: LuaMachine, value: LuaValue): string | undefined {
   if (typeof value === 'string') return value
   return typeof value === 'number' ? machine.numberText(value) : undefined
 }

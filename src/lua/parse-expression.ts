@@ -1,6 +1,13 @@
 /** The Lua 5.1 expression parser, which uses precedence climbing. */
-import type { Arithmetic, Comparison, Expression, ExpressionShape, FunctionBody, TableItem } from './ast.ts'
-import { NESTING_MAX, type Tokens } from './tokens.ts'
+import type {
+  ExpressionShape,
+  FunctionBody,
+  LuaArithmetic,
+  LuaComparison,
+  LuaExpression,
+  TableItem,
+} from './ast.ts'
+import { type LuaTokens, NESTING_MAX } from './tokens.ts'
 
 /** How strongly each operator binds to what is on its left and right. */
 const PRIORITIES: Readonly<Record<string, readonly [left: number, right: number]>> = {
@@ -31,27 +38,27 @@ const ITEMS_MAX = 10_000
 export type ParseBody = (hasSelf: boolean, line: number) => FunctionBody
 
 export class ExpressionParser {
-  readonly #tokens: Tokens
+  readonly #tokens: LuaTokens
   readonly #parseBody: ParseBody
 
-  constructor(tokens: Tokens, parseBody: ParseBody) {
+  constructor(tokens: LuaTokens, parseBody: ParseBody) {
     this.#tokens = tokens
     this.#parseBody = parseBody
   }
 
-  expression(): Expression {
+  expression(): LuaExpression {
     return this.#binary(0)
   }
 
   /** One or more, separated by commas. */
-  list(): Expression[] {
+  list(): LuaExpression[] {
     const found = [this.expression()]
     while (this.#tokens.accept(',')) found.push(this.#bounded(found.length, this.expression()))
     return found
   }
 
   /** A primary expression with all its suffixes: fields, indexes and calls. */
-  suffixed(): Expression {
+  suffixed(): LuaExpression {
     const tokens = this.#tokens
     let found = this.#primary()
     for (;;) {
@@ -72,7 +79,7 @@ export class ExpressionParser {
     }
   }
 
-  named(name: string): Expression {
+  named(name: string): LuaExpression {
     const resolved = this.#tokens.scope.resolve(name)
     this.#tokens.checkUpvalues()
     if (resolved.kind === 'local') return this.#node({ kind: 'local', local: resolved.local })
@@ -80,20 +87,20 @@ export class ExpressionParser {
     return this.#node({ kind: 'upvalue', index: resolved.index, name })
   }
 
-  constant(value: undefined | boolean | number | string): Expression {
+  constant(value: undefined | boolean | number | string): LuaExpression {
     return this.#node({ kind: 'constant', value })
   }
 
   /** A function literal, from its '(' on. */
-  functionLiteral(hasSelf: boolean, line: number): Expression {
+  functionLiteral(hasSelf: boolean, line: number): LuaExpression {
     return this.#node({ kind: 'function', body: this.#parseBody(hasSelf, line) }, [], line)
   }
 
-  field(object: Expression, name: string): Expression {
+  field(object: LuaExpression, name: string): LuaExpression {
     return this.#index(object, this.constant(name))
   }
 
-  #binary(limit: number): Expression {
+  #binary(limit: number): LuaExpression {
     return this.#tokens.nested(() => {
       let left = this.#operand()
       for (;;) {
@@ -110,26 +117,26 @@ export class ExpressionParser {
     return kind === 'symbol' || kind === 'keyword' ? text : null
   }
 
-  #combine(operator: string, left: Expression, priority: number): Expression {
+  #combine(operator: string, left: LuaExpression, priority: number): LuaExpression {
     this.#tokens.advance()
     if (operator === '^') this.#tokens.cost += POWER_COST
     const right = this.#binary(priority)
     if (operator === 'and' || operator === 'or')
       return this.#node({ kind: operator, left, right }, [left, right])
-    return this.#node({ kind: 'binary', operator: operator as Arithmetic | Comparison, left, right }, [
+    return this.#node({ kind: 'binary', operator: operator as LuaArithmetic | LuaComparison, left, right }, [
       left,
       right,
     ])
   }
 
   /** A chain of .. is one node: however long, it is not deep. */
-  #concat(left: Expression): Expression {
+  #concat(left: LuaExpression): LuaExpression {
     const parts = [left]
     while (this.#tokens.accept('..')) parts.push(this.#bounded(parts.length, this.#binary(5)))
     return this.#node({ kind: 'concat', parts }, parts)
   }
 
-  #operand(): Expression {
+  #operand(): LuaExpression {
     const tokens = this.#tokens
     const operator = UNARY.find((text) => tokens.is(text))
     if (operator === undefined) return this.#simple()
@@ -138,7 +145,7 @@ export class ExpressionParser {
     return this.#node({ kind: 'unary', operator, operand }, [operand])
   }
 
-  #simple(): Expression {
+  #simple(): LuaExpression {
     const tokens = this.#tokens
     const { kind, text, number, line } = tokens.token
     if (kind === 'number' || kind === 'string') {
@@ -157,7 +164,7 @@ export class ExpressionParser {
     return this.suffixed()
   }
 
-  #primary(): Expression {
+  #primary(): LuaExpression {
     const tokens = this.#tokens
     const { kind, line } = tokens.token
     if (tokens.accept('(')) {
@@ -169,7 +176,7 @@ export class ExpressionParser {
     return this.named(tokens.advance().text)
   }
 
-  #arguments(): { line: number; args: Expression[] } {
+  #arguments(): { line: number; args: LuaExpression[] } {
     const tokens = this.#tokens
     const { kind, text, line } = tokens.token
     if (kind === 'string') {
@@ -186,7 +193,7 @@ export class ExpressionParser {
     return { line, args }
   }
 
-  #table(): Expression {
+  #table(): LuaExpression {
     const tokens = this.#tokens
     const { line } = tokens.token
     tokens.expect('{')
@@ -215,7 +222,7 @@ export class ExpressionParser {
     return { key, value: this.expression() }
   }
 
-  #index(object: Expression, key: Expression): Expression {
+  #index(object: LuaExpression, key: LuaExpression): LuaExpression {
     return this.#node({ kind: 'index', object, key }, [object, key])
   }
 
@@ -224,11 +231,15 @@ export class ExpressionParser {
     return item
   }
 
-  #node(shape: ExpressionShape, inner: readonly Expression[] = [], line = this.#tokens.lastLine): Expression {
+  #node(
+    shape: ExpressionShape,
+    inner: readonly LuaExpression[] = [],
+    line = this.#tokens.lastLine,
+  ): LuaExpression {
     let depth = 0
     for (const { depth: below } of inner) if (below > depth) depth = below
     if (++depth > NESTING_MAX) this.#tokens.tooDeep()
     this.#tokens.cost++
-    return { ...shape, line, depth } as Expression
+    return { ...shape, line, depth } as LuaExpression
   }
 }

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
 import { EngineClient } from '../testing/engine/engine-client.ts'
 import { scriptCases } from '../testing/engine/script-cases.ts'
-import { compileProgram } from './compile-statement.ts'
+import { compileChunk } from './compile-statement.ts'
 import { SyntaxFailure } from './lexer.ts'
 
 const ALPHABET = [
@@ -37,7 +37,7 @@ const SIGNS = [
 
 function compiles(source: string): boolean {
   try {
-    compileProgram(source, 'fuzz')
+    compileChunk(source, 'fuzz')
     return true
   } catch (error) {
     assert.ok(error instanceof SyntaxFailure, `${String(error)} for ${JSON.stringify(source)}`)

@@ -1,16 +1,16 @@
 /** The Lua 5.1 parser for chunks and statements. It produces a syntax tree with resolved names. */
-import type { Block, Expression, FunctionBody, Local, Statement, StatementShape } from './ast.ts'
+import type { FunctionBody, Local, LuaBlock, LuaExpression, LuaStatement, StatementShape } from './ast.ts'
 import { ExpressionParser } from './parse-expression.ts'
 import { FunctionScope } from './scope.ts'
-import { Tokens } from './tokens.ts'
+import { LuaTokens } from './tokens.ts'
 
 /** Returns the main function of a chunk, and its size as LuaTokens counts it. Throws SyntaxFailure. */
-export function parseProgram(
+export function parseChunk(
   source: string,
   chunk: string,
   strict: boolean,
 ): { body: FunctionBody; size: number } {
-  const tokens = new Tokens(source, chunk, strict)
+  const tokens = new LuaTokens(source, chunk, strict)
   tokens.scope.isVariadic = true
   const body = new StatementParser(tokens).block()
   if (tokens.token.kind !== 'end') tokens.fail("'<eof>' expected")
@@ -20,16 +20,16 @@ export function parseProgram(
 }
 
 class StatementParser {
-  readonly #tokens: Tokens
+  readonly #tokens: LuaTokens
   readonly #expressions: ExpressionParser
 
-  constructor(tokens: Tokens) {
+  constructor(tokens: LuaTokens) {
     this.#tokens = tokens
     this.#expressions = new ExpressionParser(tokens, (hasSelf, line) => this.#body(hasSelf, line))
   }
 
   /** Parses statements up to the end of the block, in a new scope. `also` is parsed in that scope too. */
-  block(also: () => void = () => {}): Block {
+  block(also: () => void = () => {}): LuaBlock {
     const { scope, cost } = this.#tokens
     const active = scope.activeCount
     this.#tokens.cost = 1
@@ -41,9 +41,9 @@ class StatementParser {
     return { statements, cost: own, depth: 1 + deepest(statements) }
   }
 
-  #statements(): Statement[] {
+  #statements(): LuaStatement[] {
     const tokens = this.#tokens
-    const statements: Statement[] = []
+    const statements: LuaStatement[] = []
     while (!this.#endsBlock()) {
       const statement = tokens.nested(() => this.#statement())
       tokens.accept(';')
@@ -59,7 +59,7 @@ class StatementParser {
     return kind === 'end' || (kind === 'keyword' && ['end', 'else', 'elseif', 'until'].includes(text))
   }
 
-  #statement(): Statement {
+  #statement(): LuaStatement {
     const tokens = this.#tokens
     const { line } = tokens.token
     if (tokens.accept('if')) return this.#if(line)
@@ -81,10 +81,10 @@ class StatementParser {
     return tokens.accept('function') ? this.#localFunction(line) : this.#local(line)
   }
 
-  #if(line: number): Statement {
+  #if(line: number): LuaStatement {
     const tokens = this.#tokens
-    const branches: { condition: Expression; body: Block }[] = []
-    let otherwise: Block | null = null
+    const branches: { condition: LuaExpression; body: LuaBlock }[] = []
+    let otherwise: LuaBlock | null = null
     do {
       const condition = this.#expressions.expression()
       tokens.expect('then')
@@ -100,7 +100,7 @@ class StatementParser {
   }
 
   /** The condition is charged on every iteration. */
-  #while(line: number): Statement {
+  #while(line: number): LuaStatement {
     const tokens = this.#tokens
     const before = tokens.cost
     const condition = this.#expressions.expression()
@@ -113,7 +113,7 @@ class StatementParser {
   }
 
   /** The condition sees the names of the body. */
-  #repeat(line: number): Statement {
+  #repeat(line: number): LuaStatement {
     let condition = this.#expressions.constant(true)
     const body = this.#loopBody(() => {
       this.#tokens.expectClose('until', 'repeat', line)
@@ -122,7 +122,7 @@ class StatementParser {
     return node({ kind: 'repeat', condition, body }, line, Math.max(condition.depth, body.depth))
   }
 
-  #loopBody(also?: () => void): Block {
+  #loopBody(also?: () => void): LuaBlock {
     const { scope } = this.#tokens
     scope.loops++
     const body = this.block(also)
@@ -130,7 +130,7 @@ class StatementParser {
     return body
   }
 
-  #for(line: number): Statement {
+  #for(line: number): LuaStatement {
     const tokens = this.#tokens
     const { scope } = tokens
     const active = scope.activeCount
@@ -140,7 +140,7 @@ class StatementParser {
     return statement
   }
 
-  #numericFor(name: string, line: number): Statement {
+  #numericFor(name: string, line: number): LuaStatement {
     const tokens = this.#tokens
     const from = this.#expressions.expression()
     tokens.expect(',')
@@ -154,7 +154,7 @@ class StatementParser {
     return node({ kind: 'numericFor', local, from, to, step, body }, line, depth)
   }
 
-  #genericFor(first: string, line: number): Statement {
+  #genericFor(first: string, line: number): LuaStatement {
     const tokens = this.#tokens
     const names = [first]
     while (tokens.accept(',')) names.push(tokens.name())
@@ -169,7 +169,7 @@ class StatementParser {
   }
 
   /** function a.b.c:d() … end */
-  #function(line: number): Statement {
+  #function(line: number): LuaStatement {
     const tokens = this.#tokens
     let target = this.#expressions.named(tokens.name())
     while (tokens.accept('.')) target = this.#expressions.field(target, tokens.name())
@@ -183,13 +183,13 @@ class StatementParser {
     )
   }
 
-  #localFunction(line: number): Statement {
+  #localFunction(line: number): LuaStatement {
     const local = this.#tokens.declare(this.#tokens.name())
     const value = this.#expressions.functionLiteral(false, line)
     return node({ kind: 'localFunction', local, value }, line, value.depth)
   }
 
-  #local(line: number): Statement {
+  #local(line: number): LuaStatement {
     const tokens = this.#tokens
     const names = [tokens.name()]
     while (tokens.accept(',')) names.push(tokens.name())
@@ -198,13 +198,13 @@ class StatementParser {
     return node({ kind: 'local', locals, values }, line, deepest(values))
   }
 
-  #return(line: number): Statement {
+  #return(line: number): LuaStatement {
     const isEmpty = this.#endsBlock() || this.#tokens.is(';')
     const values = isEmpty ? [] : this.#expressions.list()
     return node({ kind: 'return', values }, line, deepest(values))
   }
 
-  #expressionStatement(line: number): Statement {
+  #expressionStatement(line: number): LuaStatement {
     const tokens = this.#tokens
     const first = this.#expressions.suffixed()
     if (first.kind === 'call' || first.kind === 'method')
@@ -216,7 +216,7 @@ class StatementParser {
     return node({ kind: 'assign', targets, values }, line, deepest([...targets, ...values]))
   }
 
-  #target(expression: Expression): Expression {
+  #target(expression: LuaExpression): LuaExpression {
     const { kind } = expression
     if (!['local', 'upvalue', 'global', 'index'].includes(kind)) this.#tokens.fail('syntax error')
     return expression
@@ -261,6 +261,6 @@ function deepest(parts: readonly { readonly depth: number }[]): number {
   return depth
 }
 
-function node(shape: StatementShape, line: number, below: number): Statement {
-  return { ...shape, line, depth: below + 1 } as Statement
+function node(shape: StatementShape, line: number, below: number): LuaStatement {
+  return { ...shape, line, depth: below + 1 } as LuaStatement
 }

@@ -1,5 +1,5 @@
 /** Lua's pattern matcher. Every step is charged, so catastrophic backtracking ends when the script's budget does. */
-import type { Machine } from './machine.ts'
+import type { LuaMachine } from './machine.ts'
 import type { LuaValue } from './values.ts'
 
 const CAPTURES_MAX = 32
@@ -63,7 +63,7 @@ const classTables = new Map(
 
 /** The state of matching one pattern against one string. */
 export class Matcher {
-  readonly #machine: Machine
+  readonly #machine: LuaMachine
   readonly #text: string
   readonly #pattern: string
   #level = 0
@@ -73,7 +73,7 @@ export class Matcher {
   readonly isAnchored: boolean
 
   /** Without `anchors`, a leading ^ is an ordinary character, as in gmatch(). */
-  constructor(machine: Machine, text: string, pattern: string, anchors = true) {
+  constructor(machine: LuaMachine, text: string, pattern: string, anchors = true) {
     this.#machine = machine
     this.#text = text
     this.#pattern = pattern
@@ -122,10 +122,10 @@ export class Matcher {
   }
 
   /** Iterates while there is only one alternative, and recurses to try each of several. */
-  #matchHere(start: number, place: number): number {
+  #matchHere(start: number, patternStart: number): number {
     const pattern = this.#pattern
     let from = start
-    let at = place
+    let at = patternStart
     for (;;) {
       this.#machine.budget.spend(STEP)
       if (at >= pattern.length) return from
@@ -157,9 +157,9 @@ export class Matcher {
           if (found >= 0) return found
         }
         at = end + 1
-      } else if (repeat === STAR) return this.#mostFirst(from, at, end)
-      else if (repeat === PLUS) return this.#isOne(from, at, end) ? this.#mostFirst(from + 1, at, end) : -1
-      else if (repeat === MINUS) return this.#fewestFirst(from, at, end)
+      } else if (repeat === STAR) return this.#matchGreedy(from, at, end)
+      else if (repeat === PLUS) return this.#isOne(from, at, end) ? this.#matchGreedy(from + 1, at, end) : -1
+      else if (repeat === MINUS) return this.#matchLazy(from, at, end)
       else {
         if (!this.#isOne(from, at, end)) return -1
         from++
@@ -173,7 +173,7 @@ export class Matcher {
     const letter = this.#pattern[at + 1]
     if (letter === 'b') return this.#balance(from, at + 2)
     if (letter === 'f') return this.#frontier(from, at + 2)
-    if (letter !== undefined && letter >= '0' && letter <= '9') return this.#again(from, letter)
+    if (letter !== undefined && letter >= '0' && letter <= '9') return this.#backReference(from, letter)
     return null
   }
 
@@ -198,7 +198,7 @@ export class Matcher {
   }
 
   /** Matches as many repetitions as possible, then backtracks. */
-  #mostFirst(from: number, at: number, end: number): number {
+  #matchGreedy(from: number, at: number, end: number): number {
     let count = 0
     for (; this.#isOne(from + count, at, end); count++) this.#machine.budget.spend(STEP)
     for (; count >= 0; count--) {
@@ -208,7 +208,7 @@ export class Matcher {
     return -1
   }
 
-  #fewestFirst(start: number, at: number, end: number): number {
+  #matchLazy(start: number, at: number, end: number): number {
     for (let from = start; ; from++) {
       const found = this.#match(from, end + 1)
       if (found >= 0) return found
@@ -239,7 +239,7 @@ export class Matcher {
     return !this.#isInSet(before, at, end - 1) && this.#isInSet(code, at, end - 1) ? from : -1
   }
 
-  #again(from: number, letter: string): number {
+  #backReference(from: number, letter: string): number {
     const index = Number(letter) - 1
     if (index < 0 || index >= this.#level || this.#lengths[index] === CAPTURE_OPEN) {
       this.#machine.raise('invalid capture index')
@@ -272,10 +272,10 @@ export class Matcher {
   #isOne(from: number, at: number, end: number): boolean {
     if (from >= this.#text.length) return false
     const code = this.#text.charCodeAt(from)
-    const wanted = this.#pattern.charCodeAt(at)
-    if (wanted === DOT) return true
-    if (wanted === ESCAPE) return isInClass(code, this.#pattern.charCodeAt(at + 1))
-    return wanted === OPEN_SET ? this.#isInSet(code, at, end - 1) : wanted === code
+    const expected = this.#pattern.charCodeAt(at)
+    if (expected === DOT) return true
+    if (expected === ESCAPE) return isInClass(code, this.#pattern.charCodeAt(at + 1))
+    return expected === OPEN_SET ? this.#isInSet(code, at, end - 1) : expected === code
   }
 
   /** Whether the byte is in the set from '[' at `open` to ']' at `close`. */
@@ -287,14 +287,14 @@ export class Matcher {
     this.#machine.budget.spend((close - at) / 8)
     this.#machine.budget.charge((close - at) * SET_BYTE_COST)
     for (; at < close; at++) {
-      const wanted = pattern.charCodeAt(at)
-      if (wanted === ESCAPE) {
+      const expected = pattern.charCodeAt(at)
+      if (expected === ESCAPE) {
         at++
         if (isInClass(code, pattern.charCodeAt(at))) return !isNegated
       } else if (pattern.charCodeAt(at + 1) === MINUS && at + 2 < close) {
-        if (wanted <= code && code <= pattern.charCodeAt(at + 2)) return !isNegated
+        if (expected <= code && code <= pattern.charCodeAt(at + 2)) return !isNegated
         at += 2
-      } else if (wanted === code) return !isNegated
+      } else if (expected === code) return !isNegated
     }
     return isNegated
   }

@@ -108,8 +108,8 @@ export class LuaTable {
     if (typeof key === 'number' && Number.isInteger(key) && key >= 1 && this.#find(key) === undefined) {
       at = key - 1
     } else if (key !== undefined) {
-      const place = this.#find(key)
-      return place === undefined ? undefined : this.#nextField(place + 1)
+      const index = this.#find(key)
+      return index === undefined ? undefined : this.#nextField(index + 1)
     }
     for (let i = at + 1; i < this.list.length; i++) {
       if (this.list[i] !== undefined) return [i + 1, this.list[i]]

@@ -1,16 +1,16 @@
 /** The state shared by the statement and expression parsers: the current token, lookahead, nesting depth and scopes. */
 
 import type { Local } from './ast.ts'
-import { Lexer, type Token } from './lexer.ts'
+import { LuaLexer, type LuaToken } from './lexer.ts'
 import { FunctionScope, LOCALS_MAX, UPVALUES_MAX } from './scope.ts'
 
 /** Like LUAI_MAXCCALLS: limits nested blocks and expressions, and chains of operands. */
 export const NESTING_MAX = 200
 
-export class Tokens {
-  readonly #lexer: Lexer
-  token: Token
-  #ahead: Token | null = null
+export class LuaTokens {
+  readonly #lexer: LuaLexer
+  token: LuaToken
+  #ahead: LuaToken | null = null
   /** The line of the last token consumed. */
   lastLine = 1
   scope = new FunctionScope(null, 0)
@@ -23,12 +23,12 @@ export class Tokens {
 
   constructor(source: string, chunk: string, strict: boolean) {
     this.#strict = strict
-    this.#lexer = new Lexer(source, chunk)
+    this.#lexer = new LuaLexer(source, chunk)
     this.token = this.#lexer.next()
   }
 
   /** Consumes the current token. */
-  advance(): Token {
+  advance(): LuaToken {
     const taken = this.token
     this.lastLine = taken.line
     this.size += 1 + taken.raw.length - Math.min(taken.text.length, taken.raw.length)
@@ -37,7 +37,7 @@ export class Tokens {
     return taken
   }
 
-  peek(): Token {
+  peek(): LuaToken {
     this.#ahead ??= this.#lexer.next()
     return this.#ahead
   }

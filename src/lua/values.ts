@@ -2,7 +2,7 @@
  * Lua values. nil is undefined; a string is a JavaScript string whose code units are its bytes (latin1); a number is a
  * double, as in Lua 5.1. Nothing here depends on a clock, on randomness or on hash seeds.
  */
-import type { Machine } from './machine.ts'
+import type { LuaMachine } from './machine.ts'
 import type { LuaTable } from './table.ts'
 
 export type LuaValue = undefined | boolean | number | string | LuaTable | LuaFunction | LightUserdata
@@ -10,15 +10,15 @@ export type LuaValue = undefined | boolean | number | string | LuaTable | LuaFun
 /** The arguments or results of a function. */
 export type LuaValues = LuaValue[]
 
-export type Native = (machine: Machine, args: LuaValues) => LuaValues
+export type NativeFunction = (machine: LuaMachine, args: LuaValues) => LuaValues
 
 /** A Lua closure or a library function. */
 export class LuaFunction {
   /** For error texts. */
   readonly name: string
-  readonly call: Native
+  readonly call: NativeFunction
 
-  constructor(name: string, call: Native) {
+  constructor(name: string, call: NativeFunction) {
     this.name = name
     this.call = call
   }

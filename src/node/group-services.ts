@@ -6,12 +6,12 @@ import type { Random } from '../lib/random.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
 import type { QueryHost } from '../query/host.ts'
 import { LiveHub } from '../query/live/live-hub.ts'
-import type { TableFiles } from '../query/parquet/table-files.ts'
-import { SqlDesk } from '../query/query-service.ts'
-import { AccountDesk } from '../services/accounts/account-service.ts'
-import type { PasswordWork } from '../services/accounts/passwords.ts'
-import { WaitingRoom } from '../services/blocking/blocked-clients.ts'
-import { waitingHost } from '../services/blocking/host.ts'
+import type { ParquetExport } from '../query/parquet/parquet-export.ts'
+import { QueryService } from '../query/query-service.ts'
+import { AccountService } from '../services/accounts/account-service.ts'
+import type { PasswordHasher } from '../services/accounts/passwords.ts'
+import { BlockedClients } from '../services/blocking/blocked-clients.ts'
+import { blockingHost } from '../services/blocking/host.ts'
 import { leaderJobs } from '../services/jobs/leader-jobs.ts'
 import { Listings } from '../services/listings.ts'
 import { WatchHistory } from '../services/watches/watch-history.ts'
@@ -24,11 +24,11 @@ export interface GroupServicesOptions {
   readonly scheduler: Scheduler
   /** For salts and token keys. */
   readonly random: Random
-  readonly passwordWork: PasswordWork
+  readonly passwordWork: PasswordHasher
   readonly watchHistoryBytes: number
   readonly status: () => NodeStatus
   /** The Parquet export; null until the cluster is bootstrapped. */
-  readonly files: () => TableFiles | null
+  readonly files: () => ParquetExport | null
   /** Reports an internal error of a SQL statement. */
   readonly onBug: (error: Error) => void
 }
@@ -36,22 +36,22 @@ export interface GroupServicesOptions {
 export class GroupServices {
   readonly watches: WatchHub
   readonly listings: Listings
-  readonly accounts: AccountDesk
-  readonly sql: SqlDesk
+  readonly accounts: AccountService
+  readonly sql: QueryService
   readonly live: LiveHub
-  readonly waiting: WaitingRoom
+  readonly waiting: BlockedClients
 
   constructor(group: Group, options: GroupServicesOptions) {
     const { clock, blockingClock = clock, scheduler, random, status, files, onBug } = options
     const history = new WatchHistory(options.watchHistoryBytes)
     this.watches = new WatchHub({ scheduler, history, engine: group.state })
     this.listings = new Listings(group, scheduler)
-    this.accounts = new AccountDesk({ group, clock, scheduler, random, work: options.passwordWork })
+    this.accounts = new AccountService({ group, clock, scheduler, random, work: options.passwordWork })
     const live = (): ReturnType<LiveHub['list']> => this.live.list()
     const host: QueryHost = { group, clock, scheduler, accounts: this.accounts, status, files, live, onBug }
-    this.sql = new SqlDesk(host)
+    this.sql = new QueryService(host)
     this.live = new LiveHub(host)
-    this.waiting = new WaitingRoom(waitingHost(group, blockingClock))
+    this.waiting = new BlockedClients(blockingHost(group, blockingClock))
     for (const listener of [this.watches, this.accounts, this.live, this.waiting]) group.listen(listener)
     for (const job of leaderJobs(group.state)) group.addLeaderJob(job)
   }

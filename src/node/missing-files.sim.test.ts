@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
-import type { FoundGroup } from '../storage/log/types.ts'
-import { DATA_FOLDER, type Machine } from '../testing/node-sim/machine.ts'
+import type { FoundGroup } from '../storage/wal/types.ts'
+import { DATA_DIRECTORY, type Machine } from '../testing/node-sim/machine.ts'
 import { SmallCluster } from '../testing/node-sim/small-cluster.ts'
 import { missingPart } from './missing-files.ts'
 
@@ -94,7 +94,7 @@ for (const [life, part, choose, told] of losses)
 
 test('a lost store is made again from a log that holds everything', () => {
   const node = new KilledNode('young')
-  node.machine.sim.disk.folders.makeFolder(`${DATA_FOLDER}/store`)
+  node.machine.sim.disk.folders.makeFolder(`${DATA_DIRECTORY}/store`)
   assert.match(node.last(), /one/)
 })
 

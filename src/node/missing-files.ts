@@ -8,30 +8,31 @@
  * - the log starts no later, and ends no earlier, than the store's state (R9; only durable entries are applied);
  * - the log's term is at least that of every entry in the log or the store.
  */
-import type { FoundGroup } from '../storage/log/types.ts'
-import { CorruptError } from '../storage/store/errors.ts'
-import { MANIFEST_NAME } from '../storage/store/file-names.ts'
-import { decodeManifest, EMPTY_MANIFEST } from '../storage/store/manifest.ts'
-import { type FormationRecord, formedClusterId } from './bootstrap/bootstrap-record.ts'
 
-export interface FolderParts {
-  readonly formation: FormationRecord | null
+import { CorruptError } from '../storage/lsm/errors.ts'
+import { MANIFEST_NAME } from '../storage/lsm/file-names.ts'
+import { decodeManifest, EMPTY_MANIFEST } from '../storage/lsm/manifest.ts'
+import type { FoundGroup } from '../storage/wal/types.ts'
+import { type BootstrapRecord, bootstrappedClusterId } from './bootstrap/bootstrap-record.ts'
+
+export interface DirectoryParts {
+  readonly formation: BootstrapRecord | null
   /** The newest entry that the store's manifest covers; 0, 0 without one. */
   readonly stored: { readonly index: number; readonly term: number }
   readonly log: FoundGroup
 }
 
 /** The parts of a data directory that are read before the log, and against which the log is checked. */
-export interface ReadParts {
-  readonly formation: FormationRecord | null
+export interface PartsBeforeLog {
+  readonly formation: BootstrapRecord | null
   /** The bytes of the store's manifest; null: there is none. */
   readonly manifest: Buffer | null
 }
 
 /** Returns the result of missingPart(), or the error of a damaged manifest. Null if nothing is missing. */
-export function judgeFolder(
+export function checkDirectory(
   folder: string,
-  { formation, manifest }: ReadParts,
+  { formation, manifest }: PartsBeforeLog,
   log: FoundGroup,
 ): string | CorruptError | null {
   let stored = EMPTY_MANIFEST
@@ -45,8 +46,8 @@ export function judgeFolder(
 }
 
 /** The missing path within the data directory, followed by the evidence; null if nothing is missing. */
-export function missingPart({ formation, stored, log }: FolderParts): string | null {
-  const isFormed = formedClusterId(formation) !== ''
+export function missingPart({ formation, stored, log }: DirectoryParts): string | null {
+  const isFormed = bootstrappedClusterId(formation) !== ''
   const { hardState, install, firstIndex, lastIndex, lastTerm } = log
   // An unfinished install is redone from its record.
   const storedIndex = Math.max(stored.index, install?.index ?? 0)

@@ -1,15 +1,15 @@
 /** The options of a node: its seams, its settings and its callbacks. */
 
 import type { BackupPlan } from '../api/backup-plan.ts'
-import type { MachineFigures } from '../api/machine-metrics.ts'
-import type { Shape } from '../engine/keyspace/collections/collection-ids.ts'
+import type { MachineMetrics } from '../api/machine-metrics.ts'
+import type { CollectionShape } from '../engine/keyspace/collections/collection-ids.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Logger } from '../lib/logger.ts'
 import type { Random } from '../lib/random.ts'
-import type { FileLimits } from '../query/parquet/changed-rows.ts'
+import type { ExportFileLimits } from '../query/parquet/changed-rows.ts'
 import type { CoreLimits } from '../raft/state.ts'
 import type { Timing } from '../replica/timing.ts'
-import type { PasswordWork } from '../services/accounts/passwords.ts'
+import type { PasswordHasher } from '../services/accounts/passwords.ts'
 import type { Disk } from '../storage/disk.ts'
 import type { Jobs } from '../storage/jobs.ts'
 import type { Address, Network } from '../transport/network.ts'
@@ -22,7 +22,7 @@ export interface NodeSeams {
   readonly jobs: Jobs
   /** For the log's own jobs, which must never wait behind a compaction; default: `jobs`. */
   readonly logJobs?: Jobs
-  readonly passwordWork: PasswordWork
+  readonly passwordWork: PasswordHasher
   /** For the slow jobs of the Parquet export, which only this runner knows. Default: `jobs`. */
   readonly fileJobs?: Jobs
 }
@@ -79,11 +79,11 @@ export interface NodeSettings {
   /** Limits on the data in flight to one member; default: protocol/limits.ts. */
   readonly coreLimits?: Partial<CoreLimits>
   /** Limits of one Parquet file; default: protocol/limits.ts. */
-  readonly fileLimits?: FileLimits
+  readonly fileLimits?: ExportFileLimits
   /** The highest cluster version supported (R7). Default: engine/level.ts. Less simulates an older binary. */
   readonly engineLevel?: number
   /** The thresholds at which collections change encoding, equal on all nodes. Default: by cluster version. */
-  readonly collectionShape?: Partial<Shape>
+  readonly collectionShape?: Partial<CollectionShape>
 }
 
 export interface NodeOptions {
@@ -91,7 +91,7 @@ export interface NodeOptions {
   readonly seams: NodeSeams
   readonly logger: Logger
   readonly version: string
-  readonly machine?: () => MachineFigures
+  readonly machine?: () => MachineMetrics
   /** A log write failed or data is damaged: the process must end (R6). */
   readonly onFatal: (error: Error) => void
   /** R4: the disk hangs for good: the process must kill itself, for an exit would wait for it. */

@@ -17,19 +17,19 @@ import type { Random } from '../lib/random.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
 import { type Member, peerIdOf } from '../protocol/members.ts'
 import { type ApplyTrace, isCrashLoop, openApplyTrace, worstFailure } from '../replica/apply-trace.ts'
-import { DamageRegister } from '../storage/damage.ts'
-import { type DataFolder, type Identity, openDataFolder } from '../storage/data-folder.ts'
+import { DamageRegistry } from '../storage/damage.ts'
+import { type DataDirectory, type DirectoryIdentity, openDataDirectory } from '../storage/data-directory.ts'
 import type { Callback, Disk } from '../storage/disk.ts'
 import type { Jobs } from '../storage/jobs.ts'
-import { openLog } from '../storage/log/log.ts'
-import type { FoundGroup, Log } from '../storage/log/types.ts'
-import { readManifestFile } from '../storage/store/manifest-file.ts'
-import { openStore } from '../storage/store/store.ts'
-import type { Store } from '../storage/store/types.ts'
-import { loadFormation } from './bootstrap/bootstrap-driver.ts'
-import type { FormationRecord } from './bootstrap/bootstrap-record.ts'
+import { openStore } from '../storage/lsm/lsm-tree.ts'
+import { readManifestFile } from '../storage/lsm/manifest-file.ts'
+import type { Store } from '../storage/lsm/types.ts'
+import type { FoundGroup, Log } from '../storage/wal/types.ts'
+import { openLog } from '../storage/wal/write-ahead-log.ts'
+import { loadBootstrapRecord } from './bootstrap/bootstrap-driver.ts'
+import type { BootstrapRecord } from './bootstrap/bootstrap-record.ts'
 import { DEFAULT_GROUP } from './default-group.ts'
-import { judgeFolder, type ReadParts } from './missing-files.ts'
+import { checkDirectory, type PartsBeforeLog } from './missing-files.ts'
 
 export interface NodeStorageOptions {
   readonly clock: Clock
@@ -54,14 +54,14 @@ export interface NodeStorageOptions {
 }
 
 export interface NodeStorage {
-  readonly dataFolder: DataFolder
+  readonly dataFolder: DataDirectory
   readonly log: Log
   readonly store: Store
   readonly trace: ApplyTrace
   /** The damage found in this node's files. */
-  readonly damage: DamageRegister
+  readonly damage: DamageRegistry
   /** The bootstrap record of earlier starts. */
-  readonly formation: FormationRecord | null
+  readonly formation: BootstrapRecord | null
   /** Makes a first record of the log durable, then calls back. */
   readonly beginLog: (done: () => void) => void
   close(done: () => void): void
@@ -69,7 +69,7 @@ export interface NodeStorage {
 
 export function openNodeStorage(options: NodeStorageOptions, done: Callback<NodeStorage>): void {
   const fail = (error: Error): void => done(error, undefined as never)
-  openDataFolder({ ...options, wallMs: options.clock.wallMs() }, (error, dataFolder) => {
+  openDataDirectory({ ...options, wallMs: options.clock.wallMs() }, (error, dataFolder) => {
     if (error !== null) return fail(error)
     const { lock } = dataFolder
     if (lock.gap !== '') options.logger.warn(lock.gap)
@@ -81,10 +81,14 @@ export function openNodeStorage(options: NodeStorageOptions, done: Callback<Node
   })
 }
 
-function openParts(options: NodeStorageOptions, dataFolder: DataFolder, done: Callback<NodeStorage>): void {
+function openParts(
+  options: NodeStorageOptions,
+  dataFolder: DataDirectory,
+  done: Callback<NodeStorage>,
+): void {
   const { disk, folder, peerAddress } = options
   const fail = (error: Error): void => done(error, undefined as never)
-  loadFormation(disk, folder, selfMember(dataFolder, peerAddress), (error, formation) => {
+  loadBootstrapRecord(disk, folder, selfMember(dataFolder, peerAddress), (error, formation) => {
     if (error !== null) return fail(error)
     readManifestFile(disk, `${folder}/store`, (failure, bytes) => {
       if (failure !== null) return fail(failure)
@@ -95,12 +99,12 @@ function openParts(options: NodeStorageOptions, dataFolder: DataFolder, done: Ca
 
 function openBoth(
   options: NodeStorageOptions,
-  dataFolder: DataFolder,
-  { formation, manifest }: ReadParts,
+  dataFolder: DataDirectory,
+  { formation, manifest }: PartsBeforeLog,
   done: Callback<NodeStorage>,
 ): void {
   const { folder, disk, jobs, clock, random, onFatal, segmentBytes, entryCacheBytes, logger } = options
-  const damage = new DamageRegister({ logger, folder, advice: adviceFor(dataFolder, options.peerAddress) })
+  const damage = new DamageRegistry({ logger, folder, advice: adviceFor(dataFolder, options.peerAddress) })
   const refuse = (error: Error): void => {
     damage.report(error)
     done(error, undefined as never)
@@ -116,7 +120,7 @@ function openBoth(
     segmentBytes,
     entryCacheBytes,
     engineLevelMax: options.engineLevel ?? ENGINE_LEVEL,
-    judge: (found: FoundGroup) => judge(options, dataFolder, { formation, manifest }, found),
+    validate: (found: FoundGroup) => checkParts(options, dataFolder, { formation, manifest }, found),
   }
   openLog(logOptions, (error, log) => {
     if (error !== null) return refuse(error)
@@ -170,13 +174,13 @@ function reportFailure(trace: ApplyTrace, logger: Logger): void {
 }
 
 /** An error if parts of the directory are missing or the manifest is damaged. */
-function judge(
+function checkParts(
   { folder, peerAddress }: NodeStorageOptions,
-  dataFolder: DataFolder,
-  parts: ReadParts,
+  dataFolder: DataDirectory,
+  parts: PartsBeforeLog,
   log: FoundGroup,
 ): Error | null {
-  const missing = judgeFolder(folder, parts, log)
+  const missing = checkDirectory(folder, parts, log)
   if (missing === null || missing instanceof Error) return missing
   const what =
     `a part of the data folder is missing: ${folder}/${missing}. Put it back, or ` +
@@ -185,12 +189,12 @@ function judge(
 }
 
 /** The advice for damaged files. This node cannot repair them, but the other members have all the data. */
-function adviceFor(dataFolder: DataFolder, peerAddress: string): string {
+function adviceFor(dataFolder: DataDirectory, peerAddress: string): string {
   const alone = 'a node without others: first copy what it still serves to a new one'
   return `${replacement(dataFolder, peerAddress)}; ${alone}`
 }
 
-function replacement({ identity: { node } }: DataFolder, peerAddress: string): string {
+function replacement({ identity: { node } }: DataDirectory, peerAddress: string): string {
   return (
     `replace this node: stop it, move its data folder away, start it again and run ` +
     `'kvorum node replace ${node} ${node} ${peerAddress}' against another member`
@@ -198,12 +202,12 @@ function replacement({ identity: { node } }: DataFolder, peerAddress: string): s
 }
 
 /** SSTable file names are unique across nodes, because they start with the node's name and incarnation. */
-export function filePrefix({ node, incarnation }: Pick<Identity, 'node' | 'incarnation'>): string {
+export function filePrefix({ node, incarnation }: Pick<DirectoryIdentity, 'node' | 'incarnation'>): string {
   return `${node}-${incarnation.slice(0, 12)}`
 }
 
 /** This node as a member, by its identity on disk. */
-export function selfMember({ identity }: Pick<DataFolder, 'identity'>, peerAddress: string): Member {
+export function selfMember({ identity }: Pick<DataDirectory, 'identity'>, peerAddress: string): Member {
   const { node: name, incarnation } = identity
   return { peerId: peerIdOf(name, incarnation), name, incarnation, peerAddress }
 }

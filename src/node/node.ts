@@ -4,23 +4,23 @@
  */
 import type { Accounts } from '../api/accounts.ts'
 import { NO_BACKUPS } from '../api/backup-metrics.ts'
-import type { Waiting } from '../api/blocking.ts'
+import type { BlockingApi } from '../api/blocking.ts'
 import type {
   AdminRequest,
   EffectsListener,
   ExecuteDone,
   ExecuteOptions,
   Executor,
-  Measurements,
+  NodeMetrics,
+  NodePosition,
   NodeStatus,
-  Position,
-  RandomPlace,
+  RandomKeyRange,
   Session,
 } from '../api/execute.ts'
-import type { SnapshotDone, SnapshotOptions } from '../api/listing.ts'
+import type { ListingDone, ListingOptions } from '../api/listing.ts'
 import type { LiveQueries } from '../api/live.ts'
 import type { SqlExecutor } from '../api/sql.ts'
-import type { Watch, WatchOptions } from '../api/watch.ts'
+import type { WatchCursor, WatchRequest } from '../api/watch.ts'
 import { BackupSchedule } from '../backup/schedule.ts'
 import { BackupSources } from '../backup/source.ts'
 import type { SettingName } from '../engine/cluster/settings.ts'
@@ -33,17 +33,17 @@ import type { Scheduler } from '../lib/scheduler.ts'
 import type { Command } from '../protocol/commands.ts'
 import { limits } from '../protocol/limits.ts'
 import type { Member } from '../protocol/members.ts'
-import { TableFiles } from '../query/parquet/table-files.ts'
+import { ParquetExport } from '../query/parquet/parquet-export.ts'
 import { RaftGroup } from '../replica/raft-group.ts'
-import { randomPlace } from '../services/random-key.ts'
+import { randomKeyPosition } from '../services/random-key.ts'
 import type { Connection } from '../transport/network.ts'
 import { FrameType, type PeerInfo, type Transport } from '../transport/types.ts'
-import type { FormationResult } from './bootstrap/bootstrap.ts'
-import { FormationDriver } from './bootstrap/bootstrap-driver.ts'
+import type { BootstrapResult } from './bootstrap/bootstrap.ts'
+import { BootstrapDriver } from './bootstrap/bootstrap-driver.ts'
 import { compareClusterFlag } from './bootstrap/bootstrap-status.ts'
-import { Discovery } from './bootstrap/discovery.ts'
+import { DnsDiscovery } from './bootstrap/discovery.ts'
 import { decodeInvitation, encodeInvitation } from './bootstrap/invitation.ts'
-import { directoryOf } from './bootstrap/seed-directory.ts'
+import { seedDirectoryOf } from './bootstrap/seed-directory.ts'
 import { DEFAULT_GROUP } from './default-group.ts'
 import { GroupServices } from './group-services.ts'
 import { helloOf, lowSpaceBytes } from './node-defaults.ts'
@@ -68,24 +68,24 @@ export class Node implements Executor {
   readonly sql: SqlExecutor
   readonly accounts: Accounts
   readonly live: LiveQueries
-  readonly waiting: Waiting
+  readonly waiting: BlockingApi
   readonly backups: BackupSources
   readonly group: RaftGroup
   /** The engine and the storage are public for offline tools and the simulation's checkers. */
   readonly engine: KvEngine
   readonly storage: NodeStorage
   /** The Parquet export; null until the group has started. */
-  files: TableFiles | null = null
+  files: ParquetExport | null = null
   readonly #options: NodeOptions
   readonly #resources: NodeResources
   readonly #transport: Transport
   readonly #services: GroupServices
   /** Null if this node was given a list of members, or nothing. */
-  readonly #discovery: Discovery | null
-  readonly #formation: FormationDriver
+  readonly #discovery: DnsDiscovery | null
+  readonly #bootstrap: BootstrapDriver
   /** Null until the group has started, and if backups cannot be configured. */
   #schedule: BackupSchedule | null = null
-  #formed: FormationResult | null = null
+  #bootstrapped: BootstrapResult | null = null
   /** Where clients reach the frontends. */
   #addresses: { readonly redisAddress: string; readonly httpAddress: string }
   #nextSession = 1
@@ -124,8 +124,8 @@ export class Node implements Executor {
       origin: () => ({ clusterId: this.#clusterId, node: resources.self.name, version: options.version }),
     })
     const { discovery = null } = settings
-    this.#discovery = discovery === null ? null : new Discovery({ clock, network, ...discovery })
-    this.#formation = this.#makeFormation()
+    this.#discovery = discovery === null ? null : new DnsDiscovery({ clock, network, ...discovery })
+    this.#bootstrap = this.#makeBootstrap()
   }
 
   #makeGroup(): RaftGroup {
@@ -159,13 +159,13 @@ export class Node implements Executor {
     return new RaftGroup(options, () => this.status().reasons[0])
   }
 
-  #makeFormation(): FormationDriver {
+  #makeBootstrap(): BootstrapDriver {
     const { settings, seams, logger } = this.#options
     const { storage, transport, self } = this.#resources
-    return new FormationDriver({
+    return new BootstrapDriver({
       self,
       listed: settings.cluster.filter(({ name }) => name !== ''),
-      directory: directoryOf(self, settings.cluster, settings.discovery?.expect ?? null),
+      directory: seedDirectoryOf(self, settings.cluster, settings.discovery?.expect ?? null),
       discovery: this.#discovery,
       record: storage.formation,
       clock: seams.clock,
@@ -174,12 +174,12 @@ export class Node implements Executor {
       transport,
       logger,
       beginLog: storage.beginLog,
-      onFormed: (result) => this.#onFormed(result),
+      onBootstrapped: (result) => this.#onBootstrapped(result),
     })
   }
 
   get #clusterId(): string {
-    return this.#formed?.clusterId ?? ''
+    return this.#bootstrapped?.clusterId ?? ''
   }
 
   get #lowSpaceBytes(): number {
@@ -188,7 +188,7 @@ export class Node implements Executor {
   }
 
   start(): void {
-    this.#formation.start()
+    this.#bootstrap.start()
   }
 
   get peerPort(): number {
@@ -218,8 +218,8 @@ export class Node implements Executor {
     return this.group.listen(listener)
   }
 
-  wantNotices(classes: number): void {
-    this.engine.wantNotices(classes)
+  wantNotifications(classes: number): void {
+    this.engine.wantNotifications(classes)
   }
 
   setting(name: SettingName): string | null {
@@ -230,30 +230,30 @@ export class Node implements Executor {
     const { self, bootId } = this.#resources
     const { version, machine = null } = this.#options
     const identity = { self, bootId, clusterId: this.#clusterId, version, machine, ...this.#addresses }
-    return this.group.status(identity, () => this.#formation.status().reasons)
+    return this.group.status(identity, () => this.#bootstrap.status().reasons)
   }
 
-  position(): Position {
+  position(): NodePosition {
     return this.group.position()
   }
 
-  openSnapshot(options: SnapshotOptions, done: SnapshotDone): void {
+  openListing(options: ListingOptions, done: ListingDone): void {
     this.#services.listings.open(options, done)
   }
 
-  watch(options: WatchOptions, onReady: () => void): Watch | null {
+  watch(options: WatchRequest, onReady: () => void): WatchCursor | null {
     return this.#services.watches.open(options, onReady)
   }
 
-  randomPlace(database: number, fraction: number): RandomPlace {
-    return randomPlace({ engine: this.engine, store: this.storage.store }, database, fraction)
+  randomKeyRange(database: number, fraction: number): RandomKeyRange {
+    return randomKeyPosition({ engine: this.engine, store: this.storage.store }, database, fraction)
   }
 
   get oldestWatchRevision(): number {
     return this.#services.watches.history.oldestRevision
   }
 
-  measurements(): Measurements {
+  measurements(): NodeMetrics {
     const { size, history } = this.#services.watches
     const names = new Set<string>()
     return {
@@ -268,12 +268,12 @@ export class Node implements Executor {
           return { name: info.name, rttMs, connections, framesDropped, bytesIn, bytesOut }
         }),
       watches: { open: size, historyBytes: history.bytes, oldestRevision: history.oldestRevision },
-      backups: this.#schedule?.figures ?? NO_BACKUPS,
+      backups: this.#schedule?.metrics ?? NO_BACKUPS,
     }
   }
 
   /** A backup destination does not answer, and an ordinary exit of the process would wait for it. */
-  get isHeldUp(): boolean {
+  get isExitBlocked(): boolean {
     return this.#schedule?.isHanging === true
   }
 
@@ -303,23 +303,23 @@ export class Node implements Executor {
   close(done: () => void): void {
     const close = (): void => {
       this.#stopped = true
-      this.#formation.stop()
+      this.#bootstrap.stop()
       this.group.stop()
       this.#transport.close(() => this.storage.close(done))
     }
-    this.#settleWaiting(() => (this.#schedule === null ? close() : this.#schedule.stop(close)))
+    this.#settleBlocked(() => (this.#schedule === null ? close() : this.#schedule.stop(close)))
   }
 
   /** Waits briefly until the commands in flight for blocked clients are answered or their elements are put back. */
-  #settleWaiting(done: () => void): void {
+  #settleBlocked(done: () => void): void {
     let isOver = false
-    const goOn = (): void => {
+    const proceed = (): void => {
       if (isOver) return
       isOver = true
       done()
     }
-    this.#services.waiting.close(goOn)
-    if (!isOver) this.#options.seams.clock.setTimer(SETTLE_MS, goOn)
+    this.#services.waiting.close(proceed)
+    if (!isOver) this.#options.seams.clock.setTimer(SETTLE_MS, proceed)
   }
 
   /** R4's last resort: makes the other nodes see that this one is gone. */
@@ -334,7 +334,7 @@ export class Node implements Executor {
 
   onFrame(from: PeerInfo, type: FrameType, group: number, payload: Buffer): void {
     if (this.#stopped) return
-    if (type === FrameType.formation) return this.#formation.receive(from, payload)
+    if (type === FrameType.formation) return this.#bootstrap.receive(from, payload)
     if (type === FrameType.invite) return this.#onInvitation(payload)
     if (group !== this.group.id) return
     if (type === FrameType.files) this.files?.receive(from.peerId, payload)
@@ -342,22 +342,25 @@ export class Node implements Executor {
   }
 
   onPeer(): void {
-    this.#formation.peerSeen()
+    this.#bootstrap.peerSeen()
     this.group.onPeer()
   }
 
   #onInvitation(payload: Buffer): void {
     const invitation = decodeInvitation(payload)
-    if (invitation === null || !this.#formation.join(invitation.clusterId, invitation.founders)) {
+    if (invitation === null || !this.#bootstrap.join(invitation.clusterId, invitation.founders)) {
       this.#options.logger.warn('Refused an invitation to a cluster', { clusterId: invitation?.clusterId })
     }
   }
 
-  #onFormed(result: FormationResult): void {
+  #onBootstrapped(result: BootstrapResult): void {
     if (this.#stopped) return
-    assert(this.#formed === null, () => `Formed ${result.clusterId} after ${this.#formed?.clusterId}`)
+    assert(
+      this.#bootstrapped === null,
+      () => `Formed ${result.clusterId} after ${this.#bootstrapped?.clusterId}`,
+    )
     const { logger } = this.#options
-    this.#formed = result
+    this.#bootstrapped = result
     logger.info('The cluster is formed', {
       clusterId: result.clusterId,
       founders: result.members.map((member) => member.name).join(','),
@@ -366,7 +369,7 @@ export class Node implements Executor {
     this.#startGroup(result)
   }
 
-  #startGroup({ clusterId, members }: FormationResult): void {
+  #startGroup({ clusterId, members }: BootstrapResult): void {
     const { settings, seams } = this.#options
     const { group } = this
     const discovery = this.#discovery
@@ -380,10 +383,10 @@ export class Node implements Executor {
           ? 'when members have other addresses now, start them with a --cluster list of the new ones'
           : discovery.problem || `when it has another address now, ${discovery.name} must lead there`,
       archivedIndex: () => this.#schedule?.freeIndex ?? Number.POSITIVE_INFINITY,
-      onLowSpace: () => this.backups.letGo(),
+      onLowSpace: () => this.backups.releaseAll(),
       onPeers: (peers, present) => {
         this.#transport.setPeers(peers)
-        this.#formation.setMembers(present)
+        this.#bootstrap.setMembers(present)
       },
       invite: (peer) => {
         const payload = encodeInvitation({ clusterId, founders: members })
@@ -401,7 +404,7 @@ export class Node implements Executor {
     const { settings, seams, logger } = this.#options
     const { clock, disk } = seams
     const shared = { group: this.group, clusterId: this.#clusterId, clock, disk, logger }
-    this.files = new TableFiles({
+    this.files = new ParquetExport({
       ...shared,
       self: this.#resources.self,
       transport: this.#transport,

@@ -7,7 +7,7 @@ import { linkSilentMs } from '../replica/timing.ts'
 import type { Callback } from '../storage/disk.ts'
 import { isExpectedRefusal } from '../transport/refusal-reporter.ts'
 import { openTransport } from '../transport/transport.ts'
-import { formedClusterId } from './bootstrap/bootstrap-record.ts'
+import { bootstrappedClusterId } from './bootstrap/bootstrap-record.ts'
 import { Node } from './node.ts'
 import { helloOf } from './node-defaults.ts'
 import type { NodeOptions } from './node-options.ts'
@@ -45,7 +45,7 @@ function openPeers(
       random: seams.random.fork('transport'),
       listen: settings.peerListen,
       silentMs: linkSilentMs(settings.timing),
-      hello: helloOf(self, bootId, formedClusterId(storage.formation), settings),
+      hello: helloOf(self, bootId, bootstrappedClusterId(storage.formation), settings),
       clusterSecret: settings.clusterSecret,
       ...(settings.clusterSecrets === undefined ? {} : { clusterSecrets: settings.clusterSecrets }),
       admit: (peer) => node?.group.admit(peer) ?? null,

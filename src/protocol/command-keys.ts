@@ -4,17 +4,17 @@
  */
 
 import { optionWord } from './arguments.ts'
-import type { KeyOption, KeyPlaces } from './command-syntax.ts'
+import type { KeyOption, KeyPositions } from './command-syntax.ts'
 import { type CommandSpec, nameWords } from './commands.ts'
 import { parseInteger } from './integers.ts'
 
 /** The keys among `args`, which exclude the command's name. */
 export function commandKeys(spec: CommandSpec, args: readonly Buffer[]): Buffer[] {
   const { name, keys, keyCount, keyOptions, keyWord } = spec
-  if (keyWord !== undefined) return keysBehind(keyWord, args)
-  const placed = argumentsAt(keys, name, args)
-  if (keyOptions !== undefined) return [...placed, ...optionalKeys(spec, keyOptions, args)]
-  return keyCount < 0 ? placed : [...placed, ...countedKeys(args, keyCount)]
+  if (keyWord !== undefined) return keysAfter(keyWord, args)
+  const positional = argumentsAt(keys, name, args)
+  if (keyOptions !== undefined) return [...positional, ...optionalKeys(spec, keyOptions, args)]
+  return keyCount < 0 ? positional : [...positional, ...countedKeys(args, keyCount)]
 }
 
 /** The last key named by an option. This must parse as the command does, because the ACL check relies on it. */
@@ -33,7 +33,11 @@ function optionalKeys(
   return found === undefined ? [] : [found]
 }
 
-export function argumentsAt([first, last, step]: KeyPlaces, name: string, args: readonly Buffer[]): Buffer[] {
+export function argumentsAt(
+  [first, last, step]: KeyPositions,
+  name: string,
+  args: readonly Buffer[],
+): Buffer[] {
   const found: Buffer[] = []
   if (first === 0) return found
   const words = nameWords(name)
@@ -43,15 +47,15 @@ export function argumentsAt([first, last, step]: KeyPlaces, name: string, args: 
 }
 
 /** The first half of the arguments after the word. */
-function keysBehind(word: string, args: readonly Buffer[]): Buffer[] {
+function keysAfter(word: string, args: readonly Buffer[]): Buffer[] {
   const at = args.findIndex((arg) => optionWord(arg) === word)
   return at < 0 ? [] : args.slice(at + 1, at + 1 + Math.floor((args.length - at - 1) / 2))
 }
 
 /** The keys that follow the key count at `index`. */
-function countedKeys(args: readonly Buffer[], place: number): Buffer[] {
-  const count = parseInteger(args[place] ?? Buffer.alloc(0))
-  const first = place + 1
+function countedKeys(args: readonly Buffer[], index: number): Buffer[] {
+  const count = parseInteger(args[index] ?? Buffer.alloc(0))
+  const first = index + 1
   if (typeof count !== 'number' || count <= 0 || count > args.length - first) return []
   return args.slice(first, first + count)
 }
@@ -118,8 +122,8 @@ export interface UsedKey {
 /** Every key among `args`, which exclude the command's name. */
 export function keysWithFlags(spec: CommandSpec, args: readonly Buffer[]): UsedKey[] {
   if (!hasKeys(spec)) return []
-  const { usual, rare } = knownUses(spec)
-  const [use, others = use] = rare !== null && hasWord(spec, args, rare.words) ? rare.uses : usual
+  const { normal, rare } = knownUses(spec)
+  const [use, others = use] = rare !== null && hasWord(spec, args, rare.words) ? rare.uses : normal
   return commandKeys(spec, args).map((key, i) => ({ key, flags: i === 0 ? use : others }))
 }
 
@@ -137,7 +141,7 @@ const WORD_MAX = 16
 type Uses = readonly [first: readonly string[], others?: readonly string[]]
 
 interface KnownUses {
-  readonly usual: Uses
+  readonly normal: Uses
   /** Replaces the normal flags when one of `words` is present. */
   readonly rare: { readonly words: readonly string[]; readonly uses: Uses } | null
 }
@@ -153,23 +157,23 @@ function knownUses(spec: CommandSpec): KnownUses {
 }
 
 function readUses(spec: CommandSpec): KnownUses {
-  if (hasChannels(spec)) return { usual: [['not_key']], rare: null }
+  if (hasChannels(spec)) return { normal: [['not_key']], rare: null }
   const uses = spec.uses === '' ? DEFAULT_USES[spec.kind] : spec.uses
   const [, most, when = '', least = ''] = /^(.+) if (.+), else (.+)$/.exec(uses) ?? []
   if (most !== undefined) {
-    return { usual: [least.split(' ')], rare: { words: when.split(' or '), uses: [most.split(' ')] } }
+    return { normal: [least.split(' ')], rare: { words: when.split(' or '), uses: [most.split(' ')] } }
   }
   const [first = '', others] = uses.split(', ')
   return {
-    usual: others === undefined ? [first.split(' ')] : [first.split(' '), others.split(' ')],
+    normal: others === undefined ? [first.split(' ')] : [first.split(' '), others.split(' ')],
     rare: null,
   }
 }
 
 /** The flags that cover every possible call. */
 function usesOf(spec: CommandSpec): Uses {
-  const { usual, rare } = knownUses(spec)
-  return rare === null ? usual : [[...rare.uses[0], 'variable_flags']]
+  const { normal, rare } = knownUses(spec)
+  return rare === null ? normal : [[...rare.uses[0], 'variable_flags']]
 }
 
 const DEFAULT_USES = { read: 'RO access', write: 'RW access update', local: 'RO access' } as const

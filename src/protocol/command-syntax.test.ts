@@ -1,9 +1,16 @@
 /** Tests of the argument syntax grammar, and of the arity and key positions derived from it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Argument, arityOf, keyCountAt, keyPlaces, parseSyntax, shownSyntax } from './command-syntax.ts'
+import {
+  arityOf,
+  type CommandArgument,
+  displaySyntax,
+  keyCountAt,
+  keyPositions,
+  parseSyntax,
+} from './command-syntax.ts'
 
-function shape(args: readonly Argument[]): unknown[] {
+function shape(args: readonly CommandArgument[]): unknown[] {
   return args.map(({ name, type, token, isOptional, isMultiple, parts }) => {
     const marks = `${isOptional ? '?' : ''}${isMultiple ? '+' : ''}`
     const own = `${token === null ? '' : `${token} `}${name}:${type}${marks}`
@@ -27,19 +34,19 @@ test('arguments, words, options, choices and repetitions are told apart', () => 
 
 test('people see it without types', () => {
   assert.equal(
-    shownSyntax('key:key seconds:integer [( NX | XX | GT | LT )]'),
+    displaySyntax('key:key seconds:integer [( NX | XX | GT | LT )]'),
     'key seconds [NX | XX | GT | LT]',
   )
-  assert.equal(shownSyntax('( key:key value:string )...'), '<key value>...')
-  assert.equal(shownSyntax('[AGGREGATE ( SUM | MIN )]'), '[AGGREGATE <SUM | MIN>]')
-  assert.equal(shownSyntax('[( MAXLEN | MINID ) threshold:string]'), '[<MAXLEN | MINID> threshold]')
-  assert.equal(shownSyntax('shardchannel:channel...'), 'shardchannel...')
+  assert.equal(displaySyntax('( key:key value:string )...'), '<key value>...')
+  assert.equal(displaySyntax('[AGGREGATE ( SUM | MIN )]'), '[AGGREGATE <SUM | MIN>]')
+  assert.equal(displaySyntax('[( MAXLEN | MINID ) threshold:string]'), '[<MAXLEN | MINID> threshold]')
+  assert.equal(displaySyntax('shardchannel:channel...'), 'shardchannel...')
 })
 
 test('the number of arguments and the places of keys follow', () => {
   const facts = (text: string, words = 1): unknown[] => {
     const args = parseSyntax(text)
-    return [arityOf(words, args), keyPlaces(words, args), keyCountAt(args)]
+    return [arityOf(words, args), keyPositions(words, args), keyCountAt(args)]
   }
   assert.deepEqual(facts(''), [1, [0, 0, 0], -1])
   assert.deepEqual(facts('key:key value:string [GET]'), [-3, [1, 1, 1], -1])

@@ -7,7 +7,7 @@
  */
 
 /** 'oneof' and 'block' have arguments of their own. */
-export interface Argument {
+export interface CommandArgument {
   readonly name: string
   /**
    * The type as in COMMAND DOCS: key, string, integer, double, pattern, unix-time, pure-token, oneof or block. There is
@@ -18,25 +18,25 @@ export interface Argument {
   readonly token: string | null
   readonly isOptional: boolean
   readonly isMultiple: boolean
-  readonly parts: readonly Argument[]
+  readonly parts: readonly CommandArgument[]
 }
 
 /** The first and last key position (negative: from the end) and the step. The command name is position 0. */
-export type KeyPlaces = readonly [first: number, last: number, step: number]
+export type KeyPositions = readonly [first: number, last: number, step: number]
 
-const NO_KEYS: KeyPlaces = [0, 0, 0]
+const NO_KEYS: KeyPositions = [0, 0, 0]
 /** The name of the argument that gives the number of keys. */
 const KEY_COUNT = 'numkeys'
 
 /** Parses a syntax line into its arguments. */
-export function parseSyntax(text: string): Argument[] {
+export function parseSyntax(text: string): CommandArgument[] {
   return new SyntaxParser(
     text.match(/\.\.\.|[[\]()|]|[^\s[\]()|.]+(?:\.(?!\.\.)[^\s[\]()|.]+)*/g) ?? [],
   ).sequence()
 }
 
 /** The syntax for display, without types, e.g. `key [NX | XX]`. */
-export function shownSyntax(text: string): string {
+export function displaySyntax(text: string): string {
   return text
     .replace(/:(key|channel|string|integer|double|pattern|unix-time)\b(?!:)/g, '')
     .replace(/\[\( ((?:[^()]|\([^()]*\))*) \)\]/g, '[$1]')
@@ -46,37 +46,37 @@ export function shownSyntax(text: string): string {
 }
 
 /** Redis' arity: the `words` of the name plus the minimum number of arguments; negative if there may be more. */
-export function arityOf(words: number, args: readonly Argument[]): number {
+export function arityOf(words: number, args: readonly CommandArgument[]): number {
   const least = args.reduce((sum, one) => sum + leastWords(one), words)
   return args.every(hasOneLength) ? least : -least
 }
 
 /** The key positions, or none if an argument gives their count (keyCountAt). The name has `words` words. */
-export function keyPlaces(words: number, args: readonly Argument[]): KeyPlaces {
-  return placesOf(words, args, isKey)
+export function keyPositions(words: number, args: readonly CommandArgument[]): KeyPositions {
+  return positionsOf(words, args, isKey)
 }
 
 /** The positions of the field and member arguments of a hash or set command. */
-export function memberPlaces(words: number, args: readonly Argument[]): KeyPlaces {
-  return placesOf(words, args, ({ name }) => name === 'field' || name === 'member')
+export function memberPositions(words: number, args: readonly CommandArgument[]): KeyPositions {
+  return positionsOf(words, args, ({ name }) => name === 'field' || name === 'member')
 }
 
-function placesOf(
+function positionsOf(
   words: number,
-  args: readonly Argument[],
-  isWanted: (argument: Argument) => boolean,
-): KeyPlaces {
+  args: readonly CommandArgument[],
+  matches: (argument: CommandArgument) => boolean,
+): KeyPositions {
   let at = words
   let first = 0
   let last = 0
   for (const [i, one] of args.entries()) {
     const [part = one] = one.type === 'block' ? one.parts : []
     if (one.name === KEY_COUNT) break
-    if (isWanted(part)) {
+    if (matches(part)) {
       if (first === 0) first = at
       if (one.isMultiple) {
-        const behind = args.slice(i + 1).reduce((sum, other) => sum + leastWords(other), 0)
-        return [first, -1 - behind, Math.max(1, one.parts.length)]
+        const trailing = args.slice(i + 1).reduce((sum, other) => sum + leastWords(other), 0)
+        return [first, -1 - trailing, Math.max(1, one.parts.length)]
       }
       last = at
     } else if (last > 0 || one.isOptional || one.isMultiple) break
@@ -86,7 +86,7 @@ function placesOf(
 }
 
 /** The 0-based index of the argument that gives the number of keys after it, or -1. */
-export function keyCountAt(args: readonly Argument[]): number {
+export function keyCountAt(args: readonly CommandArgument[]): number {
   return args.findIndex(({ name }) => name === KEY_COUNT)
 }
 
@@ -98,12 +98,12 @@ export interface KeyOption {
 }
 
 /** All keyword options, provided that one of them takes a key. Such a key has no fixed position. */
-export function keyOptions(args: readonly Argument[]): readonly KeyOption[] {
+export function keyOptions(args: readonly CommandArgument[]): readonly KeyOption[] {
   const options = args.filter(({ isOptional }) => isOptional).flatMap(optionOf)
   return options.some(({ isKey }) => isKey) ? options : []
 }
 
-function optionOf(argument: Argument): KeyOption[] {
+function optionOf(argument: CommandArgument): KeyOption[] {
   const [first = argument] = argument.type === 'block' ? argument.parts : []
   if (first.token === null || first.type === 'pure-token') return []
   return [
@@ -112,7 +112,7 @@ function optionOf(argument: Argument): KeyOption[] {
 }
 
 /** The keyword that is followed by keys and then by as many other arguments, or null. */
-export function keyWord(args: readonly Argument[]): string | null {
+export function keyWord(args: readonly CommandArgument[]): string | null {
   const found = args.find(({ token, parts: [part] }) => {
     return token !== null && part?.type === 'key' && part.isMultiple
   })
@@ -120,11 +120,11 @@ export function keyWord(args: readonly Argument[]): string | null {
 }
 
 /** A shard channel has a position like a key. */
-function isKey({ type }: Argument): boolean {
+function isKey({ type }: CommandArgument): boolean {
   return type === 'key' || type === 'channel'
 }
 
-function leastWords({ type, token, isOptional, parts }: Argument): number {
+function leastWords({ type, token, isOptional, parts }: CommandArgument): number {
   if (isOptional) return 0
   const own = token !== null && type !== 'pure-token' ? 1 : 0
   if (type === 'oneof') return own + Math.min(...parts.map(leastWords))
@@ -132,7 +132,7 @@ function leastWords({ type, token, isOptional, parts }: Argument): number {
   return own + 1
 }
 
-function hasOneLength({ type, isOptional, isMultiple, parts }: Argument): boolean {
+function hasOneLength({ type, isOptional, isMultiple, parts }: CommandArgument): boolean {
   if (isOptional || isMultiple) return false
   const isEven = type !== 'oneof' || new Set(parts.map(leastWords)).size === 1
   return isEven && parts.every(hasOneLength)
@@ -147,8 +147,8 @@ class SyntaxParser {
   }
 
   /** Parses up to the end of the input or of the current group. */
-  sequence(): Argument[] {
-    const found: Argument[] = []
+  sequence(): CommandArgument[] {
+    const found: CommandArgument[] = []
     while (this.#at < this.#words.length && !/^[\])|]$/.test(this.#words[this.#at] as string)) {
       const one = this.#one()
       found.push(this.#take('...') ? { ...one, isMultiple: true } : one)
@@ -156,7 +156,7 @@ class SyntaxParser {
     return found
   }
 
-  #one(): Argument {
+  #one(): CommandArgument {
     if (this.#take('[')) return { ...this.#group(']'), isOptional: true }
     if (this.#take('(')) return this.#group(')')
     const word = this.#words[this.#at++] as string
@@ -167,11 +167,11 @@ class SyntaxParser {
     return { ...argument(`${word.toLowerCase()}:pure-token`), token: word }
   }
 
-  #group(end: string): Argument {
+  #group(end: string): CommandArgument {
     const choices = [block(this.sequence())]
     while (this.#take('|')) choices.push(block(this.sequence()))
     if (!this.#take(end)) throw new Error(`Syntax lacks '${end}': ${this.#words.join(' ')}`)
-    const [first] = choices as [Argument]
+    const [first] = choices as [CommandArgument]
     if (choices.length === 1) return first
     return { ...argument(`${first.name}-choice:oneof`), parts: choices }
   }
@@ -183,14 +183,14 @@ class SyntaxParser {
   }
 }
 
-function argument(text: string): Argument {
+function argument(text: string): CommandArgument {
   const colon = text.lastIndexOf(':')
   const name = text.slice(0, colon)
   return { name, type: text.slice(colon + 1), token: null, isOptional: false, isMultiple: false, parts: [] }
 }
 
 /** Groups several arguments into a block. A single argument is returned as it is. */
-function block(parts: Argument[]): Argument {
+function block(parts: CommandArgument[]): CommandArgument {
   const [first] = parts
   if (first === undefined) throw new Error('Syntax has an empty group')
   return parts.length === 1 ? first : { ...argument(`${first.name}-block:block`), parts }

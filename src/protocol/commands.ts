@@ -7,7 +7,7 @@
  *        0    4  size in bytes of all that follows
  *        4    2  code
  *        6    1  database (logical, 0-15)
- *        7    1  1 if it has an authorization stamp (warrant.ts), else 0
+ *        7    1  1 if it has an authorization stamp (auth-stamp.ts), else 0
  *        8    4  number of arguments, without the command's name
  *       12    -  the authorization stamp, if there is one, then each argument: u32 length, bytes
  */
@@ -18,9 +18,9 @@ import {
   type KeyOption,
   keyCountAt,
   keyOptions,
-  keyPlaces,
+  keyPositions,
   keyWord,
-  memberPlaces,
+  memberPositions,
   parseSyntax,
 } from './command-syntax.ts'
 
@@ -104,8 +104,8 @@ export function shapeOf(
   return {
     syntax,
     arity: arityOf(words, args),
-    keys: keyPlaces(words, args),
-    members: memberPlaces(words, args),
+    keys: keyPositions(words, args),
+    members: memberPositions(words, args),
     keyCount: keyCountAt(args),
     ...(options.length === 0 ? {} : { keyOptions: options }),
     ...(word === null ? {} : { keyWord: word }),
@@ -116,8 +116,10 @@ export interface DecodedCommand {
   readonly code: number
   readonly database: number
   readonly args: readonly Buffer[]
-  /** The encoded authorization stamp (warrant.ts). Absent for unaudited commands of root or of the cluster itself. */
-  readonly warrant?: Buffer
+  /**
+   * The encoded authorization stamp (auth-stamp.ts). Absent for unaudited commands of root or of the cluster itself.
+   */
+  readonly authStamp?: Buffer
 }
 
 const COMMAND_HEADER_SIZE = 12
@@ -157,13 +159,13 @@ export function encodeCommand(code: number, database: number, args: readonly Buf
 }
 
 /** Adds an authorization stamp to an encoded command that has none. */
-export function withWarrant(command: Buffer, warrant: Buffer): Buffer {
+export function withAuthStamp(command: Buffer, authStamp: Buffer): Buffer {
   const size = Buffer.allocUnsafe(4)
-  writeU32(size, 0, warrant.length)
+  writeU32(size, 0, authStamp.length)
   const header = Buffer.from(command.subarray(0, COMMAND_HEADER_SIZE))
-  writeU32(header, 0, readU32(header, 0) + size.length + warrant.length)
+  writeU32(header, 0, readU32(header, 0) + size.length + authStamp.length)
   header[7] = 1
-  return Buffer.concat([header, size, warrant, command.subarray(COMMAND_HEADER_SIZE)])
+  return Buffer.concat([header, size, authStamp, command.subarray(COMMAND_HEADER_SIZE)])
 }
 
 /** The offset after the encoded command at `offset`. */
@@ -177,9 +179,9 @@ export function decodeCommand(bytes: Buffer, offset: number): DecodedCommand {
   assert(end <= bytes.length, () => `Command at ${offset} ends at ${end}, beyond ${bytes.length}`)
   const count = readU32(bytes, offset + 8)
   const args: Buffer[] = new Array(count)
-  const hasWarrant = bytes[offset + 7] === 1
+  const hasAuthStamp = bytes[offset + 7] === 1
   let at = offset + COMMAND_HEADER_SIZE
-  if (hasWarrant) at += 4 + readU32(bytes, at)
+  if (hasAuthStamp) at += 4 + readU32(bytes, at)
   for (let i = 0; i < count; i++) {
     const length = readU32(bytes, at)
     at += 4
@@ -188,9 +190,9 @@ export function decodeCommand(bytes: Buffer, offset: number): DecodedCommand {
   }
   assert(at === end, () => `Command at ${offset} has ${end - at} stray bytes`)
   const command = { code: readU16(bytes, offset + 4), database: bytes[offset + 6] as number, args }
-  return hasWarrant ? { ...command, warrant: warrantAt(bytes, offset + COMMAND_HEADER_SIZE) } : command
+  return hasAuthStamp ? { ...command, authStamp: authStampAt(bytes, offset + COMMAND_HEADER_SIZE) } : command
 }
 
-function warrantAt(bytes: Buffer, at: number): Buffer {
+function authStampAt(bytes: Buffer, at: number): Buffer {
   return bytes.subarray(at + 4, at + 4 + readU32(bytes, at))
 }

@@ -57,10 +57,10 @@ export function doubleReply(value: number): Buffer {
 function positiveText(value: number): string {
   const { digits, point } = grisuDigits(value)
   const { length } = digits
-  const behind = length - point
+  const decimals = length - point
   const first = point - 1
-  if (behind <= 0 && Math.abs(first) < length + ZEROS) return digits + '0'.repeat(-behind)
-  if (behind > 0 && (behind < ZEROS || Math.abs(first) < NEAR)) {
+  if (decimals <= 0 && Math.abs(first) < length + ZEROS) return digits + '0'.repeat(-decimals)
+  if (decimals > 0 && (decimals < ZEROS || Math.abs(first) < NEAR)) {
     if (point <= 0) return `0.${'0'.repeat(-point)}${digits}`
     return `${digits.slice(0, point)}.${digits.slice(point)}`
   }

@@ -13,7 +13,7 @@ import { errorReply } from './reply.ts'
 
 export const RECEIVERS_CODE = 21
 
-const WANTED = '-RECEIVERS '
+const MISSING_PREFIX = '-RECEIVERS '
 
 export interface ReceiverCounts {
   readonly isWhole: boolean
@@ -46,13 +46,13 @@ export function decodeReceivers([whole, ...pairs]: readonly Buffer[]): ReceiverC
 }
 
 /** The error that names the missing channels. A script cannot forge it: its replies are inside EXEC's array. */
-export function wantedReply(keys: readonly string[]): Buffer {
+export function missingChannelsReply(keys: readonly string[]): Buffer {
   return errorReply(`RECEIVERS ${keys.map((key) => Buffer.from(key, 'latin1').toString('hex')).join(' ')}`)
 }
 
 /** The channels whose counts EXEC's reply asks for, or null for any other reply. */
-export function wantedChannels(reply: Buffer): string[] | null {
-  if (reply.toString('latin1', 0, WANTED.length) !== WANTED) return null
-  const words = reply.toString('latin1', WANTED.length).trimEnd().split(' ')
+export function missingChannels(reply: Buffer): string[] | null {
+  if (reply.toString('latin1', 0, MISSING_PREFIX.length) !== MISSING_PREFIX) return null
+  const words = reply.toString('latin1', MISSING_PREFIX.length).trimEnd().split(' ')
   return words.map((word) => Buffer.from(word, 'hex').toString('latin1'))
 }

@@ -9,7 +9,7 @@ import { parse } from '../sql/parser/parse.ts'
 import type { Catalogue } from '../sql/schema/definition.ts'
 import { TestAccount } from '../testing/queries/accounts.ts'
 import { SqlNode } from '../testing/queries/sql-node.ts'
-import { checkRights } from './authorization.ts'
+import { authorizeStatement } from './authorization.ts'
 
 const ACCOUNTS = Object.fromEntries(ROLES.map((role) => [role, new TestAccount(`a_${role}`, role)]))
 
@@ -131,7 +131,7 @@ describe('what roles may do', () => {
     const tryWith = (role: Role, tableCount: number, bytes: number): void => {
       const catalogue = { tableCount, bytes, table: () => null } as unknown as Catalogue
       const actor = { user: 'ann', owner: 'ann', role, revision: 1 }
-      checkRights(actor, statement, { catalogue, namespace: 'default' })
+      authorizeStatement(actor, statement, { catalogue, namespace: 'default' })
     }
     const { sqlTables, sqlSchemaBytes } = limits
     tryWith('user', sqlTables / 2 - 1, 0)

@@ -10,7 +10,7 @@ import { SqlFailure } from '../sql/errors/failure.ts'
 import type { QualifiedName } from '../sql/parser/query-syntax.ts'
 import type { CreateTableSyntax, StatementSyntax, TableChange } from '../sql/parser/syntax.ts'
 import type { AccessLevel, Catalogue, TableDefinition, TableKind } from '../sql/schema/definition.ts'
-import { wantedKind } from '../sql/schema/options.ts'
+import { requestedKind } from '../sql/schema/options.ts'
 import type { Actor } from './actor.ts'
 import { WIDE_STATEMENTS } from './schema/session-settings.ts'
 
@@ -75,64 +75,68 @@ interface TableUse {
   readonly use: 'read' | 'write to' | 'extend' | 'alter'
 }
 
-export interface Surroundings {
+export interface NameResolution {
   readonly catalogue: Catalogue
   /** Resolves unqualified names. */
   readonly namespace: string
 }
 
 /** The kind of a new table. It defaults to USER if a non-admin creates it in the namespace with their name. */
-export function kindOfNew(
+export function newTableKind(
   statement: CreateTableSyntax,
   { user, role }: Pick<Actor, 'user' | 'role'>,
   namespace: string,
 ): TableKind {
   const isHome = !isAtLeast(role, 'dba') && namespace.toLowerCase() === user.toLowerCase()
-  return wantedKind(statement) || (isHome ? 'user' : 'shared')
+  return requestedKind(statement) || (isHome ? 'user' : 'shared')
 }
 
 /**
  * Throws SqlFailure if the actor may not run the statement. Tables that do not exist are not checked: either the
  * statement fails on them, or an earlier statement creates them.
  */
-export function checkRights(actor: Actor, statement: StatementSyntax, surroundings: Surroundings): void {
+export function authorizeStatement(
+  actor: Actor,
+  statement: StatementSyntax,
+  resolution: NameResolution,
+): void {
   const { role } = actor
   if (isAtLeast(role, 'dba')) return
   // This setting only affects the user's own writes.
   if (statement.kind === 'set' && statement.name === WIDE_STATEMENTS) return
-  const [wanted, what] = STATEMENTS[statement.kind]
-  if (!isAtLeast(role, wanted)) {
-    throw new SqlFailure(wanted === 'dba' ? 'ADMIN_ONLY' : 'NOT_PERMITTED', [what], statement.at)
+  const [required, what] = STATEMENTS[statement.kind]
+  if (!isAtLeast(role, required)) {
+    throw new SqlFailure(required === 'dba' ? 'ADMIN_ONLY' : 'NOT_PERMITTED', [what], statement.at)
   }
   const isGrowth = statement.kind === 'create table' || statement.kind === 'alter table'
-  if (isGrowth && !isAtLeast(role, WRITER)) checkRoom(surroundings.catalogue, statement.at)
+  if (isGrowth && !isAtLeast(role, WRITER)) checkSchemaQuota(resolution.catalogue, statement.at)
   if (statement.kind === 'create table' && !isAtLeast(role, WRITER)) {
-    const namespace = statement.table.namespace || surroundings.namespace
-    if (kindOfNew(statement, actor, namespace) === 'shared')
+    const namespace = statement.table.namespace || resolution.namespace
+    if (newTableKind(statement, actor, namespace) === 'shared')
       throw new SqlFailure('NOT_PERMITTED', ['create shared tables'], statement.at)
   }
   if (statement.kind === 'drop index') {
     const { namespace, name, at } = statement.index
-    const { catalogue } = surroundings
-    const found = catalogue.indexNamed(namespace === '' ? surroundings.namespace : namespace, name)
-    if (found !== null) checkUse(role, found.table, 'alter', at)
+    const { catalogue } = resolution
+    const found = catalogue.indexNamed(namespace === '' ? resolution.namespace : namespace, name)
+    if (found !== null) authorizeTableUse(role, found.table, 'alter', at)
   }
   for (const { name, use } of usesOf(statement)) {
-    const namespace = name.namespace === '' ? surroundings.namespace : name.namespace
-    const table = surroundings.catalogue.table(namespace, name.name)
-    if (table !== null) checkUse(role, table, use, name.at)
+    const namespace = name.namespace === '' ? resolution.namespace : name.namespace
+    const table = resolution.catalogue.table(namespace, name.name)
+    if (table !== null) authorizeTableUse(role, table, use, name.at)
   }
 }
 
 /** R20: ordinary users may fill only half of the schema limits, which leaves room for operators. */
-function checkRoom({ tableCount, bytes }: Catalogue, at: number): void {
+function checkSchemaQuota({ tableCount, bytes }: Catalogue, at: number): void {
   if (tableCount < limits.sqlTables / 2 && bytes < limits.sqlSchemaBytes / 2) return
   const half = ['what users add to the schema', 'half of it', 'sqlTables, sqlSchemaBytes']
   throw new SqlFailure('SCHEMA_LIMIT', half, at)
 }
 
 /** EXECUTE AS USER is meant to reach that user's rows. Throws SqlFailure if it names a shared table. */
-export function checkOwned(statement: StatementSyntax, { catalogue, namespace }: Surroundings): void {
+export function checkOwned(statement: StatementSyntax, { catalogue, namespace }: NameResolution): void {
   for (const { name } of usesOf(statement)) {
     const table = catalogue.table(name.namespace || namespace, name.name)
     if (table?.kind !== 'shared') continue
@@ -141,7 +145,7 @@ export function checkOwned(statement: StatementSyntax, { catalogue, namespace }:
 }
 
 /** The failure that `role` gets. It must not reveal whether a table that the role cannot see exists. */
-export function toldTo(role: Role, failure: SqlFailure): SqlFailure {
+export function redactFailure(role: Role, failure: SqlFailure): SqlFailure {
   const isHidden = role === 'user' && failure.code === 'TABLE_NOT_FOUND'
   return isHidden ? new SqlFailure('TABLE_HIDDEN', [], failure.at) : failure
 }
@@ -151,7 +155,7 @@ export function mayRead(role: Role, { kind, namespace, options }: TableDefinitio
   return kind !== 'shared' || isAtLeast(role, READERS[options.accessLevel])
 }
 
-function checkUse(role: Role, table: TableDefinition, use: TableUse['use'], at: number): void {
+function authorizeTableUse(role: Role, table: TableDefinition, use: TableUse['use'], at: number): void {
   const { kind, namespace, name, options } = table
   if (!mayRead(role, table)) {
     if (kind === 'system')
@@ -173,14 +177,14 @@ function checkUse(role: Role, table: TableDefinition, use: TableUse['use'], at: 
 }
 
 /** Keyed by syntax tree, which statements of the same shape share. */
-const known = new WeakMap<StatementSyntax, readonly TableUse[]>()
+const usesCache = new WeakMap<StatementSyntax, readonly TableUse[]>()
 
 function usesOf(statement: StatementSyntax): readonly TableUse[] {
-  const uses = known.get(statement)
+  const uses = usesCache.get(statement)
   if (uses !== undefined) return uses
   const found = ownUses(statement)
   addSources(statement, found)
-  known.set(statement, found)
+  usesCache.set(statement, found)
   return found
 }
 

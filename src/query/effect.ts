@@ -1,6 +1,6 @@
 /** Statement effects: whether a statement, or a request that failed, has changed anything (R16). */
 
-import type { Effect, StatementError, StatementResult } from '../api/sql.ts'
+import type { RequestEffect, StatementError, StatementResult } from '../api/sql.ts'
 import { errors } from '../protocol/errors.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
@@ -37,12 +37,16 @@ export function hasChanged(step: readonly ParsedStatement[], results: readonly S
   return results.some((result) => result.kind === 'changed' && result.count > 0) || step.some(isDdl)
 }
 
-export function effectOfError(error: StatementError): Effect {
+export function effectOfError(error: StatementError): RequestEffect {
   return error.effect ?? (error.kind === 'sql' ? 'none' : errors[error.code].effect)
 }
 
 /** The effect of a request whose last executed step had the effect `own`. */
-export function effectOfRequest(own: Effect, hasEarlierChanges: boolean, isLastStep: boolean): Effect {
+export function effectOfRequest(
+  own: RequestEffect,
+  hasEarlierChanges: boolean,
+  isLastStep: boolean,
+): RequestEffect {
   if (own === 'none') return hasEarlierChanges ? 'partial' : 'none'
   return own === 'applied' && !isLastStep ? 'partial' : own
 }

@@ -16,7 +16,7 @@ import { StepLoop } from './step-loop.ts'
 
 const SUBJECT_LENGTH = 128
 
-interface Target {
+interface Impersonated {
   readonly owner: string
   readonly role: Role
   /** Null if the user does not exist or is root. */
@@ -24,19 +24,19 @@ interface Target {
 }
 
 /** Keyed by user name. */
-export type Targets = ReadonlyMap<string, Target>
+export type ImpersonatedUsers = ReadonlyMap<string, Impersonated>
 
 /** Looks up every user that the statements name, provided that the caller may impersonate at all. */
-export function findTargets(
+export function findImpersonatedUsers(
   accounts: Accounts,
   statements: readonly ParsedStatement[],
-  asking: Actor | null,
+  caller: Actor | null,
   options: ExecuteOptions,
-  done: (targets: Targets, error: StatementError | null) => void,
+  done: (targets: ImpersonatedUsers, error: StatementError | null) => void,
 ): void {
-  const targets = new Map<string, Target>([['root', { owner: 'root', role: 'system', account: null }]])
-  const named = statements.filter(({ statement }) => statement.kind === 'execute as').map(nameIn)
-  const names = asking === null || asking.role === 'user' ? [] : [...new Set(named)]
+  const targets = new Map<string, Impersonated>([['root', { owner: 'root', role: 'system', account: null }]])
+  const named = statements.filter(({ statement }) => statement.kind === 'execute as').map(impersonatedName)
+  const names = caller === null || caller.role === 'user' ? [] : [...new Set(named)]
   const fail = (name: string, problem: string): void =>
     done(targets, { kind: 'sql', failure: new SqlFailure('INVALID_USER', [name, problem]) })
   const steps = new StepLoop(() => {
@@ -58,13 +58,13 @@ export function findTargets(
 }
 
 /** The user that EXECUTE AS USER names; '' for any other statement. */
-export function nameIn({ statement, literals }: ParsedStatement): string {
+export function impersonatedName({ statement, literals }: ParsedStatement): string {
   const name = statement.kind === 'execute as' ? literals[statement.user] : undefined
   return name?.kind === 'text' ? name.text : ''
 }
 
 /** The statement to execute, and the user that it runs as. */
-export interface Acted {
+export interface EffectiveStatement {
   readonly parsed: ParsedStatement
   readonly actor: Actor
   /** Null if the caller runs it as themselves. */
@@ -74,27 +74,32 @@ export interface Acted {
 }
 
 /** Throws SqlFailure if the caller may not impersonate that user. */
-export function actedBy(parsed: ParsedStatement, asking: Actor, targets: Targets, address: string): Acted {
+export function effectiveStatement(
+  parsed: ParsedStatement,
+  caller: Actor,
+  targets: ImpersonatedUsers,
+  address: string,
+): EffectiveStatement {
   const { statement } = parsed
-  if (statement.kind !== 'execute as') return { parsed, actor: asking, note: null, subject: null }
-  const name = nameIn(parsed)
+  if (statement.kind !== 'execute as') return { parsed, actor: caller, note: null, subject: null }
+  const name = impersonatedName(parsed)
   const own = { ...parsed, statement: statement.statement }
-  if (name === asking.user)
-    return { parsed: own, actor: { ...asking, role: 'user' }, note: null, subject: null }
+  if (name === caller.user)
+    return { parsed: own, actor: { ...caller, role: 'user' }, note: null, subject: null }
   const target = targets.get(name)
-  if (target === undefined || !isAtLeast(asking.role, target.role)) {
-    throw new SqlFailure('CANNOT_ACT_AS', [asking.role, name], statement.at)
+  if (target === undefined || !isAtLeast(caller.role, target.role)) {
+    throw new SqlFailure('CANNOT_ACT_AS', [caller.role, name], statement.at)
   }
   return {
     parsed: own,
-    actor: { user: name, owner: target.owner, role: 'user', revision: asking.revision },
-    note: noteOf('EXECUTE_AS_USER', asking.user, name, address),
+    actor: { user: name, owner: target.owner, role: 'user', revision: caller.revision },
+    note: noteOf('EXECUTE_AS_USER', caller.user, name, address),
     subject: target.account,
   }
 }
 
 /** The audit log entry for a denied impersonation; null for any other outcome. */
-export function denialOf(
+export function denialNoteOf(
   error: StatementError | null,
   { principal }: ExecuteOptions,
   address: string,

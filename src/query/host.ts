@@ -3,7 +3,7 @@
 import type { Accounts } from '../api/accounts.ts'
 import type { ExecuteOptions, NodeStatus } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
-import type { LiveFacts } from '../api/live.ts'
+import type { LiveQueryStatus } from '../api/live.ts'
 import type { ParameterValue, SqlRequest, StatementError, StatementResult } from '../api/sql.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
@@ -11,7 +11,7 @@ import type { KvIdempotency } from '../protocol/kv.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import type { Catalogue } from '../sql/schema/definition.ts'
 import type { Actor } from './actor.ts'
-import type { TableFiles } from './parquet/table-files.ts'
+import type { ParquetExport } from './parquet/parquet-export.ts'
 
 export interface QueryHost {
   readonly group: Group
@@ -22,9 +22,9 @@ export interface QueryHost {
   /** Logs an unexpected error. The statement fails with INTERNAL. */
   readonly onBug: (error: Error) => void
   /** Null until the node has bootstrapped. */
-  readonly files: () => TableFiles | null
+  readonly files: () => ParquetExport | null
   /** The live queries on this node. */
-  readonly live: () => readonly LiveFacts[]
+  readonly live: () => readonly LiveQueryStatus[]
 }
 
 /** The values of SET, which last for one request. */

@@ -81,5 +81,8 @@ function errorJson(error: StatementError): ErrorJson {
 /** Only failures without an effect are stored. */
 function errorOf(json: ErrorJson): StatementError {
   if ('code' in json) return { kind: 'cluster', ...json, effect: 'none' }
-  return { kind: 'sql', failure: SqlFailure.ofNumber(json.number, json.values, json.row).placedAt(json.at) }
+  return {
+    kind: 'sql',
+    failure: SqlFailure.ofNumber(json.number, json.values, json.row).withPosition(json.at),
+  }
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { describe, type TestContext, test } from 'node:test'
 import type { ExecuteOptions } from '../api/execute.ts'
-import type { SqlAnswer } from '../api/sql.ts'
+import type { SqlRunResult } from '../api/sql.ts'
 import { commandRow } from '../engine/commands/command-table.ts'
 import { ENGINE_LEVEL } from '../engine/level.ts'
 import { errorCodeReply } from '../protocol/reply.ts'
@@ -31,7 +31,7 @@ function ask(
   text: string,
   key = 'k',
   options: Partial<ExecuteOptions> = {},
-): Promise<SqlAnswer> {
+): Promise<SqlRunResult> {
   const idempotency = { key: Buffer.from(key), fingerprint: createHash('sha256').update(text).digest() }
   return node.answer(text, [], options, { idempotency })
 }
@@ -56,13 +56,13 @@ function validateRows(t: TestContext, node: SqlNode): void {
 }
 
 /** The error's code, the failed statement from 1, and the effect. */
-function summary({ error, failed, effect }: SqlAnswer): string {
+function summary({ error, failed, effect }: SqlRunResult): string {
   if (error === null) return `ok ${effect}`
   return `${error.kind === 'sql' ? error.failure.code : error.code} ${failed + 1} ${effect}`
 }
 
 /** Everything that a frontend builds its response from. */
-function shown(answer: SqlAnswer): unknown {
+function shown(answer: SqlRunResult): unknown {
   const { results, users, error } = answer
   const failure = error?.kind === 'sql' ? [error.failure.message, error.failure.at] : null
   const contents = results.map((result) => {

@@ -5,15 +5,21 @@
  */
 
 import type { Meter } from '../protocol/cost-meter.ts'
-import { fitsInputs, type Inputs, type InputsKey, inputsOf, keyOfInputs } from '../sql/expression/inputs.ts'
+import {
+  fitsInputs,
+  type InputsKey,
+  inputsOf,
+  keyOfInputs,
+  type StatementInputs,
+} from '../sql/expression/inputs.ts'
 import type { StatementSyntax } from '../sql/parser/syntax.ts'
 import type { Catalogue } from '../sql/schema/definition.ts'
 import type { StatementCall } from './host.ts'
 
 /** A short text can have a large plan, so the parser's bound on texts is not enough. */
-const KEPT_BYTES = 32 * 1024 * 1024
+const CACHE_BYTES = 32 * 1024 * 1024
 
-interface Kept<Plan> {
+interface CacheEntry<Plan> {
   readonly plan: Plan
   readonly namespace: string
   readonly key: InputsKey
@@ -22,52 +28,52 @@ interface Kept<Plan> {
 /** The inputs of planning. */
 export type PlannedCall = Pick<StatementCall, 'parsed' | 'parameters' | 'catalogue' | 'namespace'>
 
-export interface Planned<Plan> {
+export interface BoundPlan<Plan> {
   readonly plan: Plan
-  readonly inputs: Inputs
+  readonly inputs: StatementInputs
 }
 
 export class PlanCache<Plan> {
-  readonly #make: (call: PlannedCall, inputs: Inputs) => Plan
-  readonly #isGood: (plan: Plan) => boolean
+  readonly #make: (call: PlannedCall, inputs: StatementInputs) => Plan
+  readonly #isUsable: (plan: Plan) => boolean
   /** The catalogue of all cached plans. Installing a snapshot creates an equal one with new objects. */
   #catalogue: Catalogue | null = null
-  #kept = new WeakMap<StatementSyntax, Kept<Plan>>()
+  #entries = new WeakMap<StatementSyntax, CacheEntry<Plan>>()
   /** The memory charged for plans since the cache was last emptied. */
-  #keptBytes = 0
+  #bytes = 0
 
   /** `make` throws SqlFailure. `isUsable` decides whether a cached plan is still suitable. */
   constructor(
-    make: (call: PlannedCall, inputs: Inputs) => Plan,
-    isGood: (plan: Plan) => boolean = () => true,
+    make: (call: PlannedCall, inputs: StatementInputs) => Plan,
+    isUsable: (plan: Plan) => boolean = () => true,
   ) {
     this.#make = make
-    this.#isGood = isGood
+    this.#isUsable = isUsable
   }
 
   /** `meter` is charged for planning; the statements of a transaction share one. */
-  get(call: PlannedCall, meter?: Meter): Planned<Plan> {
+  get(call: PlannedCall, meter?: Meter): BoundPlan<Plan> {
     const { parsed, parameters, catalogue, namespace } = call
     const inputs = inputsOf(parsed.literals, parameters, meter)
-    if (catalogue !== this.#catalogue || this.#keptBytes > KEPT_BYTES) {
-      this.#keptBytes = 0
+    if (catalogue !== this.#catalogue || this.#bytes > CACHE_BYTES) {
+      this.#bytes = 0
       this.#catalogue = catalogue
-      this.#kept = new WeakMap()
+      this.#entries = new WeakMap()
     }
-    const known = this.#kept.get(parsed.statement)
+    const cached = this.#entries.get(parsed.statement)
     if (
-      known !== undefined &&
-      known.namespace === namespace &&
-      fitsInputs(known.key, inputs) &&
-      this.#isGood(known.plan)
+      cached !== undefined &&
+      cached.namespace === namespace &&
+      fitsInputs(cached.key, inputs) &&
+      this.#isUsable(cached.plan)
     ) {
-      return { plan: known.plan, inputs }
+      return { plan: cached.plan, inputs }
     }
     const held = inputs.meter.heldBytes
     const plan = this.#make(call, inputs)
-    this.#keptBytes += inputs.meter.heldBytes - held
+    this.#bytes += inputs.meter.heldBytes - held
     const key = keyOfInputs(inputs)
-    if (key.isKept) this.#kept.set(parsed.statement, { plan, namespace, key })
+    if (key.isCacheable) this.#entries.set(parsed.statement, { plan, namespace, key })
     return { plan, inputs }
   }
 }

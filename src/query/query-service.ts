@@ -4,7 +4,7 @@
  */
 
 import type { ExecuteOptions } from '../api/execute.ts'
-import type { SqlAnswer, SqlExecutor, SqlRequest, StatementError } from '../api/sql.ts'
+import type { SqlExecutor, SqlRequest, SqlRunResult, StatementError } from '../api/sql.ts'
 import { SQL_LEVEL } from '../engine/level.ts'
 import { limits } from '../protocol/limits.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
@@ -12,14 +12,14 @@ import { parse } from '../sql/parser/parse.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import { errorOf } from './effect.ts'
 import type { QueryHost } from './host.ts'
-import { type Done, RequestRun } from './request-run.ts'
+import { type AnswerCallback, RequestRun } from './request-run.ts'
 import { makeRunners, type Runners } from './runners.ts'
 
 /** How long a request waits for a newly bootstrapped or upgraded cluster to support SQL. */
-const LEVEL_MS = 1_000
-const LOOK_MS = 20
+const VERSION_WAIT_MS = 1_000
+const POLL_MS = 20
 
-export class SqlDesk implements SqlExecutor {
+export class QueryService implements SqlExecutor {
   readonly #host: QueryHost
   readonly #runners: Runners
 
@@ -28,32 +28,32 @@ export class SqlDesk implements SqlExecutor {
     this.#runners = makeRunners(host)
   }
 
-  run(request: SqlRequest, options: ExecuteOptions, done: Done): void {
+  run(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback): void {
     const { clock, group } = this.#host
     clock.defer(() => {
       if (group.state.engineLevel >= SQL_LEVEL) return this.#begin(request, options, done)
       // R7: this node may lag. After the barrier, the cluster version that all members support follows shortly.
       group.readBarrier(options, (error) => {
         if (error !== null) return done(refused({ kind: 'cluster', code: error, detail: '' }))
-        this.#whenKnown(clock.monotonicMs() + LEVEL_MS, () => this.#begin(request, options, done))
+        this.#whenSupported(clock.monotonicMs() + VERSION_WAIT_MS, () => this.#begin(request, options, done))
       })
     })
   }
 
-  #whenKnown(untilMs: number, then: () => void): void {
+  #whenSupported(untilMs: number, then: () => void): void {
     const { clock, group } = this.#host
     if (group.state.engineLevel >= SQL_LEVEL || clock.monotonicMs() >= untilMs) then()
-    else clock.setTimer(LOOK_MS, () => this.#whenKnown(untilMs, then))
+    else clock.setTimer(POLL_MS, () => this.#whenSupported(untilMs, then))
   }
 
-  #begin(request: SqlRequest, options: ExecuteOptions, done: Done): void {
+  #begin(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback): void {
     const { clock, group } = this.#host
     if (group.state.engineLevel < SQL_LEVEL)
       return done(refused({ kind: 'cluster', code: 'UPGRADING', detail: '' }))
     const beganMs = clock.monotonicMs()
     let statements: readonly ParsedStatement[]
     try {
-      statements = read(request)
+      statements = parseRequest(request)
     } catch (error) {
       return done(refused(errorOf(this.#host, error)))
     }
@@ -61,7 +61,7 @@ export class SqlDesk implements SqlExecutor {
   }
 }
 
-function refused(error: StatementError): SqlAnswer {
+function refused(error: StatementError): SqlRunResult {
   return {
     results: [],
     users: [],
@@ -75,7 +75,7 @@ function refused(error: StatementError): SqlAnswer {
 }
 
 /** Parses a request into statements. Throws SqlFailure. */
-function read({ text, parameters }: SqlRequest): readonly ParsedStatement[] {
+function parseRequest({ text, parameters }: SqlRequest): readonly ParsedStatement[] {
   if (Buffer.byteLength(text) > limits.sqlBytes)
     throw new SqlFailure('STATEMENT_TOO_LONG', [`${limits.sqlBytes}`])
   if (parameters.length > limits.sqlParameters) {

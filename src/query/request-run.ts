@@ -5,17 +5,24 @@
  */
 
 import type { ExecuteOptions } from '../api/execute.ts'
-import type { Effect, SqlAnswer, SqlRequest, StatementError, StatementResult } from '../api/sql.ts'
+import type { RequestEffect, SqlRequest, SqlRunResult, StatementError, StatementResult } from '../api/sql.ts'
 import { encodeNote } from '../engine/accounts/audit.ts'
 import { assert } from '../lib/assert.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
-import { noteOf } from './accounts/notes.ts'
+import { auditNoteOf } from './accounts/audit-notes.ts'
 import { type Actor, actorOf } from './actor.ts'
-import { checkOwned, checkRights, toldTo } from './authorization.ts'
+import { authorizeStatement, checkOwned, redactFailure } from './authorization.ts'
 import { effectOfError, effectOfRequest, errorOf, hasChanged, isDdl, mayChange, writeOf } from './effect.ts'
-import { type Acted, actedBy, denialOf, findTargets, nameIn, type Targets } from './execute-as.ts'
+import {
+  denialNoteOf,
+  type EffectiveStatement,
+  effectiveStatement,
+  findImpersonatedUsers,
+  type ImpersonatedUsers,
+  impersonatedName,
+} from './execute-as.ts'
 import type { QueryHost, SessionSettings, StatementCall, StepOutcome, TransactionOutcome } from './host.ts'
 import type { Runners } from './runners.ts'
 import { StepLoop } from './step-loop.ts'
@@ -27,9 +34,9 @@ const ENDS: ReadonlySet<string> = new Set(['commit', 'rollback'])
 /** Read-only statements. Their results are withheld if the account's privileges have changed meanwhile. */
 const READS: ReadonlySet<string> = new Set(['select', 'show', 'describe', 'explain'])
 
-export type Done = (answer: SqlAnswer) => void
+export type AnswerCallback = (answer: SqlRunResult) => void
 
-type Take = (outcome: StepOutcome) => void
+type OnOutcome = (outcome: StepOutcome) => void
 
 export class RequestRun {
   readonly #host: QueryHost
@@ -37,7 +44,7 @@ export class RequestRun {
   readonly #request: SqlRequest
   readonly #options: ExecuteOptions
   readonly #statements: readonly ParsedStatement[]
-  readonly #done: Done
+  readonly #done: AnswerCallback
   readonly #results: StatementResult[] = []
   /** The user that each statement ran as. */
   readonly #users: string[] = []
@@ -46,7 +53,7 @@ export class RequestRun {
   /** Has the account's current privileges, which may change while the request runs. */
   #actor: Actor | null
   /** The users that EXECUTE AS USER statements name. */
-  #targets: Targets = new Map()
+  #impersonated: ImpersonatedUsers = new Map()
   #at = 0
   #workMs = 0
   #isReplay = false
@@ -68,7 +75,7 @@ export class RequestRun {
     request: SqlRequest,
     options: ExecuteOptions,
     statements: readonly ParsedStatement[],
-    done: Done,
+    done: AnswerCallback,
   ) {
     this.#host = host
     this.#runners = runners
@@ -93,8 +100,8 @@ export class RequestRun {
       return this.#run(this.#statements[refused] as ParsedStatement, (outcome) => this.#refuse(outcome))
     const begin = (outcome: StepOutcome): void =>
       outcome.kind === 'error' ? this.#refuseUnlessBegun(outcome) : this.#steps.next()
-    this.#findTargets(this.#statements, begin, () =>
-      this.#statements.length === 1 ? this.#steps.next() : this.#judge(begin),
+    this.#findImpersonated(this.#statements, begin, () =>
+      this.#statements.length === 1 ? this.#steps.next() : this.#authorizeAll(begin),
     )
   }
 
@@ -114,23 +121,23 @@ export class RequestRun {
     this.#end(outcome.error)
   }
 
-  #findTargets(statements: readonly ParsedStatement[], fail: Take, then: () => void): void {
+  #findImpersonated(statements: readonly ParsedStatement[], fail: OnOutcome, then: () => void): void {
     if (statements.every(({ statement }) => statement.kind !== 'execute as')) return then()
-    findTargets(this.#host.accounts, statements, this.#actor, this.#options, (targets, error) => {
-      this.#targets = new Map([...this.#targets, ...targets])
+    findImpersonatedUsers(this.#host.accounts, statements, this.#actor, this.#options, (targets, error) => {
+      this.#impersonated = new Map([...this.#impersonated, ...targets])
       if (error === null) then()
       else fail({ kind: 'error', error })
     })
   }
 
   /** Authorizes all statements against the current schema. Each is authorized again when it runs. */
-  #judge(take: Take): void {
+  #authorizeAll(onOutcome: OnOutcome): void {
     this.#attempt((actor, done) => {
       let namespace = this.#namespace
       let isTransaction = false
       for (const parsed of this.#statements) {
         const { statement } = parsed
-        const { note } = this.#checked(parsed, actor, namespace)
+        const { note } = this.#authorize(parsed, actor, namespace)
         // A write plan covers the rows of only one owner.
         if (isTransaction && note !== null) {
           throw new SqlFailure('NOT_IN_TRANSACTION', ['EXECUTE AS USER'], statement.at)
@@ -139,7 +146,7 @@ export class RequestRun {
         isTransaction = statement.kind === 'begin' || (isTransaction && !ENDS.has(statement.kind))
       }
       done({ kind: 'results', results: [] })
-    }, take)
+    }, onOutcome)
   }
 
   /** For a transaction that is never ended, the step is just its BEGIN. */
@@ -173,21 +180,23 @@ export class RequestRun {
     })
   }
 
-  #execute(step: readonly ParsedStatement[], take: Take): void {
+  #execute(step: readonly ParsedStatement[], onOutcome: OnOutcome): void {
     const parsed = step[0] as ParsedStatement
     const { statement } = parsed
     switch (statement.kind) {
       case 'begin':
         return step.length === 1
-          ? take(failed(new SqlFailure('OPEN_TRANSACTION')))
-          : this.#runTransaction(step, take)
+          ? onOutcome(failed(new SqlFailure('OPEN_TRANSACTION')))
+          : this.#runTransaction(step, onOutcome)
       case 'commit':
       case 'rollback':
-        return take(failed(new SqlFailure('NO_TRANSACTION', [statement.kind.toUpperCase()], statement.at)))
+        return onOutcome(
+          failed(new SqlFailure('NO_TRANSACTION', [statement.kind.toUpperCase()], statement.at)),
+        )
       case 'use namespace':
-        return this.#use(statement.name.text, take)
+        return this.#use(statement.name.text, onOutcome)
       default:
-        return this.#run(parsed, take)
+        return this.#run(parsed, onOutcome)
     }
   }
 
@@ -201,7 +210,7 @@ export class RequestRun {
       this.#hasChanged ||= mayChange(step)
     } else if (outcome.kind === 'error') return this.#end(outcome.error, outcome.statement)
     else {
-      const user = nameIn(step[0] as ParsedStatement) || (this.#actor?.user ?? '')
+      const user = impersonatedName(step[0] as ParsedStatement) || (this.#actor?.user ?? '')
       for (const result of outcome.results) {
         this.#results.push(result)
         this.#users.push(user)
@@ -217,48 +226,50 @@ export class RequestRun {
     this.#steps.next()
   }
 
-  #run(parsed: ParsedStatement, take: Take): void {
+  #run(parsed: ParsedStatement, onOutcome: OnOutcome): void {
     const { statement } = parsed
     this.#attempt((actor, done) => {
-      const acted = this.#checked(parsed, actor, this.#namespace)
-      const { kind } = acted.parsed.statement
+      const effective = this.#authorize(parsed, actor, this.#namespace)
+      const { kind } = effective.parsed.statement
       const run = this.#runners.statements.get(kind)
       if (run === undefined) {
         throw new SqlFailure('NOT_SUPPORTED', [kind.toUpperCase(), ''], statement.at)
       }
-      run(this.#call(acted), (outcome) => {
+      run(this.#call(effective), (outcome) => {
         if (outcome.kind !== 'result') return done(outcome)
         const results = { kind: 'results', results: [outcome.result] } as const
         if (!READS.has(kind)) return done(results)
-        if (!this.#isStill(actor)) return done({ kind: 'again' })
-        if (acted.note === null) return done(results)
+        if (!this.#hasSamePrivileges(actor)) return done({ kind: 'again' })
+        if (effective.note === null) return done(results)
         // If the impersonated user was dropped meanwhile, the purge may have removed rows before the read.
-        const told = (code: ErrorCode | null): void => done(code === null ? results : refusedWith(code))
-        this.#host.accounts.audit(acted.note, this.#options, told, acted.subject)
+        const onAudited = (code: ErrorCode | null): void => done(code === null ? results : refusedWith(code))
+        this.#host.accounts.audit(effective.note, this.#options, onAudited, effective.subject)
       })
-    }, take)
+    }, onOutcome)
   }
 
-  #runTransaction(step: readonly ParsedStatement[], take: Take): void {
+  #runTransaction(step: readonly ParsedStatement[], onOutcome: OnOutcome): void {
     const inner = step.slice(1, -1)
     const isKept = step.at(-1)?.statement.kind === 'commit'
     this.#attempt((actor, done) => {
-      const calls = inner.map((parsed) => this.#call(this.#checked(parsed, actor, this.#namespace)))
+      const calls = inner.map((parsed) => this.#call(this.#authorize(parsed, actor, this.#namespace)))
       this.#runners.transaction(calls, isKept, done)
-    }, take)
+    }, onOutcome)
   }
 
   /** Plans and runs, and retries while the schema changes. A planning error is final only after a read barrier. */
-  #attempt(run: (actor: Actor, done: (outcome: TransactionOutcome) => void) => void, end: Take): void {
+  #attempt(run: (actor: Actor, done: (outcome: TransactionOutcome) => void) => void, end: OnOutcome): void {
     let plans = 0
     let isConfirmed = this.#options.consistency === 'stale'
-    const take = (outcome: TransactionOutcome): void => {
+    const onOutcome = (outcome: TransactionOutcome): void => {
       if (outcome.kind === 'again') return plan()
       const error = outcome.kind === 'error' ? outcome.error : null
       // The account's privileges changed after the statement was authorized, and it had no effect.
       if (error?.kind !== 'cluster' || error.code !== 'ACCOUNT_CHANGED' || effectOfError(error) !== 'none')
         return end(outcome)
-      this.#confirm(end, () => this.#findTargets(this.#statements.slice(this.#at, this.#at + 1), end, plan))
+      this.#readBarrier(end, () =>
+        this.#findImpersonated(this.#statements.slice(this.#at, this.#at + 1), end, plan),
+      )
     }
     const plan = (): void => {
       if (this.#record !== null) this.#record.isChecked = false
@@ -268,53 +279,53 @@ export class RequestRun {
       if (actor === null) return end(refusedWith('UNAUTHENTICATED'))
       const beganMs = this.#host.clock.monotonicMs()
       try {
-        run(actor, take)
+        run(actor, onOutcome)
         this.#workMs += this.#host.clock.monotonicMs() - beganMs
       } catch (error) {
         const failure = errorOf(this.#host, error)
         if (isConfirmed) return end({ kind: 'error', error: failure })
         isConfirmed = true
-        this.#confirm(end, plan)
+        this.#readBarrier(end, plan)
       }
     }
     plan()
   }
 
-  #isStill({ revision }: Actor): boolean {
+  #hasSamePrivileges({ revision }: Actor): boolean {
     return actorOf(this.#options.principal)?.revision === revision
   }
 
-  #confirm(fail: Take, then: () => void): void {
+  #readBarrier(fail: OnOutcome, then: () => void): void {
     this.#host.group.readBarrier(this.#options, (error) => {
       if (error === null) then()
       else fail(refusedWith(error))
     })
   }
 
-  #use(name: string, take: Take): void {
+  #use(name: string, onOutcome: OnOutcome): void {
     this.#attempt((_actor, done) => {
       const namespace = this.#host.group.state.tables.catalogue.namespace(name)
       if (namespace === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [name])
       const message = `Namespace switched to '${namespace.name}'`
       done({ kind: 'results', results: [{ kind: 'done', message, count: 0 }] })
-    }, take)
+    }, onOutcome)
   }
 
   /** Resolves impersonation and authorizes the statement. Throws SqlFailure if it is denied. */
-  #checked(given: ParsedStatement, asking: Actor, namespace: string): Acted {
+  #authorize(given: ParsedStatement, caller: Actor, namespace: string): EffectiveStatement {
     const { catalogue } = this.#host.group.state.tables
-    const acted = actedBy(given, asking, this.#targets, this.#request.address ?? '')
-    const { statement } = acted.parsed
-    if (acted.note !== null) checkOwned(statement, { catalogue, namespace })
-    checkRights(acted.actor, statement, { catalogue, namespace })
-    return acted
+    const effective = effectiveStatement(given, caller, this.#impersonated, this.#request.address ?? '')
+    const { statement } = effective.parsed
+    if (effective.note !== null) checkOwned(statement, { catalogue, namespace })
+    authorizeStatement(effective.actor, statement, { catalogue, namespace })
+    return effective
   }
 
-  #call({ parsed, actor, note: acting }: Acted): StatementCall {
+  #call({ parsed, actor, note: acting }: EffectiveStatement): StatementCall {
     const { catalogue } = this.#host.group.state.tables
     const { address = '', isRootOpen = false, isSecure = false } = this.#request
     const about = { actor: actor.user, namespace: this.#namespace, address }
-    const note = acting === null ? noteOf(parsed.statement, about) : encodeNote(acting)
+    const note = acting === null ? auditNoteOf(parsed.statement, about) : encodeNote(acting)
     return {
       parsed,
       parameters: this.#request.parameters,
@@ -337,9 +348,10 @@ export class RequestRun {
   #end(ended: StatementError | null, inner?: number): void {
     const role = this.#actor?.role ?? 'user'
     const lost = this.#lostAt < 0 ? null : refusedWith('REPLY_NOT_KEPT').error
-    const error = ended?.kind === 'sql' ? { ...ended, failure: toldTo(role, ended.failure) } : (ended ?? lost)
-    const place = error?.kind === 'sql' ? error.failure.at : -1
-    const before = this.#statements.findLastIndex(({ statement }) => statement.at <= place)
+    const error =
+      ended?.kind === 'sql' ? { ...ended, failure: redactFailure(role, ended.failure) } : (ended ?? lost)
+    const position = error?.kind === 'sql' ? error.failure.at : -1
+    const before = this.#statements.findLastIndex(({ statement }) => statement.at <= position)
     const at = ended === null && lost !== null ? this.#lostAt : this.#at
     const failed = inner === undefined ? Math.max(at, before) : at + 1 + inner
     const answer = {
@@ -352,12 +364,12 @@ export class RequestRun {
       isReplay: this.#isReplay,
       workMs: this.#workMs,
     }
-    const denial = denialOf(error, this.#options, this.#request.address ?? '')
+    const denial = denialNoteOf(error, this.#options, this.#request.address ?? '')
     if (denial === null) this.#done(answer)
     else this.#host.accounts.audit(denial, this.#options, () => this.#done(answer))
   }
 
-  #effect(error: StatementError | null): Effect {
+  #effect(error: StatementError | null): RequestEffect {
     if (error === null) return this.#hasChanged || this.#lostAt >= 0 ? 'applied' : 'none'
     const own = mayChange(this.#current) ? effectOfError(error) : 'none'
     return effectOfRequest(own, this.#hasChanged, this.#at + this.#current.length === this.#statements.length)

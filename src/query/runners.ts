@@ -7,11 +7,11 @@ import type { QueryHost, RunStatement, RunTransaction } from './host.ts'
 import { liveRunners } from './live/statements.ts'
 import { storageRunners } from './parquet/statements/runners.ts'
 import { explainRunner } from './reads/explain.ts'
-import { Reads } from './reads/reads.ts'
+import { SqlReads } from './reads/reads.ts'
 import { selectPlans, selectRunner } from './reads/select.ts'
 import { bindRunners } from './schema/runner.ts'
 import { schemaRunners } from './schema/runners.ts'
-import { Writes } from './writes/writes.ts'
+import { SqlWrites } from './writes/writes.ts'
 
 type Kind = StatementSyntax['kind']
 
@@ -25,9 +25,9 @@ export function makeRunners(host: QueryHost): Runners {
     const { what, hint } = statement as Extract<StatementSyntax, { readonly kind: 'unsupported' }>
     throw new SqlFailure('NOT_SUPPORTED', [what, hint], statement.at)
   }
-  const reads = new Reads(host)
+  const reads = new SqlReads(host)
   const selects = selectPlans(host)
-  const writes = new Writes(host, reads, selects)
+  const writes = new SqlWrites(host, reads, selects)
   return {
     statements: new Map([
       ['unsupported', refuse],

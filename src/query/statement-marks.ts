@@ -17,9 +17,9 @@ const TRIES_MAX = 100
 const BEGUN = 'an earlier request with this idempotency key has begun the statement'
 
 /** The reply stored under a key, null if there is none, or the error that prevented the lookup. */
-export type Stored = Buffer | null | StatementError
+export type StoredReply = Buffer | null | StatementError
 
-type Recall = (key: KvIdempotency, done: (stored: Stored) => void) => void
+type Recall = (key: KvIdempotency, done: (stored: StoredReply) => void) => void
 type Mark = 'begun' | 'done' | 'failed'
 
 export class StatementMarks {
@@ -42,9 +42,9 @@ export class StatementMarks {
   }
 
   /** `done` gets null when the statement is to run now, or the reply in the `done` mark of an earlier attempt. */
-  begin(done: (stored: Stored) => void): void {
+  begin(done: (stored: StoredReply) => void): void {
     const refuse = (code: ErrorCode, detail = ''): void => done({ kind: 'cluster', code, detail })
-    const whenFailed = (failed: Stored): void => {
+    const whenFailed = (failed: StoredReply): void => {
       if (failed === null) refuse('UNKNOWN_OUTCOME', BEGUN)
       else if (!Buffer.isBuffer(failed)) done(failed)
       else if (++this.#try < TRIES_MAX) this.begin(done)
@@ -67,10 +67,10 @@ export class StatementMarks {
       { spec: internalCommands.kv, database: 0, args },
       this.#options,
       ({ error, reply }) => {
-        const told = error === null ? decodeKvReply(reply) : { error, text: '' }
+        const decoded = error === null ? decodeKvReply(reply) : { error, text: '' }
         // A key counts as present even if its reply was not stored.
-        if (isKvFailure(told)) done(told.error === 'REPLY_NOT_KEPT' || told.error)
-        else done(told.replayed)
+        if (isKvFailure(decoded)) done(decoded.error === 'REPLY_NOT_KEPT' || decoded.error)
+        else done(decoded.replayed)
       },
     )
   }

@@ -5,7 +5,7 @@
 export class StepLoop {
   readonly #step: () => void
   #isStepping = false
-  #hasPassed = false
+  #isDue = false
 
   constructor(step: () => void) {
     this.#step = step
@@ -13,11 +13,11 @@ export class StepLoop {
 
   /** Starts the first step, or the next one after a step has finished. */
   next(): void {
-    this.#hasPassed = true
+    this.#isDue = true
     if (this.#isStepping) return
     this.#isStepping = true
-    while (this.#hasPassed) {
-      this.#hasPassed = false
+    while (this.#isDue) {
+      this.#isDue = false
       this.#step()
     }
     this.#isStepping = false

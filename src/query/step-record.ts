@@ -28,8 +28,8 @@ import { effectOfError, isDdl, isSchemaChange } from './effect.ts'
 import type { QueryHost, StepOutcome } from './host.ts'
 import { encodeMemo, type MemoEntry } from './memo.ts'
 import { jobOf } from './schema/runner.ts'
-import { awaitJob } from './schema/settle.ts'
-import { StatementMarks, type Stored } from './statement-marks.ts'
+import { awaitJob } from './schema/validation.ts'
+import { StatementMarks, type StoredReply } from './statement-marks.ts'
 import { memoOf, RecordingSink, replayed, unwrapped } from './stored-answer.ts'
 
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
@@ -80,7 +80,7 @@ export class StepRecord {
   readonly rows = (columns: readonly ResultColumn[]): RowSink => new RecordingSink(this.#rows(columns))
 
   /** Finds out whether an earlier request has reached this step. */
-  lookUp(done: (stored: Stored) => void): void {
+  lookUp(done: (stored: StoredReply) => void): void {
     this.#recall(this.idempotency, (stored) => {
       if (stored === null && this.#marks !== null) this.#recall(this.#marks.keyOf('begun'), done)
       else done(stored)
@@ -93,7 +93,7 @@ export class StepRecord {
     if (marks === null) return done(null)
     const needsNoMarks = (): boolean =>
       this.#host.group.state.engineLevel >= RESULTS_LEVEL && this.#step.every(isSchemaChange)
-    const withoutMarks = (stored: Stored): void => {
+    const withoutMarks = (stored: StoredReply): void => {
       this.#marks = null
       this.isStoredBySchemaChange = true
       this.#resolve(stored, done)
@@ -153,18 +153,18 @@ export class StepRecord {
         this.#resolve(isFinal ? stored : null, (earlier) => done(earlier ?? own))
       })
     }
-    const settle = (stored: Stored): void => this.#resolve(stored, (earlier) => done(earlier ?? outcome))
+    const settle = (stored: StoredReply): void => this.#resolve(stored, (earlier) => done(earlier ?? outcome))
     if (hasCode(outcome.error, 'REPLY_NOT_KEPT')) {
       this.lookUp((stored) => settle(Buffer.isBuffer(stored) ? stored : null))
     } else if (effectOfError(outcome.error) !== 'none') done(outcome)
-    else if (canStore && !isFirst && isLasting(outcome.error)) {
+    else if (canStore && !isFirst && isPermanent(outcome.error)) {
       this.#store(storedReply([outcome]) ?? LOST_FAILURE, LOST_FAILURE, settle)
     } else if (this.#marks !== null) this.#marks.put('failed', () => done(outcome))
     else if (this.isChecked || isRefusal(outcome.error)) done(outcome)
     else this.lookUp(settle)
   }
 
-  #resolve(stored: Stored, done: (earlier: StepOutcome | null) => void): void {
+  #resolve(stored: StoredReply, done: (earlier: StepOutcome | null) => void): void {
     if (Buffer.isBuffer(stored)) this.follow(stored, done)
     else done(stored && { kind: 'error', error: stored })
   }
@@ -176,17 +176,17 @@ export class StepRecord {
   #storeMessage(outcome: StepOutcome, done: (outcome: StepOutcome) => void): void {
     const reply = outcome.kind === 'results' ? storedReply(memoOf(outcome.results) ?? []) : null
     if (reply === null) done(outcome)
-    else this.#ask(rememberCommand(this.#messageKey, reply, OK_REPLY), () => done(outcome))
+    else this.#execute(rememberCommand(this.#messageKey, reply, OK_REPLY), () => done(outcome))
   }
 
-  readonly #recall = (key: KvIdempotency, done: (stored: Stored) => void): void =>
-    this.#ask(recallCommand(key), done)
+  readonly #recall = (key: KvIdempotency, done: (stored: StoredReply) => void): void =>
+    this.#execute(recallCommand(key), done)
 
-  #store(reply: Buffer, shortReply: Buffer, done: (stored: Stored) => void): void {
-    this.#ask(rememberCommand(this.#marks?.keyOf('done') ?? this.idempotency, reply, shortReply), done)
+  #store(reply: Buffer, shortReply: Buffer, done: (stored: StoredReply) => void): void {
+    this.#execute(rememberCommand(this.#marks?.keyOf('done') ?? this.idempotency, reply, shortReply), done)
   }
 
-  #ask(command: Command, done: (stored: Stored) => void): void {
+  #execute(command: Command, done: (stored: StoredReply) => void): void {
     this.#host.group.execute(
       command,
       { ...this.#options, consistency: 'linearizable' },
@@ -217,6 +217,6 @@ function hasCode(error: StatementError, code: ErrorCode): boolean {
   return error.kind === 'cluster' && error.code === code
 }
 
-function isLasting(error: StatementError): boolean {
+function isPermanent(error: StatementError): boolean {
   return error.kind === 'sql' ? !TRANSIENT.test(error.failure.form.state) : error.code === 'TOO_LARGE'
 }

@@ -1,9 +1,9 @@
 /** Tests with bytes that cluster version 10 wrote to logs and stores. Every later version must read them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Answer } from '../sql/executor/answer.ts'
-import { Pipeline } from '../sql/executor/pipeline.ts'
-import type { Moment } from '../sql/expression/expression.ts'
+import { QueryPipeline } from '../sql/executor/pipeline.ts'
+import { ResultSink } from '../sql/executor/result-sink.ts'
+import type { StatementContext } from '../sql/expression/expression.ts'
 import { parse } from '../sql/parser/parse.ts'
 import { decodeResultQuery } from '../sql/write-plan/result-query.ts'
 import { CountedSlice } from '../testing/counted-slice.ts'
@@ -25,8 +25,8 @@ test('a result query', () => {
   )
   const memory = { take() {} }
   const result = open([])
-  const context = { frame: { values, moment: {} as Moment }, memory }
-  const input = new Pipeline(plan).open(context, new Answer(result, width, memory), false)
+  const context = { frame: { values, context: {} as StatementContext }, memory }
+  const input = new QueryPipeline(plan).open(context, new ResultSink(result, width, memory), false)
   for (const s of ['a', 'b', 'b']) input.add({ at: () => s })
   assert.ok(input.finish(new CountedSlice(1_000)))
   assert.deepEqual(result.rows, [[4]])

@@ -2,7 +2,7 @@
 
 import type { RowSink, SqlRequest, StatementResult } from '../api/sql.ts'
 import { limits } from '../protocol/limits.ts'
-import { kept } from '../sql/executor/kept-values.ts'
+import { retainValue } from '../sql/executor/retained-values.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import type { Value } from '../sql/types/value.ts'
 import { readOutcome } from '../sql/write-plan/outcome.ts'
@@ -37,7 +37,7 @@ export class RecordingSink implements RowSink {
   add(row: readonly Value[]): number {
     this.#bytes += leastBytes([row])
     if (this.#bytes > limits.keptReplyBytes) this.rows = null
-    this.rows?.push(row.map(kept))
+    this.rows?.push(row.map(retainValue))
     return this.inner.add(row)
   }
 }

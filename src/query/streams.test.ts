@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
-import { TablePlaces } from '../sql/rows/places.ts'
+import { TableKeyspace } from '../sql/rows/storage-keys.ts'
 import { SmallCluster } from '../testing/node-sim/small-cluster.ts'
 import { runSql } from '../testing/node-sim/sql-client.ts'
 import { TestAccount } from '../testing/queries/accounts.ts'
@@ -130,7 +130,7 @@ test('Q15: without any write rows end at every node, and are removed everywhere'
   cluster.pass(100_000)
   cluster.until('all have removed them', () => stored().every((count) => count === 0))
   // Their index entries and other records are removed too.
-  const { prefix } = TablePlaces.of(table, 'root')
+  const { prefix } = TableKeyspace.of(table, 'root')
   for (const { node } of machines) {
     let left: readonly string[] | null = null
     must(node, 'node').storage.store.fetchRange(prefix, `${prefix}\xff`, 10, (_error, rows) => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { entryPayload } from '../protocol/entry.ts'
-import { foundingEntry } from '../testing/core-sim/founding.ts'
+import { bootstrapEntry } from '../testing/core-sim/bootstrap-entry.ts'
 import {
   confStateSize,
   decodeConfChange,
@@ -80,8 +80,8 @@ test('founders make the same founding entry, whatever order they know each other
     incarnation: 'x',
     peerAddress: '',
   }))
-  const first = foundingEntry(1, members)
-  const second = foundingEntry(1, [...members].reverse())
+  const first = bootstrapEntry(1, members)
+  const second = bootstrapEntry(1, [...members].reverse())
   assert.deepEqual(first.frame, second.frame)
   assert.deepEqual(changeConf(EMPTY_CONF, decodeConfChange(entryPayload(first))), confOfVoters([1, 2, 3]))
 })

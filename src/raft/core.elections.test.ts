@@ -1,7 +1,7 @@
 /** Scripted tests of elections: PreVote, CheckQuorum, durability of votes, failure hints and learners. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Script } from '../testing/core-sim/script.ts'
+import { ScriptedCluster } from '../testing/core-sim/scripted-cluster.ts'
 import type { Message } from './messages.ts'
 
 const kinds = (messages: readonly Message[]): string[] => messages.map(({ kind, to }) => `${kind} ${to}`)
@@ -9,7 +9,7 @@ const between = (a: number, b: number) => (message: Message) =>
   (message.from === a && message.to === b) || (message.from === b && message.to === a)
 
 test('a single voter elects itself, but only when its vote is durable', () => {
-  const script = new Script({ voters: [1] })
+  const script = new ScriptedCluster({ voters: [1] })
   script.campaign(1)
   script.ready(1)
   assert.equal(script.core(1).role, 'candidate')
@@ -18,7 +18,7 @@ test('a single voter elects itself, but only when its vote is durable', () => {
 })
 
 test('an election asks first (PreVote), then votes in a new term, then leads with an empty entry', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.campaign(1)
   assert.deepEqual(kinds(script.ready(1).sent), ['requestPreVote 2', 'requestPreVote 3'])
   assert.equal(script.core(1).term, 0)
@@ -29,7 +29,7 @@ test('an election asks first (PreVote), then votes in a new term, then leads wit
 })
 
 test('election timeouts are drawn between one and two times electionTicks', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   let ticks = 0
   while (script.core(1).role === 'follower') {
     script.tick(1)
@@ -39,7 +39,7 @@ test('election timeouts are drawn between one and two times electionTicks', () =
 })
 
 test('a candidate leads only when its own vote is durable, whatever the others say', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.campaign(1)
   script.stabilize(2, 3)
   script.ready(1)
@@ -56,7 +56,7 @@ test('a candidate leads only when its own vote is durable, whatever the others s
 })
 
 test('rule 2: a vote leaves only when it is durable', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.campaign(1)
   script.stabilize(1, 2)
   script.drop()
@@ -75,7 +75,7 @@ test('rule 2: a vote leaves only when it is durable', () => {
 })
 
 test('a vote is remembered across a crash', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   const ask = (from: number): Message => ({
     kind: 'requestVote',
     from,
@@ -103,7 +103,7 @@ test('a vote is remembered across a crash', () => {
 })
 
 test('a log that is behind gets no vote, and none before either (Raft 5.4.1)', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.elect(1)
   script.propose(1, 'a')
   script.stabilize(1, 2)
@@ -116,7 +116,7 @@ test('a log that is behind gets no vote, and none before either (Raft 5.4.1)', (
 })
 
 test('a vote request claims only what is durable', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.elect(1)
   script.propose(1, 'a')
   script.ready(1)
@@ -129,7 +129,7 @@ test('a vote request claims only what is durable', () => {
 })
 
 test('PreVote: a node that was cut off comes back without deposing the leader', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.elect(1)
   script.tick(3, 60)
   script.ready(3)
@@ -142,7 +142,7 @@ test('PreVote: a node that was cut off comes back without deposing the leader', 
 })
 
 test('CheckQuorum: a leader that hears from no majority steps down within two election timeouts', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.elect(1)
   for (let i = 0; i < 20; i++) {
     script.tick(1)
@@ -154,7 +154,7 @@ test('CheckQuorum: a leader that hears from no majority steps down within two el
 })
 
 test('CheckQuorum: whoever heard a leader lately helps nobody to replace it', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.elect(1)
   script.campaign(3)
   script.stabilize()
@@ -163,7 +163,7 @@ test('CheckQuorum: whoever heard a leader lately helps nobody to replace it', ()
 })
 
 test('a node whose timeout passed believes in no leader any more, also when it cannot campaign', () => {
-  const script = new Script({ voters: [1, 2], learners: [3] })
+  const script = new ScriptedCluster({ voters: [1, 2], learners: [3] })
   script.elect(1)
   assert.equal(script.core(3).leader, 1)
   script.tick(3, 20)
@@ -172,7 +172,7 @@ test('a node whose timeout passed believes in no leader any more, also when it c
 })
 
 test('a leader of an older term is deposed by its first message to a node that moved on', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.elect(1)
   for (const id of [2, 3]) script.core(id).forgetLeader()
   script.campaign(2)
@@ -185,7 +185,7 @@ test('a leader of an older term is deposed by its first message to a node that m
 })
 
 test('a pre-vote request of an older term is refused and not ignored, so the sender catches up', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.elect(1)
   for (const id of [2, 3]) script.core(id).forgetLeader()
   script.campaign(2)
@@ -199,7 +199,7 @@ test('a pre-vote request of an older term is refused and not ignored, so the sen
 })
 
 test('a grant for another attempt does not count', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.campaign(1)
   for (const from of [2, 3]) {
     script.core(1).step({ kind: 'preVoteResponse', from, to: 1, term: 7, reject: false })
@@ -208,7 +208,7 @@ test('a grant for another attempt does not count', () => {
 })
 
 test('forgetLeader: after a true hint a new leader is there within a few ticks', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.elect(1)
   for (const id of [2, 3]) script.core(id).forgetLeader()
   let ticks = 0
@@ -221,7 +221,7 @@ test('forgetLeader: after a true hint a new leader is there within a few ticks',
 })
 
 test('forgetLeader: after a wrong hint the leader is found again and nothing changed', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.elect(1)
   script.core(3).forgetLeader()
   script.tick(3, 8)
@@ -233,7 +233,7 @@ test('forgetLeader: after a wrong hint the leader is found again and nothing cha
 })
 
 test('forgetLeader and campaignSoon do nothing on the leader', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.elect(1)
   script.core(1).forgetLeader()
   script.core(1).campaignSoon(1)
@@ -242,7 +242,7 @@ test('forgetLeader and campaignSoon do nothing on the leader', () => {
 })
 
 test('a split vote is tried again after a short delay, not after a whole timeout', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.campaign(1)
   script.stabilize(1)
   script.drop()
@@ -257,7 +257,7 @@ test('a split vote is tried again after a short delay, not after a whole timeout
 })
 
 test('a learner never campaigns, not even when told to, but votes when asked', () => {
-  const script = new Script({ voters: [1, 2], learners: [3] })
+  const script = new ScriptedCluster({ voters: [1, 2], learners: [3] })
   script.elect(1)
   script.core(3).step({ kind: 'timeoutNow', from: 1, to: 3, term: 1 })
   script.tick(3, 40)
@@ -277,7 +277,7 @@ test('a learner never campaigns, not even when told to, but votes when asked', (
 })
 
 test('R5: a node that is not promotable never campaigns, and stops when it was about to', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.campaign(1)
   assert.equal(script.core(1).role, 'preCandidate')
   script.core(1).setPromotable(false)
@@ -288,7 +288,7 @@ test('R5: a node that is not promotable never campaigns, and stops when it was a
 })
 
 test('R4: with heartbeats withheld a leader looks dead, and another takes over', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.elect(1)
   script.core(1).setHeartbeatsWithheld(true)
   script.tick(1, 6)
@@ -303,7 +303,7 @@ test('R4: with heartbeats withheld a leader looks dead, and another takes over',
 })
 
 test('R4: heartbeats go on when the disk answers again in time', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.elect(1)
   script.core(1).setHeartbeatsWithheld(true)
   script.tick(1, 6)
@@ -314,7 +314,7 @@ test('R4: heartbeats go on when the disk answers again in time', () => {
 })
 
 test('an asymmetric partition does not stop the cluster', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.elect(1)
   for (let i = 0; i < 100; i++) {
     for (const id of [1, 2, 3]) script.tick(id)
@@ -330,7 +330,7 @@ test('an asymmetric partition does not stop the cluster', () => {
 })
 
 test('ticks ahead of the next that is due only count, on a leader, on followers and in elections', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.elect(1)
   const seen = new Set<number>()
   for (let step = 0; step < 400; step++) {
@@ -354,7 +354,7 @@ test('ticks ahead of the next that is due only count, on a leader, on followers 
 })
 
 test('each tick counts while a follower knows no leader, or has not heard it for half a timeout', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   assert.equal(script.core(2).ticksAhead, 1)
   script.elect(1)
   assert.equal(script.core(2).ticksAhead, 5)
@@ -369,7 +369,7 @@ test('each tick counts while a follower knows no leader, or has not heard it for
 })
 
 test('a leader looks ahead to its heartbeat, but not while it hands over', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.elect(1)
   script.tick(1, 2)
   script.stabilize()

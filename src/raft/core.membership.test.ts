@@ -1,20 +1,20 @@
 /** Scripted tests of membership changes and leadership transfer. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Script } from '../testing/core-sim/script.ts'
+import { ScriptedCluster } from '../testing/core-sim/scripted-cluster.ts'
 import { confOfVoters } from './membership.ts'
 import type { ConfChange, ConfChangeStep } from './types.ts'
 
 const change = (...steps: ConfChangeStep[]): ConfChange => ({ steps, members: [] })
 
-function led(options: { voters?: number[]; learners?: number[]; spares?: number[] } = {}): Script {
-  const script = new Script({ voters: [1, 2, 3], ...options })
+function led(options: { voters?: number[]; learners?: number[]; spares?: number[] } = {}): ScriptedCluster {
+  const script = new ScriptedCluster({ voters: [1, 2, 3], ...options })
   script.elect(1)
   return script
 }
 
 /** Heartbeats until everyone has caught up. */
-function settle(script: Script, leader = 1): void {
+function settle(script: ScriptedCluster, leader = 1): void {
   for (let i = 0; i < 8; i++) {
     script.tick(leader)
     script.stabilize()

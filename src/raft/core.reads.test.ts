@@ -1,14 +1,14 @@
 /** Scripted tests of linearizable reads with ReadIndex (R3). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Script } from '../testing/core-sim/script.ts'
+import { ScriptedCluster } from '../testing/core-sim/scripted-cluster.ts'
 import type { Heartbeat, Message } from './messages.ts'
 
 const heartbeats = (messages: readonly Message[]): Heartbeat[] =>
   messages.filter((message) => message.kind === 'heartbeat')
 
-function led(): Script {
-  const script = new Script({ voters: [1, 2, 3] })
+function led(): ScriptedCluster {
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.elect(1)
   return script
 }
@@ -113,7 +113,7 @@ test('while a round is on its way each tick counts: it lets the next one leave',
 })
 
 test('R3: a new leader reads nothing before its first commit', () => {
-  const script = new Script({ voters: [1, 2, 3] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.campaign(1)
   while (script.core(1).role !== 'leader') {
     for (const id of [1, 2, 3]) {
@@ -144,14 +144,14 @@ test('R3: a position is never reused, and what waits is reported lost when leade
 })
 
 test('R3: a single voter confirms at once, in the same Ready', () => {
-  const script = new Script({ voters: [1] })
+  const script = new ScriptedCluster({ voters: [1] })
   script.elect(1)
   const position = script.core(1).readIndex()
   assert.deepEqual(script.core(1).takeReady().reads, [{ position, index: 1 }])
 })
 
 test('R3: a learner is heard but does not count', () => {
-  const script = new Script({ voters: [1, 2, 3], learners: [4] })
+  const script = new ScriptedCluster({ voters: [1, 2, 3], learners: [4] })
   script.elect(1)
   script.core(1).readIndex()
   script.stabilize(1, 4)

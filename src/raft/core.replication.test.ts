@@ -3,15 +3,15 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
 import { EntryKind, encodeEntry } from '../protocol/entry.ts'
-import { Script } from '../testing/core-sim/script.ts'
+import { ScriptedCluster } from '../testing/core-sim/scripted-cluster.ts'
 import type { AppendEntries, Message } from './messages.ts'
 
 const appends = (messages: readonly Message[]): AppendEntries[] =>
   messages.filter((message) => message.kind === 'appendEntries')
 
 /** Three nodes. Node 1 is the leader, and nodes 2 and 3 are up to date. */
-function led(limits = {}): Script {
-  const script = new Script({ voters: [1, 2, 3], limits })
+function led(limits = {}): ScriptedCluster {
+  const script = new ScriptedCluster({ voters: [1, 2, 3], limits })
   script.elect(1)
   return script
 }
@@ -50,7 +50,7 @@ test('two followers commit without the leader, which applies only what is on its
 })
 
 test('a single voter commits only after its sync', () => {
-  const script = new Script({ voters: [1] })
+  const script = new ScriptedCluster({ voters: [1] })
   script.elect(1)
   script.propose(1, 'a')
   script.ready(1)
@@ -364,7 +364,7 @@ test('entries that are not in memory are sent when they were fetched', () => {
 })
 
 /** Node 3 is so far behind that it needs a snapshot. */
-function behind(): Script {
+function behind(): ScriptedCluster {
   const script = led()
   for (const payload of ['a', 'b', 'c']) {
     script.propose(1, payload)

@@ -20,7 +20,7 @@ import {
 import * as leader from './leader.ts'
 import { changeConf } from './membership.ts'
 import type { Message } from './messages.ts'
-import { ReadyMaker } from './ready.ts'
+import { ReadyBuilder } from './ready.ts'
 import { broadcastCommitIndex, broadcastHeartbeats, commitIsBehind, sendDueAppends } from './replication.ts'
 import { type CoreOptions, CoreState } from './state.ts'
 import { type CoreStatus, coreStatus } from './status.ts'
@@ -39,12 +39,12 @@ import {
 
 export class RaftCore {
   readonly #state: CoreState
-  readonly #ready: ReadyMaker
+  readonly #ready: ReadyBuilder
 
   constructor(options: CoreOptions) {
     const state = new CoreState(options)
     this.#state = state
-    this.#ready = new ReadyMaker(state, options.hardState)
+    this.#ready = new ReadyBuilder(state, options.hardState)
     becomeFollower(state, options.hardState.term, NO_PEER)
   }
 
@@ -128,13 +128,13 @@ export class RaftCore {
     const state = this.#state
     assert(message.to === state.peerId, () => `Message for ${message.to} came to ${state.peerId}`)
     state.trace?.({ kind: 'received', message })
-    if (message.term > state.term && !this.#meetHigherTerm(message)) return
+    if (message.term > state.term && !this.#handleHigherTerm(message)) return
     if (message.term < state.term) this.#answerLowerTerm(message)
     else this.#stepInTerm(message)
   }
 
   /** False when the message is to be ignored. */
-  #meetHigherTerm(message: Message): boolean {
+  #handleHigherTerm(message: Message): boolean {
     const state = this.#state
     const { kind } = message
     if (kind === 'requestVote' || kind === 'requestPreVote') {
@@ -247,7 +247,7 @@ export class RaftCore {
     const state = this.#state
     state.tracker.setConf(conf, state.log.lastIndex)
     state.trace?.({ kind: 'conf', conf })
-    if (state.isLeader) leader.leadUnderConf(state, conf)
+    if (state.isLeader) leader.applyConfAsLeader(state, conf)
     else this.#stopCampaignUnless(state.tracker.selfIsVoter)
   }
 

@@ -110,13 +110,14 @@ export function deposeStaleLeader(state: CoreState, leader: PeerId): void {
 }
 
 /** A node votes once per term, and for no new candidate once the term's leader is known. */
-function isFreeFor(state: CoreState, candidate: PeerId): boolean {
+function canVoteFor(state: CoreState, candidate: PeerId): boolean {
   return state.votedFor === candidate || (state.votedFor === NO_PEER && state.leader === NO_PEER)
 }
 
 /** Raft 5.2, 5.4.1. Every node that is asked votes, even a learner, which may have been promoted without knowing. */
 export function answerVote(state: CoreState, message: RequestVote): void {
-  const reject = !isFreeFor(state, message.from) || !state.log.isUpToDate(message.lastIndex, message.lastTerm)
+  const reject =
+    !canVoteFor(state, message.from) || !state.log.isUpToDate(message.lastIndex, message.lastTerm)
   if (!reject) {
     state.votedFor = message.from
     waitForElection(state)
@@ -135,7 +136,7 @@ export function answerVote(state: CoreState, message: RequestVote): void {
  * the message delay exceeds the difference between their random timeouts. A node that is not campaigning gives the
  * other an election timeout to win; of two pre-candidates, the one with the lower id gives up.
  */
-function makeWay(state: CoreState, other: PeerId): void {
+function yieldToCandidate(state: CoreState, other: PeerId): void {
   if (state.role === 'preCandidate' && other > state.peerId) becomeFollower(state, state.term, NO_PEER)
   else if (state.role === 'follower' && state.leader === NO_PEER) waitForElection(state)
 }
@@ -145,9 +146,10 @@ function makeWay(state: CoreState, other: PeerId): void {
  * catches up. A request from an older term is rejected rather than ignored, or both sides could wait for each other.
  */
 export function answerPreVote(state: CoreState, message: RequestPreVote): void {
-  const mayVote = message.term > state.term || (message.term === state.term && isFreeFor(state, message.from))
+  const mayVote =
+    message.term > state.term || (message.term === state.term && canVoteFor(state, message.from))
   const reject = !mayVote || !state.log.isUpToDate(message.lastIndex, message.lastTerm)
-  if (!reject) makeWay(state, message.from)
+  if (!reject) yieldToCandidate(state, message.from)
   state.outbox.sendWhenDurable({
     kind: 'preVoteResponse',
     from: state.peerId,

@@ -224,18 +224,18 @@ export function transferLeadership(state: CoreState, target: PeerId): 'ok' | 'no
  */
 function handOver(state: CoreState): void {
   const { tracker, log } = state
-  const heirs = tracker.others.filter((progress) => progress.match === log.lastIndex)
-  const heir = heirs.find((progress) => isVoter(tracker.conf, progress.peer) && progress.recentActive)
-  if (heir === undefined) {
+  const upToDate = tracker.others.filter((progress) => progress.match === log.lastIndex)
+  const successor = upToDate.find((progress) => isVoter(tracker.conf, progress.peer) && progress.recentActive)
+  if (successor === undefined) {
     broadcastCommitIndex(state)
     return
   }
-  state.transferTarget = heir.peer
+  state.transferTarget = successor.peer
   sendTimeoutNow(state)
 }
 
 /** Called on the leader after a configuration was applied. */
-export function leadUnderConf(state: CoreState, conf: ConfState): void {
+export function applyConfAsLeader(state: CoreState, conf: ConfState): void {
   if (!isVoter(conf, state.peerId)) {
     handOver(state)
     becomeFollower(state, state.term, NO_PEER)

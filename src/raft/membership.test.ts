@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { changeConf, confFlaw, confOfVoters, EMPTY_CONF, isJoint, isVoter } from './membership.ts'
+import { changeConf, confError, confOfVoters, EMPTY_CONF, isJoint, isVoter } from './membership.ts'
 import type { ConfChange, ConfChangeStep, ConfState } from './types.ts'
 
 fc.configureGlobal({ seed: 20_268 })
@@ -99,7 +99,7 @@ test('configurations stay valid, and every quorum meets every quorum of the next
       for (const steps of changes) {
         const next = changeConf(conf, { steps, members: [] })
         if (typeof next === 'string') continue
-        assert.equal(confFlaw(next), null)
+        assert.equal(confError(next), null)
         for (const a of quorums(conf)) {
           for (const b of quorums(next)) assert.ok(a.some((peer) => b.includes(peer)))
         }

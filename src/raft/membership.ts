@@ -98,12 +98,12 @@ class Draft {
 
 /** Asserts the invariants of a configuration. Called on results and on input. */
 export function assertConf(conf: ConfState): void {
-  const flaw = confFlaw(conf)
-  assert(flaw === null, () => `Configuration is not valid: ${flaw}`)
+  const problem = confError(conf)
+  assert(problem === null, () => `Configuration is not valid: ${problem}`)
 }
 
 /** What is wrong with `conf`, or null. */
-export function confFlaw(conf: ConfState): string | null {
+export function confError(conf: ConfState): string | null {
   for (const peer of conf.learners) if (isVoter(conf, peer)) return `${peer} is both a voter and a learner`
   for (const peer of conf.learnersNext) {
     if (!conf.votersOutgoing.includes(peer)) return `${peer} is a next learner but no outgoing voter`

@@ -28,14 +28,14 @@ import { must, unreachable } from '../lib/assert.ts'
 import { readU32, readU64, writeU32, writeU64 } from '../lib/bytes.ts'
 import { decodeEntry, ENTRY_HEADER_SIZE, type Entry, entryGroup } from '../protocol/entry.ts'
 import { confStateSize, decodeConfState, encodeConfState } from './conf-change.ts'
-import { confFlaw } from './membership.ts'
+import { confError } from './membership.ts'
 import type { AppendEntries, InstallSnapshot, Message } from './messages.ts'
 
 const VERSION = 1
 const HEADER_SIZE = 32
 const REJECT = 1
 const TRANSFER = 2
-const NEWS = 4
+const COMMIT_ONLY = 4
 
 const KINDS = [
   'requestPreVote',
@@ -80,7 +80,7 @@ export function encodeMessage(message: Message): Buffer[] {
 
 function flagsOf(message: Message): number {
   if ('reject' in message) return message.reject ? REJECT : 0
-  if (message.kind === 'heartbeat') return message.isNews ? NEWS : 0
+  if (message.kind === 'heartbeat') return message.isNews ? COMMIT_ONLY : 0
   return message.kind === 'requestVote' && message.transfer ? TRANSFER : 0
 }
 
@@ -157,7 +157,7 @@ function decodePlain(bytes: Buffer, kind: PlainKind): Message {
       return { kind, from, to, term, index, reject, hintIndex, hintTerm, space }
     }
     case 'heartbeat': {
-      const isNews = ((bytes[2] as number) & NEWS) !== 0
+      const isNews = ((bytes[2] as number) & COMMIT_ONLY) !== 0
       return { kind, from, to, term, commitIndex: field(0), position: field(1), isNews }
     }
     case 'heartbeatResponse':
@@ -175,7 +175,7 @@ function decodeSnapshot(bytes: Buffer): InstallSnapshot | null {
   if (size < 0 || bytes[at] !== 1) return null
   for (let peer = at + 10; peer < at + size; peer += 8) if (!isSafeU64(bytes, peer)) return null
   const confState = decodeConfState(bytes, at)
-  if (confFlaw(confState) !== null) return null
+  if (confError(confState) !== null) return null
   const meta = { index: readU64(bytes, HEADER_SIZE), term: readU64(bytes, HEADER_SIZE + 8), confState }
   return { kind: 'installSnapshot', ...envelope(bytes), meta }
 }

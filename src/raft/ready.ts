@@ -7,7 +7,7 @@ import type { Message } from './messages.ts'
 import type { CoreState } from './state.ts'
 import type { HardState, Index, Ready } from './types.ts'
 
-export class ReadyMaker {
+export class ReadyBuilder {
   readonly #state: CoreState
   /** The hard state last handed out, and the commit index last handed out with mustSync. */
   #given: HardState

@@ -116,7 +116,7 @@ export function broadcastHeartbeats(state: CoreState, onTick: boolean): void {
   }
 }
 
-function sendHeartbeat(state: CoreState, progress: Progress, isNews: boolean): void {
+function sendHeartbeat(state: CoreState, progress: Progress, isCommitOnly: boolean): void {
   if (!maySendTo(state, progress)) return
   const commitIndex = Math.min(progress.match, state.log.commitIndex)
   state.outbox.send({
@@ -126,7 +126,7 @@ function sendHeartbeat(state: CoreState, progress: Progress, isNews: boolean): v
     term: state.term,
     commitIndex,
     position: state.reads.position,
-    isNews,
+    isNews: isCommitOnly,
   })
   noteCommitSent(progress, commitIndex)
 }

@@ -8,12 +8,12 @@ import type { PeerId } from '../protocol/members.ts'
 import { Outbox } from './outbox.ts'
 import { Persistence } from './persistence.ts'
 import { RaftLog } from './raft-log.ts'
-import { ReadRounds } from './read-rounds.ts'
+import { ReadIndexRounds } from './read-index.ts'
 import type { Trace } from './trace.ts'
-import { Tracker } from './tracker.ts'
+import { ProgressTracker } from './tracker.ts'
 import type { SnapshotMeta, Term } from './types.ts'
 import { type ConfState, type HardState, type Index, type LogReader, NO_PEER, type Role } from './types.ts'
-import { Uncommitted } from './uncommitted.ts'
+import { UncommittedBytes } from './uncommitted.ts'
 
 export interface CoreLimits {
   /** The most appendEntries in flight to one follower. */
@@ -56,11 +56,11 @@ export class CoreState {
   readonly trace: Trace | null
 
   readonly log: RaftLog
-  readonly tracker: Tracker
+  readonly tracker: ProgressTracker
   readonly outbox = new Outbox()
   readonly persistence = new Persistence()
-  readonly reads: ReadRounds
-  readonly uncommitted: Uncommitted
+  readonly reads: ReadIndexRounds
+  readonly uncommitted: UncommittedBytes
   readonly votes = new Map<PeerId, boolean>()
   readonly voteOf = (peer: PeerId): boolean | null => this.votes.get(peer) ?? null
   readonly readVoteOf = (peer: PeerId): boolean | null =>
@@ -112,9 +112,9 @@ export class CoreState {
     this.trace = options.trace ?? null
     this.term = options.hardState.term
     this.votedFor = options.hardState.votedFor
-    this.reads = new ReadRounds(this.limits.pendingReads)
-    this.uncommitted = new Uncommitted(this.limits.uncommittedBytes)
-    this.tracker = new Tracker(options.peerId, options.confState, this.limits)
+    this.reads = new ReadIndexRounds(this.limits.pendingReads)
+    this.uncommitted = new UncommittedBytes(this.limits.uncommittedBytes)
+    this.tracker = new ProgressTracker(options.peerId, options.confState, this.limits)
     this.log = new RaftLog(
       options.log,
       { commitIndex: options.hardState.commitIndex, appliedIndex: options.appliedIndex },

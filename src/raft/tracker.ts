@@ -8,7 +8,7 @@ import { Progress, type WindowLimits } from './progress.ts'
 import { jointIndex, jointVote, type VoteResult } from './quorum.ts'
 import type { ConfState, Index } from './types.ts'
 
-export class Tracker {
+export class ProgressTracker {
   readonly #self: PeerId
   readonly #limits: WindowLimits
   #conf: ConfState

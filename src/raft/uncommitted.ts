@@ -4,7 +4,7 @@
  */
 import type { Index } from './types.ts'
 
-export class Uncommitted {
+export class UncommittedBytes {
   readonly #limit: number
   #indexes: number[] = []
   #sizes: number[] = []

@@ -1,24 +1,24 @@
 /** Saves and loads the applied state that a manifest holds besides its SSTables. meta.ts has the encoding. */
 import type { Engine } from '../engine/types.ts'
 import type { SnapshotMeta } from '../raft/types.ts'
-import type { Store } from '../storage/store/types.ts'
+import type { Store } from '../storage/lsm/types.ts'
 import { decodeMeta, encodeMeta } from './durable/meta.ts'
 import type { Configuration } from './members/configuration.ts'
 
-export interface AppliedState {
+export interface ReplicaState {
   readonly store: Store
   readonly engine: Engine
   readonly configuration: Configuration
 }
 
 /** The metadata to store with a sealed memtable, as of the last applied entry. */
-export function saveAppliedState({ engine, configuration }: Omit<AppliedState, 'store'>): Buffer {
+export function saveAppliedState({ engine, configuration }: Omit<ReplicaState, 'store'>): Buffer {
   const { confState, members, removed, former } = configuration
   return encodeMeta({ confState, members, removed, former, engine: engine.save() })
 }
 
 /** Loads the metadata of the store's manifest, if there is one. */
-export function loadAppliedState({ store, engine, configuration }: AppliedState): void {
+export function loadAppliedState({ store, engine, configuration }: ReplicaState): void {
   if (store.manifestIndex === 0) return
   const meta = decodeMeta(store.manifestMeta)
   engine.load(meta.engine)

@@ -16,8 +16,8 @@ import { type DecodedCommand, decodeCommand, skipCommand } from '../protocol/com
 import { type Entry, EntryKind, entryPayload } from '../protocol/entry.ts'
 import { decodeStamp, type RunHeader } from '../protocol/runs.ts'
 import { decodeTick } from '../protocol/tick.ts'
-import type { LogGroup } from '../storage/log/types.ts'
-import { MISS, type Pin, type Store } from '../storage/store/types.ts'
+import { MISS, type Pin, type Store } from '../storage/lsm/types.ts'
+import type { LogGroup } from '../storage/wal/types.ts'
 import type { ApplyTrace, LogPosition } from './apply-trace.ts'
 import type { PendingRead } from './clients/pending.ts'
 import { CommandCursor } from './command-cursor.ts'
@@ -313,11 +313,11 @@ export class Applier {
         this.#pin = pin
       })
     }
-    store.fetch(this.#keysAhead(), engine.missedRanges, fetched, engine.missedPlan)
+    store.fetch(this.#prefetchKeys(), engine.missedRanges, fetched, engine.missedPlan)
   }
 
   /** The keys that the command missed and those that the rest of its run declares, so that one fetch gets all. */
-  #keysAhead(): ByteString[] {
+  #prefetchKeys(): ByteString[] {
     const { engine } = this.#options
     const keys = [...engine.missedKeys]
     const cursor = must(this.#cursor, 'command that missed')

@@ -56,6 +56,6 @@ for (const [way, trailingLogBytes] of Object.entries({ 'the log': 2 ** 26, 'a sn
     cluster.pass(8_000)
     assert.match(node.status().reasons.join(), /lacks \d+ committed entries and is \d+ s behind/)
     cluster.until('it is ready', () => node.status().ready)
-    assert.equal(node.group.replica?.intake.receiver.received, way === 'the log' ? 0 : 1)
+    assert.equal(node.group.replica?.installer.receiver.received, way === 'the log' ? 0 : 1)
   })
 }

@@ -29,7 +29,7 @@ export class ClusterEntries {
 
   /** Runs before the entry counts as applied. */
   apply(entry: Entry): void {
-    if (entry.kind === EntryKind.level) return this.keepLevel()
+    if (entry.kind === EntryKind.level) return this.persistLevel()
     if (entry.kind === EntryKind.session) return this.#openSession(entry)
     assert(
       entry.kind === EntryKind.config,
@@ -39,7 +39,7 @@ export class ClusterEntries {
   }
 
   /** R7: writes the cluster version to the log's header too, so that an older binary does not even read the log. */
-  keepLevel(): void {
+  persistLevel(): void {
     const { engine, log, logger } = this.#options
     if (engine.engineLevel <= log.engineLevel) return
     logger.info('The engine level of the cluster is raised', { engineLevel: engine.engineLevel })

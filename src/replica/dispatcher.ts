@@ -9,7 +9,7 @@ import { levelOf } from '../engine/commands/command-level.ts'
 import { assert } from '../lib/assert.ts'
 import type { Command } from '../protocol/commands.ts'
 import { errorCodeReply } from '../protocol/reply.ts'
-import { encodeWrite, tellingChanges } from './authorization-stamps.ts'
+import { encodeWrite, reportingAccountChange } from './authorization-stamps.ts'
 import {
   beginRead,
   type OrderedSession,
@@ -38,7 +38,7 @@ export class Dispatcher {
   execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
     const deadlineMs = this.#deadline(options.deadlineMs)
     const session = options.session as OrderedSession
-    if (this.#isAhead(command)) return done({ reply: errorCodeReply('UPGRADING'), error: 'UPGRADING' })
+    if (this.#isTooNew(command)) return done({ reply: errorCodeReply('UPGRADING'), error: 'UPGRADING' })
     if (this.#replica.applier.isStuck && options.consistency !== 'stale') return this.#refuseAsStuck(done)
     if (command.spec.kind === 'read') return this.#read(command, session, options, deadlineMs, done)
     const refusal = refusalForSpace(command, this.#supervisor.space.state, this.#options.engine.growthRefused)
@@ -55,7 +55,7 @@ export class Dispatcher {
       encoded: encodeWrite(command, options, this.#options.engine.engineLevel),
       deadlineMs,
       awaitsOutcome: options.awaitsOutcome === true,
-      done: tellingChanges(options.principal, done),
+      done: reportingAccountChange(options.principal, done),
       sequence: 0,
       readsBefore: session.reads.length === 0 ? null : session.reads.slice(),
       readsAfter: null,
@@ -81,8 +81,8 @@ export class Dispatcher {
     const rules = rulesOf(principal)
     const read = beginRead({ session, command, consistency, rules, deadlineMs, done })
     if (consistency === 'stale') return this.#readStale(read, options.minRevision ?? 0)
-    if (consistency === 'leader' && this.#replica.leading) return this.#readHere(read)
-    this.#replica.readsAhead.onRead(command)
+    if (consistency === 'leader' && this.#replica.leading) return this.#readOnLeader(read)
+    this.#replica.prefetcher.onRead(command)
     this.#replica.clients.gate.submit(read)
     this.#supervisor.wake()
   }
@@ -99,13 +99,13 @@ export class Dispatcher {
   }
 
   /** Reads the leader's applied state without ReadIndex, after the earlier writes of the same connection. */
-  #readHere(read: PendingRead): void {
+  #readOnLeader(read: PendingRead): void {
     read.nowMs = this.#replica.time.nowMs()
     if (!waitsForWrite(read)) this.#replica.clients.runner.serve(read)
   }
 
   #submitWrite(write: PendingWrite): void {
-    this.#replica.clients.origin.submit(write)
+    this.#replica.clients.forwarder.submit(write)
     this.#supervisor.wake()
   }
 
@@ -115,7 +115,7 @@ export class Dispatcher {
   }
 
   /** R7: some member might not know the command. Once the cluster is at this binary's version, all do. */
-  #isAhead(command: Command): boolean {
+  #isTooNew(command: Command): boolean {
     const { engine, engineLevelMax } = this.#options
     return engine.engineLevel < engineLevelMax && levelOf(command) > engine.engineLevel
   }

@@ -44,16 +44,16 @@ export class EffectsHub {
 
   #setListeners(listeners: readonly EffectsListener[]): void {
     this.#listeners = listeners
-    this.#engine.onEffects(listeners.length === 0 ? null : this.#tell)
+    this.#engine.onEffects(listeners.length === 0 ? null : this.#publish)
     const isMonitored = listeners.some(({ scriptCalled }) => scriptCalled !== undefined)
-    this.#engine.onScriptCalls(isMonitored ? this.#tellCall : null)
+    this.#engine.onScriptCalls(isMonitored ? this.#publishScriptCall : null)
   }
 
-  readonly #tell = (effects: Effects): void => {
+  readonly #publish = (effects: Effects): void => {
     for (const listener of this.#listeners) listener.effects(effects, this.#author)
   }
 
-  readonly #tellCall = (database: number, words: readonly Buffer[]): void => {
+  readonly #publishScriptCall = (database: number, words: readonly Buffer[]): void => {
     for (const listener of this.#listeners) listener.scriptCalled?.(database, words)
   }
 }

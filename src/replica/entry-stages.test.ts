@@ -13,8 +13,8 @@ describe('the stages of entries', () => {
     stages.onReply()
     stages.onApplied(1, 1_040)
     stages.onApplied(2, 1_040)
-    stages.onTurn(1_041)
-    stages.onTurn(2_000)
+    stages.onIteration(1_041)
+    stages.onIteration(2_000)
     const figures = (['synced', 'committed', 'applied', 'replied'] as const).map((name) => [
       stages[name].count,
       Math.round(stages[name].sum * 1000),

@@ -71,7 +71,7 @@ export class EntryStages {
   }
 
   /** An event-loop iteration begins, so the replies of the previous one have been written to their sockets. */
-  onTurn(nowMs: number): void {
+  onIteration(nowMs: number): void {
     for (let i = 0; i < this.#unrepliedCount; i++) {
       this.replied.record((nowMs - (this.#unreplied[i] as number)) / 1000)
     }

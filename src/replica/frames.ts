@@ -42,13 +42,13 @@ export function decodeRefuse(payload: Buffer): ForwardHeader & { reason: RefuseR
   return { ...decodeForwardHeader(payload), reason: REASONS[payload[12] as number] ?? 'gap' }
 }
 
-export interface ReadRequest {
+export interface ReadIndexRequest {
   readonly request: number
   /** When above 0: a tick entry with at least this stamp is wanted too (R12). */
   readonly tickMs: number
 }
 
-export function encodeReadRequest(request: ReadRequest): Buffer {
+export function encodeReadIndexRequest(request: ReadIndexRequest): Buffer {
   const out = Buffer.allocUnsafe(13)
   writeU32(out, 0, request.request)
   out[4] = request.tickMs > 0 ? 1 : 0
@@ -56,17 +56,17 @@ export function encodeReadRequest(request: ReadRequest): Buffer {
   return out
 }
 
-export function decodeReadRequest(payload: Buffer): ReadRequest {
+export function decodeReadIndexRequest(payload: Buffer): ReadIndexRequest {
   return { request: readU32(payload, 0), tickMs: payload[4] === 1 ? readU64(payload, 5) : 0 }
 }
 
-export interface ReadResponse {
+export interface ReadIndexResponse {
   readonly request: number
   readonly index: number
   readonly stampMs: number
 }
 
-export function encodeReadResponse(response: ReadResponse): Buffer {
+export function encodeReadIndexResponse(response: ReadIndexResponse): Buffer {
   const out = Buffer.allocUnsafe(20)
   writeU32(out, 0, response.request)
   writeU64(out, 4, response.index)
@@ -74,6 +74,6 @@ export function encodeReadResponse(response: ReadResponse): Buffer {
   return out
 }
 
-export function decodeReadResponse(payload: Buffer): ReadResponse {
+export function decodeReadIndexResponse(payload: Buffer): ReadIndexResponse {
   return { request: readU32(payload, 0), index: readU64(payload, 4), stampMs: readU64(payload, 12) }
 }

@@ -27,7 +27,7 @@ test('a listing waits while its snapshot could evict another one, and is refused
   t.mock.getter(store, 'hasPinRoom', () => cluster.world.nowMs >= roomAtMs)
   const list = () =>
     cluster.ask<string>(follower, (node, answer) =>
-      node.openSnapshot({ ...node.group.ownReadOptions('linearizable'), database: 0 }, (listing, error) => {
+      node.openListing({ ...node.group.ownReadOptions('linearizable'), database: 0 }, (listing, error) => {
         listing?.release()
         answer(error ?? 'opened')
       }),

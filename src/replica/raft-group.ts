@@ -10,8 +10,8 @@ import type {
   ExecuteDone,
   ExecuteOptions,
   GroupMetrics,
+  NodePosition,
   NodeStatus,
-  Position,
   Session,
 } from '../api/execute.ts'
 import { ROOT } from '../api/execute.ts'
@@ -35,7 +35,7 @@ import type { ErrorCode } from '../protocol/errors.ts'
 import { limits } from '../protocol/limits.ts'
 import type { PeerId } from '../protocol/members.ts'
 import type { Callback } from '../storage/disk.ts'
-import type { PinnedState } from '../storage/store/types.ts'
+import type { PinnedState } from '../storage/lsm/types.ts'
 import { FrameType, type Lane, type PeerInfo } from '../transport/types.ts'
 import { EarlyCommands } from './clients/early-commands.ts'
 import { newSession, type OrderedSession } from './clients/pending.ts'
@@ -43,11 +43,11 @@ import { Dispatcher } from './dispatcher.ts'
 import { decodeMeta } from './durable/meta.ts'
 import { EffectsHub } from './effects-hub.ts'
 import { LeaderJobRunner } from './leader/job-runner.ts'
-import { AdminDesk } from './members/admin-service.ts'
-import { refusalOf } from './members/admission.ts'
+import { AdminService } from './members/admin-service.ts'
+import { peerRefusal } from './members/admission.ts'
 import type { Replica } from './replica.ts'
 import type { GroupOptions, GroupStart } from './replica-options.ts'
-import { formingStatus, type NodeIdentity, nodeStatus, positionOf } from './status.ts'
+import { bootstrappingStatus, type NodeIdentity, nodeStatus, positionOf } from './status.ts'
 import { Supervisor } from './supervisor.ts'
 
 /** How long a checkpoint waits for its flush before the disk counts as stuck. */
@@ -62,7 +62,7 @@ export class RaftGroup implements Group {
   readonly #options: GroupOptions
   readonly #effects: EffectsHub
   readonly #early: EarlyCommands
-  readonly #admin: AdminDesk
+  readonly #admin: AdminService
   readonly #jobs = new LeaderJobRunner(this)
   /** Both are null until start(). */
   #supervisor: Supervisor | null = null
@@ -78,7 +78,7 @@ export class RaftGroup implements Group {
     this.#options = options
     this.#effects = new EffectsHub(engine)
     this.#early = new EarlyCommands(clock, timing.holdMs, whyNotReady)
-    this.#admin = new AdminDesk({
+    this.#admin = new AdminService({
       clock,
       self: self.peerId,
       leader: () => this.cluster.leader,
@@ -212,7 +212,7 @@ export class RaftGroup implements Group {
         ...start,
         effects: this.#effects,
         submit: (command, done) => this.submit(command, done),
-        tellLeader: (move, done) => this.#admin.request(move, done),
+        reportMove: (move, done) => this.#admin.request(move, done),
         onTick: (nowMs) => {
           this.#jobs.tick(nowMs)
           start.onTick(nowMs)
@@ -272,7 +272,7 @@ export class RaftGroup implements Group {
   /** Why a connection from this peer is refused, or null. */
   admit(peer: PeerInfo): string | null {
     const { replica } = this
-    return replica === null ? null : refusalOf(peer, replica.configuration, this.state.engineLevel)
+    return replica === null ? null : peerRefusal(peer, replica.configuration, this.state.engineLevel)
   }
 
   admin(request: AdminRequest, done: (error: string | null) => void): void {
@@ -301,7 +301,7 @@ export class RaftGroup implements Group {
 
   /** `waitingFor` says what bootstrap still needs. */
   status(identity: NodeIdentity, waitingFor: () => readonly string[]): NodeStatus {
-    if (this.#supervisor === null) return formingStatus(identity, waitingFor())
+    if (this.#supervisor === null) return bootstrappingStatus(identity, waitingFor())
     const { replica, space, leaving } = this.#supervisor
     const { group, engine, log, store, damage, transport, timing, clock } = this.#options
     const nowMs = clock.monotonicMs()
@@ -321,7 +321,7 @@ export class RaftGroup implements Group {
     })
   }
 
-  position(): Position {
+  position(): NodePosition {
     return positionOf(this.#options.self.name, this.#options.engine, this.replica)
   }
 

@@ -5,14 +5,14 @@ import type { Logger } from '../lib/logger.ts'
 import type { Random } from '../lib/random.ts'
 import type { Member, PeerId } from '../protocol/members.ts'
 import type { CoreLimits } from '../raft/state.ts'
-import type { DamageRegister } from '../storage/damage.ts'
+import type { DamageRegistry } from '../storage/damage.ts'
 import type { Disk } from '../storage/disk.ts'
-import type { Log } from '../storage/log/types.ts'
-import type { Store } from '../storage/store/types.ts'
+import type { Store } from '../storage/lsm/types.ts'
+import type { Log } from '../storage/wal/types.ts'
 import type { DialledPeer, Transport } from '../transport/types.ts'
 import type { ApplyTrace } from './apply-trace.ts'
 import type { EffectsHub } from './effects-hub.ts'
-import type { WhereaboutsOptions } from './members/address-book.ts'
+import type { AddressBookOptions } from './members/address-book.ts'
 import type { Timing } from './timing.ts'
 
 /** What is known from the start of the process. */
@@ -29,7 +29,7 @@ export interface GroupOptions {
   readonly log: Log
   readonly store: Store
   readonly trace: ApplyTrace
-  readonly damage: DamageRegister
+  readonly damage: DamageRegistry
   readonly engine: Engine
   readonly timing: Timing
   readonly coreLimits: Partial<CoreLimits>
@@ -47,7 +47,7 @@ export interface GroupOptions {
 }
 
 /** What is known once the cluster is bootstrapped. */
-export interface GroupStart extends Pick<WhereaboutsOptions, 'listed' | 'movedRemedy'> {
+export interface GroupStart extends Pick<AddressBookOptions, 'listed' | 'movedRemedy'> {
   readonly clusterId: string
   /** R8: the voters of the configuration at index 0. */
   readonly initialMembers: readonly Member[]

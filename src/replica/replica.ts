@@ -23,14 +23,14 @@ import { ClientSide, type LeaderLink } from './clients/client-side.ts'
 import { ClusterEntries } from './cluster-entries.ts'
 import { LogRetention } from './durable/log-retention.ts'
 import { Persister } from './durable/persister.ts'
-import { SnapshotIntake } from './durable/snapshot-intake.ts'
+import { SnapshotInstaller } from './durable/snapshot-installer.ts'
 import { ElectionLog } from './election-log.ts'
 import { EntryStages } from './entry-stages.ts'
 import { Reachability } from './guards/reachability.ts'
 import { levelOf } from './leader/cluster-version.ts'
-import { LeaderSide, type OriginLink } from './leader/leader-side.ts'
+import { type GatewayLink, LeaderSide } from './leader/leader-side.ts'
 import { Configuration } from './members/configuration.ts'
-import { ReadsAhead } from './reads-ahead.ts'
+import { RecordPrefetcher } from './prefetcher.ts'
 import type { ReplicaOptions } from './replica-options.ts'
 import { LogTime } from './time/log-time.ts'
 import { SlicedQueue } from './time-slice.ts'
@@ -45,7 +45,7 @@ export class Replica {
   readonly stages = new EntryStages()
   readonly #wire: Wire
   readonly #persister: Persister
-  readonly readsAhead: ReadsAhead
+  readonly prefetcher: RecordPrefetcher
   readonly time: LogTime
   readonly clients: ClientSide
   readonly leaderSide: LeaderSide
@@ -53,7 +53,7 @@ export class Replica {
   readonly #entries: ClusterEntries
   readonly applier: Applier
   readonly lag: ApplyLag
-  readonly intake: SnapshotIntake
+  readonly installer: SnapshotInstaller
   readonly #options: ReplicaOptions
   #scheduled = false
   #stopped = false
@@ -83,7 +83,7 @@ export class Replica {
     const handlers = this.#wireHandlers()
     this.#wire = new Wire({ group, self: self.peerId, transport, logger, handlers })
     this.#persister = new Persister(log.group(group), (number, lastIndex) => this.#durable(number, lastIndex))
-    this.readsAhead = new ReadsAhead(engine, store)
+    this.prefetcher = new RecordPrefetcher(engine, store)
     this.time = this.#makeTime()
     this.clients = this.#makeClientSide()
     this.leaderSide = this.#makeLeaderSide()
@@ -94,14 +94,14 @@ export class Replica {
       { core: this.core, applier: this.applier, stalledMs: timing.holdMs },
       clock.monotonicMs(),
     )
-    this.intake = this.#makeIntake()
+    this.installer = this.#makeInstaller()
     this.#connectStorage()
-    this.#entries.keepLevel()
+    this.#entries.persistLevel()
   }
 
   /** True when this node leads and has applied the first entry of its term. */
   get leading(): boolean {
-    return this.leaderSide.reign.leading
+    return this.leaderSide.leaderState.leading
   }
 
   /** Schedules a drain at the end of this event-loop iteration. */
@@ -124,7 +124,7 @@ export class Replica {
   }
 
   get #maySeal(): boolean {
-    return this.applier.atBoundary && !this.intake.isInstalling
+    return this.applier.atBoundary && !this.installer.isInstalling
   }
 
   /** Ticks the core `ticks` times, then the parts and `others`, and drains within this call. */
@@ -137,15 +137,15 @@ export class Replica {
     this.lag.tick(nowMs)
     this.clients.tick(nowMs, this.lag.graceMs(nowMs))
     this.leaderSide.sender.tick(nowMs)
-    this.leaderSide.levels.tick(nowMs)
-    this.intake.receiver.tick(nowMs, this.applier.index)
+    this.leaderSide.upgrader.tick(nowMs)
+    this.installer.receiver.tick(nowMs, this.applier.index)
     others()
     this.#drain()
   }
 
   stop(): void {
     this.#stopped = true
-    this.leaderSide.commitNews.stop()
+    this.leaderSide.commitNotifier.stop()
     this.#waitTimer?.cancel()
     this.applier.stop()
     this.clients.stop()
@@ -177,16 +177,16 @@ export class Replica {
     this.#scheduled = false
     if (this.#stopped) return
     const nowMs = this.#options.clock.monotonicMs()
-    this.stages.onTurn(nowMs)
+    this.stages.onIteration(nowMs)
     this.#wait(this.clients.flush(nowMs), nowMs)
     this.#wait(this.leaderSide.cut(nowMs), nowMs)
     this.#pump(nowMs)
-    this.leaderSide.commitNews.tellWaiting()
-    this.leaderSide.commitNews.beforeApplying(!this.leading, nowMs)
+    this.leaderSide.commitNotifier.notifyWaiting()
+    this.leaderSide.commitNotifier.beforeApplying(!this.leading, nowMs)
     this.#options.transport.flush()
     this.#options.log.flush()
     this.applier.advance(this.#applyTo)
-    this.leaderSide.commitNews.consider()
+    this.leaderSide.commitNotifier.notifyIfDue()
     // An applied configuration change may have ended this node's leadership.
     this.#noteRole()
   }
@@ -216,13 +216,13 @@ export class Replica {
       this.#noteRole()
       for (const message of ready.messages) this.#sendMessage(message)
       this.#persister.take(ready)
-      this.readsAhead.onEntries(ready.entries)
+      this.prefetcher.onEntries(ready.entries)
       const [first] = ready.entries
       if (first !== undefined) this.stages.onAppended(first.index, ready.entries.at(-1)?.index ?? 0, nowMs)
       this.stages.onCommitted(this.core.commitIndex, nowMs)
-      for (const read of ready.reads) this.leaderSide.rounds.confirmed(read)
+      for (const read of ready.reads) this.leaderSide.readIndex.confirmed(read)
       const offer = ready.installSnapshot
-      if (offer !== null) this.intake.receiver.start(offer.from, offer.meta.index, nowMs)
+      if (offer !== null) this.installer.receiver.start(offer.from, offer.meta.index, nowMs)
       this.#applyTo = ready.applyTo
     }
     this.#isPumping = false
@@ -243,13 +243,13 @@ export class Replica {
       !leads || core.leader === this.#options.self.peerId,
       () => `This node leads, and names ${core.leader} as the leader`,
     )
-    const sameReign = leads && this.#role === 'leader' && core.term === this.#term
+    const sameLeadership = leads && this.#role === 'leader' && core.term === this.#term
     const leaderChanged = core.leader !== this.#leader || core.term !== this.#term
     this.elections.note(core)
     this.#role = core.role
     this.#leader = core.leader
     this.#term = core.term
-    if (!sameReign) this.leaderSide.restart(leads ? core.lastIndex : 0, this.applier.index)
+    if (!sameLeadership) this.leaderSide.restart(leads ? core.lastIndex : 0, this.applier.index)
     if (leaderChanged) this.clients.setLeader(core.leader)
     this.#options.onChange()
     this.schedule()
@@ -268,7 +268,7 @@ export class Replica {
     this.leaderSide.proposer.applied(index, nowMs)
     this.core.appliedTo(index)
     this.#retention.afterEntry(index)
-    this.leaderSide.reign.applied(index)
+    this.leaderSide.leaderState.applied(index)
     this.clients.applied(index)
     // Commands and reads may have waited for this.
     if (this.leading || !this.clients.isIdle || this.#isDue) this.schedule()
@@ -316,8 +316,8 @@ export class Replica {
       configuration: this.configuration,
       send: (to, frame) => this.#wire.clock(to, frame),
       levelOf: (peer) => levelOf(transport, peer),
-      level: () => this.leaderSide.reign.level,
-      proposeTick: () => this.leaderSide.reign.proposeTick(),
+      level: () => this.leaderSide.leaderState.level,
+      proposeTick: () => this.leaderSide.leaderState.proposeTick(),
     })
   }
 
@@ -352,7 +352,7 @@ export class Replica {
       core: this.core,
       configuration: this.configuration,
       time: this.time,
-      link: this.#originLink(),
+      link: this.#gatewayLink(),
       holdMs: timing.holdMs,
       levelMax: engineLevelMax,
       levelOf: (peer) => levelOf(transport, peer),
@@ -393,7 +393,7 @@ export class Replica {
 
   #makeApplier(): Applier {
     const { group, clock, log, store, engine, effects, trace, logger, onFatal } = this.#options
-    const { origin, runner } = this.clients
+    const { forwarder: gateway, runner } = this.clients
     const applier = new Applier({
       clock,
       store,
@@ -402,24 +402,24 @@ export class Replica {
       trace,
       onFatal,
       log: log.group(group),
-      ownSession: () => origin.session,
-      authorOf: (sequence) => origin.authorOf(sequence),
-      readsBefore: (sequence) => origin.readsBefore(sequence),
+      ownSession: () => gateway.session,
+      authorOf: (sequence) => gateway.authorOf(sequence),
+      readsBefore: (sequence) => gateway.readsBefore(sequence),
       serveRead: (read, resume) => runner.serveNow(read, resume),
       resolve: (sequence, reply, index) => {
         this.stages.onReply()
-        origin.resolve(sequence, reply, index, this.clients.ranMs(clock.monotonicMs()))
+        gateway.resolve(sequence, reply, index, this.clients.ranMs(clock.monotonicMs()))
       },
       applyOther: (entry) => this.#entries.apply(entry),
       onApplied: (index) => this.#applied(index),
-      mustWait: () => this.intake.isInstalling || this.#retention.mustWait(),
+      mustWait: () => this.installer.isInstalling || this.#retention.mustWait(),
       onCrash: (error, { index, command }) => {
         logger.error('Applying a log entry threw an exception', { entry: index, command })
         throw error
       },
       onOverrun: (ms) => {
         this.reachability.expectSilence(clock.monotonicMs(), ms)
-        this.leaderSide.commitNews.expectSlowCommands()
+        this.leaderSide.commitNotifier.expectSlowCommands()
         this.#sendHeartbeats()
       },
     })
@@ -432,9 +432,9 @@ export class Replica {
     this.schedule()
   }
 
-  #makeIntake(): SnapshotIntake {
+  #makeInstaller(): SnapshotInstaller {
     const { core, configuration, clients, applier } = this
-    return new SnapshotIntake(this.#options, {
+    return new SnapshotInstaller(this.#options, {
       core,
       configuration,
       clients,
@@ -472,15 +472,15 @@ export class Replica {
         this.core.step(message)
       },
       onForward: (from, payload) => this.leaderSide.proposer.receive(from, payload, clock.monotonicMs()),
-      onRefuse: ({ stream, frame }) => this.clients.origin.refused(stream, frame),
+      onRefuse: ({ stream, frame }) => this.clients.forwarder.refused(stream, frame),
       onReadRequest: (from, request) => this.leaderSide.readRequested(from, request),
       onReadResponse: (response) => this.clients.gate.confirmed(response, this.applier.index),
-      onOpenSession: (from, bootId) => this.leaderSide.reign.proposeSession(from, bootId),
+      onOpenSession: (from, bootId) => this.leaderSide.leaderState.proposeSession(from, bootId),
       onClock: (from, frame) => this.time.receive(from, frame),
       onSnapshotRequest: (from, request) =>
         this.leaderSide.sender.receive(from, request, clock.monotonicMs()),
       onSnapshotReply: (from, reply, bytes) =>
-        this.intake.receiver.receive(from, reply, bytes, clock.monotonicMs()),
+        this.installer.receiver.receive(from, reply, bytes, clock.monotonicMs()),
     }
   }
 
@@ -492,30 +492,30 @@ export class Replica {
         if (leader !== self.peerId) return this.#wire.forward(leader, chunks)
         return this.leaderSide.proposer.receive(leader, Buffer.concat(chunks), clock.monotonicMs())
       },
-      isCrowded: (leader) => leader !== self.peerId && this.#wire.forwardIsCrowded(leader),
-      ask: (leader, request) => {
+      isCongested: (leader) => leader !== self.peerId && this.#wire.isForwardCongested(leader),
+      requestReadIndex: (leader, request) => {
         if (leader !== self.peerId) return this.#wire.readRequest(leader, request)
         return this.leaderSide.readRequested(leader, request)
       },
       openSession: (leader) => {
         if (leader !== self.peerId) return this.#wire.openSession(leader, bootId)
-        this.leaderSide.reign.proposeSession(leader, bootId)
-        return this.leaderSide.reign.leading
+        this.leaderSide.leaderState.proposeSession(leader, bootId)
+        return this.leaderSide.leaderState.leading
       },
     }
   }
 
   /** From the leader to the gateway nodes, including this node. */
-  #originLink(): OriginLink {
+  #gatewayLink(): GatewayLink {
     const { self } = this.#options
     return {
-      refuse: (origin, header, reason) => {
-        if (origin === self.peerId) this.clients.origin.refused(header.stream, header.frame)
-        else this.#wire.refuse(origin, header, reason)
+      refuse: (gateway, header, reason) => {
+        if (gateway === self.peerId) this.clients.forwarder.refused(header.stream, header.frame)
+        else this.#wire.refuse(gateway, header, reason)
       },
-      respond: (origin, response) => {
-        if (origin === self.peerId) this.clients.gate.confirmed(response, this.applier.index)
-        else this.#wire.readResponse(origin, response)
+      respond: (gateway, response) => {
+        if (gateway === self.peerId) this.clients.gate.confirmed(response, this.applier.index)
+        else this.#wire.readResponse(gateway, response)
       },
       snapshot: (to, reply, bytes) => this.#wire.snapshotReply(to, reply, bytes),
     }

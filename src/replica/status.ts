@@ -1,18 +1,18 @@
 /** Node status: builds the NodeStatus for frontends, the CLI and readiness probes from a running node's parts. */
 
-import type { HealthCheck, NodeStatus, PeerStatus, Position } from '../api/execute.ts'
-import type { MachineFigures } from '../api/machine-metrics.ts'
+import type { HealthCheck, NodePosition, NodeStatus, PeerStatus } from '../api/execute.ts'
+import type { MachineMetrics } from '../api/machine-metrics.ts'
 import type { Engine } from '../engine/types.ts'
 import { connectableAddress, isWildcardHost } from '../lib/host-port.ts'
 import type { Member, PeerId } from '../protocol/members.ts'
 import type { RaftCore } from '../raft/core.ts'
 import { EMPTY_CONF } from '../raft/membership.ts'
-import type { DamageRegister } from '../storage/damage.ts'
-import type { Log } from '../storage/log/types.ts'
-import type { Store } from '../storage/store/types.ts'
+import type { DamageRegistry } from '../storage/damage.ts'
+import type { Store } from '../storage/lsm/types.ts'
+import type { Log } from '../storage/wal/types.ts'
 import { hostOf } from '../transport/address.ts'
 import type { ConnectedPeer, Transport } from '../transport/types.ts'
-import type { SpaceWatch } from './guards/space.ts'
+import type { SpaceMonitor } from './guards/space-monitor.ts'
 import type { Configuration } from './members/configuration.ts'
 import type { Replica } from './replica.ts'
 import type { Timing } from './timing.ts'
@@ -26,7 +26,7 @@ export interface NodeIdentity {
   readonly clusterId: string
   readonly bootId: string
   readonly version: string
-  readonly machine: (() => MachineFigures) | null
+  readonly machine: (() => MachineMetrics) | null
   readonly redisAddress: string
   readonly httpAddress: string
 }
@@ -38,8 +38,8 @@ export interface StatusSources {
   readonly engine: Engine
   readonly log: Log
   readonly store: Store
-  readonly damage: DamageRegister
-  readonly space: SpaceWatch
+  readonly damage: DamageRegistry
+  readonly space: SpaceMonitor
   readonly transport: Transport
   readonly timing: Timing
   readonly nowMs: number
@@ -47,7 +47,7 @@ export interface StatusSources {
 }
 
 /** The status of a node that waits for bootstrap or to be added. `reasons` say what is missing. */
-export function formingStatus(identity: NodeIdentity, reasons: readonly string[]): NodeStatus {
+export function bootstrappingStatus(identity: NodeIdentity, reasons: readonly string[]): NodeStatus {
   const own = selfPeer(identity, identity.self, { voter: false, learner: false, matchIndex: 0 })
   return {
     ...identityFields(identity, own),
@@ -76,7 +76,7 @@ export function formingStatus(identity: NodeIdentity, reasons: readonly string[]
 }
 
 /** `replica` is null before bootstrap. */
-export function positionOf(node: string, engine: Engine, replica: Replica | null): Position {
+export function positionOf(node: string, engine: Engine, replica: Replica | null): NodePosition {
   return {
     revision: engine.revision,
     engineLevel: engine.engineLevel,
@@ -140,7 +140,7 @@ function healthChecks(sources: StatusSources): HealthCheck[] {
     check('leader', core.leader === 0, 'no leader is known'),
     check('quorum', !replica.reachability.isHeard(), 'no majority of the voters is reachable'),
     check('term', core.role === 'leader' && !replica.leading, 'the leader has not committed in its term yet'),
-    check('session', replica.clients.origin.session === 0, 'no session is open yet'),
+    check('session', replica.clients.forwarder.session === 0, 'no session is open yet'),
     check(
       'applied',
       lagMs > READY_LAG_MS,
@@ -152,7 +152,7 @@ function healthChecks(sources: StatusSources): HealthCheck[] {
   ]
 }
 
-function damageOf({ first, count, advice }: DamageRegister): string {
+function damageOf({ first, count, advice }: DamageRegistry): string {
   const others = count > 1 ? ` and ${count - 1} more places` : ''
   return `stored data is damaged: ${first}${others}; ${advice}`
 }
@@ -241,21 +241,21 @@ function counters(sources: StatusSources): Record<string, number> {
     commands_proposed: replica.leaderSide.proposer.commandsCut,
     commands_applied: replica.applier.commandsApplied,
     apply_misses: replica.applier.misses,
-    writes_resolved: replica.clients.origin.resolved,
-    writes_held: replica.clients.origin.heldCount,
-    writes_unresolved: replica.clients.origin.unresolvedCount,
-    stream_restarts: replica.clients.origin.restarts,
+    writes_resolved: replica.clients.forwarder.resolved,
+    writes_held: replica.clients.forwarder.heldCount,
+    writes_unresolved: replica.clients.forwarder.unresolvedCount,
+    stream_restarts: replica.clients.forwarder.restarts,
     read_rounds: replica.clients.gate.rounds,
     reads_waiting: replica.clients.gate.waiting,
     apply_stalls: replica.applier.stalls,
     elections: replica.elections.elections,
     leader_changes: replica.elections.leaderChanges,
     sessions: engine.sessionCount,
-    keyspace_hits: engine.tally.hits,
-    keyspace_misses: engine.tally.misses,
-    expired_keys: engine.tally.expiredKeys,
+    keyspace_hits: engine.keyspaceStats.hits,
+    keyspace_misses: engine.keyspaceStats.misses,
+    expired_keys: engine.keyspaceStats.expiredKeys,
     snapshots_sent: replica.leaderSide.sender.sent,
-    snapshots_received: replica.intake.receiver.received,
+    snapshots_received: replica.installer.receiver.received,
     snapshot_bytes_sent: replica.leaderSide.sender.bytesSent,
     log_syncs: logStatus.syncs,
     log_bytes: logStatus.logBytes,

@@ -7,11 +7,11 @@ import type { OwnCommand } from '../api/group.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { PeerId } from '../protocol/members.ts'
 import { DamageGuard } from './guards/damage-guard.ts'
-import { Patience } from './guards/election-timeout.ts'
-import type { SpaceWatch } from './guards/space.ts'
-import { SpaceDuty } from './guards/space-guard.ts'
-import { StallGuard } from './guards/stall-guard.ts'
-import { Whereabouts, type WhereaboutsOptions } from './members/address-book.ts'
+import { AdaptiveElectionTimeout } from './guards/election-timeout.ts'
+import { SpaceGuard } from './guards/space-guard.ts'
+import type { SpaceMonitor } from './guards/space-monitor.ts'
+import { DiskStallGuard } from './guards/stall-guard.ts'
+import { AddressBook, type AddressBookOptions } from './members/address-book.ts'
 import { Membership } from './members/membership.ts'
 import { Replica } from './replica.ts'
 import type { ReplicaOptions } from './replica-options.ts'
@@ -21,7 +21,7 @@ type Unfitness = 'stalled' | 'leaving' | 'damaged'
 
 export interface SupervisorOptions
   extends Omit<ReplicaOptions, 'onChange'>,
-    Pick<WhereaboutsOptions, 'tellLeader'> {
+    Pick<AddressBookOptions, 'reportMove'> {
   readonly submit: (command: OwnCommand, done: ExecuteDone) => void
 }
 
@@ -29,18 +29,18 @@ export class Supervisor {
   readonly replica: Replica
   readonly membership: Membership
   readonly #options: SupervisorOptions
-  readonly #whereabouts: Whereabouts
+  readonly #addressBook: AddressBook
   readonly #clock: Clock
   readonly #ticker: Ticker
-  readonly #stallGuard = new StallGuard()
-  readonly #patience: Patience
+  readonly #stallGuard = new DiskStallGuard()
+  readonly #electionTimeout: AdaptiveElectionTimeout
   readonly #damageGuard = new DamageGuard()
-  readonly #spaceDuty: SpaceDuty
+  readonly #spaceGuard: SpaceGuard
   /** Why this node does not campaign; empty = it may. */
   readonly #unfit = new Set<Unfitness>()
 
   constructor(options: SupervisorOptions) {
-    const { self, clock, logger, transport, timing, listed, movedRemedy, tellLeader } = options
+    const { self, clock, logger, transport, timing, listed, movedRemedy, reportMove } = options
     this.#options = options
     this.#clock = clock
     this.#ticker = new Ticker({
@@ -56,19 +56,19 @@ export class Supervisor {
     })
     const { core, configuration } = this.replica
     const hasLeader = (): boolean => core.leader !== 0
-    this.#whereabouts = new Whereabouts({
+    this.#addressBook = new AddressBook({
       self,
       logger,
       transport,
       configuration,
       listed,
       movedRemedy,
-      tellLeader,
+      reportMove,
       hasLeader,
     })
-    this.#patience = new Patience({ core, configuration, transport, timing })
+    this.#electionTimeout = new AdaptiveElectionTimeout({ core, configuration, transport, timing })
     this.membership = this.#makeMembership()
-    this.#spaceDuty = this.#makeSpaceGuard()
+    this.#spaceGuard = this.#makeSpaceGuard()
   }
 
   #makeMembership(): Membership {
@@ -84,17 +84,17 @@ export class Supervisor {
       clusterId,
       invite,
       leads: () => replica.leading,
-      level: () => replica.leaderSide.reign.level,
+      level: () => replica.leaderSide.leaderState.level,
       copied: (peer) => replica.leaderSide.sender.copied(peer),
       peersChanged: () => this.#peersChanged(),
       schedule: () => replica.schedule(),
     })
   }
 
-  #makeSpaceGuard(): SpaceDuty {
+  #makeSpaceGuard(): SpaceGuard {
     const { self, disk, folder, lowSpaceBytes, logger, store, engine, damage, submit, onLowSpace } =
       this.#options
-    return new SpaceDuty({
+    return new SpaceGuard({
       disk,
       folder,
       lowSpaceBytes,
@@ -127,8 +127,8 @@ export class Supervisor {
     return this.#unfit.has('leaving')
   }
 
-  get space(): SpaceWatch {
-    return this.#spaceDuty.watch
+  get space(): SpaceMonitor {
+    return this.#spaceGuard.watch
   }
 
   stop(): void {
@@ -138,14 +138,14 @@ export class Supervisor {
 
   /** A peer has connected. It may be a member that is being searched for. */
   peerSeen(): void {
-    if (this.#whereabouts.look(this.#clock.monotonicMs())) this.#peersChanged()
+    if (this.#addressBook.refresh(this.#clock.monotonicMs())) this.#peersChanged()
   }
 
   /** R17: gives up leadership for good. Calls `done` when it is transferred, or after `waitMs`. */
   leave(waitMs: number, done: () => void): void {
     const { core } = this.replica
     this.#setUnfit('leaving', true)
-    this.#spaceDuty.show()
+    this.#spaceGuard.reportToLeader()
     const deadlineMs = this.#clock.monotonicMs() + waitMs
     let asked: PeerId | null = null
     const step = (): void => {
@@ -166,11 +166,11 @@ export class Supervisor {
     const nowMs = this.#clock.monotonicMs()
     this.#guardStall()
     this.replica.tick(ticks, () => {
-      this.#patience.tick(nowMs)
+      this.#electionTimeout.tick(nowMs)
       this.membership.tick(nowMs)
-      if (this.#whereabouts.tick(nowMs)) this.#peersChanged()
+      if (this.#addressBook.tick(nowMs)) this.#peersChanged()
       this.#options.onTick(nowMs)
-      this.#spaceDuty.tick(nowMs)
+      this.#spaceGuard.tick(nowMs)
       this.#watchDamage(nowMs)
     })
   }
@@ -180,7 +180,7 @@ export class Supervisor {
     const status = log.status()
     const nowMs = this.#clock.monotonicMs()
     const ranMs = this.replica.clients.ranMs(nowMs)
-    const stall = this.#stallGuard.judge(status, timing.electionMs, nowMs, ranMs)
+    const stall = this.#stallGuard.check(status, timing.electionMs, nowMs, ranMs)
     if (stall === 'dead') return this.#options.onDead()
     const stalled = stall === 'stalled'
     if (stalled === this.#unfit.has('stalled')) return
@@ -194,7 +194,7 @@ export class Supervisor {
     )
     core.setHeartbeatsWithheld(stalled)
     this.#setUnfit('stalled', stalled)
-    if (stalled) this.#handOver()
+    if (stalled) this.#transferLeadership()
   }
 
   #setUnfit(reason: Unfitness, unfit: boolean): void {
@@ -203,7 +203,7 @@ export class Supervisor {
     this.replica.core.setPromotable(this.#unfit.size === 0)
   }
 
-  #handOver(): void {
+  #transferLeadership(): void {
     const { core } = this.replica
     const successor = core.role === 'leader' ? this.membership.bestSuccessor() : null
     if (successor !== null) core.transferLeadership(successor)
@@ -216,8 +216,8 @@ export class Supervisor {
     const isAlone = configuration.confState.voters.length === 1
     const unfit = !this.#damageGuard.mayCampaign({ hasLeader, isAlone, isStuck: applier.isStuck }, nowMs)
     if (unfit !== this.#unfit.has('damaged')) this.#setUnfit('damaged', unfit)
-    this.#spaceDuty.show()
-    if (core.role === 'leader' && this.#damageGuard.handsOver(nowMs)) this.#handOver()
+    this.#spaceGuard.reportToLeader()
+    if (core.role === 'leader' && this.#damageGuard.shouldTransfer(nowMs)) this.#transferLeadership()
   }
 
   #changed(): void {
@@ -226,7 +226,7 @@ export class Supervisor {
   }
 
   #peersChanged(): void {
-    const peers = this.#whereabouts.peers(this.#clock.monotonicMs())
+    const peers = this.#addressBook.peers(this.#clock.monotonicMs())
     const joining = this.membership.joining()
     if (joining !== null && !peers.some((peer) => peer.address === joining.address)) peers.push(joining)
     this.#options.onPeers(peers, this.replica.configuration.members)

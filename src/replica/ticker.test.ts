@@ -1,11 +1,11 @@
 /** Tests of the ticker on a manual clock: how many ticks it counts, and when it wakes the process. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { HandClock } from '../testing/frontends/hand-clock.ts'
+import { ManualClock } from '../testing/frontends/manual-clock.ts'
 import { Ticker } from './ticker.ts'
 
 interface Setup {
-  readonly clock: HandClock
+  readonly clock: ManualClock
   readonly ticker: Ticker
   /** The ticks of each call so far. */
   readonly calls: number[]
@@ -14,7 +14,7 @@ interface Setup {
 }
 
 function started(ahead: number): Setup {
-  const clock = new HandClock()
+  const clock = new ManualClock()
   const calls: number[] = []
   const ticker = new Ticker({ clock, ticksAhead: () => setup.ahead, tick: (ticks) => calls.push(ticks) })
   const setup: Setup = { clock, ticker, calls, ahead }
@@ -23,7 +23,7 @@ function started(ahead: number): Setup {
 }
 
 /** Passes `ms` one by one. */
-function pass(clock: HandClock, ms: number): void {
+function pass(clock: ManualClock, ms: number): void {
   for (let i = 0; i < ms; i++) clock.pass(1)
 }
 
@@ -82,7 +82,7 @@ test('nothing comes after stop(), not even when a tick itself stops the ticker',
   pass(setup.clock, 200)
   assert.deepEqual(setup.calls, [0])
 
-  const clock = new HandClock()
+  const clock = new ManualClock()
   let ticks = 0
   const ticker = new Ticker({
     clock,

@@ -8,7 +8,7 @@ import type { Clock, Timer } from '../lib/clock.ts'
 import { TICK_MS } from './timing.ts'
 
 /** Short enough not to affect any deadline or failure detection. */
-const REST_TICKS = 5
+const IDLE_TICKS_MAX = 5
 /** After a process stall, at most this many missed ticks are added to those that were scheduled. */
 const LATE_TICKS_MAX = 1
 
@@ -25,7 +25,7 @@ export class Ticker {
   /** The last tick that counted. */
   #lastMs: number
   #dueMs: number
-  #isResting = false
+  #isIdle = false
   #isStopped = false
   #timer: Timer | null = null
 
@@ -48,7 +48,7 @@ export class Ticker {
 
   /** Ends an idle sleep, because something has arrived that cannot wait. */
   wake(): void {
-    if (!this.#isResting || this.#isStopped) return
+    if (!this.#isIdle || this.#isStopped) return
     this.#timer?.cancel()
     this.#arm(1)
   }
@@ -58,16 +58,16 @@ export class Ticker {
     const passed = Math.floor((nowMs - this.#lastMs) / TICK_MS)
     const due = Math.round((this.#dueMs - this.#lastMs) / TICK_MS)
     if (passed > 0) this.#lastMs = nowMs
-    this.#isResting = false
+    this.#isIdle = false
     this.#options.tick(Math.min(passed, due + LATE_TICKS_MAX))
-    if (!this.#isStopped) this.#arm(Math.min(this.#options.ticksAhead(), REST_TICKS))
+    if (!this.#isStopped) this.#arm(Math.min(this.#options.ticksAhead(), IDLE_TICKS_MAX))
   }
 
   #arm(ticks: number): void {
     assert(ticks >= 1, () => `The next tick is ${ticks} away`)
     const { clock } = this.#options
     const waitMs = ticks * TICK_MS
-    this.#isResting = ticks > 1
+    this.#isIdle = ticks > 1
     this.#dueMs = clock.monotonicMs() + waitMs
     this.#timer = clock.setTimer(waitMs, this.#tick)
   }

@@ -36,7 +36,7 @@ const RTT_MAX_MS = 1_000
  * The election timeout for voters whose longest round trip is `rttMs`. It must allow for a vote, for a new leader to
  * hear its majority, and for a lost packet, which is retransmitted a round trip and a few heartbeats later.
  */
-export function electionMsOver({ electionMs }: Timing, rttMs: number): number {
+export function electionMsForRtt({ electionMs }: Timing, rttMs: number): number {
   return Math.max(electionMs, 200 + 2 * Math.min(rttMs, RTT_MAX_MS))
 }
 

@@ -11,15 +11,15 @@ import { decodeJsonFrame, encodeJsonFrame } from '../transport/json-frame.ts'
 import { FrameType, type Lane, type PeerInfo, type Transport } from '../transport/types.ts'
 import type { SnapshotReply, SnapshotRequest } from './durable/snapshot-frames.ts'
 import {
-  decodeReadRequest,
-  decodeReadResponse,
+  decodeReadIndexRequest,
+  decodeReadIndexResponse,
   decodeRefuse,
-  encodeReadRequest,
-  encodeReadResponse,
+  encodeReadIndexRequest,
+  encodeReadIndexResponse,
   encodeRefuse,
   type ForwardHeader,
-  type ReadRequest,
-  type ReadResponse,
+  type ReadIndexRequest,
+  type ReadIndexResponse,
   type RefuseReason,
 } from './frames.ts'
 import { type ClockFrame, decodeClockFrame, encodeClockFrame } from './time/clock-frames.ts'
@@ -29,8 +29,8 @@ export interface WireHandlers {
   onMessage(message: Message): void
   onForward(from: PeerId, payload: Buffer): void
   onRefuse(header: ForwardHeader): void
-  onReadRequest(from: PeerId, request: ReadRequest): void
-  onReadResponse(response: ReadResponse): void
+  onReadRequest(from: PeerId, request: ReadIndexRequest): void
+  onReadResponse(response: ReadIndexResponse): void
   onOpenSession(from: PeerId, bootId: string): void
   onClock(from: PeerId, frame: ClockFrame): void
   onSnapshotRequest(from: PeerId, request: SnapshotRequest): void
@@ -66,9 +66,9 @@ export class Wire {
       case FrameType.refuse:
         return handlers.onRefuse(decodeRefuse(payload))
       case FrameType.readRequest:
-        return handlers.onReadRequest(peerId, decodeReadRequest(payload))
+        return handlers.onReadRequest(peerId, decodeReadIndexRequest(payload))
       case FrameType.readResponse:
-        return handlers.onReadResponse(decodeReadResponse(payload))
+        return handlers.onReadResponse(decodeReadIndexResponse(payload))
       case FrameType.openSession:
         return handlers.onOpenSession(peerId, payload.toString('utf8'))
       case FrameType.clock: {
@@ -100,7 +100,7 @@ export class Wire {
   }
 
   /** Beyond this, forwarded commands would only wait in the connection, where they cannot be taken back (R15). */
-  forwardIsCrowded(to: PeerId): boolean {
+  isForwardCongested(to: PeerId): boolean {
     return this.#options.transport.queuedBytes(to, 'bulk') > FORWARD_QUEUE_BYTES
   }
 
@@ -108,12 +108,12 @@ export class Wire {
     return this.#send(to, 'control', FrameType.refuse, [encodeRefuse(header, reason)])
   }
 
-  readRequest(to: PeerId, request: ReadRequest): boolean {
-    return this.#send(to, 'control', FrameType.readRequest, [encodeReadRequest(request)])
+  readRequest(to: PeerId, request: ReadIndexRequest): boolean {
+    return this.#send(to, 'control', FrameType.readRequest, [encodeReadIndexRequest(request)])
   }
 
-  readResponse(to: PeerId, response: ReadResponse): boolean {
-    return this.#send(to, 'control', FrameType.readResponse, [encodeReadResponse(response)])
+  readResponse(to: PeerId, response: ReadIndexResponse): boolean {
+    return this.#send(to, 'control', FrameType.readResponse, [encodeReadIndexResponse(response)])
   }
 
   openSession(to: PeerId, bootId: string): boolean {

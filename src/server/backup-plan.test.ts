@@ -26,8 +26,8 @@ test('a plan holds until one of its own settings changes', async () => {
   const flags = { 'backup-to': 'backups', 'backup-every': '2h', 'backup-keep': '5' }
   config = configOf(flags)
   const first = plan()
-  const { place, folder, everyMs, keep, log } = first as BackupPlan
-  assert.deepEqual([place, folder], [resolve('backups'), resolve('backups')])
+  const { destination, folder, everyMs, keep, log } = first as BackupPlan
+  assert.deepEqual([destination, folder], [resolve('backups'), resolve('backups')])
   assert.deepEqual([everyMs, keep, log], [7_200_000, 5, false])
   assert.equal(await openError(first), '')
   config = configOf({ ...flags, password: 'p' })

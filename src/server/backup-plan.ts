@@ -4,9 +4,9 @@ import type { BackupPlan } from '../api/backup-plan.ts'
 import type { NodeSeams } from '../node/node-options.ts'
 import type { BackupTarget } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
-import { openPlace } from './backup-place.ts'
+import { openDestination } from './backup-destination.ts'
 import type { NodeConfig } from './config-settings.ts'
-import { isS3Place } from './s3/s3-settings.ts'
+import { isS3Url } from './s3/s3-settings.ts'
 
 /** The getter returns the same plan object until one of its settings changes. */
 export function backupPlans(
@@ -20,13 +20,14 @@ export function backupPlans(
     const present = JSON.stringify([backupTo, backupEvery, backupKeep, backupLog, backupKeyFile])
     if (present === known) return plan
     known = present
-    const folder = isS3Place(backupTo) ? null : resolve(backupTo)
+    const folder = isS3Url(backupTo) ? null : resolve(backupTo)
     const place = folder ?? backupTo
     const keyFile = backupKeyFile || null
     const next = {
-      place,
+      destination: place,
       folder,
-      open: (done: Callback<BackupTarget>) => openPlace(place, { ...seams, keyFile, mustExist: true }, done),
+      open: (done: Callback<BackupTarget>) =>
+        openDestination(place, { ...seams, keyFile, mustExist: true }, done),
       everyMs: backupEvery,
       keep: backupKeep,
       log: backupLog,

@@ -74,15 +74,15 @@ export function withValues(text: string, values: FileValues): string {
     if (before[key] !== value) putValue(lines, key, value)
   }
   const next = lines.join('\n')
-  if (!saysJust(next, { ...before, ...Object.fromEntries(values) })) {
+  if (!parsesTo(next, { ...before, ...Object.fromEntries(values) })) {
     throw new Error('the file is written in a way that cannot be changed without changing more')
   }
   return next
 }
 
-function saysJust(text: string, wanted: Record<string, unknown>): boolean {
+function parsesTo(text: string, expected: Record<string, unknown>): boolean {
   try {
-    return isDeepStrictEqual({ ...parseToml(text) }, wanted)
+    return isDeepStrictEqual({ ...parseToml(text) }, expected)
   } catch {
     return false
   }

@@ -54,7 +54,7 @@ export const settings = {
     '',
     'One address for every client door, instead of host and ports; no other client port opens.',
   ),
-  data: visible('data', values.folder, './kvorum-data', 'Folder that holds the data; made when missing.'),
+  data: visible('data', values.directory, './kvorum-data', 'Folder that holds the data; made when missing.'),
   storageRoot: visible(
     'storage-root',
     values.file,
@@ -162,7 +162,7 @@ export const settings = {
   ),
   notifyKeyspaceEvents: visible(
     'notify-keyspace-events',
-    values.notices,
+    values.keyspaceEvents,
     '',
     'Keyspace notifications, as in Redis, until CONFIG SET chooses them for the whole cluster.',
   ),
@@ -210,7 +210,7 @@ export const settings = {
   ),
   backupTo: visible(
     'backup-to',
-    values.place,
+    values.backupDestination,
     '',
     'Where the leader puts backups by itself: it exists, outside the data folder, and nodes may share it. Empty = none.',
   ),
@@ -339,11 +339,11 @@ export const settings = {
   ),
 } as const
 
-export type SettingName = keyof typeof settings
+export type NodeSettingName = keyof typeof settings
 
 /** One field per row of the table. */
 export type TableValues = {
-  readonly [Name in SettingName]: (typeof settings)[Name] extends Setting<infer T> ? T : never
+  readonly [Name in NodeSettingName]: (typeof settings)[Name] extends Setting<infer T> ? T : never
 }
 
 /** Adds the sizes that are not settings and that only --memory changes. */
@@ -375,6 +375,6 @@ export function fileKey(flag: string): string {
 }
 
 /** Returns every row with its field name, in table order. */
-export function settingRows(): readonly (readonly [SettingName, Setting<unknown>])[] {
-  return Object.entries(settings) as unknown as readonly (readonly [SettingName, Setting<unknown>])[]
+export function settingRows(): readonly (readonly [NodeSettingName, Setting<unknown>])[] {
+  return Object.entries(settings) as unknown as readonly (readonly [NodeSettingName, Setting<unknown>])[]
 }

@@ -5,9 +5,9 @@
 import { parseHostPort } from '../lib/host-port.ts'
 import { suggestion } from '../lib/suggest.ts'
 import { decodeText, foreignSecretIn, foreignText, markOf, readFailure, secretIn } from '../lib/text-file.ts'
-import { envName, fileKey, type Setting, type SettingName, settingRows } from './config-settings.ts'
+import { envName, fileKey, type NodeSettingName, type Setting, settingRows } from './config-settings.ts'
 import { fileEntries, isOwnTable, isTable } from './config-tables.ts'
-import { isKalamFile, isOfKalam, levelOfRustLog, readKalamFile } from './kalam-form.ts'
+import { isKalamFile, isOfKalam, levelOfRustLog, readKalamFile } from './kalamdb-config.ts'
 import { parseToml, tomlProblems } from './toml.ts'
 
 export interface ConfigSources {
@@ -18,7 +18,7 @@ export interface ConfigSources {
   readonly readFile: (path: string) => Uint8Array | string
 }
 
-export interface Given {
+export interface GivenSetting {
   readonly text: string
   /** The setting's name in its source, for messages: '--host', 'KVORUM_HOST', 'host (k.toml:3)'. */
   readonly name: string
@@ -30,7 +30,7 @@ export interface Given {
   readonly foreign?: string | undefined
 }
 
-export type GivenTexts = ReadonlyMap<SettingName, Given>
+export type GivenTexts = ReadonlyMap<NodeSettingName, GivenSetting>
 
 const ENV_PREFIX = 'KVORUM_'
 /** Variables with our prefix that configure the CLI, not a node. */
@@ -50,7 +50,7 @@ const SERVICE_LINK = /_(SERVICE_(HOST|PORT)(_\w+)?|PORT(_\d+_(TCP|UDP)(_(PROTO|P
  * A file that is not UTF-8 only causes a warning: existing nodes and their data depend on such files, and re-encoding a
  * secret or a path would change it.
  */
-const FOREIGN =
+const NON_UTF8_NOTE =
   'Until then each letter that is not UTF-8 counts as U+FFFD, also in paths and the cluster secret; only the ' +
   'password is read as Windows-1252'
 
@@ -58,17 +58,17 @@ const KEYS = settingRows().map(([, row]) => fileKey(row.flag))
 const SECRET_KEYS = settingRows().flatMap(([, row]) => (row.secret ? [fileKey(row.flag)] : []))
 
 /** Problems and warnings for the operator, collected while reading. */
-export interface Findings {
+export interface ConfigDiagnostics {
   readonly problems: string[]
   readonly warnings: string[]
 }
 
 /** Returns the text of every given setting. Adds whatever cannot be read to the problems. */
-export function readSources(sources: ConfigSources, findings: Findings): GivenTexts {
-  const { problems, warnings } = findings
-  const file = readConfigFile(sources, findings)
+export function readSources(sources: ConfigSources, diagnostics: ConfigDiagnostics): GivenTexts {
+  const { problems, warnings } = diagnostics
+  const file = readConfigFile(sources, diagnostics)
   checkNames(sources, problems)
-  const found = new Map<SettingName, Given>()
+  const found = new Map<NodeSettingName, GivenSetting>()
   for (const [name, setting] of settingRows()) {
     try {
       const given = givenText(setting, sources, file, warnings)
@@ -81,9 +81,12 @@ export function readSources(sources: ConfigSources, findings: Findings): GivenTe
 }
 
 /** Returns the file's settings as text by key; empty if no file is named. */
-function readConfigFile(sources: ConfigSources, { problems, warnings }: Findings): Map<string, Given> {
+function readConfigFile(
+  sources: ConfigSources,
+  { problems, warnings }: ConfigDiagnostics,
+): Map<string, GivenSetting> {
   const path = sources.flags.config ?? sources.env.KVORUM_CONFIG
-  const found = new Map<string, Given>()
+  const found = new Map<string, GivenSetting>()
   if (path === undefined || path === '') return found
   const refuse = (error: unknown): void => {
     problems.push(`Cannot read the configuration file ${path}: ${readFailure(error)}`)
@@ -94,7 +97,7 @@ function readConfigFile(sources: ConfigSources, { problems, warnings }: Findings
   try {
     const content = sources.readFile(path)
     const onForeign = (problem: string): void => {
-      warnings.push(`The configuration file ${path}: ${problem}. ${FOREIGN}`)
+      warnings.push(`The configuration file ${path}: ${problem}. ${NON_UTF8_NOTE}`)
     }
     text = withLineFeeds(typeof content === 'string' ? content : decodeText(content, onForeign))
     if (text.trim() === '') warnings.push(`The configuration file ${path} is empty: nothing is set by it`)
@@ -130,7 +133,7 @@ function readConfigFile(sources: ConfigSources, { problems, warnings }: Findings
     if (isReadOtherwise(key, value, written)) {
       warnings.push(`${name} counts as a number, not as it is written: put in quotes what is meant`)
     }
-    if (!KEYS.includes(key) && !isTable(value)) problems.push(`There is no setting ${name}${meantKey(key)}`)
+    if (!KEYS.includes(key) && !isTable(value)) problems.push(`There is no setting ${name}${suggestKey(key)}`)
   }
   return found
 }
@@ -139,7 +142,7 @@ function readConfigFile(sources: ConfigSources, { problems, warnings }: Findings
 function readKalam(
   values: Record<string, unknown>,
   path: string,
-  found: Map<string, Given>,
+  found: Map<string, GivenSetting>,
   warnings: string[],
 ): void {
   const theirs = Object.entries(values).filter(([key]) => !isOwnTable(key))
@@ -204,7 +207,7 @@ function checkNames(sources: ConfigSources, problems: string[]): void {
 }
 
 /** Also matches variable names, because a line of an environment file may be valid TOML. */
-function meantKey(key: string): string {
+function suggestKey(key: string): string {
   return suggestion(key.replace(/^KVORUM_/i, ''), KEYS)
 }
 
@@ -215,9 +218,9 @@ function withoutPrefix(name: string): string {
 function givenText(
   setting: Setting<unknown>,
   sources: ConfigSources,
-  file: ReadonlyMap<string, Given>,
+  file: ReadonlyMap<string, GivenSetting>,
   warnings: string[],
-): Given | null {
+): GivenSetting | null {
   const text = sources.flags[setting.flag]
   const flag = `--${setting.flag}`
   if (text !== undefined) return { text, name: flag, from: flag }
@@ -230,13 +233,13 @@ function givenText(
 }
 
 /** Other software uses RUST_LOG too, so an unrecognized value is not an error. */
-function rustLogText({ flag }: Setting<unknown>, { env }: ConfigSources): Given | null {
+function rustLogText({ flag }: Setting<unknown>, { env }: ConfigSources): GivenSetting | null {
   const level = flag === 'log-level' ? levelOfRustLog(env.RUST_LOG ?? '') : null
   return level === null ? null : { text: level, name: 'RUST_LOG', from: 'RUST_LOG' }
 }
 
 /** An empty variable counts as unset, because that is how Compose files leave a value open. */
-function envText(setting: Setting<unknown>, sources: ConfigSources, warnings: string[]): Given | null {
+function envText(setting: Setting<unknown>, sources: ConfigSources, warnings: string[]): GivenSetting | null {
   const name = envName(setting.flag)
   const text = sources.env[name] ?? ''
   const path = setting.secret ? (sources.env[`${name}_FILE`] ?? '') : ''
@@ -247,7 +250,7 @@ function envText(setting: Setting<unknown>, sources: ConfigSources, warnings: st
     const content = sources.readFile(path)
     const bytes = typeof content === 'string' ? new TextEncoder().encode(content) : content
     const secret = secretIn(bytes, (problem) => {
-      warnings.push(`${place}: ${problem}. ${FOREIGN}`)
+      warnings.push(`${place}: ${problem}. ${NON_UTF8_NOTE}`)
     })
     if (secret === '') throw new Error('it is empty')
     const isMarked = markOf(bytes)?.encoding === 'utf-8'

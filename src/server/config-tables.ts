@@ -1,5 +1,5 @@
 /** TOML tables that group settings: `every` under [backup] is the setting backup_every. */
-import { type KeyPlace, placeOfKey } from './toml.ts'
+import { type KeyPosition, positionOfKey } from './toml.ts'
 
 const TABLES: readonly string[] = ['backup']
 
@@ -9,16 +9,16 @@ export interface FileEntry {
   readonly value: unknown
   /** The name as written in the file. */
   readonly shown: string
-  readonly place: KeyPlace
+  readonly place: KeyPosition
 }
 
 /** Returns the file's settings in order. */
 export function fileEntries(values: Readonly<Record<string, unknown>>, text: string): FileEntry[] {
   return Object.entries(values).flatMap(([key, value]) => {
-    const place = placeOfKey(text, key)
+    const place = positionOfKey(text, key)
     if (!TABLES.includes(key) || !isTable(value)) return [{ key, value, shown: key, place }]
     return Object.entries(value).map(([name, item]) => {
-      const own = placeOfKey(text, name, key)
+      const own = positionOfKey(text, name, key)
       return {
         key: `${key}_${name}`,
         value: item,

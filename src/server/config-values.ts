@@ -52,7 +52,7 @@ export const port: ValueKind<number> = {
   format: String,
 }
 
-export const folder: ValueKind<string> = {
+export const directory: ValueKind<string> = {
   placeholder: 'DIR',
   wanted: 'the path of a folder',
   parse: (text) => (text === '' || text.includes('\0') ? undefined : text),
@@ -79,7 +79,7 @@ export const date: ValueKind<number> = {
 }
 
 /** A backup destination, or '' for none. */
-export const place: ValueKind<string> = {
+export const backupDestination: ValueKind<string> = {
   placeholder: 'PLACE',
   wanted: 'the path of a folder, or s3://BUCKET/PREFIX',
   parse: (text) => (/\0|^(?!s3:)[a-z][a-z\d+.-]*:\/\/|^s3:.*@/i.test(text) ? undefined : text),
@@ -87,7 +87,7 @@ export const place: ValueKind<string> = {
 }
 
 /** As Redis' notify-keyspace-events, or '' for none. */
-export const notices: ValueKind<string> = {
+export const keyspaceEvents: ValueKind<string> = {
   placeholder: 'CLASSES',
   wanted: "letters of 'Ag$lshzxeKEtmdn'",
   parse: (text) => canonicalSetting('notify-keyspace-events', text) ?? undefined,

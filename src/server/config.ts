@@ -7,26 +7,26 @@
 import { relative, resolve, sep } from 'node:path'
 import { isLoopbackHost } from '../lib/host-port.ts'
 import { limits } from '../protocol/limits.ts'
-import { applyForms, type FormsOutput, isElsewhere } from './config-forms.ts'
+import { applyCompatSettings, type CompatOutput, isRemote } from './config-compat.ts'
 import {
   envName,
   type NodeConfig,
+  type NodeSettingName,
   type Setting,
-  type SettingName,
   settingRows,
   type TableValues,
   type WholeValues,
 } from './config-settings.ts'
 import {
+  type ConfigDiagnostics,
   type ConfigSources,
-  type Findings,
-  type Given,
+  type GivenSetting,
   type GivenTexts,
   readSources,
 } from './config-sources.ts'
 import { dnsNameIn, formatBytes } from './config-values.ts'
 import { leastMemory, planMemory } from './memory-plan.ts'
-import { isS3Place, withoutUser } from './s3/s3-settings.ts'
+import { isS3Url, withoutUser } from './s3/s3-settings.ts'
 
 export type { NodeConfig } from './config-settings.ts'
 export type { ConfigSources } from './config-sources.ts'
@@ -35,7 +35,7 @@ export type { ConfigSources } from './config-sources.ts'
  * Control characters, unusual spaces and zero-width characters. They come from a Windows path in double quotes, where
  * \\t is a tab, and from text copied from a web page.
  */
-const UNSEEN = /\p{Cc}|\p{Cf}|(?! )\p{Z}/u
+const INVISIBLE = /\p{Cc}|\p{Cf}|(?! )\p{Z}/u
 
 const BACKUP_OPTIONS = ['backupEvery', 'backupKeep', 'backupLog', 'backupKeyFile'] as const
 
@@ -45,7 +45,7 @@ const SIZE_SETTINGS = ['memtableBytes', 'blockCacheBytes', 'watchHistoryBytes', 
 interface FittedValues {
   readonly values: WholeValues
   /** The source to report for each size that --memory changed. */
-  readonly derived: Readonly<Partial<Record<SettingName, string>>>
+  readonly derived: Readonly<Partial<Record<NodeSettingName, string>>>
 }
 
 /** An invalid configuration, with one problem per line, worded for the operator. */
@@ -64,7 +64,7 @@ export interface ResolvedConfig {
   /** Settings that are allowed but probably unintended. */
   readonly warnings: readonly string[]
   /** The source of each value, e.g. 'k.toml:3' or 'default'. */
-  readonly origins: Readonly<Record<SettingName, string>>
+  readonly origins: Readonly<Record<NodeSettingName, string>>
 }
 
 export interface ExaminedConfig {
@@ -93,9 +93,9 @@ export function examineConfig(sources: ConfigSources): ExaminedConfig {
   }
   if (problems.length > 0) return { resolved: null, problems }
   const read = values as unknown as TableValues
-  const readings = otherReadings(read, given)
+  const readings = alternateDecodings(read, given)
   const fitted = fitMemory(read, given, problems)
-  const forms = applyForms(
+  const forms = applyCompatSettings(
     {
       values: { ...fitted.values, ...readings },
       isGiven: (name) => given.has(name),
@@ -122,7 +122,7 @@ export function examineConfig(sources: ConfigSources): ExaminedConfig {
  * intended text, but clients may send their own decoding of the same file. For the cluster secret the UTF-8 decoding
  * stays primary, because nodes already share it.
  */
-function otherReadings(values: TableValues, given: GivenTexts): Partial<TableValues> {
+function alternateDecodings(values: TableValues, given: GivenTexts): Partial<TableValues> {
   const { clusterSecret, password, previousClusterSecret, previousPassword } = values
   const secret = given.get('clusterSecret')
   const foreign = given.get('password')?.foreign ?? password
@@ -136,10 +136,10 @@ function otherReadings(values: TableValues, given: GivenTexts): Partial<TableVal
 
 function originsOf(
   given: GivenTexts,
-  derived: FormsOutput['derived'],
+  derived: CompatOutput['derived'],
   readings: Partial<TableValues>,
 ): ResolvedConfig['origins'] {
-  const from = (name: SettingName): string => derived[name] ?? given.get(name)?.from ?? 'default'
+  const from = (name: NodeSettingName): string => derived[name] ?? given.get(name)?.from ?? 'default'
   const own = Object.fromEntries(settingRows().map(([name]) => [name, from(name)]))
   return {
     ...own,
@@ -154,8 +154,8 @@ function originsOf(
  */
 function readValue(
   setting: Setting<unknown>,
-  { text, name }: Given,
-  { problems, warnings }: Findings,
+  { text, name }: GivenSetting,
+  { problems, warnings }: ConfigDiagnostics,
 ): unknown {
   const bare = setting.secret ? text.replace(/[\r\n]+$/, '') : withoutWrapping(text)
   const value = setting.kind.parse(text) ?? setting.kind.parse(bare)
@@ -164,7 +164,7 @@ function readValue(
     problems.push(`Cannot use ${shown} for ${name}: wanted ${setting.kind.wanted}`)
     return setting.fallback
   }
-  if (typeof value === 'string' && (withoutWrapping(value) !== value || UNSEEN.test(value))) {
+  if (typeof value === 'string' && (withoutWrapping(value) !== value || INVISIBLE.test(value))) {
     warnings.push(
       `${name} has blanks or quotes around it, or letters in it that cannot be seen: they count. ` +
         'Take them away if they are not meant',
@@ -178,8 +178,10 @@ function withoutWrapping(text: string): string {
 }
 
 function checkTogether(config: NodeConfig, problems: string[]): void {
-  const doors = config.onePort ? [config.httpPort] : [config.redisPort, config.httpPort]
-  const ports = [...doors, ...(config.hasPeerPort ? [config.peerPort] : [])].filter((port) => port !== 0)
+  const clientPorts = config.onePort ? [config.httpPort] : [config.redisPort, config.httpPort]
+  const ports = [...clientPorts, ...(config.hasPeerPort ? [config.peerPort] : [])].filter(
+    (port) => port !== 0,
+  )
   if (new Set(ports).size < ports.length) {
     problems.push(`The ports ${ports.join(', ')} (Redis, HTTP, peers) must be different`)
   }
@@ -267,7 +269,7 @@ function emptySecrets(config: NodeConfig, { env }: ConfigSources, given: GivenTe
 
 function warningsOf(config: NodeConfig): string[] {
   const warnings: string[] = []
-  if (isLoopbackHost(config.host) && config.cluster.some(isElsewhere)) {
+  if (isLoopbackHost(config.host) && config.cluster.some(isRemote)) {
     warnings.push(
       `The cluster has nodes on other machines, but this one listens on ${config.host} only: they will not reach it. ` +
         'Set --host',
@@ -288,7 +290,7 @@ function warningsOf(config: NodeConfig): string[] {
 }
 
 function checkBackups({ backupTo, data }: NodeConfig, problems: string[]): void {
-  if (backupTo === '' || isS3Place(backupTo)) return
+  if (backupTo === '' || isS3Url(backupTo)) return
   const way = relative(resolve(data), resolve(backupTo))
   if (way === '..' || way.startsWith(`..${sep}`)) return
   problems.push(
@@ -319,17 +321,17 @@ function fitMemory(values: TableValues, given: GivenTexts, problems: string[]): 
   const memory = given.get('memory')
   if (memory === undefined || values.memory === 0) return unfitted
   const own: Partial<Record<(typeof SIZE_SETTINGS)[number], number>> = {}
-  const derived: Partial<Record<SettingName, string>> = {}
+  const derived: Partial<Record<NodeSettingName, string>> = {}
   for (const name of SIZE_SETTINGS) {
     if (given.has(name)) own[name] = values[name]
     else derived[name] = memory.from
   }
   const sizes = planMemory(values.memory, own)
   if (sizes !== null) return { values: { ...values, ...sizes }, derived }
-  const beside = SIZE_SETTINGS.flatMap((name) => given.get(name)?.name ?? [])
+  const explicit = SIZE_SETTINGS.flatMap((name) => given.get(name)?.name ?? [])
   problems.push(
     `Cannot use '${memory.text}' for ${memory.name}: wanted at least ${formatBytes(leastMemory(own))}` +
-      (beside.length === 0 ? '' : `, for it holds ${beside.join(', ')} as well`),
+      (explicit.length === 0 ? '' : `, for it holds ${explicit.join(', ')} as well`),
   )
   return unfitted
 }

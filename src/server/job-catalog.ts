@@ -1,7 +1,7 @@
 /** The job catalog of this binary, and the modules from which worker threads load catalogs. */
 import type { JobCatalog } from '../storage/jobs.ts'
-import { logJobs } from '../storage/log/jobs.ts'
-import { storeJobs } from '../storage/store/jobs.ts'
+import { storeJobs } from '../storage/lsm/compaction.ts'
+import { logJobs } from '../storage/wal/preallocate.ts'
 import type { CatalogModule } from './seams/real-jobs.ts'
 import { siblingModule } from './seams/sibling-module.ts'
 

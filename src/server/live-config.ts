@@ -5,8 +5,8 @@
 import type { Credentials } from '../frontends/security/credentials.ts'
 import type { Logger } from '../lib/logger.ts'
 import type { NodeConfig, ResolvedConfig } from './config.ts'
-import { type SettingName, settingRows } from './config-settings.ts'
-import type { LogLevel } from './logging.ts'
+import { type NodeSettingName, settingRows } from './config-settings.ts'
+import type { NodeLogLevel } from './logging.ts'
 import type { NodeTls } from './tls/node-tls.ts'
 
 const SECRETS = ['password', 'previousPassword', 'clusterSecret', 'previousClusterSecret'] as const
@@ -15,7 +15,7 @@ const TLS_FILES = ['tlsCert', 'tlsKey', 'tlsKeyPassphrase', 'tlsCa', 'tlsCrl'] a
 
 export interface LiveParts {
   readonly logger: Logger
-  readonly setLogLevel: (level: LogLevel) => void
+  readonly setLogLevel: (level: NodeLogLevel) => void
   readonly tls: NodeTls | null
   /** null until the frontends are listening. */
   readonly credentials: () => Credentials | null
@@ -62,7 +62,12 @@ export class LiveConfig {
     const changed = changedSettings(before, next)
     // TLS cannot be turned on or off, because the ports are already open.
     const canRenew = tls !== null && next.tlsCert !== ''
-    const names: readonly SettingName[] = [...SECRETS, ...BACKUPS, 'logLevel', ...(canRenew ? TLS_FILES : [])]
+    const names: readonly NodeSettingName[] = [
+      ...SECRETS,
+      ...BACKUPS,
+      'logLevel',
+      ...(canRenew ? TLS_FILES : []),
+    ]
     if ((before.clusterSecret === '') !== (next.clusterSecret === '')) {
       throw new Error('A cluster secret cannot be added or taken away while the node runs: restart it')
     }
@@ -76,13 +81,13 @@ export class LiveConfig {
     setLogLevel(next.logLevel)
     const live = changed.filter((name) => names.includes(name))
     const fixed = changed.filter((name) => !names.includes(name))
-    tell(logger, { live, fixed, isRenewed })
+    logReload(logger, { live, fixed, isRenewed })
   }
 }
 
-function tell(
+function logReload(
   logger: Logger,
-  { live, fixed, isRenewed }: { live: SettingName[]; fixed: SettingName[]; isRenewed: boolean },
+  { live, fixed, isRenewed }: { live: NodeSettingName[]; fixed: NodeSettingName[]; isRenewed: boolean },
 ): void {
   const changed = [...live.map(flagOf), ...(isRenewed ? ['certificate'] : [])]
   if (fixed.length > 0) {
@@ -92,12 +97,13 @@ function tell(
   else if (fixed.length === 0) logger.info('Reload: nothing has changed')
 }
 
-function changedSettings(before: NodeConfig, next: NodeConfig): SettingName[] {
-  const isSame = (name: SettingName): boolean => JSON.stringify(before[name]) === JSON.stringify(next[name])
+function changedSettings(before: NodeConfig, next: NodeConfig): NodeSettingName[] {
+  const isSame = (name: NodeSettingName): boolean =>
+    JSON.stringify(before[name]) === JSON.stringify(next[name])
   return settingRows().flatMap(([name]) => (isSame(name) ? [] : [name]))
 }
 
-function flagOf(name: SettingName): string {
+function flagOf(name: NodeSettingName): string {
   const row = settingRows().find(([other]) => other === name)
   return `--${row?.[1].flag ?? name}`
 }

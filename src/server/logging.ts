@@ -7,10 +7,10 @@ import { type Logger as PinoLogger, pino } from 'pino'
 import type { LogFields, Logger } from '../lib/logger.ts'
 import { prettyLine } from '../lib/pretty-log.ts'
 
-export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
+export type NodeLogLevel = 'debug' | 'info' | 'warn' | 'error'
 
 export interface LogOptions {
-  readonly level: LogLevel
+  readonly level: NodeLogLevel
   readonly format: 'auto' | 'pretty' | 'json'
   /** The node name, added to every line. */
   readonly node: string
@@ -21,7 +21,7 @@ export interface LogOptions {
 export interface NodeLog {
   readonly logger: Logger
   /** May be changed at any time. */
-  level: LogLevel
+  level: NodeLogLevel
   /**
    * Writes buffered lines synchronously, just before the process exits. process.exit() waits for the threads, and so
    * completes a write in progress. Do not call this if the log is no longer writable: it would retry forever.
@@ -30,7 +30,7 @@ export interface NodeLog {
 }
 
 /** The most that is buffered for a slow reader; further lines are dropped. */
-const WAITING_BYTES = 8 * 1024 * 1024
+const BUFFERED_BYTES_MAX = 8 * 1024 * 1024
 
 const SECRET_FIELDS = ['password', 'clusterSecret', 'secret', 'token', 'authorization']
 
@@ -41,7 +41,7 @@ export function openLog(options: LogOptions): NodeLog {
     dest: descriptor,
     sync: false,
     minLength: 0,
-    maxLength: WAITING_BYTES,
+    maxLength: BUFFERED_BYTES_MAX,
   })
   // A log that is no longer writable (a closed terminal) must not stop the node.
   destination.on('error', () => {})
@@ -63,10 +63,10 @@ export function openLog(options: LogOptions): NodeLog {
   )
   return {
     logger: adapt(target),
-    get level(): LogLevel {
-      return target.level as LogLevel
+    get level(): NodeLogLevel {
+      return target.level as NodeLogLevel
     },
-    set level(level: LogLevel) {
+    set level(level: NodeLogLevel) {
       target.level = level
     },
     flush: () => flushQuietly(destination),

@@ -8,10 +8,10 @@ import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { isatty } from 'node:tty'
 import type { BackupPlan } from '../api/backup-plan.ts'
-import type { MachineFigures } from '../api/machine-metrics.ts'
-import { type Doors, openDoors } from '../frontends/doors.ts'
+import type { MachineMetrics } from '../api/machine-metrics.ts'
+import { type Frontends, openFrontends } from '../frontends/frontends.ts'
 import type { Credentials } from '../frontends/security/credentials.ts'
-import { defaultDoorsConfig } from '../frontends/settings/config.ts'
+import { defaultFrontendConfig } from '../frontends/settings/config.ts'
 import { errorCode } from '../lib/coded-error.ts'
 import { bracketed } from '../lib/host-port.ts'
 import type { Node } from '../node/node.ts'
@@ -19,30 +19,30 @@ import type { NodeSettings } from '../node/node-options.ts'
 import { openNode } from '../node/open-node.ts'
 import type { Timing } from '../replica/timing.ts'
 import { backupPlans } from './backup-plan.ts'
-import { collectWithin, letHeapGrow } from './collector.ts'
 import type { NodeConfig } from './config.ts'
-import { ownPeerAddress } from './config-forms.ts'
+import { ownPeerAddress } from './config-compat.ts'
 import { ConfigFile } from './config-rewrite.ts'
 import { dnsNameIn } from './config-values.ts'
+import { collectWithin, letHeapGrow } from './gc-tuning.ts'
 import { fileJobCatalogModule, jobCatalogModule } from './job-catalog.ts'
 import { LiveConfig, type LiveParts } from './live-config.ts'
-import { type LogLevel, type NodeLog, openLog } from './logging.ts'
-import { warnOfOpenRoot } from './open-root.ts'
+import { type NodeLog, type NodeLogLevel, openLog } from './logging.ts'
 import { buildDate, packageFile, packageVersion } from './package-file.ts'
+import { warnOfPasswordlessRoot } from './passwordless-root.ts'
 import { killSelf } from './seams/kill-self.ts'
 import { realPasswordWork } from './seams/password-work.ts'
 import { RealClock } from './seams/real-clock.ts'
 import { RealConnection } from './seams/real-connection.ts'
 import { RealDisk } from './seams/real-disk.ts'
 import { RealJobs } from './seams/real-jobs.ts'
-import { RealNames } from './seams/real-names.ts'
 import { RealNetwork } from './seams/real-network.ts'
 import { RealRandom } from './seams/real-random.ts'
+import { RealResolver } from './seams/real-resolver.ts'
 import { startFailure } from './start-failure.ts'
 import { NodeTls } from './tls/node-tls.ts'
 
 /** R17: how long another node has to take over leadership. */
-const HAND_OVER_MS = 1_000
+const LEADER_TRANSFER_MS = 1_000
 /** A shutdown that hangs is cut short after this long. */
 const SHUTDOWN_MS = 8_000
 const EXIT_FAILED = 1
@@ -63,8 +63,8 @@ class NodeProcess {
   readonly #log: NodeLog
   readonly #clock = new RealClock()
   #node: Node | null = null
-  #doors: Doors | null = null
-  #leaving = false
+  #frontends: Frontends | null = null
+  #isShuttingDown = false
   /** Sampled at startup, because a closed terminal no longer counts as one. */
   readonly #isInTerminal = isatty(0)
   readonly #logsToTerminal = isatty(1)
@@ -98,19 +98,19 @@ class NodeProcess {
   /** Throws if the certificate cannot be used. */
   #open(): void {
     const { logger } = this.#log
-    const setLogLevel = (level: LogLevel): void => {
+    const setLogLevel = (level: NodeLogLevel): void => {
       this.#log.level = level
     }
     const config = this.#config
     const tls = config.tlsCert === '' ? null : new NodeTls(config, this.#clock, logger)
-    const credentials = (): Credentials | null => this.#doors?.door.credentials ?? null
+    const credentials = (): Credentials | null => this.#frontends?.frontend.credentials ?? null
     const live = new LiveConfig(config, { logger, setLogLevel, tls, credentials, read: this.#read })
     process.on('SIGHUP', () => this.#onHangUp(live))
     const seams = {
       clock: this.#clock,
       random: new RealRandom(),
       disk: new RealDisk(),
-      network: new RealNetwork(tls?.peers ?? null, new RealNames(config.dnsServers)),
+      network: new RealNetwork(tls?.peers ?? null, new RealResolver(config.dnsServers)),
       jobs: new RealJobs(jobCatalogModule),
       logJobs: new RealJobs(jobCatalogModule),
       fileJobs: new RealJobs(fileJobCatalogModule),
@@ -127,7 +127,7 @@ class NodeProcess {
         seams,
         logger: this.#log.logger,
         version: packageVersion(),
-        machine: machineFigures,
+        machine: machineMetrics,
         onFatal: (error) => this.#fail(error),
         onDead: () => this.#die(),
         onShutdown: (now) => this.#shutDown(now ? 'SHUTDOWN NOW' : 'SHUTDOWN', now),
@@ -135,12 +135,12 @@ class NodeProcess {
       (error, node) => {
         if (error !== null) return this.#failToStart(error)
         this.#node = node
-        void this.#openDoors(node, live, tls, backupPlan)
+        void this.#openFrontends(node, live, tls, backupPlan)
       },
     )
   }
 
-  async #openDoors(
+  async #openFrontends(
     node: Node,
     live: LiveConfig,
     tls: NodeTls | null,
@@ -150,19 +150,19 @@ class NodeProcess {
     const { password, previousPassword } = live.config
     const { logger } = this.#log
     try {
-      const doors = await openDoors({
+      const frontends = await openFrontends({
         executor: node,
         clock: this.#clock,
         config: {
-          ...defaultDoorsConfig,
+          ...defaultFrontendConfig,
           ...this.#config,
           password,
           previousPassword,
-          parameters: doorParameters(this.#config),
+          parameters: frontendParameters(this.#config),
           configFile: this.#configFile,
           commandTimeoutMs: 2 * this.#config.holdMs,
           buildDate: buildDate(),
-          consoleFolder: packageFile('dist/program/console'),
+          consoleDirectory: packageFile('dist/program/console'),
         },
         log: (level, message, fields) => logger[level](message, fields),
         logLevel: this.#log,
@@ -171,31 +171,31 @@ class NodeProcess {
         ...(tls === null ? {} : { tls: tls.ports, certificateEndsMs: () => tls.endsAtMs }),
         acceptPeer: this.#config.hasPeerPort ? null : (socket) => node.acceptPeer(new RealConnection(socket)),
       })
-      this.#doors = doors
+      this.#frontends = frontends
       node.setAddresses(
-        advertiseRedis || `${bracketed(host)}:${doors.redisPort}`,
-        advertiseHttp || `${bracketed(host)}:${doors.httpPort}`,
+        advertiseRedis || `${bracketed(host)}:${frontends.redisPort}`,
+        advertiseHttp || `${bracketed(host)}:${frontends.httpPort}`,
       )
       logger.info('Node is up', {
-        redis: doors.redisPort,
-        http: doors.httpPort,
+        redis: frontends.redisPort,
+        http: frontends.httpPort,
         peer: node.peerPort,
         pid: process.pid,
       })
-      if (password === '') warnOfOpenRoot(node, this.#clock, (message) => logger.warn(message))
+      if (password === '') warnOfPasswordlessRoot(node, this.#clock, (message) => logger.warn(message))
     } catch (error) {
       this.#failToStart(error as Error)
     }
   }
 
   #onSignal(signal: string): void {
-    if (this.#leaving) return this.#exit(0)
+    if (this.#isShuttingDown) return this.#exit(0)
     this.#shutDown(signal, false)
   }
 
   /** A daemon reloads its configuration. A node whose terminal was closed exits, as it would by default. */
   #onHangUp(live: LiveConfig): void {
-    if (this.#leaving) return
+    if (this.#isShuttingDown) return
     if (!this.#isInTerminal || hasTerminal()) return live.reload()
     this.#isLogLost = this.#logsToTerminal
     this.#shutDown('the terminal was closed', false)
@@ -203,19 +203,21 @@ class NodeProcess {
 
   /** R17: transfers leadership first, then closes the frontends, then everything else. */
   #shutDown(reason: string, now: boolean): void {
-    if (this.#leaving) return
-    this.#leaving = true
+    if (this.#isShuttingDown) return
+    this.#isShuttingDown = true
     this.#log.logger.info('Shutting down', { reason })
     const node = this.#node
     if (node === null) return this.#exit(0)
     setTimeout(() => this.#exit(0), SHUTDOWN_MS).unref()
-    this.#doors?.drain()
-    node.leave(now ? 0 : HAND_OVER_MS, () => this.#closeDoors(() => node.close(() => this.#exit(0))))
+    this.#frontends?.drain()
+    node.leave(now ? 0 : LEADER_TRANSFER_MS, () =>
+      this.#closeFrontends(() => node.close(() => this.#exit(0))),
+    )
   }
 
-  #closeDoors(done: () => void): void {
-    if (this.#doors === null) done()
-    else this.#doors.close(done)
+  #closeFrontends(done: () => void): void {
+    if (this.#frontends === null) done()
+    else this.#frontends.close(done)
   }
 
   #failToStart(error: Error): void {
@@ -242,13 +244,13 @@ class NodeProcess {
     // A normal exit would also retry writing the log forever.
     if (this.#isLogLost) killSelf()
     this.#log.flush()
-    if (this.#node?.isHeldUp === true) killSelf()
+    if (this.#node?.isExitBlocked === true) killSelf()
     process.exit(status)
   }
 }
 
 /** The initial CONFIG parameters, by their Redis names. */
-function doorParameters(config: NodeConfig): Record<string, string> {
+function frontendParameters(config: NodeConfig): Record<string, string> {
   return {
     timeout: config.clientTimeout,
     'client-output-buffer-limit': config.clientOutputBufferLimit,
@@ -296,7 +298,7 @@ function hasTerminal(): boolean {
   }
 }
 
-function machineFigures(): MachineFigures {
+function machineMetrics(): MachineMetrics {
   return {
     hostname: hostname(),
     os: process.platform,

@@ -5,9 +5,9 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { limits } from '../protocol/limits.ts'
 import {
+  BASELINE_BYTES,
   leastMemory,
   type MemorySizes,
-  PROGRAM_BYTES,
   planMemory,
   plannedBytes,
   type SizeName,
@@ -79,7 +79,7 @@ test('docs/sizing.md says what comes out', () => {
   const page = readFileSync(packageFile('docs/sizing.md'), 'utf8')
   const columns: readonly MemorySizes[] = [limits, planOf(GiB / 2), planOf(GiB), planOf(2 * GiB)]
   const rows: Readonly<Record<string, (sizes: MemorySizes) => number>> = {
-    '`program`': () => PROGRAM_BYTES,
+    '`program`': () => BASELINE_BYTES,
     '`memtables`': ({ memtableBytes }) => 3 * memtableBytes,
     'a flush or merge': ({ memtableBytes }) => 1.4 * memtableBytes,
     '`blocks`': ({ blockCacheBytes }) => blockCacheBytes,

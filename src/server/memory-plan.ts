@@ -10,7 +10,7 @@ const MiB = 1024 * 1024
  * The code and its threads take 110 MiB at rest. Under load the runtime also accumulates up to 200 MiB of uncollected
  * garbage from commands, whatever the cache sizes are.
  */
-export const PROGRAM_BYTES = 352 * MiB
+export const BASELINE_BYTES = 352 * MiB
 
 export type SizeName =
   | 'memtableBytes'
@@ -51,7 +51,7 @@ const NAMES = Object.keys(PARTS) as readonly SizeName[]
 
 /** The most memory that a node with these sizes uses. */
 export function plannedBytes(sizes: MemorySizes): number {
-  return NAMES.reduce((sum, name) => sum + PARTS[name].cost * sizes[name], PROGRAM_BYTES)
+  return NAMES.reduce((sum, name) => sum + PARTS[name].cost * sizes[name], BASELINE_BYTES)
 }
 
 /** The least memory, in whole MiB, that fits the sizes in `given` and the minimum of all others. */
@@ -65,7 +65,9 @@ export function planMemory(memory: number, given: Partial<MemorySizes>): MemoryS
   if (bytes < 0) return null
   const sizes = smallest(given)
   // Parts that reach their maximum soonest go first, and leave the rest of their share to the others.
-  const open = NAMES.filter((name) => given[name] === undefined).sort((a, b) => appetite(a) - appetite(b))
+  const open = NAMES.filter((name) => given[name] === undefined).sort(
+    (a, b) => saturationPoint(a) - saturationPoint(b),
+  )
   let weights = open.reduce((sum, name) => sum + PARTS[name].weight, 0)
   for (const name of open) {
     const { cost, least, most, weight } = PARTS[name]
@@ -83,7 +85,7 @@ function smallest(given: Partial<MemorySizes>): Record<SizeName, number> {
 }
 
 /** The memory above the minimum, per unit of weight, at which the part reaches its maximum. */
-function appetite(name: SizeName): number {
+function saturationPoint(name: SizeName): number {
   const { cost, least, most, weight } = PARTS[name]
   return (cost * (most - least)) / weight
 }

@@ -15,7 +15,7 @@ export function processIdentity(pid: number): string | null {
 }
 
 /** Returns the PID of another node with one of the directory's log segments open; 0 if none is visible. */
-export function processOn(folder: string): number {
+export function processUsingDirectory(folder: string): number {
   const own = new Set(filesIn(join(folder, 'log')))
   if (own.size === 0) return 0
   // Other readers of the log, such as a backup, do not count as using the directory.
@@ -27,7 +27,7 @@ export function processOn(folder: string): number {
 
 /**
  * Whether the process is a node that may be about to open the log in `folder`: it has no log open yet, and no other
- * directory. A node keeps its directory open from before it locks it (seams/folder-lock.ts).
+ * directory. A node keeps its directory open from before it locks it (server/seams/directory-lock.ts).
  */
 export function mayOpenLog(pid: number, folder: string): boolean {
   if (processIdentity(pid) === null || !isNode(pid) || openSegments(String(pid)).length > 0) return false

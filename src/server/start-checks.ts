@@ -4,9 +4,9 @@ import { dirname, resolve } from 'node:path'
 import { errorCode } from '../lib/coded-error.ts'
 import { silentLogger } from '../lib/logger.ts'
 import type { NodeConfig } from './config.ts'
-import { isS3Place, s3Settings } from './s3/s3-settings.ts'
+import { isS3Url, s3Settings } from './s3/s3-settings.ts'
 import { RealClock } from './seams/real-clock.ts'
-import { folderFailure } from './start-failure.ts'
+import { directoryFailure } from './start-failure.ts'
 import { NodeTls } from './tls/node-tls.ts'
 
 export interface StartProblems {
@@ -35,21 +35,21 @@ export function startProblems(config: NodeConfig): StartProblems {
 function backupWarnings({ backupTo, backupKeyFile }: NodeConfig): string[] {
   if (backupTo === '') return []
   const found: string[] = []
-  const check = (look: () => void): void => {
+  const check = (probe: () => void): void => {
     try {
-      look()
+      probe()
     } catch (error) {
       found.push(`Backups will fail: ${(error as Error).message}`)
     }
   }
   if (backupKeyFile !== '') check(() => accessSync(backupKeyFile, constants.R_OK))
-  if (isS3Place(backupTo)) check(() => s3Settings(backupTo, process.env))
-  else check(() => checkPlace(resolve(backupTo)))
+  if (isS3Url(backupTo)) check(() => s3Settings(backupTo, process.env))
+  else check(() => checkBackupDirectory(resolve(backupTo)))
   return found
 }
 
 /** The node does not create it: if a disk were not mounted, the backups would land on another disk. */
-function checkPlace(folder: string): void {
+function checkBackupDirectory(folder: string): void {
   if (!existsSync(folder)) throw new Error(`there is no folder ${folder}: make it, once`)
   accessSync(folder, constants.W_OK)
 }
@@ -58,12 +58,12 @@ function checkPlace(folder: string): void {
 function folderProblem(folder: string): string | null {
   for (let at = resolve(folder); ; at = dirname(at)) {
     try {
-      if (!statSync(at).isDirectory()) return folderFailure(folder, 'ENOTDIR', at)
+      if (!statSync(at).isDirectory()) return directoryFailure(folder, 'ENOTDIR', at)
       accessSync(at, constants.R_OK | constants.W_OK | constants.X_OK)
       return null
     } catch (error) {
       if (errorCode(error) !== 'ENOENT')
-        return folderFailure(folder, errorCode(error), (error as Error).message)
+        return directoryFailure(folder, errorCode(error), (error as Error).message)
     }
   }
 }

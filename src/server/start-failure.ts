@@ -22,7 +22,7 @@ const LISTEN_REASONS: Readonly<Record<string, string>> = {
   EADDRNOTAVAIL: 'it is no address of this machine',
 }
 
-export const FOLDER_REASONS: Readonly<Record<string, string>> = {
+export const DIRECTORY_REASONS: Readonly<Record<string, string>> = {
   EEXIST: 'a file is in its place',
   ENOTDIR: 'a file is in its place',
   ENOENT: 'it does not exist and cannot be made there',
@@ -43,13 +43,14 @@ export function startFailure(error: Error, config: FailingConfig): string {
     return `Cannot listen on ${where} (${flag}): ${LISTEN_REASONS[code]} (${code})`
   }
   const isInFolder = path !== undefined && (path.startsWith(config.data) || config.data.startsWith(path))
-  if (isInFolder && FOLDER_REASONS[code] !== undefined) return folderFailure(config.data, code, error.message)
+  if (isInFolder && DIRECTORY_REASONS[code] !== undefined)
+    return directoryFailure(config.data, code, error.message)
   return error.message
 }
 
 /** Explains the system error `code` for the data directory. */
-export function folderFailure(folder: string, code: string, detail: string): string {
-  return `Cannot use ${folder} (--data): ${FOLDER_REASONS[code] ?? code} (${detail})`
+export function directoryFailure(folder: string, code: string, detail: string): string {
+  return `Cannot use ${folder} (--data): ${DIRECTORY_REASONS[code] ?? code} (${detail})`
 }
 
 function flagOfPort(port: number | undefined, config: PortConfig): string {

@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { bringInOrder } from '../query/parquet/folder-order.ts'
+import { reconcileDirectory } from '../query/parquet/reconcile.ts'
 import { StorageRoot } from '../query/parquet/storage-root.ts'
 import { RealDisk } from './seams/real-disk.ts'
 
@@ -78,7 +78,7 @@ test('nothing is removed behind a link, nor what a node cannot know yet', async 
     const fetcher = { fetch: () => {} }
     const clear = (folder: string): Promise<Error | null> => {
       const order = { folder, next: 5, writing: -1, files: [], manifest: null }
-      return new Promise((resolve) => bringInOrder({ disk, root, fetcher }, order, resolve))
+      return new Promise((resolve) => reconcileDirectory({ disk, root, fetcher }, order, resolve))
     }
     assert.equal(await clear('link/a'), null)
     assert.deepEqual(readdirSync(outside), ['batch-0.parquet', 'manifest.json'])
@@ -89,7 +89,7 @@ test('nothing is removed behind a link, nor what a node cannot know yet', async 
     assert.equal(await clear('own/a'), null)
     mkdirSync(join(outside, 'empty'))
     for (const folder of ['own/a', 'link/a/empty']) {
-      await new Promise<void>((resolve) => root.removeFolder(folder, resolve))
+      await new Promise<void>((resolve) => root.removeDirectory(folder, resolve))
     }
     assert.deepEqual([existsSync(own), existsSync(join(outside, 'empty'))], [false, true])
   } finally {

@@ -10,7 +10,7 @@ const IS_TOML = `this is TOML: put text in quotes, ${EXAMPLE}`
 const PROBLEMS_MAX = 10
 
 /** Syntax from other formats, matched against the line where the parser stopped. The first match is reported. */
-const HABITS: readonly (readonly [RegExp, string])[] = [
+const COMMON_MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/^\s*\{/, `this is JSON, and TOML is wanted: ${EXAMPLE}`],
   [/[\u2018-\u201F\u00AB\u00BB]/, `these are typographic quotes: write " instead, ${EXAMPLE}`],
   [/^[^#]*[\u00A0\u2000-\u200D\u2060\u3000]/, 'there is a blank that only looks like one: type it again'],
@@ -44,8 +44,8 @@ export function parseToml(text: string): Record<string, unknown> {
     const advice = /redefine/.test(what ?? '')
       ? 'this stands in the file already'
       : adviceFor(text, error.line)
-    const place = `line ${error.line}, column ${error.column}`
-    throw new TomlProblem(error.line, `${place}: ${advice ?? what}`)
+    const position = `line ${error.line}, column ${error.column}`
+    throw new TomlProblem(error.line, `${position}: ${advice ?? what}`)
   }
 }
 
@@ -67,7 +67,7 @@ export function tomlProblems(text: string): string[] {
   return found
 }
 
-export interface KeyPlace {
+export interface KeyPosition {
   /** 1-based; 0 if the key is not found. */
   readonly line: number
   /** The text after the =. */
@@ -75,7 +75,7 @@ export interface KeyPlace {
 }
 
 /** Finds a key in `table`. With '', finds a top-level key or the table with that name. */
-export function placeOfKey(text: string, key: string, table = ''): KeyPlace {
+export function positionOfKey(text: string, key: string, table = ''): KeyPosition {
   let within = ''
   for (const [at, line] of text.split('\n').entries()) {
     const [, bracket = '', name = '', written = ''] =
@@ -91,7 +91,7 @@ export function placeOfKey(text: string, key: string, table = ''): KeyPlace {
 
 function adviceFor(text: string, line: number): string | undefined {
   const written = text.split('\n')[line - 1] ?? ''
-  return HABITS.find(([form]) => form.test(written))?.[1]
+  return COMMON_MISTAKES.find(([form]) => form.test(written))?.[1]
 }
 
 function isAlone(line = ''): boolean {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type ExecuteOptions, ROOT } from '../api/execute.ts'
-import type { ListingPage, PageOptions, PinnedSnapshot } from '../api/listing.ts'
+import type { Listing, ListingPage, PageOptions } from '../api/listing.ts'
 import { commandTable } from '../engine/commands/command-table.ts'
 import { must } from '../lib/assert.ts'
 import { limits } from '../protocol/limits.ts'
@@ -34,15 +34,15 @@ function run(executor: FakeExecutor, ...words: string[]): void {
   executor.execute(command, optionsOf(executor), () => {})
 }
 
-function open(executor: FakeExecutor, database = 0): PinnedSnapshot {
-  const opened: (PinnedSnapshot | null)[] = []
-  executor.openSnapshot({ ...optionsOf(executor), database }, (snapshot) => opened.push(snapshot))
+function open(executor: FakeExecutor, database = 0): Listing {
+  const opened: (Listing | null)[] = []
+  executor.openListing({ ...optionsOf(executor), database }, (snapshot) => opened.push(snapshot))
   return must(opened[0], 'snapshot')
 }
 
 type Found = ListingPage | 'gone' | 'damaged'
 
-function page(snapshot: PinnedSnapshot, options: Partial<PageOptions> = {}): Found {
+function page(snapshot: Listing, options: Partial<PageOptions> = {}): Found {
   const found: Found[] = []
   snapshot.page({ ...EVERYTHING, ...options }, (one) => found.push(one))
   while (deferred.length > 0) deferred.shift()?.()
@@ -55,7 +55,7 @@ function keysOf(found: Found): string[] {
 }
 
 /** Reads pages until the listing is complete. */
-function pages(snapshot: PinnedSnapshot, options: Partial<PageOptions>): string[][] {
+function pages(snapshot: Listing, options: Partial<PageOptions>): string[][] {
   const all: string[][] = []
   let bound: Partial<PageOptions> = {}
   for (;;) {
@@ -141,7 +141,7 @@ test('a released snapshot is gone, and its place in the limit is free', () => {
   const executor = new FakeExecutor({ clock })
   const snapshots = Array.from({ length: limits.openSnapshots }, () => open(executor))
   let refusal = ''
-  executor.openSnapshot({ ...optionsOf(executor), database: 0 }, (snapshot, error) => {
+  executor.openListing({ ...optionsOf(executor), database: 0 }, (snapshot, error) => {
     refusal = `${snapshot} ${error}`
   })
   assert.equal(refusal, 'null OVERLOADED')

@@ -5,12 +5,12 @@
 
 import type { Group } from '../api/group.ts'
 import type {
+  Listing,
+  ListingDone,
   ListingEntry,
+  ListingOptions,
   ListingPage,
   PageOptions,
-  PinnedSnapshot,
-  SnapshotDone,
-  SnapshotOptions,
 } from '../api/listing.ts'
 import { recordRange, userKeyOf } from '../engine/keyspace/keys.ts'
 import { KeyRecord } from '../engine/keyspace/records.ts'
@@ -21,7 +21,7 @@ import { fromByteString, toByteString } from '../lib/bytes.ts'
 import { errorCode } from '../lib/coded-error.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
 import { limits } from '../protocol/limits.ts'
-import type { PinnedState, Row, ScanRange } from '../storage/store/types.ts'
+import type { PinnedState, Row, ScanRange } from '../storage/lsm/types.ts'
 
 export class Listings {
   readonly #group: Group
@@ -38,7 +38,7 @@ export class Listings {
     return this.#open
   }
 
-  open(options: SnapshotOptions, done: SnapshotDone): void {
+  open(options: ListingOptions, done: ListingDone): void {
     if (this.#open >= limits.openSnapshots) return done(null, 'OVERLOADED')
     this.#open++
     this.#group.snapshot(options, (pinned) => {
@@ -48,7 +48,7 @@ export class Listings {
     })
   }
 
-  #listing(pinned: PinnedState, { database, consistency }: SnapshotOptions): PinnedSnapshot {
+  #listing(pinned: PinnedState, { database, consistency }: ListingOptions): Listing {
     const { state } = this.#group
     const { stampMs } = state
     // All pages convert times with the same offset, even if the wall clock is changed meanwhile.

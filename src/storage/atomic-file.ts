@@ -8,7 +8,7 @@ import { steps } from './steps.ts'
 const SUFFIX = '.tmp'
 
 /** The directory that contains `path`. */
-export function folderOf(path: string): string {
+export function directoryOf(path: string): string {
   const slash = path.lastIndexOf('/')
   if (slash < 0) return '.'
   return slash === 0 ? '/' : path.slice(0, slash)
@@ -30,7 +30,7 @@ export function writeFileAtomically(
     [
       (next) => writeWhole(disk, unfinished, bytes, next),
       (next) => disk.rename(unfinished, path, next),
-      (next) => disk.syncFolder(folderOf(path), next),
+      (next) => disk.syncFolder(directoryOf(path), next),
     ],
     done,
   )

@@ -10,7 +10,7 @@ export type OnDamage = (file: string, offset: number, what: string) => void
 
 /** A failing disk has thousands of damaged locations, so log lines and tracked locations are limited. */
 const LINES_MAX = 20
-const PLACES_MAX = 10_000
+const LOCATIONS_MAX = 10_000
 
 /** These read errors do not indicate a bad disk: the process lacked a resource or permission, or was closing. */
 const OWN_FAULTS: ReadonlySet<string> = new Set([
@@ -27,12 +27,12 @@ const OWN_FAULTS: ReadonlySet<string> = new Set([
 ])
 
 /** Whether a read failed because of the file or the disk. */
-export function isMediumFault(error: Error): boolean {
+export function isDiskFault(error: Error): boolean {
   const code = errorCode(error)
   return code !== '' && !OWN_FAULTS.has(code)
 }
 
-export interface DamageRegisterOptions {
+export interface DamageRegistryOptions {
   readonly logger: Logger
   /** The data directory. File names that clients can see are relative to it. */
   readonly folder: string
@@ -40,14 +40,14 @@ export interface DamageRegisterOptions {
   readonly advice: string
 }
 
-export class DamageRegister {
+export class DamageRegistry {
   readonly advice: string
   readonly #logger: Logger
   readonly #folder: string
-  readonly #places = new Set<string>()
+  readonly #locations = new Set<string>()
   #first = ''
 
-  constructor({ logger, folder, advice }: DamageRegisterOptions) {
+  constructor({ logger, folder, advice }: DamageRegistryOptions) {
     this.#logger = logger
     this.#folder = folder
     this.advice = advice
@@ -55,7 +55,7 @@ export class DamageRegister {
 
   /** The number of damaged locations found since this process started. */
   get count(): number {
-    return this.#places.size
+    return this.#locations.size
   }
 
   /** The first location found, as 'FILE at offset N' relative to the data directory; '' if there is none. */
@@ -64,10 +64,10 @@ export class DamageRegister {
   }
 
   readonly onDamage: OnDamage = (file, offset, what) => {
-    const place = `${this.#short(file)} at offset ${offset}`
-    if (this.#places.size >= PLACES_MAX || this.#places.has(place)) return
-    this.#places.add(place)
-    if (this.count === 1) this.#first = place
+    const location = `${this.#short(file)} at offset ${offset}`
+    if (this.#locations.size >= LOCATIONS_MAX || this.#locations.has(location)) return
+    this.#locations.add(location)
+    if (this.count === 1) this.#first = location
     if (this.count > LINES_MAX) return
     const rest = this.count === LINES_MAX ? { more: 'further places are only counted' } : {}
     this.#logger.error('Stored data is damaged', { file, offset, reason: what, advice: this.advice, ...rest })

@@ -58,7 +58,7 @@ export interface DiskEntry {
 }
 
 /** An exclusive lock on a directory. */
-export interface FolderLock {
+export interface DirectoryLock {
   /** A sentence for the operator about whom the lock fails to exclude; '' if nobody on this machine. */
   readonly gap: string
   release(done: () => void): void
@@ -89,7 +89,7 @@ export interface Disk {
    * Locks an existing directory until release(), or until the process ends for any reason. Exactly one of several
    * concurrent attempts succeeds. A LOCKED error names the holder.
    */
-  lock(folder: string, done: Callback<FolderLock>): void
+  lock(folder: string, done: Callback<DirectoryLock>): void
 }
 
 /**

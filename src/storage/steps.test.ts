@@ -1,13 +1,13 @@
 /** Tests of sequential steps: their order, stopping at the first failure, and very long lists. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { inTurn, steps } from './steps.ts'
+import { eachInSeries, steps } from './steps.ts'
 
 test('steps run in order, whether they call back at once or later, until one fails', async () => {
   const ran: number[] = []
   const failure = new Error('no')
   const result = await new Promise((resolve) =>
-    inTurn(
+    eachInSeries(
       [1, 2, 3, 4, 5],
       (item, next) => {
         ran.push(item)
@@ -31,7 +31,7 @@ test('the end comes once, also without steps', () => {
 test('a hundred thousand steps that call back at once take no stack', () => {
   let count = 0
   const items = Array.from({ length: 100_000 }, (_, i) => i)
-  inTurn(
+  eachInSeries(
     items,
     (_, next) => next(null),
     () => count++,

@@ -4,15 +4,15 @@
  */
 import type { Callback } from './disk.ts'
 
-export type Step = (next: Callback) => void
+export type CallbackStep = (next: Callback) => void
 
 /** Runs the steps in order until one fails; then, or at the end, calls `done` once. */
-export function steps(list: readonly Step[], done: (error: Error | null) => void): void {
-  inTurn(list, (step, next) => step(next), done)
+export function steps(list: readonly CallbackStep[], done: (error: Error | null) => void): void {
+  eachInSeries(list, (step, next) => step(next), done)
 }
 
 /** Runs `step` for each item in order, like steps(). Synchronous callbacks do not grow the stack. */
-export function inTurn<T>(
+export function eachInSeries<T>(
   items: readonly T[],
   step: (item: T, next: Callback) => void,
   done: (error: Error | null) => void,

@@ -2,11 +2,11 @@
  * Benchmark runner (`npm run bench`). The module of each benchmark describes what it measures.
  *
  *   npm run bench                       Redis commands, compared with redis-server (bench/commands-bench.ts)
- *   npm run bench -- --turns OTHER      interleaved with another build, or `redis` with replicas (turns-bench.ts)
+ *   npm run bench -- --turns OTHER      interleaved with another build, or `redis` with replicas (interleaved-bench.ts)
  *   npm run bench -- --growth           1, 10 and 30 million keys (growth-bench.ts)
  *   npm run bench -- --caches           data ten times the cache size, against data that fits (caches-bench.ts)
  *   npm run bench -- --collections      lists, sets, hashes, sorted sets, against redis-server (collections-bench.ts)
- *   npm run bench -- --waiting          1 000 workers blocked on an empty queue (waiting-bench.ts)
+ *   npm run bench -- --waiting          1 000 workers blocked on an empty queue (blocking-bench.ts)
  *   npm run bench -- --http             the HTTP API, compared with etcd (http-bench.ts)
  *   npm run bench -- --client           the package's client, including failover (client-bench.ts)
  *   npm run bench -- --sql              SQL, compared with PostgreSQL (sql-bench.ts)
@@ -22,17 +22,17 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { backupBench } from './bench/backup-bench.ts'
+import { blockingBench } from './bench/blocking-bench.ts'
 import { cachesBench } from './bench/caches-bench.ts'
 import { clientBench } from './bench/client-bench.ts'
 import { collectionsBench } from './bench/collections-bench.ts'
 import { commandsBench } from './bench/commands-bench.ts'
 import { growthBench } from './bench/growth-bench.ts'
 import { httpBench } from './bench/http-bench.ts'
+import { interleavedBench } from './bench/interleaved-bench.ts'
 import { liveBench } from './bench/live-bench.ts'
 import { restoreBench } from './bench/restore-bench.ts'
 import { sqlBench } from './bench/sql-bench.ts'
-import { turnsBench } from './bench/turns-bench.ts'
-import { waitingBench } from './bench/waiting-bench.ts'
 
 const MILLION = 1_000_000
 
@@ -71,7 +71,7 @@ function bench(): Promise<readonly object[]> {
   const print = console.log
   const share = quick ? 0.1 : 1
   const [rounds, minutes] = [positive('rounds'), positive('minutes')]
-  if (turns.length > 0) return turnsBench({ others: turns, rounds, ms: quick ? 300 : 1_000 }, print)
+  if (turns.length > 0) return interleavedBench({ others: turns, rounds, ms: quick ? 300 : 1_000 }, print)
   if (growth) {
     const steps = (quick ? [0.1, 0.3] : [1, 10, 30]).map((millions) => millions * MILLION)
     return growthBench({ steps, ms: 10_000 * share, folder, minutes }, print)
@@ -81,7 +81,7 @@ function bench(): Promise<readonly object[]> {
     const types = values.types.split(',').filter((name) => name !== '')
     return collectionsBench({ sizes: values.members.split(',').map(Number), types, ms: 1_000 * share }, print)
   }
-  if (waiting) return waitingBench(1_000, 15_000 * share, print)
+  if (waiting) return blockingBench(1_000, 15_000 * share, print)
   if (http) return httpBench(40_000 * share, print)
   if (values.client) return clientBench(4_000 * share, print)
   if (sql) return sqlBench(50_000 * share, MILLION * share, print)

@@ -5,8 +5,8 @@
  */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { openSample, PAGES } from './console/sample.ts'
-import { openBrowser, PASSWORD, Visit } from './console/visit.ts'
+import { ConsoleDriver, openBrowser, PASSWORD } from './console/console-driver.ts'
+import { openSampleCluster, PAGES } from './console/sample.ts'
 import type { NodeProcess } from './processes/node-process.ts'
 import { pause } from './processes/wait.ts'
 
@@ -30,9 +30,9 @@ async function load(node: NodeProcess, untilMs: number): Promise<void> {
 
 const folder = process.argv[2] ?? join('.tmp', 'console')
 mkdirSync(folder, { recursive: true })
-const [browser, sample] = await Promise.all([openBrowser(), openSample()])
+const [browser, sample] = await Promise.all([openBrowser(), openSampleCluster()])
 try {
-  const visit = await Visit.begin(browser, sample.cluster)
+  const visit = await ConsoleDriver.begin(browser, sample.cluster)
   const { page } = visit
   const untilMs = performance.now() + LOAD_MS
   const loads = sample.cluster.nodes.map((node) => load(node, untilMs + 2_000))
@@ -43,15 +43,15 @@ try {
     await Promise.all([sample.client.sql`SELECT * FROM shop.items`, pause(STEP_MS)])
   await page.screenshot({ path: join(folder, 'overview.png') })
   await Promise.all(loads)
-  for (const [place, text] of Object.entries(PAGES)) {
-    await visit.go(place)
+  for (const [route, text] of Object.entries(PAGES)) {
+    await visit.go(route)
     await page.getByText(text).first().waitFor()
     for (const width of [1280, 390]) {
       for (const colorScheme of ['light', 'dark'] as const) {
         await page.setViewportSize({ width, height: 800 })
         await page.emulateMedia({ colorScheme })
         await visit.audit()
-        await page.screenshot({ path: join(folder, `${place.split('?')[0]}-${width}-${colorScheme}.png`) })
+        await page.screenshot({ path: join(folder, `${route.split('?')[0]}-${width}-${colorScheme}.png`) })
       }
     }
   }

@@ -12,7 +12,7 @@ import { askSql } from './clients/sql-request.ts'
 import { REDIS_CASES } from './cost/redis-cases.ts'
 import { SCRIPT_CASES } from './cost/script-cases.ts'
 import { SQL_CASES } from './cost/sql-cases.ts'
-import type { Word } from './engine/engine-client.ts'
+import type { TestArgument } from './engine/engine-client.ts'
 import { withCluster } from './processes/cluster.ts'
 import type { NodeProcess } from './processes/node-process.ts'
 
@@ -38,7 +38,7 @@ interface Case {
 /** Sends the commands in one pipeline; resolves with the first error among the beginning of the replies. */
 async function send(
   { options }: NodeProcess,
-  commands: readonly (readonly Word[])[],
+  commands: readonly (readonly TestArgument[])[],
 ): Promise<string | null> {
   const socket = connect(options.redisPort, options.host).setEncoding('latin1')
   await once(socket, 'connect')
@@ -62,7 +62,7 @@ const cases: Case[] = [
         if (error !== null) throw new Error(error)
       }
     },
-    request: (node: NodeProcess, wanted: number) => send(node, request(wanted)),
+    request: (node: NodeProcess, trialSize: number) => send(node, request(trialSize)),
   })),
   ...SCRIPT_CASES.map(({ name, script }) => ({
     name: () => name,
@@ -102,14 +102,14 @@ async function measure(node: NodeProcess, { name, size, isBatched, setup, reques
   // Resets the peak.
   writeFileSync(`/proc/${node.pid}/clear_refs`, '5')
   let seconds = 0
-  for (let wanted = size; ; wanted = Math.floor(wanted * SHRINK)) {
+  for (let trialSize = size; ; trialSize = Math.floor(trialSize * SHRINK)) {
     const since = loopSeconds(node)
-    const error = await request(node, wanted)
+    const error = await request(node, trialSize)
     seconds = Math.max(seconds, loopSeconds(node) - since)
-    if (error !== null) console.error(`  ${name(wanted)}: ${error} (${peakMiB(node)} MiB)`)
-    if (error !== null && wanted > 1) continue
+    if (error !== null) console.error(`  ${name(trialSize)}: ${error} (${peakMiB(node)} MiB)`)
+    if (error !== null && trialSize > 1) continue
     const peak = peakMiB(node)
-    console.log(`| ${name(wanted)} | ${seconds.toFixed(1)} s | ${peak} MiB |`)
+    console.log(`| ${name(trialSize)} | ${seconds.toFixed(1)} s | ${peak} MiB |`)
     if ((seconds > PAUSE_SECONDS && isBatched !== true) || peak > MEMORY_MIB) process.exitCode = 1
     return
   }

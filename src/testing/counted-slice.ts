@@ -9,7 +9,7 @@ export class CountedSlice implements Slice {
     this.#left = steps
   }
 
-  goesOn(): boolean {
+  shouldContinue(): boolean {
     return this.#left > 0 && this.#left-- > 0
   }
 }

@@ -10,8 +10,8 @@ import { parseArgs } from 'node:util'
 import { failover } from './deploy/failover.ts'
 import { quietWatches } from './deploy/watches.ts'
 import { installKubernetes } from './kubernetes/control-plane.ts'
-import { hasNamespaces } from './processes/namespaces.ts'
-import { findProgram } from './processes/programs.ts'
+import { findExecutable } from './processes/executables.ts'
+import { hasNamespaces } from './processes/network-namespaces.ts'
 
 const PROGRAMS = ['prometheus', 'promtool', 'haproxy']
 const TESTS = ['prometheus-files', 'prometheus', 'haproxy', 'cluster-script', 'systemd'].map(
@@ -38,7 +38,7 @@ async function main(): Promise<number> {
     return 2
   }
   if (isKubernetesAlone) return runTests([KUBERNETES]) ? 0 : 1
-  const missing = PROGRAMS.filter((name) => findProgram(name) === null)
+  const missing = PROGRAMS.filter((name) => findExecutable(name) === null)
   if (missing.length > 0) {
     console.error(`Cannot run here: ${missing.join(', ')} missing; apt-get install prometheus haproxy`)
     return 2

@@ -4,13 +4,13 @@
  * 2.
  */
 import { compose } from './docker/compose.ts'
-import { docker, whyNoDocker } from './docker/engine.ts'
+import { docker, whyNoDocker } from './docker/docker-cli.ts'
 import { kalamdb } from './docker/kalamdb.ts'
+import * as upkeep from './docker/operations.ts'
 import * as scenarios from './docker/scenarios.ts'
 import * as scripts from './docker/scripts.ts'
-import * as upkeep from './docker/upkeep.ts'
 
-const ORDER: Readonly<Record<string, () => Promise<scenarios.Figures>>> = {
+const ORDER: Readonly<Record<string, () => Promise<scenarios.ScenarioMetrics>>> = {
   locked: scenarios.locked,
   starts: scenarios.starts,
   'text-and-http': scripts.textAndHttp,
@@ -36,8 +36,8 @@ async function main(): Promise<number> {
     process.stderr.write(`The container tests cannot run here: ${missing}\n`)
     return 2
   }
-  const wanted = process.argv.slice(2)
-  const unknown = wanted.find((name) => !Object.hasOwn(ORDER, name))
+  const selected = process.argv.slice(2)
+  const unknown = selected.find((name) => !Object.hasOwn(ORDER, name))
   if (unknown !== undefined) {
     process.stderr.write(`There is no scenario '${unknown}': wanted ${Object.keys(ORDER).join(', ')}\n`)
     return 2
@@ -45,7 +45,7 @@ async function main(): Promise<number> {
   await docker('build', '-f', 'deploy/docker/Dockerfile', '-t', 'kvorum:latest', '.')
   process.stdout.write('built the image kvorum:latest\n')
   try {
-    return await runAll(wanted.length > 0 ? wanted : Object.keys(ORDER))
+    return await runAll(selected.length > 0 ? selected : Object.keys(ORDER))
   } finally {
     await compose('down', '-v')
   }
@@ -56,9 +56,9 @@ async function runAll(names: readonly string[]): Promise<number> {
   for (const name of names) {
     const start = performance.now()
     try {
-      const figures = await ORDER[name]?.()
+      const metrics = await ORDER[name]?.()
       process.stdout.write(
-        `ok ${name} (${Math.round(performance.now() - start)} ms) ${JSON.stringify(figures)}\n`,
+        `ok ${name} (${Math.round(performance.now() - start)} ms) ${JSON.stringify(metrics)}\n`,
       )
     } catch (error) {
       process.stdout.write(`FAILED ${name}\n${error instanceof Error ? error.stack : String(error)}\n`)

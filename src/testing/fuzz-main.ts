@@ -3,8 +3,8 @@
  * the given time. It prints its progress. On a failure it prints the input and exits with status 1.
  */
 import { parseArgs } from 'node:util'
-import { openFixture } from './frontends/door-fixture.ts'
-import { DoorFuzz } from './fuzz/door-fuzz.ts'
+import { openFixture } from './frontends/frontend-fixture.ts'
+import { ListenerFuzz } from './fuzz/listener-fuzz.ts'
 import { ParserFuzz } from './fuzz/parser-fuzz.ts'
 
 /** Parser cases per socket case. */
@@ -18,25 +18,25 @@ const seed = values.seed === '' ? Date.now() % 1e9 : Number(values.seed)
 const endMs = performance.now() + Number(values.minutes) * 60_000
 const fixture = await openFixture()
 const parser = new ParserFuzz(seed)
-const door = new DoorFuzz(fixture, seed)
+const listenerFuzz = new ListenerFuzz(fixture, seed)
 const baseMiB = rssMiB()
 let reportMs = performance.now() + REPORT_MS
 console.log(`seed ${seed}, ${values.minutes} minutes`)
 while (performance.now() < endMs) {
   for (let i = 0; i < BATCH; i++) parser.step()
-  await door.step()
+  await listenerFuzz.step()
   if (performance.now() < reportMs) continue
   reportMs += REPORT_MS
   report()
 }
-await door.finish()
+await listenerFuzz.finish()
 await fixture.close()
 report()
 
 function report(): void {
   const found = `${parser.commands} commands, ${parser.errors} refused`
   console.log(
-    `${parser.cases} streams (${found}), ${door.cases} connections, RSS ${baseMiB} -> ${rssMiB()} MiB`,
+    `${parser.cases} streams (${found}), ${listenerFuzz.cases} connections, RSS ${baseMiB} -> ${rssMiB()} MiB`,
   )
 }
 

@@ -13,8 +13,8 @@ import { Workbench } from '../cli/transfer/testing/workbench.ts'
 import { replyText } from '../client/reply.ts'
 import { grouped } from '../lib/grouped.ts'
 import { type TestCluster, withCluster } from './processes/cluster.ts'
-import { machine } from './processes/figures.ts'
 import type { NodeProcess } from './processes/node-process.ts'
+import { machineInfo } from './processes/statistics.ts'
 import { pause } from './processes/wait.ts'
 
 const SAMPLES = 1_000
@@ -80,11 +80,11 @@ async function verify(node: NodeProcess, bench: Workbench): Promise<void> {
   const sampled = Array.from({ length: SAMPLES }, (_, at) =>
     cellsOf(Math.round((at * (lines - 1)) / (SAMPLES - 1))),
   )
-  for (const [key = '', ...wanted] of sampled) {
+  for (const [key = '', ...expected] of sampled) {
     const found = isTable
       ? (await bench.sql(`SELECT name, balance, CAST(seen AS TEXT) FROM ${TABLE} WHERE id = $1`, key))[0]
       : [replyText(await node.command('GET', key))]
-    assert.deepEqual(found, wanted)
+    assert.deepEqual(found, expected)
   }
 }
 
@@ -101,7 +101,7 @@ async function measure(cluster: TestCluster): Promise<void> {
     await bench.sql(`CREATE SCHEMA bench;
       CREATE TABLE ${TABLE} (id BIGINT PRIMARY KEY, name TEXT, balance DECIMAL(10, 2), seen TIMESTAMP)`)
   }
-  const { cores, load1 } = machine()
+  const { cores, load1 } = machineInfo()
   let isOver = false
   const running = imported(bench, path).finally(() => {
     isOver = true

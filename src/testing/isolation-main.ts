@@ -16,12 +16,12 @@ const { values } = parseArgs({
     seed: { type: 'string', default: '1' },
   },
 })
-const wanted = Number(values.statements)
+const target = Number(values.statements)
 let seed = Number(values.seed)
 let [statements, refused, told] = [0, 0, 0]
 let reportMs = performance.now() + REPORT_MS
 try {
-  for (; statements < wanted; seed++) {
+  for (; statements < target; seed++) {
     const compared = await compareUsers(seed, ROUNDS)
     statements += compared.statements
     refused += compared.refused

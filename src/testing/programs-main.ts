@@ -10,14 +10,14 @@ import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { withCluster } from './processes/cluster.ts'
-import { runFailover } from './programs/failover.ts'
 import {
-  findUserProgram,
-  LARGE_PROGRAMS,
-  runUserProgram,
-  USER_PROGRAMS,
-  type UserProgram,
-} from './programs/programs.ts'
+  APPLICATIONS,
+  type Application,
+  findApplication,
+  LARGE_APPLICATIONS,
+  runApplication,
+} from './programs/applications.ts'
+import { runFailover } from './programs/failover.ts'
 import { findRedisServer, startRedisServer } from './redis-server.ts'
 
 const INSTALLER = fileURLToPath(new URL('../../scripts/install-test-packages.mjs', import.meta.url))
@@ -37,23 +37,23 @@ process.exitCode = await main()
 
 async function main(): Promise<number> {
   const names = positionals.filter((name) => name !== LARGE && name !== FAILOVER)
-  const named = [...names.map(findUserProgram), ...(positionals.includes(LARGE) ? LARGE_PROGRAMS : [])]
-  const programs = positionals.length === 0 ? USER_PROGRAMS : named
-  if (!areInstalled(positionals.includes(FAILOVER) ? [...programs, findUserProgram('bullmq')] : programs))
+  const named = [...names.map(findApplication), ...(positionals.includes(LARGE) ? LARGE_APPLICATIONS : [])]
+  const programs = positionals.length === 0 ? APPLICATIONS : named
+  if (!areInstalled(positionals.includes(FAILOVER) ? [...programs, findApplication('bullmq')] : programs))
     return 2
   if (values.jobs !== undefined) process.env.JOBS = values.jobs
   const failed: string[] = []
   for (const { name, command, args } of programs) {
     console.log(`--- ${name}`)
-    if (!(await onServer((port) => runUserProgram({ command, args }, port, see)))) failed.push(name)
+    if (!(await onServer((port) => runApplication({ command, args }, port, see)))) failed.push(name)
   }
   if (positionals.includes(FAILOVER)) await failover(Number(values.jobs ?? 100_000), Number(values.kills))
   console.log(failed.length === 0 ? 'All passed' : `FAILED: ${failed.join(', ')}`)
   return failed.length === 0 ? 0 : 1
 }
 
-function areInstalled(programs: readonly UserProgram[]): boolean {
-  const isMissing = ({ needs }: UserProgram): boolean => !existsSync(needs)
+function areInstalled(programs: readonly Application[]): boolean {
+  const isMissing = ({ needs }: Application): boolean => !existsSync(needs)
   if (programs.some(isMissing)) spawnSync(process.execPath, [INSTALLER, 'programs'], { stdio: 'inherit' })
   const missing = programs.filter(isMissing).map(({ name }) => name)
   if (missing.length > 0) console.error(`Cannot run here: ${missing.join(', ')} not installed`)

@@ -6,7 +6,7 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { RespClient } from './clients/resp-client.ts'
+import { RespTestClient } from './clients/resp-client.ts'
 import { freePorts } from './free-ports.ts'
 import { until } from './processes/wait.ts'
 
@@ -15,7 +15,7 @@ const PATHS = ['/usr/bin/redis-server', '/usr/local/bin/redis-server', '/opt/hom
 
 /** A running server and a connection to it. */
 export interface RedisServer {
-  readonly client: RespClient
+  readonly client: RespTestClient
   readonly port: number
   readonly pid: number
   stop(): Promise<void>
@@ -40,11 +40,11 @@ function isOfVersion(path: string, version: string): boolean {
 /** Starts the binary at `path` with `extra` options and waits until it responds. Throws if `path` is null. */
 export async function startRedisServer(
   path: string | null,
-  further: readonly string[] = [],
+  extra: readonly string[] = [],
 ): Promise<RedisServer> {
   if (path === null) throw new Error('redis-server is not installed; in CI no test goes without it')
   const port = await freePorts(1)
-  const options = ['--port', String(port), '--bind', '127.0.0.1', '--save', '', ...further]
+  const options = ['--port', String(port), '--bind', '127.0.0.1', '--save', '', ...extra]
   const child = spawn(path, options, { stdio: 'ignore' })
   const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()))
   const client = await connectTo(port, child)
@@ -60,11 +60,11 @@ export async function startRedisServer(
   }
 }
 
-async function connectTo(port: number, child: ChildProcess): Promise<RespClient> {
+async function connectTo(port: number, child: ChildProcess): Promise<RespTestClient> {
   const hasEnded = (): boolean => child.exitCode !== null || child.signalCode !== null
   try {
-    const client = await until<RespClient | 'ended'>('redis-server to answer', () =>
-      hasEnded() ? 'ended' : RespClient.connect(port),
+    const client = await until<RespTestClient | 'ended'>('redis-server to answer', () =>
+      hasEnded() ? 'ended' : RespTestClient.connect(port),
     )
     if (client === 'ended') throw new Error('redis-server ended while it was starting')
     return client

@@ -7,9 +7,9 @@
  * backup and encrypted; the default is all of them. For a version older than the build's own, change ENGINE_LEVEL in a
  * copy of its engine/level.js and run scripts/bundle.mjs there.
  *
- * For each release, record its commit and cluster version in `released/program.ts`, then run this for that version.
- * From then on the tests there fail if a later version can no longer read or reproduce the fixtures. The files of
- * earlier versions never change.
+ * For each release, record its commit and cluster version in `testing/released/released-build.ts`, then run this for
+ * that version. From then on the tests there fail if a later version can no longer read or reproduce the fixtures. The
+ * files of earlier versions never change.
  */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -20,19 +20,19 @@ import { LEASES_LEVEL, ORDERS_LEVEL } from '../engine/level.ts'
 import type * as clients from './engine/engine-client.ts'
 import type * as engines from './engine/sql-engine.ts'
 import { withCluster } from './processes/cluster.ts'
-import { heldBy, makeBackup } from './released/backups.ts'
+import { makeBackup, readNodeContents } from './released/backups.ts'
 import { fill, SMALL_FILES } from './released/contents.ts'
-import { pack, writeMade } from './released/files.ts'
+import { pack, writeFixture } from './released/fixtures.ts'
 import { fillLeases } from './released/leases.ts'
-import { fillOrders } from './released/orders.ts'
-import { playSql } from './released/programs.ts'
+import { fillOrderedCollections } from './released/ordered-collections.ts'
 import { play } from './released/replies.ts'
 import { fillTables } from './released/tables.ts'
+import { playSql } from './released/write-plans.ts'
 
 /** The memtable is large enough for everything that must stay in the log. */
 const FOLDER_FLAGS = { ...SMALL_FILES, 'memtable-bytes': 1024 * 1024, 'memtable-log-bytes': 1024 * 1024 }
 
-const [dist = '', writtenBy = '', levelText = '', ...wanted] = process.argv.slice(2)
+const [dist = '', writtenBy = '', levelText = '', ...selected] = process.argv.slice(2)
 const level = Number(levelText)
 const entry = resolve(dist, 'testing/processes/node-main.js')
 
@@ -42,29 +42,29 @@ const kinds: Readonly<Record<string, () => Promise<void>>> = {
       pathToFileURL(resolve(dist, 'testing/engine/engine-client.js')).href
     )
     const session = play(new EngineClient(undefined, undefined, level), level)
-    await writeMade('replies', level, { writtenBy, ...session })
+    await writeFixture('replies', level, { writtenBy, ...session })
   },
   programs: async () => {
     const { SqlEngine }: typeof engines = await import(
       pathToFileURL(resolve(dist, 'testing/engine/sql-engine.js')).href
     )
-    await writeMade('programs', level, { writtenBy, ...playSql(() => new SqlEngine(undefined, level)) })
+    await writeFixture('programs', level, { writtenBy, ...playSql(() => new SqlEngine(undefined, level)) })
   },
   folder: async () => {
     const folder = await mkdtemp(join(tmpdir(), 'kvorum-data-folder-'))
     await withCluster({ size: 1, entry, flags: FOLDER_FLAGS, dataFolders: [folder] }, async (cluster) => {
       const node = cluster.node(0)
-      if (level >= ORDERS_LEVEL) await fillOrders(node, 'table')
+      if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, 'table')
       if (level >= LEASES_LEVEL) await fillLeases(node, 'table')
       await fill(node, level)
       await fillTables(node, level)
-      if (level >= ORDERS_LEVEL) await fillOrders(node, 'log', 'table')
+      if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, 'log', 'table')
       if (level >= LEASES_LEVEL) await fillLeases(node, 'log')
-      const held = await heldBy(node, level)
+      const held = await readNodeContents(node, level)
       assert.equal((await node.status()).counters.flushes, 1, 'only the first part is in tables')
       // Kill it without a clean shutdown, so that the newest writes are only in the log.
       await node.kill()
-      await writeMade('folder', level, { writtenBy, node: node.name, files: await pack(folder), ...held })
+      await writeFixture('folder', level, { writtenBy, node: node.name, files: await pack(folder), ...held })
     })
     await rm(folder, { recursive: true })
   },
@@ -73,4 +73,4 @@ const kinds: Readonly<Record<string, () => Promise<void>>> = {
 }
 
 for (const [kind, make] of Object.entries(kinds))
-  if (wanted.length === 0 || wanted.includes(kind)) await make()
+  if (selected.length === 0 || selected.includes(kind)) await make()

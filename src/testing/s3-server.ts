@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { freePorts } from './free-ports.ts'
 import { until } from './processes/wait.ts'
 
-const PROGRAM = fileURLToPath(new URL('../../.tmp/minio/bin/minio', import.meta.url))
+const BINARY = fileURLToPath(new URL('../../.tmp/minio/bin/minio', import.meta.url))
 const USER = 'kvorum'
 const PASSWORD = 'kvorum-secret'
 /** Disables update checks. */
@@ -17,7 +17,7 @@ const QUIET = { MINIO_UPDATE: 'off', MINIO_BROWSER: 'off' }
 export function bucketScript(folder: string, address: string): string {
   const variables = { ...QUIET, MINIO_ROOT_USER: USER, MINIO_ROOT_PASSWORD: PASSWORD }
   const words = Object.entries(variables).map(([name, value]) => `${name}=${value}`)
-  return `env ${words.join(' ')} '${PROGRAM}' server ${folder} --address ${address} --quiet`
+  return `env ${words.join(' ')} '${BINARY}' server ${folder} --address ${address} --quiet`
 }
 
 /** The environment variables that S3 clients need. */
@@ -27,7 +27,7 @@ export function bucketVariables(endpoint: string): Record<string, string> {
 
 /** The skip reason for node:test if the server is missing. In CI the tests fail instead. */
 export function skipWithoutS3(): string | false {
-  if (existsSync(PROGRAM) || process.env.CI !== undefined) return false
+  if (existsSync(BINARY) || process.env.CI !== undefined) return false
   return 'no S3 server here: `node scripts/install-test-packages.mjs` installs it'
 }
 
@@ -59,7 +59,7 @@ export class S3Server {
   async start(): Promise<void> {
     const env = { ...process.env, ...QUIET, MINIO_ROOT_USER: USER, MINIO_ROOT_PASSWORD: PASSWORD }
     const args = ['server', this.#folder, '--address', `127.0.0.1:${this.#port}`, '--quiet']
-    const child = spawn(PROGRAM, args, { env, stdio: 'ignore' })
+    const child = spawn(BINARY, args, { env, stdio: 'ignore' })
     this.#child = child
     const state = await until('the S3 server to answer', async () => {
       if (child.exitCode !== null) return 'ended'

@@ -1,6 +1,6 @@
 /**
  * `npm run sim:seeds [-- BUG... --seeds N]`: checks the stored seed of each injected bug, searches for a new one where
- * it is stale, and rewrites planted-seeds.json. It runs one worker thread for each core.
+ * it is stale, and rewrites injected-bug-seeds.json. It runs one worker thread for each core.
  */
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
@@ -9,12 +9,12 @@ import { parseArgs } from 'node:util'
 import { isMainThread, parentPort, Worker } from 'node:worker_threads'
 import { must } from '../lib/assert.ts'
 import {
-  PLANTED_CASES,
-  type PlantedCase,
+  INJECTED_BUG_CASES,
+  type InjectedBugCase,
   SEEDS_FILE,
   simulateWithBug,
   storedSeeds,
-} from './node-sim/planted-cases.ts'
+} from './node-sim/injected-bug-cases.ts'
 
 interface Trial {
   readonly name: string
@@ -30,7 +30,7 @@ async function main(): Promise<number> {
     options: { seeds: { type: 'string', default: '500' } },
     allowPositionals: true,
   })
-  const unknown = names.find((name) => !PLANTED_CASES.some((planted) => planted.name === name))
+  const unknown = names.find((name) => !INJECTED_BUG_CASES.some((bugCase) => bugCase.name === name))
   if (unknown !== undefined || !/^\d+$/.test(values.seeds)) {
     console.error(unknown === undefined ? '--seeds takes a number' : `There is no injected bug ${unknown}`)
     return 2
@@ -38,21 +38,21 @@ async function main(): Promise<number> {
   const workers = Array.from({ length: availableParallelism() }, () => new Worker(new URL(import.meta.url)))
   const seeds = storedSeeds()
   let status = 0
-  const cases = PLANTED_CASES.filter(({ name }) => names.length === 0 || names.includes(name))
-  const stale: PlantedCase[] = []
-  await share(workers, cases, async (worker, planted) => {
-    const seed = seeds[planted.name]
-    if (seed === undefined || !(await findsBug(worker, planted, seed))) stale.push(planted)
+  const cases = INJECTED_BUG_CASES.filter(({ name }) => names.length === 0 || names.includes(name))
+  const stale: InjectedBugCase[] = []
+  await share(workers, cases, async (worker, bugCase) => {
+    const seed = seeds[bugCase.name]
+    if (seed === undefined || !(await findsBug(worker, bugCase, seed))) stale.push(bugCase)
   })
   console.log(
     `${stale.length} of ${cases.length} seeds are stale: ${stale.map(({ name }) => name).join(', ')}`,
   )
-  for (const planted of stale) {
-    const seed = await search(workers, planted, Number(values.seeds))
-    console.log(`${planted.name}: ${seed === null ? `NOT FOUND in ${values.seeds} seeds` : `seed ${seed}`}`)
+  for (const bugCase of stale) {
+    const seed = await search(workers, bugCase, Number(values.seeds))
+    console.log(`${bugCase.name}: ${seed === null ? `NOT FOUND in ${values.seeds} seeds` : `seed ${seed}`}`)
     if (seed === null) status = 1
-    else seeds[planted.name] = seed
-    const entries = PLANTED_CASES.map(({ name }) => [name, seeds[name]])
+    else seeds[bugCase.name] = seed
+    const entries = INJECTED_BUG_CASES.map(({ name }) => [name, seeds[name]])
     writeFileSync(SEEDS_FILE, `${JSON.stringify(Object.fromEntries(entries), null, 2)}\n`)
   }
   await Promise.all(workers.map((worker) => worker.terminate()))
@@ -62,7 +62,7 @@ async function main(): Promise<number> {
 /** The lowest seed up to `last` that finds the bug and has no violation without it. */
 async function search(
   workers: readonly Worker[],
-  planted: PlantedCase,
+  bugCase: InjectedBugCase,
   last: number,
 ): Promise<number | null> {
   const found: number[] = []
@@ -70,15 +70,15 @@ async function search(
     for (let seed = 1; seed <= last && found.length === 0; seed++) yield seed
   }
   await share(workers, seeds(), async (worker, seed) => {
-    if (!(await findsBug(worker, planted, seed))) return
-    const violation = await ask(worker, { name: planted.name, seed, withBug: false })
+    if (!(await findsBug(worker, bugCase, seed))) return
+    const violation = await ask(worker, { name: bugCase.name, seed, withBug: false })
     if (violation === null) found.push(seed)
-    else console.log(`${planted.name}: seed ${seed} FAILS WITHOUT THE BUG: ${violation}`)
+    else console.log(`${bugCase.name}: seed ${seed} FAILS WITHOUT THE BUG: ${violation}`)
   })
   return found.length === 0 ? null : Math.min(...found)
 }
 
-async function findsBug(worker: Worker, { name, finding }: PlantedCase, seed: number): Promise<boolean> {
+async function findsBug(worker: Worker, { name, finding }: InjectedBugCase, seed: number): Promise<boolean> {
   const violation = await ask(worker, { name, seed, withBug: true })
   if (violation === null) return false
   if (finding.test(violation)) return true
@@ -107,9 +107,9 @@ async function ask(worker: Worker, trial: Trial): Promise<string | null> {
 }
 
 function runTrial({ name, seed, withBug }: Trial): string | null {
-  const planted = must(
-    PLANTED_CASES.find((one) => one.name === name),
+  const bugCase = must(
+    INJECTED_BUG_CASES.find((one) => one.name === name),
     'case',
   )
-  return withBug ? simulateWithBug(planted, seed) : planted.simulate(seed)
+  return withBug ? simulateWithBug(bugCase, seed) : bugCase.simulate(seed)
 }

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { PinnedSnapshot } from '../api/listing.ts'
+import type { Listing } from '../api/listing.ts'
 import { must } from '../lib/assert.ts'
 import { realClock } from './frontends/real-clock.ts'
 import { LiveNode, until } from './live/live-node.ts'
@@ -61,8 +61,8 @@ test('Q11: queries, live queries, watches and large responses together stay with
 test('Q11: listings begin one page per event-loop iteration, however many are open', async () => {
   const node = new LiveNode()
   const options = { from: EMPTY, to: null, reverse: false, limit: 1, maxBytes: 1, keysOnly: true }
-  const snapshot = await new Promise<PinnedSnapshot | null>((resolve) =>
-    node.executor.openSnapshot({ ...node.options(), database: 0 }, resolve),
+  const snapshot = await new Promise<Listing | null>((resolve) =>
+    node.executor.openListing({ ...node.options(), database: 0 }, resolve),
   )
   let pages = 0
   for (let i = 0; i < 3; i++) snapshot?.page(options, () => pages++)

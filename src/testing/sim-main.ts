@@ -5,18 +5,18 @@
  * exactly one seed.
  */
 import { parseArgs } from 'node:util'
-import { runClockHistories, runClockHistory } from './clock-sim/history.ts'
+import { runClockHistories, runClockHistory } from './clock-sim/simulation.ts'
 import { runCoreSeed, runCoreSeeds } from './core-sim/simulation.ts'
 import { runNodeSeeds } from './node-sim/seeds.ts'
 import { runNodeSeed } from './node-sim/simulation.ts'
 
 const CI = { core: 2_000, nodes: 50, clocks: 150 }
 /** The seed counts when --seeds is not given. */
-const USUAL = { core: 500, nodes: 50, clocks: 50 }
+const DEFAULT_SEEDS = { core: 500, nodes: 50, clocks: 50 }
 const PROGRESS_MS = 2_000
 const TRACE_LINES = 400
 
-type Wanted = Record<'core' | 'nodes' | 'clocks', boolean>
+type Selection = Record<'core' | 'nodes' | 'clocks', boolean>
 
 interface Tally {
   passed: number
@@ -38,21 +38,21 @@ function main(): number {
     },
   })
   const all = !values.core && !values.nodes && !values.clocks
-  const wanted = {
+  const selected = {
     core: all || values.core,
     nodes: all || values.nodes,
     clocks: all || values.clocks,
   }
   const tally: Tally = { passed: 0, failed: 0 }
-  if (values.seed !== undefined) replay(Number(values.seed), wanted, tally)
+  if (values.seed !== undefined) replay(Number(values.seed), selected, tally)
   else {
-    const usual = values.ci ? CI : USUAL
-    const count = (kind: keyof Wanted): number =>
+    const usual = values.ci ? CI : DEFAULT_SEEDS
+    const count = (kind: keyof Selection): number =>
       values.seeds === undefined ? usual[kind] : Number(values.seeds)
     const from = Number(values.from)
-    if (wanted.core) runCore(from, count('core'), tally)
-    if (wanted.nodes) runNodes(from, count('nodes'), tally)
-    if (wanted.clocks) runClocks(from, count('clocks'), tally)
+    if (selected.core) runCore(from, count('core'), tally)
+    if (selected.nodes) runNodes(from, count('nodes'), tally)
+    if (selected.clocks) runClocks(from, count('clocks'), tally)
   }
   print(`${tally.passed} passed, ${tally.failed} failed`)
   return tally.failed === 0 ? 0 : 1
@@ -94,18 +94,18 @@ function runClocks(from: number, count: number, tally: Tally): void {
   tally.failed += failures.length
 }
 
-function replay(seed: number, wanted: Wanted, tally: Tally): void {
-  if (wanted.core) {
+function replay(seed: number, selected: Selection, tally: Tally): void {
+  if (selected.core) {
     const { lines, violation, ...report } = runCoreSeed(seed, { trace: true })
     printAll(lines)
     close(`core seed ${seed}`, report, violation, tally)
   }
-  if (wanted.nodes) {
+  if (selected.nodes) {
     const { lines, violation, ...report } = runNodeSeed(seed, { trace: true })
     printAll(lines)
     close(`node seed ${seed}`, report, violation, tally)
   }
-  if (wanted.clocks) {
+  if (selected.clocks) {
     const { lines, violation, ...report } = runClockHistory(seed)
     printAll(lines)
     close(`clock seed ${seed}`, report, violation, tally)
@@ -124,12 +124,12 @@ function close(what: string, report: object, violation: string | null, tally: Ta
 /** Prints the progress of a run at intervals. */
 function progress(kind: string, count: number): () => void {
   let done = 0
-  let saidMs = Date.now()
+  let reportedMs = Date.now()
   return () => {
     done++
     const nowMs = Date.now()
-    if (nowMs - saidMs < PROGRESS_MS) return
-    saidMs = nowMs
+    if (nowMs - reportedMs < PROGRESS_MS) return
+    reportedMs = nowMs
     print(`${kind}: ${done} of ${count} seeds`)
   }
 }

@@ -11,8 +11,8 @@ import { jobCatalogModule } from '../server/job-catalog.ts'
 import { RealClock } from '../server/seams/real-clock.ts'
 import { RealDisk } from '../server/seams/real-disk.ts'
 import { RealJobs } from '../server/seams/real-jobs.ts'
-import { openStore } from '../storage/store/store.ts'
-import { MISS, type Store } from '../storage/store/types.ts'
+import { openStore } from '../storage/lsm/lsm-tree.ts'
+import { MISS, type Store } from '../storage/lsm/types.ts'
 
 const KEYS = Number(process.argv[2] ?? 2_000_000)
 const VALUE_SIZE = 128
@@ -21,7 +21,7 @@ const MiB = 2 ** 20
 
 const random = new SeededRandom(1)
 let index = 0
-let slowestTurnMs = 0
+let slowestIterationMs = 0
 
 function promised<T>(action: (done: (error: Error | null, value: T) => void) => void): Promise<T> {
   return new Promise((resolve, reject) => {
@@ -29,7 +29,7 @@ function promised<T>(action: (done: (error: Error | null, value: T) => void) => 
   })
 }
 
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
+const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 /** Keys have 16 bytes and are unordered. */
 function keyOf(number: number): string {
@@ -45,8 +45,8 @@ async function write(store: Store, count: number, pick: (i: number) => number): 
     for (let i = 0; i < ENTRY_COMMANDS && done < count; i++) store.put(keyOf(pick(done++)), value)
     store.endEntry(++index, 1)
     if (store.shouldSeal(0) && !store.stalled) store.seal(Buffer.alloc(0))
-    slowestTurnMs = Math.max(slowestTurnMs, performance.now() - start)
-    do await turn()
+    slowestIterationMs = Math.max(slowestIterationMs, performance.now() - start)
+    do await nextIteration()
     while (store.stalled && store.shouldSeal(0))
   }
 }
@@ -62,7 +62,7 @@ async function settle(store: Store): Promise<void> {
 }
 
 async function measure(name: string, count: number, work: () => Promise<void>): Promise<void> {
-  slowestTurnMs = 0
+  slowestIterationMs = 0
   const start = performance.now()
   const cpu = process.cpuUsage()
   await work()
@@ -70,7 +70,7 @@ async function measure(name: string, count: number, work: () => Promise<void>): 
   const { user, system } = process.cpuUsage(cpu)
   const rate = Math.round((count / ms) * 1_000).toLocaleString('en')
   const perOp = ((user + system) / count).toFixed(2)
-  const slow = slowestTurnMs > 0 ? `, slowest turn ${slowestTurnMs.toFixed(1)} ms` : ''
+  const slow = slowestIterationMs > 0 ? `, slowest turn ${slowestIterationMs.toFixed(1)} ms` : ''
   const rss = Math.round(process.memoryUsage.rss() / MiB)
   console.log(`${name}: ${rate}/s, ${perOp} us CPU each (all threads)${slow}, RSS ${rss} MiB`)
 }
@@ -89,7 +89,7 @@ function report(store: Store, writtenBytes: number, liveBytes: number): void {
 /** Reads keys that `pick` chooses, in batches of 64, as a replica fetches them. */
 async function readAll(store: Store, count: number, pick: () => number): Promise<void> {
   let misses = 0
-  let lastTurn = performance.now()
+  let lastIteration = performance.now()
   for (let i = 0; i < count; i += 64) {
     const missed: string[] = []
     for (let j = 0; j < 64; j++) {
@@ -101,15 +101,15 @@ async function readAll(store: Store, count: number, pick: () => number): Promise
         missed.push(key)
       }
     }
-    if (missed.length === 0 && performance.now() - lastTurn < 5) continue
+    if (missed.length === 0 && performance.now() - lastIteration < 5) continue
     misses += missed.length
     const pin =
       missed.length === 0
         ? null
         : await promised<{ release(): void }>((done) => store.fetch(missed, [], done))
     pin?.release()
-    await turn()
-    lastTurn = performance.now()
+    await nextIteration()
+    lastIteration = performance.now()
   }
   console.log(`  ${((100 * misses) / count).toFixed(1)} % of gets missed`)
 }

@@ -5,7 +5,7 @@
 import { backoffMs, withJitter } from '../lib/backoff.ts'
 import type { Clock, Timer } from '../lib/clock.ts'
 import type { Random } from '../lib/random.ts'
-import type { Link } from './link.ts'
+import type { PeerLink } from './link.ts'
 import type { Address, Connection, Network } from './network.ts'
 import { timing } from './timing.ts'
 
@@ -15,7 +15,7 @@ export interface DiallerOptions {
   readonly random: Random
   readonly address: Address
   /** Starts the handshake on a new connection. */
-  readonly begin: (connection: Connection) => Link
+  readonly begin: (connection: Connection) => PeerLink
 }
 
 type Stage = 'dialling' | 'connected' | 'waiting' | 'stopped'
@@ -24,7 +24,7 @@ export class Dialler {
   readonly #options: DiallerOptions
   #stage: Stage = 'waiting'
   #timer: Timer | null = null
-  #link: Link | null = null
+  #link: PeerLink | null = null
   /** Failures since the last authenticated link. */
   #failures = 0
   /** The number of the newest attempt and when it began; only its failure counts. */
@@ -38,7 +38,7 @@ export class Dialler {
   }
 
   /** The connection's link, which may not be authenticated yet; null while there is none. */
-  get link(): Link | null {
+  get link(): PeerLink | null {
     return this.#link
   }
 
@@ -46,7 +46,7 @@ export class Dialler {
    * Called when the peer appears to be reachable. Ends the backoff, or dials in parallel with an unanswered attempt.
    * That attempt may be lost or just slow, so the first connection to succeed is used.
    */
-  hurry(): void {
+  dialNow(): void {
     const isStale = this.#options.clock.monotonicMs() - this.#dialledMs > timing.unansweredMs
     if (this.#stage === 'waiting' || (this.#stage === 'dialling' && isStale)) this.#dial()
   }

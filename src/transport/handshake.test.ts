@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { SeededRandom } from '../lib/random.ts'
 import { LinkFrame } from './frame.ts'
-import { Handshake, type HandshakeStep, type Side } from './handshake.ts'
+import { Handshake, type HandshakeSide, type HandshakeStep } from './handshake.ts'
 import { decodeHello, encodeHello, type Hello, NONCE_SIZE, refusalOf } from './hello.ts'
 
 const random = new SeededRandom(1)
@@ -31,7 +31,7 @@ function hello(name: string, changes: Partial<Hello> = {}): Hello {
   }
 }
 
-function side(of: Side, own: Hello, secret = ''): Handshake {
+function side(of: HandshakeSide, own: Hello, secret = ''): Handshake {
   return new Handshake({
     side: of,
     own,

@@ -18,7 +18,7 @@ import { writeU32 } from '../lib/bytes.ts'
 import { LinkFrame } from './frame.ts'
 import { decodeHello, encodeHello, type Hello } from './hello.ts'
 
-export type Side = 'dialled' | 'accepted'
+export type HandshakeSide = 'dialled' | 'accepted'
 
 export type HandshakeStep =
   | { readonly kind: 'send'; readonly type: number; readonly payload: Buffer; readonly trusted: boolean }
@@ -28,7 +28,7 @@ export type HandshakeStep =
   | { readonly kind: 'refusedByPeer'; readonly reason: string }
 
 export interface HandshakeOptions {
-  readonly side: Side
+  readonly side: HandshakeSide
   /** This node's hello, with a fresh nonce. */
   readonly own: Hello
   /** The cluster secret, followed by the previous one during rotation. If empty, no proofs are used. */
@@ -91,7 +91,7 @@ export class Handshake {
   }
 
   /** Whether any of the proofs matches any of the secrets. */
-  #isProven(payload: Buffer, prover: Side): boolean {
+  #isProven(payload: Buffer, prover: HandshakeSide): boolean {
     const { secrets } = this.#options
     if (secrets.length === 0) return payload.length === 0
     if (payload.length % PROOF_SIZE !== 0 || payload.length > PROOFS_MAX * PROOF_SIZE) return false
@@ -106,11 +106,11 @@ export class Handshake {
   }
 
   /** The proofs that the given side must send, one for each secret. */
-  #proof(prover: Side): Buffer {
+  #proof(prover: HandshakeSide): Buffer {
     return Buffer.concat(this.#options.secrets.map((secret) => this.#proofOf(secret, prover)))
   }
 
-  #proofOf(secret: string, prover: Side): Buffer {
+  #proofOf(secret: string, prover: HandshakeSide): Buffer {
     const remote = must(this.#remoteBytes, 'hello of the other side')
     const [hello, welcome] = this.#options.side === 'dialled' ? [this.#own, remote] : [remote, this.#own]
     const length = Buffer.alloc(4)

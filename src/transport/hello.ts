@@ -56,7 +56,7 @@ const Tag = {
   peerAddress: 14,
 } as const
 /** Binaries that predate cluster versions omit the field. */
-const LEVEL_WHEN_SILENT = 1
+const DEFAULT_LEVEL = 1
 const LANES: readonly Lane[] = ['control', 'bulk']
 
 /** These fields appear in logs and status pages, so only printable text is accepted. */
@@ -127,7 +127,7 @@ export function decodeHello(bytes: Buffer): Hello | string {
     httpAddress: text(Tag.httpAddress),
     peerAddress: text(Tag.peerAddress),
     wallMs: wallMs?.length === 8 && readU32(wallMs, 4) < 2 ** 21 ? readU64(wallMs, 0) : 0,
-    engineLevel: number(Tag.engineLevel) || LEVEL_WHEN_SILENT,
+    engineLevel: number(Tag.engineLevel) || DEFAULT_LEVEL,
     features: number(Tag.features),
     revision: number(Tag.revision),
     lane: LANES[fields.get(Tag.lane)?.[0] ?? 0] ?? 'control',

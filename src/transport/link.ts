@@ -8,33 +8,33 @@
 import { readU32, readU64, writeU64 } from '../lib/bytes.ts'
 import type { Clock } from '../lib/clock.ts'
 import { limits } from '../protocol/limits.ts'
-import { Doubt } from './doubt.ts'
 import { FrameWriter, LinkFrame, USER_FRAME_MIN } from './frame.ts'
 import { FrameDecoder } from './frame-decoder.ts'
 import { Handshake, type HandshakeOptions, type HandshakeStep } from './handshake.ts'
 import { decodeHello, encodeHello, Feature, type Hello } from './hello.ts'
 import type { Connection } from './network.ts'
+import { StaleRequestGuard } from './stale-request-guard.ts'
 import { timing } from './timing.ts'
 import type { Lane } from './types.ts'
 
-export interface LinkOwner {
+export interface PeerLinkOwner {
   /** The other side is authenticated. */
-  linkTrusted(link: Link): void
-  linkHeard(link: Link): void
-  linkFrame(link: Link, type: number, group: number, payload: Buffer): void
+  linkTrusted(link: PeerLink): void
+  linkHeard(link: PeerLink): void
+  linkFrame(link: PeerLink, type: number, group: number, payload: Buffer): void
   /** An authenticated peer's hello changed. Returns the reason to refuse the peer now, or null. */
-  linkUpdated(link: Link, hello: Hello): string | null
-  linkPong(link: Link, sample: { rttMs: number; clockOffsetMs: number }): void
+  linkUpdated(link: PeerLink, hello: Hello): string | null
+  linkPong(link: PeerLink, sample: { rttMs: number; clockOffsetMs: number }): void
   /** `byPeer`: the other side refused this one. linkClosed follows. */
-  linkRefused(link: Link, reason: string, byPeer: boolean): void
+  linkRefused(link: PeerLink, reason: string, byPeer: boolean): void
   /** The last call. */
-  linkClosed(link: Link): void
+  linkClosed(link: PeerLink): void
 }
 
-export interface LinkOptions extends HandshakeOptions {
+export interface PeerLinkOptions extends HandshakeOptions {
   readonly connection: Connection
   readonly clock: Clock
-  readonly owner: LinkOwner
+  readonly owner: PeerLinkOwner
   /** TransportOptions.silentMs. */
   readonly silentMs: number
 }
@@ -43,7 +43,7 @@ type Stage = 'handshake' | 'trusted' | 'lingering' | 'closed'
 
 const NO_PAYLOAD: readonly Buffer[] = []
 
-export class Link {
+export class PeerLink {
   readonly side: 'dialled' | 'accepted'
   readonly remote: string
   /** Frames and bytes of this connection, headers included. */
@@ -59,7 +59,7 @@ export class Link {
   readonly own: Hello
   readonly #connection: Connection
   readonly #clock: Clock
-  readonly #owner: LinkOwner
+  readonly #owner: PeerLinkOwner
   readonly #silentMs: number
   readonly #handshake: Handshake
   readonly #writer: FrameWriter
@@ -73,16 +73,16 @@ export class Link {
   /** The time of the last tick, or of a stall of this process that was detected since then. */
   #tickedMs: number
   /** `bytesOut` at the last tick, and when it last grew. */
-  #saidBytes = 0
-  #saidMs: number
+  #sentBytes = 0
+  #sentMs: number
   /** The bytes handed to the kernel as of the last check, and when that number last grew. */
   #handedBytes = 0
   #progressMs: number
   /** The link has sent frames other than its own control frames. */
-  #isCarrier = false
-  readonly #doubt = new Doubt()
+  #hasCarriedData = false
+  readonly #staleRequestGuard = new StaleRequestGuard()
 
-  constructor(options: LinkOptions) {
+  constructor(options: PeerLinkOptions) {
     this.side = options.side
     this.remote = options.connection.remote
     this.own = options.own
@@ -97,7 +97,7 @@ export class Link {
     this.#heardMs = this.#stageMs
     this.#progressMs = this.#stageMs
     this.#tickedMs = this.#stageMs
-    this.#saidMs = this.#stageMs
+    this.#sentMs = this.#stageMs
     this.#connection.onData((bytes) => this.#receive(bytes))
     this.#connection.onClose(() => this.#close())
     if (this.side === 'dialled') this.#write(LinkFrame.hello, this.#handshake.hello)
@@ -129,7 +129,7 @@ export class Link {
     // A frame larger than the limit is still accepted when the queue is empty.
     if (queued > 0 && queued + size > limits.peerQueueBytes) return false
     this.framesOut++
-    this.#isCarrier = true
+    this.#hasCarriedData = true
     this.bytesOut += this.#writer.write(type, group, chunks, size)
     return true
   }
@@ -163,12 +163,12 @@ export class Link {
   tick(nowMs: number, peerHeardMs: number): void {
     if (this.#stage === 'handshake' && nowMs - this.#stageMs > timing.handshakeMs) this.destroy()
     if (this.#stage === 'lingering' && nowMs - this.#stageMs > timing.lingerMs) this.destroy()
-    this.#noteTime(nowMs)
+    this.#detectStall(nowMs)
     this.#tickedMs = nowMs
     if (this.#stage !== 'trusted') return
     this.#noteProgress(nowMs)
     if (this.#isSilent(nowMs)) this.destroy()
-    else if (this.#wantsPing(nowMs, peerHeardMs)) this.#ping(nowMs)
+    else if (this.#isPingDue(nowMs, peerHeardMs)) this.#ping(nowMs)
   }
 
   /** Restarts the timeouts after this process stalled until `nowMs`, since data may be waiting in the kernel. */
@@ -179,18 +179,18 @@ export class Link {
   }
 
   /** Activates the stale request guard if this connection went unserviced because the process stalled. */
-  #noteTime(nowMs: number): void {
+  #detectStall(nowMs: number): void {
     if (nowMs - this.#tickedMs <= timing.doubtAfterMs) return
     this.#tickedMs = nowMs
     if (this.#stage !== 'trusted') return
     this.#ping(nowMs)
-    this.#doubt.begin(stampOf(nowMs))
+    this.#staleRequestGuard.begin(stampOf(nowMs))
   }
 
   #noteProgress(nowMs: number): void {
-    if (this.bytesOut !== this.#saidBytes) {
-      this.#saidBytes = this.bytesOut
-      this.#saidMs = nowMs
+    if (this.bytesOut !== this.#sentBytes) {
+      this.#sentBytes = this.bytesOut
+      this.#sentMs = nowMs
     }
     const handed = this.bytesOut - this.#connection.bufferedBytes
     if (handed === this.#handedBytes) return
@@ -202,7 +202,7 @@ export class Link {
     const silentMs = nowMs - this.#heardMs
     if (this.#lane === 'control') return silentMs > this.#silentMs
     const speaks = (this.hello.features & Feature.speaks) !== 0
-    if (speaks || !this.#isCarrier) return silentMs > Math.max(timing.bulkSilentMs, this.#silentMs)
+    if (speaks || !this.#hasCarriedData) return silentMs > Math.max(timing.bulkSilentMs, this.#silentMs)
     return Math.min(silentMs, nowMs - this.#progressMs) > timing.oldBulkSilentMs
   }
 
@@ -211,8 +211,8 @@ export class Link {
     return this.#lane === 'control' && this.side === 'dialled'
   }
 
-  #wantsPing(nowMs: number, peerHeardMs: number): boolean {
-    const quietMs = Math.min(this.#heardMs, this.#saidMs)
+  #isPingDue(nowMs: number, peerHeardMs: number): boolean {
+    const quietMs = Math.min(this.#heardMs, this.#sentMs)
     if (nowMs - Math.max(quietMs, this.#pingMs) >= timing.idlePingAfterMs) return true
     if (!this.#isMeasured) return false
     if (nowMs - this.#pingMs >= timing.measureEveryMs) return true
@@ -223,7 +223,7 @@ export class Link {
     if (this.#stage !== 'handshake' && this.#stage !== 'trusted') return
     this.bytesIn += bytes.length
     const nowMs = this.#clock.monotonicMs()
-    this.#noteTime(nowMs)
+    this.#detectStall(nowMs)
     this.#heardMs = nowMs
     if (this.#stage === 'trusted') this.#owner.linkHeard(this)
     this.#decoder.push(bytes)
@@ -248,8 +248,8 @@ export class Link {
   }
 
   #take(type: number, group: number, payload: Buffer): void {
-    if (!this.#doubt.holds(type)) this.#owner.linkFrame(this, type, group, payload)
-    else if (!this.#doubt.hold({ type, group, payload })) this.destroy()
+    if (!this.#staleRequestGuard.holds(type)) this.#owner.linkFrame(this, type, group, payload)
+    else if (!this.#staleRequestGuard.hold({ type, group, payload })) this.destroy()
   }
 
   #follow(step: HandshakeStep): void {
@@ -299,8 +299,8 @@ export class Link {
   #receivePong(pong: Buffer): void {
     if (pong.length < 16 || !isU53(pong, 0) || !isU53(pong, 8)) return
     const pingUs = readU64(pong, 0)
-    if (this.#doubt.isBefore(pingUs)) return
-    for (const { type, group, payload } of this.#doubt.answered(pingUs)) {
+    if (this.#staleRequestGuard.isBefore(pingUs)) return
+    for (const { type, group, payload } of this.#staleRequestGuard.answered(pingUs)) {
       if (this.isTrusted) this.#owner.linkFrame(this, type, group, payload)
     }
     const rttMs = Math.max(0, this.#heardMs - pingUs / 1000)

@@ -42,13 +42,17 @@ export interface Connection {
   destroy(): void
 }
 
-export interface Listener {
+export interface NetworkListener {
   readonly port: number
   close(done: Callback): void
 }
 
 export interface Network {
-  listen(address: Address, onConnection: (connection: Connection) => void, done: Callback<Listener>): void
+  listen(
+    address: Address,
+    onConnection: (connection: Connection) => void,
+    done: Callback<NetworkListener>,
+  ): void
   /** `done` gets an error when the connection cannot be made within `timeoutMs`. */
   connect(address: Address, timeoutMs: number, done: Callback<Connection>): void
   /**

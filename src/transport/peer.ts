@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../protocol/members.ts'
 import { hostOf } from './address.ts'
-import type { Link } from './link.ts'
+import type { PeerLink } from './link.ts'
 import type { Lane, PeerInfo, PeerTraffic } from './types.ts'
 
 /** The weight of a new round-trip sample in the smoothed one (RFC 6298). */
@@ -13,7 +13,7 @@ const RTT_GAIN = 1 / 8
 export class Peer {
   readonly peerId: PeerId
   /** Authenticated links, dialled and accepted. */
-  readonly links = new Set<Link>()
+  readonly links = new Set<PeerLink>()
   info: PeerInfo
   /** Monotonic ms. */
   heardMs: number
@@ -23,9 +23,9 @@ export class Peer {
   readonly isDialled: Record<Lane, boolean> = { control: false, bulk: false }
   /** Smoothed round trip of pings; NaN before the first. */
   rttMs = NaN
-  readonly #out: Record<Lane, Link | null> = { control: null, bulk: null }
+  readonly #out: Record<Lane, PeerLink | null> = { control: null, bulk: null }
   /** The last link of each lane that takeLinkChange() reported. */
-  readonly #told: Record<Lane, Link | null> = { control: null, bulk: null }
+  readonly #reported: Record<Lane, PeerLink | null> = { control: null, bulk: null }
   /** The revision of the hello that `info` came from. */
   #revision = 0
   #clockOffsetMs = NaN
@@ -44,7 +44,7 @@ export class Peer {
    * The link for sending to this peer: the dialled one, or the accepted one while dialling fails. Keeping to the
    * dialled one keeps frames in order across a reconnection.
    */
-  out(lane: Lane): Link | null {
+  out(lane: Lane): PeerLink | null {
     return this.#out[lane]
   }
 
@@ -60,14 +60,14 @@ export class Peer {
     return bytes
   }
 
-  add(link: Link): void {
+  add(link: PeerLink): void {
     this.links.add(link)
     this.#connections++
     if (link.side === 'accepted') this.cameFrom = hostOf(link.remote)
     this.choose()
   }
 
-  remove(link: Link): void {
+  remove(link: PeerLink): void {
     if (!this.links.delete(link)) return
     this.#past.framesIn += link.framesIn
     this.#past.framesOut += link.framesOut
@@ -83,15 +83,15 @@ export class Peer {
   }
 
   /** Returns true once for each new sending link. Frames on the previous one may be lost or arrive late. */
-  takeNewCarrier(lane: Lane): boolean {
+  takeLinkChange(lane: Lane): boolean {
     const link = this.#out[lane]
-    if (link === null || link === this.#told[lane]) return false
-    this.#told[lane] = link
+    if (link === null || link === this.#reported[lane]) return false
+    this.#reported[lane] = link
     return true
   }
 
-  #pick(lane: Lane): Link | null {
-    let accepted: Link | null = null
+  #pick(lane: Lane): PeerLink | null {
+    let accepted: PeerLink | null = null
     for (const link of this.links) {
       if (link.lane !== lane) continue
       if (link.side === 'dialled') return link

@@ -7,6 +7,7 @@ import type { Clock, Timer } from '../lib/clock.ts'
 import { limits } from '../protocol/limits.ts'
 import { type PeerId, peerIdOf } from '../protocol/members.ts'
 import type { Callback } from '../storage/disk.ts'
+import { type DialTarget, DialTargets } from './dial-targets.ts'
 import {
   assertEncodable,
   FEATURES,
@@ -16,11 +17,10 @@ import {
   VERSION_MAX,
   VERSION_MIN,
 } from './hello.ts'
-import { Link, type LinkOwner } from './link.ts'
-import type { Connection, Listener } from './network.ts'
+import { PeerLink, type PeerLinkOwner } from './link.ts'
+import type { Connection, NetworkListener } from './network.ts'
 import { Peer } from './peer.ts'
 import { RefusalReporter } from './refusal-reporter.ts'
-import { type Slot, Slots } from './slots.ts'
 import { timing } from './timing.ts'
 import {
   type ConnectedPeer,
@@ -55,15 +55,15 @@ export function openTransport(options: TransportOptions, done: Callback<Transpor
   })
 }
 
-class NodeTransport implements Transport, LinkOwner {
+class NodeTransport implements Transport, PeerLinkOwner {
   readonly #options: TransportOptions
-  readonly #listener: Listener
+  readonly #listener: NetworkListener
   readonly #refusals: RefusalReporter
-  readonly #slots: Slots
-  readonly #links = new Set<Link>()
+  readonly #targets: DialTargets
+  readonly #links = new Set<PeerLink>()
   readonly #peers = new Map<PeerId, Peer>()
   /** Trusted links only. */
-  readonly #peerOf = new Map<Link, Peer>()
+  readonly #peerOf = new Map<PeerLink, Peer>()
   #hello: HelloInfo
   #revision = 0
   #acceptedCount = 0
@@ -71,7 +71,7 @@ class NodeTransport implements Transport, LinkOwner {
   #tickMs: number
   #isClosed = false
 
-  constructor(options: TransportOptions, listener: Listener) {
+  constructor(options: TransportOptions, listener: NetworkListener) {
     this.#options = options
     this.#listener = listener
     this.#hello = options.hello
@@ -79,11 +79,11 @@ class NodeTransport implements Transport, LinkOwner {
       if (!this.#isClosed) options.handlers.onRefused(remote, reason)
     })
     const { network, clock, random } = options
-    this.#slots = new Slots({
+    this.#targets = new DialTargets({
       network,
       clock,
       random,
-      begin: (connection, lane, slot) => this.#begin(connection, lane, slot),
+      begin: (connection, lane, target) => this.#begin(connection, lane, target),
       onInvalid: (address) => this.#refusals.refused(address, 'not an address of the form host:port'),
     })
     this.#tickMs = options.clock.monotonicMs()
@@ -97,7 +97,7 @@ class NodeTransport implements Transport, LinkOwner {
   // The Transport interface.
 
   setPeers(peers: readonly DialledPeer[]): void {
-    this.#slots.replace(peers)
+    this.#targets.replace(peers)
     for (const link of this.#links) if (link.isTrusted) this.#checkName(link)
     this.#noteDialled()
   }
@@ -116,12 +116,12 @@ class NodeTransport implements Transport, LinkOwner {
   }
 
   sendTo(address: string, type: FrameType, payload: Buffer): boolean {
-    return this.#slots.link(address, 'control')?.send(type, 0, [payload]) ?? false
+    return this.#targets.link(address, 'control')?.send(type, 0, [payload]) ?? false
   }
 
   peerAt(address: string): PeerInfo | 'self' | null {
-    if (this.#slots.isSelf(address)) return 'self'
-    const link = this.#slots.link(address, 'control')
+    if (this.#targets.isSelf(address)) return 'self'
+    const link = this.#targets.link(address, 'control')
     return link?.isTrusted === true ? (this.#peerOf.get(link)?.info ?? null) : null
   }
 
@@ -164,14 +164,14 @@ class NodeTransport implements Transport, LinkOwner {
     this.#hello = hello
     this.#revision++
     for (const link of this.#links) if (link.isTrusted) this.#announce(link)
-    this.#slots.hurryAll()
+    this.#targets.dialAllNow()
   }
 
   close(done: () => void): void {
     if (this.#isClosed) return this.#options.clock.defer(done)
     this.#isClosed = true
     this.#tickTimer.cancel()
-    this.#slots.stop()
+    this.#targets.stop()
     for (const link of this.#links) link.destroy()
     this.#listener.close(() => done())
   }
@@ -184,20 +184,21 @@ class NodeTransport implements Transport, LinkOwner {
     this.#begin(connection, 'control', null)
   }
 
-  #begin(connection: Connection, lane: Lane, slot: Slot | null): Link {
+  #begin(connection: Connection, lane: Lane, target: DialTarget | null): PeerLink {
     const { clock, random, silentMs = timing.controlSilentMs } = this.#options
-    const link = new Link({
+    const link = new PeerLink({
       connection,
       clock,
       owner: this,
       silentMs,
-      side: slot === null ? 'accepted' : 'dialled',
+      side: target === null ? 'accepted' : 'dialled',
       own: this.#ownHello(lane, random.bytes(NONCE_SIZE)),
       secrets: this.#secrets,
       check: (remote) => {
         if (remote.bootId === this.#hello.bootId) this.#noteSelf(remote.nonce)
-        const reason = this.#refusalOf(remote, slot?.name ?? '') ?? this.#falseName(connection, remote.name)
-        return reason ?? (slot === null ? null : this.#slots.refusalOfSpare(slot, lane, remote))
+        const reason =
+          this.#refusalOf(remote, target?.name ?? '') ?? this.#certificateError(connection, remote.name)
+        return reason ?? (target === null ? null : this.#targets.refusalOfSpare(target, lane, remote))
       },
     })
     this.#links.add(link)
@@ -211,9 +212,9 @@ class NodeTransport implements Transport, LinkOwner {
   }
 
   /** A certificate must be that of the member, or of the host at which the member is known (R19). */
-  #falseName({ identity }: Connection, name: string): string | null {
+  #certificateError({ identity }: Connection, name: string): string | null {
     if (identity === null || identity === undefined) return null
-    const hosts = this.#slots.hostsOf(name)
+    const hosts = this.#targets.hostsOf(name)
     if ([name, ...hosts].some((host) => identity.covers(host))) return null
     return `the certificate of ${name} is not that of a node with ${['its name', ...hosts].join(' or ')}`
   }
@@ -221,32 +222,32 @@ class NodeTransport implements Transport, LinkOwner {
   /** This node dialled itself. The nonce identifies the link that it used. */
   #noteSelf(nonce: Buffer): void {
     for (const link of this.#links) {
-      const slot = link.own.nonce.equals(nonce) ? this.#slots.slotOf(link) : null
-      if (slot !== null) slot.isSelf = true
+      const target = link.own.nonce.equals(nonce) ? this.#targets.targetOf(link) : null
+      if (target !== null) target.isSelf = true
     }
   }
 
   /** Refuses the link if a different node is now expected at its address. */
-  #checkName(link: Link): void {
-    const slot = this.#slots.slotOf(link)
-    if (slot === null || slot.name === '' || slot.name === link.hello.name) return
-    link.refuse(`expected ${slot.name}, found ${link.hello.name}`)
+  #checkName(link: PeerLink): void {
+    const target = this.#targets.targetOf(link)
+    if (target === null || target.name === '' || target.name === link.hello.name) return
+    link.refuse(`expected ${target.name}, found ${link.hello.name}`)
   }
 
   /** Updates the lanes on which each peer is dialled. */
   #noteDialled(): void {
     for (const peer of this.#peers.values()) {
-      peer.isDialled.control = this.#slots.hasFound(peer.peerId, 'control')
-      peer.isDialled.bulk = this.#slots.hasFound(peer.peerId, 'bulk')
+      peer.isDialled.control = this.#targets.hasFound(peer.peerId, 'control')
+      peer.isDialled.bulk = this.#targets.hasFound(peer.peerId, 'bulk')
       peer.choose()
-      this.#noteCarriers(peer)
+      this.#reportLinkChanges(peer)
     }
   }
 
   /** Reports each lane whose sending link has changed. */
-  #noteCarriers(peer: Peer): void {
+  #reportLinkChanges(peer: Peer): void {
     for (const lane of ['control', 'bulk'] as const) {
-      if (peer.takeNewCarrier(lane)) this.#options.handlers.onReconnected(peer.peerId, lane)
+      if (peer.takeLinkChange(lane)) this.#options.handlers.onReconnected(peer.peerId, lane)
     }
   }
 
@@ -272,7 +273,7 @@ class NodeTransport implements Transport, LinkOwner {
   }
 
   /** Sends the current hello to an authenticated peer, or refuses the peer if it is no longer acceptable. */
-  #announce(link: Link): void {
+  #announce(link: PeerLink): void {
     const remote = {
       ...link.hello,
       clusterId: this.#peerOf.get(link)?.info.clusterId ?? link.hello.clusterId,
@@ -284,26 +285,26 @@ class NodeTransport implements Transport, LinkOwner {
 
   // The PeerLinkOwner interface.
 
-  linkTrusted(link: Link): void {
+  linkTrusted(link: PeerLink): void {
     const info = infoOf(link.hello)
     const known = this.#peers.get(info.peerId)
     const peer = known ?? new Peer(info, this.#options.clock.monotonicMs())
     this.#peers.set(info.peerId, peer)
     this.#retireOlder(peer, link)
-    const isNews = peer.links.size === 0
+    const isFirstLink = peer.links.size === 0
     const isChanged = peer.learn(info, link.hello.revision)
     peer.heardMs = this.#options.clock.monotonicMs()
     this.#peerOf.set(link, peer)
     peer.add(link)
-    this.#noteSlot(link, peer)
+    this.#noteTarget(link, peer)
     if (link.own.revision !== this.#revision) this.#announce(link)
     if (!link.isTrusted) return
-    if (isNews || isChanged) this.#options.handlers.onPeer(peer.info)
-    this.#noteCarriers(peer)
+    if (isFirstLink || isChanged) this.#options.handlers.onPeer(peer.info)
+    this.#reportLinkChanges(peer)
   }
 
   /** Closes links from before the peer restarted, and older accepted links on the same lane. */
-  #retireOlder(peer: Peer, link: Link): void {
+  #retireOlder(peer: Peer, link: PeerLink): void {
     const { bootId } = link.hello
     let isRestarted = false
     for (const old of peer.links) {
@@ -318,24 +319,24 @@ class NodeTransport implements Transport, LinkOwner {
   }
 
   /** A dialled link shows who is at the address. An accepted link shows that the peer is up and worth dialling. */
-  #noteSlot(link: Link, peer: Peer): void {
-    if (link.side === 'accepted') return this.#slots.hurry(peer.info)
-    this.#slots.found(link, peer.peerId)
+  #noteTarget(link: PeerLink, peer: Peer): void {
+    if (link.side === 'accepted') return this.#targets.dialNow(peer.info)
+    this.#targets.found(link, peer.peerId)
     this.#noteDialled()
   }
 
-  linkHeard(link: Link): void {
+  linkHeard(link: PeerLink): void {
     const peer = this.#peerOf.get(link)
     if (peer !== undefined) peer.heardMs = this.#options.clock.monotonicMs()
   }
 
-  linkFrame(link: Link, type: number, group: number, payload: Buffer): void {
+  linkFrame(link: PeerLink, type: number, group: number, payload: Buffer): void {
     const peer = this.#peerOf.get(link)
     if (peer === undefined || !KNOWN_TYPES.has(type)) return
     this.#options.handlers.onFrame(peer.info, type as FrameType, group, payload)
   }
 
-  linkUpdated(link: Link, hello: Hello): string | null {
+  linkUpdated(link: PeerLink, hello: Hello): string | null {
     const peer = this.#peerOf.get(link)
     const { name, incarnation, bootId } = link.hello
     if (peer === undefined) return 'unexpected hello'
@@ -347,18 +348,18 @@ class NodeTransport implements Transport, LinkOwner {
     return reason
   }
 
-  linkPong(link: Link, sample: { rttMs: number; clockOffsetMs: number }): void {
+  linkPong(link: PeerLink, sample: { rttMs: number; clockOffsetMs: number }): void {
     this.#peerOf.get(link)?.sample(sample.rttMs, sample.clockOffsetMs)
   }
 
-  linkRefused(link: Link, reason: string, byPeer: boolean): void {
+  linkRefused(link: PeerLink, reason: string, byPeer: boolean): void {
     this.#refusals.refused(link.remote, byPeer ? `refused by the peer: ${reason}` : reason)
   }
 
-  linkClosed(link: Link): void {
+  linkClosed(link: PeerLink): void {
     this.#links.delete(link)
     if (link.side === 'accepted') this.#acceptedCount--
-    this.#slots.closed(link)
+    this.#targets.closed(link)
     const peer = this.#peerOf.get(link)
     this.#peerOf.delete(link)
     if (peer === undefined) return
@@ -376,16 +377,16 @@ class NodeTransport implements Transport, LinkOwner {
       if (hasStalled) link.forgiveSilence(nowMs)
       link.tick(nowMs, this.#peerOf.get(link)?.heardMs ?? nowMs)
     }
-    if (!hasStalled && this.#slots.forgetLost(nowMs)) this.#noteDialled()
+    if (!hasStalled && this.#targets.forgetLost(nowMs)) this.#noteDialled()
     for (const peer of this.#peers.values()) {
       if (peer.links.size > 0 || nowMs - peer.heardMs < timing.forgetPeerMs) continue
-      if (this.#slots.hostsOf(peer.info.name).length === 0) this.#peers.delete(peer.peerId)
+      if (this.#targets.hostsOf(peer.info.name).length === 0) this.#peers.delete(peer.peerId)
     }
   }
 }
 
 /** For a transport that others reach through accept() alone. */
-function noListener(clock: Clock): Listener {
+function noListener(clock: Clock): NetworkListener {
   return { port: 0, close: (done) => clock.defer(() => done(null)) }
 }
 

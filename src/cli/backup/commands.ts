@@ -1,13 +1,13 @@
 /** Definition of `kvorum backup`, which takes a backup. Its subcommands work on existing backups. */
 import { type Command, Option } from 'commander'
 import { CliError, exitCodes } from '../exit.ts'
-import { isTimeGiven, targetOf, wholeNumber, withExamples } from '../verb.ts'
+import { isTimeoutGiven, targetOf, wholeNumber, withExamples } from '../subcommand.ts'
 import { addBackupList } from './list-command.ts'
 import { addBackupRemove } from './remove-command.ts'
 import { addBackupVerify } from './verify-command.ts'
 
 /** A node with a large memtable flushes it to disk before it replies. */
-const ANSWER_MS = 90_000
+const DEFAULT_TIMEOUT_MS = 90_000
 
 interface Options {
   readonly to?: string
@@ -45,6 +45,6 @@ async function take(options: Options, command: Command): Promise<void> {
   if (to === '') throw new CliError(exitCodes.usage, 'Say where the backup goes', 'kvorum backup --to FOLDER')
   const target = targetOf(command)
   const { runBackup } = await import('./take.ts')
-  const server = isTimeGiven(command) ? target : { ...target, timeout: ANSWER_MS }
+  const server = isTimeoutGiven(command) ? target : { ...target, timeout: DEFAULT_TIMEOUT_MS }
   await runBackup(server, { to, keyFile, keep, isJson: json })
 }

@@ -1,7 +1,7 @@
 /** Definition of `kvorum backup list`, which lists backups and the extent of the archived log. */
 import type { Command } from 'commander'
-import { withExamples } from '../verb.ts'
-import type { PlaceOptions } from './open-place.ts'
+import { withExamples } from '../subcommand.ts'
+import type { BackupReadOptions } from './open-destination.ts'
 
 export function addBackupList(backup: Command): void {
   const list = backup
@@ -12,9 +12,9 @@ export function addBackupList(backup: Command): void {
     )
     .option('--key-file <FILE>', 'The key that they are encrypted with.')
     .option('--json', 'Print JSON.')
-    .action(async (place: string, _options: PlaceOptions, command: Command) => {
+    .action(async (destination: string, _options: BackupReadOptions, command: Command) => {
       const { runList } = await import('./list.ts')
-      await runList(place, command.optsWithGlobals<PlaceOptions>())
+      await runList(destination, command.optsWithGlobals<BackupReadOptions>())
     })
   withExamples(list, ['kvorum backup list /backups/orders', 'kvorum backup list /backups/orders --json'])
 }

@@ -7,9 +7,9 @@ import { after, before, test } from 'node:test'
 import { type TakenBackup, takeBackup } from '../../storage/backup/take-backup.ts'
 import { runKvorum } from '../../testing/processes/kvorum.ts'
 import { BACKUP_LEVEL } from '../../testing/released/backups.ts'
-import { readMade, unpack } from '../../testing/released/files.ts'
+import { readFixture, unpack } from '../../testing/released/fixtures.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
-import { backupSource, PLACE, PlaceFixture } from '../../testing/storage/backup-fixture.ts'
+import { backupSource, DESTINATION_PATH, DestinationFixture } from '../../testing/storage/backup-fixture.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 
 let folder = ''
@@ -28,7 +28,7 @@ async function newestIn(place: string): Promise<string[]> {
 }
 
 test('the last line tells which state a restore gives, with log behind the backup and without', async () => {
-  const { files } = await readMade('backup', BACKUP_LEVEL)
+  const { files } = await readFixture('backup', BACKUP_LEVEL)
   const entries = new Set<string>()
   for (const name of ['logged', 'alone']) {
     const kept = Object.entries(files).filter(([path]) => name === 'logged' || !path.startsWith('log/'))
@@ -45,7 +45,7 @@ test('the last line tells which state a restore gives, with log behind the backu
 
 test('each cluster has a line, and the newest state is the last', async () => {
   const world = new SimWorld(1)
-  const place = new PlaceFixture(world)
+  const place = new DestinationFixture(world)
   const store = new StoreFixture({ world })
   store.open()
   const made = [
@@ -64,7 +64,7 @@ test('each cluster has a line, and the newest state is the last', async () => {
   for (const path of place.files()) {
     const file = join(folder, 'two', path)
     mkdirSync(dirname(file), { recursive: true })
-    writeFileSync(file, place.disk.peek(`${PLACE}/${path}`) ?? '')
+    writeFileSync(file, place.disk.peek(`${DESTINATION_PATH}/${path}`) ?? '')
   }
   assert.deepEqual(await newestIn(join(folder, 'two')), [
     `newest state of cluster ${'b'.repeat(32)}: 2026-12-24T02:00:00Z, entry 3`,

@@ -1,19 +1,25 @@
 /** Implementation of `kvorum backup list`. Text read from files is escaped before it is printed. */
-import { type BackupList, listBackups, type StoredBackup } from '../../storage/backup/list-backups.ts'
-import { type PieceSummary, shortClusterId } from '../../storage/backup/log-format.ts'
-import { endOfLog, type LogPiece, logPieces, readSummary } from '../../storage/backup/log-pieces.ts'
+
+import { type ArchiveSummary, shortClusterId } from '../../storage/backup/archive-format.ts'
+import {
+  type ArchiveSegment,
+  endOfLog,
+  listArchiveSegments,
+  readSummary,
+} from '../../storage/backup/archive-segments.ts'
+import { type BackupListing, listBackups, type StoredBackup } from '../../storage/backup/list-backups.ts'
 import { backupName } from '../../storage/backup/names.ts'
 import { type BackupTarget, pathIn } from '../../storage/backup/types.ts'
-import { called } from '../called.ts'
 import { exitCodes, note, print } from '../exit.ts'
-import { exactTime } from '../moment.ts'
+import { fromCallback } from '../from-callback.ts'
 import { bytesText } from '../progress.ts'
 import { visibleText } from '../sql/text-width.ts'
 import { formatTable } from '../table.ts'
-import { openForReading, type PlaceOptions } from './open-place.ts'
+import { exactTime } from '../timestamp.ts'
+import { type BackupReadOptions, openForReading } from './open-destination.ts'
 
 /** Contiguous archived log after a backup. A point-in-time recovery can end anywhere in it. */
-interface LogStretch {
+interface LogRange {
   readonly clusterId: string
   readonly firstEntry: number
   readonly lastEntry: number
@@ -28,10 +34,10 @@ interface NewestState {
   readonly timeMs: number
 }
 
-export async function runList(text: string, options: PlaceOptions): Promise<void> {
+export async function runList(text: string, options: BackupReadOptions): Promise<void> {
   const { target } = await openForReading(text, options.keyFile ?? null)
-  const list = await called<BackupList>((done) => listBackups(target, done))
-  const log = await logStretches(target, list.backups)
+  const list = await fromCallback<BackupListing>((done) => listBackups(target, done))
+  const log = await logRanges(target, list.backups)
   const newest = newestStates(list.backups, log)
   const unreadable = list.unreadable.map(({ id, error }) => ({
     file: pathIn(target, backupName(id)),
@@ -55,8 +61,8 @@ export async function runList(text: string, options: PlaceOptions): Promise<void
     if (list.backups.length > 0) print(tableOf(list.backups))
     else note(`There are no backups in ${visibleText(target.place)}`)
     for (const { clusterId, fromMs, toMs } of log) {
-      const stretch = `${exactTime(fromMs)} to ${exactTime(toMs)}`
-      print(visibleText(`log of cluster ${clusterId}: ${stretch}; a restore can end anywhere in it`))
+      const range = `${exactTime(fromMs)} to ${exactTime(toMs)}`
+      print(visibleText(`log of cluster ${clusterId}: ${range}; a restore can end anywhere in it`))
     }
     for (const { clusterId, entry, timeMs } of newest)
       print(visibleText(`newest state of cluster ${clusterId}: ${exactTime(timeMs)}, entry ${entry}`))
@@ -78,41 +84,42 @@ function tableOf(backups: readonly StoredBackup[]): string {
   return formatTable(['BACKUP', 'MADE', 'REVISION', 'KEYS', 'ROWS', 'SIZE', 'NODE'], rows)
 }
 
-async function logStretches(target: BackupTarget, backups: readonly StoredBackup[]): Promise<LogStretch[]> {
-  const pieces = await called<readonly LogPiece[]>((done) => logPieces(target, null, done))
-  const known = new Set<LogPiece>()
-  const stretches: LogStretch[] = []
+async function logRanges(target: BackupTarget, backups: readonly StoredBackup[]): Promise<LogRange[]> {
+  const segments = await fromCallback<readonly ArchiveSegment[]>((done) =>
+    listArchiveSegments(target, null, done),
+  )
+  const known = new Set<ArchiveSegment>()
+  const ranges: LogRange[] = []
   for (const { head } of backups.toSorted((a, b) => a.head.index - b.head.index)) {
     const { clusterId, index, timeMs } = head
-    const own = pieces.filter(({ cluster }) => cluster === shortClusterId(clusterId))
+    const own = segments.filter(({ cluster }) => cluster === shortClusterId(clusterId))
     const last = endOfLog(own, index)
     if (last === null || known.has(last)) continue
     known.add(last)
     try {
-      const { toMs } = await called<PieceSummary>((done) => readSummary(target, last, done))
+      const { toMs } = await fromCallback<ArchiveSummary>((done) => readSummary(target, last, done))
       // This log belongs to a history that ended when the machines were rolled back.
       if (toMs < timeMs) continue
-      stretches.push({ clusterId, firstEntry: index + 1, lastEntry: last.last, fromMs: timeMs, toMs })
+      ranges.push({ clusterId, firstEntry: index + 1, lastEntry: last.last, fromMs: timeMs, toMs })
     } catch {
       // The segment is corrupt, which `verify` reports, or has just been removed.
     }
   }
-  return stretches
+  return ranges
 }
 
 /** One state per cluster, newest last: that of its last backup, or the end of the log that follows it. */
-function newestStates(backups: readonly StoredBackup[], log: readonly LogStretch[]): NewestState[] {
+function newestStates(backups: readonly StoredBackup[], log: readonly LogRange[]): NewestState[] {
   const last = new Map(backups.map(({ head }) => [head.clusterId, head]))
   return [...last.values()]
     .map(({ clusterId, index, timeMs }) => {
-      const behind = log.find(
-        (stretch) =>
-          stretch.clusterId === clusterId && stretch.firstEntry <= index + 1 && stretch.lastEntry > index,
+      const following = log.find(
+        (range) => range.clusterId === clusterId && range.firstEntry <= index + 1 && range.lastEntry > index,
       )
       return {
         clusterId,
-        entry: behind?.lastEntry ?? index,
-        timeMs: Math.max(timeMs, behind?.toMs ?? timeMs),
+        entry: following?.lastEntry ?? index,
+        timeMs: Math.max(timeMs, following?.toMs ?? timeMs),
       }
     })
     .toSorted((a, b) => a.timeMs - b.timeMs)

@@ -1,11 +1,11 @@
 /** Definition of `kvorum backup remove`, which deletes a former cluster's backups and archived log. */
 import type { Command } from 'commander'
 import { usageError } from '../exit.ts'
+import { withExamples, withJson } from '../subcommand.ts'
 import type { TargetOptions } from '../target.ts'
-import { withExamples, withJson } from '../verb.ts'
-import type { PlaceOptions } from './open-place.ts'
+import type { BackupReadOptions } from './open-destination.ts'
 
-interface Options extends PlaceOptions, TargetOptions {
+interface Options extends BackupReadOptions, TargetOptions {
   readonly cluster?: string
   readonly yes?: boolean
 }

@@ -5,21 +5,21 @@
 import { type Clock, withWallTime } from '../../lib/clock.ts'
 import { RealClock } from '../../server/seams/real-clock.ts'
 import { RealRandom } from '../../server/seams/real-random.ts'
-import { type BackupList, listBackups } from '../../storage/backup/list-backups.ts'
-import { type LogPiece, logPieces } from '../../storage/backup/log-pieces.ts'
+import { type ArchiveSegment, listArchiveSegments } from '../../storage/backup/archive-segments.ts'
+import { type BackupListing, listBackups } from '../../storage/backup/list-backups.ts'
 import { clusterDigits, compareIds, parseBackupId } from '../../storage/backup/names.ts'
-import { called } from '../called.ts'
 import { type StatusReport, statusOf } from '../cluster/probe.ts'
 import { confirm } from '../confirm.ts'
 import { CliError, exitCodes, note, printResult, usageError } from '../exit.ts'
-import { exactTime } from '../moment.ts'
+import { fromCallback } from '../from-callback.ts'
 import { counted } from '../progress.ts'
 import { visibleText } from '../sql/text-width.ts'
 import type { TargetOptions } from '../target.ts'
-import { cleanUp } from './clean-up.ts'
-import { openForReading } from './open-place.ts'
+import { exactTime } from '../timestamp.ts'
+import { openForReading } from './open-destination.ts'
+import { pruneAndWarn } from './prune.ts'
 
-export interface RemoveWish {
+export interface RemoveFormerOptions {
   readonly place: string
   readonly keyFile: string | null
   /** The first 8 digits of the former cluster's id. */
@@ -31,50 +31,58 @@ export interface RemoveWish {
 
 const HOUR_MS = 60 * 60 * 1000
 
-export async function removeFormer({ place, keyFile, former, isSure, server }: RemoveWish): Promise<void> {
+export async function removeFormer({
+  place,
+  keyFile,
+  former,
+  isSure,
+  server,
+}: RemoveFormerOptions): Promise<void> {
   const running = await statusOf(server)
   if (clusterDigits(running.clusterId) === former)
     throw usageError(`${former} is the cluster that runs: its backups stay`)
   const { target, id } = await openForReading(place, keyFile)
   const shown = visibleText(target.place)
   if (id !== null) throw usageError('All backups of a cluster go, or none', shown)
-  const list = await called<BackupList>((done) => listBackups(target, done))
+  const list = await fromCallback<BackupListing>((done) => listBackups(target, done))
   const ids = [...list.backups, ...list.unreadable]
     .map((backup) => backup.id)
     .filter((one) => parseBackupId(one)?.cluster === former)
     .toSorted(compareIds)
   // The names of log segments hold more digits of the cluster id than the names of backups.
-  const pieces = await called<readonly LogPiece[]>((done) => logPieces(target, null, done))
-  const clusterId = pieces.find(({ cluster }) => cluster.startsWith(former))?.cluster
+  const segments = await fromCallback<readonly ArchiveSegment[]>((done) =>
+    listArchiveSegments(target, null, done),
+  )
+  const clusterId = segments.find(({ cluster }) => cluster.startsWith(former))?.cluster
   if (ids.length === 0 && clusterId === undefined)
     throw new CliError(exitCodes.failed, `${shown} has nothing of a cluster ${former}`)
   if (!isSure) {
-    note(visibleText(whatGoes(former, ids)))
-    note(visibleText(whoStays(running)))
+    note(visibleText(describeRemoval(former, ids)))
+    note(visibleText(describeSurvivor(running)))
     if (!(await confirm('Go on? [y/N] '))) throw new CliError(exitCodes.failed, 'Nothing was removed')
   }
-  const clock = placeClock(list)
+  const clock = destinationClock(list)
   const options = { target, clock, random: new RealRandom(), clusterId: clusterId ?? former, keep: 0 }
-  const { backups } = await cleanUp(options)
+  const { backups } = await pruneAndWarn(options)
   printResult(
     { cluster: former, removed: backups },
     `Removed ${counted(backups.length, 'backup')} of the cluster ${former}`,
   )
 }
 
-function whatGoes(former: string, ids: readonly string[]): string {
+function describeRemoval(former: string, ids: readonly string[]): string {
   const newest = parseBackupId(ids.at(-1) ?? '')
   const until = newest === null ? '' : `, the newest of ${exactTime(newest.timeMs)}`
   return `This removes all that cluster ${former} has there: ${counted(ids.length, 'backup')}${until}, and its log.`
 }
 
 /** Other clusters may also be running and backing up to the same destination. */
-function whoStays({ clusterId, name, redisAddress }: StatusReport): string {
+function describeSurvivor({ clusterId, name, redisAddress }: StatusReport): string {
   return `Only what is of cluster ${clusterId} surely stays: it runs, with ${name} at ${redisAddress}.`
 }
 
 /** Other writers date unfinished work by their own clocks. A fast local clock must not make it look abandoned. */
-function placeClock({ backups }: BackupList): Clock {
+function destinationClock({ backups }: BackupListing): Clock {
   const clock = new RealClock()
   const newestMs = backups.at(-1)?.madeMs ?? 0
   return withWallTime(clock, Math.min(clock.wallMs(), newestMs + HOUR_MS))

@@ -6,18 +6,18 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, type TestContext, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
-import { openPlace } from '../../server/backup-place.ts'
+import { openDestination } from '../../server/backup-destination.ts'
 import { RealClock } from '../../server/seams/real-clock.ts'
 import { RealDisk } from '../../server/seams/real-disk.ts'
 import { RealRandom } from '../../server/seams/real-random.ts'
 import type { BackupSource, BackupTarget } from '../../storage/backup/types.ts'
-import { type Verified, verifyBackups } from '../../storage/backup/verify-backups.ts'
-import { type DoorFixture, openFixture } from '../../testing/frontends/door-fixture.ts'
+import { type BackupVerification, verifyBackups } from '../../storage/backup/verify-backups.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
+import { type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { until } from '../../testing/processes/wait.ts'
 import { TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
-import { STORE_FOLDER, StoreFixture } from '../../testing/storage/store-fixture.ts'
-import { called } from '../called.ts'
+import { STORE_DIRECTORY, StoreFixture } from '../../testing/storage/store-fixture.ts'
+import { fromCallback } from '../from-callback.ts'
 import { type CliResult, runCli, startCli } from '../testing/run-cli.ts'
 
 const ENTRIES = 40
@@ -34,7 +34,7 @@ function makeState(): Pick<BackupSource, 'head' | 'manifest'> & {
   fixture.flush(ENTRIES, 'meta')
   const { manifest, files, index, term } = store.snapshot()
   const tables = files.map(
-    ({ name }) => [name, must(fixture.disk.peek(`${STORE_FOLDER}/${name}`), name)] as const,
+    ({ name }) => [name, must(fixture.disk.peek(`${STORE_DIRECTORY}/${name}`), name)] as const,
   )
   // The timestamp in a backup's name stays close to this time.
   return { head: { ...TEST_HEAD, index, term, timeMs: Date.now() }, manifest, tables: new Map(tables) }
@@ -48,7 +48,7 @@ let clusterId = TEST_HEAD.clusterId
 /** Reads of chunks block while this is true. */
 let isHanging = false
 const folder = mkdtempSync(join(tmpdir(), 'kvorum-backup-'))
-let doors: DoorFixture
+let doors: FrontendFixture
 
 before(async () => {
   const executor = new FakeExecutor()
@@ -76,10 +76,12 @@ function backup(...args: readonly string[]): Promise<CliResult> {
   return runCli(['-u', url(doors.doors.redisPort), 'backup', ...args], { cwd: folder, env })
 }
 
-async function verified(place: string): Promise<Verified> {
+async function verified(place: string): Promise<BackupVerification> {
   const seams = { disk: new RealDisk(), clock: new RealClock(), random: new RealRandom() }
-  const target = await called<BackupTarget>((done) => openPlace(place, { ...seams, keyFile: null }, done))
-  return called<Verified>((done) => verifyBackups({ target, id: null }, done))
+  const target = await fromCallback<BackupTarget>((done) =>
+    openDestination(place, { ...seams, keyFile: null }, done),
+  )
+  return fromCallback<BackupVerification>((done) => verifyBackups({ target, id: null }, done))
 }
 
 const secondNow = (): number => Math.floor(Date.now() / 1_000)

@@ -9,20 +9,20 @@ import { type Clock, withWallTime } from '../../lib/clock.ts'
 import type { Random } from '../../lib/random.ts'
 import { RealClock } from '../../server/seams/real-clock.ts'
 import { RealRandom } from '../../server/seams/real-random.ts'
-import type { Removed } from '../../storage/backup/remove-old.ts'
+import type { RetentionResult } from '../../storage/backup/retention.ts'
 import { type TakenBackup, takeBackup } from '../../storage/backup/take-backup.ts'
-import type { BackupHead, BackupTarget } from '../../storage/backup/types.ts'
-import { CorruptError } from '../../storage/store/errors.ts'
-import { called } from '../called.ts'
-import { interruption } from '../cluster/foreground.ts'
+import type { BackupHeader, BackupTarget } from '../../storage/backup/types.ts'
+import { CorruptError } from '../../storage/lsm/errors.ts'
+import { interruptSignal } from '../cluster/foreground.ts'
 import { CliError, exitCodeOf, exitCodes, note, print } from '../exit.ts'
+import { fromCallback } from '../from-callback.ts'
 import { bytesText, counted, ProgressBar } from '../progress.ts'
-import { type Candidate, candidates, connectCandidate, type TargetOptions } from '../target.ts'
-import { cleanUp } from './clean-up.ts'
+import { candidates, connectCandidate, type ServerCandidate, type TargetOptions } from '../target.ts'
 import { clusterClock } from './cluster-clock.ts'
-import { openForWriting } from './open-place.ts'
-import { placeFailure } from './place-failure.ts'
-import { RemoteSource } from './take-source.ts'
+import { destinationError } from './destination-errors.ts'
+import { openForWriting } from './open-destination.ts'
+import { pruneAndWarn } from './prune.ts'
+import { RemoteSource } from './remote-source.ts'
 
 export interface TakeOptions {
   readonly to: string
@@ -32,10 +32,10 @@ export interface TakeOptions {
   readonly isJson: boolean
 }
 
-interface Taking {
+interface BackupContext {
   readonly place: BackupTarget
   readonly random: Random
-  readonly heed: (head: BackupHead) => void
+  readonly heed: (head: BackupHeader) => void
   /** Follows the time of the cluster whose backup header was seen last. */
   readonly clock: Clock
   readonly interrupted: AbortSignal
@@ -51,33 +51,33 @@ export async function runBackup(server: TargetOptions, options: TakeOptions): Pr
   let shown: Clock = own
   // Other processes prune the destination by the cluster's time, so new files must use that time too.
   const clock = { ...withWallTime(own, 0), wallMs: () => shown.wallMs() }
-  const heed = (head: BackupHead): void => {
+  const heed = (head: BackupHeader): void => {
     shown = clusterClock(own, head)
   }
   const place = await openForWriting(to, keyFile, clock)
-  const taking = { place, clock, heed, random: new RealRandom(), interrupted: interruption() }
-  const { head, taken } = await takeFromAny(nodes, server, taking)
-  const removed = keep === null ? null : await removeOthers(taking, head, taken.id, keep)
+  const context = { place, clock, heed, random: new RealRandom(), interrupted: interruptSignal() }
+  const { head, taken } = await takeFromAny(nodes, server, context)
+  const removed = keep === null ? null : await removeOthers(context, head, taken.id, keep)
   if (isJson)
     print(JSON.stringify({ ...taken, place: place.place, removed: removed?.backups ?? [], head }, null, 2))
   else print(summary(place.place, head, taken, removed))
 }
 
 interface Copy {
-  readonly head: BackupHead
+  readonly head: BackupHeader
   readonly taken: TakenBackup
 }
 
 async function takeFromAny(
-  nodes: readonly Candidate[],
+  nodes: readonly ServerCandidate[],
   server: TargetOptions,
-  taking: Taking,
+  context: BackupContext,
 ): Promise<Copy> {
   let failure: Error | null = null
   for (const node of nodes) {
-    const copy = await takeFrom(node, server, taking)
+    const copy = await takeFrom(node, server, context)
     if (!(copy instanceof Error)) return copy
-    if (taking.interrupted.aborted) {
+    if (context.interrupted.aborted) {
       throw new CliError(
         exitCodes.interrupted,
         'Interrupted: there is no backup; the next one uses what was copied',
@@ -86,11 +86,11 @@ async function takeFromAny(
     // All nodes share the same passwords, so trying another one is pointless.
     if (exitCodeOf(copy) === exitCodes.forbidden) throw copy
     // If several nodes are unreachable, the first error is reported at the end.
-    const wasThere = !(copy instanceof ConnectionError && copy.kind === 'connect')
-    if (wasThere && node !== nodes.at(-1)) {
+    const wasReachable = !(copy instanceof ConnectionError && copy.kind === 'connect')
+    if (wasReachable && node !== nodes.at(-1)) {
       note(`${formatServerUrl(node.server)} gives no backup: ${copy.message}\nTrying another node`)
     }
-    if (wasThere || failure === null) failure = copy
+    if (wasReachable || failure === null) failure = copy
   }
   if (!(failure instanceof ConnectionError) || failure.kind === 'connect') throw failure
   const remedy = 'the same command again: it copies only what is not there yet'
@@ -98,8 +98,12 @@ async function takeFromAny(
 }
 
 /** Returns errors of the node, because another node may succeed. Throws errors of the destination. */
-async function takeFrom(node: Candidate, server: TargetOptions, taking: Taking): Promise<Copy | Error> {
-  const { place, clock, heed, interrupted } = taking
+async function takeFrom(
+  node: ServerCandidate,
+  server: TargetOptions,
+  context: BackupContext,
+): Promise<Copy | Error> {
+  const { place, clock, heed, interrupted } = context
   const bar = new ProgressBar('Copying')
   let connection: Connection | null = null
   let source: RemoteSource | null = null
@@ -112,12 +116,12 @@ async function takeFrom(node: Candidate, server: TargetOptions, taking: Taking):
     const onProgress = (copied: number, total: number): void => bar.show(copied, total)
     heed(source.head)
     const options = { source, target: place, clock, onProgress }
-    return { head: source.head, taken: await called<TakenBackup>((done) => takeBackup(options, done)) }
+    return { head: source.head, taken: await fromCallback<TakenBackup>((done) => takeBackup(options, done)) }
   } catch (error) {
     if (!(error instanceof Error)) throw error
-    const isNodes = source === null || source.failure !== null || error instanceof CorruptError
-    if (isNodes && !(error instanceof CliError)) return error
-    throw placeFailure(error, place.place)
+    const isNodeFault = source === null || source.failure !== null || error instanceof CorruptError
+    if (isNodeFault && !(error instanceof CliError)) return error
+    throw destinationError(error, place.place)
   } finally {
     bar.clear()
     interrupted.removeEventListener('abort', stop)
@@ -127,14 +131,14 @@ async function takeFrom(node: Candidate, server: TargetOptions, taking: Taking):
 }
 
 async function removeOthers(
-  { place, clock, random }: Taking,
-  head: BackupHead,
+  { place, clock, random }: BackupContext,
+  head: BackupHeader,
   newest: string,
   keep: number,
-): Promise<Removed | null> {
+): Promise<RetentionResult | null> {
   const { clusterId } = head
   try {
-    return await cleanUp({ target: place, clock, random, clusterId, keep, newest })
+    return await pruneAndWarn({ target: place, clock, random, clusterId, keep, newest })
   } catch (error) {
     note(`warning: older backups stay: ${error instanceof Error ? error.message : error}`)
     return null
@@ -143,9 +147,9 @@ async function removeOthers(
 
 function summary(
   place: string,
-  { revision, keys, rows }: BackupHead,
+  { revision, keys, rows }: BackupHeader,
   taken: TakenBackup,
-  removed: Removed | null,
+  removed: RetentionResult | null,
 ): string {
   const { id, bytes, copiedBytes } = taken
   const old = removed?.backups.length ?? 0

@@ -1,7 +1,7 @@
 /** Definition of `kvorum backup verify`, which checks the integrity of backups. */
 import type { Command } from 'commander'
-import { withExamples } from '../verb.ts'
-import type { PlaceOptions } from './open-place.ts'
+import { withExamples } from '../subcommand.ts'
+import type { BackupReadOptions } from './open-destination.ts'
 
 export function addBackupVerify(backup: Command): void {
   const verify = backup
@@ -12,9 +12,9 @@ export function addBackupVerify(backup: Command): void {
     )
     .option('--key-file <FILE>', 'The key that they are encrypted with.')
     .option('--json', 'Print JSON.')
-    .action(async (place: string, _options: PlaceOptions, command: Command) => {
+    .action(async (destination: string, _options: BackupReadOptions, command: Command) => {
       const { runVerify } = await import('./verify.ts')
-      await runVerify(place, command.optsWithGlobals<PlaceOptions>())
+      await runVerify(destination, command.optsWithGlobals<BackupReadOptions>())
     })
   withExamples(verify, [
     'kvorum backup verify /backups/orders',

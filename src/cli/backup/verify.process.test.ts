@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { encryptedTarget } from '../../storage/backup/encrypted-target.ts'
-import { placeKey } from '../../storage/backup/encryption.ts'
+import { deriveBackupKey } from '../../storage/backup/encryption.ts'
 import { type TakenBackup, takeBackup } from '../../storage/backup/take-backup.ts'
 import { type KvorumResult, runKvorum } from '../../testing/processes/kvorum.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
-import { backupSource, PLACE, PlaceFixture } from '../../testing/storage/backup-fixture.ts'
+import { backupSource, DESTINATION_PATH, DestinationFixture } from '../../testing/storage/backup-fixture.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 
 const KEY = 'a key that is long enough for all of them'
@@ -29,7 +29,7 @@ after(() => rmSync(folder, { recursive: true }))
 /** Takes two backups of a store on a simulated disk and writes them to the real disk. */
 function makePlace(name: string, isEncrypted: boolean): void {
   const world = new SimWorld(1)
-  const place = new PlaceFixture(world)
+  const place = new DestinationFixture(world)
   const store = new StoreFixture({ world })
   store.open()
   for (const index of [5, 6]) {
@@ -37,7 +37,7 @@ function makePlace(name: string, isEncrypted: boolean): void {
     store.flush(index)
     const { target, clock } = place.user()
     const source = backupSource(store, { node: `n1${ESCAPE}`, revision: index })
-    const key = placeKey(KEY.replaceAll(' ', ''))
+    const key = deriveBackupKey(KEY.replaceAll(' ', ''))
     const used = isEncrypted ? encryptedTarget(target, key, world.random) : target
     place.wait<TakenBackup>((done) => takeBackup({ source, target: used, clock }, done))
     source.release()
@@ -45,7 +45,7 @@ function makePlace(name: string, isEncrypted: boolean): void {
   }
   for (const path of place.files()) {
     mkdirSync(dirname(join(folder, name, path)), { recursive: true })
-    writeFileSync(join(folder, name, path), place.disk.peek(`${PLACE}/${path}`) ?? '')
+    writeFileSync(join(folder, name, path), place.disk.peek(`${DESTINATION_PATH}/${path}`) ?? '')
   }
 }
 

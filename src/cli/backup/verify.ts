@@ -1,13 +1,17 @@
 /** Implementation of `kvorum backup verify`. Text read from files is escaped before it is printed. */
 import { errorCode } from '../../lib/coded-error.ts'
-import { type Damage, type Verified, verifyBackups } from '../../storage/backup/verify-backups.ts'
-import { called } from '../called.ts'
+import {
+  type BackupDamage,
+  type BackupVerification,
+  verifyBackups,
+} from '../../storage/backup/verify-backups.ts'
 import { CliError, exitCodes, note, print } from '../exit.ts'
+import { fromCallback } from '../from-callback.ts'
 import { bytesText, counted, ProgressBar } from '../progress.ts'
 import { visibleText } from '../sql/text-width.ts'
-import { type OpenedPlace, openForReading, type PlaceOptions } from './open-place.ts'
+import { type BackupReadOptions, type OpenedDestination, openForReading } from './open-destination.ts'
 
-export async function runVerify(text: string, options: PlaceOptions): Promise<void> {
+export async function runVerify(text: string, options: BackupReadOptions): Promise<void> {
   const opened = await openForReading(text, options.keyFile ?? null)
   const verified = await verify(opened)
   const { backups, damages, more } = verified
@@ -28,11 +32,13 @@ export async function runVerify(text: string, options: PlaceOptions): Promise<vo
   )
 }
 
-async function verify({ target, id }: OpenedPlace): Promise<Verified> {
+async function verify({ target, id }: OpenedDestination): Promise<BackupVerification> {
   const bar = new ProgressBar('Checking')
   const onProgress = (read: number, total: number): void => bar.show(read, total)
   try {
-    const verified = await called<Verified>((done) => verifyBackups({ target, id, onProgress }, done))
+    const verified = await fromCallback<BackupVerification>((done) =>
+      verifyBackups({ target, id, onProgress }, done),
+    )
     if (verified.backups.length > 0 || verified.logPieces > 0) return verified
     throw new CliError(exitCodes.failed, `There are no backups in ${visibleText(target.place)}`)
   } catch (error) {
@@ -43,12 +49,12 @@ async function verify({ target, id }: OpenedPlace): Promise<Verified> {
   }
 }
 
-function describe({ file, offset, what, backups }: Damage): string {
+function describe({ file, offset, what, backups }: BackupDamage): string {
   const needed = backups.length === 0 ? '' : `; needed by ${backups.join(', ')}`
   return `✗ ${file} at offset ${offset}: ${what}${needed}`
 }
 
-function summary(place: string, { backups, tables, logPieces, bytes }: Verified): string {
+function summary(place: string, { backups, tables, logPieces, bytes }: BackupVerification): string {
   const log = logPieces === 0 ? '' : ` and ${counted(logPieces, 'piece')} of log`
   const parts = `${counted(backups.length, 'backup')} with ${counted(tables, 'table')}${log}, ${bytesText(bytes)}`
   return `${visibleText(place)}: ${parts}. Nothing is wrong.`

@@ -1,7 +1,7 @@
 /** Definition of `kvorum bench` and its flags. */
 import { type Command, Option } from 'commander'
 import { limits } from '../../protocol/limits.ts'
-import { targetOf, wholeNumber, withExamples, withJson } from '../verb.ts'
+import { targetOf, wholeNumber, withExamples, withJson } from '../subcommand.ts'
 import type { BenchOptions } from './bench.ts'
 
 const CLIENTS_MAX = 10_000

@@ -3,25 +3,25 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { Connection } from '../../client/connection.ts'
-import { interruption } from '../cluster/foreground.ts'
+import { interruptSignal } from '../cluster/foreground.ts'
 import { fetchStatus } from '../cluster/probe.ts'
 import { CliError, exitCodes, note, printResult, usageError } from '../exit.ts'
-import { speaksJson } from '../output/json.ts'
+import { isJsonOutput } from '../output/json.ts'
 import { bytesText, counted, ProgressBar } from '../progress.ts'
-import { type Route, routeTo, Wire } from '../redis/wire.ts'
-import { shellWord } from '../shell-word.ts'
+import { type ConnectionRoute, RawConnection, routeTo } from '../redis/raw-connection.ts'
+import { shellQuote } from '../shell-quote.ts'
 import { formatTable } from '../table.ts'
 import {
-  type Candidate,
   candidateOf,
   candidates,
   connectTarget,
-  placeTold,
+  resolveAdvertised,
+  type ServerCandidate,
   type TargetOptions,
 } from '../target.ts'
-import { type Load, type Request, runClient } from './load.ts'
-import { OwnKeys } from './own-keys.ts'
-import { Tally } from './tally.ts'
+import { BenchKeys } from './bench-keys.ts'
+import { type BenchLoad, type BenchRequest, runClient } from './load.ts'
+import { BenchRecorder } from './recorder.ts'
 
 export interface BenchOptions {
   readonly clients: number
@@ -37,67 +37,72 @@ export interface BenchOptions {
 }
 
 /** Limit on the value bytes that all clients together have in flight. */
-const UNDER_WAY_BYTES = 1024 * 1024 * 1024
+const IN_FLIGHT_BYTES_MAX = 1024 * 1024 * 1024
 const PROGRESS_MS = 200
 
 export async function runBench(target: TargetOptions, options: BenchOptions): Promise<void> {
-  if (options.clients * options.pipeline * options.valueSize > UNDER_WAY_BYTES)
+  if (options.clients * options.pipeline * options.valueSize > IN_FLIGHT_BYTES_MAX)
     throw usageError(
-      `More than ${bytesText(UNDER_WAY_BYTES)} would be under way`,
+      `More than ${bytesText(IN_FLIGHT_BYTES_MAX)} would be under way`,
       'fewer --clients, or a shorter --pipeline',
     )
   const connection = await connectTarget(target)
-  const nodes = await nodesAround(connection, target)
-  const keys = new OwnKeys(options.prefix, options.keys)
+  const nodes = await failoverNodes(connection, target)
+  const keys = new BenchKeys(options.prefix, options.keys)
   const value = randomBytes(options.valueSize)
-  const tally = new Tally()
-  const interrupted = interruption()
-  if (!speaksJson()) note(`Its keys begin with ${keys.prefix} and are removed at the end`)
+  const recorder = new BenchRecorder()
+  const interrupted = interruptSignal()
+  if (!isJsonOutput()) note(`Its keys begin with ${keys.prefix} and are removed at the end`)
   let seconds: number | undefined
   try {
     await keys.requireRemovable(connection)
     if (options.reads > 0) await keys.fill(connection, value, interrupted)
     const routes = nodes.map((node) => routeTo(node, target, { protocol: 2 }))
-    seconds = await measure({ routes, value, tally, timeoutMs: target.timeout ?? 0 }, options, {
+    seconds = await measure({ routes, value, tally: recorder, timeoutMs: target.timeout ?? 0 }, options, {
       keys,
       interrupted,
     })
   } finally {
     connection.close()
     // Report only after the cleanup, because printing to a closed pipe ends the process.
-    await keys.remove(nodes, target).finally(() => seconds !== undefined && report(options, tally, seconds))
+    await keys
+      .remove(nodes, target)
+      .finally(() => seconds !== undefined && report(options, recorder, seconds))
   }
   if (interrupted.aborted) process.exitCode = exitCodes.interrupted
-  else if (tally.errors > 0)
+  else if (recorder.errors > 0)
     throw new CliError(
       exitCodes.failed,
-      `${tally.errors} of ${tally.ended} requests have failed`,
-      `a write without an answer may come late and leave its key: kvorum scan ${shellWord(keys.prefix)}`,
+      `${recorder.errors} of ${recorder.ended} requests have failed`,
+      `a write without an answer may come late and leave its key: kvorum scan ${shellQuote(keys.prefix)}`,
     )
 }
 
 /** Returns the node under test, followed by the other members as fallbacks. */
-async function nodesAround(connection: Connection, target: TargetOptions): Promise<readonly Candidate[]> {
+async function failoverNodes(
+  connection: Connection,
+  target: TargetOptions,
+): Promise<readonly ServerCandidate[]> {
   const first = candidateOf(connection, target)
   const status = await fetchStatus(connection).catch(() => null)
   // A user who may not list members gets only the named nodes: other local ports may be another cluster's.
   if (status === null) return target.url === undefined ? [first] : [first, ...candidates(target)]
   const others = status.peers.filter(({ member, voter }) => voter && member.name !== status.name)
-  const places = others.flatMap(({ redisAddress }) => placeTold(redisAddress, first.server) ?? [])
-  return [first, ...places.map((place) => ({ ...first, server: { ...first.server, ...place } }))]
+  const addresses = others.flatMap(({ redisAddress }) => resolveAdvertised(redisAddress, first.server) ?? [])
+  return [first, ...addresses.map((address) => ({ ...first, server: { ...first.server, ...address } }))]
 }
 
 /** Returns the elapsed time in seconds. All clients connect before the timing starts. */
 async function measure(
-  load: Omit<Load, 'next'>,
+  load: Omit<BenchLoad, 'next'>,
   { clients, pipeline, reads, duration, requests }: BenchOptions,
-  { keys, interrupted }: { readonly keys: OwnKeys; readonly interrupted: AbortSignal },
+  { keys, interrupted }: { readonly keys: BenchKeys; readonly interrupted: AbortSignal },
 ): Promise<number> {
-  const wires = await openWires(load.routes[0] as Route, clients)
+  const wires = await openConnections(load.routes[0] as ConnectionRoute, clients)
   const sinceMs = performance.now()
   const seconds = (): number => (performance.now() - sinceMs) / 1000
   let left = requests ?? Number.POSITIVE_INFINITY
-  const next = (): readonly Request[] => {
+  const next = (): readonly BenchRequest[] => {
     const isOver = interrupted.aborted || (requests === undefined && seconds() >= duration)
     const length = isOver ? 0 : Math.min(pipeline, left)
     left -= length
@@ -112,10 +117,10 @@ async function measure(
   return seconds()
 }
 
-async function openWires(route: Route, count: number): Promise<readonly Wire[]> {
-  const wires: Wire[] = []
+async function openConnections(route: ConnectionRoute, count: number): Promise<readonly RawConnection[]> {
+  const wires: RawConnection[] = []
   try {
-    while (wires.length < count) wires.push(await Wire.open(route))
+    while (wires.length < count) wires.push(await RawConnection.open(route))
     return wires
   } catch (error) {
     for (const wire of wires) wire.socket.destroy()
@@ -123,20 +128,24 @@ async function openWires(route: Route, count: number): Promise<readonly Wire[]> 
   }
 }
 
-function report({ clients, pipeline, valueSize, keys }: BenchOptions, tally: Tally, seconds: number): void {
-  const figures = tally.figures(seconds)
-  const reasons = [...tally.reasons].map(([message, count]) => ({ message, count }))
-  const rows = Object.entries(figures).map(([name, { requests, per_second, p50_ms, p99_ms, max_ms }]) => [
+function report(
+  { clients, pipeline, valueSize, keys }: BenchOptions,
+  recorder: BenchRecorder,
+  seconds: number,
+): void {
+  const stats = recorder.stats(seconds)
+  const reasons = [...recorder.reasons].map(([message, count]) => ({ message, count }))
+  const rows = Object.entries(stats).map(([name, { requests, per_second, p50_ms, p99_ms, max_ms }]) => [
     name,
     ...[requests, per_second].map(String),
     ...[p50_ms, p99_ms, max_ms].map((ms) => ms?.toFixed(2) ?? '-'),
   ])
   const run = { clients, pipeline, value_bytes: valueSize, keys, seconds: Number(seconds.toFixed(3)) }
   printResult(
-    { ...run, ...figures, errors: tally.errors, error_messages: reasons },
+    { ...run, ...stats, errors: recorder.errors, error_messages: reasons },
     `${counted(clients, 'client')}, pipeline ${pipeline}, ${counted(keys, 'key')} of ${bytesText(valueSize)}, ${seconds.toFixed(1)} s`,
     formatTable(['', 'REQUESTS', 'PER SECOND', 'P50 MS', 'P99 MS', 'MAX MS'], rows),
-    counted(tally.errors, 'error'),
+    counted(recorder.errors, 'error'),
     ...reasons.map(({ message, count }) => `  ${count}: ${message}`),
   )
 }

@@ -3,50 +3,50 @@
  * client that loses its node counts the requests in flight as failed, retries none, and moves to the next node.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { type Route, Wire } from '../redis/wire.ts'
-import type { Tally } from './tally.ts'
+import { type ConnectionRoute, RawConnection } from '../redis/raw-connection.ts'
+import type { BenchRecorder } from './recorder.ts'
 
-export interface Request {
+export interface BenchRequest {
   readonly isRead: boolean
   readonly key: string
 }
 
-export interface Load {
+export interface BenchLoad {
   /** The first route is used as long as it responds. */
-  readonly routes: readonly Route[]
+  readonly routes: readonly ConnectionRoute[]
   readonly value: Buffer
   /** Timeout for one pipeline; 0 means no limit. */
   readonly timeoutMs: number
-  readonly tally: Tally
+  readonly tally: BenchRecorder
   /** Returns a client's next pipeline. An empty one stops the client. */
-  readonly next: () => readonly Request[]
+  readonly next: () => readonly BenchRequest[]
 }
 
-const AGAIN_MS = 100
+const RETRY_MS = 100
 const LINE_END = Buffer.from('\r\n')
 
 /** Resolves when every request sent has been answered or has failed. */
-export async function runClient(first: Wire, load: Load): Promise<void> {
+export async function runClient(first: RawConnection, load: BenchLoad): Promise<void> {
   const tail = Buffer.concat([Buffer.from(`$${load.value.length}\r\n`), load.value, LINE_END])
   await drive(first, load, tail, load.next())
-  for (let requests = load.next(), turn = 1; requests.length > 0; requests = load.next(), turn++) {
-    const wire = await Wire.open(load.routes[turn % load.routes.length] as Route).catch(
+  for (let requests = load.next(), attempt = 1; requests.length > 0; requests = load.next(), attempt++) {
+    const wire = await RawConnection.open(load.routes[attempt % load.routes.length] as ConnectionRoute).catch(
       (error: Error) => error,
     )
-    if (wire instanceof Wire) await drive(wire, load, tail, requests)
+    if (wire instanceof RawConnection) await drive(wire, load, tail, requests)
     else {
       load.tally.fail(wire.message, requests.length)
-      await pause(AGAIN_MS)
+      await pause(RETRY_MS)
     }
   }
 }
 
 /** Runs until the work is done or the connection is lost. Avoids promises, whose cost would be measured. */
 async function drive(
-  wire: Wire,
-  { tally, next, timeoutMs }: Load,
+  wire: RawConnection,
+  { tally, next, timeoutMs }: BenchLoad,
   tail: Buffer,
-  first: readonly Request[],
+  first: readonly BenchRequest[],
 ): Promise<void> {
   let requests = first
   let answered = 0
@@ -75,6 +75,6 @@ async function drive(
   if (answered < requests.length) tally.fail(`Lost the connection: ${message}`, requests.length - answered)
 }
 
-function head(command: string, { key }: Request): Buffer {
+function head(command: string, { key }: BenchRequest): Buffer {
   return Buffer.from(`${command}\r\n$${Buffer.byteLength(key)}\r\n${key}\r\n`)
 }

@@ -7,20 +7,20 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { readPem } from '../../server/tls/pem-file.ts'
 import { CliError, exitCodes } from '../exit.ts'
-import { type Authority, type CertificateRequest, issueCertificate, newKey } from './issue.ts'
-import { noteIssued } from './issued.ts'
+import { type CertificateIssuer, type CertificateRequest, issueCertificate, newKey } from './issue.ts'
+import { recordIssued } from './issued.ts'
 import { CA_NAME, type CertificateFiles, pathsOf } from './paths.ts'
 
 const CA_COMMON_NAME = 'Kvorum CA'
 
-export interface Wanted extends Pick<CertificateRequest, 'use' | 'name' | 'hosts' | 'days'> {
+export interface CertificateSpec extends Pick<CertificateRequest, 'use' | 'name' | 'hosts' | 'days'> {
   readonly folder: string
   /** Issue a new certificate for the existing key. */
   readonly renew: boolean
 }
 
 /** Creates the directory's CA. */
-export function makeAuthority(folder: string, days: number): CertificateFiles {
+export function createCa(folder: string, days: number): CertificateFiles {
   const paths = pathsOf(folder, CA_NAME)
   requireAbsent(paths)
   const key = newKey()
@@ -31,16 +31,16 @@ export function makeAuthority(folder: string, days: number): CertificateFiles {
 }
 
 /** Creates a key and a certificate signed by the directory's CA. */
-export function makeCertificate(wanted: Wanted): CertificateFiles {
-  const { folder, name, renew } = wanted
+export function makeCertificate(spec: CertificateSpec): CertificateFiles {
+  const { folder, name, renew } = spec
   if (name === CA_NAME) throw new CliError(exitCodes.usage, `'${CA_NAME}' is the name of the authority`)
-  const authority = loadAuthority(folder)
+  const ca = loadCa(folder)
   const paths = pathsOf(folder, name)
-  if (renew) return renewCertificate(wanted, paths, authority)
+  if (renew) return renewCertificate(spec, paths, ca)
   requireAbsent(paths)
   const key = newKey()
-  const cert = issueCertificate({ ...wanted, nowMs: Date.now(), key }, authority)
-  noteIssued(folder, name, cert)
+  const cert = issueCertificate({ ...spec, nowMs: Date.now(), key }, ca)
+  recordIssued(folder, name, cert)
   save(folder, paths, cert, key)
   return paths
 }
@@ -51,21 +51,25 @@ export function hostsOf(path: string): string[] {
   return text.split(', ').flatMap((entry) => /^(?:DNS|IP Address):(.+)$/.exec(entry)?.[1] ?? [])
 }
 
-function renewCertificate(wanted: Wanted, paths: CertificateFiles, authority: Authority): CertificateFiles {
+function renewCertificate(
+  spec: CertificateSpec,
+  paths: CertificateFiles,
+  ca: CertificateIssuer,
+): CertificateFiles {
   if (!existsSync(paths.key) || !existsSync(paths.cert)) {
     throw new CliError(exitCodes.failed, `Cannot renew: there is no ${paths.cert} with ${paths.key}`)
   }
   const key = keyIn(paths.key)
-  const hosts = wanted.hosts.length > 0 ? wanted.hosts : hostsOf(paths.cert)
-  const cert = issueCertificate({ ...wanted, hosts, nowMs: Date.now(), key }, authority)
-  noteIssued(wanted.folder, wanted.name, cert)
+  const hosts = spec.hosts.length > 0 ? spec.hosts : hostsOf(paths.cert)
+  const cert = issueCertificate({ ...spec, hosts, nowMs: Date.now(), key }, ca)
+  recordIssued(spec.folder, spec.name, cert)
   writeFileSync(`${paths.cert}.new`, cert)
   renameSync(`${paths.cert}.new`, paths.cert)
   return paths
 }
 
 /** Loads the directory's CA. Throws if there is none. */
-export function loadAuthority(folder: string): Authority {
+export function loadCa(folder: string): CertificateIssuer {
   const paths = pathsOf(folder, CA_NAME)
   if (!existsSync(paths.cert) || !existsSync(paths.key)) {
     const remedy = `kvorum cert ca --out ${folder}`

@@ -23,7 +23,7 @@ export interface CertificateRequest {
 }
 
 /** The signing CA. */
-export interface Authority {
+export interface CertificateIssuer {
   readonly name: string
   /** PKCS#8 PEM. */
   readonly key: string
@@ -45,7 +45,7 @@ export function newKey(): string {
 }
 
 /** Returns the certificate as PEM. It is self-signed if `issuer` has the subject's name and key. */
-export function issueCertificate(request: CertificateRequest, issuer: Authority): string {
+export function issueCertificate(request: CertificateRequest, issuer: CertificateIssuer): string {
   const algorithm = new x509.AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 })
   const tbs = new x509.TBSCertificate({
     version: x509.Version.v3,
@@ -69,7 +69,7 @@ export function issueCertificate(request: CertificateRequest, issuer: Authority)
   return toPem('CERTIFICATE', Buffer.from(AsnConvert.serialize(certificate)))
 }
 
-function extensionsOf(request: CertificateRequest, issuer: Authority): x509.Extension[] {
+function extensionsOf(request: CertificateRequest, issuer: CertificateIssuer): x509.Extension[] {
   const isCa = request.use === 'ca'
   const { digitalSignature, keyCertSign, cRLSign } = x509.KeyUsageFlags
   const extensions = [

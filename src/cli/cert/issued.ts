@@ -8,25 +8,25 @@ import { join } from 'node:path'
 import { pathsOf } from './paths.ts'
 
 /** Records that the certificate `pem` was issued to `name`. */
-export function noteIssued(folder: string, name: string, pem: string): void {
-  appendFileSync(recordOf(folder), `${serialOf(pem)} ${name}\n`)
+export function recordIssued(directory: string, name: string, pem: string): void {
+  appendFileSync(recordOf(directory), `${serialOf(pem)} ${name}\n`)
 }
 
 /** Serial numbers of all certificates of `name`, in hexadecimal. */
-export function issuedTo(folder: string, name: string): string[] {
-  const record = recordOf(folder)
+export function issuedTo(directory: string, name: string): string[] {
+  const record = recordOf(directory)
   const lines = existsSync(record) ? readFileSync(record, 'utf8').split('\n') : []
   const found = new Set(
     lines.flatMap((line) => (line.endsWith(` ${name}`) ? [line.slice(0, line.indexOf(' '))] : [])),
   )
   // The current certificate may predate the index, or the user may have supplied it.
-  const { cert } = pathsOf(folder, name)
+  const { cert } = pathsOf(directory, name)
   if (existsSync(cert)) found.add(serialOf(readFileSync(cert, 'utf8')))
   return [...found]
 }
 
-function recordOf(folder: string): string {
-  return join(folder, 'ca.issued')
+function recordOf(directory: string): string {
+  return join(directory, 'ca.issued')
 }
 
 function serialOf(pem: string): string {

@@ -8,6 +8,6 @@ export interface CertificateFiles {
   readonly key: string
 }
 
-export function pathsOf(folder: string, name: string): CertificateFiles {
-  return { cert: join(folder, `${name}.crt`), key: join(folder, `${name}.key`) }
+export function pathsOf(directory: string, name: string): CertificateFiles {
+  return { cert: join(directory, `${name}.crt`), key: join(directory, `${name}.key`) }
 }

@@ -6,9 +6,9 @@ import { sign } from 'node:crypto'
 import { AsnConvert } from '@peculiar/asn1-schema'
 import * as x509 from '@peculiar/asn1-x509'
 import {
-  type Authority,
   arrayOf,
   BACKDATED_MS,
+  type CertificateIssuer,
   commonName,
   ECDSA_WITH_SHA256,
   extension,
@@ -33,7 +33,7 @@ export interface RevocationListRequest {
 const LABEL = 'X509 CRL'
 
 /** The list as PEM. */
-export function issueRevocationList(request: RevocationListRequest, issuer: Authority): string {
+export function issueRevocationList(request: RevocationListRequest, issuer: CertificateIssuer): string {
   const algorithm = new x509.AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 })
   const revokedCertificates = request.revoked.map(
     ({ serial, at }) =>

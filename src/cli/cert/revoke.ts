@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CliError, exitCodes } from '../exit.ts'
-import { certificateIn, loadAuthority } from './files.ts'
+import { certificateIn, loadCa } from './files.ts'
 import { issuedTo } from './issued.ts'
 import { CA_NAME, pathsOf } from './paths.ts'
 import { issueRevocationList, readRevocationList } from './revocation-list.ts'
@@ -11,24 +11,24 @@ import { issueRevocationList, readRevocationList } from './revocation-list.ts'
  * Rewrites ca.crl, adding every certificate issued to one of `names`, and returns its path. Existing entries are kept.
  * Without names, the list is unchanged or empty.
  */
-export function revoke(folder: string, names: readonly string[], nowMs: number): string {
-  const authority = loadAuthority(folder)
-  const path = join(folder, `${CA_NAME}.crl`)
+export function revoke(directory: string, names: readonly string[], nowMs: number): string {
+  const issuer = loadCa(directory)
+  const path = join(directory, `${CA_NAME}.crl`)
   const before = listIn(path)
   const revoked = new Map(before.revoked.map((one) => [one.serial, one]))
-  for (const serial of names.flatMap((name) => serialsOf(folder, name))) {
+  for (const serial of names.flatMap((name) => serialsOf(directory, name))) {
     if (!revoked.has(serial)) revoked.set(serial, { serial, at: new Date(nowMs) })
   }
-  const ca = certificateIn(pathsOf(folder, CA_NAME).cert)
+  const ca = certificateIn(pathsOf(directory, CA_NAME).cert)
   const list = {
     revoked: [...revoked.values()],
     number: before.number + 1,
     nowMs,
     endsAt: new Date(ca.validTo),
   }
-  writeFileSync(`${path}.new`, issueRevocationList(list, authority))
+  writeFileSync(`${path}.new`, issueRevocationList(list, issuer))
   renameSync(`${path}.new`, path)
-  for (const name of names) setAside(folder, name)
+  for (const name of names) setAside(directory, name)
   return path
 }
 
@@ -43,15 +43,15 @@ function listIn(path: string): ReturnType<typeof readRevocationList> {
   }
 }
 
-function serialsOf(folder: string, name: string): string[] {
+function serialsOf(directory: string, name: string): string[] {
   if (name === CA_NAME) throw new CliError(exitCodes.usage, 'An authority cannot be revoked: make a new one')
-  const serials = issuedTo(folder, name)
+  const serials = issuedTo(directory, name)
   if (serials.length > 0) return serials
-  throw new CliError(exitCodes.failed, `There is no certificate of ${name} in ${folder}`)
+  throw new CliError(exitCodes.failed, `There is no certificate of ${name} in ${directory}`)
 }
 
 /** Moves the key away too, so that whoever holds it cannot get a new certificate for it. */
-function setAside(folder: string, name: string): void {
-  const { cert, key } = pathsOf(folder, name)
+function setAside(directory: string, name: string): void {
+  const { cert, key } = pathsOf(directory, name)
   for (const file of [cert, key]) if (existsSync(file)) renameSync(file, `${file}.revoked`)
 }

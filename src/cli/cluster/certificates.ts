@@ -1,15 +1,15 @@
 /** Certificates for a local cluster with TLS. They are created once, in DIR/tls, for this machine only. */
 import { existsSync } from 'node:fs'
 import { pathsOf } from '../cert/paths.ts'
-import { type ClusterLayout, HOST, type LocalNode, tlsFolder } from './layout.ts'
+import { type ClusterLayout, HOST, type LocalNode, tlsDirectory } from './layout.ts'
 
 const DAYS = 3_650
 
 /** Creates any missing certificates. Does nothing for a cluster without TLS. */
 export async function makeCertificates(layout: ClusterLayout): Promise<void> {
   if (layout.nodes.every((node) => node.caFile === undefined)) return
-  const { makeAuthority, makeCertificate } = await import('../cert/files.ts')
-  const folder = tlsFolder(layout.folder)
+  const { createCa: makeAuthority, makeCertificate } = await import('../cert/files.ts')
+  const folder = tlsDirectory(layout.folder)
   for (const node of layout.nodes) {
     if (node.caFile === undefined) continue
     if (!existsSync(node.caFile)) makeAuthority(folder, DAYS)
@@ -22,6 +22,6 @@ export async function makeCertificates(layout: ClusterLayout): Promise<void> {
 /** Extra `kvorum start` flags for a node with a certificate. */
 export function certificateFlags(layout: ClusterLayout, node: LocalNode): string[] {
   if (node.caFile === undefined) return []
-  const { cert, key } = pathsOf(tlsFolder(layout.folder), node.name)
+  const { cert, key } = pathsOf(tlsDirectory(layout.folder), node.name)
   return [`--tls-cert=${cert}`, `--tls-key=${key}`, `--tls-ca=${node.caFile}`]
 }

@@ -6,7 +6,7 @@ import { CliError, exitCodes, note, print, printResult } from '../exit.ts'
 import { roleWord } from './launch.ts'
 import {
   type ClusterLayout,
-  dataFolder,
+  dataDirectory,
   findNode,
   type LocalNode,
   layoutFile,
@@ -14,25 +14,25 @@ import {
   logFile,
   pidFile,
   requireLayout,
-  tlsFolder,
+  tlsDirectory,
 } from './layout.ts'
 import { viewCluster } from './probe.ts'
 import { findProcess, killNode, stopNodes } from './processes.ts'
 
 export async function stopCluster(
   folder: string,
-  tell: (json: object, line: string) => void = printResult,
+  report: (json: object, line: string) => void = printResult,
 ): Promise<void> {
   const layout = requireLayout(folder)
   const running = layout.nodes.filter((node) => findProcess(layout, node) !== null)
   if (running.length === 0) {
-    tell({ stopped: [] }, 'Cluster is not running.')
+    report({ stopped: [] }, 'Cluster is not running.')
     return
   }
   const killed = await stopNodes(layout, running)
   for (const node of killed) note(`${node.name} did not stop in time and was killed`)
   const stopped = running.map((node) => node.name)
-  tell({ stopped }, `Cluster stopped (${stopped.join(', ')}). Its data is kept.`)
+  report({ stopped }, `Cluster stopped (${stopped.join(', ')}). Its data is kept.`)
 }
 
 /** Prints one line per node. Throws with the "no quorum" exit status if there is no leader. */
@@ -70,9 +70,9 @@ function jsonRow(row: {
   return { ...row.node, running: row.running, role: row.report?.role ?? null, term: row.report?.term ?? null }
 }
 
-export async function killOne(folder: string, wanted: string): Promise<void> {
+export async function killOne(folder: string, nodeName: string): Promise<void> {
   const layout = requireLayout(folder)
-  const node = findNode(layout, wanted)
+  const node = findNode(layout, nodeName)
   const pid = await killNode(layout, node)
   if (pid === null) throw new CliError(exitCodes.failed, `${node.name} is not running`)
   printResult(
@@ -101,7 +101,7 @@ export async function cleanCluster(folder: string, yes: boolean): Promise<void> 
   }
   for (const path of layout.nodes.flatMap((node) => filesOf(layout, node)))
     rmSync(path, { recursive: true, force: true })
-  rmSync(tlsFolder(layout.folder), { recursive: true, force: true })
+  rmSync(tlsDirectory(layout.folder), { recursive: true, force: true })
   rmSync(layoutFile(layout), { force: true })
   const removed = layout.nodes.map((node) => node.name)
   printResult(
@@ -111,11 +111,11 @@ export async function cleanCluster(folder: string, yes: boolean): Promise<void> 
 }
 
 /** Removes the cluster's directory if it is empty. Call it without holding the lock. */
-export function removeEmptyFolder(folder: string): void {
+export function removeEmptyDirectory(folder: string): void {
   if (existsSync(folder) && readdirSync(folder).length === 0) rmdirSync(folder)
 }
 
 function filesOf(layout: ClusterLayout, node: LocalNode): string[] {
   const log = logFile(layout, node)
-  return [dataFolder(layout, node), log, `${log}.old`, pidFile(layout, node)]
+  return [dataDirectory(layout, node), log, `${log}.old`, pidFile(layout, node)]
 }

@@ -16,9 +16,12 @@ const WATCH_MS = 1_000
  * Calls `launch` and returns when the nodes have stopped, or at once if some were already running. If interrupted
  * during the launch, it stops the nodes that it started and exits.
  */
-export async function runInForeground(folder: string, launch: () => Promise<ClusterLayout>): Promise<void> {
-  const others = runningNodes(loadLayout(folder))
-  const interrupted = interruption()
+export async function runInForeground(
+  directory: string,
+  launch: () => Promise<ClusterLayout>,
+): Promise<void> {
+  const others = runningNodes(loadLayout(directory))
+  const interrupted = interruptSignal()
   const layout = await Promise.race([launch(), aborted(interrupted)])
   if (layout !== undefined) {
     narrate(`\n${hints(layout, others.size === 0 ? 'Ctrl-C' : 'kvorum cluster stop')}\n`)
@@ -26,12 +29,12 @@ export async function runInForeground(folder: string, launch: () => Promise<Clus
     await watch(layout, interrupted)
     if (!interrupted.aborted) return
   }
-  await stopOwn(layout ?? loadLayout(folder), others)
+  await stopOwn(layout ?? loadLayout(directory), others)
   if (layout === undefined) process.exit(exitCodes.interrupted)
 }
 
 /** Returns a signal that aborts on SIGINT, SIGTERM or SIGHUP, to allow cleanup. A second one exits at once. */
-export function interruption(): AbortSignal {
+export function interruptSignal(): AbortSignal {
   const interrupted = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.on(signal, () => {
@@ -74,7 +77,7 @@ async function watch(layout: ClusterLayout, interrupted: AbortSignal): Promise<v
   while (!interrupted.aborted) {
     await pauseUnless(interrupted)
     if (interrupted.aborted) return
-    tellChanges(layout, up)
+    reportChanges(layout, up)
     if (![...up.values()].includes(true)) {
       printResult({ event: 'stopped' }, 'All nodes are stopped.')
       return
@@ -89,7 +92,7 @@ async function watch(layout: ClusterLayout, interrupted: AbortSignal): Promise<v
   }
 }
 
-function tellChanges(layout: ClusterLayout, up: Map<LocalNode, boolean>): void {
+function reportChanges(layout: ClusterLayout, up: Map<LocalNode, boolean>): void {
   for (const node of layout.nodes) {
     const runs = findProcess(layout, node) !== null
     if (runs === up.get(node)) continue

@@ -8,7 +8,7 @@ import { Connection } from '../../client/connection.ts'
 import { must } from '../../lib/assert.ts'
 import { prettyLine } from '../../lib/pretty-log.ts'
 import { CliError, exitCodes, narrate, note, printResult } from '../exit.ts'
-import { speaksJson } from '../output/json.ts'
+import { isJsonOutput } from '../output/json.ts'
 import { poll } from '../poll.ts'
 import { clientPassword, localNode, tlsOptions } from '../target.ts'
 import { consoleUrl } from '../web-console.ts'
@@ -17,9 +17,9 @@ import type { ClusterLayout, LocalNode } from './layout.ts'
 import {
   adaptLayout,
   compatInline,
-  dataFolder,
+  dataDirectory,
   HOST,
-  type LayoutWishes,
+  type LayoutOptions,
   loadLayout,
   logFile,
   newLayout,
@@ -33,34 +33,34 @@ import { StartLines } from './start-lines.ts'
 const READY_LIMIT_MS = 60_000
 const ROLE_LIMIT_MS = 10_000
 /** Nodes that are not ready are reported only after this long, because elections are slow on a busy machine. */
-const PATIENCE_MS = 15_000
+const WAIT_NOTICE_MS = 15_000
 const POLL_MS = 25
 
 /** Starts the stopped nodes of the cluster in `folder` and prints the result. Creates the cluster if needed. */
 export async function launchCluster(
   folder: string,
-  wishes: LayoutWishes,
+  options: LayoutOptions,
   nodeArguments: readonly string[],
 ): Promise<ClusterLayout> {
   const saved = loadLayout(folder)
-  const layout = saved === null ? newLayout(folder, wishes) : adaptLayout(saved, wishes)
+  const layout = saved === null ? newLayout(folder, options) : adaptLayout(saved, options)
   const down = layout.nodes.filter((node) => findProcess(layout, node) === null)
   if (saved !== null && down.length < layout.nodes.length) requireUnchanged(saved, layout)
   await requireFreePorts(down)
   await makeCertificates(layout)
   saveLayout(layout)
-  const isWhole = down.length === layout.nodes.length
+  const isFullStart = down.length === layout.nodes.length
   const first = must(layout.nodes[0], 'a first node')
-  const leader = isWhole ? first.name : (await viewCluster(layout.nodes)).leader
+  const leader = isFullStart ? first.name : (await viewCluster(layout.nodes)).leader
   const lines = showNodes(layout, down, leader)
   const given = [...compatArguments(layout), ...nodeArguments]
   const children = down.map((node) => ({ node, child: startNode(layout, node, given) }))
   await waitUntilReady(layout, children, (node) => lines.tick(node.name))
-  if (isWhole) await leadWith(layout, first, passwordIn(nodeArguments) ?? clientPassword())
+  if (isFullStart) await ensureLeader(layout, first, passwordIn(nodeArguments) ?? clientPassword())
   const elected = await requireLeader(layout, leader)
   const console = consoleUrl(`${HOST}:${first.httpPort}`, first.caFile !== undefined)
   const nodes = layout.nodes.map((node) => ({ ...node, started: down.includes(node) }))
-  if (!speaksJson()) note(`Web console: ${console}`)
+  if (!isJsonOutput()) note(`Web console: ${console}`)
   printResult(
     { leader: elected, console, folder: layout.folder, nodes },
     down.length > 0 ? 'Cluster started successfully!' : 'Cluster is already running.',
@@ -79,7 +79,7 @@ export function roleWord(node: LocalNode, leader: string): string {
 
 /** Prints one line per node. Roles are omitted while the running nodes have no leader. */
 function showNodes(layout: ClusterLayout, down: readonly LocalNode[], leader: string): StartLines {
-  const lines = new StartLines(speaksJson() ? { write: () => {} } : process.stdout)
+  const lines = new StartLines(isJsonOutput() ? { write: () => {} } : process.stdout)
   for (const node of layout.nodes) {
     const state = `on port ${node.redisPort}${leader === '' ? '' : ` (${roleWord(node, leader)})`}`
     const isDown = down.includes(node)
@@ -165,8 +165,8 @@ async function waitUntilReady(
   started: readonly StartedNode[],
   onReady: (node: LocalNode) => void,
 ): Promise<void> {
-  const begun = performance.now()
-  let told = false
+  const startMs = performance.now()
+  let hasWarned = false
   let missing: string[] = []
   const ready = await poll({ timeoutMs: READY_LIMIT_MS, intervalMs: POLL_MS }, async () => {
     for (const { node, child } of started) requireAlive(layout, node, child)
@@ -174,13 +174,13 @@ async function waitUntilReady(
       started.map(async ({ node }) => ({ node, missing: await readiness(node) })),
     )
     // Once a message has been printed below the nodes' lines, they can no longer be updated.
-    if (!told) for (const report of reports) if (report.missing === '') onReady(report.node)
+    if (!hasWarned) for (const report of reports) if (report.missing === '') onReady(report.node)
     missing = reports.flatMap((report) =>
       report.missing === '' ? [] : [`${report.node.name}: ${report.missing}`],
     )
-    if (!told && missing.length > 0 && performance.now() - begun > PATIENCE_MS) {
+    if (!hasWarned && missing.length > 0 && performance.now() - startMs > WAIT_NOTICE_MS) {
       note(`still waiting for ${missing.join(', ')}`)
-      told = true
+      hasWarned = true
     }
     return missing.length === 0 ? true : null
   })
@@ -198,12 +198,12 @@ function requireAlive(layout: ClusterLayout, node: LocalNode, child: ChildProces
   throw new CliError(
     exitCodes.failed,
     message,
-    `the whole log: ${logFile(layout, node)}\nits data: ${dataFolder(layout, node)}`,
+    `the whole log: ${logFile(layout, node)}\nits data: ${dataDirectory(layout, node)}`,
   )
 }
 
 /** Transfers leadership to `wanted` and waits up to ten seconds for every node to follow it. */
-async function leadWith(layout: ClusterLayout, wanted: LocalNode, password: string): Promise<void> {
+async function ensureLeader(layout: ClusterLayout, wanted: LocalNode, password: string): Promise<void> {
   const everyone = { timeoutMs: ROLE_LIMIT_MS, intervalMs: POLL_MS }
   await poll(everyone, async () => {
     const reports = await Promise.all(layout.nodes.map(nodeRole))

@@ -10,7 +10,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { join, resolve } from 'node:path'
 import { CliError, exitCodes } from '../exit.ts'
 
-export const DEFAULT_FOLDER = './kvorum-data/cluster'
+export const DEFAULT_CLUSTER_DIRECTORY = './kvorum-data/cluster'
 export const DEFAULT_PORTS: BasePorts = { redis: 6379, http: 8081, peer: 9091 }
 export const DEFAULT_NODES = 3
 const LAYOUT_VERSION = 1
@@ -46,7 +46,7 @@ export interface ClusterLayout {
 }
 
 /** The user's flags. An absent one means the saved value, or the default. */
-export interface LayoutWishes {
+export interface LayoutOptions {
   readonly nodes?: number
   readonly redisPort?: number
   readonly httpPort?: number
@@ -57,11 +57,11 @@ export interface LayoutWishes {
 }
 
 /** The directory for the cluster's certificates. */
-export function tlsFolder(folder: string): string {
+export function tlsDirectory(folder: string): string {
   return join(resolve(folder), 'tls')
 }
 
-export function dataFolder(layout: ClusterLayout, node: LocalNode): string {
+export function dataDirectory(layout: ClusterLayout, node: LocalNode): string {
   return join(layout.folder, node.name)
 }
 
@@ -122,46 +122,46 @@ export function saveLayout(layout: ClusterLayout): void {
   renameSync(`${path}.new`, path)
 }
 
-export function newLayout(folder: string, wishes: LayoutWishes): ClusterLayout {
+export function newLayout(folder: string, options: LayoutOptions): ClusterLayout {
   const base = {
-    redis: wishes.redisPort ?? DEFAULT_PORTS.redis,
-    http: wishes.httpPort ?? DEFAULT_PORTS.http,
-    peer: wishes.peerPort ?? DEFAULT_PORTS.peer,
+    redis: options.redisPort ?? DEFAULT_PORTS.redis,
+    http: options.httpPort ?? DEFAULT_PORTS.http,
+    peer: options.peerPort ?? DEFAULT_PORTS.peer,
   }
-  const nodes = Array.from({ length: wishes.nodes ?? DEFAULT_NODES }, (_, index) => ({
+  const nodes = Array.from({ length: options.nodes ?? DEFAULT_NODES }, (_, index) => ({
     name: `node${index + 1}`,
     redisPort: base.redis + index,
     httpPort: base.http + index,
     peerPort: base.peer + index,
-    ...(wishes.tls === true ? { caFile: caFileOf(folder) } : {}),
+    ...(options.tls === true ? { caFile: caFileOf(folder) } : {}),
   }))
   requireDistinctPorts(nodes)
-  return { folder: resolve(folder), nodes, compat: wishes.compat ?? null }
+  return { folder: resolve(folder), nodes, compat: options.compat ?? null }
 }
 
 /** Applies new client ports to the saved layout. Size and peer ports are cluster state and cannot change. */
-export function adaptLayout(saved: ClusterLayout, wishes: LayoutWishes): ClusterLayout {
+export function adaptLayout(saved: ClusterLayout, options: LayoutOptions): ClusterLayout {
   const size = saved.nodes.length
-  if (wishes.nodes !== undefined && wishes.nodes !== size) {
-    const message = `The cluster in ${saved.folder} has ${size} nodes, not ${wishes.nodes}`
+  if (options.nodes !== undefined && options.nodes !== size) {
+    const message = `The cluster in ${saved.folder} has ${size} nodes, not ${options.nodes}`
     throw new CliError(exitCodes.usage, message, 'another --data DIR, or kvorum cluster clean')
   }
-  if (wishes.peerPort !== undefined && wishes.peerPort !== saved.nodes[0]?.peerPort) {
+  if (options.peerPort !== undefined && options.peerPort !== saved.nodes[0]?.peerPort) {
     const message = `The members of the cluster in ${saved.folder} know each other by their peer ports`
     throw new CliError(exitCodes.usage, `${message}: they cannot be changed`, 'another --data DIR')
   }
   const nodes = saved.nodes.map((node, index) => ({
     ...node,
-    ...(wishes.tls === true ? { caFile: caFileOf(saved.folder) } : {}),
-    redisPort: wishes.redisPort === undefined ? node.redisPort : wishes.redisPort + index,
-    httpPort: wishes.httpPort === undefined ? node.httpPort : wishes.httpPort + index,
+    ...(options.tls === true ? { caFile: caFileOf(saved.folder) } : {}),
+    redisPort: options.redisPort === undefined ? node.redisPort : options.redisPort + index,
+    httpPort: options.httpPort === undefined ? node.httpPort : options.httpPort + index,
   }))
   requireDistinctPorts(nodes)
-  return { ...saved, nodes, compat: wishes.compat ?? saved.compat }
+  return { ...saved, nodes, compat: options.compat ?? saved.compat }
 }
 
 function caFileOf(folder: string): string {
-  return join(tlsFolder(folder), 'ca.crt')
+  return join(tlsDirectory(folder), 'ca.crt')
 }
 
 function requireDistinctPorts(nodes: readonly LocalNode[]): void {
@@ -173,9 +173,14 @@ function requireDistinctPorts(nodes: readonly LocalNode[]): void {
 }
 
 /** The node that a user names as '2' or 'node2'. */
-export function findNode(layout: ClusterLayout, wanted: string): LocalNode {
-  const found = layout.nodes.find((node, index) => node.name === wanted || String(index + 1) === wanted)
+export function findNode(layout: ClusterLayout, nameOrNumber: string): LocalNode {
+  const found = layout.nodes.find(
+    (node, index) => node.name === nameOrNumber || String(index + 1) === nameOrNumber,
+  )
   if (found !== undefined) return found
   const names = layout.nodes.map((node) => node.name).join(', ')
-  throw new CliError(exitCodes.usage, `There is no node '${wanted}' in ${layout.folder}: it has ${names}`)
+  throw new CliError(
+    exitCodes.usage,
+    `There is no node '${nameOrNumber}' in ${layout.folder}: it has ${names}`,
+  )
 }

@@ -5,15 +5,15 @@ import { processIdentity } from '../../server/process-identity.ts'
 import { CliError, exitCodes } from '../exit.ts'
 
 /** Runs `work` while holding the directory's lock. A lock whose holder has exited is taken over. */
-export async function withLock<T>(folder: string, work: () => Promise<T>): Promise<T> {
-  mkdirSync(folder, { recursive: true })
-  const path = join(folder, 'lock')
+export async function withLock<T>(directory: string, work: () => Promise<T>): Promise<T> {
+  mkdirSync(directory, { recursive: true })
+  const path = join(directory, 'lock')
   if (!tryLock(path)) {
     const holder = liveHolder(path)
     if (holder !== null) {
       throw new CliError(
         exitCodes.failed,
-        `Another command is changing the cluster in ${folder} (process ${holder})`,
+        `Another command is changing the cluster in ${directory} (process ${holder})`,
       )
     }
     rmSync(path, { force: true })

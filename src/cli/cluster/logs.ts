@@ -3,7 +3,7 @@ import { type FSWatcher, openSync, readFileSync, readSync, statSync, watch } fro
 import { parseJsonObject } from '../../lib/json.ts'
 import { prettyLine } from '../../lib/pretty-log.ts'
 import { printResult } from '../exit.ts'
-import { speaksJson } from '../output/json.ts'
+import { isJsonOutput } from '../output/json.ts'
 import { terminalText } from '../output/terminal.ts'
 import { type ClusterLayout, type LocalNode, logFile } from './layout.ts'
 
@@ -25,12 +25,12 @@ export async function showLogs(layout: ClusterLayout, request: LogRequest): Prom
 }
 
 function show(line: string): void {
-  if (speaksJson()) printResult(parseJsonObject(line) ?? { message: line })
-  else process.stdout.write(process.stdout.isTTY ? prettyLine(harmless(line), true) : `${line}\n`)
+  if (isJsonOutput()) printResult(parseJsonObject(line) ?? { message: line })
+  else process.stdout.write(process.stdout.isTTY ? prettyLine(escapeRecord(line), true) : `${line}\n`)
 }
 
 /** Escapes a record for the terminal, because records contain client input. */
-function harmless(line: string): string {
+function escapeRecord(line: string): string {
   const record = parseJsonObject(line)
   if (record === null) return terminalText(line)
   return JSON.stringify(record, (_name, value) => (typeof value === 'string' ? terminalText(value) : value))

@@ -37,17 +37,17 @@ function findHolder(port: number): PortHolder {
 
 /** Inodes of the sockets that listen on the port, from a kernel table (proc(5)). */
 function listeningSockets(file: string, port: number): string[] {
-  const wanted = `:${port.toString(16).toUpperCase().padStart(4, '0')}`
+  const suffix = `:${port.toString(16).toUpperCase().padStart(4, '0')}`
   const rows = readOrEmpty(file).split('\n').slice(1)
   const fields = rows.map((row) => row.trim().split(/\s+/))
   return fields
-    .filter((row) => row[1]?.endsWith(wanted) && row[3] === LISTENING)
+    .filter((row) => row[1]?.endsWith(suffix) && row[3] === LISTENING)
     .map((row) => `socket:[${row[9]}]`)
 }
 
 function holdsSocket(pid: string, sockets: ReadonlySet<string>): boolean {
-  const folder = `/proc/${pid}/fd`
-  return listOrEmpty(folder).some((name) => sockets.has(linkOrEmpty(`${folder}/${name}`)))
+  const directory = `/proc/${pid}/fd`
+  return listOrEmpty(directory).some((name) => sockets.has(linkOrEmpty(`${directory}/${name}`)))
 }
 
 function commandLine(pid: string): string {
@@ -66,9 +66,9 @@ function readOrEmpty(path: string): string {
   }
 }
 
-function listOrEmpty(folder: string): string[] {
+function listOrEmpty(directory: string): string[] {
   try {
-    return readdirSync(folder)
+    return readdirSync(directory)
   } catch {
     return []
   }

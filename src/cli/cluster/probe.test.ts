@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { freePorts } from '../../testing/free-ports.ts'
-import { openFixture } from '../../testing/frontends/door-fixture.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
+import { openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import type { LocalNode } from './layout.ts'
 import { viewCluster } from './probe.ts'
 

@@ -7,7 +7,7 @@ import { connectTarget, type TargetOptions } from '../target.ts'
 import { HOST, type LocalNode } from './layout.ts'
 
 /** Long enough that a busy node is not taken for down. A node that is down refuses the connection at once. */
-const ASK_LIMIT_MS = 3_000
+const PROBE_TIMEOUT_MS = 3_000
 
 /** The parts of a node's status (api/execute.ts, NodeStatus) that the command line uses. */
 export interface StatusReport {
@@ -50,20 +50,20 @@ export interface PeerReport {
 /** Returns '' if the node is ready, otherwise the reason. */
 export async function readiness(node: LocalNode): Promise<string> {
   try {
-    const { status, text } = await ask(node, '/readyz')
+    const { status, text } = await httpGet(node, '/readyz')
     return status === 200 ? '' : failingLines(text)
   } catch (error) {
     return (error as Error).message || 'connection refused'
   }
 }
 
-function ask({ httpPort, caFile }: LocalNode, path: string): Promise<TextResponse> {
+function httpGet({ httpPort, caFile }: LocalNode, path: string): Promise<TextResponse> {
   const url = new URL(`${caFile === undefined ? 'http' : 'https'}://${HOST}:${httpPort}${path}`)
   const tls = caFile === undefined ? {} : { ca: readFileSync(caFile) }
   return new HttpExchange(url, {
     ...tls,
     agent: false,
-    timeout: ASK_LIMIT_MS,
+    timeout: PROBE_TIMEOUT_MS,
     timeoutMessage: 'no answer',
   }).text()
 }
@@ -90,7 +90,7 @@ export interface RoleReport {
 /** Returns null if the node does not respond within three seconds. */
 export async function nodeRole(node: LocalNode): Promise<RoleReport | null> {
   try {
-    const { status, text } = await ask(node, '/health')
+    const { status, text } = await httpGet(node, '/health')
     if (status !== 200) return null
     const { node_id: name, is_leader: isLeader, role, term, leader } = JSON.parse(text)
     return { name, role: isLeader ? 'leader' : role, term, leader }
@@ -115,13 +115,13 @@ export async function statusOf(target: TargetOptions): Promise<StatusReport> {
 }
 
 /** Each node's report (null if it did not respond), and the self-declared leader with the highest term. */
-export interface ClusterView {
+export interface LocalClusterView {
   readonly reports: readonly (RoleReport | null)[]
   /** '' if no responding node claims to be leader. */
   readonly leader: string
 }
 
-export async function viewCluster(nodes: readonly LocalNode[]): Promise<ClusterView> {
+export async function viewCluster(nodes: readonly LocalNode[]): Promise<LocalClusterView> {
   const reports = await Promise.all(nodes.map(nodeRole))
   let leader: RoleReport | null = null
   for (const report of reports) {

@@ -10,36 +10,36 @@ import { processIdentity } from '../../server/process-identity.ts'
 import { poll } from '../poll.ts'
 import { certificateFlags } from './certificates.ts'
 import type { ClusterLayout, LocalNode } from './layout.ts'
-import { dataFolder, HOST, logFile, pidFile } from './layout.ts'
+import { dataDirectory, HOST, logFile, pidFile } from './layout.ts'
 
 /** Environment variables that apply to a single node and must not be inherited by all of them. */
-const OWN_VARIABLES = ['KVORUM_ADVERTISE_REDIS', 'KVORUM_ADVERTISE_HTTP', 'KVORUM_NODE_PROGRAM']
+const PER_NODE_VARIABLES = ['KVORUM_ADVERTISE_REDIS', 'KVORUM_ADVERTISE_HTTP', 'KVORUM_NODE_PROGRAM']
 /** A log larger than this is rotated when its node starts. */
 const LOG_BYTES_MAX = 64 * 1024 * 1024
 /** A node shuts down within 5 s (R17), so one that takes this long is hung. */
 const STOP_LIMIT_MS = 10_000
 
 /** The script that is run as a node. Tests override it with KVORUM_NODE_PROGRAM. */
-function nodeProgram(): string {
+function nodeExecutable(): string {
   return process.env.KVORUM_NODE_PROGRAM ?? packageFile('bin/kvorum.js')
 }
 
 /** Starts a node; `more` are further arguments of `kvorum start`. */
 export function startNode(layout: ClusterLayout, node: LocalNode, more: readonly string[]): ChildProcess {
-  keepOneOldLog(logFile(layout, node))
+  rotateLog(logFile(layout, node))
   const log = openSync(logFile(layout, node), 'a')
   const members = layout.nodes.map((other) => `${other.name}=${HOST}:${other.peerPort}`).join(',')
   const child = spawn(
     process.execPath,
     [
-      nodeProgram(),
+      nodeExecutable(),
       'start',
       `--node-id=${node.name}`,
       `--host=${HOST}`,
       `--redis-port=${node.redisPort}`,
       `--http-port=${node.httpPort}`,
       `--peer-port=${node.peerPort}`,
-      `--data=${dataFolder(layout, node)}`,
+      `--data=${dataDirectory(layout, node)}`,
       `--cluster=${members}`,
       ...certificateFlags(layout, node),
       ...more,
@@ -111,11 +111,11 @@ function signalNode(layout: ClusterLayout, node: LocalNode, signal: NodeJS.Signa
 
 function nodeEnvironment(): NodeJS.ProcessEnv {
   const env = { ...process.env }
-  for (const name of OWN_VARIABLES) delete env[name]
+  for (const name of PER_NODE_VARIABLES) delete env[name]
   return env
 }
 
-function keepOneOldLog(path: string): void {
+function rotateLog(path: string): void {
   const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0
   if (size > LOG_BYTES_MAX) renameSync(path, `${path}.old`)
 }

@@ -4,7 +4,7 @@
  */
 
 /** The subset of a terminal stream that this class uses. */
-export interface Screen {
+export interface TerminalOutput {
   readonly isTTY?: boolean
   readonly columns?: number
   write(text: string): unknown
@@ -13,11 +13,11 @@ export interface Screen {
 const READY = ' ✓'
 
 export class StartLines {
-  readonly #screen: Screen
+  readonly #screen: TerminalOutput
   readonly #lines: { readonly name: string; readonly text: string }[] = []
   readonly #ready = new Set<string>()
 
-  constructor(screen: Screen) {
+  constructor(screen: TerminalOutput) {
     this.#screen = screen
   }
 

@@ -3,15 +3,15 @@ import { createInterface } from 'node:readline'
 import type { JsonValue, KVStoreClient } from '../../client/compat/kv-store-client.ts'
 import { readJson, writeJson } from '../../lib/exact-json.ts'
 import { narrate, printResult } from '../exit.ts'
-import { speaksJson } from '../output/json.ts'
+import { isJsonOutput } from '../output/json.ts'
 import { promptedLines } from '../prompted-lines.ts'
-import type { Stage } from './stage.ts'
+import type { DemoCluster } from './demo-cluster.ts'
 
 const HELP = 'Commands: set KEY VALUE, get KEY, delete KEY, status, ping, help, quit'
 
-type Verb = (client: KVStoreClient, key: string, value: string) => Promise<unknown> | string
+type PromptCommand = (client: KVStoreClient, key: string, value: string) => Promise<unknown> | string
 
-const verbs: Readonly<Record<string, Verb>> = {
+const commands: Readonly<Record<string, PromptCommand>> = {
   set: (client, key, value) =>
     key === '' || value === '' ? 'Usage: set KEY VALUE' : client.set(key, parsed(value)),
   get: (client, key) => (key === '' ? 'Usage: get KEY' : client.get(key)),
@@ -22,13 +22,13 @@ const verbs: Readonly<Record<string, Verb>> = {
 }
 
 /** Reads lines until `quit` or the end of the input. */
-export async function runInteractive(stage: Stage): Promise<void> {
+export async function runInteractive(stage: DemoCluster): Promise<void> {
   const client = stage.client()
   await client.connect()
   narrate(HELP)
   const lines = createInterface({
     input: process.stdin,
-    output: speaksJson() ? process.stderr : process.stdout,
+    output: isJsonOutput() ? process.stderr : process.stdout,
   })
   try {
     for await (const line of promptedLines(lines, () => '> ')) {
@@ -44,9 +44,9 @@ export async function runInteractive(stage: Stage): Promise<void> {
 
 async function answer(client: KVStoreClient, line: string): Promise<string> {
   const [, name = '', key = '', value = ''] = /^(\S+)\s*(\S*)\s*(.*)$/.exec(line) ?? []
-  const verb = Object.hasOwn(verbs, name) ? verbs[name] : undefined
-  if (verb === undefined) return `Unknown command: ${name}. ${HELP}`
-  const result = await verb(client, key, value)
+  const command = Object.hasOwn(commands, name) ? commands[name] : undefined
+  if (command === undefined) return `Unknown command: ${name}. ${HELP}`
+  const result = await command(client, key, value)
   return typeof result === 'string' ? result : JSON.stringify(result)
 }
 

@@ -4,9 +4,9 @@ import { Connection } from '../../client/connection.ts'
 import { parseServerUrl } from '../../client/url.ts'
 import { narrate } from '../exit.ts'
 import { clientPassword } from '../target.ts'
-import type { Stage } from './stage.ts'
+import type { DemoCluster } from './demo-cluster.ts'
 
-type Scene = (stage: Stage, client: KVStoreClient) => Promise<void>
+type Scene = (stage: DemoCluster, client: KVStoreClient) => Promise<void>
 
 const WRITERS = 3
 const KEYS_EACH = 10
@@ -14,12 +14,12 @@ const KEYS_EACH = 10
 export const scenes: Readonly<Record<string, Scene>> = { basic, replication, types, restrictions, concurrent }
 
 /** Runs one scene, or every one for 'all'. */
-export async function runScenes(stage: Stage, wanted: string): Promise<void> {
+export async function runScenes(stage: DemoCluster, selected: string): Promise<void> {
   const client = stage.client()
   await client.connect()
   try {
     for (const [name, scene] of Object.entries(scenes)) {
-      if (wanted !== 'all' && wanted !== name) continue
+      if (selected !== 'all' && selected !== name) continue
       narrate(`\n=== ${name} ===`)
       await scene(stage, client)
     }
@@ -28,7 +28,7 @@ export async function runScenes(stage: Stage, wanted: string): Promise<void> {
   }
 }
 
-async function basic(stage: Stage, client: KVStoreClient): Promise<void> {
+async function basic(stage: DemoCluster, client: KVStoreClient): Promise<void> {
   stage.check('ping()', await client.ping(), { status: 'OK', message: 'PONG' })
   stage.check("set('name', 'Alice')", await client.set('name', 'Alice'), {
     status: 'OK',
@@ -42,7 +42,7 @@ async function basic(stage: Stage, client: KVStoreClient): Promise<void> {
 }
 
 /** Secondaries reject reads in this protocol, but a Redis client reads the latest write on any node. */
-async function replication(stage: Stage, client: KVStoreClient): Promise<void> {
+async function replication(stage: DemoCluster, client: KVStoreClient): Promise<void> {
   for (let i = 1; i <= 3; i++) await client.set(`replicated-${i}`, `value-${i}`)
   for (const { node_id, address } of await stage.nodes()) {
     const connection = await Connection.open(parseServerUrl(address), { password: clientPassword() })
@@ -62,7 +62,7 @@ async function replication(stage: Stage, client: KVStoreClient): Promise<void> {
   for (let i = 1; i <= 3; i++) await client.delete(`replicated-${i}`)
 }
 
-async function types(stage: Stage, client: KVStoreClient): Promise<void> {
+async function types(stage: DemoCluster, client: KVStoreClient): Promise<void> {
   const values: Readonly<Record<string, JsonValue>> = {
     string: 'hello world',
     digits: '42',
@@ -79,7 +79,7 @@ async function types(stage: Stage, client: KVStoreClient): Promise<void> {
   }
 }
 
-async function restrictions(stage: Stage): Promise<void> {
+async function restrictions(stage: DemoCluster): Promise<void> {
   const refused = (what: string) => ({
     status: 'ERROR',
     message: `This node is not primary. ${what} not allowed.`,
@@ -92,7 +92,7 @@ async function restrictions(stage: Stage): Promise<void> {
   }
 }
 
-async function concurrent(stage: Stage): Promise<void> {
+async function concurrent(stage: DemoCluster): Promise<void> {
   const written = await Promise.all(Array.from({ length: WRITERS }, (_, writer) => writeKeys(stage, writer)))
   stage.check(`${WRITERS} clients, ${KEYS_EACH} keys each: written`, sum(written), WRITERS * KEYS_EACH)
   const client = stage.client()
@@ -109,7 +109,7 @@ async function concurrent(stage: Stage): Promise<void> {
   stage.check('read back', found, WRITERS * KEYS_EACH)
 }
 
-async function writeKeys(stage: Stage, writer: number): Promise<number> {
+async function writeKeys(stage: DemoCluster, writer: number): Promise<number> {
   const client = stage.client()
   await client.connect()
   let written = 0

@@ -11,8 +11,8 @@ import { killNode } from '../cluster/processes.ts'
 import { CliError, exitCodes, narrate } from '../exit.ts'
 import { poll } from '../poll.ts'
 import { clientPassword, localNode } from '../target.ts'
+import type { DemoCluster } from './demo-cluster.ts'
 import { KeyWatch } from './key-watch.ts'
-import type { Stage } from './stage.ts'
 
 const COUNTER = 'tour/visits'
 /** Number of increments before the leader is killed, and again after the failover. */
@@ -26,7 +26,7 @@ interface Count {
   readonly leader: string
 }
 
-export async function tour(stage: Stage, layout: ClusterLayout): Promise<void> {
+export async function tour(stage: DemoCluster, layout: ClusterLayout): Promise<void> {
   const [leader, writer, watcher] = layout.nodes
   if (leader === undefined || writer === undefined || watcher === undefined)
     throw new Error('needs three nodes')
@@ -67,9 +67,9 @@ async function countWhileLeaderDies(
   const answers: number[] = []
   let longestMs = 0
   const visit = async (): Promise<void> => {
-    const begun = performance.now()
+    const startMs = performance.now()
     answers.push(Number(replyText(await connection.command('INCR', COUNTER))))
-    longestMs = Math.max(longestMs, performance.now() - begun)
+    longestMs = Math.max(longestMs, performance.now() - startMs)
   }
   try {
     while (answers.length < VISITS) await visit()

@@ -4,12 +4,12 @@ import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'
 import { buildProgram } from '../program.ts'
 import { completeCommand } from '../redis/command-help.ts'
+import { commandTree } from './command-tree.ts'
 import { completions } from './completion.ts'
-import { verbTree } from './verb-tree.ts'
 
 const program = buildProgram()
 program.command("odd$(echo>&2)`echo>&2`'*").description("it's $(echo>&2)")
-const script = completions.bash(verbTree(program))
+const script = completions.bash(commandTree(program))
 
 /** The completions offered with the cursor at the end of the last word. */
 function offered(...words: string[]): string[] {

@@ -2,31 +2,36 @@
  * Shell completion scripts for bash, zsh and fish. Each follows the typed words to a node of the command tree ('kvorum
  * cluster start') and offers its subcommands, flags and choices. Every name is quoted against expansion.
  */
-import type { Flag, Verb } from './verb-tree.ts'
+import type { FlagInfo, SubcommandInfo } from './command-tree.ts'
 
-interface Place {
+interface CommandPath {
   readonly path: string
-  readonly verb: Verb
+  readonly verb: SubcommandInfo
 }
 
-type Offer = readonly [name: string, description: string]
+type Suggestion = readonly [name: string, description: string]
 
 export const completions = { bash: bashScript, zsh: zshScript, fish: fishScript } as const
 
-function placesOf(verb: Verb, path = verb.name): Place[] {
-  return [{ path, verb }, ...verb.verbs.flatMap((child) => placesOf(child, `${path} ${child.name}`))]
+function commandPaths(verb: SubcommandInfo, path = verb.name): CommandPath[] {
+  return [{ path, verb }, ...verb.verbs.flatMap((child) => commandPaths(child, `${path} ${child.name}`))]
 }
 
-function wordsOf({ verbs, choices }: Verb): Offer[] {
-  return [...verbs.map(({ name, description }): Offer => [name, brief(description)]), ...choicesOf(choices)]
+function wordsOf({ verbs, choices }: SubcommandInfo): Suggestion[] {
+  return [
+    ...verbs.map(({ name, description }): Suggestion => [name, brief(description)]),
+    ...choicesOf(choices),
+  ]
 }
 
-function choicesOf(choices: readonly string[]): Offer[] {
+function choicesOf(choices: readonly string[]): Suggestion[] {
   return choices.map((choice) => [choice, ''])
 }
 
-function flagOffers(flags: readonly Flag[]): Offer[] {
-  return flags.flatMap(({ names, description }) => names.map((name): Offer => [name, brief(description)]))
+function flagOffers(flags: readonly FlagInfo[]): Suggestion[] {
+  return flags.flatMap(({ names, description }) =>
+    names.map((name): Suggestion => [name, brief(description)]),
+  )
 }
 
 /** The first sentence of a description. */
@@ -35,16 +40,16 @@ function brief(description: string): string {
 }
 
 /** Shell-specific syntax for the completion table. */
-interface Dialect {
+interface ShellDialect {
   readonly quote: (text: string) => string
-  readonly offer: (offer: Offer) => string
+  readonly offer: (offer: Suggestion) => string
   readonly branch: (key: string, lists: readonly (readonly [name: string, words: string])[]) => string
 }
 
 /** One branch per command path (subcommands, suggestions, flags), and one per 'PATH --flag' that has choices. */
-function branches(root: Verb, { quote, offer, branch }: Dialect): string {
+function branches(root: SubcommandInfo, { quote, offer, branch }: ShellDialect): string {
   const list = (words: readonly string[]): string => words.map(quote).join(' ')
-  const all = placesOf(root).flatMap(({ path, verb }) => [
+  const all = commandPaths(root).flatMap(({ path, verb }) => [
     branch(path, [
       ['verbs', list(verb.verbs.map(({ name }) => name))],
       ['offers', list(wordsOf(verb).map(offer))],
@@ -65,8 +70,8 @@ function posixQuote(text: string): string {
 }
 
 /** The table lookup function, which bash and zsh share. */
-function posixTable(root: Verb, offer: Dialect['offer']): string {
-  const branch: Dialect['branch'] = (key, lists) =>
+function posixTable(root: SubcommandInfo, offer: ShellDialect['offer']): string {
+  const branch: ShellDialect['branch'] = (key, lists) =>
     `    ${posixQuote(key)}) ${lists.map(([name, words]) => `${name}=(${words})`).join('; ')} ;;`
   return `_kvorum_at() {
   offers=() flags=()
@@ -94,7 +99,7 @@ _kvorum_follow() {
 }`
 }
 
-function bashScript(root: Verb): string {
+function bashScript(root: SubcommandInfo): string {
   return `# Completion of kvorum for bash. In ~/.bashrc: source <(kvorum completion bash)
 ${posixTable(root, ([name]) => name)}
 
@@ -114,8 +119,8 @@ _kvorum() {
 complete -o default -F _kvorum kvorum`
 }
 
-function zshScript(root: Verb): string {
-  const offer = ([name, description]: Offer): string =>
+function zshScript(root: SubcommandInfo): string {
+  const offer = ([name, description]: Suggestion): string =>
     name.replace(/[\\:]/g, '\\$&') + (description === '' ? '' : `:${description}`)
   return `#compdef kvorum
 # Completion of kvorum for zsh. In ~/.zshrc, behind compinit: source <(kvorum completion zsh)
@@ -131,9 +136,9 @@ _kvorum() {
 if [[ \${funcstack[1]} == _kvorum ]]; then _kvorum "$@"; else compdef _kvorum kvorum; fi`
 }
 
-function fishScript(root: Verb): string {
+function fishScript(root: SubcommandInfo): string {
   const quote = (text: string): string => `'${text.replace(/[\\']/g, '\\$&')}'`
-  const branch: Dialect['branch'] = (key, lists) =>
+  const branch: ShellDialect['branch'] = (key, lists) =>
     `    if test $argv[1] = ${quote(key)}; ${lists.map(([name, words]) => `set ${name} ${words}; `).join('')}end`
   return `# Completion of kvorum for fish: kvorum completion fish > ~/.config/fish/completions/kvorum.fish
 function __kvorum_at --no-scope-shadowing

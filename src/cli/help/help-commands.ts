@@ -1,8 +1,8 @@
 /** `kvorum help` and `kvorum completion`. Both are derived from the registered commands. */
 import { Argument, type Command } from 'commander'
 import { printResult } from '../exit.ts'
-import { speaksJson } from '../output/json.ts'
-import { withExamples, withJson } from '../verb.ts'
+import { isJsonOutput } from '../output/json.ts'
+import { withExamples, withJson } from '../subcommand.ts'
 
 export function addHelpCommands(program: Command): void {
   const completion = program
@@ -10,9 +10,9 @@ export function addHelpCommands(program: Command): void {
     .description('Print the script with which a shell completes verbs and flags.')
     .addArgument(new Argument('<shell>', 'Which shell.').choices(['bash', 'zsh', 'fish']))
     .action(async (shell: 'bash' | 'zsh' | 'fish') => {
-      const [{ completions }, { verbTree }] = await Promise.all([
+      const [{ completions }, { commandTree: verbTree }] = await Promise.all([
         import('./completion.ts'),
-        import('./verb-tree.ts'),
+        import('./command-tree.ts'),
       ])
       const script = completions[shell](verbTree(program))
       printResult({ shell, script }, script)
@@ -35,13 +35,13 @@ export function addHelpCommands(program: Command): void {
 }
 
 async function printHelp(program: Command, words: readonly string[]): Promise<void> {
-  let verb = program
-  for (const word of words) verb = verb.commands.find((child) => child.name() === word) ?? verb
+  let command = program
+  for (const word of words) command = command.commands.find((child) => child.name() === word) ?? command
   if (words.length > 0 && !program.commands.some((child) => child.name() === words[0])) {
     const { printCommandHelp } = await import('../redis/command-help.ts')
     return printCommandHelp(words)
   }
-  if (!speaksJson()) return verb.outputHelp()
-  const { verbTree } = await import('./verb-tree.ts')
-  printResult(verbTree(verb))
+  if (!isJsonOutput()) return command.outputHelp()
+  const { commandTree: verbTree } = await import('./command-tree.ts')
+  printResult(verbTree(command))
 }

@@ -1,8 +1,8 @@
 /** Definitions of `kvorum scan`, `watch` and `txn`. The implementations use HTTP and are loaded lazily. */
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { targetOf, wholeNumber, withExamples, withJson } from '../verb.ts'
+import { targetOf, wholeNumber, withExamples, withJson } from '../subcommand.ts'
 import type { ScanOptions } from './scan.ts'
-import type { WatchOptions } from './watch.ts'
+import type { WatchFlags } from './watch.ts'
 
 const TYPES = ['string', 'hash', 'set', 'list', 'zset', 'stream']
 
@@ -40,12 +40,12 @@ function addWatch(program: Command): void {
     .option('--prefix', 'All keys that begin with it.')
     .addOption(
       new Option('--after <ID>', 'Begin behind this revision, or behind the change with this id.').argParser(
-        place,
+        parseChangeId,
       ),
     )
     .addOption(new Option('--initial', 'Begin with a put for each key that is there.').conflicts('after'))
     .addOption(new Option('--limit <COUNT>', 'End behind so many lines.').argParser(wholeNumber(1)))
-    .action(async (key: string | undefined, options: WatchOptions, command: Command) => {
+    .action(async (key: string | undefined, options: WatchFlags, command: Command) => {
       const { runWatch } = await import('./watch.ts')
       await runWatch(targetOf(command), { ...options, key })
     })
@@ -56,7 +56,7 @@ function addWatch(program: Command): void {
   ])
 }
 
-function place(text: string): string {
+function parseChangeId(text: string): string {
   if (/^\d{1,16}(-\d{1,9})?$/.test(text)) return text
   throw new InvalidArgumentError('Wanted a revision, or the id of a change: 42, 42-0.')
 }

@@ -3,7 +3,7 @@
  * `Client`, because it decodes values by media type and they must print the raw bytes.
  */
 import { Link } from '../../client/link/link.ts'
-import { whyNot } from '../../client/socket.ts'
+import { describeSocketError } from '../../client/socket.ts'
 import { type HostPort, isLoopbackHost, parseHostPort } from '../../lib/host-port.ts'
 import type { StatusReport } from '../cluster/probe.ts'
 import { CliError, exitCodes, usageError } from '../exit.ts'
@@ -13,13 +13,13 @@ import { candidates, type TargetOptions, tlsOptions } from '../target.ts'
 
 /** The maximum delay of a timer. */
 const NO_LIMIT_MS = 2 ** 31 - 1
-const NAME_HTTP_PORT = 'kvorum -u http://host:port, with the HTTP port as it is reached from here'
+const HTTP_PORT_HINT = 'kvorum -u http://host:port, with the HTTP port as it is reached from here'
 
 export async function openLink(target: TargetOptions, onRetry?: (error: Error) => void): Promise<Link> {
   const database = candidates(target)[0]?.server.database
   const servers = await serversOf(target)
   const timeoutMs = target.timeout === 0 ? NO_LIMIT_MS : (target.timeout ?? 10_000)
-  await requireOne(servers, timeoutMs)
+  await requireReachable(servers, timeoutMs)
   return new Link({
     addresses: servers.map(({ url }) => url.origin),
     database,
@@ -55,14 +55,17 @@ async function serversOf(target: TargetOptions): Promise<readonly SqlServer[]> {
 
 /** Through a tunnel or a container port, the node's 127.0.0.1:8080 is not ours, where another server may run. */
 function refuseForwarded({ redisAddress, httpAddress }: StatusReport, { port }: HostPort): void {
-  const told = [redisAddress, httpAddress].map(parseHostPort)
-  if (!told.every((place) => place !== null && isLoopbackHost(place.host) && place.port !== port)) return
+  const advertised = [redisAddress, httpAddress].map(parseHostPort)
+  if (
+    !advertised.every((address) => address !== null && isLoopbackHost(address.host) && address.port !== port)
+  )
+    return
   const message = `This needs the HTTP port, and port ${port} is forwarded: the node knows only its own ${httpAddress}`
-  throw new CliError(exitCodes.unreachable, message, NAME_HTTP_PORT)
+  throw new CliError(exitCodes.unreachable, message, HTTP_PORT_HINT)
 }
 
 /** Fails fast on a mistyped address. The link itself would retry until its timeout. */
-async function requireOne(servers: readonly SqlServer[], timeoutMs: number): Promise<void> {
+async function requireReachable(servers: readonly SqlServer[], timeoutMs: number): Promise<void> {
   const over = new AbortController()
   const timer = setTimeout(() => over.abort(), timeoutMs)
   try {
@@ -72,11 +75,11 @@ async function requireOne(servers: readonly SqlServer[], timeoutMs: number): Pro
   } catch (error) {
     const why = over.signal.aborted
       ? `no answer within ${timeoutMs} ms`
-      : whyNot((error as AggregateError).errors[0])
+      : describeSocketError((error as AggregateError).errors[0])
     throw new CliError(
       exitCodes.unreachable,
       `Cannot connect to ${servers[0]?.url.origin}: ${why}`,
-      NAME_HTTP_PORT,
+      HTTP_PORT_HINT,
     )
   } finally {
     clearTimeout(timer)

@@ -1,13 +1,13 @@
 /** Implementation of `kvorum scan`. It prints each page as it arrives, so only one page is held in memory. */
 
-import { type Item, pagesOf } from '../../client/keys/list.ts'
+import { type ListedItem, pagesOf } from '../../client/keys/list.ts'
 import { globMatches } from '../../protocol/glob.ts'
 import { note, print, printBytes } from '../exit.ts'
-import { speaksJson } from '../output/json.ts'
-import { drained } from '../output/lines.ts'
+import { drained } from '../output/backpressure.ts'
+import { isJsonOutput } from '../output/json.ts'
 import { field } from '../output/terminal.ts'
 import { ProgressBar } from '../progress.ts'
-import { shellWord } from '../shell-word.ts'
+import { shellQuote } from '../shell-quote.ts'
 import type { TargetOptions } from '../target.ts'
 import { contentOf, keyOf, typeOf } from './items.ts'
 import { openLink } from './open-link.ts'
@@ -26,10 +26,10 @@ const TAB = Buffer.from('\t')
 export async function runScan(target: TargetOptions, options: ScanOptions): Promise<void> {
   const { prefix, pattern, type, limit = Number.POSITIVE_INFINITY } = options
   const glob = pattern === undefined ? null : Buffer.from(pattern)
-  const isWanted = (item: Item): boolean =>
+  const isMatch = (item: ListedItem): boolean =>
     (type === undefined || typeOf(item) === type) && (glob === null || globMatches(glob, keyOf(item)))
   const listing = {
-    prefix: narrowest(options),
+    prefix: longestPrefix(options),
     keysOnly: options.values !== true,
     limit: (pattern ?? type) === undefined ? limit : undefined,
   }
@@ -38,7 +38,7 @@ export async function runScan(target: TargetOptions, options: ScanOptions): Prom
   let revision: number | undefined
   try {
     for await (const page of pagesOf(await openLink(target), listing)) {
-      const items = page.items.filter(isWanted).slice(0, limit - count.shown)
+      const items = page.items.filter(isMatch).slice(0, limit - count.shown)
       const isLater = revision !== undefined && page.revision !== revision
       if (isLater || (items.length > 0 && process.stdout.isTTY)) bar.clear()
       if (isLater)
@@ -55,20 +55,20 @@ export async function runScan(target: TargetOptions, options: ScanOptions): Prom
     bar.clear()
   }
   if (count.shown === 0 && /[*?]/.test(prefix))
-    note(`No key begins with ${shellWord(prefix)}. As a pattern it goes behind --pattern`)
+    note(`No key begins with ${shellQuote(prefix)}. As a pattern it goes behind --pattern`)
 }
 
 /** A pattern's literal start is also a prefix, so other keys need not be fetched. */
-function narrowest({ prefix, pattern = '' }: ScanOptions): string {
+function longestPrefix({ prefix, pattern = '' }: ScanOptions): string {
   const head = pattern.replace(/[*?[\\].*/s, '')
   return head.startsWith(prefix) ? head : prefix
 }
 
-function show(items: readonly Item[], { values, raw }: ScanOptions): void {
-  const fieldsOf = (item: Item): Buffer[] =>
+function show(items: readonly ListedItem[], { values, raw }: ScanOptions): void {
+  const fieldsOf = (item: ListedItem): Buffer[] =>
     values === true ? [keyOf(item), contentOf(item)] : [keyOf(item)]
   if (items.length === 0) return
-  if (speaksJson()) print(items.map((item) => JSON.stringify(item)).join('\n'))
+  if (isJsonOutput()) print(items.map((item) => JSON.stringify(item)).join('\n'))
   else if (raw !== true) print(items.map((item) => fieldsOf(item).map(field).join('\t')).join('\n'))
   else
     for (const item of items)

@@ -6,14 +6,14 @@ import { queryOf } from '../../client/link/bytes.ts'
 import { hasCode } from '../../client/link/error.ts'
 import type { Link } from '../../client/link/link.ts'
 import { CliError, exitCodes, note, print, printBytes, printError, printResult, usageError } from '../exit.ts'
-import { speaksJson } from '../output/json.ts'
+import { isJsonOutput } from '../output/json.ts'
 import { bytesText } from '../progress.ts'
 import type { TargetOptions } from '../target.ts'
 import { contentOf, keyOf } from './items.ts'
 import { openLink } from './open-link.ts'
-import { type Part, parseTransaction, TransactionForm, type TransactionText } from './txn-text.ts'
+import { EtcdctlParser, type ParsedTransaction, parseTransaction, type TxnSection } from './txn-parser.ts'
 
-interface Answer {
+interface TxnResponse {
   readonly succeeded: boolean
   readonly failed_compare: number | null
   readonly results: readonly (KeyJson & { op: string; found: boolean; item?: ItemJson | null })[]
@@ -22,7 +22,7 @@ interface Answer {
 /** Nodes reject larger bodies. */
 const INPUT_BYTES = 32 * 1024 * 1024
 
-const PROMPTS: Readonly<Record<Part, string>> = {
+const PROMPTS: Readonly<Record<TxnSection, string>> = {
   compare: 'compares, like value("key") = "text"; an empty line ends each part:',
   then: 'success requests (get, put, del):',
   else: 'failure requests (get, put, del):',
@@ -31,19 +31,19 @@ const PROMPTS: Readonly<Record<Part, string>> = {
 export async function runTransaction(target: TargetOptions, isInteractive: boolean): Promise<void> {
   // Connect first, so that the user does not type a transaction for an unreachable server.
   const link = await openLink(target)
-  const text = isInteractive ? await askFor() : parseTransaction(await readInput())
+  const text = isInteractive ? await promptForTransaction() : parseTransaction(await readInput())
   const answer = await send(link, text)
-  if (speaksJson()) printResult(answer)
+  if (isJsonOutput()) printResult(answer)
   else show(answer)
   if (answer.succeeded) return
   const line = text.lines.get(`compare[${answer.failed_compare}]`)
   throw new CliError(exitCodes.precondition, `The compare in line ${line} does not hold`)
 }
 
-async function send(link: Link, { body, isRead, lines }: TransactionText): Promise<Answer> {
+async function send(link: Link, { body, isRead, lines }: ParsedTransaction): Promise<TxnResponse> {
   const path = `/v1/txn?${queryOf({ db: link.settings.database })}`
   try {
-    return await link.ask<Answer>({ path, body, kind: isRead ? 'read' : 'once' })
+    return await link.ask<TxnResponse>({ path, body, kind: isRead ? 'read' : 'once' })
   } catch (error) {
     if (!hasCode(error, 'BAD_REQUEST')) throw error
     const { message } = error as Error
@@ -52,7 +52,7 @@ async function send(link: Link, { body, isRead, lines }: TransactionText): Promi
   }
 }
 
-function show({ succeeded, results }: Answer): void {
+function show({ succeeded, results }: TxnResponse): void {
   print(succeeded ? 'SUCCESS' : 'FAILURE')
   for (const result of results) {
     print('')
@@ -74,8 +74,8 @@ async function readInput(): Promise<Buffer> {
 }
 
 /** On a terminal, an invalid line can be retyped, and nothing runs unless all three sections were ended. */
-async function askFor(): Promise<TransactionText> {
-  const form = new TransactionForm()
+async function promptForTransaction(): Promise<ParsedTransaction> {
+  const parser = new EtcdctlParser()
   const isTyped = process.stdin.isTTY === true
   note(PROMPTS.compare)
   const lines = createInterface({
@@ -85,19 +85,19 @@ async function askFor(): Promise<TransactionText> {
   })
   try {
     for await (const line of lines) {
-      const before = form.part
+      const before = parser.part
       try {
-        form.add(Buffer.from(line))
+        parser.add(Buffer.from(line))
       } catch (error) {
         if (!isTyped) throw error
         printError(error)
       }
-      if (form.part === null) return form.text
-      if (form.part !== before) note(PROMPTS[form.part])
+      if (parser.part === null) return parser.text
+      if (parser.part !== before) note(PROMPTS[parser.part])
     }
   } finally {
     lines.close()
   }
   if (isTyped) throw new CliError(exitCodes.interrupted, 'Nothing was done')
-  return form.text
+  return parser.text
 }

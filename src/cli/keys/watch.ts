@@ -3,13 +3,13 @@ import { type ChangeJson, changesOf } from '../../client/keys/changes.ts'
 import { hasCode, KvorumError } from '../../client/link/error.ts'
 import { Subscriptions } from '../../client/link/subscriptions.ts'
 import { note, printResult } from '../exit.ts'
-import { drained } from '../output/lines.ts'
+import { drained } from '../output/backpressure.ts'
 import { field } from '../output/terminal.ts'
 import type { TargetOptions } from '../target.ts'
 import { contentOf, keyOf } from './items.ts'
 import { openLink } from './open-link.ts'
 
-export interface WatchOptions {
+export interface WatchFlags {
   /** If absent, all keys are watched. */
   readonly key?: string | undefined
   readonly prefix?: boolean
@@ -19,20 +19,20 @@ export interface WatchOptions {
 }
 
 /** Minimum interval between warnings about an outage. */
-const TELL_MS = 10_000
+const WARNING_INTERVAL_MS = 10_000
 
-export async function runWatch(target: TargetOptions, options: WatchOptions): Promise<void> {
-  let toldMs = Number.NEGATIVE_INFINITY
+export async function runWatch(target: TargetOptions, options: WatchFlags): Promise<void> {
+  let warnedMs = Number.NEGATIVE_INFINITY
   const link = await openLink(target, (error) => {
-    if (hasCode(error, 'COMPACTED') || performance.now() - toldMs < TELL_MS) return
-    toldMs = performance.now()
+    if (hasCode(error, 'COMPACTED') || performance.now() - warnedMs < WARNING_INTERVAL_MS) return
+    warnedMs = performance.now()
     note(`warning: ${error.message}; trying again`)
   })
   const { key, prefix, after, initial } = options
-  const wanted = { ...(prefix === true ? { prefix: key } : { key }), after, initial }
+  const request = { ...(prefix === true ? { prefix: key } : { key }), after, initial }
   let left = options.limit ?? Number.POSITIVE_INFINITY
   try {
-    for await (const change of changesOf(link, new Subscriptions(link), wanted).changes) {
+    for await (const change of changesOf(link, new Subscriptions(link), request).changes) {
       printResult(change, lineOf(change))
       if (--left === 0) break
       await drained()

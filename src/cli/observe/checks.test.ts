@@ -1,4 +1,6 @@
-/** What `doctor` reports for faults that take too long to cause in a test; ../verbs.process.test.ts has real ones. */
+/**
+ * What `doctor` reports for faults that take too long to cause in a test; ../subcommands.process.test.ts has real ones.
+ */
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,9 +9,9 @@ import { ReplyError } from '../../client/reply.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import type { StatusReport } from '../cluster/probe.ts'
 import { projectRoot } from '../project-root.ts'
-import { judge } from './doctor.ts'
-import type { Evidence, Patient } from './findings.ts'
-import { Metrics, quantileMs } from './metrics.ts'
+import { runChecks } from './doctor.ts'
+import type { ClusterDiagnostics, NodeDiagnostics } from './findings.ts'
+import { MetricsScrape, quantileMs } from './metrics.ts'
 
 const NOW = 1_800_000_000
 const SYNCS = 'kvorum_log_sync_duration_seconds'
@@ -29,12 +31,12 @@ interface Trouble {
   readonly metrics?: Readonly<Record<string, number>>
   readonly status?: Partial<StatusReport>
   readonly engineLevel?: number
-  readonly node?: Partial<Patient>
-  readonly cluster?: Partial<Evidence>
+  readonly node?: Partial<NodeDiagnostics>
+  readonly cluster?: Partial<ClusterDiagnostics>
 }
 
-const scrape = (series: object): Metrics =>
-  new Metrics(
+const scrape = (series: object): MetricsScrape =>
+  new MetricsScrape(
     Object.entries(series)
       .map((pair) => pair.join(' '))
       .join('\n'),
@@ -49,7 +51,7 @@ const peerOf = (name: string) => {
 /** The metrics apply to all three nodes. The rest of the fault applies to n3. */
 function findingsOf(trouble: Trouble) {
   const peers = ['n1', 'n2', 'n3'].map(peerOf)
-  const nodes = peers.map((peer): Patient => {
+  const nodes = peers.map((peer): NodeDiagnostics => {
     const { name } = peer.member
     const own = name === 'n3' ? trouble : {}
     const role = name === 'n1' ? 'leader' : 'follower'
@@ -73,7 +75,7 @@ function findingsOf(trouble: Trouble) {
       ...own.node,
     }
   })
-  return judge({ nodes, commitMs: 1, nowMs: NOW * 1000, ...trouble.cluster }).filter(
+  return runChecks({ nodes, commitMs: 1, nowMs: NOW * 1000, ...trouble.cluster }).filter(
     ({ result }) => result !== 'pass',
   )
 }

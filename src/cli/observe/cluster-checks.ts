@@ -2,20 +2,20 @@
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { exitCodeOf, exitCodes } from '../exit.ts'
 import { counted } from '../progress.ts'
-import { shellWord } from '../shell-word.ts'
+import { shellQuote } from '../shell-quote.ts'
 import {
-  type Check,
+  type CheckResult,
+  type DoctorCheck,
   fail,
   isMeasured,
+  LEADER_CHECKS,
+  type NodeDiagnostics,
   namesOf,
-  type Patient,
   pass,
   unchecked,
-  type Verdict,
-  WITH_LEADER,
   warn,
 } from './findings.ts'
-import { isFull, lagOf, leaderOf } from './observer.ts'
+import { isMaxClientsError, lagOf, leaderOf } from './observer.ts'
 
 const LAG_ENTRIES = 10_000
 const DAY_SECONDS = 86_400
@@ -23,17 +23,15 @@ const DAY_SECONDS = 86_400
 const BACKUP_AGE_SECONDS = 2 * DAY_SECONDS
 const LOG_AGE_SECONDS = 600
 
-const members: Check = ({ nodes }) => {
-  const verdicts = nodes.flatMap((node) => troubleOf(node, nodes) ?? [])
-  return verdicts.length > 0
-    ? verdicts
-    : [pass(`${nodes.length} of ${nodes.length} answer: ${namesOf(nodes)}`)]
+const members: DoctorCheck = ({ nodes }) => {
+  const results = nodes.flatMap((node) => memberProblem(node, nodes) ?? [])
+  return results.length > 0 ? results : [pass(`${nodes.length} of ${nodes.length} answer: ${namesOf(nodes)}`)]
 }
 
-function troubleOf(
-  { name, peer, status, failure, refuses, deadAddresses }: Patient,
-  nodes: readonly Patient[],
-): Verdict | null {
+function memberProblem(
+  { name, peer, status, failure, refuses, deadAddresses }: NodeDiagnostics,
+  nodes: readonly NodeDiagnostics[],
+): CheckResult | null {
   const views = nodes.flatMap((other) => (other.name === name ? [] : (other.status?.peers ?? [])))
   const own = views.filter(({ member }) => member.name === name)
   const isHeard = own.some(({ reachable }) => reachable)
@@ -58,20 +56,23 @@ function troubleOf(
 }
 
 /** The result for a node that is running but rejects this client. */
-export function refusalOf(who: string, refusal: string): Verdict {
+export function refusalOf(who: string, refusal: string): CheckResult {
   const message = `${who} refuses: ${refusal}`
-  if (!isFull(refusal)) return warn(message, 'Give all nodes the same --password; its log says more')
+  if (!isMaxClientsError(refusal))
+    return warn(message, 'Give all nodes the same --password; its log says more')
   const remedy = 'Spread clients over the nodes, or raise --max-clients and the limit of open files'
   return fail(message, remedy, 'KvorumRejectedConnections')
 }
 
-const leader: Check = ({ nodes }) => {
+const leader: DoctorCheck = ({ nodes }) => {
   const found = leaderOf(nodes)?.status
   const following = nodes.find(({ status }) => status?.quorum && status.leader !== '')?.status
-  const told = found?.quorum ? found : following
-  if (told) {
-    const apart = nodes.flatMap((node) => apartFrom(told.leader, node) ?? [])
-    return apart.length > 0 ? apart : [pass(`${told.leader} leads in term ${told.term}, with a majority`)]
+  const leaderView = found?.quorum ? found : following
+  if (leaderView) {
+    const isolated = nodes.flatMap((node) => isolationOf(leaderView.leader, node) ?? [])
+    return isolated.length > 0
+      ? isolated
+      : [pass(`${leaderView.leader} leads in term ${leaderView.term}, with a majority`)]
   }
   const voters = nodes.filter(({ peer }) => peer.voter)
   const up = voters.filter(({ status }) => status !== null)
@@ -97,16 +98,16 @@ const leader: Check = ({ nodes }) => {
 }
 
 /** Reports a node that is running, and may reach some peers, but is not part of the majority. */
-function apartFrom(leader: string, { name, status }: Patient): Verdict | null {
+function isolationOf(leader: string, { name, status }: NodeDiagnostics): CheckResult | null {
   const failure = status?.checks.find(
-    (check) => check.failure !== null && WITH_LEADER.has(check.name),
+    (check) => check.failure !== null && LEADER_CHECKS.has(check.name),
   )?.failure
   if (!failure) return null
   const remedy = 'Ask again, for it may just have started; then look at the network between the peer ports'
   return fail(`${leader} leads, but ${name} does not serve: ${failure}`, remedy, 'KvorumNotReady')
 }
 
-const commit: Check = ({ commitMs }) => {
+const commit: DoctorCheck = ({ commitMs }) => {
   if (typeof commitMs === 'number')
     return [pass(`a write that changes nothing took ${commitMs.toFixed(1)} ms`)]
   if (exitCodeOf(commitMs) === exitCodes.forbidden) return [unchecked(commitMs.message)]
@@ -115,7 +116,7 @@ const commit: Check = ({ commitMs }) => {
   ]
 }
 
-const voters: Check = ({ nodes }) => {
+const voters: DoctorCheck = ({ nodes }) => {
   const count = nodes.filter(({ peer }) => peer.voter).length
   const spare = Math.floor((count - 1) / 2)
   const learners = nodes
@@ -132,10 +133,10 @@ const voters: Check = ({ nodes }) => {
   return learners.length > 0 ? learners : [pass(`${counted(count, 'voter')}, of which ${spare} may fail`)]
 }
 
-const lag: Check = ({ nodes }) => {
+const lag: DoctorCheck = ({ nodes }) => {
   const first = leaderOf(nodes)
   if (!first?.metrics) return [unchecked('only the leader knows')]
-  const verdicts = nodes.flatMap((node) => {
+  const results = nodes.flatMap((node) => {
     const entries = lagOf(node, first) ?? 0
     const unapplied = (node.status?.commitIndex ?? 0) - (node.status?.appliedIndex ?? 0)
     const remedy = 'Unless it is catching up, give it the disk, processor or network that it lacks'
@@ -147,11 +148,11 @@ const lag: Check = ({ nodes }) => {
   })
   const most = Math.max(...nodes.map((node) => lagOf(node, first) ?? 0))
   const unseen = nodes.filter(({ status }) => status === null)
-  if (unseen.length > 0) return [...verdicts, unchecked(`not on ${namesOf(unseen)}`)]
-  return verdicts.length > 0 ? verdicts : [pass(`entries behind the leader: ${most} at most`)]
+  if (unseen.length > 0) return [...results, unchecked(`not on ${namesOf(unseen)}`)]
+  return results.length > 0 ? results : [pass(`entries behind the leader: ${most} at most`)]
 }
 
-const versions: Check = ({ nodes }) => {
+const versions: DoctorCheck = ({ nodes }) => {
   const seen = nodes.filter(({ status }) => status !== null)
   const all = new Set(seen.map(({ status }) => status?.version))
   const each = seen.map(({ name, status }) => `${name} ${status?.version}`).join(', ')
@@ -165,7 +166,7 @@ const versions: Check = ({ nodes }) => {
   ]
 }
 
-const level: Check = ({ nodes }) => {
+const level: DoctorCheck = ({ nodes }) => {
   const levels = nodes.flatMap(({ status }) => (status === null ? [] : (status.engineLevel ?? 0)))
   if (levels.length === 0) return [unchecked('no node answers')]
   const highest = Math.max(...levels)
@@ -175,7 +176,7 @@ const level: Check = ({ nodes }) => {
   return [warn(`it is below ${ENGINE_LEVEL}, that of this program: newer commands are refused`, remedy)]
 }
 
-const backups: Check = ({ nodes, nowMs }) => {
+const backups: DoctorCheck = ({ nodes, nowMs }) => {
   const seen = nodes.filter(isMeasured)
   const most = (name: string): number =>
     Math.max(...seen.map(({ metrics }) => metrics.value(`kvorum_backup_${name}`) ?? 0))
@@ -209,7 +210,7 @@ const backups: Check = ({ nodes, nowMs }) => {
 }
 
 function removal(name: string): string {
-  return `kvorum node remove ${shellWord(name)}`
+  return `kvorum node remove ${shellQuote(name)}`
 }
 
 function ageText(seconds: number): string {
@@ -220,7 +221,7 @@ function ageText(seconds: number): string {
 }
 
 /** The checks by name, in report order. */
-export const clusterChecks: Readonly<Record<string, Check>> = {
+export const clusterChecks: Readonly<Record<string, DoctorCheck>> = {
   members,
   leader,
   commit,

@@ -7,18 +7,19 @@ import { counted } from '../progress.ts'
 import { visibleText } from '../sql/text-width.ts'
 import type { TargetOptions } from '../target.ts'
 import { clusterChecks, refusalOf } from './cluster-checks.ts'
-import { gatherEvidence } from './evidence.ts'
-import { type Evidence, type Finding, fail, unchecked } from './findings.ts'
+import { collectDiagnostics } from './diagnostics.ts'
+import { type ClusterDiagnostics, type DoctorFinding, fail, unchecked } from './findings.ts'
 import { nodeChecks } from './node-checks.ts'
-import { isFull, Observer } from './observer.ts'
+import { ClusterObserver, isMaxClientsError } from './observer.ts'
 
 const CHECKS = Object.entries({ ...clusterChecks, ...nodeChecks })
 const RESULT_WIDTH = 'unchecked'.length + 2
 const NAME_WIDTH = Math.max(...CHECKS.map(([name]) => name.length)) + 2
 
 export async function runDoctor(target: TargetOptions): Promise<void> {
-  const findings = await examine(target)
-  const count = (result: Finding['result']): number => findings.filter((one) => one.result === result).length
+  const findings = await diagnoseCluster(target)
+  const count = (result: DoctorFinding['result']): number =>
+    findings.filter((one) => one.result === result).length
   const well = `${count('pass')} passed, ${counted(count('warn'), 'warning')}`
   const sum = `${well}, ${count('fail')} failed, ${count('unchecked')} not checked`
   printResult({ ok: count('fail') === 0, findings }, ...findings.flatMap(linesOf), '', sum)
@@ -27,16 +28,16 @@ export async function runDoctor(target: TargetOptions): Promise<void> {
 }
 
 /** Throws only if the responding node denies this user access. */
-export async function examine(target: TargetOptions): Promise<readonly Finding[]> {
-  let observer: Observer
+export async function diagnoseCluster(target: TargetOptions): Promise<readonly DoctorFinding[]> {
+  let observer: ClusterObserver
   try {
-    observer = await Observer.open(target)
+    observer = await ClusterObserver.open(target)
   } catch (error) {
     const { message } = error as Error
-    if (!(error instanceof ConnectionError) && !isFull(message)) throw error
+    if (!(error instanceof ConnectionError) && !isMaxClientsError(message)) throw error
     const remedy =
       'Start the nodes, or name one that runs: kvorum -u redis://host:port; with TLS --tls and --cacert'
-    const verdict = isFull(message)
+    const verdict = isMaxClientsError(message)
       ? refusalOf('the node', message)
       : fail(`no node answers: ${message}`, remedy, 'KvorumDown')
     return [
@@ -45,17 +46,17 @@ export async function examine(target: TargetOptions): Promise<readonly Finding[]
     ]
   }
   try {
-    return judge(await gatherEvidence(observer))
+    return runChecks(await collectDiagnostics(observer))
   } finally {
     observer.close()
   }
 }
 
-export function judge(evidence: Evidence): readonly Finding[] {
+export function runChecks(evidence: ClusterDiagnostics): readonly DoctorFinding[] {
   return CHECKS.flatMap(([check, run]) => run(evidence).map((verdict) => ({ check, ...verdict })))
 }
 
-function linesOf({ check, result, message, remedy, runbook }: Finding): string[] {
+function linesOf({ check, result, message, remedy, runbook }: DoctorFinding): string[] {
   const word = result === 'fail' || result === 'warn' ? result.toUpperCase() : result
   const below = [remedy && `mend: ${remedy}`, runbook && `more: docs/runbooks/${runbook}.md`]
   return [

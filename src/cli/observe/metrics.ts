@@ -8,17 +8,19 @@ interface Series {
 }
 
 /** Upper bounds in seconds, each with its cumulative count. The last bound is infinite. */
-export type Buckets = readonly (readonly [bound: number, count: number])[]
+export type HistogramBuckets = readonly (readonly [bound: number, count: number])[]
 
 const SERIES = /^(\w+)(?:\{(.*)\})? (\S+)$/gm
 const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g
 
-export class Metrics {
+export class MetricsScrape {
   readonly #series = new Map<string, Series[]>()
 
   constructor(text: string) {
     for (const [, name = '', labels = '', value] of text.matchAll(SERIES)) {
-      const named = Object.fromEntries(Array.from(labels.matchAll(LABEL), ([, label, said]) => [label, said]))
+      const named = Object.fromEntries(
+        Array.from(labels.matchAll(LABEL), ([, label, labelValue]) => [label, labelValue]),
+      )
       const known = this.#series.get(name) ?? []
       known.push({ labels: named, value: Number(value) })
       this.#series.set(name, known)
@@ -27,9 +29,9 @@ export class Metrics {
 
   /** The series that have all of `labels`. */
   series(name: string, labels: Labels = {}): readonly Series[] {
-    const wanted = Object.entries(labels)
+    const required = Object.entries(labels)
     return (this.#series.get(name) ?? []).filter((one) =>
-      wanted.every(([label, said]) => one.labels[label] === said),
+      required.every(([label, labelValue]) => one.labels[label] === labelValue),
     )
   }
 
@@ -40,7 +42,7 @@ export class Metrics {
   }
 
   /** The observations since `before`, or since the node started. */
-  buckets(name: string, labels: Labels = {}, before: Metrics | null = null): Buckets {
+  buckets(name: string, labels: Labels = {}, before: MetricsScrape | null = null): HistogramBuckets {
     return this.series(`${name}_bucket`, labels).map(({ labels: own, value }) => [
       own.le === '+Inf' ? Number.POSITIVE_INFINITY : Number(own.le),
       value - (before?.value(`${name}_bucket`, own) ?? 0),
@@ -48,17 +50,17 @@ export class Metrics {
   }
 }
 
-export function observations(buckets: Buckets): number {
+export function observations(buckets: HistogramBuckets): number {
   return buckets.at(-1)?.[1] ?? 0
 }
 
 /** The number of observations above `seconds`, which must be a bucket bound. */
-export function slowerThan(buckets: Buckets, seconds: number): number {
+export function slowerThan(buckets: HistogramBuckets, seconds: number): number {
   return observations(buckets) - (buckets.find(([bound]) => bound >= seconds)?.[1] ?? 0)
 }
 
 /** A quantile in milliseconds, interpolated as in Prometheus. Null if there are no observations. */
-export function quantileMs(buckets: Buckets, share: number): number | null {
+export function quantileMs(buckets: HistogramBuckets, share: number): number | null {
   const rank = share * observations(buckets)
   const at = buckets.findIndex(([, count]) => count >= rank)
   const [upper, count] = buckets[at] ?? [0, 0]

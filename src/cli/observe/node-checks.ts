@@ -1,8 +1,16 @@
 /** Per-node checks of `kvorum doctor`. The thresholds match deploy/prometheus/alerts.yml. */
 import { isLoopbackHost } from '../../lib/host-port.ts'
 import { bytesText, counted } from '../progress.ts'
-import { shellWord } from '../shell-word.ts'
-import { type Check, fail, type Measured, ofEachNode, unchecked, WITH_LEADER, warn } from './findings.ts'
+import { shellQuote } from '../shell-quote.ts'
+import {
+  type DoctorCheck,
+  fail,
+  LEADER_CHECKS,
+  type MeasuredNode,
+  perNodeCheck,
+  unchecked,
+  warn,
+} from './findings.ts'
 import { observations, quantileMs, slowerThan } from './metrics.ts'
 
 const SYNCS = 'kvorum_log_sync_duration_seconds'
@@ -13,17 +21,17 @@ const DELAY_SECONDS = 0.1
 /** Fewer slow observations than this are ignored, because every startup has some. */
 const SLOW_COUNT = 5
 const SKEW_SECONDS = 1
-const NEARLY_ALL = 0.9
+const USAGE_WARNING_SHARE = 0.9
 /** Warns earlier than the alert, because the alert is evaluated continuously and `doctor` only occasionally. */
 const CERTIFICATE_DAYS = 30
 const DAY_MS = 86_400_000
 /** Readiness checks that other `doctor` checks report. */
-const TOLD_ELSEWHERE = new Set([...WITH_LEADER, 'data', 'applied'])
+const REPORTED_ELSEWHERE = new Set([...LEADER_CHECKS, 'data', 'applied'])
 
-const readiness = ofEachNode(
+const readiness = perNodeCheck(
   ({ name, peer, status, metrics }) => {
     if ((metrics.value('kvorum_damaged_places') ?? 0) > 0) {
-      const replace = ['kvorum node replace', ...[name, name, peer.member.peerAddress].map(shellWord)].join(
+      const replace = ['kvorum node replace', ...[name, name, peer.member.peerAddress].map(shellQuote)].join(
         ' ',
       )
       return fail(
@@ -32,7 +40,9 @@ const readiness = ofEachNode(
         'KvorumDataDamaged',
       )
     }
-    const failed = status.checks.filter(({ name, failure }) => failure !== null && !TOLD_ELSEWHERE.has(name))
+    const failed = status.checks.filter(
+      ({ name, failure }) => failure !== null && !REPORTED_ELSEWHERE.has(name),
+    )
     const why = failed.map(({ name, failure }) => `${name}: ${failure}`).join('; ')
     return why === ''
       ? null
@@ -41,7 +51,7 @@ const readiness = ofEachNode(
   () => 'no damage is known, and the logs can be written',
 )
 
-const disk = ofEachNode(
+const disk = perNodeCheck(
   ({ status, metrics }) => {
     const free = metrics.value('kvorum_disk_free_bytes')
     const remedy = 'Grow the filesystem or delete keys; never remove files of the data folder'
@@ -54,7 +64,7 @@ const disk = ofEachNode(
   (nodes) => `${bytesText(Math.min(...gauges(nodes, 'kvorum_disk_free_bytes')))} free at least`,
 )
 
-const fsync = ofEachNode(
+const fsync = perNodeCheck(
   (node) => {
     const remedy = 'Move what competes for its disk, or the data folder to a faster one'
     const hanging = node.metrics.value('kvorum_log_sync_age_seconds') ?? 0
@@ -68,7 +78,7 @@ const fsync = ofEachNode(
   (nodes) => worstText(nodes, SYNCS),
 )
 
-const eventLoop = ofEachNode(
+const eventLoop = perNodeCheck(
   (node) => {
     const slow = slowness(node, DELAYS, DELAY_SECONDS)
     const remedy = 'Give it a processor of its own; kvorum -- SLOWLOG GET names slow commands'
@@ -78,7 +88,7 @@ const eventLoop = ofEachNode(
 )
 
 /** Reports if over 1% of observations since startup were slow, or over half of those between the two samples. */
-function slowness({ metrics, earlier }: Measured, name: string, seconds: number): string | null {
+function slowness({ metrics, earlier }: MeasuredNode, name: string, seconds: number): string | null {
   const spans = [
     { buckets: metrics.buckets(name), share: 0.01, least: SLOW_COUNT, when: 'since it started' },
     { buckets: metrics.buckets(name, {}, earlier ?? metrics), share: 0.5, least: 1, when: 'just now' },
@@ -91,13 +101,13 @@ function slowness({ metrics, earlier }: Measured, name: string, seconds: number)
   return null
 }
 
-function worstText(nodes: readonly Measured[], name: string): string {
+function worstText(nodes: readonly MeasuredNode[], name: string): string {
   const worst = (share: number): string =>
     Math.max(...nodes.map(({ metrics }) => quantileMs(metrics.buckets(name), share) ?? 0)).toFixed(1)
   return `p50 ${worst(0.5)} ms, p99 ${worst(0.99)} ms at most`
 }
 
-const clocks = ofEachNode(
+const clocks = perNodeCheck(
   ({ metrics, clockOffsetMs }) => {
     const skew = metrics.value('kvorum_clock_skew_seconds') ?? 0
     const off = (seconds: number): string =>
@@ -130,23 +140,23 @@ function usage(
   [used, limit]: readonly [string, string],
   remedy: string,
   runbook: string,
-): Check {
-  const shareOf = ({ metrics }: Measured): number =>
+): DoctorCheck {
+  const shareOf = ({ metrics }: MeasuredNode): number =>
     (metrics.value(used) ?? Number.NaN) / (metrics.value(limit) ?? Number.NaN)
   const text = (share: number): string => `${Math.ceil(share * 100)} % of ${what} in use`
-  return ofEachNode(
+  return perNodeCheck(
     (node) => {
       if (Number.isNaN(shareOf(node))) return unchecked('its system does not tell')
-      return shareOf(node) > NEARLY_ALL ? warn(text(shareOf(node)), remedy, runbook) : null
+      return shareOf(node) > USAGE_WARNING_SHARE ? warn(text(shareOf(node)), remedy, runbook) : null
     },
     (nodes) => `${text(Math.max(...nodes.map(shareOf)))} at most`,
   )
 }
 
-const certificates = ofEachNode(
+const certificates = perNodeCheck(
   ({ name, metrics }, { nowMs }) => {
     const days = ((metrics.value(EXPIRY) ?? Number.POSITIVE_INFINITY) * 1000 - nowMs) / DAY_MS
-    const remedy = `kvorum cert node ${shellWord(name)} --renew, replace the old file, and kill -HUP the node`
+    const remedy = `kvorum cert node ${shellQuote(name)} --renew, replace the old file, and kill -HUP the node`
     if (days <= 0) return fail('it has expired', remedy, 'KvorumCertificateExpires')
     return days > CERTIFICATE_DAYS
       ? null
@@ -160,7 +170,7 @@ const certificates = ofEachNode(
   },
 )
 
-const password = ofEachNode(
+const password = perNodeCheck(
   ({ access }) => {
     if (access instanceof Error) return unchecked(access.message)
     if (access.hasPassword || access.refusesStrangers || isLoopbackHost(access.bind)) return null
@@ -173,12 +183,12 @@ const password = ofEachNode(
       : 'none is set, and only programs on the same machine are served',
 )
 
-function gauges(nodes: readonly Measured[], name: string): number[] {
+function gauges(nodes: readonly MeasuredNode[], name: string): number[] {
   return nodes.flatMap(({ metrics }) => metrics.value(name) ?? [])
 }
 
 /** The checks by name, in report order. */
-export const nodeChecks: Readonly<Record<string, Check>> = {
+export const nodeChecks: Readonly<Record<string, DoctorCheck>> = {
   nodes: readiness,
   'disk space': disk,
   fsync,

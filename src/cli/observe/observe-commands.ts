@@ -1,10 +1,10 @@
 /** Definitions of `kvorum top` and `kvorum doctor`, which query all members at once. */
 import { type Command, Option } from 'commander'
+import { isTimeoutGiven, targetOf, wholeNumber, withExamples, withJson } from '../subcommand.ts'
 import type { TargetOptions } from '../target.ts'
-import { isTimeGiven, targetOf, wholeNumber, withExamples, withJson } from '../verb.ts'
 
 /** How long one stalled member can delay a sample, unless --timeout is given. */
-const PATIENCE_MS = { top: 1_500, doctor: 5_000 }
+const DEFAULT_TIMEOUT_MS = { top: 1_500, doctor: 5_000 }
 
 export function addObserveCommands(program: Command): void {
   const top = program
@@ -15,7 +15,7 @@ export function addObserveCommands(program: Command): void {
     )
     .action(async ({ interval }: { interval: number }, command: Command) => {
       const { runTop } = await import('./top.ts')
-      await runTop(patient(command, PATIENCE_MS.top), interval)
+      await runTop(withDefaultTimeout(command, DEFAULT_TIMEOUT_MS.top), interval)
     })
   withExamples(withJson(top, 'one sample'), ['kvorum top', 'kvorum top --interval 5000 --json'])
   const doctor = program
@@ -25,7 +25,7 @@ export function addObserveCommands(program: Command): void {
     )
     .action(async (_options: object, command: Command) => {
       const { runDoctor } = await import('./doctor.ts')
-      await runDoctor(patient(command, PATIENCE_MS.doctor))
+      await runDoctor(withDefaultTimeout(command, DEFAULT_TIMEOUT_MS.doctor))
     })
   withExamples(withJson(doctor, 'ok, and the findings'), [
     'kvorum doctor',
@@ -33,6 +33,6 @@ export function addObserveCommands(program: Command): void {
   ])
 }
 
-function patient(command: Command, timeout: number): TargetOptions {
-  return isTimeGiven(command) ? targetOf(command) : { ...targetOf(command), timeout }
+function withDefaultTimeout(command: Command, timeout: number): TargetOptions {
+  return isTimeoutGiven(command) ? targetOf(command) : { ...targetOf(command), timeout }
 }

@@ -9,25 +9,25 @@ import { fetchStatus, type PeerReport, type StatusReport } from '../cluster/prob
 import { fetchOver } from '../http-exchange.ts'
 import { basicAuthorization } from '../sql/servers.ts'
 import {
-  type Candidate,
   candidateOf,
   candidates,
   clientPassword,
   connectCandidate,
-  placeTold,
+  resolveAdvertised,
+  type ServerCandidate,
   type TargetOptions,
   tlsOptions,
 } from '../target.ts'
-import { Metrics } from './metrics.ts'
+import { MetricsScrape } from './metrics.ts'
 
 /** The result of polling one member. */
-export interface Sighting {
+export interface MemberSnapshot {
   readonly name: string
   /** The member as reported by the most up-to-date node. */
   readonly peer: PeerReport
   /** Null if it did not respond. */
   readonly status: StatusReport | null
-  readonly metrics: Metrics | null
+  readonly metrics: MetricsScrape | null
   /** Why the status or the metrics are missing. */
   readonly failure: string
   /** True if it is running but replied with an error. */
@@ -36,26 +36,26 @@ export interface Sighting {
   readonly atMs: number
 }
 
-export class Observer {
+export class ClusterObserver {
   readonly #target: TargetOptions
   /** The first node reached. Its credentials and CA are used for the other members. */
-  readonly #first: Candidate
+  readonly #first: ServerCandidate
   readonly #firstStatus: StatusReport
   readonly #connections = new Map<string, Connection>()
   #peers: readonly PeerReport[]
 
   /** Throws if none of the named nodes responds, or if the user is denied access. */
-  static async open(target: TargetOptions): Promise<Observer> {
+  static async open(target: TargetOptions): Promise<ClusterObserver> {
     let failure: unknown = null
     for (const candidate of candidates(target)) {
       let connection: Connection | null = null
       try {
         connection = await connectCandidate(candidate, target)
-        return new Observer(target, connection, await fetchStatus(connection))
+        return new ClusterObserver(target, connection, await fetchStatus(connection))
       } catch (error) {
         connection?.close()
         if (error instanceof ConnectionError) failure ??= new ConnectionError('connect', error.message, false)
-        else if (error instanceof ReplyError && isFull(error.message)) failure ??= error
+        else if (error instanceof ReplyError && isMaxClientsError(error.message)) failure ??= error
         else throw error
       }
     }
@@ -75,15 +75,15 @@ export class Observer {
   }
 
   /** Polls all members and returns them sorted by name. Never throws. */
-  async look(): Promise<readonly Sighting[]> {
-    const seen = await Promise.all(this.#peers.map((peer) => this.#sight(peer)))
+  async pollAll(): Promise<readonly MemberSnapshot[]> {
+    const seen = await Promise.all(this.#peers.map((peer) => this.#poll(peer)))
     const [best] = seen.flatMap(({ status }) => status ?? []).sort(betterInformed)
     if (best !== undefined) this.#peers = membersOf(best).map((peer) => this.#withKnownAddresses(peer))
     const all = this.#peers.map(async (peer) => {
       const known = seen.find(({ name }) => name === peer.member.name)
       const isSame =
         known !== undefined && (known.status !== null || known.peer.redisAddress === peer.redisAddress)
-      return isSame ? { ...known, peer } : this.#sight(peer)
+      return isSame ? { ...known, peer } : this.#poll(peer)
     })
     return (await Promise.all(all)).sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
   }
@@ -104,18 +104,20 @@ export class Observer {
     return { ...peer, redisAddress: known.redisAddress, httpAddress: known.httpAddress }
   }
 
-  async #sight(peer: PeerReport): Promise<Sighting> {
+  async #poll(peer: PeerReport): Promise<MemberSnapshot> {
     const { name } = peer.member
     let status: StatusReport | null = null
     try {
       const connection = await this.#connect(peer)
-      const said = await fetchStatus(connection)
+      const reported = await fetchStatus(connection)
       if (
-        said.name !== name ||
-        (said.clusterId !== this.clusterId && this.clusterId !== '' && said.clusterId !== '')
+        reported.name !== name ||
+        (reported.clusterId !== this.clusterId && this.clusterId !== '' && reported.clusterId !== '')
       )
-        throw new Error(`${said.name} of the cluster ${said.clusterId} answers at ${peer.redisAddress}`)
-      status = said
+        throw new Error(
+          `${reported.name} of the cluster ${reported.clusterId} answers at ${peer.redisAddress}`,
+        )
+      status = reported
       return {
         name,
         peer,
@@ -143,15 +145,15 @@ export class Observer {
     const open = this.#connections.get(member.name)
     if (open?.closed === false) return open
     const { server, caFile } = this.#first
-    const place = member.name === this.#firstStatus.name ? server : placeTold(redisAddress, server)
-    if (place === null) throw new Error('no node knows where it serves clients')
-    const connection = await connectCandidate({ server: { ...server, ...place }, caFile }, this.#target)
+    const address = member.name === this.#firstStatus.name ? server : resolveAdvertised(redisAddress, server)
+    if (address === null) throw new Error('no node knows where it serves clients')
+    const connection = await connectCandidate({ server: { ...server, ...address }, caFile }, this.#target)
     this.#connections.set(member.name, connection)
     return connection
   }
 
   /** Scrapes the connection's own port: both client ports serve metrics, and this one is known to be reachable. */
-  async #scrape({ url }: Connection): Promise<Metrics> {
+  async #scrape({ url }: Connection): Promise<MetricsScrape> {
     const password = url.password || clientPassword()
     const tls = url.tls === true ? tlsOptions(this.#target, this.#first.caFile) : {}
     const origin = `${url.tls === true ? 'https' : 'http'}://${formatHostPort(url.host, url.port)}`
@@ -161,23 +163,23 @@ export class Observer {
     })
     const text = await response.text()
     if (!response.ok) throw new Error(`${origin}/metrics answers with status ${response.status}`)
-    return new Metrics(text)
+    return new MetricsScrape(text)
   }
 }
 
 /** Whether the error means that the node has reached its client limit. */
-export function isFull(refusal: string): boolean {
+export function isMaxClientsError(refusal: string): boolean {
   return refusal.startsWith('ERR max number of clients')
 }
 
 /** The self-declared leader with the highest term. */
-export function leaderOf(sightings: readonly Sighting[]): Sighting | undefined {
-  const leaders = sightings.filter(({ status }) => status?.role === 'leader')
+export function leaderOf(snapshots: readonly MemberSnapshot[]): MemberSnapshot | undefined {
+  const leaders = snapshots.filter(({ status }) => status?.role === 'leader')
   return leaders.sort((a, b) => (b.status?.term ?? 0) - (a.status?.term ?? 0))[0]
 }
 
 /** Replication lag: entries of the leader's log that the member is not known to have. Null if no leader reports it. */
-export function lagOf({ name }: Sighting, leader: Sighting | undefined): number | null {
+export function lagOf({ name }: MemberSnapshot, leader: MemberSnapshot | undefined): number | null {
   return leader?.name === name
     ? 0
     : (leader?.metrics?.value('kvorum_peer_lag_entries', { peer: name }) ?? null)

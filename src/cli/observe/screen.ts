@@ -1,6 +1,6 @@
 /** Full-screen terminal mode for the rest of the process. q or Ctrl-C exits, and the terminal is restored on exit. */
 import { exitCodes } from '../exit.ts'
-import { cutText } from '../sql/text-width.ts'
+import { truncateText } from '../sql/text-width.ts'
 
 /** Switches to the alternate screen and hides the cursor. */
 const ENTER = '\x1b[?1049h\x1b[?25l'
@@ -18,7 +18,7 @@ export function openScreen(): (lines: readonly string[]) => void {
     shown = lines
     const fitting = lines
       .slice(0, stdout.rows || undefined)
-      .map((line) => cutText(line, (stdout.columns || 80) - 1))
+      .map((line) => truncateText(line, (stdout.columns || 80) - 1))
     stdout.write(`${HOME}${fitting.join(`${REST_OF_LINE}\r\n`)}${REST_OF_SCREEN}`)
   }
   const leave = (): void => void stdout.write(LEAVE)

@@ -1,16 +1,16 @@
 /** Implementation of `kvorum top`: prints one sample to a pipe, or refreshes a full-screen view on a terminal. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { printResult } from '../exit.ts'
-import { speaksJson } from '../output/json.ts'
+import { isJsonOutput } from '../output/json.ts'
 import { bytesText } from '../progress.ts'
 import { visibleText } from '../sql/text-width.ts'
 import { formatTable } from '../table.ts'
 import type { TargetOptions } from '../target.ts'
-import { Observer } from './observer.ts'
-import { type NodeFigures, type Sample, sampleOf } from './sample.ts'
+import { ClusterObserver } from './observer.ts'
+import { type NodeStats, sampleOf, type TopSample } from './sample.ts'
 import { openScreen } from './screen.ts'
 
-type Column = readonly [head: string, cell: (node: NodeFigures) => string]
+type Column = readonly [head: string, cell: (node: NodeStats) => string]
 
 const shown = (text: (value: number) => string) => (value: number | null) =>
   value === null ? '-' : text(value)
@@ -41,16 +41,16 @@ const TABLES: readonly (readonly Column[])[] = [
 ]
 
 export async function runTop(target: TargetOptions, intervalMs: number): Promise<void> {
-  const observer = await Observer.open(target)
-  let before = await observer.look()
-  const next = async (): Promise<Sample> => {
+  const observer = await ClusterObserver.open(target)
+  let before = await observer.pollAll()
+  const next = async (): Promise<TopSample> => {
     await pause(intervalMs)
-    const now = await observer.look()
+    const now = await observer.pollAll()
     const sample = sampleOf(before, now)
     before = now
     return sample
   }
-  if (process.stdout.isTTY && !speaksJson()) {
+  if (process.stdout.isTTY && !isJsonOutput()) {
     const draw = openScreen()
     for (let sample = sampleOf([], before); ; sample = await next()) draw(linesOf(sample, '; q ends'))
   }
@@ -59,7 +59,7 @@ export async function runTop(target: TargetOptions, intervalMs: number): Promise
   printResult(sample, ...linesOf(sample))
 }
 
-function linesOf({ time, leader, term, keys, nodes, commands }: Sample, hint = ''): string[] {
+function linesOf({ time, leader, term, keys, nodes, commands }: TopSample, hint = ''): string[] {
   const up = nodes.filter(({ role }) => role !== 'down').length
   const led = leader === null ? 'NO LEADER' : `leader ${leader}, term ${term}`
   const tables = TABLES.map((columns) =>

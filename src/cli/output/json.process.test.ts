@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import type { Command } from 'commander'
 import { freePorts } from '../../testing/free-ports.ts'
 import { buildProgram } from '../program.ts'
-import { withCallVerb } from '../redis/call-command.ts'
+import { withCallSubcommand } from '../redis/call-command.ts'
 import { runCli } from '../testing/run-cli.ts'
 
 /** The argument path of every runnable subcommand. */
@@ -47,7 +47,7 @@ test('every verb says what it prints with --json, and gets it from before and fr
 test('behind -- a verb with its arguments stays that verb, and all else is a command of Redis', () => {
   const program = buildProgram()
   const isCall = (line: string): boolean =>
-    withCallVerb(['node', 'kvorum', ...line.split(' ')], program).includes('call')
+    withCallSubcommand(['node', 'kvorum', ...line.split(' ')], program).includes('call')
   for (const line of [
     '-- get x',
     '-- set k -v',

@@ -4,11 +4,11 @@ import { isUtf8 } from 'node:buffer'
 let isOn = false
 
 /** Call once, before parsing the arguments, so that usage errors are also printed as JSON. */
-export function speakJson(isWanted: boolean): void {
-  isOn = isWanted
+export function setJsonOutput(isEnabled: boolean): void {
+  isOn = isEnabled
 }
 
-export function speaksJson(): boolean {
+export function isJsonOutput(): boolean {
   return isOn
 }
 

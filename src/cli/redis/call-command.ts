@@ -1,7 +1,7 @@
 /** Definitions of `kvorum shell` and `kvorum call`, whose short form is `kvorum -- CMD …`. */
 import type { Command } from 'commander'
-import { indexOfVerb } from '../start-flags.ts'
-import { isTimeGiven, targetOf, withExamples, withJson } from '../verb.ts'
+import { indexOfSubcommand } from '../start-flags.ts'
+import { isTimeoutGiven, targetOf, withExamples, withJson } from '../subcommand.ts'
 
 /** After `--`, these names always mean the Redis command and not the subcommand. */
 const REDIS_FIRST = new Set(['scan', 'watch'])
@@ -12,7 +12,7 @@ export function addRedisCommands(program: Command): void {
     .description('Send one command of Redis, and print its reply as redis-cli does. Short: kvorum -- CMD …')
     .action(async (words: string[], _options: object, command: Command) => {
       const { runCall } = await import('./call.ts')
-      await runCall(targetOf(command), words, isTimeGiven(command))
+      await runCall(targetOf(command), words, isTimeoutGiven(command))
     })
   withExamples(withJson(call, 'type and result, as /v1/command tells them'), [
     'kvorum -- HSET user:1 name Ada',
@@ -40,18 +40,18 @@ export function addRedisCommands(program: Command): void {
  * conventionally just ends options: `-- get x` is the subcommand, while `-- GET x` and `-- set x 1 EX 9` are Redis
  * commands.
  */
-export function withCallVerb(argv: readonly string[], program: Command): readonly string[] {
-  const at = indexOfVerb(argv)
+export function withCallSubcommand(argv: readonly string[], program: Command): readonly string[] {
+  const at = indexOfSubcommand(argv)
   const words = argv.slice(at + 1)
   if (argv[at] !== '--' || words.length === 0) return argv
-  const isVerb = !REDIS_FIRST.has(words[0] ?? '') && takes(program, words)
-  return isVerb ? argv : argv.toSpliced(at, 0, 'call')
+  const isSubcommand = !REDIS_FIRST.has(words[0] ?? '') && takes(program, words)
+  return isSubcommand ? argv : argv.toSpliced(at, 0, 'call')
 }
 
 function takes(command: Command, words: readonly string[]): boolean {
   const child = command.commands.find((one) => one.name() === words[0])
   if (child !== undefined) return takes(child, words.slice(1))
-  const wanted = command.registeredArguments
-  const most = wanted.some(({ variadic }) => variadic) ? Number.POSITIVE_INFINITY : wanted.length
-  return words.length >= wanted.filter(({ required }) => required).length && words.length <= most
+  const declared = command.registeredArguments
+  const most = declared.some(({ variadic }) => variadic) ? Number.POSITIVE_INFINITY : declared.length
+  return words.length >= declared.filter(({ required }) => required).length && words.length <= most
 }

@@ -1,11 +1,11 @@
 /** Implementation of `kvorum -- CMD …`: sends one command and prints its reply. The exit status classifies errors. */
 import { withConnection } from '../data-commands.ts'
 import { note } from '../exit.ts'
-import { speaksJson } from '../output/json.ts'
+import { isJsonOutput } from '../output/json.ts'
 import { candidateOf, type TargetOptions } from '../target.ts'
+import { awaitReplies, isBlocking, isStreaming } from './blocking.ts'
+import { routeTo } from './raw-connection.ts'
 import { showReply } from './show-reply.ts'
-import { awaitReplies, blocks, streams } from './waiting.ts'
-import { routeTo } from './wire.ts'
 
 export async function runCall(
   target: TargetOptions,
@@ -14,8 +14,8 @@ export async function runCall(
 ): Promise<void> {
   const [name = '', ...args] = words
   // Use RESP2 like redis-cli. JSON benefits from RESP3's types, but in RESP3 UNSUBSCRIBE has no reply.
-  const protocol = speaksJson() && !/unsubscribe$/i.test(name) ? 3 : 2
-  const isEndless = streams(words) || (blocks(words) && !isTimeGiven)
+  const protocol = isJsonOutput() && !/unsubscribe$/i.test(name) ? 3 : 2
+  const isEndless = isStreaming(words) || (isBlocking(words) && !isTimeGiven)
   const found = await withConnection(target, async (connection) => {
     if (isEndless) return candidateOf(connection, target)
     if (protocol === 2) await connection.command('HELLO', protocol)
@@ -23,6 +23,6 @@ export async function runCall(
     return null
   })
   if (found === null) return
-  if (streams(words) && process.stdout.isTTY) note('Reading messages; Ctrl-C ends it')
+  if (isStreaming(words) && process.stdout.isTTY) note('Reading messages; Ctrl-C ends it')
   await awaitReplies(routeTo(found, target, { protocol }), words)
 }

@@ -1,6 +1,6 @@
 /** Help and tab completion for Redis commands. They use the built-in command tables and need no server. */
 import { refusedCommands } from '../../frontends/registry/redis-commands.ts'
-import { shownSyntax } from '../../protocol/command-syntax.ts'
+import { displaySyntax } from '../../protocol/command-syntax.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
 import { publicSpecs } from '../compatibility.ts'
 import { printResult, usageError } from '../exit.ts'
@@ -26,7 +26,7 @@ export function printCommandHelp(words: readonly string[]): void {
 function factsOf({ name, syntax, summary, group, since, note }: CommandSpec) {
   return {
     name: name.replace('|', ' ').toUpperCase(),
-    syntax: shownSyntax(syntax),
+    syntax: displaySyntax(syntax),
     summary,
     group,
     since,

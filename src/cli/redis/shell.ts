@@ -11,14 +11,14 @@ import { splitInline } from '../../frontends/resp/inline.ts'
 import { fetchStatus } from '../cluster/probe.ts'
 import { exitCodes, note, print, printError, printResult, usageError } from '../exit.ts'
 import { bareReply, formatReply } from '../format-reply.ts'
-import { speaksJson } from '../output/json.ts'
+import { isJsonOutput } from '../output/json.ts'
 import { promptedLines } from '../prompted-lines.ts'
 import { loadHistory, saveHistory } from '../shell-history.ts'
 import { visibleText } from '../sql/text-width.ts'
 import { candidateOf, connectTarget, type TargetOptions } from '../target.ts'
+import { awaitReplies, isBlocking, isStreaming } from './blocking.ts'
+import { routeTo } from './raw-connection.ts'
 import { replyJson, showReply } from './show-reply.ts'
-import { awaitReplies, blocks, streams } from './waiting.ts'
-import { routeTo } from './wire.ts'
 
 const QUIT_WORDS = new Set(['quit', 'exit'])
 const HELP = `Type a command as in redis-cli, e.g. SET greeting "hello, world"
@@ -31,7 +31,7 @@ export async function runShell(target: TargetOptions): Promise<void> {
   const shell = new Shell(target)
   await shell.connect()
   if (process.stdin.isTTY === true) await shell.interact()
-  else await shell.obeyPipe()
+  else await shell.runPiped()
   shell.close()
 }
 
@@ -82,7 +82,7 @@ class Shell {
       const words = wordsOf(line)
       const [name, ...topic] = words.map(String)
       try {
-        if (name?.toLowerCase() !== 'help') await this.#obeyPerson(words)
+        if (name?.toLowerCase() !== 'help') await this.#runInteractive(words)
         else if (topic.length === 0) print(HELP)
         else printCommandHelp(topic)
       } catch (error) {
@@ -91,33 +91,33 @@ class Shell {
     }
   }
 
-  async obeyPipe(): Promise<void> {
+  async runPiped(): Promise<void> {
     for await (const line of createInterface({ input: process.stdin })) {
       if (QUIT_WORDS.has(line.trim().toLowerCase())) return
       const words = wordsOf(line)
       if (words.length === 0) continue
       const reply = await this.#send(words)
-      printResult(speaksJson() ? replyJson(reply) : {}, bareReply(reply))
+      printResult(isJsonOutput() ? replyJson(reply) : {}, bareReply(reply))
       if (reply.kind === 'error') process.exitCode = exitCodes.failed
     }
   }
 
   /** Blocking and streaming commands use a separate connection, so that Ctrl-C leaves this one intact. */
-  async #obeyPerson(words: readonly Buffer[]): Promise<void> {
+  async #runInteractive(words: readonly Buffer[]): Promise<void> {
     if (words.length === 0) return
-    if (this.#inTransaction || !(streams(words) || blocks(words))) {
+    if (this.#inTransaction || !(isStreaming(words) || isBlocking(words))) {
       const reply = await this.#send(words)
       return process.stdout.isTTY
         ? showReply(reply, words)
         : printResult(replyJson(reply), formatReply(reply))
     }
     const { server, caFile } = candidateOf(await this.#connected(), this.#target)
-    const place = { server: { ...server, database: this.#database }, caFile }
-    if (streams(words)) note('Reading messages; Ctrl-C ends it')
+    const candidate = { server: { ...server, database: this.#database }, caFile }
+    if (isStreaming(words)) note('Reading messages; Ctrl-C ends it')
     this.#waiting = new AbortController()
     try {
       await awaitReplies(
-        routeTo(place, this.#target, { protocol: 3, login: this.#login }),
+        routeTo(candidate, this.#target, { protocol: 3, login: this.#login }),
         words,
         this.#waiting.signal,
       )
@@ -128,7 +128,7 @@ class Shell {
 
   async #send(words: readonly Buffer[]): Promise<Reply> {
     const reply = await (await this.#connected()).send(words)
-    this.#follow(words, reply)
+    this.#trackState(words, reply)
     return reply
   }
 
@@ -143,7 +143,7 @@ class Shell {
   }
 
   /** Keeps the prompt in sync with the connection's state. */
-  #follow(words: readonly Buffer[], reply: Reply): void {
+  #trackState(words: readonly Buffer[], reply: Reply): void {
     if (reply.kind === 'error') return
     const name = words[0]?.toString().toLowerCase() ?? ''
     if (name === 'auth') this.#login = words

@@ -4,7 +4,7 @@ import type { Argument } from '../../client/connection.ts'
 import type { Reply } from '../../client/reply.ts'
 import { print, printBytes, printResult } from '../exit.ts'
 import { bareReply, formatReply } from '../format-reply.ts'
-import { speaksJson } from '../output/json.ts'
+import { isJsonOutput } from '../output/json.ts'
 
 /** Commands that reply with multi-line text, which redis-cli also prints unquoted. */
 const PAGES =
@@ -13,7 +13,7 @@ const LINE_END = Buffer.from('\n')
 
 /** `words` is the command that the reply belongs to. */
 export function showReply(reply: Reply, words: readonly Argument[]): void {
-  if (speaksJson()) printResult(replyJson(reply))
+  if (isJsonOutput()) printResult(replyJson(reply))
   else if (!process.stdout.isTTY) printBytes(rawReply(reply))
   else if (reply.kind === 'bulk' && PAGES.test(words.slice(0, 2).join(' ')))
     print(reply.bytes.toString().replaceAll('\r\n', '\n').trimEnd())

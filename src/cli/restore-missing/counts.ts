@@ -4,7 +4,7 @@ import { visibleText } from '../sql/text-width.ts'
 /** The maximum number of distinct failure reasons that are recorded. */
 const REASONS_MAX = 20
 
-export class Counts {
+export class RestoreCounts {
   brought = 0
   /** Already in the cluster, with any value. */
   present = 0

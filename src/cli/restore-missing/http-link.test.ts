@@ -5,7 +5,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterEach, beforeEach, test } from 'node:test'
 import { HttpLink } from './http-link.ts'
-import { Persistence } from './persistence.ts'
+import { RestoreRetryPolicy } from './retry-policy.ts'
 
 const FULL =
   '{"status":"error","results":[],"error":{"code":"DISK_FULL","message":"OOM the disks are full","effect":"none"}}'
@@ -43,7 +43,7 @@ test('disks that are nearly full are waited for, and the same is asked again', a
 test('who waits in vain is told why, in words', async () => {
   refused = Number.POSITIVE_INFINITY
   let nowMs = 0
-  const link = new HttpLink({ url: [url] }, new Persistence(() => (nowMs += 121_000)))
+  const link = new HttpLink({ url: [url] }, new RestoreRetryPolicy(() => (nowMs += 121_000)))
   await assert.rejects(
     link.post('/v1/api/sql', {}),
     /taken no request: 127\.0\.0\.1:\d+: OOM the disks are full$/,

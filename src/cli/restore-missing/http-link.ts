@@ -6,15 +6,15 @@ import { Failures } from '../../client/link/failover.ts'
 import { CliError, exitCodes } from '../exit.ts'
 import type { HttpExchange } from '../http-exchange.ts'
 import { RETRYABLE_STATUSES, retryableFailure, ServerPool } from '../server-pool.ts'
-import { statesNoEffect } from '../sql/answer.ts'
+import { statesNoEffect } from '../sql/response.ts'
 import { type SqlServer, sqlServers } from '../sql/servers.ts'
 import type { TargetOptions } from '../target.ts'
-import { type Answered, type BeforeRetry, Persistence } from './persistence.ts'
+import { type Answered, type BeforeRetry, RestoreRetryPolicy } from './retry-policy.ts'
 
-const ANSWER_MS = 70_000
+const RESPONSE_TIMEOUT_MS = 70_000
 const REASON_LENGTH = 300
 
-export interface HttpAnswer {
+export interface JsonResponse {
   readonly status: number
   /** JSON. */
   readonly body: unknown
@@ -22,22 +22,22 @@ export interface HttpAnswer {
 
 export class HttpLink {
   readonly #target: TargetOptions
-  readonly #persistence: Persistence
+  readonly #persistence: RestoreRetryPolicy
   #pool: ServerPool | null = null
   #servers: Promise<readonly SqlServer[]> | null = null
 
-  constructor(target: TargetOptions, persistence = new Persistence()) {
+  constructor(target: TargetOptions, persistence = new RestoreRetryPolicy()) {
     this.#target = target
     this.#persistence = persistence
   }
 
   /** Any request may be repeated, so a write that would have an effect twice needs an idempotency key. */
-  async post(path: string, json: object, idempotencyKey = ''): Promise<Answered<HttpAnswer>> {
-    const options = { body: Buffer.from(JSON.stringify(json)), timeout: ANSWER_MS }
+  async post(path: string, json: object, idempotencyKey = ''): Promise<Answered<JsonResponse>> {
+    const options = { body: Buffer.from(JSON.stringify(json)), timeout: RESPONSE_TIMEOUT_MS }
     const beforeRetry = this.#persistence.begin()
     const pool = this.#pool ?? (await this.#discover(beforeRetry))
     const failures = new Failures()
-    const value = await pool.failover.send<HttpAnswer>(failures, {
+    const value = await pool.failover.send<JsonResponse>(failures, {
       kind: idempotencyKey === '' ? 'harmless' : 'once',
       idempotencyKey,
       attempt: (server, headers) => answerOf(server, pool.start(server, path, { ...options, headers })),
@@ -67,7 +67,7 @@ export class HttpLink {
   }
 }
 
-async function answerOf(server: SqlServer, exchange: HttpExchange): Promise<HttpAnswer | KvorumError> {
+async function answerOf(server: SqlServer, exchange: HttpExchange): Promise<JsonResponse | KvorumError> {
   const response = await exchange.text().catch((error: Error) => error)
   if (response instanceof Error) return retryableFailure(server, response.message, true)
   const { status, text } = response

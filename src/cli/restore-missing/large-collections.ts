@@ -8,15 +8,15 @@ import type { Reply } from '../../client/reply.ts'
 import type { KvItem } from '../../protocol/kv-reply.ts'
 import {
   BEGINNING,
-  type Entry,
-  forms,
-  IS_THERE,
+  type CollectionCopier,
+  type CollectionCursor,
+  type CollectionEntry,
+  copiers,
+  DUPLICATE_STREAM_ID,
   itemsOf,
-  type LargeForm,
-  type Place,
-  streamFacts,
-} from './large-forms.ts'
-import type { KeyTask, Outcome } from './missing-keys.ts'
+  streamMetadataCommand,
+} from './collection-copiers.ts'
+import type { KeyOutcome, KeyTask } from './missing-keys.ts'
 
 const PART_ENTRIES = 1_000
 const PART_BYTES = 1024 * 1024
@@ -35,26 +35,26 @@ export class LargeCollections {
     this.#database = database
   }
 
-  write(key: Buffer, item: KvItem): Promise<Outcome> {
+  write(key: Buffer, item: KvItem): Promise<KeyOutcome> {
     const next = this.#last.then(() => this.#write(key, item))
     this.#last = next.catch(() => {})
     return next
   }
 
-  async #write(key: Buffer, { collection, expiresAt }: KvItem): Promise<Outcome> {
+  async #write(key: Buffer, { collection, expiresAt }: KvItem): Promise<KeyOutcome> {
     const link = this.#task.redisForLarge
     await link.select(this.#database)
     const type = collection?.type ?? ''
-    const form = forms[type]
+    const form = copiers[type]
     if (form === undefined) return { reason: `there is no way to bring back a ${type}` }
     const name = Buffer.from(`kvorum:unfinished:${randomBytes(NAME_BYTES).toString('hex')}`)
     let written = 0
-    for (let place: Place | null = BEGINNING; place !== null; ) {
-      const page = await this.#read(form, key, place)
+    for (let position: CollectionCursor | null = BEGINNING; position !== null; ) {
+      const page = await this.#read(form, key, position)
       if (page.kind === 'error') return { reason: page.text }
       const entries = form.entriesIn(page)
       for (const part of parts(entries)) {
-        const times = type === 'hash' ? await this.#timesOf(name, key, part) : []
+        const times = type === 'hash' ? await this.#fieldExpiryCommands(name, key, part) : []
         const failure = await this.#writePart(
           name,
           [...form.write(name, part, written), ...times],
@@ -63,23 +63,23 @@ export class LargeCollections {
         if (failure !== null) return failure
         written += part.length
       }
-      place = form.next(page, place, entries)
+      position = form.next(page, position, entries)
     }
     if (written === 0) return 'expired'
     if (type === 'stream') {
       const info = await this.#task.node.command(this.#database, 'XINFO|STREAM', key)
-      const failure = failureIn((await link.ask(...streamFacts(name, info))).value)
+      const failure = failureIn((await link.ask(...streamMetadataCommand(name, info))).value)
       if (failure !== null) return failure
     }
     return this.#finish(name, key, expiresAt)
   }
 
   /** Reads a page, retrying with fewer entries if the reply would exceed the size limit. */
-  async #read(form: LargeForm, key: Buffer, place: Place): Promise<Reply> {
-    for (let most = PART_ENTRIES; ; most = Math.floor(most / 8)) {
-      const [name, ...args] = form.read(key, place, most).map((word) => Buffer.from(word as string))
+  async #read(form: CollectionCopier, key: Buffer, position: CollectionCursor): Promise<Reply> {
+    for (let limit = PART_ENTRIES; ; limit = Math.floor(limit / 8)) {
+      const [name, ...args] = form.read(key, position, limit).map((word) => Buffer.from(word as string))
       const page = await this.#task.node.command(this.#database, String(name), ...args)
-      if (page.kind !== 'error' || most < 8) return page
+      if (page.kind !== 'error' || limit < 8) return page
     }
   }
 
@@ -87,21 +87,21 @@ export class LargeCollections {
     name: Buffer,
     writing: readonly (readonly Argument[])[],
     hasBegun: boolean,
-  ): Promise<Outcome | null> {
+  ): Promise<KeyOutcome | null> {
     const commands = [['EXISTS', name], ...writing, ['PEXPIRE', name, LEASE_MS]]
     const { value, isRepeated } = await this.#task.redisForLarge.transaction(commands)
     const [before] = itemsOf(value)
     // This process paused for longer than the lease, so the earlier parts have expired.
-    if (hasBegun && before?.kind === 'integer' && before.value === 0) return LATE
+    if (hasBegun && before?.kind === 'integer' && before.value === 0) return LEASE_EXPIRED
     const failure = failureIn(value)
-    return isRepeated && failure !== null && IS_THERE.test(failure.reason) ? null : failure
+    return isRepeated && failure !== null && DUPLICATE_STREAM_ID.test(failure.reason) ? null : failure
   }
 
   /** The HPEXPIREAT commands for the fields that have a TTL. */
-  async #timesOf(
+  async #fieldExpiryCommands(
     name: Buffer,
     key: Buffer,
-    part: readonly Entry[],
+    part: readonly CollectionEntry[],
   ): Promise<readonly (readonly Argument[])[]> {
     const fields = part.map(([field]) => field as Buffer)
     const counted = ['FIELDS', String(fields.length), ...fields]
@@ -114,7 +114,7 @@ export class LargeCollections {
     return Array.from(times, ([ms, ending]) => ['HPEXPIREAT', name, ms, 'FIELDS', ending.length, ...ending])
   }
 
-  async #finish(name: Buffer, key: Buffer, expiresAt: number): Promise<Outcome> {
+  async #finish(name: Buffer, key: Buffer, expiresAt: number): Promise<KeyOutcome> {
     const link = this.#task.redisForLarge
     const { value, isRepeated } = await link.transaction([
       expiresAt === 0 ? ['PERSIST', name] : ['PEXPIREAT', name, expiresAt],
@@ -129,16 +129,16 @@ export class LargeCollections {
     const failure = failureIn(value)
     if (failure?.reason !== NO_SUCH_KEY) return failure ?? { reason: 'it could not be given its name' }
     // An earlier attempt, whose reply was lost, has renamed it.
-    return isRepeated ? 'brought' : LATE
+    return isRepeated ? 'brought' : LEASE_EXPIRED
   }
 }
 
-const LATE = { reason: 'it has expired while it was written: begin again' } as const
+const LEASE_EXPIRED = { reason: 'it has expired while it was written: begin again' } as const
 const NO_SUCH_KEY = 'ERR no such key'
 
 /** Splits the entries, in order, into parts small enough for one command. */
-function* parts(entries: readonly Entry[]): Generator<readonly Entry[]> {
-  let part: Entry[] = []
+function* parts(entries: readonly CollectionEntry[]): Generator<readonly CollectionEntry[]> {
+  let part: CollectionEntry[] = []
   let bytes = 0
   for (const entry of entries) {
     part.push(entry)

@@ -2,9 +2,9 @@
  * Column matching between a table of the backup and its counterpart in the running cluster, which may have been altered
  * or recreated since.
  */
-import { type ColumnDefinition, livingColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { type ColumnDefinition, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { columnTypeText } from '../../sql/schema/describe.ts'
-import type { TableName } from './present-tables.ts'
+import type { RestoreTableName } from './current-tables.ts'
 import type { SqlLink } from './sql-link.ts'
 
 /** A column that exists in both tables. */
@@ -27,7 +27,7 @@ export interface MatchedTable {
 export async function matchTable(
   sql: SqlLink,
   table: TableDefinition,
-  present: TableName,
+  present: RestoreTableName,
   isSame: boolean,
 ): Promise<MatchedTable> {
   const rows = await sql.rows(
@@ -36,7 +36,7 @@ export async function matchTable(
     [present.namespace, present.name],
   )
   // Names may have been reused. Column IDs never are, but they only apply within the same table.
-  const living = livingColumns(table)
+  const living = liveColumns(table)
   const found = living.map((column) => {
     const isIt = ([id, name]: readonly (string | null)[]): boolean =>
       isSame ? id === String(column.id) : name?.toLowerCase() === column.name.toLowerCase()

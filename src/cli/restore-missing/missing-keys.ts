@@ -1,18 +1,18 @@
 /** Restore of the keys of one database that the running cluster lacks. Existing keys are left unchanged. */
 
-import type { ListingPage, PinnedSnapshot } from '../../api/listing.ts'
+import type { Listing, ListingPage } from '../../api/listing.ts'
 import type { Argument } from '../../client/connection.ts'
 import type { Reply } from '../../client/reply.ts'
 import { globMatches } from '../../protocol/glob.ts'
 import type { KvItem } from '../../protocol/kv-reply.ts'
 import { quote } from '../format-reply.ts'
-import type { Counts } from './counts.ts'
+import type { ConcurrencyLimiter } from './concurrency-limiter.ts'
+import type { RestoreCounts } from './counts.ts'
 import type { HttpLink } from './http-link.ts'
 import { LargeCollections } from './large-collections.ts'
 import type { OfflineNode } from './offline-node.ts'
-import type { Pace } from './pace.ts'
-import type { Answered } from './persistence.ts'
 import type { RedisLink } from './redis-link.ts'
+import type { Answered } from './retry-policy.ts'
 
 const PAGE = { reverse: false, limit: 1_000, maxBytes: 4 * 1024 * 1024, keysOnly: false, to: null } as const
 /** The number of keys checked by one EXISTS. */
@@ -28,8 +28,8 @@ export interface KeyTask {
   /** A connection reserved for large collections. */
   readonly redisForLarge: RedisLink
   readonly http: HttpLink
-  readonly pace: Pace
-  readonly counts: Counts
+  readonly pace: ConcurrencyLimiter
+  readonly counts: RestoreCounts
   /** Null matches all keys. */
   readonly pattern: Buffer | null
   readonly isDryRun: boolean
@@ -73,11 +73,11 @@ export class MissingKeys {
 
   async #page({ entries }: ListingPage): Promise<void> {
     const { pattern, pace, counts, isDryRun } = this.#task
-    const wanted = entries.filter(({ key }) => pattern === null || globMatches(pattern, key))
-    const living = wanted.filter(({ item }) => !this.#isDue(item))
-    counts.expired += wanted.length - living.length
+    const matching = entries.filter(({ key }) => pattern === null || globMatches(pattern, key))
+    const unexpired = matching.filter(({ item }) => !this.#isExpired(item))
+    counts.expired += matching.length - unexpired.length
     const groups: (readonly FoundKey[])[] = []
-    for (let at = 0; at < living.length; at += GROUP) groups.push(living.slice(at, at + GROUP))
+    for (let at = 0; at < unexpired.length; at += GROUP) groups.push(unexpired.slice(at, at + GROUP))
     const absent: FoundKey[] = []
     await pace.each(groups, async (group) => {
       const found = await this.#absentOf(group)
@@ -85,7 +85,7 @@ export class MissingKeys {
       absent.push(...found)
     })
     if (isDryRun) counts.brought += absent.length
-    else await pace.each(absent, (found) => this.#bring(found))
+    else await pace.each(absent, (found) => this.#restore(found))
   }
 
   /** Bisects with EXISTS. Usually all keys exist or none does, so one command is enough. */
@@ -99,7 +99,7 @@ export class MissingKeys {
     return (await Promise.all(parts.map((part) => this.#absentOf(part)))).flat()
   }
 
-  async #bring({ key, item }: FoundKey): Promise<void> {
+  async #restore({ key, item }: FoundKey): Promise<void> {
     const { counts } = this.#task
     const outcome = await this.#write(key, item)
     if (outcome === 'brought') counts.brought++
@@ -108,15 +108,15 @@ export class MissingKeys {
     else counts.fail(outcome.reason, quote(key))
   }
 
-  #write(key: Buffer, item: KvItem): Promise<Outcome> {
+  #write(key: Buffer, item: KvItem): Promise<KeyOutcome> {
     const { value, contentType, expiresAt } = item
     if (value === null) return this.#writeCollection(key, item)
     if (contentType !== null) return this.#writeTyped(key, value, contentType, expiresAt)
-    const lifetime = expiresAt === 0 ? [] : ['PXAT', expiresAt]
-    return this.#command('SET', key, value, 'NX', ...lifetime)
+    const expiry = expiresAt === 0 ? [] : ['PXAT', expiresAt]
+    return this.#command('SET', key, value, 'NX', ...expiry)
   }
 
-  async #writeCollection(key: Buffer, item: KvItem): Promise<Outcome> {
+  async #writeCollection(key: Buffer, item: KvItem): Promise<KeyOutcome> {
     const members = item.collection?.members ?? 0
     const dump = members > DUMP_MEMBERS ? null : await this.#task.node.command(this.#database, 'DUMP', key)
     if (dump?.kind === 'null') return 'expired'
@@ -124,12 +124,12 @@ export class MissingKeys {
     return this.#command('RESTORE', key, item.expiresAt, dump.bytes, 'ABSTTL')
   }
 
-  async #command(...words: readonly Argument[]): Promise<Outcome> {
+  async #command(...words: readonly Argument[]): Promise<KeyOutcome> {
     return outcomeOf(await this.#task.redis.ask(...words))
   }
 
   /** Writes over HTTP, because Redis commands cannot set a media type. */
-  async #writeTyped(key: Buffer, value: Buffer, type: string, expiresAt: number): Promise<Outcome> {
+  async #writeTyped(key: Buffer, value: Buffer, type: string, expiresAt: number): Promise<KeyOutcome> {
     const key_base64 = key.toString('base64')
     const leftMs = expiresAt - this.#nowMs()
     if (expiresAt !== 0 && leftMs <= 0) return 'expired'
@@ -151,7 +151,7 @@ export class MissingKeys {
     return { reason: String(detail ?? title ?? answer.status) }
   }
 
-  #isDue({ expiresAt }: KvItem): boolean {
+  #isExpired({ expiresAt }: KvItem): boolean {
     return expiresAt !== 0 && expiresAt <= this.#nowMs()
   }
 
@@ -160,16 +160,16 @@ export class MissingKeys {
   }
 }
 
-export type Outcome = 'brought' | 'present' | 'expired' | { readonly reason: string }
+export type KeyOutcome = 'brought' | 'present' | 'expired' | { readonly reason: string }
 
 /** The outcome of SET … NX or RESTORE. A key that exists after an unanswered attempt counts as written by it. */
-function outcomeOf({ value, isRepeated }: Answered<Reply>): Outcome {
+function outcomeOf({ value, isRepeated }: Answered<Reply>): KeyOutcome {
   const isTaken = value.kind === 'null' || (value.kind === 'error' && value.text.startsWith('BUSYKEY'))
   if (isTaken) return isRepeated ? 'brought' : 'present'
   return value.kind === 'error' ? { reason: value.text } : 'brought'
 }
 
-async function pageOf(snapshot: PinnedSnapshot, from: Buffer): Promise<ListingPage> {
+async function pageOf(snapshot: Listing, from: Buffer): Promise<ListingPage> {
   const page = await new Promise<ListingPage | 'gone' | 'damaged'>((resolve) =>
     snapshot.page({ ...PAGE, from }, resolve),
   )

@@ -1,16 +1,22 @@
 /** Tests of restoring tables into a running node over HTTP: renames, interruptions and retried requests. */
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, test } from 'node:test'
-import { ACCOUNTS, type Account, accountKey, decodeAccount, nameAt } from '../../engine/accounts/account.ts'
-import { erasuresDue } from '../../engine/accounts/erasure.ts'
+import {
+  ACCOUNTS_RANGE,
+  type Account,
+  accountKey,
+  decodeAccount,
+  nameAt,
+} from '../../engine/accounts/account.ts'
+import { duePurgesRange } from '../../engine/accounts/user-purge.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { OwnerRecords, ownerOfRecord, readCounts } from '../../engine/tables/parquet/owner-records.ts'
-import { kinds, TablePlaces } from '../../sql/rows/places.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { printValue } from '../../sql/types/print.ts'
-import { type DoorFixture, openFixture } from '../../testing/frontends/door-fixture.ts'
+import { type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
-import { Counts } from './counts.ts'
+import { RestoreCounts } from './counts.ts'
 import { HttpLink } from './http-link.ts'
 import { MissingTables } from './missing-tables.ts'
 import { MissingUsers } from './missing-users.ts'
@@ -33,7 +39,7 @@ const STATEMENTS = [
 
 let backup: SqlNode
 let running: SqlNode
-let fixture: DoorFixture
+let fixture: FrontendFixture
 let http: HttpLink
 let sql: Pick<SqlLink, 'run' | 'rows'>
 let redis: RedisLink
@@ -60,11 +66,11 @@ function nodeOf({ executor }: SqlNode): OfflineNode {
   const { tables, wallTime } = executor.engine
   const node: Omit<OfflineNode, 'lost' | 'keyspace' | 'command' | 'keys' | 'close'> = {
     catalogue: tables.catalogue,
-    storages: tables.cold.storages,
+    storages: tables.parquet.storages,
     rowsOf: ({ id }) => tables.rowsOf(id),
     createdAt: ({ createdMs }) => printValue(wallTime.pastToWall(createdMs) * 1_000, { kind: 'timestamp' }),
     rows: async (table, owner, _from, _page, read) => {
-      const { from, to } = TablePlaces.of(table, owner).range(kinds.row)
+      const { from, to } = TableKeyspace.of(table, owner).range(kinds.row)
       const all = executor.store.range(from, to, ROWS)
       return { rows: all.map(({ key, value }) => read(new StoredRow().set(table, key, value))), next: null }
     },
@@ -74,7 +80,7 @@ function nodeOf({ executor }: SqlNode): OfflineNode {
       return all.map(({ key, value }) => ({ owner: ownerOfRecord(key), rows: readCounts(value).rows }))
     },
     accounts: async (visit) => {
-      const all = executor.store.range(ACCOUNTS.from, ACCOUNTS.to, ROWS)
+      const all = executor.store.range(ACCOUNTS_RANGE.from, ACCOUNTS_RANGE.to, ROWS)
       for (const { key, value } of all) await visit(decodeAccount(nameAt(key), value))
     },
     account: async (name) => {
@@ -85,8 +91,8 @@ function nodeOf({ executor }: SqlNode): OfflineNode {
   return node as OfflineNode
 }
 
-async function bring(): Promise<{ made: string[]; notes: string[]; counts: Counts }> {
-  const found = { made: [], notes: [], counts: new Counts() }
+async function bring(): Promise<{ made: string[]; notes: string[]; counts: RestoreCounts }> {
+  const found = { made: [], notes: [], counts: new RestoreCounts() }
   const node = nodeOf(backup)
   const common = { ...found, node, sql: sql as SqlLink, isDryRun: false }
   const users = new MissingUsers({ ...common, redis })
@@ -180,7 +186,7 @@ test('whoever was given an erased name gets none of the rows that it had before'
   }
   await running.rows('DELETE FROM shop.own WHERE id = 8; DROP USER dan PURGE')
   const { store, engine } = running.executor
-  const { from, to } = erasuresDue(engine.stampMs)
+  const { from, to } = duePurgesRange(engine.stampMs)
   for (const { key } of store.range(from, to, 1)) {
     const command = { spec: internalCommands.eraseOwner, database: 0, args: [Buffer.from(key, 'latin1')] }
     await new Promise((resolve) => running.executor.execute(command, running.options(), resolve))

@@ -7,17 +7,23 @@ import { printName } from '../../sql/expression/print.ts'
 import type { StoredRow } from '../../sql/rows/row-codec.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { printValue } from '../../sql/types/print.ts'
-import type { Counts } from './counts.ts'
-import { namespaceText, storageText, tableName, tableTexts } from './definitions.ts'
-import { EqualRows } from './equal-rows.ts'
+import { ConcurrencyLimiter } from './concurrency-limiter.ts'
+import type { RestoreCounts } from './counts.ts'
+import {
+  type CurrentTable,
+  currentTables,
+  type KnownTable,
+  nameOf,
+  type RestoreTableName,
+} from './current-tables.ts'
+import { namespaceText, storageText, tableName, tableTexts } from './ddl.ts'
 import { type MatchedColumn, type MatchedTable, matchTable } from './matched-table.ts'
+import { MissingRows, type RowTexts } from './missing-rows.ts'
 import { linkAs, type MissingUsers } from './missing-users.ts'
 import type { OfflineNode } from './offline-node.ts'
-import { Pace } from './pace.ts'
-import { type KnownTable, nameOf, type Present, presentTables, type TableName } from './present-tables.ts'
+import { RowMultiset } from './row-multiset.ts'
 import type { SqlLink } from './sql-link.ts'
-import { type RowTexts, TableWriting } from './table-writing.ts'
-import { UnfinishedTables } from './unfinished-tables.ts'
+import { StagingTables } from './staging-tables.ts'
 
 /** The size of one read from the backup. */
 const PAGE = { rows: 5_000, bytes: 4 * 1024 * 1024 } as const
@@ -27,7 +33,7 @@ export interface TableTask {
   readonly node: OfflineNode
   readonly users: Pick<MissingUsers, 'userOf' | 'tellLeft'>
   readonly sql: SqlLink
-  readonly counts: Counts
+  readonly counts: RestoreCounts
   /** Descriptions of the objects that were recreated. */
   readonly made: string[]
   /** Further notes for the operator. */
@@ -37,7 +43,7 @@ export interface TableTask {
 }
 
 /** An owner of rows. The owner '' stands for all rows of a shared table. */
-interface Holder {
+interface RowOwnerLink {
   readonly owner: string
   /** Runs statements against this owner's rows. */
   readonly sql: SqlLink
@@ -56,36 +62,36 @@ export class MissingTables {
     const { storages, catalogue } = node
     const running = await runningTables(sql)
     const all = catalogue.tables.map((table) => ({ ...table, createdAt: node.createdAt(table) }))
-    const present = presentTables(all, running)
-    const presentOf = (table: TableDefinition): Present => present.get(nameOf(table)) ?? null
+    const present = currentTables(all, running)
+    const presentOf = (table: TableDefinition): CurrentTable => present.get(nameOf(table)) ?? null
     const gone = tables.filter((table) => presentOf(table) === null)
     const wanted = (list: readonly string[], name: string): boolean => !isNamed || list.includes(name)
     const storagesThere = setOf(await sql.rows('SELECT storage_id FROM system.storages'))
     const storageNames = gone.map(({ options }) => options.storage)
     for (const storage of storages) {
       if (!wanted(storageNames, storage.name) || storagesThere.has(storage.name)) continue
-      await this.#make(`storage ${storage.name}`, [storageText(storage)])
+      await this.#create(`storage ${storage.name}`, [storageText(storage)])
     }
     const namespacesThere = setOf(await sql.rows('SELECT schema_name FROM information_schema.schemata'))
     const namespaceNames = gone.map(({ namespace }) => namespace)
     for (const namespace of catalogue.namespaces) {
       const isGone = !namespacesThere.has(namespace.name.toLowerCase())
       if (isGone && wanted(namespaceNames, namespace.name))
-        await this.#make(`namespace ${namespace.name}`, [namespaceText(namespace)])
+        await this.#create(`namespace ${namespace.name}`, [namespaceText(namespace)])
     }
-    const unfinished = new UnfinishedTables(sql, running)
+    const unfinished = new StagingTables(sql, running)
     for (const table of tables) {
       const found = presentOf(table)
       if (table.kind === 'stream') this.#fail('rows of STREAM tables are not brought back', table)
       else if (found === 'taken') this.#fail('another table has its name now', table)
-      else if (found === null) await this.#makeAgain(table, unfinished)
+      else if (found === null) await this.#recreate(table, unfinished)
       else await this.#fill(table, found, found.createdAt === node.createdAt(table), isNamed)
     }
     this.#task.users.tellLeft()
   }
 
   /** Returns false and counts a failure if the cluster refuses. Only the first statement must succeed. */
-  async #make(what: string, [first = '', ...others]: readonly string[], rows = 0): Promise<boolean> {
+  async #create(what: string, [first = '', ...others]: readonly string[], rows = 0): Promise<boolean> {
     const { sql, made, notes, counts, isDryRun } = this.#task
     if (!isDryRun) {
       const outcome = await sql.run(first)
@@ -104,14 +110,14 @@ export class MissingTables {
     return true
   }
 
-  async #makeAgain(table: TableDefinition, unfinished: UnfinishedTables): Promise<void> {
+  async #recreate(table: TableDefinition, unfinished: StagingTables): Promise<void> {
     const { node, counts, notes, isDryRun } = this.#task
     const rows = node.rowsOf(table)
     // Without a key, a rerun could not tell which rows were written, so the table is built under a temporary name.
     const isWhole = table.primaryKey.length > 0 || rows === 0 || isDryRun
     const first = isWhole ? table : await unfinished.begin(table)
     const texts = tableTexts({ ...table, name: first.name })
-    if (!(await this.#make(`table ${nameOf(table)}`, texts, rows))) return
+    if (!(await this.#create(`table ${nameOf(table)}`, texts, rows))) return
     if (isDryRun) {
       counts.brought += rows
       return
@@ -125,10 +131,15 @@ export class MissingTables {
    * Restores rows of `table` into `present`. `isSame`: `present` is the same table, not just one of that name.
    * `isNamed`: also restore rows that cannot be distinguished from updated ones.
    */
-  async #fill(table: TableDefinition, present: TableName, isSame: boolean, isNamed: boolean): Promise<void> {
+  async #fill(
+    table: TableDefinition,
+    present: RestoreTableName,
+    isSame: boolean,
+    isNamed: boolean,
+  ): Promise<void> {
     const { sql, notes } = this.#task
-    const holders = await this.#holdersOf(table)
-    const wanted = await this.#withoutChanged(table, present, holders, isNamed)
+    const owners = await this.#ownersOf(table)
+    const wanted = await this.#withoutChanged(table, present, owners, isNamed)
     if (wanted.length === 0) return
     const match = await matchTable(sql, table, present, isSame)
     const refusal = refusalOf(table, match)
@@ -141,28 +152,28 @@ export class MissingTables {
   }
 
   /** The owners of the table's rows: one for a shared table, otherwise one for each user. */
-  async #holdersOf(table: TableDefinition): Promise<readonly Holder[]> {
+  async #ownersOf(table: TableDefinition): Promise<readonly RowOwnerLink[]> {
     const { node, sql, users } = this.#task
     if (!isOwned(table)) return [{ owner: '', sql }]
-    const holders: Holder[] = []
+    const owners: RowOwnerLink[] = []
     for (const { owner } of await node.owners(table)) {
       const user = await users.userOf(owner)
-      if (user !== null) holders.push({ owner, sql: linkAs(sql, user) })
+      if (user !== null) owners.push({ owner, sql: linkAs(sql, user) })
     }
-    return holders
+    return owners
   }
 
   /** Without a primary key, an updated row looks like a missing one. */
   async #withoutChanged(
     table: TableDefinition,
-    present: TableName,
-    holders: readonly Holder[],
+    present: RestoreTableName,
+    owners: readonly RowOwnerLink[],
     isNamed: boolean,
-  ): Promise<readonly Holder[]> {
-    if (table.primaryKey.length > 0 || isNamed) return holders
-    const empty: Holder[] = []
-    for (const holder of holders) if (!(await hasRows(holder.sql, present))) empty.push(holder)
-    if (empty.length < holders.length) {
+  ): Promise<readonly RowOwnerLink[]> {
+    if (table.primaryKey.length > 0 || isNamed) return owners
+    const empty: RowOwnerLink[] = []
+    for (const holder of owners) if (!(await hasRows(holder.sql, present))) empty.push(holder)
+    if (empty.length < owners.length) {
       this.#task.notes.push(
         `Left alone: ${nameOf(table)} has rows and no primary key, so one that was changed looks like one that is ` +
           `missing. --table ${nameOf(table)} brings back those that nothing is equal to, and what a run that was ` +
@@ -173,26 +184,26 @@ export class MissingTables {
   }
 
   async #fillFor(
-    { owner, sql }: Holder,
+    { owner, sql }: RowOwnerLink,
     table: TableDefinition,
-    present: TableName,
+    present: RestoreTableName,
     columns: readonly MatchedColumn[],
   ): Promise<void> {
     const { node, counts } = this.#task
     const hasKey = table.primaryKey.length > 0
-    const equal = hasKey ? null : new EqualRows()
+    const equal = hasKey ? null : new RowMultiset()
     const names = columns.map(({ name }) => printName(name))
     await equal?.read(sql, tableName(present), names)
-    const writing = new TableWriting({ ...this.#task, sql }, present, table.primaryKey, columns)
+    const writing = new MissingRows({ ...this.#task, sql }, present, table.primaryKey, columns)
     // Without a key, rows are listed in insertion order, so write one batch at a time.
-    const pace = hasKey ? new Pace(1, STATEMENTS_MAX) : new Pace(1, 1)
+    const pace = hasKey ? new ConcurrencyLimiter(1, STATEMENTS_MAX) : new ConcurrencyLimiter(1, 1)
     let from: ByteString | null = ''
     while (from !== null) {
       const page = await node.rows(table, owner, from, PAGE, (row) => textsOf(row, columns))
       from = page.next
       const absent = equal === null ? page.rows : page.rows.filter((row) => !equal.take(row))
       counts.present += page.rows.length - absent.length
-      await pace.each(writing.batchesOf(absent), (batch) => writing.bring(batch))
+      await pace.each(writing.batchesOf(absent), (batch) => writing.restore(batch))
       this.#task.onProgress()
     }
   }
@@ -202,7 +213,7 @@ export class MissingTables {
   }
 }
 
-async function hasRows(sql: SqlLink, table: TableName): Promise<boolean> {
+async function hasRows(sql: SqlLink, table: RestoreTableName): Promise<boolean> {
   return (await sql.rows(`SELECT 1 FROM ${tableName(table)} LIMIT 1`)).length > 0
 }
 

@@ -6,7 +6,7 @@
 import type { Account } from '../../engine/accounts/account.ts'
 import { must } from '../../lib/assert.ts'
 import { printText } from '../../sql/expression/print.ts'
-import type { Counts } from './counts.ts'
+import type { RestoreCounts } from './counts.ts'
 import type { OfflineNode } from './offline-node.ts'
 import type { RedisLink } from './redis-link.ts'
 import type { SqlLink } from './sql-link.ts'
@@ -14,7 +14,7 @@ import type { SqlLink } from './sql-link.ts'
 /** The number of users fetched by one query. */
 const PAGE = 5_000
 /** The maximum number of names in one note. */
-const TOLD_MAX = 10
+const LISTED_NAMES_MAX = 10
 
 export interface UserTask {
   readonly node: Pick<OfflineNode, 'accounts' | 'account' | 'catalogue' | 'createdAt'>
@@ -24,7 +24,7 @@ export interface UserTask {
   readonly made: string[]
   /** Further notes for the operator. */
   readonly notes: string[]
-  readonly counts: Counts
+  readonly counts: RestoreCounts
   readonly isDryRun: boolean
 }
 
@@ -38,8 +38,8 @@ interface RunningUser {
 export class MissingUsers {
   readonly #task: UserTask
   #running: ReadonlyMap<string, RunningUser> | null = null
-  readonly #without: string[] = []
-  readonly #left = new Set<string>()
+  readonly #withoutPassword: string[] = []
+  readonly #skipped = new Set<string>()
 
   constructor(task: UserTask) {
     this.#task = task
@@ -49,12 +49,12 @@ export class MissingUsers {
   async run(): Promise<void> {
     const running = await this.#users()
     await this.#task.node.accounts(async (account) => {
-      if (!running.has(account.name)) await this.#make(account)
+      if (!running.has(account.name)) await this.#create(account)
     })
-    if (this.#without.length === 0) return
+    if (this.#withoutPassword.length === 0) return
     const set = "ALTER USER … SET PASSWORD '…'"
     this.#task.notes.push(
-      `Users without a password, who cannot log in: ${listOf(this.#without)}. ${set} gives one`,
+      `Users without a password, who cannot log in: ${listOf(this.#withoutPassword)}. ${set} gives one`,
     )
   }
 
@@ -68,7 +68,7 @@ export class MissingUsers {
     const now = users.get(name)
     const isFree = now === undefined || (!now.isDropped && now.incarnation <= Number(incarnation))
     if (isFree && (now === undefined || before === null || this.#isSame(before, now, users))) return name
-    this.#left.add(name)
+    this.#skipped.add(name)
     return null
   }
 
@@ -86,7 +86,7 @@ export class MissingUsers {
 
   /** Adds the note about skipped users. Call it after all tables have been processed. */
   tellLeft(): void {
-    const names = [...this.#left]
+    const names = [...this.#skipped]
     if (names.length === 0) return
     const restore =
       'ALTER USER … RESTORE brings one back whose name nobody else has, and then another run his rows'
@@ -98,7 +98,7 @@ export class MissingUsers {
     return this.#running
   }
 
-  async #make({ name, role, email, acl, isOn, needsNoPassword }: Account): Promise<void> {
+  async #create({ name, role, email, acl, isOn, needsNoPassword }: Account): Promise<void> {
     const { sql, redis, made, counts, isDryRun } = this.#task
     const what = `user ${name}`
     if (!isDryRun) {
@@ -119,7 +119,7 @@ export class MissingUsers {
       if (refusal !== null) return counts.fail(refusal, what, 0)
     }
     made.push(what)
-    if (!needsNoPassword) this.#without.push(name)
+    if (!needsNoPassword) this.#withoutPassword.push(name)
   }
 }
 
@@ -152,6 +152,6 @@ async function readUsers(sql: SqlLink): Promise<ReadonlyMap<string, RunningUser>
 }
 
 function listOf(names: readonly string[]): string {
-  const more = names.length - TOLD_MAX
-  return `${names.slice(0, TOLD_MAX).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+  const more = names.length - LISTED_NAMES_MAX
+  return `${names.slice(0, LISTED_NAMES_MAX).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
 }

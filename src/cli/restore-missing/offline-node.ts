@@ -4,7 +4,7 @@
  */
 
 import { type ExecuteOptions, ROOT } from '../../api/execute.ts'
-import type { PinnedSnapshot } from '../../api/listing.ts'
+import type { Listing } from '../../api/listing.ts'
 import { type Reply, ReplyParser } from '../../client/reply.ts'
 import type { Account } from '../../engine/accounts/account.ts'
 import type { StorageDefinition } from '../../engine/tables/parquet/definitions.ts'
@@ -25,17 +25,17 @@ import { realPasswordWork } from '../../server/seams/password-work.ts'
 import { RealDisk } from '../../server/seams/real-disk.ts'
 import { RealJobs } from '../../server/seams/real-jobs.ts'
 import { RealRandom } from '../../server/seams/real-random.ts'
-import { kinds, TablePlaces } from '../../sql/rows/places.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { Jobs } from '../../storage/jobs.ts'
-import type { PinnedState } from '../../storage/store/types.ts'
+import type { PinnedState } from '../../storage/lsm/types.ts'
 import type { Network } from '../../transport/network.ts'
-import { withoutMerges } from './without-merges.ts'
+import { withoutCompaction } from './without-compaction.ts'
 
 /** Generous, because the files may be on a slow disk. */
-const ANSWER_MS = 600_000
+const REQUEST_TIMEOUT_MS = 600_000
 
 const noNetwork: Network = {
   listen: (_address, _onConnection, done) => setImmediate(() => done(unreachable(), undefined as never)),
@@ -101,7 +101,7 @@ export class OfflineNode {
       random: new RealRandom(),
       disk: new RealDisk(),
       network: noNetwork,
-      jobs: withoutMerges(jobs[0], clock),
+      jobs: withoutCompaction(jobs[0], clock),
       logJobs: jobs[1],
       fileJobs: noFiles,
       passwordWork: realPasswordWork(),
@@ -136,7 +136,7 @@ export class OfflineNode {
   }
 
   get storages(): readonly StorageDefinition[] {
-    return this.#node.engine.tables.cold.storages
+    return this.#node.engine.tables.parquet.storages
   }
 
   rowsOf(table: TableDefinition): number {
@@ -157,17 +157,17 @@ export class OfflineNode {
   command(database: number, name: string, ...args: readonly (string | Buffer)[]): Promise<Reply> {
     const spec = must(this.#node.commands.get(name.toLowerCase()), name)
     const command = { spec, database, args: args.map((arg) => Buffer.from(arg)) }
-    return this.#answer((resolve, reject) =>
-      this.#node.execute(command, this.#patient(), ({ reply, error }) => {
+    return this.#request((resolve, reject) =>
+      this.#node.execute(command, this.#optionsWithDeadline(), ({ reply, error }) => {
         if (error !== null) return reject(codedError(error, errorMeaning(error)))
         new ReplyParser().push(reply, resolve)
       }),
     )
   }
 
-  keys(database: number): Promise<PinnedSnapshot> {
-    return this.#answer((resolve, reject) =>
-      this.#node.openSnapshot({ ...this.#patient(), database }, (snapshot, error) => {
+  keys(database: number): Promise<Listing> {
+    return this.#request((resolve, reject) =>
+      this.#node.openListing({ ...this.#optionsWithDeadline(), database }, (snapshot, error) => {
         if (snapshot !== null) resolve(snapshot)
         else reject(codedError(error ?? 'INTERNAL', 'the keys cannot be read'))
       }),
@@ -178,7 +178,7 @@ export class OfflineNode {
   owners(table: TableDefinition): Promise<readonly RowOwner[]> {
     const range = new OwnerRecords(table.id).range('counts')
     const owners: RowOwner[] = []
-    return this.#answer((resolve, reject) =>
+    return this.#request((resolve, reject) =>
       this.#pinned.scan(
         { ...range, reverse: false },
         ({ key, value }) => {
@@ -194,10 +194,10 @@ export class OfflineNode {
   /** Calls `visit` sequentially for every user that is not dropped. */
   async accounts(visit: (account: Account) => Promise<void>): Promise<void> {
     const all: Account[] = []
-    await this.#answer<void>((resolve, reject) =>
+    await this.#request<void>((resolve, reject) =>
       this.#node.accounts.list(
         (account) => all.push(account) > 0,
-        this.#patient(),
+        this.#optionsWithDeadline(),
         (error) => (error === null ? resolve() : reject(codedError(error, errorMeaning(error)))),
       ),
     )
@@ -206,8 +206,8 @@ export class OfflineNode {
 
   /** Also finds dropped users. Returns null if the name was never used. */
   account(name: string): Promise<Account | null> {
-    return this.#answer((resolve, reject) =>
-      this.#node.accounts.read(name, this.#patient(), (account, error) =>
+    return this.#request((resolve, reject) =>
+      this.#node.accounts.read(name, this.#optionsWithDeadline(), (account, error) =>
         error === null ? resolve(account) : reject(codedError(error, errorMeaning(error))),
       ),
     )
@@ -221,12 +221,12 @@ export class OfflineNode {
     { rows: count, bytes }: { readonly rows: number; readonly bytes: number },
     read: (row: StoredRow) => readonly (string | null)[],
   ): Promise<RowPage> {
-    const all = TablePlaces.of(table, owner).range(kinds.row)
+    const all = TableKeyspace.of(table, owner).range(kinds.row)
     const rows: (readonly (string | null)[])[] = []
     const stored = new StoredRow()
     let size = 0
     let next: ByteString | null = null
-    return this.#answer((resolve, reject) =>
+    return this.#request((resolve, reject) =>
       this.#pinned.scan(
         { from: from === '' ? all.from : from, to: all.to, reverse: false },
         ({ key, value }) => {
@@ -252,11 +252,11 @@ export class OfflineNode {
     for (const one of this.#jobs) one.close()
   }
 
-  #patient(): ExecuteOptions {
-    return { ...this.#options, deadlineMs: this.#clock.monotonicMs() + ANSWER_MS }
+  #optionsWithDeadline(): ExecuteOptions {
+    return { ...this.#options, deadlineMs: this.#clock.monotonicMs() + REQUEST_TIMEOUT_MS }
   }
 
-  #answer<T>(ask: (resolve: (value: T) => void, reject: (error: Error) => void) => void): Promise<T> {
+  #request<T>(ask: (resolve: (value: T) => void, reject: (error: Error) => void) => void): Promise<T> {
     return Promise.race([new Promise<T>(ask), this.lost])
   }
 }
@@ -282,6 +282,6 @@ function settingsFor(folder: string): Parameters<typeof openNode>[0]['settings']
     // No disk reserve, since the data stays until the node is closed. 0 would select the default.
     lowSpaceBytes: 1,
     // The node becomes leader once it has read its log, however long that takes.
-    timing: { ...DEFAULT_TIMING, holdMs: ANSWER_MS },
+    timing: { ...DEFAULT_TIMING, holdMs: REQUEST_TIMEOUT_MS },
   }
 }

@@ -1,15 +1,15 @@
 /** The options of `kvorum restore` that belong to --missing. */
 import { type Command, Option } from 'commander'
 import { CliError, exitCodes } from '../exit.ts'
-import { wholeNumber } from '../verb.ts'
-import type { MissingWishes } from './bring-back.ts'
+import { wholeNumber } from '../subcommand.ts'
+import type { MissingFilter } from './copy-missing.ts'
 
 const DATABASE_MAX = 15
 /** The options that only apply when restoring into a new data directory. */
-const OF_FOLDERS = ['data', 'nodeId', 'cluster', 'nodes', 'peerPort'] as const
-const OF_MISSING = ['dryRun', 'match', 'database', 'table'] as const
+const DIRECTORY_OPTIONS = ['data', 'nodeId', 'cluster', 'nodes', 'peerPort'] as const
+const MISSING_OPTIONS = ['dryRun', 'match', 'database', 'table'] as const
 
-export interface MissingOptions extends Omit<MissingWishes, 'isDryRun'> {
+export interface MissingOptions extends Omit<MissingFilter, 'isDryRun'> {
   readonly missing?: boolean
   readonly dryRun?: boolean
 }
@@ -32,10 +32,10 @@ export function addMissingOptions(restore: Command): void {
 }
 
 /** Returns null without --missing, that is, for a restore into a data directory. */
-export function missingWishesOf(options: MissingOptions): MissingWishes | null {
+export function missingFilterOf(options: MissingOptions): MissingFilter | null {
   const isGiven = (name: string): boolean => Object.hasOwn(options, name)
-  const { missing, dryRun, ...wishes } = options
-  const foreign = missing === true ? OF_FOLDERS : OF_MISSING
+  const { missing, dryRun, ...filter } = options
+  const foreign = missing === true ? DIRECTORY_OPTIONS : MISSING_OPTIONS
   if (foreign.some(isGiven)) {
     const what = missing === true ? '--missing writes into the running cluster and makes no folder' : ''
     throw new CliError(
@@ -43,5 +43,5 @@ export function missingWishesOf(options: MissingOptions): MissingWishes | null {
       what || '--dry-run, --match, --database and --table belong to --missing',
     )
   }
-  return missing === true ? { ...wishes, isDryRun: dryRun === true } : null
+  return missing === true ? { ...filter, isDryRun: dryRun === true } : null
 }

@@ -3,14 +3,14 @@ import { type Argument, type Connection, ConnectionError } from '../../client/co
 import { type Reply, ReplyError } from '../../client/reply.ts'
 import { errors } from '../../protocol/errors.ts'
 import { connectTarget, type TargetOptions } from '../target.ts'
-import { type Answered, Persistence, Unanswered } from './persistence.ts'
+import { type Answered, RestoreRetryPolicy, RetryableError } from './retry-policy.ts'
 
 /** After this time, a stalled node is abandoned for another one. */
-const ANSWER_MS = 20_000
+const COMMAND_TIMEOUT_MS = 20_000
 
 export class RedisLink {
   readonly #target: TargetOptions
-  readonly #persistence = new Persistence()
+  readonly #persistence = new RestoreRetryPolicy()
   #connection: Promise<Connection> | null = null
   #database = 0
 
@@ -25,18 +25,18 @@ export class RedisLink {
   }
 
   ask(...words: readonly Argument[]): Promise<Answered<Reply>> {
-    return this.#persistence.insist(async () => {
+    return this.#persistence.retry(async () => {
       const connection = await this.#open()
-      return checked(await connection.send(words).catch(unanswered))
+      return checked(await connection.send(words).catch(rethrowRetryable))
     })
   }
 
   /** Runs the commands atomically. Call it only while no other command is in flight. */
   transaction(commands: readonly (readonly Argument[])[]): Promise<Answered<Reply>> {
-    return this.#persistence.insist(async () => {
+    return this.#persistence.retry(async () => {
       const connection = await this.#open()
       const all = [['MULTI'], ...commands, ['EXEC']].map((words) => connection.send(words))
-      const replies = await Promise.all(all).catch(unanswered)
+      const replies = await Promise.all(all).catch(rethrowRetryable)
       return checked(replies.at(-1) as Reply)
     })
   }
@@ -56,11 +56,11 @@ export class RedisLink {
       if (this.#connection !== current) return this.#open()
     }
     this.#connection = this.#connect()
-    return this.#connection.catch(unanswered)
+    return this.#connection.catch(rethrowRetryable)
   }
 
   async #connect(): Promise<Connection> {
-    const connection = await connectTarget(this.#target, { commandTimeoutMs: ANSWER_MS })
+    const connection = await connectTarget(this.#target, { commandTimeoutMs: COMMAND_TIMEOUT_MS })
     // Select database 0 too, because the URL may name another one.
     await connection.command('SELECT', this.#database)
     return connection
@@ -68,8 +68,8 @@ export class RedisLink {
 }
 
 /** Rethrows transient failures as RetryableError. */
-function unanswered(error: unknown): never {
-  if (error instanceof ConnectionError) throw new Unanswered(error.message, error.sent)
+function rethrowRetryable(error: unknown): never {
+  if (error instanceof ConnectionError) throw new RetryableError(error.message, error.sent)
   if (error instanceof ReplyError) checked({ kind: 'error', text: error.message })
   throw error
 }
@@ -79,6 +79,6 @@ function checked(reply: Reply): Reply {
   if (reply.kind !== 'error') return reply
   const row = Object.values(errors).find(({ resp }) => reply.text.startsWith(resp))
   if (row?.retryable === true || row?.effect === 'unknown')
-    throw new Unanswered(reply.text, row.effect !== 'none')
+    throw new RetryableError(reply.text, row.effect !== 'none')
   return reply
 }

@@ -12,7 +12,7 @@ import { runKvorum } from '../../testing/processes/kvorum.ts'
 import { ENTRY, type NodeProcess } from '../../testing/processes/node-process.ts'
 import { until } from '../../testing/processes/wait.ts'
 import { BACKUP_LEVEL } from '../../testing/released/backups.ts'
-import { readMade, unpack } from '../../testing/released/files.ts'
+import { readFixture, unpack } from '../../testing/released/fixtures.ts'
 
 const HOUR_MS = 3_600_000
 const LARGE = 12_000
@@ -212,7 +212,7 @@ before(async () => {
   const { status, stderr } = await runKvorum(words('backup', '--to', place))
   assert.equal(status, 0, stderr)
   // Backups of another cluster in the same destination are ignored.
-  await unpack((await readMade('backup', BACKUP_LEVEL)).files, place)
+  await unpack((await readFixture('backup', BACKUP_LEVEL)).files, place)
 })
 after(() => cluster?.close())
 

@@ -5,44 +5,44 @@
 import { join } from 'node:path'
 import { type Clock, withWallTime } from '../../lib/clock.ts'
 import { errorCode } from '../../lib/coded-error.ts'
-import { type Restored, restoreInto } from '../../node/restore/restore.ts'
+import { type RestoreResult, restoreInto } from '../../node/restore/restore.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
-import { parseBackupName } from '../../server/backup-place.ts'
+import { parseBackupName } from '../../server/backup-destination.ts'
 import { RealClock } from '../../server/seams/real-clock.ts'
 import { statusOf } from '../cluster/probe.ts'
 import { CliError, exitCodes, narrate, note, printResult } from '../exit.ts'
-import { exactTime } from '../moment.ts'
 import { ProgressBar } from '../progress.ts'
-import { type BackupWish, type ChosenBackup, withBackup } from '../restore/restore-backup.ts'
+import { type ChosenBackup, type RestoreRequest, withBackup } from '../restore/choose-backup.ts'
+import { withOfflineSeams } from '../restore/offline-seams.ts'
 import { noteSkipped, skipError } from '../restore/skip-report.ts'
-import { onThisMachine } from '../restore/this-machine.ts'
 import { visibleText } from '../sql/text-width.ts'
 import type { TargetOptions } from '../target.ts'
-import { type BroughtBack, bringBack, type MissingWishes } from './bring-back.ts'
+import { exactTime } from '../timestamp.ts'
+import { copyMissing, type MissingFilter, type MissingReport } from './copy-missing.ts'
 import { OfflineNode } from './offline-node.ts'
-import { temporaryFolder } from './temporary-folder.ts'
+import { temporaryDirectory } from './temporary-directory.ts'
 
 export async function restoreMissing(
-  wish: BackupWish,
+  selection: RestoreRequest,
   target: TargetOptions,
-  wishes: MissingWishes,
+  filter: MissingFilter,
 ): Promise<void> {
   // A backup file that is named explicitly may come from any cluster.
-  const clusterId = parseBackupName(wish.backup).id === null ? (await statusOf(target)).clusterId : ''
-  const place = await temporaryFolder()
-  const folder = join(place.path, 'data')
+  const clusterId = parseBackupName(selection.backup).id === null ? (await statusOf(target)).clusterId : ''
+  const temporary = await temporaryDirectory()
+  const folder = join(temporary.path, 'data')
   try {
-    const { path, clock, timeMs } = await withBackup({ ...wish, clusterId }, async (chosen) => {
-      requireOwn(chosen, clusterId)
+    const { path, clock, timeMs } = await withBackup({ ...selection, clusterId }, async (chosen) => {
+      requireSameCluster(chosen, clusterId)
       // The log after the backup may contain the accidental deletion itself, so it is replayed only with --until.
-      const isMoment = wish.untilMs !== null
-      const atMs = isMoment ? Math.min(chosen.untilMs, Date.now()) : chosen.source.head.timeMs
+      const isPointInTime = selection.untilMs !== null
+      const atMs = isPointInTime ? Math.min(chosen.untilMs, Date.now()) : chosen.source.head.timeMs
       const ownClock = withWallTime(new RealClock(), atMs)
-      const made = await makeFolder(
-        isMoment ? chosen : { ...chosen, entries: null },
+      const made = await restoreToDirectory(
+        isPointInTime ? chosen : { ...chosen, entries: null },
         folder,
         ownClock,
-        wish.skips ?? [],
+        selection.skips ?? [],
       )
       noteSkipped(made.skipped)
       return { path: chosen.path, clock: ownClock, timeMs: made.timeMs }
@@ -51,20 +51,20 @@ export async function restoreMissing(
     const node = await OfflineNode.open(folder, clock)
     const bar = new ProgressBar('Comparing', process.stderr, (count) => count.toLocaleString('en'))
     try {
-      const found = await bringBack(node, target, wishes, (done, total) => bar.show(done, total))
+      const found = await copyMissing(node, target, filter, (done, total) => bar.show(done, total))
       bar.clear()
-      tell(found, wishes.isDryRun)
+      printReport(found, filter.isDryRun)
     } finally {
       bar.clear()
       await node.close()
     }
   } finally {
-    place.remove()
+    temporary.remove()
   }
 }
 
 /** Restoring the keys of another cluster would do harm. */
-function requireOwn({ path, source }: ChosenBackup, clusterId: string): void {
+function requireSameCluster({ path, source }: ChosenBackup, clusterId: string): void {
   if (clusterId === '' || clusterId === source.head.clusterId) return
   const what = `The newest backup is of another cluster than the one that runs, or of what it was before a restore`
   throw new CliError(
@@ -74,12 +74,12 @@ function requireOwn({ path, source }: ChosenBackup, clusterId: string): void {
   )
 }
 
-async function makeFolder(
+async function restoreToDirectory(
   { source, entries, untilMs }: ChosenBackup,
   folder: string,
   clock: Clock,
   skips: readonly LogPosition[],
-): Promise<Restored> {
+): Promise<RestoreResult> {
   const bar = new ProgressBar('Reading the backup')
   const options = {
     backup: source,
@@ -90,7 +90,10 @@ async function makeFolder(
     onProgress: ({ done, total }: { readonly done: number; readonly total: number }) => bar.show(done, total),
   }
   try {
-    return await onThisMachine<Restored>((seams, done) => restoreInto({ ...options, seams }, done), clock)
+    return await withOfflineSeams<RestoreResult>(
+      (seams, done) => restoreInto({ ...options, seams }, done),
+      clock,
+    )
   } catch (error) {
     if (errorCode(error) !== 'ENOSPC') throw skipError(error as Error) ?? error
     throw new CliError(exitCodes.failed, (error as Error).message, 'TMPDIR=/another/disk kvorum restore …')
@@ -99,7 +102,7 @@ async function makeFolder(
   }
 }
 
-function tell({ keys, rows, made, notes }: BroughtBack, isDryRun: boolean): void {
+function printReport({ keys, rows, made, notes }: MissingReport, isDryRun: boolean): void {
   printResult({ dry_run: isDryRun, made, keys: keys?.json ?? null, rows: rows?.json ?? null })
   for (const what of made) narrate(`${isDryRun ? 'Would make' : 'Made'} again: ${visibleText(what)}`)
   for (const line of keys?.lines('Keys', isDryRun) ?? []) narrate(line)

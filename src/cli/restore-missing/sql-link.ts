@@ -1,10 +1,10 @@
 /** The SQL client of `restore --missing`. */
 import { CliError, exitCodes } from '../exit.ts'
-import type { Answer, AnswerResult } from '../sql/answer.ts'
+import type { SqlApiResponse, SqlApiResult } from '../sql/response.ts'
 import type { HttpLink } from './http-link.ts'
 
-export type SqlOutcome =
-  | { readonly kind: 'done'; readonly results: readonly AnswerResult[] }
+export type SqlLinkResult =
+  | { readonly kind: 'done'; readonly results: readonly SqlApiResult[] }
   | {
       readonly kind: 'refused'
       readonly code: string
@@ -20,9 +20,13 @@ export class SqlLink {
     this.#http = http
   }
 
-  async run(sql: string, params: readonly (string | null)[] = [], idempotencyKey = ''): Promise<SqlOutcome> {
+  async run(
+    sql: string,
+    params: readonly (string | null)[] = [],
+    idempotencyKey = '',
+  ): Promise<SqlLinkResult> {
     const { value, isRepeated } = await this.#http.post('/v1/api/sql', { sql, params }, idempotencyKey)
-    const { results, error } = value.body as Answer
+    const { results, error } = value.body as SqlApiResponse
     if (error == null) return { kind: 'done', results }
     return { kind: 'refused', code: error.code, reason: error.message, isRepeated }
   }

@@ -3,13 +3,13 @@
  * to the same destination at once. A restore ignores it if another cluster has data there.
  */
 import { type Entry, EntryKind } from '../../protocol/entry.ts'
-import type { BackupList, StoredBackup } from '../../storage/backup/list-backups.ts'
-import { entriesOf } from '../../storage/backup/log-reader.ts'
+import { readArchive } from '../../storage/backup/archive-reader.ts'
+import type { BackupListing, StoredBackup } from '../../storage/backup/list-backups.ts'
 import { clusterDigits, parseBackupId } from '../../storage/backup/names.ts'
 import type { BackupTarget } from '../../storage/backup/types.ts'
-import { called } from '../called.ts'
+import { fromCallback } from '../from-callback.ts'
 
-export interface Sorted {
+export interface PartitionedBackups {
   /** Backups of the clusters that have data, or all backups if none has. */
   readonly meant: readonly StoredBackup[]
   /** Ids of the empty clusters. */
@@ -17,22 +17,22 @@ export interface Sorted {
 }
 
 /** Partitions `subset` by whether each cluster has data anywhere in the whole list. */
-export async function sortByData(
+export async function partitionByData(
   target: BackupTarget,
-  list: BackupList,
-  some: readonly StoredBackup[],
-): Promise<Sorted> {
-  const ids = [...new Set(some.map(({ head }) => head.clusterId))]
+  list: BackupListing,
+  subset: readonly StoredBackup[],
+): Promise<PartitionedBackups> {
+  const ids = [...new Set(subset.map(({ head }) => head.clusterId))]
   const empty: string[] = []
   for (const id of ids.length < 2 ? [] : ids) if (!(await hasData(target, list, id))) empty.push(id)
-  if (empty.length === ids.length) return { meant: some, empty: [] }
-  return { meant: some.filter(({ head }) => !empty.includes(head.clusterId)), empty }
+  if (empty.length === ids.length) return { meant: subset, empty: [] }
+  return { meant: subset.filter(({ head }) => !empty.includes(head.clusterId)), empty }
 }
 
 /** Also true if the cluster once had data, or if that cannot be determined. */
 async function hasData(
   target: BackupTarget,
-  { backups, unreadable }: BackupList,
+  { backups, unreadable }: BackupListing,
   clusterId: string,
 ): Promise<boolean> {
   const own = backups.filter(({ head }) => head.clusterId === clusterId)
@@ -44,9 +44,9 @@ async function hasData(
 
 /** Whether the archived log after the backup contains a command. */
 async function hasWrites(target: BackupTarget, { head }: StoredBackup): Promise<boolean> {
-  const log = entriesOf({ target, head })
+  const log = readArchive({ target, head })
   for (;;) {
-    const entries = await called<readonly Entry[]>((done) => log.next(done))
+    const entries = await fromCallback<readonly Entry[]>((done) => log.next(done))
     if (entries.length === 0) return false
     if (entries.some(({ kind }) => kind === EntryKind.commands)) return true
   }

@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import type { Command } from 'commander'
 import type { LogPosition } from '../../replica/apply-trace.ts'
 import { CliError, exitCodes } from '../exit.ts'
-import { withExamples, withJson } from '../verb.ts'
+import { withExamples, withJson } from '../subcommand.ts'
 import { skipOption } from './skip-flag.ts'
 
 interface Options {

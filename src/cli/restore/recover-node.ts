@@ -5,21 +5,21 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorCode } from '../../lib/coded-error.ts'
-import type { Role, Survey } from '../../node/restore/survey.ts'
-import { type Recovered, recoverFolder } from '../../node/restore/unsafe-recovery.ts'
+import type { RecoverySurvey, SurveyedRole } from '../../node/restore/survey.ts'
+import { type UnsafeRecoveryResult, unsafeRecover } from '../../node/restore/unsafe-recovery.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
-import { folderFailure } from '../../server/start-failure.ts'
+import { directoryFailure } from '../../server/start-failure.ts'
 import { confirm } from '../confirm.ts'
 import { CliError, exitCodes, narrate, note, printResult } from '../exit.ts'
-import { exactTime } from '../moment.ts'
 import { entriesText, ProgressBar } from '../progress.ts'
-import { shellWord } from '../shell-word.ts'
+import { shellQuote } from '../shell-quote.ts'
 import { visibleText } from '../sql/text-width.ts'
-import { requireOwner } from './folder-owner.ts'
+import { exactTime } from '../timestamp.ts'
+import { requireOwner } from './directory-owner.ts'
+import { withOfflineSeams } from './offline-seams.ts'
 import { noteSkipped, skipError, skippedJson, skippedText, warnOfFailure } from './skip-report.ts'
-import { onThisMachine } from './this-machine.ts'
 
-const ROLES: Readonly<Record<Role, string>> = {
+const ROLES: Readonly<Record<SurveyedRole, string>> = {
   voter: 'is a member',
   learner: 'had just joined, and may lack much of what was written,',
   former: 'was removed, and has nothing of what was written since,',
@@ -37,7 +37,7 @@ export async function recoverNode(
   const bar = new ProgressBar('Replaying the log', process.stderr, entriesText)
   let others: readonly string[] = []
   let refusal: Error | null = null
-  const ask = (text: string, answer: (isWanted: boolean) => void): void => {
+  const ask = (text: string, answer: (isConfirmed: boolean) => void): void => {
     note(text)
     if (isSure) return answer(true)
     confirm('Go on? [y/N] ').then(answer, (error: Error) => {
@@ -46,8 +46,8 @@ export async function recoverNode(
     })
   }
   try {
-    const recovered = await onThisMachine<Recovered>((seams, done) =>
-      recoverFolder(
+    const recovered = await withOfflineSeams<UnsafeRecoveryResult>((seams, done) =>
+      unsafeRecover(
         {
           folder,
           seams,
@@ -64,14 +64,14 @@ export async function recoverNode(
       ),
     )
     bar.clear()
-    tell(recovered, folder, others)
+    printRecovered(recovered, folder, others)
   } catch (error) {
     bar.clear()
-    throw explained(refusal ?? (error as Error), folder)
+    throw toCliError(refusal ?? (error as Error), folder)
   }
 }
 
-function surveyText(survey: Survey, isSkipping: boolean): string {
+function surveyText(survey: RecoverySurvey, isSkipping: boolean): string {
   const { node, clusterId, role, others, lastIndex, lastTerm, lastMs, commitIndex } = survey
   const names = others.map(({ name }) => visibleText(name)).join(' and ')
   return [
@@ -85,8 +85,8 @@ function surveyText(survey: Survey, isSkipping: boolean): string {
   ].join('\n')
 }
 
-function tell(
-  { self, clusterId, index, revision, filesIn, damage, skipped }: Recovered,
+function printRecovered(
+  { self, clusterId, index, revision, filesIn, damage, skipped }: UnsafeRecoveryResult,
   folder: string,
   others: readonly string[],
 ): void {
@@ -99,38 +99,38 @@ function tell(
   )
   if (filesIn !== '')
     narrate(`Files of flushed tables are in ${visibleText(filesIn)}; FLUSH TABLE writes new ones.`)
-  for (const place of damage.slice(0, DAMAGE_SHOWN)) note(`warning: damaged: ${visibleText(place)}`)
-  if (damage.length > 0) note(`warning: kvorum inspect ${shellWord(folder)} says what that means`)
+  for (const location of damage.slice(0, DAMAGE_SHOWN)) note(`warning: damaged: ${visibleText(location)}`)
+  if (damage.length > 0) note(`warning: kvorum inspect ${shellQuote(folder)} says what that means`)
   narrate('Start it:           kvorum start, with the flags as before')
   narrate('Never start the others again with their old folders. Empty these, then for each:')
   narrate(`Bring in the other: start it, then kvorum node add ${other} HOST:PORT`)
 }
 
 /** Turns a recovery error into a message with a suggested fix. */
-function explained(error: Error, folder: string): Error {
+function toCliError(error: Error, folder: string): Error {
   if (error instanceof CliError) return error
-  const ofSkipping = skipError(error)
-  if (ofSkipping !== null) return ofSkipping
+  const skipFailure = skipError(error)
+  if (skipFailure !== null) return skipFailure
   const code = errorCode(error)
   const shown = visibleText(folder)
   const text = visibleText(error.message.replace(`${code}: `, ''))
-  const start = `kvorum start --data ${shellWord(folder)}`
+  const start = `kvorum start --data ${shellQuote(folder)}`
   const others = `another member's folder, or the newest backup: kvorum restore`
   switch (code) {
     case 'DECLINED':
       return new CliError(exitCodes.failed, 'Nothing was changed')
     case 'NO_NODE':
-      return new CliError(exitCodes.usage, text, `kvorum inspect ${shellWord(folder)}`)
+      return new CliError(exitCodes.usage, text, `kvorum inspect ${shellQuote(folder)}`)
     case 'NO_DATA':
     case 'ALONE':
       return new CliError(exitCodes.usage, text, start)
     case 'CORRUPT':
     case 'INCOMPLETE':
-      return new CliError(exitCodes.failed, text, `kvorum inspect ${shellWord(folder)}\n${others}`)
+      return new CliError(exitCodes.failed, text, `kvorum inspect ${shellQuote(folder)}\n${others}`)
     case 'EACCES':
     case 'EPERM':
     case 'EROFS':
-      return new CliError(exitCodes.usage, folderFailure(shown, code, text))
+      return new CliError(exitCodes.usage, directoryFailure(shown, code, text))
     default:
       return new CliError(exitCodes.failed, `Cannot recover ${shown}: ${text}`)
   }

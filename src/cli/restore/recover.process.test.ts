@@ -7,7 +7,7 @@ import { NO_REFUSALS, SMALL_STORAGE, withCluster } from '../../testing/processes
 import { runKvorum } from '../../testing/processes/kvorum.ts'
 import type { NodeProcess } from '../../testing/processes/node-process.ts'
 import { until } from '../../testing/processes/wait.ts'
-import { Writer } from '../../testing/processes/writer.ts'
+import { KeyWriter } from '../../testing/processes/writer.ts'
 
 /** Writes before the failure: more than one memtable holds. */
 const WRITES = 3_000
@@ -16,7 +16,7 @@ test('two of three are lost under load: the third goes on with every write that 
   withCluster({ flags: { ...SMALL_STORAGE, ...NO_REFUSALS } }, async (cluster) => {
     const leader = await cluster.leader()
     const [survivor, other] = cluster.others(leader) as [NodeProcess, NodeProcess]
-    const writer = new Writer({ prefix: 'key', count: Number.POSITIVE_INFINITY, valueBytes: 200 })
+    const writer = new KeyWriter({ prefix: 'key', count: Number.POSITIVE_INFINITY, valueBytes: 200 })
     writer.start(await survivor.connect())
     await until('some writes', () => writer.acknowledged > WRITES)
     const { revision } = await survivor.status()

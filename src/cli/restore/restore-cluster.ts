@@ -4,14 +4,14 @@
  */
 import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { isNothing } from '../../node/restore/target-directory.ts'
+import { isIgnoredName } from '../../node/restore/target-directory.ts'
 import {
   adaptLayout,
   DEFAULT_NODES,
   DEFAULT_PORTS,
-  dataFolder,
+  dataDirectory,
   HOST,
-  type LayoutWishes,
+  type LayoutOptions,
   layoutFile,
   loadLayout,
   newLayout,
@@ -20,41 +20,45 @@ import {
 import { withLock } from '../cluster/lock.ts'
 import { portHolder } from '../cluster/ports.ts'
 import { CliError, exitCodes, narrate } from '../exit.ts'
-import { shellWord } from '../shell-word.ts'
+import { shellQuote } from '../shell-quote.ts'
 import { visibleText } from '../sql/text-width.ts'
-import { requireOwner } from './folder-owner.ts'
-import type { BackupWish } from './restore-backup.ts'
-import { printRestored, restoreFolders } from './restore-node.ts'
+import type { RestoreRequest } from './choose-backup.ts'
+import { requireOwner } from './directory-owner.ts'
+import { printRestored, restoreDirectories } from './restore-node.ts'
 
 /** Distance between candidate ranges of peer ports. */
-const PORTS_APART = 100
+const PORT_STRIDE = 100
 const ROWS = 50
 
-export async function restoreCluster(wish: BackupWish, data: string, wishes: LayoutWishes): Promise<void> {
+export async function restoreCluster(
+  request: RestoreRequest,
+  data: string,
+  options: LayoutOptions,
+): Promise<void> {
   const folder = resolve(data)
   const isNew = !existsSync(folder)
   requireOwner(folder, 'restore')
-  await withLock(folder, () => restoreNodes(wish, folder, wishes)).finally(() => {
+  await withLock(folder, () => restoreNodes(request, folder, options)).finally(() => {
     if (isNew && readdirSync(folder).length === 0) rmdirSync(folder)
   })
-  narrate(`Start it: kvorum cluster start --data ${shellWord(folder)}`)
+  narrate(`Start it: kvorum cluster start --data ${shellQuote(folder)}`)
 }
 
-async function restoreNodes(wish: BackupWish, folder: string, wishes: LayoutWishes): Promise<void> {
+async function restoreNodes(request: RestoreRequest, folder: string, options: LayoutOptions): Promise<void> {
   const saved = loadLayout(folder)
   if (saved === null) requireEmpty(folder)
   const layout =
     saved === null
-      ? newLayout(folder, { ...wishes, peerPort: wishes.peerPort ?? (await freePeerPort(wishes.nodes)) })
-      : adaptLayout(saved, wishes)
+      ? newLayout(folder, { ...options, peerPort: options.peerPort ?? (await freePeerPort(options.nodes)) })
+      : adaptLayout(saved, options)
   if (saved === null) saveLayout(layout)
-  const founders = layout.nodes.map((node) => {
-    return { name: node.name, folder: dataFolder(layout, node), peerAddress: `${HOST}:${node.peerPort}` }
+  const initialMembers = layout.nodes.map((node) => {
+    return { name: node.name, folder: dataDirectory(layout, node), peerAddress: `${HOST}:${node.peerPort}` }
   })
   try {
     // This rejects directories that contain anything but an unfinished restore.
-    const restored = await restoreFolders(wish, folder, founders)
-    printRestored(restored, folder, `${founders.length} nodes`)
+    const restored = await restoreDirectories(request, folder, initialMembers)
+    printRestored(restored, folder, `${initialMembers.length} nodes`)
   } catch (error) {
     if (saved === null) rmSync(layoutFile(layout), { force: true })
     throw error
@@ -62,7 +66,7 @@ async function restoreNodes(wish: BackupWish, folder: string, wishes: LayoutWish
 }
 
 function requireEmpty(folder: string): void {
-  const names = readdirSync(folder).filter((name) => name !== 'lock' && !isNothing(name))
+  const names = readdirSync(folder).filter((name) => name !== 'lock' && !isIgnoredName(name))
   if (names.length === 0) return
   const what = `${visibleText(folder)} is not empty: it holds ${visibleText(names.sort().slice(0, 3).join(', '))}`
   throw new CliError(exitCodes.usage, what, 'an empty folder, or one that is not there yet')
@@ -71,7 +75,7 @@ function requireEmpty(folder: string): void {
 /** Peer ports are permanent, so they must not be in use by another cluster on this machine. */
 async function freePeerPort(nodes = DEFAULT_NODES): Promise<number> {
   for (let row = 0; row < ROWS; row++) {
-    const first = DEFAULT_PORTS.peer + row * PORTS_APART
+    const first = DEFAULT_PORTS.peer + row * PORT_STRIDE
     const holders = await Promise.all(Array.from({ length: nodes }, (_, i) => portHolder(HOST, first + i)))
     if (holders.every((holder) => holder === null)) return first
   }

@@ -3,9 +3,9 @@ import { type Command, Option } from 'commander'
 import type { LogPosition } from '../../replica/apply-trace.ts'
 import { nodeName } from '../../server/config-values.ts'
 import { usageError } from '../exit.ts'
-import { parseMoment, wantedMoment } from '../moment.ts'
-import { addMissingOptions, type MissingOptions, missingWishesOf } from '../restore-missing/options.ts'
-import { PORT_MAX, targetOf, wholeNumber, withExamples, withJson } from '../verb.ts'
+import { addMissingOptions, type MissingOptions, missingFilterOf } from '../restore-missing/options.ts'
+import { PORT_MAX, targetOf, wholeNumber, withExamples, withJson } from '../subcommand.ts'
+import { parseTimestampFlag, TIMESTAMP_FORMATS } from '../timestamp.ts'
 import { skipOption } from './skip-flag.ts'
 
 const NODES_MAX = 9
@@ -31,7 +31,7 @@ export function addRestoreCommand(program: Command): void {
     .option('--data <DIR>', 'Where to; empty, or made when it is not there.')
     .option('--node-id <NAME>', 'The name of the node (default: that of the one the backup was read from).')
     .option('--key-file <FILE>', 'The key that the backups are encrypted with.')
-    .option('--until <TIME>', `The state of that moment, where the log was kept: ${wantedMoment}.`)
+    .option('--until <TIME>', `The state of that moment, where the log was kept: ${TIMESTAMP_FORMATS}.`)
     .addOption(skipOption())
     .option('--cluster', 'Make a whole cluster on this machine, for kvorum cluster start --data DIR.')
     .addOption(new Option('--nodes <COUNT>', 'Its nodes (default: 3).').argParser(wholeNumber(1, NODES_MAX)))
@@ -53,7 +53,7 @@ export function addRestoreCommand(program: Command): void {
 
 async function restoreBackup(backup: string, options: Options, command: Command): Promise<void> {
   const { data = '', nodeId = '', keyFile = null, until, cluster = false, nodes, peerPort } = options
-  const missing = missingWishesOf(options)
+  const missing = missingFilterOf(options)
   if (data === '' && missing === null) throw usageError('Say where to restore to', '--data DIR, or --missing')
   if (nodeId !== '' && nodeName.parse(nodeId) === undefined)
     throw usageError(`Cannot use '${nodeId}' as a name: wanted ${nodeName.wanted}`)
@@ -61,18 +61,19 @@ async function restoreBackup(backup: string, options: Options, command: Command)
     throw usageError('A node is restored alone', '--cluster, or kvorum node add later')
   if (cluster && nodeId !== '')
     throw usageError('The nodes of a cluster on this machine have names of their own')
-  const untilMs = until === undefined ? null : parseMoment(until, Date.now())
-  if (Number.isNaN(untilMs)) throw usageError(`Cannot use '${until}' for --until: wanted ${wantedMoment}`)
-  const wish = { backup, keyFile, untilMs, skips: options.skip ?? [] }
+  const untilMs = until === undefined ? null : parseTimestampFlag(until, Date.now())
+  if (Number.isNaN(untilMs))
+    throw usageError(`Cannot use '${until}' for --until: wanted ${TIMESTAMP_FORMATS}`)
+  const request = { backup, keyFile, untilMs, skips: options.skip ?? [] }
   // Imported lazily, so that other subcommands do not load the server code.
   if (missing !== null) {
     const { restoreMissing } = await import('../restore-missing/restore-missing.ts')
-    return restoreMissing(wish, targetOf(command), missing)
+    return restoreMissing(request, targetOf(command), missing)
   }
   if (cluster) {
     const { restoreCluster } = await import('./restore-cluster.ts')
-    return restoreCluster(wish, data, options)
+    return restoreCluster(request, data, options)
   }
   const { restoreNode } = await import('./restore-node.ts')
-  return restoreNode(wish, data, nodeId)
+  return restoreNode(request, data, nodeId)
 }

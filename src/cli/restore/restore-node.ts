@@ -3,43 +3,43 @@ import { existsSync, rmdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { errorCode } from '../../lib/coded-error.ts'
 import { TooLateError } from '../../node/restore/point-in-time-recovery.ts'
-import { type Restored, type RestoredNode, restoreInto } from '../../node/restore/restore.ts'
+import { type RestoredNode, type RestoreResult, restoreInto } from '../../node/restore/restore.ts'
 import { RESTORED_PARTS } from '../../node/restore/target-directory.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
-import { folderFailure } from '../../server/start-failure.ts'
-import { parsePieceName } from '../../storage/backup/log-format.ts'
-import { CorruptError } from '../../storage/store/errors.ts'
+import { directoryFailure } from '../../server/start-failure.ts'
+import { parseArchiveSegmentName } from '../../storage/backup/archive-format.ts'
+import { CorruptError } from '../../storage/lsm/errors.ts'
 import { CliError, exitCodes, narrate, note, printResult } from '../exit.ts'
-import { endInterrupted } from '../interrupted.ts'
-import { exactTime } from '../moment.ts'
+import { exitInterrupted } from '../interrupted.ts'
 import { entriesText, ProgressBar } from '../progress.ts'
-import { shellWord } from '../shell-word.ts'
+import { shellQuote } from '../shell-quote.ts'
 import { visibleText } from '../sql/text-width.ts'
-import { requireOwner } from './folder-owner.ts'
-import { type BackupWish, type ChosenBackup, damagedLog, withBackup } from './restore-backup.ts'
+import { exactTime } from '../timestamp.ts'
+import { type ChosenBackup, damagedLog, type RestoreRequest, withBackup } from './choose-backup.ts'
+import { requireOwner } from './directory-owner.ts'
+import { withOfflineSeams } from './offline-seams.ts'
 import { noteSkipped, skipError, skippedJson, warnOfFailure } from './skip-report.ts'
-import { onThisMachine } from './this-machine.ts'
 
 const LABELS = { tables: 'Copying', log: 'Replaying the log', copies: 'Copying to the other nodes' } as const
 const REFUSALS = new Set(['LOCKED', 'NOT_EMPTY'])
 const SYSTEM_ERRORS = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EEXIST', 'ENOENT'])
 
-export async function restoreNode(wish: BackupWish, data: string, name: string): Promise<void> {
+export async function restoreNode(request: RestoreRequest, data: string, name: string): Promise<void> {
   const folder = resolve(data)
-  const restored = await restoreFolders(wish, folder, [{ name, folder, peerAddress: '' }])
+  const restored = await restoreDirectories(request, folder, [{ name, folder, peerAddress: '' }])
   printRestored(restored, folder, `the node ${restored.names.join()}`)
-  narrate(`Start it:            kvorum start --data ${shellWord(folder)}`)
+  narrate(`Start it:            kvorum start --data ${shellQuote(folder)}`)
   narrate('Bring in each other: start it with an empty folder, then kvorum node add NAME HOST:PORT')
 }
 
 /** `data` is the directory that the user named. It contains all the nodes' directories. */
-export async function restoreFolders(
-  wish: BackupWish,
+export async function restoreDirectories(
+  request: RestoreRequest,
   data: string,
   nodes: readonly RestoredNode[],
-): Promise<Restored> {
+): Promise<RestoreResult> {
   for (const { folder } of nodes) requireOwner(folder, 'restore')
-  return withBackup(wish, (chosen) => restoreChosen(chosen, data, nodes, wish.skips ?? []))
+  return withBackup(request, (chosen) => restoreChosen(chosen, data, nodes, request.skips ?? []))
 }
 
 async function restoreChosen(
@@ -47,7 +47,7 @@ async function restoreChosen(
   data: string,
   nodes: readonly RestoredNode[],
   skips: readonly LogPosition[],
-): Promise<Restored> {
+): Promise<RestoreResult> {
   const { path, source, entries, untilMs, logEnd } = chosen
   const missing = nodes.filter(({ folder }) => !existsSync(folder))
   const bars = new Map<string, ProgressBar>()
@@ -55,7 +55,7 @@ async function restoreChosen(
     for (const bar of bars.values()) bar.clear()
   }
   const stop = (): void =>
-    endInterrupted(() => {
+    exitInterrupted(() => {
       clear()
       note(`Interrupted: ${visibleText(data)} holds an unfinished restore; the same command begins it again`)
     })
@@ -64,7 +64,7 @@ async function restoreChosen(
   if (entries === null && logEnd !== null)
     note(`without the log that was kept behind it; --until ${exactTime(logEnd.toMs)} takes that, too`)
   try {
-    const restored = await onThisMachine<Restored>((seams, done) =>
+    const restored = await withOfflineSeams<RestoreResult>((seams, done) =>
       restoreInto(
         {
           backup: source,
@@ -95,14 +95,14 @@ async function restoreChosen(
       for (const { folder } of nodes) for (const part of RESTORED_PARTS) removeEmpty(join(folder, part))
       for (const { folder } of missing) removeEmpty(folder)
     }
-    throw skipError(error as Error) ?? explained(error as Error, data, path)
+    throw skipError(error as Error) ?? toCliError(error as Error, data, path)
   } finally {
     clear()
     process.off('SIGINT', stop)
   }
 }
 
-export function printRestored(restored: Restored, folder: string, forWhom: string): void {
+export function printRestored(restored: RestoreResult, folder: string, forWhom: string): void {
   const { names, clusterId, keys, rows, index, revision, timeMs } = restored
   const time = Number.isNaN(timeMs) ? null : new Date(timeMs).toISOString()
   const skipped = skippedJson(restored.skipped)
@@ -112,7 +112,7 @@ export function printRestored(restored: Restored, folder: string, forWhom: strin
   )
 }
 
-function summary({ index, timeMs, revision, keys, rows, clusterId }: Restored, where: string): string {
+function summary({ index, timeMs, revision, keys, rows, clusterId }: RestoreResult, where: string): string {
   const moment = Number.isNaN(timeMs)
     ? ', chosen by an earlier restore that is finished now,'
     : ` as of ${exactTime(timeMs)}`
@@ -121,9 +121,9 @@ function summary({ index, timeMs, revision, keys, rows, clusterId }: Restored, w
 }
 
 /** Warns if part of the listed log belonged to another history. A resumed restore has already warned. */
-function warnOfOtherLog({ entries, untilMs, logEnd }: ChosenBackup, { index, timeMs }: Restored): void {
-  const isAllWanted = entries !== null && untilMs === Number.POSITIVE_INFINITY
-  if (!isAllWanted || logEnd === null || index >= logEnd.last || Number.isNaN(timeMs)) return
+function warnOfOtherLog({ entries, untilMs, logEnd }: ChosenBackup, { index, timeMs }: RestoreResult): void {
+  const needsWholeLog = entries !== null && untilMs === Number.POSITIVE_INFINITY
+  if (!needsWholeLog || logEnd === null || index >= logEnd.last || Number.isNaN(timeMs)) return
   note(
     `warning: the log behind entry ${index} is left out: it is of another history, which ended when machines were ` +
       'put back to an earlier state',
@@ -145,12 +145,12 @@ function removeEmpty(folder: string): void {
 }
 
 /** Checks only the last three path components, because the destination may have any name. */
-function isPiece(file: string): boolean {
-  return parsePieceName(file.split('/').slice(-3).join('/')) !== null
+function isLogSegment(file: string): boolean {
+  return parseArchiveSegmentName(file.split('/').slice(-3).join('/')) !== null
 }
 
 /** Turns a restore error into a message that names the directory as typed. */
-function explained(error: Error, data: string, backup: string): Error {
+function toCliError(error: Error, data: string, backup: string): Error {
   const code = errorCode(error)
   const text = visibleText(error.message.replace(`${code}: `, ''))
   const shown = visibleText(data)
@@ -162,12 +162,12 @@ function explained(error: Error, data: string, backup: string): Error {
     )
   const path = (error as NodeJS.ErrnoException).path ?? ''
   if (SYSTEM_ERRORS.has(code) && path !== '' && (path.startsWith(data) || data.startsWith(path)))
-    return new CliError(exitCodes.usage, folderFailure(shown, code, text))
+    return new CliError(exitCodes.usage, directoryFailure(shown, code, text))
   if (code === 'NOT_EMPTY')
     return new CliError(exitCodes.usage, text, 'an empty folder, or one that is not there yet')
-  if (error instanceof CorruptError && isPiece(error.file)) return damagedLog(error, backup)
+  if (error instanceof CorruptError && isLogSegment(error.file)) return damagedLog(error, backup)
   if (code === 'OTHER_LOG')
-    return new CliError(exitCodes.failed, text, `the backup without the log: ${shellWord(backup)}`)
+    return new CliError(exitCodes.failed, text, `the backup without the log: ${shellQuote(backup)}`)
   if (code === 'CORRUPT')
     return new CliError(exitCodes.failed, text, 'another backup: kvorum backup verify says which are whole')
   return new CliError(exitCodes.failed, `Cannot restore to ${shown}: ${text}`)

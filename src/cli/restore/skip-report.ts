@@ -5,8 +5,8 @@ import { ReplayCrash } from '../../node/restore/replay.ts'
 import type { SkippedCommand } from '../../node/restore/skipped-commands.ts'
 import { type ApplyFailure, type LogPosition, positionText } from '../../replica/apply-trace.ts'
 import { CliError, exitCodes, note } from '../exit.ts'
-import { exactTime } from '../moment.ts'
 import { visibleText } from '../sql/text-width.ts'
+import { exactTime } from '../timestamp.ts'
 
 export function skippedText(heading: string, skipped: readonly SkippedCommand[]): string {
   const lines = skipped.map((command) => {

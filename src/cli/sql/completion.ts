@@ -1,6 +1,7 @@
 /** Tab completion for the SQL shell: keywords, and schema names as of the last reload. */
-import type { Answer } from './answer.ts'
+
 import { metaNames } from './meta-commands.ts'
+import type { SqlApiResponse } from './response.ts'
 import type { SqlSession } from './session.ts'
 
 const KEYWORDS =
@@ -21,7 +22,7 @@ export class Completion {
   #names: readonly string[] = []
 
   /** Errors are ignored, because the next statement will report them. */
-  async learn(session: SqlSession): Promise<void> {
+  async reload(session: SqlSession): Promise<void> {
     try {
       this.#names = namesIn((await session.ask(NAMES)).answer, session.namespace)
     } catch {
@@ -29,8 +30,8 @@ export class Completion {
     }
   }
 
-  async follow(session: SqlSession, statement: string): Promise<void> {
-    if (SCHEMA_CHANGE.test(statement)) await this.learn(session)
+  async afterStatement(session: SqlSession, statement: string): Promise<void> {
+    if (SCHEMA_CHANGE.test(statement)) await this.reload(session)
   }
 
   /** A readline completer: returns the candidates for the last word, and that word. */
@@ -40,14 +41,14 @@ export class Completion {
     if (word === '') return [[], word]
     const isLower = word !== word.toUpperCase()
     const keywords = this.#keywords.map((keyword) => (isLower ? keyword.toLowerCase() : keyword))
-    const small = word.toLowerCase()
-    const names = this.#names.filter((name) => name.toLowerCase().startsWith(small))
+    const lowerWord = word.toLowerCase()
+    const names = this.#names.filter((name) => name.toLowerCase().startsWith(lowerWord))
     return [[...keywords.filter((keyword) => keyword.startsWith(word)), ...names], word]
   }
 }
 
 /** Qualified table names, bare names for the current namespace, and column names. */
-function namesIn({ results }: Answer, namespace: string): readonly string[] {
+function namesIn({ results }: SqlApiResponse, namespace: string): readonly string[] {
   const names = new Set<string>()
   for (const row of results[0]?.rows ?? []) {
     const [space = '', table = '', column = ''] = row.map(String)

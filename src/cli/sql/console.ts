@@ -2,25 +2,25 @@
 import { createReadStream } from 'node:fs'
 import { readFailure } from '../../lib/text-file.ts'
 import { CliError, exitCodes } from '../exit.ts'
-import { exitStatusOf, outcomeOf } from './answer.ts'
 import { type MetaHost, type MetaOutcome, runMeta } from './meta-commands.ts'
-import type { Output } from './output.ts'
-import type { Progress } from './progress.ts'
+import type { ResultPrinter } from './output.ts'
+import type { RequestProgress } from './progress.ts'
+import { exitStatusOf, outcomeOf } from './response.ts'
 import type { SqlSession } from './session.ts'
-import { type Piece, StatementReader } from './statements.ts'
+import { type SqlChunk, StatementReader } from './statements.ts'
 import { TextLines } from './text-lines.ts'
 
 export class SqlConsole implements MetaHost {
   readonly session: SqlSession
-  readonly output: Output
-  readonly #progress: Progress
+  readonly output: ResultPrinter
+  readonly #progress: RequestProgress
   /** Called after each successful request. */
   onDone: (sql: string) => Promise<void> = async () => {}
   /** Set by the interactive shell, if there is one. */
   history: readonly string[] = []
   refresh: () => Promise<void> = async () => {}
 
-  constructor(session: SqlSession, output: Output, progress: Progress) {
+  constructor(session: SqlSession, output: ResultPrinter, progress: RequestProgress) {
     this.session = session
     this.output = output
     this.#progress = progress
@@ -77,18 +77,18 @@ export class SqlConsole implements MetaHost {
       if (/^\s*help\s*;?\s*$/i.test(line)) return runMeta(this, '\\help')
       if (line.trim().startsWith('\\')) return runMeta(this, line)
     }
-    for (const piece of reader.add(line)) {
-      const status = await this.#run(piece, before())
+    for (const chunk of reader.add(line)) {
+      const status = await this.#run(chunk, before())
       if (status !== exitCodes.ok) return status
     }
     return exitCodes.ok
   }
 
-  async #run(piece: Piece, before = '', columns: readonly string[] = []): Promise<number> {
-    const asked = await this.#progress.during(before, this.session.ask(piece.text))
-    if (!this.output.show(asked, piece, columns))
-      return exitStatusOf(asked.status, outcomeOf(asked.answer.error, piece.text))
-    await this.onDone(piece.text)
+  async #run(chunk: SqlChunk, before = '', columns: readonly string[] = []): Promise<number> {
+    const response = await this.#progress.during(before, this.session.ask(chunk.text))
+    if (!this.output.show(response, chunk, columns))
+      return exitStatusOf(response.status, outcomeOf(response.answer.error, chunk.text))
+    await this.onDone(chunk.text)
     return exitCodes.ok
   }
 }

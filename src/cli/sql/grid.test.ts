@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { formatGrid } from './grid.ts'
-import { cutText, textWidth, visibleLines, visibleText } from './text-width.ts'
+import { textWidth, truncateText, visibleLines, visibleText } from './text-width.ts'
 
 const ID = { name: 'id', isNumeric: true }
 const NAME = { name: 'name', isNumeric: false }
@@ -53,14 +53,14 @@ test('what a terminal would obey is shown as text', () => {
 })
 
 test('a cut text ends with a mark, and no letter is cut through', () => {
-  assert.equal(cutText('abcdef', 4), 'abc…')
-  assert.equal(cutText('字字字', 4), '字…')
-  assert.equal(cutText('abcd', 4), 'abcd')
-  assert.equal(cutText('字 é', 3), '字…')
+  assert.equal(truncateText('abcdef', 4), 'abc…')
+  assert.equal(truncateText('字字字', 4), '字…')
+  assert.equal(truncateText('abcd', 4), 'abcd')
+  assert.equal(truncateText('字 é', 3), '字…')
 })
 
 test('long text is measured without delay, whatever its letters', () => {
   assert.equal(textWidth('ä'.repeat(200_000)), 200_000)
   assert.equal(textWidth('字 '.repeat(100_000)), 300_000)
-  assert.equal(cutText('字'.repeat(200_000), 5), '字字…')
+  assert.equal(truncateText('字'.repeat(200_000), 5), '字字…')
 })

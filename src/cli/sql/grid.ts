@@ -2,7 +2,7 @@
  * The table renderer: fits rows to the terminal by truncating wide columns. If that is not enough, it uses the expanded
  * display, with one line per column.
  */
-import { cutText, textWidth, visibleText } from './text-width.ts'
+import { textWidth, truncateText, visibleText } from './text-width.ts'
 
 export interface GridColumn {
   readonly name: string
@@ -12,7 +12,7 @@ export interface GridColumn {
 
 type Row = readonly (string | null)[]
 
-const NARROWEST = 8
+const MIN_COLUMN_WIDTH = 8
 const NULL = 'NULL'
 
 /** `width` is the terminal width, or Infinity without a terminal. `isExpanded` forces the expanded display. */
@@ -22,17 +22,17 @@ export function formatGrid(
   width: number,
   isExpanded = false,
 ): string {
-  const heads = columns.map(({ name }) => visibleText(name))
+  const headers = columns.map(({ name }) => visibleText(name))
   const cells = rows.map((row) => row.map((cell) => (cell === null ? NULL : visibleText(cell))))
-  const natural = heads.map((head, at) => widest([head, ...cells.map((row) => row[at] as string)]))
-  const widths = isExpanded ? null : fitted(natural, width - 3 * columns.length - 1)
-  if (widths === null) return formatLists(heads, cells, width)
+  const natural = headers.map((head, at) => widest([head, ...cells.map((row) => row[at] as string)]))
+  const widths = isExpanded ? null : fitWidths(natural, width - 3 * columns.length - 1)
+  if (widths === null) return formatLists(headers, cells, width)
   const rule = (left: string, middle: string, right: string): string =>
     `${left}${widths.map((one) => '─'.repeat(one + 2)).join(middle)}${right}`
   const line = (texts: readonly string[], isHead: boolean): string => {
     const padded = texts.map((text, at) =>
       pad(
-        cutText(text, widths[at] as number),
+        truncateText(text, widths[at] as number),
         widths[at] as number,
         !isHead && columns[at]?.isNumeric === true,
       ),
@@ -41,20 +41,20 @@ export function formatGrid(
   }
   return [
     rule('┌', '┬', '┐'),
-    line(heads, true),
+    line(headers, true),
     rule('├', '┼', '┤'),
     ...cells.map((row) => line(row, false)),
     rule('└', '┴', '┘'),
   ].join('\n')
 }
 
-function formatLists(heads: readonly string[], rows: readonly string[][], width: number): string {
-  const widthOfHeads = widest(heads)
-  const left = Math.max(NARROWEST, width - widthOfHeads - 3)
+function formatLists(headers: readonly string[], rows: readonly string[][], width: number): string {
+  const widthOfHeads = widest(headers)
+  const left = Math.max(MIN_COLUMN_WIDTH, width - widthOfHeads - 3)
   return rows
     .map((row, at) => {
       const lines = row.map((cell, column) => {
-        return `${pad(heads[column] as string, widthOfHeads, false)} │ ${cutText(cell, left)}`
+        return `${pad(headers[column] as string, widthOfHeads, false)} │ ${truncateText(cell, left)}`
       })
       return [`─[ row ${at + 1} ]─`, ...lines].join('\n')
     })
@@ -62,16 +62,16 @@ function formatLists(heads: readonly string[], rows: readonly string[][], width:
 }
 
 /** Shrinks the widest columns until the sum is at most `available`. Returns null if that is impossible. */
-function fitted(natural: readonly number[], room: number): readonly number[] | null {
+function fitWidths(natural: readonly number[], available: number): readonly number[] | null {
   const sum = (widths: readonly number[]): number => widths.reduce((all, width) => all + width, 0)
-  if (sum(natural) <= room) return natural
-  let low = NARROWEST
-  let high = Math.max(NARROWEST, ...natural)
+  if (sum(natural) <= available) return natural
+  let low = MIN_COLUMN_WIDTH
+  let high = Math.max(MIN_COLUMN_WIDTH, ...natural)
   const cutAt = (most: number): number[] => natural.map((width) => Math.min(width, most))
-  if (sum(cutAt(low)) > room) return null
+  if (sum(cutAt(low)) > available) return null
   while (high - low > 1) {
     const middle = Math.floor((low + high) / 2)
-    if (sum(cutAt(middle)) <= room) low = middle
+    if (sum(cutAt(middle)) <= available) low = middle
     else high = middle
   }
   return cutAt(low)

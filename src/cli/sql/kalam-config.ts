@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { decodeText, readFailure } from '../../lib/text-file.ts'
 import { parseToml } from '../../server/toml.ts'
 import { CliError, exitCodes, note } from '../exit.ts'
-import { FORMATS, type Format } from './formats.ts'
+import { FORMATS, type OutputFormat } from './formats.ts'
 
 export interface KalamConfig {
   /** '' if there is no config file. */
@@ -18,15 +18,15 @@ export interface KalamConfig {
   readonly isServerUnknown?: true
   readonly timeoutSeconds?: number
   readonly token?: string
-  readonly format?: Format
+  readonly format?: OutputFormat
   /** Keys that Kvorum does not use. */
   readonly ignored: readonly string[]
 }
 
-type Meaning = (value: unknown) => Partial<KalamConfig> | null
+type SettingParser = (value: unknown) => Partial<KalamConfig> | null
 
 /** Keyed by TOML table and key. A parser returns null for an invalid value. */
-const MEANINGS: Readonly<Record<string, Meaning>> = {
+const SETTING_PARSERS: Readonly<Record<string, SettingParser>> = {
   'server.url': (value) => (typeof value === 'string' ? { url: value } : null),
   'server.timeout': (value) =>
     typeof value === 'number' && Number.isInteger(value) && value >= 0 ? { timeoutSeconds: value } : null,
@@ -60,12 +60,12 @@ export function readKalamConfig(named: string | undefined): KalamConfig {
   const known: Partial<KalamConfig>[] = []
   const ignored: string[] = []
   for (const [key, value] of entriesOf(values)) {
-    const meaning = Object.hasOwn(MEANINGS, key) ? MEANINGS[key] : undefined
-    if (meaning === undefined) {
+    const parser = Object.hasOwn(SETTING_PARSERS, key) ? SETTING_PARSERS[key] : undefined
+    if (parser === undefined) {
       ignored.push(key)
       continue
     }
-    const part = meaning(value)
+    const part = parser(value)
     if (part !== null) {
       known.push(part)
       continue

@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { httpRequest } from '../../testing/clients/http-client.ts'
-import { type DoorFixture, eventually, openFixture } from '../../testing/frontends/door-fixture.ts'
+import { eventually, type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { type CliResult, runCli, startCli } from '../testing/run-cli.ts'
 
 describe('kalam-cli and live queries', () => {
   const home = mkdtempSync(join(tmpdir(), 'kvorum-kalam-live-'))
-  let fixture: DoorFixture
+  let fixture: FrontendFixture
 
   before(async () => {
     fixture = await openFixture()

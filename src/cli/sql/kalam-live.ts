@@ -1,7 +1,13 @@
 /** The `kalam-cli --subscribe` command: prints a live query in the format of KalamDB's CLI, which scripts parse. */
 import { writeJson } from '../../lib/exact-json.ts'
 import { print } from '../exit.ts'
-import { Follower, followedBy, type LiveMessage, type LiveRow, showJson } from './follow.ts'
+import {
+  type LiveJsonRow,
+  type LiveMessage,
+  LiveQueryFollower,
+  resolveLiveQuery,
+  showJson,
+} from './live-query.ts'
 import type { SqlSession } from './session.ts'
 import { visibleText } from './text-width.ts'
 
@@ -29,7 +35,7 @@ export async function followAsKalam(
     }
     return isJson ? showJson(message, line) : kalamLines(message, new Date())
   }
-  const follower = new Follower(session, await followedBy(session, text), show, print)
+  const follower = new LiveQueryFollower(session, await resolveLiveQuery(session, text), show, print)
   try {
     await follower.run()
   } finally {
@@ -62,7 +68,7 @@ function kalamLines(message: LiveMessage, now: Date): readonly string[] {
   })
 }
 
-function rowText(row: LiveRow): string {
+function rowText(row: LiveJsonRow): string {
   return visibleText(writeJson(row))
 }
 

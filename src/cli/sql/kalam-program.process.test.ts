@@ -6,16 +6,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, afterEach, before, describe, test } from 'node:test'
 import { freePorts } from '../../testing/free-ports.ts'
-import { type DoorFixture, openFixture } from '../../testing/frontends/door-fixture.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { column, FakeSql, found } from '../../testing/frontends/fake-sql.ts'
+import { type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { type CliResult, runCli } from '../testing/run-cli.ts'
 
 describe('kalam-cli', () => {
   const sql = new FakeSql()
   const home = mkdtempSync(join(tmpdir(), 'kvorum-kalam-test-'))
   const settings = join(home, '.kalam', 'config.toml')
-  let fixture: DoorFixture
+  let fixture: FrontendFixture
   let url = ''
 
   before(async () => {

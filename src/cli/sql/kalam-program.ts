@@ -1,10 +1,10 @@
 /** The `kalam-cli` binary: a SQL client with the flags of KalamDB's CLI. Unsupported flags are rejected. */
 import { Command, Option } from 'commander'
 import { CliError, exitCodes, note } from '../exit.ts'
+import { wholeNumber, withExamples } from '../subcommand.ts'
 import { clientPassword } from '../target.ts'
-import { wholeNumber, withExamples } from '../verb.ts'
 import { type KalamConfig, readKalamConfig } from './kalam-config.ts'
-import { missing } from './missing.ts'
+import { unsupportedKalamFeatures } from './kalam-unsupported.ts'
 import { runSql } from './run-sql.ts'
 import type { SqlTimeouts } from './session.ts'
 import { type SqlOptions, withSqlOptions } from './sql-command.ts'
@@ -32,10 +32,10 @@ interface KalamOptions extends SqlOptions {
 const INSTANCE = 'local'
 
 /** Flags that are rejected with an explanation. */
-export const refusedFlags = missing.filter(({ flags }) => flags.length > 0)
+export const refusedFlags = unsupportedKalamFeatures.filter(({ flags }) => flags.length > 0)
 
 /** Timeouts in seconds, for connecting and for the whole response. */
-const USUAL = { connection: 10, answer: 30 }
+const DEFAULT_TIMEOUTS = { connection: 10, answer: 30 }
 const FAST = { connection: 2, answer: 5 }
 const RELAXED = { connection: 30, answer: 120 }
 
@@ -60,20 +60,7 @@ export function buildKalamProgram(version: string): Command {
         'After how long it is told that something takes its time.',
       ).argParser(wholeNumber(0)),
     )
-    .addOption(seconds('--timeout', `Longest wait for an answer; 0 = no limit. Without it ${USUAL.answer}.`))
-    .addOption(
-      seconds('--connection-timeout', `Longest wait for a connection. Without it ${USUAL.connection}.`),
-    )
-    .addOption(
-      seconds(
-        '--receive-timeout',
-        'Longest wait for the next part of an answer. Without it none of its own.',
-      ),
-    )
-    .addOption(
-      new Option('--fast-timeouts', `The same as ${timeoutsText(FAST)}.`).conflicts('relaxedTimeouts'),
-    )
-    .option('--relaxed-timeouts', `The same as ${timeoutsText(RELAXED)}.`)
+  withTimeoutOptions(program)
     .addOption(
       new Option(
         '--subscribe <sql>',
@@ -104,11 +91,37 @@ export function buildKalamProgram(version: string): Command {
   ])
 }
 
+function withTimeoutOptions(program: Command): Command {
+  return program
+    .addOption(
+      seconds(
+        '--timeout',
+        `Longest wait for an answer; 0 = no limit. Without it ${DEFAULT_TIMEOUTS.answer}.`,
+      ),
+    )
+    .addOption(
+      seconds(
+        '--connection-timeout',
+        `Longest wait for a connection. Without it ${DEFAULT_TIMEOUTS.connection}.`,
+      ),
+    )
+    .addOption(
+      seconds(
+        '--receive-timeout',
+        'Longest wait for the next part of an answer. Without it none of its own.',
+      ),
+    )
+    .addOption(
+      new Option('--fast-timeouts', `The same as ${timeoutsText(FAST)}.`).conflicts('relaxedTimeouts'),
+    )
+    .option('--relaxed-timeouts', `The same as ${timeoutsText(RELAXED)}.`)
+}
+
 function seconds(flag: string, description: string): Option {
   return new Option(`${flag} <seconds>`, description).argParser(wholeNumber(0))
 }
 
-function timeoutsText({ connection, answer }: typeof USUAL): string {
+function timeoutsText({ connection, answer }: typeof DEFAULT_TIMEOUTS): string {
   return `--connection-timeout ${connection} --timeout ${answer}`
 }
 
@@ -118,17 +131,17 @@ function refusedHelp(): string {
 }
 
 async function runKalam(options: KalamOptions): Promise<void> {
-  refuse(options)
+  rejectUnsupported(options)
   const config = readKalamConfig(options.config)
   const isNamed = options.host !== undefined || options.port !== undefined
-  const url = options.url ?? (isNamed ? undefined : urlAround(config))
+  const url = options.url ?? (isNamed ? undefined : defaultUrl(config))
   if (config.isServerUnknown && url === undefined && !isNamed && !process.env.KVORUM_NODE) {
     throw new CliError(exitCodes.usage, 'It is not known which server is meant', '-u http://host:port')
   }
   const isVerbose = options.verbose === true
   if (isVerbose && config.path !== '') note(describeConfig(config))
-  const isFormatSaid = (options.format ?? options.json ?? options.csv) !== undefined
-  const format = config.format === undefined || isFormatSaid ? {} : { format: config.format }
+  const isFormatGiven = (options.format ?? options.json ?? options.csv) !== undefined
+  const format = config.format === undefined || isFormatGiven ? {} : { format: config.format }
   await runSql(
     { ...format, ...tokenOf(options, config, url), ...options, ...statementOf(options) },
     url === undefined ? {} : { url: [url] },
@@ -151,12 +164,12 @@ function statementOf({ listSubscriptions, unsubscribe }: KalamOptions): Pick<Sql
 }
 
 /** The server if no flag names one. Undefined means the local cluster, or the node in KVORUM_NODE. */
-function urlAround(config: KalamConfig): string | undefined {
+function defaultUrl(config: KalamConfig): string | undefined {
   return process.env.KVORUM_URL || (process.env.KVORUM_NODE ? undefined : config.url)
 }
 
 /** Throws CliError for an unsupported flag. */
-function refuse(options: KalamOptions): void {
+function rejectUnsupported(options: KalamOptions): void {
   const given: Readonly<Record<string, unknown>> = { ...options }
   for (const { flags, why, instead } of refusedFlags) {
     const flag = flags.find((one) => given[new Option(one).attributeName()] !== undefined)
@@ -177,17 +190,18 @@ function tokenOf(
   config: KalamConfig,
   url: string | undefined,
 ): { readonly token?: string } {
-  const isSaid = (user ?? username ?? password) !== undefined || clientPassword() !== '' || url?.includes('@')
+  const hasCredentials =
+    (user ?? username ?? password) !== undefined || clientPassword() !== '' || url?.includes('@')
   const isForeign = url === undefined || config.url !== url
-  return config.token === undefined || isSaid || isForeign ? {} : { token: config.token }
+  return config.token === undefined || hasCredentials || isForeign ? {} : { token: config.token }
 }
 
 function timeoutsOf(options: KalamOptions, { timeoutSeconds }: KalamConfig): SqlTimeouts {
   const { fastTimeouts, relaxedTimeouts, timeout, connectionTimeout, receiveTimeout = 0 } = options
   const preset = fastTimeouts === true ? FAST : relaxedTimeouts === true ? RELAXED : null
   return {
-    answerMs: 1000 * (timeout ?? preset?.answer ?? timeoutSeconds ?? USUAL.answer),
-    connectMs: 1000 * (connectionTimeout ?? (preset ?? USUAL).connection),
+    answerMs: 1000 * (timeout ?? preset?.answer ?? timeoutSeconds ?? DEFAULT_TIMEOUTS.answer),
+    connectMs: 1000 * (connectionTimeout ?? (preset ?? DEFAULT_TIMEOUTS).connection),
     silenceMs: 1000 * receiveTimeout,
   }
 }

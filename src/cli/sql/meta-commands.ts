@@ -3,12 +3,12 @@
  * name argument is only ever treated as a name, never as other SQL.
  */
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { QUOTED_NAME, Tokens, WORD } from '../../sql/parser/tokens.ts'
+import { QUOTED_NAME, SqlTokens, WORD } from '../../sql/parser/lexer.ts'
 import { CliError, exitCodes, print } from '../exit.ts'
-import { Follower, followedBy, showJson, showRows } from './follow.ts'
 import { FORMATS } from './formats.ts'
-import { missing } from './missing.ts'
-import type { Output } from './output.ts'
+import { unsupportedKalamFeatures } from './kalam-unsupported.ts'
+import { LiveQueryFollower, resolveLiveQuery, showJson, showRows } from './live-query.ts'
+import type { ResultPrinter } from './output.ts'
 import type { SqlSession } from './session.ts'
 import { visibleLines } from './text-width.ts'
 
@@ -18,7 +18,7 @@ export type MetaOutcome = number | 'quit'
 /** The shell as meta-commands see it. */
 export interface MetaHost {
   readonly session: SqlSession
-  readonly output: Output
+  readonly output: ResultPrinter
   /** Both return an exit status. `columns` limits the columns of table output; empty means all. */
   run(sql: string, columns?: readonly string[]): Promise<number>
   runFile(path: string): Promise<number>
@@ -99,7 +99,7 @@ const commands: readonly MetaCommand[] = [
     help: 'the rows of a query, and every change of them until Ctrl-C',
     run: async ({ session, output }, text) => {
       const show = output.format === 'json' ? showJson : showRows()
-      await new Follower(session, await followedBy(session, text), show, print).run()
+      await new LiveQueryFollower(session, await resolveLiveQuery(session, text), show, print).run()
       return exitCodes.ok
     },
   },
@@ -115,7 +115,7 @@ const commands: readonly MetaCommand[] = [
     help: 'how answers are shown',
     run: ({ output }, name) => {
       const format = FORMATS.find((one) => one === name)
-      if (format === undefined) throw wrong(`\\format wants ${FORMATS.join(', ')}`)
+      if (format === undefined) throw usageFailure(`\\format wants ${FORMATS.join(', ')}`)
       output.format = format
       return exitCodes.ok
     },
@@ -188,10 +188,10 @@ export async function runMeta(host: MetaHost, line: string): Promise<MetaOutcome
   const command = byName.get(name.toLowerCase())
   if (command === undefined) {
     const { why = '\\? lists what there is', instead } =
-      missing.find(({ commands }) => commands.includes(name.toLowerCase())) ?? {}
+      unsupportedKalamFeatures.find(({ commands }) => commands.includes(name.toLowerCase())) ?? {}
     throw new CliError(exitCodes.usage, `There is no \\${name} here: ${why}`, instead)
   }
-  if (argument !== '' && command.argument === '') throw wrong(`\\${name} stands alone`)
+  if (argument !== '' && command.argument === '') throw usageFailure(`\\${name} stands alone`)
   return command.run(host, argument)
 }
 
@@ -209,19 +209,19 @@ function helpText(): string {
 
 /** Returns `text` if it is a plain or qualified name, and throws otherwise. */
 function nameIn(text: string): string {
-  const tokens = new Tokens()
+  const tokens = new SqlTokens()
   try {
     tokens.read(text)
   } catch (error) {
     if (!(error instanceof SqlFailure)) throw error
-    throw wrong(`'${text}' is no name: ${error.message}`)
+    throw usageFailure(`'${text}' is no name: ${error.message}`)
   }
   const isName = (at: number): boolean => tokens.kinds[at] === WORD || tokens.kinds[at] === QUOTED_NAME
   const isQualified = tokens.count === 3 && tokens.slice(1) === '.' && isName(2)
   if (isName(0) && (tokens.count === 1 || isQualified)) return text
-  throw wrong(text === '' ? 'A name is missing' : `'${text}' is no name`)
+  throw usageFailure(text === '' ? 'A name is missing' : `'${text}' is no name`)
 }
 
-function wrong(message: string): CliError {
+function usageFailure(message: string): CliError {
   return new CliError(exitCodes.usage, message)
 }

@@ -1,44 +1,44 @@
 /** The result printer: a table for people, CSV or raw JSON for scripts. Errors go to stderr. */
 
 import { note, OUTCOME_TEXTS, print } from '../exit.ts'
-import { type AnswerColumn, type AnswerError, type AnswerResult, outcomeOf } from './answer.ts'
 import { cellText, isNumeric } from './cells.ts'
-import type { Format } from './formats.ts'
+import type { OutputFormat } from './formats.ts'
 import { formatGrid } from './grid.ts'
-import type { Asked } from './session.ts'
-import type { Piece } from './statements.ts'
+import { outcomeOf, type SqlApiColumn, type SqlApiError, type SqlApiResult } from './response.ts'
+import type { SessionResponse } from './session.ts'
+import type { SqlChunk } from './statements.ts'
 import { textWidth, visibleLines, visibleText } from './text-width.ts'
 
-export class Output {
-  format: Format
+export class ResultPrinter {
+  format: OutputFormat
   /** Expanded display: one line per column. */
   isExpanded = false
   /** Also print the user and the elapsed time. */
   readonly #isDetailed: boolean
 
-  constructor(format: Format, isDetailed: boolean) {
+  constructor(format: OutputFormat, isDetailed: boolean) {
     this.format = format
     this.#isDetailed = isDetailed
   }
 
   /** Returns false if the request failed. `columns` limits the columns, except in JSON; empty means all. */
-  show({ text, answer }: Asked, piece: Piece, columns: readonly string[] = []): boolean {
+  show({ text, answer }: SessionResponse, chunk: SqlChunk, columns: readonly string[] = []): boolean {
     const { error = null, took } = answer
     const results = answer.results.map((result) => withColumns(result, columns))
     if (this.format === 'json') printData(text)
     else if (this.format === 'csv') for (const result of results) showCsv(result)
     else this.#showTables(results, took)
-    if (error !== null) note(describeError(error, piece))
+    if (error !== null) note(describeError(error, chunk))
     return error === null
   }
 
-  #showTables(results: readonly AnswerResult[], took: number): void {
+  #showTables(results: readonly SqlApiResult[], took: number): void {
     for (const result of results) this.#showTable(result)
     const [user] = results.map((result) => result.as_user)
     if (this.#isDetailed && user !== undefined) print(`\nAs: ${user}\nTook: ${took.toFixed(3)} ms`)
   }
 
-  #showTable({ schema, rows = [], row_count: count, message = '' }: AnswerResult): void {
+  #showTable({ schema, rows = [], row_count: count, message = '' }: SqlApiResult): void {
     if (schema === undefined) {
       print(visibleText(message))
       if (this.#isDetailed) print(`Query OK, ${count} rows affected`)
@@ -52,14 +52,14 @@ export class Output {
   }
 }
 
-function withColumns(result: AnswerResult, names: readonly string[]): AnswerResult {
+function withColumns(result: SqlApiResult, names: readonly string[]): SqlApiResult {
   const { schema = [], rows = [] } = result
-  const places = schema.flatMap(({ name }, at) => (names.includes(name) ? [at] : []))
-  if (places.length === 0) return result
+  const indexes = schema.flatMap(({ name }, at) => (names.includes(name) ? [at] : []))
+  if (indexes.length === 0) return result
   return {
     ...result,
-    schema: places.map((at) => schema[at] as AnswerColumn),
-    rows: rows.map((row) => places.map((at) => row[at] ?? null)),
+    schema: indexes.map((at) => schema[at] as SqlApiColumn),
+    rows: rows.map((row) => indexes.map((at) => row[at] ?? null)),
   }
 }
 
@@ -69,7 +69,7 @@ function printData(text: string): void {
 }
 
 /** RFC 4180. NULL is an empty field, and an empty string is quoted. */
-function showCsv({ schema, rows = [] }: AnswerResult): void {
+function showCsv({ schema, rows = [] }: SqlApiResult): void {
   if (schema === undefined) return
   printData(schema.map(({ name }) => csvField(name)).join(','))
   for (const row of rows) {
@@ -83,23 +83,23 @@ function csvField(text: string | null): string {
 }
 
 /** Formats an error with its source line and a caret under the position. */
-function describeError(error: AnswerError, piece: Piece): string {
+function describeError(error: SqlApiError, chunk: SqlChunk): string {
   const { code, message, hint, line, column } = error
   const lines = [`ERROR ${code}: ${visibleText(message)}`]
-  const source = line === undefined ? undefined : piece.text.split(/\r\n|\r|\n/)[line - 1]
+  const source = line === undefined ? undefined : chunk.text.split(/\r\n|\r|\n/)[line - 1]
   if (line !== undefined && column !== undefined && source !== undefined) {
-    const { before, after } = aroundOf(source, column - 1)
-    const head = `LINE ${piece.line + line - 1}: `
+    const { before, after } = excerptAround(source, column - 1)
+    const head = `LINE ${chunk.line + line - 1}: `
     lines.push(`${head}${before}${after}`, `${' '.repeat(head.length + textWidth(before))}^`)
   }
   if (hint !== undefined) lines.push(`HINT: ${visibleText(hint)}`)
-  const outcome = outcomeOf(error, piece.text)
+  const outcome = outcomeOf(error, chunk.text)
   if (outcome !== 'none') lines.push(`OUTCOME: ${OUTCOME_TEXTS[outcome]}`)
   return lines.join('\n')
 }
 
 /** The part of a long line around `at`, which counts characters. */
-function aroundOf(source: string, at: number): { readonly before: string; readonly after: string } {
+function excerptAround(source: string, at: number): { readonly before: string; readonly after: string } {
   const characters = [...source]
   const from = at <= SHOWN_BEFORE ? 0 : at - SHOWN_BEFORE
   const to = from + SHOWN

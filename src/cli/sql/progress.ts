@@ -2,7 +2,7 @@
 const STEP_MS = 1_000
 const CLEAR = '\r\x1b[K'
 
-export class Progress {
+export class RequestProgress {
   readonly #isShown: boolean
   readonly #afterMs: number
 
@@ -16,19 +16,19 @@ export class Progress {
   async during<T>(before: string, work: Promise<T>): Promise<T> {
     if (!this.#isShown) return work
     const sinceMs = performance.now()
-    let isTold = false
-    const tell = (): void => {
-      isTold = true
+    let isPrinted = false
+    const update = (): void => {
+      isPrinted = true
       const seconds = Math.round((performance.now() - sinceMs) / 1000)
       process.stderr.write(`${CLEAR}${before}running for ${seconds} s, Ctrl-C ends it`)
-      timer = setTimeout(tell, STEP_MS)
+      timer = setTimeout(update, STEP_MS)
     }
-    let timer = setTimeout(tell, this.#afterMs)
+    let timer = setTimeout(update, this.#afterMs)
     try {
       return await work
     } finally {
       clearTimeout(timer)
-      if (isTold) process.stderr.write(CLEAR)
+      if (isPrinted) process.stderr.write(CLEAR)
     }
   }
 }

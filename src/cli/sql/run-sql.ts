@@ -4,19 +4,19 @@ import { formatHostPort } from '../../lib/host-port.ts'
 import { CliError, exitCodeOf, exitCodes } from '../exit.ts'
 import type { TargetOptions } from '../target.ts'
 import { SqlConsole } from './console.ts'
-import type { Format } from './formats.ts'
+import type { OutputFormat } from './formats.ts'
 import { followAsKalam, type KalamSubscription } from './kalam-live.ts'
-import { Output } from './output.ts'
+import { ResultPrinter } from './output.ts'
 import { askPassword } from './password.ts'
-import { Progress } from './progress.ts'
-import { type Account, basicAuthorization, type SqlServer, sqlServers } from './servers.ts'
+import { RequestProgress } from './progress.ts'
+import { basicAuthorization, type SqlCredentials, type SqlServer, sqlServers } from './servers.ts'
 import { SqlSession, type SqlTimeouts } from './session.ts'
 import { runSqlShell } from './shell.ts'
 import type { SqlOptions } from './sql-command.ts'
 
 const HTTP_PORT = 8080
 
-interface Manner {
+interface RunSqlSettings {
   readonly timeouts: SqlTimeouts
   /** Print the user and the elapsed time with each result. */
   readonly isDetailed: boolean
@@ -31,19 +31,23 @@ interface Manner {
 export async function runSql(
   options: SqlOptions,
   target: TargetOptions,
-  { timeouts, isDetailed, tell, progressAfterMs, subscription }: Manner,
+  { timeouts, isDetailed, tell, progressAfterMs, subscription }: RunSqlSettings,
 ): Promise<void> {
   if (options.command !== undefined && options.file !== undefined) {
     throw new CliError(exitCodes.usage, 'Give a statement or --file, not both')
   }
   const isShell = options.command === undefined && options.file === undefined && process.stdin.isTTY === true
   const session = new SqlSession(
-    await serversFor(placeOf(options, target), await accountOf(options)),
+    await serversFor(withHostAndPort(options, target), await accountOf(options)),
     timeouts,
     tell,
   )
-  const output = new Output(formatOf(options), isDetailed || isShell)
-  const console = new SqlConsole(session, output, new Progress(options.spinner !== false, progressAfterMs))
+  const output = new ResultPrinter(formatOf(options), isDetailed || isShell)
+  const console = new SqlConsole(
+    session,
+    output,
+    new RequestProgress(options.spinner !== false, progressAfterMs),
+  )
   try {
     if (isShell) await logIn(session)
     if (subscription !== undefined) await followAsKalam(session, subscription, output.format === 'json')
@@ -56,30 +60,30 @@ export async function runSql(
 }
 
 /** If the account may not look up the HTTP ports, this tries as root, which may not need a password. */
-async function serversFor(target: TargetOptions, account: Account): Promise<readonly SqlServer[]> {
-  const { user, ...place } = target
+async function serversFor(target: TargetOptions, account: SqlCredentials): Promise<readonly SqlServer[]> {
+  const { user, ...withoutUser } = target
   try {
     return await sqlServers(target, account)
   } catch (error) {
     const isWrong = error instanceof ReplyError && error.code === 'WRONGPASS'
     if (user === undefined || isWrong || exitCodeOf(error) !== exitCodes.forbidden) throw error
-    return sqlServers(place, account)
+    return sqlServers(withoutUser, account)
   }
 }
 
 /** Prompts for a password if the server requires one. */
 async function logIn(session: SqlSession): Promise<void> {
-  if (!(await isLoginWanted(session))) return
+  if (!(await isLoginRequired(session))) return
   session.authorization = basicAuthorization('root', await askPassword())
-  if (await isLoginWanted(session)) throw new CliError(exitCodes.forbidden, 'Wrong password')
+  if (await isLoginRequired(session)) throw new CliError(exitCodes.forbidden, 'Wrong password')
 }
 
-async function isLoginWanted(session: SqlSession): Promise<boolean> {
+async function isLoginRequired(session: SqlSession): Promise<boolean> {
   return (await session.ask('SELECT 1')).status === 401
 }
 
 /** Converts --host and --port to a URL. */
-function placeOf({ host, port }: SqlOptions, target: TargetOptions): TargetOptions {
+function withHostAndPort({ host, port }: SqlOptions, target: TargetOptions): TargetOptions {
   if (host === undefined && port === undefined) return target
   if (target.url !== undefined)
     throw new CliError(exitCodes.usage, 'Give --url or --host and --port, not both')
@@ -87,7 +91,7 @@ function placeOf({ host, port }: SqlOptions, target: TargetOptions): TargetOptio
   return { ...target, url: [`${scheme}://${formatHostPort(host ?? '127.0.0.1', port ?? HTTP_PORT)}`] }
 }
 
-async function accountOf({ user, username, password, token }: SqlOptions): Promise<Account> {
+async function accountOf({ user, username, password, token }: SqlOptions): Promise<SqlCredentials> {
   const name = user ?? username
   return {
     ...(name === undefined ? {} : { user: name }),
@@ -96,6 +100,6 @@ async function accountOf({ user, username, password, token }: SqlOptions): Promi
   }
 }
 
-function formatOf({ format, json, csv }: SqlOptions): Format {
+function formatOf({ format, json, csv }: SqlOptions): OutputFormat {
   return format ?? (json === true ? 'json' : csv === true ? 'csv' : 'table')
 }

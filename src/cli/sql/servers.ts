@@ -15,12 +15,12 @@ import {
   candidates,
   clientPassword,
   connectTarget,
-  placeTold,
+  resolveAdvertised,
   type TargetOptions,
   tlsOptions,
 } from '../target.ts'
 
-export interface Account {
+export interface SqlCredentials {
   readonly user?: string
   readonly password?: string
   readonly token?: string
@@ -34,19 +34,22 @@ export interface SqlServer {
 }
 
 /** Throws if the addresses reported by the node at `place` must not be trusted. */
-type Vet = (status: StatusReport, place: HostPort) => void
+type AddressValidator = (status: StatusReport, place: HostPort) => void
 
 /** Any of the returned servers can serve every request. */
 export async function sqlServers(
   target: TargetOptions,
-  account: Account,
-  vet?: Vet,
+  account: SqlCredentials,
+  validate?: AddressValidator,
 ): Promise<readonly SqlServer[]> {
   const given = target.url ?? (target.node === undefined ? [process.env.KVORUM_URL ?? ''] : [])
   const urls = given.flatMap((text) => text.split(',')).filter((text) => /^\s*https?:/i.test(text))
   if (urls.length > 0) return urls.map((text) => serverAt(httpUrl(text), target, account))
   const { password } = account
-  const connection = await connectTarget(askerOf(target, account), password === undefined ? {} : { password })
+  const connection = await connectTarget(
+    discoveryTarget(target, account),
+    password === undefined ? {} : { password },
+  )
   try {
     const { server, caFile } = candidateOf(connection, target)
     const scheme = server.tls === true ? 'https' : 'http'
@@ -56,12 +59,12 @@ export async function sqlServers(
       url.password = encodeURIComponent(server.password)
       return serverAt(url, target, account, caFile)
     }
-    const addresses = await httpAddresses(connection, vet).catch((error: unknown) => {
+    const addresses = await httpAddresses(connection, validate).catch((error: unknown) => {
       if (!(error instanceof ReplyError && error.code === 'NOPERM')) throw error
       return publicAddresses(at(formatHostPort(server.host, server.port)))
     })
     const fromHere = addresses.map((address) => {
-      const place = placeTold(address, server)
+      const place = resolveAdvertised(address, server)
       return place === null ? address : formatHostPort(place.host, place.port)
     })
     return [...new Set(fromHere)].map(at)
@@ -71,22 +74,29 @@ export async function sqlServers(
 }
 
 /** Discovery runs as --user only with that user's own password: a URL may carry someone else's. */
-function askerOf(target: TargetOptions, { password, token }: Account): TargetOptions {
+function discoveryTarget(target: TargetOptions, { password, token }: SqlCredentials): TargetOptions {
   const { user, ...place } = target
   const isInUrl = candidates(target).some(({ server }) => server.password !== '')
-  const isHis = password === undefined ? isInUrl || clientPassword() !== '' : !isInUrl
-  return isHis && token === undefined ? target : place
+  const isOwnPassword = password === undefined ? isInUrl || clientPassword() !== '' : !isInUrl
+  return isOwnPassword && token === undefined ? target : place
 }
 
 /** The address of the queried node comes first. */
-async function httpAddresses(connection: Connection, vet?: Vet): Promise<readonly string[]> {
+async function httpAddresses(
+  connection: Connection,
+  validate?: AddressValidator,
+): Promise<readonly string[]> {
   const status = await fetchStatus(connection)
   // Inside the node's own container, the advertised address has the published port, which is not reachable.
-  const { KVORUM_ADVERTISE_HTTP: told, KVORUM_HTTP_PORT: port = `${DEFAULT_PORT}` } = process.env
-  if (told === status.httpAddress && isLoopbackHost(connection.url.host) && /^[1-9]\d{0,4}$/.test(port)) {
+  const { KVORUM_ADVERTISE_HTTP: advertised, KVORUM_HTTP_PORT: port = `${DEFAULT_PORT}` } = process.env
+  if (
+    advertised === status.httpAddress &&
+    isLoopbackHost(connection.url.host) &&
+    /^[1-9]\d{0,4}$/.test(port)
+  ) {
     return [formatHostPort(connection.url.host, Number(port))]
   }
-  vet?.(status, connection.url)
+  validate?.(status, connection.url)
   const addresses = [status, ...status.peers].map(({ httpAddress }) => httpAddress).filter(Boolean)
   return addresses.length > 0 ? addresses : [formatHostPort(connection.url.host, DEFAULT_PORT)]
 }
@@ -113,7 +123,7 @@ function httpUrl(text: string): URL {
   }
 }
 
-function serverAt(url: URL, target: TargetOptions, account: Account, caFile?: string): SqlServer {
+function serverAt(url: URL, target: TargetOptions, account: SqlCredentials, caFile?: string): SqlServer {
   const isSecure = url.protocol === 'https:'
   return {
     url,
@@ -126,7 +136,7 @@ function serverAt(url: URL, target: TargetOptions, account: Account, caFile?: st
 }
 
 /** Credentials come from the flags, then the URL, then the environment. */
-function authorizationOf(url: URL, { user, password, token }: Account): string {
+function authorizationOf(url: URL, { user, password, token }: SqlCredentials): string {
   if (token !== undefined) return `Bearer ${token}`
   const name = user ?? decodeURIComponent(url.username)
   const secret = password ?? (url.password === '' ? clientPassword() : decodeURIComponent(url.password))

@@ -8,13 +8,13 @@ import { readJson } from '../../lib/exact-json.ts'
 import { CliError, exitCodes } from '../exit.ts'
 import type { HttpExchange, TextResponse } from '../http-exchange.ts'
 import { retryableFailure, ServerPool } from '../server-pool.ts'
-import { type Answer, outcomeOf } from './answer.ts'
+import { outcomeOf, type SqlApiResponse } from './response.ts'
 import type { SqlServer } from './servers.ts'
 
 const SWITCHED = /^Namespace switched to '(.+)'$/
 
-export interface Asked extends TextResponse {
-  readonly answer: Answer
+export interface SessionResponse extends TextResponse {
+  readonly answer: SqlApiResponse
 }
 
 /** The timeouts of a request, in ms. 0 disables one; the server's own timeout still applies. */
@@ -48,7 +48,7 @@ export class SqlSession {
   }
 
   /** Throws CliError when there is no answer. */
-  async ask(sql: string): Promise<Asked> {
+  async ask(sql: string): Promise<SessionResponse> {
     const response = await this.#send('/v1/api/sql', JSON.stringify({ sql, namespace_id: this.namespace }))
     const answer = this.#answerIn(response, sql)
     for (const { message = '' } of answer.results) {
@@ -93,9 +93,9 @@ export class SqlSession {
     this.#pool.close()
   }
 
-  #answerIn({ text, status }: TextResponse, sql: string): Answer {
+  #answerIn({ text, status }: TextResponse, sql: string): SqlApiResponse {
     try {
-      const answer = readJson(text) as unknown as Answer
+      const answer = readJson(text) as unknown as SqlApiResponse
       if (Array.isArray(answer.results)) return answer
     } catch {
       // It is reported below, like JSON of another form.

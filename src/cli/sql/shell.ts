@@ -32,9 +32,9 @@ class SqlShell {
 
   async interact(): Promise<void> {
     const { session } = this.#console
-    await this.#completion.learn(session)
-    this.#console.onDone = (sql) => this.#completion.follow(session, sql)
-    this.#console.refresh = () => this.#completion.learn(session)
+    await this.#completion.reload(session)
+    this.#console.onDone = (sql) => this.#completion.afterStatement(session, sql)
+    this.#console.refresh = () => this.#completion.reload(session)
     const historyFile = join(homedir(), '.kvorum_sql_history')
     const history = loadHistory(historyFile)
     this.#console.history = history

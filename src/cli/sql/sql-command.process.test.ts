@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { freePorts } from '../../testing/free-ports.ts'
-import { type DoorFixture, eventually, openFixture } from '../../testing/frontends/door-fixture.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { column, FakeSql, found } from '../../testing/frontends/fake-sql.ts'
+import { eventually, type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { type CliOptions, type CliResult, runCli, startCli } from '../testing/run-cli.ts'
 
 const ID = column('id', { kind: 'bigint' })
@@ -17,7 +17,7 @@ const NAME = column('name', { kind: 'text' })
 describe('SQL on the command line', () => {
   const sql = new FakeSql()
   const home = mkdtempSync(join(tmpdir(), 'kvorum-sql-test-'))
-  let fixture: DoorFixture
+  let fixture: FrontendFixture
   let url = ''
 
   before(async () => {

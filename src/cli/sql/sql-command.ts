@@ -1,7 +1,7 @@
 /** The flags of `kvorum sql`, shared with `kalam-cli`. The implementation is large, so it is loaded lazily. */
 import { type Command, Option } from 'commander'
-import { PORT_MAX, targetOf, wholeNumber, withExamples } from '../verb.ts'
-import { FORMATS, type Format } from './formats.ts'
+import { PORT_MAX, targetOf, wholeNumber, withExamples } from '../subcommand.ts'
+import { FORMATS, type OutputFormat } from './formats.ts'
 
 export interface SqlOptions {
   readonly host?: string
@@ -13,7 +13,7 @@ export interface SqlOptions {
   readonly token?: string
   readonly command?: string
   readonly file?: string
-  readonly format?: Format
+  readonly format?: OutputFormat
   readonly json?: boolean
   readonly csv?: boolean
   readonly spinner?: boolean

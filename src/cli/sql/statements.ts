@@ -3,21 +3,21 @@
  * transaction, which cannot span requests.
  */
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { SIGN, Tokens, WORD } from '../../sql/parser/tokens.ts'
+import { SqlTokens, SYMBOL, WORD } from '../../sql/parser/lexer.ts'
 
 const BEGINS = new Set(['begin', 'start'])
 const ENDS = new Set(['commit', 'rollback', 'end', 'abort'])
 
-export interface Piece {
+export interface SqlChunk {
   readonly text: string
   /** The 1-based number of its first line in the input. */
   readonly line: number
 }
 
 export class StatementReader {
-  readonly #tokens = new Tokens()
+  readonly #tokens = new SqlTokens()
   /** The start of the current request. It contains no terminator, so it is not scanned again. */
-  #read = ''
+  #scanned = ''
   /** The text after that. */
   #text = ''
   #isEmpty = true
@@ -26,7 +26,7 @@ export class StatementReader {
   #opening: string | null = null
   #first: string | null = null
   /** The request found last is more than a lone semicolon. */
-  #isSaid = true
+  #hasContent = true
 
   /** No request has been started. */
   get isEmpty(): boolean {
@@ -34,25 +34,25 @@ export class StatementReader {
   }
 
   /** Adds a line with its terminator, which may be inside a string. Returns the requests that it completes. */
-  add(line: string): Piece[] {
+  add(line: string): SqlChunk[] {
     this.#text += line
     this.#isEmpty &&= line.trim() === ''
-    const found: Piece[] = []
+    const found: SqlChunk[] = []
     // Nothing ends without a semicolon. This avoids rescanning a long statement for each line.
     if (!line.includes(';')) return found
     for (let end = this.#end(); end >= 0; end = this.#end()) {
-      const isSaid = this.#isSaid
-      const piece = this.#take(end)
-      if (isSaid) found.push(piece)
+      const hasContent = this.#hasContent
+      const chunk = this.#take(end)
+      if (hasContent) found.push(chunk)
     }
     return found
   }
 
   /** The remainder at the end of the input, or null if it is empty or only a comment. */
-  rest(): Piece | null {
-    const isSaid = this.#end() >= 0 || this.#tokens.count > 0 || this.#opening !== null
-    const piece = this.#take(this.#text.length)
-    return isSaid ? piece : null
+  rest(): SqlChunk | null {
+    const hasContent = this.#end() >= 0 || this.#tokens.count > 0 || this.#opening !== null
+    const chunk = this.#take(this.#text.length)
+    return hasContent ? chunk : null
   }
 
   /** Discards the partial request and restarts the line numbering. */
@@ -64,7 +64,7 @@ export class StatementReader {
   #begin(text: string): void {
     this.#text = text
     this.#isEmpty = text.trim() === ''
-    this.#read = ''
+    this.#scanned = ''
     this.#opening = null
     this.#first = null
   }
@@ -72,7 +72,7 @@ export class StatementReader {
   /** The end offset of the first request in the text, or -1 if it is incomplete. */
   #end(): number {
     const tokens = this.#tokens
-    this.#isSaid = true
+    this.#hasContent = true
     let isWhole = true
     try {
       tokens.read(this.#text)
@@ -85,18 +85,18 @@ export class StatementReader {
     let opening = this.#opening
     let first = this.#first
     for (let at = 0; at < tokens.count; at++) {
-      if (tokens.kinds[at] !== SIGN || tokens.slice(at) !== ';') {
+      if (tokens.kinds[at] !== SYMBOL || tokens.slice(at) !== ';') {
         first ??= this.#wordAt(at)
         opening ??= first
       } else if (BEGINS.has(opening ?? '') && !ENDS.has(first ?? '')) first = null
       else {
-        this.#isSaid = opening !== null
+        this.#hasContent = opening !== null
         return tokens.ends[at] as number
       }
     }
     // After punctuation, later input cannot extend a scanned token. A string, however, may continue.
-    if (isWhole && tokens.count > 0 && tokens.kinds[tokens.count - 1] === SIGN) {
-      this.#read += this.#text
+    if (isWhole && tokens.count > 0 && tokens.kinds[tokens.count - 1] === SYMBOL) {
+      this.#scanned += this.#text
       this.#text = ''
       this.#opening = opening
       this.#first = first
@@ -109,13 +109,13 @@ export class StatementReader {
     return tokens.kinds[token] === WORD ? tokens.slice(token).toLowerCase() : ''
   }
 
-  #take(end: number): Piece {
-    const all = this.#read + this.#text.slice(0, end)
+  #take(end: number): SqlChunk {
+    const all = this.#scanned + this.#text.slice(0, end)
     const blanks = /^\s*/.exec(all)?.[0] ?? ''
-    const piece = { text: all.slice(blanks.length).trimEnd(), line: this.#line + linesIn(blanks) }
+    const chunk = { text: all.slice(blanks.length).trimEnd(), line: this.#line + linesIn(blanks) }
     this.#line += linesIn(all)
     this.#begin(this.#text.slice(end))
-    return piece
+    return chunk
   }
 }
 

@@ -17,7 +17,7 @@ export class TextLines {
       done()
     },
     flush: (done) => {
-      this.#give()
+      this.#flush()
       done()
     },
   })
@@ -27,7 +27,7 @@ export class TextLines {
   #rest: Buffer[] = []
   #lines = 0
   /** Set once a UTF-16 byte order mark has been seen. */
-  #wide: TextDecoder | null = null
+  #utf16Decoder: TextDecoder | null = null
 
   /** Lines keep their original terminators, because a string literal may span lines. */
   async *lines(): AsyncGenerator<string> {
@@ -37,11 +37,11 @@ export class TextLines {
   #take(chunk: Buffer): void {
     const end = chunk.lastIndexOf(LINE_FEED) + 1
     this.#rest.push(chunk.subarray(0, end))
-    if (end > 0) this.#give()
+    if (end > 0) this.#flush()
     this.#rest.push(chunk.subarray(end))
   }
 
-  #give(): void {
+  #flush(): void {
     const bytes = Buffer.concat(this.#rest)
     this.#rest = []
     if (this.problem !== null || bytes.length === 0) return
@@ -55,8 +55,9 @@ export class TextLines {
 
   #textOf(bytes: Buffer): string {
     const mark = this.#lines === 0 ? markOf(bytes) : null
-    if (mark !== null && mark.encoding !== 'utf-8') this.#wide = new TextDecoder(mark.encoding)
-    const text = this.#wide?.decode(bytes, { stream: true }) ?? decodeText(bytes, undefined, this.#lines + 1)
+    if (mark !== null && mark.encoding !== 'utf-8') this.#utf16Decoder = new TextDecoder(mark.encoding)
+    const text =
+      this.#utf16Decoder?.decode(bytes, { stream: true }) ?? decodeText(bytes, undefined, this.#lines + 1)
     this.#lines += text.split('\n').length - 1
     return text
   }

@@ -1,7 +1,7 @@
 /** Terminal text utilities: display width, truncation, and escaping of invisible characters. */
 
 /** Control characters, zero-width characters and line separators. */
-const UNSEEN = /[\p{Cc}\p{Cf}\p{Co}\p{Cs}\p{Zl}\p{Zp}]/gu
+const INVISIBLE = /[\p{Cc}\p{Cf}\p{Co}\p{Cs}\p{Zl}\p{Zp}]/gu
 /** Zero-width joiners are kept: they compose emoji and occur in many names. */
 const JOINERS = new Set(['\u200c', '\u200d'])
 const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
@@ -20,7 +20,7 @@ const ASCII = /^[\x20-\x7e]*$/
 /** Latin, Greek and Cyrillic letters, which take one column each and do not combine. */
 const NARROW = /^[\x20-\x7e\xa1-\xac\xae-\u02ff\u0391-\u0482\u048a-\u052f\u2010-\u2027\u20ac]*$/
 /** Segmenting a long text in one call takes quadratic time. */
-const PART = 250
+const SEGMENT_CHUNK = 250
 const NARROW_ASCII = /^[\x20-\x7e]$/
 
 const graphemes = new Intl.Segmenter('und', { granularity: 'grapheme' })
@@ -28,7 +28,7 @@ const graphemes = new Intl.Segmenter('und', { granularity: 'grapheme' })
 /** Escapes `text` so that it cannot move the cursor, or hide or reorder neighbouring text. */
 export function visibleText(text: string): string {
   if (ASCII.test(text)) return text
-  return text.replace(UNSEEN, (character) => {
+  return text.replace(INVISIBLE, (character) => {
     if (JOINERS.has(character)) return character
     const code = character.codePointAt(0) ?? 0
     return (
@@ -47,32 +47,35 @@ export function visibleLines(text: string): string {
 export function textWidth(text: string): number {
   if (NARROW.test(text)) return text.length
   let width = 0
-  for (const letter of lettersOf(text)) width += graphemeWidth(letter)
+  for (const grapheme of graphemesOf(text)) width += graphemeWidth(grapheme)
   return width
 }
 
 /** Splits text into grapheme clusters. */
-function* lettersOf(text: string): Generator<string> {
+function* graphemesOf(text: string): Generator<string> {
   for (let at = 0; at < text.length; ) {
-    const letters = Array.from(graphemes.segment(text.slice(at, at + PART)), ({ segment }) => segment)
+    const segments = Array.from(
+      graphemes.segment(text.slice(at, at + SEGMENT_CHUNK)),
+      ({ segment }) => segment,
+    )
     // The last one may continue in the next chunk.
-    if (at + PART < text.length && letters.length > 1) letters.pop()
-    for (const letter of letters) {
-      yield letter
-      at += letter.length
+    if (at + SEGMENT_CHUNK < text.length && segments.length > 1) segments.pop()
+    for (const grapheme of segments) {
+      yield grapheme
+      at += grapheme.length
     }
   }
 }
 
 /** Truncates to at most `width` columns, ending with '…' if anything was removed. */
-export function cutText(text: string, width: number): string {
+export function truncateText(text: string, width: number): string {
   if (textWidth(text) <= width) return text
   let cut = ''
   let left = width - 1
-  for (const letter of lettersOf(text)) {
-    left -= graphemeWidth(letter)
+  for (const grapheme of graphemesOf(text)) {
+    left -= graphemeWidth(grapheme)
     if (left < 0) break
-    cut += letter
+    cut += grapheme
   }
   return `${cut}…`
 }

@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { makeAuthority, makeCertificate } from '../cert/files.ts'
+import { createCa, makeCertificate } from '../cert/files.ts'
 import { type CertificateUse, issueCertificate, newKey } from '../cert/issue.ts'
 import { type CertificateFiles, pathsOf } from '../cert/paths.ts'
 
@@ -16,12 +16,12 @@ export interface Pem {
   readonly key: Buffer
 }
 
-export class TestAuthority {
+export class TestCa {
   readonly folder = mkdtempSync(join(tmpdir(), 'kvorum-certs-'))
   readonly caFile: string
 
   constructor() {
-    this.caFile = makeAuthority(this.folder, DAYS).cert
+    this.caFile = createCa(this.folder, DAYS).cert
   }
 
   get ca(): Buffer {

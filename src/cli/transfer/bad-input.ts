@@ -18,25 +18,25 @@ export class BadInput extends Error {
 }
 
 /** A record of an input. `place` is its position: a line, row or offset. */
-export interface Placed {
+export interface InputRecord {
   readonly place: number
 }
 
 /** Records in input order, in batches of a few thousand or about a megabyte. */
-export type Records<T> = AsyncIterable<readonly (T | BadInput)[]>
+export type RecordBatches<T> = AsyncIterable<readonly (T | BadInput)[]>
 
 /** Sets the position of a BadInput, unless it has one. Rethrows other errors. */
-export function placed(error: unknown, place: number): BadInput {
+export function withInputPosition(error: unknown, place: number): BadInput {
   if (!(error instanceof BadInput)) throw error
   error.place ||= place
   return error
 }
 
 /** Maps each record. `convert` may throw BadInput, or return null to skip the record. */
-export async function* converted<T extends Placed, U>(
-  records: Records<T>,
+export async function* mapRecords<T extends InputRecord, U>(
+  records: RecordBatches<T>,
   convert: (record: T) => U | null,
-): Records<U> {
+): RecordBatches<U> {
   for await (const batch of records) {
     const results: (U | BadInput)[] = []
     for (const record of batch) {
@@ -44,7 +44,7 @@ export async function* converted<T extends Placed, U>(
         const result = record instanceof BadInput ? record : convert(record)
         if (result !== null) results.push(result)
       } catch (error) {
-        results.push(placed(error, record.place))
+        results.push(withInputPosition(error, record.place))
       }
     }
     yield results
@@ -52,7 +52,7 @@ export async function* converted<T extends Placed, U>(
 }
 
 /** Quotes a value for a message, and truncates it if it is long. */
-export function shown(value: string | Buffer): string {
+export function quoteValue(value: string | Buffer): string {
   const isLong = value.length > SHOWN_LENGTH
   const part =
     typeof value === 'string' ? Buffer.from(value.slice(0, SHOWN_LENGTH)) : value.subarray(0, SHOWN_LENGTH)

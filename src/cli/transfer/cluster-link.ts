@@ -5,36 +5,36 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { KvorumError } from '../../client/link/error.ts'
 import { Failures } from '../../client/link/failover.ts'
-import { whyNot } from '../../client/socket.ts'
+import { describeSocketError } from '../../client/socket.ts'
 import { limits } from '../../protocol/limits.ts'
 import { CliError, exitCodes } from '../exit.ts'
 import type { ExchangeOptions, TextResponse } from '../http-exchange.ts'
 import { RETRYABLE_STATUSES, retryableFailure, ServerPool } from '../server-pool.ts'
-import { statesNoEffect } from '../sql/answer.ts'
+import { statesNoEffect } from '../sql/response.ts'
 import { type SqlServer, sqlServers } from '../sql/servers.ts'
 import type { TargetOptions } from '../target.ts'
-import type { Surroundings } from './task.ts'
+import type { TransferContext } from './task.ts'
 
 /** A stalled node is left after this time. A query may use the server's whole timeout of a minute. */
-const ANSWER_MS = { once: 30_000, 'once, slowly': 70_000, read: 70_000 } as const
+const RESPONSE_TIMEOUT_MS = { once: 30_000, 'once, slowly': 70_000, read: 70_000 } as const
 const PAUSE_MS = 100
 const REPORT_AFTER_MS = 5_000
 const GIVE_UP_MS = 120_000
 
 /** `once`: a write, which the cluster deduplicates by its idempotency key. `read`: a request that is safe to repeat. */
-export type Repetition = keyof typeof ANSWER_MS
+export type RetryMode = keyof typeof RESPONSE_TIMEOUT_MS
 
 /** A write may or may not have been applied. */
 export class UnknownOutcome extends Error {
   override readonly name = 'UnknownOutcome'
 }
 
-export interface HttpAnswer extends TextResponse {
+export interface TransferResponse extends TextResponse {
   /** An earlier attempt was applied, and its reply was too large for the cluster to keep. */
   readonly isLost: boolean
 }
 
-const TOO_LARGE: HttpAnswer = {
+const TOO_LARGE: TransferResponse = {
   status: 413,
   text: JSON.stringify({
     error: { message: `it takes more than the ${limits.jsonBodyBytes} bytes of a request` },
@@ -44,30 +44,30 @@ const TOO_LARGE: HttpAnswer = {
 
 export class ClusterLink {
   readonly #pool: ServerPool
-  readonly #surroundings: Surroundings
+  readonly #surroundings: TransferContext
   /** Until some node has answered, a failure at every address means that the addresses are wrong. */
   #wasReached = false
   #isClosed = false
 
-  static async open(target: TargetOptions, surroundings: Surroundings): Promise<ClusterLink> {
+  static async open(target: TargetOptions, surroundings: TransferContext): Promise<ClusterLink> {
     return new ClusterLink(new ServerPool(await sqlServers(target, {})), surroundings)
   }
 
-  private constructor(pool: ServerPool, surroundings: Surroundings) {
+  private constructor(pool: ServerPool, surroundings: TransferContext) {
     this.#pool = pool
     this.#surroundings = surroundings
   }
 
-  get(path: string): Promise<HttpAnswer> {
+  get(path: string): Promise<TransferResponse> {
     return this.#send(path, undefined, 'read')
   }
 
   /** Throws UnknownOutcome, or CliError when nothing was applied. */
-  async post(path: string, json: object, repetition: Repetition): Promise<HttpAnswer> {
+  async post(path: string, json: object, retryMode: RetryMode): Promise<TransferResponse> {
     const body = Buffer.from(JSON.stringify(json))
     // A node would close the connection, which would leave the outcome unknown.
     if (body.length > limits.jsonBodyBytes) return TOO_LARGE
-    return this.#send(path, body, repetition)
+    return this.#send(path, body, retryMode)
   }
 
   close(): void {
@@ -75,14 +75,14 @@ export class ClusterLink {
     this.#pool.close()
   }
 
-  #send(path: string, body: Buffer | undefined, repetition: Repetition): Promise<HttpAnswer> {
+  #send(path: string, body: Buffer | undefined, retryMode: RetryMode): Promise<TransferResponse> {
     const { abort, listener } = this.#surroundings
-    const options = { body, timeout: ANSWER_MS[repetition], signal: abort }
+    const options = { body, timeout: RESPONSE_TIMEOUT_MS[retryMode], signal: abort }
     const failures = new Failures()
     const startMs = performance.now()
     let isReported = false
-    return this.#pool.failover.send<HttpAnswer>(failures, {
-      kind: repetition === 'read' ? 'read' : 'once',
+    return this.#pool.failover.send<TransferResponse>(failures, {
+      kind: retryMode === 'read' ? 'read' : 'once',
       attempt: (server, headers) =>
         this.#attempt(server, path, { ...options, headers }).catch((error: Error) => {
           throw failures.outcome === 'none' ? error : new UnknownOutcome(error.message)
@@ -115,10 +115,11 @@ export class ClusterLink {
     server: SqlServer,
     path: string,
     options: ExchangeOptions,
-  ): Promise<HttpAnswer | KvorumError> {
+  ): Promise<TransferResponse | KvorumError> {
     const exchange = this.#pool.start(server, path, options)
     const response = await exchange.text().catch((error: Error) => error)
-    if (response instanceof Error) return retryableFailure(server, whyNot(response), exchange.isSent)
+    if (response instanceof Error)
+      return retryableFailure(server, describeSocketError(response), exchange.isSent)
     const { status, text } = response
     const { code, reason } = status < 400 ? { code: '', reason: '' } : refusalIn(text)
     if (RETRYABLE_STATUSES.has(status) || (status === 500 && code.startsWith('INTERNAL'))) {

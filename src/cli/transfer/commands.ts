@@ -1,6 +1,6 @@
 /** The flags of `kvorum import` and `kvorum export`. The implementation is large, so it is loaded lazily. */
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { targetOf, wholeNumber, withExamples } from '../verb.ts'
+import { targetOf, wholeNumber, withExamples } from '../subcommand.ts'
 import {
   CONFLICT_RULES,
   DATABASES,
@@ -35,7 +35,11 @@ function addImportCommand(program: Command): void {
       ).choices(CONFLICT_RULES),
     )
     .option('--max-errors <number>', 'Go on past so many errors; 0, or all in a dry run.', wholeNumber(0))
-    .option('--resume-at <number>', 'Begin at this line, row or offset, where an import has stopped.', place)
+    .option(
+      '--resume-at <number>',
+      'Begin at this line, row or offset, where an import has stopped.',
+      inputPosition,
+    )
     .option('--create', 'Make the table from the columns of the file, unless it is there.')
     .option('--primary-key <columns>', 'With --create: its primary key; id unless given.', names)
     .option('--columns <columns>', 'Take only these columns; with --no-header, name them.', names)
@@ -106,7 +110,7 @@ function names(text: string): readonly string[] {
 }
 
 /** Offsets can have more digits than wholeNumber() accepts. */
-function place(text: string): number {
+function inputPosition(text: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text)
   throw new InvalidArgumentError('Wanted a whole number.')
 }

@@ -8,7 +8,7 @@ import { runExport } from './export.ts'
 import { runImport } from './import.ts'
 import type { ExportOptions, ImportOptions } from './options.ts'
 import { exportText, importText } from './summary.ts'
-import type { Listener, Surroundings } from './task.ts'
+import type { TransferContext, TransferReporter } from './task.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 /** If stopping takes this long after Ctrl-C, a note explains why. */
@@ -22,7 +22,9 @@ export async function importCommand(
   target: TargetOptions,
 ): Promise<void> {
   const isJson = options.json === true
-  const summary = await watched(isJson, (surroundings) => runImport(source, options, target, surroundings))
+  const summary = await withConsole(isJson, (surroundings) =>
+    runImport(source, options, target, surroundings),
+  )
   process.exitCode = summary.exit_status
   if (isJson) return print(JSON.stringify(summary))
   const { stopped, errors, error_count } = summary
@@ -30,8 +32,8 @@ export async function importCommand(
   // Input errors were already printed as they occurred.
   if (stopped?.reason.startsWith('Stopped') === true)
     note(`${[stopped.reason, stopped.remedy].filter(Boolean).join(': ')}.`)
-  else if (stopped !== null) tellError(stopped.reason, stopped.remedy)
-  tellWarnings(summary.warnings)
+  else if (stopped !== null) reportError(stopped.reason, stopped.remedy)
+  reportWarnings(summary.warnings)
   print(importText(summary))
 }
 
@@ -42,27 +44,30 @@ export async function exportCommand(
 ): Promise<void> {
   const isJson = options.json === true
   const isOnScreen = path === '-' && process.stdout.isTTY
-  const summary = await watched(isJson, (surroundings) => {
+  const summary = await withConsole(isJson, (surroundings) => {
     // A progress bar would be mixed into the data.
     if (isOnScreen) surroundings.listener.progress = () => {}
     return runExport(path, options, target, surroundings)
   })
-  const tell = path === '-' && !summary.dry_run ? note : print
-  if (isJson) return tell(JSON.stringify(summary))
-  tellWarnings(summary.warnings)
-  tell(visibleText(exportText(summary)))
+  const output = path === '-' && !summary.dry_run ? note : print
+  if (isJson) return output(JSON.stringify(summary))
+  reportWarnings(summary.warnings)
+  output(visibleText(exportText(summary)))
 }
 
-async function watched<T>(isJson: boolean, run: (surroundings: Surroundings) => Promise<T>): Promise<T> {
+async function withConsole<T>(
+  isJson: boolean,
+  run: (surroundings: TransferContext) => Promise<T>,
+): Promise<T> {
   const [stop, abort] = [new AbortController(), new AbortController()]
-  const listener = new Screen(isJson)
+  const listener = new ConsoleReporter(isJson)
   let timer: NodeJS.Timeout | undefined
   let lastMs = Number.NEGATIVE_INFINITY
   const interrupt = (): void => {
     if (performance.now() - lastMs < ECHO_MS) return
     lastMs = performance.now()
     // A third signal then kills the process unconditionally.
-    if (stop.signal.aborted) forget()
+    if (stop.signal.aborted) removeHandlers()
     else
       timer = setTimeout(
         () => listener.note('Finishing what was begun; Ctrl-C again ends at once.'),
@@ -70,7 +75,7 @@ async function watched<T>(isJson: boolean, run: (surroundings: Surroundings) => 
       )
     ;(stop.signal.aborted ? abort : stop).abort()
   }
-  const forget = (): void => {
+  const removeHandlers = (): void => {
     clearTimeout(timer)
     for (const signal of SIGNALS) process.off(signal, interrupt)
   }
@@ -81,12 +86,12 @@ async function watched<T>(isJson: boolean, run: (surroundings: Surroundings) => 
     if (!(error instanceof CliError)) throw error
     throw new CliError(error.exitCode, visibleLines(error.message), visibleLines(error.remedy))
   } finally {
-    forget()
+    removeHandlers()
     listener.clear()
   }
 }
 
-class Screen implements Listener {
+class ConsoleReporter implements TransferReporter {
   readonly #isJson: boolean
   #bar: ProgressBar | null = null
   #label = ''
@@ -114,7 +119,7 @@ class Screen implements Listener {
   error(where: string, { message, remedy }: BadInput): void {
     if (this.#isJson) return
     this.clear()
-    tellError(`${where}: ${message}`, remedy)
+    reportError(`${where}: ${message}`, remedy)
   }
 
   clear(): void {
@@ -122,10 +127,10 @@ class Screen implements Listener {
   }
 }
 
-function tellError(message: string, remedy: string): void {
+function reportError(message: string, remedy: string): void {
   printError(new CliError(1, visibleText(message), visibleText(remedy)))
 }
 
-function tellWarnings(warnings: readonly string[]): void {
+function reportWarnings(warnings: readonly string[]): void {
   for (const warning of warnings) note(`warning: ${visibleText(warning)}`)
 }

@@ -2,29 +2,36 @@
 import { usageError } from '../exit.ts'
 import type { TargetOptions } from '../target.ts'
 import { ClusterLink } from './cluster-link.ts'
-import { type Content, checkOutput, writeOutput } from './files/output.ts'
+import { checkOutput, type ExportContent, writeOutput } from './files/output.ts'
 import { keysAsCsv } from './keys/csv-keys.ts'
 import { keysAsJson } from './keys/json-keys.ts'
 import { listedKeys } from './keys/key-listing.ts'
 import { databaseIn } from './keys/key-record.ts'
-import { checkFlags, type ExportOptions, extensionOf, formatOf, type Work, workOf } from './options.ts'
+import {
+  checkFlags,
+  type ExportOptions,
+  extensionOf,
+  formatOf,
+  type TransferKind,
+  transferKindOf,
+} from './options.ts'
 import { keysAsRdb } from './rdb/rdb-writer.ts'
 import type { ExportSummary } from './summary.ts'
 import { rowsAsCsv, rowsAsJson } from './tables/row-text.ts'
 import { tablesAsSql } from './tables/sql-dump.ts'
 import { describeTable, tableNamed } from './tables/table.ts'
 import { queryRows, tableRows } from './tables/table-rows.ts'
-import { type Surroundings, Tally, type Task } from './task.ts'
+import { type TransferContext, TransferStats, type TransferTask } from './task.ts'
 
 /** If it throws, no file was created or changed. */
 export async function runExport(
   path: string,
   options: ExportOptions,
   target: TargetOptions,
-  surroundings: Surroundings,
+  surroundings: TransferContext,
 ): Promise<ExportSummary> {
   const { table, query } = options
-  const work = workOf(formatOf(path, options), table !== undefined || query !== undefined)
+  const work = transferKindOf(formatOf(path, options), table !== undefined || query !== undefined)
   checkFlags(work, options)
   if (query !== undefined && table !== undefined && work !== 'sql rows') {
     throw usageError('Give --table or --query, not both')
@@ -33,7 +40,7 @@ export async function runExport(
   await checkOutput(file)
   const sinceMs = performance.now()
   const link = await ClusterLink.open(target, surroundings)
-  const task = { ...surroundings, link, tally: new Tally(), isDryRun: file.isDryRun }
+  const task = { ...surroundings, link, tally: new TransferStats(), isDryRun: file.isDryRun }
   try {
     const database = databaseIn(target)
     const defaults = {
@@ -59,10 +66,10 @@ export async function runExport(
 }
 
 async function contentOf(
-  task: Task,
-  work: Work,
+  task: TransferTask,
+  work: TransferKind,
   options: ExportOptions & { delimiter: string },
-): Promise<Content> {
+): Promise<ExportContent> {
   const { table = '', query, delimiter } = options
   if (work === 'sql rows') return tablesAsSql(task, options)
   if (work.endsWith('keys')) {

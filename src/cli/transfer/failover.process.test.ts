@@ -11,7 +11,7 @@ import { findRedisServer, skipWithout, startRedisServer } from '../../testing/re
 import { runExport } from './export.ts'
 import { runImport } from './import.ts'
 import { importText } from './summary.ts'
-import { follow, surroundingsOf, troubleOf, Workbench } from './testing/workbench.ts'
+import { errorsOf, follow, testContext, Workbench } from './testing/workbench.ts'
 
 let cluster: TestCluster
 let bench: Workbench
@@ -69,9 +69,9 @@ test('rows without a key come once', async () => {
   await bench.sql('CREATE SCHEMA t; CREATE TABLE t.log (n INT)')
   const path = bench.write('log.csv', `n\n${numbers(3_500).join('\n')}`)
   const summary = await withLostLeader(/INSERT/, (target) =>
-    runImport(path, { table: 't.log' }, target, surroundingsOf()),
+    runImport(path, { table: 't.log' }, target, testContext()),
   )
-  assert.deepEqual([troubleOf(summary), summary.written], [[], 3_500])
+  assert.deepEqual([errorsOf(summary), summary.written], [[], 3_500])
   assert.deepEqual(await bench.sql('SELECT COUNT(*), COUNT(DISTINCT n) FROM t.log'), [['3500', '3500']])
 })
 
@@ -95,8 +95,8 @@ test('a statement of the schema whose answer is lost is run once', async () => {
   })
   await new Promise<void>((resolve) => way.listen(0, '127.0.0.1', resolve))
   const url = `http://127.0.0.1:${(way.address() as AddressInfo).port}`
-  const summary = await runImport(path, {}, { url: [url, url] }, surroundingsOf()).finally(() => way.close())
-  assert.deepEqual([troubleOf(summary), summary.warnings, summary.written], [[], [], 3])
+  const summary = await runImport(path, {}, { url: [url, url] }, testContext()).finally(() => way.close())
+  assert.deepEqual([errorsOf(summary), summary.warnings, summary.written], [[], [], 3])
 })
 
 test('a request that is given up is told as unknown, with its lines', async () => {
@@ -109,7 +109,7 @@ test('a request that is given up is told as unknown, with its lines', async () =
   await new Promise<void>((resolve) => node.listen(0, '127.0.0.1', resolve))
   const target = { url: [`http://127.0.0.1:${(node.address() as AddressInfo).port}`] }
   const path = bench.write('open.csv', `key,value\n${'k,v\n'.repeat(5_000)}`)
-  const summary = await runImport(path, {}, target, { ...surroundingsOf(), abort: abort.signal })
+  const summary = await runImport(path, {}, target, { ...testContext(), abort: abort.signal })
   node.close()
   assert.deepEqual([summary.written, summary.exit_status], [2_000, 8])
   assert.match(
@@ -129,7 +129,7 @@ test('changes of a Redis that is followed are applied once', { skip: skipWithout
       for (const _ of numbers(1_500)) await source.client.command('INCR', 'count')
       return following.stop()
     })
-    assert.deepEqual([troubleOf(summary), summary.changes, await ask('GET', 'count')], [[], 3_000, '3000'])
+    assert.deepEqual([errorsOf(summary), summary.changes, await ask('GET', 'count')], [[], 3_000, '3000'])
   } finally {
     await source.stop()
   }
@@ -139,7 +139,7 @@ test('an export goes on behind its last key, and says that this is a later momen
   const keys = numbers(5_100).map((number) => `k${100_000 + number}`)
   await bench.import(bench.write('keys.csv', `key,value\nz,1\n${keys.map((key) => `${key},v\n`).join('')}`))
   const { warnings } = await withLostLeader(/^\/v1\/kv/, (target) =>
-    runExport(bench.path('keys.jsonl'), { match: 'k*' }, target, surroundingsOf()),
+    runExport(bench.path('keys.jsonl'), { match: 'k*' }, target, testContext()),
   )
   assert.match(warnings.join(), /of a later one/)
   assert.ok(bench.read('keys.jsonl') === keys.map((key) => `{"key":"${key}","value":"v"}\n`).join(''))

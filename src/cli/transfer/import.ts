@@ -3,17 +3,24 @@ import { CliError, exitCodeOf, exitCodes, usageError } from '../exit.ts'
 import type { TargetOptions } from '../target.ts'
 import { BadInput } from './bad-input.ts'
 import { ClusterLink, UnknownOutcome } from './cluster-link.ts'
-import { Input } from './files/input.ts'
+import { ImportInput } from './files/input.ts'
 import { importKeyFile } from './keys/import-keys.ts'
 import { databaseIn } from './keys/key-record.ts'
 import { Loader } from './loader.ts'
-import { checkFlags, extensionOf, formatOf, type ImportOptions, type Work, workOf } from './options.ts'
+import {
+  checkFlags,
+  extensionOf,
+  formatOf,
+  type ImportOptions,
+  type TransferKind,
+  transferKindOf,
+} from './options.ts'
 import { importRedis } from './redis/import-redis.ts'
 import { sourceName } from './redis/redis-source.ts'
-import { type ImportSummary, type PlaceName, placeText } from './summary.ts'
+import { type ImportSummary, type PositionUnit, positionText } from './summary.ts'
 import { importRows } from './tables/import-rows.ts'
 import { importStatements } from './tables/import-statements.ts'
-import { type Surroundings, Tally, type Task } from './task.ts'
+import { type TransferContext, TransferStats, type TransferTask } from './task.ts'
 
 /** The number of errors that are reported and kept. The rest are only counted. */
 const ERRORS_KEPT = 1_000
@@ -23,19 +30,19 @@ export async function runImport(
   source: string,
   given: ImportOptions,
   target: TargetOptions,
-  surroundings: Surroundings,
+  surroundings: TransferContext,
 ): Promise<ImportSummary> {
   const isRedis = /^rediss?:\/\//i.test(source)
-  const work = workOf(isRedis ? 'redis' : fileFormat(source, given), given.table !== undefined)
+  const work = transferKindOf(isRedis ? 'redis' : fileFormat(source, given), given.table !== undefined)
   checkFlags(work, given)
   const options = { ...defaultsOf(source, work, target), ...given }
-  const input = isRedis ? null : await Input.open(source)
+  const input = isRedis ? null : await ImportInput.open(source)
   const name = input?.name ?? sourceName(source)
   const link = await ClusterLink.open(target, surroundings).catch(async (error) => {
     await input?.close()
     throw error
   })
-  const task = { ...surroundings, link, tally: new Tally(), isDryRun: given.dryRun === true }
+  const task = { ...surroundings, link, tally: new TransferStats(), isDryRun: given.dryRun === true }
   try {
     return await summarized(task, { name, work, input }, options, (loader) => {
       if (input === null) return importRedis(task, loader, source, options)
@@ -55,7 +62,7 @@ function fileFormat(path: string, options: ImportOptions): ReturnType<typeof for
   return format
 }
 
-function defaultsOf(source: string, work: Work, target: TargetOptions): ImportOptions {
+function defaultsOf(source: string, work: TransferKind, target: TargetOptions): ImportOptions {
   const database = work.endsWith('keys') ? databaseIn(target) : 0
   return {
     ...(extensionOf(source) === 'tsv' && { delimiter: '\t' }),
@@ -65,12 +72,12 @@ function defaultsOf(source: string, work: Work, target: TargetOptions): ImportOp
 
 interface Subject {
   readonly name: string
-  readonly work: Work
-  readonly input: Input | null
+  readonly work: TransferKind
+  readonly input: ImportInput | null
 }
 
 async function summarized(
-  { tally, listener, isDryRun }: Task,
+  { tally, listener, isDryRun }: TransferTask,
   { name, work, input }: Subject,
   options: ImportOptions,
   run: (loader: Loader) => Promise<void>,
@@ -86,7 +93,7 @@ async function summarized(
       const { message, remedy, place } = error
       const isPlaced = placeName !== null && place > 0
       errors.push({ ...(isPlaced && { [placeName]: place }), message, remedy })
-      listener.error(isPlaced ? placeText(name, placeName, place) : name, error)
+      listener.error(isPlaced ? positionText(name, placeName, place) : name, error)
     },
     onProgress: () => {
       if (input !== null) listener.progress(isDryRun ? 'Checking' : 'Importing', input.position, input.size)
@@ -122,7 +129,7 @@ async function summarized(
   }
 }
 
-function placeNameOf(work: Work): PlaceName | null {
+function placeNameOf(work: TransferKind): PositionUnit | null {
   if (work === 'redis keys') return null
   if (work === 'rdb keys') return 'offset'
   return work === 'parquet rows' ? 'row' : 'line'
@@ -131,7 +138,7 @@ function placeNameOf(work: Work): PlaceName | null {
 function failureOf(error: unknown, loader: Loader): CliError {
   if (error instanceof CliError) return error
   if (error instanceof BadInput) {
-    loader.tell(error)
+    loader.reportError(error)
     return new CliError(exitCodes.failed, 'Stopped: nothing behind that error can be read')
   }
   const { message } = error as Error

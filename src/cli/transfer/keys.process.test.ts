@@ -9,7 +9,7 @@ import { openCluster, type TestCluster } from '../../testing/processes/cluster.t
 import { until } from '../../testing/processes/wait.ts'
 import { findRedisServer, skipWithout, startRedisServer } from '../../testing/redis-server.ts'
 import { runCli, startCli } from '../testing/run-cli.ts'
-import { follow, keysIn, surroundingsOf, troubleOf, Workbench } from './testing/workbench.ts'
+import { errorsOf, follow, keysIn, testContext, Workbench } from './testing/workbench.ts'
 
 const LATER = Date.now() + 3_600_000
 const BYTES = Buffer.of(0xff, 0, 0x22, 0x0a)
@@ -100,7 +100,7 @@ describe('export, then import', () => {
     for (const name of ['all.rdb', 'all.jsonl.gz']) {
       await node.command('FLUSHALL')
       const summary = await bench.import(bench.path(name))
-      assert.deepEqual([troubleOf(summary), summary.written], [[], 20])
+      assert.deepEqual([errorsOf(summary), summary.written], [[], 20])
       assert.deepEqual(await keysIn(node), wanted, name)
     }
     assert.equal((await fetch(http('page'))).headers.get('content-type'), 'text/html')
@@ -132,7 +132,7 @@ describe('export, then import', () => {
     await node.command('MSET', 'a', 1, 'b', 2)
     bench.write('kept.jsonl', 'old')
     const stop = new AbortController()
-    const surroundings = surroundingsOf({ progress: () => stop.abort() }, stop.signal)
+    const surroundings = testContext({ progress: () => stop.abort() }, stop.signal)
     await assert.rejects(bench.export('kept.jsonl', { force: true }, surroundings), { exitCode: 130 })
     const left = readdirSync(bench.folder).filter((name) => name.startsWith('kept'))
     assert.deepEqual([left, bench.read('kept.jsonl')], [['kept.jsonl'], 'old'])
@@ -143,7 +143,7 @@ describe('export, then import', () => {
     const summary = await bench.import(
       bench.write('hash.jsonl', JSON.stringify({ key: 'h', type: 'hash', value })),
     )
-    assert.deepEqual(troubleOf(summary), [])
+    assert.deepEqual(errorsOf(summary), [])
     assert.deepEqual(await keysIn(node), { '0:h': { expiresAt: -1, value: [['stays', 'v', -1]] } })
   })
 
@@ -164,7 +164,7 @@ describe('export, then import', () => {
     await node.command('FLUSHALL')
     const cut = ['{"key":"a","value":"1"}', ...bench.read('list.jsonl').split('\n').slice(0, 2)].join('\n')
     const summary = await bench.import(bench.write('cut.jsonl', cut))
-    assert.deepEqual(troubleOf(summary), ['2: key "list" has more, and its part 3 does not follow'])
+    assert.deepEqual(errorsOf(summary), ['2: key "list" has more, and its part 3 does not follow'])
     assert.equal(summary.stopped?.resume_at, 2)
     assert.deepEqual(Object.keys(await keysIn(node)), ['0:a'])
   })
@@ -175,10 +175,10 @@ describe('an import of keys', () => {
 
   test('stops at the first error, with all in front of it written, and goes on there', async () => {
     const first = await bench.import(bench.write('bad.csv', BAD))
-    assert.deepEqual(troubleOf(first), ['3: ttl is "soon"'])
+    assert.deepEqual(errorsOf(first), ['3: ttl is "soon"'])
     assert.deepEqual([first.stopped?.resume_at, first.exit_status, await size()], [3, 1, 1])
     const rest = await bench.import(bench.path('bad.csv'), { resumeAt: 4, maxErrors: 1 })
-    assert.deepEqual([troubleOf(rest), rest.stopped, rest.exit_status], [['5: the key is missing'], null, 1])
+    assert.deepEqual([errorsOf(rest), rest.stopped, rest.exit_status], [['5: the key is missing'], null, 1])
     assert.deepEqual([await get('a'), await get('b'), await get('c')], ['5', null, '3'])
     assert.ok(Number(replyText(await node.command('TTL', 'c'))) > 0)
   })
@@ -186,7 +186,7 @@ describe('an import of keys', () => {
   test('in a dry run tells every error, keys that exist among them, and writes nothing', async () => {
     await node.command('SET', 'c', 'old')
     const summary = await bench.import(bench.write('bad.csv', BAD), { dryRun: true, onConflict: 'error' })
-    assert.deepEqual(troubleOf(summary), [
+    assert.deepEqual(errorsOf(summary), [
       '3: ttl is "soon"',
       '4: key "c" is there already',
       '5: the key is missing',
@@ -201,7 +201,7 @@ describe('an import of keys', () => {
       const rows = ['a,1', 'b,2', 'c,3', 'c,4'].map((row) => `${row},${type}\n`)
       const path = bench.write('keys.csv', `key,value,media_type\n${rows.join('')}`)
       const values = (): Promise<unknown> => Promise.all(['a', 'b', 'c'].map(get))
-      assert.deepEqual(troubleOf(await bench.import(path, { onConflict: 'error' })), [
+      assert.deepEqual(errorsOf(await bench.import(path, { onConflict: 'error' })), [
         '3: key "b" is there already',
       ])
       assert.deepEqual(await values(), ['1', 'old', null])
@@ -219,7 +219,7 @@ describe('an import of keys', () => {
     assert.equal(await get('name:7'), 'Ada')
     assert.equal(replyText(await node.command('HGET', 'user:7', 'City')), 'London')
     assert.match(
-      troubleOf(await bench.import(path)).join(),
+      errorsOf(await bench.import(path)).join(),
       /^1: there is no "key" among "ID, Full Name, City"/,
     )
   })
@@ -236,7 +236,7 @@ describe('an import of keys', () => {
       '{"key":"a","flags":0,"value":"aGk="}',
     ]
     const summary = await bench.import(bench.write('odd.jsonl', lines.join('\r\n')), { maxErrors: 9 })
-    assert.deepEqual(troubleOf(summary), [
+    assert.deepEqual(errorsOf(summary), [
       '2: "vaule" says nothing of a key (did you mean value?)',
       '3: expires_at is "1900000000"',
       '4: "[\\"m\\",\\"high\\"]" is not what a zset holds',
@@ -294,7 +294,7 @@ describe('RDB files', () => {
     const summary = await bench.import(bench.write('old.rdb', Buffer.concat([body, crc64(body)])), {
       maxErrors: 1,
     })
-    assert.match(troubleOf(summary).join(), /^\d+: key "json": it belongs to the module type ReJSON-RL,/)
+    assert.match(errorsOf(summary).join(), /^\d+: key "json": it belongs to the module type ReJSON-RL,/)
     assert.deepEqual(await keysIn(node), {
       '0:list': { expiresAt: 0x7f000000 * 1000, value: ['a', '7'] },
       '0:zset': {
@@ -316,11 +316,11 @@ describe('RDB files', () => {
     await node.command('FLUSHALL')
     const bytes = readFileSync(bench.path('good.rdb'))
     assert.match(
-      troubleOf(await bench.import(bench.write('cut.rdb', bytes.subarray(0, -20)))).join(),
+      errorsOf(await bench.import(bench.write('cut.rdb', bytes.subarray(0, -20)))).join(),
       /cut off/,
     )
     bytes.write('V', bytes.lastIndexOf('value'))
-    assert.match(troubleOf(await bench.import(bench.write('bad.rdb', bytes))).join(), /checksum is not/)
+    assert.match(errorsOf(await bench.import(bench.write('bad.rdb', bytes))).join(), /checksum is not/)
     assert.equal(await size(), 0)
   })
 
@@ -342,7 +342,7 @@ describe('RDB files', () => {
         wanted = await keysIn(redis)
       })
       const summary = await bench.import(bench.path(`theirs-${version}.rdb`))
-      assert.deepEqual(troubleOf(summary), [])
+      assert.deepEqual(errorsOf(summary), [])
       assert.deepEqual(summary.warnings, [
         'Functions do not come along: library lib',
         'Streams come without their consumer groups: key "stream"',
@@ -364,7 +364,7 @@ describe('a running Redis', { skip: skipWithout(REDIS['7.4']) }, () => {
       for (const diskless of ['yes', 'no']) {
         await redis.command('CONFIG', 'SET', 'repl-diskless-sync', diskless)
         const summary = await bench.import(url)
-        assert.deepEqual([troubleOf(summary), summary.warnings], [[], []])
+        assert.deepEqual([errorsOf(summary), summary.warnings], [[], []])
         assert.deepEqual(await keysIn(node), wanted)
         await node.command('FLUSHALL')
       }
@@ -406,7 +406,7 @@ describe('a running Redis', { skip: skipWithout(REDIS['7.4']) }, () => {
       await redis.command('SET', 'session', 'v', 'PXAT', LATER)
       const following = await follow(url, bench.target)
       assert.ok(Number(replyText(await node.command('PEXPIRETIME', 'session'))) > 2 ** 52)
-      assert.match(troubleOf(await bench.import(url, { follow: true })).join(), /The cluster has keys/)
+      assert.match(errorsOf(await bench.import(url, { follow: true })).join(), /The cluster has keys/)
       await fill(redis)
       const changes = [
         ['SET', 'brief', 'v', 'PX', 1],
@@ -419,7 +419,7 @@ describe('a running Redis', { skip: skipWithout(REDIS['7.4']) }, () => {
       for (const words of changes) await redis.send(words)
       await until('a key to be over', async () => (await redis.command('GET', 'brief')).kind === 'null')
       const summary = await following.stop()
-      assert.deepEqual([troubleOf(summary), summary.exit_status], [[], 0])
+      assert.deepEqual([errorsOf(summary), summary.exit_status], [[], 0])
       assert.deepEqual(await keysIn(node), await keysIn(redis))
     })
   })

@@ -3,27 +3,27 @@
  * read. Wherever it stops, everything before one position is processed and nothing after it is written.
  */
 import { CliError, exitCodes } from '../exit.ts'
-import { BadInput, type Placed, type Records } from './bad-input.ts'
+import { BadInput, type InputRecord, type RecordBatches } from './bad-input.ts'
 import { UnknownOutcome } from './cluster-link.ts'
 import { interruptedError, unlessStopped } from './task.ts'
 
-export interface Refusal {
+export interface RecordRejection {
   readonly message: string
   readonly remedy?: string
 }
 
 /** `done` records were processed, then one may have been rejected: the `'next'`, or `'any'` if unknown. */
-export type Sent =
+export type SendResult =
   | { readonly done: number; readonly refusal: null }
-  | { readonly done: number; readonly refusal: Refusal; readonly of: 'next' | 'any' }
+  | { readonly done: number; readonly refusal: RecordRejection; readonly of: 'next' | 'any' }
 
 /** The destination for records of one kind. */
-export interface Sink<T> {
+export interface ImportSink<T> {
   /** The maximum number of records in one request. */
   readonly recordsMax: number
   /** How many of the leading records fit in one request; at least one. */
   fitting(records: readonly T[]): number
-  send(records: readonly T[]): Promise<Sent>
+  send(records: readonly T[]): Promise<SendResult>
   /** The position of a partly written item, which counts as not written. */
   readonly unfinishedAt?: number | null
 }
@@ -50,19 +50,23 @@ export class Loader {
   }
 
   /** Throws if it stops before the end of the input. */
-  async load<T extends Placed>(records: Records<T>, sink: Sink<T>, stop: AbortSignal): Promise<void> {
+  async load<T extends InputRecord>(
+    records: RecordBatches<T>,
+    sink: ImportSink<T>,
+    stop: AbortSignal,
+  ): Promise<void> {
     const batches = records[Symbol.asyncIterator]()
     const readAhead = (): ReturnType<typeof batches.next> => {
-      const coming = batches.next()
+      const pending = batches.next()
       // A failure is handled later, when the batch is awaited.
-      coming.catch(() => {})
-      return coming
+      pending.catch(() => {})
+      return pending
     }
     try {
-      for (let coming = readAhead(); ; ) {
-        const { done, value } = await unlessStopped(coming, stop)
+      for (let pending = readAhead(); ; ) {
+        const { done, value } = await unlessStopped(pending, stop)
         if (done === true) return
-        coming = readAhead()
+        pending = readAhead()
         await this.#batch(value, sink, stop)
         this.#options.onProgress()
       }
@@ -73,14 +77,14 @@ export class Loader {
   }
 
   /** Reports an error. It is public for readers that cannot continue. */
-  tell(error: BadInput): void {
+  reportError(error: BadInput): void {
     this.errors++
     this.#options.onError(error)
   }
 
-  async #batch<T extends Placed>(
+  async #batch<T extends InputRecord>(
     batch: readonly (T | BadInput)[],
-    sink: Sink<T>,
+    sink: ImportSink<T>,
     stop: AbortSignal,
   ): Promise<void> {
     let good: T[] = []
@@ -96,23 +100,27 @@ export class Loader {
   }
 
   /** A request that is rejected as a whole is bisected until the offending record is found. */
-  async #write<T extends Placed>(records: readonly T[], sink: Sink<T>, stop: AbortSignal): Promise<void> {
-    let most = sink.recordsMax
+  async #write<T extends InputRecord>(
+    records: readonly T[],
+    sink: ImportSink<T>,
+    stop: AbortSignal,
+  ): Promise<void> {
+    let limit = sink.recordsMax
     for (let at = 0; at < records.length; ) {
       this.next = (records[at] as T).place
       if (stop.aborted) throw interruptedError()
-      const offered = records.slice(at, at + most)
+      const offered = records.slice(at, at + limit)
       const part = offered.slice(0, sink.fitting(offered))
       const sent = await this.#send(part, sink)
       at += sent.done
       if (sent.done > 0) this.next = (records[at - 1] as T).place + 1
-      if (sent.refusal === null) most = Math.min(sink.recordsMax, 2 * most)
-      else if (sent.of === 'any' && part.length > 1) most = part.length >> 1
+      if (sent.refusal === null) limit = Math.min(sink.recordsMax, 2 * limit)
+      else if (sent.of === 'any' && part.length > 1) limit = part.length >> 1
       else this.#count(new BadInput(sent.refusal.message, sent.refusal.remedy, (records[at++] as T).place))
     }
   }
 
-  async #send<T extends Placed>(part: readonly T[], sink: Sink<T>): Promise<Sent> {
+  async #send<T extends InputRecord>(part: readonly T[], sink: ImportSink<T>): Promise<SendResult> {
     try {
       return await sink.send(part)
     } catch (error) {
@@ -123,7 +131,7 @@ export class Loader {
 
   #count(error: BadInput): void {
     const { errorsMax } = this.#options
-    this.tell(error)
+    this.reportError(error)
     this.next = error.place
     if (this.errors > errorsMax) {
       const what = errorsMax === 0 ? 'Stopped at the first error' : `Stopped after ${this.errors} errors`

@@ -7,12 +7,12 @@ export const DATE_ORDERS = ['dmy', 'mdy'] as const
 export const KEY_TYPES = ['string', 'hash', 'set', 'list', 'zset', 'stream'] as const
 export const DATABASES = 16
 
-export type Format = (typeof FORMATS)[number]
+export type TransferFormat = (typeof FORMATS)[number]
 export type ConflictRule = (typeof CONFLICT_RULES)[number]
-export type KeyType = (typeof KEY_TYPES)[number]
+export type TransferKeyType = (typeof KEY_TYPES)[number]
 
 interface SharedOptions {
-  readonly format?: Format
+  readonly format?: TransferFormat
   readonly table?: string
   readonly match?: string
   readonly database?: number
@@ -46,18 +46,18 @@ export interface ImportOptions extends SharedOptions {
 
 export interface ExportOptions extends SharedOptions {
   readonly query?: string
-  readonly type?: KeyType
+  readonly type?: TransferKeyType
   readonly force?: boolean
 }
 
-const EXTENSIONS: ReadonlyMap<string, Format> = new Map([
+const EXTENSIONS: ReadonlyMap<string, TransferFormat> = new Map([
   ...FORMATS.map((format) => [format, format] as const),
   ['tsv', 'csv'],
   ['ndjson', 'jsonl'],
   ['json', 'jsonl'],
 ])
 
-export function formatOf(path: string, { format }: SharedOptions): Format {
+export function formatOf(path: string, { format }: SharedOptions): TransferFormat {
   // The message omits the URL, because it may contain a password.
   if (/^[\w+.-]{2,}:\//.test(path)) {
     throw usageError(
@@ -78,9 +78,11 @@ export function extensionOf(path: string): string {
 }
 
 /** The file format, and whether it holds keys or rows. */
-export type Work = `${'csv' | 'jsonl' | 'rdb' | 'redis'} keys` | `${'csv' | 'jsonl' | 'parquet' | 'sql'} rows`
+export type TransferKind =
+  | `${'csv' | 'jsonl' | 'rdb' | 'redis'} keys`
+  | `${'csv' | 'jsonl' | 'parquet' | 'sql'} rows`
 
-export function workOf(format: Format | 'redis', hasRows: boolean): Work {
+export function transferKindOf(format: TransferFormat | 'redis', hasRows: boolean): TransferKind {
   if (format === 'sql') return 'sql rows'
   if (format === 'rdb' || format === 'redis') {
     if (hasRows) throw usageError('Redis and its RDB files have keys, and no rows of tables')
@@ -94,7 +96,7 @@ export function workOf(format: Format | 'redis', hasRows: boolean): Work {
 type Flag = keyof ImportOptions | keyof ExportOptions
 
 /** Flags that only apply to some transfers. One without effect is rejected, since the user relies on it. */
-const BELONGINGS: readonly (readonly [readonly Flag[], RegExp, string])[] = [
+const FLAG_SCOPES: readonly (readonly [readonly Flag[], RegExp, string])[] = [
   [['match', 'database', 'type', 'keyPrefix'], /keys/, 'keys'],
   [['keyColumn', 'valueColumn'], /(csv|jsonl) keys/, 'keys in CSV or JSON lines'],
   [['create', 'primaryKey', 'columns', 'decimal', 'dateOrder'], /(csv|jsonl|parquet) rows/, '--table'],
@@ -106,9 +108,9 @@ const BELONGINGS: readonly (readonly [readonly Flag[], RegExp, string])[] = [
   [['follow', 'scan', 'sourceCacert', 'sourceCert', 'sourceKey'], /redis/, 'a running Redis'],
 ]
 
-export function checkFlags(work: Work, options: ImportOptions & ExportOptions): void {
+export function checkFlags(work: TransferKind, options: ImportOptions & ExportOptions): void {
   if (options.header === false && !work.startsWith('csv')) throw usageError('--no-header belongs to CSV')
-  for (const [flags, pattern, what] of BELONGINGS) {
+  for (const [flags, pattern, what] of FLAG_SCOPES) {
     const given = flags.find((flag) => options[flag] !== undefined)
     if (given !== undefined && !pattern.test(work)) throw usageError(`${flagText(given)} belongs to ${what}`)
   }

@@ -2,7 +2,7 @@
 import { grouped } from '../../lib/grouped.ts'
 import { bytesText } from '../progress.ts'
 
-export type PlaceName = 'line' | 'row' | 'offset'
+export type PositionUnit = 'line' | 'row' | 'offset'
 
 interface Summary {
   readonly unit: 'key' | 'row' | 'statement'
@@ -25,14 +25,14 @@ export interface ImportSummary extends Summary {
   readonly changes: number
   readonly error_count: number
   readonly errors: readonly ({ readonly message: string; readonly remedy: string } & {
-    readonly [name in PlaceName]?: number
+    readonly [name in PositionUnit]?: number
   })[]
   /** Null if the input was read to the end. */
   readonly stopped: {
     readonly reason: string
     readonly remedy: string
     /** The unit of the two positions, or null if the input cannot be resumed. */
-    readonly place: PlaceName | null
+    readonly place: PositionUnit | null
     /** Everything before this position has been processed. */
     readonly resume_at: number | null
     /** The outcome is unknown from `resume_at` to here. Nothing after it was written. */
@@ -42,7 +42,7 @@ export interface ImportSummary extends Summary {
 }
 
 /** Lines use the file:line form of editors and compilers. */
-export function placeText(source: string, name: PlaceName, place: number): string {
+export function positionText(source: string, name: PositionUnit, place: number): string {
   return name === 'line' ? `${source}:${place}` : `${source}, ${name} ${place}`
 }
 

@@ -8,8 +8,8 @@ import { askDuckDb, skipWithoutDuckDb } from '../../testing/duckdb.ts'
 import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
 import { BadInput } from './bad-input.ts'
 import type { ImportOptions } from './options.ts'
-import { planTable } from './tables/new-table.ts'
-import { troubleOf, Workbench } from './testing/workbench.ts'
+import { inferTable } from './tables/schema-inference.ts'
+import { errorsOf, Workbench } from './testing/workbench.ts'
 
 const file = (size: number): string =>
   JSON.stringify({ id: '1', sub: 'f0001', name: 'a.png', size, mime: 'image/png', sha256: '0'.repeat(64) })
@@ -69,10 +69,10 @@ describe('export, then import', () => {
       await bench.sql(`CREATE TABLE ${table} (${DEFINITION})`)
       await bench.export(`every.${format}`, { table: 't.every' })
       assert.deepEqual(
-        troubleOf(await bench.import(bench.path(`every.${format}`), { table, dryRun: true })),
+        errorsOf(await bench.import(bench.path(`every.${format}`), { table, dryRun: true })),
         [],
       )
-      assert.deepEqual(troubleOf(await bench.import(bench.path(`every.${format}`), { table })), [])
+      assert.deepEqual(errorsOf(await bench.import(bench.path(`every.${format}`), { table })), [])
       assert.deepEqual(await everything(table), await everything('t.every'))
     })
   }
@@ -90,7 +90,7 @@ describe('export, then import', () => {
     assert.match(bench.read('all.sql'), /id BIGINT NOT NULL GENERATED ALWAYS AS IDENTITY/)
     await bench.sql('DROP NAMESPACE k CASCADE; DROP NAMESPACE t CASCADE')
     for (const dryRun of [true, false]) {
-      assert.deepEqual(troubleOf(await bench.import(bench.path('all.sql'), { dryRun })), [])
+      assert.deepEqual(errorsOf(await bench.import(bench.path('all.sql'), { dryRun })), [])
     }
     await bench.export('again.sql')
     assert.ok(bench.read('again.sql') === bench.read('all.sql'))
@@ -132,7 +132,7 @@ describe('an import of rows', () => {
   const table = 't.items'
   const items = (): Promise<unknown> => bench.sql(`SELECT id, name, price, CAST(day AS TEXT) FROM ${table}`)
   const load = async (name: string, content: string, options: ImportOptions = {}): Promise<string[]> =>
-    troubleOf(await bench.import(bench.write(name, content), { table, ...options }))
+    errorsOf(await bench.import(bench.write(name, content), { table, ...options }))
   const anew = (): Promise<unknown> =>
     bench.sql(`DROP TABLE IF EXISTS ${table}; CREATE TABLE ${table}
       (id INT PRIMARY KEY, name TEXT NOT NULL DEFAULT 'none', price DOUBLE CHECK (price > 0), day DATE)`)
@@ -141,7 +141,7 @@ describe('an import of rows', () => {
     await anew()
     const content = `id,price\n${Array.from({ length: 1_500 }, (_, n) => `${n},${n === 1_234 ? -1 : 1}\n`).join('')}`
     const summary = await bench.import(bench.write('items.csv', content), { table })
-    assert.match(troubleOf(summary).join(), /^1236: CHECK constraint violation/)
+    assert.match(errorsOf(summary).join(), /^1236: CHECK constraint violation/)
     assert.deepEqual([summary.written, summary.stopped?.resume_at], [1_234, 1_236])
     assert.deepEqual(await bench.sql(`SELECT COUNT(*), MAX(id) FROM ${table}`), [['1234', 1_233]])
   })
@@ -215,7 +215,7 @@ describe('an import of rows', () => {
       ['2', '007'].map((cell, at) => ({ place: 2 + at, names, cells: [cell, null] })),
     ]
     const file = { names, namesAt: 0, rows: Readable.from(batches) }
-    const { rows } = await planTable({ namespace: 't', name: 'guessed' }, file, {})
+    const { rows } = await inferTable({ namespace: 't', name: 'guessed' }, file, {})
     const errors = (await Readable.from(rows).toArray()).flat().filter((row) => row instanceof BadInput)
     assert.match(
       errors.map(({ place, message }) => `${place}: ${message}`).join(),
@@ -232,7 +232,7 @@ describe('an import of rows', () => {
   test('of SQL takes the rows of pg_dump, and says what to do with other dumps', async () => {
     await anew()
     const dumped = async (content: string, dryRun = false): Promise<string[]> =>
-      troubleOf(await bench.import(bench.write('dump.sql', content), { dryRun }))
+      errorsOf(await bench.import(bench.write('dump.sql', content), { dryRun }))
     const insert = `INSERT INTO ${table} VALUES (1, '\nCOPY a FROM stdin;\n');`
     const head =
       "--\n\n\\restrict k\n\nSET row_security = off;\nSELECT pg_catalog.set_config('search_path', '', false);"
@@ -252,7 +252,7 @@ CREATE TABLE made (n INT);\nINSERT INTO made VALUES (1),\n  ('x');\nINSERT INTO 
 SELEC 1;\nINSERT INTO items (id) VALUES (4)`
     const path = bench.write('some.sql', content)
     for (const options of [{ dryRun: true }, { maxErrors: 3 }]) {
-      const told = troubleOf(await bench.import(path, options)).join('\n')
+      const told = errorsOf(await bench.import(path, options)).join('\n')
       assert.match(told, /^5: line 6: .*"x".*\n7: CHECK constraint.*\n8: .*SELEC.*$/)
       assert.equal((await bench.sql(`SELECT id FROM ${table}`)).join(), 'dryRun' in options ? '' : '1,2,4')
     }
@@ -297,7 +297,7 @@ describe('Parquet', { skip: skipWithoutDuckDb() }, () => {
         MAP {'k': 9007199254740993} AS pairs, NULLIF(n, 2500)::SMALLINT AS gap FROM range(2501) t(n))
         TO '${path}' (COMPRESSION ${codec}, ROW_GROUP_SIZE 2048)`)
       const summary = await bench.import(path, { table: `t.${codec}`, create: true, resumeAt: 2_000 })
-      assert.deepEqual([troubleOf(summary), summary.written], [[], 502])
+      assert.deepEqual([errorsOf(summary), summary.written], [[], 502])
       const items = 'huge, single, price, CAST(stamp AS TEXT), words, list, nested, pairs, gap'
       assert.deepEqual(await bench.sql(`SELECT ${items} FROM t.${codec} WHERE id = 2500`), [
         [

@@ -14,7 +14,7 @@ export interface Interruption {
 }
 
 /** Receives progress, notes and errors. */
-export interface Listener {
+export interface TransferReporter {
   /** `total` is 0 if it is unknown. */
   progress(label: string, done: number, total: number, textOf?: (amount: number) => string): void
   note(text: string): void
@@ -22,17 +22,17 @@ export interface Listener {
   error(where: string, error: BadInput): void
 }
 
-export interface Surroundings extends Interruption {
-  readonly listener: Listener
+export interface TransferContext extends Interruption {
+  readonly listener: TransferReporter
 }
 
-export interface Task extends Surroundings {
+export interface TransferTask extends TransferContext {
   readonly link: ClusterLink
-  readonly tally: Tally
+  readonly tally: TransferStats
   readonly isDryRun: boolean
 }
 
-export class Tally {
+export class TransferStats {
   /** Keys, rows or statements written; in a dry run, those that would be. */
   written = 0
   /** Skipped because they already existed. */

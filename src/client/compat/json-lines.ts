@@ -4,7 +4,7 @@
  */
 import { connect, type Socket } from 'node:net'
 import { StringDecoder } from 'node:string_decoder'
-import { whenLate } from '../when-late.ts'
+import { startDeadline } from '../deadline.ts'
 
 /** No valid reply is longer than this: a value is at most 16 MiB before escaping. */
 const REPLY_CHARACTERS = 200 * 1024 * 1024
@@ -20,7 +20,7 @@ export class LineError extends Error {
   }
 }
 
-interface Waiting {
+interface PendingReply {
   readonly resolve: (line: string) => void
   readonly reject: (error: LineError) => void
 }
@@ -28,7 +28,7 @@ interface Waiting {
 export class JsonLines {
   readonly #socket: Socket
   readonly #decoder = new StringDecoder('utf8')
-  readonly #waiting: Waiting[] = []
+  readonly #waiting: PendingReply[] = []
   #parts: string[] = []
   #length = 0
   #failure: string | null = null
@@ -50,7 +50,7 @@ export class JsonLines {
         socket.destroy()
         reject(new LineError(`Cannot connect to ${host}:${port}: ${why}`, false))
       }
-      const inTime = whenLate(limitMs, () => fail(`no answer within ${limitMs} ms`))
+      const inTime = startDeadline(limitMs, () => fail(`no answer within ${limitMs} ms`))
       const refused = (error: Error): void => fail(error.message || 'connection refused')
       socket.once('error', refused)
       socket.once('connect', () => {
@@ -69,7 +69,7 @@ export class JsonLines {
   ask(line: string, limitMs: number): Promise<string> {
     if (this.#failure !== null) return Promise.reject(new LineError(this.#failure, false))
     return new Promise((resolve, reject) => {
-      const inTime = whenLate(limitMs, () => this.#fail(`no answer within ${limitMs} ms`))
+      const inTime = startDeadline(limitMs, () => this.#fail(`no answer within ${limitMs} ms`))
       this.#waiting.push({
         resolve: (reply) => {
           inTime()

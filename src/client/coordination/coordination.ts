@@ -3,8 +3,8 @@ import type { Link } from '../link/link.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
 import { Election } from './election.ts'
 import { Lease, type LeaseOptions } from './lease.ts'
-import { Line } from './line.ts'
-import { type Lock, type LockOptions, takeTurn, type Wish } from './lock.ts'
+import { acquireLock, type Lock, type LockOptions, type LockRequest } from './lock.ts'
+import { LockQueue } from './lock-queue.ts'
 
 /** Leases, locks and elections. */
 export interface Coordination {
@@ -19,9 +19,9 @@ export interface Coordination {
 }
 
 export function coordination(link: Link, subscriptions: Subscriptions): Coordination {
-  const take = async <T>(name: string, wish: Wish<T>): Promise<Lock | undefined> => {
-    const line = new Line<T>(link, subscriptions, name)
-    return takeTurn(link, line, await Lease.grant(link, wish), wish)
+  const take = async <T>(name: string, request: LockRequest<T>): Promise<Lock | undefined> => {
+    const line = new LockQueue<T>(link, subscriptions, name)
+    return acquireLock(link, line, await Lease.grant(link, request), request)
   }
   const waitFor = <T>(name: string, value: T, options?: LockOptions): Promise<Lock> =>
     take(name, { ...options, value, waits: true }) as Promise<Lock>
@@ -30,6 +30,8 @@ export function coordination(link: Link, subscriptions: Subscriptions): Coordina
     lock: (name, options) => waitFor(name, '', options),
     tryLock: (name, options) => take(name, { ...options, value: '', waits: false }),
     election: <T>(name: string) =>
-      new Election(new Line<T>(link, subscriptions, name), (value, options) => waitFor(name, value, options)),
+      new Election(new LockQueue<T>(link, subscriptions, name), (value, options) =>
+        waitFor(name, value, options),
+      ),
   }
 }

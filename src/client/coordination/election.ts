@@ -1,8 +1,8 @@
-/** Leader election: the first entry of a lock queue (line.ts) leads, and the value of its key identifies it. */
+/** Leader election: the first entry of a lock queue (lock-queue.ts) leads, and the value of its key identifies it. */
 import type { Entry } from '../keys/entry.ts'
 import type { CallOptions } from '../link/settings.ts'
-import type { Line } from './line.ts'
 import type { Lock, LockOptions } from './lock.ts'
+import type { LockQueue } from './lock-queue.ts'
 
 /** The leader of an election. */
 export interface Leader<T> {
@@ -14,11 +14,11 @@ export interface Leader<T> {
 
 /** An election: one of the candidates that campaign under a name leads until it resigns or dies. */
 export class Election<T> {
-  readonly #line: Line<T>
+  readonly #line: LockQueue<T>
   readonly #take: (value: T, options: LockOptions) => Promise<Lock>
 
   /** @internal */
-  constructor(line: Line<T>, take: (value: T, options: LockOptions) => Promise<Lock>) {
+  constructor(line: LockQueue<T>, take: (value: T, options: LockOptions) => Promise<Lock>) {
     this.#line = line
     this.#take = take
   }
@@ -35,11 +35,11 @@ export class Election<T> {
 
   /** Yields the current leader, and then every change of leader. */
   async *observe(options: Pick<CallOptions, 'signal'> = {}): AsyncGenerator<Leader<T> | undefined> {
-    let told: number | undefined | null = null
-    for await (const places of this.#line.follow(options.signal)) {
-      const leader = leaderOf<T>(places.values().next().value)
-      if (leader?.token !== told) yield leader
-      told = leader?.token
+    let lastToken: number | undefined | null = null
+    for await (const waiters of this.#line.follow(options.signal)) {
+      const leader = leaderOf<T>(waiters.values().next().value)
+      if (leader?.token !== lastToken) yield leader
+      lastToken = leader?.token
     }
   }
 }

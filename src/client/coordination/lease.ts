@@ -16,12 +16,12 @@ export interface LeaseOptions extends CallOptions {
 
 const TTL_MS = 10_000
 /** The fraction of the TTL that the client relies on, because clocks run at different rates. */
-const TRUSTED = 0.99
+const CLOCK_DRIFT_FACTOR = 0.99
 /** A lease is renewed several times per TTL, because some renewals may fail. */
-export const RENEWALS = 3
-const AGAIN_MS = 100
+export const RENEWALS_PER_TTL = 3
+const RETRY_MS = 100
 /** How long to wait for the release of a lease when closing or giving up. */
-export const LEAVE_MS = 2_000
+export const RELEASE_TIMEOUT_MS = 2_000
 
 type Stopwatch = () => number
 
@@ -57,7 +57,7 @@ export class Lease {
     const { id } = await link.ask<{ id: number }>({ path: '/v1/leases', body, kind: 'harmless' }, options)
     const lease = new Lease(link, id, ttlMs)
     // During a failover, the grant itself may have used up much of the TTL.
-    if (sent() > ttlMs / RENEWALS) sent = await lease.#renew(options)
+    if (sent() > ttlMs / RENEWALS_PER_TTL) sent = await lease.#renew(options)
     if (link.closed.aborted) throw closedError()
     lease.#keep(sent)
     return lease
@@ -88,7 +88,7 @@ export class Lease {
   }
 
   get #leftMs(): number {
-    return TRUSTED * this.ttlMs - this.#passedMs()
+    return CLOCK_DRIFT_FACTOR * this.ttlMs - this.#passedMs()
   }
 
   async #renew(options: CallOptions): Promise<Stopwatch> {
@@ -100,18 +100,18 @@ export class Lease {
   /** The keep-alive loop. Never rejects. */
   async #keep(granted: Stopwatch): Promise<void> {
     const { signal } = this.#scope
-    const letGo = this.#link.beforeClosing(() => this.release({ timeoutMs: LEAVE_MS }))
+    const unregister = this.#link.beforeClosing(() => this.release({ timeoutMs: RELEASE_TIMEOUT_MS }))
     let waitMs = this.#renewed(granted)
     for (await sleep(waitMs, signal); !this.signal.aborted; await sleep(waitMs, signal)) {
       try {
         waitMs = this.#renewed(await this.#renew({ signal, timeoutMs: this.ttlMs }))
       } catch (error) {
         if (hasCode(error, 'LEASE_GONE')) this.#scope.abort(error)
-        waitMs = Math.max(AGAIN_MS, this.#leftMs / RENEWALS)
+        waitMs = Math.max(RETRY_MS, this.#leftMs / RENEWALS_PER_TTL)
       }
     }
     this.#cancelEnd()
-    letGo()
+    unregister()
   }
 
   /** Records a renewal and returns the delay until the next one. */
@@ -119,7 +119,7 @@ export class Lease {
     this.#passedMs = sent
     this.#cancelEnd()
     this.#cancelEnd = this.#scope.abortAfter(this.#leftMs, () => this.#lost())
-    return this.ttlMs / RENEWALS - sent()
+    return this.ttlMs / RENEWALS_PER_TTL - sent()
   }
 
   #lost(): KvorumError {

@@ -1,10 +1,10 @@
-/** Distributed lock: waits in a lock queue (line.ts), then holds the lock under a lease of its own. */
+/** Distributed lock: waits in a lock queue (lock-queue.ts), then holds the lock under a lease of its own. */
 import { type Condition, transact } from '../keys/operations.ts'
 import { closedError, KvorumError } from '../link/error.ts'
 import type { Link } from '../link/link.ts'
 import { Scope, sleep } from '../link/scope.ts'
-import { LEAVE_MS, type Lease, RENEWALS } from './lease.ts'
-import type { Line } from './line.ts'
+import { type Lease, RELEASE_TIMEOUT_MS, RENEWALS_PER_TTL } from './lease.ts'
+import type { LockQueue } from './lock-queue.ts'
 
 /** Options for a lock or a campaign. */
 export interface LockOptions {
@@ -49,58 +49,62 @@ export class Lock {
   }
 }
 
-export interface Wish<T> extends LockOptions {
+export interface LockRequest<T> extends LockOptions {
   /** The value that other clients see for the holder. */
   readonly value: T
   readonly waits: boolean
 }
 
 /** Returns undefined if another client is ahead in the queue and the request was not to wait. */
-export async function takeTurn<T>(
+export async function acquireLock<T>(
   link: Link,
-  line: Line<T>,
+  queue: LockQueue<T>,
   lease: Lease,
-  wish: Wish<T>,
+  request: LockRequest<T>,
 ): Promise<Lock | undefined> {
-  const scope = new Scope(wish.signal, lease.signal)
+  const scope = new Scope(request.signal, lease.signal)
   const { signal } = scope
   let lock: Lock | undefined
   try {
-    const key = line.newKey()
-    const { revision } = await transact(link, { then: [{ set: key, value: wish.value, lease }] }, { signal })
-    const isFirst = wish.waits
-      ? await becomesFirst(line, key, signal)
-      : (await line.read({ signal })).entries[0]?.key === key
+    const key = queue.newKey()
+    const { revision } = await transact(
+      link,
+      { then: [{ set: key, value: request.value, lease }] },
+      { signal },
+    )
+    const isFirst = request.waits
+      ? await becomesFirst(queue, key, signal)
+      : (await queue.read({ signal })).entries[0]?.key === key
     if (signal.aborted || lease.signal.aborted) throw signal.reason
     if (isFirst) lock = new Lock(lease, key, revision)
-    else if (wish.waits) throw new KvorumError('LEASE_GONE', `The place in the line, ${key}, is gone`)
-    if (lock !== undefined) lookAfter(link, lock)
+    else if (request.waits) throw new KvorumError('LEASE_GONE', `The place in the line, ${key}, is gone`)
+    if (lock !== undefined) monitorLock(link, lock)
     return lock
   } catch (error) {
-    if (wish.signal?.aborted)
+    if (request.signal?.aborted)
       throw new KvorumError('ABORTED', 'The waiting was aborted', { cause: signal.reason })
     if (link.closed.aborted) throw closedError()
     throw signal.aborted ? signal.reason : error
   } finally {
     scope.close()
     // If the release fails, the lease is no longer renewed and expires.
-    if (lock === undefined) await lease.release({ timeoutMs: LEAVE_MS }).catch(() => {})
+    if (lock === undefined) await lease.release({ timeoutMs: RELEASE_TIMEOUT_MS }).catch(() => {})
   }
 }
 
 /** Releases the lease if the lock's key is deleted or its database is flushed. Never rejects. */
-async function lookAfter(link: Link, { lease, held, signal }: Lock): Promise<void> {
+async function monitorLock(link: Link, { lease, held, signal }: Lock): Promise<void> {
   while (!signal.aborted) {
-    await sleep(lease.ttlMs / RENEWALS, signal)
-    const told = await transact(link, { conditions: [held] }, { signal }).catch(() => null)
-    if (told?.succeeded === false) await lease.release().catch(() => {})
+    await sleep(lease.ttlMs / RENEWALS_PER_TTL, signal)
+    const result = await transact(link, { conditions: [held] }, { signal }).catch(() => null)
+    if (result?.succeeded === false) await lease.release().catch(() => {})
   }
 }
 
-async function becomesFirst<T>(line: Line<T>, key: string, signal: AbortSignal): Promise<boolean> {
-  for await (const places of line.follow(signal)) {
-    if (!places.has(key)) break
-    if (places.keys().next().value === key) return true
+async function becomesFirst<T>(queue: LockQueue<T>, key: string, signal: AbortSignal): Promise<boolean> {
+  for await (const waiters of queue.follow(signal)) {
+    if (!waiters.has(key)) break
+    if (waiters.keys().next().value === key) return true
   }
   return false
 }

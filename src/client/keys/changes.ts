@@ -1,7 +1,7 @@
 /** The change stream of a watch: every change to a key range, in order and exactly once, across failovers. */
 import { queryOf, toHex } from '../link/bytes.ts'
 import type { Link } from '../link/link.ts'
-import type { Subscription } from '../link/subscription.ts'
+import type { SubscriptionRequest } from '../link/subscription.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
 import type { ItemJson } from './entry.ts'
 import {
@@ -12,9 +12,9 @@ import {
   keyIn,
   keyJson,
   rangeQuery,
-  sentKey,
+  wireKey,
 } from './key.ts'
-import { type Page, pagesOf } from './list.ts'
+import { type KeyPage, pagesOf } from './list.ts'
 
 /** Which keys to watch, and where to start. */
 export interface WatchOptions extends KeyRange {
@@ -36,7 +36,7 @@ export interface ChangeJson extends KeyJson {
 }
 
 /** The keys after `behind` were listed at `revision`. A failover during the listing adds another one. */
-interface Moment {
+interface ListedSnapshot {
   /** A key as encoded by orderOf(); null sorts before all keys. */
   readonly behind: string | null
   readonly revision: number
@@ -50,32 +50,32 @@ export function changesOf(
 ): { readonly ready: Promise<void>; readonly changes: AsyncGenerator<ChangeJson> } {
   const { key, after, initial, signal } = options
   if (initial === true && after !== undefined) throw new TypeError('Cannot watch with both initial and after')
-  const range = key === undefined ? rangeQuery(options) : { ...rangeQuery(options), key: sentKey(key) }
-  const patient = { ...options, timeoutMs: Number.POSITIVE_INFINITY }
-  const pages = initial === true && key === undefined ? pagesOf(link, patient) : onePage(link, patient)
+  const range = key === undefined ? rangeQuery(options) : { ...rangeQuery(options), key: wireKey(key) }
+  const untimed = { ...options, timeoutMs: Number.POSITIVE_INFINITY }
+  const pages = initial === true && key === undefined ? pagesOf(link, untimed) : onePage(link, untimed)
   const first = pages.next()
   const ready = first.then(() => {})
   // A caller that does not await `ready` gets the error from its loop.
   ready.catch(() => {})
 
   async function* changes(): AsyncGenerator<ChangeJson> {
-    let moments = yield* listed(first, pages)
-    let place = `${after ?? moments[0]?.revision}`
-    const next = (): Subscription =>
-      subscriptionOf(queryOf({ ...range, after: place, db: link.settings.database }))
+    let snapshots = yield* listed(first, pages)
+    let cursor = `${after ?? snapshots[0]?.revision}`
+    const next = (): SubscriptionRequest =>
+      subscriptionOf(queryOf({ ...range, after: cursor, db: link.settings.database }))
     for await (const change of subscriptions.follow<ChangeJson>(next, signal)) {
       // Progress reported in the middle of a revision's changes names an older one: never move back.
-      if (change.revision >= Number.parseInt(place, 10)) place = change.id
+      if (change.revision >= Number.parseInt(cursor, 10)) cursor = change.id
       // A flush or swap invalidates the listing.
-      if (change.event === 'flush' || change.event === 'swap') moments = []
-      if (change.event !== 'progress' && !wasListed(moments, change)) yield change
+      if (change.event === 'flush' || change.event === 'swap') snapshots = []
+      if (change.event !== 'progress' && !wasListed(snapshots, change)) yield change
     }
   }
   return { ready, changes: changes() }
 }
 
 /** Gets the start revision by a linearizable read of a watched key: a node's own revision may lag. */
-async function* onePage(link: Link, options: WatchOptions & { timeoutMs: number }): AsyncGenerator<Page> {
+async function* onePage(link: Link, options: WatchOptions & { timeoutMs: number }): AsyncGenerator<KeyPage> {
   if (options.after !== undefined) return
   const named = keyJson(options.key ?? options.prefix ?? options.start ?? '')
   const steps =
@@ -91,27 +91,28 @@ async function* onePage(link: Link, options: WatchOptions & { timeoutMs: number 
 
 /** Yields a put for each key of the pages. */
 async function* listed(
-  first: Promise<IteratorResult<Page>>,
-  others: AsyncIterator<Page>,
-): AsyncGenerator<ChangeJson, Moment[]> {
-  const moments: Moment[] = []
+  first: Promise<IteratorResult<KeyPage>>,
+  others: AsyncIterator<KeyPage>,
+): AsyncGenerator<ChangeJson, ListedSnapshot[]> {
+  const snapshots: ListedSnapshot[] = []
   let last: KeyJson | undefined
   for (let page = await first; page.done !== true; page = await others.next()) {
     const { items, revision } = page.value
-    if (moments.at(-1)?.revision !== revision) moments.push({ behind: last ? orderOf(last) : null, revision })
+    if (snapshots.at(-1)?.revision !== revision)
+      snapshots.push({ behind: last ? orderOf(last) : null, revision })
     for (const { key, key_base64, ...item } of items) {
       last = key === undefined ? { key_base64: key_base64 as string } : { key }
-      yield { id: `${moments[0]?.revision}`, event: 'put', revision: item.revision, ...last, item }
+      yield { id: `${snapshots[0]?.revision}`, event: 'put', revision: item.revision, ...last, item }
     }
   }
-  return moments
+  return snapshots
 }
 
-function wasListed(moments: readonly Moment[], change: ChangeJson): boolean {
-  if (change.revision > (moments.at(-1)?.revision ?? 0)) return false
+function wasListed(snapshots: readonly ListedSnapshot[], change: ChangeJson): boolean {
+  if (change.revision > (snapshots.at(-1)?.revision ?? 0)) return false
   const order = orderOf(change)
   return (
-    change.revision <= (moments.findLast(({ behind }) => behind === null || order > behind)?.revision ?? 0)
+    change.revision <= (snapshots.findLast(({ behind }) => behind === null || order > behind)?.revision ?? 0)
   )
 }
 
@@ -120,7 +121,7 @@ function orderOf(key: KeyJson): string {
   return toHex(keyBytes(keyIn(key)))
 }
 
-function subscriptionOf(query: string): Subscription {
+function subscriptionOf(query: string): SubscriptionRequest {
   return {
     path: `/v1/watch?${query}`,
     message: (id) => `{"type":"watch","subscription_id":${id},"query":${JSON.stringify(query)}}`,

@@ -3,7 +3,7 @@ import { isUnrepeatable } from '../../protocol/unrepeatable.ts'
 import { fromBase64, queryOf, toBase64 } from '../link/bytes.ts'
 import type { Link } from '../link/link.ts'
 import type { ReadOptions } from '../link/settings.ts'
-import { type Key, sentKey } from './key.ts'
+import { type Key, wireKey } from './key.ts'
 
 /** A command's name, or one of its arguments. */
 export type Word = Key | number | bigint
@@ -19,7 +19,7 @@ export async function command<T>(link: Link, words: readonly Word[], options: Re
 
 function wordJson(word: Word): unknown {
   if (typeof word === 'number' || typeof word === 'bigint') return String(word).replace('Infinity', 'inf')
-  const sent = sentKey(word)
+  const sent = wireKey(word)
   return typeof sent === 'string' ? sent : { base64: toBase64(sent) }
 }
 

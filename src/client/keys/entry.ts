@@ -51,7 +51,7 @@ export function valueJson(value: unknown): ValueJson {
   if (typeof value === 'string' && isText(value)) return { value, type: TEXT }
   const bytes = bytesIn(value)
   if (bytes !== undefined) return { value_base64: toBase64(bytes), type: BYTES }
-  return { value: wholeJson(value), type: JSON_TYPE }
+  return { value: losslessJson(value), type: JSON_TYPE }
 }
 
 /** Returns the bytes of an ArrayBuffer or a view of one. */
@@ -63,7 +63,7 @@ export function bytesIn(value: unknown): Uint8Array | undefined {
 }
 
 /** Like JSON.stringify(), but throws where that would silently turn a Map into `{}` or NaN into `null`. */
-export function wholeJson(value: unknown): string {
+export function losslessJson(value: unknown): string {
   const text: string | undefined = JSON.stringify(
     value,
     function (this: Record<string, unknown>, name, made) {

@@ -25,12 +25,12 @@ export function isText(text: string): boolean {
 }
 
 export function keyBytes(key: Key): Uint8Array {
-  const sent = sentKey(key)
+  const sent = wireKey(key)
   return typeof sent === 'string' ? utf8(sent) : sent
 }
 
 /** Returns the key as a string if it is valid text, otherwise as bytes. */
-export function sentKey(key: Key): Key {
+export function wireKey(key: Key): Key {
   if (key instanceof Uint8Array) return key
   if (typeof key !== 'string')
     throw new TypeError(`Cannot use a ${typeof key} as a key: wanted text or bytes`)
@@ -50,7 +50,7 @@ export interface KeyJson {
 }
 
 export function keyJson(key: Key): KeyJson {
-  const sent = sentKey(key)
+  const sent = wireKey(key)
   return typeof sent === 'string' ? { key: sent } : { key_base64: toBase64(sent) }
 }
 
@@ -61,7 +61,7 @@ export function keyIn({ key, key_base64 = '' }: KeyJson): string {
 
 /** Returns the range as query parameters of a listing or a watch. */
 export function rangeQuery({ prefix, start, end }: KeyRange): KeyRange {
-  const sent = (key: Key | undefined): Key | undefined => (key === undefined ? key : sentKey(key))
+  const sent = (key: Key | undefined): Key | undefined => (key === undefined ? key : wireKey(key))
   return { prefix: sent(prefix), start: sent(start), end: sent(end) }
 }
 
@@ -70,12 +70,12 @@ export function rangeBeyond({ prefix, start, end }: KeyRange, key: Key, isRevers
   if (isReverse) return { start: prefix ?? start, end: key }
   return {
     start: Uint8Array.of(...keyBytes(key), 0),
-    end: prefix === undefined ? end : behind(keyBytes(prefix)),
+    end: prefix === undefined ? end : prefixEnd(keyBytes(prefix)),
   }
 }
 
 /** Returns the first key after all keys that start with `prefix`, if there is one. */
-function behind(prefix: Uint8Array): Uint8Array | undefined {
+function prefixEnd(prefix: Uint8Array): Uint8Array | undefined {
   const last = prefix.findLastIndex((byte) => byte < 0xff)
   return last < 0 ? undefined : Uint8Array.of(...prefix.subarray(0, last), (prefix[last] as number) + 1)
 }

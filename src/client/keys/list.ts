@@ -4,7 +4,7 @@
  */
 import { queryOf } from '../link/bytes.ts'
 import { KvorumError } from '../link/error.ts'
-import type { Answer, Link } from '../link/link.ts'
+import type { Link, LinkResponse } from '../link/link.ts'
 import type { ReadOptions } from '../link/settings.ts'
 import type { ItemJson } from './entry.ts'
 import { type KeyJson, type KeyRange, keyIn, rangeBeyond, rangeQuery } from './key.ts'
@@ -24,25 +24,25 @@ export interface ListOptions extends KeyRange, ReadOptions {
   readonly oneMoment?: boolean | undefined
 }
 
-export type Item = KeyJson & ItemJson
+export type ListedItem = KeyJson & ItemJson
 
 /** A page as a node returns it. */
-export interface Page {
-  readonly items: readonly Item[]
+export interface KeyPage {
+  readonly items: readonly ListedItem[]
   readonly revision: number
 }
 
-interface PageJson extends Page {
+interface PageJson extends KeyPage {
   readonly next_cursor: string | null
 }
 
 const PAGE_KEYS = 1_000
 
 /** Yields at least one page. */
-export async function* pagesOf(link: Link, options: ListOptions): AsyncGenerator<Page> {
+export async function* pagesOf(link: Link, options: ListOptions): AsyncGenerator<KeyPage> {
   let range: KeyRange = options
   let left = options.limit ?? Number.POSITIVE_INFINITY
-  let last: Answer<PageJson> | null = null
+  let last: LinkResponse<PageJson> | null = null
   while (left > 0 && last?.json.next_cursor !== null) {
     const limit = Math.min(left, PAGE_KEYS)
     last =
@@ -60,7 +60,7 @@ function firstPage(
   range: KeyRange,
   limit: number,
   options: ListOptions,
-): Promise<Answer<PageJson>> {
+): Promise<LinkResponse<PageJson>> {
   const { reverse, keysOnly, consistency } = options
   const rest = { limit, reverse, keys_only: keysOnly, consistency, db: link.settings.database }
   return link.answer({ path: `/v1/kv?${queryOf({ ...rangeQuery(range), ...rest })}`, kind: 'read' }, options)
@@ -69,10 +69,10 @@ function firstPage(
 /** Returns null if the cursor's snapshot is lost. */
 async function nextPage(
   link: Link,
-  { json, address }: Answer<PageJson>,
+  { json, address }: LinkResponse<PageJson>,
   limit: number,
   options: ListOptions,
-): Promise<Answer<PageJson> | null> {
+): Promise<LinkResponse<PageJson> | null> {
   const path = `/v1/kv?${queryOf({ cursor: json.next_cursor ?? '', limit })}`
   try {
     return await link.answer({ path, kind: 'read', address }, options)

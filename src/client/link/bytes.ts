@@ -2,7 +2,7 @@
 
 const encoder = new TextEncoder()
 /** Limits the number of arguments of one String.fromCharCode() call. */
-const PIECE = 0x2000
+const CHUNK_BYTES = 0x2000
 
 export function utf8(text: string): Uint8Array {
   return encoder.encode(text)
@@ -10,8 +10,8 @@ export function utf8(text: string): Uint8Array {
 
 export function toBase64(bytes: Uint8Array): string {
   let text = ''
-  for (let at = 0; at < bytes.length; at += PIECE)
-    text += String.fromCharCode(...bytes.subarray(at, at + PIECE))
+  for (let at = 0; at < bytes.length; at += CHUNK_BYTES)
+    text += String.fromCharCode(...bytes.subarray(at, at + CHUNK_BYTES))
   return btoa(text)
 }
 

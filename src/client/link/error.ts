@@ -48,7 +48,7 @@ export function closedError(): KvorumError {
 }
 
 /** An error body: problem details from the native API, or the error envelope of SQL. */
-interface Refusal {
+interface ErrorBody {
   readonly code?: string
   readonly title?: string
   readonly detail?: string
@@ -60,27 +60,27 @@ interface Refusal {
 /** Converts a response with an error status. */
 export async function refusalOf(response: Response): Promise<KvorumError> {
   const { status } = response
-  const body = (await response.json().catch(() => null)) as Refusal | null
-  const isPassing = status === 408 || status === 429 || (status >= 502 && status <= 504)
+  const body = (await response.json().catch(() => null)) as ErrorBody | null
+  const isTransient = status === 408 || status === 429 || (status >= 502 && status <= 504)
   if (typeof body?.code === 'string') {
     const message = body.detail ?? body.title ?? body.code
-    const facts = { outcome: body.effect ?? 'unknown', retryable: isPassing || body.retryable === true }
+    const facts = { outcome: body.effect ?? 'unknown', retryable: isTransient || body.retryable === true }
     return new KvorumError(body.code, message, { ...facts, details: { ...body } })
   }
   // Only the node knows the outcome. A proxy may have forwarded the request, and older nodes omit it.
   if (typeof body?.error?.code !== 'string') {
     const message = `${response.url} answered ${status}, and not as a node of Kvorum does`
-    return new KvorumError('BAD_ANSWER', message, { outcome: 'unknown', retryable: isPassing })
+    return new KvorumError('BAD_ANSWER', message, { outcome: 'unknown', retryable: isTransient })
   }
   const { code, message, effect = 'unknown' } = body.error
-  return new KvorumError(code, message, { outcome: effect, retryable: isPassing, details: body.error })
+  return new KvorumError(code, message, { outcome: effect, retryable: isTransient, details: body.error })
 }
 
 /** Node.js and Bun report a failure to connect. Browsers do not, and Deno may have tried another connection first. */
 const NOT_CONNECTED = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|ConnectionRefused|CERT|SELF_SIGNED/
 
 /** Converts an exception thrown by fetch. */
-export function brokenLink(address: string, cause: unknown): KvorumError {
+export function networkError(address: string, cause: unknown): KvorumError {
   const {
     message,
     code,

@@ -2,19 +2,19 @@
  * The client library's connection to a cluster. It sends each call through the failover loop until there is an answer
  * or the timeout has passed, and reports a failure together with what is known of its outcome.
  */
-import { brokenLink, closedError, KvorumError, refusalOf } from './error.ts'
+import { closedError, KvorumError, networkError, refusalOf } from './error.ts'
 import { Failures, type RequestKind } from './failover.ts'
 import { Nodes } from './nodes.ts'
 import { Scope } from './scope.ts'
-import { authorizationOf, type CallOptions, type Settings } from './settings.ts'
+import { authorizationOf, type CallOptions, type ClientSettings } from './settings.ts'
 
 const TIMEOUT_MS = 10_000
 /** A node that has not responded for this long is probed. */
-const GUARD_MS = 500
+const PROBE_AFTER_MS = 500
 /** Temporary errors that outlast a call, or that every retry would prolong. */
-const LASTING = ['DISK_FULL', 'TOO_MANY_ATTEMPTS']
+const PERSISTENT_ERRORS = ['DISK_FULL', 'TOO_MANY_ATTEMPTS']
 
-export interface Request {
+export interface LinkRequest {
   /** Defaults to GET, or to POST if there is a body. */
   readonly method?: 'DELETE' | 'POST'
   readonly path: string
@@ -27,20 +27,20 @@ export interface Request {
   readonly timeoutMs?: number
 }
 
-export interface Answer<T> {
+export interface LinkResponse<T> {
   readonly json: T
   readonly address: string
 }
 
 export class Link {
-  readonly settings: Settings
+  readonly settings: ClientSettings
   readonly nodes: Nodes
   readonly #closeHooks = new Set<() => Promise<void>>()
   readonly #closing = new AbortController()
   /** Aborts when the client is closed. */
   readonly closed: AbortSignal = this.#closing.signal
 
-  constructor(settings: Settings) {
+  constructor(settings: ClientSettings) {
     this.settings = settings
     this.nodes = new Nodes(settings.addresses, (url, init) => this.fetch(url, init))
   }
@@ -72,18 +72,18 @@ export class Link {
     }
   }
 
-  async ask<T>(request: Request, options: CallOptions = {}): Promise<T> {
+  async ask<T>(request: LinkRequest, options: CallOptions = {}): Promise<T> {
     return (await this.answer<T>(request, options)).json
   }
 
-  async answer<T>(request: Request, options: CallOptions = {}): Promise<Answer<T>> {
+  async answer<T>(request: LinkRequest, options: CallOptions = {}): Promise<LinkResponse<T>> {
     if (this.closed.aborted) throw closedError()
     const timeoutMs = options.timeoutMs ?? this.settings.timeoutMs ?? request.timeoutMs ?? TIMEOUT_MS
     const scope = new Scope(options.signal)
     const cancel = scope.abortAfter(timeoutMs, () => undefined)
     const failures = new Failures()
     try {
-      return (await this.#send(request, scope.signal, failures)) as Answer<T>
+      return (await this.#send(request, scope.signal, failures)) as LinkResponse<T>
     } catch (error) {
       if (!(error instanceof KvorumError)) throw error
     } finally {
@@ -100,9 +100,9 @@ export class Link {
     throw new KvorumError('TIMEOUT', `No answer within ${timeoutMs} ms`, { outcome, retryable })
   }
 
-  #send(request: Request, signal: AbortSignal, failures: Failures): Promise<Answer<unknown>> {
+  #send(request: LinkRequest, signal: AbortSignal, failures: Failures): Promise<LinkResponse<unknown>> {
     const contentType = request.body === undefined ? {} : { 'content-type': 'application/json' }
-    return this.nodes.failover.send<Answer<unknown>>(failures, {
+    return this.nodes.failover.send<LinkResponse<unknown>>(failures, {
       kind: request.kind,
       node: request.address,
       attempt: async (address, headers) => {
@@ -113,7 +113,7 @@ export class Link {
           (error: KvorumError) => error,
         )
       },
-      shouldRetry: ({ retryable, code }) => retryable && !LASTING.includes(code),
+      shouldRetry: ({ retryable, code }) => retryable && !PERSISTENT_ERRORS.includes(code),
       beforeRetry: (failure, address) => {
         this.retries(failure, address)
         return this.nodes.pause(failures.count, signal)
@@ -123,12 +123,14 @@ export class Link {
 
   async #attempt(
     address: string,
-    { method, path, body }: Request,
+    { method, path, body }: LinkRequest,
     headers: Record<string, string>,
     signal: AbortSignal,
-  ): Promise<Answer<unknown> | KvorumError> {
+  ): Promise<LinkResponse<unknown> | KvorumError> {
     const scope = new Scope(signal)
-    const letGo = this.nodes.guard(address, GUARD_MS, () => scope.abort(new Error('it is not ready')))
+    const stopProbing = this.nodes.guard(address, PROBE_AFTER_MS, () =>
+      scope.abort(new Error('it is not ready')),
+    )
     try {
       const init = body === undefined ? { method: method ?? 'GET' } : { method: 'POST', body }
       const response = await this.fetch(address + path, { ...init, headers, signal: scope.signal })
@@ -136,15 +138,15 @@ export class Link {
       return answerOf(address, await response.text())
     } catch (error) {
       if (signal.aborted) return new KvorumError('ABORTED', '', { outcome: 'unknown' })
-      return brokenLink(address, error)
+      return networkError(address, error)
     } finally {
-      letGo()
+      stopProbing()
       scope.close()
     }
   }
 }
 
-function answerOf(address: string, text: string): Answer<unknown> | KvorumError {
+function answerOf(address: string, text: string): LinkResponse<unknown> | KvorumError {
   try {
     return { json: text === '' ? null : JSON.parse(text), address }
   } catch {

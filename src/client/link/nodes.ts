@@ -6,18 +6,18 @@
 import { type Backoff, backoffMs, withJitter } from '../../lib/backoff.ts'
 import { Failover } from './failover.ts'
 import { Scope, sleep } from './scope.ts'
-import type { Settings } from './settings.ts'
+import type { ClientSettings } from './settings.ts'
 
 const PROBE_MS = 500
 const BACKOFF: Backoff = { initialMs: 25, maxMs: 500 }
 
 export class Nodes {
   readonly failover: Failover<string>
-  readonly #fetch: NonNullable<Settings['fetch']>
+  readonly #fetch: NonNullable<ClientSettings['fetch']>
   /** Requests that wait for the same node share its probes. */
   readonly #probes = new Map<string, { readonly atMs: number; readonly isReady: Promise<boolean> }>()
 
-  constructor(addresses: readonly string[], fetcher: NonNullable<Settings['fetch']>) {
+  constructor(addresses: readonly string[], fetcher: NonNullable<ClientSettings['fetch']>) {
     this.failover = new Failover(addresses)
     this.#fetch = fetcher
   }

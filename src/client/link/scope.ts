@@ -51,14 +51,14 @@ const TIMER_MS_MAX = 2 ** 31 - 1
 /** Resolves early, without an error, when the signal aborts. */
 export function sleep(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
-    let letGo = (): void => {}
+    let unsubscribe = (): void => {}
     const end = (): void => {
       clearTimeout(timer)
-      letGo()
+      unsubscribe()
       resolve()
     }
     const timer = setTimeout(end, Math.min(ms, TIMER_MS_MAX))
-    letGo = onAbort(signal, end)
+    unsubscribe = onAbort(signal, end)
   })
 }
 

@@ -42,14 +42,14 @@ export interface ReadOptions extends CallOptions {
   readonly consistency?: 'linearizable' | 'leader' | 'stale' | undefined
 }
 
-export interface Settings extends ClientOptions {
+export interface ClientSettings extends ClientOptions {
   /** 'http://host:port', optionally with a proxy's path prefix. */
   readonly addresses: readonly string[]
 }
 
 const HTTP_PORT = 8080
 
-export function settingsOf(given: Addresses, options: ClientOptions): Settings {
+export function settingsOf(given: Addresses, options: ClientOptions): ClientSettings {
   const urls = (typeof given === 'string' ? given.split(/,(?![^/,]*@)/) : given).map(urlOf)
   if (urls.length === 0) throw new TypeError('Cannot connect: wanted the address of at least one node')
   const named = urls.find((url) => url.username !== '' || url.password !== '')
@@ -73,13 +73,13 @@ function urlOf(given: string): URL {
   throw new TypeError(`Cannot connect to '${shown}': wanted the HTTP port of a node, as http[s]://host:port`)
 }
 
-export async function tokenOf({ token }: Settings): Promise<string | undefined> {
+export async function tokenOf({ token }: ClientSettings): Promise<string | undefined> {
   return typeof token === 'function' ? token() : token
 }
 
 /** Returns the Authorization header, or none if the cluster has no password or the browser has a cookie. */
 export async function authorizationOf(
-  settings: Settings,
+  settings: ClientSettings,
   signal: AbortSignal,
 ): Promise<Record<string, string>> {
   const { user, password } = settings

@@ -3,13 +3,13 @@
  * backpressure, so a subscription whose reader lags too far is dropped and later resumed from the reader's position.
  */
 import { utf8 } from './bytes.ts'
-import { brokenLink } from './error.ts'
+import { networkError } from './error.ts'
 import { onAbort } from './scope.ts'
-import { type Settings, tokenOf } from './settings.ts'
-import { checkMessage, type Ending, type Subscription } from './subscription.ts'
+import { type ClientSettings, tokenOf } from './settings.ts'
+import { checkMessage, type SubscriptionEnd, type SubscriptionRequest } from './subscription.ts'
 
 /** The limit on a subscription's unread messages, in characters. */
-const UNTAKEN_MAX = 4 * 1024 * 1024
+const UNREAD_MAX = 4 * 1024 * 1024
 /** Nodes allow a burst of 200 messages and 50 a second. Evenly paced messages may still arrive together. */
 const BURST = 100
 const MESSAGE_MS = 22
@@ -29,10 +29,10 @@ interface Socket {
   close(): void
 }
 
-interface Message extends Ending {
+interface Message extends SubscriptionEnd {
   readonly subscription_id?: string
   /** The events of a watch. */
-  readonly events?: readonly Ending[]
+  readonly events?: readonly SubscriptionEnd[]
 }
 
 interface Inbox {
@@ -43,7 +43,7 @@ interface Inbox {
 }
 
 /** A node closes the socket, with all its subscriptions, if it receives a message of 64 KiB. */
-export function fitsSocket(subscription: Subscription): boolean {
+export function fitsSocket(subscription: SubscriptionRequest): boolean {
   return utf8(subscription.message('')).length < 60_000
 }
 
@@ -61,7 +61,7 @@ export class SharedSocket {
   #evenMs = 0
   #timer: ReturnType<typeof setTimeout> | undefined
 
-  constructor(address: string, settings: Settings) {
+  constructor(address: string, settings: ClientSettings) {
     this.#address = address
     const { WebSocket } = globalThis as unknown as { WebSocket: new (url: string) => Socket }
     try {
@@ -87,12 +87,12 @@ export class SharedSocket {
    * Returns true if the reader was too slow. Returns false if the WebSocket could not be opened, for example because of
    * a proxy or a password: an HTTP request may succeed, or report the reason.
    */
-  async *subscribe(subscription: Subscription, signal: AbortSignal): AsyncGenerator<unknown, boolean> {
+  async *subscribe(subscription: SubscriptionRequest, signal: AbortSignal): AsyncGenerator<unknown, boolean> {
     const id = String(++this.#lastId)
     const inbox: Inbox = { messages: [], size: 0, isSlow: false, wake: () => {} }
     this.#inboxes.set(id, inbox)
     this.#send(id, subscription.message(`"${id}"`))
-    const letGo = onAbort(signal, () => this.#drop(id))
+    const unsubscribe = onAbort(signal, () => this.#drop(id))
     try {
       while (this.#inboxes.has(id) || inbox.messages.length > 0) {
         if (inbox.messages.length === 0) await woken(inbox)
@@ -102,12 +102,12 @@ export class SharedSocket {
           yield message
         }
       }
-      if (signal.aborted) throw brokenLink(this.#address, signal.reason)
+      if (signal.aborted) throw networkError(this.#address, signal.reason)
       if (inbox.isSlow) return true
-      if (this.#isIn) throw brokenLink(this.#address, new Error('the WebSocket was closed'))
+      if (this.#isIn) throw networkError(this.#address, new Error('the WebSocket was closed'))
       return false
     } finally {
-      letGo()
+      unsubscribe()
       this.#drop(id)
     }
   }
@@ -130,7 +130,7 @@ export class SharedSocket {
     if (inbox === undefined) return
     inbox.messages.push(message)
     inbox.wake()
-    inbox.isSlow = inbox.size > UNTAKEN_MAX
+    inbox.isSlow = inbox.size > UNREAD_MAX
     inbox.size += text.length
     if (inbox.isSlow) this.#drop(id)
   }
@@ -180,9 +180,9 @@ function woken(inbox: Inbox): Promise<void> {
   })
 }
 
-async function logIn(socket: Socket, settings: Settings): Promise<void> {
+async function logIn(socket: Socket, settings: ClientSettings): Promise<void> {
   const { user: username = 'default', password = '' } = settings
   const token = await tokenOf(settings)
-  const who = token === undefined ? { method: 'basic', username, password } : { method: 'jwt', token }
-  socket.send(JSON.stringify({ type: 'authenticate', ...who }))
+  const credentials = token === undefined ? { method: 'basic', username, password } : { method: 'jwt', token }
+  socket.send(JSON.stringify({ type: 'authenticate', ...credentials }))
 }

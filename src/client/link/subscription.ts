@@ -1,7 +1,7 @@
 /** The request for a watch or live query, in its HTTP and WebSocket forms, and the messages that end it. */
 import { KvorumError } from './error.ts'
 
-export interface Subscription {
+export interface SubscriptionRequest {
   /** The path of the HTTP request, with its query string. */
   readonly path: string
   /** The same request as a WebSocket message in JSON. `id` is already JSON-encoded. */
@@ -9,7 +9,7 @@ export interface Subscription {
 }
 
 /** The fields of a message with which a node ends a subscription. */
-export interface Ending {
+export interface SubscriptionEnd {
   readonly type?: string
   readonly event?: string
   readonly code?: string
@@ -23,10 +23,11 @@ const CODES: Readonly<Record<string, string>> = {
   INVALID_SQL: 'BAD_REQUEST',
   UNSUPPORTED: 'BAD_REQUEST',
 }
-const PASSING = /^(SLOW_CLIENT|SUBSCRIPTION_FAILED|SUBSCRIPTION_LIMIT_EXCEEDED|OVERLOADED)$/
+const RETRYABLE_CODES = /^(SLOW_CLIENT|SUBSCRIPTION_FAILED|SUBSCRIPTION_LIMIT_EXCEEDED|OVERLOADED)$/
 
 /** Throws if the message ends the subscription. */
-export function checkMessage({ type, event, code = '', message = '' }: Ending): void {
+export function checkMessage({ type, event, code = '', message = '' }: SubscriptionEnd): void {
   if (event === 'compacted') throw new KvorumError('COMPACTED', 'The changes since then are no longer kept')
-  if (type === 'error') throw new KvorumError(CODES[code] ?? code, message, { retryable: PASSING.test(code) })
+  if (type === 'error')
+    throw new KvorumError(CODES[code] ?? code, message, { retryable: RETRYABLE_CODES.test(code) })
 }

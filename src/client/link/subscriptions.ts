@@ -8,10 +8,10 @@ import { lineStream } from './line-stream.ts'
 import type { Link } from './link.ts'
 import { onAbort, Scope } from './scope.ts'
 import { fitsSocket, SharedSocket } from './shared-socket.ts'
-import type { Subscription } from './subscription.ts'
+import type { SubscriptionRequest } from './subscription.ts'
 
 /** How often a subscription's node is probed: a partitioned node sends neither changes nor errors. */
-const GUARD_MS = 2_000
+const PROBE_INTERVAL_MS = 2_000
 
 export class Subscriptions {
   readonly #link: Link
@@ -26,7 +26,10 @@ export class Subscriptions {
    * after all earlier messages were consumed. Throws errors that are not retryable, and `COMPACTED` once every node has
    * reported it.
    */
-  async *follow<Message>(next: () => Subscription, signal: AbortSignal | undefined): AsyncGenerator<Message> {
+  async *follow<Message>(
+    next: () => SubscriptionRequest,
+    signal: AbortSignal | undefined,
+  ): AsyncGenerator<Message> {
     const { nodes, closed } = this.#link
     const scope = new Scope(signal, closed)
     /** Nodes retain different amounts of history. A node that is down does not count. */
@@ -60,12 +63,16 @@ export class Subscriptions {
   }
 
   /** Returns without an error if the reader was too slow; the caller then resubscribes. */
-  async *#at(address: string, subscription: Subscription, signal: AbortSignal): AsyncGenerator<unknown> {
+  async *#at(
+    address: string,
+    subscription: SubscriptionRequest,
+    signal: AbortSignal,
+  ): AsyncGenerator<unknown> {
     const scope = new Scope(signal)
     // Probing must stop on abort even while this generator is suspended.
     onAbort(
       scope.signal,
-      this.#link.nodes.guard(address, GUARD_MS, () => scope.abort(new Error('it is not ready'))),
+      this.#link.nodes.guard(address, PROBE_INTERVAL_MS, () => scope.abort(new Error('it is not ready'))),
     )
     try {
       const socket = fitsSocket(subscription) ? this.#socketAt(address) : null

@@ -15,14 +15,14 @@ export interface ColumnJson {
 const DAY_MS = 86_400_000
 const MICROS_PER_SECOND = 1_000_000
 
-const moment = (micros: number): Date => new Date(Math.floor(micros / 1_000))
+const dateOfMicros = (micros: number): Date => new Date(Math.floor(micros / 1_000))
 
 const READERS: Readonly<Record<string, (cell: never) => unknown>> = {
   BigInt: (digits: string) => BigInt(digits),
   Json: (text: string) => JSON.parse(text),
   Bytes: (bytes: number[]) => Uint8Array.from(bytes),
-  Timestamp: moment,
-  DateTime: moment,
+  Timestamp: dateOfMicros,
+  DateTime: dateOfMicros,
   // Dates and times of day stay strings: as a Date they would shift with the time zone.
   Date: (days: number) => new Date(days * DAY_MS).toISOString().split('T')[0],
   Time: (micros: number) => {

@@ -5,7 +5,7 @@
 import { queryOf } from '../link/bytes.ts'
 import { hasCode } from '../link/error.ts'
 import { endingWith, Scope } from '../link/scope.ts'
-import type { Subscription } from '../link/subscription.ts'
+import type { SubscriptionRequest } from '../link/subscription.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
 import { type Column, type ColumnJson, columnsOf, rowOf } from './cells.ts'
 import { partsOf, type Query } from './statement.ts'
@@ -60,14 +60,14 @@ export function live<Row>(
     }
     return false
   }
-  async function* anewAndAnew(): AsyncGenerator<LiveEvent<Row>> {
+  async function* eventsWithRestarts(): AsyncGenerator<LiveEvent<Row>> {
     try {
       while (yield* events());
     } finally {
       scope.close()
     }
   }
-  return endingWith(scope, anewAndAnew())
+  return endingWith(scope, eventsWithRestarts())
 }
 
 class LiveReader<Row> {
@@ -84,15 +84,15 @@ class LiveReader<Row> {
     this.#lastRows = lastRows
   }
 
-  resume(): Subscription {
+  resume(): SubscriptionRequest {
     const { text, params } = this.#query
     const from = this.#from
     // A node that is asked to resume from 0 starts with all rows.
     this.#first = from ? null : []
-    const place = from === undefined ? { last_rows: this.#lastRows } : { from }
-    const members = `"sql":${JSON.stringify(text)},"params":${params},"options":${JSON.stringify(place)}`
+    const position = from === undefined ? { last_rows: this.#lastRows } : { from }
+    const members = `"sql":${JSON.stringify(text)},"params":${params},"options":${JSON.stringify(position)}`
     return {
-      path: `/v1/live?${queryOf({ sql: text, params: params === '[]' ? undefined : params, ...place })}`,
+      path: `/v1/live?${queryOf({ sql: text, params: params === '[]' ? undefined : params, ...position })}`,
       message: (id) => `{"type":"subscribe","subscription":{"id":${id},${members}}}`,
     }
   }

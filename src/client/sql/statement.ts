@@ -1,5 +1,5 @@
 /** SQL templates: values are sent as parameters and never become part of the text. */
-import { bytesIn, wholeJson } from '../keys/entry.ts'
+import { bytesIn, losslessJson } from '../keys/entry.ts'
 import { toHex } from '../link/bytes.ts'
 
 /** SQL text with parameters, built by `sql`. A statement can be nested in another's template. */
@@ -58,9 +58,9 @@ export function partsOf(query: Query): { readonly text: string; readonly params:
 function paramJson(value: unknown): string {
   if (typeof value === 'bigint') return String(value)
   if (typeof value === 'number' && !Number.isFinite(value)) return `"${value}"`
-  if (value instanceof Float32Array) return wholeJson([...value])
+  if (value instanceof Float32Array) return losslessJson([...value])
   if (value instanceof Date) return `"${value.toISOString()}"`
   if (value === undefined) throw new TypeError('Cannot use undefined in SQL: null stands for NULL')
   const bytes = bytesIn(value)
-  return bytes === undefined ? wholeJson(value) : `"\\\\x${toHex(bytes)}"`
+  return bytes === undefined ? losslessJson(value) : `"\\\\x${toHex(bytes)}"`
 }

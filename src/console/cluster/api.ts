@@ -9,14 +9,14 @@ import { Link } from '../../client/link/link.ts'
 import { settingsOf } from '../../client/link/settings.ts'
 import { Subscriptions } from '../../client/link/subscriptions.ts'
 import { type SqlClient, sqlClient } from '../../client/sql/sql-client.ts'
-import { asConsole, renewSession } from './session.ts'
+import { consoleFetch, renewSession } from './session.ts'
 
 /** How long after a change with an unknown outcome a failover still warns about it. */
-const DOUBT_MS = 60_000
+const UNKNOWN_OUTCOME_WARNING_MS = 60_000
 
 const links = new Map<number, Link>()
-let changesUnderWay = 0
-let doubtAtMs = 0
+let changesInFlight = 0
+let unknownOutcomeAtMs = 0
 
 export function linkTo(database = 0): Link {
   const link = links.get(database) ?? new Link(settingsOf(location.origin, { database, fetch: send }))
@@ -40,24 +40,24 @@ export function follow<Message>(path: () => string, signal: AbortSignal): AsyncG
 }
 
 /** Wraps every change, so that a failover can warn about one that is in flight or has an unknown outcome. */
-export async function changing<T>(work: () => Promise<T>): Promise<T> {
-  changesUnderWay++
+export async function trackChange<T>(work: () => Promise<T>): Promise<T> {
+  changesInFlight++
   try {
     return await work()
   } catch (error) {
-    if (error instanceof KvorumError && error.outcome === 'unknown') doubtAtMs = Date.now()
+    if (error instanceof KvorumError && error.outcome === 'unknown') unknownOutcomeAtMs = Date.now()
     throw error
   } finally {
-    changesUnderWay--
+    changesInFlight--
   }
 }
 
 export function isUnsettled(): boolean {
-  return changesUnderWay > 0 || Date.now() - doubtAtMs < DOUBT_MS
+  return changesInFlight > 0 || Date.now() - unknownOutcomeAtMs < UNKNOWN_OUTCOME_WARNING_MS
 }
 
 async function send(url: string, init: RequestInit): Promise<Response> {
-  const response = await asConsole(url, init)
+  const response = await consoleFetch(url, init)
   if (response.status === 401) void renewSession()
   return response
 }

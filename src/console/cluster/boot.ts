@@ -1,7 +1,7 @@
 /** Boot data that the node embeds in the page: its name, the members' addresses, and any handover state. */
-import type { Boot } from '../wire.ts'
+import type { BootData } from '../wire.ts'
 
-export interface Carried {
+export interface HandoverState {
   readonly from: string
   /** Why the console left that node. */
   readonly reason: 'silent' | 'unready' | 'chosen'
@@ -10,20 +10,20 @@ export interface Carried {
   /** The unsaved drafts were too large to carry over. */
   readonly isCut: boolean
   readonly drafts: readonly (readonly [string, unknown])[]
-  readonly points: readonly Point[]
+  readonly points: readonly ChartPoint[]
 }
 
 /** The chart values for one second, by series name. */
-export interface Point {
+export interface ChartPoint {
   readonly atMs: number
   readonly values: Readonly<Record<string, number>>
 }
 
-export const boot: Boot = JSON.parse(
+export const boot: BootData = JSON.parse(
   document.querySelector<HTMLMetaElement>('meta[name=kvorum]')?.content ?? '',
 )
 
 /** A page served over TLS may not make plaintext requests. */
-export const places = boot.members.filter(({ origin }) => origin.startsWith(location.protocol))
+export const memberOrigins = boot.members.filter(({ origin }) => origin.startsWith(location.protocol))
 
-export const carried: Carried | null = JSON.parse(boot.carried ?? 'null')
+export const carried: HandoverState | null = JSON.parse(boot.carried ?? 'null')

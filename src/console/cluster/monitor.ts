@@ -3,18 +3,18 @@
  * is ready. Behind a load balancer the page's own address recovers by itself, so no failover happens.
  */
 import { sleep } from '../../client/link/scope.ts'
-import { Store } from '../ui/store.ts'
-import type { Look } from '../wire.ts'
-import { boot, places } from './boot.ts'
-import { moveTo } from './move.ts'
+import { Observable } from '../ui/store.ts'
+import type { PollResponse } from '../wire.ts'
+import { boot, memberOrigins } from './boot.ts'
+import { handOverTo } from './handover.ts'
 import { addPoint } from './points.ts'
 import { ratesOf } from './rates.ts'
 import { renewSession, session, ticketAgeMs } from './session.ts'
-import type { Seen, View } from './view.ts'
+import type { MemberSample, PolledCluster } from './view.ts'
 
 const ROUND_MS = 1_000
 /** How long a round waits for the slowest member. */
-const PATIENCE_MS = 700
+const ROUND_WAIT_MS = 700
 const TIMEOUT_MS = 4_000
 /** Older responses are ignored. */
 const FRESH_MS = 6_000
@@ -24,13 +24,13 @@ const ROUNDS_TO_MOVE = { silent: 3, unready: 8 }
 /** The number of rounds that the other member has to respond to a failover. */
 const MOVE_ROUNDS = 10
 
-export const view = new Store<View>({ own: boot.node, state: 'unknown', members: [] })
+export const view = new Observable<PolledCluster>({ own: boot.node, state: 'unknown', members: [] })
 
 export async function monitor(signal: AbortSignal): Promise<void> {
   const members = new Members()
   let strikes = 0
   while (!signal.aborted) {
-    const over = sleep(ROUND_MS, signal)
+    const roundEnd = sleep(ROUND_MS, signal)
     const now = await members.look(signal)
     if (signal.aborted) return
     view.set(now)
@@ -41,41 +41,43 @@ export async function monitor(signal: AbortSignal): Promise<void> {
     if (other === undefined || now.state === 'ready' || now.state === 'unknown') strikes = 0
     else if (++strikes >= ROUNDS_TO_MOVE[now.state]) {
       strikes = -MOVE_ROUNDS
-      moveTo(other.origin, now.own, now.state)
+      handOverTo(other.origin, now.own, now.state)
     }
-    await over
+    await roundEnd
   }
 }
 
 class Members {
-  readonly #seen = new Map<string, Seen>()
+  readonly #seen = new Map<string, MemberSample>()
   /** Origins whose last poll is still in flight. */
-  readonly #asked = new Set<string>()
+  readonly #inFlight = new Set<string>()
   #own = boot.node
-  #state: View['state'] = 'unknown'
+  #state: PolledCluster['state'] = 'unknown'
 
-  async look(signal: AbortSignal): Promise<View> {
-    const others = places.filter(({ name }) => name !== this.#own).map(({ origin }) => origin)
-    const asked = ['', ...others].filter((origin) => !this.#asked.has(origin)).map((one) => this.#ask(one))
-    await Promise.race([Promise.all(asked), sleep(PATIENCE_MS, signal)])
+  async look(signal: AbortSignal): Promise<PolledCluster> {
+    const others = memberOrigins.filter(({ name }) => name !== this.#own).map(({ origin }) => origin)
+    const asked = ['', ...others]
+      .filter((origin) => !this.#inFlight.has(origin))
+      .map((one) => this.#poll(one))
+    await Promise.race([Promise.all(asked), sleep(ROUND_WAIT_MS, signal)])
     const members = [...this.#seen.values()].filter(({ atMs }) => Date.now() - atMs < FRESH_MS)
     return { own: this.#own, state: this.#state, members }
   }
 
-  async #ask(origin: string): Promise<void> {
-    this.#asked.add(origin)
-    const answer = await lookAt(origin)
-    if (typeof answer !== 'string') this.#note(origin, answer)
+  async #poll(origin: string): Promise<void> {
+    this.#inFlight.add(origin)
+    const answer = await pollMember(origin)
+    if (typeof answer !== 'string') this.#record(origin, answer)
     else {
       for (const [name, seen] of this.#seen) if (seen.origin === origin) this.#seen.delete(name)
       if (origin === '' && answer === 'silent') this.#state = 'silent'
     }
     const needsTickets = answer === 'refused' || (answer !== 'silent' && ticketAgeMs() > RENEW_MS)
     if (origin === '' && needsTickets) await renewSession()
-    this.#asked.delete(origin)
+    this.#inFlight.delete(origin)
   }
 
-  #note(origin: string, look: Look): void {
+  #record(origin: string, look: PollResponse): void {
     const before = this.#seen.get(look.node)?.figures
     const rates = before && look.figures ? ratesOf(before, look.figures) : null
     this.#seen.set(look.node, { ...look, origin, rates, atMs: Date.now() })
@@ -86,7 +88,7 @@ class Members {
 }
 
 /** Anything but a member at this address counts as silent, and never gets the ticket that opens a session. */
-async function lookAt(origin: string): Promise<Look | 'refused' | 'silent'> {
+async function pollMember(origin: string): Promise<PollResponse | 'refused' | 'silent'> {
   try {
     const response = await fetch(`${origin}/console/look`, {
       method: 'POST',
@@ -95,7 +97,7 @@ async function lookAt(origin: string): Promise<Look | 'refused' | 'silent'> {
       redirect: 'error',
       signal: AbortSignal.timeout(TIMEOUT_MS),
     })
-    const look: Look = await response.json()
+    const look: PollResponse = await response.json()
     if (response.status === 401 || response.status === 429) return 'refused'
     return response.ok && look.clusterId === session.value?.clusterId ? look : 'silent'
   } catch {

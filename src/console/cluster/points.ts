@@ -1,16 +1,16 @@
 /** Chart history: one point per second, kept in the page for ten minutes. */
-import { Store } from '../ui/store.ts'
-import { carried, type Point } from './boot.ts'
-import { quantile, sum, together } from './rates.ts'
-import { bestFigures, type View } from './view.ts'
+import { Observable } from '../ui/store.ts'
+import { type ChartPoint, carried } from './boot.ts'
+import { mergeBuckets, quantile, sum } from './rates.ts'
+import { bestMetrics, type PolledCluster } from './view.ts'
 
 export const KEPT_MS = 600_000
 /** Lines are not drawn across a longer gap in the data. */
 const GAP_MS = 10_000
 
-export const points = new Store<readonly Point[]>(carried?.points ?? [])
+export const points = new Observable<readonly ChartPoint[]>(carried?.points ?? [])
 
-export function addPoint(view: View): void {
+export function addPoint(view: PolledCluster): void {
   const atMs = Date.now()
   const kept = points.value.filter((point) => point.atMs > atMs - KEPT_MS && point.atMs < atMs)
   const lastMs = kept.at(-1)?.atMs ?? atMs
@@ -19,19 +19,19 @@ export function addPoint(view: View): void {
   points.set([...kept, { atMs, values: Object.fromEntries(known) }])
 }
 
-function valuesOf(view: View): (readonly [string, number | null | undefined])[] {
+function valuesOf(view: PolledCluster): (readonly [string, number | null | undefined])[] {
   const all = view.members.flatMap(({ rates }) => rates ?? [])
   const kinds = all.length === 0 ? [] : (['read', 'write', 'sql'] as const)
   return [
     ...kinds.flatMap((kind) => {
-      const buckets = together(all, kind)
+      const buckets = mergeBuckets(all, kind)
       return [
         [`rate:${kind}`, sum(buckets)],
         [`p50:${kind}`, quantile(buckets, 0.5)],
         [`p99:${kind}`, quantile(buckets, 0.99)],
       ] as const
     }),
-    ...(bestFigures(view)?.peers ?? []).map(({ name, lag }) => [`lag:${name}`, lag] as const),
+    ...(bestMetrics(view)?.peers ?? []).map(({ name, lag }) => [`lag:${name}`, lag] as const),
     ...view.members.flatMap(
       ({ node, figures, rates }) =>
         [

@@ -1,12 +1,12 @@
 /** Rates and latencies, computed from two samples of a node's counters. */
 import { DURATION_BOUNDS } from '../../lib/histogram.ts'
-import type { Figures, Timed } from '../wire.ts'
+import type { ConsoleMetrics, Timed } from '../wire.ts'
 
 /** Events per second, by histogram bucket. */
 export type Rates = Readonly<Record<Timed, readonly number[]>>
 
 /** Returns null if the node restarted between the two samples. */
-export function ratesOf(before: Figures, now: Figures): Rates | null {
+export function ratesOf(before: ConsoleMetrics, now: ConsoleMetrics): Rates | null {
   const seconds = (now.uptimeMs - before.uptimeMs) / 1_000
   if (before.bootId !== now.bootId || seconds <= 0) return null
   const of = (kind: Timed): number[] =>
@@ -19,7 +19,7 @@ export function sum(values: readonly number[]): number {
 }
 
 /** Sums the buckets of several nodes. */
-export function together(all: readonly Rates[], kind: Timed): number[] {
+export function mergeBuckets(all: readonly Rates[], kind: Timed): number[] {
   return (all[0]?.[kind] ?? []).map((_, at) => sum(all.map((rates) => rates[kind][at] ?? 0)))
 }
 

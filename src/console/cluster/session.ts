@@ -1,17 +1,17 @@
 /** The login session. It is a cookie that this code cannot read; its tickets are kept only in memory. */
-import { brokenLink, refusalOf } from '../../client/link/error.ts'
+import { networkError, refusalOf } from '../../client/link/error.ts'
 import { drafts } from '../ui/drafts.ts'
-import { Store } from '../ui/store.ts'
-import type { Session } from '../wire.ts'
-import { boot, places } from './boot.ts'
+import { Observable } from '../ui/store.ts'
+import type { ConsoleSession } from '../wire.ts'
+import { boot, memberOrigins } from './boot.ts'
 
 const TIMEOUT_MS = 15_000
-const LEAVE_MS = 1_500
+const LOGOUT_TIMEOUT_MS = 1_500
 
 /** null if nobody is logged in; undefined if not known yet. */
-export const session = new Store<Session | null | undefined>(undefined)
+export const session = new Observable<ConsoleSession | null | undefined>(undefined)
 /** The error that prevented loading the session. */
-export const trouble = new Store<unknown>(null)
+export const sessionError = new Observable<unknown>(null)
 
 let ticketsAtMs = 0
 let lastUser: string | null = null
@@ -22,20 +22,20 @@ export function ticketAgeMs(): number {
 }
 
 /** fetch() for all requests to the local node, which accepts the cookie only with this header. */
-export function asConsole(url: string, init: RequestInit): Promise<Response> {
+export function consoleFetch(url: string, init: RequestInit): Promise<Response> {
   return fetch(url, { ...init, headers: { ...init.headers, 'x-kvorum-console': '1' } })
 }
 
 export async function logIn(user: string, password: string): Promise<void> {
-  take(await post('login', { user, password }))
+  setSession(await post('login', { user, password }))
 }
 
 /** Never rejects: the session continues while its node is unreachable. */
 export async function renewSession(): Promise<void> {
   try {
-    take(await post('session'))
+    setSession(await post('session'))
   } catch (error) {
-    if (session.value === undefined) trouble.set(error)
+    if (session.value === undefined) sessionError.set(error)
   }
 }
 
@@ -44,28 +44,30 @@ export async function logOut(): Promise<void> {
   const init = { method: 'POST', body: session.value?.lookTicket ?? '', credentials: 'omit' } as const
   await post('logout')
   session.set(undefined)
-  const signal = AbortSignal.timeout(LEAVE_MS)
+  const signal = AbortSignal.timeout(LOGOUT_TIMEOUT_MS)
   // Includes the local node: behind a load balancer, another member may have handled the logout.
-  await Promise.allSettled(places.map(({ origin }) => fetch(`${origin}/console/leave`, { ...init, signal })))
+  await Promise.allSettled(
+    memberOrigins.map(({ origin }) => fetch(`${origin}/console/leave`, { ...init, signal })),
+  )
   history.replaceState(null, '', '/console')
   location.reload()
 }
 
-function take(next: Session | null): void {
+function setSession(next: ConsoleSession | null): void {
   if (next !== null && lastUser !== null && next.user !== lastUser) drafts.clear()
   lastUser = next?.user ?? lastUser
   ticketsAtMs = Date.now()
-  trouble.set(null)
+  sessionError.set(null)
   session.set(next)
 }
 
-async function post(route: string, body: object = {}): Promise<Session | null> {
-  const response = await asConsole(`/console/${route}`, {
+async function post(route: string, body: object = {}): Promise<ConsoleSession | null> {
+  const response = await consoleFetch(`/console/${route}`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify(body),
     signal: AbortSignal.timeout(TIMEOUT_MS),
-  }).catch((error: unknown) => Promise.reject(brokenLink(boot.node, error)))
+  }).catch((error: unknown) => Promise.reject(networkError(boot.node, error)))
   if (!response.ok) throw await refusalOf(response)
   return response.status === 204 ? null : response.json()
 }

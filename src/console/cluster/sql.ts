@@ -3,7 +3,7 @@ import { toHex } from '../../client/link/bytes.ts'
 import { Link } from '../../client/link/link.ts'
 import { type Column, type ColumnJson, columnsOf, rowOf } from '../../client/sql/cells.ts'
 import { onlyReads, statementsOf } from '../text/statements.ts'
-import { changing, linkTo } from './api.ts'
+import { linkTo, trackChange } from './api.ts'
 
 /** Matches the nodes' default request timeout. */
 const TIMEOUT_MS = 60_000
@@ -21,14 +21,14 @@ const link = new Link({
   },
 })
 
-export interface Result {
+export interface ConsoleSqlResult {
   readonly columns: readonly Column[]
   readonly rows: readonly (readonly unknown[])[]
   readonly message: string
 }
 
-export interface Answer {
-  readonly results: readonly Result[]
+export interface ConsoleSqlResponse {
+  readonly results: readonly ConsoleSqlResult[]
   readonly tookMs: number
   /** One of the statements was an EXPLAIN. */
   readonly hasPlan: boolean
@@ -36,14 +36,14 @@ export interface Answer {
 
 interface AnswerJson {
   readonly took: number
-  readonly results: readonly (Partial<Result> & { readonly schema?: readonly ColumnJson[] })[]
+  readonly results: readonly (Partial<ConsoleSqlResult> & { readonly schema?: readonly ColumnJson[] })[]
 }
 
-export async function runSql(sql: string, signal?: AbortSignal): Promise<Answer> {
+export async function runSql(sql: string, signal?: AbortSignal): Promise<ConsoleSqlResponse> {
   const kind = onlyReads(sql) ? 'read' : 'once'
   const request = { path: '/v1/api/sql', body: JSON.stringify({ sql }), kind, timeoutMs: TIMEOUT_MS } as const
   const ask = (): Promise<AnswerJson> => link.ask<AnswerJson>(request, { signal })
-  const { took, results } = await (kind === 'read' ? ask() : changing(ask))
+  const { took, results } = await (kind === 'read' ? ask() : trackChange(ask))
   return {
     tookMs: took,
     hasPlan: statementsOf(sql).some(([verb]) => verb === 'explain'),
@@ -61,7 +61,7 @@ export function cellText(column: Column, cell: unknown): string | null {
   switch (column.type) {
     case 'Timestamp':
     case 'DateTime':
-      return momentText(cell as number | string)
+      return timestampText(cell as number | string)
     case 'Date':
     case 'Time':
       return rowOf<Record<string, string>>([column], () => cell)[column.name] as string
@@ -72,7 +72,7 @@ export function cellText(column: Column, cell: unknown): string | null {
   }
 }
 
-function momentText(cell: number | string): string {
+function timestampText(cell: number | string): string {
   // Live queries deliver timestamps as numbers, which may already be rounded.
   const about = typeof cell === 'number' && !Number.isSafeInteger(cell) ? '≈ ' : ''
   const micros = ((BigInt(cell) % MICROS) + MICROS) % MICROS

@@ -1,29 +1,29 @@
 /** The cluster's state as last polled by this browser, and a health summary of it. */
 import { counted } from '../text/format.ts'
-import type { Figures, Look } from '../wire.ts'
+import type { ConsoleMetrics, PollResponse } from '../wire.ts'
 import type { Rates } from './rates.ts'
 
 /** As in /readyz: a member that lags by more entries is not ready. */
 const LAG_MAX = 10_000
 
-export interface Seen extends Look {
+export interface MemberSample extends PollResponse {
   /** The origin that responded; '' is the page's own address. */
   readonly origin: string
   readonly atMs: number
   readonly rates: Rates | null
 }
 
-export interface View {
+export interface PolledCluster {
   /** The node that last responded at the page's own address. This can change behind a load balancer. */
   readonly own: string
   readonly state: 'unknown' | 'ready' | 'unready' | 'silent'
   /** The members that respond. */
-  readonly members: readonly Seen[]
+  readonly members: readonly MemberSample[]
 }
 
 export type Tone = 'good' | 'warn' | 'bad' | 'plain'
 
-export interface Verdict {
+export interface HealthSummary {
   readonly tone: Tone
   readonly title: string
   readonly text: string
@@ -31,21 +31,21 @@ export interface Verdict {
 }
 
 /** Returns the metrics of the best-informed member: a leader with a quorum, else any member with one. */
-export function bestFigures({ members }: View): Figures | null {
-  const rank = ({ quorum, role }: Figures): number => 2 * Number(quorum) + Number(role === 'leader')
+export function bestMetrics({ members }: PolledCluster): ConsoleMetrics | null {
+  const rank = ({ quorum, role }: ConsoleMetrics): number => 2 * Number(quorum) + Number(role === 'leader')
   const all = members.flatMap(({ figures }) => figures ?? [])
   return all.toSorted((a, b) => rank(b) - rank(a) || b.term - a.term)[0] ?? null
 }
 
-export function verdictOf(view: View): Verdict {
-  const best = bestFigures(view)
-  if (best === null) return withoutFigures(view)
+export function healthOf(view: PolledCluster): HealthSummary {
+  const best = bestMetrics(view)
+  if (best === null) return healthWithoutMetrics(view)
   const warnings = warningsOf(view, best)
   const voters = best.peers.filter(({ isVoter }) => isVoter)
   const up = voters.filter(({ isUp }) => isUp).length
   const majority = Math.floor(voters.length / 2) + 1
   const standing = `${up} of ${counted(voters.length, 'voter')} up`
-  const say = (tone: Tone, title: string, text: string): Verdict => ({ tone, title, text, warnings })
+  const say = (tone: Tone, title: string, text: string): HealthSummary => ({ tone, title, text, warnings })
   if (best.role === 'forming') return say('warn', 'Forming', 'The cluster waits for its founders.')
   if (!best.quorum) return say('bad', 'No majority', `${standing}. Writes are refused until ${majority} are.`)
   if (best.leader === '') return say('warn', 'Electing a leader', `${standing}. Writes wait for the outcome.`)
@@ -57,19 +57,24 @@ export function verdictOf(view: View): Verdict {
   return warnings.length > 0 ? say('warn', 'Needs attention', text) : say('good', 'Healthy', text)
 }
 
-function withoutFigures({ own, state }: View): Verdict {
-  const say = (tone: Tone, title: string, text: string): Verdict => ({ tone, title, text, warnings: [] })
+function healthWithoutMetrics({ own, state }: PolledCluster): HealthSummary {
+  const say = (tone: Tone, title: string, text: string): HealthSummary => ({
+    tone,
+    title,
+    text,
+    warnings: [],
+  })
   if (state === 'unknown') return say('plain', 'Connecting', `Asking ${own}.`)
   if (state === 'silent') return say('bad', 'No answer', `${own} does not answer.`)
   const text = 'The figures of the cluster are for accounts that may give INFO.'
   return state === 'ready' ? say('good', `${own} is serving`, text) : say('bad', `${own} is not ready`, text)
 }
 
-function warningsOf({ members }: View, { peers, backups }: Figures): string[] {
-  const behind = peers.filter(({ isUp, lag }) => isUp && (lag ?? 0) > LAG_MAX)
+function warningsOf({ members }: PolledCluster, { peers, backups }: ConsoleMetrics): string[] {
+  const lagging = peers.filter(({ isUp, lag }) => isUp && (lag ?? 0) > LAG_MAX)
   return [
     ...members.flatMap(({ node, figures }) => figures?.reasons.map((reason) => `${node}: ${reason}`) ?? []),
-    ...behind.map(({ name, lag }) => `${name} is ${counted(lag ?? 0, 'entry', 'entries')} behind`),
+    ...lagging.map(({ name, lag }) => `${name} is ${counted(lag ?? 0, 'entry', 'entries')} behind`),
     ...(backups.isFailing ? ['The last backup failed: the log of the leader says why'] : []),
     ...(backups.damaged > 0 ? [`The backups have ${counted(backups.damaged, 'damaged file')}`] : []),
   ]

@@ -10,9 +10,9 @@ import { ConfirmDialog, Field, FormDialog } from '../ui/dialog.tsx'
 const ROLES = ['user', 'service', 'dba', 'system']
 const ROLE_HINT = 'user and service have no right to keys until rules give one; dba and system have all.'
 /** Revokes all privileges but keeps the passwords. */
-const NO_RIGHTS = ['resetkeys', 'resetchannels', 'clearselectors', '-@all']
+const NO_PRIVILEGES = ['resetkeys', 'resetchannels', 'clearselectors', '-@all']
 
-export interface Account {
+export interface AccountSummary {
   readonly name: string
   readonly role: string
   /** null if the current user may not read them. */
@@ -23,15 +23,15 @@ export interface Account {
 
 export type AccountTask =
   | { readonly kind: 'create' }
-  | { readonly kind: 'role' | 'rules'; readonly account: Account }
+  | { readonly kind: 'role' | 'rules'; readonly account: AccountSummary }
   | { readonly kind: 'password' | 'drop'; readonly name: string }
 
-interface Ends {
+interface DialogCallbacks {
   readonly onClose: () => void
   readonly onDone: () => void
 }
 
-export function AccountDialog({ task, ...ends }: Ends & { task: AccountTask }) {
+export function AccountDialog({ task, ...ends }: DialogCallbacks & { task: AccountTask }) {
   switch (task.kind) {
     case 'create':
       return <Create {...ends} />
@@ -46,7 +46,7 @@ export function AccountDialog({ task, ...ends }: Ends & { task: AccountTask }) {
   }
 }
 
-function Create({ onClose, onDone }: Ends) {
+function Create({ onClose, onDone }: DialogCallbacks) {
   const [name, setName] = useState('')
   const [password, setPassword] = useState('')
   const [role, setRole] = useState('user')
@@ -61,7 +61,7 @@ function Create({ onClose, onDone }: Ends) {
   )
 }
 
-function Role({ account, onClose, onDone }: Ends & { account: Account }) {
+function Role({ account, onClose, onDone }: DialogCallbacks & { account: AccountSummary }) {
   const [role, setRole] = useState(account.role)
   const save = () => runSql(`ALTER USER ${literal(account.name)} SET ROLE ${role}`).then(onDone)
   const hint = `${ROLE_HINT} A role of the other pair ends the present rules.`
@@ -72,13 +72,13 @@ function Role({ account, onClose, onDone }: Ends & { account: Account }) {
   )
 }
 
-function Rules({ account, onClose, onDone }: Ends & { account: Account }) {
+function Rules({ account, onClose, onDone }: DialogCallbacks & { account: AccountSummary }) {
   const [rules, setRules] = useState(account.rules ?? '')
   const words = rules
     .split(/[ \t\n]+/)
     .filter(Boolean)
     .map(bytesOf)
-  const save = () => command('ACL', 'SETUSER', account.name, ...NO_RIGHTS, ...words).then(onDone)
+  const save = () => command('ACL', 'SETUSER', account.name, ...NO_PRIVILEGES, ...words).then(onDone)
   const hint =
     'Those of Redis: ~cart:* opens keys, &news channels, +@read or +set commands. They replace the former ones.'
   return (
@@ -88,7 +88,7 @@ function Rules({ account, onClose, onDone }: Ends & { account: Account }) {
   )
 }
 
-function Password({ name, onClose, onDone }: Ends & { name: string }) {
+function Password({ name, onClose, onDone }: DialogCallbacks & { name: string }) {
   const [password, setPassword] = useState('')
   const [again, setAgain] = useState('')
   const save = () => runSql(`ALTER USER ${literal(name)} SET PASSWORD ${literal(password)}`).then(onDone)
@@ -108,7 +108,7 @@ function Password({ name, onClose, onDone }: Ends & { name: string }) {
   )
 }
 
-function Drop({ name, onClose, onDone }: Ends & { name: string }) {
+function Drop({ name, onClose, onDone }: DialogCallbacks & { name: string }) {
   const drop = () => runSql(`DROP USER ${literal(name)}`).then(onDone)
   return (
     <ConfirmDialog title="Drop an account" name={name} verb="Drop" onClose={onClose} onSubmit={drop}>

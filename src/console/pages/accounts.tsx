@@ -3,34 +3,34 @@ import { useState } from 'preact/hooks'
 import { type Key, sql } from '../../client/web.ts'
 import { clientOf, command } from '../cluster/api.ts'
 import { session } from '../cluster/session.ts'
-import { written } from '../text/bytes.ts'
-import { moment, NONE } from '../text/format.ts'
+import { editableText } from '../text/bytes.ts'
+import { dateTime, NONE } from '../text/format.ts'
 import { useLoad } from '../ui/hooks.ts'
 import { Badge, Button, Card, Empty, isForbidden, PageHead, Shown, Text } from '../ui/parts.tsx'
 import { Table, type TableColumn } from '../ui/table.tsx'
-import { type Account, AccountDialog, type AccountTask } from './account-dialogs.tsx'
+import { AccountDialog, type AccountSummary, type AccountTask } from './account-dialogs.tsx'
 
 const ROOT = 'root'
 const USERS = sql`SELECT username, role, locked_until FROM system.users WHERE deleted_at IS NULL ORDER BY username`
 const AUDIT = sql`SELECT last_timestamp, actor_username, action, target, details, ip_address
   FROM system.audit_log ORDER BY last_timestamp DESC LIMIT 50`
 
-type Done = Readonly<Record<string, string | null>> & { readonly last_timestamp: Date }
+type AuditRow = Readonly<Record<string, string | null>> & { readonly last_timestamp: Date }
 
-const said = (name: string) => (done: Done) => <Text of={done[name] || NONE} max={200} />
+const auditCell = (name: string) => (done: AuditRow) => <Text of={done[name] || NONE} max={200} />
 
-const AUDIT_COLUMNS: readonly TableColumn<Done>[] = [
-  { title: 'When', cell: (done) => moment(done.last_timestamp.getTime()) },
-  { title: 'Who', cell: said('actor_username') },
-  { title: 'Did', kind: 'code', cell: said('action') },
-  { title: 'To', cell: said('target') },
-  { title: 'Details', kind: 'wide', cell: said('details') },
-  { title: 'From', kind: 'code', cell: said('ip_address') },
+const AUDIT_COLUMNS: readonly TableColumn<AuditRow>[] = [
+  { title: 'When', cell: (done) => dateTime(done.last_timestamp.getTime()) },
+  { title: 'Who', cell: auditCell('actor_username') },
+  { title: 'Did', kind: 'code', cell: auditCell('action') },
+  { title: 'To', cell: auditCell('target') },
+  { title: 'Details', kind: 'wide', cell: auditCell('details') },
+  { title: 'From', kind: 'code', cell: auditCell('ip_address') },
 ]
 
 export function Accounts() {
   const accounts = useLoad('accounts', listAccounts)
-  const audit = useLoad('audit', (signal) => clientOf().query<Done>(AUDIT, { signal }))
+  const audit = useLoad('audit', (signal) => clientOf().query<AuditRow>(AUDIT, { signal }))
   const [task, setTask] = useState<AccountTask | null>(null)
   const { user = ROOT, hasPassword } = session.value ?? {}
   const changed = (): void => {
@@ -81,13 +81,13 @@ export function Accounts() {
   )
 }
 
-function columnsOf(begin: (task: AccountTask) => void): TableColumn<Account>[] {
-  const button = (title: string, { name }: Account, task: AccountTask) => (
+function columnsOf(begin: (task: AccountTask) => void): TableColumn<AccountSummary>[] {
+  const button = (title: string, { name }: AccountSummary, task: AccountTask) => (
     <Button kind="quiet" label={`${title}: ${name}`} onClick={() => begin(task)}>
       {title}
     </Button>
   )
-  const actions = (account: Account) =>
+  const actions = (account: AccountSummary) =>
     account.name === ROOT ? (
       <small>Set where the nodes are configured</small>
     ) : (
@@ -120,7 +120,7 @@ function columnsOf(begin: (task: AccountTask) => void): TableColumn<Account>[] {
   ]
 }
 
-async function listAccounts(signal: AbortSignal): Promise<Account[]> {
+async function listAccounts(signal: AbortSignal): Promise<AccountSummary[]> {
   const [users, lines] = await Promise.all([
     clientOf().query<{ username: string; role: string; locked_until: Date | null }>(USERS, { signal }),
     command<Key[]>('ACL', 'LIST').catch((error: unknown) =>
@@ -129,10 +129,10 @@ async function listAccounts(signal: AbortSignal): Promise<Account[]> {
   ])
   // 'user NAME on #… ~cart:* +@read'
   const acl = new Map(
-    lines.map((line) => written(line).split(' ')).map(([, name, ...words]) => [name, words]),
+    lines.map((line) => editableText(line).split(' ')).map(([, name, ...words]) => [name, words]),
   )
   return users.map(({ username: name, role, locked_until: lockedUntil }) => {
-    const words = acl.get(name === ROOT ? 'default' : written(name))
+    const words = acl.get(name === ROOT ? 'default' : editableText(name))
     const rules = words?.filter((word) => !/^(on|off|nopass|resetchannels|#.*)$/.test(word)).join(' ') ?? null
     const isLocked = (lockedUntil?.getTime() ?? 0) > Date.now()
     const isOpen = words?.includes('nopass') === true

@@ -2,20 +2,20 @@
 import { command } from '../cluster/api.ts'
 import { view } from '../cluster/monitor.ts'
 import { session } from '../cluster/session.ts'
-import { bestFigures } from '../cluster/view.ts'
-import { count, counted, moment, NONE, size, span } from '../text/format.ts'
+import { bestMetrics } from '../cluster/view.ts'
+import { count, counted, dateTime, NONE, size, span } from '../text/format.ts'
 import { useLoad } from '../ui/hooks.ts'
 import { Badge, Card, Empty, PageHead, Problem, Shown, Text, Tiles } from '../ui/parts.tsx'
-import { useStore } from '../ui/store.ts'
+import { useObservable } from '../ui/store.ts'
 import { Table, type TableColumn } from '../ui/table.tsx'
-import type { BackupListing, Figures, ListedBackup } from '../wire.ts'
+import type { BackupListReply, ConsoleMetrics, ListedBackup } from '../wire.ts'
 import { NodeChoice } from './node-choice.tsx'
 
 /** Refreshes rarely, because object storage charges per request. */
 const EVERY_MS = 60_000
 
 const COLUMNS: readonly TableColumn<ListedBackup>[] = [
-  { title: 'Made', cell: ({ madeMs }) => moment(madeMs) },
+  { title: 'Made', cell: ({ madeMs }) => dateTime(madeMs) },
   { title: 'Name', kind: 'wide', cell: (backup) => <Name backup={backup} /> },
   { title: 'From', cell: ({ node }) => <Text of={node} max={100} /> },
   { title: 'Revision', kind: 'number', cell: ({ revision }) => count(revision) },
@@ -25,8 +25,8 @@ const COLUMNS: readonly TableColumn<ListedBackup>[] = [
 ]
 
 export function Backups() {
-  const figures = bestFigures(useStore(view))?.backups
-  const list = async (): Promise<BackupListing | null> =>
+  const figures = bestMetrics(useObservable(view))?.backups
+  const list = async (): Promise<BackupListReply | null> =>
     JSON.parse(await command('KVORUM', 'BACKUP', 'LIST'))
   const listing = useLoad('backups', list, EVERY_MS)
   return (
@@ -60,7 +60,13 @@ function Unplanned() {
   )
 }
 
-function Planned({ listing, figures }: { listing: BackupListing; figures: Figures['backups'] | undefined }) {
+function Planned({
+  listing,
+  figures,
+}: {
+  listing: BackupListReply
+  figures: ConsoleMetrics['backups'] | undefined
+}) {
   const { place, everyMs, keep, log, backups, unreadable } = listing
   const newest = backups.find(isOwn)
   const state =

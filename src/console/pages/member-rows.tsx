@@ -1,20 +1,20 @@
 /** Table rows for the members, which combine the leader's view of each with its own metrics. */
-import { places } from '../cluster/boot.ts'
+import { memberOrigins } from '../cluster/boot.ts'
 import { sum } from '../cluster/rates.ts'
-import { bestFigures, type Seen, type View } from '../cluster/view.ts'
+import { bestMetrics, type MemberSample, type PolledCluster } from '../cluster/view.ts'
 import { count, latency, NONE, size, span } from '../text/format.ts'
 import { Badge, Text } from '../ui/parts.tsx'
 import type { TableColumn } from '../ui/table.tsx'
-import type { PeerFigures } from '../wire.ts'
+import type { ConsolePeerMetrics } from '../wire.ts'
 
-export interface MemberRow extends PeerFigures {
+export interface MemberRow extends ConsolePeerMetrics {
   readonly leads: boolean
   /** undefined if the member does not respond to this browser. */
-  readonly seen: Seen | undefined
+  readonly seen: MemberSample | undefined
 }
 
-export function memberRows(view: View): MemberRow[] {
-  const best = bestFigures(view)
+export function memberRows(view: PolledCluster): MemberRow[] {
+  const best = bestMetrics(view)
   return (best?.peers ?? [])
     .map((peer) => ({
       ...peer,
@@ -59,7 +59,7 @@ export function Role({ row: { isUp, leads, isVoter, seen } }: { row: MemberRow }
 /** The bar shows the size of the node's files relative to that size plus the free space. */
 export function Disk({ row: { name, isUp, seen } }: { row: MemberRow }) {
   if (!seen?.figures) {
-    const isKnown = places.some((place) => place.name === name)
+    const isKnown = memberOrigins.some((member) => member.name === name)
     return (
       <small>
         {!isUp ? NONE : isKnown ? 'This browser does not reach it' : 'Not known when this page was loaded'}

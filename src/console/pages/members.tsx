@@ -6,22 +6,22 @@ import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { command } from '../cluster/api.ts'
 import { view } from '../cluster/monitor.ts'
-import { verdictOf } from '../cluster/view.ts'
-import { shown } from '../text/bytes.ts'
+import { healthOf } from '../cluster/view.ts'
+import { displayText } from '../text/bytes.ts'
 import { count, counted, latency, NONE, size, span } from '../text/format.ts'
 import { ConfirmDialog, FormDialog } from '../ui/dialog.tsx'
 import { Button, Card, Empty, PageHead, Text } from '../ui/parts.tsx'
-import { useStore } from '../ui/store.ts'
+import { useObservable } from '../ui/store.ts'
 import { Disk, type MemberRow, memberRows, Role } from './member-rows.tsx'
 
 export function Members() {
-  const now = useStore(view)
+  const now = useObservable(view)
   const rows = memberRows(now)
-  const { title, text } = verdictOf(now)
+  const { title, text } = healthOf(now)
   return (
     <>
-      <PageHead title="Members" text={rows.length === 0 ? '' : shown(text)} />
-      {rows.length === 0 && <Empty title={shown(title)}>{shown(text)}</Empty>}
+      <PageHead title="Members" text={rows.length === 0 ? '' : displayText(text)} />
+      {rows.length === 0 && <Empty title={displayText(title)}>{displayText(text)}</Empty>}
       <div class="members">
         {rows.map((row) => (
           <Member key={row.name} row={row} />
@@ -39,7 +39,7 @@ function Member({ row }: { row: MemberRow }) {
   const [asked, setAsked] = useState<'lead' | 'remove' | null>(null)
   const close = (): void => setAsked(null)
   return (
-    <Card title={shown(name)} aside={<Role row={row} />}>
+    <Card title={displayText(name)} aside={<Role row={row} />}>
       <dl class="facts">
         {factsOf(row).map(([title, value]) => (
           <div key={title}>

@@ -1,11 +1,12 @@
 /** A node selector for pages that show per-node data. The console hands over to the selected member. */
+
+import { handOverTo } from '../cluster/handover.ts'
 import { view } from '../cluster/monitor.ts'
-import { moveTo } from '../cluster/move.ts'
 import { Button, Text } from '../ui/parts.tsx'
-import { useStore } from '../ui/store.ts'
+import { useObservable } from '../ui/store.ts'
 
 export function NodeChoice() {
-  const { own, members } = useStore(view)
+  const { own, members } = useObservable(view)
   const offered = members.filter(({ node, origin, isReady }) => node === own || (origin !== '' && isReady))
   if (offered.length < 2) return null
   return (
@@ -16,7 +17,7 @@ export function NodeChoice() {
           <Button
             key={node}
             isPressed={node === own}
-            onClick={() => node !== own && moveTo(origin, own, 'chosen')}
+            onClick={() => node !== own && handOverTo(origin, own, 'chosen')}
           >
             <Text of={node} />
           </Button>

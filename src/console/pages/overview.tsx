@@ -1,18 +1,18 @@
 /** The Overview page: a health summary, rates and latencies, and the members with their disks. */
-import type { Point } from '../cluster/boot.ts'
+import type { ChartPoint } from '../cluster/boot.ts'
 import { view } from '../cluster/monitor.ts'
 import { points } from '../cluster/points.ts'
 import { sum } from '../cluster/rates.ts'
-import { bestFigures, verdictOf } from '../cluster/view.ts'
+import { bestMetrics, healthOf } from '../cluster/view.ts'
 import { compact, count, latency, NONE, size } from '../text/format.ts'
-import { Chart, type Line } from '../ui/chart.tsx'
+import { Chart, type ChartSeries } from '../ui/chart.tsx'
 import { Text, Tiles } from '../ui/parts.tsx'
-import { useStore } from '../ui/store.ts'
+import { useObservable } from '../ui/store.ts'
 import { Table } from '../ui/table.tsx'
-import type { Figures } from '../wire.ts'
+import type { ConsoleMetrics } from '../wire.ts'
 import { MEMBER_COLUMNS, type MemberRow, memberRows } from './member-rows.tsx'
 
-const RATES: readonly Line[] = [
+const RATES: readonly ChartSeries[] = [
   { name: 'rate:read', label: 'reads' },
   { name: 'rate:write', label: 'writes' },
   { name: 'rate:sql', label: 'SQL' },
@@ -22,10 +22,10 @@ const WHOLE = Array.from({ length: 10 }, (_, power) => [1, 2, 5].map((step) => s
 const BINARY = Array.from({ length: 45 }, (_, power) => 2 ** power)
 
 export function Overview() {
-  const now = useStore(view)
-  const past = useStore(points)
-  const { tone, title, text, warnings } = verdictOf(now)
-  const best = bestFigures(now)
+  const now = useObservable(view)
+  const past = useObservable(points)
+  const { tone, title, text, warnings } = healthOf(now)
+  const best = bestMetrics(now)
   const rows = memberRows(now)
   const unseen = rows.filter(({ isUp, seen }) => isUp && seen === undefined).map(({ name }) => name)
   return (
@@ -49,7 +49,7 @@ export function Overview() {
           ))}
         </ul>
       )}
-      {best !== null && <Figured best={best} rows={rows} past={past} />}
+      {best !== null && <Dashboard best={best} rows={rows} past={past} />}
       {unseen.length > 0 && (
         <small>
           <Text
@@ -61,19 +61,19 @@ export function Overview() {
   )
 }
 
-function Figured({
+function Dashboard({
   best,
   rows,
   past,
 }: {
-  best: Figures
+  best: ConsoleMetrics
   rows: readonly MemberRow[]
-  past: readonly Point[]
+  past: readonly ChartPoint[]
 }) {
   const last = past.at(-1)?.values ?? {}
-  const byMember = (what: string): Line[] =>
+  const byMember = (what: string): ChartSeries[] =>
     rows.map(({ name }) => ({ name: `${what}:${name}`, label: name }))
-  const total = (lines: readonly Line[]): string =>
+  const total = (lines: readonly ChartSeries[]): string =>
     lines.some(({ name }) => name in last) ? count(sum(lines.map(({ name }) => last[name] ?? 0))) : NONE
   return (
     <>

@@ -3,8 +3,8 @@ import { useState } from 'preact/hooks'
 import type { Key } from '../../client/web.ts'
 import { command } from '../cluster/api.ts'
 import { view } from '../cluster/monitor.ts'
-import { written } from '../text/bytes.ts'
-import { latency, moment } from '../text/format.ts'
+import { editableText } from '../text/bytes.ts'
+import { dateTime, latency } from '../text/format.ts'
 import { ConfirmDialog } from '../ui/dialog.tsx'
 import { useLoad } from '../ui/hooks.ts'
 import { Button, Empty, PageHead, Shown, Text } from '../ui/parts.tsx'
@@ -25,14 +25,18 @@ type Entry = readonly [
 ]
 
 const COLUMNS: readonly TableColumn<Entry>[] = [
-  { title: 'When', cell: ([, seconds]) => moment(seconds * 1_000) },
+  { title: 'When', cell: ([, seconds]) => dateTime(seconds * 1_000) },
   { title: 'Took', kind: 'number', cell: ([, , micros]) => latency(micros / 1_000) },
   {
     title: 'Command',
     kind: 'wide',
-    cell: ([, , , words]) => <Text of={words.map((word) => written(word)).join(' ')} max={500} />,
+    cell: ([, , , words]) => <Text of={words.map((word) => editableText(word)).join(' ')} max={500} />,
   },
-  { title: 'Client', kind: 'code', cell: ([, , , , peer, name]) => <Text of={`${peer} ${written(name)}`} /> },
+  {
+    title: 'Client',
+    kind: 'code',
+    cell: ([, , , , peer, name]) => <Text of={`${peer} ${editableText(name)}`} />,
+  },
 ]
 
 export function Slow() {

@@ -44,16 +44,16 @@ export function span(ms: number): string {
 }
 
 /** Formats a timestamp in the browser's time zone: '2026-03-01 14:05:09'. */
-export function moment(ms: number): string {
+export function dateTime(ms: number): string {
   return new Date(ms).toLocaleString('sv')
 }
 
 export function timeOfDay(ms: number): string {
-  return moment(ms).slice(-8)
+  return dateTime(ms).slice(-8)
 }
 
 /** Parses '90s' or '1 h 30 min'. Returns null for empty input. */
-export function parseLifetime(text: string): number | null {
+export function parseTtl(text: string): number | null {
   if (text.trim() === '') return null
   let ms = 0
   const rest = text.replace(/(\d+(?:\.\d+)?)\s*(ms|min|[dhms])/g, (_all, number: string, unit: string) => {

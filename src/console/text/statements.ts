@@ -10,7 +10,7 @@ const TOKEN = new RegExp(`--[^\\n\\r]*|/\\*|${TEXT.source}|${NAME.source}|\\S`, 
 const NAMES = '(\\S+(?: \\. \\S+)?(?: , \\S+(?: \\. \\S+)?)*)'
 /** Matches the prefixes that may precede a statement that is executed. */
 const FRAME = '^(?:explain .*?|execute as .*?\\( )?'
-const DESTROYERS = [
+const DESTRUCTIVE_PATTERNS = [
   `^drop (?:(?:user |shared |stream )?table|\\S+) (?:concurrently )?(?:if exists )?${NAMES}`,
   `^truncate (?:table )?(?:only )?${NAMES}`,
   `${FRAME}delete from (?:only )?${NAMES}`,
@@ -89,7 +89,7 @@ function destroyedByOne(words: readonly string[]): string[] {
   // Quoted tokens are replaced by their index, so that nothing in them is mistaken for a keyword.
   const outline = words.map((word, at) => (isQuoted(word) ? `'${at}` : word)).join(' ')
   const unquoted = (_all: string, at: string): string => (words[Number(at)] ?? '').slice(1, -1)
-  return DESTROYERS.flatMap((destroyer) => [...outline.matchAll(destroyer)])
+  return DESTRUCTIVE_PATTERNS.flatMap((pattern) => [...outline.matchAll(pattern)])
     .flatMap(([, names = '']) => names.split(' , '))
     .map((name) => name.replace(' . ', '.').replace(/'(\d+)/g, unquoted))
 }

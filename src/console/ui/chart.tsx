@@ -1,7 +1,7 @@
 /** A live line chart. Its legend shows the newest values, or those under the pointer. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import uPlot from 'uplot'
-import type { Point } from '../cluster/boot.ts'
+import type { ChartPoint } from '../cluster/boot.ts'
 import { timeOfDay } from '../text/format.ts'
 import { Card, Text } from './parts.tsx'
 
@@ -11,7 +11,7 @@ const GRID = '#8792a626'
 const HEIGHT = 132
 const SECONDS_MIN = 30
 
-export interface Line {
+export interface ChartSeries {
   /** The series name in a point's values. */
   readonly name: string
   readonly label: string
@@ -20,8 +20,8 @@ export interface Line {
 interface ChartProps {
   readonly title: string
   readonly unit: string
-  readonly lines: readonly Line[]
-  readonly points: readonly Point[]
+  readonly lines: readonly ChartSeries[]
+  readonly points: readonly ChartPoint[]
   readonly format: (value: number | undefined) => string
   /** The allowed axis steps, for whole numbers or powers of two. */
   readonly steps?: readonly number[]
@@ -94,7 +94,7 @@ function optionsOf(
       ...lines.map((_, at) => ({
         stroke: colourOf(at),
         width: 1.5,
-        points: { size: 3, space: 0, filter: alone },
+        points: { size: 3, space: 0, filter: isolatedPoints },
       })),
     ],
   }
@@ -105,7 +105,7 @@ function timeRange(first: number | undefined, last = Date.now() / 1_000): [numbe
 }
 
 /** A value without neighbours has no line, and gets a dot. */
-function alone({ data }: uPlot, series: number): number[] {
+function isolatedPoints({ data }: uPlot, series: number): number[] {
   const values = Array.from<number | null | undefined>(data[series] ?? [])
   return values.flatMap((value, at) =>
     value != null && (values[at - 1] ?? values[at + 1]) == null ? [at] : [],

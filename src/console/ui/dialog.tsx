@@ -1,7 +1,7 @@
 /** Dialogs and their form fields. They use the native element, which traps and restores the focus. */
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { changing } from '../cluster/api.ts'
-import { shown } from '../text/bytes.ts'
+import { trackChange } from '../cluster/api.ts'
+import { displayText } from '../text/bytes.ts'
 import { useAction } from './hooks.ts'
 import { Button, type Parent, Problem } from './parts.tsx'
 
@@ -28,7 +28,7 @@ export function Dialog({ title, onClose, children }: DialogProps) {
       aria-labelledby={id}
       onClose={({ currentTarget }) => currentTarget.isConnected && onClose()}
     >
-      <h2 id={id}>{shown(title)}</h2>
+      <h2 id={id}>{displayText(title)}</h2>
       {children}
     </dialog>
   )
@@ -53,7 +53,7 @@ export function FormDialog({
   const action = useAction()
   const submit = (event: Event): void => {
     event.preventDefault()
-    action.run(() => changing(onSubmit).then(dialog.onClose))
+    action.run(() => trackChange(onSubmit).then(dialog.onClose))
   }
   return (
     <Dialog {...dialog}>
@@ -79,12 +79,12 @@ export function FormDialog({
 /** Confirms an irreversible action by making the user type the name of its target. */
 export function ConfirmDialog({ name, children, ...form }: FormProps & { name: string }) {
   const [typed, setTyped] = useState('')
-  const wanted = [...shown(name)].slice(0, TYPED_CHARACTERS).join('').trim() || 'yes'
+  const expected = [...displayText(name)].slice(0, TYPED_CHARACTERS).join('').trim() || 'yes'
   return (
-    <FormDialog {...form} isDanger isOff={typed.trim() !== wanted}>
+    <FormDialog {...form} isDanger isOff={typed.trim() !== expected}>
       <p>{children}</p>
       <p>
-        To go on, type <code class="wanted">{wanted}</code>
+        To go on, type <code class="wanted">{expected}</code>
       </p>
       <Field label="Name" value={typed} onInput={setTyped} />
     </FormDialog>

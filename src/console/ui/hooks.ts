@@ -47,10 +47,10 @@ export interface Action {
 
 export function useAction(): Action {
   const [state, setState] = useState<Omit<Action, 'run'>>({ isBusy: false, error: null })
-  const isUnderWay = useRef(false)
+  const isRunning = useRef(false)
   const run = async (work: () => Promise<unknown>): Promise<void> => {
-    if (isUnderWay.current) return
-    isUnderWay.current = true
+    if (isRunning.current) return
+    isRunning.current = true
     setState({ isBusy: true, error: null })
     let error: unknown = null
     try {
@@ -58,7 +58,7 @@ export function useAction(): Action {
     } catch (thrown) {
       error = thrown
     }
-    isUnderWay.current = false
+    isRunning.current = false
     setState({ isBusy: false, error })
   }
   return { ...state, run }

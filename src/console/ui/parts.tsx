@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { KvorumError } from '../../client/link/error.ts'
 import type { Tone } from '../cluster/view.ts'
-import { ESCAPES, shown } from '../text/bytes.ts'
+import { displayText, ESCAPES } from '../text/bytes.ts'
 import type { Loaded } from './hooks.ts'
 
 const SHOWN_CHARACTERS = 2_000
@@ -26,7 +26,7 @@ export function Text({
   hasLines?: boolean
   max?: number
 }) {
-  const parts = shown(of.length > max ? `${of.slice(0, max)}…` : of, hasLines).split(ESCAPES)
+  const parts = displayText(of.length > max ? `${of.slice(0, max)}…` : of, hasLines).split(ESCAPES)
   return <bdi>{parts.map((part, at) => (at % 2 === 0 ? part : <span class="escape">{part}</span>))}</bdi>
 }
 
@@ -122,8 +122,8 @@ export function isForbidden(error: unknown): error is KvorumError {
 export function Problem({ error, isRead = false, children }: Parent & { error: unknown; isRead?: boolean }) {
   if (error === null) return null
   const { details, outcome } = error instanceof KvorumError ? error : new KvorumError('', '')
-  const place = details.line === undefined ? '' : `Line ${details.line}, column ${details.column}.`
-  const notes = [place, details.hint, isRead ? '' : OUTCOMES[outcome]].filter(Boolean).join(' ')
+  const position = details.line === undefined ? '' : `Line ${details.line}, column ${details.column}.`
+  const notes = [position, details.hint, isRead ? '' : OUTCOMES[outcome]].filter(Boolean).join(' ')
   return (
     <div class="notice bad" role="alert">
       <div>

@@ -1,14 +1,14 @@
 /** Routing by URL fragment, which is never sent to a server: `#/keys?key=cart:1`. */
-import { Store } from './store.ts'
+import { Observable } from './store.ts'
 
-export interface Route {
+export interface PageRoute {
   readonly page: string
   readonly params: Readonly<Record<string, string>>
 }
 
 type Params = Readonly<Record<string, string | undefined>>
 
-export const route = new Store(current())
+export const route = new Observable(current())
 addEventListener('hashchange', () => route.set(current()))
 
 export function hrefOf(page: string, params: Params = {}): string {
@@ -27,7 +27,7 @@ export function setParams(params: Params): void {
   route.set(current())
 }
 
-function current(): Route {
+function current(): PageRoute {
   const [, page = '', query = ''] = /^#\/(\w*)\??(.*)$/.exec(location.hash) ?? []
   return { page: page || 'overview', params: Object.fromEntries(new URLSearchParams(query)) }
 }

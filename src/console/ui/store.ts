@@ -1,7 +1,7 @@
 /** An observable value that several components share. */
 import { useLayoutEffect, useState } from 'preact/hooks'
 
-export class Store<T> {
+export class Observable<T> {
   #value: T
   readonly #listeners = new Set<() => void>()
 
@@ -25,7 +25,7 @@ export class Store<T> {
   }
 }
 
-export function useStore<T>(store: Store<T>): T {
+export function useObservable<T>(store: Observable<T>): T {
   const [, render] = useState({})
   useLayoutEffect(() => store.listen(() => render({})), [store])
   return store.value

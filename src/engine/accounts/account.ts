@@ -34,12 +34,12 @@ const KEY_SIZE = 32
 /** The SQL role of an account. Each role has all the privileges of those before it. */
 export type Role = (typeof ROLES)[number]
 
-export function isAtLeast(role: Role, wanted: Role): boolean {
-  return ROLES.indexOf(role) >= ROLES.indexOf(wanted)
+export function isAtLeast(role: Role, required: Role): boolean {
+  return ROLES.indexOf(role) >= ROLES.indexOf(required)
 }
 
 /** A SCRAM-SHA-256 verifier (RFC 5802). It can check a password but does not reveal it. */
-export interface Verifier {
+export interface ScramVerifier {
   /** Connections and tokens remember which verifier authenticated them. */
   readonly id: number
   readonly iterations: number
@@ -60,11 +60,11 @@ export interface Account {
   readonly email: string
   /** The text of its AclRules. */
   readonly acl: string
-  readonly verifiers: readonly Verifier[]
+  readonly verifiers: readonly ScramVerifier[]
   readonly createdMs: number
   readonly updatedMs: number
   readonly droppedMs: number
-  /** The user is dropped permanently, and their data is being purged (erasure.ts). */
+  /** The user is dropped permanently, and their data is being purged (user-purge.ts). */
   readonly isErased: boolean
   /** Failed logins since the last successful one. */
   readonly failures: number
@@ -95,7 +95,7 @@ export function newAccount(name: string, before: Account | null): Account {
 }
 
 /** The key range of all account rows, sorted by name. */
-export const ACCOUNTS = { from: PREFIX, to: `${bigEndian32(0)}\x08` } as const
+export const ACCOUNTS_RANGE = { from: PREFIX, to: `${bigEndian32(0)}\x08` } as const
 
 export function accountKey(name: string): ByteString {
   return PREFIX + toByteString(Buffer.from(name))
@@ -183,7 +183,7 @@ export function roleIn(row: Buffer): Role {
 }
 
 /** Whether the row holds that incarnation and it is not dropped. */
-export function isLiving(row: Buffer, incarnation: number): boolean {
+export function isActiveIncarnation(row: Buffer, incarnation: number): boolean {
   return readU32(row, INCARNATION_AT) === incarnation && readU64(row, DROPPED_AT) === 0
 }
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { toByteString } from '../../lib/bytes.ts'
-import { encodeWarrant } from '../../protocol/warrant.ts'
+import { encodeAuthStamp } from '../../protocol/auth-stamp.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { commandTable, internalCommands } from '../commands/command-table.ts'
 import type { AccountEvent } from '../effects/effects.ts'
@@ -35,9 +35,9 @@ const logIn = (client: EngineClient, right: string): Buffer =>
 /** Runs SET as an account that was authorized at `revision`. */
 function setBy(client: EngineClient, account: string, revision: number): string {
   const { code } = must(commandTable.get('set'), 'SET')
-  const warrant = encodeWarrant({ account, revision, note: Buffer.alloc(0) })
+  const warrant = encodeAuthStamp({ account, revision, note: Buffer.alloc(0) })
   return toByteString(
-    client.write({ code, database: 0, args: [Buffer.from('k'), Buffer.from('v')], warrant }),
+    client.write({ code, database: 0, args: [Buffer.from('k'), Buffer.from('v')], authStamp: warrant }),
   )
 }
 

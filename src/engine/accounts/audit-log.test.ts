@@ -4,12 +4,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { toByteString } from '../../lib/bytes.ts'
+import { encodeAuthStamp } from '../../protocol/auth-stamp.ts'
 import { limits } from '../../protocol/limits.ts'
-import { encodeWarrant } from '../../protocol/warrant.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { commandTable, internalCommands } from '../commands/command-table.ts'
 import { newAccount, type Role } from './account.ts'
-import { AUDIT, type AuditNote, type AuditRecord, decodeRecord, encodeNote } from './audit.ts'
+import { AUDIT_RANGE, type AuditNote, type AuditRecord, decodeRecord, encodeNote } from './audit.ts'
 import { accountChange } from './commands.ts'
 
 const { changeAccount, writeRecord } = internalCommands
@@ -35,7 +35,7 @@ class AuditedEngine extends EngineClient {
   }
 
   get records(): readonly AuditRecord[] {
-    const rows = this.store.range(AUDIT.from, AUDIT.to, Number.POSITIVE_INFINITY)
+    const rows = this.store.range(AUDIT_RANGE.from, AUDIT_RANGE.to, Number.POSITIVE_INFINITY)
     return rows.map(({ key, value }) => decodeRecord(key, value))
   }
 
@@ -46,7 +46,7 @@ class AuditedEngine extends EngineClient {
 
   /** The number of counter and index rows. */
   get tallies(): number {
-    return this.store.range(AUDIT.to, '\0\0\0\0\x0b', Number.POSITIVE_INFINITY).length
+    return this.store.range(AUDIT_RANGE.to, '\0\0\0\0\x0b', Number.POSITIVE_INFINITY).length
   }
 }
 
@@ -54,9 +54,9 @@ test('a record is written in the same step as what it tells of, and only then', 
   const client = new AuditedEngine()
   const { code } = must(commandTable.get('set'), 'SET')
   const setBy = (account: string, revision: number): string => {
-    const warrant = encodeWarrant({ account, revision, note: encodeNote(note) })
+    const warrant = encodeAuthStamp({ account, revision, note: encodeNote(note) })
     const args = [Buffer.from('k'), Buffer.from('v')]
-    return toByteString(client.write({ code, database: 0, args, warrant }))
+    return toByteString(client.write({ code, database: 0, args, authStamp: warrant }))
   }
   assert.equal(setBy('', 0), '+OK\r\n')
   const [record, ...others] = client.records

@@ -25,17 +25,17 @@ const START = `${bigEndian32(0)}\x0aaudit`
 const NOTHING = Buffer.alloc(0)
 const TALLY_SIZE = 24
 /** Repetitions within this time of the first occurrence share one record. */
-const ALIKE_MS = 60 * 60 * 1000
+const COALESCE_MS = 60 * 60 * 1000
 
 /** A group of records with common limits. */
 interface Pool {
   readonly tally: ByteString
   /** The range of keys that end with the numbers of its records, from `first` on. */
   readonly range: (first: number) => KeyRange
-  readonly bounds: Omit<Tally, 'first'>
+  readonly bounds: Omit<PoolTotals, 'first'>
 }
 
-interface Tally {
+interface PoolTotals {
   readonly first: number
   readonly records: number
   readonly bytes: number
@@ -52,7 +52,7 @@ const SHARES = [ADMINS, OTHERS].map((share): Pool => {
 })
 
 /** The records of one user who is not an admin. */
-class OwnPool implements Pool {
+class UserPool implements Pool {
   readonly bounds = { records: limits.auditUserRecords, bytes: limits.auditUserBytes }
   readonly tally: ByteString
   readonly #start: ByteString
@@ -64,10 +64,10 @@ class OwnPool implements Pool {
   }
 
   range(first: number): KeyRange {
-    return { from: this.place(first), to: `${this.#start}\x02` }
+    return { from: this.indexKey(first), to: `${this.#start}\x02` }
   }
 
-  place(number: number): ByteString {
+  indexKey(number: number): ByteString {
     return `${this.#start}\x01${bigEndian64(number)}`
   }
 
@@ -79,21 +79,21 @@ class OwnPool implements Pool {
 /** The rows that writeAuditRecord() always reads. */
 export function auditKeys(note: Buffer): ByteString[] {
   const actor = actorIn(note)
-  const own = new OwnPool(actor)
+  const own = new UserPool(actor)
   return [accountKey(actor), own.tally, own.alike(note), ...SHARES.map(({ tally }) => tally)]
 }
 
-export function record({ rows, tables, stampMs }: CommandContext, note: Buffer): void {
+export function writeAuditRecord({ rows, tables, stampMs }: CommandContext, note: Buffer): void {
   rows.need(auditKeys(note))
   const actor = actorIn(note)
-  const own = isAdmin(rows, actor) ? null : new OwnPool(actor)
+  const own = isAdmin(rows, actor) ? null : new UserPool(actor)
   if (own !== null && countAgain(rows, own.alike(note), stampMs, note)) return
   const share = own === null ? ADMINS : OTHERS
   const number = tables.takeIds(stampMs, 1)
   const row = encodeRecord({ firstMs: stampMs, lastMs: stampMs, times: 1 }, note)
   rows.put(recordKey(share, number), row)
   if (own !== null) {
-    rows.putIndex(own.place(number), NOTHING)
+    rows.putIndex(own.indexKey(number), NOTHING)
     rows.putIndex(own.alike(note), numberBytes(number))
     count(rows, own, 1, row.length)
     keepWithin(rows, own, share)
@@ -116,7 +116,7 @@ function countAgain(rows: Rows, alike: ByteString, stampMs: number, note: Buffer
   const row = key === null ? null : rows.get(key)
   if (key === null || row === null || !noteIn(row).equals(note)) return false
   const { firstMs, times } = occurrencesIn(row)
-  if (stampMs - firstMs >= ALIKE_MS) return false
+  if (stampMs - firstMs >= COALESCE_MS) return false
   rows.put(key, encodeRecord({ firstMs, lastMs: stampMs, times: times + 1 }, note))
   return true
 }
@@ -141,15 +141,15 @@ function drop(rows: Rows, share: number, number: number, oldestOf: Pool): void {
   count(rows, pool, -1, -row.length, oldestOf === pool ? number + 1 : 0)
   if (share === OTHERS) {
     const note = noteIn(row)
-    const own = new OwnPool(actorIn(note))
-    rows.putIndex(own.place(number), null)
+    const own = new UserPool(actorIn(note))
+    rows.putIndex(own.indexKey(number), null)
     const alike = rows.get(own.alike(note))
     if (alike !== null && readU64(alike, 0) === number) rows.putIndex(own.alike(note), null)
     count(rows, own, -1, -row.length, number + 1)
   }
 }
 
-function tallyOf(rows: Rows, { tally }: Pool): Tally {
+function tallyOf(rows: Rows, { tally }: Pool): PoolTotals {
   const row = rows.get(tally)
   if (row === null) return { first: 0, records: 0, bytes: 0 }
   return { first: readU64(row, 0), records: readU64(row, 8), bytes: readU64(row, 16) }

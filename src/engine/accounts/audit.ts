@@ -17,7 +17,7 @@ const PREFIX = `${bigEndian32(0)}\x09`
 const NOTE_AT = 21
 
 /** The key range of all records, grouped by share, oldest first. */
-export const AUDIT = { from: PREFIX, to: `${bigEndian32(0)}\x0a` } as const
+export const AUDIT_RANGE = { from: PREFIX, to: `${bigEndian32(0)}\x0a` } as const
 
 /** An empty string means none. A note must never contain a password. */
 export interface AuditNote {

@@ -5,9 +5,9 @@ import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { ACCOUNTS_LEVEL } from '../level.ts'
 import { type Account, accountKey, decodeAccount, encodeAccount } from './account.ts'
-import { record } from './audit-log.ts'
-import { eraseOwner, noteErasure } from './erasure.ts'
+import { writeAuditRecord } from './audit-log.ts'
 import { nextTokenKeys, TOKEN_KEYS } from './token-keys.ts'
+import { eraseOwner, schedulePurge } from './user-purge.ts'
 
 /** This many consecutive failed logins lock an account for LOCKED_MS. */
 export const FAILURES_MAX = 5
@@ -62,7 +62,7 @@ const changeAccount = internalCommand(40, 'internal|account', {
     }
     store(context, account)
     const wasDropped = same !== null && same.droppedMs !== 0
-    if (isDropped && (!wasDropped || account.isErased)) noteErasure(context.rows, account)
+    if (isDropped && (!wasDropped || account.isErased)) schedulePurge(context.rows, account)
     return integerReply(1)
   },
 })
@@ -127,7 +127,7 @@ const writeRecord = internalCommand(45, 'internal|audit', {
   level: ACCOUNTS_LEVEL,
   summary: 'Writes a record of something that changes nothing else.',
   execute: (context, [note]) => {
-    record(context, note as Buffer)
+    writeAuditRecord(context, note as Buffer)
     return OK_REPLY
   },
 })

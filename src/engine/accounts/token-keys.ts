@@ -15,7 +15,7 @@ export const TOKEN_KEYS = `${bigEndian32(0)}\x0atokens`
 /** How long a key is used for signing. The first token issued after that rotates the key. */
 export const KEY_SIGNS_MS = 30 * DAY_MS
 /** The signing period plus twice the longest token TTL. */
-const KEY_PROVES_MS = KEY_SIGNS_MS + 14 * DAY_MS
+const KEY_VERIFIES_MS = KEY_SIGNS_MS + 14 * DAY_MS
 
 export interface TokenKey {
   readonly id: number
@@ -51,7 +51,7 @@ export function nextTokenKeys(row: Buffer | null, { newest, secret, isAlone, sta
   const before = decodeTokenKeys(row)
   const last = before[0]?.id ?? 0
   if (row !== null && last !== newest) return row
-  const older = isAlone ? [] : before.filter(({ madeMs }) => madeMs + KEY_PROVES_MS > stampMs)
+  const older = isAlone ? [] : before.filter(({ madeMs }) => madeMs + KEY_VERIFIES_MS > stampMs)
   const writer = new ByteWriter()
   writer.list([{ id: last + 1, madeMs: stampMs, secret }, ...older], (key) => {
     writer.u32(key.id)

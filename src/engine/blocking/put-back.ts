@@ -14,14 +14,14 @@ import { newSortedSet, openSortedSet } from '../keyspace/collections/sorted-set.
 import { ORDERS_LEVEL } from '../level.ts'
 import { newList, openList, pushElements } from '../values/list/elements.ts'
 import { pushEvent } from '../values/list/push.ts'
-import type { TakenFrom } from './wish.ts'
+import type { TakenFrom } from './blocking-request.ts'
 
 const DOUBLE = 0x2c
 const BULK = 0x24
 
 /** The approximate size of one command. A reply may hold more than a command can carry or change (C13). */
-const TOGETHER_BYTES = 16 * 1024 * 1024
-const TOGETHER_WORDS = 4_096
+const BATCH_BYTES = 16 * 1024 * 1024
+const BATCH_WORDS = 4_096
 
 /**
  * Builds the commands from the reply that the client would have received: the key and the popped elements. They must
@@ -41,7 +41,7 @@ export function putBackArguments(
   const commands: Buffer[][] = []
   for (let end = taken.length; end > 0; ) {
     let at = end
-    for (let bytes = 0; at > 0 && end - at < TOGETHER_WORDS && bytes < TOGETHER_BYTES; at -= step)
+    for (let bytes = 0; at > 0 && end - at < BATCH_WORDS && bytes < BATCH_BYTES; at -= step)
       bytes += (taken[at - step] as Buffer).length
     commands.push([...words, key, ...taken.slice(at, end)])
     end = at

@@ -5,7 +5,7 @@
 import { arrayReply, bulkReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import { ORDERS_LEVEL } from '../level.ts'
-import { parseStreamRead, resolveStarts } from '../values/stream/read-words.ts'
+import { parseStreamRead, resolveStarts } from '../values/stream/read-options.ts'
 
 export const streamStarts = internalCommand(52, 'internal|streamstarts', {
   syntax: 'word:string...',
@@ -20,6 +20,6 @@ export const streamStarts = internalCommand(52, 'internal|streamstarts', {
 })
 
 /** Whether any id is relative to the current end of its stream ('$' or '+'). */
-export function isOpen(ids: readonly Buffer[]): boolean {
+export function hasRelativeIds(ids: readonly Buffer[]): boolean {
   return ids.some((id) => id.length === 1 && (id[0] === 0x24 || id[0] === 0x2b))
 }

@@ -1,7 +1,7 @@
 /** Housekeeping commands: TTL expiry, collection GC, no-op, and the switch that rejects growth. */
 import { integerReply, OK_REPLY } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
-import { removeLeftRows } from '../keyspace/collections/removal.ts'
+import { removeOrphanedRows } from '../keyspace/collections/collection-gc.ts'
 import { decodeDueKey } from '../keyspace/expiry-index.ts'
 import { COLLECTIONS_LEVEL } from '../level.ts'
 
@@ -26,7 +26,7 @@ export const removeRows = internalCommand(22, 'internal|removerows', {
   level: COLLECTIONS_LEVEL,
   summary: 'Removes rows.',
   execute: (context, args) => {
-    removeLeftRows(context, args)
+    removeOrphanedRows(context, args)
     return OK_REPLY
   },
 })

@@ -1,7 +1,11 @@
 /** Tests of replicated settings (canonical form, saved state, effects) and keyspace notification classes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { formatNoticeClasses, noticeClasses, parseNoticeClasses } from '../../protocol/notice-classes.ts'
+import {
+  formatNotificationClasses,
+  notificationClasses,
+  parseNotificationClasses,
+} from '../../protocol/notification-classes.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { levelOf } from '../commands/command-level.ts'
 import { internalCommands } from '../commands/command-table.ts'
@@ -72,10 +76,10 @@ test('R7: below the level of collections, programs that know no further settings
 })
 
 test('classes of notices are read and written as Redis does', () => {
-  assert.equal(formatNoticeClasses(parseNoticeClasses('KEA') ?? 0), 'AKE')
-  assert.equal(formatNoticeClasses(parseNoticeClasses('Kg$lshzxetd') ?? 0), 'AK')
-  assert.equal(formatNoticeClasses(parseNoticeClasses('xEg') ?? 0), 'gxE')
-  assert.equal(parseNoticeClasses(''), 0)
-  assert.equal(parseNoticeClasses('q'), null)
-  assert.equal((parseNoticeClasses('A') ?? 0) & (noticeClasses.m | noticeClasses.n), 0)
+  assert.equal(formatNotificationClasses(parseNotificationClasses('KEA') ?? 0), 'AKE')
+  assert.equal(formatNotificationClasses(parseNotificationClasses('Kg$lshzxetd') ?? 0), 'AK')
+  assert.equal(formatNotificationClasses(parseNotificationClasses('xEg') ?? 0), 'gxE')
+  assert.equal(parseNotificationClasses(''), 0)
+  assert.equal(parseNotificationClasses('q'), null)
+  assert.equal((parseNotificationClasses('A') ?? 0) & (notificationClasses.m | notificationClasses.n), 0)
 })

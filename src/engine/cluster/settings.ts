@@ -5,7 +5,7 @@
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import { parseInteger } from '../../protocol/integers.ts'
-import { formatNoticeClasses, parseNoticeClasses } from '../../protocol/notice-classes.ts'
+import { formatNotificationClasses, parseNotificationClasses } from '../../protocol/notification-classes.ts'
 
 /** Returns the canonical form of a value, or null if it is invalid. */
 type Canonical = (value: string) => string | null
@@ -29,15 +29,15 @@ const STREAM_LIMITS = {
 } as const
 
 /** Every numeric setting, with its default. */
-export const USUAL_LIMITS = { ...ENCODING_LIMITS, ...STREAM_LIMITS }
+export const DEFAULT_LIMITS = { ...ENCODING_LIMITS, ...STREAM_LIMITS }
 
-export type LimitSetting = keyof typeof USUAL_LIMITS
+export type LimitSetting = keyof typeof DEFAULT_LIMITS
 
 /** All other replicated settings, by their Redis names. */
 const settingForms = {
   'notify-keyspace-events': (value) => {
-    const classes = parseNoticeClasses(value)
-    return classes === null ? null : formatNoticeClasses(classes)
+    const classes = parseNotificationClasses(value)
+    return classes === null ? null : formatNotificationClasses(classes)
   },
 } as const satisfies Record<string, Canonical>
 
@@ -58,7 +58,7 @@ export function isStreamSetting(name: string): boolean {
 }
 
 function isLimit(name: string): name is LimitSetting {
-  return Object.hasOwn(USUAL_LIMITS, name)
+  return Object.hasOwn(DEFAULT_LIMITS, name)
 }
 
 /** The canonical form of `value`, or null if it is invalid. */
@@ -69,7 +69,7 @@ export function canonicalSetting(name: SettingName, value: string): string | nul
 }
 
 /** The values that were set. */
-export class Settings {
+export class ReplicatedSettings {
   readonly #values = new Map<SettingName, string>()
 
   /** Null when it was never set. */
@@ -83,7 +83,7 @@ export class Settings {
 
   limit(name: LimitSetting): number {
     const value = this.#values.get(name)
-    return value === undefined ? USUAL_LIMITS[name] : Number(value)
+    return value === undefined ? DEFAULT_LIMITS[name] : Number(value)
   }
 
   /** Sorted by name, so that all replicas save the same bytes. */

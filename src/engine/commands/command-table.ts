@@ -27,7 +27,7 @@
  */
 import { assert } from '../../lib/assert.ts'
 import { accountCommands } from '../accounts/commands.ts'
-import { waitingCommands } from '../blocking/commands.ts'
+import { blockingCommands } from '../blocking/commands.ts'
 import { clusterCommands } from '../cluster/commands.ts'
 import { effectCommands } from '../effects/commands.ts'
 import { killLive } from '../effects/kill-live.ts'
@@ -48,7 +48,7 @@ import { sortCommands } from '../values/sort/sort.ts'
 import { streamCommands } from '../values/stream/commands.ts'
 import { stringCommands } from '../values/string/commands.ts'
 import { sortedSetCommands } from '../values/zset/commands.ts'
-import { programCommands } from '../write-plans/commands.ts'
+import { writePlanCommands } from '../write-plans/commands.ts'
 import type { CommandRow } from './command.ts'
 
 /** Codes up to this one are internal: clients cannot invoke them. */
@@ -60,9 +60,9 @@ export const internalCommands = {
   ...kvCommands,
   ...transactionCommands,
   ...schemaCommands,
-  ...programCommands,
+  ...writePlanCommands,
   ...accountCommands,
-  ...waitingCommands,
+  ...blockingCommands,
   ...leaseCommands,
   killLive,
   sweep,
@@ -72,7 +72,7 @@ const { kv, kvPut, kvLeased, kvRead, changeRows, deleteRows } = internalCommands
 /** The variants of the KV command. They all take the same arguments (protocol/kv.ts). */
 export const KV_CODES: readonly number[] = [kv.code, kvPut.code, kvLeased.code, kvRead.code]
 /** The commands that execute SQL write plans. */
-export const PROGRAM_CODES: readonly number[] = [changeRows.code, deleteRows.code]
+export const WRITE_PLAN_CODES: readonly number[] = [changeRows.code, deleteRows.code]
 
 /** Every read and write command that clients may send, by lower-case name. */
 export const commandTable: ReadonlyMap<string, CommandRow> = new Map(

@@ -3,7 +3,7 @@
  * that they know. To add a command, define a row and add it to its folder's list (command-table.ts names the lists).
  */
 import { type CommandSpec, shapeOf } from '../../protocol/commands.ts'
-import type { WishOf } from '../blocking/wish.ts'
+import type { ParseBlockingRequest } from '../blocking/blocking-request.ts'
 import type { CommandContext } from '../context.ts'
 import { FIRST_LEVEL } from '../level.ts'
 
@@ -27,10 +27,10 @@ export interface CommandRow extends CommandSpec {
    */
   readonly isNeverRefused: boolean
   /** For a blocking command: what it waits for, and how long. */
-  readonly waitsFor?: WishOf
+  readonly waitsFor?: ParseBlockingRequest
 }
 
-export interface Description {
+export interface CommandDescription {
   /** protocol/command-syntax.ts; '' = no arguments. */
   readonly syntax: string
   /** Its group in the Redis documentation: 'string', 'hash', 'generic'. */
@@ -57,7 +57,7 @@ export interface Description {
   readonly categories?: readonly string[]
   readonly execute: Execute
   /** See CommandRow. */
-  readonly waitsFor?: WishOf
+  readonly waitsFor?: ParseBlockingRequest
   readonly isNeverRefused?: boolean
 }
 
@@ -67,7 +67,7 @@ const FLAGS = { read: ['readonly'], write: ['write'], grow: ['write', 'denyoom']
  * `code` is part of the log format and is never changed or reused (command-table.ts has the ranges). `name` is in lower
  * case; a subcommand is 'container|sub'.
  */
-export function command(code: number, name: string, description: Description): CommandRow {
+export function command(code: number, name: string, description: CommandDescription): CommandRow {
   const { syntax, group, does, isFast = false, since, summary, execute } = description
   const { aloneLevel, waitsFor } = description
   const kind = does === 'read' ? 'read' : 'write'
@@ -79,7 +79,7 @@ export function command(code: number, name: string, description: Description): C
     kind,
     ...shape,
     flags: shape.keyCount < 0 && shape.keyWord === undefined ? flags : [...flags, 'movablekeys'],
-    categories: description.categories ?? [...aboutOf(group, kind), isFast ? '@fast' : '@slow'],
+    categories: description.categories ?? [...groupCategories(group, kind), isFast ? '@fast' : '@slow'],
     group,
     since,
     summary,
@@ -100,7 +100,7 @@ export function internalCommand(
   code: number,
   name: string,
   description: Pick<
-    Description,
+    CommandDescription,
     'syntax' | 'does' | 'level' | 'runsCommands' | 'isNeverRefused' | 'summary' | 'execute'
   >,
 ): CommandRow {
@@ -109,6 +109,6 @@ export function internalCommand(
 }
 
 /** In the order that Redis uses. */
-function aboutOf(group: string, kind: string): string[] {
+function groupCategories(group: string, kind: string): string[] {
   return group === 'generic' ? ['@keyspace', `@${kind}`] : [`@${kind}`, `@${group.replace('-', '')}`]
 }

@@ -1,29 +1,29 @@
 /** Declared keys: the physical keys to prefetch before a command runs (R2). */
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
+import { decodeAuthStamp } from '../../protocol/auth-stamp.ts'
 import { argumentsAt, commandKeys } from '../../protocol/command-keys.ts'
 import type { DecodedCommand } from '../../protocol/commands.ts'
 import { decodeKv } from '../../protocol/kv.ts'
 import { decodeOnce } from '../../protocol/once.ts'
 import { decodeInner, decodeWatched } from '../../protocol/transaction.ts'
-import { decodeWarrant } from '../../protocol/warrant.ts'
 import { accountKey } from '../accounts/account.ts'
 import { auditKeys } from '../accounts/audit-log.ts'
 import type { CommandContext } from '../context.ts'
-import { rowsAhead } from '../keyspace/collections/ahead.ts'
+import { rowsToPrefetch } from '../keyspace/collections/prefetch.ts'
 import { decodeDueKey } from '../keyspace/expiry-index.ts'
 import { recordPrefix } from '../keyspace/keys.ts'
-import { programKeys } from '../write-plans/program-keys.ts'
-import { findCommandRow, internalCommands, KV_CODES, PROGRAM_CODES } from './command-table.ts'
+import { writePlanKeys } from '../write-plans/prefetch.ts'
+import { findCommandRow, internalCommands, KV_CODES, WRITE_PLAN_CODES } from './command-table.ts'
 
 /** The physical keys that `command` reads, as far as they are known without running it. */
 export function declaredKeys(state: DeclaringState, command: DecodedCommand): ByteString[] {
-  const found = command.warrant === undefined ? [] : warrantKeys(command.warrant)
+  const found = command.authStamp === undefined ? [] : authStampKeys(command.authStamp)
   declareInto(found, state, command)
   return found
 }
 
-function warrantKeys(bytes: Buffer): ByteString[] {
-  const { account, note } = decodeWarrant(bytes)
+function authStampKeys(bytes: Buffer): ByteString[] {
+  const { account, note } = decodeAuthStamp(bytes)
   return [...(account === '' ? [] : [accountKey(account)]), ...(note.length === 0 ? [] : auditKeys(note))]
 }
 
@@ -55,8 +55,8 @@ function declareInto(
       if (databases.logicalOf(due.physicalDatabase) < 0) continue
       found.push(recordPrefix(due.physicalDatabase) + toByteString(due.key))
     }
-  } else if (PROGRAM_CODES.includes(code)) {
-    addAll(found, programKeys(state, args))
+  } else if (WRITE_PLAN_CODES.includes(code)) {
+    addAll(found, writePlanKeys(state, args))
   } else if (KV_CODES.includes(code)) {
     declareKv(found, state, database, args)
   } else if (code === internalCommands.once.code) {
@@ -73,7 +73,7 @@ function declareInto(
     const names = argumentsAt(row.members, row.name, args)
     if (key === undefined) return
     const isTaking = row.group === 'list' && row.kind === 'write' && !row.flags.includes('denyoom')
-    addAll(found, rowsAhead(state, databases.idOf(database), key, names, isTaking))
+    addAll(found, rowsToPrefetch(state, databases.idOf(database), key, names, isTaking))
   }
 }
 

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { SeededRandom } from '../../lib/random.ts'
-import { parseNoticeClasses } from '../../protocol/notice-classes.ts'
-import { EngineClient, type Word } from '../../testing/engine/engine-client.ts'
+import { parseNotificationClasses } from '../../protocol/notification-classes.ts'
+import { EngineClient, type TestArgument } from '../../testing/engine/engine-client.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 import { KeyRecord } from '../keyspace/records.ts'
 import type { Effects, KeyChange } from './effects.ts'
@@ -106,7 +106,7 @@ describe('changes', () => {
 
   test('of expiry say so', () => {
     const { client, seen } = listening()
-    client.engine.wantNotices(must(parseNoticeClasses('KEA'), 'classes'))
+    client.engine.wantNotifications(must(parseNotificationClasses('KEA'), 'classes'))
     client.run('SET', 'a', '1', 'PX', '10')
     client.run('SET', 'b', '1', 'PX', '10')
     client.nowMs += 11
@@ -120,7 +120,7 @@ describe('changes', () => {
     const { client, seen } = listening()
     client.run('SET', 'b', '1', 'PX', '10')
     client.nowMs += 11
-    client.engine.wantNotices(must(parseNoticeClasses('KEAn'), 'classes'))
+    client.engine.wantNotifications(must(parseNotificationClasses('KEAn'), 'classes'))
     seen.length = 0
     client.run('SET', 'b', '2')
     assert.deepEqual(seen, [['revision 2', '0 put 0:b = 2 (created)', 'expired 0:b', 'new 0:b', 'set 0:b']])
@@ -131,7 +131,7 @@ describe('effects', () => {
   test('R2: are told once by a command that misses and runs again', () => {
     const store = new MapStore({ random: new SeededRandom(3) })
     const { client, seen } = listening(new EngineClient(store))
-    client.engine.wantNotices(must(parseNoticeClasses('KEA'), 'classes'))
+    client.engine.wantNotifications(must(parseNotificationClasses('KEA'), 'classes'))
     client.run('MSET', 'a', '1', 'b', '2')
     seen.length = 0
     store.missShare = 1
@@ -178,7 +178,7 @@ describe('effects', () => {
     const steady = listening()
     const missing = listening(new EngineClient(new MapStore({ random: new SeededRandom(9), missShare: 0.5 })))
     for (const { client } of [steady, missing]) {
-      client.engine.wantNotices(must(parseNoticeClasses('KEAn'), 'classes'))
+      client.engine.wantNotifications(must(parseNotificationClasses('KEAn'), 'classes'))
       for (const words of script) client.run(...words)
     }
     assert.ok(missing.client.store.misses > 100)
@@ -187,10 +187,10 @@ describe('effects', () => {
 })
 
 /** Writes to only a few keys, so that they collide. */
-function randomWrites(count: number): Word[][] {
+function randomWrites(count: number): TestArgument[][] {
   const random = new SeededRandom(5)
   const key = (): string => `k${random.below(6)}`
-  const makers: (() => Word[])[] = [
+  const makers: (() => TestArgument[])[] = [
     () => ['SET', key(), random.below(100)],
     () => ['MSET', key(), '1', key(), '2'],
     () => ['DEL', key(), key()],
@@ -202,5 +202,5 @@ function randomWrites(count: number): Word[][] {
     () => ['GETDEL', key()],
     () => ['SWAPDB', '0', '1'],
   ]
-  return Array.from({ length: count }, () => (makers[random.below(makers.length)] as () => Word[])())
+  return Array.from({ length: count }, () => (makers[random.below(makers.length)] as () => TestArgument[])())
 }

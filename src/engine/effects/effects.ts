@@ -6,7 +6,7 @@
  */
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
 import { StringMap } from '../../lib/string-map.ts'
-import { type NoticeClass, noticeClasses } from '../../protocol/notice-classes.ts'
+import { type NotificationClass, notificationClasses } from '../../protocol/notification-classes.ts'
 import type { Unpool } from '../state/unpool.ts'
 
 /**
@@ -37,8 +37,8 @@ export interface DatabaseChange {
 export type KeyChange = RecordChange | DatabaseChange
 
 /** A keyspace notification, with Redis' event name. */
-export interface Notice {
-  readonly class: NoticeClass
+export interface KeyspaceNotification {
+  readonly class: NotificationClass
   readonly event: string
   readonly database: number
   readonly key: Buffer
@@ -49,7 +49,7 @@ export interface Notice {
 }
 
 /** A published message. `sharded` messages go to subscribers of SSUBSCRIBE, and the rest to all other subscribers. */
-export interface Message {
+export interface PubSubMessage {
   readonly channel: Buffer
   readonly payload: Buffer
   readonly sharded: boolean
@@ -62,7 +62,7 @@ export interface Message {
 /** A change of one table row. Every change has its own event, even within one command. The buffers stay valid. */
 export interface RowEvent {
   readonly table: number
-  /** The key prefix of all rows of this owner in the table (sql/rows/places.ts). */
+  /** The key prefix of all rows of this owner in the table (sql/rows/storage-keys.ts). */
   readonly prefix: ByteString
   /** The storage key of the row. */
   readonly place: ByteString
@@ -86,10 +86,10 @@ export interface Effects {
   readonly revision: number
   readonly stampMs: number
   readonly changes: readonly KeyChange[]
-  readonly notices: readonly Notice[]
+  readonly notices: readonly KeyspaceNotification[]
   /** The command caused too many notifications, and the later ones are missing. */
   readonly hasLostNotices: boolean
-  readonly messages: readonly Message[]
+  readonly messages: readonly PubSubMessage[]
   /** Only for tables that have subscribers. */
   readonly rows: readonly RowEvent[]
   readonly accounts: readonly AccountEvent[]
@@ -123,7 +123,7 @@ export class EffectsStage {
   /** Whether there is a listener. Nothing is staged without one. */
   isOn = false
   /** A bit mask of the notification classes that have subscribers. */
-  wanted = 0
+  wantedClasses = 0
   /** The ids of the tables that have subscribers. */
   rowTables = NO_TABLES
   /** The index of the running command in its transaction, and whether a script is running. */
@@ -136,7 +136,7 @@ export class EffectsStage {
   /** Most commands change one key, so every command reuses the first change and its list. */
   readonly #first: StagedRecordChange = firstChange()
   readonly #onlyFirst: StagedChange[] = [this.#first]
-  readonly #told: Mutable<Effects> = {
+  readonly #emitted: Mutable<Effects> = {
     revision: 0,
     stampMs: 0,
     changes: NOTHING,
@@ -149,9 +149,9 @@ export class EffectsStage {
     schemaChanged: false,
     killed: '',
   }
-  #notices: Notice[] = []
+  #notices: KeyspaceNotification[] = []
   #noticesBytes = 0
-  #messages: Message[] = []
+  #messages: PubSubMessage[] = []
   #rows: RowEvent[] = []
   #accounts: AccountEvent[] = []
   #settingsChanged = false
@@ -203,8 +203,8 @@ export class EffectsStage {
     this.#stage({ kind, database, other, sub: this.#changes.length })
   }
 
-  notice(noticeClass: NoticeClass, event: string, database: number, key: Buffer): void {
-    if ((this.wanted & noticeClasses[noticeClass]) === 0) return
+  notice(noticeClass: NotificationClass, event: string, database: number, key: Buffer): void {
+    if ((this.wantedClasses & notificationClasses[noticeClass]) === 0) return
     this.#isEmpty = false
     this.#noticesBytes += NOTICE_BYTES + key.length
     if (this.#noticesBytes > NOTICES_BYTES) return
@@ -213,7 +213,7 @@ export class EffectsStage {
       class: noticeClass,
       event,
       database,
-      key: this.#kept(key),
+      key: this.#retained(key),
       order: this.#order++,
       place,
     })
@@ -225,8 +225,8 @@ export class EffectsStage {
     this.#isEmpty = false
     const { place, isScripted } = this
     this.#messages.push({
-      channel: this.#kept(channel),
-      payload: this.#kept(payload),
+      channel: this.#retained(channel),
+      payload: this.#retained(payload),
       sharded,
       order: this.#order++,
       place,
@@ -275,20 +275,20 @@ export class EffectsStage {
   }
 
   /** Passes the staged effects to the listener and clears them. */
-  tell(listener: (effects: Effects) => void, revision: number, stampMs: number): void {
-    const told = this.#told
-    told.revision = revision
-    told.stampMs = stampMs
-    told.changes = this.#positions === null ? (this.#changes as StagedChange[]) : netChanges(this.#changes)
-    told.notices = this.#notices.length === 0 ? NOTHING : this.#notices
-    told.hasLostNotices = this.#noticesBytes > NOTICES_BYTES
-    told.messages = this.#messages.length === 0 ? NOTHING : this.#messages
-    told.rows = this.#rows.length === 0 ? NOTHING : this.#rows
-    told.accounts = this.#accounts.length === 0 ? NOTHING : this.#accounts
-    told.settingsChanged = this.#settingsChanged
-    told.schemaChanged = this.#schemaChanged
-    told.killed = this.#killed
-    listener(told)
+  emit(listener: (effects: Effects) => void, revision: number, stampMs: number): void {
+    const emitted = this.#emitted
+    emitted.revision = revision
+    emitted.stampMs = stampMs
+    emitted.changes = this.#positions === null ? (this.#changes as StagedChange[]) : netChanges(this.#changes)
+    emitted.notices = this.#notices.length === 0 ? NOTHING : this.#notices
+    emitted.hasLostNotices = this.#noticesBytes > NOTICES_BYTES
+    emitted.messages = this.#messages.length === 0 ? NOTHING : this.#messages
+    emitted.rows = this.#rows.length === 0 ? NOTHING : this.#rows
+    emitted.accounts = this.#accounts.length === 0 ? NOTHING : this.#accounts
+    emitted.settingsChanged = this.#settingsChanged
+    emitted.schemaChanged = this.#schemaChanged
+    emitted.killed = this.#killed
+    listener(emitted)
     this.clear()
   }
 
@@ -297,7 +297,7 @@ export class EffectsStage {
     this.place = 0
     if (this.#isEmpty) return
     this.#changes = NO_CHANGES
-    this.#told.changes = NOTHING
+    this.#emitted.changes = NOTHING
     this.#first.key = NO_BYTES
     this.#first.record = null
     if (this.#notices.length > 0) this.#notices = []
@@ -315,7 +315,7 @@ export class EffectsStage {
   }
 
   /** The arguments of a script's commands lie in the buffer pool (state/unpool.ts). */
-  #kept(argument: Buffer): Buffer {
+  #retained(argument: Buffer): Buffer {
     return this.isScripted && argument.length < Buffer.poolSize
       ? copyToKeep(argument, 0, argument.length)
       : argument

@@ -22,7 +22,7 @@ export class RecentCreations {
   /** Per logical database: the revision of its last swap, which brings in keys that were created long before. */
   readonly #swappedAt = new Float64Array(DATABASE_COUNT)
   /** What happened up to this revision is not known. */
-  #judgedFrom = Number.POSITIVE_INFINITY
+  #knownFrom = Number.POSITIVE_INFINITY
 
   /** Starts tracking at this revision. */
   begin(revision: number): void {
@@ -30,12 +30,12 @@ export class RecentCreations {
     this.#newest.fill(0)
     this.#others.fill(0)
     this.#swappedAt.fill(0)
-    this.#judgedFrom = revision
+    this.#knownFrom = revision
   }
 
   /** Stops tracking, for a cluster version that does not track creations yet. */
   forget(): void {
-    this.#judgedFrom = Number.POSITIVE_INFINITY
+    this.#knownFrom = Number.POSITIVE_INFINITY
   }
 
   /** Records that a key with this creationHash(), absent or expired before, was created at `revision`. */
@@ -54,7 +54,7 @@ export class RecentCreations {
 
   /** True if the key of `database`, absent at `revision`, has certainly not been created since. */
   neverSince(database: number, physicalKey: ByteString, revision: number): boolean {
-    if (revision < this.#judgedFrom || revision < (this.#swappedAt[database] as number)) return false
+    if (revision < this.#knownFrom || revision < (this.#swappedAt[database] as number)) return false
     const hash = creationHash(database, physicalKey)
     const bucket = hash & (BUCKETS - 1)
     const latest = this.#hash[bucket] === hash ? this.#newest : this.#others
@@ -62,7 +62,7 @@ export class RecentCreations {
   }
 
   save(writer: ByteWriter): void {
-    writer.u64(this.#judgedFrom)
+    writer.u64(this.#knownFrom)
     for (const revision of this.#swappedAt) writer.u64(revision)
     for (let bucket = 0; bucket < BUCKETS; bucket++) {
       writer.u32(this.#hash[bucket] as number)
@@ -72,7 +72,7 @@ export class RecentCreations {
   }
 
   load(reader: ByteReader): void {
-    this.#judgedFrom = reader.u64()
+    this.#knownFrom = reader.u64()
     for (let database = 0; database < DATABASE_COUNT; database++) this.#swappedAt[database] = reader.u64()
     for (let bucket = 0; bucket < BUCKETS; bucket++) {
       this.#hash[bucket] = reader.u32()

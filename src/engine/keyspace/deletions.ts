@@ -17,7 +17,7 @@ export class RecentDeletions {
   /** The highest modRevision in the ring for each hash. A hash collision only causes a false conflict. */
   readonly #newest = new Map<number, number>()
   /** A key that was seen absent before this revision can no longer be validated. */
-  #judgedFrom = 0
+  #knownFrom = 0
   /** The same per logical database: the revision of its last flush or swap. */
   readonly #remappedAt: number[] = new Array(DATABASE_COUNT).fill(0)
 
@@ -36,12 +36,12 @@ export class RecentDeletions {
 
   /** True if the key of `database`, absent both at `revision` and now, existed in between or may have. */
   cameAndWent(database: number, physicalKey: ByteString, revision: number): boolean {
-    if (revision < this.#judgedFrom || revision < (this.#remappedAt[database] as number)) return true
+    if (revision < this.#knownFrom || revision < (this.#remappedAt[database] as number)) return true
     return (this.#newest.get(hashOf(physicalKey)) ?? 0) > revision
   }
 
   save(writer: ByteWriter): void {
-    writer.u64(this.#judgedFrom)
+    writer.u64(this.#knownFrom)
     writer.u32(this.#ring.length)
     for (const { hash, modRevision } of this.#ring) {
       writer.u32(hash)
@@ -52,20 +52,20 @@ export class RecentDeletions {
 
   /** `version` is that of the saved state. Before version 3 there was one revision for all databases. */
   load(reader: ByteReader, version: number): void {
-    this.#judgedFrom = reader.u64()
+    this.#knownFrom = reader.u64()
     this.#ring = []
     for (let left = reader.u32(); left > 0; left--) {
       this.#ring.push({ hash: reader.u32(), modRevision: reader.u64() })
     }
     for (let database = 0; database < DATABASE_COUNT; database++) {
-      this.#remappedAt[database] = version < 3 ? this.#judgedFrom : reader.u64()
+      this.#remappedAt[database] = version < 3 ? this.#knownFrom : reader.u64()
     }
     this.#index()
   }
 
   #forgetOldest(): void {
     for (const { modRevision } of this.#ring.splice(0, CAPACITY)) {
-      this.#judgedFrom = Math.max(this.#judgedFrom, modRevision)
+      this.#knownFrom = Math.max(this.#knownFrom, modRevision)
     }
     this.#index()
   }

@@ -11,7 +11,7 @@ import {
   parseExpiryRow,
 } from './expiry-index.ts'
 import { databaseRange, recordPrefix, recordRange, userKeyOf } from './keys.ts'
-import { RecordPad } from './record-pad.ts'
+import { RecordScratch } from './record-scratch.ts'
 import { encodeRecord, KeyRecord, RecordType } from './records.ts'
 
 const SEED = 11
@@ -34,7 +34,7 @@ test('a record is read back as it was written', () => {
   fc.assert(
     fc.property(fc.record(fields, PLAIN), bytes, (header, value) => {
       const record = new KeyRecord(
-        encodeRecord(new RecordPad(), { type: RecordType.string, ...header }, value),
+        encodeRecord(new RecordScratch(), { type: RecordType.string, ...header }, value),
       )
       const { createRevision, modRevision, version, createdAt, updatedAt, expiresAt } = record
       assert.deepEqual({ createRevision, modRevision, version, createdAt, updatedAt, expiresAt }, header)
@@ -53,14 +53,14 @@ test('R7: the bytes of a record are these', () => {
     updatedAt: 2 ** 40,
     expiresAt: 258,
   }
-  const record = encodeRecord(new RecordPad(), { type: RecordType.string, ...header }, Buffer.from('ab'))
+  const record = encodeRecord(new RecordScratch(), { type: RecordType.string, ...header }, Buffer.from('ab'))
   const fields = ['01', '01', '010000000000', '020000000000', '030000000000', '040000000000', '000000000001']
   assert.equal(record.toString('hex'), `${fields.join('')}0201000000000000${'6162'}`)
 })
 
 test('R7: a record of another format, or cut off, is refused', () => {
   const header = { createRevision: 1, modRevision: 1, version: 1, createdAt: 1, updatedAt: 1, expiresAt: 0 }
-  const record = encodeRecord(new RecordPad(), { type: RecordType.string, ...header }, Buffer.alloc(0))
+  const record = encodeRecord(new RecordScratch(), { type: RecordType.string, ...header }, Buffer.alloc(0))
   assert.throws(() => new KeyRecord(record.subarray(0, 39)), /39 bytes/)
   record[0] = 3
   assert.throws(() => new KeyRecord(record), /format 3/)
@@ -69,9 +69,11 @@ test('R7: a record of another format, or cut off, is refused', () => {
 test('a content type lies in front of the value, and changes nothing else', () => {
   const header = { createRevision: 1, modRevision: 2, version: 3, createdAt: 4, updatedAt: 5, expiresAt: 6 }
   const value = Buffer.from('value')
-  const plain = new KeyRecord(encodeRecord(new RecordPad(), { type: RecordType.string, ...header }, value))
+  const plain = new KeyRecord(
+    encodeRecord(new RecordScratch(), { type: RecordType.string, ...header }, value),
+  )
   const typed = new KeyRecord(
-    encodeRecord(new RecordPad(), { type: RecordType.string, ...header }, value, Buffer.from('a/b')),
+    encodeRecord(new RecordScratch(), { type: RecordType.string, ...header }, value, Buffer.from('a/b')),
   )
   assert.deepEqual([plain.value, plain.contentType], [value, null])
   assert.deepEqual([typed.value, typed.contentType], [value, Buffer.from('a/b')])

@@ -15,7 +15,7 @@
  */
 import { assert } from '../../lib/assert.ts'
 import { copyInto, readU16, readU32, readU64, writeU16, writeU32, writeU64 } from '../../lib/bytes.ts'
-import type { RecordPad } from './record-pad.ts'
+import type { RecordScratch } from './record-scratch.ts'
 
 const PLAIN = 1
 const WITH_CONTENT_TYPE = 2
@@ -134,7 +134,7 @@ export type KeyHeader = Omit<KeyRecord, 'value'>
 
 /** Encodes a record into memory from `pad`. Copies `value` and `contentType` (at most 255 bytes). */
 export function encodeRecord(
-  pad: RecordPad,
+  pad: RecordScratch,
   header: Readonly<RecordHeader>,
   value: Buffer,
   contentType: Buffer | null = null,

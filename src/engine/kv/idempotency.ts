@@ -24,10 +24,10 @@ const EVICTIONS = 2
 /** The size charged per key, in addition to the key, fingerprint and reply. */
 const ROW_COST = 64
 /** The most that the next key can take. */
-const ROOM_WANTED = ROW_COST + 3 * limits.idempotencyKeyBytes + limits.keptReplyBytes
+const HEADROOM = ROW_COST + 3 * limits.idempotencyKeyBytes + limits.keptReplyBytes
 
 /** The result of a lookup: the key is new, has a first reply, or belongs to a different request. */
-export type Remembered =
+export type IdempotencyLookup =
   | { readonly kind: 'fresh' }
   | { readonly kind: 'executed'; readonly reply: Buffer }
   | { readonly kind: 'conflict' }
@@ -38,8 +38,8 @@ interface IdempotencyHost {
   readonly nowMs: number
 }
 
-const FRESH: Remembered = { kind: 'fresh' }
-const CONFLICT: Remembered = { kind: 'conflict' }
+const FRESH: IdempotencyLookup = { kind: 'fresh' }
+const CONFLICT: IdempotencyLookup = { kind: 'conflict' }
 
 /** The counters of the table; the rows are in the store. Changes since commit() can be rolled back (R2). */
 export class IdempotencyTable {
@@ -52,7 +52,7 @@ export class IdempotencyTable {
   #committedBytes = 0
 
   /** Looks the request up as of the command's time. */
-  recall(context: IdempotencyHost, { key, fingerprint }: KvIdempotency): Remembered {
+  recall(context: IdempotencyHost, { key, fingerprint }: KvIdempotency): IdempotencyLookup {
     const row = context.rows.get(keyRow(key))
     if (row === null || isOld(context, readU64(row, 0))) return FRESH
     const end = 20 + readU32(row, 16)
@@ -71,7 +71,7 @@ export class IdempotencyTable {
     shortReply: Buffer,
   ): void {
     this.#forgetKey(context, key)
-    for (let i = 0; i < EVICTIONS && this.#isOverdue(context); i++) this.#forgetFirst(context)
+    for (let i = 0; i < EVICTIONS && this.#needsEviction(context); i++) this.#evictOldest(context)
     const costWithout = ROW_COST + 2 * key.length + fingerprint.length
     const fits = this.#bytes + costWithout + reply.length <= limits.idempotencyBytes
     const kept = fits && reply.length <= limits.keptReplyBytes ? reply : shortReply
@@ -114,15 +114,15 @@ export class IdempotencyTable {
   }
 
   /** Whether there are too many keys or bytes, or the oldest key has expired. */
-  #isOverdue(context: IdempotencyHost): boolean {
+  #needsEviction(context: IdempotencyHost): boolean {
     if (this.#first === this.#next) return false
     if (this.#next - this.#first >= limits.idempotencyKeys) return true
-    if (this.#bytes + ROOM_WANTED > limits.idempotencyBytes) return true
+    if (this.#bytes + HEADROOM > limits.idempotencyBytes) return true
     const row = context.rows.get(sequenceRow(this.#first))
     return row === null || isOld(context, readU64(row, 0))
   }
 
-  #forgetFirst(context: IdempotencyHost): void {
+  #evictOldest(context: IdempotencyHost): void {
     const sequence = this.#first++
     const row = context.rows.get(sequenceRow(sequence))
     // The key was reused after it had expired.

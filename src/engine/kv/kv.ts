@@ -19,7 +19,7 @@ import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { MILLISECOND_MS, positiveExpiry } from '../keyspace/expiry-time.ts'
 import { type KeyHeader, type KeyRecord, RecordType } from '../keyspace/records.ts'
-import { putUnder } from '../leases/leased-keys.ts'
+import { attachKeys } from '../leases/leased-keys.ts'
 import { LEASES_LEVEL } from '../level.ts'
 import { itemOf } from './kv-item.ts'
 
@@ -44,7 +44,7 @@ function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
   const operations = failedCompare < 0 ? then : otherwise
   if (valueBytes(context, operations) > limits.kvReplyBytes) return TOO_LARGE
   const results = operations.map((operation) => run(context, operation))
-  if (context.spec.code === kvLeased.code) putUnderLeases(context, operations)
+  if (context.spec.code === kvLeased.code) attachToLeases(context, operations)
   const reply = encodeKvReply({
     succeeded: failedCompare < 0,
     replayed: false,
@@ -255,7 +255,7 @@ function expiresAtOf(context: CommandContext, expiry: KvExpiry | KvLease, record
 }
 
 /** Runs after the operations. They all share one revision, so only the last write of each key may count. */
-function putUnderLeases(context: CommandContext, operations: readonly KvOperation[]): void {
+function attachToLeases(context: CommandContext, operations: readonly KvOperation[]): void {
   const last = new Map<ByteString, KvOperation>()
   for (const operation of operations) {
     if (operation.kind !== 'get') last.set(toByteString(operation.key), operation)
@@ -269,6 +269,6 @@ function putUnderLeases(context: CommandContext, operations: readonly KvOperatio
     known.keys.push(operation.key)
   }
   context.rows.needEach([...leases.values()], ({ lease, keys }) =>
-    putUnder(context, lease.id, lease.asker, keys),
+    attachKeys(context, lease.id, lease.asker, keys),
   )
 }

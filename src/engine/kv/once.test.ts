@@ -5,12 +5,12 @@ import { must } from '../../lib/assert.ts'
 import { toByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { decodeOnceReply } from '../../protocol/once.ts'
-import { EngineClient, type Word } from '../../testing/engine/engine-client.ts'
+import { EngineClient, type TestArgument } from '../../testing/engine/engine-client.ts'
 import { kvIdempotency } from '../../testing/engine/kv-requests.ts'
 import { onceCommand } from './once-command.ts'
 
 /** The reply, with a '!' in front of a replayed one. */
-function once(client: EngineClient, key: string, ...words: Word[]): string {
+function once(client: EngineClient, key: string, ...words: TestArgument[]): string {
   const command = must(client.command(...words), 'command')
   const { isReplay, reply } = decodeOnceReply(
     client.execute(onceCommand(kvIdempotency(key, words.join(' ')), command)),

@@ -4,7 +4,7 @@ import { arrayReply, bulkReply, integerReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { LEASES_LEVEL } from '../level.ts'
-import { LEASE_GONE, type Lease, livingLease, saveLease, storedLease } from './lease.ts'
+import { activeLease, LEASE_GONE, type Lease, saveLease, storedLease } from './lease.ts'
 import { endLease, keysOf } from './leased-keys.ts'
 
 const level = LEASES_LEVEL
@@ -17,8 +17,8 @@ function numberOf(arg: Buffer | undefined): number {
 
 /** Defines a command on one active lease. */
 function onLease(act: (context: CommandContext, lease: Lease) => Buffer) {
-  const execute = (context: CommandContext, [id, asker]: readonly Buffer[]): Buffer => {
-    const lease = livingLease(context, numberOf(id), String(asker))
+  const execute = (context: CommandContext, [id, caller]: readonly Buffer[]): Buffer => {
+    const lease = activeLease(context, numberOf(id), String(caller))
     return lease === null ? LEASE_GONE : act(context, lease)
   }
   return { syntax: 'id:string asker:string', level, execute }
@@ -30,12 +30,12 @@ const grantLease = internalCommand(54, 'internal|grantlease', {
   does: 'grow',
   level,
   summary: 'Makes a lease.',
-  execute: (context, [ttl, asker]) => {
+  execute: (context, [ttl, caller]) => {
     context.touch()
     const [id, ttlMs] = [context.revision, numberOf(ttl)]
     saveLease(
       context,
-      { id, ttlMs, endsAt: context.stampMs + ttlMs, keys: 0, keyBytes: 0, owner: String(asker) },
+      { id, ttlMs, endsAt: context.stampMs + ttlMs, keys: 0, keyBytes: 0, owner: String(caller) },
       null,
     )
     return integerReply(id)
@@ -97,7 +97,7 @@ const endLeases = internalCommand(58, 'internal|endleases', {
 })
 
 /** Whether this reply of endLeases shows a full batch, so that expired leases may remain. */
-export function endedMost(reply: Buffer): boolean {
+export function endedFullBatch(reply: Buffer): boolean {
   return Number(reply.toString('latin1', 1)) >= ENDED_MAX
 }
 

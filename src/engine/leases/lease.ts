@@ -51,9 +51,9 @@ export function storedLease({ rows }: CommandContext, id: number): Lease | null 
 }
 
 /** The lease if it has not expired (R12) and `caller` may use it. Users may use their own leases, and root any. */
-export function livingLease(context: CommandContext, id: number, asker: string): Lease | null {
+export function activeLease(context: CommandContext, id: number, caller: string): Lease | null {
   const lease = storedLease(context, id)
-  if (lease === null || (asker !== '' && asker !== lease.owner)) return null
+  if (lease === null || (caller !== '' && caller !== lease.owner)) return null
   return context.hides(lease.endsAt) ? null : lease
 }
 

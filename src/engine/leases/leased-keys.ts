@@ -6,7 +6,7 @@ import { errorCodeReply } from '../../protocol/reply.ts'
 import type { CommandContext } from '../context.ts'
 import { RECORD_PREFIX_SIZE, userKeyOf } from '../keyspace/keys.ts'
 import { CommandAborted } from '../state/abort.ts'
-import { LEASE_GONE, type Lease, livingLease, removeLease, saveLease } from './lease.ts'
+import { activeLease, LEASE_GONE, type Lease, removeLease, saveLease } from './lease.ts'
 
 const KEYS = `${bigEndian32(0)}\x0c`
 const REVISION_SIZE = 8
@@ -44,8 +44,13 @@ export function keysOf(context: CommandContext, lease: Lease): LeasedKey[] {
 }
 
 /** Attaches keys that this command wrote in the current database. Aborts the command if the lease is gone or full. */
-export function putUnder(context: CommandContext, id: number, asker: string, keys: readonly Buffer[]): void {
-  const before = livingLease(context, id, asker)
+export function attachKeys(
+  context: CommandContext,
+  id: number,
+  caller: string,
+  keys: readonly Buffer[],
+): void {
+  const before = activeLease(context, id, caller)
   if (before === null) throw new CommandAborted(LEASE_GONE)
   const rows = keys.map((key) => prefixOf(id) + context.stored(key).physicalKey)
   context.rows.need(rows)
@@ -56,13 +61,13 @@ export function putUnder(context: CommandContext, id: number, asker: string, key
     if (context.rows.get(row) === null) lease = counted(lease, row, 1)
     context.rows.put(row, revision)
   }
-  if (isOverfull(lease)) lease = withoutLeft(context, lease)
+  if (isOverfull(lease)) lease = withoutDetached(context, lease)
   if (isOverfull(lease)) throw new CommandAborted(TOO_MANY)
   saveLease(context, lease, before)
 }
 
 /** The rows of detached keys are removed only when their space is needed. */
-function withoutLeft(context: CommandContext, lease: Lease): Lease {
+function withoutDetached(context: CommandContext, lease: Lease): Lease {
   const left = keysOf(context, lease).filter(({ database }) => database < 0)
   for (const { row } of left) context.rows.put(row, null)
   return left.reduce((rest, { row }) => counted(rest, row, -1), lease)

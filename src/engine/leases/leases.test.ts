@@ -13,7 +13,7 @@ import { MapStore } from '../../testing/storage/map-store.ts'
 import { levelOf } from '../commands/command-level.ts'
 import { kvCommand } from '../kv/kv-command.ts'
 import { LEASES_LEVEL } from '../level.ts'
-import { endedMost, leaseCommands } from './commands.ts'
+import { endedFullBatch, leaseCommands } from './commands.ts'
 import { leaseEndsUntil, leaseOfEnd } from './lease.ts'
 
 const { grantLease, renewLease, revokeLease, readLease, endLeases } = leaseCommands
@@ -106,7 +106,7 @@ describe('a lease', () => {
     const other = grant(client, 1_000)
     assert.equal(refusal(client, ...long.map((key) => under(other, key))), 'TOO_LARGE')
     client.nowMs += 1_000
-    assert(endedMost(Buffer.from(ask(client, endLeases, id, other))))
+    assert(endedFullBatch(Buffer.from(ask(client, endLeases, id, other))))
     assert.deepEqual(dueIds(client), [other])
   })
 

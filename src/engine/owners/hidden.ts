@@ -1,6 +1,6 @@
 /** Visibility of expired rows of STREAM tables to reads (Q15). */
 
-import type { TablePlaces } from '../../sql/rows/places.ts'
+import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { CommandContext } from '../context.ts'
 
@@ -8,7 +8,7 @@ import type { CommandContext } from '../context.ts'
  * Rows up to this `_seq` have expired by the time of the read. If one of them is still visible at the applied stamp,
  * the read requires a tick (R12), so that the next leader cannot show the row again.
  */
-export function hiddenSeq(context: CommandContext, table: TableDefinition, places: TablePlaces): number {
+export function hiddenSeq(context: CommandContext, table: TableDefinition, places: TableKeyspace): number {
   const { rows, tables, nowMs, stampMs } = context
   const hidden = tables.expiredSeq(table, nowMs)
   const gone = tables.expiredSeq(table, stampMs)

@@ -4,14 +4,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fromByteString } from '../../lib/bytes.ts'
 import { SeededRandom } from '../../lib/random.ts'
-import { kinds, TablePlaces } from '../../sql/rows/places.ts'
+import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { SqlEngine } from '../../testing/engine/sql-engine.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 import { internalCommands } from '../commands/command-table.ts'
-import { floorOf } from '../write-plans/forget.ts'
-import { dueRange } from './due.ts'
+import { floorOf } from '../write-plans/tombstone-gc.ts'
+import { dueRange } from './retention-queue.ts'
 import { sweep } from './sweep.ts'
 
 const HOUR_MS = 60 * 60 * 1000
@@ -63,7 +63,7 @@ class Owners extends SqlEngine {
 
   /** The number of the owner's tombstones, and whether resuming is cut off by a floor. */
   memory(owner: string): [number, boolean] {
-    const places = TablePlaces.of(this.table, owner)
+    const places = TableKeyspace.of(this.table, owner)
     const { from, to } = places.range(kinds.deleted)
     const floor = floorOf(this.store.get(places.facts))
     return [this.store.range(from, to, 10_000).length, floor > 0]
@@ -136,7 +136,7 @@ test('where `_seq` is ahead of the time, deletions are looked at once a minute',
   const engine = new Owners()
   engine.create('CREATE USER TABLE s (id INT PRIMARY KEY) WITH (DELETED_RETENTION_HOURS = 0)')
   // Simulates a restore of a cluster that predates accounts.
-  engine.engine.tables.beginAnew(engine.nowMs + HOUR_MS, null)
+  engine.engine.tables.beginAfterRestore(engine.nowMs + HOUR_MS, null)
   engine.as('ann', 'INSERT INTO s VALUES (1); DELETE FROM s')
   let commands = 0
   for (const endMs = engine.nowMs + HOUR_MS / 2; engine.nowMs < endMs; engine.nowMs += 1_000) {

@@ -1,21 +1,29 @@
 /**
  * Retention sweep: processes entries of the retention queue, a batch of changes per command. In STREAM tables it
- * removes expired rows (stream.ts). In other tables it is the tombstone GC for each owner, and raises the owner's
- * floor, below which no subscriber can resume (Q14).
+ * removes expired rows (stream-expiry.ts). In other tables it is the tombstone GC for each owner, and raises the
+ * owner's floor, below which no subscriber can resume (Q14).
  */
 
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import { readChange } from '../../sql/rows/changes.ts'
-import { kinds, seqOfChange } from '../../sql/rows/places.ts'
+import { kinds, seqOfChange } from '../../sql/rows/storage-keys.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { ACCOUNTS_LEVEL } from '../level.ts'
 import type { Row } from '../state/store.ts'
 import { writtenSeqOf } from '../tables/parquet/owner-records.ts'
-import { AGAIN_MS, CHANGES_MAX, isBatchFull, readEntry, readFacts, retentionMs, writeFacts } from './due.ts'
-import { sweepStream } from './stream.ts'
+import {
+  CHANGES_MAX,
+  isBatchFull,
+  parseDueEntry,
+  RECHECK_MS,
+  readOwnerState,
+  retentionMs,
+  writeOwnerState,
+} from './retention-queue.ts'
+import { sweepStream } from './stream-expiry.ts'
 
 /** The work charged for an owner whose rows miss. They are fetched together with those of other owners. */
 const MISSED = 20
@@ -26,9 +34,9 @@ function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
   // C2: the rows of all owners that are not in memory cause a single miss.
   context.rows.needEach(args, (arg) => {
     if (left <= 0) return
-    const most = left
+    const limit = left
     left -= MISSED
-    left = most - sweepOwner(context, toByteString(arg), most)
+    left = limit - sweepOwner(context, toByteString(arg), limit)
     if (isBatchFull(context)) left = Math.min(left, 0)
   })
   return integerReply(CHANGES_MAX - left)
@@ -40,37 +48,37 @@ export function wasFull(reply: Buffer): boolean {
 }
 
 /** Processes at most `limit` changes, and returns its work in changes. */
-function sweepOwner(context: CommandContext, entry: ByteString, most: number): number {
+function sweepOwner(context: CommandContext, entry: ByteString, limit: number): number {
   const { rows, tables, stampMs } = context
-  const { minute, table: id, places } = readEntry(entry)
+  const { minute, table: id, places } = parseDueEntry(entry)
   const table = tables.catalogue.tableById(id)
   // Dropping a table also dropped the owner's state.
-  const facts = table === null ? null : readFacts(rows, places)
+  const facts = table === null ? null : readOwnerState(rows, places)
   rows.putIndex(entry, null)
   if (table === null || facts?.minute !== minute) return 1
-  if (table.kind === 'stream') return sweepStream(context, table, places, facts.floorSeq, most)
-  const keptMs = retentionMs(table)
-  const overSeq = tables.seqAt(stampMs - keptMs)
-  const writtenSeq = table.kind === 'user' ? writtenSeqOf(context, id, places) : overSeq
-  const lastSeq = Math.max(facts.floorSeq, Math.min(overSeq, writtenSeq))
+  if (table.kind === 'stream') return sweepStream(context, table, places, facts.floorSeq, limit)
+  const retainMs = retentionMs(table)
+  const expiredSeq = tables.seqAt(stampMs - retainMs)
+  const writtenSeq = table.kind === 'user' ? writtenSeqOf(context, id, places) : expiredSeq
+  const lastSeq = Math.max(facts.floorSeq, Math.min(expiredSeq, writtenSeq))
   const { from, to } = places.changes(facts.floorSeq, lastSeq)
   // Always request the same number, so that a range that was fetched after a miss matches the retry.
-  const changes = rows.range(from, to, CHANGES_MAX, limits.sqlKeyBytes + 1).slice(0, most)
-  for (const { key: place, value } of changes) {
+  const changes = rows.range(from, to, CHANGES_MAX, limits.sqlKeyBytes + 1).slice(0, limit)
+  for (const { key: changeKey, value } of changes) {
     const { isDeletion, key } = readChange(value)
     if (!isDeletion) continue
-    rows.putIndex(place, null)
+    rows.putIndex(changeKey, null)
     rows.putIndex(places.deleted(key), null)
   }
-  const isAll = changes.length < most
+  const isAll = changes.length < limit
   const floorSeq = isAll ? lastSeq : seqOfChange((changes.at(-1) as Row).key)
   const deleted = places.range(kinds.deleted)
   const hasMore = rows.range(deleted.from, deleted.to, 1, 0).length > 0
   // After a restore of an older cluster, `_seq` is up to an hour ahead of the time, and nothing expires until then.
-  const restMs = Math.max(MINUTE_MS, Math.min(keptMs, AGAIN_MS))
-  const againMs = writtenSeq < overSeq ? AGAIN_MS : restMs
+  const restMs = Math.max(MINUTE_MS, Math.min(retainMs, RECHECK_MS))
+  const againMs = writtenSeq < expiredSeq ? RECHECK_MS : restMs
   const nextMs = stampMs + (isAll ? againMs : 0)
-  writeFacts(rows, places, floorSeq, hasMore ? nextMs : null)
+  writeOwnerState(rows, places, floorSeq, hasMore ? nextMs : null)
   return changes.length + 1
 }
 

@@ -3,7 +3,7 @@
  * and the few local commands below. call() raises an error as a table, and pcall() returns that table.
  */
 
-import type { Arguments } from '../../lua/arguments.ts'
+import type { LuaArguments } from '../../lua/arguments.ts'
 import { REAL_TEXT_COST } from '../../lua/machine.ts'
 import { LuaTable } from '../../lua/table.ts'
 import type { LuaValue } from '../../lua/values.ts'
@@ -46,10 +46,12 @@ const REFUSED = new Set(
   ).split(' '),
 )
 
-type Own = (run: ScriptRun, args: readonly Buffer[]) => Buffer
+type LocalCommand = (run: ScriptRun, args: readonly Buffer[]) => Buffer
 
 /** Commands that need only the script's run, and are answered here. */
-const OWN: Readonly<Record<string, { readonly spec: CommandSpec; readonly answer: Own }>> = {
+const LOCAL_COMMANDS: Readonly<
+  Record<string, { readonly spec: CommandSpec; readonly answer: LocalCommand }>
+> = {
   echo: {
     spec: ownSpec('echo', 'message:string', '@connection'),
     answer: (_run, args) => bulkReply(args[0] as Buffer),
@@ -73,8 +75,8 @@ const OWN: Readonly<Record<string, { readonly spec: CommandSpec; readonly answer
   },
 }
 
-function ownCommand(name: string): (typeof OWN)[string] | undefined {
-  return Object.hasOwn(OWN, name) ? OWN[name] : undefined
+function ownCommand(name: string): (typeof LOCAL_COMMANDS)[string] | undefined {
+  return Object.hasOwn(LOCAL_COMMANDS, name) ? LOCAL_COMMANDS[name] : undefined
 }
 
 function ownSpec(name: string, syntax: string, ...about: string[]): CommandSpec {
@@ -83,7 +85,7 @@ function ownSpec(name: string, syntax: string, ...about: string[]): CommandSpec 
   return { ...shapeOf(name, syntax), ...texts, name, code: 0, kind: 'local', flags: [], categories, level: 0 }
 }
 
-export function callCommand(run: ScriptRun, args: Arguments, raises: boolean): LuaValue {
+export function callCommand(run: ScriptRun, args: LuaArguments, raises: boolean): LuaValue {
   const { machine } = run
   run.legacy?.countCall(args.count)
   const words = wordsOf(run, args)
@@ -98,7 +100,7 @@ export function callCommand(run: ScriptRun, args: Arguments, raises: boolean): L
  * redis.acl_check_cmd(): whether the account may run the command, or an error text. The rules for commands that only a
  * frontend knows cannot be evaluated here, so those are reported as allowed only for root.
  */
-export function mayCall(run: ScriptRun, args: Arguments): boolean | string {
+export function mayCall(run: ScriptRun, args: LuaArguments): boolean | string {
   const { rules, meter } = run.context
   const words = wordsOf(run, args)
   if (words === null) return NO_WORDS
@@ -111,7 +113,7 @@ export function mayCall(run: ScriptRun, args: Arguments): boolean | string {
 }
 
 /** The arguments as the words of a command; null if one is neither a string nor a number. */
-function wordsOf({ machine, context }: ScriptRun, { values }: Arguments): Buffer[] | null {
+function wordsOf({ machine, context }: ScriptRun, { values }: LuaArguments): Buffer[] | null {
   machine.budget.charge(CALL_COST + values.length * WORD_COST)
   const texts: string[] = []
   let bytes = 0
@@ -143,7 +145,7 @@ function execute(run: ScriptRun, words: readonly Buffer[]): Buffer | string {
     const { spec, answer } = own
     const args = words.slice(1)
     if (!hasArity(spec, args.length) || args.length > 1) return WRONG_COUNT
-    return denied(run, spec, args) ?? shown(run, words, answer(run, args))
+    return denied(run, spec, args) ?? reportCall(run, words, answer(run, args))
   }
   const spec = find(run, name, words)
   if (spec === null) return REFUSED.has(name) ? NOT_ALLOWED : absent(run, words)
@@ -154,7 +156,7 @@ function execute(run: ScriptRun, words: readonly Buffer[]): Buffer | string {
   if (spec.flags.includes('noscript')) return NOT_ALLOWED
   if (spec.kind === 'write' && run.isReadOnly) return READ_ONLY
   const refusal = checkCommand({ spec, database: run.database, args })
-  return refusal ?? shown(run, words, run.execute({ code: spec.code, database: run.database, args }))
+  return refusal ?? reportCall(run, words, run.execute({ code: spec.code, database: run.database, args }))
 }
 
 /** The error text if the script's account may not run the command; otherwise null. */
@@ -164,7 +166,7 @@ function denied({ context }: ScriptRun, spec: CommandSpec, args: readonly Buffer
 }
 
 /** Reports an executed command to MONITOR, as the script wrote it and with the database selected afterwards. */
-function shown(run: ScriptRun, words: readonly Buffer[], reply: Buffer): Buffer {
+function reportCall(run: ScriptRun, words: readonly Buffer[], reply: Buffer): Buffer {
   run.context.scripts.called(run.database, words)
   return reply
 }

@@ -3,7 +3,7 @@
  * program on every node, whether or not it was cached.
  */
 import { sha1Hex } from '../../lib/sha1.ts'
-import { compileProgram } from '../../lua/compile-statement.ts'
+import { compileChunk } from '../../lua/compile-statement.ts'
 import { SyntaxFailure } from '../../lua/lexer.ts'
 import type { LuaFunction } from '../../lua/values.ts'
 import type { Command } from '../../protocol/commands.ts'
@@ -13,8 +13,8 @@ import { usesReceivers } from './publish-use.ts'
 /** The chunk name of every script in error texts. */
 export const CHUNK = 'user_script'
 /** The most programs in the cache, and the heap that they may take. */
-const KEPT = 1_000
-const KEPT_BYTES = 48 * 1024 * 1024
+const CACHE_SIZE = 1_000
+const CACHE_BYTES = 48 * 1024 * 1024
 
 export interface CompiledScript {
   readonly sha: string
@@ -31,24 +31,24 @@ export interface CompiledScript {
 const PUBLISH = /publish/i
 const LEXED_BYTES = 512
 
-const kept = new Map<string, CompiledScript>()
+const cache = new Map<string, CompiledScript>()
 /** By digest: whether the script may use the result of PUBLISH. */
 const publishing = new Map<string, boolean>()
-let keptBytes = 0
+let cacheBytes = 0
 
 export function compiledScript(source: Buffer): CompiledScript {
   const text = source.toString('latin1')
-  const known = kept.get(text)
+  const known = cache.get(text)
   if (known !== undefined) return known
   const script = compile(source, text, true)
-  kept.set(text, script)
+  cache.set(text, script)
   publishing.set(script.sha, script.program !== null && usesReceivers(text))
-  keptBytes += script.heapBytes
-  for (const [oldestText, oldest] of kept) {
-    if (kept.size <= KEPT && keptBytes <= KEPT_BYTES) break
+  cacheBytes += script.heapBytes
+  for (const [oldestText, oldest] of cache) {
+    if (cache.size <= CACHE_SIZE && cacheBytes <= CACHE_BYTES) break
     publishing.delete(oldest.sha)
-    kept.delete(oldestText)
-    keptBytes -= oldest.heapBytes
+    cache.delete(oldestText)
+    cacheBytes -= oldest.heapBytes
   }
   return script
 }
@@ -68,7 +68,7 @@ export function mayUseReceivers({ spec: { name }, args }: Command): boolean {
   const [script, ...others] = args as [Buffer, ...Buffer[]]
   if (script.length > limits.scriptBytes) return false
   const text = script.toString('latin1')
-  const sha = name === 'eval' ? kept.get(text)?.sha : text.toLowerCase()
+  const sha = name === 'eval' ? cache.get(text)?.sha : text.toLowerCase()
   return (
     (sha === undefined ? mayPublish(text) : (publishing.get(sha) ?? true)) ||
     others.some((arg) => arg.length <= 'spublish'.length && PUBLISH.test(arg.toString('latin1')))
@@ -87,15 +87,15 @@ function mayPublish(text: string): boolean {
 }
 
 /** The number of programs in this process's cache. */
-export function keptScripts(): number {
-  return kept.size
+export function cachedScriptCount(): number {
+  return cache.size
 }
 
 /** Empties the cache, for SCRIPT FLUSH. */
-export function dropKeptScripts(): void {
-  kept.clear()
+export function clearScriptCache(): void {
+  cache.clear()
   publishing.clear()
-  keptBytes = 0
+  cacheBytes = 0
 }
 
 function compile(source: Buffer, text: string, strict: boolean): CompiledScript {
@@ -105,7 +105,7 @@ function compile(source: Buffer, text: string, strict: boolean): CompiledScript 
   if (typeof shebang === 'string') return { ...failed, failure: shebang }
   const { isReadOnly, body } = shebang
   try {
-    const { main, heapBytes } = compileProgram(body, CHUNK, strict)
+    const { main, heapBytes } = compileChunk(body, CHUNK, strict)
     return { sha, program: main, failure: '', isReadOnly, heapBytes: heapBytes + text.length }
   } catch (error) {
     if (!(error instanceof SyntaxFailure)) throw error

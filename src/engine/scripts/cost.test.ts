@@ -8,7 +8,7 @@ import { MapStore, MISS } from '../../testing/storage/map-store.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { KvEngine } from '../engine.ts'
 import { COST_METER_LEVEL } from '../level.ts'
-import { dropKeptScripts, keptScripts, mayUseReceivers } from './compiled.ts'
+import { cachedScriptCount, clearScriptCache, mayUseReceivers } from './compiled.ts'
 
 const CPU = /^-ERR .*CPU time/
 const MEMORY = /^-ERR .*MiB of memory/
@@ -129,7 +129,7 @@ test('compilation is charged whether or not the script is cached, and once in a 
   const sha = client.run('SCRIPT', 'LOAD', script).slice(5, 45)
   const [cached, compiled, repeated] = attemptCosts(() => {
     client.run('EVALSHA', sha, 0)
-    dropKeptScripts()
+    clearScriptCache()
     client.run('EVALSHA', sha, 0)
     client.transaction(Array.from({ length: 100 }, () => ['EVALSHA', sha, 0]))
   }) as [number, number, number]
@@ -140,11 +140,11 @@ test('compilation is charged whether or not the script is cached, and once in a 
 
 test('R20: a frontend compiles nothing, and the cache is bounded by the heap that programs take', () => {
   const client = new EngineClient()
-  dropKeptScripts()
+  clearScriptCache()
   assert.equal(mayUseReceivers(client.command('EVAL', 'return 1', 0) ?? assert.fail()), false)
-  assert.equal(keptScripts(), 0)
+  assert.equal(cachedScriptCount(), 0)
   for (let i = 0; i < 5; i++) client.run('SCRIPT', 'LOAD', `a=${i} ${'a=1 '.repeat(10_000)}`)
-  assert.equal(keptScripts(), 3)
+  assert.equal(cachedScriptCount(), 3)
 })
 
 describe('R2: misses', () => {

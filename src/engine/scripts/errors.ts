@@ -1,6 +1,6 @@
 /** Script errors: tables with a field `err` inside scripts, and error replies for clients. */
 
-import type { Machine } from '../../lua/machine.ts'
+import type { LuaMachine } from '../../lua/machine.ts'
 import { numberText } from '../../lua/numbers.ts'
 import { LuaTable } from '../../lua/table.ts'
 import type { LuaError, LuaValue } from '../../lua/values.ts'
@@ -10,12 +10,12 @@ const [CR, LF, SPACE] = [0x0d, 0x0a, 0x20]
 const LINE_BYTE_COST = 5
 
 /** {err = text} */
-export function errorTable(machine: Machine, text: string): LuaTable {
+export function errorTable(machine: LuaMachine, text: string): LuaTable {
   return machine.recordOf('err', text)
 }
 
 /** The table for redis.error_reply(). As in Redis, a single word gets the generic code ERR. */
-export function errorTableOf(machine: Machine, text: string): LuaTable {
+export function errorTableOf(machine: LuaMachine, text: string): LuaTable {
   machine.budget.charge(text.length * LINE_BYTE_COST)
   let end = text.length
   while (end > 0 && (text[end - 1] === '\r' || text[end - 1] === '\n')) end--
@@ -24,7 +24,7 @@ export function errorTableOf(machine: Machine, text: string): LuaTable {
 }
 
 /** Makes a text fit one line as Redis does: it ends at a zero byte, and line breaks become spaces. */
-export function onOneLine(machine: Machine, text: string): string {
+export function onOneLine(machine: LuaMachine, text: string): string {
   machine.budget.charge(text.length * LINE_BYTE_COST)
   machine.budget.borrow(text.length)
   const end = text.indexOf('\0')
@@ -36,7 +36,7 @@ export function onOneLine(machine: Machine, text: string): string {
 }
 
 /** The reply to a script that ended with an error it did not catch. */
-export function uncaught(machine: Machine, { value, line }: LuaError, sha: string): Buffer {
+export function uncaught(machine: LuaMachine, { value, line }: LuaError, sha: string): Buffer {
   const text = onOneLine(machine, uncaughtText(value))
   machine.budget.borrow(2 * text.length)
   return Buffer.from(`-${text} script: ${sha}, on @user_script:${line}.\r\n`, 'latin1')

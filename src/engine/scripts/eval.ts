@@ -19,7 +19,7 @@ import { command } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { SCRIPTS_LEVEL } from '../level.ts'
 import { CommandAborted } from '../state/abort.ts'
-import { type CompiledScript, compiledScript, dropKeptScripts, legacyCompiledScript } from './compiled.ts'
+import { type CompiledScript, clearScriptCache, compiledScript, legacyCompiledScript } from './compiled.ts'
 import { uncaught } from './errors.ts'
 import { openGlobals } from './globals.ts'
 import { ScriptRun } from './script-run.ts'
@@ -161,7 +161,7 @@ export const scriptFlush = command(1012, 'script|flush', {
     const option = args[0]?.toString('latin1').toLowerCase() ?? 'sync'
     if (args.length > 1 || (option !== 'sync' && option !== 'async')) return FLUSH_OPTION
     flushScripts(context)
-    dropKeptScripts()
+    clearScriptCache()
     return OK_REPLY
   },
 })
@@ -280,7 +280,8 @@ function runScript(context: CommandContext, call: ScriptCall): Buffer {
   } catch (error) {
     if (context.rows.miss !== null) throw context.rows.miss
     // The script may have looped on a PUBLISH that returned 0 only because the true count was unknown.
-    if (error instanceof LuaExhausted || error instanceof CostLimitExceeded) context.scripts.endIfWanting()
+    if (error instanceof LuaExhausted || error instanceof CostLimitExceeded)
+      context.scripts.abortIfCountsMissing()
     if (!(error instanceof LuaExhausted || error instanceof ReplyTooLarge)) throw error
     throw new CommandAborted(limitReply(run, error.message, call.sha))
   } finally {

@@ -1,6 +1,6 @@
 /** Conversion of command replies into Lua values, as Redis does it for scripts. */
 import { OBJECT_BYTES } from '../../lua/budget.ts'
-import type { Machine } from '../../lua/machine.ts'
+import type { LuaMachine } from '../../lua/machine.ts'
 import type { LuaTable } from '../../lua/table.ts'
 import type { LuaValue } from '../../lua/values.ts'
 import { errorTable } from './errors.ts'
@@ -12,19 +12,19 @@ const FRAMING_BYTES = 24
 const PAIR_HEADER_BYTES = 4
 
 /** Reads one reply; `protocol` is what the script chose with redis.setresp(). */
-export function valueOfReply(machine: Machine, reply: Buffer, protocol: 2 | 3): LuaValue {
+export function valueOfReply(machine: LuaMachine, reply: Buffer, protocol: 2 | 3): LuaValue {
   machine.budget.charge(reply.length)
   machine.budget.borrow(reply.length)
   return new ReplyReader(machine, reply.toString('latin1'), protocol).value()
 }
 
 class ReplyReader {
-  readonly #machine: Machine
+  readonly #machine: LuaMachine
   readonly #bytes: string
   readonly #protocol: 2 | 3
   #at = 0
 
-  constructor(machine: Machine, bytes: string, protocol: 2 | 3) {
+  constructor(machine: LuaMachine, bytes: string, protocol: 2 | 3) {
     this.#machine = machine
     this.#bytes = bytes
     this.#protocol = protocol
@@ -36,9 +36,9 @@ class ReplyReader {
     const line = this.#line()
     switch (type) {
       case '+':
-        return this.#single('ok', this.#kept(line))
+        return this.#single('ok', this.#retained(line))
       case '-':
-        return errorTable(this.#machine, this.#kept(line))
+        return errorTable(this.#machine, this.#retained(line))
       case ':':
         return Number(line)
       case '$':
@@ -62,7 +62,7 @@ class ReplyReader {
       case ',':
         return this.#double(line)
       case '(':
-        return this.#protocol === 2 ? this.#kept(line) : this.#single('big_number', this.#kept(line))
+        return this.#protocol === 2 ? this.#retained(line) : this.#single('big_number', this.#retained(line))
       case '=':
         return this.#verbatim(this.#bulk(Number(line)))
       default:
@@ -78,7 +78,7 @@ class ReplyReader {
   }
 
   /** Charges for a line that the script gets as a string. */
-  #kept(line: string): string {
+  #retained(line: string): string {
     this.#machine.budget.hold(OBJECT_BYTES + line.length)
     return line
   }
@@ -144,7 +144,7 @@ class ReplyReader {
   }
 
   #double(line: string): LuaValue {
-    if (this.#protocol === 2) return this.#kept(line)
+    if (this.#protocol === 2) return this.#retained(line)
     const number =
       line === 'inf' ? Number.POSITIVE_INFINITY : line === '-inf' ? Number.NEGATIVE_INFINITY : Number(line)
     return this.#single('double', number)

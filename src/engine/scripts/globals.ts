@@ -8,7 +8,7 @@ import { mathLibrary } from '../../lua/lib-math.ts'
 import { stringLibrary, stringMetatable } from '../../lua/lib-string.ts'
 import { structLibrary } from '../../lua/lib-struct.ts'
 import { tableLibrary } from '../../lua/lib-table.ts'
-import type { Machine } from '../../lua/machine.ts'
+import type { LuaMachine } from '../../lua/machine.ts'
 import { LuaTable } from '../../lua/table.ts'
 import type { LuaValue } from '../../lua/values.ts'
 import { redisLibrary } from './redis-library.ts'
@@ -46,7 +46,7 @@ export function openGlobals(run: ScriptRun, keys: readonly Buffer[], args: reado
   globals.isReadonly = true
 }
 
-function listOf(machine: Machine, items: readonly Buffer[]): LuaTable {
+function listOf(machine: LuaMachine, items: readonly Buffer[]): LuaTable {
   return machine.listOf(
     items.map((item): LuaValue => {
       machine.budget.allocate(item.length)

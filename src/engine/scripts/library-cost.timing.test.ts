@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
-import { compileProgram } from '../../lua/compile-statement.ts'
+import { compileChunk } from '../../lua/compile-statement.ts'
 import { LuaTable } from '../../lua/table.ts'
 import { LuaError, LuaFunction, type LuaValue } from '../../lua/values.ts'
 import { CostLimitExceeded } from '../../protocol/cost-meter.ts'
@@ -83,7 +83,7 @@ function measure(path: readonly string[], args: readonly LuaValue[]) {
 }
 
 test('R20: every library function charges for its time and for the strings that it makes', () => {
-  const { main } = compileProgram(`${PRELUDE} return ${VALUES.join(', ')}`, 'values')
+  const { main } = compileChunk(`${PRELUDE} return ${VALUES.join(', ')}`, 'values')
   const paths = functionsOf(newRun().machine.globals)
   assert.ok(paths.length > 100, `${paths.length} functions`)
   const all = VALUES.map((_, i) => i)

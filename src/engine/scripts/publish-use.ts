@@ -2,7 +2,7 @@
  * Static check of whether a script uses the result of PUBLISH. Most scripts publish in a statement of its own, and so
  * need no subscriber counts, which are costly for their transaction (protocol/receivers.ts).
  */
-import { Lexer, type Token } from '../../lua/lexer.ts'
+import { LuaLexer, type LuaToken } from '../../lua/lexer.ts'
 
 const PUBLISH = /publish/i
 /** Keywords and symbols after which a statement may begin. */
@@ -11,11 +11,11 @@ const BEFORE_STATEMENT = new Set('; ) ] } ... end then do else repeat break nil 
 /** The source must compile. False only if every string with PUBLISH is the first argument of a call statement. */
 export function usesReceivers(source: string): boolean {
   if (!PUBLISH.test(source)) return false
-  const lexer = new Lexer(source, '')
+  const lexer = new LuaLexer(source, '')
   /** The two previous tokens, and the token before the last dotted name, such as `redis.call`. */
-  let last: Token | null = null
-  let secondLast: Token | null = null
-  let beforeName: Token | null = null
+  let last: LuaToken | null = null
+  let secondLast: LuaToken | null = null
+  let beforeName: LuaToken | null = null
   for (let token = lexer.next(); token.kind !== 'end'; token = lexer.next()) {
     if (token.kind === 'name' && last?.text !== '.' && last?.text !== ':') beforeName = last
     if (token.kind === 'string' && PUBLISH.test(token.text)) {
@@ -29,7 +29,7 @@ export function usesReceivers(source: string): boolean {
 }
 
 /** Within a statement, a name never directly follows another name or a value. */
-function mayEndStatement(token: Token | null): boolean {
+function mayEndStatement(token: LuaToken | null): boolean {
   if (token === null || token.kind === 'string' || token.kind === 'number') return true
   return token.kind === 'name' || BEFORE_STATEMENT.has(token.text)
 }

@@ -1,7 +1,7 @@
 /** The `redis` library of Lua scripts. */
 import { sha1Hex } from '../../lib/sha1.ts'
-import { type Arguments, native } from '../../lua/arguments.ts'
-import type { Machine } from '../../lua/machine.ts'
+import { type LuaArguments, native } from '../../lua/arguments.ts'
+import type { LuaMachine } from '../../lua/machine.ts'
 import { LuaTable } from '../../lua/table.ts'
 import type { LuaValue, LuaValues } from '../../lua/values.ts'
 import { REDIS_VERSION } from '../../protocol/redis-version.ts'
@@ -9,7 +9,7 @@ import { callCommand, mayCall } from './call.ts'
 import { errorTable, errorTableOf } from './errors.ts'
 import type { ScriptRun } from './script-run.ts'
 
-type RunFunction = (run: ScriptRun, args: Arguments, machine: Machine) => LuaValue | LuaValues
+type RunFunction = (run: ScriptRun, args: LuaArguments, machine: LuaMachine) => LuaValue | LuaValues
 
 /** No command has a longer name. */
 const NAME_MAX = 64
@@ -20,11 +20,11 @@ const LOG_LEVELS = ['LOG_DEBUG', 'LOG_VERBOSE', 'LOG_NOTICE', 'LOG_WARNING']
 const WRONG_ARGUMENTS = 'wrong number or type of arguments'
 
 /** Raises an error in the form that redis.call() raises. */
-function fail(machine: Machine, text: string): never {
+function fail(machine: LuaMachine, text: string): never {
   throw machine.errorOf(errorTable(machine, `ERR ${text}`))
 }
 
-function log(_run: ScriptRun, args: Arguments, machine: Machine): LuaValues {
+function log(_run: ScriptRun, args: LuaArguments, machine: LuaMachine): LuaValues {
   if (args.count < 2) fail(machine, 'redis.log() requires two arguments or more.')
   const level = args.at(1)
   if (typeof level !== 'number') return fail(machine, 'First argument must be a number (log level).')
@@ -32,7 +32,7 @@ function log(_run: ScriptRun, args: Arguments, machine: Machine): LuaValues {
   return []
 }
 
-function setProtocol(run: ScriptRun, args: Arguments, machine: Machine): LuaValues {
+function setProtocol(run: ScriptRun, args: LuaArguments, machine: LuaMachine): LuaValues {
   if (args.count !== 1) fail(machine, 'redis.setresp() requires one argument.')
   const protocol = args.at(1)
   if (protocol !== 2 && protocol !== 3) return fail(machine, 'RESP version must be 2 or 3.')
@@ -40,7 +40,7 @@ function setProtocol(run: ScriptRun, args: Arguments, machine: Machine): LuaValu
   return []
 }
 
-function checkAccess(run: ScriptRun, args: Arguments, machine: Machine): LuaValue {
+function checkAccess(run: ScriptRun, args: LuaArguments, machine: LuaMachine): LuaValue {
   if (args.count === 0)
     fail(machine, 'Please specify at least one argument for this redis.acl_check_cmd() call')
   if (run.legacy !== null) return commandExists(run, args, machine)
@@ -50,7 +50,7 @@ function checkAccess(run: ScriptRun, args: Arguments, machine: Machine): LuaValu
 }
 
 /** Below COST_METER_LEVEL, redis.acl_check_cmd() ignores the account's rules. */
-function commandExists(run: ScriptRun, args: Arguments, machine: Machine): LuaValue {
+function commandExists(run: ScriptRun, args: LuaArguments, machine: LuaMachine): LuaValue {
   const [name, sub] = [args.string(1), args.optionalString(2, '')].map((word) => {
     return word.slice(0, NAME_MAX + 1).toLowerCase()
   }) as [string, string]

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { toByteString } from '../../lib/bytes.ts'
-import { encodeWarrant } from '../../protocol/warrant.ts'
+import { encodeAuthStamp } from '../../protocol/auth-stamp.ts'
 import { withCostLimit } from '../../testing/cost/script-meter.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { type Account, newAccount } from '../accounts/account.ts'
@@ -55,10 +55,10 @@ test('in a read', () => {
 test('in a write', () => {
   const client = new EngineClient()
   client.write({ code: internalCommands.changeAccount.code, database: 0, args: accountChange(0, ANN) })
-  const warrant = encodeWarrant({ account: 'ann', revision: client.engine.revision, note: Buffer.alloc(0) })
+  const warrant = encodeAuthStamp({ account: 'ann', revision: client.engine.revision, note: Buffer.alloc(0) })
   for (const [call, error] of [...CALLS, ...WRITES]) {
     const { spec, args } = must(client.command('EVAL', script(call), 0), 'EVAL')
-    const reply = client.write({ code: spec.code, database: 0, args, warrant })
+    const reply = client.write({ code: spec.code, database: 0, args, authStamp: warrant })
     assert.equal(toByteString(reply), expected(error), call)
   }
 })

@@ -5,7 +5,7 @@
  * attempt finds many of the records that it needs. Whatever happens after the miss, the attempt ends by throwing it.
  */
 
-import { Machine } from '../../lua/machine.ts'
+import { LuaMachine } from '../../lua/machine.ts'
 import type { DecodedCommand } from '../../protocol/commands.ts'
 import { NULL_REPLY } from '../../protocol/reply.ts'
 import type { CommandContext } from '../context.ts'
@@ -27,7 +27,7 @@ const UNPOOL_EVERY = 256
 export class ScriptRun {
   readonly context: CommandContext
   readonly isReadOnly: boolean
-  readonly machine: Machine
+  readonly machine: LuaMachine
   /** The protocol of replies that the script sees. */
   protocol: 2 | 3 = 2
   /** The database of the next command: SELECT changes it, for this run. */
@@ -40,7 +40,7 @@ export class ScriptRun {
     this.isReadOnly = isReadOnly
     this.database = context.database
     this.legacy = context.isMetered ? null : new LegacyScriptLimits(context)
-    this.machine = new Machine(CHUNK, context.meter, this.legacy)
+    this.machine = new LuaMachine(CHUNK, context.meter, this.legacy)
     if (context.engineLevel >= SCRIPT_SEEDS_LEVEL)
       this.machine.random.firstSeed = context.scripts.seeds.next()
   }

@@ -1,6 +1,6 @@
 /** State shared by the scripts of the executing command, and the calls that they report to MONITOR. */
 import { copyToKeep } from '../../lib/bytes.ts'
-import { channelKey, type ReceiverCounts, wantedReply } from '../../protocol/receivers.ts'
+import { channelKey, missingChannelsReply, type ReceiverCounts } from '../../protocol/receivers.ts'
 import { CommandAborted } from '../state/abort.ts'
 import type { CompiledScript } from './compiled.ts'
 import { ScriptSeeds } from './seeds.ts'
@@ -9,7 +9,7 @@ import { ScriptSeeds } from './seeds.ts'
 export type ScriptCallListener = (database: number, words: readonly Buffer[]) => void
 
 /** The most bytes of channel names whose subscriber counts are requested at once. */
-const WANTED_BYTES = 64 * 1024
+const MISSING_BYTES = 64 * 1024
 /**
  * MONITOR is shown the calls of one command up to this much memory, and each word takes this much besides its bytes.
  */
@@ -26,11 +26,11 @@ export class ScriptWork {
   readonly compiled = new Map<string, CompiledScript>()
   readonly seeds = new ScriptSeeds()
   #listener: ScriptCallListener | null = null
-  #isHeard = false
+  #isMonitored = false
   /** The subscriber counts of the client's node; null if it has no subscribers. */
   receivers: ReceiverCounts | null = null
-  readonly #wanted = new Set<string>()
-  #wantedBytes = 0
+  readonly #missing = new Set<string>()
+  #missingBytes = 0
   #calls: { readonly database: number; readonly words: readonly Buffer[] }[] = []
   #callsBytes = 0
 
@@ -45,12 +45,12 @@ export class ScriptWork {
     this.callSteps = 0
     this.commands = 0
     if (this.compiled.size > 0) this.compiled.clear()
-    this.#isHeard = isOwn && this.#listener !== null
+    this.#isMonitored = isOwn && this.#listener !== null
     this.forgetCalls()
     this.receivers = null
-    if (this.#wantedBytes === 0) return
-    this.#wantedBytes = 0
-    this.#wanted.clear()
+    if (this.#missingBytes === 0) return
+    this.#missingBytes = 0
+    this.#missing.clear()
   }
 
   /** How many subscribers of the client's node get a message; 0 while that is not known. */
@@ -59,17 +59,17 @@ export class ScriptWork {
     const key = channelKey(channel, isSharded)
     const count = this.receivers.counts.get(key)
     if (count !== undefined) return count
-    const isAsked = !this.receivers.isWhole && this.#wantedBytes + key.length <= WANTED_BYTES
-    if (isAsked && !this.#wanted.has(key)) {
-      this.#wanted.add(key)
-      this.#wantedBytes += key.length
+    const isAsked = !this.receivers.isWhole && this.#missingBytes + key.length <= MISSING_BYTES
+    if (isAsked && !this.#missing.has(key)) {
+      this.#missing.add(key)
+      this.#missingBytes += key.length
     }
     return 0
   }
 
   /** Aborts the transaction if a script was given 0 because a subscriber count was missing. */
-  endIfWanting(): void {
-    if (this.#wantedBytes > 0) throw new CommandAborted(wantedReply([...this.#wanted]))
+  abortIfCountsMissing(): void {
+    if (this.#missingBytes > 0) throw new CommandAborted(missingChannelsReply([...this.#missing]))
   }
 
   /** Discards the recorded calls, because the command was undone. */
@@ -79,7 +79,7 @@ export class ScriptWork {
   }
 
   called(database: number, words: readonly Buffer[]): void {
-    if (!this.#isHeard) return
+    if (!this.#isMonitored) return
     // The cost meter cannot count this: only one node has a listener.
     for (const word of words) this.#callsBytes += WORD_BYTES + word.length
     if (this.#callsBytes > CALLS_BYTES) return
@@ -87,7 +87,7 @@ export class ScriptWork {
   }
 
   /** Passes the recorded calls to the listener, once the command has taken effect. */
-  tell(): void {
+  emitCalls(): void {
     if (this.#calls.length === 0) return
     const calls = this.#calls
     this.#calls = []

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
+import { LuaGenerator } from '../../testing/engine/lua-generator.ts'
 import { withoutNames } from '../../testing/engine/script-differences.ts'
-import { ScriptScript } from '../../testing/engine/script-script.ts'
 import { findRedisServer, skipWithout, startRedisServer } from '../../testing/redis-server.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 
@@ -30,7 +30,7 @@ describe('random scripts', () => {
   test(`${SCRIPTS} of them get the replies of redis-server`, { skip }, async () => {
     const redis = await startRedisServer(path)
     try {
-      const script = new ScriptScript(3)
+      const script = new LuaGenerator(3)
       const client = engine(3, 0.1)
       const commands = Array.from({ length: SCRIPTS }, () => script.command())
       const expected = await Promise.all(commands.map((words) => redis.client.text(...words)))
@@ -48,7 +48,7 @@ describe('random scripts', () => {
   })
 
   test('R2: engines whose stores miss different reads give the same replies and end in the same state', () => {
-    const script = new ScriptScript(4)
+    const script = new LuaGenerator(4)
     const clients = [engine(1, 0), engine(2, 0.3), engine(3, 0.7)]
     for (let i = 0; i < 600; i++) {
       const words = script.command()

@@ -5,7 +5,7 @@ import { must } from '../../lib/assert.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { sha1Hex } from '../../lib/sha1.ts'
 import { limits } from '../../protocol/limits.ts'
-import { encodeReceivers, wantedChannels } from '../../protocol/receivers.ts'
+import { encodeReceivers, missingChannels } from '../../protocol/receivers.ts'
 import { withCostLimit } from '../../testing/cost/script-meter.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
@@ -13,7 +13,7 @@ import { internalCommands } from '../commands/command-table.ts'
 import { onceCommand } from '../kv/once-command.ts'
 import { SCRIPT_SEEDS_LEVEL } from '../level.ts'
 import { transactionCommand } from '../transactions/transaction-command.ts'
-import { keptScripts } from './compiled.ts'
+import { cachedScriptCount } from './compiled.ts'
 
 const NO_SCRIPT = '-NOSCRIPT No matching script. Please use EVAL.\r\n'
 const ENDLESS = "redis.call('set', 'k', 'new') while true do end"
@@ -48,9 +48,9 @@ describe('scripts for EVALSHA', () => {
     client.run('EVAL', 'return 1', 0)
     client.run('EVAL', 'return 1', 0)
     client.run('SCRIPT', 'LOAD', 'return 2')
-    assert.equal(keptScripts(), 2)
+    assert.equal(cachedScriptCount(), 2)
     client.run('SCRIPT', 'FLUSH')
-    assert.equal(keptScripts(), 0)
+    assert.equal(cachedScriptCount(), 0)
   })
 
   test('they are rows of the state: an engine that goes on from it knows them', () => {
@@ -271,14 +271,14 @@ describe('R7: from engine level 4 on', () => {
         }
         const script =
           "redis.call('incr', 'k') if redis.call('publish', 'a', '') > 1 then return redis.call('spublish', 'b', '') end"
-        assert.deepEqual(wantedChannels(Buffer.from(run(script, {}))), ['ca'])
-        assert.deepEqual(wantedChannels(Buffer.from(run(script, { ca: 2 }))), ['sb'])
+        assert.deepEqual(missingChannels(Buffer.from(run(script, {}))), ['ca'])
+        assert.deepEqual(missingChannels(Buffer.from(run(script, { ca: 2 }))), ['sb'])
         assert.equal(client.run('GET', 'k'), '$-1\r\n')
         assert.equal(run(script, { ca: 2, sb: 5 }), '*1\r\n:5\r\n')
         assert.equal(run(script, {}, true), '*1\r\n$-1\r\n')
         assert.equal(client.run('GET', 'k'), '$1\r\n2\r\n')
         const endless = "while redis.call('publish', 'a', '') == 0 do end return redis.pcall('nosuch')"
-        assert.deepEqual(wantedChannels(Buffer.from(run(endless, {}))), ['ca'])
+        assert.deepEqual(missingChannels(Buffer.from(run(endless, {}))), ['ca'])
         assert.match(run(endless, { ca: 1 }), /^\*1\r\n-ERR Unknown/)
         assert.match(run(endless, { ca: 0 }), /^-ERR .*nothing was changed/)
         assert.equal(client.run('EVAL', "return redis.call('publish', 'a', '')", 0), ':0\r\n')

@@ -15,7 +15,7 @@ export class ScriptSeeds {
   /** Null for writes. */
   #read: Command | null = null
   /** Reads have no log position. They run on one node, which numbers them. */
-  readonly #places = new WeakMap<Command, string>()
+  readonly #readIds = new WeakMap<Command, string>()
   #reads = 0
   #scripts = 0
   /** Null until the command draws. */
@@ -41,27 +41,27 @@ export class ScriptSeeds {
 
   /** Returns a function that computes the 32-bit seed of the next script. */
   next(): () => number {
-    const text = `${this.#place()}:${++this.#scripts}`
+    const text = `${this.#commandId()}:${++this.#scripts}`
     return () => Number.parseInt(sha1Hex(Buffer.from(text)).slice(0, 8), 16)
   }
 
   /** C7: the command's next uniform integer in [0, 2^32). `hash` is keyed with a secret of the cluster. */
   draw(hash: HalfSipHash): number {
     if (this.#draws === null) {
-      const place = this.#place()
-      const high = hash.hash(Buffer.from(`${place}.`)) % 2 ** 20
-      this.#draws = new SeededRandom(hash.hash(Buffer.from(place)) + high * 2 ** 32)
+      const id = this.#commandId()
+      const high = hash.hash(Buffer.from(`${id}.`)) % 2 ** 20
+      this.#draws = new SeededRandom(hash.hash(Buffer.from(id)) + high * 2 ** 32)
     }
     return this.#draws.u32()
   }
 
-  #place(): string {
+  #commandId(): string {
     const read = this.#read
     if (read === null) return `${this.#session}:${this.#sequence}:${this.#atMs}`
-    const known = this.#places.get(read)
+    const known = this.#readIds.get(read)
     if (known !== undefined) return known
-    const place = `read:${++this.#reads}:${this.#atMs}`
-    this.#places.set(read, place)
-    return place
+    const id = `read:${++this.#reads}:${this.#atMs}`
+    this.#readIds.set(read, id)
+    return id
   }
 }

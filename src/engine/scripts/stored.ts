@@ -17,12 +17,12 @@ import type { CommandContext } from '../context.ts'
 const SYSTEM_DATABASE = 0
 const SCRIPT_PREFIX = `${bigEndian32(SYSTEM_DATABASE)}\x04`
 const SEQUENCE_PREFIX = `${bigEndian32(SYSTEM_DATABASE)}\x05`
-const TABLE_ROW = `${bigEndian32(SYSTEM_DATABASE)}\x06`
+const COUNTERS_ROW = `${bigEndian32(SYSTEM_DATABASE)}\x06`
 /** The size charged per script, in addition to its text. */
 const ROW_COST = 128
 const SHA_DIGITS = /^[0-9a-f]{40}$/
 
-interface Table {
+interface Counters {
   first: number
   next: number
   bytes: number
@@ -39,53 +39,53 @@ export function storedScript(context: CommandContext, sha: string): Buffer | nul
 export function storeScript(context: CommandContext, sha: string, text: Buffer): void {
   const key = scriptRow(sha)
   if (key === null || context.rows.get(key) !== null) return
-  const table = readTable(context)
-  while (isFull(table, text.length)) dropFirst(context, table)
-  const sequence = table.next++
-  table.bytes += ROW_COST + text.length
+  const counters = readCounters(context)
+  while (isFull(counters, text.length)) dropFirst(context, counters)
+  const sequence = counters.next++
+  counters.bytes += ROW_COST + text.length
   const row = Buffer.allocUnsafe(8 + text.length)
   writeU64(row, 0, sequence)
   text.copy(row, 8)
   context.rows.put(key, row)
   context.rows.put(sequenceRow(sequence), Buffer.from(sha, 'hex'))
-  writeTable(context, table)
+  writeCounters(context, counters)
 }
 
 /** Removes all stored scripts. */
 export function flushScripts(context: CommandContext): void {
-  const table = readTable(context)
-  while (table.first < table.next) dropFirst(context, table)
-  writeTable(context, table)
+  const counters = readCounters(context)
+  while (counters.first < counters.next) dropFirst(context, counters)
+  writeCounters(context, counters)
 }
 
-function isFull({ first, next, bytes }: Table, size: number): boolean {
+function isFull({ first, next, bytes }: Counters, size: number): boolean {
   if (first === next) return false
   return next - first >= limits.scripts || bytes + ROW_COST + size > limits.scriptCacheBytes
 }
 
-function dropFirst(context: CommandContext, table: Table): void {
-  const sequence = table.first++
+function dropFirst(context: CommandContext, counters: Counters): void {
+  const sequence = counters.first++
   const sha = context.rows.get(sequenceRow(sequence))
   context.rows.put(sequenceRow(sequence), null)
   const key = sha === null ? null : scriptRow(sha.toString('hex'))
   const row = key === null ? null : context.rows.get(key)
   if (key === null || row === null) return
-  table.bytes -= ROW_COST + row.length - 8
+  counters.bytes -= ROW_COST + row.length - 8
   context.rows.put(key, null)
 }
 
-function readTable(context: CommandContext): Table {
-  const row = context.rows.get(TABLE_ROW)
+function readCounters(context: CommandContext): Counters {
+  const row = context.rows.get(COUNTERS_ROW)
   if (row === null) return { first: 0, next: 0, bytes: 0 }
   return { first: readU64(row, 0), next: readU64(row, 8), bytes: readU64(row, 16) }
 }
 
-function writeTable(context: CommandContext, { first, next, bytes }: Table): void {
+function writeCounters(context: CommandContext, { first, next, bytes }: Counters): void {
   const row = Buffer.allocUnsafe(24)
   writeU64(row, 0, first)
   writeU64(row, 8, next)
   writeU64(row, 16, bytes)
-  context.rows.put(TABLE_ROW, row)
+  context.rows.put(COUNTERS_ROW, row)
 }
 
 function scriptRow(sha: string): ByteString | null {

@@ -1,7 +1,7 @@
 /** Conversion of a script's return value into a reply, as Redis does it. */
 
 import { toInt64 } from '../../lua/format.ts'
-import { type Machine, REAL_TEXT_COST } from '../../lua/machine.ts'
+import { type LuaMachine, REAL_TEXT_COST } from '../../lua/machine.ts'
 import { LuaTable } from '../../lua/table.ts'
 import type { LuaValue } from '../../lua/values.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -16,7 +16,7 @@ const NULL = '$-1\r\n'
 /** The steps charged per value, in addition to its bytes. */
 const VALUE_STEPS = 6
 /** In units of the cost meter: writing one chunk into the reply. */
-const PIECE_COST = 100
+const CHUNK_COST = 100
 
 export class ReplyTooLarge extends Error {
   constructor() {
@@ -28,15 +28,15 @@ export class ReplyTooLarge extends Error {
  * Converts the value of one script. The chunks are collected first and copied once, into a buffer of the right size.
  */
 export class ValueWriter {
-  readonly #machine: Machine
+  readonly #machine: LuaMachine
   readonly #engineLevel: number
   readonly #protocol: 2 | 3
-  readonly #pieces: string[] = []
+  readonly #chunks: string[] = []
   #length = 0
   /** Headers of arrays, maps and sets do not count toward the limit. */
   #left: number = limits.scriptReplyBytes
 
-  constructor(machine: Machine, engineLevel: number, protocol: 2 | 3) {
+  constructor(machine: LuaMachine, engineLevel: number, protocol: 2 | 3) {
     this.#machine = machine
     this.#engineLevel = engineLevel
     this.#protocol = protocol
@@ -44,11 +44,11 @@ export class ValueWriter {
 
   reply(value: LuaValue): Buffer {
     this.#value(value, 0)
-    this.#machine.budget.charge(this.#length + this.#pieces.length * PIECE_COST)
+    this.#machine.budget.charge(this.#length + this.#chunks.length * CHUNK_COST)
     this.#machine.budget.borrow(this.#length)
     const reply = Buffer.allocUnsafe(this.#length)
     let at = 0
-    for (const piece of this.#pieces) at += reply.write(piece, at, 'latin1')
+    for (const chunk of this.#chunks) at += reply.write(chunk, at, 'latin1')
     return reply
   }
 
@@ -63,11 +63,11 @@ export class ValueWriter {
   }
 
   /** Always true, so that #marked() can return it. */
-  #add(piece: string): true {
-    this.#left -= piece.length
+  #add(chunk: string): true {
+    this.#left -= chunk.length
     if (this.#left < 0) throw new ReplyTooLarge()
-    this.#machine.budget.addPart(this.#pieces, piece)
-    this.#length += piece.length
+    this.#machine.budget.addPart(this.#chunks, chunk)
+    this.#length += chunk.length
     return true
   }
 
@@ -83,7 +83,7 @@ export class ValueWriter {
   /** Writes a table with a field that says what it is; false if it has none. */
   #marked(table: LuaTable, depth: number): boolean {
     if (table.fieldCount === 0) return false
-    this.#machine.budget.charge(PIECE_COST)
+    this.#machine.budget.charge(CHUNK_COST)
     const error = textOf(table.get('err'))
     if (error !== null) return this.#bulk('-', onOneLine(this.#machine, error))
     const status = textOf(table.get('ok'))
@@ -111,12 +111,12 @@ export class ValueWriter {
 
   /** `write` adds the elements and returns their number, which the header needs. */
   #aggregate(type: string, write: () => number): true {
-    const at = this.#pieces.length
+    const at = this.#chunks.length
     const start = this.#length
     this.#add('')
     const header = `${type}${write()}\r\n`
     this.#machine.budget.work(this.#length - start)
-    this.#pieces[at] = header
+    this.#chunks[at] = header
     this.#length += header.length
     return true
   }

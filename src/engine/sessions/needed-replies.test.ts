@@ -6,7 +6,7 @@ import type { Command } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { encodeOnce } from '../../protocol/once.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
-import { EngineClient, type Word } from '../../testing/engine/engine-client.ts'
+import { EngineClient, type TestArgument } from '../../testing/engine/engine-client.ts'
 import { once } from '../kv/once.ts'
 import { transactionCommand } from '../transactions/transaction-command.ts'
 import { UNMADE_REPLY } from './needed-replies.ts'
@@ -16,7 +16,7 @@ const SEQUENCE = 100
 const LARGE = limits.keptReplyBytes + 1
 
 const speller = new EngineClient()
-const command = (...words: Word[]): Command => must(speller.command(...words), 'command')
+const command = (...words: TestArgument[]): Command => must(speller.command(...words), 'command')
 const transaction = (...commands: Command[]): Command => transactionCommand([], commands)
 const GETSET = command('getset', 'k', 'new')
 

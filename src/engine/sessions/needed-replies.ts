@@ -9,24 +9,24 @@ import { arrayReply, bulkReply, simpleReply } from '../../protocol/reply.ts'
 export const UNMADE_REPLY = simpleReply('UNMADE')
 
 /** How a command's reply will be used. */
-export interface Audience {
+export interface ReplyUse {
   /** It goes to a client of this node, or to the command that called this one. */
-  readonly isHeard: boolean
+  readonly isReplyUsed: boolean
   /** It is kept whatever its size (C18). */
   readonly isTaking: boolean
 }
 
 /** bulkReply(), as the whole reply of a write. */
-export function valueReply(audience: Audience, value: Buffer): Buffer {
-  return isNeeded(audience, value.length) ? bulkReply(value) : UNMADE_REPLY
+export function valueReply(use: ReplyUse, value: Buffer): Buffer {
+  return isNeeded(use, value.length) ? bulkReply(value) : UNMADE_REPLY
 }
 
 /** arrayReply() of `items`, which total `bytes`, as the whole reply of a write. */
-export function joinedReply(audience: Audience, items: readonly Buffer[], bytes: number): Buffer {
-  return isNeeded(audience, bytes) ? arrayReply(items) : UNMADE_REPLY
+export function joinedReply(use: ReplyUse, items: readonly Buffer[], bytes: number): Buffer {
+  return isNeeded(use, bytes) ? arrayReply(items) : UNMADE_REPLY
 }
 
 /** Whether a reply of at least `bytes` must be built. */
-function isNeeded({ isHeard, isTaking }: Audience, bytes: number): boolean {
-  return isHeard || isTaking || bytes <= limits.keptReplyBytes
+function isNeeded({ isReplyUsed, isTaking }: ReplyUse, bytes: number): boolean {
+  return isReplyUsed || isTaking || bytes <= limits.keptReplyBytes
 }

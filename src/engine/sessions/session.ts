@@ -19,8 +19,8 @@ import {
 } from '../../protocol/reply.ts'
 import { FIRST_LEVEL, RESULTS_LEVEL } from '../level.ts'
 import { CommandAborted } from '../state/abort.ts'
-import { type KeptRows, keysOf } from './kept-rows.ts'
 import { UNMADE_REPLY } from './needed-replies.ts'
+import { keysOf, type SpilledReplies } from './spilled-replies.ts'
 
 /** Stored in the window instead of a reply that was too large, or for which there was no room. */
 const NOT_KEPT_REPLY = errorCodeReply('REPLY_NOT_KEPT')
@@ -66,12 +66,12 @@ export class NodeSession {
   /** One past the highest executed sequence; at least the floor. */
   #end = 0
   #keptBytes = 0
-  readonly #rows: KeptRows
+  readonly #rows: SpilledReplies
   /** C18: the sizes of spilled replies, by sequence. The window holds NOT_KEPT_REPLY for them. */
   readonly #inRows = new Map<number, number>()
   #rowsBytes = 0
 
-  constructor(id: number, peerId: number, bootId: string, rows: KeptRows) {
+  constructor(id: number, peerId: number, bootId: string, rows: SpilledReplies) {
     this.id = id
     this.peerId = peerId
     this.bootId = bootId
@@ -117,15 +117,15 @@ export class NodeSession {
   }
 
   /** Records that the fresh `sequence` was executed. With `mustKeep`, its reply is kept whatever its size. */
-  record(sequence: number, reply: Buffer, isPrecious = false, engineLevel = FIRST_LEVEL): void {
+  record(sequence: number, reply: Buffer, mustKeep = false, engineLevel = FIRST_LEVEL): void {
     const cost = reply === UNMADE_REPLY ? Number.POSITIVE_INFINITY : costOf(reply)
     const keep = cost <= limits.keptReplyBytes && this.#keptBytes + cost <= limits.keptRepliesBytes
     if (keep) this.#keptBytes += cost
-    else if (isPrecious) {
+    else if (mustKeep) {
       this.#rows.put(this.id, sequence, reply)
       this.#countRows(sequence, reply.length)
     }
-    const isLostError = !keep && !isPrecious && engineLevel >= RESULTS_LEVEL && isErrorReply(reply)
+    const isLostError = !keep && !mustKeep && engineLevel >= RESULTS_LEVEL && isErrorReply(reply)
     this.#replies[sequence % limits.sessionWindow] = keep
       ? reply
       : isLostError
@@ -163,7 +163,7 @@ export class NodeSession {
     }
   }
 
-  static load(reader: ByteReader, rows: KeptRows): NodeSession {
+  static load(reader: ByteReader, rows: SpilledReplies): NodeSession {
     const session = new NodeSession(reader.u64(), reader.u64(), reader.text(), rows)
     session.advanceFloor(reader.u64())
     const count = reader.u32()

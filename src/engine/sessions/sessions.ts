@@ -5,8 +5,8 @@
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
-import type { KeptRows } from './kept-rows.ts'
 import { NodeSession } from './session.ts'
+import type { SpilledReplies } from './spilled-replies.ts'
 
 /** The reply to a command of a closed session. An earlier copy of it may have been applied. */
 export const CLOSED_SESSION_REPLY = errorCodeReply('UNKNOWN_OUTCOME', 'its session is closed')
@@ -21,9 +21,9 @@ export class Sessions {
   readonly #open = new Map<number, NodeSession>()
   /** The session of the last get(): a run asks for the same one again and again. */
   #last: NodeSession | null = null
-  readonly #rows: KeptRows
+  readonly #rows: SpilledReplies
 
-  constructor(rows: KeptRows) {
+  constructor(rows: SpilledReplies) {
     this.#rows = rows
   }
 

@@ -164,14 +164,14 @@ export class Rows {
         look(key, this.#overlay.get(key) ?? null)
       }
     }
-    let place = from
+    let cursor = from
     for (let size = limit; found.length < limit; size *= 2) {
-      const stored = this.#stored.range({ from: place, to, limit: size, valueBytes })
+      const stored = this.#stored.range({ from: cursor, to, limit: size, valueBytes })
       for (const { key, value } of stored) {
-        place = `${key}\0`
+        cursor = `${key}\0`
         lookAtStaged(key)
         if (found.length === limit) break
-        if (next < end && staged[next] === key) lookAtStaged(place)
+        if (next < end && staged[next] === key) lookAtStaged(cursor)
         else look(key, value)
       }
       if (stored.length === size) continue

@@ -6,8 +6,8 @@
 import type { ByteString } from '../../lib/bytes.ts'
 import { StringMap } from '../../lib/string-map.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
+import { ReadSet } from './read-set.ts'
 import type { EngineStore, FetchPlan, Row, RowRange } from './store.ts'
-import { Touched } from './touched.ts'
 import { PREFIX_BYTES, prefixOf, ValuePrefix } from './value-prefix.ts'
 
 /** In units of the cost meter. A prefix costs as much as its value, because the whole block is read and checked. */
@@ -28,8 +28,8 @@ const COST_PER_MS = 1_000_000
 export class StoredRows {
   readonly #store: EngineStore
   readonly #meter: CostMeter
-  readonly #whole = new Touched()
-  readonly #prefixes = new Touched()
+  readonly #whole = new ReadSet()
+  readonly #prefixes = new ReadSet()
   /** The ranges that the command asked for. */
   ranges: RowRange[] = []
   /**
@@ -132,28 +132,28 @@ export class StoredRows {
     this.#meter.hold(KEY_OVERHEAD + key.length + held)
   }
 
-  #waitFor(key: ByteString, miss: unknown, wanted: 'whole' | 'prefix'): Buffer | ValuePrefix | null {
+  #waitFor(key: ByteString, miss: unknown, readKind: 'whole' | 'prefix'): Buffer | ValuePrefix | null {
     const known = this.#waitedFor?.get(key)
-    if (known !== undefined && !(wanted === 'whole' && known instanceof ValuePrefix)) return known
-    const whole = this.#blocking(miss, wanted, () => this.#store.get(key))
-    const value = wanted === 'prefix' && whole !== null ? prefixOf(whole) : whole
+    if (known !== undefined && !(readKind === 'whole' && known instanceof ValuePrefix)) return known
+    const whole = this.#blocking(miss, readKind, () => this.#store.get(key))
+    const value = readKind === 'prefix' && whole !== null ? prefixOf(whole) : whole
     this.#waitedFor ??= new StringMap()
     this.#waitedFor.set(key, value)
     return value
   }
 
   /** After `miss`: repeats the read and waits for the disk, if the command may; else throws. */
-  #blocking<T>(miss: unknown, wanted: 'whole' | 'prefix' | 'range', read: () => T): T {
+  #blocking<T>(miss: unknown, readKind: 'whole' | 'prefix' | 'range', read: () => T): T {
     const reads = this.#store.blockingReads
     const leftMs =
       Math.min(this.repeatCost / COST_PER_MS - BLOCKING_FROM_MS, BLOCKING_MS_MAX) - this.#blockedMs
     if (reads === undefined || leftMs <= 0 || this.miss !== null)
-      throw this.#missed(miss, wanted === 'prefix')
+      throw this.#missed(miss, readKind === 'prefix')
     reads.leftMs = leftMs
     try {
       return read()
     } catch (error) {
-      throw this.#missed(error, wanted === 'prefix')
+      throw this.#missed(error, readKind === 'prefix')
     } finally {
       this.#blockedMs += leftMs - reads.leftMs
       reads.leftMs = 0

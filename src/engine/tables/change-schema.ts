@@ -6,10 +6,10 @@
 import { must } from '../../lib/assert.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
 import { committed, rolledBack } from '../../sql/schema/pending-change.ts'
-import type { Refusal, SchemaChange, TableReplacement } from '../../sql/schema/schema-change.ts'
+import type { SchemaChange, SchemaRefusal, TableReplacement } from '../../sql/schema/schema-change.ts'
 import type { CommandContext } from '../context.ts'
 import { ALTER_SEQ_LEVEL, ATOMIC_SCHEMA_LEVEL } from '../level.ts'
-import type { Job } from './parquet/definitions.ts'
+import type { TableJob } from './parquet/definitions.ts'
 import type { EndState } from './parquet/job-steps.ts'
 
 /** Meter charges. They let one command drop all tables that a cluster can have. */
@@ -20,25 +20,25 @@ const NAME_COST = 100
 const CONFLICT = 'its new name was taken or its new storage was dropped while rows were validated'
 
 /** Returns why nothing has changed, the job of a change that is now pending, or null when the change is complete. */
-export function changeSchema(context: CommandContext, change: SchemaChange): Refusal | Job | null {
-  const { catalogue, cold } = context.tables
+export function changeSchema(context: CommandContext, change: SchemaChange): SchemaRefusal | TableJob | null {
+  const { catalogue, parquet } = context.tables
   if (context.engineLevel >= ATOMIC_SCHEMA_LEVEL && conflicts(context, change)) return 'again'
   const refusal = replaceDefinitions(context, change)
   if (refusal !== null) return refusal
   const begun = change.tables.find(({ after }) => after?.pending !== undefined)
   if (begun === undefined) return null
   const { id: tableId, namespace, name: table } = must(catalogue.tableById(begun.id), 'table')
-  return cold.addJob(
+  return parquet.addJob(
     { kind: 'schema', state: 'running', tableId, namespace, table, folder: '' },
     context.stampMs,
   )
 }
 
 /** Commits the job's pending change if `state` is 'completed'; otherwise rolls it back. */
-export function endSchemaJob(context: CommandContext, job: Job, state: EndState, message: string): void {
-  const { catalogue, cold } = context.tables
+export function endSchemaJob(context: CommandContext, job: TableJob, state: EndState, message: string): void {
+  const { catalogue, parquet } = context.tables
   const table = must(catalogue.tableById(job.tableId), 'table of a schema job')
-  const replaceWith = (after: TableDefinition): Refusal | null => {
+  const replaceWith = (after: TableDefinition): SchemaRefusal | null => {
     const replacement = { id: table.id, before: table.version, after, isEmptied: false, isEmpty: false }
     return replaceDefinitions(context, { namespaces: [], tables: [replacement] })
   }
@@ -46,14 +46,14 @@ export function endSchemaJob(context: CommandContext, job: Job, state: EndState,
   else if (replaceWith(committed(must(table.pending, 'pending change'))) !== null) {
     return endSchemaJob(context, job, 'failed', CONFLICT)
   }
-  cold.putJob({ ...job, state, message }, context.stampMs)
+  parquet.putJob({ ...job, state, message }, context.stampMs)
 }
 
-function replaceDefinitions(context: CommandContext, change: SchemaChange): Refusal | null {
+function replaceDefinitions(context: CommandContext, change: SchemaChange): SchemaRefusal | null {
   const { tables } = context
-  const { catalogue, cold } = tables
+  const { catalogue, parquet } = tables
   context.meter.charge(change.tables.length * REPLACED_TABLE_COST)
-  if (change.tables.some(({ after }) => after !== null && cold.storage(after.options.storage) === null)) {
+  if (change.tables.some(({ after }) => after !== null && parquet.storage(after.options.storage) === null)) {
     return 'again'
   }
   const takesSeq = context.engineLevel >= ALTER_SEQ_LEVEL
@@ -62,9 +62,9 @@ function replaceDefinitions(context: CommandContext, change: SchemaChange): Refu
   for (const id of left) {
     if (tables.changesOf(id) > 0) context.rows.drop(id)
     const table = catalogue.tableById(id)
-    if (table !== null) cold.release(table, context.stampMs, context.engineLevel)
+    if (table !== null) parquet.release(table, context.stampMs, context.engineLevel)
   }
-  for (const { id, after } of change.tables) cold.alter(catalogue.tableById(id), after)
+  for (const { id, after } of change.tables) parquet.alter(catalogue.tableById(id), after)
   context.touch()
   context.effects.schema()
   return null

@@ -13,17 +13,17 @@ import type { Command } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { bulkReply, EMPTY_ARRAY_REPLY } from '../../protocol/reply.ts'
 import { readChange } from '../../sql/rows/changes.ts'
-import { TablePlaces } from '../../sql/rows/places.ts'
+import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { ACCOUNTS_LEVEL } from '../level.ts'
 import { hiddenSeq } from '../owners/hidden.ts'
 import type { Row } from '../state/store.ts'
-import { floorOf } from '../write-plans/forget.ts'
+import { floorOf } from '../write-plans/tombstone-gc.ts'
 
 /** The newest version of a row with its storage key, or the tombstone of a deleted row (rows/changes.ts). */
-export interface ChangedRow {
+export interface ChangeLogRow {
   readonly place: ByteString
   readonly value: Buffer
   readonly isDeletion: boolean
@@ -41,7 +41,7 @@ const NO_CHANGES = 2 ** 53 - 2
  * The row that holds the last `_seq` that the cluster may have issued before a restore or unsafe recovery. A subscriber
  * that resumes from before it may have seen changes that this cluster never had.
  */
-const BEGINNING = `${bigEndian32(0)}\x0aresume`
+const RESTORE_FLOOR_KEY = `${bigEndian32(0)}\x0aresume`
 
 export interface ChangedSince {
   /** The `_seq` of the newest change of any table. */
@@ -50,7 +50,7 @@ export interface ChangedSince {
   readonly floorSeq: number
   /** There are no changes after these rows. */
   readonly isAll: boolean
-  readonly rows: readonly ChangedRow[]
+  readonly rows: readonly ChangeLogRow[]
 }
 
 /** `owner` selects the rows in tables that have owners. */
@@ -80,20 +80,20 @@ function execute(context: CommandContext, [bytes]: readonly Buffer[]): Buffer {
   const [id, owner, afterSeq] = [reader.u32(), reader.text(), reader.u64()]
   const table = tables.catalogue.tableById(id)
   if (table === null) return EMPTY_ARRAY_REPLY
-  const places = TablePlaces.reachedBy(owner, table)
+  const places = TableKeyspace.visibleTo(owner, table)
   const isStream = table.kind === 'stream'
   const { from, to } = places.changes(
     isStream ? Math.max(afterSeq, hiddenSeq(context, table, places)) : afterSeq,
   )
   const changes = rows.range(from, to, CHANGES_MAX + 1, limits.sqlKeyBytes + 1)
-  const wanted = changes.slice(0, CHANGES_MAX).map(({ value }) => {
+  const targets = changes.slice(0, CHANGES_MAX).map(({ value }) => {
     const { isDeletion, key } = readChange(value)
     return { isDeletion, place: isDeletion ? places.deleted(key) : places.row(key) }
   })
-  const found: ChangedRow[] = []
+  const found: ChangeLogRow[] = []
   let size = 0
-  while (found.length < wanted.length && size < REPLY_BYTES) {
-    const next = wanted.slice(found.length, found.length + LOOKUPS)
+  while (found.length < targets.length && size < REPLY_BYTES) {
+    const next = targets.slice(found.length, found.length + LOOKUPS)
     rows.need(next.map(({ place }) => place))
     for (const { isDeletion, place } of next) {
       const value = must(rows.get(place), 'row of a change')
@@ -104,9 +104,9 @@ function execute(context: CommandContext, [bytes]: readonly Buffer[]): Buffer {
   }
   const writer = new ByteWriter()
   writer.u64(tables.lastSeq)
-  const forgottenSeq = isStream ? 0 : floorOf(rows.get(places.facts))
+  const gcFloorSeq = isStream ? 0 : floorOf(rows.get(places.facts))
   const { floorSeq } = tables.catalogue.versionsOf(id).find((version) => version.id === id) ?? table
-  writer.u64(Math.max(floorSeq, forgottenSeq, floorOf(rows.get(BEGINNING))))
+  writer.u64(Math.max(floorSeq, gcFloorSeq, floorOf(rows.get(RESTORE_FLOOR_KEY))))
   writer.u8(found.length === changes.length ? 1 : 0)
   writer.u32(found.length)
   for (const { isDeletion, place, value } of found) {
@@ -126,10 +126,10 @@ export function settledCommand({ id }: TableDefinition, owner: string): Command 
 }
 
 /** The row that a restored cluster starts with. */
-export function beginningRow(lastSeq: number): Row {
+export function restoreFloorRow(lastSeq: number): Row {
   const value = Buffer.allocUnsafe(8)
   writeU64(value, 0, lastSeq)
-  return { key: BEGINNING, value }
+  return { key: RESTORE_FLOOR_KEY, value }
 }
 
 export const changedSince = internalCommand(48, 'internal|changedsince', {

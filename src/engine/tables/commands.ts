@@ -8,7 +8,7 @@ import { replyToRepeat } from '../kv/once.ts'
 import { SQL_LEVEL } from '../level.ts'
 import { changeSchema as applyChange } from './change-schema.ts'
 import { changedSince } from './changed-since.ts'
-import { coldCommands } from './parquet/commands.ts'
+import { exportCommands } from './parquet/commands.ts'
 import { jobId } from './parquet/definitions.ts'
 import { readRows } from './read-rows.ts'
 
@@ -41,4 +41,4 @@ const changeSchema = internalCommand(32, 'internal|schema', {
   },
 })
 
-export const schemaCommands = { changeSchema, readRows, changedSince, ...coldCommands }
+export const schemaCommands = { changeSchema, readRows, changedSince, ...exportCommands }

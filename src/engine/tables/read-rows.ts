@@ -9,8 +9,8 @@ import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { type ByteString, fromByteString, readU32, toByteString, writeU32 } from '../../lib/bytes.ts'
 import { bulkReply, EMPTY_ARRAY_REPLY } from '../../protocol/reply.ts'
-import { ownerAt, TablePlaces, tableAt } from '../../sql/rows/places.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
+import { ownerAt, TableKeyspace, tableAt } from '../../sql/rows/storage-keys.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { SQL_LEVEL } from '../level.ts'
@@ -20,7 +20,7 @@ import type { Row } from '../state/store.ts'
 /** The size limit of one reply. */
 const REPLY_BYTES = 1024 * 1024
 /** Longer values are truncated, so that a range cannot hold many large ones. */
-const CUT_BYTES = 64 * 1024
+const TRUNCATE_BYTES = 64 * 1024
 const LINE_END = 0x0a
 
 /** The arguments that ask for the rows at `keys`. */
@@ -79,8 +79,8 @@ function rowsAt({ rows }: CommandContext, args: readonly Buffer[]): readonly Row
 
 function rowsIn({ rows }: CommandContext, bounds: readonly Buffer[], limit: number): readonly Row[] | null {
   const [from = '', to = ''] = bounds.map(toByteString)
-  const found = rows.range(from, to, limit + 1, CUT_BYTES)
-  return found.length > limit || found.some(({ value }) => value.length >= CUT_BYTES) ? null : found
+  const found = rows.range(from, to, limit + 1, TRUNCATE_BYTES)
+  return found.length > limit || found.some(({ value }) => value.length >= TRUNCATE_BYTES) ? null : found
 }
 
 /** Q15. All rows belong to one owner in one table. */
@@ -88,7 +88,7 @@ function withoutExpired(context: CommandContext, found: readonly Row[]): readonl
   const [{ key }] = found as readonly [Row]
   const table = context.tables.catalogue.tableById(tableAt(key))
   if (table?.kind !== 'stream') return found
-  const hidden = hiddenSeq(context, table, TablePlaces.of(table, ownerAt(key)))
+  const hidden = hiddenSeq(context, table, TableKeyspace.of(table, ownerAt(key)))
   return found.filter(({ value }) => seqOf(value) > hidden)
 }
 

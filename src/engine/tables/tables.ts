@@ -14,8 +14,8 @@ import {
   encodeNamespace,
   encodeTable,
 } from '../../sql/schema/definition-codec.ts'
-import type { Refusal, SchemaChange } from '../../sql/schema/schema-change.ts'
-import { ColdFiles } from './parquet/cold-files.ts'
+import type { SchemaChange, SchemaRefusal } from '../../sql/schema/schema-change.ts'
+import { ExportState } from './parquet/export-state.ts'
 
 /** The start of 2024. Numbers derived from the time stay below 2^53 until 2093. */
 const EPOCH_MS = 1_704_067_200_000
@@ -40,12 +40,12 @@ interface Counter {
 const AHEAD_MS = 1_000
 
 /** The time from which `_seq` tracks elapsed time although it is ahead of the clock, and the last `_seq` by then. */
-interface Beginning {
+interface SeqOrigin {
   readonly ms: number
   readonly seq: number
 }
 
-const NO_BEGINNING: Beginning = { ms: Number.POSITIVE_INFINITY, seq: 0 }
+const NO_SEQ_ORIGIN: SeqOrigin = { ms: Number.POSITIVE_INFINITY, seq: 0 }
 
 interface Undo {
   readonly counter: Counter
@@ -56,10 +56,10 @@ interface Undo {
 /** The read-only part of Tables, for code outside the engine. */
 export interface TablesView
   extends Pick<Tables, 'catalogue' | 'lastSeq' | 'rowsOf' | 'changesOf' | 'seqAt' | 'timeOf' | 'expiredSeq'> {
-  readonly cold: Pick<
-    ColdFiles,
+  readonly parquet: Pick<
+    ExportState,
     | 'epoch'
-    | 'changedFolders'
+    | 'changedDirectories'
     | 'storage'
     | 'storages'
     | 'job'
@@ -68,10 +68,10 @@ export interface TablesView
     | 'lastFlushOf'
     | 'nextFlush'
     | 'schemaJobOf'
-    | 'archive'
-    | 'archiveOf'
-    | 'archives'
-    | 'archivedSeq'
+    | 'directory'
+    | 'directoryOf'
+    | 'directories'
+    | 'exportedSeq'
     | 'unwritten'
     | 'cleanupOf'
   >
@@ -79,12 +79,12 @@ export interface TablesView
 
 export class Tables {
   /** Storages, jobs and the export directories of tables. */
-  readonly cold = new ColdFiles()
+  readonly parquet = new ExportState()
   #schema = Schema.of(0, [DEFAULT_NAMESPACE], [])
   #committedSchema = this.#schema
   /** The ids of the tables that were created and dropped since commit(). */
-  #made: readonly number[] = []
-  #left: readonly number[] = []
+  #created: readonly number[] = []
+  #dropped: readonly number[] = []
   /** By the tables' ids. */
   readonly #counters = new Map<number, Counter>()
   /** Before each change since commit(), oldest first. */
@@ -93,8 +93,8 @@ export class Tables {
   #committedSeq = 0
   #lastId = 0
   #committedId = 0
-  #beginning = NO_BEGINNING
-  #committedBeginning = NO_BEGINNING
+  #seqOrigin = NO_SEQ_ORIGIN
+  #committedSeqOrigin = NO_SEQ_ORIGIN
   hasTime = true
 
   /**
@@ -103,7 +103,7 @@ export class Tables {
    */
   begin(stampMs: number): void {
     this.#schema = Schema.of(0, [{ ...DEFAULT_NAMESPACE, createdMs: stampMs }], [])
-    this.cold.begin(stampMs)
+    this.parquet.begin(stampMs)
     this.hasTime = stampMs > 0
     this.commit()
   }
@@ -151,13 +151,13 @@ export class Tables {
 
   /** The latest time at which a change with this `_seq` can have been made. */
   timeOf(seq: number): number {
-    const { ms: beganMs, seq: first } = this.#beginning
+    const { ms: beganMs, seq: first } = this.#seqOrigin
     const byTime = EPOCH_MS + Math.floor(seq / PER_MS)
     return seq > first ? Math.min(byTime, beganMs + Math.floor((seq - first) / AHEAD_PER_MS)) : byTime
   }
 
   #firstSeqAt(ms: number): number {
-    const { ms: beganMs, seq } = this.#beginning
+    const { ms: beganMs, seq } = this.#seqOrigin
     const byTime = numberAt(ms)
     return ms < beganMs ? byTime : Math.max(byTime, seq + 1 + (ms - beganMs) * AHEAD_PER_MS)
   }
@@ -171,12 +171,12 @@ export class Tables {
    * Prepares the tables for a restored cluster: numbers continue after any that were issued before `lastMs`, and
    * exported files are forgotten. `nowMs` is the time of the restore, or null if the saved state cannot hold it.
    */
-  beginAnew(lastMs: number, nowMs: number | null): void {
+  beginAfterRestore(lastMs: number, nowMs: number | null): void {
     const last = this.seqAt(lastMs)
     this.#lastSeq = Math.max(this.#lastSeq, last)
     this.#lastId = Math.max(this.#lastId, last)
-    if (nowMs !== null) this.#beginning = { ms: nowMs, seq: this.#lastSeq }
-    this.cold.forgetFiles()
+    if (nowMs !== null) this.#seqOrigin = { ms: nowMs, seq: this.#lastSeq }
+    this.parquet.forgetFiles()
     this.commit()
   }
 
@@ -193,7 +193,7 @@ export class Tables {
     nowMs: number,
     takeId: () => number,
     takesSeq = false,
-  ): readonly number[] | Refusal {
+  ): readonly number[] | SchemaRefusal {
     const rowsOf = (id: number): number => this.rowsOf(id)
     const expiredSeqOf = (table: TableDefinition): number => this.expiredSeq(table, nowMs)
     const alterSeq = takesSeq ? this.#lastSeq + 1 : null
@@ -205,11 +205,11 @@ export class Tables {
     const hasStream = change.tables.some(({ after }) => after?.kind === 'stream')
     // Stream expiry relies on `_seq`, which may be ahead after a restore, or if the clocks said it was before 2024.
     if (hasStream && this.#lastSeq > this.#firstSeqAt(nowMs + AHEAD_MS)) {
-      this.#beginning = { ms: nowMs, seq: this.#lastSeq }
+      this.#seqOrigin = { ms: nowMs, seq: this.#lastSeq }
     }
     this.#schema = changed.schema
-    this.#made = changed.made
-    this.#left = changed.left
+    this.#created = changed.made
+    this.#dropped = changed.left
     return changed.left
   }
 
@@ -217,9 +217,9 @@ export class Tables {
     if (this.#undo.length > 0) this.#undo = []
     this.#committedSeq = this.#lastSeq
     this.#committedId = this.#lastId
-    this.#committedBeginning = this.#beginning
+    this.#committedSeqOrigin = this.#seqOrigin
     if (this.#committedSchema !== this.#schema) this.#adopt()
-    this.cold.commit()
+    this.parquet.commit()
   }
 
   rollBack(): void {
@@ -230,15 +230,15 @@ export class Tables {
     this.#undo = []
     this.#lastSeq = this.#committedSeq
     this.#lastId = this.#committedId
-    this.#beginning = this.#committedBeginning
+    this.#seqOrigin = this.#committedSeqOrigin
     this.#schema = this.#committedSchema
-    this.#made = []
-    this.#left = []
-    this.cold.rollBack()
+    this.#created = []
+    this.#dropped = []
+    this.parquet.rollBack()
   }
 
   /** `hasSeqOrigin`: the format of the saved state includes the origin of `_seq`. */
-  save(writer: ByteWriter, hasBeginning: boolean): void {
+  save(writer: ByteWriter, hasSeqOrigin: boolean): void {
     writer.u64(this.#lastSeq)
     writer.u64(this.#lastId)
     writer.u64(this.#schema.epoch)
@@ -253,15 +253,15 @@ export class Tables {
       writer.u32(versions.length)
       for (const table of versions) writer.bytes(encodeTable(table))
     }
-    this.cold.save(writer)
-    if (!hasBeginning) return
-    const { ms, seq } = this.#beginning
-    writer.u64(ms === NO_BEGINNING.ms ? 0 : ms)
+    this.parquet.save(writer)
+    if (!hasSeqOrigin) return
+    const { ms, seq } = this.#seqOrigin
+    writer.u64(ms === NO_SEQ_ORIGIN.ms ? 0 : ms)
     writer.u64(seq)
   }
 
   /** `reader` is null if the saved state predates tables. */
-  load(reader: ByteReader | null, hasBeginning: boolean): void {
+  load(reader: ByteReader | null, hasSeqOrigin: boolean): void {
     this.#lastSeq = reader?.u64() ?? 0
     this.#lastId = reader?.u64() ?? 0
     const epoch = reader?.u64() ?? 0
@@ -281,18 +281,19 @@ export class Tables {
     this.hasTime = reader === null || this.#schema.namespace(DEFAULT_NAMESPACE.name)?.createdMs !== 0
     this.#committedSchema = this.#schema
     this.#undo = []
-    this.cold.load(reader)
-    const beginning = hasBeginning && reader !== null ? { ms: reader.u64(), seq: reader.u64() } : NO_BEGINNING
-    this.#beginning = beginning.ms === 0 ? NO_BEGINNING : beginning
+    this.parquet.load(reader)
+    const seqOrigin =
+      hasSeqOrigin && reader !== null ? { ms: reader.u64(), seq: reader.u64() } : NO_SEQ_ORIGIN
+    this.#seqOrigin = seqOrigin.ms === 0 ? NO_SEQ_ORIGIN : seqOrigin
     this.commit()
   }
 
   #adopt(): void {
     this.#committedSchema = this.#schema
-    for (const id of this.#left) this.#counters.delete(id)
-    for (const id of this.#made) this.#counters.set(id, { rows: 0, changes: 0 })
-    this.#left = []
-    this.#made = []
+    for (const id of this.#dropped) this.#counters.delete(id)
+    for (const id of this.#created) this.#counters.set(id, { rows: 0, changes: 0 })
+    this.#dropped = []
+    this.#created = []
   }
 }
 

@@ -24,10 +24,10 @@ function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
   let bytes = 0
   const { effects, scripts } = context
   const commands = decodeInner(args)
-  const isInformed = commands[0]?.code === RECEIVERS_CODE
-  if (isInformed) scripts.receivers = decodeReceivers(commands.shift()?.args ?? [])
-  const replies = commands.map((command, place) => {
-    effects.place = place
+  const hasReceivers = commands[0]?.code === RECEIVERS_CODE
+  if (hasReceivers) scripts.receivers = decodeReceivers(commands.shift()?.args ?? [])
+  const replies = commands.map((command, index) => {
+    effects.place = index
     const reply = context.runInner(command)
     bytes += reply.length
     if (bytes > limits.multipleReplyBytes) throw new CommandAborted(TOO_LARGE)
@@ -36,7 +36,7 @@ function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
     return reply
   })
   effects.place = 0
-  scripts.endIfWanting()
+  scripts.abortIfCountsMissing()
   return joinedReply(context, replies, bytes)
 }
 

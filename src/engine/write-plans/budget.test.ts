@@ -6,13 +6,13 @@ import { SeededRandom } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Expression } from '../../sql/expression/expression.ts'
 import { characterSteps } from '../../sql/functions/costs.ts'
-import type { Parameter } from '../../sql/functions/function.ts'
-import { FUNCTION } from '../../sql/functions/numbers.ts'
+import type { ParameterType } from '../../sql/functions/function.ts'
+import { FUNCTION } from '../../sql/functions/function-numbers.ts'
+import { allFunctions } from '../../sql/functions/function-table.ts'
 import { parameterAt } from '../../sql/functions/resolve.ts'
-import { allFunctions } from '../../sql/functions/table.ts'
 import type { TypeKind } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { fixedMoment } from '../../testing/sql/expressions.ts'
+import { fixedStatementContext } from '../../testing/sql/expressions.ts'
 import { randomValue } from '../../testing/sql/random-values.ts'
 import { compileGuarded } from './guarded.ts'
 
@@ -22,7 +22,7 @@ const LONGEST = limits.sqlBytes
 const LAZY = ['and', 'or', 'case', 'case of', 'pg_typeof']
 
 /** Given as a parameter. */
-function kindOf(parameter: Parameter): TypeKind {
+function kindOf(parameter: ParameterType): TypeKind {
   if (parameter === 'any' || parameter === 'shown' || parameter === 'same') return 'text'
   return parameter === 'whole' ? 'int' : parameter
 }
@@ -62,7 +62,7 @@ test('Q8: each function is charged for the longest text that it takes, and takes
         }
         const hasText = (_column: number, wanted: string): boolean => text === wanted
         try {
-          evaluate({ at: () => text, hasText }, { values, moment: { ...fixedMoment(), spend } })
+          evaluate({ at: () => text, hasText }, { values, context: { ...fixedStatementContext(), spend } })
         } catch (error) {
           // A function may reject this text as invalid input.
           const { code } = error as { readonly code?: string }

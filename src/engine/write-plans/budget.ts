@@ -41,7 +41,7 @@ export function chargeStatement(meter: CostMeter, template: Buffer, inputs: Buff
   meter.release(COMPILED_BYTES * template.length)
 }
 
-export class Budget {
+export class WriteBudget {
   #rows = 0
   #bytes = 0
   #found = 0

@@ -2,10 +2,10 @@
 
 import { internalCommand } from '../commands/command.ts'
 import { SQL_LEVEL } from '../level.ts'
-import { fillRows } from './fill.ts'
-import { forgetDeletions } from './forget.ts'
+import { backfillRows } from './backfill.ts'
 import { reserveIds } from './reserve-ids.ts'
-import { runPrograms } from './run.ts'
+import { runWritePlans } from './run.ts'
+import { removeTombstones } from './tombstone-gc.ts'
 
 const changeRows = internalCommand(30, 'internal|changerows', {
   runsCommands: true,
@@ -13,7 +13,7 @@ const changeRows = internalCommand(30, 'internal|changerows', {
   does: 'grow',
   level: SQL_LEVEL,
   summary: 'Changes rows of tables.',
-  execute: runPrograms,
+  execute: runWritePlans,
 })
 
 /** The same for write plans that only delete, which are still allowed when disk space is low (R6). */
@@ -23,7 +23,7 @@ const deleteRows = internalCommand(31, 'internal|deleterows', {
   does: 'write',
   level: SQL_LEVEL,
   summary: 'Deletes rows of tables.',
-  execute: runPrograms,
+  execute: runWritePlans,
 })
 
 const reserve = internalCommand(33, 'internal|reserveids', {
@@ -39,7 +39,7 @@ const fillIndexes = internalCommand(34, 'internal|fillindexes', {
   does: 'write',
   level: SQL_LEVEL,
   summary: 'Puts rows into indexes, and judges new constraints.',
-  execute: fillRows,
+  execute: backfillRows,
 })
 
 const forgetRows = internalCommand(35, 'internal|forgetrows', {
@@ -48,7 +48,7 @@ const forgetRows = internalCommand(35, 'internal|forgetrows', {
   isNeverRefused: true,
   level: SQL_LEVEL,
   summary: 'Forgets deleted rows.',
-  execute: forgetDeletions,
+  execute: removeTombstones,
 })
 
-export const programCommands = { reserveIds: reserve, changeRows, deleteRows, fillIndexes, forgetRows }
+export const writePlanCommands = { reserveIds: reserve, changeRows, deleteRows, fillIndexes, forgetRows }

@@ -6,12 +6,17 @@
 import { toByteString } from '../../lib/bytes.ts'
 import type { Evaluate, Expression } from '../../sql/expression/expression.ts'
 import { decodeTemplate } from '../../sql/write-plan/codec.ts'
-import type { Assignment, Basis, Target, Template } from '../../sql/write-plan/program.ts'
+import type {
+  ColumnAssignment,
+  ReadBasis,
+  WriteTarget,
+  WriteTemplate,
+} from '../../sql/write-plan/write-plan.ts'
 import { compileGuarded } from './guarded.ts'
 
-const KEPT = 2_000
+const CACHE_SIZE = 2_000
 /** Counts the encoded templates. Their closures take about twenty times as much. */
-const KEPT_BYTES = 2 * 1024 * 1024
+const CACHE_BYTES = 2 * 1024 * 1024
 
 /** A null `value` means the column's default. */
 export interface CompiledAssignment {
@@ -38,10 +43,10 @@ export type CompiledInsert = {
   readonly forms: readonly (readonly CompiledAssignment[])[]
   readonly conflict: CompiledConflict | null
   readonly source: CompiledTarget | null
-  readonly basis: Basis | null
+  readonly basis: ReadBasis | null
 }
 
-export type CompiledProgram =
+export type CompiledWritePlan =
   | CompiledInsert
   | {
       readonly kind: 'update'
@@ -50,25 +55,25 @@ export type CompiledProgram =
     }
   | { readonly kind: 'delete' | 'select'; readonly target: CompiledTarget }
 
-const kept = new Map<string, CompiledProgram>()
-let keptBytes = 0
+const cache = new Map<string, CompiledWritePlan>()
+let cacheBytes = 0
 
-export function compiledProgram(template: Buffer): CompiledProgram {
+export function compiledWritePlan(template: Buffer): CompiledWritePlan {
   const key = toByteString(template)
-  const known = kept.get(key)
+  const known = cache.get(key)
   if (known !== undefined) return known
-  const program = compileTemplate(decodeTemplate(template))
-  kept.set(key, program)
-  keptBytes += key.length
-  for (const oldest of kept.keys()) {
-    if (kept.size <= KEPT && keptBytes <= KEPT_BYTES) break
-    kept.delete(oldest)
-    keptBytes -= oldest.length
+  const plan = compileTemplate(decodeTemplate(template))
+  cache.set(key, plan)
+  cacheBytes += key.length
+  for (const oldest of cache.keys()) {
+    if (cache.size <= CACHE_SIZE && cacheBytes <= CACHE_BYTES) break
+    cache.delete(oldest)
+    cacheBytes -= oldest.length
   }
-  return program
+  return plan
 }
 
-function compileTemplate(template: Template): CompiledProgram {
+function compileTemplate(template: WriteTemplate): CompiledWritePlan {
   switch (template.kind) {
     case 'insert':
       return {
@@ -98,11 +103,11 @@ function compileTemplate(template: Template): CompiledProgram {
   }
 }
 
-function compileTarget({ table, version, condition }: Target): CompiledTarget {
+function compileTarget({ table, version, condition }: WriteTarget): CompiledTarget {
   return { table, version, condition: compileOptional(condition) }
 }
 
-function compileAssignments(assignments: readonly Assignment[]): readonly CompiledAssignment[] {
+function compileAssignments(assignments: readonly ColumnAssignment[]): readonly CompiledAssignment[] {
   return assignments.map(({ column, value }) => ({ column, value: compileOptional(value) }))
 }
 

@@ -4,30 +4,35 @@
  */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { Moment } from '../../sql/expression/expression.ts'
+import type { StatementContext } from '../../sql/expression/expression.ts'
 import { checkTextLength } from '../../sql/schema/columns.ts'
 import { extentOf, type Tuple } from '../../sql/types/value.ts'
 import { COST } from './budget.ts'
 import type { CheckShape, TableShape } from './table-shape.ts'
 
 /** Throws SqlFailure when the row must not be stored. */
-export function checkRow(row: Tuple, shape: TableShape, moment: Moment): void {
+export function checkRow(row: Tuple, shape: TableShape, context: StatementContext): void {
   for (const { id, name } of shape.required) {
     if (row.at(id) === null) throw new SqlFailure('NULL_VALUE', [name])
   }
   for (const column of shape.bounded) {
     const value = row.at(column.id)
     // Only a text with more code units than the limit has its characters counted.
-    if (extentOf(value) > column.maxLength) moment.meter?.charge(COST.encodedByte * extentOf(value))
+    if (extentOf(value) > column.maxLength) context.meter?.charge(COST.encodedByte * extentOf(value))
     checkTextLength(value, column)
   }
-  moment.meter?.charge(COST.column * shape.checks.length)
+  context.meter?.charge(COST.column * shape.checks.length)
   for (const check of shape.checks) {
-    if (!obeys(row, check, moment)) throw new SqlFailure('CHECK_VIOLATION', [shape.table.name, check.name])
+    if (!passesCheck(row, check, context))
+      throw new SqlFailure('CHECK_VIOLATION', [shape.table.name, check.name])
   }
 }
 
 /** A condition that evaluates to NULL passes too. */
-export function obeys(row: Tuple, { evaluate, values }: CheckShape, moment: Moment): boolean {
-  return evaluate(row, { values, moment }) !== false
+export function passesCheck(
+  row: Tuple,
+  { evaluate, values }: CheckShape,
+  context: StatementContext,
+): boolean {
+  return evaluate(row, { values, context }) !== false
 }

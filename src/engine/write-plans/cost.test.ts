@@ -4,20 +4,20 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
-import type { Outcome } from '../../sql/write-plan/outcome.ts'
+import type { WriteOutcome } from '../../sql/write-plan/outcome.ts'
 import { SqlEngine } from '../../testing/engine/sql-engine.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 import { internalCommands } from '../commands/command-table.ts'
-import { dueRange } from '../owners/due.ts'
+import { dueRange } from '../owners/retention-queue.ts'
 
 const list = (length: number, item: (at: number) => string) =>
   Array.from({ length }, (_none, at) => item(at)).join()
 
-function said(outcome: Outcome) {
+function said(outcome: WriteOutcome) {
   return outcome.kind === 'failed' ? outcome.failure.code : outcome.kind
 }
 
-function failureOf(outcome: Outcome) {
+function failureOf(outcome: WriteOutcome) {
   assert.ok(outcome.kind === 'failed')
   return outcome.failure
 }

@@ -4,10 +4,10 @@ import type { ByteString } from '../../lib/bytes.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { TablePlaces } from '../../sql/rows/places.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
+import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { CommandContext } from '../context.ts'
-import { type IndexPlace, isHeld, placeIn } from './index-places.ts'
+import { type IndexEntry, indexEntryOf, isHeld } from './index-entries.ts'
 import type { IndexShape, TableShape } from './table-shape.ts'
 
 export interface ExpiredRow {
@@ -21,38 +21,38 @@ export interface ExpiredRow {
 export function removeExpired(
   { rows, tables, meter }: CommandContext,
   { table, indexes }: TableShape,
-  places: TablePlaces,
+  places: TableKeyspace,
   { key, seq, bytes }: ExpiredRow,
 ): void {
-  const place = places.row(key)
+  const rowKey = places.row(key)
   if (bytes !== null && indexes.length > 0) {
-    const row = new StoredRow(meter).set(table, place, bytes)
+    const row = new StoredRow(meter).set(table, rowKey, bytes)
     for (const index of indexes) {
-      const indexed = placeOf(places, index, row, key, meter)
+      const indexed = indexEntryOrNull(places, index, row, key, meter)
       // An index that was created since may lack this row, and hold another one under the same key.
       if (indexed !== null && (indexed.holder === null || isHeld(rows, indexed))) {
         rows.putIndex(indexed.key, null)
       }
     }
   }
-  rows.put(place, null)
+  rows.put(rowKey, null)
   rows.putIndex(places.change(seq), null)
   tables.count(table.id, -1)
 }
 
 /** Null if the row is too long for the index, and therefore not in it. */
-function placeOf(
-  places: TablePlaces,
+function indexEntryOrNull(
+  places: TableKeyspace,
   index: IndexShape,
   row: StoredRow,
   key: ByteString,
   meter: Meter,
-): IndexPlace | null {
+): IndexEntry | null {
   // Known without decoding: many indexes may name the same long column.
   const bytes = index.definition.columns.reduce((sum, column) => sum + row.storedBytesOf(column), 0)
   if (bytes > limits.sqlKeyBytes) return null
   try {
-    return placeIn(places, index, row, key, meter)
+    return indexEntryOf(places, index, row, key, meter)
   } catch (error) {
     if (error instanceof SqlFailure) return null
     throw error

@@ -3,57 +3,62 @@
 import type { ByteString } from '../../lib/bytes.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
-import type { Frame } from '../../sql/expression/expression.ts'
+import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
-import { NO_ROW } from '../../sql/write-plan/plan.ts'
-import { ANY_CONSTRAINT, EXCLUDED_COLUMNS, type Inputs, PRIMARY_KEY } from '../../sql/write-plan/program.ts'
+import { NO_ROW } from '../../sql/write-plan/prepared-write.ts'
+import {
+  ANY_CONSTRAINT,
+  EXCLUDED_COLUMNS,
+  PRIMARY_KEY,
+  type WriteInputs,
+} from '../../sql/write-plan/write-plan.ts'
 import type { CompiledAssignment, CompiledConflict, CompiledInsert } from './compiled.ts'
 import { checkRow } from './constraints.ts'
 import { isSame, NewRow } from './new-row.ts'
 import type { ReturnedRow } from './returned-rows.ts'
-import type { ChangedRow, Effect, TableRows } from './table-rows.ts'
-import type { ProgramTables } from './targets.ts'
+import type { ChangedRow, StatementEffect, TableRows } from './table-rows.ts'
+import type { WritePlanTables } from './targets.ts'
 
 export function insertRows(
-  tables: ProgramTables,
-  program: CompiledInsert,
-  inputs: Inputs,
-  frame: Frame,
-): Effect {
-  const rows = tables.open(program.table, program.version)
-  if (program.basis !== null) tables.checkUnchanged(program.basis, inputs)
+  tables: WritePlanTables,
+  plan: CompiledInsert,
+  inputs: WriteInputs,
+  frame: EvalFrame,
+): StatementEffect {
+  const rows = tables.open(plan.table, plan.version)
+  if (plan.basis !== null) tables.checkUnchanged(plan.basis, inputs)
   const { meter } = rows
-  const found = program.source === null ? [] : tables.find(program.source, inputs, frame)
+  const found = plan.source === null ? [] : tables.find(plan.source, inputs, frame)
   const held = meter.heldBytes
-  const made = makeRows(tables, rows, program, inputs, found, frame)
+  const made = makeRows(tables, rows, plan, inputs, found, frame)
   const madeBytes = meter.heldBytes - held
-  mapRows(made, (row) => checkRow(row, rows.shape, frame.moment))
+  mapRows(made, (row) => checkRow(row, rows.shape, frame.context))
   const effect =
-    program.conflict === null ? insertAll(rows, made) : new Upsert(rows, program.conflict, frame).run(made)
+    plan.conflict === null ? insertAll(rows, made) : new Upsert(rows, plan.conflict, frame).run(made)
   // Only the encoded rows outlive the statement.
   meter.release(madeBytes)
   return effect
 }
 
-function insertAll(rows: TableRows, made: readonly NewRow[]): Effect {
+function insertAll(rows: TableRows, made: readonly NewRow[]): StatementEffect {
   const changed = rows.change(made.map((after) => ({ before: null, after })))
   return { changed, returned: changed }
 }
 
 function makeRows(
-  tables: ProgramTables,
+  tables: WritePlanTables,
   { shape, meter }: TableRows,
   { forms, source }: CompiledInsert,
-  inputs: Inputs,
+  inputs: WriteInputs,
   found: readonly ReturnedRow[],
-  frame: Frame,
+  frame: EvalFrame,
 ): readonly NewRow[] {
   if (source === null) {
     return mapRows(inputs.rows, ({ form, values }) =>
       NewRow.inserted(shape, forms[form] as readonly CompiledAssignment[], NO_ROW, {
         values,
-        moment: frame.moment,
+        context: frame.context,
       }),
     )
   }
@@ -67,16 +72,18 @@ function makeRows(
 
 /** The existing row, together with the proposed row as `excluded`. */
 class ConflictingRows implements Tuple {
-  readonly #there: Tuple
+  readonly #existing: Tuple
   readonly #excluded: Tuple
 
-  constructor(there: Tuple, excluded: Tuple) {
-    this.#there = there
+  constructor(existing: Tuple, excluded: Tuple) {
+    this.#existing = existing
     this.#excluded = excluded
   }
 
   at(column: number): Value {
-    return column < EXCLUDED_COLUMNS ? this.#there.at(column) : this.#excluded.at(column - EXCLUDED_COLUMNS)
+    return column < EXCLUDED_COLUMNS
+      ? this.#existing.at(column)
+      : this.#excluded.at(column - EXCLUDED_COLUMNS)
   }
 }
 
@@ -84,24 +91,24 @@ class ConflictingRows implements Tuple {
 class Upsert {
   readonly #rows: TableRows
   readonly #conflict: CompiledConflict
-  readonly #frame: Frame
+  readonly #frame: EvalFrame
   readonly #changed: ChangedRow[] = []
   readonly #returned: ReturnedRow[] = []
   /** The keys of the rows that this statement inserted or selected for an update. */
   readonly #taken = new Set<ByteString>()
 
-  constructor(rows: TableRows, conflict: CompiledConflict, frame: Frame) {
+  constructor(rows: TableRows, conflict: CompiledConflict, frame: EvalFrame) {
     this.#rows = rows
     this.#conflict = conflict
     this.#frame = frame
   }
 
-  run(made: readonly NewRow[]): Effect {
+  run(made: readonly NewRow[]): StatementEffect {
     this.#rows.needInserted(made, this.#conflict.assignments !== null)
     mapRows(made, (row) => {
-      const there = this.#conflicting(row)
-      if (there === null) this.#put(null, row)
-      else if (this.#conflict.assignments !== null) this.#update(there, row, this.#conflict.assignments)
+      const existing = this.#conflicting(row)
+      if (existing === null) this.#put(null, row)
+      else if (this.#conflict.assignments !== null) this.#update(existing, row, this.#conflict.assignments)
     })
     return { changed: this.#changed, returned: this.#returned }
   }
@@ -128,18 +135,18 @@ class Upsert {
     if (this.#taken.has(key)) throw new SqlFailure('SECOND_CHANGE')
     const bytes = this.#rows.get(key) as Buffer
     const held = meter.heldBytes
-    const there = new StoredRow(meter).set(shape.table, places.row(key), bytes)
-    const both = new ConflictingRows(there, excluded)
+    const existing = new StoredRow(meter).set(shape.table, places.row(key), bytes)
+    const both = new ConflictingRows(existing, excluded)
     const { condition } = this.#conflict
     if (condition !== null && condition(both, this.#frame) !== true)
       return meter.release(meter.heldBytes - held)
     this.#taken.add(key)
-    const after = NewRow.updated(shape, there, assignments, both, this.#frame)
-    if (isSame(there, after, assignments, meter)) {
+    const after = NewRow.updated(shape, existing, assignments, both, this.#frame)
+    if (isSame(existing, after, assignments, meter)) {
       this.#returned.push({ key, bytes })
       return meter.release(meter.heldBytes - held)
     }
-    checkRow(after, shape, this.#frame.moment)
+    checkRow(after, shape, this.#frame.context)
     this.#put({ key, bytes }, after)
   }
 

@@ -1,12 +1,12 @@
 /** A row that a statement has built but not yet stored. */
 
 import type { Meter } from '../../protocol/cost-meter.ts'
-import type { Frame, Moment } from '../../sql/expression/expression.ts'
+import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
 import { DELETED_COLUMN } from '../../sql/schema/definition.ts'
 import { compareValues } from '../../sql/types/compare.ts'
 import { extentOf, type Tuple, type Value } from '../../sql/types/value.ts'
 import type { CommandContext } from '../context.ts'
-import { type Budget, COST, OBJECT_BYTES } from './budget.ts'
+import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
 import type { CompiledAssignment } from './compiled.ts'
 import type { BoundExpression, TableShape } from './table-shape.ts'
 
@@ -25,9 +25,9 @@ export class NewRow implements Tuple {
     shape: TableShape,
     assignments: readonly CompiledAssignment[],
     source: Tuple,
-    frame: Frame,
+    frame: EvalFrame,
   ): NewRow {
-    const values = emptyValues(shape, frame.moment)
+    const values = emptyValues(shape, frame.context)
     let given = 0
     for (const { column, value } of assignments) {
       if (value === null) continue
@@ -35,7 +35,7 @@ export class NewRow implements Tuple {
       given++
     }
     const row = new NewRow(shape, values)
-    if (given < shape.columns.length) row.#fill(assignments, frame.moment)
+    if (given < shape.columns.length) row.#fill(assignments, frame.context)
     return row
   }
 
@@ -45,13 +45,13 @@ export class NewRow implements Tuple {
     before: Tuple,
     assignments: readonly CompiledAssignment[],
     source: Tuple,
-    frame: Frame,
+    frame: EvalFrame,
   ): NewRow {
-    const values = emptyValues(shape, frame.moment)
+    const values = emptyValues(shape, frame.context)
     for (const { id } of shape.columns) values[id] = before.at(id)
     const row = new NewRow(shape, values)
     for (const { column, value } of assignments) {
-      values[column] = value === null ? row.#defaultOf(column, frame.moment) : value(source, frame)
+      values[column] = value === null ? row.#defaultOf(column, frame.context) : value(source, frame)
     }
     return row
   }
@@ -61,22 +61,22 @@ export class NewRow implements Tuple {
     return column === DELETED_COLUMN ? false : (this.#values[column] ?? null)
   }
 
-  #fill(assignments: readonly CompiledAssignment[], moment: Moment): void {
+  #fill(assignments: readonly CompiledAssignment[], context: StatementContext): void {
     const { columns, defaults } = this.#shape
     const isGiven: boolean[] = new Array(this.#values.length)
     for (const { column, value } of assignments) if (value !== null) isGiven[column] = true
     for (const { id } of columns) {
-      if (defaults[id] !== null && isGiven[id] !== true) this.#values[id] = this.#defaultOf(id, moment)
+      if (defaults[id] !== null && isGiven[id] !== true) this.#values[id] = this.#defaultOf(id, context)
     }
   }
 
-  #defaultOf(column: number, moment: Moment): Value {
+  #defaultOf(column: number, context: StatementContext): Value {
     const found = this.#shape.defaults[column] as BoundExpression | null
-    return found === null ? null : found.evaluate(this, { values: found.values, moment })
+    return found === null ? null : found.evaluate(this, { values: found.values, context })
   }
 }
 
-function emptyValues({ size }: TableShape, { meter }: Moment): Value[] {
+function emptyValues({ size }: TableShape, { meter }: StatementContext): Value[] {
   meter?.charge(COST.column * size)
   meter?.hold(OBJECT_BYTES + 8 * size)
   return new Array(size).fill(null)
@@ -107,7 +107,7 @@ function isEqual(a: Value, b: Value): boolean {
 export function chargedColumns(
   row: Tuple,
   { meter, isMetered }: CommandContext,
-  budget: Budget,
+  budget: WriteBudget,
 ): (column: number) => Value {
   let bytes = 0
   return (column) => {

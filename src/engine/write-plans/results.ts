@@ -7,10 +7,10 @@ import type { Slice } from '../../lib/slice.ts'
 import { CostLimitExceeded, type CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { sizeOfValues } from '../../sql/executor/kept-values.ts'
-import type { Operator, Places } from '../../sql/executor/operator.ts'
-import { Pipeline } from '../../sql/executor/pipeline.ts'
-import type { Evaluate, Expression, Moment } from '../../sql/expression/expression.ts'
+import type { ComputedRow, Operator } from '../../sql/executor/operator.ts'
+import { QueryPipeline } from '../../sql/executor/pipeline.ts'
+import { sizeOfValues } from '../../sql/executor/retained-values.ts'
+import type { Evaluate, Expression, StatementContext } from '../../sql/expression/expression.ts'
 import { outputCost } from '../../sql/functions/costs.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { escapeBytes } from '../../sql/types/kalam-json.ts'
@@ -40,12 +40,12 @@ export class Results {
   /** One for each query that has run. */
   readonly all: ResultRows[] = []
   readonly #meter: CostMeter
-  readonly #moment: Moment
+  readonly #context: StatementContext
   #answerBytes = 0
 
-  constructor(meter: CostMeter, moment: Moment) {
+  constructor(meter: CostMeter, context: StatementContext) {
     this.#meter = meter
-    this.#moment = moment
+    this.#context = context
   }
 
   /** Throws SqlFailure or CostLimitExceeded. */
@@ -66,7 +66,7 @@ export class Results {
     const meter = this.#meter
     const memory = new QueryMemory(meter)
     const result: Value[][] = []
-    const output: Operator<Places> = {
+    const output: Operator<ComputedRow> = {
       add: ({ values: cells }) => {
         const row = cells.slice(0, width)
         memory.keep(sizeOfValues(row))
@@ -82,8 +82,8 @@ export class Results {
         expression,
         !isArranged ? PROJECTED : expression.type.kind === 'embedding' ? PRINTED : ARRANGED,
       )
-    const frame = { values, moment: this.#moment }
-    const input = new Pipeline(plan, compile).open({ frame, memory }, output, false)
+    const frame = { values, context: this.#context }
+    const input = new QueryPipeline(plan, compile).open({ frame, memory }, output, false)
     const row = new StoredRow(meter)
     // Each group makes its own accumulators, also those that evaluate nothing, such as COUNT(*).
     const rowCost = ROW_COST * (1 + (plan.grouping?.aggregates.length ?? 0))
@@ -123,7 +123,7 @@ class QueryMemory {
   #operatorBytes = 0
   /** The time slice that operators check between rows. It never ends. */
   readonly slice: Slice = {
-    goesOn: () => {
+    shouldContinue: () => {
       this.endRow()
       return true
     },

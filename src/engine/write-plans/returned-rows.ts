@@ -20,7 +20,7 @@ export type Returned =
 
 export class ReturnedRows {
   #lastNumber = 0
-  #program = 0
+  #planNumber = 0
   #rows: Returned | null = null
 
   /** Returns a number that identifies one of this node's write plans that return rows. */
@@ -30,14 +30,14 @@ export class ReturnedRows {
   }
 
   /** Keeps the rows of the write plan with that number. */
-  keep(program: number, rows: Returned): void {
-    this.#program = program
+  keep(planNumber: number, rows: Returned): void {
+    this.#planNumber = planNumber
     this.#rows = rows
   }
 
   /** Returns the rows once. Null: they are gone, for example because a snapshot brought the reply. */
-  take(program: number): Returned | null {
-    const rows = this.#program === program ? this.#rows : null
+  take(planNumber: number): Returned | null {
+    const rows = this.#planNumber === planNumber ? this.#rows : null
     this.#rows = null
     return rows
   }

@@ -10,7 +10,7 @@ import {
   type ModelOutcome,
   type ModelStatement,
   type ModelTable,
-  StatementMaker,
+  StatementGenerator,
 } from '../../testing/engine/table-model.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 
@@ -54,7 +54,7 @@ test('Q6, Q9, Q12: statements searched for earlier do what they say when they ar
   for (let seed = 0; seed < 2 * RUNS; seed++) {
     const { kind, owners } = TABLES[seed % 2] as (typeof TABLES)[number]
     const random = new SeededRandom(seed)
-    const maker = new StatementMaker(random)
+    const maker = new StatementGenerator(random)
     const sql = new SqlEngine()
     const other = new SqlEngine(new MapStore({ random: new SeededRandom(seed), missShare: 0.2 }))
     const table = modelTable(sql, kind)

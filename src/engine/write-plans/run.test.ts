@@ -5,13 +5,13 @@ import { must } from '../../lib/assert.ts'
 import { toByteString } from '../../lib/bytes.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
-import { kinds, ownPart, TablePlaces } from '../../sql/rows/places.ts'
+import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { SqlEngine } from '../../testing/engine/sql-engine.ts'
 import { checkTable } from '../../testing/engine/table-invariants.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 import { internalCommands } from '../commands/command-table.ts'
-import { encodeFill } from './fill.ts'
+import { encodeBackfill } from './backfill.ts'
 
 type Named = Pick<TableDefinition['columns'][number], 'type'> & { readonly column: number }
 
@@ -298,10 +298,10 @@ test('Q8: large rows are not all fetched before it is known that they are too ma
   const columns = [must(table.columns[2], 'n').id]
   const index = { id: 1, name: 't_n', columns, isUnique: false, state: 'filling', problem: '' } as const
   const filling = sql.replace(table.id, { ...table, version: table.version + 1, indexes: [index] })
-  const { from, to } = TablePlaces.of(table, '').range(kinds.row)
-  const stored = store.range(from, to, 100).map(({ key }) => ownPart(key))
+  const { from, to } = TableKeyspace.of(table, '').range(kinds.row)
+  const stored = store.range(from, to, 100).map(({ key }) => keySuffix(key))
   const fill = (count: number): string => {
-    const args = encodeFill(filling, { kind: 'fill', place: 0 }, stored.slice(0, count))
+    const args = encodeBackfill(filling, { kind: 'fill', place: 0 }, stored.slice(0, count))
     return sql.write(internalCommands.fillIndexes.code, args)
   }
   fetched.clear()

@@ -5,41 +5,41 @@
 
 import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { Frame } from '../../sql/expression/expression.ts'
-import { decodeHead, decodeInputs } from '../../sql/write-plan/codec.ts'
-import { type Changed, doneReply, failedReply } from '../../sql/write-plan/outcome.ts'
-import type { Inputs } from '../../sql/write-plan/program.ts'
+import type { EvalFrame } from '../../sql/expression/expression.ts'
+import { decodeHeader, decodeInputs } from '../../sql/write-plan/codec.ts'
+import { doneReply, failedReply, type StatementChanges } from '../../sql/write-plan/outcome.ts'
 import { encodeResultsReply } from '../../sql/write-plan/results-reply.ts'
+import type { WriteInputs } from '../../sql/write-plan/write-plan.ts'
 import type { CommandContext } from '../context.ts'
 import { CommandAborted } from '../state/abort.ts'
-import { Budget, chargeStatement } from './budget.ts'
-import { type CompiledProgram, compiledProgram } from './compiled.ts'
-import { EntryMoment } from './entry-moment.ts'
+import { ApplyStatementContext } from './apply-statement-context.ts'
+import { chargeStatement, WriteBudget } from './budget.ts'
+import { type CompiledWritePlan, compiledWritePlan } from './compiled.ts'
 import { insertRows } from './insert.ts'
 import { Results } from './results.ts'
 import type { Returned, ReturnedRow } from './returned-rows.ts'
-import type { ChangedRow, Effect } from './table-rows.ts'
-import { ProgramTables } from './targets.ts'
+import type { ChangedRow, StatementEffect } from './table-rows.ts'
+import { WritePlanTables } from './targets.ts'
 import { updateRows } from './update.ts'
 
-export function runPrograms(context: CommandContext, args: readonly Buffer[]): Buffer {
-  const head = decodeHead(args[0] as Buffer)
-  const budget = new Budget()
-  const tables = new ProgramTables(context, head.owner, budget)
-  const moment = new EntryMoment(context, head, budget)
-  const done: Changed[] = []
+export function runWritePlans(context: CommandContext, args: readonly Buffer[]): Buffer {
+  const head = decodeHeader(args[0] as Buffer)
+  const budget = new WriteBudget()
+  const tables = new WritePlanTables(context, head.owner, budget)
+  const statementContext = new ApplyStatementContext(context, head, budget)
+  const done: StatementChanges[] = []
   const returned: (readonly ReturnedRow[])[] = []
-  const results = new Results(context.meter, moment)
+  const results = new Results(context.meter, statementContext)
   for (let at = 1; at < args.length; at += 2) {
     try {
       chargeStatement(context.meter, args[at] as Buffer, args[at + 1] as Buffer)
       const inputs = decodeInputs(args[at + 1] as Buffer)
-      const frame = { values: inputs.values, moment }
-      const program = compiledProgram(args[at] as Buffer)
-      const effect = runStatement(tables, program, inputs, frame)
+      const frame = { values: inputs.values, context: statementContext }
+      const plan = compiledWritePlan(args[at] as Buffer)
+      const effect = runStatement(tables, plan, inputs, frame)
       const query = head.results?.queries[done.length] ?? null
       if (query !== null) {
-        const { table, version } = program.kind === 'insert' ? program : program.target
+        const { table, version } = plan.kind === 'insert' ? plan : plan.target
         results.add(query, tables.open(table, version), effect.returned)
       }
       done.push(changedOf(effect.changed))
@@ -70,19 +70,24 @@ export function runPrograms(context: CommandContext, args: readonly Buffer[]): B
   return reply
 }
 
-function runStatement(tables: ProgramTables, program: CompiledProgram, inputs: Inputs, frame: Frame): Effect {
-  if (program.kind === 'insert') return insertRows(tables, program, inputs, frame)
-  const { target } = program
+function runStatement(
+  tables: WritePlanTables,
+  plan: CompiledWritePlan,
+  inputs: WriteInputs,
+  frame: EvalFrame,
+): StatementEffect {
+  if (plan.kind === 'insert') return insertRows(tables, plan, inputs, frame)
+  const { target } = plan
   const found = tables.find(target, inputs, frame)
-  if (program.kind === 'select') return { changed: [], returned: found }
+  if (plan.kind === 'select') return { changed: [], returned: found }
   const rows = tables.open(target.table, target.version)
-  if (program.kind !== 'update') {
+  if (plan.kind !== 'update') {
     return { changed: rows.change(found.map((before) => ({ before, after: null }))), returned: found }
   }
-  return updateRows(rows, found, program.assignments, frame)
+  return updateRows(rows, found, plan.assignments, frame)
 }
 
-function changedOf(rows: readonly ChangedRow[]): Changed {
+function changedOf(rows: readonly ChangedRow[]): StatementChanges {
   if (rows.length === 0) return { count: 0, first: 0, last: 0 }
   const seqs = rows.map(({ seq }) => seq)
   return { count: rows.length, first: seqs[0] as number, last: seqs.at(-1) as number }

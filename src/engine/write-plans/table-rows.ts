@@ -8,19 +8,19 @@ import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.t
 import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
-import { encodeChange, encodeDeletion, readDeletion } from '../../sql/rows/changes.ts'
-import { encodeKey } from '../../sql/rows/keys.ts'
-import { placeInTable, type TablePlaces } from '../../sql/rows/places.ts'
+import { encodeChange, encodeTombstone, readTombstone } from '../../sql/rows/changes.ts'
+import { encodeKey } from '../../sql/rows/key-codec.ts'
 import { bornOf, encodeRow, StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
+import { stripTablePrefix, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import type { CommandContext } from '../context.ts'
-import { noteDue, removalMs, retentionMs } from '../owners/due.ts'
+import { removalMs, retentionMs, scheduleSweep } from '../owners/retention-queue.ts'
 import { countChanges } from '../tables/parquet/owner-records.ts'
-import { type Budget, COST, OBJECT_BYTES } from './budget.ts'
+import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
 import { removeExpired } from './expired.ts'
-import { type IndexPlace, isHeld, isShared, keyValuesOf, placeIn } from './index-places.ts'
+import { type IndexEntry, indexEntryOf, isHeld, isShared, keyValuesOf } from './index-entries.ts'
 import { chargedColumns } from './new-row.ts'
 import type { ReturnedRow } from './returned-rows.ts'
 import { FIRST_ROWS, sampleOf } from './sample.ts'
@@ -38,7 +38,7 @@ export interface ChangedRow extends ReturnedRow {
 }
 
 /** The result of a statement: the rows that it changed, and those that it returns. */
-export interface Effect {
+export interface StatementEffect {
   readonly changed: readonly ChangedRow[]
   readonly returned: readonly ReturnedRow[]
 }
@@ -48,28 +48,28 @@ interface Step extends RowChange {
   readonly key: ByteString
   /** The `_seq` of a row that uses it as its key; otherwise 0. */
   readonly seq: number
-  readonly left: readonly IndexPlace[]
-  readonly entered: readonly IndexPlace[]
+  readonly left: readonly IndexEntry[]
+  readonly entered: readonly IndexEntry[]
 }
 
-const NOWHERE: readonly IndexPlace[] = []
+const NO_ENTRIES: readonly IndexEntry[] = []
 /** Batches grow by at most this factor, because the next rows may be larger, or may exist where others did not. */
 const MORE_ROWS = 8
 
 export class TableRows {
   readonly #context: CommandContext
   readonly shape: TableShape
-  readonly places: TablePlaces
+  readonly places: TableKeyspace
   readonly #id: number
   readonly meter: CostMeter
   readonly #before: StoredRow
-  readonly #budget: Budget
+  readonly #budget: WriteBudget
   /** The table has subscribers for row events. */
   readonly #isWatched: boolean
   /** Q15: rows up to this `_seq` have expired. */
   readonly #expiredSeq: number
 
-  constructor(context: CommandContext, shape: TableShape, places: TablePlaces, budget: Budget) {
+  constructor(context: CommandContext, shape: TableShape, places: TableKeyspace, budget: WriteBudget) {
     this.#context = context
     this.meter = context.meter
     this.#before = new StoredRow(context.meter)
@@ -135,7 +135,7 @@ export class TableRows {
     const unique = this.shape.indexes.filter(({ definition }) => definition.isUnique)
     const places = inserted.flatMap((row) =>
       unique
-        .map((index) => this.#held(this.#placeIn(index, row, '?')))
+        .map((index) => this.#held(this.#indexEntryOf(index, row, '?')))
         .filter(({ holder }) => holder !== null),
     )
     const keys = this.shape.hasKey ? mapRows(inserted, (row) => this.keyOf(row)) : []
@@ -153,7 +153,7 @@ export class TableRows {
 
   /** The key of the row that conflicts with `row` in a unique index; null if there is none. */
   holderOf(index: IndexShape, row: Tuple): ByteString | null {
-    const { key, holder } = this.#placeIn(index, row, '?')
+    const { key, holder } = this.#indexEntryOf(index, row, '?')
     const bytes = holder === null ? null : this.#context.rows.get(key)
     const found = bytes === null ? null : toByteString(bytes)
     return found === null || (this.#expiredSeq > 0 && this.get(found) === null) ? null : found
@@ -167,29 +167,29 @@ export class TableRows {
     this.#budget.takeRows(changes.length)
     this.meter.charge(COST.changedRow * changes.length)
     const steps = mapRows(changes, (change) => this.#stepOf(change))
-    if (this.#expiredSeq > 0) this.#clear(steps)
+    if (this.#expiredSeq > 0) this.#removeExpiredConflicts(steps)
     this.#need(steps)
-    const deleted = steps.map((step) => this.#leave(step))
-    if (steps.length > 0) this.#noteDue(deleted.some((row) => row !== null))
+    const deleted = steps.map((step) => this.#removeOld(step))
+    if (steps.length > 0) this.#scheduleSweep(deleted.some((row) => row !== null))
     if (this.shape.table.kind === 'user' && changes.length > 0) this.#countChanges(changes)
-    return mapRows(steps, (step, at) => this.#enter(step) ?? (deleted[at] as ChangedRow))
+    return mapRows(steps, (step, at) => this.#writeNew(step) ?? (deleted[at] as ChangedRow))
   }
 
   /** Schedules the expiry of stream rows, or the GC of an owner's tombstones. */
-  #noteDue(hasDeleted: boolean): void {
+  #scheduleSweep(hasDeleted: boolean): void {
     const { rows, tables, stampMs } = this.#context
     const { table } = this.shape
     if (table.kind === 'stream')
-      noteDue(rows, this.places, removalMs(table, stampMs, stampMs), tables.seqAt(stampMs))
-    else if (isOwned(table) && hasDeleted) noteDue(rows, this.places, stampMs + retentionMs(table))
+      scheduleSweep(rows, this.places, removalMs(table, stampMs, stampMs), tables.seqAt(stampMs))
+    else if (isOwned(table) && hasDeleted) scheduleSweep(rows, this.places, stampMs + retentionMs(table))
   }
 
   /** Q15: an expired row must not cause a conflict. */
-  #clear(steps: readonly Step[]): void {
+  #removeExpiredConflicts(steps: readonly Step[]): void {
     const { rows } = this.#context
-    const wanted = steps.flatMap(({ entered }) => entered.filter(({ holder }) => holder !== null))
-    rows.need(wanted.map(({ key }) => key))
-    const holders = wanted.map(({ key }) => rows.get(key)).filter((holder) => holder !== null)
+    const uniqueEntries = steps.flatMap(({ entered }) => entered.filter(({ holder }) => holder !== null))
+    rows.need(uniqueEntries.map(({ key }) => key))
+    const holders = uniqueEntries.map(({ key }) => rows.get(key)).filter((holder) => holder !== null)
     const own = this.shape.hasKey ? steps.filter(({ after }) => after !== null).map(({ key }) => key) : []
     const keys = [...new Set([...own, ...holders.map(toByteString)])]
     this.needSome(keys)
@@ -202,16 +202,19 @@ export class TableRows {
 
   /** Updates the owner's counters for Parquet export. */
   #countChanges(changes: readonly RowChange[]): void {
-    const came = changes.filter(({ before }) => before === null).length
+    const inserted = changes.filter(({ before }) => before === null).length
     const gone = changes.filter(({ after }) => after === null).length
-    const owner = placeInTable(this.places.prefix)
-    countChanges(this.#context, this.shape.table, owner, came - gone, changes.length)
+    const owner = stripTablePrefix(this.places.prefix)
+    countChanges(this.#context, this.shape.table, owner, inserted - gone, changes.length)
   }
 
   /** Adds existing rows to an index that is being backfilled. Throws SqlFailure. */
-  enterIndex(index: IndexShape, found: readonly { readonly key: ByteString; readonly row: Tuple }[]): void {
+  backfillIndex(
+    index: IndexShape,
+    found: readonly { readonly key: ByteString; readonly row: Tuple }[],
+  ): void {
     const { rows } = this.#context
-    const places = found.map(({ key, row }) => this.#placeIn(index, row, key))
+    const places = found.map(({ key, row }) => this.#indexEntryOf(index, row, key))
     rows.need(places.filter(({ holder }) => holder !== null).map(({ key }) => key))
     places.forEach((place, i) => {
       const holder = place.holder === null ? null : rows.get(place.key)
@@ -227,14 +230,14 @@ export class TableRows {
     const isBySeq = !hasKey && table.kind === 'stream' && before === null
     const seq = isBySeq ? this.#context.tables.takeSeq(this.#context.stampMs) : 0
     const key = after === null ? '' : this.#newKeyOf(before, after, seq)
-    if (indexes.length === 0) return { before, after, key, seq, left: NOWHERE, entered: NOWHERE }
+    if (indexes.length === 0) return { before, after, key, seq, left: NO_ENTRIES, entered: NO_ENTRIES }
     const row =
       before === null ? null : this.#before.set(this.shape.table, this.places.row(before.key), before.bytes)
-    const left: IndexPlace[] = []
-    const entered: IndexPlace[] = []
+    const left: IndexEntry[] = []
+    const entered: IndexEntry[] = []
     for (const index of indexes) {
-      const from = before === null || row === null ? null : this.#placeIn(index, row, before.key)
-      const to = after === null ? null : this.#placeIn(index, after, key)
+      const from = before === null || row === null ? null : this.#indexEntryOf(index, row, before.key)
+      const to = after === null ? null : this.#indexEntryOf(index, after, key)
       if (from !== null && from.key === to?.key && from.holder === to.holder) continue
       if (from !== null) left.push(this.#held(from))
       if (to !== null) entered.push(this.#held(to))
@@ -250,11 +253,11 @@ export class TableRows {
     return before?.key ?? encodeKey(keyTypes, [seq || tables.takeIds(stampMs, 1)])
   }
 
-  #placeIn(index: IndexShape, row: Tuple, key: ByteString): IndexPlace {
-    return placeIn(this.places, index, row, key, this.meter)
+  #indexEntryOf(index: IndexShape, row: Tuple, key: ByteString): IndexEntry {
+    return indexEntryOf(this.places, index, row, key, this.meter)
   }
 
-  #held(place: IndexPlace): IndexPlace {
+  #held(place: IndexEntry): IndexEntry {
     this.meter.hold(OBJECT_BYTES + place.key.length)
     return place
   }
@@ -292,7 +295,7 @@ export class TableRows {
   }
 
   /** Removes the row's obsolete entries. Returns the row if it is deleted or moves to another key. */
-  #leave({ before, after, key, left }: Step): ChangedRow | null {
+  #removeOld({ before, after, key, left }: Step): ChangedRow | null {
     if (before === null) return null
     const { rows, tables, stampMs } = this.#context
     for (const place of left) {
@@ -305,14 +308,14 @@ export class TableRows {
     this.#budget.takeBytes(before.key.length + before.bytes.length)
     const seq = tables.takeSeq(stampMs)
     rows.put(this.places.row(before.key), null)
-    rows.putIndex(this.places.deleted(before.key), encodeDeletion(seq, bornOf(before.bytes)))
+    rows.putIndex(this.places.deleted(before.key), encodeTombstone(seq, bornOf(before.bytes)))
     rows.putIndex(this.places.change(seq), encodeChange(true, before.key))
-    if (this.#isWatched) this.#tell(before.key, before.bytes, null, seq)
+    if (this.#isWatched) this.#emitRowEvent(before.key, before.bytes, null, seq)
     tables.count(this.#id, -1)
     return { ...before, seq }
   }
 
-  #enter({ before, after, key, seq: given, entered }: Step): ChangedRow | null {
+  #writeNew({ before, after, key, seq: given, entered }: Step): ChangedRow | null {
     if (after === null) return null
     const { rows, tables, stampMs } = this.#context
     for (const place of entered) {
@@ -327,12 +330,12 @@ export class TableRows {
     this.#budget.takeBytes(key.length + bytes.length)
     rows.put(this.places.row(key), bytes)
     rows.putIndex(this.places.change(seq), encodeChange(false, key))
-    if (this.#isWatched) this.#tell(key, stays && before !== null ? before.bytes : null, bytes, seq)
+    if (this.#isWatched) this.#emitRowEvent(key, stays && before !== null ? before.bytes : null, bytes, seq)
     tables.count(this.#id, stays ? 0 : 1)
     return { key, bytes, seq }
   }
 
-  #tell(key: ByteString, before: Buffer | null, after: Buffer | null, seq: number): void {
+  #emitRowEvent(key: ByteString, before: Buffer | null, after: Buffer | null, seq: number): void {
     const { prefix } = this.places
     this.#context.effects.row({ table: this.#id, prefix, place: this.places.row(key), before, after, seq })
   }
@@ -345,7 +348,7 @@ export class TableRows {
     if (this.get(key) !== null) throw this.#taken('DUPLICATE_KEY', table.primaryKey, row)
     const bytes = rows.get(this.places.deleted(key))
     if (bytes === null) return seq
-    const deleted = readDeletion(bytes)
+    const deleted = readTombstone(bytes)
     rows.putIndex(this.places.deleted(key), null)
     rows.putIndex(this.places.change(deleted.seq), null)
     return deleted.seq <= this.#expiredSeq ? seq : deleted.born

@@ -6,7 +6,7 @@ import { keyTypesOf } from '../../sql/rows/layout.ts'
 import {
   type ColumnDefinition,
   type IndexDefinition,
-  livingColumns,
+  liveColumns,
   type StoredExpression,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
@@ -82,7 +82,7 @@ function withPending(shape: TableShape, pending: TableDefinition): TableShape {
 }
 
 function makeShape(table: TableDefinition): TableShape {
-  const columns = livingColumns(table)
+  const columns = liveColumns(table)
   const size = Math.max(0, ...table.columns.map(({ id }) => id)) + 1
   const typesOf = (ids: readonly number[]): SqlType[] =>
     ids.map(
@@ -107,12 +107,12 @@ function makeShape(table: TableDefinition): TableShape {
       .filter(({ state }) => state !== 'failed')
       .map(({ name, condition }) => ({ name, ...boundOf(condition) })),
     indexes: table.indexes
-      .filter(isKeptUp)
+      .filter(isMaintained)
       .map((definition) => ({ definition, types: typesOf(definition.columns) })),
   }
 }
 
-function isKeptUp({ state }: IndexDefinition): boolean {
+function isMaintained({ state }: IndexDefinition): boolean {
   return state === 'ready' || state === 'filling'
 }
 

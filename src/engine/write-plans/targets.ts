@@ -8,34 +8,34 @@
 import type { ByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { Frame } from '../../sql/expression/expression.ts'
+import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { readChange } from '../../sql/rows/changes.ts'
-import { TablePlaces } from '../../sql/rows/places.ts'
 import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
+import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { PLAN_AGAIN, SEARCH_AGAIN } from '../../sql/write-plan/outcome.ts'
-import type { Basis, Found, Inputs } from '../../sql/write-plan/program.ts'
-import { accountKey, accountOf, isLiving } from '../accounts/account.ts'
+import type { ReadBasis, SearchSnapshot, WriteInputs } from '../../sql/write-plan/write-plan.ts'
+import { accountKey, accountOf, isActiveIncarnation } from '../accounts/account.ts'
 import type { CommandContext } from '../context.ts'
 import { CommandAborted } from '../state/abort.ts'
-import { type Budget, COST, OBJECT_BYTES } from './budget.ts'
+import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
 import type { CompiledTarget } from './compiled.ts'
-import { floorOf } from './forget.ts'
 import type { ReturnedRow } from './returned-rows.ts'
 import { TableRows } from './table-rows.ts'
 import { shapeOf } from './table-shape.ts'
+import { floorOf } from './tombstone-gc.ts'
 
 /** The tables that a write plan uses, by id. */
-export class ProgramTables {
+export class WritePlanTables {
   readonly #context: CommandContext
   readonly #owner: string
-  readonly #budget: Budget
+  readonly #budget: WriteBudget
   readonly #rows = new Map<number, TableRows>()
   /** The change counters when the write plan opened each table, which exclude its own changes. */
   readonly #changes = new Map<number, number>()
 
   /** Q12: in tables with owners, the plan reaches only the rows of `owner`. */
-  constructor(context: CommandContext, owner: string, budget: Budget) {
+  constructor(context: CommandContext, owner: string, budget: WriteBudget) {
     this.#context = context
     this.#owner = owner
     this.#budget = budget
@@ -53,7 +53,7 @@ export class ProgramTables {
     const rows = new TableRows(
       this.#context,
       shapeOf(table),
-      TablePlaces.reachedBy(this.#owner, table),
+      TableKeyspace.visibleTo(this.#owner, table),
       this.#budget,
     )
     this.#rows.set(id, rows)
@@ -62,7 +62,7 @@ export class ProgramTables {
   }
 
   /** Q10: values that were computed from a table are valid only while nothing in it has changed. */
-  checkUnchanged({ table, version }: Basis, { found }: Inputs): void {
+  checkUnchanged({ table, version }: ReadBasis, { found }: WriteInputs): void {
     const { shape, places } = this.open(table, version)
     const { rows, tables } = this.#context
     if (found?.changes === tables.changesOf(table)) return
@@ -75,7 +75,7 @@ export class ProgramTables {
   }
 
   /** The target rows of a statement, in key order. */
-  find(target: CompiledTarget, { keys, found }: Inputs, frame: Frame): readonly ReturnedRow[] {
+  find(target: CompiledTarget, { keys, found }: WriteInputs, frame: EvalFrame): readonly ReturnedRow[] {
     const rows = this.open(target.table, target.version)
     // Each of the many statements in a transaction may match many rows.
     this.#context.work.legacy?.rows(keys.length)
@@ -91,18 +91,18 @@ export class ProgramTables {
       meter.release(meter.heldBytes - held)
       return result === true
     }
-    const isMeant = (key: ByteString, bytes: Buffer): boolean =>
+    const isTarget = (key: ByteString, bytes: Buffer): boolean =>
       found === null ? matches(key, bytes) : seqOf(bytes) <= found.seq
-    const met = take(rows, keys, isMeant)
+    const targets = take(rows, keys, isTarget)
     const changed = found === null ? [] : this.#changedSince(rows, found)
-    if (changed.length === 0) return met
+    if (changed.length === 0) return targets
     meter.charge(COST.foundRow * changed.length)
     rows.needSome(changed)
-    return [...met, ...take(rows, changed, matches)].sort((a, b) => (a.key < b.key ? -1 : 1))
+    return [...targets, ...take(rows, changed, matches)].sort((a, b) => (a.key < b.key ? -1 : 1))
   }
 
   /** The keys of the rows written since the search, including by this write plan. */
-  #changedSince({ shape, places }: TableRows, { seq, changes }: Found): readonly ByteString[] {
+  #changedSince({ shape, places }: TableRows, { seq, changes }: SearchSnapshot): readonly ByteString[] {
     const { rows, tables } = this.#context
     const { id } = shape.table
     // Each change has left at most one change log entry.
@@ -127,19 +127,19 @@ function checkOwner({ rows }: CommandContext, owner: string): void {
   const { name, incarnation } = accountOf(owner)
   const account = rows.get(accountKey(name))
   // Rows may be written for a user who does not exist yet.
-  if (account === null ? incarnation === 0 : isLiving(account, incarnation)) return
+  if (account === null ? incarnation === 0 : isActiveIncarnation(account, incarnation)) return
   throw new SqlFailure('INVALID_USER', [name, 'was dropped'])
 }
 
 function take(
   rows: TableRows,
   keys: readonly ByteString[],
-  isMeant: (key: ByteString, bytes: Buffer) => boolean,
+  isTarget: (key: ByteString, bytes: Buffer) => boolean,
 ): ReturnedRow[] {
-  const met: ReturnedRow[] = []
+  const targets: ReturnedRow[] = []
   for (const key of keys) {
     const bytes = rows.get(key)
-    if (bytes !== null && isMeant(key, bytes)) met.push({ key, bytes })
+    if (bytes !== null && isTarget(key, bytes)) targets.push({ key, bytes })
   }
-  return met
+  return targets
 }

@@ -1,19 +1,19 @@
 /** UPDATE at apply. */
 
-import type { Frame } from '../../sql/expression/expression.ts'
+import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { CompiledAssignment } from './compiled.ts'
 import { checkRow } from './constraints.ts'
 import { isSame, NewRow } from './new-row.ts'
 import type { ReturnedRow } from './returned-rows.ts'
-import type { Effect, RowChange, TableRows } from './table-rows.ts'
+import type { RowChange, StatementEffect, TableRows } from './table-rows.ts'
 
 export function updateRows(
   rows: TableRows,
   found: readonly ReturnedRow[],
   assignments: readonly CompiledAssignment[],
-  frame: Frame,
-): Effect {
+  frame: EvalFrame,
+): StatementEffect {
   const { meter } = rows
   const row = new StoredRow(meter)
   const { table } = rows.shape
@@ -28,7 +28,7 @@ export function updateRows(
       meter.release(meter.heldBytes - held)
       continue
     }
-    checkRow(after, rows.shape, frame.moment)
+    checkRow(after, rows.shape, frame.context)
     changes.push({ before, after })
     positions.push(position)
   }

@@ -15,10 +15,10 @@ import {
   OK_REPLY,
   textReply,
 } from '../../protocol/reply.ts'
-import { type Answer, type Client, localCommand } from '../client.ts'
-import type { Door } from '../door.ts'
+import type { FrontendContext } from '../context.ts'
+import { type DeferredReply, localCommand, type RedisClient } from '../local-command.ts'
 import { logIn } from '../security/login.ts'
-import { STRANGER } from '../security/stranger.ts'
+import { UNAUTHENTICATED } from '../security/unauthenticated.ts'
 import { REDIS_VERSION } from '../version.ts'
 import { isClientName, NAME_ERROR } from './client-names.ts'
 
@@ -37,11 +37,11 @@ export const auth = localCommand('auth', {
   flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth', 'allow_busy'],
   isOpen: true,
   summary: 'Authenticates the connection.',
-  run: (client, args, door) => {
+  run: (client, args, frontend) => {
     if (args.length > 2) return SYNTAX_ERROR
-    if (args.length === 1 && !door.hasPassword) return NO_PASSWORD
+    if (args.length === 1 && !frontend.hasPassword) return NO_PASSWORD
     const user = args.length === 2 ? (args[0] as Buffer) : 'default'
-    return login(client, door, user, args[args.length - 1] as Buffer, () => OK_REPLY)
+    return login(client, frontend, user, args[args.length - 1] as Buffer, () => OK_REPLY)
   },
 })
 
@@ -51,45 +51,45 @@ export const hello = localCommand('hello', {
   isOpen: true,
   since: '6.0.0',
   summary: 'Chooses the protocol, and authenticates and names the connection in the same step.',
-  run: (client, args, door) => {
+  run: (client, args, frontend) => {
     const options = parseHello(args)
     if (Buffer.isBuffer(options)) return options
     const { user, password } = options
-    const greet = (): Buffer => greeting(client, door, options)
-    return user === null ? greet() : login(client, door, user, password, greet)
+    const greet = (): Buffer => greeting(client, frontend, options)
+    return user === null ? greet() : login(client, frontend, user, password, greet)
   },
 })
 
 /** Authenticates, then returns the reply of `then` or the error. Returns null if the reply comes later. */
 function login(
-  client: Client,
-  door: Door,
+  client: RedisClient,
+  frontend: FrontendContext,
   user: Buffer | string,
   password: Buffer,
   then: () => Buffer,
 ): Buffer | null {
   let reply: Buffer | null = null
-  let later: Answer | null = null
-  logIn(door, client.peer, user.toString(), password, 'linearizable', (who) => {
+  let later: DeferredReply | null = null
+  logIn(frontend, client.peer, user.toString(), password, 'linearizable', (who) => {
     if (typeof who !== 'string') client.authenticate(who)
     reply = typeof who === 'string' ? errorCodeReply(who) : then()
     later?.answer(reply, client.protocol)
     if (later !== null) client.unblock()
   })
   if (reply !== null) return reply
-  later = client.promise()
+  later = client.deferReply()
   client.block()
   return null
 }
 
-function greeting(client: Client, door: Door, { name, protocol }: HelloOptions): Buffer {
-  if (client.principal === STRANGER) return HELLO_NOAUTH
+function greeting(client: RedisClient, frontend: FrontendContext, { name, protocol }: HelloOptions): Buffer {
+  if (client.principal === UNAUTHENTICATED) return HELLO_NOAUTH
   if (name !== null) {
     if (!isClientName(name)) return NAME_ERROR
     client.name = name.toString('latin1')
   }
   if (protocol !== null) client.protocol = protocol
-  return helloReply(client, door.executor.status())
+  return helloReply(client, frontend.executor.status())
 }
 
 interface HelloOptions {
@@ -123,7 +123,7 @@ function parseHello(args: readonly Buffer[]): HelloOptions | Buffer {
   return options
 }
 
-function helloReply(client: Client, status: NodeStatus): Buffer {
+function helloReply(client: RedisClient, status: NodeStatus): Buffer {
   return mapReply([
     textReply('server'),
     textReply('redis'),

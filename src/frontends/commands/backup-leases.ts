@@ -6,23 +6,23 @@ import type { Clock, Timer } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
 import type { Callback } from '../../storage/disk.ts'
-import type { Client } from '../connection/client.ts'
+import type { RedisClient } from '../connection/client.ts'
 import type { Gate } from '../gate/gate.ts'
-import type { Log } from '../settings/config.ts'
+import type { LogFunction } from '../settings/config.ts'
 
 export interface BackupLeasesOptions {
   readonly clock: Clock
   readonly gate: Gate
-  readonly log: Log
+  readonly log: LogFunction
 }
 
-export interface Begun extends Pick<BackupSource, 'head' | 'manifest'> {
+export interface LeasedBackup extends Pick<BackupSource, 'head' | 'manifest'> {
   readonly id: number
 }
 
 interface Lease {
   readonly id: number
-  readonly client: Client
+  readonly client: RedisClient
   readonly source: BackupSource
   readonly sinceMs: number
   bytes: number
@@ -38,10 +38,10 @@ export class BackupLeases {
     this.#options = options
   }
 
-  begin(client: Client, done: Callback<Begun>): void {
+  begin(client: RedisClient, done: Callback<LeasedBackup>): void {
     const { clock, gate, log } = this.#options
     gate.openBackup(client, (error, source) => {
-      if (error !== null) return done(error, null as unknown as Begun)
+      if (error !== null) return done(error, null as unknown as LeasedBackup)
       const id = this.#nextId++
       const sinceMs = clock.monotonicMs()
       this.#leases.set(id, { id, client, source, sinceMs, bytes: 0, idle: this.#idleTimer(id) })
@@ -54,14 +54,14 @@ export class BackupLeases {
   }
 
   read(
-    client: Client,
+    client: RedisClient,
     id: number,
-    place: { table: string; offset: number; length: number },
+    range: { table: string; offset: number; length: number },
     done: Callback<Buffer>,
   ): void {
     const lease = this.#of(client, id)
     if (lease === null) return done(missing(id), Buffer.alloc(0))
-    lease.source.read(place.table, place.offset, place.length, (error, bytes) => {
+    lease.source.read(range.table, range.offset, range.length, (error, bytes) => {
       lease.bytes += bytes.length
       lease.idle.cancel()
       if (this.#leases.has(id)) lease.idle = this.#idleTimer(id)
@@ -70,7 +70,7 @@ export class BackupLeases {
   }
 
   /** Returns an error if this connection has no backup with that id. */
-  end(client: Client, id: number): Error | null {
+  end(client: RedisClient, id: number): Error | null {
     const lease = this.#of(client, id)
     if (lease === null) return missing(id)
     this.#end(lease, 'it is done')
@@ -78,13 +78,13 @@ export class BackupLeases {
   }
 
   /** Ends the leases of a disconnected client. */
-  forget(client: Client): void {
+  forget(client: RedisClient): void {
     for (const lease of [...this.#leases.values()]) {
       if (lease.client === client) this.#end(lease, 'its connection is closed')
     }
   }
 
-  #of(client: Client, id: number): Lease | null {
+  #of(client: RedisClient, id: number): Lease | null {
     const lease = this.#leases.get(id)
     return lease?.client === client ? lease : null
   }

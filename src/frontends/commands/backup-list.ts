@@ -3,7 +3,7 @@
  * share one listing, so a hung mount blocks at most one thread of this process.
  */
 import type { BackupPlan } from '../../api/backup-plan.ts'
-import type { BackupListing, ListedBackup } from '../../console/wire.ts'
+import type { BackupListReply, ListedBackup } from '../../console/wire.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { listBackups, type StoredBackup } from '../../storage/backup/list-backups.ts'
 
@@ -14,15 +14,18 @@ const WAIT_MS = 8_000
 /** Only the newest backups are listed. */
 const LISTED_MAX = 1_000
 
-type Done = (listed: BackupListing | null | Error) => void
+type Done = (listed: BackupListReply | null | Error) => void
 
 export class BackupList {
   readonly #clock: Clock
   readonly #plan: () => BackupPlan | null
   readonly #waiting = new Set<Done>()
   #isReading = false
-  #last: { readonly plan: BackupPlan; readonly atMs: number; readonly listed: BackupListing | Error } | null =
-    null
+  #last: {
+    readonly plan: BackupPlan
+    readonly atMs: number
+    readonly listed: BackupListReply | Error
+  } | null = null
 
   constructor(clock: Clock, plan: () => BackupPlan | null) {
     this.#clock = clock
@@ -37,7 +40,9 @@ export class BackupList {
     if (last?.plan === plan && this.#clock.monotonicMs() - last.atMs < FRESH_MS) {
       return this.#clock.defer(() => done(last.listed))
     }
-    const timer = this.#clock.setTimer(WAIT_MS, () => answer(new Error(`${plan.place} does not answer`)))
+    const timer = this.#clock.setTimer(WAIT_MS, () =>
+      answer(new Error(`${plan.destination} does not answer`)),
+    )
     const answer: Done = (listed) => {
       timer.cancel()
       this.#waiting.delete(answer)
@@ -48,7 +53,7 @@ export class BackupList {
   }
 
   #list(plan: BackupPlan): void {
-    const end = (listed: BackupListing | Error): void => {
+    const end = (listed: BackupListReply | Error): void => {
       this.#isReading = false
       this.#last = { plan, atMs: this.#clock.monotonicMs(), listed }
       for (const answer of [...this.#waiting]) answer(listed)
@@ -58,9 +63,9 @@ export class BackupList {
       if (error !== null) return end(error)
       listBackups(target, (failure, { backups, unreadable }) => {
         if (failure !== null) return end(failure)
-        const { place, everyMs, keep, log } = plan
+        const { destination, everyMs, keep, log } = plan
         end({
-          ...{ place, everyMs, keep, log },
+          ...{ place: destination, everyMs, keep, log },
           backups: backups.slice(-LISTED_MAX).map(listed).reverse(),
           unreadable: unreadable.slice(-LISTED_MAX).map(({ id }) => id),
         })

@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
-import type { BackupHead, BackupSource } from '../../storage/backup/types.ts'
-import { CorruptError } from '../../storage/store/errors.ts'
+import type { BackupHeader, BackupSource } from '../../storage/backup/types.ts'
+import { CorruptError } from '../../storage/lsm/errors.ts'
 import { httpRequest } from '../../testing/clients/http-client.ts'
-import { type DoorFixture, openFixture } from '../../testing/frontends/door-fixture.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
+import { type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { until } from '../../testing/processes/wait.ts'
-import type { DoorsConfig } from '../settings/config.ts'
+import type { FrontendConfig } from '../settings/config.ts'
 
-const HEAD = { clusterId: 'c1', revision: 7, keys: 2, rows: 0 } as BackupHead
+const HEAD = { clusterId: 'c1', revision: 7, keys: 2, rows: 0 } as BackupHeader
 const HEAD_TEXT = JSON.stringify(HEAD)
 const BEGUN = `$${HEAD_TEXT.length}\r\n${HEAD_TEXT}\r\n$8\r\nmanifest\r\n`
 const TABLE = Buffer.from('0123456789')
@@ -47,17 +47,17 @@ class Backups extends FakeExecutor {
 
 async function open(
   t: TestContext,
-  config: Partial<DoorsConfig> = {},
-): Promise<{ node: Backups; doors: DoorFixture }> {
+  config: Partial<FrontendConfig> = {},
+): Promise<{ node: Backups; frontends: FrontendFixture }> {
   const node = new Backups()
-  const doors = await openFixture(config, node)
-  t.after(doors.close)
-  return { node, doors }
+  const frontends = await openFixture(config, node)
+  t.after(frontends.close)
+  return { node, frontends }
 }
 
 test('a backup is begun, read and ended in the order of the commands', async (t) => {
-  const { node, doors } = await open(t)
-  const client = await doors.client()
+  const { node, frontends } = await open(t)
+  const client = await frontends.client()
   client.send('KVORUM BACKUP BEGIN\r\nKVORUM BACKUP READ 1 t 2 3\r\nkvorum backup read 1 t 8 100\r\nPING\r\n')
   const expected = `*3\r\n:1\r\n${BEGUN}$3\r\n234\r\n$2\r\n89\r\n+PONG\r\n`
   assert.equal(await client.take(expected.length), expected)
@@ -65,7 +65,7 @@ test('a backup is begun, read and ended in the order of the commands', async (t)
   client.send('KVORUM BACKUP END 1\r\nKVORUM BACKUP READ 1 t 0 1\r\n')
   assert.match(await client.takeUntil('ended\r\n'), /^\+OK\r\n-ERR there is no backup 1 on this connection/)
   assert.equal(node.open, 0)
-  const told = doors.logs.map(({ message }) => message)
+  const told = frontends.logs.map(({ message }) => message)
   assert.deepEqual(
     told.filter((message) => message.includes('backup')),
     ['A client takes a backup', 'A backup has ended'],
@@ -73,8 +73,8 @@ test('a backup is begun, read and ended in the order of the commands', async (t)
 })
 
 test('a backup belongs to its connection, and ends with it', async (t) => {
-  const { node, doors } = await open(t)
-  const [owner, other] = [await doors.client(), await doors.client()]
+  const { node, frontends } = await open(t)
+  const [owner, other] = [await frontends.client(), await frontends.client()]
   owner.send('KVORUM BACKUP BEGIN\r\n')
   await owner.takeUntil('manifest\r\n')
   other.send('KVORUM BACKUP READ 1 t 0 1\r\nKVORUM BACKUP END 1\r\nPING\r\n')
@@ -85,22 +85,22 @@ test('a backup belongs to its connection, and ends with it', async (t) => {
 })
 
 test('a client that is gone when its backup is open holds none', async (t) => {
-  const { node, doors } = await open(t)
+  const { node, frontends } = await open(t)
   const opened: (() => void)[] = []
   const { open: openNow } = node.backups
   node.backups = { open: (options, done) => opened.push(() => openNow(options, done)) }
-  const client = await doors.client()
+  const client = await frontends.client()
   client.send('KVORUM BACKUP BEGIN\r\n')
   await until('it is asked for', () => opened.length === 1)
   client.destroy()
   opened[0]?.()
-  await until('it ends', () => doors.logs.some(({ message }) => message === 'A backup has ended'))
+  await until('it ends', () => frontends.logs.some(({ message }) => message === 'A backup has ended'))
   assert.equal(node.open, 0)
 })
 
 test('nobody gets a byte without the password, and none goes out in a transaction or script', async (t) => {
-  const { node, doors } = await open(t, { password: 'secret' })
-  const client = await doors.client()
+  const { node, frontends } = await open(t, { password: 'secret' })
+  const client = await frontends.client()
   client.send('KVORUM BACKUP BEGIN\r\nKVORUM BACKUP READ 1 t 0 1\r\n')
   const refused = '-NOAUTH Authentication required.\r\n'
   assert.equal(await client.take(2 * refused.length), refused + refused)
@@ -114,8 +114,8 @@ test('nobody gets a byte without the password, and none goes out in a transactio
 })
 
 test('what is not a read of a piece is refused, and damage is told without the path of the folder', async (t) => {
-  const { node, doors } = await open(t)
-  const client = await doors.client()
+  const { node, frontends } = await open(t)
+  const client = await frontends.client()
   const lines = ['BACKUP', 'BACKUP BEGIN now', 'BACKUP READ 1 t x 1', 'BACKUP READ 1 t -1 1', 'BACKUP END x']
   client.send(`${lines.map((line) => `KVORUM ${line}\r\n`).join('')}PING\r\n`)
   const refused = await client.takeUntil('PONG\r\n')
@@ -137,9 +137,9 @@ test('what is not a read of a piece is refused, and damage is told without the p
 })
 
 test('a single request over HTTP begins none: nobody could read or end it', async (t) => {
-  const { node, doors } = await open(t)
+  const { node, frontends } = await open(t)
   const body = ['KVORUM', 'BACKUP', 'BEGIN']
-  const { text } = await httpRequest(doors.doors.httpPort, '/v1/command', { method: 'POST', body })
+  const { text } = await httpRequest(frontends.doors.httpPort, '/v1/command', { method: 'POST', body })
   assert.match(text, /KVORUM BACKUP belongs to a connection/)
   assert.equal(node.open, 0)
 })

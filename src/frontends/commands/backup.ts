@@ -15,9 +15,9 @@ import {
   OK_REPLY,
   textReply,
 } from '../../protocol/reply.ts'
-import { CorruptError } from '../../storage/store/errors.ts'
-import { type Client, localCommand } from '../client.ts'
-import type { Door } from '../door.ts'
+import { CorruptError } from '../../storage/lsm/errors.ts'
+import type { FrontendContext } from '../context.ts'
+import { localCommand, type RedisClient } from '../local-command.ts'
 
 const HELP = errorReply('ERR wanted KVORUM BACKUP BEGIN | READ id table offset length | END id | LIST')
 const NO_CONNECTION = errorReply(
@@ -33,17 +33,17 @@ export const backup = localCommand('kvorum|backup', {
   inTransaction: 'refuse',
   summary:
     'Reads the state of one moment as files, which is what kvorum backup does; LIST tells as JSON what lies in the place of --backup-to.',
-  run: (client, [verb, ...args], door) => {
-    if (verb?.toString().toUpperCase() === 'LIST' && args.length === 0) return list(client, door)
+  run: (client, [subcommand, ...args], frontend) => {
+    if (subcommand?.toString().toUpperCase() === 'LIST' && args.length === 0) return list(client, frontend)
     // Without a connection nobody could read or end the backup, and it would pin its SSTables for a while.
     if (client.speaks === 'http') return NO_CONNECTION
-    switch (`${verb?.toString().toUpperCase()} ${args.length}`) {
+    switch (`${subcommand?.toString().toUpperCase()} ${args.length}`) {
       case 'BEGIN 0':
-        return begin(client, door)
+        return begin(client, frontend)
       case 'READ 4':
-        return read(client, args, door)
+        return read(client, args, frontend)
       case 'END 1':
-        return end(client, args, door)
+        return end(client, args, frontend)
       default:
         return HELP
     }
@@ -51,9 +51,9 @@ export const backup = localCommand('kvorum|backup', {
 })
 
 /** Replies with the backup's id, its header as JSON, and the manifest that lists its SSTables. */
-function begin(client: Client, door: Door): null {
-  return later(client, (answer) =>
-    door.backups.begin(client, (error, begun) => {
+function begin(client: RedisClient, frontend: FrontendContext): null {
+  return deferReply(client, (answer) =>
+    frontend.backups.begin(client, (error, begun) => {
       if (error !== null) return answer(refusal(error))
       const { id, head, manifest } = begun
       answer(arrayReply([integerReply(id), textReply(JSON.stringify(head)), bulkReply(manifest)]))
@@ -61,13 +61,13 @@ function begin(client: Client, door: Door): null {
   )
 }
 
-function read(client: Client, args: readonly Buffer[], door: Door): Buffer | null {
+function read(client: RedisClient, args: readonly Buffer[], frontend: FrontendContext): Buffer | null {
   const table = args[1]?.toString() ?? ''
   const [id, offset, length] = [args[0], args[2], args[3]].map(natural)
   if (id === undefined || offset === undefined || length === undefined) return HELP
   if (length < 1 || length > limits.backupReadBytes) return BAD_LENGTH
-  return later(client, (answer) =>
-    door.backups.read(client, id, { table, offset, length }, (error, bytes) => {
+  return deferReply(client, (answer) =>
+    frontend.backups.read(client, id, { table, offset, length }, (error, bytes) => {
       if (error instanceof CorruptError) {
         answer(errorCodeReply('CORRUPT', `${table} at offset ${error.offset}: ${error.what}`))
       } else answer(error === null ? bulkReply(bytes) : refusal(error))
@@ -75,16 +75,16 @@ function read(client: Client, args: readonly Buffer[], door: Door): Buffer | nul
   )
 }
 
-function end(client: Client, [number]: readonly Buffer[], door: Door): Buffer {
+function end(client: RedisClient, [number]: readonly Buffer[], frontend: FrontendContext): Buffer {
   const id = natural(number)
   if (id === undefined) return HELP
-  const missing = door.backups.end(client, id)
+  const missing = frontend.backups.end(client, id)
   return missing === null ? OK_REPLY : refusal(missing)
 }
 
-function list(client: Client, door: Door): null {
-  return later(client, (answer) =>
-    door.backupList.read((listed) =>
+function list(client: RedisClient, frontend: FrontendContext): null {
+  return deferReply(client, (answer) =>
+    frontend.backupList.read((listed) =>
       answer(listed instanceof Error ? refusal(listed) : textReply(JSON.stringify(listed))),
     ),
   )
@@ -96,8 +96,8 @@ function natural(word: Buffer | undefined): number | undefined {
 }
 
 /** Blocks later commands on the connection until `work` has answered. */
-function later(client: Client, work: (answer: (reply: Buffer) => void) => void): null {
-  const promised = client.promise()
+function deferReply(client: RedisClient, work: (answer: (reply: Buffer) => void) => void): null {
+  const promised = client.deferReply()
   client.block()
   work((reply) => {
     promised.answer(reply)

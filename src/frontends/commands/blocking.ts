@@ -3,8 +3,8 @@
  * disconnected (C16). In other frontends, MULTI and scripts, the same commands answer at once.
  */
 
-import { isOpen } from '../../engine/blocking/stream-starts.ts'
-import type { Wish, WishOf } from '../../engine/blocking/wish.ts'
+import type { BlockingRequest, ParseBlockingRequest } from '../../engine/blocking/blocking-request.ts'
+import { hasRelativeIds } from '../../engine/blocking/stream-starts.ts'
 import type { CommandRow } from '../../engine/commands/command.ts'
 import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
 import { checkCommand } from '../../protocol/check-command.ts'
@@ -12,34 +12,35 @@ import type { Command } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply, isErrorReply } from '../../protocol/reply.ts'
 import { arrayElements, bulkOf } from '../../protocol/reply-elements.ts'
-import { type Answer, type Client, type LocalCommand, localCommand } from '../client.ts'
-import type { Door } from '../door.ts'
+import type { FrontendContext } from '../context.ts'
+import { type DeferredReply, type LocalCommand, localCommand, type RedisClient } from '../local-command.ts'
 
 const TOO_MANY_KEYS = errorCodeReply('TOO_LARGE', `a client waits for ${limits.waitingKeys} keys at most`)
 
-function waiting(spec: CommandRow, waitsFor: WishOf): LocalCommand {
+function blockingCommand(spec: CommandRow, waitsFor: ParseBlockingRequest): LocalCommand {
   const remote = { spec, finish: (reply: Buffer) => reply }
   return {
     ...localCommand(spec.name, { summary: spec.summary, isForConnections: true, remote }),
     spec,
-    run: (client, given, door) => {
+    run: (client, given, frontend) => {
       // Copy the arguments: views would retain whole socket chunks while the client is blocked.
       const args = given.map((arg) => Buffer.from(arg))
       const command = { spec, database: client.database, args }
-      const wish = checkCommand(command) ?? waitsFor(args)
-      if (Buffer.isBuffer(wish)) return wish
-      if (wish === null) {
+      const request = checkCommand(command) ?? waitsFor(args)
+      if (Buffer.isBuffer(request)) return request
+      if (request === null) {
         client.execute(command)
         return null
       }
-      if (wish.keys.length > limits.waitingKeys) return TOO_MANY_KEYS
-      const answer = client.promise()
+      if (request.keys.length > limits.waitingKeys) return TOO_MANY_KEYS
+      const answer = client.deferReply()
       client.block()
       answer.letPushesPass?.()
-      if (wish.isTaking || !isOpen(args.slice(-wish.keys.length))) begin(client, door, command, wish, answer)
+      if (request.isTaking || !hasRelativeIds(args.slice(-request.keys.length)))
+        begin(client, frontend, command, request, answer)
       else
-        fixStarts(client, command, wish, (fixed) => {
-          if (!Buffer.isBuffer(fixed)) return begin(client, door, fixed, wish, answer)
+        fixStarts(client, command, request, (fixed) => {
+          if (!Buffer.isBuffer(fixed)) return begin(client, frontend, fixed, request, answer)
           answer.answer(fixed)
           client.unblock()
         })
@@ -50,30 +51,36 @@ function waiting(spec: CommandRow, waitsFor: WishOf): LocalCommand {
 
 /** Resolves the end of each stream to a concrete id for XREAD, or yields the error reply. */
 function fixStarts(
-  client: Client,
+  client: RedisClient,
   command: Command,
-  wish: Wish,
+  request: BlockingRequest,
   then: (fixed: Command | Buffer) => void,
 ): void {
   const { args } = command
   client.ask({ ...command, spec: internalCommands.streamStarts }, (reply) => {
     if (isErrorReply(reply)) return then(reply)
     const ids = (arrayElements(reply) ?? []).map((id) => Buffer.from(bulkOf(id) as Buffer))
-    then({ ...command, args: [...args.slice(0, -wish.keys.length), ...ids] })
+    then({ ...command, args: [...args.slice(0, -request.keys.length), ...ids] })
   })
 }
 
-function begin(client: Client, door: Door, command: Command, wish: Wish, answer: Answer): void {
+function begin(
+  client: RedisClient,
+  frontend: FrontendContext,
+  command: Command,
+  request: BlockingRequest,
+  answer: DeferredReply,
+): void {
   const { session } = client
-  const { waiting: room } = door.executor
-  client.unblocker = (withError) => room.unblock(session, withError)
+  const { waiting: blockedClients } = frontend.executor
+  client.unblocker = (withError) => blockedClients.unblock(session, withError)
   // A dead client cannot be told from one that has only half-closed.
-  client.onHangUp = () => room.leave(session)
+  client.onHalfClose = () => blockedClients.leave(session)
   // The client may cache the result of XREAD, whether it blocked or not.
-  const note = door.live.tracking.noting(client, command, () => {})
-  door.gate.wait(client, { command, wish }, (reply, sinceMs) => {
+  const note = frontend.pushes.tracking.trackReads(client, command, () => {})
+  frontend.gate.wait(client, { command, wish: request }, (reply, sinceMs) => {
     client.unblocker = null
-    client.onHangUp = null
+    client.onHalfClose = null
     if (reply === null) {
       client.closeAfterReply()
       answer.drop(sinceMs)
@@ -83,10 +90,10 @@ function begin(client: Client, door: Door, command: Command, wish: Wish, answer:
     }
     client.unblock()
   })
-  if (client.hasHungUp) client.onHangUp?.()
+  if (client.hasHalfClosed) client.onHalfClose?.()
 }
 
 /** For RESP connections only. */
 export const blockingCommands: readonly LocalCommand[] = [...commandTable.values()].flatMap((row) =>
-  row.waitsFor === undefined ? [] : [waiting(row, row.waitsFor)],
+  row.waitsFor === undefined ? [] : [blockingCommand(row, row.waitsFor)],
 )

@@ -3,12 +3,12 @@
 import { SYNTAX_ERROR } from '../../protocol/arguments.ts'
 import { parseInteger } from '../../protocol/integers.ts'
 import { errorReply, integerReply, OK_REPLY } from '../../protocol/reply.ts'
-import type { Client } from '../client.ts'
 import type { ConnectedClient } from '../connection/client.ts'
-import type { Door } from '../door.ts'
+import type { FrontendContext } from '../context.ts'
+import type { RedisClient } from '../local-command.ts'
 import { parseClientType, typeOf } from './client-list.ts'
 
-type Test = (client: ConnectedClient, door: Door) => boolean
+type Test = (client: ConnectedClient, frontend: FrontendContext) => boolean
 
 interface Filters {
   readonly tests: Test[]
@@ -16,43 +16,45 @@ interface Filters {
 }
 
 /** `args` are the arguments after CLIENT KILL. */
-export function killClients(self: Client, args: readonly Buffer[], door: Door): Buffer {
-  if (args.length === 1) return killOne(self, (args[0] as Buffer).toString('latin1'), door)
-  const filters = parseFilters(args, door)
+export function killClients(self: RedisClient, args: readonly Buffer[], frontend: FrontendContext): Buffer {
+  if (args.length === 1) return killOne(self, (args[0] as Buffer).toString('latin1'), frontend)
+  const filters = parseFilters(args, frontend)
   if (Buffer.isBuffer(filters)) return filters
-  const chosen = [...door.clients.all.values()].filter((client) => {
-    return !(filters.skipsSelf && client.id === self.id) && filters.tests.every((test) => test(client, door))
+  const chosen = [...frontend.clients.all.values()].filter((client) => {
+    return (
+      !(filters.skipsSelf && client.id === self.id) && filters.tests.every((test) => test(client, frontend))
+    )
   })
   for (const client of chosen) kill(self, client)
   return integerReply(chosen.length)
 }
 
-function killOne(self: Client, address: string, door: Door): Buffer {
-  const client = [...door.clients.all.values()].find((one) => one.peer === address)
+function killOne(self: RedisClient, address: string, frontend: FrontendContext): Buffer {
+  const client = [...frontend.clients.all.values()].find((one) => one.peer === address)
   if (client === undefined) return errorReply('ERR No such client')
   kill(self, client)
   return OK_REPLY
 }
 
 /** A client that kills itself still gets the reply. */
-function kill(self: Client, client: ConnectedClient): void {
+function kill(self: RedisClient, client: ConnectedClient): void {
   if (client.id === self.id) self.closeAfterReply()
   else client.destroy()
 }
 
-function parseFilters(args: readonly Buffer[], door: Door): Filters | Buffer {
+function parseFilters(args: readonly Buffer[], frontend: FrontendContext): Filters | Buffer {
   const filters: Filters = { tests: [], skipsSelf: true }
   for (let i = 0; i < args.length; i += 2) {
     const value = args[i + 1]
     if (value === undefined) return SYNTAX_ERROR
-    const refusal = addFilter(filters, (args[i] as Buffer).toString('latin1').toLowerCase(), value, door)
+    const refusal = addFilter(filters, (args[i] as Buffer).toString('latin1').toLowerCase(), value, frontend)
     if (refusal !== null) return refusal
   }
   return filters
 }
 
 /** Adds one filter, or returns the error reply. */
-function addFilter(filters: Filters, name: string, value: Buffer, door: Door): Buffer | null {
+function addFilter(filters: Filters, name: string, value: Buffer, frontend: FrontendContext): Buffer | null {
   const text = value.toString('latin1')
   switch (name) {
     case 'id':
@@ -64,12 +66,12 @@ function addFilter(filters: Filters, name: string, value: Buffer, door: Door): B
       )
     case 'maxage':
       return addNumber(filters, value, 'ERR maxage is not an integer or out of range', (seconds) => {
-        return (one) => door.clock.monotonicMs() - one.connectedAtMs >= seconds * 1000
+        return (one) => frontend.clock.monotonicMs() - one.connectedAtMs >= seconds * 1000
       })
     case 'type': {
       const type = parseClientType(value)
       if (Buffer.isBuffer(type)) return type
-      filters.tests.push((one) => typeOf(one, door) === type)
+      filters.tests.push((one) => typeOf(one, frontend) === type)
       return null
     }
     case 'user':

@@ -3,8 +3,8 @@
 import { SYNTAX_ERROR } from '../../protocol/arguments.ts'
 import { parseInteger } from '../../protocol/integers.ts'
 import { arrayReply, bulkReply, errorReply } from '../../protocol/reply.ts'
-import type { Client, ConnectedClient } from '../connection/client.ts'
-import type { Door } from '../door.ts'
+import type { ConnectedClient, RedisClient } from '../connection/client.ts'
+import type { FrontendContext } from '../context.ts'
 import { multiOf } from '../resp/multi.ts'
 
 /** The TYPE filter of CLIENT LIST and CLIENT KILL. No client is ever a master or a replica. */
@@ -24,19 +24,22 @@ export function parseClientType(word: Buffer): ClientType | Buffer {
   return TYPES[text.toLowerCase()] ?? errorReply(`ERR Unknown client type '${text}'`)
 }
 
-export function typeOf({ id }: ConnectedClient, door: Door): ClientType {
-  const client = door.clients.resp.get(id)
-  return client?.isListening === true && !door.live.monitors.has(client) ? 'pubsub' : 'normal'
+export function typeOf({ id }: ConnectedClient, frontend: FrontendContext): ClientType {
+  const client = frontend.clients.resp.get(id)
+  return client?.isListening === true && !frontend.pushes.monitors.has(client) ? 'pubsub' : 'normal'
 }
 
 /** The clients that the arguments of CLIENT LIST name, or the error reply. */
-export function chooseClients(args: readonly Buffer[], door: Door): ConnectedClient[] | Buffer {
-  const all = [...door.clients.all.values()]
+export function chooseClients(
+  args: readonly Buffer[],
+  frontend: FrontendContext,
+): ConnectedClient[] | Buffer {
+  const all = [...frontend.clients.all.values()]
   if (args.length === 0) return all
   const option = (args[0] as Buffer).toString('latin1').toLowerCase()
   if (option === 'type' && args.length === 2) {
     const type = parseClientType(args[1] as Buffer)
-    return Buffer.isBuffer(type) ? type : all.filter((client) => typeOf(client, door) === type)
+    return Buffer.isBuffer(type) ? type : all.filter((client) => typeOf(client, frontend) === type)
   }
   if (option !== 'id' || args.length < 2) return SYNTAX_ERROR
   const ids = new Set(args.slice(1).map(parseInteger))
@@ -45,12 +48,16 @@ export function chooseClients(args: readonly Buffer[], door: Door): ConnectedCli
 }
 
 /** Returns one line without its terminator. `query` is the command that the client is running. */
-export function describeClient(of: ConnectedClient, door: Door, query: readonly Buffer[] = []): string {
-  const client = door.clients.resp.get(of.id) ?? null
-  const nowMs = door.clock.monotonicMs()
+export function describeClient(
+  of: ConnectedClient,
+  frontend: FrontendContext,
+  query: readonly Buffer[] = [],
+): string {
+  const client = frontend.clients.resp.get(of.id) ?? null
+  const nowMs = frontend.clock.monotonicMs()
   const seconds = (sinceMs: number): number => Math.max(0, Math.floor((nowMs - sinceMs) / 1000))
   const queryBytes = query.length === 0 ? 0 : arrayReply(query.map(bulkReply)).length
-  const subscriptions = client && door.live.pubsub.subscriptions.of(client)
+  const subscriptions = client && frontend.pushes.pubsub.subscriptions.of(client)
   const multi = client && multiOf(client)
   const queued = multi?.transaction?.commands.flatMap(({ args }) => args) ?? []
   const queuedBytes = bytesOf(queued)
@@ -62,7 +69,7 @@ export function describeClient(of: ConnectedClient, door: Door, query: readonly 
     `name=${client?.name ?? ''}`,
     `age=${seconds(of.connectedAtMs)}`,
     `idle=${seconds(of.lastActiveMs)}`,
-    `flags=${client === null ? 'N' : flagsOf(client, door)}`,
+    `flags=${client === null ? 'N' : flagsOf(client, frontend)}`,
     `db=${client?.database ?? 0}`,
     `sub=${subscriptions?.channel.size ?? 0}`,
     `psub=${subscriptions?.pattern.size ?? 0}`,
@@ -83,7 +90,7 @@ export function describeClient(of: ConnectedClient, door: Door, query: readonly 
     'events=r',
     `cmd=${of.lastCommand}`,
     `user=${of.principal.name}`,
-    `redir=${(client && door.live.tracking.of(client))?.options.redirect ?? -1}`,
+    `redir=${(client && frontend.pushes.tracking.of(client))?.options.redirect ?? -1}`,
     `resp=${client?.protocol ?? 0}`,
     `lib-name=${client?.libName ?? ''}`,
     `lib-ver=${client?.libVersion ?? ''}`,
@@ -100,11 +107,11 @@ function bytesOf(words: readonly Buffer[]): number {
  * Redis flags: O monitor, P subscriber, x in MULTI, b blocked, t tracking (R: broken redirect, B: broadcast), e
  * no-evict, T no-touch, N none of these.
  */
-function flagsOf(client: Client, door: Door): string {
-  const tracking = door.live.tracking.of(client)
+function flagsOf(client: RedisClient, frontend: FrontendContext): string {
+  const tracking = frontend.pushes.tracking.of(client)
   const flags = [
-    door.live.monitors.has(client) ? 'O' : '',
-    typeOf(client, door) === 'pubsub' ? 'P' : '',
+    frontend.pushes.monitors.has(client) ? 'O' : '',
+    typeOf(client, frontend) === 'pubsub' ? 'P' : '',
     multiOf(client).transaction === null ? '' : 'x',
     client.unblocker === null ? '' : 'b',
     tracking === null ? '' : 't',

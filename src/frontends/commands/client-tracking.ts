@@ -14,9 +14,9 @@ import {
   setReply,
   textReply,
 } from '../../protocol/reply.ts'
-import { type LocalCommand, localCommand } from '../client.ts'
-import type { Door } from '../door.ts'
-import type { ClientTracking, TrackingMode, TrackingOptions } from '../live/tracking/client-tracking.ts'
+import type { FrontendContext } from '../context.ts'
+import { type LocalCommand, localCommand } from '../local-command.ts'
+import type { ClientTracking, TrackingMode, TrackingOptions } from '../push/tracking/client-tracking.ts'
 import { metered } from './metered.ts'
 
 const row = { since: '6.0.0', flags: ['noscript', 'loading', 'stale'], categories: ['@slow', '@connection'] }
@@ -51,20 +51,20 @@ const tracking = localCommand('client|tracking', {
   syntax:
     '( ON | OFF ) [REDIRECT client-id:integer] [PREFIX prefix:string]... [BCAST] [OPTIN] [OPTOUT] [NOLOOP]',
   summary: 'Tells this connection when keys that it read have changed.',
-  run: (client, args, door) => {
-    const words = parseWords(args.slice(1), door)
+  run: (client, args, frontend) => {
+    const words = parseWords(args.slice(1), frontend)
     if (Buffer.isBuffer(words)) return words
     const word = wordOf(args[0] as Buffer)
     if (word === 'off') {
-      door.live.tracking.turnOff(client)
+      frontend.pushes.tracking.turnOff(client)
       return OK_REPLY
     }
     if (word !== 'on') return SYNTAX_ERROR
-    if (door.live.tracking.prefixCount + words.prefixes.length > limits.subscriptions)
+    if (frontend.pushes.tracking.prefixCount + words.prefixes.length > limits.subscriptions)
       return TOO_MANY_PREFIXES
-    const options = optionsOf(words, door.live.tracking.of(client)?.options)
+    const options = optionsOf(words, frontend.pushes.tracking.of(client)?.options)
     if (Buffer.isBuffer(options)) return options
-    door.live.tracking.turnOn(client, options)
+    frontend.pushes.tracking.turnOn(client, options)
     return OK_REPLY
   },
 })
@@ -73,8 +73,8 @@ const caching = localCommand('client|caching', {
   ...row,
   syntax: '( YES | NO )',
   summary: 'Chooses whether the reads of the next command are tracked.',
-  run: (client, args, door) => {
-    const state = door.live.tracking.of(client)
+  run: (client, args, frontend) => {
+    const state = frontend.pushes.tracking.of(client)
     if (state === null) return NOT_TRACKING
     const { mode } = state.options
     const word = wordOf(args[0] as Buffer)
@@ -90,8 +90,8 @@ const trackingInfo = localCommand('client|trackinginfo', {
   ...row,
   since: '6.2.0',
   summary: 'How this connection is told of changed keys.',
-  run: (client, _args, door) => {
-    const state = door.live.tracking.of(client)
+  run: (client, _args, frontend) => {
+    const state = frontend.pushes.tracking.of(client)
     const options = state?.options
     return mapReply([
       textReply('flags'),
@@ -107,13 +107,13 @@ const trackingInfo = localCommand('client|trackinginfo', {
 const getRedir = localCommand('client|getredir', {
   ...row,
   summary: 'Which connection is told of changed keys: -1 = none, 0 = this one.',
-  run: (client, _args, door) => integerReply(door.live.tracking.of(client)?.options.redirect ?? -1),
+  run: (client, _args, frontend) => integerReply(frontend.pushes.tracking.of(client)?.options.redirect ?? -1),
 })
 
 /** Subcommands of CLIENT. */
 export const trackingCommands: readonly LocalCommand[] = [tracking, caching, trackingInfo, getRedir]
 
-function parseWords(args: readonly Buffer[], door: Door): Words | Buffer {
+function parseWords(args: readonly Buffer[], frontend: FrontendContext): Words | Buffer {
   const words: Words = { redirect: 0, bcast: false, optin: false, optout: false, noLoop: false, prefixes: [] }
   for (let i = 0; i < args.length; i++) {
     const word = wordOf(args[i] as Buffer)
@@ -122,7 +122,7 @@ function parseWords(args: readonly Buffer[], door: Door): Words | Buffer {
       if (words.redirect !== 0) return SECOND_REDIRECT
       const id = parseInteger(value)
       if (id === null) return NOT_AN_INTEGER
-      if (!door.clients.resp.has(Number(id))) return NO_SUCH_CLIENT
+      if (!frontend.clients.resp.has(Number(id))) return NO_SUCH_CLIENT
       words.redirect = Number(id)
       i++
     } else if (word === 'prefix' && value !== undefined) {

@@ -10,7 +10,7 @@ import {
   OK_REPLY,
   verbatimReply,
 } from '../../protocol/reply.ts'
-import { type Client, type LocalCommand, localCommand } from '../client.ts'
+import { type LocalCommand, localCommand, type RedisClient } from '../local-command.ts'
 import { killClients } from './client-kill.ts'
 import { chooseClients, describeClient } from './client-list.ts'
 import { isClientName, NAME_ERROR } from './client-names.ts'
@@ -83,8 +83,8 @@ const info = localCommand('client|info', {
   ...row,
   since: '6.2.0',
   summary: 'This connection in one line.',
-  run: (client, _args, door) =>
-    verbatimReply('txt', `${describeClient(client, door, wordsOf('info', []))}\n`),
+  run: (client, _args, frontend) =>
+    verbatimReply('txt', `${describeClient(client, frontend, wordsOf('info', []))}\n`),
 })
 
 const list = localCommand('client|list', {
@@ -93,11 +93,11 @@ const list = localCommand('client|list', {
   since: '2.4.0',
   summary: 'All connections of clients to this node, one line each.',
   note: "fields of Redis' buffers are 0; `consistency=` and `speaks=` (resp, json, plain, http) are added",
-  run: (client, args, door) => {
-    const clients = chooseClients(args, door)
+  run: (client, args, frontend) => {
+    const clients = chooseClients(args, frontend)
     if (Buffer.isBuffer(clients)) return clients
     const lines = clients.map((one) => {
-      return `${describeClient(one, door, one.id === client.id ? wordsOf('list', args) : [])}\n`
+      return `${describeClient(one, frontend, one.id === client.id ? wordsOf('list', args) : [])}\n`
     })
     return verbatimReply('txt', lines.join(''))
   },
@@ -127,7 +127,7 @@ const reply = localCommand('client|reply', {
   },
 })
 
-function onOff(keep: (client: Client, isOn: boolean) => void): LocalCommand['run'] {
+function onOff(keep: (client: RedisClient, isOn: boolean) => void): LocalCommand['run'] {
   return (client, args) => {
     const word = (args[0] as Buffer).toString('latin1').toLowerCase()
     if (word !== 'on' && word !== 'off') return SYNTAX_ERROR
@@ -174,14 +174,14 @@ const pause = localCommand('client|pause', {
   since: '3.0.0',
   summary: 'Holds back commands of RESP clients at this node for a while.',
   note: 'per node; `CLIENT` commands still run, so that `UNPAUSE` always works',
-  run: (_client, args, door) => {
+  run: (_client, args, frontend) => {
     const ms = parseInteger(args[0] as Buffer)
     const mode = (args[1]?.toString('latin1') ?? 'all').toLowerCase()
     if (args.length > 2) return SYNTAX_ERROR
     if (mode !== 'all' && mode !== 'write') return BAD_PAUSE_MODE
     if (ms === null || ms > PAUSE_MS_MAX) return errorReply('ERR timeout is not an integer or out of range')
     if (ms < 0) return errorReply('ERR timeout is negative')
-    door.gate.pause.start(mode, Number(ms))
+    frontend.gate.pause.start(mode, Number(ms))
     return OK_REPLY
   },
 })
@@ -190,8 +190,8 @@ const unpause = localCommand('client|unpause', {
   ...adminRow,
   since: '6.2.0',
   summary: 'Ends CLIENT PAUSE.',
-  run: (_client, _args, door) => {
-    door.gate.pause.end()
+  run: (_client, _args, frontend) => {
+    frontend.gate.pause.end()
     return OK_REPLY
   },
 })
@@ -201,14 +201,14 @@ const unblock = localCommand('client|unblock', {
   syntax: 'client-id:integer [( TIMEOUT | ERROR )]',
   since: '5.0.0',
   summary: 'Ends the command that another connection waits in.',
-  run: (_client, args, door) => {
+  run: (_client, args, frontend) => {
     const number = parseInteger(args[0] as Buffer)
     const how = (args[1]?.toString('latin1') ?? 'timeout').toLowerCase()
     if (number === null) return NOT_AN_INTEGER
     if (args.length > 2 || (how !== 'timeout' && how !== 'error')) {
       return errorReply('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR')
     }
-    const waiting = door.clients.resp.get(Number(number))?.unblocker ?? null
+    const waiting = frontend.clients.resp.get(Number(number))?.unblocker ?? null
     waiting?.(how === 'error')
     return integerReply(waiting === null ? 0 : 1)
   },

@@ -3,7 +3,7 @@
 import { SYNTAX_ERROR } from '../../protocol/arguments.ts'
 import { hasArity } from '../../protocol/check-command.ts'
 import { hasKeys, type KeySpec, keySpecs, keysWithFlags } from '../../protocol/command-keys.ts'
-import { type Argument, parseSyntax } from '../../protocol/command-syntax.ts'
+import { type CommandArgument, parseSyntax } from '../../protocol/command-syntax.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { globMatches } from '../../protocol/glob.ts'
@@ -18,8 +18,8 @@ import {
   simpleReply,
   textReply,
 } from '../../protocol/reply.ts'
-import { localCommand } from '../client.ts'
-import type { Door } from '../door.ts'
+import type { FrontendContext } from '../context.ts'
+import { localCommand } from '../local-command.ts'
 import { type CommandEntry, type Commands, supportedSubcommands } from '../registry/commands.ts'
 import { helpOf } from './help.ts'
 import { metered } from './metered.ts'
@@ -30,7 +30,7 @@ const count = localCommand('command|count', {
   ...row,
   since: '2.8.13',
   summary: 'How many commands there are.',
-  run: (_client, _args, door) => integerReply(door.commands.supported.length),
+  run: (_client, _args, frontend) => integerReply(frontend.commands.supported.length),
 })
 
 const info = localCommand('command|info', {
@@ -38,7 +38,8 @@ const info = localCommand('command|info', {
   syntax: '[command-name:string]...',
   since: '2.8.13',
   summary: 'Facts of the named commands, or of all.',
-  run: (_client, args, door) => (args.length === 0 ? allCommands(door) : infoOf(args, door.commands)),
+  run: (_client, args, frontend) =>
+    args.length === 0 ? allCommands(frontend) : infoOf(args, frontend.commands),
 })
 
 const docs = localCommand('command|docs', {
@@ -46,8 +47,9 @@ const docs = localCommand('command|docs', {
   syntax: '[command-name:string]...',
   since: '7.0.0',
   summary: 'Documentation of the named commands, or of all.',
-  run: (_client, args, door) => {
-    const all = args.length === 0 ? door.commands.supported : args.map((name) => find(door.commands, name))
+  run: (_client, args, frontend) => {
+    const all =
+      args.length === 0 ? frontend.commands.supported : args.map((name) => find(frontend.commands, name))
     const known = all.filter((entry) => entry !== null)
     return mapReply(known.flatMap((entry) => [textReply(entry.spec.name), docsReply(entry)]))
   },
@@ -58,11 +60,11 @@ const list = localCommand('command|list', {
   syntax: '[FILTERBY ( MODULE module-name:string | ACLCAT category:string | PATTERN pattern:pattern )]',
   since: '7.0.0',
   summary: 'Names of commands.',
-  run: (_client, args, door) => {
+  run: (_client, args, frontend) => {
     const words = args.map((arg) => arg.toString('latin1').toLowerCase())
     const filter = listFilter(words)
     if (filter === null) return SYNTAX_ERROR
-    const specs = door.commands.supported.flatMap(withSubcommands)
+    const specs = frontend.commands.supported.flatMap(withSubcommands)
     return metered((meter) =>
       arrayReply(specs.filter((spec) => filter(spec, meter)).map((spec) => textReply(spec.name))),
     )
@@ -74,8 +76,8 @@ const getKeys = localCommand('command|getkeys', {
   syntax: 'command:string [arg:string]...',
   since: '2.8.13',
   summary: 'The keys of a whole command.',
-  run: (_client, args, door) => {
-    const found = keysOf(args, door)
+  run: (_client, args, frontend) => {
+    const found = keysOf(args, frontend)
     return Buffer.isBuffer(found) ? found : arrayReply(found.map(({ key }) => bulkReply(key)))
   },
 })
@@ -85,8 +87,8 @@ const getKeysAndFlags = localCommand('command|getkeysandflags', {
   syntax: 'command:string [arg:string]...',
   since: '7.0.0',
   summary: 'The keys of a whole command, and what it does with each.',
-  run: (_client, args, door) => {
-    const found = keysOf(args, door)
+  run: (_client, args, frontend) => {
+    const found = keysOf(args, frontend)
     if (Buffer.isBuffer(found)) return found
     return arrayReply(
       found.map(({ key, flags }) => arrayReply([bulkReply(key), setReply(flags.map(simpleReply))])),
@@ -99,8 +101,8 @@ const NO_KEYS = errorReply('ERR The command has no key arguments')
 type KeyUse = ReturnType<typeof keysWithFlags>[number]
 
 /** Returns the keys of the command in `words`, or the error reply. */
-function keysOf(words: readonly Buffer[], door: Door): KeyUse[] | Buffer {
-  const entry = find(door.commands, words[0] as Buffer)
+function keysOf(words: readonly Buffer[], frontend: FrontendContext): KeyUse[] | Buffer {
+  const entry = find(frontend.commands, words[0] as Buffer)
   if (entry === null) return errorReply('ERR Invalid command specified')
   const sub = entry.subcommands?.get((words[1]?.toString('latin1') ?? '').toLowerCase())
   const spec = (sub ?? entry).spec
@@ -116,7 +118,7 @@ export const command = localCommand('command', {
   since: '2.8.13',
   summary: 'Facts of all commands.',
   note: 'only commands that are served; no tips',
-  run: (_client, _args, door) => allCommands(door),
+  run: (_client, _args, frontend) => allCommands(frontend),
   subcommands: [count, info, docs, list, getKeys, getKeysAndFlags, helpOf('command', '5.0.0', '@connection')],
 })
 
@@ -125,8 +127,8 @@ function find(commands: Commands, name: Buffer): CommandEntry | null {
   return (entry?.local?.refusal ?? null) === null ? entry : null
 }
 
-function allCommands(door: Door): Buffer {
-  return arrayReply(door.commands.supported.map(infoReply))
+function allCommands(frontend: FrontendContext): Buffer {
+  return arrayReply(frontend.commands.supported.map(infoReply))
 }
 
 function infoOf(names: readonly Buffer[], commands: Commands): Buffer {
@@ -205,7 +207,7 @@ function docsReply(entry: CommandEntry): Buffer {
   return mapReply(facts)
 }
 
-function argumentReply(argument: Argument): Buffer {
+function argumentReply(argument: CommandArgument): Buffer {
   const { name, type, token, isOptional, isMultiple, parts } = argument
   const shownType = type === 'channel' ? 'string' : type
   const facts = [textReply('name'), textReply(name), textReply('type'), textReply(shownType)]

@@ -1,8 +1,8 @@
 /** Tests of CONFIG SET with an unchanged value, startup parameters, and CONFIG REWRITE. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { openFixture, type RawClient } from '../../testing/frontends/door-fixture.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
+import { openFixture, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
 
 async function ask(client: RawClient, ...words: string[]): Promise<string> {
   client.command(...words)
@@ -71,7 +71,7 @@ test("loglevel has Redis' words for the levels that there are", async () => {
     assert.equal(await ask(client, 'CONFIG', 'SET', 'loglevel', word), '+OK\r\n')
     const reply = `*2\r\n$8\r\nloglevel\r\n$${shown.length}\r\n${shown}\r\n`
     assert.equal(await ask(client, 'CONFIG', 'GET', 'loglevel'), reply)
-    assert.equal(fixture.doors.door.logLevel.level, level)
+    assert.equal(fixture.doors.frontend.logLevel.level, level)
   }
   assert.match(
     await ask(client, 'CONFIG', 'SET', 'loglevel', 'constructor'),
@@ -104,7 +104,7 @@ test('REWRITE hands over what CONFIG SET changed at this node, by the keys of th
   client.command('CONFIG', 'REWRITE')
   client.command('CONFIG', 'SET', 'timeout', '0')
   assert.equal(await client.takeUntil('+OK\r\n+OK\r\n'), '+OK\r\n+OK\r\n')
-  const limits = String(fixture.doors.door.tuning.output)
+  const limits = String(fixture.doors.frontend.tuning.output)
   assert.deepEqual(written, [
     [],
     [

@@ -7,8 +7,8 @@ import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { globMatches } from '../../protocol/glob.ts'
 import { errorReply, isErrorReply, mapReply, OK_REPLY, textReply } from '../../protocol/reply.ts'
-import { type Client, localCommand } from '../client.ts'
-import type { Door } from '../door.ts'
+import type { FrontendContext } from '../context.ts'
+import { localCommand, type RedisClient } from '../local-command.ts'
 import { type ConfigParameter, configParameters, findParameter } from '../settings/config-parameters.ts'
 import { helpOf } from './help.ts'
 import { metered } from './metered.ts'
@@ -26,7 +26,7 @@ const get = localCommand('config|get', {
   syntax: 'parameter:string...',
   since: '2.0.0',
   summary: 'Settings whose names match one of the patterns.',
-  run: (_client, args, door) => {
+  run: (_client, args, frontend) => {
     const patterns = args.map((arg) => Buffer.from(arg.toString('latin1').toLowerCase(), 'latin1'))
     const found = metered((meter) =>
       configParameters.filter(({ name }) => {
@@ -35,7 +35,9 @@ const get = localCommand('config|get', {
       }),
     )
     if (Buffer.isBuffer(found)) return found
-    return mapReply(found.flatMap((parameter) => [textReply(parameter.name), textReply(parameter.get(door))]))
+    return mapReply(
+      found.flatMap((parameter) => [textReply(parameter.name), textReply(parameter.get(frontend))]),
+    )
   },
 })
 
@@ -50,15 +52,15 @@ const set = localCommand('config|set', {
   since: '2.0.0',
   summary: 'Changes settings of this node until it ends, or of the cluster for good.',
   note: 'what cannot change is refused with the reason, unless it is so already; of this node, but for `notify-keyspace-events`',
-  run: (client, args, door) => {
-    const changes = parseChanges(args, door)
+  run: (client, args, frontend) => {
+    const changes = parseChanges(args, frontend)
     if (Buffer.isBuffer(changes)) return changes
     const command = clusterCommand(client, changes)
-    if (command === null) return applyHere(changes, door)
-    const answer = client.promise()
+    if (command === null) return applyHere(changes, frontend)
+    const answer = client.deferReply()
     client.block()
     client.ask(command, (reply) => {
-      answer.answer(isErrorReply(reply) ? reply : applyHere(changes, door))
+      answer.answer(isErrorReply(reply) ? reply : applyHere(changes, frontend))
       client.unblock()
     })
     return null
@@ -69,9 +71,9 @@ const resetStat = localCommand('config|resetstat', {
   ...row,
   since: '2.0.0',
   summary: 'Sets the counters of INFO, commands and errors to zero.',
-  run: (_client, _args, door) => {
-    door.stats.reset()
-    for (const entry of door.commands.byName.values()) {
+  run: (_client, _args, frontend) => {
+    frontend.stats.reset()
+    for (const entry of frontend.commands.byName.values()) {
       entry.stats.reset()
       for (const sub of entry.subcommands?.values() ?? []) sub.stats.reset()
     }
@@ -84,15 +86,15 @@ const rewrite = localCommand('config|rewrite', {
   since: '2.8.0',
   summary: 'Writes what CONFIG SET changed at this node into its configuration file.',
   note: 'changes only the keys that `CONFIG SET` changed at this node; comments stay',
-  run: (client, _args, door) => {
-    if (door.config.configFile === '') return NO_FILE
-    const answer = client.promise()
+  run: (client, _args, frontend) => {
+    if (frontend.config.configFile === '') return NO_FILE
+    const answer = client.deferReply()
     client.block()
     const done = (reply: Buffer): void => {
       answer.answer(reply)
       client.unblock()
     }
-    door.rewriteConfig(changedValues(door)).then(
+    frontend.rewriteConfig(changedValues(frontend)).then(
       () => done(OK_REPLY),
       (error: Error) => done(errorReply(`ERR Rewriting config file: ${error.message}`)),
     )
@@ -110,7 +112,7 @@ export const config = localCommand('config', {
 })
 
 /** Returns the validated changes, or the error reply. */
-function parseChanges(args: readonly Buffer[], door: Door): Change[] | Buffer {
+function parseChanges(args: readonly Buffer[], frontend: FrontendContext): Change[] | Buffer {
   if (args.length % 2 === 1) return errorReply("ERR wrong number of arguments for 'config|set' command")
   const changes: Change[] = []
   for (let i = 0; i < args.length; i += 2) {
@@ -121,7 +123,7 @@ function parseChanges(args: readonly Buffer[], door: Door): Change[] | Buffer {
       return errorReply(`ERR Unknown option or number of arguments for CONFIG SET - '${name}'`)
     }
     const isDouble = changes.some((change) => change.parameter === parameter)
-    const why = isDouble ? 'duplicate parameter' : refusal(parameter, value, door)
+    const why = isDouble ? 'duplicate parameter' : refusal(parameter, value, frontend)
     if (why !== null)
       return errorReply(`ERR CONFIG SET failed (possibly related to argument '${name}') - ${why}`)
     changes.push({ parameter, value })
@@ -129,13 +131,13 @@ function parseChanges(args: readonly Buffer[], door: Door): Change[] | Buffer {
   return changes
 }
 
-function refusal({ change }: ConfigParameter, value: string, door: Door): string | null {
+function refusal({ change }: ConfigParameter, value: string, frontend: FrontendContext): string | null {
   if (change.kind !== 'refused') return change.check(value)
-  return change.isAlready(door, value) ? null : (change.literal ?? `can't be changed: ${change.why}`)
+  return change.isAlready(frontend, value) ? null : (change.literal ?? `can't be changed: ${change.why}`)
 }
 
 /** Returns one command that sets all cluster-wide parameters, or null if there are none. */
-function clusterCommand({ database }: Client, changes: readonly Change[]): Command | null {
+function clusterCommand({ database }: RedisClient, changes: readonly Change[]): Command | null {
   const args = changes.flatMap(({ parameter: { change }, value }) =>
     change.kind === 'cluster'
       ? [Buffer.from(change.setting), Buffer.from(change.canonical(value), 'latin1')]
@@ -147,22 +149,22 @@ function clusterCommand({ database }: Client, changes: readonly Change[]): Comma
   return { spec: isFirst ? internalCommands.setting : internalCommands.settings, database, args }
 }
 
-function applyHere(changes: readonly Change[], door: Door): Buffer {
+function applyHere(changes: readonly Change[], frontend: FrontendContext): Buffer {
   for (const { parameter, value } of changes) {
     if (parameter.change.kind !== 'here') continue
-    parameter.change.apply(door, value)
-    door.changedParameters.add(parameter.name)
+    parameter.change.apply(frontend, value)
+    frontend.changedParameters.add(parameter.name)
   }
   return OK_REPLY
 }
 
 /** The changed values, by their key in the configuration file. */
-function changedValues(door: Door): Map<string, string | number> {
+function changedValues(frontend: FrontendContext): Map<string, string | number> {
   const values = new Map<string, string | number>()
-  for (const name of door.changedParameters) {
+  for (const name of frontend.changedParameters) {
     const change = findParameter(name)?.change
     if (change?.kind === 'here' && change.flag !== null)
-      values.set(change.flag.replaceAll('-', '_'), change.setting(door))
+      values.set(change.flag.replaceAll('-', '_'), change.setting(frontend))
   }
   return values
 }

@@ -4,7 +4,7 @@ import { NOT_AN_INTEGER } from '../../protocol/arguments.ts'
 import { DATABASE_COUNT } from '../../protocol/commands.ts'
 import { parseInteger } from '../../protocol/integers.ts'
 import { errorReply, OK_REPLY, simpleReply } from '../../protocol/reply.ts'
-import { type Client, localCommand } from '../client.ts'
+import { localCommand, type RedisClient } from '../local-command.ts'
 import { multiOf } from '../resp/multi.ts'
 import { afterOwnMessages } from './subscribe.ts'
 
@@ -35,12 +35,12 @@ export const quit = localCommand('quit', {
   inTransaction: 'now',
   isOpen: true,
   summary: 'Closes the connection after everything before is answered.',
-  run: (client, _args, door) =>
-    afterOwnMessages(client, door, () => {
+  run: (client, _args, frontend) =>
+    afterOwnMessages(client, frontend, () => {
       client.closeAfterReply()
       // The socket may stay open for a while, but must receive no more pushes.
-      door.live.forget(client)
-      door.live.tracking.loseTarget(client)
+      frontend.pushes.forget(client)
+      frontend.pushes.tracking.loseTarget(client)
       return OK_REPLY
     }),
 })
@@ -51,16 +51,16 @@ export const reset = localCommand('reset', {
   isOpen: true,
   since: '6.2.0',
   summary: 'Sets the connection back to how it was when it was opened.',
-  run: (client, _args, door) =>
-    afterOwnMessages(client, door, () => {
+  run: (client, _args, frontend) =>
+    afterOwnMessages(client, frontend, () => {
       resetClient(client)
-      door.live.forget(client)
-      client.authenticate(door.newcomer)
+      frontend.pushes.forget(client)
+      client.authenticate(frontend.defaultIdentity)
       return RESET_REPLY
     }),
 })
 
-function resetClient(client: Client): void {
+function resetClient(client: RedisClient): void {
   multiOf(client).end()
   client.setReplyMode('on')
   client.setConsistency('linearizable')

@@ -3,7 +3,7 @@
  * only in cluster mode. CLIENT CONSISTENCY does the same by name.
  */
 import { OK_REPLY } from '../../protocol/reply.ts'
-import { localCommand } from '../client.ts'
+import { localCommand } from '../local-command.ts'
 
 const row = { flags: ['loading', 'stale', 'fast'], group: 'cluster', since: '3.0.0' }
 

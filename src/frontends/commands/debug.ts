@@ -1,6 +1,6 @@
 /** DEBUG: only SLEEP is supported. Redis stops the whole server; here, deliberately, only the connection waits. */
 import { errorReply, OK_REPLY } from '../../protocol/reply.ts'
-import { localCommand } from '../client.ts'
+import { localCommand } from '../local-command.ts'
 import { helpOf } from './help.ts'
 
 const row = {
@@ -16,12 +16,12 @@ const sleep = localCommand('debug|sleep', {
   syntax: 'seconds:double',
   summary: 'Lets this connection wait; the node and other connections go on.',
   note: 'only this connection waits; the node goes on',
-  run: (client, args, door) => {
+  run: (client, args, frontend) => {
     const seconds = Number((args[0] as Buffer).toString('latin1'))
     if (!(seconds >= 0 && seconds <= SECONDS_MAX)) return errorReply('ERR value is not a valid float')
-    const answer = client.promise()
+    const answer = client.deferReply()
     client.block()
-    door.clock.setTimer(Math.ceil(seconds * 1000), () => {
+    frontend.clock.setTimer(Math.ceil(seconds * 1000), () => {
       answer.answer(OK_REPLY)
       client.unblock()
     })

@@ -6,8 +6,8 @@
 import { must } from '../../lib/assert.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { arrayReply } from '../../protocol/reply.ts'
-import type { Client } from '../client.ts'
-import type { Door } from '../door.ts'
+import type { FrontendContext } from '../context.ts'
+import type { RedisClient } from '../local-command.ts'
 import { type QueuedCommand, remoteSpec } from '../resp/transaction.ts'
 import { subscriptionCommands } from './subscribe.ts'
 
@@ -18,8 +18,8 @@ export function isSubscribing({ entry }: QueuedCommand): boolean {
 }
 
 export class ExecReplies {
-  readonly #client: Client
-  readonly #door: Door
+  readonly #client: RedisClient
+  readonly #frontend: FrontendContext
   readonly #queued: readonly QueuedCommand[]
   readonly #done: (reply: Buffer) => void
   /** Indexed by queue position. Replies to subscription commands may be filled in early. */
@@ -28,25 +28,30 @@ export class ExecReplies {
   /** True while resume() runs, and before its first call. */
   #isRunning = true
   /** How many commands subscribeBefore() has scanned, and how many of them were the executor's. */
-  #looked = 0
-  #lookedRemote = 0
+  #scanned = 0
+  #scannedRemote = 0
 
-  constructor(client: Client, door: Door, queued: readonly QueuedCommand[], done: (reply: Buffer) => void) {
+  constructor(
+    client: RedisClient,
+    frontend: FrontendContext,
+    queued: readonly QueuedCommand[],
+    done: (reply: Buffer) => void,
+  ) {
     this.#client = client
-    this.#door = door
+    this.#frontend = frontend
     this.#queued = queued
     this.#done = done
   }
 
   /** Applies the subscriptions queued before the executor's command `index`, whose messages come next. */
-  subscribeBefore(place: number): void {
+  subscribeBefore(index: number): void {
     if (this.#client.session.closed) return
-    for (; this.#looked < this.#queued.length; this.#looked++) {
-      const command = this.#queued[this.#looked] as QueuedCommand
+    for (; this.#scanned < this.#queued.length; this.#scanned++) {
+      const command = this.#queued[this.#scanned] as QueuedCommand
       if (remoteSpec(command.entry) === null) {
-        if (isSubscribing(command)) this.#runLocal(this.#looked)
-      } else if (this.#lookedRemote++ === place) {
-        this.#lookedRemote--
+        if (isSubscribing(command)) this.#runLocal(this.#scanned)
+      } else if (this.#scannedRemote++ === index) {
+        this.#scannedRemote--
         return
       }
     }
@@ -54,17 +59,17 @@ export class ExecReplies {
 
   /** Takes the executor's replies to `commands`. Call it at once, so that PUBLISH gets its receiver count. */
   take(remote: readonly Buffer[], commands: readonly Command[]): void {
-    let place = 0
+    let index = 0
     for (const [i, { entry }] of this.#queued.entries()) {
       if (remoteSpec(entry) === null) continue
-      const reply = must(remote[place], 'reply of a queued command')
-      const { database } = must(commands[place++], 'queued command')
-      this.#replies[i] = entry.local?.remote?.finish(reply, this.#door, database) ?? reply
+      const reply = must(remote[index], 'reply of a queued command')
+      const { database } = must(commands[index++], 'queued command')
+      this.#replies[i] = entry.local?.remote?.finish(reply, this.#frontend, database) ?? reply
     }
   }
 
   /** Runs the remaining commands until one has to wait for its reply. */
-  goOn(): void {
+  resume(): void {
     // A disconnected client must not acquire anything: a subscription would leak.
     if (this.#client.session.closed) return
     this.#isRunning = true
@@ -80,10 +85,10 @@ export class ExecReplies {
     const { entry, args } = this.#queued[at] as QueuedCommand
     const run = must(entry.local?.runAtRead ?? entry.local?.run, 'local command')
     this.#client.capture(
-      () => run(this.#client, args, this.#door),
+      () => run(this.#client, args, this.#frontend),
       (reply) => {
         this.#replies[at] = reply
-        if (!this.#isRunning && at === this.#next) this.goOn()
+        if (!this.#isRunning && at === this.#next) this.resume()
       },
     )
   }

@@ -8,10 +8,10 @@ import {
   OK_REPLY,
   textReply,
 } from '../../protocol/reply.ts'
-import { localCommand } from '../client.ts'
+import { localCommand } from '../local-command.ts'
 import { wrongSubcommand } from '../resp/errors.ts'
 import { helpOf } from './help.ts'
-import { refusedSubcommands } from './refusals.ts'
+import { unsupportedSubcommands } from './unsupported.ts'
 
 const FLUSH_OPTION = errorReply('ERR FUNCTION FLUSH only supports SYNC|ASYNC option')
 const NO_LIBRARY = errorReply('ERR Library not found')
@@ -93,7 +93,7 @@ export const functions = localCommand('function', {
     stats,
     remove,
     kill,
-    ...refusedSubcommands('function'),
+    ...unsupportedSubcommands('function'),
     helpOf('function', '7.0.0', '@scripting'),
   ],
 })

@@ -1,7 +1,7 @@
 /** The HELP subcommand of a container, generated from its other subcommands. */
-import { shownSyntax } from '../../protocol/command-syntax.ts'
+import { displaySyntax } from '../../protocol/command-syntax.ts'
 import { arrayReply, simpleReply } from '../../protocol/reply.ts'
-import { type LocalCommand, localCommand } from '../client.ts'
+import { type LocalCommand, localCommand } from '../local-command.ts'
 import { supportedSubcommands } from '../registry/commands.ts'
 
 /** Lists the subcommands that the container has at the time of the call. `further` adds ACL categories. */
@@ -12,13 +12,13 @@ export function helpOf(container: string, since: string, ...further: string[]): 
     flags: ['loading', 'stale'],
     categories: ['@slow', ...further],
     summary: 'Lists the subcommands.',
-    run: (_client, _args, door) => {
-      const entry = door.commands.byName.get(container)
+    run: (_client, _args, frontend) => {
+      const entry = frontend.commands.byName.get(container)
       const subcommands = entry === undefined ? [] : supportedSubcommands(entry)
       const title = `${container.toUpperCase()} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`
       const lines = subcommands.flatMap(({ spec }) => {
         const sub = spec.name.slice(spec.name.indexOf('|') + 1).toUpperCase()
-        return [`${sub} ${shownSyntax(spec.syntax)}`.trimEnd(), `    ${spec.summary}`]
+        return [`${sub} ${displaySyntax(spec.syntax)}`.trimEnd(), `    ${spec.summary}`]
       })
       return arrayReply([title, ...lines].map(simpleReply))
     },

@@ -1,8 +1,8 @@
 /** Tests of INFO memory: each part matches its counter, and the parts add up to the resident memory. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { openFixture, type RawClient } from '../../testing/frontends/door-fixture.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
+import { openFixture, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
 
 const COUNTERS = {
   memtable_bytes: 5_000,
@@ -24,7 +24,7 @@ test('the parts of memory are as counted, and add up to the resident memory', as
   const fixture = await openFixture({}, executor)
   const client = await fixture.client()
   const held = { held: 0 }
-  fixture.doors.door.gate.lines.hold(held, 7_000)
+  fixture.doors.frontend.gate.lines.hold(held, 7_000)
   const fields = await memoryOf(client)
   const parts = [...fields].filter(([name]) => name.startsWith('kvorum_memory_'))
   const { kvorum_memory_program: program = 0, ...counted } = Object.fromEntries(parts)

@@ -5,12 +5,12 @@
 import { createHash } from 'node:crypto'
 import { availableParallelism, freemem, platform, release, totalmem } from 'node:os'
 import type { NodeStatus } from '../../api/execute.ts'
-import { keptScripts } from '../../engine/scripts/compiled.ts'
+import { cachedScriptCount } from '../../engine/scripts/compiled.ts'
 import { verbatimReply } from '../../protocol/reply.ts'
 import { hostOf } from '../../transport/address.ts'
-import { localCommand } from '../client.ts'
-import type { Door } from '../door.ts'
+import type { FrontendContext } from '../context.ts'
 import { lastSaveSeconds } from '../last-save.ts'
+import { localCommand } from '../local-command.ts'
 import type { CommandEntry } from '../registry/commands.ts'
 import { followersOf, portOf, redisRole } from '../replication.ts'
 import { multiOf } from '../resp/multi.ts'
@@ -21,7 +21,7 @@ import { memoryParts } from './memory-parts.ts'
 const PERCENTILES = [50, 99, 99.9]
 
 type Fields = readonly (readonly [name: string, value: string | number])[]
-type Section = (door: Door, status: NodeStatus) => Fields
+type Section = (frontend: FrontendContext, status: NodeStatus) => Fields
 
 export const info = localCommand('info', {
   syntax: '[section:string]...',
@@ -30,9 +30,9 @@ export const info = localCommand('info', {
   categories: ['@slow', '@dangerous'],
   summary: 'Facts about this node, in sections.',
   note: 'fields that describe parts which do not exist here are left out; section `raft` is added',
-  run: (_client, args, door) => {
-    const status = door.executor.status()
-    const texts = chosenSections(args).map((name) => sectionText(name, door, status))
+  run: (_client, args, frontend) => {
+    const status = frontend.executor.status()
+    const texts = chosenSections(args).map((name) => sectionText(name, frontend, status))
     return verbatimReply('txt', texts.join('\r\n'))
   },
 })
@@ -69,15 +69,15 @@ function chosenSections(args: readonly Buffer[]): string[] {
   )
 }
 
-function sectionText(name: string, door: Door, status: NodeStatus): string {
+function sectionText(name: string, frontend: FrontendContext, status: NodeStatus): string {
   const title = TITLES[name] ?? name.charAt(0).toUpperCase() + name.slice(1)
-  const fields = sections.get(name)?.(door, status) ?? []
+  const fields = sections.get(name)?.(frontend, status) ?? []
   return `# ${title}\r\n${fields.map(([field, value]) => `${field}:${value}\r\n`).join('')}`
 }
 
-function server(door: Door, status: NodeStatus): Fields {
-  const upSeconds = Math.floor((door.clock.monotonicMs() - door.startedAtMs) / 1000)
-  const micros = Math.floor(door.clock.wallMs() * 1000)
+function server(frontend: FrontendContext, status: NodeStatus): Fields {
+  const upSeconds = Math.floor((frontend.clock.monotonicMs() - frontend.startedAtMs) / 1000)
+  const micros = Math.floor(frontend.clock.wallMs() * 1000)
   return [
     ['redis_version', REDIS_VERSION],
     ['redis_mode', 'standalone'],
@@ -88,39 +88,39 @@ function server(door: Door, status: NodeStatus): Fields {
     ['multiplexing_api', 'libuv'],
     ['process_id', process.pid],
     ['run_id', runId(status.bootId)],
-    ['tcp_port', door.redisPort],
-    ['http_port', door.httpPort],
+    ['tcp_port', frontend.redisPort],
+    ['http_port', frontend.httpPort],
     ['server_time_usec', micros],
     ['uptime_in_seconds', upSeconds],
     ['uptime_in_days', Math.floor(upSeconds / 86_400)],
     ['hz', 10],
     ['configured_hz', 10],
     ['executable', process.execPath],
-    ['config_file', door.config.configFile],
+    ['config_file', frontend.config.configFile],
   ]
 }
 
-function clients(door: Door): Fields {
+function clients(frontend: FrontendContext): Fields {
   let outputMax = 0
   let watching = 0
-  for (const client of door.clients.all.values()) outputMax = Math.max(outputMax, client.replyBytes)
-  for (const client of door.clients.resp.values()) {
+  for (const client of frontend.clients.all.values()) outputMax = Math.max(outputMax, client.replyBytes)
+  for (const client of frontend.clients.resp.values()) {
     if (multiOf(client).watched.size > 0) watching++
   }
   return [
-    ['connected_clients', door.clients.all.size],
+    ['connected_clients', frontend.clients.all.size],
     ['cluster_connections', 0],
-    ['maxclients', door.tuning.maxClients],
+    ['maxclients', frontend.tuning.maxClients],
     ['client_recent_max_input_buffer', 0],
     ['client_recent_max_output_buffer', outputMax],
-    ['blocked_clients', blockedClients(door)],
-    ['tracking_clients', door.live.tracking.clientCount],
-    ['pubsub_clients', door.live.pubsub.subscriptions.clientCount],
+    ['blocked_clients', blockedClients(frontend)],
+    ['tracking_clients', frontend.pushes.tracking.clientCount],
+    ['pubsub_clients', frontend.pushes.pubsub.subscriptions.clientCount],
     ['watching_clients', watching],
   ]
 }
 
-function memory(door: Door, status: NodeStatus): Fields {
+function memory(frontend: FrontendContext, status: NodeStatus): Fields {
   const { rss, heapUsed, external } = process.memoryUsage()
   const used = heapUsed + external
   const peakBytes = process.resourceUsage().maxRSS * 1024
@@ -139,22 +139,22 @@ function memory(door: Door, status: NodeStatus): Fields {
     ['maxmemory_human', '0B'],
     ['maxmemory_policy', 'noeviction'],
     ['mem_fragmentation_ratio', (rss / used).toFixed(2)],
-    ['number_of_cached_scripts', keptScripts()],
-    ...memoryParts(door, status, door.executor.measurements(), rss).map(
+    ['number_of_cached_scripts', cachedScriptCount()],
+    ...memoryParts(frontend, status, frontend.executor.measurements(), rss).map(
       ([part, bytes]) => [`kvorum_memory_${part}`, bytes] as const,
     ),
   ]
 }
 
-function persistence(door: Door, status: NodeStatus): Fields {
-  const { isRunning, isFailing, durationMs } = door.executor.measurements().backups
+function persistence(frontend: FrontendContext, status: NodeStatus): Fields {
+  const { isRunning, isFailing, durationMs } = frontend.executor.measurements().backups
   return [
     ['loading', status.role === 'forming' ? 1 : 0],
     ['async_loading', 0],
     // There is no RDB file, so every change counts.
     ['rdb_changes_since_last_save', status.revision],
     ['rdb_bgsave_in_progress', isRunning ? 1 : 0],
-    ['rdb_last_save_time', lastSaveSeconds(door)],
+    ['rdb_last_save_time', lastSaveSeconds(frontend)],
     ['rdb_last_bgsave_status', isFailing ? 'err' : 'ok'],
     ['rdb_last_bgsave_time_sec', durationMs === 0 ? -1 : Math.round(durationMs / 1000)],
     ['aof_enabled', 1],
@@ -164,8 +164,8 @@ function persistence(door: Door, status: NodeStatus): Fields {
   ]
 }
 
-function stats(door: Door, status: NodeStatus): Fields {
-  const counted = door.stats
+function stats(frontend: FrontendContext, status: NodeStatus): Fields {
+  const counted = frontend.stats
   const counter = (name: string): number => status.counters[name] ?? 0
   return [
     ['total_connections_received', counted.connectionsReceived],
@@ -180,18 +180,18 @@ function stats(door: Door, status: NodeStatus): Fields {
     ['evicted_keys', 0],
     ['keyspace_hits', counter('keyspace_hits')],
     ['keyspace_misses', counter('keyspace_misses')],
-    ['pubsub_channels', door.live.pubsub.subscriptions.channel.size],
-    ['pubsub_patterns', door.live.pubsub.subscriptions.pattern.size],
-    ['pubsubshard_channels', door.live.pubsub.subscriptions.shard.size],
-    ['tracking_total_keys', door.live.tracking.keyCount],
-    ['tracking_total_prefixes', door.live.tracking.prefixCount],
+    ['pubsub_channels', frontend.pushes.pubsub.subscriptions.channel.size],
+    ['pubsub_patterns', frontend.pushes.pubsub.subscriptions.pattern.size],
+    ['pubsubshard_channels', frontend.pushes.pubsub.subscriptions.shard.size],
+    ['tracking_total_keys', frontend.pushes.tracking.keyCount],
+    ['tracking_total_prefixes', frontend.pushes.tracking.prefixCount],
     ['latest_fork_usec', 0],
     ['total_error_replies', counted.errorReplies],
     ['total_http_requests', counted.httpRequests],
   ]
 }
 
-function replication(_door: Door, status: NodeStatus): Fields {
+function replication(_frontend: FrontendContext, status: NodeStatus): Fields {
   const role = redisRole(status)
   const fields: (readonly [string, string | number])[] = [['role', role]]
   if (role === 'slave') fields.push(...followerFields(status))
@@ -235,8 +235,8 @@ function followerFields(status: NodeStatus): Fields {
 }
 
 /** `calls` counts executions. `usec` runs from the event-loop iteration that read a command to that of its reply. */
-function commandStats(door: Door): Fields {
-  return usedCommands(door).map(({ spec, stats }) => {
+function commandStats(frontend: FrontendContext): Fields {
+  return usedCommands(frontend).map(({ spec, stats }) => {
     const micros = Math.round(stats.seconds * 1e6)
     const perCall = stats.calls === 0 ? '0.00' : (micros / stats.calls).toFixed(2)
     const ends = `rejected_calls=${stats.rejected},failed_calls=${stats.failed}`
@@ -248,8 +248,8 @@ function commandStats(door: Door): Fields {
 }
 
 /** Percentiles are rounded up to powers of two. */
-function latencyStats(door: Door): Fields {
-  return usedCommands(door).flatMap(({ spec, stats }) => {
+function latencyStats(frontend: FrontendContext): Fields {
+  return usedCommands(frontend).flatMap(({ spec, stats }) => {
     const { micros } = stats
     if (micros === null) return []
     const values = PERCENTILES.map((percentile) => `p${percentile}=${percentileOf(micros, percentile)}.000`)
@@ -258,24 +258,24 @@ function latencyStats(door: Door): Fields {
 }
 
 function percentileOf(micros: Float64Array, percentile: number): number {
-  const wanted = (micros.reduce((sum, count) => sum + count, 0) * percentile) / 100
+  const rank = (micros.reduce((sum, count) => sum + count, 0) * percentile) / 100
   let seen = 0
   const bucket = micros.findIndex((count) => {
     seen += count
-    return seen >= wanted
+    return seen >= rank
   })
   return 2 ** Math.max(0, bucket)
 }
 
-function errorStats(door: Door): Fields {
-  return [...door.stats.errors.counts].map(
+function errorStats(frontend: FrontendContext): Fields {
+  return [...frontend.stats.errors.counts].map(
     ([code, count]) => [`errorstat_${code}`, `count=${count}`] as const,
   )
 }
 
 /** The commands and subcommands that have been called. */
-function usedCommands(door: Door): CommandEntry[] {
-  return [...door.commands.byName.values()]
+function usedCommands(frontend: FrontendContext): CommandEntry[] {
+  return [...frontend.commands.byName.values()]
     .flatMap((entry) => [entry, ...(entry.subcommands?.values() ?? [])])
     .filter(({ stats }) => stats.calls > 0 || stats.rejected > 0)
 }
@@ -289,7 +289,7 @@ function cpu(): Fields {
   ]
 }
 
-function keyspace(_door: Door, status: NodeStatus): Fields {
+function keyspace(_frontend: FrontendContext, status: NodeStatus): Fields {
   return status.keyspace
     .filter(({ keys }) => keys > 0)
     .map(
@@ -298,7 +298,7 @@ function keyspace(_door: Door, status: NodeStatus): Fields {
     )
 }
 
-function raft(_door: Door, status: NodeStatus): Fields {
+function raft(_frontend: FrontendContext, status: NodeStatus): Fields {
   const { confState } = status
   return [
     ['raft_node', status.name],

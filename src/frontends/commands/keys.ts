@@ -9,7 +9,7 @@ import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { arrayReply, errorReply, isErrorReply } from '../../protocol/reply.ts'
 import { arrayElements, bulkOf } from '../../protocol/reply-elements.ts'
-import { type Answer, type Client, localCommand } from '../client.ts'
+import { type DeferredReply, localCommand, type RedisClient } from '../local-command.ts'
 
 const FIRST_PAGE = Buffer.from(CURSOR_END)
 const COUNT = [Buffer.from('COUNT'), Buffer.from(String(limits.scanRows))]
@@ -32,16 +32,16 @@ export const keys = localCommand('keys', {
 
 /** One KEYS command in progress. */
 class Listing {
-  readonly #client: Client
-  readonly #answer: Answer
+  readonly #client: RedisClient
+  readonly #answer: DeferredReply
   readonly #database: number
   readonly #options: readonly Buffer[]
   readonly #found: Buffer[] = []
   #bytes = 0
 
-  constructor(client: Client, pattern: Buffer) {
+  constructor(client: RedisClient, pattern: Buffer) {
     this.#client = client
-    this.#answer = client.promise()
+    this.#answer = client.deferReply()
     this.#database = client.database
     this.#options = [MATCH, pattern, ...COUNT]
   }

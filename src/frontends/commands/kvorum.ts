@@ -16,8 +16,8 @@ import {
   textReply,
 } from '../../protocol/reply.ts'
 import { hostOf } from '../../transport/address.ts'
-import { type Client, localCommand } from '../client.ts'
-import type { Door } from '../door.ts'
+import type { FrontendContext } from '../context.ts'
+import { localCommand, type RedisClient } from '../local-command.ts'
 import { asSeenFrom } from '../replication.ts'
 import { backup } from './backup.ts'
 
@@ -28,7 +28,7 @@ const NODE_HELP = errorReply(
   'ERR wanted KVORUM NODE LIST | ADD name host:port [WAIT ms] | REMOVE name | REPLACE old name host:port [WAIT ms]',
 )
 /** Clients repeat a request to poll its progress; it is logged only once. */
-const lastAsked = new WeakMap<Client, string>()
+const lastAsked = new WeakMap<RedisClient, string>()
 const TOKENS_HELP = errorReply('ERR wanted KVORUM TOKENS ROTATE')
 const LEADER_HELP = errorReply('ERR wanted KVORUM LEADER TRANSFER [name]')
 
@@ -36,7 +36,7 @@ const status = localCommand('kvorum|status', {
   ...row,
   categories,
   summary: 'Everything this node says of itself and its cluster, as JSON.',
-  run: (client, _args, door) => textReply(JSON.stringify(statusFor(client, door))),
+  run: (client, _args, frontend) => textReply(JSON.stringify(statusFor(client, frontend))),
 })
 
 const node = localCommand('kvorum|node', {
@@ -47,11 +47,12 @@ const node = localCommand('kvorum|node', {
   inTransaction: 'refuse',
   summary:
     'Lists the members, or adds, removes or replaces one. With WAIT the reply may be how much the new one has learned.',
-  run: (client, args, door) => {
-    const [verb = '', ...words] = args.map((arg) => arg.toString())
-    if (verb.toUpperCase() === 'LIST' && words.length === 0) return memberList(statusFor(client, door))
-    const request = nodeRequest(verb.toUpperCase(), words)
-    return request === null ? NODE_HELP : administer(client, door, request)
+  run: (client, args, frontend) => {
+    const [subcommand = '', ...words] = args.map((arg) => arg.toString())
+    if (subcommand.toUpperCase() === 'LIST' && words.length === 0)
+      return memberList(statusFor(client, frontend))
+    const request = nodeRequest(subcommand.toUpperCase(), words)
+    return request === null ? NODE_HELP : administer(client, frontend, request)
   },
 })
 
@@ -61,10 +62,10 @@ const leader = localCommand('kvorum|leader', {
   syntax: 'TRANSFER [node:string]',
   inTransaction: 'refuse',
   summary: 'Hands leadership to a node, or to the one that is furthest.',
-  run: (client, args, door) => {
-    const [verb = '', to, ...rest] = args.map((arg) => arg.toString())
-    if (verb.toUpperCase() !== 'TRANSFER' || rest.length > 0) return LEADER_HELP
-    return administer(client, door, { kind: 'transferLeader', to: to ?? null })
+  run: (client, args, frontend) => {
+    const [subcommand = '', to, ...rest] = args.map((arg) => arg.toString())
+    if (subcommand.toUpperCase() !== 'TRANSFER' || rest.length > 0) return LEADER_HELP
+    return administer(client, frontend, { kind: 'transferLeader', to: to ?? null })
   },
 })
 
@@ -74,10 +75,10 @@ const tokens = localCommand('kvorum|tokens', {
   syntax: 'ROTATE',
   inTransaction: 'refuse',
   summary: 'Ends the tokens of all users but root: they log in again.',
-  run: (client, [verb], door) => {
-    if (verb?.toString('latin1').toUpperCase() !== 'ROTATE') return TOKENS_HELP
-    const { executor, gate, clock } = door
-    const answer = client.promise()
+  run: (client, [subcommand], frontend) => {
+    if (subcommand?.toString('latin1').toUpperCase() !== 'ROTATE') return TOKENS_HELP
+    const { executor, gate, clock } = frontend
+    const answer = client.deferReply()
     client.block()
     const options = gate.executeOptions(client.session, client.principal, clock.monotonicMs())
     executor.accounts.replaceTokenKeys(options, (error) => {
@@ -96,15 +97,15 @@ export const kvorum = localCommand('kvorum', {
 })
 
 /** Parses a KVORUM NODE request. Returns null if it is invalid. */
-function nodeRequest(verb: string, words: readonly string[]): AdminRequest | null {
+function nodeRequest(subcommand: string, words: readonly string[]): AdminRequest | null {
   const [first = '', second = '', third = ''] = words
   if (words.some((word) => word === '')) return null
-  if (verb === 'REMOVE' && words.length === 1) return { kind: 'removeNode', name: first }
-  const named = verb === 'ADD' ? 2 : 3
+  if (subcommand === 'REMOVE' && words.length === 1) return { kind: 'removeNode', name: first }
+  const named = subcommand === 'ADD' ? 2 : 3
   const wait = waitIn(words.slice(named))
   if (words.length < named || wait === null) return null
-  if (verb === 'ADD') return { kind: 'addNode', name: first, peerAddress: second, ...wait }
-  return verb === 'REPLACE'
+  if (subcommand === 'ADD') return { kind: 'addNode', name: first, peerAddress: second, ...wait }
+  return subcommand === 'REPLACE'
     ? { kind: 'replaceNode', old: first, name: second, peerAddress: third, ...wait }
     : null
 }
@@ -122,16 +123,16 @@ function waitIn(words: readonly string[]): Pick<JoinRequest, 'waitMs'> | null {
  * Replies when the leader is done, so later commands on this connection see the change. With WAIT, a timeout returns
  * the catch-up progress of the joining node, and the client asks again.
  */
-function administer(client: Client, door: Door, request: AdminRequest): null {
-  const answer = client.promise()
+function administer(client: RedisClient, frontend: FrontendContext, request: AdminRequest): null {
+  const answer = client.deferReply()
   client.block()
-  const wantsNews = isJoin(request) && request.waitMs !== undefined
+  const wantsProgress = isJoin(request) && request.waitMs !== undefined
   const text = JSON.stringify(request)
   if (lastAsked.get(client) !== text)
-    door.log('info', 'A client asks for a change of the cluster', { client: client.peer, ...request })
-  if (wantsNews) lastAsked.set(client, text)
-  door.executor.admin(request, (error) => {
-    const learning = wantsNews ? learningIn(error) : null
+    frontend.log('info', 'A client asks for a change of the cluster', { client: client.peer, ...request })
+  if (wantsProgress) lastAsked.set(client, text)
+  frontend.executor.admin(request, (error) => {
+    const learning = wantsProgress ? learningIn(error) : null
     if (learning !== null) answer.answer(learningReply(learning))
     else answer.answer(error === null ? OK_REPLY : errorReply(`ERR ${error}`))
     client.unblock()
@@ -144,8 +145,8 @@ function learningReply({ done, total, unit }: Learning): Buffer {
 }
 
 /** The node's status, with addresses that this client can connect to. */
-function statusFor(client: Client, door: Door): NodeStatus {
-  return asSeenFrom(hostOf(client.local), door.executor.status())
+function statusFor(client: RedisClient, frontend: FrontendContext): NodeStatus {
+  return asSeenFrom(hostOf(client.local), frontend.executor.status())
 }
 
 function memberList(now: NodeStatus): Buffer {

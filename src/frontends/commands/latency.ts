@@ -7,8 +7,8 @@ import {
   textReply,
   verbatimReply,
 } from '../../protocol/reply.ts'
-import { localCommand } from '../client.ts'
-import type { Door } from '../door.ts'
+import type { FrontendContext } from '../context.ts'
+import { localCommand } from '../local-command.ts'
 import type { CommandEntry } from '../registry/commands.ts'
 import type { LATENCY_EVENTS, LatencyMonitor } from '../stats/latency.ts'
 import { helpOf } from './help.ts'
@@ -25,8 +25,8 @@ const latest = localCommand('latency|latest', {
   ...row,
   summary: 'The last and the longest time of each slow event.',
   note: 'events: `command`, `fast-command`, `event-loop`',
-  run: (_client, _args, door) => {
-    const { latency } = door.slow
+  run: (_client, _args, frontend) => {
+    const { latency } = frontend.slow
     return arrayReply(
       latency.events.map((event) => {
         const last = latency.history(event).at(-1)
@@ -41,8 +41,8 @@ const history = localCommand('latency|history', {
   ...row,
   syntax: 'event:string',
   summary: 'The longest time of each second in which the event was slow.',
-  run: (_client, args, door) => {
-    const samples = door.slow.latency.history((args[0] as Buffer).toString('latin1'))
+  run: (_client, args, frontend) => {
+    const samples = frontend.slow.latency.history((args[0] as Buffer).toString('latin1'))
     return arrayReply(samples.map(({ atSeconds, ms }) => arrayReply([atSeconds, ms].map(integerReply))))
   },
 })
@@ -51,19 +51,19 @@ const reset = localCommand('latency|reset', {
   ...row,
   syntax: '[event:string]...',
   summary: 'Forgets the samples of the events, or of all.',
-  run: (_client, args, door) =>
-    integerReply(door.slow.latency.reset(args.map((event) => event.toString('latin1')))),
+  run: (_client, args, frontend) =>
+    integerReply(frontend.slow.latency.reset(args.map((event) => event.toString('latin1')))),
 })
 
 const graph = localCommand('latency|graph', {
   ...row,
   syntax: 'event:string',
   summary: 'Draws the history of an event.',
-  run: (_client, args, door) => {
+  run: (_client, args, frontend) => {
     const event = (args[0] as Buffer).toString('latin1')
-    const samples = door.slow.latency.history(event)
+    const samples = frontend.slow.latency.history(event)
     if (samples.length === 0) return errorReply(`ERR No samples available for event '${event}'`)
-    const maxMs = door.slow.latency.maxMs(event)
+    const maxMs = frontend.slow.latency.maxMs(event)
     const lines = samples.map(({ atSeconds, ms }) => {
       const bar = '#'.repeat(Math.max(1, Math.round((ms / maxMs) * BAR_WIDTH)))
       return `${new Date(atSeconds * 1000).toISOString().slice(0, 19)} ${bar} ${ms} ms`
@@ -76,7 +76,7 @@ const doctor = localCommand('latency|doctor', {
   ...row,
   summary: 'Says what the slow events mean.',
   note: 'own words',
-  run: (_client, _args, door) => verbatimReply('txt', diagnosis(door.slow.latency)),
+  run: (_client, _args, frontend) => verbatimReply('txt', diagnosis(frontend.slow.latency)),
 })
 
 const histogram = localCommand('latency|histogram', {
@@ -85,8 +85,8 @@ const histogram = localCommand('latency|histogram', {
   since: '7.0.0',
   summary: 'How long the calls of the commands, or of all, took: calls by power of two of microseconds.',
   note: 'times from reading a command to knowing its reply',
-  run: (_client, args, door) => {
-    const measured = chosen(args, door).filter(({ stats }) => stats.micros !== null)
+  run: (_client, args, frontend) => {
+    const measured = chosen(args, frontend).filter(({ stats }) => stats.micros !== null)
     return mapReply(measured.flatMap(({ spec, stats }) => [textReply(spec.name), bucketsReply(stats.micros)]))
   },
 })
@@ -100,8 +100,8 @@ export const latency = localCommand('latency', {
 })
 
 /** Returns the named commands, or all. A container is expanded to its subcommands. */
-function chosen(args: readonly Buffer[], door: Door): CommandEntry[] {
-  const { commands } = door
+function chosen(args: readonly Buffer[], frontend: FrontendContext): CommandEntry[] {
+  const { commands } = frontend
   const top =
     args.length === 0
       ? [...commands.byName.values()]

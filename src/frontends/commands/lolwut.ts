@@ -4,7 +4,7 @@ import { must } from '../../lib/assert.ts'
 import { NOT_AN_INTEGER } from '../../protocol/arguments.ts'
 import { parseInteger } from '../../protocol/integers.ts'
 import { verbatimReply } from '../../protocol/reply.ts'
-import { localCommand } from '../client.ts'
+import { localCommand } from '../local-command.ts'
 import { REDIS_VERSION } from '../version.ts'
 
 const COLUMNS = 48
@@ -17,14 +17,14 @@ export const lolwut = localCommand('lolwut', {
   since: '5.0.0',
   categories: ['@read', '@fast'],
   summary: 'Draws something, and tells the version.',
-  run: (_client, args, door) => {
+  run: (_client, args, frontend) => {
     // Redis picks a drawing by version; here the argument is only validated.
     const isVersion = args.length > 1 && args[0]?.toString('latin1').toLowerCase() === 'version'
     if (isVersion && parseInteger(must(args[1], 'a version')) === null) return NOT_AN_INTEGER
     const rows = Array.from({ length: ROWS }, () =>
       [...randomBytes(COLUMNS)].map((byte) => (byte < 128 ? '\u2571' : '\u2572')).join(''),
     )
-    const { version } = door.executor.status()
+    const { version } = frontend.executor.status()
     return verbatimReply(
       'txt',
       `${rows.join('\n')}\n\nKvorum ver. ${version} (Redis ver. ${REDIS_VERSION})\n`,

@@ -1,15 +1,15 @@
 /** Breakdown of the process's resident memory by use, for INFO and metrics. */
-import type { Measurements, NodeStatus } from '../../api/execute.ts'
-import type { Door } from '../door.ts'
+import type { NodeMetrics, NodeStatus } from '../../api/execute.ts'
+import type { FrontendContext } from '../context.ts'
 
 /** docs/sizing.md explains them by these names. */
 type Part = readonly [name: string, bytes: number]
 
 /** The part 'program' is whatever the other parts leave of `residentBytes`. */
 export function memoryParts(
-  door: Door,
+  frontend: FrontendContext,
   { counters }: NodeStatus,
-  { watches }: Measurements,
+  { watches }: NodeMetrics,
   residentBytes: number,
 ): readonly Part[] {
   const parts: readonly Part[] = [
@@ -19,7 +19,7 @@ export function memoryParts(
     ['history', watches.historyBytes],
     ['entries', counters.entry_cache_bytes ?? 0],
     ['snapshots', counters.pinned_bytes ?? 0],
-    ['clients', sum([...door.gate.budget.shares.values()].map(({ bytes }) => bytes))],
+    ['clients', sum([...frontend.gate.budget.shares.values()].map(({ bytes }) => bytes))],
   ]
   return [['program', Math.max(0, residentBytes - sum(parts.map(([, bytes]) => bytes)))], ...parts]
 }

@@ -1,8 +1,8 @@
 /** MEMORY: statistics of this process. MEMORY USAGE is a cluster read (engine/values/any/memory.ts). */
 import { totalmem } from 'node:os'
 import { integerReply, mapReply, OK_REPLY, textReply, verbatimReply } from '../../protocol/reply.ts'
-import { localCommand } from '../client.ts'
-import type { Door } from '../door.ts'
+import type { FrontendContext } from '../context.ts'
+import { localCommand } from '../local-command.ts'
 import { helpOf } from './help.ts'
 
 const row = {
@@ -17,13 +17,13 @@ const stats = localCommand('memory|stats', {
   ...row,
   summary: 'What the memory of this process is used for.',
   note: 'figures of this process',
-  run: (_client, _args, door) => {
+  run: (_client, _args, frontend) => {
     const { rss, heapTotal, heapUsed, external, arrayBuffers } = process.memoryUsage()
-    const keys = door.executor.status().keyspace.reduce((sum, database) => sum + database.keys, 0)
+    const keys = frontend.executor.status().keyspace.reduce((sum, database) => sum + database.keys, 0)
     const facts: readonly (readonly [string, number])[] = [
       ['peak.allocated', process.resourceUsage().maxRSS * 1024],
       ['total.allocated', heapUsed + external],
-      ['clients.normal', repliesWaiting(door)],
+      ['clients.normal', repliesWaiting(frontend)],
       ['keys.count', keys],
       ['allocator.allocated', heapUsed],
       ['allocator.active', heapTotal],
@@ -38,7 +38,7 @@ const stats = localCommand('memory|stats', {
 const doctor = localCommand('memory|doctor', {
   ...row,
   summary: 'Says whether the memory of this process looks well.',
-  run: (_client, _args, door) => verbatimReply('txt', diagnosis(door)),
+  run: (_client, _args, frontend) => verbatimReply('txt', diagnosis(frontend)),
 })
 
 const purge = localCommand('memory|purge', {
@@ -62,19 +62,19 @@ export const memory = localCommand('memory', {
   subcommands: [stats, doctor, purge, mallocStats, helpOf('memory', '4.0.0')],
 })
 
-function repliesWaiting(door: Door): number {
+function repliesWaiting(frontend: FrontendContext): number {
   let bytes = 0
-  for (const client of door.clients.all.values()) bytes += client.replyBytes
+  for (const client of frontend.clients.all.values()) bytes += client.replyBytes
   return bytes
 }
 
-function diagnosis(door: Door): string {
+function diagnosis(frontend: FrontendContext): string {
   const { rss } = process.memoryUsage()
   const found: string[] = []
   if (rss > totalmem() / 2) {
     found.push(`This process holds ${Math.round(rss / MiB)} MiB, more than half of the machine's memory.`)
   }
-  const waiting = repliesWaiting(door)
+  const waiting = repliesWaiting(frontend)
   if (waiting > 64 * MiB) {
     found.push(
       `${Math.round(waiting / MiB)} MiB of replies wait for clients that read slowly: see CLIENT LIST, omem.`,

@@ -2,7 +2,7 @@
 
 import { wrongArity } from '../../protocol/arguments.ts'
 import { arrayReply, bulkReply, PONG_REPLY, textReply } from '../../protocol/reply.ts'
-import { localCommand } from '../client.ts'
+import { localCommand } from '../local-command.ts'
 
 const NO_MESSAGE = Buffer.alloc(0)
 
@@ -10,10 +10,10 @@ export const ping = localCommand('ping', {
   syntax: '[message:string]',
   flags: ['fast'],
   summary: 'Answers PONG, or the message it was given.',
-  run: (client, args, door) => {
+  run: (client, args, frontend) => {
     if (args.length > 1) return wrongArity({ name: 'ping' })
     const message = args[0]
-    if (client.protocol === 2 && door.live.pubsub.subscriptions.of(client) !== null) {
+    if (client.protocol === 2 && frontend.pushes.pubsub.subscriptions.of(client) !== null) {
       // In subscriber mode, a reply must have the form of a message.
       return arrayReply([textReply('pong'), bulkReply(message ?? NO_MESSAGE)])
     }
@@ -34,8 +34,8 @@ export const time = localCommand('time', {
   since: '2.6.0',
   categories: ['@fast'],
   summary: "This node's wall clock: seconds and microseconds.",
-  run: (_client, _args, door) => {
-    const nowMs = door.clock.wallMs()
+  run: (_client, _args, frontend) => {
+    const nowMs = frontend.clock.wallMs()
     const seconds = Math.floor(nowMs / 1000)
     const micros = Math.floor((nowMs - seconds * 1000) * 1000)
     return arrayReply([textReply(String(seconds)), textReply(String(micros))])

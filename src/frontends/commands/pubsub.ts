@@ -4,8 +4,8 @@ import { must } from '../../lib/assert.ts'
 import { toByteString } from '../../lib/bytes.ts'
 import { globMatches } from '../../protocol/glob.ts'
 import { arrayReply, bulkReply, integerReply, isErrorReply, simpleReply } from '../../protocol/reply.ts'
-import { type LocalCommand, localCommand, type RemotePart } from '../client.ts'
-import type { Audiences } from '../live/pubsub/subscriptions.ts'
+import { type LocalCommand, localCommand, type RemotePart } from '../local-command.ts'
+import type { Audiences } from '../push/pubsub/subscriptions.ts'
 import { wrongSubcommand } from '../resp/errors.ts'
 import { metered } from './metered.ts'
 
@@ -31,18 +31,18 @@ const EVERYTHING = Buffer.from('*')
  * The executor's reply is the same on every node, so it is replaced by the number of local subscribers that got the
  * message. The reply directly follows the delivery (replica/applier.ts), so the count belongs to this message.
  */
-const finish: RemotePart['finish'] = (reply, door) =>
-  isErrorReply(reply) ? reply : integerReply(door.live.pubsub.takeReceivers())
+const finish: RemotePart['finish'] = (reply, frontend) =>
+  isErrorReply(reply) ? reply : integerReply(frontend.pushes.pubsub.takeReceivers())
 
 function publishing(name: 'publish' | 'spublish'): LocalCommand {
   const spec = must(commandTable.get(name), name)
   return {
     ...localCommand(name, { summary: spec.summary, remote: { spec, finish } }),
     spec,
-    run: (client, args, door) => {
-      const answer = client.promise()
+    run: (client, args, frontend) => {
+      const answer = client.deferReply()
       client.ask({ spec, database: client.database, args }, (reply) =>
-        answer.answer(finish(reply, door, client.database)),
+        answer.answer(finish(reply, frontend, client.database)),
       )
       return null
     },
@@ -64,9 +64,9 @@ function listing(name: string, kind: 'channel' | 'shard', since: string, summary
     syntax: '[pattern:pattern]',
     since,
     summary,
-    run: (_client, args, door) => {
+    run: (_client, args, frontend) => {
       if (args.length > 1) return wrongSubcommand('pubsub', name)
-      return channelsLike(door.live.pubsub.subscriptions[kind], args[0] ?? EVERYTHING)
+      return channelsLike(frontend.pushes.pubsub.subscriptions[kind], args[0] ?? EVERYTHING)
     },
   })
 }
@@ -77,8 +77,8 @@ function counting(name: string, kind: 'channel' | 'shard', since: string, summar
     syntax: `[${kind === 'shard' ? 'shardchannel' : 'channel'}:string]...`,
     since,
     summary,
-    run: (_client, args, door) => {
-      const audiences = door.live.pubsub.subscriptions[kind]
+    run: (_client, args, frontend) => {
+      const audiences = frontend.pushes.pubsub.subscriptions[kind]
       const count = (channel: Buffer): number => audiences.get(toByteString(channel))?.clients.size ?? 0
       return arrayReply(args.flatMap((channel) => [bulkReply(channel), integerReply(count(channel))]))
     },
@@ -98,7 +98,7 @@ export const pubsub = localCommand('pubsub', {
       ...row,
       since: '2.8.0',
       summary: 'How many patterns clients of this node subscribed to.',
-      run: (_client, _args, door) => integerReply(door.live.pubsub.subscriptions.pattern.size),
+      run: (_client, _args, frontend) => integerReply(frontend.pushes.pubsub.subscriptions.pattern.size),
     }),
     listing('shardchannels', 'shard', '7.0.0', 'The shard channels that clients of this node subscribed to.'),
     counting(

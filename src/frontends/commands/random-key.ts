@@ -1,9 +1,9 @@
 /** RANDOMKEY: the frontend draws a random position, and the executor reads the key there like any other read. */
 import { randomInt } from 'node:crypto'
 import { commandTable } from '../../engine/commands/command-table.ts'
-import { encodePlace } from '../../engine/values/any/scan.ts'
+import { encodeRandomStart } from '../../engine/values/any/scan.ts'
 import { must } from '../../lib/assert.ts'
-import { localCommand, type RemotePart } from '../client.ts'
+import { localCommand, type RemotePart } from '../local-command.ts'
 
 const DRAWS = 2 ** 32
 const spec = must(commandTable.get('randomkey'), 'RANDOMKEY')
@@ -11,8 +11,8 @@ const spec = must(commandTable.get('randomkey'), 'RANDOMKEY')
 const remote: RemotePart = {
   spec,
   prepare: (_args, database, { executor }) => {
-    const { key, rows } = executor.randomPlace(database, randomInt(DRAWS) / DRAWS)
-    return [encodePlace(key, rows, randomInt(DRAWS))]
+    const { key, rows } = executor.randomKeyRange(database, randomInt(DRAWS) / DRAWS)
+    return [encodeRandomStart(key, rows, randomInt(DRAWS))]
   },
   finish: (reply) => reply,
 }
@@ -24,9 +24,9 @@ export const randomkey = localCommand('randomkey', {
   arity: 1,
   flags: ['readonly'],
   remote,
-  run: (client, args, door) => {
+  run: (client, args, frontend) => {
     const { database } = client
-    client.execute({ spec, database, args: remote.prepare?.(args, database, door) ?? args })
+    client.execute({ spec, database, args: remote.prepare?.(args, database, frontend) ?? args })
     return null
   },
 })

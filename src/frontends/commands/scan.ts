@@ -4,7 +4,7 @@ import { CURSOR_END } from '../../engine/values/any/scan.ts'
 import { must } from '../../lib/assert.ts'
 import { arrayReply, isErrorReply, textReply } from '../../protocol/reply.ts'
 import { arrayElements, bulkOf } from '../../protocol/reply-elements.ts'
-import { localCommand, type RemotePart } from '../client.ts'
+import { localCommand, type RemotePart } from '../local-command.ts'
 
 const CURSOR_DIGITS_MAX = 20
 const spec = must(commandTable.get('scan'), 'SCAN')
@@ -34,11 +34,11 @@ export const scanRemote: Required<RemotePart> = {
 export const scan = localCommand('scan', {
   ...spec,
   remote: scanRemote,
-  run: (client, args, door) => {
+  run: (client, args, frontend) => {
     const { database } = client
-    const answer = client.promise()
-    client.ask({ spec, database, args: scanRemote.prepare(args, database, door) }, (reply) =>
-      answer.answer(scanRemote.finish(reply, door, database)),
+    const answer = client.deferReply()
+    client.ask({ spec, database, args: scanRemote.prepare(args, database, frontend) }, (reply) =>
+      answer.answer(scanRemote.finish(reply, frontend, database)),
     )
     return null
   },

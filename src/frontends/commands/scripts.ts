@@ -12,12 +12,12 @@ import { transactionCommand } from '../../engine/transactions/transaction-comman
 import { must } from '../../lib/assert.ts'
 import { checkCommand } from '../../protocol/check-command.ts'
 import type { Command } from '../../protocol/commands.ts'
-import { encodeReceivers, parseChannelKey, wantedChannels } from '../../protocol/receivers.ts'
+import { encodeReceivers, missingChannels, parseChannelKey } from '../../protocol/receivers.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { arrayElements } from '../../protocol/reply-elements.ts'
 import type { WatchedKey } from '../../protocol/transaction.ts'
-import { type Client, type LocalCommand, localCommand } from '../client.ts'
-import type { Door } from '../door.ts'
+import type { FrontendContext } from '../context.ts'
+import { type LocalCommand, localCommand, type RedisClient } from '../local-command.ts'
 import type { CommandEntry } from '../registry/commands.ts'
 
 /**
@@ -29,32 +29,32 @@ const ATTEMPTS = 3
 const UPGRADING = errorCodeReply('UPGRADING')
 
 /** Whether scripts among `commands` need receiver counts or ordering for MONITOR. */
-export function needsCare(door: Door, commands: readonly Command[]): boolean {
-  return door.live.monitors.size > 0 || needsReceivers(door, commands)
+export function needsScriptHandling(frontend: FrontendContext, commands: readonly Command[]): boolean {
+  return frontend.pushes.monitors.size > 0 || needsReceivers(frontend, commands)
 }
 
 /** Whether scripts among `commands` may need this node's subscriber counts. */
-function needsReceivers({ live }: Door, commands: readonly Command[]): boolean {
-  return !live.pubsub.subscriptions.isEmpty && commands.some(mayUseReceivers)
+function needsReceivers({ pushes }: FrontendContext, commands: readonly Command[]): boolean {
+  return !pushes.pubsub.subscriptions.isEmpty && commands.some(mayUseReceivers)
 }
 
 /** Executes a transaction with scripts; `then` gets EXEC's reply. Later commands must wait for it. */
 export function askTransaction(
-  client: Client,
-  door: Door,
+  client: RedisClient,
+  frontend: FrontendContext,
   watched: readonly WatchedKey[],
   commands: readonly Command[],
   then: (reply: Buffer) => void,
 ): void {
-  if (!needsReceivers(door, commands)) client.ask(transactionCommand(watched, commands), then)
-  else askTold(client, door.live.pubsub.countAll(), door, watched, commands, then)
+  if (!needsReceivers(frontend, commands)) client.ask(transactionCommand(watched, commands), then)
+  else askWithReceivers(client, frontend.pushes.pubsub.countAll(), frontend, watched, commands, then)
 }
 
 /** `all` has the counts of all subscribed channels, if they are few. If it is null, later commands must wait. */
-function askTold(
-  client: Client,
+function askWithReceivers(
+  client: RedisClient,
   all: ReadonlyMap<string, number> | null,
-  door: Door,
+  frontend: FrontendContext,
   watched: readonly WatchedKey[],
   commands: readonly Command[],
   then: (reply: Buffer) => void,
@@ -65,11 +65,11 @@ function askTold(
     const receivers = { spec: internalCommands.receivers, database: 0, args }
     client.ask(transactionCommand(watched, [receivers, ...commands]), (reply) => {
       if (reply.equals(UPGRADING)) return client.ask(transactionCommand(watched, commands), then)
-      const wanted = wantedChannels(reply)
-      if (wanted === null || client.session.closed) return then(reply)
-      for (const key of wanted) {
+      const channels = missingChannels(reply)
+      if (channels === null || client.session.closed) return then(reply)
+      for (const key of channels) {
         const { channel, isSharded } = parseChannelKey(key)
-        counts.set(key, door.live.pubsub.countReceivers(channel, isSharded, wanted.length))
+        counts.set(key, frontend.pushes.pubsub.countReceivers(channel, isSharded, channels.length))
       }
       attempt(left - 1)
     })
@@ -83,25 +83,28 @@ function running(name: string): LocalCommand {
   return {
     ...localCommand(name, { summary: spec.summary, isForConnections: true, remote }),
     spec,
-    run: (client, args, door) => {
+    run: (client, args, frontend) => {
       const command = { spec, database: client.database, args: [...args] }
       const refusal = checkCommand(command)
       if (refusal !== null) return refusal
-      const mustTell = needsReceivers(door, [command])
-      if (!mustTell && door.live.monitors.size === 0) {
+      const needsCounts = needsReceivers(frontend, [command])
+      if (!needsCounts && frontend.pushes.monitors.size === 0) {
         client.execute(command)
         return null
       }
-      const answer = client.promise()
-      const all = mustTell ? door.live.pubsub.countAll() : null
-      const mustWait = all === null || door.live.monitors.size > 0
+      const answer = client.deferReply()
+      const all = needsCounts ? frontend.pushes.pubsub.countAll() : null
+      const mustWait = all === null || frontend.pushes.monitors.size > 0
       if (mustWait) client.block()
       const done = (reply: Buffer): void => {
         answer.answer(reply)
         if (mustWait) client.unblock()
       }
-      if (!mustTell) client.ask(command, done)
-      else askTold(client, all, door, [], [command], (reply) => done(arrayElements(reply)?.[0] ?? reply))
+      if (!needsCounts) client.ask(command, done)
+      else
+        askWithReceivers(client, all, frontend, [], [command], (reply) =>
+          done(arrayElements(reply)?.[0] ?? reply),
+        )
       return null
     },
   }

@@ -10,11 +10,11 @@ import {
   textReply,
 } from '../../protocol/reply.ts'
 import { hostOf } from '../../transport/address.ts'
-import { localCommand } from '../client.ts'
 import { lastSaveSeconds } from '../last-save.ts'
+import { localCommand } from '../local-command.ts'
 import { followersOf, portOf } from '../replication.ts'
 import { helpOf } from './help.ts'
-import { refusedSubcommands } from './refusals.ts'
+import { unsupportedSubcommands } from './unsupported.ts'
 
 const row = {
   group: 'server',
@@ -27,8 +27,8 @@ export const role = localCommand('role', {
   since: '2.8.12',
   flags: ['noscript', 'loading', 'stale', 'fast'],
   summary: 'Is this node the leader, and where are the others?',
-  run: (_client, _args, door) => {
-    const status = door.executor.status()
+  run: (_client, _args, frontend) => {
+    const status = frontend.executor.status()
     return status.role === 'leader' ? leaderRole(status) : followerRole(status)
   },
 })
@@ -59,8 +59,8 @@ export const status = localCommand('status', {
   ...row,
   summary: "This node's name and role, the term and the leader.",
   note: 'Kvorum only: name, role, term, leader',
-  run: (_client, _args, door) => {
-    const now = door.executor.status()
+  run: (_client, _args, frontend) => {
+    const now = frontend.executor.status()
     return mapReply([
       textReply('node_id'),
       textReply(now.name),
@@ -83,11 +83,11 @@ export const shutdown = localCommand('shutdown', {
   summary:
     'Ends this node: leadership is handed over first, unless NOW is given. Nothing is lost either way.',
   note: 'hands leadership over first; nothing is lost whatever the options',
-  run: (client, args, door) => {
+  run: (client, args, frontend) => {
     const words = args.map((arg) => arg.toString('latin1').toUpperCase())
     if (words.some((word) => !['NOSAVE', 'SAVE', 'NOW', 'FORCE'].includes(word))) return SYNTAX_ERROR
-    door.log('info', 'SHUTDOWN by a client', { client: client.peer })
-    door.executor.shutdown(words.includes('NOW'))
+    frontend.log('info', 'SHUTDOWN by a client', { client: client.peer })
+    frontend.executor.shutdown(words.includes('NOW'))
     client.closeAfterReply()
     return OK_REPLY
   },
@@ -98,7 +98,7 @@ export const lastsave = localCommand('lastsave', {
   flags: ['loading', 'stale', 'fast'],
   summary:
     'The time of the newest backup that this node knows of, else now: every acknowledged write is durable.',
-  run: (_client, _args, door) => integerReply(lastSaveSeconds(door)),
+  run: (_client, _args, frontend) => integerReply(lastSaveSeconds(frontend)),
 })
 
 export const module = localCommand('module', {
@@ -116,7 +116,7 @@ export const module = localCommand('module', {
       summary: 'There are no modules.',
       run: () => EMPTY_ARRAY_REPLY,
     }),
-    ...refusedSubcommands('module'),
+    ...unsupportedSubcommands('module'),
     helpOf('module', '5.0.0'),
   ],
 })

@@ -3,9 +3,9 @@ import type { Principal } from '../../api/execute.ts'
 import { nameWords } from '../../protocol/commands.ts'
 import { parseInteger } from '../../protocol/integers.ts'
 import { arrayReply, bulkReply, errorReply, integerReply, OK_REPLY, textReply } from '../../protocol/reply.ts'
-import { localCommand } from '../client.ts'
-import { maySee } from '../gate/judge.ts'
-import { outlineOfSql } from '../security/secrets.ts'
+import { maySeeCommand } from '../gate/authorization.ts'
+import { localCommand } from '../local-command.ts'
+import { outlineOfSql } from '../security/redaction.ts'
 import type { SlowEntry } from '../stats/slow-log.ts'
 import { helpOf } from './help.ts'
 
@@ -22,28 +22,28 @@ const get = localCommand('slowlog|get', {
   syntax: '[count:integer]',
   summary: 'The newest slow commands: 10, or as many as are asked for; -1 = all.',
   note: 'times of execution on this node: neither queues nor the log writes of a majority are in them',
-  run: ({ principal }, args, door) => {
+  run: ({ principal }, args, frontend) => {
     const count = args.length === 0 ? DEFAULT_COUNT : parseInteger(args[0] as Buffer)
     if (count === null || count < -1 || args.length > 1) {
       return errorReply('ERR count should be greater than or equal to -1')
     }
-    const entries = door.slow.log.entries.filter((entry) => mayBeSeen(entry, principal))
-    const wanted = entries.slice(0, count < 0 ? entries.length : Number(count))
-    return arrayReply(wanted.map((entry) => entryReply(entry, principal.name)))
+    const entries = frontend.slow.log.entries.filter((entry) => mayBeSeen(entry, principal))
+    const newest = entries.slice(0, count < 0 ? entries.length : Number(count))
+    return arrayReply(newest.map((entry) => entryReply(entry, principal.name)))
   },
 })
 
 const len = localCommand('slowlog|len', {
   ...row,
   summary: 'How many slow commands are kept.',
-  run: (_client, _args, door) => integerReply(door.slow.log.entries.length),
+  run: (_client, _args, frontend) => integerReply(frontend.slow.log.entries.length),
 })
 
 const reset = localCommand('slowlog|reset', {
   ...row,
   summary: 'Forgets the slow commands.',
-  run: (_client, _args, door) => {
-    door.slow.log.clear()
+  run: (_client, _args, frontend) => {
+    frontend.slow.log.clear()
     return OK_REPLY
   },
 })
@@ -58,7 +58,7 @@ export const slowlog = localCommand('slowlog', {
 
 /** As with MONITOR, a user sees only commands that they may run. Other users' SQL is shown in outline. */
 function mayBeSeen({ spec, words }: SlowEntry, principal: Principal): boolean {
-  return spec === null || maySee(principal, spec, words.slice(nameWords(spec.name)))
+  return spec === null || maySeeCommand(principal, spec, words.slice(nameWords(spec.name)))
 }
 
 function entryReply(entry: SlowEntry, viewer: string): Buffer {

@@ -3,7 +3,7 @@ import { commandTable } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
 import { checkCommand } from '../../protocol/check-command.ts'
 import { commandKeys } from '../../protocol/command-keys.ts'
-import { type LocalCommand, localCommand } from '../client.ts'
+import { type LocalCommand, localCommand } from '../local-command.ts'
 
 const spec = must(commandTable.get('sort'), 'SORT')
 const readSpec = must(commandTable.get('sort_ro'), 'SORT_RO')

@@ -7,9 +7,9 @@ import { transactionCommand } from '../../engine/transactions/transaction-comman
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorReply, isErrorReply } from '../../protocol/reply.ts'
-import { type Client, type LocalCommand, localCommand } from '../client.ts'
-import type { Door } from '../door.ts'
-import type { SubscriptionKind } from '../live/pubsub/subscriptions.ts'
+import type { FrontendContext } from '../context.ts'
+import { type LocalCommand, localCommand, type RedisClient } from '../local-command.ts'
+import type { SubscriptionKind } from '../push/pubsub/subscriptions.ts'
 
 const row = {
   group: 'pubsub',
@@ -31,7 +31,7 @@ const TOO_MANY = errorReply(
 const BARRIER = transactionCommand([], [])
 
 /** Waits for the client's earlier writes, so that its next applied entry is that of the next command. */
-export function afterOwnWrites(client: Client, then: (reply: Buffer) => void): void {
+export function afterOwnWrites(client: RedisClient, then: (reply: Buffer) => void): void {
   const { consistency } = client
   // A stale read would not wait for earlier writes.
   client.setConsistency('linearizable')
@@ -40,22 +40,26 @@ export function afterOwnWrites(client: Client, then: (reply: Buffer) => void): v
 }
 
 /** Defers `run`, which ends subscriptions, until the messages of the client's earlier commands are delivered. */
-export function afterOwnMessages(client: Client, { live }: Door, run: () => Buffer): Buffer | null {
-  if (live.pubsub.subscriptions.of(client) === null || client.pendingCommands === 0) return run()
+export function afterOwnMessages(
+  client: RedisClient,
+  { pushes }: FrontendContext,
+  run: () => Buffer,
+): Buffer | null {
+  if (pushes.pubsub.subscriptions.of(client) === null || client.pendingCommands === 0) return run()
   client.block()
   afterOwnWrites(client, () => {
     const reply = run()
-    client.promise().answer(reply)
+    client.deferReply().answer(reply)
     client.unblock()
   })
   return null
 }
 
 function subscribing(name: string, kind: SubscriptionKind, since: string, summary: string): LocalCommand {
-  const atRead = (client: Client, names: readonly Buffer[], door: Door): Buffer => {
-    const { pubsub } = door.live
+  const atRead = (client: RedisClient, names: readonly Buffer[], frontend: FrontendContext): Buffer => {
+    const { pubsub } = frontend.pushes
     // Authorize again: a revocation during the barrier was handled before the client was a subscriber.
-    const refusal = door.gate.refusalOf(client, must(door.commands.find(name), name).spec, names)
+    const refusal = frontend.gate.authorize(client, must(frontend.commands.find(name), name).spec, names)
     if (refusal !== null) return refusal
     if (pubsub.subscriptions.isTooMuch(client, names)) return TOO_MANY
     return pubsub.subscribe(client, kind, names)
@@ -66,12 +70,12 @@ function subscribing(name: string, kind: SubscriptionKind, since: string, summar
     since,
     summary,
     runAtRead: atRead,
-    run: (client, args, door) => {
-      const answer = client.promise()
+    run: (client, args, frontend) => {
+      const answer = client.deferReply()
       client.block()
       client.ask(BARRIER, (reply) => {
         const isOver = isErrorReply(reply) || client.session.closed
-        answer.answer(isOver ? reply : atRead(client, args, door))
+        answer.answer(isOver ? reply : atRead(client, args, frontend))
         client.unblock()
       })
       return null
@@ -80,15 +84,15 @@ function subscribing(name: string, kind: SubscriptionKind, since: string, summar
 }
 
 function unsubscribing(name: string, kind: SubscriptionKind, since: string, summary: string): LocalCommand {
-  const atRead = (client: Client, names: readonly Buffer[], door: Door): Buffer =>
-    door.live.pubsub.unsubscribe(client, kind, names)
+  const atRead = (client: RedisClient, names: readonly Buffer[], frontend: FrontendContext): Buffer =>
+    frontend.pushes.pubsub.unsubscribe(client, kind, names)
   return localCommand(name, {
     ...row,
     syntax: `[${NAMES[kind]}]...`,
     since,
     summary,
     runAtRead: atRead,
-    run: (client, args, door) => afterOwnMessages(client, door, () => atRead(client, args, door)),
+    run: (client, args, frontend) => afterOwnMessages(client, frontend, () => atRead(client, args, frontend)),
   })
 }
 

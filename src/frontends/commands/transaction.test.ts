@@ -1,16 +1,16 @@
 /** Tests of local commands inside MULTI: they run at EXEC, in order, and may be slow. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
+import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import {
-  type DoorFixture,
   eventually,
+  type FrontendFixture,
   openFixture,
   type RawClient,
-} from '../../testing/frontends/door-fixture.ts'
-import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
-import { HandClock } from '../../testing/frontends/hand-clock.ts'
+} from '../../testing/frontends/frontend-fixture.ts'
+import { ManualClock } from '../../testing/frontends/manual-clock.ts'
 
-let fixture: DoorFixture
+let fixture: FrontendFixture
 before(async () => {
   fixture = await openFixture()
 })
@@ -79,17 +79,17 @@ test('nothing of a transaction runs when a watched key has changed', async () =>
 })
 
 test('a client that goes while its transaction sleeps leaves nothing behind', async () => {
-  const clock = new HandClock()
+  const clock = new ManualClock()
   const own = await openFixture({}, new FakeExecutor(), null, clock)
-  const { door } = own.doors
+  const { frontend } = own.doors
   const client = await own.client()
   const before = clock.timers
   client.send('MULTI\r\nDEBUG SLEEP 0.05\r\nDEBUG SLEEP 0.05\r\nSET late 1\r\nEXEC\r\n')
   await eventually(() => clock.timers > before)
   client.destroy()
-  await eventually(() => door.clients.all.size === 0)
+  await eventually(() => frontend.clients.all.size === 0)
   for (let sleeps = 0; sleeps < 2; sleeps++) clock.pass(50)
-  await eventually(() => door.gate.inFlight.commands === 0)
+  await eventually(() => frontend.gate.inFlight.commands === 0)
   assert.equal(clock.timers, before)
   await own.close()
 })
@@ -97,14 +97,14 @@ test('a client that goes while its transaction sleeps leaves nothing behind', as
 test('a client that is gone when its transaction succeeds subscribes to nothing', async () => {
   const executor = new FakeExecutor({ isHolding: true })
   const own = await openFixture({}, executor)
-  const { door } = own.doors
+  const { frontend } = own.doors
   const client = await own.client()
   client.send('MULTI\r\nSET a 1\r\nSUBSCRIBE news\r\nEXEC\r\n')
-  await eventually(() => door.gate.inFlight.commands === 1)
+  await eventually(() => frontend.gate.inFlight.commands === 1)
   client.socket.resetAndDestroy()
-  await eventually(() => door.clients.all.size === 0)
+  await eventually(() => frontend.clients.all.size === 0)
   executor.release()
-  await eventually(() => door.gate.inFlight.commands === 0)
-  assert.equal(door.live.pubsub.subscriptions.channel.size, 0)
+  await eventually(() => frontend.gate.inFlight.commands === 0)
+  assert.equal(frontend.pushes.pubsub.subscriptions.channel.size, 0)
   await own.close()
 })

@@ -17,15 +17,15 @@ import {
   OK_REPLY,
 } from '../../protocol/reply.ts'
 import { arrayElements, integerOf } from '../../protocol/reply-elements.ts'
-import { type Client, localCommand } from '../client.ts'
-import type { Door } from '../door.ts'
-import type { ClientTracking } from '../live/tracking/client-tracking.ts'
+import type { FrontendContext } from '../context.ts'
+import { localCommand, type RedisClient } from '../local-command.ts'
+import type { ClientTracking } from '../push/tracking/client-tracking.ts'
 import { NESTED_MULTI } from '../resp/errors.ts'
 import { multiOf } from '../resp/multi.ts'
-import { isExecutors, type QueuedCommand, remoteSpec, Transaction } from '../resp/transaction.ts'
+import { isPassThrough, type QueuedCommand, QueuedTransaction, remoteSpec } from '../resp/transaction.ts'
 import { parseDatabase } from './connection.ts'
 import { ExecReplies, isSubscribing } from './exec-replies.ts'
-import { askTransaction, isScript, needsCare } from './scripts.ts'
+import { askTransaction, isScript, needsScriptHandling } from './scripts.ts'
 import { afterOwnWrites } from './subscribe.ts'
 
 const FLAGS = ['noscript', 'loading', 'stale', 'fast', 'allow_busy']
@@ -45,7 +45,7 @@ export const multi = localCommand('multi', {
   run: (client) => {
     const state = multiOf(client)
     if (state.transaction !== null) return NESTED_MULTI
-    state.begin(new Transaction())
+    state.begin(new QueuedTransaction())
     return OK_REPLY
   },
 })
@@ -91,7 +91,7 @@ export const watch = localCommand('watch', {
     const command = watchCommand(database, keys)
     const refusal = checkCommand(command)
     if (refusal !== null) return refusal
-    const answer = client.promise()
+    const answer = client.deferReply()
     // EXEC must not start before the revisions that it compares are known.
     client.block()
     client.ask(command, (reply) => {
@@ -110,38 +110,42 @@ export const exec = localCommand('exec', {
   categories: ['@slow', '@transaction'],
   summary: 'Executes the queued commands as one, if no watched key has changed.',
   note: 'one entry of the log: all of it or nothing, durable on a majority',
-  run: (client, _args, door) => {
+  run: (client, _args, frontend) => {
     const state = multiOf(client)
     const { transaction } = state
     if (transaction === null) return errorReply('ERR EXEC without MULTI')
     const watched = [...state.watched.values()]
     state.end()
     if (transaction.isBroken) return ABORTED
-    const denied = judgedAgain(client, door, transaction.commands)
+    const denied = reauthorize(client, frontend, transaction.commands)
     if (denied !== null) return denied
-    const tracking = door.live.tracking.of(client)
+    const tracking = frontend.pushes.tracking.of(client)
     if (tracking !== null) chooseTracking(tracking, transaction.commands)
-    const remote = remoteCommands(client, door, transaction.commands)
+    const remote = remoteCommands(client, frontend, transaction.commands)
     if (Buffer.isBuffer(remote)) return remote
     const isAtRead = transaction.commands.some(({ entry }) => entry.local?.runAtRead != null)
     const isHere = remote.length === 0 && watched.length === 0 && !isAtRead
     if (isHere && transaction.commands.length === 0) return EMPTY_ARRAY_REPLY
-    const isPlain = transaction.commands.every(isExecutors)
+    const isPlain = transaction.commands.every(isPassThrough)
     const hasScripts = transaction.commands.some(({ entry }) => isScript(entry))
-    if (!isHere && isPlain && !(hasScripts && needsCare(door, remote))) {
+    if (!isHere && isPlain && !(hasScripts && needsScriptHandling(frontend, remote))) {
       client.execute(transactionCommand(watched, remote))
       return null
     }
-    const ask: Ask = (then) => askTransaction(client, door, watched, remote, then)
-    executeMixed(client, door, isHere ? null : ask, remote, transaction.commands)
+    const ask: Ask = (then) => askTransaction(client, frontend, watched, remote, then)
+    executeMixed(client, frontend, isHere ? null : ask, remote, transaction.commands)
     return null
   },
 })
 
 /** The client's privileges may have changed since the commands were queued. */
-function judgedAgain(client: Client, { gate }: Door, queued: readonly QueuedCommand[]): Buffer | null {
+function reauthorize(
+  client: RedisClient,
+  { gate }: FrontendContext,
+  queued: readonly QueuedCommand[],
+): Buffer | null {
   for (const { entry, args } of queued) {
-    const refusal = gate.refusalOf(client, entry.spec, args, 'multi')
+    const refusal = gate.authorize(client, entry.spec, args, 'multi')
     if (refusal === null) continue
     const why = refusal.toString('utf8', 1, refusal.length - 2)
     return errorReply(`EXECABORT Transaction discarded because of: ${why}`)
@@ -157,7 +161,7 @@ function chooseTracking(tracking: ClientTracking, queued: readonly QueuedCommand
 }
 
 /** The first WATCH of a key counts: a second one must not hide a change between the two. */
-function remember(client: Client, database: number, keys: readonly Buffer[], reply: Buffer): void {
+function remember(client: RedisClient, database: number, keys: readonly Buffer[], reply: Buffer): void {
   const revisions = must(arrayElements(reply), 'revisions of watched keys')
   assert(revisions.length === keys.length, 'WATCH gave another number of revisions than keys')
   const { watched } = multiOf(client)
@@ -169,14 +173,18 @@ function remember(client: Client, database: number, keys: readonly Buffer[], rep
 }
 
 /** Returns the commands for the cluster, each with the database chosen by earlier SELECTs, or an error reply. */
-function remoteCommands(client: Client, door: Door, queued: readonly QueuedCommand[]): Command[] | Buffer {
+function remoteCommands(
+  client: RedisClient,
+  frontend: FrontendContext,
+  queued: readonly QueuedCommand[],
+): Command[] | Buffer {
   let database = client.database
   let bytes = 0
   const commands: Command[] = []
   for (const { entry, args } of queued) {
     const spec = remoteSpec(entry)
     if (spec !== null) {
-      const given = entry.local?.remote?.prepare?.(args, database, door) ?? args
+      const given = entry.local?.remote?.prepare?.(args, database, frontend) ?? args
       commands.push({ spec, database, args: given })
       for (const arg of args) bytes += arg.length
     } else if (entry.spec.name === 'select') {
@@ -192,35 +200,35 @@ type Ask = (then: (reply: Buffer) => void) => void
 
 /** Runs a transaction with local commands. They may change the connection's state, so later commands wait. */
 function executeMixed(
-  client: Client,
-  door: Door,
+  client: RedisClient,
+  frontend: FrontendContext,
   ask: Ask | null,
   remote: readonly Command[],
   queued: readonly QueuedCommand[],
 ): void {
-  const answer = client.promise()
+  const answer = client.deferReply()
   const done = (reply: Buffer): void => {
     // A queued CLIENT CACHING applied to this transaction, not to the next command.
-    const tracking = door.live.tracking.of(client)
+    const tracking = frontend.pushes.tracking.of(client)
     if (tracking !== null) tracking.isCachingGiven = false
     answer.answer(reply)
     client.unblock()
   }
   client.block()
-  const replies = new ExecReplies(client, door, queued, done)
-  if (ask === null) return replies.goOn()
+  const replies = new ExecReplies(client, frontend, queued, done)
+  if (ask === null) return replies.resume()
   const execute = (): void =>
     ask((reply) => {
       const elements = arrayElements(reply)
       if (elements !== null) replies.take(elements, remote)
-      door.live.pubsub.endOrder(client.session)
+      frontend.pushes.pubsub.endInterleaving(client.session)
       if (elements === null) done(reply)
-      else replies.goOn()
+      else replies.resume()
     })
   if (!queued.some(isSubscribing)) return execute()
   afterOwnWrites(client, (reply) => {
     if (isErrorReply(reply) || client.session.closed) return done(reply)
-    door.live.pubsub.order(client.session, (place) => replies.subscribeBefore(place))
+    frontend.pushes.pubsub.order(client.session, (index) => replies.subscribeBefore(index))
     execute()
   })
 }

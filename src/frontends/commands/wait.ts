@@ -6,8 +6,8 @@
 import { NOT_AN_INTEGER } from '../../protocol/arguments.ts'
 import { parseInteger } from '../../protocol/integers.ts'
 import { arrayReply, errorReply, integerReply } from '../../protocol/reply.ts'
-import { type Answer, type Client, type LocalCommand, localCommand } from '../client.ts'
-import type { Door } from '../door.ts'
+import type { FrontendContext } from '../context.ts'
+import { type DeferredReply, type LocalCommand, localCommand, type RedisClient } from '../local-command.ts'
 
 /** How often the count is polled while it is too small. */
 const POLL_MS = 5
@@ -51,7 +51,7 @@ export const waitaof = localCommand('waitaof', {
   }),
 })
 
-interface Wish {
+interface WaitTarget {
   readonly replicas: number | bigint
   readonly timeoutMs: number | bigint | null
   /** Builds the reply from the number of members that have the writes. */
@@ -59,40 +59,45 @@ interface Wish {
 }
 
 interface Wait {
-  readonly client: Client
-  readonly door: Door
-  readonly wish: Wish
+  readonly client: RedisClient
+  readonly frontend: FrontendContext
+  readonly target: WaitTarget
   readonly untilMs: number
-  readonly answer: Answer
+  readonly answer: DeferredReply
   isEnded: boolean
 }
 
 /** Builds the command from its argument parser. Inside a transaction it does not wait, as in Redis. */
-function waiting(parse: (args: readonly Buffer[]) => Wish | Buffer): Pick<LocalCommand, 'run' | 'runAtRead'> {
-  const wishOf = (args: readonly Buffer[]): Wish | Buffer => {
-    const wish = parse(args)
-    if (Buffer.isBuffer(wish)) return wish
-    if (wish.timeoutMs === null) return BAD_TIMEOUT
-    return wish.timeoutMs < 0 ? NEGATIVE_TIMEOUT : wish
+function waiting(
+  parse: (args: readonly Buffer[]) => WaitTarget | Buffer,
+): Pick<LocalCommand, 'run' | 'runAtRead'> {
+  const targetOf = (args: readonly Buffer[]): WaitTarget | Buffer => {
+    const target = parse(args)
+    if (Buffer.isBuffer(target)) return target
+    if (target.timeoutMs === null) return BAD_TIMEOUT
+    return target.timeoutMs < 0 ? NEGATIVE_TIMEOUT : target
   }
   return {
-    run: (client, args, door) => {
-      const wish = wishOf(args)
-      return Buffer.isBuffer(wish) ? wish : begin(client, door, wish)
+    run: (client, args, frontend) => {
+      const target = targetOf(args)
+      return Buffer.isBuffer(target) ? target : begin(client, frontend, target)
     },
-    runAtRead: (client, args, door) => {
-      const wish = wishOf(args)
-      return Buffer.isBuffer(wish) ? wish : wish.reply(door.executor.replicasHolding(client.session))
+    runAtRead: (client, args, frontend) => {
+      const target = targetOf(args)
+      return Buffer.isBuffer(target)
+        ? target
+        : target.reply(frontend.executor.replicasHolding(client.session))
     },
   }
 }
 
-function begin(client: Client, door: Door, wish: Wish): null {
-  const timeoutMs = wish.timeoutMs ?? 0
-  const untilMs = timeoutMs === 0 ? Number.POSITIVE_INFINITY : door.clock.monotonicMs() + Number(timeoutMs)
-  const begun: Wait = { client, door, wish, untilMs, answer: client.promise(), isEnded: false }
+function begin(client: RedisClient, frontend: FrontendContext, target: WaitTarget): null {
+  const timeoutMs = target.timeoutMs ?? 0
+  const untilMs =
+    timeoutMs === 0 ? Number.POSITIVE_INFINITY : frontend.clock.monotonicMs() + Number(timeoutMs)
+  const begun: Wait = { client, frontend, target, untilMs, answer: client.deferReply(), isEnded: false }
   client.block()
-  client.unblocker = (withError) => end(begun, withError ? UNBLOCKED : wish.reply(holdingNow(begun)))
+  client.unblocker = (withError) => end(begun, withError ? UNBLOCKED : target.reply(holdingNow(begun)))
   poll(begun)
   return null
 }
@@ -103,16 +108,16 @@ function isSettled({ client }: Wait): boolean {
 }
 
 function holdingNow(waiting: Wait): number {
-  return isSettled(waiting) ? waiting.door.executor.replicasHolding(waiting.client.session) : 0
+  return isSettled(waiting) ? waiting.frontend.executor.replicasHolding(waiting.client.session) : 0
 }
 
 function poll(waiting: Wait): void {
   if (waiting.isEnded) return
-  const { client, door, wish, untilMs } = waiting
+  const { client, frontend, target, untilMs } = waiting
   const holding = holdingNow(waiting)
-  const isOver = door.clock.monotonicMs() >= untilMs || client.session.closed || door.isClosing
-  if ((isSettled(waiting) && holding >= wish.replicas) || isOver) end(waiting, wish.reply(holding))
-  else door.clock.setTimer(POLL_MS, () => poll(waiting))
+  const isOver = frontend.clock.monotonicMs() >= untilMs || client.session.closed || frontend.isClosing
+  if ((isSettled(waiting) && holding >= target.replicas) || isOver) end(waiting, target.reply(holding))
+  else frontend.clock.setTimer(POLL_MS, () => poll(waiting))
 }
 
 function end(waiting: Wait, reply: Buffer): void {

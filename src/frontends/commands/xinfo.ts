@@ -1,6 +1,6 @@
 /** XINFO: adds the unsupported consumer group subcommands to the executor's (engine/values/stream/info.ts). */
-import { localCommand } from '../client.ts'
-import { refusedSubcommands } from './refusals.ts'
+import { localCommand } from '../local-command.ts'
+import { unsupportedSubcommands } from './unsupported.ts'
 
 export const xinfo = localCommand('xinfo', {
   group: 'stream',
@@ -8,5 +8,5 @@ export const xinfo = localCommand('xinfo', {
   flags: [],
   categories: ['@slow'],
   summary: 'A container for commands that tell about streams.',
-  subcommands: refusedSubcommands('xinfo'),
+  subcommands: unsupportedSubcommands('xinfo'),
 })

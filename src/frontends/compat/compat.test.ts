@@ -9,10 +9,14 @@ import type { Command } from '../../protocol/commands.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
-import { type HttpAnswer, type HttpOptions, httpRequest } from '../../testing/clients/http-client.ts'
-import { type DoorFixture, eventually, openFixture } from '../../testing/frontends/door-fixture.ts'
+import {
+  httpRequest,
+  type TestHttpOptions,
+  type TestHttpResponse,
+} from '../../testing/clients/http-client.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
-import { HandClock } from '../../testing/frontends/hand-clock.ts'
+import { eventually, type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { ManualClock } from '../../testing/frontends/manual-clock.ts'
 import { boundOf, decodeStandard, keyOf } from './vik/base64.ts'
 import { leaderAddress } from './vik/leader.ts'
 
@@ -28,10 +32,10 @@ class RefusingExecutor extends FakeExecutor {
 }
 
 async function withFixture(
-  use: (fixture: DoorFixture, executor: RefusingExecutor, ask: Ask, clock: HandClock) => Promise<void>,
+  use: (fixture: FrontendFixture, executor: RefusingExecutor, ask: Ask, clock: ManualClock) => Promise<void>,
 ): Promise<void> {
   const executor = new RefusingExecutor()
-  const clock = new HandClock()
+  const clock = new ManualClock()
   const fixture = await openFixture({}, executor, null, clock)
   const ask: Ask = (path, options) => httpRequest(fixture.doors.httpPort, path, options)
   try {
@@ -41,7 +45,7 @@ async function withFixture(
   }
 }
 
-type Ask = (path: string, options?: HttpOptions) => Promise<HttpAnswer>
+type Ask = (path: string, options?: TestHttpOptions) => Promise<TestHttpResponse>
 
 const PUT_STORE = { method: 'PUT', body: '{"value":"v"}', headers: { 'content-type': 'application/json' } }
 const PUT_VIK = { method: 'PUT', body: '{"value":"djE="}' }
@@ -114,7 +118,7 @@ describe('writes of VikDB on a node that does not lead', () => {
 
   test('wait for a leader, at most a second', () =>
     withFixture(async (_fixture, executor, ask, clock) => {
-      const held = async (): Promise<{ answer: Promise<HttpAnswer> }> => {
+      const held = async (): Promise<{ answer: Promise<TestHttpResponse> }> => {
         const before = clock.timers
         const answer = ask('/kv/azE=', PUT_VIK)
         await eventually(() => clock.timers > before)
@@ -184,7 +188,8 @@ test('a client that leaves in the middle of a long range leaves no snapshot behi
 
 test('VikDB’s fields are known in any case, and of two the last one counts', () =>
   withFixture(async (_fixture, _executor, ask) => {
-    const post = (path: string, body: string): Promise<HttpAnswer> => ask(path, { method: 'POST', body })
+    const post = (path: string, body: string): Promise<TestHttpResponse> =>
+      ask(path, { method: 'POST', body })
     await ask('/kv/azE=', { method: 'PUT', body: '{"Value":"djE="}' })
     assert.equal((await ask('/kv/azE=')).text, '{"success":true,"value":"djE="}\n')
     await ask('/kv/azE=', { method: 'PUT', body: '{"value":"djE=","VALUE":"djI="}' })
@@ -268,11 +273,11 @@ describe('base64', () => {
 
 test('R20: while large answers lie untaken small ones are given, and ranges are short', async () => {
   const fixture = await openFixture()
-  const { httpPort, door } = fixture.doors
+  const { httpPort, frontend } = fixture.doors
   const put = (key: string) =>
     httpRequest(httpPort, `/kv-store/v1/kv/${key}/`, { method: 'PUT', body: { value: 'x'.repeat(100_000) } })
   for (const key of ['a', 'b', 'c']) assert.equal((await put(key)).status, 201)
-  const { large, small } = door.httpReplies
+  const { large, small } = frontend.responseBudget
   const held = large.open(new ServerResponse(new IncomingMessage(new Socket())))
   held.resize(limits.httpReplyBytes)
   const ask = (path: string) => httpRequest(httpPort, path)

@@ -4,7 +4,7 @@
  */
 import type { Consistency, Executor } from '../../api/execute.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
-import type { Call, Reading } from '../http/call.ts'
+import type { HttpCall, ReadConsistency } from '../http/call.ts'
 
 /** The read errors that trigger the fallback. */
 const UNCONFIRMED: ReadonlySet<ErrorCode> = new Set(['NO_LEADER', 'NO_QUORUM'])
@@ -23,10 +23,10 @@ export function isUnconfirmed(error: ErrorCode | null): boolean {
 
 /** Runs `read` at the best available consistency level. */
 export async function readFreshest<Answer extends { readonly error: ErrorCode | null }>(
-  { door, reply }: Call,
-  read: (reading: Reading) => Promise<Answer>,
+  { frontend, reply }: HttpCall,
+  read: (reading: ReadConsistency) => Promise<Answer>,
 ): Promise<Answer> {
-  const consistency = bestConsistency(door.executor)
+  const consistency = bestConsistency(frontend.executor)
   reply.header(CONSISTENCY_HEADER, consistency)
   const answer = await read({ consistency })
   if (consistency === 'stale' || !isUnconfirmed(answer.error)) return answer

@@ -2,9 +2,9 @@
 import type { FastifyReply } from 'fastify'
 import { connectableAddress } from '../../lib/host-port.ts'
 import { hostOf, isConnectable } from '../../transport/address.ts'
-import { jsonPieces } from '../http/answers/json-pieces.ts'
-import { sendPieces } from '../http/answers/send-pieces.ts'
-import type { Call } from '../http/call.ts'
+import type { HttpCall } from '../http/call.ts'
+import { jsonChunks } from '../http/responses/json-chunks.ts'
+import { sendChunks } from '../http/responses/send-chunks.ts'
 
 /** Both systems have a single keyspace, which maps to database 0. */
 export const DATABASE = 0
@@ -15,9 +15,9 @@ export function sendJson(reply: FastifyReply, status: number, json: string): voi
 }
 
 /** Streams JSON that may be large. `json` may contain LongText and JsonList. */
-export function sendJsonPieces({ door, reply }: Call, json: unknown, tail = ''): void {
+export function sendJsonChunks({ frontend, reply }: HttpCall, json: unknown, tail = ''): void {
   reply.code(200).header('content-type', 'application/json')
-  sendPieces(door.httpReplies, reply, jsonPieces(json, tail))
+  sendChunks(frontend.responseBudget, reply, jsonChunks(json, tail))
 }
 
 /**

@@ -3,7 +3,7 @@
  * silently drops accepted connections, and the store cannot open its SSTables.
  */
 import { limits } from '../../protocol/limits.ts'
-import type { Log } from '../settings/config.ts'
+import type { LogFunction } from '../settings/config.ts'
 import { countOpenFiles, openFilesLimit } from '../stats/runtime-monitor.ts'
 
 /** Descriptors reserved for files and peers that appear before the next check, and for rejecting clients. */
@@ -14,40 +14,40 @@ const SPARE_FOR_NODES = 32
 const SLACK = 32
 
 export class ClientLimit {
-  readonly #log: Log
+  readonly #log: LogFunction
   readonly #filesMax = openFilesLimit()
-  #wanted: number
+  #configured: number
   /** Descriptors not used by clients when the limit was last set; -Infinity before the first check. */
   #others = Number.NEGATIVE_INFINITY
 
-  constructor(wanted: number, log: Log) {
-    this.#wanted = wanted
+  constructor(configured: number, log: LogFunction) {
+    this.#configured = configured
     this.#log = log
   }
 
   get clients(): number {
-    return Math.min(this.#wanted, this.#room)
+    return Math.min(this.#configured, this.#room)
   }
 
   /** How many peer connections are accepted beyond the client limit. */
   get forNodes(): number {
-    return this.#room < this.#wanted ? SPARE_FOR_NODES : limits.peerConnections
+    return this.#room < this.#configured ? SPARE_FOR_NODES : limits.peerConnections
   }
 
-  want(clients: number): void {
-    this.#wanted = clients
-    this.#tell()
+  configure(clients: number): void {
+    this.#configured = clients
+    this.#warnIfLowered()
   }
 
   /** Counts the open files and adjusts the limit. `clients` holds the open client sockets. */
-  async look(clients: ReadonlySet<unknown>): Promise<void> {
+  async refresh(clients: ReadonlySet<unknown>): Promise<void> {
     const before = clients.size
     const open = await countOpenFiles()
     // Sockets opened or closed during the count are attributed to clients.
     const others = (open ?? 0) - Math.max(before, clients.size)
     if (others <= this.#others + SLACK) return
     this.#others = others
-    this.#tell()
+    this.#warnIfLowered()
   }
 
   /** Unlimited if the system reports no limit. */
@@ -56,14 +56,14 @@ export class ClientLimit {
     return Number.isNaN(room) ? Number.POSITIVE_INFINITY : Math.max(1, room)
   }
 
-  #tell(): void {
-    if (this.#room >= this.#wanted) return
+  #warnIfLowered(): void {
+    if (this.#room >= this.#configured) return
     this.#log(
       'warn',
       'Fewer clients are taken than --max-clients says: raise the limit on open files (ulimit -n)',
       {
         maxClients: this.clients,
-        wanted: this.#wanted,
+        wanted: this.#configured,
         openFilesMax: this.#filesMax,
       },
     )

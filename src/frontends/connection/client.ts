@@ -7,11 +7,11 @@ import type { Command } from '../../protocol/commands.ts'
 import type { Identity } from '../security/identity.ts'
 
 /** RESP, a text protocol (--inline json or plain), or HTTP. */
-export type Speech = 'resp' | 'json' | 'plain' | 'http'
+export type WireProtocol = 'resp' | 'json' | 'plain' | 'http'
 
 export interface ConnectedClient {
   readonly id: number
-  readonly speaks: Speech
+  readonly speaks: WireProtocol
   /** The authenticated user. For HTTP, that of the last request. */
   readonly principal: Principal
   /** 'address:port' of the peer and of this end. */
@@ -33,7 +33,7 @@ export interface ConnectedClient {
 export type ReplyMode = 'on' | 'off' | 'skip'
 
 /** A reserved reply slot. It is filled once, with a reply in canonical form. */
-export interface Answer {
+export interface DeferredReply {
   /**
    * `protocol` defaults to the client's RESP version when the command was read. `sinceMs`, the start of the command's
    * measured time, defaults to when it was read.
@@ -46,7 +46,7 @@ export interface Answer {
 }
 
 /** Implemented by resp/connection.ts. */
-export interface Client extends ConnectedClient {
+export interface RedisClient extends ConnectedClient {
   readonly session: Session
   lastActiveMs: number
   protocol: 2 | 3
@@ -65,9 +65,9 @@ export interface Client extends ConnectedClient {
   /** Ends the blocked command for CLIENT UNBLOCK. Null if no such command is blocked. */
   unblocker: ((withError: boolean) => void) | null
   /** The client has half-closed the connection, or died. */
-  readonly hasHungUp: boolean
+  readonly hasHalfClosed: boolean
   /** Called on half-close. If null, pending commands are still answered (R15). */
-  onHangUp: (() => void) | null
+  onHalfClose: (() => void) | null
 
   /** Changes the client's identity. */
   authenticate(who: Identity): void
@@ -82,7 +82,7 @@ export interface Client extends ConnectedClient {
   /** Like execute(), but passes the reply to `then` instead of the client. */
   ask(command: Command, then: (reply: Buffer) => void): void
   /** Reserves the next reply slot for a reply that comes later. */
-  promise(): Answer
+  deferReply(): DeferredReply
   /** Runs a local command and passes its reply, immediate or deferred, to `then` instead of the client. */
   capture(run: () => Buffer | null, then: (reply: Buffer) => void): void
   /** Suspends later commands until unblock(). */

@@ -2,11 +2,11 @@
  * Registry of the connected clients of all protocols, for CLIENT LIST, CLIENT KILL and INFO. Ids are never reused
  * within a process.
  */
-import type { Client, ConnectedClient } from './client.ts'
+import type { ConnectedClient, RedisClient } from './client.ts'
 
 export class Clients {
   readonly #all = new Map<number, ConnectedClient>()
-  readonly #resp = new Map<number, Client>()
+  readonly #resp = new Map<number, RedisClient>()
   #lastId = 0
 
   /** By id, in order of connection. */
@@ -15,7 +15,7 @@ export class Clients {
   }
 
   /** The RESP clients. */
-  get resp(): ReadonlyMap<number, Client> {
+  get resp(): ReadonlyMap<number, RedisClient> {
     return this.#resp
   }
 
@@ -27,7 +27,7 @@ export class Clients {
     this.#all.set(client.id, client)
   }
 
-  addResp(client: Client): void {
+  addResp(client: RedisClient): void {
     this.add(client)
     this.#resp.set(client.id, client)
   }

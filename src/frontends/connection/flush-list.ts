@@ -4,8 +4,8 @@
  */
 
 import type { ReplyBudget } from '../gate/reply-budget.ts'
-import type { DoorStats } from '../stats/stats.ts'
-import { atEndOfTurn } from './end-of-turn.ts'
+import type { FrontendStats } from '../stats/stats.ts'
+import { runAsMicrotask } from './microtask.ts'
 
 /** A RESP reply queue or a text connection. */
 export interface Flushable {
@@ -21,14 +21,14 @@ export class FlushList {
   }
 
   add(queue: Flushable): void {
-    if (this.#dirty.length === 0) atEndOfTurn(this.#run)
+    if (this.#dirty.length === 0) runAsMicrotask(this.#run)
     this.#dirty.push(queue)
   }
 }
 
 /** The node-wide state that all reply queues use. */
-export interface ReplyShare {
+export interface ReplyContext {
   readonly flushes: FlushList
-  readonly stats: DoorStats
+  readonly stats: FrontendStats
   readonly gate: { readonly replies: ReplyBudget }
 }

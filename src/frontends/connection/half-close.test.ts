@@ -1,11 +1,11 @@
 /** Tests of R15: a client that half-closes gets all its replies, in every protocol and however long they take. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { openFixture } from '../../testing/frontends/door-fixture.ts'
-import type { DoorsConfig } from '../settings/config.ts'
+import { openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import type { FrontendConfig } from '../settings/config.ts'
 
 const PONG = '{"status": "OK", "message": "PONG"}\n'
-const cases: readonly (readonly [string, DoorsConfig['inline'], string, RegExp])[] = [
+const cases: readonly (readonly [string, FrontendConfig['inline'], string, RegExp])[] = [
   ['inline commands', 'resp', 'SET a 1\r\nGET a\r\n', /^\+OK\r\n\$1\r\n1\r\n$/],
   ['a command that takes its time', 'resp', 'DEBUG SLEEP 0.05\r\nPING\r\n', /^\+OK\r\n\+PONG\r\n$/],
   [
@@ -20,13 +20,13 @@ const cases: readonly (readonly [string, DoorsConfig['inline'], string, RegExp])
   ['JSON lines, whose replies leave apart', 'json', 'PING\nPING\nPING', new RegExp(`^${PONG.repeat(3)}$`)],
 ]
 
-for (const [what, inline, sent, wanted] of cases) {
+for (const [what, inline, sent, expected] of cases) {
   test(what, async (t) => {
     const fixture = await openFixture({ inline })
     t.after(fixture.close)
     const client = await fixture.client()
     client.socket.end(sent)
-    assert.match(await client.rest(), wanted)
+    assert.match(await client.rest(), expected)
     await client.until(() => client.isClosed)
   })
 }

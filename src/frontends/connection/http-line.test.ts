@@ -1,7 +1,7 @@
 /** Tests of cross-protocol detection: which lines count as HTTP, and that nothing after them is executed. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { encodeWords, openFixture } from '../../testing/frontends/door-fixture.ts'
+import { encodeWords, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { isHttpLine, isRequestLine } from './http-line.ts'
 
 describe('isHttpLine()', () => {
@@ -86,7 +86,7 @@ for (const inline of ['resp', 'plain', 'json'] as const) {
         }
         const names = fixture.executor.seen.map(({ command }) => command.spec.name)
         assert.ok(!names.includes('set'), String(names))
-        assert.equal(fixture.doors.door.stats.connectionsRejected, 2 * bodies.length)
+        assert.equal(fixture.doors.frontend.stats.connectionsRejected, 2 * bodies.length)
         assert.equal(fixture.logs.filter(({ level }) => level === 'warn').length, 1)
       })
     }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Clock } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
-import { eventually, openFixture } from '../../testing/frontends/door-fixture.ts'
+import { eventually, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { OutputLimits, OutputWatch, parseOutputLimits } from './output-limits.ts'
 
 const MiB = 2 ** 20
@@ -60,14 +60,14 @@ test('the soft limit counts the time without a break, the hard one none', () => 
 
 test('a client that takes too little for too long is closed, though nothing more comes for it', async () => {
   const fixture = await openFixture()
-  const [deaf, admin] = [await fixture.client(), await fixture.client()]
+  const [stalled, admin] = [await fixture.client(), await fixture.client()]
   admin.command('CONFIG', 'SET', 'client-output-buffer-limit', 'normal 128mb 1mb 1')
   assert.equal(await admin.takeUntil('\r\n'), '+OK\r\n')
-  deaf.command('SET', 'large', 'x'.repeat(4 * MiB))
-  assert.equal(await deaf.takeUntil('\r\n'), '+OK\r\n')
-  deaf.socket.pause()
-  for (let i = 0; i < 8; i++) deaf.command('GET', 'large')
-  await eventually(() => fixture.doors.door.clients.all.size === 1)
+  stalled.command('SET', 'large', 'x'.repeat(4 * MiB))
+  assert.equal(await stalled.takeUntil('\r\n'), '+OK\r\n')
+  stalled.socket.pause()
+  for (let i = 0; i < 8; i++) stalled.command('GET', 'large')
+  await eventually(() => fixture.doors.frontend.clients.all.size === 1)
   assert.ok(fixture.logs.some(({ message }) => message.includes('does not take its replies')))
   await fixture.close()
 })

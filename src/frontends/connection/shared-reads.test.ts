@@ -1,11 +1,11 @@
 /** Tests of the shared read buffer: this Node.js supports it, and connections copy what they keep. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { type DoorFixture, encodeWords, openFixture } from '../../testing/frontends/door-fixture.ts'
-import { spoiledReads } from '../../testing/frontends/spoiled-reads.ts'
+import { encodeWords, type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { poisonedReads } from '../../testing/frontends/poison-reads.ts'
 
 describe('connections that read into one buffer', () => {
-  let fixture: DoorFixture
+  let fixture: FrontendFixture
   before(async () => {
     fixture = await openFixture()
   })
@@ -13,13 +13,13 @@ describe('connections that read into one buffer', () => {
 
   test('this Node.js can: without it every read costs a sixth more', async () => {
     const client = await fixture.client()
-    const before = spoiledReads
+    const before = poisonedReads
     for (let i = 0; i < 3; i++) {
       client.command('PING')
       await client.takeUntil('+PONG\r\n')
     }
     // The first bytes of a connection are read before its protocol is known.
-    assert.equal(spoiledReads - before, 2)
+    assert.equal(poisonedReads - before, 2)
   })
 
   test('commands of many connections, cut anywhere, stay apart', async () => {
@@ -38,8 +38,8 @@ describe('connections that read into one buffer', () => {
     })
     for (let at = 0; at < 100_000; at += 997) {
       for (const [i, client] of clients.entries()) {
-        const piece = (streams[i] as Buffer).subarray(at, at + 997)
-        if (piece.length > 0) client.send(piece)
+        const chunk = (streams[i] as Buffer).subarray(at, at + 997)
+        if (chunk.length > 0) client.send(chunk)
       }
       await new Promise(setImmediate)
     }

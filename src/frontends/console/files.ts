@@ -27,11 +27,11 @@ interface Files {
 }
 
 export class ConsoleFiles {
-  readonly #folder: string
+  readonly #directory: string
   #files: Promise<Files> | null = null
 
-  constructor(folder: string) {
-    this.#folder = folder
+  constructor(directory: string) {
+    this.#directory = directory
   }
 
   async page(): Promise<string> {
@@ -49,7 +49,7 @@ export class ConsoleFiles {
   }
 
   #read(): Promise<Files> {
-    this.#files ??= readFiles(this.#folder).catch((error: NodeJS.ErrnoException) => {
+    this.#files ??= readFiles(this.#directory).catch((error: NodeJS.ErrnoException) => {
       this.#files = null
       throw error.code === 'ENOENT' ? new ProblemError('NOT_FOUND', 'this build has no console') : error
     })
@@ -57,13 +57,13 @@ export class ConsoleFiles {
   }
 }
 
-async function readFiles(folder: string): Promise<Files> {
+async function readFiles(directory: string): Promise<Files> {
   const assets = new Map<string, Asset>()
-  for (const name of await readdir(folder)) {
+  for (const name of await readdir(directory)) {
     const type = TYPES[extname(name)]
     if (type === undefined) continue
-    const plain = await readFile(join(folder, name))
+    const plain = await readFile(join(directory, name))
     assets.set(name, { type, plain, gzipped: await promisify(gzip)(plain) })
   }
-  return { page: await readFile(join(folder, 'index.html'), 'utf8'), assets }
+  return { page: await readFile(join(directory, 'index.html'), 'utf8'), assets }
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { gunzipSync } from 'node:zlib'
-import type { Look } from '../../console/wire.ts'
+import type { PollResponse } from '../../console/wire.ts'
 import { FAILURES_MAX } from '../../engine/accounts/commands.ts'
 import { httpRequest } from '../../testing/clients/http-client.ts'
 import { LiveSocket } from '../../testing/clients/live-socket.ts'
@@ -13,7 +13,7 @@ import {
   PASSWORD,
   SCRIPT,
 } from '../../testing/frontends/console-fixture.ts'
-import { eventually, type RawClient } from '../../testing/frontends/door-fixture.ts'
+import { eventually, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
 
 const POSTED = ['', '/login', '/session', '/logout', '/look', '/leave'].map((end) => `/console${end}`)
 const ALL = ['cookie', 'look', 'handover']
@@ -242,7 +242,7 @@ test("watches and live queries end when their cookie expires, and when root's pa
   node.clock.pass(10_000)
   await ended(expiring)
   assert.equal(node.fixture.executor.live.count, 1)
-  node.fixture.doors.door.credentials.change('another', '')
+  node.fixture.doors.frontend.credentials.change('another', '')
   node.clock.pass(5_000)
   await ended(renewed)
 })
@@ -264,7 +264,7 @@ test('a logout also ends the streams at a member that the browser does not reach
 
 test('streams that were opened with a bearer token end with the token', async (t) => {
   const node = await ConsoleFixture.open(t)
-  const { executor, doors } = node.fixture
+  const { executor, doors: frontends } = node.fixture
   await node.command('ACL', 'SETUSER', 'ann', 'on', '>ann-password', '~*', '+@all')
   const open = async (user: string, password: string): Promise<RawClient[]> => {
     const { text } = await node.ask('/v1/api/auth/login', { method: 'POST', body: { user, password } })
@@ -281,7 +281,7 @@ test('streams that were opened with a bearer token end with the token', async (t
   node.clock.pass(5_000)
   await ended(ann)
   assert.equal(executor.live.count, 1)
-  doors.door.credentials.change('another', '')
+  frontends.frontend.credentials.change('another', '')
   node.clock.pass(5_000)
   await ended(root)
 })
@@ -292,18 +292,18 @@ test('a WebSocket that authenticates again keeps its watches until the new token
   const renew = async (): Promise<void> => {
     const body = { user: 'root', password: PASSWORD }
     const { text } = await node.ask('/v1/api/auth/login', { method: 'POST', body })
-    socket.say({ type: 'authenticate', method: 'jwt', token: JSON.parse(text).access_token })
+    socket.send({ type: 'authenticate', method: 'jwt', token: JSON.parse(text).access_token })
   }
   const heard = (what: string, count: number) =>
     eventually(() => socket.texts.filter((text) => text.includes(what)).length === count)
   await renew()
-  socket.say({ type: 'watch', subscription_id: 'w', query: 'key=k' })
+  socket.send({ type: 'watch', subscription_id: 'w', query: 'key=k' })
   await heard('progress', 1)
   const wallMs = t.mock.method(node.clock, 'wallMs')
   const passHours = (hours: number): void => {
     const nowMs = node.clock.wallMs() + hours * 60 * MINUTE_MS
     wallMs.mock.mockImplementation(() => nowMs)
-    node.fixture.doors.door.streamChecks.run()
+    node.fixture.doors.frontend.streamChecks.run()
   }
   passHours(23)
   await renew()
@@ -320,14 +320,14 @@ test('logging out ends that session alone: here, and at the members that are tol
   const [first, second] = [await node.logIn(), await node.logIn()]
   const { headers } = await node.post('/console/logout', {}, { cookie: (await node.renew(first)).cookie })
   assert.match(headers['set-cookie'] ?? '', /^kvorum_console_c1=; Path=\/; Max-Age=0;/)
-  assert.deepEqual([await node.standing(first), await node.standing(second)], [[], ALL])
-  assert.deepEqual(await other.standing(first, node.origin), ALL)
+  assert.deepEqual([await node.validCredentials(first), await node.validCredentials(second)], [[], ALL])
+  assert.deepEqual(await other.validCredentials(first, node.origin), ALL)
   await other.ask('/console/leave', {
     method: 'POST',
     body: first.lookTicket,
     headers: { origin: node.origin },
   })
-  assert.deepEqual(await other.standing(first, node.origin), [])
+  assert.deepEqual(await other.validCredentials(first, node.origin), [])
   assert.ok(node.fixture.logs.some(({ message }) => message === 'Logged out of the console'))
 })
 
@@ -335,9 +335,9 @@ test('tickets hold for 5 minutes, the cookie for 30, and nothing beyond 12 hours
   const node = await ConsoleFixture.open(t)
   const idle = await node.logIn()
   node.clock.pass(5 * MINUTE_MS)
-  assert.deepEqual(await node.standing(idle), ['cookie'])
+  assert.deepEqual(await node.validCredentials(idle), ['cookie'])
   node.clock.pass(25 * MINUTE_MS)
-  assert.deepEqual(await node.standing(idle), [])
+  assert.deepEqual(await node.validCredentials(idle), [])
   let login = await node.logIn()
   for (const minutes of [...Array<number>(24).fill(29), 23]) {
     node.clock.pass(minutes * MINUTE_MS)
@@ -345,15 +345,15 @@ test('tickets hold for 5 minutes, the cookie for 30, and nothing beyond 12 hours
   }
   const moved = (await node.move(login.handoverTicket)).headers['set-cookie']?.split(';')[0] ?? ''
   login = await node.renew({ ...login, cookie: moved })
-  assert.deepEqual(await node.standing(login), ALL)
+  assert.deepEqual(await node.validCredentials(login), ALL)
   node.clock.pass(MINUTE_MS)
-  assert.deepEqual(await node.standing(login), [])
+  assert.deepEqual(await node.validCredentials(login), [])
   assert.equal((await node.post('/console/session', {}, { cookie: login.cookie })).text, 'null')
 })
 
 test("root's session ends with the password that he gave, though it was renewed during the rotation", async (t) => {
   const node = await ConsoleFixture.open(t)
-  const { credentials } = node.fixture.doors.door
+  const { credentials } = node.fixture.doors.frontend
   const before = await node.logIn()
   credentials.change('new', PASSWORD)
   const [renewed, late, fresh] = [
@@ -362,8 +362,8 @@ test("root's session ends with the password that he gave, though it was renewed 
     await node.logIn('root', 'new'),
   ]
   credentials.change('new', '')
-  for (const login of [before, renewed, late]) assert.deepEqual(await node.standing(login), [])
-  assert.deepEqual(await node.standing(fresh), ALL)
+  for (const login of [before, renewed, late]) assert.deepEqual(await node.validCredentials(login), [])
+  assert.deepEqual(await node.validCredentials(fresh), ALL)
 })
 
 test("an account's session ends with its password, and with the account", async (t) => {
@@ -377,10 +377,10 @@ test("an account's session ends with its password, and with the account", async 
   ]) {
     await node.command(...make)
     const login = await node.logIn('ann', 'ann-password')
-    assert.deepEqual(await node.standing(login), ALL)
+    assert.deepEqual(await node.validCredentials(login), ALL)
     await node.command(...end)
     if (end.includes('DELUSER')) await node.command(...make)
-    assert.deepEqual(await node.standing(login), [], end.join(' '))
+    assert.deepEqual(await node.validCredentials(login), [], end.join(' '))
   }
 })
 
@@ -402,7 +402,8 @@ test('an account has its rights and no more, as they are at each request', async
     )
     assert.deepEqual(await Promise.all(statuses), [403, 200], line)
   }
-  const figures = async (): Promise<Look['figures']> => (await node.look(ann.lookTicket)).json<Look>().figures
+  const figures = async (): Promise<PollResponse['figures']> =>
+    (await node.look(ann.lookTicket)).json<PollResponse>().figures
   assert.equal(await figures(), null)
   await node.command('ACL', 'SETUSER', 'ann', '+info')
   assert.equal((await figures())?.role, 'leader')
@@ -424,7 +425,7 @@ test('without a password everybody is root and has no cookie; other sites get no
 test('no token does the work of another kind', async (t) => {
   const node = await ConsoleFixture.open(t)
   const login = await node.logIn()
-  const { tokens } = node.fixture.doors.door
+  const { tokens } = node.fixture.doors.frontend
   const kinds = {
     ...{ cookie: login.token, look: login.lookTicket, handover: login.handoverTicket },
     ...{ access: tokens.issue('access').text, refresh: tokens.issue('refresh').text, password: PASSWORD },
@@ -432,7 +433,7 @@ test('no token does the work of another kind', async (t) => {
   for (const [kind, token] of Object.entries(kinds)) {
     const isOfConsole = ['cookie', 'look', 'handover'].includes(kind)
     const shown = { ...login, cookie: `kvorum_console_c1=${token}`, lookTicket: token, handoverTicket: token }
-    assert.deepEqual(await node.standing(shown), isOfConsole ? [kind] : [], kind)
+    assert.deepEqual(await node.validCredentials(shown), isOfConsole ? [kind] : [], kind)
     if (!isOfConsole) continue
     const headers = { authorization: `Bearer ${token}` }
     assert.equal((await node.ask('/v1/kv/k', { headers })).status, 401, kind)
@@ -444,9 +445,9 @@ test('none holds at another cluster with the same password, and no ticket from a
   const [node, foreign] = [await ConsoleFixture.open(t), await ConsoleFixture.open(t, {}, 'c2')]
   const login = await node.logIn()
   const renamed = { ...login, cookie: `kvorum_console_c2=${login.token}` }
-  assert.deepEqual(await foreign.standing(renamed, node.origin), [])
+  assert.deepEqual(await foreign.validCredentials(renamed, node.origin), [])
   for (const origin of ['http://127.0.0.1:1', 'https://app.example', 'null', '']) {
-    assert.deepEqual(await node.standing(login, origin), ['cookie'], origin)
+    assert.deepEqual(await node.validCredentials(login, origin), ['cookie'], origin)
   }
 })
 
@@ -488,6 +489,6 @@ test('wrong tickets, which any page can send, make tickets wait and no password'
   const node = await ConsoleFixture.open(t)
   for (let i = 0; i < 20; i++) assert.equal((await node.look('a.b.c', 'https://app.example')).status, 401)
   assert.equal((await node.look('a.b.c')).status, 429)
-  assert.deepEqual(await node.standing(await node.logIn()), ['cookie'])
+  assert.deepEqual(await node.validCredentials(await node.logIn()), ['cookie'])
   await node.command('PING')
 })

@@ -1,16 +1,16 @@
 /** The web console's page and its Content Security Policy, which allows only its own files and cluster members. */
-import type { Boot, MemberPlace } from '../../console/wire.ts'
+import type { BootData, MemberOrigin } from '../../console/wire.ts'
 import { isWildcardHost, parseHostPort } from '../../lib/host-port.ts'
-import type { Call } from '../http/call.ts'
+import type { HttpCall } from '../http/call.ts'
 import { asSeenFrom } from '../replication.ts'
 
 /** The hosts that a policy can name: no IPv6 address, and nothing that would end a directive. */
 const POLICY_HOST = /^[a-z\d-]+(\.[a-z\d-]+)*$/i
 
 /** `carried` is the state handed over by the page at another member. */
-export function sendPage(call: Call, template: string, carried: string | null): void {
-  const members = placesOf(call)
-  const boot: Boot = { node: call.door.executor.position().node, members, carried }
+export function sendPage(call: HttpCall, template: string, carried: string | null): void {
+  const members = memberOrigins(call)
+  const boot: BootData = { node: call.frontend.executor.position().node, members, carried }
   const page = Buffer.from(template.replace('%boot%', () => asAttribute(JSON.stringify(boot))))
   // After escaping, it may be several times as large as the submitted form.
   if (carried !== null) call.count(page, true)
@@ -24,8 +24,8 @@ export function sendPage(call: Call, template: string, carried: string | null): 
 }
 
 /** The members' advertised origins. They are assumed to use TLS if this node does. */
-function placesOf({ door, request }: Call): MemberPlace[] {
-  const { peers } = asSeenFrom(request.raw.socket.localAddress, door.executor.status())
+function memberOrigins({ frontend, request }: HttpCall): MemberOrigin[] {
+  const { peers } = asSeenFrom(request.raw.socket.localAddress, frontend.executor.status())
   return peers.flatMap(({ member, httpAddress }) => {
     const address = parseHostPort(httpAddress)
     if (address === null || isWildcardHost(address.host) || !POLICY_HOST.test(address.host)) return []

@@ -1,18 +1,18 @@
 /** Tests of the client memory budget: accounting by holder, and that no share starves another. */
 import assert from 'node:assert/strict'
 import { beforeEach, test } from 'node:test'
-import { ByteBudget, type Holder, type Share } from './byte-budget.ts'
+import { type BudgetHolder, type BudgetShare, ByteBudget } from './byte-budget.ts'
 
 let budget: ByteBudget
-let bodies: Share<Holder>
-let replies: Share<Holder>
+let bodies: BudgetShare<BudgetHolder>
+let replies: BudgetShare<BudgetHolder>
 beforeEach(() => {
   budget = new ByteBudget(1_000)
   bodies = budget.open('bodies', 800)
   replies = budget.open('replies', 800)
 })
 
-function holding(share: Share<Holder>, bytes: number): Holder {
+function holding(share: BudgetShare<BudgetHolder>, bytes: number): BudgetHolder {
   const holder = { held: 0 }
   share.hold(holder, bytes)
   return holder

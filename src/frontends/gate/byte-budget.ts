@@ -6,29 +6,29 @@
 import { limits } from '../../protocol/limits.ts'
 
 /** Something that holds memory and releases it as a whole: a client's replies, a body or a response. */
-export interface Holder {
+export interface BudgetHolder {
   /** The bytes that it holds. Only its share writes this. */
   held: number
 }
 
 /** The fraction of a share's limit that is reserved for it, when the total is limits.clientBytes. */
-const OWN_PART = 1 / 4
+const RESERVED_FRACTION = 1 / 4
 
 export type ShareName = 'commands' | 'lines' | 'bodies' | 'replies' | 'answers' | 'small_answers'
 
 /** What the budget knows of a share. */
-export interface Part {
+export interface ShareUsage {
   readonly bytes: number
   readonly bytesMax: number
   /** The bytes that no other share may use. */
-  readonly ownBytes: number
+  readonly reservedBytes: number
   /** Called when there may be room again. */
   readonly onRoom?: () => void
 }
 
 export class ByteBudget {
   readonly #bytesMax: number
-  readonly #shares = new Map<ShareName, Part>()
+  readonly #shares = new Map<ShareName, ShareUsage>()
   /** The factor by which the default reservations are scaled. */
   readonly scale: number
 
@@ -37,7 +37,7 @@ export class ByteBudget {
     this.scale = scale
   }
 
-  get shares(): ReadonlyMap<ShareName, Part> {
+  get shares(): ReadonlyMap<ShareName, ShareUsage> {
     return this.#shares
   }
 
@@ -47,18 +47,18 @@ export class ByteBudget {
    */
   get spare(): number {
     let spare = this.#bytesMax
-    for (const { bytes, bytesMax, ownBytes } of this.#shares.values()) {
-      spare -= Math.min(Math.max(bytes, ownBytes), bytesMax)
+    for (const { bytes, bytesMax, reservedBytes } of this.#shares.values()) {
+      spare -= Math.min(Math.max(bytes, reservedBytes), bytesMax)
     }
     return spare
   }
 
-  add(name: ShareName, share: Part): void {
+  add(name: ShareName, share: ShareUsage): void {
     this.#shares.set(name, share)
   }
 
-  open<H extends Holder>(name: ShareName, bytesMax: number): Share<H> {
-    const share = new Share<H>(this, bytesMax)
+  open<H extends BudgetHolder>(name: ShareName, bytesMax: number): BudgetShare<H> {
+    const share = new BudgetShare<H>(this, bytesMax)
     this.add(name, share)
     return share
   }
@@ -69,10 +69,10 @@ export class ByteBudget {
   }
 }
 
-export class Share<H extends Holder> implements Part {
+export class BudgetShare<H extends BudgetHolder> implements ShareUsage {
   readonly #budget: ByteBudget
   readonly bytesMax: number
-  readonly ownBytes: number
+  readonly reservedBytes: number
   readonly #holders = new Set<H>()
   #bytes = 0
   onRoom: () => void = () => {}
@@ -80,7 +80,7 @@ export class Share<H extends Holder> implements Part {
   constructor(budget: ByteBudget, bytesMax: number) {
     this.#budget = budget
     this.bytesMax = bytesMax
-    this.ownBytes = bytesMax * OWN_PART * budget.scale
+    this.reservedBytes = bytesMax * RESERVED_FRACTION * budget.scale
   }
 
   get bytes(): number {
@@ -94,7 +94,7 @@ export class Share<H extends Holder> implements Part {
 
   /** How many more bytes may be held; negative if overcommitted. */
   get room(): number {
-    const own = this.ownBytes - this.#bytes
+    const own = this.reservedBytes - this.#bytes
     const { spare } = this.#budget
     return Math.min(this.bytesMax - this.#bytes, own > 0 ? own + Math.max(spare, 0) : spare)
   }

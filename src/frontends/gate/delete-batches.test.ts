@@ -6,8 +6,8 @@ import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply, integerReply } from '../../protocol/reply.ts'
 import { encodeRequest } from '../../testing/clients/resp-client.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
-import { openFixture } from '../../testing/frontends/door-fixture.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
+import { openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { deleteInBatches } from './delete-batches.ts'
 
 const KEYS = Array.from({ length: limits.atomicDeleteKeys + 1 }, (_, i) => `k${i}`)

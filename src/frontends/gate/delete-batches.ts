@@ -2,14 +2,14 @@
  * Batched DEL (C13). DEL is never rejected, but one command cannot delete a million keys within the cost limit. A DEL
  * of more than `limits.atomicDeleteKeys` keys is therefore sent as several commands, in session order.
  */
-import type { ExecuteDone, Result } from '../../api/execute.ts'
+import type { ExecuteDone, ExecuteResult } from '../../api/execute.ts'
 import { delCommands } from '../../engine/values/any/keys.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply, integerReply, isErrorReply } from '../../protocol/reply.ts'
 
 const BATCH_KEYS = 20_000
-const PARTLY_DELETED: Result = {
+const PARTLY_DELETED: ExecuteResult = {
   reply: errorCodeReply('UNKNOWN_OUTCOME', 'some of the keys may have been deleted: repeat the command'),
   error: 'UNKNOWN_OUTCOME',
 }
@@ -23,7 +23,7 @@ export function deleteInBatches(
   execute: (batch: Command, done: ExecuteDone) => void,
   done: ExecuteDone,
 ): void {
-  const results: Result[] = []
+  const results: ExecuteResult[] = []
   const count = Math.ceil(command.args.length / BATCH_KEYS)
   for (let batch = 0; batch < count; batch++) {
     const args = command.args.slice(batch * BATCH_KEYS, (batch + 1) * BATCH_KEYS)
@@ -33,7 +33,7 @@ export function deleteInBatches(
   }
 }
 
-function combined(results: readonly Result[]): Result {
+function combined(results: readonly ExecuteResult[]): ExecuteResult {
   const failure = results.find(({ reply }) => isErrorReply(reply))
   if (failure === undefined) {
     const deleted = results.reduce((sum, { reply }) => sum + Number(reply.toString('latin1', 1)), 0)

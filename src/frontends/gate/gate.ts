@@ -4,7 +4,7 @@
  * flight, so that clients get backpressure before the cluster has to reject them (R20).
  */
 
-import type { WaitDone, WaitRequest } from '../../api/blocking.ts'
+import type { BlockedCommand, BlockedDone } from '../../api/blocking.ts'
 import type {
   Consistency,
   ExecuteDone,
@@ -13,10 +13,10 @@ import type {
   Principal,
   Session,
 } from '../../api/execute.ts'
-import type { SnapshotDone, SnapshotOptions } from '../../api/listing.ts'
+import type { ListingDone, ListingOptions } from '../../api/listing.ts'
 import type { LiveRequest, LiveSink, LiveSubscription } from '../../api/live.ts'
-import type { SqlAnswer, SqlRequest } from '../../api/sql.ts'
-import type { Watch, WatchOptions } from '../../api/watch.ts'
+import type { SqlRequest, SqlRunResult } from '../../api/sql.ts'
+import type { WatchCursor, WatchRequest } from '../../api/watch.ts'
 import type { Denial } from '../../engine/accounts/acl/denial.ts'
 import { commandRow, internalCommands } from '../../engine/commands/command-table.ts'
 import type { Clock } from '../../lib/clock.ts'
@@ -26,15 +26,22 @@ import { limits } from '../../protocol/limits.ts'
 import { decodeOnce } from '../../protocol/once.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
 import type { Callback } from '../../storage/disk.ts'
-import type { Client, ConnectedClient } from '../connection/client.ts'
+import type { ConnectedClient, RedisClient } from '../connection/client.ts'
 import type { FlushList } from '../connection/flush-list.ts'
+import { AclLog } from '../stats/acl-log.ts'
 import type { CommandStats } from '../stats/command-stats.ts'
-import { Denials } from '../stats/denials.ts'
-import type { TurnClock } from '../stats/turn-clock.ts'
-import { ByteBudget, type Holder, type Share } from './byte-budget.ts'
+import type { LoopClock } from '../stats/loop-clock.ts'
+import {
+  authorizeClusterCommand,
+  authorizeCommand,
+  denialReply,
+  type KeyBounds,
+  mayReadRange,
+  reauthorizeRead,
+} from './authorization.ts'
+import { type BudgetHolder, type BudgetShare, ByteBudget } from './byte-budget.ts'
 import { deleteInBatches, needsBatches } from './delete-batches.ts'
-import { InFlight, type Ticket } from './in-flight.ts'
-import { denialOf, denialReply, innerDenialOf, judgedAgain, type KeyRange, mayReadRange } from './judge.ts'
+import { InFlight, type InFlightTicket } from './in-flight.ts'
 import { Pause } from './pause.ts'
 import { ReplyBudget } from './reply-budget.ts'
 
@@ -42,7 +49,7 @@ import { ReplyBudget } from './reply-budget.ts'
 const READS_ONLY = /^\s*(?:select|show|describe|desc|explain)\b[^;]*;?\s*$/i
 
 /** The sender of a command. */
-export type Asker = Pick<ConnectedClient, 'principal' | 'peer'>
+export type Requester = Pick<ConnectedClient, 'principal' | 'peer'>
 
 export interface GateOptions {
   readonly executor: Executor
@@ -51,7 +58,7 @@ export interface GateOptions {
   readonly timeoutMs: number
   /** The total memory budget for clients. */
   readonly clientBytes: number
-  readonly turn: TurnClock
+  readonly loopClock: LoopClock
   readonly flushes: FlushList
   readonly statsOf: (name: string) => CommandStats | null
   readonly durationsOf: (kind: CommandSpec['kind']) => Histogram
@@ -64,9 +71,9 @@ export class Gate {
   readonly inFlight: InFlight
   readonly replies: ReplyBudget
   /** Unfinished lines of text clients. */
-  readonly lines: Share<Holder>
+  readonly lines: BudgetShare<BudgetHolder>
   readonly pause: Pause
-  readonly denials: Denials
+  readonly aclLog: AclLog
   readonly #options: GateOptions
   readonly #executor: Executor
   readonly #takeWorkMs = (): number => this.#executor.takeExecutedMs()
@@ -79,7 +86,7 @@ export class Gate {
     this.lines = this.budget.open('lines', limits.textUnfinishedBytes)
     this.inFlight = new InFlight(options.flushes, this.budget.scale)
     this.budget.add('commands', this.inFlight)
-    this.denials = new Denials(options.clock)
+    this.aclLog = new AclLog(options.clock)
     this.pause = new Pause(options.clock, () => {
       this.#executor.waiting.hold(this.pause.mode)
       options.onPause()
@@ -100,40 +107,40 @@ export class Gate {
    * Authorizes a Redis command, local or not. Returns the error reply, or null if it is allowed. The frontend calls
    * this before running the command; the cluster requests that the command makes are not authorized separately.
    */
-  refusalOf(
-    asker: Asker,
+  authorize(
+    requester: Requester,
     spec: CommandSpec,
     args: readonly Buffer[],
     context: 'toplevel' | 'multi' = 'toplevel',
   ): Buffer | null {
-    const denial = denialOf(asker.principal, spec, args)
-    return denial === null ? null : this.#refused(asker, denial, context)
+    const denial = authorizeCommand(requester.principal, spec, args)
+    return denial === null ? null : this.#refused(requester, denial, context)
   }
 
-  #refused({ principal, peer }: Asker, denial: Denial, context: 'toplevel' | 'multi'): Buffer {
-    this.denials.add({ reason: denial.what, object: denial.name, context, user: principal.name, peer })
+  #refused({ principal, peer }: Requester, denial: Denial, context: 'toplevel' | 'multi'): Buffer {
+    this.aclLog.add({ reason: denial.what, object: denial.name, context, user: principal.name, peer })
     return denialReply(principal, denial)
   }
 
   /** Submits for a RESP connection, which authorizes, times and pauses commands itself. Allocates nothing. */
-  give(command: Command, options: ExecuteOptions, ticket: Ticket, done: ExecuteDone): void {
+  submit(command: Command, options: ExecuteOptions, ticket: InFlightTicket, done: ExecuteDone): void {
     this.inFlight.enter(ticket, argumentBytes(command))
-    this.#send(command, options, judgedAgain(command, options, done))
+    this.#send(command, options, reauthorizeRead(command, options, done))
   }
 
   /** Submits on behalf of a local command, which is timed and paused as a whole. */
   ask(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
-    this.#send(command, options, judgedAgain(command, options, this.#counted(command, done)))
+    this.#send(command, options, reauthorizeRead(command, options, this.#counted(command, done)))
   }
 
   /** Submits for other clients, and also authorizes, counts and times the call. `peer` is for the slow log. */
   execute(command: Command, options: ExecuteOptions, peer: string, done: ExecuteDone): void {
     const { spec, args } = command
-    const sinceMs = this.#options.turn.nowMs()
+    const sinceMs = this.#options.loopClock.nowMs()
     const asked = askedFor(command)
     const stats = this.#options.statsOf(asked.spec.name)
     const { principal } = options
-    const denial = innerDenialOf(principal, spec, args)
+    const denial = authorizeClusterCommand(principal, spec, args)
     if (denial !== null) {
       if (stats !== null) stats.rejected++
       const reply = this.#refused({ principal, peer }, denial, 'toplevel')
@@ -144,25 +151,25 @@ export class Gate {
       const author = { peer, name: '', user: options.principal.name, takeWorkMs: this.#takeWorkMs }
       // HTTP key operations have no command name, but still count as reads or writes.
       if (stats === null)
-        this.#options.durationsOf(spec.kind).record((this.#options.turn.nowMs() - sinceMs) / 1000)
+        this.#options.durationsOf(spec.kind).record((this.#options.loopClock.nowMs() - sinceMs) / 1000)
       else stats.answered(result.reply, sinceMs, author, asked.args)
       done(result)
     })
-    const judged = judgedAgain(command, options, counted)
+    const reauthorized = reauthorizeRead(command, options, counted)
     this.whenAllowed(spec, options, (allowed) => {
       // Privileges may have been revoked during CLIENT PAUSE, and a write would be stamped with the new ones.
-      const ended = allowed === options ? null : innerDenialOf(principal, spec, args)
-      if (ended === null) return this.#send(command, allowed, judged)
+      const ended = allowed === options ? null : authorizeClusterCommand(principal, spec, args)
+      if (ended === null) return this.#send(command, allowed, reauthorized)
       counted({ reply: this.#refused({ principal, peer }, ended, 'toplevel'), error: 'FORBIDDEN' })
     })
   }
 
   /** Opens a snapshot for reading `range`. It counts as a read of unknown size. */
-  openSnapshot(options: SnapshotOptions, range: KeyRange, done: SnapshotDone): void {
+  openSnapshot(options: ListingOptions, range: KeyBounds, done: ListingDone): void {
     if (!mayReadRange(options.principal, range)) return done(null, 'FORBIDDEN')
     this.inFlight.add(0)
     this.whenAllowed(internalCommands.kvRead, options, ({ deadlineMs }) => {
-      this.#executor.openSnapshot({ ...options, deadlineMs }, (snapshot, error) => {
+      this.#executor.openListing({ ...options, deadlineMs }, (snapshot, error) => {
         this.inFlight.remove(0)
         if (snapshot === null) return done(null, error)
         if (mayReadRange(options.principal, range)) return done(snapshot, null)
@@ -173,7 +180,7 @@ export class Gate {
   }
 
   /** For KVORUM BACKUP, which waits for CLIENT PAUSE as a whole. */
-  openBackup({ session, principal }: Client, done: Callback<BackupSource>): void {
+  openBackup({ session, principal }: RedisClient, done: Callback<BackupSource>): void {
     this.inFlight.add(0)
     const options = this.executeOptions(session, principal, this.#options.clock.monotonicMs())
     this.#executor.backups.open(options, (error, source) => {
@@ -183,7 +190,7 @@ export class Gate {
   }
 
   /** Runs SQL, with the deadline in `options`. */
-  runSql(request: SqlRequest, options: ExecuteOptions, done: (answer: SqlAnswer) => void): void {
+  runSql(request: SqlRequest, options: ExecuteOptions, done: (answer: SqlRunResult) => void): void {
     const bytes = Buffer.byteLength(request.text)
     this.inFlight.add(bytes)
     const spec = READS_ONLY.test(request.text) ? internalCommands.kvRead : internalCommands.kv
@@ -198,9 +205,9 @@ export class Gate {
   /** Opens a watch (Executor.watch()). Yields 'forbidden' if the account may not read the whole range. */
   watch(
     options: ExecuteOptions,
-    range: WatchOptions,
+    range: WatchRequest,
     onReady: () => void,
-    done: (watch: Watch | null | 'forbidden') => void,
+    done: (watch: WatchCursor | null | 'forbidden') => void,
   ): void {
     // Authorize after the pause, since privileges may be revoked during it.
     this.whenAllowed(internalCommands.kvRead, options, ({ principal }) => {
@@ -212,10 +219,14 @@ export class Gate {
    * Blocks a client. The commands that are later run for it do not count as in flight. The blocking service holds them
    * during CLIENT PAUSE, and each one is authorized again.
    */
-  wait(client: Client, { command, wish }: Pick<WaitRequest, 'command' | 'wish'>, done: WaitDone): void {
+  wait(
+    client: RedisClient,
+    { command, wish }: Pick<BlockedCommand, 'command' | 'wish'>,
+    done: BlockedDone,
+  ): void {
     const { session, principal } = client
     const { spec, args } = command
-    const refusal = (): Buffer | null => this.refusalOf(client, spec, args)
+    const refusal = (): Buffer | null => this.authorize(client, spec, args)
     this.#executor.waiting.begin({ command, wish, session, principal, refusal }, (reply, sinceMs) => {
       // The client may have lost the privilege to see what was read.
       const isRead = reply !== null && spec.kind === 'read'

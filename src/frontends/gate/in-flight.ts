@@ -5,21 +5,21 @@
  */
 import { limits } from '../../protocol/limits.ts'
 import type { Flushable, FlushList } from '../connection/flush-list.ts'
-import type { Part } from './byte-budget.ts'
+import type { ShareUsage } from './byte-budget.ts'
 
 /** Half of what the cluster accepts: the other half is for commands that were read already. */
 const BYTES_MAX = limits.originBytes / 2
 const COMMANDS_MAX = limits.pendingReads / 2
 
 /** A reusable record of one command. Its owner calls remove() with these bytes when the reply arrives. */
-export interface Ticket {
+export interface InFlightTicket {
   inFlight: InFlight | null
   bytes: number
 }
 
-export class InFlight implements Part {
+export class InFlight implements ShareUsage {
   readonly bytesMax: number
-  readonly ownBytes: number
+  readonly reservedBytes: number
   readonly #flushes: FlushList
   readonly #waiting = new Set<Flushable>()
   #bytes = 0
@@ -29,7 +29,7 @@ export class InFlight implements Part {
   constructor(flushes: FlushList, scale: number) {
     this.#flushes = flushes
     this.bytesMax = BYTES_MAX * scale
-    this.ownBytes = this.bytesMax
+    this.reservedBytes = this.bytesMax
   }
 
   get bytes(): number {
@@ -44,7 +44,7 @@ export class InFlight implements Part {
     return this.#bytes >= this.bytesMax || this.#commands >= COMMANDS_MAX
   }
 
-  enter(ticket: Ticket, bytes: number): void {
+  enter(ticket: InFlightTicket, bytes: number): void {
     ticket.inFlight = this
     ticket.bytes = bytes
     this.add(bytes)

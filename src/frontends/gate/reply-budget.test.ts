@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
-import { eventually, openFixture, type RawClient } from '../../testing/frontends/door-fixture.ts'
-import { HandClock } from '../../testing/frontends/hand-clock.ts'
+import { eventually, openFixture, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
+import { ManualClock } from '../../testing/frontends/manual-clock.ts'
 import { ByteBudget } from './byte-budget.ts'
-import { ReplyBudget, type Unsent } from './reply-budget.ts'
+import { ReplyBudget, type UnsentOutput } from './reply-budget.ts'
 
-class Queue implements Unsent {
+class Queue implements UnsentOutput {
   held = 0
   isGivenUp = false
   readonly #budget: ReplyBudget
@@ -53,32 +53,32 @@ const SUBSCRIBERS = 26
 
 test('R20: deaf clients cannot fill the memory together: some are closed, and the others not read', async () => {
   // The clock is stopped, because the test is about the amount of unsent output and not its age.
-  const fixture = await openFixture({}, undefined, null, new HandClock())
-  const { door } = fixture.doors
-  const deaf: RawClient[] = []
+  const fixture = await openFixture({}, undefined, null, new ManualClock())
+  const { frontend } = fixture.doors
+  const stalled: RawClient[] = []
   for (let i = 0; i < SUBSCRIBERS; i++) {
     const client = await fixture.client()
     client.send('HELLO 3\r\nSUBSCRIBE a\r\n')
     await client.takeUntil(':1\r\n')
     client.socket.pause()
-    deaf.push(client)
+    stalled.push(client)
   }
   const publisher = await fixture.client()
   for (let i = 0; i < MESSAGES; i++) {
     publisher.command('PUBLISH', 'a', PAYLOAD)
     await publisher.takeUntil('\r\n')
   }
-  await eventually(() => door.clients.resp.size < SUBSCRIBERS + 1)
-  assert.ok(door.clients.resp.size > SUBSCRIBERS / 2)
-  assert.ok(door.gate.replies.isTight && door.gate.replies.bytes <= limits.unsentBytes)
+  await eventually(() => frontend.clients.resp.size < SUBSCRIBERS + 1)
+  assert.ok(frontend.clients.resp.size > SUBSCRIBERS / 2)
+  assert.ok(frontend.gate.replies.isTight && frontend.gate.replies.bytes <= limits.unsentBytes)
   assert.ok(fixture.logs.some(({ message }) => message.includes('does not take its replies')))
 
-  const { commands } = door.stats
-  for (const client of deaf) client.send('PING\r\n')
+  const { commands } = frontend.stats
+  for (const client of stalled) client.send('PING\r\n')
   publisher.command('PING')
   assert.equal(await publisher.take(7), '+PONG\r\n')
-  assert.equal(door.stats.commands, commands + 1)
-  for (const client of deaf) client.destroy()
-  await eventually(() => door.gate.replies.bytes === 0)
+  assert.equal(frontend.stats.commands, commands + 1)
+  for (const client of stalled) client.destroy()
+  await eventually(() => frontend.gate.replies.bytes === 0)
   await fixture.close()
 })

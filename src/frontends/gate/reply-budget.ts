@@ -4,10 +4,10 @@
  */
 import type { Socket } from 'node:net'
 import { limits } from '../../protocol/limits.ts'
-import type { ByteBudget, Holder, Share } from './byte-budget.ts'
+import type { BudgetHolder, BudgetShare, ByteBudget } from './byte-budget.ts'
 
 /** The unsent output of one client. */
-export interface Unsent extends Holder {
+export interface UnsentOutput extends BudgetHolder {
   /** Drops all output and closes the connection after the current callback. Calls count(this, 0). */
   giveUp(): void
   /** Checks the output again, because some limits depend on time. */
@@ -15,7 +15,7 @@ export interface Unsent extends Holder {
 }
 
 export class ReplyBudget {
-  readonly #share: Share<Unsent>
+  readonly #share: BudgetShare<UnsentOutput>
 
   constructor(budget: ByteBudget) {
     this.#share = budget.open('replies', limits.unsentBytes)
@@ -35,14 +35,14 @@ export class ReplyBudget {
    * Records a client's unsent `bytes`, including those in the socket. Amounts below the high-water mark count as zero,
    * because no 'drain' event would come to release them.
    */
-  look(unsent: Unsent, bytes: number, socket: Socket): void {
+  update(unsent: UnsentOutput, bytes: number, socket: Socket): void {
     if (socket.destroyed) return
     const counted = bytes < socket.writableHighWaterMark ? 0 : bytes
     if (counted !== unsent.held) this.count(unsent, counted)
   }
 
   /** Charges `bytes` to this client. If the budget is exceeded, the client with the most is dropped. */
-  count(unsent: Unsent, bytes: number): void {
+  count(unsent: UnsentOutput, bytes: number): void {
     this.#share.hold(unsent, bytes)
     if (this.#share.room < 0) this.#largest()?.giveUp()
   }
@@ -52,8 +52,8 @@ export class ReplyBudget {
     for (const unsent of [...this.#share.holders]) unsent.review()
   }
 
-  #largest(): Unsent | null {
-    let largest: Unsent | null = null
+  #largest(): UnsentOutput | null {
+    let largest: UnsentOutput | null = null
     for (const unsent of this.#share.holders) {
       if (largest === null || unsent.held > largest.held) largest = unsent
     }

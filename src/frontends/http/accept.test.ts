@@ -25,5 +25,5 @@ test('the type that is asked for by quality, in any case; the usual one for who 
     ['image/png', false],
     [';;,,=;q=;q', false],
   ]
-  for (const [accept, wanted] of cases) assert.equal(isPreferred(accept, NDJSON, SSE), wanted, accept)
+  for (const [accept, expected] of cases) assert.equal(isPreferred(accept, NDJSON, SSE), expected, accept)
 })

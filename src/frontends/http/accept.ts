@@ -1,20 +1,23 @@
 /** Content negotiation by the Accept header (RFC 9110, 12.5.1): case-insensitive, by quality, most specific first. */
 
-interface Wish {
+interface Preference {
   readonly quality: number
   /** The type is named explicitly, not just matched by a range. */
   readonly isNamed: boolean
 }
 
-const NOT_WANTED: Wish = { quality: 0, isNamed: false }
+const NOT_ACCEPTED: Preference = { quality: 0, isNamed: false }
 
 /** Whether the client prefers `type` to the default `usual`. An explicitly named `type` wins a tie. */
 export function isPreferred(accept: string | undefined, type: string, usual: string): boolean {
   if (accept === undefined) return false
   const ranges = rangesOf(accept)
-  const wish = wishFor(ranges, type)
-  const { quality } = wishFor(ranges, usual)
-  return wish.quality > quality || (wish.isNamed && wish.quality > 0 && wish.quality === quality)
+  const preference = preferenceFor(ranges, type)
+  const { quality } = preferenceFor(ranges, usual)
+  return (
+    preference.quality > quality ||
+    (preference.isNamed && preference.quality > 0 && preference.quality === quality)
+  )
 }
 
 /** Qualities by lower-case range. For a range that occurs twice (in two versions), the higher one counts. */
@@ -29,9 +32,9 @@ function rangesOf(accept: string): ReadonlyMap<string, number> {
   return ranges
 }
 
-function wishFor(ranges: ReadonlyMap<string, number>, type: string): Wish {
+function preferenceFor(ranges: ReadonlyMap<string, number>, type: string): Preference {
   const named = ranges.get(type)
   if (named !== undefined) return { quality: named, isNamed: true }
   const quality = ranges.get(`${type.slice(0, type.indexOf('/'))}/*`) ?? ranges.get('*/*')
-  return quality === undefined ? NOT_WANTED : { quality, isNamed: false }
+  return quality === undefined ? NOT_ACCEPTED : { quality, isNamed: false }
 }

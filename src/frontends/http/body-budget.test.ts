@@ -4,7 +4,7 @@ import { IncomingMessage, ServerResponse } from 'node:http'
 import { Socket } from 'node:net'
 import { beforeEach, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
-import { HandClock } from '../../testing/frontends/hand-clock.ts'
+import { ManualClock } from '../../testing/frontends/manual-clock.ts'
 import { ByteBudget } from '../gate/byte-budget.ts'
 import { BodyBudget } from './body-budget.ts'
 
@@ -12,12 +12,12 @@ const WAIT_MS = 30_000
 const LARGE = limits.valueBytes
 const ROOM = limits.httpBodiesBytes / LARGE
 
-let clock: HandClock
+let clock: ManualClock
 let bytes: ByteBudget
 let budget: BodyBudget
 let log: string[]
 beforeEach(() => {
-  clock = new HandClock()
+  clock = new ManualClock()
   bytes = new ByteBudget()
   budget = new BodyBudget(clock, WAIT_MS, bytes)
   log = []

@@ -6,35 +6,35 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Clock, Timer } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { ByteBudget, Holder, Share } from '../gate/byte-budget.ts'
-import { whenOver } from './answers/when-over.ts'
-import { WaitingLine } from './waiting-line.ts'
+import type { BudgetHolder, BudgetShare, ByteBudget } from '../gate/byte-budget.ts'
+import { onResponseEnd } from './responses/response-end.ts'
+import { WaitQueue } from './wait-queue.ts'
 
 /** Bodies up to this size are admitted at once, because the connection limit bounds their total. */
 const SMALL_BYTES = 16 * 1024
-const LOOK_MS = 500
+const CHECK_MS = 500
 /** Counted in checks, not milliseconds, because a stalled node reads nothing itself. */
-const SILENT_LOOKS = 10
+const SILENT_CHECKS = 10
 
-interface Body extends Holder {
+interface Body extends BudgetHolder {
   readonly request: IncomingMessage
   /** The socket's bytes read at the last check, and for how many checks that has not changed. */
   seen: number
-  silentLooks: number
+  silentChecks: number
 }
 
 export class BodyBudget {
   readonly #clock: Clock
-  readonly #line: WaitingLine
-  readonly #share: Share<Body>
+  readonly #queue: WaitQueue
+  readonly #share: BudgetShare<Body>
   readonly #bodies = new WeakMap<IncomingMessage, Body>()
-  #look: Timer | null = null
+  #checkTimer: Timer | null = null
 
   constructor(clock: Clock, waitMs: number, budget: ByteBudget) {
     this.#clock = clock
-    this.#line = new WaitingLine(clock, waitMs)
+    this.#queue = new WaitQueue(clock, waitMs)
     this.#share = budget.open('bodies', limits.httpBodiesBytes)
-    this.#share.onRoom = () => this.#line.advance()
+    this.#share.onRoom = () => this.#queue.advance()
   }
 
   /** Calls `go` once, when the body may be read, or with false when there was no room for it in time. */
@@ -46,7 +46,7 @@ export class BodyBudget {
       go(isAdmitted)
     }
     if (bytes <= SMALL_BYTES) return enter(true)
-    this.#line.enter(request.socket, () => bytes <= this.#share.room, enter)
+    this.#queue.enter(request.socket, () => bytes <= this.#share.room, enter)
     this.#watch()
   }
 
@@ -57,17 +57,17 @@ export class BodyBudget {
   }
 
   #add(request: IncomingMessage, response: ServerResponse, bytes: number): void {
-    const body: Body = { request, held: 0, seen: 0, silentLooks: 0 }
+    const body: Body = { request, held: 0, seen: 0, silentChecks: 0 }
     this.#share.hold(body, bytes)
     this.#bodies.set(request, body)
-    whenOver(response, () => this.#share.hold(body, 0))
+    onResponseEnd(response, () => this.#share.hold(body, 0))
   }
 
   /** Checks for silent senders while any request waits. */
   #watch(): void {
-    if (this.#look !== null || this.#line.isEmpty) return
-    this.#look = this.#clock.setTimer(LOOK_MS, () => {
-      this.#look = null
+    if (this.#checkTimer !== null || this.#queue.isEmpty) return
+    this.#checkTimer = this.#clock.setTimer(CHECK_MS, () => {
+      this.#checkTimer = null
       for (const body of this.#share.holders) cutWhenSilent(body)
       this.#watch()
     })
@@ -76,9 +76,9 @@ export class BodyBudget {
 
 function cutWhenSilent(body: Body): void {
   const { socket, complete } = body.request
-  body.silentLooks = complete || socket.bytesRead > body.seen ? 0 : body.silentLooks + 1
+  body.silentChecks = complete || socket.bytesRead > body.seen ? 0 : body.silentChecks + 1
   body.seen = socket.bytesRead
-  if (body.silentLooks >= SILENT_LOOKS) socket.destroy()
+  if (body.silentChecks >= SILENT_CHECKS) socket.destroy()
 }
 
 /** An oversized body is rejected unread, so it counts only as the maximum. */

@@ -5,15 +5,15 @@ import { Socket } from 'node:net'
 import { after, before, describe, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
 import { httpRequest } from '../../testing/clients/http-client.ts'
-import { type DoorFixture, eventually, openFixture } from '../../testing/frontends/door-fixture.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
-import { HandClock } from '../../testing/frontends/hand-clock.ts'
+import { eventually, type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { ManualClock } from '../../testing/frontends/manual-clock.ts'
 
 const LISTINGS = ['/v1/kv', '/kv/range?start=a', '/kv-store/v1/kv/?start=a&end=z']
 
 describe('a listing whose first value is larger than a page', () => {
-  const clock = new HandClock()
-  let fixture: DoorFixture
+  const clock = new ManualClock()
+  let fixture: FrontendFixture
 
   before(async () => {
     fixture = await openFixture({}, new FakeExecutor(), null, clock)
@@ -26,9 +26,9 @@ describe('a listing whose first value is larger than a page', () => {
   /** Runs `use` while the answer to `path` waits for room with a snapshot. */
   async function whileWaiting(
     path: string,
-    use: (client: Awaited<ReturnType<DoorFixture['webClient']>>) => Promise<void>,
+    use: (client: Awaited<ReturnType<FrontendFixture['webClient']>>) => Promise<void>,
   ) {
-    const { large } = fixture.doors.door.httpReplies
+    const { large } = fixture.doors.frontend.responseBudget
     const others = large.open(new ServerResponse(new IncomingMessage(new Socket())))
     others.resize(limits.httpReplyBytes)
     const client = await fixture.webClient()
@@ -44,7 +44,7 @@ describe('a listing whose first value is larger than a page', () => {
   for (const path of LISTINGS) {
     test(`R20: is refused when no room comes in time, and keeps no snapshot: ${path}`, () =>
       whileWaiting(path, async (client) => {
-        clock.pass(fixture.doors.door.config.commandTimeoutMs)
+        clock.pass(fixture.doors.frontend.config.commandTimeoutMs)
         await client.until(() => client.received.includes('\r\n\r\n'))
         assert.match(client.received, /^HTTP\/1\.1 429 /)
       }))

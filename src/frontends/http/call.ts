@@ -3,22 +3,22 @@
  * is thrown as a ProblemError; errors of the cluster are returned in the result.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import type { ExecuteDone, ExecuteOptions, Principal, Result } from '../../api/execute.ts'
-import type { ListingPage, PageOptions, PinnedSnapshot } from '../../api/listing.ts'
-import type { SqlAnswer, SqlRequest } from '../../api/sql.ts'
+import type { ExecuteDone, ExecuteOptions, ExecuteResult, Principal } from '../../api/execute.ts'
+import type { Listing, ListingPage, PageOptions } from '../../api/listing.ts'
+import type { SqlRequest, SqlRunResult } from '../../api/sql.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { limits } from '../../protocol/limits.ts'
 import { hostOf } from '../../transport/address.ts'
-import { peerOf } from '../connection/ends.ts'
-import type { Door } from '../door.ts'
-import type { KeyRange } from '../gate/judge.ts'
-import type { Claim } from './answers/answer-share.ts'
-import { LARGE_BYTES } from './answers/answers.ts'
-import { type PageSize, roomOf, shortened } from './answers/page-room.ts'
-import { whenOver } from './answers/when-over.ts'
-import { ExecutionQueue } from './execution-queue.ts'
+import { peerOf } from '../connection/addresses.ts'
+import type { FrontendContext } from '../context.ts'
+import type { KeyBounds } from '../gate/authorization.ts'
+import { AdmissionQueue } from './admission-queue.ts'
 import { ProblemError } from './problem.ts'
+import { type PageSize, pageMemoryOf, shortened } from './responses/page-memory.ts'
+import { LARGE_BYTES } from './responses/response-budget.ts'
+import { onResponseEnd } from './responses/response-end.ts'
+import type { MemoryClaim } from './responses/response-share.ts'
 import { ConnectionSessions } from './sessions.ts'
 import { EMPTY_QUERY } from './v1/query.ts'
 
@@ -28,33 +28,33 @@ export const NO_ROOM = 'too many large answers wait for their clients at this no
 const BUSY = 'too much is in execution at this node'
 
 /** The consistency requirements of a read. */
-export type Reading = Pick<ExecuteOptions, 'consistency' | 'minRevision'>
-const LINEARIZABLE: Reading = { consistency: 'linearizable' }
+export type ReadConsistency = Pick<ExecuteOptions, 'consistency' | 'minRevision'>
+const LINEARIZABLE: ReadConsistency = { consistency: 'linearizable' }
 
 /** A snapshot, which the caller must release, or the error. */
-export type Opened =
-  | { readonly snapshot: PinnedSnapshot; readonly error: null }
+export type SnapshotResult =
+  | { readonly snapshot: Listing; readonly error: null }
   | { readonly snapshot: null; readonly error: ErrorCode }
 
 /** The memory reserved for a page, and the page size that it allows. */
 export interface ReservedPage {
-  claim: Claim
+  claim: MemoryClaim
   readonly size: PageSize
 }
 
-type Handle = (call: Call) => Promise<void>
-type Fail = (call: Call, error: Error) => void
+type Handle = (call: HttpCall) => Promise<void>
+type Fail = (call: HttpCall, error: Error) => void
 
 /** State shared by a node's HTTP requests: the admission queue, and one session per connection. */
 export class HttpCalls {
-  readonly door: Door
-  readonly queue: ExecutionQueue
+  readonly frontend: FrontendContext
+  readonly queue: AdmissionQueue
   readonly sessions: ConnectionSessions
 
-  constructor(door: Door) {
-    this.door = door
-    this.queue = new ExecutionQueue(door)
-    this.sessions = new ConnectionSessions(door.executor)
+  constructor(frontend: FrontendContext) {
+    this.frontend = frontend
+    this.queue = new AdmissionQueue(frontend)
+    this.sessions = new ConnectionSessions(frontend.executor)
   }
 
   /**
@@ -63,7 +63,7 @@ export class HttpCalls {
    */
   handler(handle: Handle, fail: Fail): (request: FastifyRequest, reply: FastifyReply) => void {
     return (request, reply) => {
-      const call = new Call(this, request, reply)
+      const call = new HttpCall(this, request, reply)
       handle(call).catch((error: Error) => {
         // The client has disconnected, so there is no point in sending the error.
         if (!(call.isGone && error instanceof ProblemError)) fail(call, error)
@@ -72,7 +72,7 @@ export class HttpCalls {
   }
 }
 
-export class Call {
+export class HttpCall {
   readonly request: FastifyRequest
   readonly reply: FastifyReply
   /** The parsed query string of the native API. Other APIs parse their own. */
@@ -85,8 +85,8 @@ export class Call {
     this.reply = reply
   }
 
-  get door(): Door {
-    return this.#calls.door
+  get frontend(): FrontendContext {
+    return this.#calls.frontend
   }
 
   /** The body, on an app with takeRawBodies(); empty when none came. */
@@ -110,11 +110,11 @@ export class Call {
   }
 
   /** Builds the options for a command submitted now. */
-  options({ consistency, minRevision = 0 }: Reading): ExecuteOptions {
-    const { door, sessions } = this.#calls
+  options({ consistency, minRevision = 0 }: ReadConsistency): ExecuteOptions {
+    const { frontend, sessions } = this.#calls
     const session = sessions.of(this.request.raw.socket)
     return {
-      ...door.gate.executeOptions(session, this.principal, door.clock.monotonicMs(), consistency),
+      ...frontend.gate.executeOptions(session, this.principal, frontend.clock.monotonicMs(), consistency),
       minRevision,
     }
   }
@@ -123,42 +123,43 @@ export class Call {
    * Submits a command once the node admits it. `values` is how many values it touches, if that may be many. A write is
    * not started unless there is memory for its response.
    */
-  async execute(command: Command, reading = LINEARIZABLE, values = 0): Promise<Result> {
-    if (values > MANY_VALUES) return this.#executeInTurn(command, reading)
-    const { httpReplies } = this.door
+  async execute(command: Command, reading = LINEARIZABLE, values = 0): Promise<ExecuteResult> {
+    if (values > MANY_VALUES) return this.#executeSerially(command, reading)
+    const { responseBudget } = this.frontend
     const isRead = command.spec.kind === 'read'
-    if (!isRead && values > 0 && httpReplies.large.isFull) throw noRoom()
-    const result = await this.#give(command, reading)
+    if (!isRead && values > 0 && responseBudget.large.isFull) throw noRoom()
+    const result = await this.#submit(command, reading)
     const { length } = result.reply
     if (!isRead || length < LARGE_BYTES) this.count(result.reply, isRead)
-    else if (!httpReplies.admit(this.reply.raw, length)) return this.#executeAgain(command, reading, length)
+    else if (!responseBudget.admit(this.reply.raw, length))
+      return this.#executeAgain(command, reading, length)
     return result
   }
 
   /** Charges `reply` to the response budget. */
   count(reply: Buffer, isRead: boolean): void {
     const overdraft = isRead ? 0 : limits.kvReplyBytes
-    if (this.door.httpReplies.admit(this.reply.raw, reply.length, overdraft)) return
+    if (this.frontend.responseBudget.admit(this.reply.raw, reply.length, overdraft)) return
     throw isRead ? noRoom() : new ProblemError('REPLY_NOT_KEPT', NO_ROOM)
   }
 
   /** Drops a large read result, and repeats the read once there is memory for it. */
-  async #executeAgain(command: Command, reading: Reading, bytes: number): Promise<Result> {
+  async #executeAgain(command: Command, reading: ReadConsistency, bytes: number): Promise<ExecuteResult> {
     const claim = await this.reserve(bytes)
-    const result = await new Promise<Result>((resolve) => this.#run(command, reading, resolve))
+    const result = await new Promise<ExecuteResult>((resolve) => this.#run(command, reading, resolve))
     if (result.reply.length <= claim.bytes) claim.resize(result.reply.length)
     else this.count(result.reply, true)
     return result
   }
 
   /** Commands that touch many values run one at a time, so that they do not share one event-loop iteration. */
-  async #executeInTurn(command: Command, reading: Reading): Promise<Result> {
-    const { clock, config, httpReplies } = this.door
+  async #executeSerially(command: Command, reading: ReadConsistency): Promise<ExecuteResult> {
+    const { clock, config, responseBudget } = this.frontend
     const endMs = clock.monotonicMs() + config.commandTimeoutMs
-    const mayRun = (): boolean => !this.isGone && clock.monotonicMs() <= endMs && !httpReplies.large.isFull
-    const over = await new Promise<() => void>((resolve) => httpReplies.manyValues.add(resolve))
+    const mayRun = (): boolean => !this.isGone && clock.monotonicMs() <= endMs && !responseBudget.large.isFull
+    const over = await new Promise<() => void>((resolve) => responseBudget.manyValues.add(resolve))
     try {
-      const result = await this.#give(command, reading, mayRun)
+      const result = await this.#submit(command, reading, mayRun)
       this.count(result.reply, command.spec.kind === 'read')
       return result
     } finally {
@@ -166,11 +167,11 @@ export class Call {
     }
   }
 
-  #give(command: Command, reading: Reading, mayRun = () => true): Promise<Result> {
+  #submit(command: Command, reading: ReadConsistency, mayRun = () => true): Promise<ExecuteResult> {
     return new Promise((resolve, reject) => {
-      this.#calls.queue.enter(this.request.raw.socket, (isLetIn) => {
+      this.#calls.queue.enter(this.request.raw.socket, (isAdmitted) => {
         try {
-          if (!isLetIn) throw new ProblemError('OVERLOADED', BUSY)
+          if (!isAdmitted) throw new ProblemError('OVERLOADED', BUSY)
           if (!mayRun()) throw noRoom()
           // Submit synchronously, so that the next request in the queue sees this one counted.
           this.#run(command, reading, resolve)
@@ -181,35 +182,35 @@ export class Call {
     })
   }
 
-  #run(command: Command, reading: Reading, done: ExecuteDone): void {
+  #run(command: Command, reading: ReadConsistency, done: ExecuteDone): void {
     this.#calls.queue.execute(command, this.options(reading), peerOf(this.request.raw.socket), done)
   }
 
   /** Submits SQL once the node admits it. SQL has its own timeout. */
-  runSql(request: SqlRequest, reading: Reading): Promise<SqlAnswer> {
-    const { clock, config, credentials, gate } = this.door
+  runSql(request: SqlRequest, reading: ReadConsistency): Promise<SqlRunResult> {
+    const { clock, config, credentials, gate } = this.frontend
     return new Promise((resolve, reject) => {
-      this.#calls.queue.enter(this.request.raw.socket, (isLetIn) => {
-        if (!isLetIn) return reject(new ProblemError('OVERLOADED', BUSY))
+      this.#calls.queue.enter(this.request.raw.socket, (isAdmitted) => {
+        if (!isAdmitted) return reject(new ProblemError('OVERLOADED', BUSY))
         // Submit synchronously, so that the next request in the queue sees this one counted.
         const deadlineMs = clock.monotonicMs() + config.sqlTimeoutMs
         const { socket } = this.request.raw
         const isSecure = 'encrypted' in socket
-        const told = {
+        const withClient = {
           ...request,
           address: hostOf(peerOf(socket)),
           isSecure,
           isRootOpen: !credentials.hasPassword,
         }
-        gate.runSql(told, { ...this.options(reading), deadlineMs }, resolve)
+        gate.runSql(withClient, { ...this.options(reading), deadlineMs }, resolve)
       })
     })
   }
 
   /** Opens a snapshot of a database for reading the keys in `range`. */
-  snapshot(database: number, range: KeyRange, reading: Reading): Promise<Opened> {
+  snapshot(database: number, range: KeyBounds, reading: ReadConsistency): Promise<SnapshotResult> {
     return new Promise((resolve) => {
-      this.door.gate.openSnapshot({ ...this.options(reading), database }, range, (snapshot, error) => {
+      this.frontend.gate.openSnapshot({ ...this.options(reading), database }, range, (snapshot, error) => {
         if (snapshot !== null && !this.isGone) return resolve({ snapshot, error: null })
         snapshot?.release()
         resolve({ snapshot: null, error: error ?? 'INTERNAL' })
@@ -218,27 +219,32 @@ export class Call {
   }
 
   /** Reserves `bytes` for a large response. */
-  reserve(bytes: number): Promise<Claim> {
-    const { httpReplies, config } = this.door
+  reserve(bytes: number): Promise<MemoryClaim> {
+    const { responseBudget, config } = this.frontend
     return new Promise((resolve, reject) => {
-      const end = (claim: Claim | null): void => (claim === null ? reject(noRoom()) : resolve(claim))
-      httpReplies.reserve(this.reply.raw, bytes, config.commandTimeoutMs, end)
+      const end = (claim: MemoryClaim | null): void => (claim === null ? reject(noRoom()) : resolve(claim))
+      responseBudget.reserve(this.reply.raw, bytes, config.commandTimeoutMs, end)
       // reserve() does not call back once the response has ended, but the caller may have a snapshot to release.
-      whenOver(this.reply.raw, () => end(null))
+      onResponseEnd(this.reply.raw, () => end(null))
     })
   }
 
   /** Waits for admission, then reserves memory for a page, which may have to be a short one. */
-  async reservePage(wanted: PageSize): Promise<ReservedPage> {
-    const { httpReplies, config } = this.door
+  async reservePage(requested: PageSize): Promise<ReservedPage> {
+    const { responseBudget, config } = this.frontend
     const { socket } = this.request.raw
-    const isLetIn = await new Promise<boolean>((resolve) => this.#calls.queue.enter(socket, resolve))
-    if (!isLetIn) throw new ProblemError('OVERLOADED', BUSY)
+    const isAdmitted = await new Promise<boolean>((resolve) => this.#calls.queue.enter(socket, resolve))
+    if (!isAdmitted) throw new ProblemError('OVERLOADED', BUSY)
     return new Promise((resolve, reject) => {
-      httpReplies.reservePage(this.reply.raw, roomOf(wanted), config.commandTimeoutMs, (claim, isShort) => {
-        if (claim === null) reject(noRoom())
-        else resolve({ claim, size: isShort ? shortened(wanted) : wanted })
-      })
+      responseBudget.reservePage(
+        this.reply.raw,
+        pageMemoryOf(requested),
+        config.commandTimeoutMs,
+        (claim, isShort) => {
+          if (claim === null) reject(noRoom())
+          else resolve({ claim, size: isShort ? shortened(requested) : requested })
+        },
+      )
     })
   }
 
@@ -261,10 +267,7 @@ export class Call {
 }
 
 /** Reads a page. Returns 'gone' if the snapshot has ended, or 'damaged' if the stored data is corrupt. */
-export function readPage(
-  snapshot: PinnedSnapshot,
-  options: PageOptions,
-): Promise<ListingPage | 'gone' | 'damaged'> {
+export function readPage(snapshot: Listing, options: PageOptions): Promise<ListingPage | 'gone' | 'damaged'> {
   return new Promise((resolve) => snapshot.page(options, resolve))
 }
 

@@ -5,9 +5,9 @@
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import type { Timer } from '../../lib/clock.ts'
 import { isPreferred } from './accept.ts'
-import type { Claim, Waiter } from './answers/answer-share.ts'
-import { whenOver } from './answers/when-over.ts'
-import type { Call } from './call.ts'
+import type { HttpCall } from './call.ts'
+import { onResponseEnd } from './responses/response-end.ts'
+import type { MemoryClaim, MemoryWaiter } from './responses/response-share.ts'
 
 /** The heartbeat interval, which keeps proxies from closing the connection and detects dead clients. */
 const HEARTBEAT_MS = 15_000
@@ -16,9 +16,9 @@ const PROBE_MS = 1_000
 /** How soon a browser connects again. */
 const RETRY_MS = 500
 
-export type StreamForm = 'sse' | 'ndjson'
+export type StreamFormat = 'sse' | 'ndjson'
 
-const TYPES: Readonly<Record<StreamForm, string>> = {
+const TYPES: Readonly<Record<StreamFormat, string>> = {
   sse: 'text/event-stream; charset=utf-8',
   ndjson: 'application/x-ndjson; charset=utf-8',
 }
@@ -33,7 +33,7 @@ export interface StreamSource {
 }
 
 export interface StreamParts {
-  readonly form: StreamForm
+  readonly form: StreamFormat
   readonly source: StreamSource
   /** The open streams, which are ended at shutdown (R17). */
   readonly streams: Set<{ finish(): void }>
@@ -41,14 +41,14 @@ export interface StreamParts {
   readonly firstId: string | null
 }
 
-export function formOf(call: Call): StreamForm {
+export function streamFormatOf(call: HttpCall): StreamFormat {
   const { accept } = call.request.headers
   const accepted = isPreferred(accept, 'application/x-ndjson', 'text/event-stream') ? 'ndjson' : 'sse'
   return call.query.choice('format', ['sse', 'ndjson'], accepted)
 }
 
 export class EventStream {
-  readonly #call: Call
+  readonly #call: HttpCall
   readonly #source: StreamSource
   readonly #streams: StreamParts['streams']
   readonly #response: ServerResponse
@@ -57,11 +57,11 @@ export class EventStream {
   #isFull = false
   #hasEnded = false
   /** Accounts for the unsent bytes. */
-  readonly #claim: Claim
-  readonly #waiter: Waiter = { bytes: 1, go: () => this.#source.hasRoomAgain() }
+  readonly #claim: MemoryClaim
+  readonly #waiter: MemoryWaiter = { bytes: 1, go: () => this.#source.hasRoomAgain() }
 
   /** Sends the reply's headers at once. */
-  constructor(call: Call, { form, source, streams, firstId }: StreamParts) {
+  constructor(call: HttpCall, { form, source, streams, firstId }: StreamParts) {
     this.#call = call
     this.#streams = streams
     this.#source = source
@@ -77,8 +77,8 @@ export class EventStream {
       this.#isFull = false
       source.hasRoomAgain()
     })
-    this.#claim = call.door.httpReplies.large.open(this.#response)
-    whenOver(this.#response, () => this.#end())
+    this.#claim = call.frontend.responseBudget.large.open(this.#response)
+    onResponseEnd(this.#response, () => this.#end())
     streams.add(this)
     if (form === 'sse') this.write(`${firstId === null ? '' : `id: ${firstId}\n`}retry: ${RETRY_MS}\n\n`)
     const { socket } = this.#response.req
@@ -89,7 +89,7 @@ export class EventStream {
   /** If false, the source must produce nothing until hasRoomAgain() is called. */
   get hasRoom(): boolean {
     if (this.#isFull || this.#hasEnded) return false
-    const { large } = this.#call.door.httpReplies
+    const { large } = this.#call.frontend.responseBudget
     if (large.isFull) large.wait(this.#waiter)
     return !large.isFull
   }
@@ -120,7 +120,7 @@ export class EventStream {
   }
 
   #nextHeartbeat(delayMs = HEARTBEAT_MS): Timer {
-    return this.#call.door.clock.setTimer(delayMs, () => this.#beat())
+    return this.#call.frontend.clock.setTimer(delayMs, () => this.#beat())
   }
 
   #taken(bytes: number): void {
@@ -137,7 +137,7 @@ export class EventStream {
     if (this.#hasEnded) return
     this.#hasEnded = true
     this.#heartbeat.cancel()
-    this.#call.door.httpReplies.large.leave(this.#waiter)
+    this.#call.frontend.responseBudget.large.leave(this.#waiter)
     this.#claim.release()
     this.#streams.delete(this)
     this.#source.ended()

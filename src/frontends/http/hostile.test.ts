@@ -7,16 +7,16 @@ import type { Socket } from 'node:net'
 import { after, before, describe, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
 import { httpRequest } from '../../testing/clients/http-client.ts'
+import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import {
-  type DoorFixture,
   eventually,
+  type FrontendFixture,
   openFixture,
   type RawClient,
-} from '../../testing/frontends/door-fixture.ts'
-import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
+} from '../../testing/frontends/frontend-fixture.ts'
 
 const executor = new FakeExecutor()
-let fixture: DoorFixture
+let fixture: FrontendFixture
 /** A client that behaves, and stays connected while all others do not. */
 let witness: RawClient
 
@@ -33,7 +33,7 @@ after(() => fixture.close())
 interface Case {
   readonly name: string
   readonly bytes: string
-  readonly wanted: RegExp
+  readonly expected: RegExp
   readonly ends?: boolean
 }
 
@@ -54,67 +54,71 @@ const is = (status: number, code: string): RegExp =>
 const says = (code: string, words: string): RegExp => new RegExp(`"code":"${code}"[\\s\\S]*${words}`)
 
 const framing: readonly Case[] = [
-  { name: 'no Host in HTTP/1.1', bytes: 'GET /livez HTTP/1.1\r\n\r\n', wanted: BAD, ends: true },
+  { name: 'no Host in HTTP/1.1', bytes: 'GET /livez HTTP/1.1\r\n\r\n', expected: BAD, ends: true },
   {
     name: 'a header without a colon',
     bytes: get('/livez', 'nonsense\r\n'),
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
     name: 'a space before the colon',
     bytes: get('/livez', 'X : 1\r\n'),
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
     name: 'a zero byte in a header',
     bytes: get('/livez', 'X: a\0b\r\n'),
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
     name: 'a bare CR in a header',
     bytes: get('/livez', 'X: a\rb\r\n'),
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
     name: 'an unknown method',
     bytes: send('BREW', '/v1/kv/a', ''),
-    wanted: is(501, 'UNKNOWN_METHOD'),
+    expected: is(501, 'UNKNOWN_METHOD'),
     ends: true,
   },
-  { name: 'a method of WebDAV', bytes: send('PROPFIND', '/v1/kv/a', ''), wanted: is(501, 'UNKNOWN_METHOD') },
-  { name: 'a URL with a space', bytes: get('/v1/kv/a b'), wanted: says('PROTOCOL', '%20'), ends: true },
+  {
+    name: 'a method of WebDAV',
+    bytes: send('PROPFIND', '/v1/kv/a', ''),
+    expected: is(501, 'UNKNOWN_METHOD'),
+  },
+  { name: 'a URL with a space', bytes: get('/v1/kv/a b'), expected: says('PROTOCOL', '%20'), ends: true },
   {
     name: 'a URL with a letter beyond ASCII',
     bytes: get('/v1/kv?prefix=\xc3\xa9'),
-    wanted: says('PROTOCOL', '%E2%82%AC'),
+    expected: says('PROTOCOL', '%E2%82%AC'),
     ends: true,
   },
   {
     name: 'two lengths that differ',
     bytes: send('PUT', '/v1/kv/h', 'Content-Length: 1\r\nContent-Length: 2\r\n', 'ab'),
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
     name: 'a length and chunks',
     bytes: send('PUT', '/v1/kv/h', 'Content-Length: 3\r\nTransfer-Encoding: chunked\r\n', '0\r\n\r\n'),
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
     name: 'an encoding behind chunked',
     bytes: send('PUT', '/v1/kv/h', 'Transfer-Encoding: chunked, identity\r\n', '0\r\n\r\n'),
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
     name: 'a compression before the chunks',
     bytes: send('PUT', '/v1/kv/h', 'Transfer-Encoding: gzip, chunked\r\n', '0\r\n\r\n'),
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
@@ -125,25 +129,25 @@ const framing: readonly Case[] = [
       'Transfer-Encoding: identity\r\nTransfer-Encoding: chunked\r\n',
       '0\r\n\r\n',
     ),
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
     name: 'chunks in HTTP/1.0',
     bytes: `PUT /v1/kv/h HTTP/1.0\r\n${HOST}Transfer-Encoding: chunked\r\n\r\n0\r\n\r\n`,
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
     name: 'a tunnel',
     bytes: 'CONNECT elsewhere.example:443 HTTP/1.1\r\nHost: elsewhere.example:443\r\n\r\n',
-    wanted: says('PROTOCOL', 'not a proxy'),
+    expected: says('PROTOCOL', 'not a proxy'),
     ends: true,
   },
   {
     name: 'a header that trailers bring',
     bytes: send('PUT', '/v1/kv/h', 'Transfer-Encoding: chunked\r\n', '0\r\nContent-Length: 5\r\n\r\n'),
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
@@ -154,31 +158,31 @@ const framing: readonly Case[] = [
       'Transfer-Encoding: chunked\r\n',
       `0\r\n${'X: trailer\r\n'.repeat(4_000)}\r\n`,
     ),
-    wanted: is(431, 'HEADERS_TOO_LARGE'),
+    expected: is(431, 'HEADERS_TOO_LARGE'),
     ends: true,
   },
   {
     name: 'a chunk longer than it says',
     bytes: send('PUT', '/v1/kv/h', 'Transfer-Encoding: chunked\r\n', '3\r\nabcd\r\n0\r\n\r\n'),
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
     name: 'lines that end with LF alone',
     bytes: 'GET /livez HTTP/1.1\nHost: localhost\n\n',
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
     name: 'a folded header',
     bytes: get('/livez', 'X: a\r\n b\r\n'),
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
     name: 'bytes beyond ASCII in a URL',
     bytes: get('/v1/kv/\xc3\xa9'),
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
@@ -187,7 +191,7 @@ const framing: readonly Case[] = [
       '/v1/kv/witness',
       'Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n',
     ),
-    wanted: /^HTTP\/1\.1 200 [\s\S]*alive$/,
+    expected: /^HTTP\/1\.1 200 [\s\S]*alive$/,
   },
   {
     name: 'a wish for HTTP/2',
@@ -195,76 +199,76 @@ const framing: readonly Case[] = [
       '/v1/kv/witness',
       'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n',
     ),
-    wanted: /^HTTP\/1\.1 200 [\s\S]*alive$/,
+    expected: /^HTTP\/1\.1 200 [\s\S]*alive$/,
   },
   {
     name: 'a length that is no number',
     bytes: send('PUT', '/v1/kv/h', 'Content-Length: 0x10\r\n', 'a'),
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
     name: 'a negative length',
     bytes: send('PUT', '/v1/kv/h', 'Content-Length: -1\r\n', 'a'),
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
     name: 'a chunk of no size',
     bytes: send('PUT', '/v1/kv/h', 'Transfer-Encoding: chunked\r\n', 'zz\r\nab\r\n'),
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
     name: 'a chunk of an absurd size',
     bytes: send('PUT', '/v1/kv/h', 'Transfer-Encoding: chunked\r\n', 'FFFFFFFFFFFFFFFFF\r\nab\r\n'),
-    wanted: is(400, 'PROTOCOL'),
+    expected: is(400, 'PROTOCOL'),
     ends: true,
   },
   {
     name: 'a flood of chunk extensions',
     bytes: send('PUT', '/v1/kv/h', 'Transfer-Encoding: chunked\r\n', `1;${'x'.repeat(40_000)}\r\na\r\n`),
-    wanted: is(413, 'TOO_LARGE'),
+    expected: is(413, 'TOO_LARGE'),
     ends: true,
   },
   {
     name: 'a flood of headers',
     bytes: get('/livez', 'X-Header: a value of some length\r\n'.repeat(1_000)),
-    wanted: is(431, 'HEADERS_TOO_LARGE'),
+    expected: is(431, 'HEADERS_TOO_LARGE'),
     ends: true,
   },
   {
     name: 'a huge header',
     bytes: get('/livez', `X: ${'x'.repeat(20_000)}\r\n`),
-    wanted: is(431, 'HEADERS_TOO_LARGE'),
+    expected: is(431, 'HEADERS_TOO_LARGE'),
     ends: true,
   },
   {
     name: 'a huge URL',
     bytes: get(`/v1/kv/${'k'.repeat(20_000)}`),
-    wanted: is(431, 'HEADERS_TOO_LARGE'),
+    expected: is(431, 'HEADERS_TOO_LARGE'),
     ends: true,
   },
   {
     name: 'HTTP/2 without asking',
     bytes: 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n',
-    wanted: /^-ERR (?:unknown command 'PRI'|Protocol error: HTTP among commands)/,
+    expected: /^-ERR (?:unknown command 'PRI'|Protocol error: HTTP among commands)/,
   },
   {
     name: 'rubbish behind a request',
     bytes: `${get('/livez')}\0\0\0\r\n\r\n`,
-    wanted: /ok\n[\s\S]* 400 /,
+    expected: /ok\n[\s\S]* 400 /,
     ends: true,
   },
   {
     name: 'a body larger than the limit',
     bytes: send('PUT', '/v1/kv/h', `Content-Length: ${limits.valueBytes + 1}\r\n`),
-    wanted: is(413, 'TOO_LARGE'),
+    expected: is(413, 'TOO_LARGE'),
   },
   {
     name: 'an absurd length',
     bytes: send('PUT', '/v1/kv/h', 'Content-Length: 9007199254740991\r\n'),
-    wanted: is(413, 'TOO_LARGE'),
+    expected: is(413, 'TOO_LARGE'),
   },
 ]
 
@@ -272,42 +276,42 @@ const web: readonly Case[] = [
   {
     name: 'two hosts',
     bytes: 'GET /v1/kv/a HTTP/1.1\r\nHost: localhost\r\nHost: evil.test\r\n\r\n',
-    wanted: says('BAD_REQUEST', 'two Host headers'),
+    expected: says('BAD_REQUEST', 'two Host headers'),
   },
   {
     name: 'another host in the address than in the header',
     bytes: 'GET http://evil.test/v1/kv/a HTTP/1.1\r\nHost: localhost\r\n\r\n',
-    wanted: is(421, 'UNKNOWN_HOST'),
+    expected: is(421, 'UNKNOWN_HOST'),
   },
   {
     name: 'a user in the address',
     bytes: 'GET http://localhost@evil.test/v1/kv/a HTTP/1.1\r\nHost: localhost\r\n\r\n',
-    wanted: is(421, 'UNKNOWN_HOST'),
+    expected: is(421, 'UNKNOWN_HOST'),
   },
   {
     name: 'an address as for proxies',
     bytes: 'GET HTTP://localhost:80/v1/kv/witness HTTP/1.1\r\nHost: localhost\r\n\r\n',
-    wanted: /^HTTP\/1\.1 200 [\s\S]*alive$/,
+    expected: /^HTTP\/1\.1 200 [\s\S]*alive$/,
   },
   {
     name: 'a look whether anybody is here',
     bytes: send('OPTIONS', '*', ''),
-    wanted: /^HTTP\/1\.1 204 /,
+    expected: /^HTTP\/1\.1 204 /,
   },
   {
     name: 'a compressed body',
     bytes: send('PUT', '/v1/kv/h', 'Content-Encoding: gzip\r\nContent-Length: 1\r\n', 'a'),
-    wanted: is(415, 'UNSUPPORTED_TYPE'),
+    expected: is(415, 'UNSUPPORTED_TYPE'),
   },
   {
     name: 'DNS rebinding',
     bytes: 'GET /v1/kv/a HTTP/1.1\r\nHost: evil.test\r\n\r\n',
-    wanted: says('UNKNOWN_HOST', 'evil.test[^"]*"[^"]*--allowed-hosts'),
+    expected: says('UNKNOWN_HOST', 'evil.test[^"]*"[^"]*--allowed-hosts'),
   },
   {
     name: 'a host that ends like ours',
     bytes: 'GET /v1/kv/a HTTP/1.1\r\nHost: localhost.evil.test\r\n\r\n',
-    wanted: is(421, 'UNKNOWN_HOST'),
+    expected: is(421, 'UNKNOWN_HOST'),
   },
   {
     name: 'a form of another site',
@@ -317,7 +321,7 @@ const web: readonly Case[] = [
       'Origin: https://evil.test\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: 3\r\n',
       'a=b',
     ),
-    wanted: is(403, 'CROSS_SITE'),
+    expected: is(403, 'CROSS_SITE'),
   },
   {
     name: 'a form that says it is JSON text',
@@ -327,85 +331,93 @@ const web: readonly Case[] = [
       'Sec-Fetch-Site: cross-site\r\nContent-Type: text/plain\r\nContent-Length: 12\r\n',
       '["FLUSHALL"]',
     ),
-    wanted: is(403, 'CROSS_SITE'),
+    expected: is(403, 'CROSS_SITE'),
   },
   {
     name: 'an opaque origin',
     bytes: send('DELETE', '/v1/kv/a', 'Origin: null\r\n'),
-    wanted: is(403, 'CROSS_SITE'),
+    expected: is(403, 'CROSS_SITE'),
   },
   {
     name: 'a preflight that nobody is configured for',
     bytes: send('OPTIONS', '/v1/kv/a', 'Origin: https://evil.test\r\nAccess-Control-Request-Method: PUT\r\n'),
-    wanted: /^HTTP\/1\.1 204 (?![\s\S]*access-control-allow)/,
+    expected: /^HTTP\/1\.1 204 (?![\s\S]*access-control-allow)/,
   },
   {
     name: 'a change in the clothes of a GET',
     bytes: get('/v1/command', 'X-HTTP-Method-Override: POST\r\n'),
-    wanted: is(405, 'METHOD_NOT_ALLOWED'),
+    expected: is(405, 'METHOD_NOT_ALLOWED'),
   },
   {
     name: 'a line break in a key',
     bytes: get('/v1/kv/a%0d%0aSet-Cookie:%20x=1'),
-    wanted: /^HTTP\/1\.1 404 (?![\s\S]*\r\nset-cookie)/i,
+    expected: /^HTTP\/1\.1 404 (?![\s\S]*\r\nset-cookie)/i,
   },
 ]
 
 const values: readonly Case[] = [
-  { name: 'half a percent', bytes: get('/v1/kv/a%'), wanted: says('BAD_REQUEST', 'two hexadecimal') },
+  { name: 'half a percent', bytes: get('/v1/kv/a%'), expected: says('BAD_REQUEST', 'two hexadecimal') },
   {
     name: 'a percent of no digits',
     bytes: get('/v1/kv/%zz'),
-    wanted: says('BAD_REQUEST', 'two hexadecimal'),
+    expected: says('BAD_REQUEST', 'two hexadecimal'),
   },
-  { name: 'a broken query', bytes: get('/v1/kv?prefix=%1'), wanted: says('BAD_REQUEST', 'two hexadecimal') },
-  { name: 'a broken path elsewhere', bytes: get('/%ff%'), wanted: is(400, 'BAD_REQUEST') },
+  {
+    name: 'a broken query',
+    bytes: get('/v1/kv?prefix=%1'),
+    expected: says('BAD_REQUEST', 'two hexadecimal'),
+  },
+  { name: 'a broken path elsewhere', bytes: get('/%ff%'), expected: is(400, 'BAD_REQUEST') },
   {
     name: 'an unknown parameter',
     bytes: get('/v1/kv/a?ttl=5'),
-    wanted: says('BAD_REQUEST', 'a parameter is'),
+    expected: says('BAD_REQUEST', 'a parameter is'),
   },
   {
     name: 'a parameter twice',
     bytes: get('/v1/kv?limit=1&limit=2'),
-    wanted: says('BAD_REQUEST', 'given twice'),
+    expected: says('BAD_REQUEST', 'given twice'),
   },
   {
     name: 'a cursor that is none',
     bytes: get('/v1/kv?cursor=x'),
-    wanted: says('BAD_REQUEST', 'next_cursor'),
+    expected: says('BAD_REQUEST', 'next_cursor'),
   },
   {
     name: 'an endless cursor',
     bytes: get(`/v1/kv?cursor=${'A'.repeat(8_000)}`),
-    wanted: is(400, 'BAD_REQUEST'),
+    expected: is(400, 'BAD_REQUEST'),
   },
   {
     name: 'a cursor of another node',
     bytes: get(`/v1/kv?cursor=${elsewhere}`),
-    wanted: says('CURSOR_EXPIRED', 'node9'),
+    expected: says('CURSOR_EXPIRED', 'node9'),
   },
   {
     name: 'a cursor that is guessed',
     bytes: get(`/v1/kv?cursor=${unknownHere}`),
-    wanted: is(410, 'CURSOR_EXPIRED'),
+    expected: is(410, 'CURSOR_EXPIRED'),
   },
   {
     name: 'a cursor with another range',
     bytes: get(`/v1/kv?cursor=${unknownHere}&prefix=x`),
-    wanted: says('BAD_REQUEST', 'cannot stand beside'),
+    expected: says('BAD_REQUEST', 'cannot stand beside'),
   },
-  { name: 'no items', bytes: get('/v1/kv?limit=0'), wanted: says('BAD_REQUEST', 'from 1 to 10000') },
-  { name: 'too many items', bytes: get('/v1/kv?limit=99999999999999999999'), wanted: is(400, 'BAD_REQUEST') },
+  { name: 'no items', bytes: get('/v1/kv?limit=0'), expected: says('BAD_REQUEST', 'from 1 to 10000') },
+  {
+    name: 'too many items',
+    bytes: get('/v1/kv?limit=99999999999999999999'),
+    expected: is(400, 'BAD_REQUEST'),
+  },
   {
     name: 'a consistency of its own',
     bytes: get('/v1/kv/a?consistency=strong'),
-    wanted: says('BAD_REQUEST', 'stale'),
+    expected: says('BAD_REQUEST', 'stale'),
   },
   {
     name: 'a tag without quotes',
     bytes: get('/v1/kv/a', 'If-Match: 5\r\n'),
-    wanted: says('BAD_REQUEST', 'quotes'),
+    expected: says('BAD_REQUEST', 'quotes'),
   },
   {
     name: 'a condition of seconds',
@@ -414,78 +426,82 @@ const values: readonly Case[] = [
       '/v1/kv/h',
       'If-Unmodified-Since: Sat, 29 Oct 1994 19:43:31 GMT\r\nContent-Length: 0\r\n',
     ),
-    wanted: says('BAD_REQUEST', 'wanted If-Match'),
+    expected: says('BAD_REQUEST', 'wanted If-Match'),
   },
   {
     name: 'a thousand tags',
     bytes: get('/v1/kv/a', `If-None-Match: ${'"1",'.repeat(1_000)}"1"\r\n`),
-    wanted: says('BAD_REQUEST', 'more than 100'),
+    expected: says('BAD_REQUEST', 'more than 100'),
   },
   {
     name: 'an absurd revision',
     bytes: get('/v1/kv/a', 'X-Kvorum-Min-Revision: 1e99\r\n'),
-    wanted: is(400, 'BAD_REQUEST'),
+    expected: is(400, 'BAD_REQUEST'),
   },
   {
     name: 'an absurd event id',
     bytes: get('/v1/watch', 'Last-Event-ID: 1-2-3\r\n'),
-    wanted: says('BAD_REQUEST', '42-0'),
+    expected: says('BAD_REQUEST', '42-0'),
   },
   {
     name: 'an unknown format',
     bytes: get('/v1/watch?format=xml'),
-    wanted: says('BAD_REQUEST', 'sse, ndjson'),
+    expected: says('BAD_REQUEST', 'sse, ndjson'),
   },
   {
     name: 'an endless idempotency key',
     bytes: send('PUT', '/v1/kv/h', `Idempotency-Key: ${'k'.repeat(300)}\r\nContent-Length: 0\r\n`),
-    wanted: says('BAD_REQUEST', '1 to 240'),
+    expected: says('BAD_REQUEST', '1 to 240'),
   },
 ]
 
 const bodies: readonly Case[] = [
-  { name: 'no JSON', bytes: post('/v1/batch', '{"ops":'), wanted: says('BAD_REQUEST', 'not JSON') },
-  { name: 'no body', bytes: post('/v1/batch', ''), wanted: is(400, 'BAD_REQUEST') },
-  { name: 'no UTF-8', bytes: post('/v1/batch', '{"ops":"\xff"}'), wanted: says('BAD_REQUEST', 'not UTF-8') },
+  { name: 'no JSON', bytes: post('/v1/batch', '{"ops":'), expected: says('BAD_REQUEST', 'not JSON') },
+  { name: 'no body', bytes: post('/v1/batch', ''), expected: is(400, 'BAD_REQUEST') },
+  {
+    name: 'no UTF-8',
+    bytes: post('/v1/batch', '{"ops":"\xff"}'),
+    expected: says('BAD_REQUEST', 'not UTF-8'),
+  },
   {
     name: 'a tower of brackets',
     bytes: post('/v1/batch', '['.repeat(500_000)),
-    wanted: is(400, 'BAD_REQUEST'),
+    expected: is(400, 'BAD_REQUEST'),
   },
   {
     name: 'a prototype',
     bytes: post('/v1/batch', '{"__proto__":{"ops":[]}}'),
-    wanted: says('BAD_REQUEST', '__proto__'),
+    expected: says('BAD_REQUEST', '__proto__'),
   },
   {
     name: 'bad base64',
     bytes: post('/v1/batch', '{"ops":[{"op":"get","key_base64":"*"}]}'),
-    wanted: says('BAD_REQUEST', 'base64'),
+    expected: says('BAD_REQUEST', 'base64'),
   },
   {
     name: 'a key beyond the limit',
     bytes: post('/v1/batch', longKey),
-    wanted: says('BAD_REQUEST', 'limit is 65536'),
+    expected: says('BAD_REQUEST', 'limit is 65536'),
   },
   {
     name: 'too many operations',
     bytes: post('/v1/batch', `{"ops":[${'1,'.repeat(limits.kvOperations)}1]}`),
-    wanted: is(413, 'TOO_LARGE'),
+    expected: is(413, 'TOO_LARGE'),
   },
   {
     name: 'a form',
     bytes: send('POST', '/v1/batch', 'Content-Length: 3\r\n', 'a=b'),
-    wanted: is(415, 'UNSUPPORTED_TYPE'),
+    expected: is(415, 'UNSUPPORTED_TYPE'),
   },
   {
     name: 'a command of the connection',
     bytes: post('/v1/command', '["MULTI"]'),
-    wanted: is(400, 'COMMAND_FAILED'),
+    expected: is(400, 'COMMAND_FAILED'),
   },
   {
     name: 'a command that does not exist',
     bytes: post('/v1/command', '["\\u0000"]'),
-    wanted: is(400, 'BAD_REQUEST'),
+    expected: is(400, 'BAD_REQUEST'),
   },
 ]
 
@@ -516,7 +532,7 @@ function isComplete(text: string): boolean {
 describe('requests that are not right get the documented answer', () => {
   for (const one of [...framing, ...web, ...values, ...bodies]) {
     test(one.name, async () => {
-      assert.match(await answerTo(one), one.wanted)
+      assert.match(await answerTo(one), one.expected)
       await assertWitness()
     })
   }
@@ -573,7 +589,7 @@ describe('R20: clients that are slow, or leave', () => {
     // More than the kernel's buffers take.
     const count = 6
     client.send(get(path).repeat(count))
-    await eventually(() => impatient.doors.door.stats.httpRequests === count)
+    await eventually(() => impatient.doors.frontend.stats.httpRequests === count)
     // The connection's session ends with its socket.
     await eventually(() => large.openSessions === 0)
     client.socket.resume()
@@ -599,7 +615,7 @@ describe('R20: clients that are slow, or leave', () => {
       const small = await httpRequest(impatient.doors.httpPort, '/v1/kv/h', { method: 'PUT', body: 'small' })
       assert.ok(small.status < 300)
     }
-    const read = [...impatient.doors.door.sockets].map((socket) => (socket as Socket).bytesRead)
+    const read = [...impatient.doors.frontend.sockets].map((socket) => (socket as Socket).bytesRead)
     assert.ok(Math.max(...read) < 512 * 1024, String(Math.max(...read)))
     hasty.destroy()
     assert.equal(asked().length, count)

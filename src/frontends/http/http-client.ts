@@ -1,9 +1,9 @@
 /** The client registry's entry for an HTTP connection. */
 import type { Socket } from 'node:net'
 import type { Principal } from '../../api/execute.ts'
+import { localOf, peerOf } from '../connection/addresses.ts'
 import type { ConnectedClient } from '../connection/client.ts'
-import { localOf, peerOf } from '../connection/ends.ts'
-import type { Door } from '../door.ts'
+import type { FrontendContext } from '../context.ts'
 
 export class HttpClient implements ConnectedClient {
   readonly id: number
@@ -15,19 +15,19 @@ export class HttpClient implements ConnectedClient {
   principal: Principal
   /** Unknown here, because the HTTP server tracks requests. */
   readonly pendingCommands = Number.NaN
-  readonly #door: Door
+  readonly #frontend: FrontendContext
   readonly #socket: Socket
   #method = ''
 
-  constructor(door: Door, socket: Socket) {
-    this.#door = door
+  constructor(frontend: FrontendContext, socket: Socket) {
+    this.#frontend = frontend
     this.#socket = socket
-    this.id = door.clients.nextId()
+    this.id = frontend.clients.nextId()
     this.peer = peerOf(socket)
     this.local = localOf(socket)
-    this.connectedAtMs = door.clock.monotonicMs()
+    this.connectedAtMs = frontend.clock.monotonicMs()
     this.lastActiveMs = this.connectedAtMs
-    this.principal = door.newcomer.principal
+    this.principal = frontend.defaultIdentity.principal
   }
 
   get lastCommand(): string {
@@ -39,8 +39,8 @@ export class HttpClient implements ConnectedClient {
   }
 
   /** Records a request. */
-  sends(method: string): void {
-    this.lastActiveMs = this.#door.turn.nowMs()
+  onRequest(method: string): void {
+    this.lastActiveMs = this.#frontend.loopClock.nowMs()
     this.#method = method
   }
 

@@ -3,12 +3,12 @@
  * reading, or be gone; interim responses find out which (RFC 9110, 15.2).
  */
 import type { Timer } from '../../lib/clock.ts'
-import type { Call } from './call.ts'
+import type { HttpCall } from './call.ts'
 
 const PROBE_MS = 1_000
 
 /** Returns a function to call when the response is ready. */
-export function beginLongRequest({ door: { clock }, request, reply }: Call): () => void {
+export function beginLongRequest({ frontend: { clock }, request, reply }: HttpCall): () => void {
   const { socket } = request.raw
   const idleMs = socket.timeout ?? 0
   socket.setTimeout(0)

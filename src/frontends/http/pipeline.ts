@@ -5,32 +5,32 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import { isSafe } from './safety.ts'
+import { isSafe } from './request-checks.ts'
 
 /** With this many requests queued, the connection is not read. */
 const WAITING_MAX = 16
 
-export type Run = (request: IncomingMessage, response: ServerResponse) => void
+export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void
 
-interface Waiting {
+interface QueuedRequest {
   readonly request: IncomingMessage
   readonly response: ServerResponse
 }
 
 export class Pipeline {
-  readonly #run: Run
-  #waiting: Waiting[] = []
+  readonly #run: RequestHandler
+  #waiting: QueuedRequest[] = []
   /** The number of requests started but not yet answered. */
   #running = 0
-  #isAlone = false
+  #isExclusive = false
   /** The most recent request. */
-  #last: Waiting | null = null
+  #last: QueuedRequest | null = null
   /** Set once the input is unreadable. It sends the error. */
   #refuse: (() => void) | null = null
   /** Set once the socket has been paused. */
   #socket: Socket | null = null
 
-  constructor(run: Run) {
+  constructor(run: RequestHandler) {
     this.#run = run
   }
 
@@ -55,11 +55,11 @@ export class Pipeline {
       refuse()
     }
     this.#pause(socket)
-    this.#giveUpPart()
+    this.#dropPartialRequest()
     if (this.#running === 0) this.#refuse()
   }
 
-  #giveUpPart(): void {
+  #dropPartialRequest(): void {
     const last = this.#last
     if (last === null || last.request.complete || last.response.headersSent) return
     if (this.#waiting.at(-1) === last) {
@@ -85,24 +85,24 @@ export class Pipeline {
   }
 
   #mayRun({ method = '' }: IncomingMessage): boolean {
-    return this.#running === 0 || (!this.#isAlone && isSafe(method))
+    return this.#running === 0 || (!this.#isExclusive && isSafe(method))
   }
 
-  #begin({ request, response }: Waiting): void {
+  #begin({ request, response }: QueuedRequest): void {
     this.#running++
-    this.#isAlone = !isSafe(request.method ?? '')
+    this.#isExclusive = !isSafe(request.method ?? '')
     response.once('finish', this.#answered)
     this.#run(request, response)
   }
 
   readonly #answered = (): void => {
     this.#running--
-    if (this.#running === 0) this.#isAlone = false
-    if (this.#waiting.length > 0) this.#goOn()
+    if (this.#running === 0) this.#isExclusive = false
+    if (this.#waiting.length > 0) this.#advance()
     if (this.#running === 0) this.#refuse?.()
   }
 
-  #goOn(): void {
+  #advance(): void {
     for (;;) {
       const [next] = this.#waiting
       if (next === undefined || !this.#mayRun(next.request)) break

@@ -4,7 +4,7 @@
  */
 import type { FastifyReply } from 'fastify'
 import { type ErrorCode, errorMeaning, errors } from '../../protocol/errors.ts'
-import type { Log } from '../settings/config.ts'
+import type { LogFunction } from '../settings/config.ts'
 
 export const PROBLEM_TYPE = 'application/problem+json'
 
@@ -49,8 +49,8 @@ export class ProblemError extends Error {
 }
 
 /** A 400 error that names the given value and the expected one. */
-export function badRequest(what: string, given: string, wanted: string): ProblemError {
-  return new ProblemError('BAD_REQUEST', `${what} is ${quoted(given)}; wanted ${wanted}`)
+export function badRequest(what: string, given: string, expected: string): ProblemError {
+  return new ProblemError('BAD_REQUEST', `${what} is ${quoted(given)}; wanted ${expected}`)
 }
 
 /** Quotes and truncates client input for an error message. */
@@ -116,7 +116,7 @@ export function rawProblem(code: ErrorCode, reason: string, detail = ''): string
 }
 
 /** Logs an error thrown by a route, unless the client merely disconnected before a large response began. */
-export function logFailure({ log }: { readonly log: Log }, error: Error & { code?: string }): void {
+export function logFailure({ log }: { readonly log: LogFunction }, error: Error & { code?: string }): void {
   if (error.code !== 'ERR_STREAM_PREMATURE_CLOSE') {
     log('error', 'HTTP route failed', { error: error.stack })
   }

@@ -3,14 +3,14 @@
  * and hooks affect no other.
  */
 import type { FastifyInstance } from 'fastify'
-import { accountRoutes } from '../compat/kalam/accounts.ts'
+import { authRoutes } from '../compat/kalam/authentication.ts'
 import { clusterHealthRoutes } from '../compat/kalam/cluster-health.ts'
 import { missingRoutes } from '../compat/kalam/missing-routes.ts'
 import { kvStoreRoutes } from '../compat/kv-store/routes.ts'
 import { vikRoutes } from '../compat/vik/routes.ts'
 import { clusterStatusRoutes } from '../compat/vik/status.ts'
 import { consoleRoutes } from '../console/routes.ts'
-import type { Door } from '../door.ts'
+import type { FrontendContext } from '../context.ts'
 import { socketRoute } from '../websocket/route.ts'
 import type { HttpCalls } from './call.ts'
 import { healthRoutes } from './health/health.ts'
@@ -18,14 +18,14 @@ import { metricsRoutes } from './metrics/routes.ts'
 import { sqlRoutes } from './sql/routes.ts'
 import { nativeRoutes } from './v1/index.ts'
 
-export type RoutePlugin = (app: FastifyInstance, door: Door, calls: HttpCalls) => void
+export type RoutePlugin = (app: FastifyInstance, frontend: FrontendContext, calls: HttpCalls) => void
 
 export const routePlugins: readonly RoutePlugin[] = [
   healthRoutes,
   metricsRoutes,
   nativeRoutes,
   sqlRoutes,
-  accountRoutes,
+  authRoutes,
   clusterHealthRoutes,
   missingRoutes,
   socketRoute,
@@ -87,12 +87,12 @@ export class MethodTable {
 }
 
 function matches(pattern: string, path: string): boolean {
-  const wanted = pattern.split('/')
+  const patternParts = pattern.split('/')
   const parts = path.split('/')
-  for (const [index, part] of wanted.entries()) {
+  for (const [index, part] of patternParts.entries()) {
     if (part === '*') return parts.length > index
     const isParameter = part.startsWith(':')
     if (isParameter ? (parts[index] ?? '') === '' : parts[index] !== part) return false
   }
-  return parts.length === wanted.length
+  return parts.length === patternParts.length
 }

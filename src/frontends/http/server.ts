@@ -9,23 +9,23 @@ import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from
 import type { Clock } from '../../lib/clock.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { Door } from '../door.ts'
+import type { FrontendContext } from '../context.ts'
 import type { HttpScope } from '../listener.ts'
-import type { Refusal } from '../security/auth-failures.ts'
+import type { RequestRejection } from '../security/auth-failures.ts'
 import type { Identity } from '../security/identity.ts'
-import { asksForSocket, socketConfig } from '../websocket/route.ts'
+import { isWebSocketUpgrade, socketConfig } from '../websocket/route.ts'
 import { WebSockets } from '../websocket/sockets.ts'
-import { whenOver } from './answers/when-over.ts'
 import { BodyBudget } from './body-budget.ts'
-import { brokenAnswer, type ParserError } from './broken-request.ts'
 import { HttpCalls } from './call.ts'
 import { Cors } from './cors.ts'
-import { Entrance, type Way } from './entrance.ts'
 import { HttpClient } from './http-client.ts'
-import { Pipeline, type Run } from './pipeline.ts'
+import { malformedRequestResponse, type ParserError } from './malformed-request.ts'
+import { Pipeline, type RequestHandler } from './pipeline.ts'
 import { logFailure, ProblemError, prepareProblem, rawProblem, sendProblem } from './problem.ts'
+import { hasUnsupportedFraming, isSafe, toOriginForm, UNSUPPORTED_FRAMING } from './request-checks.ts'
+import { type ConnectionAccess, RequestGuard } from './request-guard.ts'
+import { onResponseEnd } from './responses/response-end.ts'
 import { MethodTable, routedUrl, routePlugins } from './routes.ts'
-import { isSafe, isStrangelyCoded, STRANGELY_CODED, toOriginForm } from './safety.ts'
 
 const HEADER_BYTES = 16 * 1024
 const KEEP_ALIVE_MS = 75_000
@@ -58,7 +58,7 @@ declare module 'fastify' {
     /** Any origin may send it, because it needs a ticket in its body, which browsers do not add on their own. */
     takesTicket?: boolean
     /** Sends a rejection from before the route in the API's own format. The default is problem+json. */
-    refuse?: (reply: FastifyReply, refusal: Refusal) => void
+    refuse?: (reply: FastifyReply, refusal: RequestRejection) => void
     /** It answers with server-sent events, so its client may be an EventSource. */
     isEventStream?: boolean
     /** The media types of patches that the path takes, for `Accept-Patch` (RFC 5789, 3.1). */
@@ -66,16 +66,16 @@ declare module 'fastify' {
   }
 }
 
-interface Origin extends Way {
+interface ConnectionState extends ConnectionAccess {
   readonly client: HttpClient
   readonly pipeline: Pipeline
 }
 
-export class HttpDoor {
-  readonly #door: Door
+export class HttpFrontend {
+  readonly #frontend: FrontendContext
   readonly #server: Server
-  readonly #origins = new WeakMap<Socket, Origin>()
-  readonly #entrance: Entrance
+  readonly #connections = new WeakMap<Socket, ConnectionState>()
+  readonly #guard: RequestGuard
   readonly #cors: Cors
   readonly #bodies: BodyBudget
   readonly #sockets: WebSockets
@@ -87,14 +87,14 @@ export class HttpDoor {
   /** Connections accepted before the routes were ready. */
   #early: (() => void)[] = []
 
-  constructor(door: Door) {
-    this.#door = door
-    const { config } = door
+  constructor(frontend: FrontendContext) {
+    this.#frontend = frontend
+    const { config } = frontend
     this.#cors = new Cors(config.corsOrigins)
-    this.#entrance = new Entrance(door, this.#cors)
+    this.#guard = new RequestGuard(frontend, this.#cors)
     // A body may wait for half of the request timeout, which leaves the other half for receiving it.
-    this.#bodies = new BodyBudget(door.clock, 3 * config.httpHeadersMs, door.gate.budget)
-    this.#sockets = new WebSockets(door)
+    this.#bodies = new BodyBudget(frontend.clock, 3 * config.httpHeadersMs, frontend.gate.budget)
+    this.#sockets = new WebSockets(frontend)
     const headersTimeout = config.httpHeadersMs
     const connectionsCheckingInterval = Math.min(CHECK_MS, headersTimeout)
     this.#server = createServer(
@@ -104,7 +104,7 @@ export class HttpDoor {
         headersTimeout,
         requestTimeout: 6 * headersTimeout,
         keepAliveTimeout: KEEP_ALIVE_MS,
-        IncomingMessage: upgradesOnly((request) => this.#agreesTo(request)),
+        IncomingMessage: upgradesOnly((request) => this.#acceptsUpgrade(request)),
       },
       this.#arrive,
     )
@@ -131,9 +131,9 @@ export class HttpDoor {
 
   /** Serves HTTP on a socket whose first bytes were pushed back. */
   readonly take = (socket: Socket, scope: HttpScope, isTrusted: boolean): void => {
-    const { stats, clients } = this.#door
-    const client = new HttpClient(this.#door, socket)
-    this.#origins.set(socket, { client, scope, isTrusted, pipeline: new Pipeline(this.#handle) })
+    const { stats, clients } = this.#frontend
+    const client = new HttpClient(this.#frontend, socket)
+    this.#connections.set(socket, { client, scope, isTrusted, pipeline: new Pipeline(this.#handle) })
     clients.add(client)
     stats.httpConnections++
     socket.once('close', () => {
@@ -183,7 +183,7 @@ export class HttpDoor {
     })
     app.addHook('onResponse', (request, reply, next) => {
       const { url } = request.routeOptions
-      this.#door.stats.http.answered(request.method, url, reply.statusCode, reply.elapsedTime / 1000)
+      this.#frontend.stats.http.answered(request.method, url, reply.statusCode, reply.elapsedTime / 1000)
       next()
     })
     app.addHook('onRoute', ({ url, method, config }) => {
@@ -191,10 +191,10 @@ export class HttpDoor {
     })
     app.setNotFoundHandler((request, reply) => this.#notFound(request, reply))
     app.setErrorHandler((error: FastifyError, _request, reply) => this.#failed(error, reply))
-    const calls = new HttpCalls(this.#door)
+    const calls = new HttpCalls(this.#frontend)
     for (const plugin of routePlugins) {
       app.register((scope, _options, done) => {
-        plugin(scope, this.#door, calls)
+        plugin(scope, this.#frontend, calls)
         done()
       })
     }
@@ -206,7 +206,7 @@ export class HttpDoor {
 
   /** R17: answers the requests in progress, and closes each connection after its responses. */
   finish(): void {
-    for (const end of this.#door.endings) end()
+    for (const end of this.#frontend.closeHooks) end()
     this.#server.closeIdleConnections()
   }
 
@@ -216,31 +216,31 @@ export class HttpDoor {
 
   /** A request that was in progress when shutdown began leaves an idle connection, which must be closed. */
   readonly #answered = (): void => {
-    if (this.#door.isClosing) this.#door.clock.defer(() => this.#server.closeIdleConnections())
+    if (this.#frontend.isClosing) this.#frontend.clock.defer(() => this.#server.closeIdleConnections())
   }
 
-  readonly #arrive: Run = (request, response) => {
-    this.#door.stats.httpRequests++
-    const origin = this.#origins.get(request.socket)
-    origin?.client.sends(request.method ?? '')
-    origin?.pipeline.add(request, response)
+  readonly #arrive: RequestHandler = (request, response) => {
+    this.#frontend.stats.httpRequests++
+    const connection = this.#connections.get(request.socket)
+    connection?.client.onRequest(request.method ?? '')
+    connection?.pipeline.add(request, response)
   }
 
   /** A declined upgrade is handled as an ordinary request, and its route sends the error. */
-  #agreesTo(request: IncomingMessage): boolean {
-    if (this.#door.isClosing || !asksForSocket(request)) return false
-    return this.#entrance.isLetIn(request, socketConfig, this.#origins.get(request.socket))
+  #acceptsUpgrade(request: IncomingMessage): boolean {
+    if (this.#frontend.isClosing || !isWebSocketUpgrade(request)) return false
+    return this.#guard.allowsUpgrade(request, socketConfig, this.#connections.get(request.socket))
   }
 
   /** Upgrades the connection after the responses to earlier requests. */
   #upgrade(request: IncomingMessage, socket: Socket, head: Buffer): void {
-    this.#door.stats.httpRequests++
-    const origin = this.#origins.get(socket)
-    origin?.pipeline.breakOff(socket, () => this.#sockets.take(request, socket, head, origin.client))
+    this.#frontend.stats.httpRequests++
+    const connection = this.#connections.get(socket)
+    connection?.pipeline.breakOff(socket, () => this.#sockets.take(request, socket, head, connection.client))
   }
 
-  readonly #handle: Run = (request, response) => {
-    if (this.#door.isClosing) response.setHeader('connection', 'close')
+  readonly #handle: RequestHandler = (request, response) => {
+    if (this.#frontend.isClosing) response.setHeader('connection', 'close')
     response.once('finish', this.#answered)
     if (!request.url?.startsWith('/')) toOriginForm(request)
     this.#handler?.(request, response)
@@ -249,37 +249,38 @@ export class HttpDoor {
   /** Handles an unreadable request: too slow, headers too large, or not HTTP. */
   readonly #broken = (error: ParserError, socket: Duplex): void => {
     // Input after 'Connection: close' is ignored. The connection ends with the response to that request.
-    if (error.code !== 'HPE_CLOSED_CONNECTION') this.#breakOff(socket as Socket, brokenAnswer(error))
+    if (error.code !== 'HPE_CLOSED_CONNECTION')
+      this.#breakOff(socket as Socket, malformedRequestResponse(error))
   }
 
   /** Closes the connection with `answer`, after the responses to earlier requests. */
   #breakOff(socket: Socket, answer: string): void {
-    const origin = this.#origins.get(socket)
-    if (!socket.writable || origin === undefined) return void socket.destroy()
-    const { clock, config } = this.#door
+    const connection = this.#connections.get(socket)
+    if (!socket.writable || connection === undefined) return void socket.destroy()
+    const { clock, config } = this.#frontend
     const cut = clock.setTimer(config.httpHeadersMs, () => socket.destroy())
     socket.once('close', () => cut.cancel())
-    origin.pipeline.breakOff(socket, () => endWith(clock, socket, answer))
+    connection.pipeline.breakOff(socket, () => endWith(clock, socket, answer))
   }
 
   #check(request: FastifyRequest, reply: FastifyReply, next: () => void): void {
     reply.header('cache-control', 'no-store')
     reply.header('x-content-type-options', 'nosniff')
     if (this.#cors.answer(request, reply)) return
-    const isStrange = isStrangelyCoded(request.raw)
+    const isMisframed = hasUnsupportedFraming(request.raw)
     const { raw, routeOptions } = request
     const refuse = routeOptions.config.refuse ?? refuseByProblem
-    if (isStrange) {
+    if (isMisframed) {
       reply.header('connection', 'close')
-      return refuse(reply, STRANGELY_CODED)
+      return refuse(reply, UNSUPPORTED_FRAMING)
     }
-    const origin = this.#origins.get(raw.socket)
-    this.#entrance.judge(raw, routeOptions.config, origin, (refusal, who) => {
+    const connection = this.#connections.get(raw.socket)
+    this.#guard.check(raw, routeOptions.config, connection, (refusal, who) => {
       request.identity = who
       const { principal } = who
-      if (origin !== undefined) origin.client.principal = principal
+      if (connection !== undefined) connection.client.principal = principal
       // The node keeps an account up to date only while something holds it.
-      if (principal.account !== null) whenOver(reply.raw, principal.account.hold(NOTHING))
+      if (principal.account !== null) onResponseEnd(reply.raw, principal.account.hold(NOTHING))
       if (refusal === null) return this.#admit(request, reply, next)
       this.#sendsNoBody(request, reply)
       refuse(reply, refusal)
@@ -304,7 +305,7 @@ export class HttpDoor {
 
   /** R20: a read whose response was not yet charged to the budget can still be rejected here. */
   #send(reply: FastifyReply, payload: unknown, next: (error: null, payload?: unknown) => void): void {
-    const isTaken = this.#door.httpReplies.send(reply.raw, payload, isSafe(reply.request.method))
+    const isTaken = this.#frontend.responseBudget.send(reply.raw, payload, isSafe(reply.request.method))
     if (isTaken) return next(null, payload)
     next(null, prepareProblem(reply, 'OVERLOADED', 'too many answers wait for their clients at this node'))
   }
@@ -330,12 +331,12 @@ export class HttpDoor {
     if (error instanceof ProblemError) return sendProblem(reply, error.code, error.message, error.extra)
     const status = error.statusCode ?? 500
     if (status < 500) return sendProblem(reply, codeOfStatus(status), error.message)
-    logFailure(this.#door, error)
+    logFailure(this.#frontend, error)
     return sendProblem(reply, 'INTERNAL')
   }
 }
 
-function refuseByProblem(reply: FastifyReply, { code, detail }: Refusal): void {
+function refuseByProblem(reply: FastifyReply, { code, detail }: RequestRejection): void {
   sendProblem(reply, code, detail)
 }
 

@@ -2,22 +2,22 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { Client } from 'undici'
-import { type HttpAnswer, httpRequest } from '../../testing/clients/http-client.ts'
+import { httpRequest, type TestHttpResponse } from '../../testing/clients/http-client.ts'
+import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import {
-  type DoorFixture,
   eventually,
+  type FrontendFixture,
   openFixture,
   type RawClient,
-} from '../../testing/frontends/door-fixture.ts'
-import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
+} from '../../testing/frontends/frontend-fixture.ts'
 
-let fixture: DoorFixture
+let fixture: FrontendFixture
 before(async () => {
   fixture = await openFixture()
 })
 after(() => fixture.close())
 
-const ask = (path: string, method: string, headers: Record<string, string> = {}): Promise<HttpAnswer> =>
+const ask = (path: string, method: string, headers: Record<string, string> = {}): Promise<TestHttpResponse> =>
   httpRequest(fixture.doors.httpPort, path, { method, headers })
 
 async function put(key: string, body: string | Buffer): Promise<string> {
@@ -98,8 +98,8 @@ describe('HEAD and GET say the same', () => {
 const HOST = 'Host: localhost\r\n'
 const count = (text: string, word: string): number => text.split(word).length - 1
 
-async function answersOf(client: RawClient, wanted: number): Promise<string[]> {
-  await client.until(() => count(client.received, 'HTTP/1.1 ') >= wanted || client.isClosed)
+async function answersOf(client: RawClient, expected: number): Promise<string[]> {
+  await client.until(() => count(client.received, 'HTTP/1.1 ') >= expected || client.isClosed)
   return client.received.split(/(?=HTTP\/1\.1 )/)
 }
 
@@ -136,7 +136,7 @@ describe('requests sent before their answers came', () => {
 
   test('are not read behind an answer without an end, however many come', async () => {
     const client = await fixture.webClient()
-    const { stats } = fixture.doors.door
+    const { stats } = fixture.doors.frontend
     client.send(`GET /v1/watch HTTP/1.1\r\n${HOST}\r\n`)
     await client.until(() => client.received.includes('retry:'))
     const before = stats.httpRequests
@@ -214,7 +214,7 @@ test('R20: more than may be in execution at once waits for its turn, at every do
         : httpRequest(busy.doors.httpPort, `/kv/k:${i}`, { method: 'PUT', body: base64 }),
     ),
   )
-  const { gate, stats } = busy.doors.door
+  const { gate, stats } = busy.doors.frontend
   await eventually(() => gate.inFlight.bytes > body.length && stats.httpRequests === many)
   const read = httpRequest(busy.doors.httpPort, '/v1/kv?limit=1')
   assert.equal((await httpRequest(busy.doors.httpPort, '/livez')).status, 200)

@@ -18,9 +18,9 @@ import {
   startRedisServer,
 } from '../../testing/redis-server.ts'
 import { CommandIndex, supportedSubcommands } from '../command-index.ts'
-import type { Door } from '../door.ts'
-import { SlowWatch } from '../stats/slow-watch.ts'
-import { TurnClock } from '../stats/turn-clock.ts'
+import type { FrontendContext } from '../context.ts'
+import { LoopClock } from '../stats/loop-clock.ts'
+import { SlowCommands } from '../stats/slow-commands.ts'
 import { localCommands } from './local-commands.ts'
 
 const path = findRedisServer('7.4')
@@ -66,11 +66,11 @@ const clock: Clock = {
 }
 
 describe('access rules beside redis-server', { skip: skipWithout(path) }, () => {
-  const commands = new CommandIndex<Door>(
+  const commands = new CommandIndex<FrontendContext>(
     commandTable.values(),
     localCommands,
-    new TurnClock(clock),
-    new SlowWatch(clock),
+    new LoopClock(clock),
+    new SlowCommands(clock),
   )
   const random = new SeededRandom(15)
   let redis: RedisServer

@@ -4,13 +4,13 @@ import { after, before, describe, test } from 'node:test'
 import type { NodeStatus, PeerStatus } from '../../api/execute.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { limits } from '../../protocol/limits.ts'
+import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import {
-  type DoorFixture,
   eventually,
+  type FrontendFixture,
   openFixture,
   type RawClient,
-} from '../../testing/frontends/door-fixture.ts'
-import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
+} from '../../testing/frontends/frontend-fixture.ts'
 import { ScanCursors } from '../scan-cursors.ts'
 import { localCommands } from './local-commands.ts'
 
@@ -27,7 +27,7 @@ async function bulkText(client: RawClient, line: string): Promise<string> {
   return reply.slice(reply.indexOf('\r\n') + 2, reply.lastIndexOf('\r\n$12'))
 }
 
-let fixture: DoorFixture
+let fixture: FrontendFixture
 before(async () => {
   fixture = await openFixture()
 })
@@ -306,10 +306,10 @@ describe('SCAN', () => {
     const error = '-ERR invalid cursor\r\n'
     await expectReplies(client, ['SCAN 12345', 'SCAN x', 'SCAN -1'], error.repeat(3))
     client.send('SET s1 1\r\nSET s2 2\r\nSCAN 0 COUNT 1\r\n')
-    await eventually(() => fixture.doors.door.cursors.size > 0)
+    await eventually(() => fixture.doors.frontend.cursors.size > 0)
     await client.takeUntil('\r\n')
     client.send('SCAN 0 COUNT 1\r\n')
-    await eventually(() => fixture.doors.door.cursors.size > 1)
+    await eventually(() => fixture.doors.frontend.cursors.size > 1)
     const cursor = /\$\d+\r\n(\d+)\r\n/.exec(await client.takeUntil('\r\n'))?.[1]
     await expectReplies(client, ['SELECT 1', `SCAN ${cursor}`], `+OK\r\n${error}`)
   })

@@ -2,7 +2,7 @@
  * The table of local commands, which the node or the connection answers itself. To add one, add a file under commands/
  * and a row here. Commands on the replicated state belong in engine/commands/command-table.ts.
  */
-import type { LocalCommand } from '../client.ts'
+
 import { acl } from '../commands/acl/acl.ts'
 import { auth, hello } from '../commands/authentication.ts'
 import { blockingCommands } from '../commands/blocking.ts'
@@ -23,7 +23,6 @@ import { monitor } from '../commands/monitor.ts'
 import { echo, ping, time } from '../commands/ping.ts'
 import { publish, pubsub, spublish } from '../commands/pubsub.ts'
 import { randomkey } from '../commands/random-key.ts'
-import { refusals } from '../commands/refusals.ts'
 import { scan } from '../commands/scan.ts'
 import { scriptCommands } from '../commands/scripts.ts'
 import { lastsave, module, role, shutdown, status } from '../commands/server.ts'
@@ -31,8 +30,10 @@ import { slowlog } from '../commands/slowlog.ts'
 import { sort } from '../commands/sort.ts'
 import { subscriptionCommands } from '../commands/subscribe.ts'
 import { discard, exec, multi, unwatch, watch } from '../commands/transaction.ts'
+import { unsupportedCommands } from '../commands/unsupported.ts'
 import { wait, waitaof } from '../commands/wait.ts'
 import { xinfo } from '../commands/xinfo.ts'
+import type { LocalCommand } from '../local-command.ts'
 
 export const localCommands: readonly LocalCommand[] = [
   acl,
@@ -79,7 +80,7 @@ export const localCommands: readonly LocalCommand[] = [
   watch,
   xinfo,
   ...blockingCommands,
-  ...refusals,
+  ...unsupportedCommands,
   ...scriptCommands,
   ...subscriptionCommands,
 ]

@@ -4,18 +4,18 @@
  */
 import type { ExecuteDone, ExecuteOptions, Executor } from '../../api/execute.ts'
 import type { Command } from '../../protocol/commands.ts'
-import type { Answer, Client, ReplyMode } from '../connection/client.ts'
-import type { Door } from '../door.ts'
+import type { DeferredReply, RedisClient, ReplyMode } from '../connection/client.ts'
+import type { FrontendContext } from '../context.ts'
 import type { Gate } from '../gate/gate.ts'
-import type { Tracking } from '../live/tracking/tracking.ts'
+import type { Tracking } from '../push/tracking/tracking.ts'
 import type { CommandStats } from '../stats/command-stats.ts'
-import type { SlowClient } from '../stats/slow-watch.ts'
-import type { Pending, ReplyQueue } from './reply-queue.ts'
+import type { SlowClient } from '../stats/slow-commands.ts'
+import type { PendingReply, ReplyQueue } from './reply-queue.ts'
 
 const NO_ARGS: readonly Buffer[] = []
 
-export class Calls implements SlowClient {
-  readonly #client: Client
+export class RespCalls implements SlowClient {
+  readonly #client: RedisClient
   readonly #executor: Executor
   readonly #gate: Gate
   readonly #tracking: Tracking
@@ -33,13 +33,13 @@ export class Calls implements SlowClient {
   /** Receives the reply of the running local command instead of the client. */
   #captor: ((reply: Buffer) => void) | null = null
 
-  constructor(client: Client, door: Door, replies: ReplyQueue) {
+  constructor(client: RedisClient, frontend: FrontendContext, replies: ReplyQueue) {
     this.#client = client
-    this.#executor = door.executor
-    this.#gate = door.gate
-    this.#tracking = door.live.tracking
+    this.#executor = frontend.executor
+    this.#gate = frontend.gate
+    this.#tracking = frontend.pushes.tracking
     this.#replies = replies
-    this.#options = door.gate.executeOptions(client.session, client.principal, client.lastActiveMs)
+    this.#options = frontend.gate.executeOptions(client.session, client.principal, client.lastActiveMs)
   }
 
   /** The client, as the slow log shows it. */
@@ -91,7 +91,7 @@ export class Calls implements SlowClient {
     if (this.#captor !== null) return this.ask(command, this.#captor)
     const pending = this.#replies.open(this.#client.protocol, this.#isSilent)
     this.#measure(pending)
-    this.#gate.give(command, this.#options, pending, this.#noting(command, pending.done))
+    this.#gate.submit(command, this.#options, pending, this.#trackReads(command, pending.done))
   }
 
   /** Implements RedisClient.ask(). */
@@ -100,11 +100,11 @@ export class Calls implements SlowClient {
       this.#askedMs += this.#executor.takeExecutedMs()
       then(result.reply)
     }
-    this.#gate.ask(command, this.#options, this.#noting(command, done))
+    this.#gate.ask(command, this.#options, this.#trackReads(command, done))
   }
 
   /** Implements RedisClient.deferReply(). */
-  promise(): Answer {
+  deferReply(): DeferredReply {
     if (this.#captor !== null) return { answer: this.#captor, drop: () => {} }
     const pending = this.#replies.open(this.#client.protocol, this.#isSilent)
     this.#measure(pending)
@@ -114,17 +114,17 @@ export class Calls implements SlowClient {
   /** Sends and counts the reply of a local command. */
   answer(reply: Buffer): void {
     this.#stats?.answered(reply, this.#client.lastActiveMs, this, this.#args)
-    this.say(reply)
+    this.sendReply(reply)
   }
 
   /** Sends and counts the error of a command that was not executed. */
   refuse(reply: Buffer): void {
     if (this.#stats !== null) this.#stats.rejected++
-    this.say(reply)
+    this.sendReply(reply)
   }
 
   /** Sends a reply without counting it. */
-  say(reply: Buffer): void {
+  sendReply(reply: Buffer): void {
     this.#replies.reply(reply, this.#client.protocol, this.#isSilent)
   }
 
@@ -132,11 +132,11 @@ export class Calls implements SlowClient {
     return this.replyMode !== 'on'
   }
 
-  #noting(command: Command, done: ExecuteDone): ExecuteDone {
-    return this.isTracking ? this.#tracking.noting(this.#client, command, done) : done
+  #trackReads(command: Command, done: ExecuteDone): ExecuteDone {
+    return this.isTracking ? this.#tracking.trackReads(this.#client, command, done) : done
   }
 
-  #measure(pending: Pending): void {
+  #measure(pending: PendingReply): void {
     pending.stats = this.#stats
     pending.sinceMs = this.#client.lastActiveMs
     pending.client = this

@@ -2,16 +2,16 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
+import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import {
-  type DoorFixture,
   encodeWords,
   eventually,
+  type FrontendFixture,
   openFixture,
-} from '../../testing/frontends/door-fixture.ts'
-import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
+} from '../../testing/frontends/frontend-fixture.ts'
 
 describe('a RESP connection', () => {
-  let fixture: DoorFixture
+  let fixture: FrontendFixture
   before(async () => {
     fixture = await openFixture()
   })
@@ -182,13 +182,13 @@ describe('limits of a connection (R20)', () => {
     const executor = new FakeExecutor({ isHolding: true })
     const fixture = await openFixture({}, executor)
     const [greedy, modest] = [await fixture.client(), await fixture.client()]
-    const { inFlight } = fixture.doors.door.gate
+    const { inFlight } = fixture.doors.frontend.gate
     greedy.send(
       Buffer.concat([1, 2, 3, 4].map((n) => encodeWords(['SET', `k${n}`, Buffer.alloc(10_000_000)]))),
     )
     await eventually(() => inFlight.isFull)
     modest.command('SET', 'modest', 'v')
-    await eventually(() => fixture.doors.door.stats.bytesIn > 40_000_000)
+    await eventually(() => fixture.doors.frontend.stats.bytesIn > 40_000_000)
     assert.equal(executor.held, 4)
     executor.release()
     await eventually(() => executor.held === 1)
@@ -207,7 +207,7 @@ describe('limits of a connection (R20)', () => {
     client.socket.pause()
     const reads = 60
     client.send(Buffer.concat(Array.from({ length: reads }, () => encodeWords(['GET', 'big']))))
-    const connection = [...fixture.doors.door.clients.resp.values()][0]
+    const connection = [...fixture.doors.frontend.clients.resp.values()][0]
     await eventually(() => (connection?.replyBytes ?? 0) > limits.replyQueueBytes)
     assert.ok((connection?.replyBytes ?? 0) < limits.replyQueueBytes + 2_000_000)
     client.socket.resume()
@@ -228,7 +228,7 @@ describe('limits of a connection (R20)', () => {
     client.send(Buffer.concat(Array.from({ length: 20 }, () => encodeWords(['GET', 'huge']))))
     await eventually(() => executor.held === 20)
     executor.release()
-    await eventually(() => fixture.doors.door.clients.resp.size === 0)
+    await eventually(() => fixture.doors.frontend.clients.resp.size === 0)
     assert.ok(fixture.logs.some(({ message }) => message.includes('does not take its replies')))
     await fixture.close()
   })

@@ -10,24 +10,24 @@ import { checkCommand } from '../../protocol/check-command.ts'
 import { type Command, nameWords } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorReply, QUEUED_REPLY } from '../../protocol/reply.ts'
-import type { Answer, Client, ReplyMode } from '../connection/client.ts'
-import { localOf, peerOf } from '../connection/ends.ts'
-import { Farewell } from '../connection/farewell.ts'
+import { localOf, peerOf } from '../connection/addresses.ts'
+import { Backpressure } from '../connection/backpressure.ts'
+import type { DeferredReply, RedisClient, ReplyMode } from '../connection/client.ts'
 import { HTTP_AMONG_COMMANDS, isHttpWord } from '../connection/http-line.ts'
-import { Intake } from '../connection/intake.ts'
+import { LingeringClose } from '../connection/lingering-close.ts'
 import { type OutputClass, OutputWatch } from '../connection/output-limits.ts'
 import { readShared } from '../connection/shared-reads.ts'
-import type { Door } from '../door.ts'
-import type { Monitors } from '../live/monitors.ts'
-import { refusalFor } from '../live/pubsub/mode.ts'
-import { mayListenOn } from '../live/rights.ts'
+import type { FrontendContext } from '../context.ts'
+import type { Monitors } from '../push/monitors.ts'
+import { refusalFor } from '../push/pubsub/mode.ts'
+import { mayKeepListening } from '../push/reauthorize.ts'
 import type { CommandEntry } from '../registry/commands.ts'
-import { type Identity, watchStanding } from '../security/identity.ts'
-import { STRANGER } from '../security/stranger.ts'
-import { Calls } from './calls.ts'
+import { type Identity, watchIdentity } from '../security/identity.ts'
+import { UNAUTHENTICATED } from '../security/unauthenticated.ts'
+import { RespCalls } from './calls.ts'
 import { NOAUTH, unknownCommand, unknownSubcommand } from './errors.ts'
 import { multiOf } from './multi.ts'
-import { Parsed, RespParser } from './parser.ts'
+import { ParseResult, RespParser } from './parser.ts'
 import { ReplyQueue } from './reply-queue.ts'
 
 /**
@@ -36,7 +36,7 @@ import { ReplyQueue } from './reply-queue.ts'
  */
 type Stage = 'open' | 'finishing' | 'closed'
 
-export class RespConnection implements Client {
+export class RespConnection implements RedisClient {
   readonly id: number
   readonly speaks = 'resp'
   readonly session: Session
@@ -56,17 +56,17 @@ export class RespConnection implements Client {
   noEvict = false
   noTouch = false
   unblocker: ((withError: boolean) => void) | null = null
-  hasHungUp = false
-  onHangUp: (() => void) | null = null
+  hasHalfClosed = false
+  onHalfClose: (() => void) | null = null
 
-  readonly #door: Door
+  readonly #frontend: FrontendContext
   readonly #socket: Socket
   readonly #parser: RespParser<CommandEntry>
   readonly #replies: ReplyQueue
   readonly #onClosed: () => void
   /** Stops watching the client's account. */
-  #letGo: () => void = () => {}
-  readonly #calls: Calls
+  #unwatch: () => void = () => {}
+  readonly #calls: RespCalls
   readonly #multi = multiOf(this)
   readonly #monitors: Monitors
   /** Commands must take the slow path: the user is not root, or MULTI, tracking, a mode or a pause is active. */
@@ -74,36 +74,36 @@ export class RespConnection implements Client {
   #stage: Stage = 'open'
   #blocks = 0
   #isPumping = false
-  readonly #intake: Intake
-  readonly #farewell: Farewell
+  readonly #backpressure: Backpressure
+  readonly #close: LingeringClose
   readonly #output: OutputWatch
 
-  constructor(door: Door, socket: Socket, onClosed: () => void) {
-    this.#door = door
-    this.#monitors = door.live.monitors
+  constructor(frontend: FrontendContext, socket: Socket, onClosed: () => void) {
+    this.#frontend = frontend
+    this.#monitors = frontend.pushes.monitors
     this.#socket = socket
     this.#onClosed = onClosed
-    this.id = door.clients.nextId()
-    this.session = door.executor.openSession()
+    this.id = frontend.clients.nextId()
+    this.session = frontend.executor.openSession()
     this.peer = peerOf(socket)
     this.local = localOf(socket)
-    this.connectedAtMs = door.clock.monotonicMs()
+    this.connectedAtMs = frontend.clock.monotonicMs()
     this.lastActiveMs = this.connectedAtMs
-    this.principal = door.newcomer.principal
-    this.#isGuarded = this.principal.account !== null || door.gate.pause.isActive
-    this.#parser = new RespParser(door.commands.names)
-    this.#parser.isTrusted = this.principal !== STRANGER
-    this.#replies = new ReplyQueue(socket, door, () => this.#flushed())
-    this.#calls = new Calls(this, door, this.#replies)
-    this.#intake = new Intake(socket, door, this.#replies, this.#replies)
-    this.#output = new OutputWatch(door.clock)
-    this.#farewell = new Farewell(socket, door.clock, () => this.destroy())
-    door.clients.addResp(this)
+    this.principal = frontend.defaultIdentity.principal
+    this.#isGuarded = this.principal.account !== null || frontend.gate.pause.isActive
+    this.#parser = new RespParser(frontend.commands.names)
+    this.#parser.isTrusted = this.principal !== UNAUTHENTICATED
+    this.#replies = new ReplyQueue(socket, frontend, () => this.#flushed())
+    this.#calls = new RespCalls(this, frontend, this.#replies)
+    this.#backpressure = new Backpressure(socket, frontend, this.#replies, this.#replies)
+    this.#output = new OutputWatch(frontend.clock)
+    this.#close = new LingeringClose(socket, frontend.clock, () => this.destroy())
+    frontend.clients.addResp(this)
     readShared(socket, (length, buffer) => this.#data(buffer, length, true))
     socket.on('data', (chunk: Buffer) => this.#data(chunk, chunk.length, false))
     socket.on('end', () => {
-      this.hasHungUp = true
-      this.onHangUp?.()
+      this.hasHalfClosed = true
+      this.onHalfClose?.()
       this.finish()
     })
     socket.on('error', () => this.destroy())
@@ -121,16 +121,16 @@ export class RespConnection implements Client {
   authenticate(who: Identity): void {
     if (this.#stage === 'closed') return
     const { principal } = who
-    this.#letGo()
-    this.#letGo = watchStanding(who, this.#judgeAgain, () => this.destroy())
+    this.#unwatch()
+    this.#unwatch = watchIdentity(who, this.#reauthorize, () => this.destroy())
     this.principal = principal
-    this.#parser.isTrusted = principal !== STRANGER
+    this.#parser.isTrusted = principal !== UNAUTHENTICATED
     this.#calls.renewOptions()
     this.review()
   }
 
-  readonly #judgeAgain = (): void => {
-    if (!mayListenOn(this, this.#door)) this.destroy()
+  readonly #reauthorize = (): void => {
+    if (!mayKeepListening(this, this.#frontend)) this.destroy()
   }
 
   setReplyMode(mode: ReplyMode): void {
@@ -146,16 +146,16 @@ export class RespConnection implements Client {
   push(bytes: Buffer): void {
     if (this.#stage !== 'open') return
     this.#replies.push(bytes)
-    this.#giveUp('pubsub', 'client does not take what it subscribed to: closed')
+    this.#closeIfOverLimit('pubsub', 'client does not take what it subscribed to: closed')
   }
 
   review(): void {
-    const { live, gate } = this.#door
-    const isSubscribed = live.pubsub.subscriptions.of(this) !== null
+    const { pushes, gate } = this.#frontend
+    const isSubscribed = pushes.pubsub.subscriptions.of(this) !== null
     const isPlain =
       this.principal.account === null && this.#multi.transaction === null && this.#calls.replyMode === 'on'
     this.isListening = isSubscribed || this.#monitors.has(this)
-    this.#calls.isTracking = live.tracking.of(this) !== null
+    this.#calls.isTracking = pushes.tracking.of(this) !== null
     this.#isGuarded = !isPlain || gate.pause.isActive || isSubscribed || this.#calls.isTracking
   }
 
@@ -167,8 +167,8 @@ export class RespConnection implements Client {
     this.#calls.ask(command, then)
   }
 
-  promise(): Answer {
-    return this.#calls.promise()
+  deferReply(): DeferredReply {
+    return this.#calls.deferReply()
   }
 
   capture(run: () => Buffer | null, then: (reply: Buffer) => void): void {
@@ -181,7 +181,7 @@ export class RespConnection implements Client {
 
   unblock(): void {
     this.#blocks--
-    if (!this.#isPumping) this.#door.flushes.add(this.#replies)
+    if (!this.#isPumping) this.#frontend.flushes.add(this.#replies)
   }
 
   closeAfterReply(): void {
@@ -191,34 +191,34 @@ export class RespConnection implements Client {
 
   /** At shutdown (R17) or the client's FIN: stops reading, answers what was read, then half-closes. */
   finish(): void {
-    if (this.#intake.hasEnded) return
-    this.#intake.end()
+    if (this.#backpressure.hasEnded) return
+    this.#backpressure.end()
     this.#pump()
   }
 
   destroy(): void {
     if (this.#stage === 'closed') return
     this.#stage = 'closed'
-    this.#farewell.over()
+    this.#close.onClosed()
     this.session.closed = true
-    this.#letGo()
+    this.#unwatch()
     this.#replies.abandon()
-    this.#door.gate.inFlight.forget(this.#replies)
+    this.#frontend.gate.inFlight.forget(this.#replies)
     this.#socket.destroy()
-    this.#door.forget(this)
-    this.#door.executor.closeSession(this.session)
+    this.#frontend.forget(this)
+    this.#frontend.executor.closeSession(this.session)
     this.#onClosed()
   }
 
   /** Handles the first `length` bytes of `buffer`. A lent buffer is overwritten after this call. */
   #data(buffer: Buffer, length: number, isLent: boolean): void {
-    this.#door.stats.bytesIn += length
+    this.#frontend.stats.bytesIn += length
     // While closing, input is read and discarded, so that the close does not reset the connection (R17).
-    if (this.#stage !== 'open' || this.#intake.hasEnded) return
+    if (this.#stage !== 'open' || this.#backpressure.hasEnded) return
     if (isLent) this.#parser.lend(buffer, length)
     else this.#parser.push(buffer)
     this.#pump()
-    this.#intake.came(length)
+    this.#backpressure.onBytes(length)
   }
 
   /** Runs parsed commands for as long as allowed, then sends the available replies. */
@@ -226,18 +226,18 @@ export class RespConnection implements Client {
     if (this.#isPumping) return
     this.#isPumping = true
     this.#replies.hold()
-    const { turn } = this.#door
-    this.lastActiveMs = turn.begin()
+    const { loopClock } = this.#frontend
+    this.lastActiveMs = loopClock.begin()
     this.#calls.renewOptions()
-    while (this.#stage === 'open' && this.#blocks === 0 && !this.#intake.isCongested) {
+    while (this.#stage === 'open' && this.#blocks === 0 && !this.#backpressure.isCongested) {
       const parsed = this.#parser.next()
-      if (parsed === Parsed.command) this.#command()
-      else if (parsed === Parsed.error) this.#refuseStream()
-      else if (this.#intake.hasEnded) this.#stage = 'finishing'
+      if (parsed === ParseResult.command) this.#command()
+      else if (parsed === ParseResult.error) this.#refuseStream()
+      else if (this.#backpressure.hasEnded) this.#stage = 'finishing'
       else break
     }
     this.#calls.release(this.#parser.release())
-    turn.end()
+    loopClock.end()
     this.#isPumping = false
     this.#replies.flush()
   }
@@ -247,13 +247,13 @@ export class RespConnection implements Client {
     const entry = parser.entry
     const calls = this.#calls
     const wasSkipping = calls.replyMode === 'skip'
-    this.#door.stats.commands++
+    this.#frontend.stats.commands++
     calls.begin(null, parser.args)
     if (entry === null && isHttpWord(parser.name)) {
       parser.failAsHttp()
       this.#refuseStream()
     } else if (entry === null) {
-      this.#refuse(this.principal === STRANGER ? NOAUTH : unknownCommand(parser.name, parser.args))
+      this.#refuse(this.principal === UNAUTHENTICATED ? NOAUTH : unknownCommand(parser.name, parser.args))
     } else if (entry.subcommands !== null && parser.args.length > 0) {
       this.#subcommand(entry, parser.args)
     } else {
@@ -266,7 +266,8 @@ export class RespConnection implements Client {
     const name = args[0] as Buffer
     const sub = container.subcommands?.get(name.toString('latin1').toLowerCase())
     if (sub !== undefined) this.#dispatch(sub, args.slice(1), args.length + 1)
-    else this.#refuse(this.principal === STRANGER ? NOAUTH : unknownSubcommand(container.spec.name, name))
+    else
+      this.#refuse(this.principal === UNAUTHENTICATED ? NOAUTH : unknownSubcommand(container.spec.name, name))
   }
 
   /** `count` is the number of words, as arity counts them. */
@@ -291,13 +292,13 @@ export class RespConnection implements Client {
 
   #runLocal(entry: CommandEntry, args: readonly Buffer[]): void {
     entry.stats.calls++
-    const reply = entry.local?.run(this, args, this.#door) ?? null
+    const reply = entry.local?.run(this, args, this.#frontend) ?? null
     if (reply !== null) this.#calls.answer(reply)
   }
 
   /** The slow path; true when the command was dealt with. */
   #guarded(entry: CommandEntry, args: readonly Buffer[], isLengthOk: boolean): boolean {
-    const { pubsub, tracking } = this.#door.live
+    const { pubsub, tracking } = this.#frontend.pushes
     const prevented =
       refusalFor(this, pubsub.subscriptions.of(this) !== null, entry) ??
       (isLengthOk ? this.#denied(entry, args) : null)
@@ -313,14 +314,14 @@ export class RespConnection implements Client {
     if (refusal !== null) this.#refuse(refusal)
     else {
       this.#show(entry, args, true)
-      this.#calls.say(QUEUED_REPLY)
+      this.#calls.sendReply(QUEUED_REPLY)
     }
     return true
   }
 
   #denied({ spec }: CommandEntry, args: readonly Buffer[]): Buffer | null {
     const context = this.#multi.transaction === null ? 'toplevel' : 'multi'
-    return this.#door.gate.refusalOf(this, spec, args, context)
+    return this.#frontend.gate.authorize(this, spec, args, context)
   }
 
   /** Shows the command to monitors, unless its arity is wrong. */
@@ -330,14 +331,14 @@ export class RespConnection implements Client {
 
   /** CLIENT PAUSE: blocks the connection, and dispatches the command again when the pause ends. */
   #paused(entry: CommandEntry, args: readonly Buffer[]): boolean {
-    const { pause } = this.#door.gate
+    const { pause } = this.#frontend.gate
     if (!pause.holds(entry)) return false
     const mode = this.#calls.replyMode
     this.block()
     pause.await(() => {
       if (this.#stage !== 'closed') {
         // The command's time starts now.
-        this.lastActiveMs = this.#door.turn.nowMs()
+        this.lastActiveMs = this.#frontend.loopClock.nowMs()
         this.#calls.renewOptions()
         this.setReplyMode(mode)
         this.#dispatch(entry, args, args.length + nameWords(entry.spec.name))
@@ -357,8 +358,8 @@ export class RespConnection implements Client {
 
   #refuseStream(): void {
     const { error, hasHttp } = this.#parser
-    if (hasHttp) this.#door.refused(this.peer, HTTP_AMONG_COMMANDS)
-    else this.#door.log('debug', 'A client sent what is not RESP', { client: this.peer, error })
+    if (hasHttp) this.#frontend.refused(this.peer, HTTP_AMONG_COMMANDS)
+    else this.#frontend.log('debug', 'A client sent what is not RESP', { client: this.peer, error })
     this.#replies.reply(errorReply(`ERR ${error}`), this.protocol, false)
     this.#stage = 'finishing'
   }
@@ -366,16 +367,21 @@ export class RespConnection implements Client {
   /** After each flush and drain: closes, resumes reading or pauses it. */
   #flushed(): void {
     if (this.#stage === 'closed' || this.#isPumping) return
-    if (this.#giveUp(this.isListening ? 'pubsub' : 'normal', 'A client does not take its replies: closed'))
+    if (
+      this.#closeIfOverLimit(
+        this.isListening ? 'pubsub' : 'normal',
+        'A client does not take its replies: closed',
+      )
+    )
       return
-    if (this.#stage !== 'finishing') this.#intake.regulate(this.#blocks > 0, this.#pump)
-    else if (this.#replies.isIdle) this.#farewell.begin()
+    if (this.#stage !== 'finishing') this.#backpressure.regulate(this.#blocks > 0, this.#pump)
+    else if (this.#replies.isIdle) this.#close.begin()
   }
 
   /** Disconnects the client and returns true if its unsent output exceeds the limit. */
-  #giveUp(as: OutputClass, why: string): boolean {
-    if (this.#output.allows(this.#replies.bytes, this.#door.tuning.output[as])) return false
-    this.#door.log('warn', why, { client: this.peer })
+  #closeIfOverLimit(as: OutputClass, why: string): boolean {
+    if (this.#output.allows(this.#replies.bytes, this.#frontend.tuning.output[as])) return false
+    this.#frontend.log('warn', why, { client: this.peer })
     this.destroy()
     return true
   }

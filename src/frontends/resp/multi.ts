@@ -1,23 +1,23 @@
 /** Per-connection state of MULTI and WATCH: the queued commands and the watched keys. */
 import type { WatchedKey } from '../../protocol/transaction.ts'
-import type { Client } from '../connection/client.ts'
-import type { Transaction } from './transaction.ts'
+import type { RedisClient } from '../connection/client.ts'
+import type { QueuedTransaction } from './transaction.ts'
 
 export class Multi {
-  readonly #client: Client
+  readonly #client: RedisClient
   readonly watched = new Map<string, WatchedKey>()
-  #transaction: Transaction | null = null
+  #transaction: QueuedTransaction | null = null
 
-  constructor(client: Client) {
+  constructor(client: RedisClient) {
     this.#client = client
   }
 
   /** Null outside of MULTI. */
-  get transaction(): Transaction | null {
+  get transaction(): QueuedTransaction | null {
     return this.#transaction
   }
 
-  begin(transaction: Transaction): void {
+  begin(transaction: QueuedTransaction): void {
     this.#transaction = transaction
     this.#client.review()
   }
@@ -30,9 +30,9 @@ export class Multi {
   }
 }
 
-const states = new WeakMap<Client, Multi>()
+const states = new WeakMap<RedisClient, Multi>()
 
-export function multiOf(client: Client): Multi {
+export function multiOf(client: RedisClient): Multi {
   const known = states.get(client)
   if (known !== undefined) return known
   const multi = new Multi(client)

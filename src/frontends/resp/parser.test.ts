@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import fc from 'fast-check'
 import { limits } from '../../protocol/limits.ts'
-import { encodeWords } from '../../testing/frontends/door-fixture.ts'
+import { encodeWords } from '../../testing/frontends/frontend-fixture.ts'
 import { NameTable } from './names.ts'
-import { Parsed, RespParser } from './parser.ts'
+import { ParseResult, RespParser } from './parser.ts'
 
 const names = new NameTable<string>([
   ['get', 'get'],
@@ -36,12 +36,12 @@ function parseAs(kind: 'own' | 'lent', chunks: readonly Buffer[], isTrusted: boo
     if (kind === 'own') parser.push(chunk)
     else parser.lend(shared, chunk.copy(shared))
     let parsed = parser.next()
-    for (; parsed === Parsed.command; parsed = parser.next()) {
+    for (; parsed === ParseResult.command; parsed = parser.next()) {
       taken.push([parser.entry ?? parser.name.toString('latin1'), parser.args])
     }
     parser.release()
     shared.fill('$')
-    if (parsed !== Parsed.error) continue
+    if (parsed !== ParseResult.error) continue
     error = parser.error
     break
   }
@@ -159,10 +159,10 @@ describe('RespParser', () => {
       parser.next()
       parser.push(bulk)
       parser.push(Buffer.from('\r\n'))
-      assert.equal(parser.next(), Parsed.more)
+      assert.equal(parser.next(), ParseResult.more)
     }
     parser.push(Buffer.from('$1\r\n'))
-    assert.equal(parser.next(), Parsed.error)
+    assert.equal(parser.next(), ParseResult.error)
     assert.equal(parser.error, 'Protocol error: request is larger than the limit')
   })
 
@@ -174,7 +174,7 @@ describe('RespParser', () => {
   test('a small argument does not keep a large chunk in memory', () => {
     const parser = new RespParser(names)
     parser.push(Buffer.concat([encodeWords(['set', 'small', Buffer.alloc(60_000)])]))
-    assert.equal(parser.next(), Parsed.command)
+    assert.equal(parser.next(), ParseResult.command)
     const [small, large] = parser.args as [Buffer, Buffer]
     assert.equal(large.length, 60_000)
     assert.equal(small.toString(), 'small')
@@ -187,7 +187,7 @@ describe('RespParser', () => {
     const words = encodeWords(['set', 'k', 'small'])
     words.copy(pool, 100)
     parser.push(pool.subarray(100, 100 + words.length))
-    assert.equal(parser.next(), Parsed.command)
+    assert.equal(parser.next(), ParseResult.command)
     assert.deepEqual(parser.args.map(String), ['k', 'small'])
     for (const arg of parser.args) assert.ok(arg.buffer.byteLength <= 16_384)
   })
@@ -195,7 +195,7 @@ describe('RespParser', () => {
   test('the words of a long inline line keep little more than themselves', () => {
     const parser = new RespParser(names)
     parser.push(Buffer.from(`set ${'w '.repeat(10_000)}\r\n`))
-    assert.equal(parser.next(), Parsed.command)
+    assert.equal(parser.next(), ParseResult.command)
     assert.equal(parser.args.length, 10_000)
     const kept = new Set(parser.args.map((arg) => arg.buffer))
     assert.ok([...kept].reduce((sum, { byteLength }) => sum + byteLength, 0) <= 64 * 1024)
@@ -220,15 +220,15 @@ describe('RespParser', () => {
     ])
     const shared = Buffer.concat([stream, Buffer.from('\r\nget\r\n$1\r\nx\r\n')])
     parser.lend(shared, stream.length)
-    assert.equal(parser.next(), Parsed.command)
+    assert.equal(parser.next(), ParseResult.command)
     parser.release()
     shared.fill('*')
-    assert.equal(parser.next(), Parsed.command)
+    assert.equal(parser.next(), ParseResult.command)
     assert.deepEqual(parser.args.map(String), ['b', 'c'])
-    assert.equal(parser.next(), Parsed.more)
+    assert.equal(parser.next(), ParseResult.more)
     parser.release()
     parser.push(Buffer.from('\r\nget\r\n$1\r\nd\r\n'))
-    assert.equal(parser.next(), Parsed.command)
+    assert.equal(parser.next(), ParseResult.command)
     assert.deepEqual([parser.entry, ...parser.args.map(String)], ['get', 'd'])
   })
 

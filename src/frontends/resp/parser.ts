@@ -10,8 +10,8 @@ import { HTTP_AMONG_COMMANDS, passLines } from '../connection/http-line.ts'
 import { splitInline } from './inline.ts'
 import type { NameTable } from './names.ts'
 
-export const Parsed = { command: 0, more: 1, error: 2 } as const
-export type Parsed = (typeof Parsed)[keyof typeof Parsed]
+export const ParseResult = { command: 0, more: 1, error: 2 } as const
+export type ParseResult = (typeof ParseResult)[keyof typeof ParseResult]
 
 const STAR = 0x2a
 const DOLLAR = 0x24
@@ -27,8 +27,8 @@ const CARRY_BYTES = 16 * 1024
 const COPY_BYTES = 1024
 const RETAIN_BYTES = 16 * 1024
 /** Redis' limits for a client that has not authenticated. */
-const STRANGER_ARGUMENTS = 10
-const STRANGER_BULK_BYTES = 16_384
+const UNAUTHENTICATED_ARGUMENTS = 10
+const UNAUTHENTICATED_BULK_BYTES = 16_384
 /** Special results of #readLength. */
 const INCOMPLETE = -2
 const INVALID = -3
@@ -102,20 +102,20 @@ export class RespParser<T> {
     else this.#startOwn(Buffer.concat([this.#chunk.subarray(this.#at, this.#end), chunk.subarray(0, length)]))
   }
 
-  next(): Parsed {
-    if (this.#hasFailed) return Parsed.error
+  next(): ParseResult {
+    if (this.#hasFailed) return ParseResult.error
     for (;;) {
       if (this.#missing === 0) {
         const begun = this.#begin()
-        if (begun !== Parsed.command || this.#missing === 0) return begun
+        if (begun !== ParseResult.command || this.#missing === 0) return begun
       }
       if (this.#bulk < 0) {
         const header = this.#bulkHeader()
-        if (header !== Parsed.command) return header
+        if (header !== ParseResult.command) return header
       }
       const taken = this.#bulkBody()
-      if (taken !== Parsed.command) return taken
-      if (this.#missing === 0) return Parsed.command
+      if (taken !== ParseResult.command) return taken
+      if (this.#missing === 0) return ParseResult.command
     }
   }
 
@@ -146,9 +146,9 @@ export class RespParser<T> {
   }
 
   /** Reads the start of a command. The result `command` with #missing = 0 means a complete inline command. */
-  #begin(): Parsed {
+  #begin(): ParseResult {
     for (;;) {
-      if (this.#at >= this.#end) return Parsed.more
+      if (this.#at >= this.#end) return ParseResult.more
       if (this.#chunk[this.#at] !== STAR) {
         if (this.#isLent) this.#own()
         const inline = this.#inline()
@@ -156,22 +156,23 @@ export class RespParser<T> {
         continue
       }
       const count = this.#readLength()
-      if (count === INCOMPLETE) return Parsed.more
+      if (count === INCOMPLETE) return ParseResult.more
       if (count === INVALID || count > limits.requestArguments) return this.#fail('invalid multibulk length')
-      if (count > STRANGER_ARGUMENTS && !this.isTrusted) return this.#fail('unauthenticated multibulk length')
+      if (count > UNAUTHENTICATED_ARGUMENTS && !this.isTrusted)
+        return this.#fail('unauthenticated multibulk length')
       if (count <= 0) continue
       this.#reset()
       this.#missing = count
       this.#isNameNext = true
-      return Parsed.command
+      return ParseResult.command
     }
   }
 
-  #inline(): Parsed | typeof EMPTY_LINE {
+  #inline(): ParseResult | typeof EMPTY_LINE {
     const end = this.#chunk.indexOf(LF, this.#at)
     const length = (end < 0 ? this.#chunk.length : end) - this.#at
     if (length > limits.inlineBytes) return this.#fail('too big inline request')
-    if (end < 0) return Parsed.more
+    if (end < 0) return ParseResult.more
     if (this.#at >= this.#passed) this.#passed = passLines(this.#chunk, this.#at, true)
     if (this.#passed < 0) return this.failAsHttp()
     const isCr = end > this.#at && this.#chunk[end - 1] === CR
@@ -187,23 +188,24 @@ export class RespParser<T> {
       ? args
       : args.map((arg) => (arg.length > COPY_BYTES ? arg : copyToKeep(arg, 0, arg.length)))
     for (const arg of args) this.#count(arg.length)
-    return Parsed.command
+    return ParseResult.command
   }
 
-  #bulkHeader(): Parsed {
-    if (this.#at >= this.#end) return Parsed.more
+  #bulkHeader(): ParseResult {
+    if (this.#at >= this.#end) return ParseResult.more
     const first = this.#chunk[this.#at] as number
     if (first !== DOLLAR) return this.#fail(`expected '$', got '${printable(first)}'`)
     const length = this.#readLength()
-    if (length === INCOMPLETE) return Parsed.more
+    if (length === INCOMPLETE) return ParseResult.more
     if (length < 0 || length > limits.valueBytes) return this.#fail('invalid bulk length')
-    if (length > STRANGER_BULK_BYTES && !this.isTrusted) return this.#fail('unauthenticated bulk length')
+    if (length > UNAUTHENTICATED_BULK_BYTES && !this.isTrusted)
+      return this.#fail('unauthenticated bulk length')
     if (this.bytes + length > limits.requestBytes) return this.#fail('request is larger than the limit')
     this.#bulk = length
-    return Parsed.command
+    return ParseResult.command
   }
 
-  #bulkBody(): Parsed {
+  #bulkBody(): ParseResult {
     const length = this.#bulk
     const gathered = this.#gathered
     if (gathered !== null) {
@@ -217,7 +219,7 @@ export class RespParser<T> {
   }
 
   /** Takes the bulk string at bytes [start, end) of `chunk`, which also holds the two bytes of its CRLF. */
-  #takeBulk(chunk: Buffer, start: number, end: number): Parsed {
+  #takeBulk(chunk: Buffer, start: number, end: number): ParseResult {
     if (chunk[end] !== CR || chunk[end + 1] !== LF) return this.#fail('a bulk string must end with CRLF')
     this.#bulk = -1
     this.#missing--
@@ -231,7 +233,7 @@ export class RespParser<T> {
         !this.#isLentChunk(chunk) && (length > COPY_BYTES || this.#retained - length <= RETAIN_BYTES)
       this.args.push(isView ? chunk.subarray(start, end) : copyToKeep(chunk, start, end))
     }
-    return Parsed.command
+    return ParseResult.command
   }
 
   #setName(chunk: Buffer, start: number, end: number): void {
@@ -250,14 +252,14 @@ export class RespParser<T> {
   }
 
   /** Handles a bulk string that continues beyond the chunk: waits for more, or starts collecting parts. */
-  #split(size: number): Parsed {
+  #split(size: number): ParseResult {
     if (size > CARRY_BYTES && this.#partsMissing === 0) {
       const rest = this.#end - this.#at
       this.#parts.push(part(this.#chunk, this.#at, this.#end, this.#isLent))
       this.#partsMissing = size - rest
       this.#startOwn(NO_BYTES)
     }
-    return Parsed.more
+    return ParseResult.more
   }
 
   #gather(chunk: Buffer, length: number, isLent: boolean): void {
@@ -296,15 +298,15 @@ export class RespParser<T> {
   }
 
   /** Fails the stream because the caller has detected HTTP. */
-  failAsHttp(): Parsed {
+  failAsHttp(): ParseResult {
     this.hasHttp = true
     return this.#fail(HTTP_AMONG_COMMANDS)
   }
 
-  #fail(text: string): Parsed {
+  #fail(text: string): ParseResult {
     this.#hasFailed = true
     this.error = `Protocol error: ${text}`
-    return Parsed.error
+    return ParseResult.error
   }
 }
 

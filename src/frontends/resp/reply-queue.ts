@@ -3,17 +3,17 @@
  * event-loop iteration go out in one write. A reply with nothing pending before it needs no queue entry.
  */
 import type { Socket } from 'node:net'
-import type { ExecuteDone, Result } from '../../api/execute.ts'
+import type { ExecuteDone, ExecuteResult } from '../../api/execute.ts'
 import { assert } from '../../lib/assert.ts'
 import { copyInto } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { NULL_REPLY } from '../../protocol/reply.ts'
-import type { FlushList, ReplyShare } from '../connection/flush-list.ts'
-import type { InFlight, Ticket } from '../gate/in-flight.ts'
-import type { ReplyBudget, Unsent } from '../gate/reply-budget.ts'
+import type { FlushList, ReplyContext } from '../connection/flush-list.ts'
+import type { InFlight, InFlightTicket } from '../gate/in-flight.ts'
+import type { ReplyBudget, UnsentOutput } from '../gate/reply-budget.ts'
 import type { CommandStats } from '../stats/command-stats.ts'
-import type { SlowClient } from '../stats/slow-watch.ts'
-import type { DoorStats } from '../stats/stats.ts'
+import type { SlowClient } from '../stats/slow-commands.ts'
+import type { FrontendStats } from '../stats/stats.ts'
 import { toResp2, toResp3 } from './convert.ts'
 
 const MINUS = 0x2d
@@ -29,9 +29,9 @@ const NOTHING = Buffer.alloc(0)
 const NO_REPLIES: Buffer[] = []
 
 /** A pooled slot for a pending reply. `done` is allocated once and may be called once per use. */
-export class Pending implements Ticket {
+export class PendingReply implements InFlightTicket {
   queue: ReplyQueue | null = null
-  next: Pending | null = null
+  next: PendingReply | null = null
   /** The reply in the client's protocol, or null while it is pending. */
   reply: Buffer | null = null
   protocol: 2 | 3 = 2
@@ -47,7 +47,7 @@ export class Pending implements Ticket {
   sinceMs = 0
   client: SlowClient = NOBODY
   args: readonly Buffer[] = NO_ARGS
-  readonly done: ExecuteDone = (result: Result) => this.answer(result.reply)
+  readonly done: ExecuteDone = (result: ExecuteResult) => this.answer(result.reply)
 
   /** `reply` is in canonical form. */
   answer(reply: Buffer, protocol = this.protocol, sinceMs = this.sinceMs): void {
@@ -72,19 +72,19 @@ export class Pending implements Ticket {
   }
 }
 
-let pool: Pending | null = null
+let pool: PendingReply | null = null
 let poolSize = 0
 
-function takePending(): Pending {
+function takePending(): PendingReply {
   const pending = pool
-  if (pending === null) return new Pending()
+  if (pending === null) return new PendingReply()
   pool = pending.next
   poolSize--
   pending.next = null
   return pending
 }
 
-function recycle(pending: Pending): void {
+function recycle(pending: PendingReply): void {
   pending.reply = null
   pending.isPassed = false
   pending.queue = null
@@ -98,14 +98,14 @@ function recycle(pending: Pending): void {
   poolSize++
 }
 
-export class ReplyQueue implements Unsent {
+export class ReplyQueue implements UnsentOutput {
   readonly #socket: Socket
   readonly #flushes: FlushList
-  readonly #stats: DoorStats
+  readonly #stats: FrontendStats
   readonly #budget: ReplyBudget
   readonly #onFlushed: () => void
-  #head: Pending | null = null
-  #tail: Pending | null = null
+  #head: PendingReply | null = null
+  #tail: PendingReply | null = null
   #out: Buffer[] = NO_REPLIES
   #outBytes = 0
   #isDirty = false
@@ -119,11 +119,11 @@ export class ReplyQueue implements Unsent {
   held = 0
 
   /** `onFlushed` is called after each flush and when the socket drains. */
-  constructor(socket: Socket, share: ReplyShare, onFlushed: () => void) {
+  constructor(socket: Socket, context: ReplyContext, onFlushed: () => void) {
     this.#socket = socket
-    this.#flushes = share.flushes
-    this.#stats = share.stats
-    this.#budget = share.gate.replies
+    this.#flushes = context.flushes
+    this.#stats = context.stats
+    this.#budget = context.gate.replies
     this.#onFlushed = onFlushed
     socket.on('drain', () => this.#flushed())
   }
@@ -168,7 +168,7 @@ export class ReplyQueue implements Unsent {
   }
 
   /** Reserves the next slot for a reply that comes later. */
-  open(protocol: 2 | 3, isSilent: boolean): Pending {
+  open(protocol: 2 | 3, isSilent: boolean): PendingReply {
     const pending = takePending()
     pending.queue = this
     pending.protocol = protocol
@@ -181,7 +181,7 @@ export class ReplyQueue implements Unsent {
     return pending
   }
 
-  resolve(pending: Pending, reply: Buffer): void {
+  resolve(pending: PendingReply, reply: Buffer): void {
     if (reply[0] === MINUS) this.#stats.countError(reply)
     if (this.#hasOverflowed) return
     const bytes = pending.protocol === 2 ? toResp2(reply) : toResp3(reply)
@@ -257,7 +257,7 @@ export class ReplyQueue implements Unsent {
   #account(): void {
     if (this.#hasOverflowed) return
     const bytes = this.bytes
-    if (bytes > 0 || this.held > 0) this.#budget.look(this, bytes, this.#socket)
+    if (bytes > 0 || this.held > 0) this.#budget.update(this, bytes, this.#socket)
   }
 
   /** Once the socket was seen empty, it is not queried again until the next write. */
@@ -277,10 +277,10 @@ export class ReplyQueue implements Unsent {
   }
 
   /** Emits the completed replies starting at `first`, and returns the first pending one. */
-  #emitKnown(first: Pending | null): Pending | null {
+  #emitKnown(first: PendingReply | null): PendingReply | null {
     let pending = first
     while (pending !== null && pending.reply !== null) {
-      const next: Pending | null = pending.next
+      const next: PendingReply | null = pending.next
       this.#waitingBytes -= pending.reply.length
       if (!pending.isSilent) this.#emit(pending.reply)
       this.length--

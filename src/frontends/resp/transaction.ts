@@ -22,11 +22,11 @@ export function remoteSpec({ local, spec }: CommandEntry): CommandSpec | null {
 }
 
 /** The executor runs it as the client gave it, and its reply is the client's. */
-export function isExecutors({ entry: { local, spec } }: QueuedCommand): boolean {
+export function isPassThrough({ entry: { local, spec } }: QueuedCommand): boolean {
   return local === null || local.remote?.spec === spec
 }
 
-export class Transaction {
+export class QueuedTransaction {
   readonly commands: QueuedCommand[] = []
   #bytes = 0
   /** A command was rejected while being queued, so EXEC discards the transaction. */

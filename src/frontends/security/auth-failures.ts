@@ -11,7 +11,7 @@ export type AuthFailure =
   | TokenFailure
 
 /** The reason why a request is rejected: an error code and a detail. */
-export interface Refusal {
+export interface RequestRejection {
   readonly code: ErrorCode
   readonly detail: string
   /** What is wrong with the credentials, if they are the reason. */
@@ -39,13 +39,13 @@ const BY_CODE: Partial<Record<ErrorCode, AuthFailure>> = {
   ACCOUNT_LOCKED: 'ACCOUNT_LOCKED',
 }
 
-export function authRefusal(auth: AuthFailure): Refusal {
+export function authRefusal(auth: AuthFailure): RequestRejection {
   const [code, detail] = ROWS[auth]
   return { code, detail, auth }
 }
 
 /** Maps an error code from logIn(). */
-export function loginRefusal(code: ErrorCode): Refusal {
+export function loginRefusal(code: ErrorCode): RequestRejection {
   const auth = BY_CODE[code]
   return auth === undefined ? { code, detail: '' } : authRefusal(auth)
 }

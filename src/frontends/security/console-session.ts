@@ -7,12 +7,12 @@ import { randomBytes } from 'node:crypto'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { ROOT } from '../../api/execute.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
-import { peerOf } from '../connection/ends.ts'
+import { peerOf } from '../connection/addresses.ts'
 import { CONSOLE_HEADER } from '../http/problem.ts'
-import { isCrossSiteChange } from '../http/safety.ts'
-import { authRefusal, type Refusal } from './auth-failures.ts'
+import { isCrossSiteChange } from '../http/request-checks.ts'
+import { authRefusal, type RequestRejection } from './auth-failures.ts'
 import { AuthLimiter } from './auth-limiter.ts'
-import { type Attempts, type Authorized, authorizeToken, type Signing } from './authorization.ts'
+import { type AttemptLimiter, type AuthCallback, authenticateToken, type Signing } from './authentication.ts'
 import type { Identity } from './identity.ts'
 import type { AuthContext } from './login.ts'
 import { type ConsoleKind, claimsOf } from './tokens.ts'
@@ -32,7 +32,10 @@ const ENDED_MAX = 10_000
 const ANNOUNCE_MS = 1_000
 /** A logout travels through the log as KILL LIVE QUERY of this prefix and the session id. */
 const KILL_PREFIX = 'console '
-const NO_SESSION: Refusal = { ...authRefusal('MISSING_AUTHORIZATION'), detail: 'log in to the console' }
+const NO_SESSION: RequestRejection = {
+  ...authRefusal('MISSING_AUTHORIZATION'),
+  detail: 'log in to the console',
+}
 
 /** The claims that all tokens of a session have. */
 export interface SessionClaims {
@@ -47,7 +50,7 @@ export interface SessionClaims {
   readonly fingerprint: string
 }
 
-export interface Visitor extends Identity {
+export interface ConsoleIdentity extends Identity {
   readonly session: SessionClaims
 }
 
@@ -60,26 +63,26 @@ export function isFromConsole(headers: IncomingHttpHeaders): boolean {
 }
 
 export class ConsoleSessions {
-  readonly #door: AuthContext
+  readonly #frontend: AuthContext
   readonly #ended = new Set<string>()
   /** A separate limiter: any page can make a browser send bad tickets, and that must not block password logins. */
-  readonly #ticketAttempts: Attempts
+  readonly #ticketAttempts: AttemptLimiter
   #streams = 0
   /** Listens for logouts in the log only while there are streams, because listening slows down every write. */
   #stopListening: (() => void) | null = null
 
-  constructor(door: AuthContext) {
+  constructor(frontend: AuthContext) {
     const limiter = new AuthLimiter()
-    this.#door = door
+    this.#frontend = frontend
     this.#ticketAttempts = {
-      mayTry: (address) => limiter.allows(address, door.clock.monotonicMs()),
-      wasWrong: (address) => limiter.failed(address, door.clock.monotonicMs()),
+      mayTry: (address) => limiter.allows(address, frontend.clock.monotonicMs()),
+      recordFailure: (address) => limiter.failed(address, frontend.clock.monotonicMs()),
     }
   }
 
   /** Starts a session. `password` is the verified password, if one was required. */
-  begin(who: Identity, password: Buffer | null = null): Visitor {
-    const { clock, credentials, tokens } = this.#door
+  begin(who: Identity, password: Buffer | null = null): ConsoleIdentity {
+    const { clock, credentials, tokens } = this.#frontend
     const hash = who.principal.account === null && password !== null ? credentials.hashOf(password) : null
     const fingerprint = hash === null ? '' : tokens.fingerprintOf(hash)
     const sid = randomBytes(16).toString('base64url')
@@ -90,22 +93,22 @@ export class ConsoleSessions {
   end(sid: string): void {
     this.#ended.add(sid)
     if (this.#ended.size > ENDED_MAX) this.#ended.delete(this.#ended.values().next().value as string)
-    this.#door.streamChecks.run()
+    this.#frontend.streamChecks.run()
   }
 
   /** Ends the session here and, if there is a majority, at every node where it has a stream. */
-  endEverywhere(visitor: Visitor, done: () => void): void {
-    const { executor, gate, visitors, clock } = this.#door
-    this.end(visitor.session.sid)
+  endEverywhere(login: ConsoleIdentity, done: () => void): void {
+    const { executor, gate, authSession, clock } = this.#frontend
+    this.end(login.session.sid)
     const nowMs = clock.monotonicMs()
-    const options = { ...gate.executeOptions(visitors, ROOT, nowMs), deadlineMs: nowMs + ANNOUNCE_MS }
-    const args = [Buffer.from(KILL_PREFIX + visitor.session.sid)]
+    const options = { ...gate.executeOptions(authSession, ROOT, nowMs), deadlineMs: nowMs + ANNOUNCE_MS }
+    const args = [Buffer.from(KILL_PREFIX + login.session.sid)]
     executor.execute({ spec: internalCommands.killLive, database: 0, args }, options, () => done())
   }
 
   /** Authenticates a request that isFromConsole() by its cookie. Without a password, every client is root. */
-  authorize(request: IncomingMessage, done: (who: Visitor | Refusal) => void): void {
-    if (!this.#door.hasPassword) return done(this.begin(this.#door.newcomer))
+  authenticate(request: IncomingMessage, done: (who: ConsoleIdentity | RequestRejection) => void): void {
+    if (!this.#frontend.hasPassword) return done(this.begin(this.#frontend.defaultIdentity))
     const start = `${this.#cookieName()}=`
     const cookie = request.headers.cookie?.split(/;\s*/).find((text) => text.startsWith(start))
     if (cookie === undefined) return done(NO_SESSION)
@@ -116,28 +119,28 @@ export class ConsoleSessions {
     request: IncomingMessage,
     token: string,
     kind: ConsoleKind,
-    done: (who: Visitor | Refusal) => void,
+    done: (who: ConsoleIdentity | RequestRejection) => void,
   ): void {
-    const door = this.#door
+    const frontend = this.#frontend
     // Without a password, the cluster id is the only secret input of the signing key.
-    if (!door.hasPassword && door.executor.status().clusterId === '') return done(NO_SESSION)
-    const judged: Authorized = (who) => {
+    if (!frontend.hasPassword && frontend.executor.status().clusterId === '') return done(NO_SESSION)
+    const onAuthenticated: AuthCallback = (who) => {
       if (!('principal' in who)) return done(who)
       const { sid, untilMs, origin, fingerprint } = claimsOf(token) as unknown as SessionClaims
-      const visitor: Visitor = {
+      const login: ConsoleIdentity = {
         ...who,
         session: { sid, untilMs, origin, fingerprint },
-        whenEnded: (ended) => this.#watch(visitor, who, ended),
+        whenEnded: (ended) => this.#watch(login, who, ended),
       }
-      done(this.#holds(visitor) ? visitor : NO_SESSION)
+      done(this.#holds(login) ? login : NO_SESSION)
     }
-    const attempts = kind === 'session' ? door.credentials : this.#ticketAttempts
-    authorizeToken(door, token, peerOf(request.socket), kind, judged, attempts)
+    const attempts = kind === 'session' ? frontend.credentials : this.#ticketAttempts
+    authenticateToken(frontend, token, peerOf(request.socket), kind, onAuthenticated, attempts)
   }
 
   issue(kind: ConsoleKind, session: SessionClaims, signing: Signing): string {
-    const lifeMs = Math.min(LIFE_MS[kind], session.untilMs - this.#door.clock.wallMs())
-    return this.#door.tokens.issueOn({ kind, lifeMs, more: session }, ...signing).text
+    const lifeMs = Math.min(LIFE_MS[kind], session.untilMs - this.#frontend.clock.wallMs())
+    return this.#frontend.tokens.issueOn({ kind, lifeMs, more: session }, ...signing).text
   }
 
   /** The value of Set-Cookie; an empty token removes it. */
@@ -148,8 +151,8 @@ export class ConsoleSessions {
   }
 
   /** A stream lasts no longer than the cookie that opened it; an open page reconnects with its renewed cookie. */
-  #watch(visitor: Visitor, cookie: Identity, ended: () => void): () => void {
-    const { executor, streamChecks, clock } = this.#door
+  #watch(login: ConsoleIdentity, cookie: Identity, ended: () => void): () => void {
+    const { executor, streamChecks, clock } = this.#frontend
     this.#streams++
     this.#stopListening ??= executor.listen({
       effects: ({ killed }) => {
@@ -158,7 +161,7 @@ export class ConsoleSessions {
       reset: () => {},
     })
     const releaseCookie = cookie.whenEnded?.(ended)
-    const releaseSession = streamChecks.add(() => this.#holds(visitor), ended)
+    const releaseSession = streamChecks.add(() => this.#holds(login), ended)
     return () => {
       releaseCookie?.()
       releaseSession()
@@ -168,8 +171,8 @@ export class ConsoleSessions {
     }
   }
 
-  #holds({ principal, session }: Visitor): boolean {
-    const { credentials, tokens } = this.#door
+  #holds({ principal, session }: ConsoleIdentity): boolean {
+    const { credentials, tokens } = this.#frontend
     if (this.#ended.has(session.sid)) return false
     if (principal.account !== null || !credentials.hasPassword) return true
     return credentials.hashes.some((hash) => tokens.fingerprintOf(hash) === session.fingerprint)
@@ -177,6 +180,6 @@ export class ConsoleSessions {
 
   /** Clusters that share a host share its cookies. */
   #cookieName(): string {
-    return `kvorum_console_${this.#door.executor.status().clusterId.slice(0, 8)}`
+    return `kvorum_console_${this.#frontend.executor.status().clusterId.slice(0, 8)}`
   }
 }

@@ -5,7 +5,7 @@ import type { Clock } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
 import { AuthLimiter } from './auth-limiter.ts'
 import { Credentials } from './credentials.ts'
-import { Tokens } from './tokens.ts'
+import { AuthTokens } from './tokens.ts'
 
 const standing: Clock = {
   monotonicMs: () => 0,
@@ -81,8 +81,8 @@ test('R19: no password of an address is looked at after too many wrong ones', ()
 })
 
 test('R19: a node that was asked before it knew its cluster takes the tokens of the others afterwards', () => {
-  const tokensOf = (clusterId: () => string): Tokens =>
-    new Tokens(standing, new Credentials(standing, 'secret', ''), clusterId)
+  const tokensOf = (clusterId: () => string): AuthTokens =>
+    new AuthTokens(standing, new Credentials(standing, 'secret', ''), clusterId)
   const { text } = tokensOf(() => 'c1').issue('access')
   let clusterId = ''
   const joining = tokensOf(() => clusterId)

@@ -23,7 +23,7 @@ export class Credentials {
   /** '' means none. Without a password, every client is the user 'default', regardless of `previous`. */
   change(password: string, previous: string): void {
     const accepted = password === '' ? [] : [password, previous].filter((text) => text !== '')
-    this.#hashes = accepted.map((text) => sha256(withoutMark(Buffer.from(text))))
+    this.#hashes = accepted.map((text) => sha256(withoutBom(Buffer.from(text))))
   }
 
   get hasPassword(): boolean {
@@ -39,7 +39,7 @@ export class Credentials {
   check(address: string, password: Buffer): PasswordCheck {
     if (!this.mayTry(address)) return 'later'
     if (this.isPassword(password)) return 'right'
-    this.wasWrong(address)
+    this.recordFailure(address)
     return 'wrong'
   }
 
@@ -49,19 +49,19 @@ export class Credentials {
   }
 
   /** Records a failed attempt. */
-  wasWrong(address: string): void {
+  recordFailure(address: string): void {
     this.#limiter.failed(address, this.#clock.monotonicMs())
   }
 
   /** The matching entry of `hashes`, or null. Use it only for a password that was already verified. */
   hashOf(password: Buffer): Buffer | null {
-    const given = sha256(withoutMark(password))
+    const given = sha256(withoutBom(password))
     return this.#hashes.find((hash) => timingSafeEqual(given, hash)) ?? null
   }
 
   /** Compares in constant time, whatever the lengths. */
   isPassword(password: Buffer): boolean {
-    const given = sha256(withoutMark(password))
+    const given = sha256(withoutBom(password))
     let isMatch = this.#hashes.length === 0
     for (const hash of this.#hashes) if (timingSafeEqual(given, hash)) isMatch = true
     return isMatch
@@ -69,7 +69,7 @@ export class Credentials {
 }
 
 /** Clients may read the password's file as it is: a byte order mark belongs to the file, not to the password. */
-function withoutMark(password: Buffer): Buffer {
+function withoutBom(password: Buffer): Buffer {
   const mark = markOf(password)
   return mark?.encoding === 'utf-8' ? password.subarray(mark.bytes.length) : password
 }

@@ -1,6 +1,6 @@
 /** An authenticated identity: the principal and the password that it used. Its connections end with that password. */
 import { type Principal, ROOT } from '../../api/execute.ts'
-import { STRANGER } from './stranger.ts'
+import { UNAUTHENTICATED } from './unauthenticated.ts'
 
 export interface Identity {
   readonly principal: Principal
@@ -11,13 +11,13 @@ export interface Identity {
 }
 
 export const AS_ROOT: Identity = { principal: ROOT, verifier: 0 }
-export const AS_STRANGER: Identity = { principal: STRANGER, verifier: 0 }
+export const AS_UNAUTHENTICATED: Identity = { principal: UNAUTHENTICATED, verifier: 0 }
 
 /**
  * Watches the identity of a long-lived connection. Calls `changed` when the account's privileges change, and `ended`
  * when the password, token or console session becomes invalid. The result stops watching.
  */
-export function watchStanding(who: Identity, changed: () => void, ended: () => void): () => void {
+export function watchIdentity(who: Identity, changed: () => void, ended: () => void): () => void {
   const { account } = who.principal
   const releaseAccount = account?.hold(() => (account.now === null ? ended() : changed()))
   const releaseSession = who.whenEnded?.(ended)

@@ -7,24 +7,24 @@ import type { Clock } from '../../lib/clock.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { hostOf } from '../../transport/address.ts'
 import type { Gate } from '../gate/gate.ts'
-import type { Log } from '../settings/config.ts'
+import type { LogFunction } from '../settings/config.ts'
 import type { Credentials } from './credentials.ts'
 import { AS_ROOT, type Identity } from './identity.ts'
-import { STRANGER } from './stranger.ts'
 import type { StreamChecks } from './stream-checks.ts'
-import type { Tokens } from './tokens.ts'
+import type { AuthTokens } from './tokens.ts'
+import { UNAUTHENTICATED } from './unauthenticated.ts'
 
 /** The parts of the frontends' shared state that authentication uses. */
 export interface AuthContext {
   readonly executor: Executor
   readonly clock: Clock
-  readonly log: Log
+  readonly log: LogFunction
   readonly gate: Gate
   readonly credentials: Credentials
-  readonly tokens: Tokens
+  readonly tokens: AuthTokens
   readonly streamChecks: StreamChecks
-  readonly visitors: Session
-  readonly newcomer: Identity
+  readonly authSession: Session
+  readonly defaultIdentity: Identity
   readonly hasPassword: boolean
 }
 
@@ -36,7 +36,7 @@ const ROOT_NAMES: readonly string[] = ['default', 'root']
  * `consistency` is 'stale' where every request carries the password, since the request is authorized again anyway.
  */
 export function logIn(
-  door: AuthContext,
+  frontend: AuthContext,
   peer: string,
   user: string,
   password: Buffer,
@@ -45,21 +45,21 @@ export function logIn(
 ): void {
   const address = hostOf(peer)
   const noteWrong = (): void => {
-    door.log('warn', 'Wrong password', { client: peer })
-    door.gate.denials.add({ reason: 'auth', context: 'toplevel', object: 'AUTH', user, peer })
+    frontend.log('warn', 'Wrong password', { client: peer })
+    frontend.gate.aclLog.add({ reason: 'auth', context: 'toplevel', object: 'AUTH', user, peer })
   }
   const refuse = (code: ErrorCode): void => {
     if (code === 'WRONG_PASSWORD') noteWrong()
     done(code)
   }
-  const { credentials, executor, gate, clock } = door
+  const { credentials, executor, gate, clock } = frontend
   if (ROOT_NAMES.includes(user)) {
     const result = credentials.check(address, password)
     if (result === 'right') return done(AS_ROOT)
     return refuse(result === 'later' ? 'TOO_MANY_ATTEMPTS' : 'WRONG_PASSWORD')
   }
   if (!credentials.mayTry(address)) return refuse('TOO_MANY_ATTEMPTS')
-  const options = gate.executeOptions(door.visitors, STRANGER, clock.monotonicMs(), consistency)
+  const options = gate.executeOptions(frontend.authSession, UNAUTHENTICATED, clock.monotonicMs(), consistency)
   executor.accounts.logIn(user, password, options, (login) => {
     if (login.kind === 'right') {
       // Check the limit again, so that concurrent guesses get no more attempts than sequential ones.
@@ -67,7 +67,7 @@ export function logIn(
       const { account, verifier } = login
       return done({ principal: { name: account.name, account }, verifier })
     }
-    if (login.kind === 'wrong') credentials.wasWrong(address)
+    if (login.kind === 'wrong') credentials.recordFailure(address)
     refuse(login.kind === 'error' ? login.code : CODES[login.kind])
   })
 }

@@ -23,20 +23,20 @@ export type TokenFailure =
   | 'USER_NOT_FOUND'
   | 'INVALID_CREDENTIALS'
 
-export interface Token {
+export interface IssuedToken {
   readonly text: string
   readonly expiresAtMs: number
 }
 
 /** A token's kind, validity period and additional claims. */
-export interface Terms {
+export interface TokenTerms {
   readonly kind: TokenKind | ConsoleKind
   readonly lifeMs: number
   readonly more?: object
 }
 
 /** The user that a token belongs to. */
-export interface Bearer {
+export interface TokenSubject {
   readonly name: string
   readonly role: string
   readonly email: string | null
@@ -46,7 +46,7 @@ export interface Bearer {
 
 /** The SQL name and role of the user that Redis calls 'default'. */
 export const ROOT_USER = { name: 'root', role: 'system' } as const
-const ROOT_BEARER: Bearer = { ...ROOT_USER, email: null, password: '' }
+const ROOT_BEARER: TokenSubject = { ...ROOT_USER, email: null, password: '' }
 
 const ISSUER = 'kalamdb'
 const DAY_MS = 24 * 60 * 60 * 1000
@@ -59,7 +59,7 @@ const KEY_COST = { N: 4096, r: 8, p: 1 }
 const KEY_BYTES = 32
 const NO_PASSWORD = createHash('sha256').digest()
 
-export class Tokens {
+export class AuthTokens {
   readonly #clock: Clock
   readonly #credentials: Credentials
   readonly #clusterId: () => string
@@ -73,11 +73,15 @@ export class Tokens {
   }
 
   /** Issues a token for root, or for `bearer`, signed with the newest replicated key. */
-  issue(kind: TokenKind, bearer = ROOT_BEARER, signedBy: TokenKey | null = null): Token {
+  issue(kind: TokenKind, bearer = ROOT_BEARER, signedBy: TokenKey | null = null): IssuedToken {
     return this.issueOn({ kind, lifeMs: LIFE_MS[kind] }, bearer, signedBy)
   }
 
-  issueOn({ kind, lifeMs, more }: Terms, bearer = ROOT_BEARER, signedBy: TokenKey | null = null): Token {
+  issueOn(
+    { kind, lifeMs, more }: TokenTerms,
+    bearer = ROOT_BEARER,
+    signedBy: TokenKey | null = null,
+  ): IssuedToken {
     const iat = Math.floor(this.#clock.wallMs() / 1000)
     const exp = iat + Math.floor(lifeMs / 1000)
     const { name, role, email, password } = bearer
@@ -90,7 +94,7 @@ export class Tokens {
   }
 
   /** Verifies a token and returns its user or the failure. `keys` are the replicated keys, if it names one. */
-  read(token: string, kind: Terms['kind'], keys: readonly TokenKey[] = []): Bearer | TokenFailure {
+  read(token: string, kind: TokenTerms['kind'], keys: readonly TokenKey[] = []): TokenSubject | TokenFailure {
     const [, header = '', payload = '', signature = ''] = FORM.exec(token) ?? []
     if (header === '' || decode(header).alg !== 'HS256') return 'INVALID_SIGNATURE'
     const given = Buffer.from(signature, 'base64url')
@@ -145,7 +149,7 @@ export function claimsOf(token: string): Readonly<Record<string, unknown>> {
   return decode(FORM.exec(token)?.[2] ?? '')
 }
 
-function bearerIn(claims: Readonly<Record<string, unknown>>): Bearer {
+function bearerIn(claims: Readonly<Record<string, unknown>>): TokenSubject {
   const { sub, role, email, ver } = claims
   return {
     name: String(sub),
@@ -159,8 +163,8 @@ function sign(text: string, key: Buffer): Buffer {
   return createHmac('sha256', key).update(text).digest()
 }
 
-function isSame(wanted: Buffer, given: Buffer): boolean {
-  return given.length === wanted.length && timingSafeEqual(given, wanted)
+function isSame(expected: Buffer, given: Buffer): boolean {
+  return given.length === expected.length && timingSafeEqual(given, expected)
 }
 
 function encode(value: object): string {

@@ -1,6 +1,6 @@
 /** The definition of a CONFIG parameter: how it is read, and whether and how it can change. */
 import type { SettingName } from '../../engine/cluster/settings.ts'
-import type { Door } from '../door.ts'
+import type { FrontendContext } from '../context.ts'
 
 /** A parameter changes on this node, in the replicated state, or not at all. */
 export type ConfigChange =
@@ -8,13 +8,13 @@ export type ConfigChange =
       readonly kind: 'here'
       /** Returns the error for an invalid value, or null. It has no effect: apply() runs once all are valid. */
       readonly check: (value: string) => string | null
-      readonly apply: (door: Door, value: string) => void
+      readonly apply: (frontend: FrontendContext, value: string) => void
       /**
        * For CONFIG REWRITE: the startup flag without its dashes, and its current value. If the flag is null, the change
        * lasts only until the process exits.
        */
       readonly flag: string | null
-      readonly setting: (door: Door) => string | number
+      readonly setting: (frontend: FrontendContext) => string | number
     }
   | {
       readonly kind: 'cluster'
@@ -29,11 +29,11 @@ export type ConfigChange =
       /** Redis' error text, if the parameter is immutable there too. */
       readonly literal: string | null
       /** Whether the parameter already has this value, so that setting it succeeds. */
-      readonly isAlready: (door: Door, value: string) => boolean
+      readonly isAlready: (frontend: FrontendContext, value: string) => boolean
     }
 
 export interface ConfigParameter {
   readonly name: string
-  readonly get: (door: Door) => string
+  readonly get: (frontend: FrontendContext) => string
   readonly change: ConfigChange
 }

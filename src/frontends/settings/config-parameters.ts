@@ -5,9 +5,9 @@
 import { canonicalSetting, type SettingName } from '../../engine/cluster/settings.ts'
 import { limits } from '../../protocol/limits.ts'
 import { parseOutputLimits } from '../connection/output-limits.ts'
-import type { Door } from '../door.ts'
+import type { FrontendContext } from '../context.ts'
 import type { ConfigParameter } from './config-parameter.ts'
-import { keptParameters } from './kept-parameters.ts'
+import { encodingParameters } from './encoding-parameters.ts'
 
 export type { ConfigParameter } from './config-parameter.ts'
 
@@ -41,10 +41,14 @@ function literalOf(name: string): string | null {
   return IMMUTABLE.has(name) || ALWAYS_IMMUTABLE.has(name) ? "can't set immutable config" : null
 }
 
-function fixed(name: string, value: string | ((door: Door) => string), why = AT_START): ConfigParameter {
+function fixed(
+  name: string,
+  value: string | ((frontend: FrontendContext) => string),
+  why = AT_START,
+): ConfigParameter {
   const get = typeof value === 'string' ? () => value : value
-  const isAlready = (door: Door, given: string): boolean =>
-    !ALWAYS_IMMUTABLE.has(name) && get(door).toLowerCase() === given.toLowerCase()
+  const isAlready = (frontend: FrontendContext, given: string): boolean =>
+    !ALWAYS_IMMUTABLE.has(name) && get(frontend).toLowerCase() === given.toLowerCase()
   return { name, get, change: { kind: 'refused', why, literal: literalOf(name), isAlready } }
 }
 
@@ -56,8 +60,8 @@ interface NumberRange {
 function number(
   name: string,
   range: NumberRange,
-  get: (door: Door) => number,
-  set: (door: Door, value: number) => void,
+  get: (frontend: FrontendContext) => number,
+  set: (frontend: FrontendContext, value: number) => void,
   flag: string | null = name,
 ): ConfigParameter {
   const check = (value: string): string | null => {
@@ -66,45 +70,45 @@ function number(
     if (Number(value) >= from && Number(value) <= to) return null
     return `argument must be between ${from} and ${to} inclusive`
   }
-  const apply = (door: Door, value: string): void => set(door, Number(value))
+  const apply = (frontend: FrontendContext, value: string): void => set(frontend, Number(value))
   return {
     name,
-    get: (door) => String(get(door)),
+    get: (frontend) => String(get(frontend)),
     change: { kind: 'here', check, apply, flag, setting: get },
   }
 }
 
 /** A cluster-wide parameter, whose value is `fallback` until it is set. */
-function replicated(name: SettingName, fallback: (door: Door) => string): ConfigParameter {
+function replicated(name: SettingName, fallback: (frontend: FrontendContext) => string): ConfigParameter {
   const check = (value: string): string | null =>
     canonicalSetting(name, value) === null ? WRONG_CLASS : null
   return {
     name,
-    get: (door) => door.executor.setting(name) ?? fallback(door),
+    get: (frontend) => frontend.executor.setting(name) ?? fallback(frontend),
     change: { kind: 'cluster', setting: name, check, canonical: String },
   }
 }
 
 const parameters: readonly ConfigParameter[] = [
-  ...keptParameters,
+  ...encodingParameters,
   fixed('activedefrag', 'no', 'the runtime moves memory by itself'),
   fixed('aof-use-rdb-preamble', 'no', ALWAYS_DURABLE),
   fixed('appendfsync', 'always', ALWAYS_DURABLE),
   fixed('appendonly', 'yes', ALWAYS_DURABLE),
   fixed('auto-aof-rewrite-percentage', '0', 'the log is compacted by itself'),
-  fixed('bind', (door) => door.config.host),
+  fixed('bind', (frontend) => frontend.config.host),
   {
     name: 'client-output-buffer-limit',
-    get: (door) => String(door.tuning.output),
+    get: (frontend) => String(frontend.tuning.output),
     change: {
       kind: 'here',
       check: (value) => {
         const changes = parseOutputLimits(value)
         return typeof changes === 'string' ? changes : null
       },
-      apply: (door, value) => door.tuning.output.set(value),
+      apply: (frontend, value) => frontend.tuning.output.set(value),
       flag: 'client-output-buffer-limit',
-      setting: (door) => String(door.tuning.output),
+      setting: (frontend) => String(frontend.tuning.output),
     },
   },
   fixed('cluster-enabled', 'no', 'every node takes every command: no client needs to know slots'),
@@ -118,9 +122,9 @@ const parameters: readonly ConfigParameter[] = [
   number(
     'latency-monitor-threshold',
     { from: 0, to: 86_400_000 },
-    (door) => door.slow.latencyMs,
-    (door, value) => {
-      door.slow.latencyMs = value
+    (frontend) => frontend.slow.latencyMs,
+    (frontend, value) => {
+      frontend.slow.latencyMs = value
     },
   ),
   fixed('latency-tracking', 'yes', 'the cost is too small to turn it off'),
@@ -128,15 +132,15 @@ const parameters: readonly ConfigParameter[] = [
   fixed('logfile', '', 'the log goes to the standard output'),
   {
     name: 'loglevel',
-    get: (door) => redisLevels[door.logLevel.level],
+    get: (frontend) => redisLevels[frontend.logLevel.level],
     change: {
       kind: 'here',
       check: (value) => (Object.hasOwn(ownLevels, value.toLowerCase()) ? null : WRONG_LEVEL),
-      apply: (door, value) => {
-        door.logLevel.level = ownLevels[value.toLowerCase() as keyof typeof ownLevels]
+      apply: (frontend, value) => {
+        frontend.logLevel.level = ownLevels[value.toLowerCase() as keyof typeof ownLevels]
       },
       flag: 'log-level',
-      setting: (door) => door.logLevel.level,
+      setting: (frontend) => frontend.logLevel.level,
     },
   },
   fixed(
@@ -147,9 +151,9 @@ const parameters: readonly ConfigParameter[] = [
   number(
     'maxclients',
     { from: 1, to: 1_000_000 },
-    (door) => door.tuning.maxClients,
-    (door, value) => {
-      door.tuning.maxClients = value
+    (frontend) => frontend.tuning.maxClients,
+    (frontend, value) => {
+      frontend.tuning.maxClients = value
     },
     'max-clients',
   ),
@@ -159,15 +163,15 @@ const parameters: readonly ConfigParameter[] = [
   fixed('maxmemory-samples', '5', NO_EVICTION),
   fixed('min-replicas-max-lag', '10', 'writes always need a majority of the voters'),
   fixed('min-replicas-to-write', '0', 'writes always need a majority of the voters'),
-  replicated('notify-keyspace-events', (door) => door.config.notifyKeyspaceEvents),
+  replicated('notify-keyspace-events', (frontend) => frontend.config.notifyKeyspaceEvents),
   fixed('pidfile', '', 'there is no such file'),
-  fixed('port', (door) => String(door.redisPort)),
+  fixed('port', (frontend) => String(frontend.redisPort)),
   fixed(
     'proto-max-bulk-len',
     String(limits.valueBytes),
     'it is the largest value (docs/internals/limits.md)',
   ),
-  fixed('protected-mode', (door) => (door.config.insecure ? 'no' : 'yes')),
+  fixed('protected-mode', (frontend) => (frontend.config.insecure ? 'no' : 'yes')),
   fixed('rdbcompression', 'no', 'there are no RDB files'),
   fixed('repl-backlog-size', String(limits.trailingLogBytes), 'start with --trailing-log-bytes'),
   fixed('replica-read-only', 'no', 'followers forward writes to the leader'),
@@ -180,7 +184,7 @@ const parameters: readonly ConfigParameter[] = [
       kind: 'refused',
       literal: null,
       why: 'every node has it: put the new one and previous_password where each node reads them, then kill -HUP (docs/security.md)',
-      isAlready: (door, value) => value === '' && !door.hasPassword,
+      isAlready: (frontend, value) => value === '' && !frontend.hasPassword,
     },
   },
   fixed('save', '', ALWAYS_DURABLE),
@@ -188,17 +192,17 @@ const parameters: readonly ConfigParameter[] = [
   number(
     'slowlog-log-slower-than',
     { from: -1, to: 1e15 },
-    (door) => door.slow.slowMicros,
-    (door, value) => {
-      door.slow.slowMicros = value
+    (frontend) => frontend.slow.slowMicros,
+    (frontend, value) => {
+      frontend.slow.slowMicros = value
     },
   ),
   number(
     'slowlog-max-len',
     { from: 0, to: limits.slowLogEntries },
-    (door) => door.slow.log.lengthMax,
-    (door, value) => {
-      door.slow.log.lengthMax = value
+    (frontend) => frontend.slow.log.lengthMax,
+    (frontend, value) => {
+      frontend.slow.log.lengthMax = value
     },
   ),
   fixed('supervised', 'no'),
@@ -207,23 +211,23 @@ const parameters: readonly ConfigParameter[] = [
   number(
     'timeout',
     { from: 0, to: 2 ** 31 - 1 },
-    (door) => door.tuning.idleSeconds,
-    (door, value) => {
-      door.tuning.idleSeconds = value
+    (frontend) => frontend.tuning.idleSeconds,
+    (frontend, value) => {
+      frontend.tuning.idleSeconds = value
     },
     'client-timeout',
   ),
   fixed(
     'tls-port',
-    (door) => String(door.hasRedisTls ? door.redisPort : 0),
+    (frontend) => String(frontend.hasRedisTls ? frontend.redisPort : 0),
     'TLS is set up at start, by --tls-cert',
   ),
   number(
     'tracking-table-max-keys',
     { from: 0, to: 1e15 },
-    (door) => door.live.tracking.keysMax,
-    (door, value) => {
-      door.live.tracking.keysMax = value
+    (frontend) => frontend.pushes.tracking.keysMax,
+    (frontend, value) => {
+      frontend.pushes.tracking.keysMax = value
     },
     null,
   ),

@@ -10,7 +10,7 @@ import type { Clock } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { TlsPorts } from '../security/tls-port.ts'
 
-export interface DoorsConfig {
+export interface FrontendConfig {
   /** The address both ports are bound to, e.g. '127.0.0.1' or '::'. */
   readonly host: string
   /** Serve everything on httpPort, and ignore redisPort. */
@@ -48,7 +48,7 @@ export interface DoorsConfig {
   /** The build date of the binary in ISO 8601, or null if unknown. */
   readonly buildDate: string | null
   /** The directory of the console's built files; '' = none. */
-  readonly consoleFolder: string
+  readonly consoleDirectory: string
   /** The timeout of a RESP client's command, in milliseconds (R15). */
   readonly commandTimeoutMs: number
   /** The timeout of a SQL request, which may read a whole table. */
@@ -63,18 +63,18 @@ export interface DoorsConfig {
 }
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
-export type Log = (level: LogLevel, message: string, fields?: Record<string, unknown>) => void
+export type LogFunction = (level: LogLevel, message: string, fields?: Record<string, unknown>) => void
 
 /** The minimum log level. */
 export interface LevelSwitch {
   level: LogLevel
 }
 
-export interface DoorsOptions {
+export interface FrontendOptions {
   readonly executor: Executor
   readonly clock: Clock
-  readonly config: DoorsConfig
-  readonly log: Log
+  readonly config: FrontendConfig
+  readonly log: LogFunction
   /** What CONFIG SET loglevel changes. */
   readonly logLevel?: LevelSwitch
   /** Accepts peers that connect through a client port. If omitted, peers must use the peer port. */
@@ -90,7 +90,7 @@ export interface DoorsOptions {
 }
 
 /** Defaults for a single node on loopback. */
-export const defaultDoorsConfig: DoorsConfig = {
+export const defaultFrontendConfig: FrontendConfig = {
   host: '127.0.0.1',
   onePort: false,
   redisPort: 6379,
@@ -110,7 +110,7 @@ export const defaultDoorsConfig: DoorsConfig = {
   parameters: {},
   configFile: '',
   buildDate: null,
-  consoleFolder: '',
+  consoleDirectory: '',
   commandTimeoutMs: 2 * limits.holdMs,
   sqlTimeoutMs: 60_000,
   httpHeadersMs: 10_000,

@@ -27,7 +27,7 @@ export class Tuning {
   }
 
   set maxClients(count: number) {
-    this.#clients.want(count)
+    this.#clients.configure(count)
   }
 
   /** Call this periodically. It disconnects clients that read too slowly or have been idle too long. */

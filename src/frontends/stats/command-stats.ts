@@ -4,8 +4,8 @@
  */
 import { Histogram } from '../../lib/histogram.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
-import type { SlowClient, SlowWatch } from './slow-watch.ts'
-import type { TurnClock } from './turn-clock.ts'
+import type { LoopClock } from './loop-clock.ts'
+import type { SlowClient, SlowCommands } from './slow-commands.ts'
 
 const ERROR_CODES = 64
 const OTHER = 'OTHER'
@@ -30,14 +30,14 @@ export class CommandStats {
   micros: Float64Array | null = null
   readonly #spec: CommandSpec
   readonly #durations: Histogram
-  readonly #turn: TurnClock
-  readonly #slow: SlowWatch
+  readonly #loopClock: LoopClock
+  readonly #slow: SlowCommands
 
   /** `durations` is shared by all commands of a kind. */
-  constructor(spec: CommandSpec, durations: Histogram, turn: TurnClock, slow: SlowWatch) {
+  constructor(spec: CommandSpec, durations: Histogram, loopClock: LoopClock, slow: SlowCommands) {
     this.#spec = spec
     this.#durations = durations
-    this.#turn = turn
+    this.#loopClock = loopClock
     this.#slow = slow
   }
 
@@ -46,7 +46,7 @@ export class CommandStats {
     this.replies++
     if (reply[0] === MINUS) this.failed++
     // A client that was blocked is timed from its wake-up, which may be after the start of this iteration.
-    const elapsedMs = Math.max(0, this.#turn.nowMs() - sinceMs)
+    const elapsedMs = Math.max(0, this.#loopClock.nowMs() - sinceMs)
     this.seconds += elapsedMs / 1000
     this.#durations.record(elapsedMs / 1000)
     this.#countMicros(elapsedMs * 1000)

@@ -3,7 +3,7 @@
  * bytes, and keeps no secrets.
  */
 import type { CommandSpec } from '../../protocol/commands.ts'
-import { showableWords } from '../security/secrets.ts'
+import { redactCommand } from '../security/redaction.ts'
 
 /** Words of a command and bytes of a word that are kept, as Redis. */
 const WORDS = 32
@@ -50,7 +50,7 @@ export class SlowLog {
 
   /** `args` are without the command's name. */
   add(spec: CommandSpec, args: readonly Buffer[], facts: SlowFacts): void {
-    this.#add(spec, showableWords(spec.name, args), facts)
+    this.#add(spec, redactCommand(spec.name, args), facts)
   }
 
   /** `words` is redacted SQL, split into words. */

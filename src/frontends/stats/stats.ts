@@ -9,7 +9,7 @@ import { LiveStats } from './live-stats.ts'
 
 const SAMPLES = 16
 
-export class DoorStats {
+export class FrontendStats {
   connectionsReceived = 0
   connectionsRejected = 0
   commands = 0

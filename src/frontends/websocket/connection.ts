@@ -6,21 +6,21 @@ import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
 import type { ExecuteOptions, Session } from '../../api/execute.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
-import { setPatientTimer } from '../../lib/patient-timer.ts'
+import { setPauseTolerantTimer } from '../../lib/pause-tolerant-timer.ts'
 import { errorMeaning } from '../../protocol/errors.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Flushable } from '../connection/flush-list.ts'
-import type { Door } from '../door.ts'
-import type { Claim, Waiter } from '../http/answers/answer-share.ts'
+import type { FrontendContext } from '../context.ts'
 import type { HttpClient } from '../http/http-client.ts'
 import { errorMessage, nameOf } from '../http/live/messages.ts'
-import type { Refusal } from '../security/auth-failures.ts'
-import { authorize } from '../security/authorization.ts'
-import { AS_STRANGER, type Identity, watchStanding } from '../security/identity.ts'
+import type { MemoryClaim, MemoryWaiter } from '../http/responses/response-share.ts'
+import type { RequestRejection } from '../security/auth-failures.ts'
+import { authenticate } from '../security/authentication.ts'
+import { AS_UNAUTHENTICATED, type Identity, watchIdentity } from '../security/identity.ts'
 import { ROOT_USER } from '../security/tokens.ts'
-import { RefusedSubscription, readRequest, type Subscription, UnreadableMessage } from './requests.ts'
-import { Subscribed, type SubscriptionSocket } from './subscribed.ts'
-import { Watched } from './watched.ts'
+import { SocketSubscription, type SubscriptionSocket } from './live-subscription.ts'
+import { RefusedSubscription, readRequest, type SubscribeRequest, UnreadableMessage } from './requests.ts'
+import { SocketWatch } from './watch.ts'
 
 const LOGIN_MS = 3_000
 const BEAT_MS = 5_000
@@ -49,43 +49,45 @@ export interface SocketParts {
 }
 
 export class SocketConnection implements Flushable, SubscriptionSocket {
-  readonly #door: Door
+  readonly #frontend: FrontendContext
   readonly #parts: SocketParts
-  readonly #subscriptions = new Map<string, Subscribed | Watched>()
+  readonly #subscriptions = new Map<string, SocketSubscription | SocketWatch>()
   readonly #rate: MessageRate
-  readonly #claim: Claim
-  readonly #waiter: Waiter = { bytes: 1, go: () => this.#hasRoomAgain() }
-  #who = AS_STRANGER
-  #whenIn: (() => void) | null = null
+  readonly #claim: MemoryClaim
+  readonly #waiter: MemoryWaiter = { bytes: 1, go: () => this.#hasRoomAgain() }
+  #identity = AS_UNAUTHENTICATED
+  #onLogin: (() => void) | null = null
   /** Messages held until authentication completes. */
   #held: [data: Buffer, isBinary: boolean][] | null = null
   /** Stops watching the client's account. */
-  #letGo = NOTHING
+  #unwatch = NOTHING
   #login: Timer | null = null
   #beat: Timer
   #silentBeats = 0
   /** Messages are batched, and sent together after the current callback. */
-  #isGathering = false
+  #isCorked = false
 
-  constructor(door: Door, parts: SocketParts) {
+  constructor(frontend: FrontendContext, parts: SocketParts) {
     const { webSocket, socket } = parts
-    this.#door = door
+    this.#frontend = frontend
     this.#parts = parts
-    this.#rate = new MessageRate(door.clock)
-    this.#claim = door.httpReplies.large.openFor(socket)
+    this.#rate = new MessageRate(frontend.clock)
+    this.#claim = frontend.responseBudget.large.openFor(socket)
     this.#beat = this.#nextBeat()
-    webSocket.on('message', (data, isBinary) => this.#hear(data as Buffer, isBinary))
+    webSocket.on('message', (data, isBinary) => this.#onMessage(data as Buffer, isBinary))
     webSocket.on('pong', () => this.#isAlive())
     // `ws` answers protocol errors itself, and closes the connection.
     webSocket.on('error', () => {})
     webSocket.once('close', () => this.#end())
-    socket.on('drain', () => this.#taken())
+    socket.on('drain', () => this.#onDrain())
   }
 
   /** `authorization` came with the upgrade. `onLogin` is called once the client has authenticated. */
-  begin(authorization: string | undefined, whenIn: () => void): void {
-    this.#whenIn = whenIn
-    this.#login = setPatientTimer(this.#door.clock, LOGIN_MS, () => this.#turnAway('Authentication timeout'))
+  begin(authorization: string | undefined, onLogin: () => void): void {
+    this.#onLogin = onLogin
+    this.#login = setPauseTolerantTimer(this.#frontend.clock, LOGIN_MS, () =>
+      this.#rejectLogin('Authentication timeout'),
+    )
     if (authorization !== undefined) this.#authenticate(authorization)
   }
 
@@ -97,24 +99,24 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
 
   /** If false, subscriptions are notified when there is room again. */
   get hasRoom(): boolean {
-    const { large } = this.#door.httpReplies
+    const { large } = this.#frontend.responseBudget
     if (this.#parts.socket.writableLength >= ROOM_BYTES) return false
     if (large.isFull) large.wait(this.#waiter)
     return !large.isFull
   }
 
   send(message: Buffer | string): void {
-    if (!this.#isGathering) {
-      this.#isGathering = true
+    if (!this.#isCorked) {
+      this.#isCorked = true
       this.#parts.socket.cork()
-      this.#door.flushes.add(this)
+      this.#frontend.flushes.add(this)
     }
     this.#parts.webSocket.send(message, TEXT)
   }
 
   flush(): void {
     const { socket, webSocket } = this.#parts
-    this.#isGathering = false
+    this.#isCorked = false
     socket.uncork()
     if (!socket.writableNeedDrain) return
     this.#claim.sent()
@@ -130,10 +132,10 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
 
   #isAlive(): void {
     this.#silentBeats = 0
-    this.#parts.client.sends('websocket')
+    this.#parts.client.onRequest('websocket')
   }
 
-  #hear(data: Buffer, isBinary: boolean): void {
+  #onMessage(data: Buffer, isBinary: boolean): void {
     this.#isAlive()
     // The connection is already closing.
     if (this.#parts.webSocket.readyState !== OPEN) return
@@ -173,40 +175,40 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
     // Pause the socket. Messages that have already arrived are held.
     webSocket.pause()
     this.#held = []
-    authorize(this.#door, authorization, client.peer, 'access', (who) => {
+    authenticate(this.#frontend, authorization, client.peer, 'access', (who) => {
       if (webSocket.readyState !== OPEN) return
-      if ('principal' in who) this.#welcome(who)
-      else this.#turnAway(reasonOf(who))
+      if ('principal' in who) this.#acceptLogin(who)
+      else this.#rejectLogin(reasonOf(who))
       const held = this.#held ?? []
       this.#held = null
       webSocket.resume()
-      for (const [data, isBinary] of held) this.#hear(data, isBinary)
+      for (const [data, isBinary] of held) this.#onMessage(data, isBinary)
     })
   }
 
-  #welcome(who: Identity): void {
+  #acceptLogin(who: Identity): void {
     const { principal } = who
     this.#login?.cancel()
-    this.#whenIn?.()
-    this.#whenIn = null
-    this.#who = who
+    this.#onLogin?.()
+    this.#onLogin = null
+    this.#identity = who
     this.#parts.client.principal = principal
-    this.#letGo()
+    this.#unwatch()
     // The queries themselves handle privilege changes.
-    this.#letGo = watchStanding(who, NOTHING, () => this.close(1008, 'Log in again'))
+    this.#unwatch = watchIdentity(who, NOTHING, () => this.close(1008, 'Log in again'))
     const { name, role } = principal.account?.now ?? ROOT_USER
     const protocol = { serialization: 'json', compression: 'none' }
     this.send(JSON.stringify({ type: 'auth_success', user: name, user_id: name, role, protocol }))
   }
 
-  #turnAway(message: string): void {
+  #rejectLogin(message: string): void {
     this.send(JSON.stringify({ type: 'auth_error', message }))
     this.close(1008, message)
   }
 
   /** Throws if a subscription with this id cannot be opened. */
   #makeRoom(id: string): void {
-    if (this.#whenIn !== null) {
+    if (this.#onLogin !== null) {
       throw new RefusedSubscription(id, 'AUTH_REQUIRED', 'Authentication required before subscribing')
     }
     // Clients derive ids from their SQL, so a repeated id replaces a subscription that the client forgot.
@@ -216,36 +218,40 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
     }
   }
 
-  #subscribe(request: Subscription): void {
+  #subscribe(request: SubscribeRequest): void {
     this.#makeRoom(request.id)
-    const subscribed = new Subscribed(this, request.id)
+    const subscribed = new SocketSubscription(this, request.id)
     this.#subscriptions.set(request.id, subscribed)
-    subscribed.open(this.#door, { ...request, connection: this.#parts.client.peer }, this.#options(this.#who))
+    subscribed.open(
+      this.#frontend,
+      { ...request, connection: this.#parts.client.peer },
+      this.#options(this.#identity),
+    )
   }
 
   #watch(id: string, query: string): void {
     this.#makeRoom(id)
     // The token ends the connection, not the watch: the client may authenticate again with a newer one.
-    const who = { principal: this.#who.principal, verifier: this.#who.verifier }
-    const watched = new Watched(this.#door, this, id)
+    const who = { principal: this.#identity.principal, verifier: this.#identity.verifier }
+    const watched = new SocketWatch(this.#frontend, this, id)
     this.#subscriptions.set(id, watched)
     watched.open(query, { who, peer: this.#parts.client.peer, options: () => this.#options(who) })
   }
 
   #options({ principal }: Identity): ExecuteOptions {
-    const { gate, clock } = this.#door
+    const { gate, clock } = this.#frontend
     return gate.executeOptions(this.#parts.session, principal, clock.monotonicMs())
   }
 
   #refuse(id: string, code: string, message: string): void {
-    this.#door.stats.live.errors.add(code)
+    this.#frontend.stats.live.errors.add(code)
     this.send(errorMessage(nameOf(id), code, message))
   }
 
   // --- Heartbeats and backpressure ---
 
   #nextBeat(): Timer {
-    return this.#door.clock.setTimer(BEAT_MS, () => {
+    return this.#frontend.clock.setTimer(BEAT_MS, () => {
       const most = this.#parts.socket.writableNeedDrain ? SILENT_BEATS_FULL : SILENT_BEATS
       this.#beat = this.#nextBeat()
       if (this.#silentBeats++ >= most) this.close(1000, 'Heartbeat timeout')
@@ -254,7 +260,7 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
   }
 
   /** Called when the socket has drained. */
-  #taken(): void {
+  #onDrain(): void {
     this.#claim.resize(0)
     if (this.#held === null) this.#parts.webSocket.resume()
     this.#hasRoomAgain()
@@ -267,14 +273,14 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
   #end(): void {
     this.#beat.cancel()
     this.#login?.cancel()
-    this.#letGo()
-    this.#door.httpReplies.large.leave(this.#waiter)
+    this.#unwatch()
+    this.#frontend.responseBudget.large.leave(this.#waiter)
     for (const subscription of this.#subscriptions.values()) subscription.close()
   }
 }
 
 /** The same for a wrong password and for an unknown name. */
-function reasonOf({ code, detail }: Refusal): string {
+function reasonOf({ code, detail }: RequestRejection): string {
   if (detail !== '') return detail
   return code === 'WRONG_PASSWORD' ? 'Invalid credentials' : errorMeaning(code)
 }

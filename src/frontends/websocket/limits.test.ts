@@ -5,7 +5,7 @@ import { WebSocket } from 'ws'
 import { SeededRandom } from '../../lib/random.ts'
 import { httpRequest } from '../../testing/clients/http-client.ts'
 import { LiveSocket } from '../../testing/clients/live-socket.ts'
-import { type DoorFixture, eventually, openFixture } from '../../testing/frontends/door-fixture.ts'
+import { eventually, type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { chunks, mutate } from '../../testing/fuzz/mutate.ts'
 
 const CASES = 150
@@ -13,7 +13,7 @@ const UPGRADE =
   'GET /v1/ws HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n' +
   'Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n'
 
-async function sql(fixture: DoorFixture, text: string): Promise<void> {
+async function sql(fixture: FrontendFixture, text: string): Promise<void> {
   const { httpPort } = fixture.doors
   const answer = await httpRequest(httpPort, '/v1/api/sql', { method: 'POST', body: { sql: text } })
   assert.equal(answer.status, 200, answer.text)
@@ -28,7 +28,7 @@ function frame(text: string): Buffer {
 
 test('any bytes, cut anywhere, end their own connection at most', async () => {
   const fixture = await openFixture()
-  const { door, httpPort } = fixture.doors
+  const { frontend, httpPort } = fixture.doors
   const random = new SeededRandom(3)
   const inputs = [
     frame('{"type":"authenticate","method":"basic","username":"root","password":""}'),
@@ -48,7 +48,7 @@ test('any bytes, cut anywhere, end their own connection at most', async () => {
   const witness = await LiveSocket.in(httpPort)
   assert.match(witness.texts[0] ?? '', /auth_success/)
   witness.close()
-  await eventually(() => door.clients.all.size === 0 && fixture.executor.live.list().length === 0)
+  await eventually(() => frontend.clients.all.size === 0 && fixture.executor.live.list().length === 0)
   await fixture.close()
 })
 
@@ -70,7 +70,7 @@ test('what comes with a login waits until it is checked, but not any number of m
 
 test('a client that takes nothing is told no more than fits, and then what it missed', async () => {
   const fixture = await openFixture()
-  const { door, httpPort } = fixture.doors
+  const { frontend, httpPort } = fixture.doors
   await sql(fixture, 'CREATE NAMESPACE app; CREATE TABLE app.t (id INT PRIMARY KEY, text TEXT)')
   const client = new WebSocket(`ws://127.0.0.1:${httpPort}/v1/ws`)
   const told: { readonly change_type?: string; readonly rows?: readonly { readonly id: number }[] }[] = []
@@ -85,7 +85,7 @@ test('a client that takes nothing is told no more than fits, and then what it mi
   let most = 0
   for (let id = 0; id < rows; id++) {
     await sql(fixture, `INSERT INTO app.t VALUES (${id}, '${text}')`)
-    most = Math.max(most, door.httpReplies.large.bytes)
+    most = Math.max(most, frontend.responseBudget.large.bytes)
   }
   assert(most > 0 && most < 1024 * 1024, `${most} bytes waited for it`)
   client.resume()

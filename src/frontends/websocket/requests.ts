@@ -14,14 +14,14 @@ const TOKEN_PROTOCOL = 'kalamdb.jwt.'
 export type SocketRequest =
   /** `authorization` as the header has it. */
   | { readonly kind: 'authenticate'; readonly authorization: string }
-  | { readonly kind: 'subscribe'; readonly subscription: Subscription }
+  | { readonly kind: 'subscribe'; readonly subscription: SubscribeRequest }
   /** `query` as that of GET /v1/watch. */
   | { readonly kind: 'watch'; readonly id: string; readonly query: string }
   | { readonly kind: 'unsubscribe'; readonly id: string }
   /** Batches are sent unrequested and every message counts as a heartbeat, so some requests need no action. */
   | { readonly kind: 'nothing' }
 
-export interface Subscription {
+export interface SubscribeRequest {
   readonly id: string
   readonly sql: string
   readonly parameters: LiveRequest['parameters']
@@ -114,7 +114,7 @@ function parametersIn(id: string, message: string): LiveRequest['parameters'] {
   throw new RefusedSubscription(id, 'INVALID_SQL', 'params is an array')
 }
 
-function subscriptionOf({ id: given, sql, params, options }: Members, message: string): Subscription {
+function subscriptionOf({ id: given, sql, params, options }: Members, message: string): SubscribeRequest {
   const id = idOf(textOf(given, 'subscription.id'))
   const said = options === undefined || options === null ? {} : objectOf(options, 'options')
   const number = (name: string, least: number): number | null => {

@@ -22,7 +22,7 @@ export function socketRoute(app: FastifyInstance): void {
   })
 }
 
-export function asksForSocket({ method, url = '', headers }: IncomingMessage): boolean {
+export function isWebSocketUpgrade({ method, url = '', headers }: IncomingMessage): boolean {
   const path = url.split('?', 1)[0]
   return method === 'GET' && path === SOCKET_PATH && headers.upgrade?.toLowerCase() === 'websocket'
 }

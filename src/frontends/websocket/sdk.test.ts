@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { httpRequest } from '../../testing/clients/http-client.ts'
 import { KalamSdk } from '../../testing/clients/kalam-sdk.ts'
-import { openFixture } from '../../testing/frontends/door-fixture.ts'
+import { openFixture } from '../../testing/frontends/frontend-fixture.ts'
 
 const SQL = "SELECT id, name, n FROM app.t WHERE name <> 'hidden'"
 
@@ -28,7 +28,7 @@ test('its rows are those of the SELECT, through lost connections and what happen
   const isSame = async (): Promise<void> => {
     const { results } = JSON.parse(await sql(SQL))
     const [{ schema, rows }] = results
-    await sdk.shows(
+    await sdk.waitForRows(
       rows.map((row: unknown[]) => Object.fromEntries(row.map((cell, at) => [schema[at].name, cell]))),
     )
   }

@@ -5,16 +5,16 @@ import { after, before, describe, test } from 'node:test'
 import { promisify } from 'node:util'
 import { httpRequest } from '../../testing/clients/http-client.ts'
 import { LiveSocket } from '../../testing/clients/live-socket.ts'
-import { type DoorFixture, eventually, openFixture } from '../../testing/frontends/door-fixture.ts'
+import { eventually, type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 
-async function sql(fixture: DoorFixture, text: string): Promise<void> {
+async function sql(fixture: FrontendFixture, text: string): Promise<void> {
   const { httpPort } = fixture.doors
   const answer = await httpRequest(httpPort, '/v1/api/sql', { method: 'POST', body: { sql: text } })
   assert.equal(answer.status, 200, answer.text)
 }
 
 describe('a node without a password', () => {
-  let fixture: DoorFixture
+  let fixture: FrontendFixture
   before(async () => {
     fixture = await openFixture()
     await sql(fixture, 'CREATE NAMESPACE app; CREATE TABLE app.t (id BIGINT PRIMARY KEY, name TEXT, n INT)')
@@ -91,7 +91,7 @@ describe('a node without a password', () => {
       await client.next(),
       /^\{"type":"change","subscription_id":"back","change_type":"insert","rows":\[\{"name":"x"/,
     )
-    client.say({ type: 'unsubscribe', subscription_id: 'back' })
+    client.send({ type: 'unsubscribe', subscription_id: 'back' })
     await eventually(() => fixture.executor.live.list().length === 1)
     client.close()
   })
@@ -110,17 +110,17 @@ describe('a node without a password', () => {
       const error = await client.nextMessage()
       assert.deepEqual([error.type, error.code], ['error', code], text)
     }
-    client.say(Buffer.from('{}'))
+    client.send(Buffer.from('{}'))
     assert.equal((await client.nextMessage()).code, 'UNSUPPORTED_DATA')
-    for (let i = 0; i < 250; i++) client.say({ type: 'ping' })
+    for (let i = 0; i < 250; i++) client.send({ type: 'ping' })
     assert.equal((await client.nextMessage()).code, 'RATE_LIMIT_EXCEEDED')
     assert(client.isOpen)
     client.close()
     const rude = await LiveSocket.in(fixture.doors.httpPort)
-    rude.say('{"type":')
+    rude.send('{"type":')
     assert.equal(await rude.end(), '1011 Invalid message: it is no JSON')
     const large = await LiveSocket.in(fixture.doors.httpPort)
-    large.say('x'.repeat(64 * 1024 + 1))
+    large.send('x'.repeat(64 * 1024 + 1))
     assert.match(await large.end(), /^1009/)
   })
 
@@ -169,7 +169,7 @@ test('R19: with a password clients log in by it, by a token, or with the request
     body: { user: 'root', password: 'secret' },
   })
   const byToken = await LiveSocket.open(httpPort)
-  byToken.say({ type: 'authenticate', method: 'jwt', token: login.json().access_token })
+  byToken.send({ type: 'authenticate', method: 'jwt', token: login.json().access_token })
   assert.equal((await byToken.nextMessage()).type, 'auth_success')
   const offered = await LiveSocket.open(httpPort, {}, `kalamdb.jwt.${login.json().access_token}`)
   assert.equal((await offered.nextMessage()).type, 'auth_success', 'pages can send no header')
@@ -177,7 +177,7 @@ test('R19: with a password clients log in by it, by a token, or with the request
   const stolen = await LiveSocket.open(httpPort, {}, 'kalamdb.jwt.none')
   assert.equal(await stolen.next(), '{"type":"auth_error","message":"Invalid credentials"}')
   const wrong = await LiveSocket.open(httpPort)
-  wrong.say({ type: 'authenticate', method: 'basic', username: 'root', password: 'guess' })
+  wrong.send({ type: 'authenticate', method: 'basic', username: 'root', password: 'guess' })
   assert.equal(await wrong.next(), '{"type":"auth_error","message":"Invalid credentials"}')
   assert.equal(await wrong.end(), '1008 Invalid credentials')
   // R17: connected clients are told to resume at another node.
@@ -199,7 +199,7 @@ test('an account reads what it may, and is out once it is dropped', async () => 
   )
   await sql(fixture, 'CREATE TABLE app.closed (id INT PRIMARY KEY)')
   const ann = await LiveSocket.open(httpPort)
-  ann.say({ type: 'authenticate', method: 'basic', username: 'ann', password: 'Secret-word-1' })
+  ann.send({ type: 'authenticate', method: 'basic', username: 'ann', password: 'Secret-word-1' })
   const { user, role } = await ann.nextMessage()
   assert.deepEqual([user, role], ['ann', 'user'])
   ann.subscribe('open', 'SELECT * FROM app.open')

@@ -6,7 +6,7 @@ import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import type { WebSocketServer } from 'ws'
 import { limits } from '../../protocol/limits.ts'
-import type { Door } from '../door.ts'
+import type { FrontendContext } from '../context.ts'
 import type { HttpClient } from '../http/http-client.ts'
 import { ConnectionSessions } from '../http/sessions.ts'
 import { SocketConnection } from './connection.ts'
@@ -24,17 +24,17 @@ const OPTIONS = {
 }
 
 export class WebSockets {
-  readonly #door: Door
+  readonly #frontend: FrontendContext
   readonly #sessions: ConnectionSessions
   readonly #open = new Set<SocketConnection>()
   /** Those that have not logged in yet, the oldest first. */
-  readonly #strangers = new Set<SocketConnection>()
+  readonly #unauthenticated = new Set<SocketConnection>()
   #server: Promise<WebSocketServer> | null = null
 
-  constructor(door: Door) {
-    this.#door = door
-    this.#sessions = new ConnectionSessions(door.executor)
-    door.endings.push(() => this.#finish())
+  constructor(frontend: FrontendContext) {
+    this.#frontend = frontend
+    this.#sessions = new ConnectionSessions(frontend.executor)
+    frontend.closeHooks.push(() => this.#finish())
   }
 
   /** `head` holds the bytes that followed the request. */
@@ -44,10 +44,12 @@ export class WebSockets {
     this.#server.then((server) =>
       server.handleUpgrade(request, socket, head, (webSocket) => {
         const session = this.#sessions.of(socket)
-        const connection = new SocketConnection(this.#door, { webSocket, socket, client, session })
+        const connection = new SocketConnection(this.#frontend, { webSocket, socket, client, session })
         this.#add(connection)
         webSocket.once('close', () => this.#delete(connection))
-        connection.begin(upgradeAuthorization(request.headers), () => this.#strangers.delete(connection))
+        connection.begin(upgradeAuthorization(request.headers), () =>
+          this.#unauthenticated.delete(connection),
+        )
         // The socket may have been paused while earlier pipelined requests were answered.
         socket.resume()
       }),
@@ -56,16 +58,17 @@ export class WebSockets {
 
   #add(connection: SocketConnection): void {
     this.#open.add(connection)
-    this.#door.stats.live.sockets = this.#open.size
-    this.#strangers.add(connection)
-    if (this.#strangers.size <= limits.socketStrangers) return
-    for (const oldest of this.#strangers) return oldest.close(1013, 'Too many connections have not logged in')
+    this.#frontend.stats.live.sockets = this.#open.size
+    this.#unauthenticated.add(connection)
+    if (this.#unauthenticated.size <= limits.socketStrangers) return
+    for (const oldest of this.#unauthenticated)
+      return oldest.close(1013, 'Too many connections have not logged in')
   }
 
   #delete(connection: SocketConnection): void {
     this.#open.delete(connection)
-    this.#door.stats.live.sockets = this.#open.size
-    this.#strangers.delete(connection)
+    this.#frontend.stats.live.sockets = this.#open.size
+    this.#unauthenticated.delete(connection)
   }
 
   /** R17: clients resume at another node from their current position. */

@@ -4,10 +4,10 @@ import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { type Member, peerIdOf } from '../../protocol/members.ts'
-import { FormingNode } from '../../testing/transport/forming-node.ts'
+import { BootstrapNode } from '../../testing/transport/bootstrap-node.ts'
 import { PEER_PORT, TransportWorld } from '../../testing/transport/transport-world.ts'
-import { loadFormation } from './bootstrap-driver.ts'
-import { clusterIdOf, encodeFormationFile, type ListedNode } from './bootstrap-record.ts'
+import { loadBootstrapRecord } from './bootstrap-driver.ts'
+import { clusterIdOf, encodeBootstrapFile, type ListedNode } from './bootstrap-record.ts'
 
 const FOLDER = '/data'
 const three = ['node1', 'node2', 'node3']
@@ -20,17 +20,17 @@ function member(name: string, incarnation = 'first'): Member {
 }
 
 /** A node on the host of its own name. */
-function launch(world: TransportWorld, self: Member, listed: readonly ListedNode[]): FormingNode {
-  return new FormingNode({ world, host: self.name, self, listed })
+function launch(world: TransportWorld, self: Member, listed: readonly ListedNode[]): BootstrapNode {
+  return new BootstrapNode({ world, host: self.name, self, listed })
 }
 
-const isFormed = (node: FormingNode | undefined): boolean => node !== undefined && node.result !== null
+const isFormed = (node: BootstrapNode | undefined): boolean => node !== undefined && node.result !== null
 
 test('R8: three nodes form one cluster soon after the last one starts, in any order', () => {
   for (let seed = 1; seed <= 8; seed++) {
     const world = new TransportWorld(seed)
     const order = seed % 2 === 0 ? three : [...three].reverse()
-    const nodes: FormingNode[] = []
+    const nodes: BootstrapNode[] = []
     for (const name of order) {
       world.world.runFor(world.world.random.below(2_000))
       assert.ok(!nodes.some(isFormed))
@@ -76,7 +76,7 @@ test('R8: nodes that crash at any moment of formation agree on one cluster in th
   for (let seed = 30; seed < 42; seed++) {
     const world = new TransportWorld(seed)
     const random = new SeededRandom(seed)
-    const nodes = new Map<string, FormingNode>()
+    const nodes = new Map<string, BootstrapNode>()
     const ids = new Set<string>()
     const start = (name: string): void => {
       nodes.set(name, launch(world, member(name), listOf(...three)))
@@ -104,7 +104,7 @@ test('R8: a node that slept through the forming is told by any founder, after an
   world.host('node2').crash()
   const late = world.host('node1').start()
   let written = false
-  const bytes = encodeFormationFile({ state: 'accepted', members })
+  const bytes = encodeBootstrapFile({ state: 'accepted', members })
   late.disk.open(`${FOLDER}/formation`, 'create', (_error, file) => {
     file.truncate(0, () => file.write(0, [bytes], () => file.sync(() => (written = true))))
   })
@@ -167,14 +167,14 @@ test('R8: a formation file that is damaged, or another node’s, is refused', ()
   const { disk } = world.host('node1').start()
   const contents = [
     Buffer.from('kvorum'),
-    encodeFormationFile({ state: 'accepted', members: [member('node2')] }),
+    encodeBootstrapFile({ state: 'accepted', members: [member('node2')] }),
   ]
   for (const bytes of contents) {
     let error: Error | null = null
     disk.makeFolder(FOLDER, () => {
       disk.open(`${FOLDER}/formation`, 'create', (_openError, file) => {
         file.write(0, [bytes], () => {
-          loadFormation(disk, FOLDER, member('node1'), (failure) => {
+          loadBootstrapRecord(disk, FOLDER, member('node1'), (failure) => {
             error = failure
           })
         })

@@ -11,37 +11,37 @@ import type { Member } from '../../protocol/members.ts'
 import { readFileIfPresent, writeFileAtomically } from '../../storage/atomic-file.ts'
 import type { Callback, Disk } from '../../storage/disk.ts'
 import { FrameType, type PeerInfo, type Transport } from '../../transport/types.ts'
-import { Formation, type FormationOutput, type FormationResult, isMember } from './bootstrap.ts'
+import { Bootstrap, type BootstrapOutput, type BootstrapResult, isMember } from './bootstrap.ts'
 import {
-  decodeFormationFile,
-  decodeFormationMessage,
-  encodeFormationFile,
-  encodeFormationMessage,
-  type FormationRecord,
+  type BootstrapRecord,
+  decodeBootstrapFile,
+  decodeBootstrapMessage,
+  encodeBootstrapFile,
+  encodeBootstrapMessage,
   type ListedNode,
 } from './bootstrap-record.ts'
-import { type FormationStatus, formationStatus } from './bootstrap-status.ts'
-import type { Discovery } from './discovery.ts'
-import type { FormationDirectory } from './seed-directory.ts'
+import { type BootstrapStatus, bootstrapStatus } from './bootstrap-status.ts'
+import type { DnsDiscovery } from './discovery.ts'
+import type { SeedDirectory } from './seed-directory.ts'
 
 const TICK_MS = 200
 /** Nodes that start together find each other within this time, so missing nodes are not logged earlier. */
-const PATIENCE_MS = 2_000
+const WARN_AFTER_MS = 2_000
 /** DNS discovery takes longer, because the records appear as the nodes start. */
-const DISCOVERY_PATIENCE_MS = 10_000
+const DISCOVERY_WARN_AFTER_MS = 10_000
 /** An unchanged reason is logged again after this time. */
 const LOG_AGAIN_MS = 30_000
 
-export interface FormationDriverOptions {
+export interface BootstrapDriverOptions {
   readonly self: Member
   /** The --cluster list; empty = a cluster of one. */
   readonly listed: readonly ListedNode[]
   /** Set if only addresses were listed, or if DNS provides them. */
-  readonly directory?: FormationDirectory | null
+  readonly directory?: SeedDirectory | null
   /** The source of the seed directory's addresses, if they were not listed. */
-  readonly discovery?: Discovery | null
+  readonly discovery?: DnsDiscovery | null
   /** From loadBootstrapRecord(). */
-  readonly record: FormationRecord | null
+  readonly record: BootstrapRecord | null
   readonly disk: Disk
   readonly dataFolder: string
   readonly clock: Clock
@@ -50,31 +50,31 @@ export interface FormationDriverOptions {
   /** Makes a first record of the log durable. This precedes bootstrap, so a member without a log must have lost it. */
   readonly beginLog: (done: () => void) => void
   /** Called once, within start() if the disk already has the result. The hello must then carry the cluster id. */
-  readonly onFormed: (result: FormationResult) => void
+  readonly onBootstrapped: (result: BootstrapResult) => void
 }
 
 /**
  * Loads the record of earlier starts; null on the first start. Fails if the file is damaged or belongs to another node,
  * because guessing here could bootstrap a second cluster.
  */
-export function loadFormation(
+export function loadBootstrapRecord(
   disk: Disk,
   dataFolder: string,
   self: Member,
-  done: Callback<FormationRecord | null>,
+  done: Callback<BootstrapRecord | null>,
 ): void {
   const path = fileIn(dataFolder)
   readFileIfPresent(disk, path, (error, bytes) => {
     if (error !== null || bytes === null) return done(error, null)
-    const record = decodeFormationFile(bytes)
-    const fault = typeof record === 'string' ? record : foreign(record, self)
+    const record = decodeBootstrapFile(bytes)
+    const fault = typeof record === 'string' ? record : ownerMismatch(record, self)
     if (fault !== null)
       done(codedError('CORRUPT', `Cannot use ${path}: ${fault}. Restore it, or replace this node`), null)
-    else done(null, record as FormationRecord)
+    else done(null, record as BootstrapRecord)
   })
 }
 
-function foreign(record: FormationRecord, self: Member): string | null {
+function ownerMismatch(record: BootstrapRecord, self: Member): string | null {
   if (record.state === 'joined' || isMember(self, record.members)) return null
   return `it belongs to another data folder than that of ${self.name} ${self.incarnation}`
 }
@@ -83,9 +83,9 @@ function fileIn(dataFolder: string): string {
   return `${dataFolder}/formation`
 }
 
-export class FormationDriver {
-  readonly #options: FormationDriverOptions
-  readonly #formation: Formation
+export class BootstrapDriver {
+  readonly #options: BootstrapDriverOptions
+  readonly #bootstrap: Bootstrap
   /** The addresses last given to the transport. */
   #dialled = ''
   #timer: Timer | null = null
@@ -95,22 +95,22 @@ export class FormationDriver {
   #logged = ''
   #loggedMs = -Infinity
 
-  constructor(options: FormationDriverOptions) {
+  constructor(options: BootstrapDriverOptions) {
     this.#options = options
-    this.#formation = new Formation(options)
+    this.#bootstrap = new Bootstrap(options)
   }
 
   /** Dials the listed nodes unless the cluster exists. onBootstrapped may be called within this call. */
   start(): void {
-    const formation = this.#formation
-    if (!formation.isFormed) {
-      this.#lookAround()
+    const bootstrap = this.#bootstrap
+    if (!bootstrap.isFormed) {
+      this.#refreshSeeds()
       this.#dial()
     }
     this.#sinceMs = this.#nowMs()
-    formation.start(this.#sinceMs)
-    this.#carryOut()
-    if (!formation.isFormed) this.#schedule()
+    bootstrap.start(this.#sinceMs)
+    this.#performOutputs()
+    if (!bootstrap.isFormed) this.#schedule()
   }
 
   stop(): void {
@@ -120,38 +120,38 @@ export class FormationDriver {
 
   /** For transport.onPeer: sends this node's state to a new peer at once. */
   peerSeen(): void {
-    if (this.#formation.isFormed) return
-    this.#lookAround()
-    this.#formation.tick(this.#nowMs())
-    this.#carryOut()
+    if (this.#bootstrap.isFormed) return
+    this.#refreshSeeds()
+    this.#bootstrap.tick(this.#nowMs())
+    this.#performOutputs()
   }
 
   /** For frames of type `formation`. */
   receive(from: PeerInfo, payload: Buffer): void {
-    const message = decodeFormationMessage(payload)
+    const message = decodeBootstrapMessage(payload)
     if (message === null) return
-    this.#formation.receive(from, message, this.#nowMs())
-    this.#carryOut()
+    this.#bootstrap.receive(from, message, this.#nowMs())
+    this.#performOutputs()
   }
 
   /**
    * Handles a leader's invitation. Returns false if this node cannot join that cluster; if it returns true,
    * onBootstrapped will be called or has been.
    */
-  join(clusterId: string, founders: readonly Member[]): boolean {
-    const canJoin = this.#formation.join(clusterId, founders)
-    this.#carryOut()
+  join(clusterId: string, initialMembers: readonly Member[]): boolean {
+    const canJoin = this.#bootstrap.join(clusterId, initialMembers)
+    this.#performOutputs()
     return canJoin
   }
 
   /** Called whenever the committed configuration changes. Nodes outside the cluster derive their advice from it. */
   setMembers(members: readonly Member[]): void {
-    this.#formation.setMembers(members)
+    this.#bootstrap.setMembers(members)
   }
 
-  status(): FormationStatus {
+  status(): BootstrapStatus {
     const { discovery = null } = this.#options
-    return formationStatus(this.#formation, this.#nowMs(), discovery)
+    return bootstrapStatus(this.#bootstrap, this.#nowMs(), discovery)
   }
 
   #nowMs(): number {
@@ -160,30 +160,30 @@ export class FormationDriver {
 
   #schedule(): void {
     this.#timer = this.#options.clock.setTimer(TICK_MS, () => {
-      if (this.#formation.isFormed) return
-      this.#lookAround()
-      this.#formation.tick(this.#nowMs())
-      this.#carryOut()
+      if (this.#bootstrap.isFormed) return
+      this.#refreshSeeds()
+      this.#bootstrap.tick(this.#nowMs())
+      this.#performOutputs()
       this.#logReasons()
       this.#schedule()
     })
   }
 
   /** Learns which nodes are at the seed addresses, if only addresses were listed. */
-  #lookAround(): void {
-    const { directory } = this.#formation
+  #refreshSeeds(): void {
+    const { directory } = this.#bootstrap
     if (directory === null) return
     const { discovery, transport } = this.#options
     if (discovery) directory.replaceAddresses(discovery.addresses(), this.#nowMs())
     for (const address of directory.toDial()) directory.note(address, transport.peerAt(address))
-    this.#formation.learn(this.#nowMs())
+    this.#bootstrap.learn(this.#nowMs())
     this.#dial()
   }
 
   #dial(): void {
     // An address from DNS can pass to another node, and several addresses may lead to one node.
-    const isLoose = this.#formation.directory?.expected != null
-    const addresses = this.#formation
+    const isLoose = this.#bootstrap.directory?.expected != null
+    const addresses = this.#bootstrap
       .addresses()
       .map(({ name, address }) => (isLoose ? { name: '', address, isSpare: true } : { name, address }))
     const text = JSON.stringify(addresses)
@@ -192,25 +192,25 @@ export class FormationDriver {
     this.#options.transport.setPeers(addresses)
   }
 
-  #carryOut(): void {
+  #performOutputs(): void {
     if (this.#isStopped) return
-    for (const output of this.#formation.takeOutputs()) this.#perform(output)
+    for (const output of this.#bootstrap.takeOutputs()) this.#perform(output)
   }
 
-  #perform(output: FormationOutput): void {
+  #perform(output: BootstrapOutput): void {
     const { transport } = this.#options
     switch (output.kind) {
       case 'persist':
         return this.#persist(output.record)
       case 'announce':
-        return this.#announce(encodeFormationMessage(output.message))
+        return this.#announce(encodeBootstrapMessage(output.message))
       case 'reply': {
-        const payload = encodeFormationMessage(output.message)
+        const payload = encodeBootstrapMessage(output.message)
         transport.send(output.to, 'control', FrameType.formation, 0, [payload])
         return
       }
       case 'formed':
-        return this.#options.onFormed(output.result)
+        return this.#options.onBootstrapped(output.result)
     }
   }
 
@@ -218,7 +218,7 @@ export class FormationDriver {
   #announce(payload: Buffer): void {
     const { transport } = this.#options
     const peers = transport.peers()
-    for (const { name, address } of this.#formation.addresses()) {
+    for (const { name, address } of this.#bootstrap.addresses()) {
       if (transport.sendTo(address, FrameType.formation, payload)) continue
       const peer = peers.find(({ info }) => info.name === name)
       if (peer !== undefined) transport.send(peer.info.peerId, 'control', FrameType.formation, 0, [payload])
@@ -226,14 +226,14 @@ export class FormationDriver {
   }
 
   /** Retries until it succeeds. Nothing is announced before it is durable, so an error only costs time. */
-  #persist(record: FormationRecord): void {
+  #persist(record: BootstrapRecord): void {
     if (record.state === 'accepted') this.#write(record)
     else this.#options.beginLog(() => this.#write(record))
   }
 
-  #write(record: FormationRecord): void {
+  #write(record: BootstrapRecord): void {
     const { disk, dataFolder, logger, clock } = this.#options
-    writeFileAtomically(disk, fileIn(dataFolder), encodeFormationFile(record), (error) => {
+    writeFileAtomically(disk, fileIn(dataFolder), encodeBootstrapFile(record), (error) => {
       if (this.#isStopped) return
       if (error !== null) {
         logger.error('Cannot keep the state of formation; trying again', { error: error.message })
@@ -245,8 +245,8 @@ export class FormationDriver {
         return
       }
       this.#sinceMs = this.#nowMs()
-      this.#formation.persisted(this.#sinceMs)
-      this.#carryOut()
+      this.#bootstrap.persisted(this.#sinceMs)
+      this.#performOutputs()
     })
   }
 
@@ -255,7 +255,7 @@ export class FormationDriver {
     const nowMs = this.#nowMs()
     const isFinding = state === 'gathering' && this.#options.discovery != null
     const isUsual = state === 'gathering' || state === 'accepted'
-    if (isUsual && nowMs - this.#sinceMs < (isFinding ? DISCOVERY_PATIENCE_MS : PATIENCE_MS)) return
+    if (isUsual && nowMs - this.#sinceMs < (isFinding ? DISCOVERY_WARN_AFTER_MS : WARN_AFTER_MS)) return
     const text = reasons.join('; ')
     if (text === '' || (text === this.#logged && nowMs - this.#loggedMs < LOG_AGAIN_MS)) return
     this.#logged = text

@@ -18,7 +18,7 @@ export interface ListedNode {
 }
 
 /** The durable state. A node without one has agreed to nothing yet. */
-export type FormationRecord =
+export type BootstrapRecord =
   /** This node agreed to bootstrap a cluster with exactly these members and will never agree to another set. */
   | { readonly state: 'accepted'; readonly members: readonly Member[] }
   /** The cluster with these initial members exists. */
@@ -27,12 +27,12 @@ export type FormationRecord =
   | { readonly state: 'joined'; readonly clusterId: string; readonly members: readonly Member[] }
 
 /** The id of the node's cluster; '' if it has none yet, even if it has accepted a member set. */
-export function formedClusterId(record: FormationRecord | null): string {
+export function bootstrappedClusterId(record: BootstrapRecord | null): string {
   return record === null || record.state === 'accepted' ? '' : record.clusterId
 }
 
 /** A node's bootstrap state as it announces it. The transport identifies the sender. */
-export interface FormationMessage {
+export interface BootstrapMessage {
   readonly state: 'gathering' | 'accepted' | 'formed'
   /** The initial members that it proposes or has accepted, sorted by name. */
   readonly list: readonly ListedNode[]
@@ -63,19 +63,19 @@ export function sortedByName<T extends { readonly name: string }>(items: readonl
 const FILE_MAGIC = 'kvorum formation 1'
 const MESSAGE_VERSION = 1
 /** The prefix of decodeBootstrapFile()'s error message for a file that a later version wrote. */
-export const NEWER_FORMATION = 'its version is not known'
+export const NEWER_BOOTSTRAP_FILE = 'its version is not known'
 
-export function encodeFormationFile(record: FormationRecord): Buffer {
+export function encodeBootstrapFile(record: BootstrapRecord): Buffer {
   const json = JSON.stringify(record)
   return Buffer.from(`${FILE_MAGIC} ${checksum(json)}\n${json}\n`)
 }
 
 /** Returns the record or an error message. A damaged file is rejected, never treated as absent. */
-export function decodeFormationFile(bytes: Buffer): FormationRecord | string {
+export function decodeBootstrapFile(bytes: Buffer): BootstrapRecord | string {
   const [head, json] = bytes.toString('utf8').split('\n')
   if (head?.startsWith('kvorum formation ') !== true || json === undefined)
     return 'it is not a formation file'
-  if (!head.startsWith(`${FILE_MAGIC} `)) return `${NEWER_FORMATION}: '${head}'`
+  if (!head.startsWith(`${FILE_MAGIC} `)) return `${NEWER_BOOTSTRAP_FILE}: '${head}'`
   if (head !== `${FILE_MAGIC} ${checksum(json)}`) return 'its checksum does not match'
   const value = parse(json)
   const state = text(value?.state)
@@ -91,12 +91,12 @@ function checksum(json: string): string {
   return crc32(Buffer.from(json)).toString(16).padStart(8, '0')
 }
 
-export function encodeFormationMessage(message: FormationMessage): Buffer {
+export function encodeBootstrapMessage(message: BootstrapMessage): Buffer {
   return Buffer.concat([Buffer.from([MESSAGE_VERSION]), Buffer.from(JSON.stringify(message))])
 }
 
 /** Null if the message is malformed or of an unknown version. Never throws. */
-export function decodeFormationMessage(bytes: Buffer): FormationMessage | null {
+export function decodeBootstrapMessage(bytes: Buffer): BootstrapMessage | null {
   if (bytes[0] !== MESSAGE_VERSION) return null
   const value = parse(bytes.toString('utf8', 1))
   const state = value?.state
@@ -104,7 +104,7 @@ export function decodeFormationMessage(bytes: Buffer): FormationMessage | null {
   const members = list(value?.members, toIdentity)
   if (state !== 'gathering' && state !== 'accepted' && state !== 'formed') return null
   if (listed === null || members === null) return null
-  const message: FormationMessage = { state, list: listed, clusterId: text(value?.clusterId), members }
+  const message: BootstrapMessage = { state, list: listed, clusterId: text(value?.clusterId), members }
   const view = list(value?.view, toViewedNode)
   return view === null ? message : { ...message, view }
 }

@@ -3,12 +3,12 @@
  * --cluster list that is given to an existing member. There is no I/O here.
  */
 import type { Member } from '../../protocol/members.ts'
-import { clusterIdIn, type Formation, type HeardNode, isMember, isSameList, PRESENT_MS } from './bootstrap.ts'
+import { type Bootstrap, clusterIdIn, type HeardNode, isMember, isSameList, PRESENT_MS } from './bootstrap.ts'
 import type { ListedNode } from './bootstrap-record.ts'
-import type { Discovery } from './discovery.ts'
-import type { FormationDirectory } from './seed-directory.ts'
+import type { DnsDiscovery } from './discovery.ts'
+import type { SeedDirectory } from './seed-directory.ts'
 
-export interface FormationStatus {
+export interface BootstrapStatus {
   /**
    * gathering: looking for the listed nodes. accepted: waiting until all of them have durably agreed. waiting: found an
    * existing cluster and must be added to it. notMember: found its cluster, but the member of this name has another
@@ -24,32 +24,32 @@ export interface FormationStatus {
 const START_AGAIN = 'nothing was stored yet: stop these nodes, empty their data folders and start them again'
 
 /** `nowMs` is on the clock that receive() was given. `discovery` is the source of the seed addresses. */
-export function formationStatus(
-  formation: Formation,
+export function bootstrapStatus(
+  bootstrap: Bootstrap,
   nowMs: number,
-  discovery: Pick<Discovery, 'name' | 'problem'> | null = null,
-): FormationStatus {
-  if (formation.isFormed) return { state: 'formed', waitingFor: [], reasons: [] }
-  const { record } = formation
+  discovery: Pick<DnsDiscovery, 'name' | 'problem'> | null = null,
+): BootstrapStatus {
+  if (bootstrap.isFormed) return { state: 'formed', waitingFor: [], reasons: [] }
+  const { record } = bootstrap
   if (record === null) {
-    const existing = existingCluster(formation, nowMs)
-    if (existing !== null) return outsideStatus(formation, existing)
-    if (formation.isLearning && formation.directory !== null) {
+    const existing = existingCluster(bootstrap, nowMs)
+    if (existing !== null) return outsideStatus(bootstrap, existing)
+    if (bootstrap.isLearning && bootstrap.directory !== null) {
       return discovery === null
-        ? learningStatus(formation.directory)
-        : discoveringStatus(formation.directory, discovery)
+        ? learningStatus(bootstrap.directory)
+        : discoveringStatus(bootstrap.directory, discovery)
     }
   }
   const members = record?.state === 'accepted' ? record.members : null
-  if (formation.isPersisting)
+  if (bootstrap.isPersisting)
     return { state: members === null ? 'gathering' : 'accepted', waitingFor: [], reasons: [] }
   const explain = members === null ? whyNotGathered : whyNotAgreed
   const waitingFor: string[] = []
   const reasons: string[] = []
-  for (const node of members === null ? formation.list : founders(members)) {
-    if (node.name === formation.self.name) continue
-    const heard = formation.heard.get(node.name)
-    const reason = explain(formation, node, heard, nowMs)
+  for (const node of members === null ? bootstrap.list : asListedNodes(members)) {
+    if (node.name === bootstrap.self.name) continue
+    const heard = bootstrap.heard.get(node.name)
+    const reason = explain(bootstrap, node, heard, nowMs)
     if (reason === null) continue
     waitingFor.push(node.name)
     reasons.push(reason)
@@ -57,30 +57,30 @@ export function formationStatus(
   return { state: members === null ? 'gathering' : 'accepted', waitingFor, reasons }
 }
 
-function founders(members: readonly Member[]): ListedNode[] {
+function asListedNodes(members: readonly Member[]): ListedNode[] {
   return members.map(({ name, peerAddress }) => ({ name, address: peerAddress }))
 }
 
 /** A listed node that belongs to a cluster already. */
-function existingCluster(formation: Formation, nowMs: number): HeardNode | null {
-  for (const heard of formation.heard.values()) {
+function existingCluster(bootstrap: Bootstrap, nowMs: number): HeardNode | null {
+  for (const heard of bootstrap.heard.values()) {
     if (heard.message.state === 'formed' && isPresent(heard, nowMs)) return heard
   }
   return null
 }
 
-function outsideStatus(formation: Formation, existing: HeardNode): FormationStatus {
-  const { name, incarnation } = formation.self
+function outsideStatus(bootstrap: Bootstrap, existing: HeardNode): BootstrapStatus {
+  const { name, incarnation } = bootstrap.self
   const { members, list, clusterId } = existing.message
   const namesake = members.find((member) => member.name === name)
   const where = `the cluster of ${existing.peer.name} (${clusterId})`
-  const address = formation.ownAddress
+  const address = bootstrap.ownAddress
   if (namesake === undefined) {
     const command = `kvorum node add ${name} ${address}`
     // An unnamed node gets a new name when its directory is wiped, so its address identifies the initial member.
     const lost = list.find((node) => node.address === address)?.name ?? 'OLD'
     const instead =
-      formation.directory === null
+      bootstrap.directory === null
         ? ''
         : `, or in the place of a lost one 'kvorum node replace ${lost} ${name} ${address}'`
     const reason = `${name} is not a member of ${where}; to add it, run '${command}'${instead} against a member`
@@ -97,7 +97,7 @@ function outsideStatus(formation: Formation, existing: HeardNode): FormationStat
 }
 
 /** Only addresses were listed, and not all of their names are known yet. */
-function learningStatus(directory: FormationDirectory): FormationStatus {
+function learningStatus(directory: SeedDirectory): BootstrapStatus {
   const unanswered = directory.unanswered()
   const missing = unanswered.map((address) => `nobody has answered at ${address}; start that node`)
   const others = directory.disagreeing().map((name) => `${name} was started with a list of other nodes`)
@@ -112,13 +112,13 @@ function learningStatus(directory: FormationDirectory): FormationStatus {
 
 /** DNS discovery must find the expected number of nodes. */
 function discoveringStatus(
-  directory: FormationDirectory,
-  { name, problem }: Pick<Discovery, 'name' | 'problem'>,
-): FormationStatus {
+  directory: SeedDirectory,
+  { name, problem }: Pick<DnsDiscovery, 'name' | 'problem'>,
+): BootstrapStatus {
   const found = directory.found()
   const expected = directory.expected ?? 0
   const unanswered = directory.unanswered()
-  const waiting = (waitingFor: readonly string[], reasons: readonly string[]): FormationStatus => ({
+  const waiting = (waitingFor: readonly string[], reasons: readonly string[]): BootstrapStatus => ({
     state: 'gathering',
     waitingFor,
     reasons,
@@ -147,36 +147,36 @@ function discoveringStatus(
 }
 
 type Explain = (
-  formation: Formation,
+  bootstrap: Bootstrap,
   node: ListedNode,
   heard: HeardNode | undefined,
   nowMs: number,
 ) => string | null
 
-const whyNotGathered: Explain = (formation, node, heard, nowMs) => {
+const whyNotGathered: Explain = (bootstrap, node, heard, nowMs) => {
   if (heard === undefined || !isPresent(heard, nowMs)) return notAnswered(node)
-  if (!isSameList(heard.message.list, formation.list)) {
+  if (!isSameList(heard.message.list, bootstrap.list)) {
     // A node that was given only addresses may not know the names yet.
-    if (formation.directory !== null) return `${node.name} still looks for the other nodes`
+    if (bootstrap.directory !== null) return `${node.name} still looks for the other nodes`
     const theirs = heard.message.list.map(({ name, address }) => `${name}=${address}`).join(',')
     const remedy = 'start all nodes with the same list'
     return `${node.name} was started with another --cluster list (${theirs}); ${remedy}`
   }
   // A node that accepted a set with this incarnation of this node will soon show the same set.
-  if (heard.message.state === 'accepted' && !isGathered(formation, nowMs)) return null
+  if (heard.message.state === 'accepted' && !isGathered(bootstrap, nowMs)) return null
   return heard.message.state === 'accepted' ? lostData(node.name) : null
 }
 
 /** Every listed node was heard recently. */
-function isGathered(formation: Formation, nowMs: number): boolean {
-  return formation.list.every((node) => {
-    const heard = formation.heard.get(node.name)
-    return node.name === formation.self.name || (heard !== undefined && isPresent(heard, nowMs))
+function isGathered(bootstrap: Bootstrap, nowMs: number): boolean {
+  return bootstrap.list.every((node) => {
+    const heard = bootstrap.heard.get(node.name)
+    return node.name === bootstrap.self.name || (heard !== undefined && isPresent(heard, nowMs))
   })
 }
 
-const whyNotAgreed: Explain = (formation, node, heard, nowMs) => {
-  const { record } = formation
+const whyNotAgreed: Explain = (bootstrap, node, heard, nowMs) => {
+  const { record } = bootstrap
   if (heard === undefined || record?.state !== 'accepted') return notAnswered(node)
   if (!isMember(heard.peer, record.members)) return lostData(node.name)
   const { state, clusterId } = heard.message

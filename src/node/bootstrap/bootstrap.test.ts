@@ -5,18 +5,18 @@ import fc from 'fast-check'
 import { SeededRandom } from '../../lib/random.ts'
 import { type Member, peerIdOf } from '../../protocol/members.ts'
 import type { PeerInfo } from '../../transport/types.ts'
-import { clusterIdIn, Formation } from './bootstrap.ts'
+import { Bootstrap, clusterIdIn } from './bootstrap.ts'
 import {
+  type BootstrapMessage,
+  type BootstrapRecord,
   clusterIdOf,
-  decodeFormationFile,
-  decodeFormationMessage,
-  encodeFormationFile,
-  encodeFormationMessage,
-  type FormationMessage,
-  type FormationRecord,
+  decodeBootstrapFile,
+  decodeBootstrapMessage,
+  encodeBootstrapFile,
+  encodeBootstrapMessage,
   type ListedNode,
 } from './bootstrap-record.ts'
-import { compareClusterFlag, formationStatus } from './bootstrap-status.ts'
+import { bootstrapStatus, compareClusterFlag } from './bootstrap-status.ts'
 
 const listOf = (...names: string[]): ListedNode[] => names.map((name) => ({ name, address: `${name}:9090` }))
 
@@ -43,9 +43,9 @@ class ModelNode {
   readonly name: string
   self: Member
   list: readonly ListedNode[]
-  disk: FormationRecord | null = null
-  writing: FormationRecord | null = null
-  machine: Formation | null = null
+  disk: BootstrapRecord | null = null
+  writing: BootstrapRecord | null = null
+  machine: Bootstrap | null = null
   formedAs: string | null = null
 
   constructor(name: string, list: readonly ListedNode[]) {
@@ -58,7 +58,7 @@ class ModelNode {
 interface Flight {
   readonly to: string
   readonly from: PeerInfo
-  readonly message: FormationMessage
+  readonly message: BootstrapMessage
 }
 
 /** Bootstrap under a random schedule. The invariants of R8 are checked after every step. */
@@ -79,7 +79,7 @@ class Model {
 
   boot(node: ModelNode): void {
     const { self, list: listed, disk: record } = node
-    node.machine = new Formation({ self, listed, record })
+    node.machine = new Bootstrap({ self, listed, record })
     node.formedAs = null
     node.machine.start(this.nowMs)
     this.#drain(node)
@@ -124,7 +124,7 @@ class Model {
     this.#drain(node)
   }
 
-  #durable(node: ModelNode, record: FormationRecord): void {
+  #durable(node: ModelNode, record: BootstrapRecord): void {
     const key = `${node.self.name} ${node.self.incarnation}`
     const id = clusterIdIn(record)
     assert.equal(this.#agreed.get(key) ?? id, id, 'R8: a node agrees to one set only')
@@ -156,8 +156,8 @@ class Model {
     }
   }
 
-  #send(from: ModelNode, to: string, message: FormationMessage): void {
-    const onWire = decodeFormationMessage(encodeFormationMessage(message))
+  #send(from: ModelNode, to: string, message: BootstrapMessage): void {
+    const onWire = decodeBootstrapMessage(encodeBootstrapMessage(message))
     assert.deepEqual(onWire, message)
     this.flights.push({ to, from: infoOf(from.self), message })
     // Old messages get lost in the end.
@@ -249,7 +249,7 @@ test('R8: a restart keeps what was agreed, and finishes it whatever the list say
 })
 
 test('R8: no list is a set of one, formed at once', () => {
-  const formation = new Formation({ self: member('node1'), listed: [], record: null })
+  const formation = new Bootstrap({ self: member('node1'), listed: [], record: null })
   formation.start(0)
   const [persist] = formation.takeOutputs()
   assert.ok(persist?.kind === 'persist')
@@ -270,13 +270,13 @@ test('R8: the cluster id is a hash of names, incarnations and addresses, whateve
   assert.notEqual(clusterIdOf(set), clusterIdOf([member('node1')]))
 })
 
-function gathering(names: readonly string[] = three): Formation {
-  const formation = new Formation({ self: member('node1'), listed: listOf(...names), record: null })
+function gathering(names: readonly string[] = three): Bootstrap {
+  const formation = new Bootstrap({ self: member('node1'), listed: listOf(...names), record: null })
   formation.start(0)
   return formation
 }
 
-const said = (message: Partial<FormationMessage>): FormationMessage => ({
+const said = (message: Partial<BootstrapMessage>): BootstrapMessage => ({
   state: 'gathering',
   list: listOf(...three),
   clusterId: '',
@@ -287,14 +287,14 @@ const said = (message: Partial<FormationMessage>): FormationMessage => ({
 test('R8: while one is missing nothing forms; it is named with the remedy', () => {
   const formation = gathering()
   formation.receive(infoOf(member('node2')), said({}), 10)
-  assert.deepEqual(formationStatus(formation, 20), {
+  assert.deepEqual(bootstrapStatus(formation, 20), {
     state: 'gathering',
     waitingFor: ['node3'],
     reasons: [
       "node3 at node3:9090 has not answered; start it, or start with fewer nodes and use 'kvorum node add'",
     ],
   })
-  assert.deepEqual(formationStatus(formation, 60_000).waitingFor, ['node2', 'node3'])
+  assert.deepEqual(bootstrapStatus(formation, 60_000).waitingFor, ['node2', 'node3'])
   formation.receive(infoOf(member('node3')), said({}), 60_000)
   assert.equal(formation.takeOutputs().filter((output) => output.kind === 'persist').length, 0)
 })
@@ -303,7 +303,7 @@ test('R8: nodes started with different lists say so and do not form', () => {
   const formation = gathering()
   formation.receive(infoOf(member('node2')), said({}), 0)
   formation.receive(infoOf(member('node3')), said({ list: listOf('node2', 'node3') }), 0)
-  const { waitingFor, reasons } = formationStatus(formation, 0)
+  const { waitingFor, reasons } = bootstrapStatus(formation, 0)
   assert.deepEqual(waitingFor, ['node3'])
   assert.match(reasons[0] ?? '', /another --cluster list \(node2=node2:9090,node3=node3:9090\)/)
 })
@@ -312,14 +312,14 @@ test('R8: a node that finds its cluster formed without it waits to be added, or 
   const formed = (members: Member[]) => said({ state: 'formed', clusterId: 'C', members })
   const added = gathering()
   added.receive(infoOf(member('node2')), formed([member('node2'), member('node3')]), 0)
-  const waiting = formationStatus(added, 0)
+  const waiting = bootstrapStatus(added, 0)
   assert.equal(waiting.state, 'waiting')
   assert.match(waiting.reasons[0] ?? '', /'kvorum node add node1 node1:9090'/)
 
   const wiped = gathering()
   wiped.receive(infoOf(member('node2')), formed([member('node1', 'before'), member('node2')]), 0)
   wiped.receive(infoOf(member('node3')), formed([]), 0)
-  const notMember = formationStatus(wiped, 0)
+  const notMember = bootstrapStatus(wiped, 0)
   assert.equal(notMember.state, 'notMember')
   assert.match(notMember.reasons[0] ?? '', /'kvorum node replace node1 node1 node1:9090'/)
   const outputs = wiped.takeOutputs()
@@ -336,21 +336,21 @@ test('R8: an added node joins once it is invited, durably; a second cluster is r
   assert.ok(formation.join(clusterId, founders))
   assert.ok(formation.join(clusterId, founders))
   assert.ok(!formation.join(clusterIdOf(others), others))
-  const record: FormationRecord = { state: 'joined', clusterId, members: founders }
+  const record: BootstrapRecord = { state: 'joined', clusterId, members: founders }
   assert.deepEqual(formation.takeOutputs(), [{ kind: 'persist', record }])
   formation.persisted(0)
   const outputs = formation.takeOutputs()
   assert.deepEqual(outputs[0], { kind: 'formed', result: { clusterId, members: founders } })
   assert.ok(formation.join(clusterId, founders))
   assert.ok(!formation.join(clusterIdOf(others), others))
-  const again = new Formation({ self: member('node1'), listed: listOf(...three), record: formation.record })
+  const again = new Bootstrap({ self: member('node1'), listed: listOf(...three), record: formation.record })
   again.start(0)
   assert.deepEqual(again.takeOutputs()[0], outputs[0])
 })
 
 test('R8: a node that agreed to found a cluster joins no other, but does join that one', () => {
   const members = three.map((name) => member(name))
-  const formation = new Formation({
+  const formation = new Bootstrap({
     self: member('node1'),
     listed: [],
     record: { state: 'accepted', members },
@@ -369,12 +369,12 @@ test('R8: a node does not agree to a set when another has agreed to a different 
   formation.receive(infoOf(member('node2')), said({ state: 'accepted', clusterId }), 0)
   formation.receive(infoOf(member('node3')), said({}), 0)
   assert.ok(formation.takeOutputs().every((output) => output.kind === 'announce'))
-  assert.match(formationStatus(formation, 0).reasons[0] ?? '', /empty their data folders/)
+  assert.match(bootstrapStatus(formation, 0).reasons[0] ?? '', /empty their data folders/)
 })
 
 test('R8: a founder that lost its data before the cluster formed is named, and so is the way out', () => {
   const members = three.map((name) => member(name))
-  const formation = new Formation({
+  const formation = new Bootstrap({
     self: member('node1'),
     listed: [],
     record: { state: 'accepted', members },
@@ -383,7 +383,7 @@ test('R8: a founder that lost its data before the cluster formed is named, and s
   const clusterId = clusterIdOf(members)
   formation.receive(infoOf(member('node2')), said({ state: 'accepted', clusterId }), 0)
   formation.receive(infoOf(member('node3', 'wiped')), said({}), 0)
-  const { state, waitingFor, reasons } = formationStatus(formation, 0)
+  const { state, waitingFor, reasons } = bootstrapStatus(formation, 0)
   assert.deepEqual([state, waitingFor], ['accepted', ['node3']])
   assert.match(reasons[0] ?? '', /empty their data folders and start them again/)
 })
@@ -420,19 +420,19 @@ test('R8: a --cluster list is compared with the configuration', () => {
 
 test('records survive the file, damage is refused', () => {
   const members = [member('node1'), member('node2')]
-  const records: FormationRecord[] = [
+  const records: BootstrapRecord[] = [
     { state: 'accepted', members },
     { state: 'formed', clusterId: clusterIdOf(members), members },
     { state: 'joined', clusterId: 'C', members },
   ]
   for (const record of records) {
-    const bytes = encodeFormationFile(record)
-    assert.deepEqual(decodeFormationFile(bytes), record)
+    const bytes = encodeBootstrapFile(record)
+    assert.deepEqual(decodeBootstrapFile(bytes), record)
     for (let i = 0; i < bytes.length - 1; i++) {
       const bad = Buffer.from(bytes)
       bad[i] = (bad[i] as number) ^ 0x01
-      assert.equal(typeof decodeFormationFile(bad), 'string', `byte ${i}`)
-      assert.equal(typeof decodeFormationFile(bytes.subarray(0, i)), 'string', `${i} bytes`)
+      assert.equal(typeof decodeBootstrapFile(bad), 'string', `byte ${i}`)
+      assert.equal(typeof decodeBootstrapFile(bytes.subarray(0, i)), 'string', `${i} bytes`)
     }
   }
 })
@@ -446,7 +446,7 @@ test('messages that are none decode to null and never throw', () => {
       .map((value) => Buffer.from(`\x01${JSON.stringify(value) ?? ''}`)),
   )
   const property = fc.property(anything, (bytes) => {
-    const message = decodeFormationMessage(bytes)
+    const message = decodeBootstrapMessage(bytes)
     if (message !== null) assert.ok(Array.isArray(message.list) && Array.isArray(message.members))
   })
   fc.assert(property, { numRuns: 300, seed: 8 })

@@ -19,44 +19,44 @@ import { assert } from '../../lib/assert.ts'
 import { type Member, peerIdOf } from '../../protocol/members.ts'
 import type { PeerInfo } from '../../transport/types.ts'
 import {
+  type BootstrapMessage,
+  type BootstrapRecord,
   clusterIdOf,
-  type FormationMessage,
-  type FormationRecord,
   type ListedNode,
   sortedByName,
 } from './bootstrap-record.ts'
-import type { FormationDirectory } from './seed-directory.ts'
+import type { SeedDirectory } from './seed-directory.ts'
 
-export interface FormationResult {
+export interface BootstrapResult {
   readonly clusterId: string
   /** The initial members: the configuration at index 0. The log or a Raft snapshot leads to the current one. */
   readonly members: readonly Member[]
 }
 
-export type FormationOutput =
+export type BootstrapOutput =
   /** Make it durable, then call persisted(). One at a time. */
-  | { readonly kind: 'persist'; readonly record: FormationRecord }
+  | { readonly kind: 'persist'; readonly record: BootstrapRecord }
   /** Send to every address in addresses(). */
-  | { readonly kind: 'announce'; readonly message: FormationMessage }
+  | { readonly kind: 'announce'; readonly message: BootstrapMessage }
   /** Send to one connected peer. */
-  | { readonly kind: 'reply'; readonly to: number; readonly message: FormationMessage }
+  | { readonly kind: 'reply'; readonly to: number; readonly message: BootstrapMessage }
   /** Emitted once, when this node knows that the cluster exists. */
-  | { readonly kind: 'formed'; readonly result: FormationResult }
+  | { readonly kind: 'formed'; readonly result: BootstrapResult }
 
-export interface FormationOptions {
+export interface BootstrapOptions {
   readonly self: Member
   /** The --cluster list, this node included or not; empty = a cluster of one. */
   readonly listed: readonly ListedNode[]
   /** Replaces `listed` when the list has to be learned from seed addresses. */
-  readonly directory?: FormationDirectory | null
+  readonly directory?: SeedDirectory | null
   /** The record on disk; null on the first start. */
-  readonly record: FormationRecord | null
+  readonly record: BootstrapRecord | null
 }
 
 /** The last message from another node. */
 export interface HeardNode {
   readonly peer: Pick<PeerInfo, 'name' | 'incarnation'>
-  readonly message: FormationMessage
+  readonly message: BootstrapMessage
   readonly heardMs: number
 }
 
@@ -68,12 +68,12 @@ export const PRESENT_MS = 3_000
  */
 const STEADY_MS = PRESENT_MS + 1_000
 
-export class Formation {
+export class Bootstrap {
   readonly self: Member
   /** Sorted by name, this node included. */
   #list: readonly ListedNode[]
   /** Nothing can be accepted until it is complete. Null if the list was given. */
-  readonly directory: FormationDirectory | null
+  readonly directory: SeedDirectory | null
   #isLearning: boolean
   /** Some list has been learned, possibly an earlier one. */
   #hasLearned = false
@@ -81,14 +81,14 @@ export class Formation {
   #steadyMs = -Infinity
   /** The last message of each node, by name. */
   readonly heard = new Map<string, HeardNode>()
-  #record: FormationRecord | null
-  #persisting: FormationRecord | null = null
-  #outputs: FormationOutput[] = []
+  #record: BootstrapRecord | null
+  #persisting: BootstrapRecord | null = null
+  #outputs: BootstrapOutput[] = []
   /** The current members of the cluster, only for the status messages of other nodes. */
   #members: readonly Member[] = []
   #started = false
 
-  constructor(options: FormationOptions) {
+  constructor(options: BootstrapOptions) {
     this.self = options.self
     this.#record = options.record
     const others = options.listed.filter((node) => node.name !== options.self.name)
@@ -140,7 +140,7 @@ export class Formation {
   }
 
   /** The durable state; null while this node agreed to nothing. */
-  get record(): FormationRecord | null {
+  get record(): BootstrapRecord | null {
     return this.#record
   }
 
@@ -157,7 +157,7 @@ export class Formation {
   addresses(): readonly ListedNode[] {
     const all = new Map<string, ListedNode>()
     for (const address of this.directory?.toDial() ?? []) all.set(address, { name: '', address })
-    for (const node of [...this.list, ...this.#foundingList()]) {
+    for (const node of [...this.list, ...this.#acceptedList()]) {
       if (node.name !== this.self.name) all.set(node.address, node)
     }
     return [...all.values()]
@@ -181,7 +181,7 @@ export class Formation {
     this.#announce()
   }
 
-  receive(from: PeerInfo, message: FormationMessage, nowMs: number): void {
+  receive(from: PeerInfo, message: BootstrapMessage, nowMs: number): void {
     if (this.isFormed) {
       if (message.state !== 'formed') {
         this.#outputs.push({ kind: 'reply', to: from.peerId, message: this.#message() })
@@ -206,12 +206,12 @@ export class Formation {
    * Handles an invitation from the leader of `clusterId`. Returns false if this node belongs to another cluster, has
    * accepted another set or is about to, or if the id is not the hash of `initialMembers`.
    */
-  join(clusterId: string, founders: readonly Member[]): boolean {
+  join(clusterId: string, initialMembers: readonly Member[]): boolean {
     assert(clusterId !== '', 'Cannot join a cluster without an id')
-    if (clusterIdOf(founders) !== clusterId) return false
+    if (clusterIdOf(initialMembers) !== clusterId) return false
     if (this.#persisting !== null) return clusterIdIn(this.#persisting) === clusterId
     const record = this.#record
-    if (record === null) this.#persist({ state: 'joined', clusterId, members: sortedByName(founders) })
+    if (record === null) this.#persist({ state: 'joined', clusterId, members: sortedByName(initialMembers) })
     else if (clusterIdIn(record) !== clusterId) return false
     else if (record.state === 'accepted') this.#persist(this.#formedRecord(record.members))
     return true
@@ -232,7 +232,7 @@ export class Formation {
     this.#members = members
   }
 
-  takeOutputs(): readonly FormationOutput[] {
+  takeOutputs(): readonly BootstrapOutput[] {
     const outputs = this.#outputs
     this.#outputs = []
     return outputs
@@ -282,15 +282,15 @@ export class Formation {
     return acceptedCount === members.length - 1
   }
 
-  #formedRecord(members: readonly Member[]): FormationRecord {
+  #formedRecord(members: readonly Member[]): BootstrapRecord {
     return { state: 'formed', clusterId: clusterIdOf(members), members: sortedByName(members) }
   }
 
-  #persist(record: FormationRecord): void {
+  #persist(record: BootstrapRecord): void {
     assert(this.#persisting === null, 'Formation decides one thing at a time')
-    const isFounder = isMember(this.self, record.members)
+    const isInitialMember = isMember(this.self, record.members)
     assert(
-      isFounder || record.state === 'joined',
+      isInitialMember || record.state === 'joined',
       () => `${this.self.name} agrees to a cluster without itself`,
     )
     const old = this.#record
@@ -313,7 +313,7 @@ export class Formation {
       this.#outputs.push({ kind: 'announce', message: this.#message() })
   }
 
-  #message(): FormationMessage {
+  #message(): BootstrapMessage {
     const record = this.#record
     const members = this.isFormed ? this.#members.map(({ name, incarnation }) => ({ name, incarnation })) : []
     const found = this.isFormed ? [] : (this.directory?.view() ?? [])
@@ -323,10 +323,10 @@ export class Formation {
       return { state: 'gathering', list, clusterId: '', members, ...view }
     }
     const state = record.state === 'accepted' ? 'accepted' : 'formed'
-    return { state, list: this.#foundingList(), clusterId: clusterIdIn(record), members, ...view }
+    return { state, list: this.#acceptedList(), clusterId: clusterIdIn(record), members, ...view }
   }
 
-  #foundingList(): readonly ListedNode[] {
+  #acceptedList(): readonly ListedNode[] {
     const record = this.#record
     if (record === null || record.state === 'joined') return []
     return sortedByName(record.members).map(({ name, peerAddress }) => ({ name, address: peerAddress }))
@@ -339,7 +339,7 @@ export class Formation {
 
   #isListed(name: string): boolean {
     const isNamed = (node: ListedNode): boolean => node.name === name
-    if (this.#list.some(isNamed) || this.#foundingList().some(isNamed)) return true
+    if (this.#list.some(isNamed) || this.#acceptedList().some(isNamed)) return true
     return this.directory?.isExpected(name) ?? false
   }
 }
@@ -350,7 +350,7 @@ function memberOf(node: { name: string; incarnation: string }, peerAddress: stri
 }
 
 /** The id of the set or cluster that a record stands for. */
-export function clusterIdIn(record: FormationRecord): string {
+export function clusterIdIn(record: BootstrapRecord): string {
   return record.state === 'accepted' ? clusterIdOf(record.members) : record.clusterId
 }
 

@@ -4,17 +4,17 @@ import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
 import { peerIdOf } from '../../protocol/members.ts'
-import { FormingNode } from '../../testing/transport/forming-node.ts'
+import { BootstrapNode } from '../../testing/transport/bootstrap-node.ts'
 import { PEER_PORT, TransportWorld } from '../../testing/transport/transport-world.ts'
 
 const five = ['a', 'b', 'c', 'd', 'e']
 const three = five.slice(0, 3)
-const isFormed = (node: FormingNode): boolean => node.isFormed
+const isFormed = (node: BootstrapNode): boolean => node.isBootstrapped
 
-function launch(world: TransportWorld, host: string, expect = 3, incarnation = 'first'): FormingNode {
+function launch(world: TransportWorld, host: string, expect = 3, incarnation = 'first'): BootstrapNode {
   const name = `node-${host}`
   const self = { peerId: peerIdOf(name, incarnation), name, incarnation, peerAddress: `0.0.0.0:${PEER_PORT}` }
-  return new FormingNode({ world, host, self, listed: [], found: { name: 'kv', expect } })
+  return new BootstrapNode({ world, host, self, listed: [], found: { name: 'kv', expect } })
 }
 
 function shuffled<T>(items: readonly T[], random: Random): T[] {
@@ -22,12 +22,12 @@ function shuffled<T>(items: readonly T[], random: Random): T[] {
   return items.map(() => must(rest.splice(random.below(rest.length), 1)[0], 'item'))
 }
 
-function namesIn(node: FormingNode | undefined): string[] {
+function namesIn(node: BootstrapNode | undefined): string[] {
   return must(node?.result ?? null, 'result').members.map(({ name }) => name)
 }
 
 /** Checks that all of them are in one cluster. */
-function checkOne(nodes: readonly FormingNode[], hosts: readonly string[]): void {
+function checkOne(nodes: readonly BootstrapNode[], hosts: readonly string[]): void {
   for (const node of nodes) assert.deepEqual(node.result, nodes[0]?.result)
   assert.deepEqual(
     namesIn(nodes[0]),
@@ -41,7 +41,7 @@ test('R8: nodes that DNS names one by one, in any order and at each node another
     const { names } = world.network
     const { random } = world.world
     const hosts = seed % 3 === 0 ? five : three
-    const nodes: FormingNode[] = []
+    const nodes: BootstrapNode[] = []
     const known = new Map(hosts.map((host) => [host, [] as string[]]))
     const steps = hosts.flatMap((asker) => hosts.map((host) => ({ asker, host })))
     const starts = shuffled(hosts, random)
@@ -65,7 +65,7 @@ test('R8: records that come and go, and nodes that crash meanwhile, leave one cl
     const world = new TransportWorld(seed)
     const { names } = world.network
     const { random } = world.world
-    const nodes = new Map<string, FormingNode>()
+    const nodes = new Map<string, BootstrapNode>()
     const ids = new Set<string>()
     const start = (host: string): void => {
       nodes.set(host, launch(world, host))
@@ -197,19 +197,19 @@ test('R8: a node whose folder was emptied finds its cluster and forms none, and 
     'told to be replaced',
   )
   world.world.runFor(20_000)
-  assert.ok(!emptied.isFormed && !extra.isFormed)
+  assert.ok(!emptied.isBootstrapped && !extra.isBootstrapped)
 })
 
 test('R8: one expected node forms its cluster as soon as DNS has it', () => {
   const world = new TransportWorld(81)
   const node = launch(world, 'a', 1)
   world.world.runFor(5_000)
-  assert.ok(!node.isFormed)
+  assert.ok(!node.isBootstrapped)
   assert.match(
     node.reasons,
     /^no address at kv leads to node-a: its record is missing, or .*; DNS has no record of kv/,
   )
   world.network.names.set('kv', { hosts: ['a'] })
-  world.world.runUntil(() => node.isFormed, 'formed')
+  world.world.runUntil(() => node.isBootstrapped, 'formed')
   assert.deepEqual(namesIn(node), ['node-a'])
 })

@@ -7,14 +7,14 @@ import { SimNetwork } from '../../testing/sim/network.ts'
 import { SimNode } from '../../testing/sim/node.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
 import type { Network } from '../../transport/network.ts'
-import { Discovery } from './discovery.ts'
+import { DnsDiscovery } from './discovery.ts'
 
 const SERVICE = '_peer._tcp.kv'
 
 function fixture() {
   const world = new SimWorld(7)
   const network = new SimNetwork(world)
-  const discovery = new Discovery({ ...new SimNode(network, 'a').start(), name: 'kv', port: 9090 })
+  const discovery = new DnsDiscovery({ ...new SimNode(network, 'a').start(), name: 'kv', port: 9090 })
   /** Polls every 200 ms, as real callers do, and returns the addresses known at the end. */
   const pass = (ms: number): readonly string[] => {
     for (let passed = 0; passed < ms; passed += 200) {
@@ -94,7 +94,7 @@ test('servers that fail when they are asked for services are asked for hosts', (
     findService: (name, done) => done(codedError('ESERVFAIL', name), []),
     findHosts: (_, done) => done(null, ['10.0.0.1']),
   }
-  const discovery = new Discovery({ network, clock: seams.clock, name: 'kv', port: 7000 })
+  const discovery = new DnsDiscovery({ network, clock: seams.clock, name: 'kv', port: 7000 })
   discovery.addresses()
   assert.deepEqual(discovery.addresses(), ['10.0.0.1:7000'])
   assert.equal(discovery.problem, '')

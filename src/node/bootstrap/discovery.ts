@@ -18,7 +18,7 @@ const FORGET_MS = 30_000
 const SLOW_MS = 5_000
 const SERVICE = '_peer._tcp'
 
-export interface DiscoveryOptions {
+export interface DnsDiscoveryOptions {
   readonly network: Network
   readonly clock: Clock
   readonly name: string
@@ -26,11 +26,11 @@ export interface DiscoveryOptions {
   readonly port: number
 }
 
-export class Discovery {
-  readonly #options: DiscoveryOptions
+export class DnsDiscovery {
+  readonly #options: DnsDiscoveryOptions
   /** When each address was last in an answer. */
-  readonly #named = new Map<string, number>()
-  #isAsking = false
+  readonly #lastSeenMs = new Map<string, number>()
+  #isLookingUp = false
   #askedMs = -Infinity
   #nextMs = -Infinity
   #unchangedLookups = 0
@@ -38,7 +38,7 @@ export class Discovery {
   #hasService = false
   #failure = ''
 
-  constructor(options: DiscoveryOptions) {
+  constructor(options: DnsDiscoveryOptions) {
     this.#options = options
   }
 
@@ -49,14 +49,14 @@ export class Discovery {
   /** The addresses in current or recent DNS answers. */
   addresses(): readonly string[] {
     const nowMs = this.#options.clock.monotonicMs()
-    if (!this.#isAsking && nowMs >= this.#nextMs) this.#ask(nowMs)
-    return [...this.#named.keys()].sort()
+    if (!this.#isLookingUp && nowMs >= this.#nextMs) this.#lookUp(nowMs)
+    return [...this.#lastSeenMs.keys()].sort()
   }
 
   /** Why no address is known, or no new one, with the remedy; '' when DNS has answered. */
   get problem(): string {
     const { name, clock } = this.#options
-    const isSlow = this.#isAsking && clock.monotonicMs() - this.#askedMs > SLOW_MS
+    const isSlow = this.#isLookingUp && clock.monotonicMs() - this.#askedMs > SLOW_MS
     if (this.#failure === 'ENOTFOUND')
       return `DNS has no record of ${name} yet: start the nodes, and look at the name if it stays so`
     if (this.#failure === '' && !isSlow) return ''
@@ -64,9 +64,9 @@ export class Discovery {
     return `DNS ${what} when it was asked for ${name}: see to the name servers of this machine; it is asked again`
   }
 
-  #ask(nowMs: number): void {
+  #lookUp(nowMs: number): void {
     const { network, name, port } = this.#options
-    this.#isAsking = true
+    this.#isLookingUp = true
     this.#askedMs = nowMs
     network.findService(`${SERVICE}.${name}`, (error, services) => {
       if (error === null) {
@@ -90,27 +90,27 @@ export class Discovery {
   #failed(error: Error): void {
     this.#failure = errorCode(error) || error.message
     if (this.#failure === 'ENOTFOUND') this.#note([])
-    else this.#askLater(false)
+    else this.#scheduleLookup(false)
   }
 
   #note(found: readonly string[]): void {
     const nowMs = this.#options.clock.monotonicMs()
-    let hasNews = false
+    let hasNewAddress = false
     for (const address of found) {
-      const isKnown = this.#named.has(address)
-      if (!isKnown && this.#named.size >= limits.discoveredAddresses) continue
-      hasNews ||= !isKnown
-      this.#named.set(address, nowMs)
+      const isKnown = this.#lastSeenMs.has(address)
+      if (!isKnown && this.#lastSeenMs.size >= limits.discoveredAddresses) continue
+      hasNewAddress ||= !isKnown
+      this.#lastSeenMs.set(address, nowMs)
     }
-    for (const [address, namedMs] of this.#named) {
-      if (nowMs - namedMs > FORGET_MS) this.#named.delete(address)
+    for (const [address, namedMs] of this.#lastSeenMs) {
+      if (nowMs - namedMs > FORGET_MS) this.#lastSeenMs.delete(address)
     }
-    this.#askLater(hasNews)
+    this.#scheduleLookup(hasNewAddress)
   }
 
-  #askLater(hasNews: boolean): void {
-    this.#isAsking = false
-    this.#unchangedLookups = hasNews ? 0 : this.#unchangedLookups + 1
+  #scheduleLookup(hasNewAddress: boolean): void {
+    this.#isLookingUp = false
+    this.#unchangedLookups = hasNewAddress ? 0 : this.#unchangedLookups + 1
     this.#nextMs = this.#options.clock.monotonicMs() + backoffMs(LOOKUP_BACKOFF, this.#unchangedLookups)
   }
 }

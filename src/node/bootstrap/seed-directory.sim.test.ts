@@ -4,9 +4,9 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { must } from '../../lib/assert.ts'
 import { peerIdOf } from '../../protocol/members.ts'
-import { FormingNode } from '../../testing/transport/forming-node.ts'
+import { BootstrapNode } from '../../testing/transport/bootstrap-node.ts'
 import { PEER_PORT, TransportWorld } from '../../testing/transport/transport-world.ts'
-import { FormationDirectory } from './seed-directory.ts'
+import { SeedDirectory } from './seed-directory.ts'
 
 const FOLDER = '/data'
 const hosts = ['a', 'b', 'c']
@@ -20,21 +20,21 @@ function launch(
   addresses: readonly string[],
   name = `node-${host}`,
   peerAddress = 'nowhere:1',
-): FormingNode {
+): BootstrapNode {
   const incarnation = `of-${name}`
   const self = { peerId: peerIdOf(name, incarnation), name, incarnation, peerAddress }
-  return new FormingNode({
+  return new BootstrapNode({
     world,
     host,
     self,
     listed: [],
-    directory: new FormationDirectory(name, addresses, ''),
+    directory: new SeedDirectory(name, addresses, ''),
   })
 }
 
-const isFormed = (node: FormingNode): boolean => node.result !== null
+const isFormed = (node: BootstrapNode): boolean => node.result !== null
 
-function summary(node: FormingNode): string[] {
+function summary(node: BootstrapNode): string[] {
   return must(node.result, 'result').members.map(({ name, peerAddress }) => `${name}=${peerAddress}`)
 }
 
@@ -110,7 +110,7 @@ test('R8: nodes that crash while they learn and agree form one cluster in the en
   for (let seed = 20; seed < 30; seed++) {
     const world = new TransportWorld(seed)
     const random = world.world.random
-    const nodes = new Map<string, FormingNode>()
+    const nodes = new Map<string, BootstrapNode>()
     const ids = new Set<string>()
     const start = (host: string): void => {
       nodes.set(host, launch(world, host, others(host)))
@@ -148,7 +148,7 @@ test('R8: a new node at the address of a member stays outside of the cluster and
 })
 
 test('the address of a node is the one it knows itself under, else the least that the others use', () => {
-  const directory = new FormationDirectory('n1', ['x:1', 'y:1'], '')
+  const directory = new SeedDirectory('n1', ['x:1', 'y:1'], '')
   directory.note('x:1', { name: 'n2' })
   assert.equal(directory.list(), null)
   directory.note('y:1', { name: 'n3' })
@@ -174,9 +174,9 @@ test('R8: in whatever order nodes are named and answer, all have the same list, 
     return fc.tuple(fc.constant(count), order)
   })
   const check = fc.property(orders, ([count, order]) => {
-    const nodes = Array.from({ length: count }, (_, i) => new FormationDirectory(`n${i}`, [], '', count))
+    const nodes = Array.from({ length: count }, (_, i) => new SeedDirectory(`n${i}`, [], '', count))
     const addresses = nodes.map((): string[] => [])
-    const tell = (from: FormationDirectory): void => {
+    const tell = (from: SeedDirectory): void => {
       for (const to of nodes) if (to !== from) to.receive(from.self, from.view())
     }
     order.forEach(([asker, found], step) => {
@@ -186,7 +186,7 @@ test('R8: in whatever order nodes are named and answer, all have the same list, 
       node.replaceAddresses(known, step)
       node.note(`h${found}:1`, asker === found ? 'self' : { name: `n${found}` })
       if (step % 2 === 0) tell(node)
-      const hasAll = (one: FormationDirectory): boolean => one.found().length === count
+      const hasAll = (one: SeedDirectory): boolean => one.found().length === count
       if (!nodes.every(hasAll)) assert.ok(nodes.every((one) => one.list() === null))
     })
     for (const node of nodes) tell(node)

@@ -12,7 +12,7 @@ import { sortedByName } from './bootstrap-record.ts'
 /** A new address gets this long to answer even if all expected nodes are found: it may be one node too many. */
 const LATE_MS = 3_000
 
-export class FormationDirectory {
+export class SeedDirectory {
   readonly self: string
   /** The number of nodes required to bootstrap; null means all nodes at the addresses. */
   readonly expected: number | null
@@ -149,19 +149,15 @@ export class FormationDirectory {
 }
 
 /** A seed directory for a list without names or for DNS discovery; else null. `self` may be in the list. */
-export function directoryOf(
+export function seedDirectoryOf(
   self: { readonly name: string; readonly peerAddress: string },
   listed: readonly ListedNode[],
   expected: number | null,
-): FormationDirectory | null {
-  if (expected !== null) return new FormationDirectory(self.name, [], '', expected)
+): SeedDirectory | null {
+  if (expected !== null) return new SeedDirectory(self.name, [], '', expected)
   const addresses = listed.filter(({ name }) => name === '').map(({ address }) => address)
   if (addresses.length === 0) return null
-  return new FormationDirectory(
-    self.name,
-    addresses,
-    addresses.includes(self.peerAddress) ? self.peerAddress : '',
-  )
+  return new SeedDirectory(self.name, addresses, addresses.includes(self.peerAddress) ? self.peerAddress : '')
 }
 
 /** The smaller string; '' counts as absent. */

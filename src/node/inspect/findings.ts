@@ -1,8 +1,8 @@
 /** The findings of an inspection of a data directory, and the read-only disk interface that it uses. */
 import { errorCode } from '../../lib/coded-error.ts'
 import type { JobDisk } from '../../storage/disk.ts'
-import { LogError } from '../../storage/log/errors.ts'
-import { CorruptError } from '../../storage/store/errors.ts'
+import { CorruptError } from '../../storage/lsm/errors.ts'
+import { LogError } from '../../storage/wal/errors.ts'
 
 /** Further findings are only counted, because a dying disk has thousands of damaged regions. */
 const FINDINGS_MAX = 10_000
@@ -21,21 +21,21 @@ export type Inspection<T> = Generator<number, T, void>
  * written. missing: a file is gone. newer: a later version wrote it. unreadable: the system denies access, which says
  * nothing about the file. crashing: the bytes are intact, but processes keep dying or hanging at one log entry.
  */
-export type FindingKind = 'unfinished' | 'damaged' | 'missing' | 'newer' | 'unreadable' | 'crashing'
+export type InspectionFindingKind = 'unfinished' | 'damaged' | 'missing' | 'newer' | 'unreadable' | 'crashing'
 
-export type FolderPart = 'identity' | 'formation' | 'log' | 'manifest' | 'table'
+export type DataDirectoryPart = 'identity' | 'formation' | 'log' | 'manifest' | 'table'
 
-export interface Finding {
-  readonly kind: FindingKind
-  readonly part: FolderPart
+export interface InspectionFinding {
+  readonly kind: InspectionFindingKind
+  readonly part: DataDirectoryPart
   /** The path within the data directory. */
   readonly file: string
   readonly offset: number
   readonly what: string
 }
 
-export class Findings {
-  readonly list: Finding[] = []
+export class InspectionFindings {
+  readonly list: InspectionFinding[] = []
   readonly #folder: string
   /** Includes the findings that are not in the list. */
   count = 0
@@ -44,7 +44,13 @@ export class Findings {
     this.#folder = folder
   }
 
-  add(part: FolderPart, kind: FindingKind, file: string, offset: number, what: string): void {
+  add(
+    part: DataDirectoryPart,
+    kind: InspectionFindingKind,
+    file: string,
+    offset: number,
+    what: string,
+  ): void {
     this.count++
     if (this.list.length >= FINDINGS_MAX) return
     const isInside = file.startsWith(`${this.#folder}/`)
@@ -52,7 +58,7 @@ export class Findings {
   }
 
   /** Records an error that reading `file` threw. */
-  addError(part: FolderPart, file: string, offset: number, error: unknown): void {
+  addError(part: DataDirectoryPart, file: string, offset: number, error: unknown): void {
     if (error instanceof CorruptError || error instanceof LogError) {
       const isNewer = error instanceof LogError ? error.code === 'UNSUPPORTED' : error.isNewer
       return this.add(part, isNewer ? 'newer' : 'damaged', error.file, error.offset, error.what)
@@ -64,13 +70,13 @@ export class Findings {
         ? 'missing'
         : code === 'UNSUPPORTED'
           ? 'newer'
-          : isRefusal(code)
+          : isAccessError(code)
             ? 'unreadable'
             : 'damaged'
     this.add(part, kind, file, offset, kind === 'missing' ? 'there is no such file' : message)
   }
 }
 
-function isRefusal(code: string): boolean {
+function isAccessError(code: string): boolean {
   return code === 'EACCES' || code === 'EPERM' || code === 'EMFILE' || code === 'ENFILE'
 }

@@ -3,20 +3,20 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { SeededRandom } from '../../lib/random.ts'
-import { LogError } from '../../storage/log/errors.ts'
-import { SEGMENT_HEADER_SIZE } from '../../storage/log/format.ts'
-import { hardState, LOG_FOLDER, LogFixture, textEntry } from '../../testing/storage/log-fixture.ts'
-import { Findings, type InspectedDisk } from './findings.ts'
-import { inspectLog, type LogFacts } from './log-inspection.ts'
+import { LogError } from '../../storage/wal/errors.ts'
+import { SEGMENT_HEADER_SIZE } from '../../storage/wal/format.ts'
+import { hardState, LOG_DIRECTORY, LogFixture, textEntry } from '../../testing/storage/log-fixture.ts'
+import { type InspectedDisk, InspectionFindings } from './findings.ts'
+import { inspectLog, type LogReport } from './log-inspection.ts'
 
 const GROUP = 1
 
-function inspected({ disk }: LogFixture): { facts: LogFacts; findings: Findings } {
-  const findings = new Findings('/data')
+function inspected({ disk }: LogFixture): { facts: LogReport; findings: InspectionFindings } {
+  const findings = new InspectionFindings('/data')
   const files: InspectedDisk = Object.assign(disk.jobDisk(), {
     list: (folder: string) => disk.folders.list(folder),
   })
-  const work = inspectLog(files, LOG_FOLDER, findings, GROUP)
+  const work = inspectLog(files, LOG_DIRECTORY, findings, GROUP)
   for (;;) {
     const step = work.next()
     if (step.done === true) return { facts: step.value, findings }

@@ -1,9 +1,9 @@
 /**
- * Log inspection: reads a log as crash recovery does (storage/log/recovery.ts, R5), but changes nothing and continues
+ * Log inspection: reads a log as crash recovery does (storage/wal/recovery.ts, R5), but changes nothing and continues
  * after damage, to find everything that startup could reject. The log's state is known up to the first damage.
  */
 import { errorCode } from '../../lib/coded-error.ts'
-import { LogError } from '../../storage/log/errors.ts'
+import { LogError } from '../../storage/wal/errors.ts'
 import {
   COMMIT_SIZE,
   decodeSegmentHeader,
@@ -12,17 +12,17 @@ import {
   SEGMENT_HEADER_SIZE,
   type SegmentHeader,
   segmentNumber,
-} from '../../storage/log/format.ts'
-import { GroupState } from '../../storage/log/group-state.ts'
-import { Replay } from '../../storage/log/replay.ts'
-import { findLaterCommit, isUntouched, nextBatch } from '../../storage/log/scan.ts'
-import type { FoundGroup } from '../../storage/log/types.ts'
-import type { Findings, InspectedDisk, Inspection } from './findings.ts'
+} from '../../storage/wal/format.ts'
+import { LogGroupState } from '../../storage/wal/group-state.ts'
+import { LogReplay } from '../../storage/wal/replay.ts'
+import { findLaterCommit, isUntouched, nextBatch } from '../../storage/wal/scan.ts'
+import type { FoundGroup } from '../../storage/wal/types.ts'
+import type { InspectedDisk, Inspection, InspectionFindings } from './findings.ts'
 
 /** Larger than any segment can have grown (one batch that fits nowhere else). */
 const SEGMENT_BYTES_MAX = 1024 * 1024 * 1024
 
-export interface LogFacts extends FoundGroup {
+export interface LogReport extends FoundGroup {
   readonly segments: number
   readonly engineLevel: number
   /** A write was in progress when the node stopped. Startup drops it; it was never acknowledged. */
@@ -35,9 +35,9 @@ export interface LogFacts extends FoundGroup {
 export function* inspectLog(
   disk: InspectedDisk,
   folder: string,
-  findings: Findings,
+  findings: InspectionFindings,
   group = 0,
-): Inspection<LogFacts> {
+): Inspection<LogReport> {
   const walk = new LogWalk(findings)
   for (const name of namesIn(disk, folder, findings)) {
     const path = `${folder}/${name}`
@@ -54,7 +54,7 @@ export function* inspectLog(
 }
 
 /** The segment names in order; none if there is no log. */
-function namesIn(disk: InspectedDisk, folder: string, findings: Findings): readonly string[] {
+function namesIn(disk: InspectedDisk, folder: string, findings: InspectionFindings): readonly string[] {
   try {
     return disk
       .list(folder)
@@ -78,8 +78,8 @@ function readSegment(disk: InspectedDisk, path: string): Buffer {
 }
 
 class LogWalk {
-  readonly #findings: Findings
-  readonly #replay = new Replay()
+  readonly #findings: InspectionFindings
+  readonly #replay = new LogReplay()
   #segments = 0
   #hasBegun = false
   /** The sequence number and checksum of the last batch. */
@@ -94,7 +94,7 @@ class LogWalk {
   /** The newest batch that a segment header mentions. */
   #known = { sequence: 0, path: '' }
 
-  constructor(findings: Findings) {
+  constructor(findings: InspectionFindings) {
     this.#findings = findings
   }
 
@@ -126,7 +126,7 @@ class LogWalk {
     this.#isTorn = !isUntouched(bytes, end)
   }
 
-  finish(group: number): LogFacts {
+  finish(group: number): LogReport {
     const { sequence, path } = this.#known
     if (sequence > this.#sequence && !this.#isLost) {
       const what = `the log ends with batch ${this.#sequence}, but had batch ${sequence} when this was prepared`
@@ -134,7 +134,7 @@ class LogWalk {
     }
     if (this.#isWhole) this.#guarded(path, 0, () => this.#replay.finish())
     const { hardState, install, compactIndex, lastIndex, lastTerm } =
-      this.#replay.groups.get(group) ?? new GroupState(group)
+      this.#replay.groups.get(group) ?? new LogGroupState(group)
     return {
       hasBegun: this.#hasBegun,
       hardState,

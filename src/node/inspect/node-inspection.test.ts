@@ -3,13 +3,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { crc32 } from '../../lib/crc32.ts'
 import { SeededRandom } from '../../lib/random.ts'
-import { encodeIdentity, FORMAT_VERSION, newIdentity } from '../../storage/data-folder.ts'
-import { EMPTY_MANIFEST, encodeManifest } from '../../storage/store/manifest.ts'
+import { encodeIdentity, FORMAT_VERSION, newIdentity } from '../../storage/data-directory.ts'
+import { EMPTY_MANIFEST, encodeManifest } from '../../storage/lsm/manifest.ts'
 import { SimDisk } from '../../testing/sim/disk.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
-import { inspectNode, type NodeFacts } from './node-inspection.ts'
+import { inspectNode, type NodeReport } from './node-inspection.ts'
 
-function inspected(files: Readonly<Record<string, Buffer>>): NodeFacts {
+function inspected(files: Readonly<Record<string, Buffer>>): NodeReport {
   const medium = new SimDisk(new SimWorld(1), 'disk')
   for (const folder of ['/data', '/data/log', '/data/store']) medium.folders.makeFolder(folder)
   const disk = Object.assign(medium.jobDisk(), { list: (folder: string) => medium.folders.list(folder) })

@@ -14,18 +14,27 @@ import {
   worstFailure,
 } from '../../replica/apply-trace.ts'
 import { decodeMeta } from '../../replica/durable/meta.ts'
-import { decodeIdentity, FORMAT_VERSION, type Identity } from '../../storage/data-folder.ts'
-import { CorruptError } from '../../storage/store/errors.ts'
-import { MANIFEST_NAME } from '../../storage/store/file-names.ts'
-import { EMPTY_MANIFEST, type Manifest, manifestTables, totalSize } from '../../storage/store/manifest.ts'
-import { decodeFormationFile, type FormationRecord, NEWER_FORMATION } from '../bootstrap/bootstrap-record.ts'
+import { type DirectoryIdentity, decodeIdentity, FORMAT_VERSION } from '../../storage/data-directory.ts'
+import { CorruptError } from '../../storage/lsm/errors.ts'
+import { MANIFEST_NAME } from '../../storage/lsm/file-names.ts'
+import { EMPTY_MANIFEST, type Manifest, manifestSSTables, totalSize } from '../../storage/lsm/manifest.ts'
+import {
+  type BootstrapRecord,
+  decodeBootstrapFile,
+  NEWER_BOOTSTRAP_FILE,
+} from '../bootstrap/bootstrap-record.ts'
 import { missingPart } from '../missing-files.ts'
-import { Findings, type FolderPart, type InspectedDisk, type Inspection } from './findings.ts'
-import { inspectLog, type LogFacts } from './log-inspection.ts'
-import { inspectTables, readManifest, readWhole } from './store-inspection.ts'
+import {
+  type DataDirectoryPart,
+  type InspectedDisk,
+  type Inspection,
+  InspectionFindings,
+} from './findings.ts'
+import { inspectLog, type LogReport } from './log-inspection.ts'
+import { inspectSSTables, readManifest, readWhole } from './store-inspection.ts'
 
 /** The state in the store's manifest. The next start applies the later log entries on top of it. */
-export interface StoreFacts {
+export interface StoreReport {
   /** The last entry in it. */
   readonly index: number
   readonly term: number
@@ -37,20 +46,20 @@ export interface StoreFacts {
   readonly tables: readonly { readonly name: string; readonly rows: number }[]
 }
 
-export interface NodeFacts {
+export interface NodeReport {
   readonly folder: string
   /** Null if it is missing or damaged, which a finding reports. */
-  readonly identity: Identity | null
-  readonly formation: FormationRecord | null
-  readonly log: LogFacts
-  readonly store: StoreFacts | null
+  readonly identity: DirectoryIdentity | null
+  readonly formation: BootstrapRecord | null
+  readonly log: LogReport
+  readonly store: StoreReport | null
   /** R21: an entry at which earlier processes ended. It is a finding only when that happened repeatedly. */
   readonly applyFailure: ApplyFailure | null
-  readonly findings: Findings
+  readonly findings: InspectionFindings
 }
 
-export function* inspectNode(disk: InspectedDisk, folder: string): Inspection<NodeFacts> {
-  const findings = new Findings(folder)
+export function* inspectNode(disk: InspectedDisk, folder: string): Inspection<NodeReport> {
+  const findings = new InspectionFindings(folder)
   const path = `${folder}/IDENTITY`
   const identity = inFile(disk, path, 'identity', findings, (bytes) => {
     const found = bytes === null ? null : decodeIdentity(bytes)
@@ -63,7 +72,11 @@ export function* inspectNode(disk: InspectedDisk, folder: string): Inspection<No
   if (unfinished !== null)
     findings.add('identity', 'unfinished', path, 0, `'kvorum ${unfinished.command}' has not come to its end`)
   // Any other problem of an unfinished directory is a consequence of that.
-  const parts = yield* inspectParts(disk, folder, unfinished === null ? findings : new Findings(folder))
+  const parts = yield* inspectParts(
+    disk,
+    folder,
+    unfinished === null ? findings : new InspectionFindings(folder),
+  )
   // A restore replays an archive, not the directory's log.
   const last = unfinished?.command === 'restore' ? Number.POSITIVE_INFINITY : parts.log.lastIndex
   const applyFailure = worstFailure(decodeFailures(readTrace(disk, folder), parts.store?.index ?? 0, last))
@@ -93,10 +106,10 @@ function readTrace(disk: InspectedDisk, folder: string): Buffer | null {
 function* inspectParts(
   disk: InspectedDisk,
   folder: string,
-  findings: Findings,
-): Inspection<Pick<NodeFacts, 'formation' | 'log' | 'store'>> {
+  findings: InspectionFindings,
+): Inspection<Pick<NodeReport, 'formation' | 'log' | 'store'>> {
   const formation = inFile(disk, `${folder}/formation`, 'formation', findings, (bytes) =>
-    bytes === null ? null : decodeFormationFile(bytes),
+    bytes === null ? null : decodeBootstrapFile(bytes),
   )
   const log = yield* inspectLog(disk, `${folder}/log`, findings)
   if (log.engineLevel > ENGINE_LEVEL)
@@ -110,8 +123,8 @@ function* inspectParts(
   const before = findings.count
   const manifest = readManifest(disk, `${folder}/store`, log.install?.manifest ?? null, findings)
   const isManifestRead = findings.count === before
-  const store = manifest === null ? null : storeFacts(manifest, `${folder}/store/${MANIFEST_NAME}`, findings)
-  if (manifest !== null) yield* inspectTables(disk, `${folder}/store`, manifest, findings)
+  const store = manifest === null ? null : storeReport(manifest, `${folder}/store/${MANIFEST_NAME}`, findings)
+  if (manifest !== null) yield* inspectSSTables(disk, `${folder}/store`, manifest, findings)
   // A damaged part is no evidence about the other parts.
   if (log.isWhole && isManifestRead) {
     const missing = missingPart({ formation, stored: manifest ?? EMPTY_MANIFEST, log })
@@ -124,15 +137,15 @@ function* inspectParts(
 function inFile<T extends object>(
   disk: InspectedDisk,
   path: string,
-  part: FolderPart,
-  findings: Findings,
+  part: DataDirectoryPart,
+  findings: InspectionFindings,
   decode: (bytes: Buffer | null) => T | string | null,
 ): T | null {
   try {
     const bytes = readWhole(disk, path)
     const found = decode(bytes)
     if (typeof found !== 'string') return found
-    const kind = bytes === null ? 'missing' : found.startsWith(NEWER_FORMATION) ? 'newer' : 'damaged'
+    const kind = bytes === null ? 'missing' : found.startsWith(NEWER_BOOTSTRAP_FILE) ? 'newer' : 'damaged'
     findings.add(part, kind, path, 0, found)
   } catch (error) {
     findings.addError(part, path, 0, error)
@@ -141,7 +154,7 @@ function inFile<T extends object>(
 }
 
 /** `missing` has the form 'PATH: evidence'. */
-function addMissing(folder: string, missing: string, findings: Findings): void {
+function addMissing(folder: string, missing: string, findings: InspectionFindings): void {
   const end = missing.indexOf(': ')
   const path = missing.slice(0, end)
   const part = path === 'log' || path === 'formation' ? path : 'manifest'
@@ -152,8 +165,8 @@ function addMissing(folder: string, missing: string, findings: Findings): void {
 
 const NO_ROWS: EngineStore = { get: () => null, range: () => [], put: () => {}, dropRange: () => {} }
 
-function storeFacts(manifest: Manifest, path: string, findings: Findings): StoreFacts | null {
-  const files = manifestTables(manifest)
+function storeReport(manifest: Manifest, path: string, findings: InspectionFindings): StoreReport | null {
+  const files = manifestSSTables(manifest)
   try {
     const { members, engine: state } = decodeMeta(manifest.meta)
     const engine = new KvEngine(NO_ROWS)

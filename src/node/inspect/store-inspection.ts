@@ -1,11 +1,11 @@
 /** Store inspection: verifies the manifest and every byte of the SSTables that it names. It changes nothing. */
 import { errorCode } from '../../lib/coded-error.ts'
 import type { JobFile } from '../../storage/disk.ts'
-import { MANIFEST_NAME } from '../../storage/store/file-names.ts'
-import { decodeManifest, type Manifest, manifestTables } from '../../storage/store/manifest.ts'
-import { checkTable } from '../../storage/store/table-check.ts'
-import type { TableInfo } from '../../storage/store/table-format.ts'
-import type { Findings, InspectedDisk, Inspection } from './findings.ts'
+import { MANIFEST_NAME } from '../../storage/lsm/file-names.ts'
+import { decodeManifest, type Manifest, manifestSSTables } from '../../storage/lsm/manifest.ts'
+import type { SSTableInfo } from '../../storage/lsm/sstable-format.ts'
+import { verifySSTable } from '../../storage/lsm/sstable-verify.ts'
+import type { InspectedDisk, Inspection, InspectionFindings } from './findings.ts'
 
 /**
  * The manifest that startup would use; null if there is none or a finding was added. `pending` is the manifest of a
@@ -15,7 +15,7 @@ export function readManifest(
   disk: InspectedDisk,
   folder: string,
   pending: Buffer | null,
-  findings: Findings,
+  findings: InspectionFindings,
 ): Manifest | null {
   const path = `${folder}/${MANIFEST_NAME}`
   const stored = decoded(path, findings, () => {
@@ -27,7 +27,7 @@ export function readManifest(
   return next !== null && next.index > (stored?.index ?? 0) ? next : stored
 }
 
-function decoded(path: string, findings: Findings, decode: () => Manifest | null): Manifest | null {
+function decoded(path: string, findings: InspectionFindings, decode: () => Manifest | null): Manifest | null {
   try {
     return decode()
   } catch (error) {
@@ -52,31 +52,31 @@ export function readWhole(disk: InspectedDisk, path: string): Buffer | null {
   }
 }
 
-export function* inspectTables(
+export function* inspectSSTables(
   disk: InspectedDisk,
   folder: string,
   manifest: Manifest,
-  findings: Findings,
+  findings: InspectionFindings,
 ): Inspection<void> {
-  for (const info of manifestTables(manifest)) {
+  for (const info of manifestSSTables(manifest)) {
     const path = `${folder}/${info.name}`
     try {
-      yield* inspectTable(disk, path, info, findings)
+      yield* inspectSSTable(disk, path, info, findings)
     } catch (error) {
       findings.addError('table', path, 0, error)
     }
   }
 }
 
-function* inspectTable(
+function* inspectSSTable(
   disk: InspectedDisk,
   path: string,
-  { size, crc }: TableInfo,
-  findings: Findings,
+  { size, crc }: SSTableInfo,
+  findings: InspectionFindings,
 ): Inspection<void> {
   const file = disk.open(path, 'read')
   try {
-    const check = checkTable({ path, size, crc }, (_path, offset, what) =>
+    const check = verifySSTable({ path, size, crc }, (_path, offset, what) =>
       findings.add('table', 'damaged', path, offset, what),
     )
     for (let step = check.next(); !step.done; ) {

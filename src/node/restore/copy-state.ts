@@ -1,11 +1,11 @@
 /** Copies a state into an empty store: first the SSTables, which are verified together, and then the manifest. */
 import type { BackupSource } from '../../storage/backup/types.ts'
 import type { Callback } from '../../storage/disk.ts'
-import { inTurn, steps } from '../../storage/steps.ts'
-import { CorruptError } from '../../storage/store/errors.ts'
-import { decodeManifest, manifestTables } from '../../storage/store/manifest.ts'
-import type { TableInfo } from '../../storage/store/table-format.ts'
-import type { Store } from '../../storage/store/types.ts'
+import { CorruptError } from '../../storage/lsm/errors.ts'
+import { decodeManifest, manifestSSTables } from '../../storage/lsm/manifest.ts'
+import type { SSTableInfo } from '../../storage/lsm/sstable-format.ts'
+import type { Store } from '../../storage/lsm/types.ts'
+import { eachInSeries, steps } from '../../storage/steps.ts'
 
 const CHUNK_BYTES = 1024 * 1024
 
@@ -23,14 +23,14 @@ export interface StateCopy {
 
 export function copyState(copy: StateCopy, done: Callback): void {
   const { from, to } = copy
-  const tables = manifestTables(decodeManifest(from.manifest))
+  const tables = manifestSSTables(decodeManifest(from.manifest))
   steps(
     [
       (next) => to.filesPresent(from.manifest, (error) => next(error)),
-      (next) => inTurn(tables, (table, then) => copyTable(copy, table, 0, then), next),
+      (next) => eachInSeries(tables, (table, then) => copySSTable(copy, table, 0, then), next),
       (next) =>
         to.receiveComplete(from.manifest, (error) =>
-          next(error === null ? null : named(error, from, tables)),
+          next(error === null ? null : withSourceName(error, from, tables)),
         ),
       (next) => to.install(from.manifest, next),
     ],
@@ -39,7 +39,7 @@ export function copyState(copy: StateCopy, done: Callback): void {
 }
 
 /** Copies the rest of an SSTable, starting at `offset`. */
-function copyTable(copy: StateCopy, table: TableInfo, offset: number, done: Callback): void {
+function copySSTable(copy: StateCopy, table: SSTableInfo, offset: number, done: Callback): void {
   const { from, to, onBytes } = copy
   const { name, size } = table
   if (offset === size) return done(null)
@@ -50,13 +50,13 @@ function copyTable(copy: StateCopy, table: TableInfo, offset: number, done: Call
     to.receive(name, offset, bytes, (failure) => {
       if (failure !== null) return done(failure)
       onBytes(bytes.length)
-      copyTable(copy, table, offset + bytes.length, done)
+      copySSTable(copy, table, offset + bytes.length, done)
     })
   })
 }
 
 /** The store's error names its own copy of a damaged SSTable. This names the source instead. */
-function named(error: Error, from: StateSource, tables: readonly TableInfo[]): Error {
+function withSourceName(error: Error, from: StateSource, tables: readonly SSTableInfo[]): Error {
   const table =
     error instanceof CorruptError ? tables.find(({ name }) => error.file.includes(`/${name}`)) : undefined
   if (table === undefined) return error

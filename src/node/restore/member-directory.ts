@@ -9,28 +9,28 @@ import type { Member } from '../../protocol/members.ts'
 import { NO_PEER } from '../../raft/types.ts'
 import type { ApplyTrace } from '../../replica/apply-trace.ts'
 import { writeFileAtomically } from '../../storage/atomic-file.ts'
-import type { Callback, Disk, FolderLock } from '../../storage/disk.ts'
-import type { Log } from '../../storage/log/types.ts'
-import { type Step, steps } from '../../storage/steps.ts'
-import type { Store } from '../../storage/store/types.ts'
-import { clusterIdOf, encodeFormationFile, sortedByName } from '../bootstrap/bootstrap-record.ts'
+import type { Callback, DirectoryLock, Disk } from '../../storage/disk.ts'
+import type { Store } from '../../storage/lsm/types.ts'
+import { type CallbackStep, steps } from '../../storage/steps.ts'
+import type { Log } from '../../storage/wal/types.ts'
+import { clusterIdOf, encodeBootstrapFile, sortedByName } from '../bootstrap/bootstrap-record.ts'
 import { DEFAULT_GROUP } from '../default-group.ts'
-import type { Attempt } from './attempt.ts'
+import type { AbortableSteps } from './abortable-steps.ts'
 import type { OfflineState } from './offline-state.ts'
 
-const LOOK_MS = 1_000
+const POLL_MS = 1_000
 /** A placeholder. The others find the node at the address in its hello. */
 export const ADDRESS_UNKNOWN = '0.0.0.0:9090'
 
-export interface LogBeginning {
+export interface BeginLogOptions {
   readonly log: Log
   readonly store: Store
   readonly clock: Clock
-  readonly attempt: Attempt
+  readonly attempt: AbortableSteps
 }
 
 /** Starts the log after the store's state, as after a Raft snapshot install: earlier entries are void (R10). */
-export function beginLog({ log, store, clock, attempt }: LogBeginning, done: Callback): void {
+export function beginLog({ log, store, clock, attempt }: BeginLogOptions, done: Callback): void {
   const group = log.group(DEFAULT_GROUP)
   const snapshot = store.snapshot()
   const { index, term, manifest } = snapshot
@@ -41,9 +41,9 @@ export function beginLog({ log, store, clock, attempt }: LogBeginning, done: Cal
   const watch = (): void => {
     if (isDurable || attempt.isOver) return
     if (log.status().spaceShort) attempt.fail(codedError('ENOSPC', 'there is no room for the log'))
-    else clock.setTimer(LOOK_MS, watch)
+    else clock.setTimer(POLL_MS, watch)
   }
-  clock.setTimer(LOOK_MS, watch)
+  clock.setTimer(POLL_MS, watch)
   group.install({ index, term, manifest }, hardState, () => {
     group.installed(index)
     group.append([], null, () => {
@@ -56,16 +56,16 @@ export function beginLog({ log, store, clock, attempt }: LogBeginning, done: Cal
 }
 
 /** The open resources of a directory that is being built. */
-export interface OpenFolder {
+export interface OpenDirectory {
   readonly state: OfflineState | null
   readonly log: Log | null
-  readonly lock: FolderLock | null
+  readonly lock: DirectoryLock | null
   readonly trace?: ApplyTrace | null
 }
 
 /** Closes everything. Each directory stays locked until its files are closed, except a log that waits for space. */
-export function closeAll(folders: readonly OpenFolder[], done: () => void): void {
-  const closing = folders.flatMap(({ state, log, lock, trace = null }): Step[] => [
+export function closeAll(folders: readonly OpenDirectory[], done: () => void): void {
+  const closing = folders.flatMap(({ state, log, lock, trace = null }): CallbackStep[] => [
     (next) => (trace === null ? next(null) : trace.close(() => next(null))),
     (next) => (state === null ? next(null) : state.store.close(() => next(null))),
     (next) => (log === null || log.busy ? next(null) : log.close(() => next(null))),
@@ -78,7 +78,12 @@ export function closeAll(folders: readonly OpenFolder[], done: () => void): void
  * Renames the Parquet export, which belongs to the old cluster and is in the data directory unless --storage-root is
  * set. `done` gets its new path, or '' if there is none.
  */
-export function setFilesAside(disk: Disk, folder: string, incarnation: string, done: Callback<string>): void {
+export function setExportAside(
+  disk: Disk,
+  folder: string,
+  incarnation: string,
+  done: Callback<string>,
+): void {
   const to = `${folder}/storage-before-${incarnation.slice(0, 8)}`
   disk.rename(`${folder}/storage`, to, (error) => {
     if (error !== null && errorCode(error) !== 'ENOENT') return done(error, '')
@@ -90,8 +95,12 @@ export function setFilesAside(disk: Disk, folder: string, incarnation: string, d
 }
 
 /** R8: records that the cluster with these initial members exists. */
-export function formed(disk: Disk, folder: string, founders: readonly Member[]): Step {
-  const members = sortedByName(founders)
+export function writeBootstrapRecord(
+  disk: Disk,
+  folder: string,
+  initialMembers: readonly Member[],
+): CallbackStep {
+  const members = sortedByName(initialMembers)
   const record = { state: 'formed', clusterId: clusterIdOf(members), members } as const
-  return (next) => writeFileAtomically(disk, `${folder}/formation`, encodeFormationFile(record), next)
+  return (next) => writeFileAtomically(disk, `${folder}/formation`, encodeBootstrapFile(record), next)
 }

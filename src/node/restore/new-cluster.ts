@@ -5,7 +5,7 @@
 
 import { TOKEN_KEYS } from '../../engine/accounts/token-keys.ts'
 import { ACCOUNTS_LEVEL } from '../../engine/level.ts'
-import { beginningRow } from '../../engine/tables/changed-since.ts'
+import { restoreFloorRow } from '../../engine/tables/changed-since.ts'
 import {
   allUnwritten,
   OwnerRecords,
@@ -17,44 +17,44 @@ import type { Clock } from '../../lib/clock.ts'
 import type { Member } from '../../protocol/members.ts'
 import { confOfVoters } from '../../raft/membership.ts'
 import { saveAppliedState } from '../../replica/applied-state.ts'
-import { kinds, TablePlaces } from '../../sql/rows/places.ts'
+import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Callback } from '../../storage/disk.ts'
-import { inTurn, type Step, steps } from '../../storage/steps.ts'
-import type { Row } from '../../storage/store/types.ts'
-import type { Attempt } from './attempt.ts'
+import type { Row } from '../../storage/lsm/types.ts'
+import { type CallbackStep, eachInSeries, steps } from '../../storage/steps.ts'
+import type { AbortableSteps } from './abortable-steps.ts'
 import type { OfflineState } from './offline-state.ts'
 
 /** How far the old cluster may have been ahead of this machine's clock. */
 const AHEAD_MS = 3_600_000
-const LOOK_MS = 10
+const POLL_MS = 10
 /** The number of rows read at once. */
-const STRETCH = 10_000
+const BATCH_ROWS = 10_000
 
-export interface Beginning {
+export interface NewClusterOptions {
   readonly state: OfflineState
-  readonly founders: readonly Member[]
+  readonly initialMembers: readonly Member[]
   /** The index of the last entry. */
   readonly index: number
   /** The highest known term. */
   readonly term: number
   readonly clock: Clock
   /** Aborted if the manifest cannot be written. */
-  readonly attempt: Attempt
+  readonly attempt: AbortableSteps
 }
 
 /** Calls `done` when the manifest with the new state is durable. */
-export function beginAnew(beginning: Beginning, done: Callback): void {
-  const { state, founders, index, term, clock, attempt } = beginning
-  const until = (condition: () => boolean): Step => {
+export function startNewCluster(options: NewClusterOptions, done: Callback): void {
+  const { state, initialMembers, index, term, clock, attempt } = options
+  const until = (condition: () => boolean): CallbackStep => {
     const look = (next: Callback): void => {
       if (condition()) next(null)
-      else if (!attempt.isOver) clock.setTimer(LOOK_MS, () => look(next))
+      else if (!attempt.isOver) clock.setTimer(POLL_MS, () => look(next))
     }
     return look
   }
   const { store, engine, configuration } = state
-  const written = [...engine.tables.cold.archives].map(({ tableId }) =>
+  const written = [...engine.tables.parquet.directories].map(({ tableId }) =>
     engine.tables.catalogue.tableById(tableId),
   )
   const tables = written.filter((table) => table !== null)
@@ -63,15 +63,15 @@ export function beginAnew(beginning: Beginning, done: Callback): void {
       ...tables.map((table) => forgetFiles(state, table)),
       (next) => {
         const nowMs = Math.max(engine.stampMs, engine.wallTime.toLog(Math.floor(clock.wallMs())))
-        engine.beginAnew(nowMs + AHEAD_MS, nowMs)
+        engine.beginAfterRestore(nowMs + AHEAD_MS, nowMs)
         if (engine.engineLevel >= ACCOUNTS_LEVEL) {
-          const { key, value } = beginningRow(engine.tables.lastSeq)
+          const { key, value } = restoreFloorRow(engine.tables.lastSeq)
           store.put(key, value)
         }
         // The old cluster's tokens must not be valid here.
         store.put(TOKEN_KEYS, null)
-        const conf = confOfVoters(founders.map(({ peerId }) => peerId))
-        configuration.applied({ steps: [], members: founders }, conf)
+        const conf = confOfVoters(initialMembers.map(({ peerId }) => peerId))
+        configuration.applied({ steps: [], members: initialMembers }, conf)
         store.endEntry(index + 1, term + 1)
         next(null)
       },
@@ -87,26 +87,26 @@ export function beginAnew(beginning: Beginning, done: Callback): void {
 }
 
 /** Deletes the records of a table's exported files, which belong to the old cluster. */
-function forgetFiles(state: OfflineState, table: TableDefinition): Step {
+function forgetFiles(state: OfflineState, table: TableDefinition): CallbackStep {
   const { store } = state
-  const { from, to } = TablePlaces.ofRecord(table.id, '').range(kinds.file)
-  const forget = (place: ByteString, next: Callback): void =>
-    store.fetchRange(place, to, STRETCH, (error, rows) => {
+  const { from, to } = TableKeyspace.ofRecord(table.id, '').range(kinds.file)
+  const forget = (cursor: ByteString, next: Callback): void =>
+    store.fetchRange(cursor, to, BATCH_ROWS, (error, rows) => {
       const last = rows?.at(-1)
       if (error !== null || last === undefined) return next(error)
       for (const { key } of rows) store.put(key, null)
       forget(`${last.key}\0`, next)
     })
-  const files: Step = (next) => forget(from, next)
+  const files: CallbackStep = (next) => forget(from, next)
   return table.kind === 'user' ? (next) => steps([files, forgetOwners(state, table)], next) : files
 }
 
 /** Owners whose rows were exported must export all of them again. */
-function forgetOwners({ store }: OfflineState, table: TableDefinition): Step {
+function forgetOwners({ store }: OfflineState, table: TableDefinition): CallbackStep {
   const records = new OwnerRecords(table.id)
   const { from, to } = records.range('folder')
-  const forget = (place: ByteString, next: Callback): void =>
-    store.fetchRange(place, to, STRETCH, (error, folders) => {
+  const forget = (cursor: ByteString, next: Callback): void =>
+    store.fetchRange(cursor, to, BATCH_ROWS, (error, folders) => {
       const last = folders?.at(-1)
       if (error !== null || last === undefined) return next(error)
       const look = ({ key }: Row, after: Callback): void => {
@@ -119,7 +119,9 @@ function forgetOwners({ store }: OfflineState, table: TableDefinition): Step {
           after(null)
         })
       }
-      inTurn(folders, look, (failure) => (failure === null ? forget(`${last.key}\0`, next) : next(failure)))
+      eachInSeries(folders, look, (failure) =>
+        failure === null ? forget(`${last.key}\0`, next) : next(failure),
+      )
     })
   return (next) => forget(from, next)
 }

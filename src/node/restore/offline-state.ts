@@ -4,24 +4,24 @@
  * space.
  */
 import { KvEngine } from '../../engine/engine.ts'
-import { CollectionIds, type Shape } from '../../engine/keyspace/collections/collection-ids.ts'
+import { CollectionIds, type CollectionShape } from '../../engine/keyspace/collections/collection-ids.ts'
 import { isTooNew } from '../../engine/too-new.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Member } from '../../protocol/members.ts'
 import { confOfVoters } from '../../raft/membership.ts'
-import { type AppliedState, loadAppliedState } from '../../replica/applied-state.ts'
+import { loadAppliedState, type ReplicaState } from '../../replica/applied-state.ts'
 import { Configuration } from '../../replica/members/configuration.ts'
-import type { Identity } from '../../storage/data-folder.ts'
+import type { DirectoryIdentity } from '../../storage/data-directory.ts'
 import type { Callback, Disk } from '../../storage/disk.ts'
 import type { Jobs } from '../../storage/jobs.ts'
-import { openStore } from '../../storage/store/store.ts'
+import { openStore } from '../../storage/lsm/lsm-tree.ts'
 import { filePrefix } from '../node-storage.ts'
 
 /** System error codes for a full disk. */
 const NO_ROOM = new Set<unknown>(['ENOSPC', 'EDQUOT'])
 
-export interface RebirthSeams {
+export interface RestoreSeams {
   readonly clock: Clock
   readonly random: Random
   readonly disk: Disk
@@ -30,23 +30,23 @@ export interface RebirthSeams {
 }
 
 /** As in the settings of a node, and with the same default. */
-export interface StateShape {
-  readonly collectionShape?: Partial<Shape>
+export interface CollectionShapeOptions {
+  readonly collectionShape?: Partial<CollectionShape>
 }
 
-export interface StateOptions extends StateShape {
-  readonly seams: RebirthSeams
+export interface OfflineStateOptions extends CollectionShapeOptions {
+  readonly seams: RestoreSeams
   /** The data directory. */
   readonly folder: string
-  readonly identity: Identity
+  readonly identity: DirectoryIdentity
   /** The configuration before the first entry. */
-  readonly founders: readonly Member[]
+  readonly initialMembers: readonly Member[]
   /** The log's record of an unfinished Raft snapshot install. */
   readonly pendingInstall: Buffer | null
   readonly fail: (error: Error) => void
 }
 
-export interface OfflineState extends AppliedState {
+export interface OfflineState extends ReplicaState {
   readonly engine: KvEngine
   readonly configuration: Configuration
   /** The damage found so far, in order. Intact data remains usable. */
@@ -54,8 +54,8 @@ export interface OfflineState extends AppliedState {
 }
 
 /** The engine starts at the state in the store's manifest. load() reloads it. */
-export function openState(options: StateOptions, done: Callback<OfflineState>): void {
-  const { seams, folder, identity, founders, pendingInstall, fail } = options
+export function openOfflineState(options: OfflineStateOptions, done: Callback<OfflineState>): void {
+  const { seams, folder, identity, initialMembers, pendingInstall, fail } = options
   const damage: string[] = []
   const storeOptions = {
     ...seams,
@@ -76,8 +76,8 @@ export function openState(options: StateOptions, done: Callback<OfflineState>): 
     if (error !== null) return done(error, undefined as never)
     const ids = new CollectionIds(options.collectionShape)
     const engine = new KvEngine(store, undefined, undefined, ids)
-    const voters = confOfVoters(founders.map(({ peerId }) => peerId))
-    const state = { store, engine, configuration: new Configuration(voters, founders), damage }
+    const voters = confOfVoters(initialMembers.map(({ peerId }) => peerId))
+    const state = { store, engine, configuration: new Configuration(voters, initialMembers), damage }
     const refusal = load(state)
     if (refusal === null) done(null, state)
     else store.close(() => done(refusal, undefined as never))
@@ -85,7 +85,7 @@ export function openState(options: StateOptions, done: Callback<OfflineState>): 
 }
 
 /** Loads the state in the store's manifest. Returns an error if only a later version can read it (R7). */
-export function load(state: AppliedState): Error | null {
+export function load(state: ReplicaState): Error | null {
   try {
     loadAppliedState(state)
     return null

@@ -5,7 +5,7 @@ import { codedError, errorCode } from '../../lib/coded-error.ts'
 import { type Entry, EntryKind, encodeEntry } from '../../protocol/entry.ts'
 import { encodeStamp } from '../../protocol/runs.ts'
 import type { OfflineState } from './offline-state.ts'
-import { ArchivedLog } from './point-in-time-recovery.ts'
+import { PointInTimeRecovery } from './point-in-time-recovery.ts'
 import type { EntryReplay } from './replay.ts'
 
 /** Replays one entry with time 2000, after which the archive reports `code`. Returns the resulting error code. */
@@ -15,7 +15,7 @@ function runUntil(untilMs: number, code: string): string {
     [null, [entry]],
     [codedError(code, 'nothing follows'), []],
   ]
-  const log = new ArchivedLog({
+  const log = new PointInTimeRecovery({
     state: { engine: { wallTime: { toWall: (ms: number) => ms } } } as unknown as OfflineState,
     archive: { next: (done) => done(...(answers.shift() as (typeof answers)[0])) },
     untilMs,

@@ -8,14 +8,14 @@ import { type CodedError, codedError, errorCode } from '../../lib/coded-error.ts
 import { type Entry, EntryKind, entryPayload } from '../../protocol/entry.ts'
 import { decodeStamp } from '../../protocol/runs.ts'
 import { decodeTick } from '../../protocol/tick.ts'
-import type { ArchivedEntries } from '../../storage/backup/log-reader.ts'
+import type { ArchivedEntries } from '../../storage/backup/archive-reader.ts'
 import type { Callback } from '../../storage/disk.ts'
-import type { LogGroup } from '../../storage/log/types.ts'
+import type { LogGroup } from '../../storage/wal/types.ts'
 import type { OfflineState } from './offline-state.ts'
 import type { EntryReplay } from './replay.ts'
 
 /** These errors end the usable archive. They matter only if the target time has not been reached. */
-const ENDS = new Set(['GAP', 'OTHER_LOG'])
+const END_OF_ARCHIVE = new Set(['GAP', 'OTHER_LOG'])
 
 /** The target time is later than every entry in the archive. */
 export class TooLateError extends Error implements CodedError {
@@ -30,7 +30,7 @@ export class TooLateError extends Error implements CodedError {
   }
 }
 
-export interface ArchivedLogOptions {
+export interface PointInTimeRecoveryOptions {
   readonly state: OfflineState
   readonly archive: ArchivedEntries
   /** The target time. Infinity replays everything up to the first gap. */
@@ -39,8 +39,8 @@ export interface ArchivedLogOptions {
   readonly timeMs: number
 }
 
-export class ArchivedLog implements Pick<LogGroup, 'entries' | 'read'> {
-  readonly #options: ArchivedLogOptions
+export class PointInTimeRecovery implements Pick<LogGroup, 'entries' | 'read'> {
+  readonly #options: PointInTimeRecoveryOptions
   #entries: readonly Entry[] = []
   /** How many of #entries have been examined. */
   #seen = 0
@@ -48,7 +48,7 @@ export class ArchivedLog implements Pick<LogGroup, 'entries' | 'read'> {
   timeMs: number
   term = 0
 
-  constructor(options: ArchivedLogOptions) {
+  constructor(options: PointInTimeRecoveryOptions) {
     this.#options = options
     this.timeMs = options.timeMs
   }
@@ -57,12 +57,12 @@ export class ArchivedLog implements Pick<LogGroup, 'entries' | 'read'> {
     const { archive, untilMs } = this.#options
     archive.next((error, entries) => {
       const isEnough = untilMs === Number.POSITIVE_INFINITY || untilMs <= this.timeMs
-      if (ENDS.has(errorCode(error)) && isEnough) return done(null)
+      if (END_OF_ARCHIVE.has(errorCode(error)) && isEnough) return done(null)
       if (error !== null) return done(error)
       if (entries.length === 0) return done(isEnough ? null : new TooLateError(this.timeMs))
       this.#entries = entries
       this.#seen = 0
-      this.#go(replay, done)
+      this.#replayBatch(replay, done)
     })
   }
 
@@ -76,15 +76,15 @@ export class ArchivedLog implements Pick<LogGroup, 'entries' | 'read'> {
     done(codedError('COMPACTED', 'these entries are gone'), [])
   }
 
-  #go(replay: EntryReplay, done: Callback): void {
+  #replayBatch(replay: EntryReplay, done: Callback): void {
     const from = this.#seen
-    const isOver = this.#look()
+    const isOver = this.#takeUntilTick()
     const last = this.#entries[this.#seen - 1]
     if (this.#seen > from && last !== undefined) {
       this.term = last.term
       return replay.advance(last.index, (error) => {
         if (error !== null || isOver) done(error)
-        else this.#go(replay, done)
+        else this.#replayBatch(replay, done)
       })
     }
     if (isOver) done(null)
@@ -92,7 +92,7 @@ export class ArchivedLog implements Pick<LogGroup, 'entries' | 'read'> {
   }
 
   /** Takes entries up to the next tick. Returns true if the next entry is after the target time. */
-  #look(): boolean {
+  #takeUntilTick(): boolean {
     for (let entry = this.#entries[this.#seen]; entry !== undefined; entry = this.#entries[this.#seen]) {
       const timeMs = this.#timeOf(entry)
       if (timeMs > this.#options.untilMs) return true

@@ -20,12 +20,12 @@ import {
 import type { CommandCursor } from '../../replica/command-cursor.ts'
 import { decodeSessionEntry } from '../../replica/session-entry.ts'
 import type { Callback } from '../../storage/disk.ts'
-import type { LogGroup } from '../../storage/log/types.ts'
+import type { LogGroup } from '../../storage/wal/types.ts'
 import type { OfflineState } from './offline-state.ts'
 import { isSkipped, type SkippedCommand, skippedAt } from './skipped-commands.ts'
 
-const LOOK_MS = 100
-const NOBODY = { isOn: false, setAuthor(): void {} }
+const POLL_MS = 100
+const NO_EFFECTS = { isOn: false, setAuthor(): void {} }
 /** Takes the sequence number of a skipped command, so that a resent copy in a later entry counts as a duplicate. */
 const NOOP: DecodedCommand = { code: internalCommands.noop.code, database: 0, args: [] }
 
@@ -81,7 +81,7 @@ export class EntryReplay {
       engine,
       store,
       log,
-      effects: NOBODY,
+      effects: NO_EFFECTS,
       ownSession: () => 0,
       authorOf: () => null,
       readsBefore: () => null,
@@ -109,7 +109,7 @@ export class EntryReplay {
     const { clock } = this.#options
     if (index <= this.index) return clock.defer(() => done(null))
     this.#waiting = { index, done }
-    this.#look()
+    this.#watchForStuck()
     this.#applier.advance(index)
   }
 
@@ -131,11 +131,11 @@ export class EntryReplay {
   }
 
   /** The applier stops silently when data that it needs is damaged. */
-  #look(): void {
+  #watchForStuck(): void {
     const { clock, fail, state } = this.#options
     this.#timer?.cancel()
-    this.#timer = clock.setTimer(LOOK_MS, () => {
-      if (!this.#applier.isStuck) return this.#look()
+    this.#timer = clock.setTimer(POLL_MS, () => {
+      if (!this.#applier.isStuck) return this.#watchForStuck()
       fail(
         new Error(`Cannot apply entry ${this.index + 1}: ${state.damage[0] ?? 'what it needs is damaged'}`),
       )

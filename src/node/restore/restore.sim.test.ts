@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
-import { CopiedBackup } from '../../testing/node-sim/copied-backup.ts'
+import { InMemoryBackup } from '../../testing/node-sim/in-memory-backup.ts'
 import { type Machine, SMALL_COLLECTIONS } from '../../testing/node-sim/machine.ts'
-import { restoreOn } from '../../testing/node-sim/rebirth.ts'
+import { restoreOn } from '../../testing/node-sim/restore-helpers.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import type { SimSeams } from '../../testing/sim/node.ts'
 import { restoreInto } from './restore.ts'
@@ -18,13 +18,13 @@ const HANG_MS = 15 * 60_000
 const PIECE_BYTES = 8 * 1024
 
 /** A node with keys, a hash and a TTL, and a backup of it. */
-function saved(): { cluster: SmallCluster; backup: CopiedBackup; source: Machine } {
+function saved(): { cluster: SmallCluster; backup: InMemoryBackup; source: Machine } {
   const cluster = new SmallCluster({ names: ['n1'] })
   const source = must(cluster.machines[0], 'machine')
   for (let i = 0; i < KEYS; i++) cluster.run(source, ['set', `k${i}`, `${i} `.repeat(100)])
   cluster.run(source, ['hset', 'hash', 'field', 'value'])
   cluster.run(source, ['set', 'short', 'life', 'EX', '100'])
-  return { cluster, source, backup: new CopiedBackup(cluster, source) }
+  return { cluster, source, backup: new InMemoryBackup(cluster, source) }
 }
 
 /** A machine on which nothing was started yet. */
@@ -120,7 +120,7 @@ test('a second restore to one folder is refused, and the first comes to its end'
   }
   begin(machine.sim.start(), 'first')
   cluster.until('its mark', () => machine.sim.disk.peek('/data/IDENTITY') !== null)
-  begin(machine.sim.startBeside(), 'second')
+  begin(machine.sim.startSecondProcess(), 'second')
   cluster.until('both answers', () => answers.length === 2)
   assert.deepEqual(answers, ['second: LOCKED:', 'first: done'])
   machine.kill()

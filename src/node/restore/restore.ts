@@ -3,37 +3,49 @@
  * directory is marked as unfinished until the last step, so no node starts from an interrupted restore.
  */
 import { ENGINE_LEVEL } from '../../engine/level.ts'
-import { stateFigures } from '../../engine/state-figures.ts'
+import { summarizeState } from '../../engine/state-summary.ts'
 import { must } from '../../lib/assert.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import { type Member, NODE_NAME } from '../../protocol/members.ts'
 import { type ApplyTrace, openApplyTrace } from '../../replica/apply-trace.ts'
 import { decodeMeta } from '../../replica/durable/meta.ts'
-import type { ArchivedEntries } from '../../storage/backup/log-reader.ts'
+import type { ArchivedEntries } from '../../storage/backup/archive-reader.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
-import { finished, type Identity, newIdentity, writeIdentity } from '../../storage/data-folder.ts'
-import type { Callback, FolderLock } from '../../storage/disk.ts'
-import { openLog } from '../../storage/log/log.ts'
-import type { Log } from '../../storage/log/types.ts'
-import { inTurn, type Step, steps } from '../../storage/steps.ts'
-import { CorruptError } from '../../storage/store/errors.ts'
-import { decodeManifest, manifestTables, totalSize } from '../../storage/store/manifest.ts'
+import { type DirectoryIdentity, finished, newIdentity, writeIdentity } from '../../storage/data-directory.ts'
+import type { Callback, DirectoryLock } from '../../storage/disk.ts'
+import { CorruptError } from '../../storage/lsm/errors.ts'
+import { decodeManifest, manifestSSTables, totalSize } from '../../storage/lsm/manifest.ts'
+import { type CallbackStep, eachInSeries, steps } from '../../storage/steps.ts'
+import type { Log } from '../../storage/wal/types.ts'
+import { openLog } from '../../storage/wal/write-ahead-log.ts'
 import { isConnectable } from '../../transport/address.ts'
 import { clusterIdOf } from '../bootstrap/bootstrap-record.ts'
 import { selfMember } from '../node-storage.ts'
-import { Attempt } from './attempt.ts'
+import { AbortableSteps } from './abortable-steps.ts'
 import { copyState, type StateSource } from './copy-state.ts'
-import { finishFounders, readFounder } from './finish-members.ts'
-import { ADDRESS_UNKNOWN, beginLog, closeAll, formed } from './member-directory.ts'
-import { beginAnew } from './new-cluster.ts'
-import { load, type OfflineState, openState, type RebirthSeams, type StateShape } from './offline-state.ts'
-import { ArchivedLog } from './point-in-time-recovery.ts'
+import { finishInitialMembers, readInitialState } from './finish-members.ts'
+import { ADDRESS_UNKNOWN, beginLog, closeAll, writeBootstrapRecord } from './member-directory.ts'
+import { startNewCluster } from './new-cluster.ts'
+import {
+  type CollectionShapeOptions,
+  load,
+  type OfflineState,
+  openOfflineState,
+  type RestoreSeams,
+} from './offline-state.ts'
+import { PointInTimeRecovery } from './point-in-time-recovery.ts'
 import { EntryReplay, reportEarlierFailure, type SkipOptions } from './replay.ts'
 import { type SkippedCommand, unmatchedError } from './skipped-commands.ts'
-import { clearFolder, discardRestore, requireEmpty, requireRoom, traceRemoved } from './target-directory.ts'
+import {
+  clearDirectory,
+  discardRestore,
+  requireEmpty,
+  requireSpace,
+  traceRemoved,
+} from './target-directory.ts'
 
 /** The space that a directory needs besides its SSTables, for log segments and replayed entries. */
-const ROOM_BYTES = 64 * 1024 * 1024
+const EXTRA_BYTES = 64 * 1024 * 1024
 
 export interface RestoredNode {
   /** '' uses the name of the node that the backup was taken from. */
@@ -50,7 +62,7 @@ export interface RestoreProgress {
   readonly total: number
 }
 
-export interface RestoreOptions extends StateShape, SkipOptions {
+export interface RestoreOptions extends CollectionShapeOptions, SkipOptions {
   readonly backup: BackupSource & StateSource
   /** The archived log after the backup, for point-in-time recovery; null restores the backup alone. */
   readonly entries: ArchivedEntries | null
@@ -58,11 +70,11 @@ export interface RestoreOptions extends StateShape, SkipOptions {
   readonly untilMs: number
   /** The initial members of the new cluster. Each directory must be empty or absent. */
   readonly nodes: readonly RestoredNode[]
-  readonly seams: RebirthSeams
+  readonly seams: RestoreSeams
   readonly onProgress?: (progress: RestoreProgress) => void
 }
 
-export interface Restored {
+export interface RestoreResult {
   readonly clusterId: string
   /** The last restored entry and its wall-clock time, which is NaN if an earlier call restored it. */
   readonly index: number
@@ -77,37 +89,37 @@ export interface Restored {
 }
 
 /**
- * Errors: NOT_EMPTY, LOCKED, UNSUPPORTED, ENOSPC; GAP, OTHER_LOG, FOREIGN (log-reader.ts), TOO_LATE
+ * Errors: NOT_EMPTY, LOCKED, UNSUPPORTED, ENOSPC; GAP, OTHER_LOG, FOREIGN (archive-reader.ts), TOO_LATE
  * (point-in-time-recovery.ts); CORRUPT with the file in the backup; NO_COMMAND (a skip names none); ReplayCrash; system
  * errors.
  */
-export function restoreInto(options: RestoreOptions, done: Callback<Restored>): void {
+export function restoreInto(options: RestoreOptions, done: Callback<RestoreResult>): void {
   const { clock } = options.seams
-  let restoring: Restoring
+  let restore: Restore
   try {
-    restoring = new Restoring(options)
+    restore = new Restore(options)
   } catch (error) {
     if (!(error instanceof CorruptError)) throw error
     return clock.defer(() => done(error, undefined as never))
   }
   const folders = options.nodes.map(({ folder }) => folder)
-  finishFounders(options.seams.disk, folders, (_error, isWhole) => {
+  finishInitialMembers(options.seams.disk, folders, (_error, isWhole) => {
     if (isWhole) {
       const [folder = ''] = folders
-      return readFounder(options.seams.disk, folder, (error, found) => {
+      return readInitialState(options.seams.disk, folder, (error, found) => {
         done(error, { ...found, timeMs: Number.NaN, skipped: [] })
       })
     }
-    restoring.run((error) => done(error, error === null ? restoring.result() : (undefined as never)))
+    restore.run((error) => done(error, error === null ? restore.result() : (undefined as never)))
   })
 }
 
 /** A data directory that is being built. */
-interface Made {
+interface TargetDirectory {
   readonly folder: string
-  readonly identity: Identity
+  readonly identity: DirectoryIdentity
   readonly self: Member
-  lock: FolderLock | null
+  lock: DirectoryLock | null
   /** The directory's contents belong to this restore and may be deleted. */
   isOwn: boolean
   state: OfflineState | null
@@ -115,10 +127,10 @@ interface Made {
   trace: ApplyTrace | null
 }
 
-class Restoring {
+class Restore {
   readonly #options: RestoreOptions
-  readonly #attempt = new Attempt()
-  readonly #made: readonly Made[]
+  readonly #attempt = new AbortableSteps()
+  readonly #targets: readonly TargetDirectory[]
   readonly #bytes: number
   #replay: EntryReplay | null = null
   #timeMs: number
@@ -133,10 +145,10 @@ class Restoring {
     this.#index = head.index
     this.#term = head.term
     const stored = decodeManifest(manifest, 'manifest of the backup')
-    this.#bytes = totalSize(manifestTables(stored))
+    this.#bytes = totalSize(manifestSSTables(stored))
     const { members } = decodeMeta(stored.meta)
     if (!NODE_NAME.test(head.node)) throw new CorruptError('backup', 0, 'it names no node that could be')
-    this.#made = nodes.map(({ name, folder, peerAddress }) => {
+    this.#targets = nodes.map(({ name, folder, peerAddress }) => {
       const identity = newIdentity(name || head.node, seams.random, seams.clock.wallMs(), {
         command: 'restore',
       })
@@ -150,46 +162,48 @@ class Restoring {
     const { clock } = this.#options.seams
     const refusal = this.#refusal()
     if (refusal !== null) return clock.defer(() => done(refusal))
-    const [first, ...others] = this.#made
+    const [first, ...others] = this.#targets
     const filled = must(first, 'node to restore')
-    const each = (work: (made: Made, next: Callback) => void, list = this.#made): Step[] =>
-      list.map((made) => (next) => work(made, next))
+    const each = (
+      work: (target: TargetDirectory, next: Callback) => void,
+      list = this.#targets,
+    ): CallbackStep[] => list.map((target) => (next) => work(target, next))
     this.#attempt.run(
       [
-        ...each((made, next) => this.#take(made, next)),
+        ...each((target, next) => this.#lockAndClear(target, next)),
         // Only after all are cleared: they may share a disk that was full of an earlier attempt's files.
-        ...each((made, next) => this.#begin(made, next)),
-        ...each((made, next) => this.#open(made, next)),
+        ...each((target, next) => this.#markUnfinished(target, next)),
+        ...each((target, next) => this.#open(target, next)),
         (next) => this.#fill(filled, next),
-        ...each((made, next) => this.#copy(filled, made, next), others),
-        ...each((made, next) => this.#found(made, next)),
-        ...each((made, next) => this.#finish(made, next)),
+        ...each((target, next) => this.#copy(filled, target, next), others),
+        ...each((target, next) => this.#initializeMember(target, next)),
+        ...each((target, next) => this.#finish(target, next)),
       ],
       (error) => {
         this.#replay?.stop()
-        const files = this.#made.map((made) => ({ ...made, lock: null }))
+        const files = this.#targets.map((target) => ({ ...target, lock: null }))
         closeAll(files, () => this.#release(error !== null, () => done(error)))
       },
     )
   }
 
-  result(): Restored {
-    const { engine } = must(this.#made[0]?.state ?? null, 'state')
-    const { keys, rows, revision } = stateFigures(engine.save())
+  result(): RestoreResult {
+    const { engine } = must(this.#targets[0]?.state ?? null, 'state')
+    const { keys, rows, revision } = summarizeState(engine.save())
     return {
-      clusterId: clusterIdOf(this.#founders),
+      clusterId: clusterIdOf(this.#initialMembers),
       index: this.#index,
       timeMs: this.#timeMs,
       revision,
       keys,
       rows,
-      names: this.#made.map(({ self }) => self.name),
+      names: this.#targets.map(({ self }) => self.name),
       skipped: this.#replay?.skipped ?? [],
     }
   }
 
-  get #founders(): readonly Member[] {
-    return this.#made.map(({ self }) => self)
+  get #initialMembers(): readonly Member[] {
+    return this.#targets.map(({ self }) => self)
   }
 
   #refusal(): Error | null {
@@ -201,22 +215,22 @@ class Restoring {
   }
 
   /** Locks the directory and removes what an earlier attempt has left there. */
-  #take(made: Made, done: Callback): void {
+  #lockAndClear(target: TargetDirectory, done: Callback): void {
     const { disk } = this.#options.seams
-    const { folder } = made
+    const { folder } = target
     steps(
       [
         (next) => disk.makeFolder(folder, next),
         (next) => requireEmpty(disk, folder, next),
         (next) =>
           disk.lock(folder, (error, lock) => {
-            if (error === null) made.lock = lock
+            if (error === null) target.lock = lock
             next(error)
           }),
         (next) => requireEmpty(disk, folder, next),
         (next) => {
-          made.isOwn = true
-          clearFolder(disk, folder, next)
+          target.isOwn = true
+          clearDirectory(disk, folder, next)
         },
       ],
       done,
@@ -224,21 +238,28 @@ class Restoring {
   }
 
   /** From here on no node starts in the directory. */
-  #begin({ folder, identity }: Made, done: Callback): void {
+  #markUnfinished({ folder, identity }: TargetDirectory, done: Callback): void {
     const { seams } = this.#options
     // There is no way to tell whether they share a disk.
-    const wanted = this.#made.length * (this.#bytes + ROOM_BYTES)
-    requireRoom(seams, folder, wanted, (error) => {
+    const wanted = this.#targets.length * (this.#bytes + EXTRA_BYTES)
+    requireSpace(seams, folder, wanted, (error) => {
       if (error === null) writeIdentity(seams.disk, folder, identity, done)
       else done(error)
     })
   }
 
-  #open(made: Made, done: Callback): void {
+  #open(target: TargetDirectory, done: Callback): void {
     const { seams } = this.#options
-    const { folder, identity } = made
+    const { folder, identity } = target
     const { fail } = this.#attempt
-    const state = { ...this.#options, folder, identity, founders: [made.self], pendingInstall: null, fail }
+    const state = {
+      ...this.#options,
+      folder,
+      identity,
+      initialMembers: [target.self],
+      pendingInstall: null,
+      fail,
+    }
     const logOptions = {
       ...seams,
       folder: `${folder}/log`,
@@ -246,36 +267,36 @@ class Restoring {
       onDamage: () => {},
       engineLevelMax: ENGINE_LEVEL,
     }
-    openState(state, (error, opened) => {
+    openOfflineState(state, (error, opened) => {
       if (error !== null) return done(error)
-      made.state = opened
+      target.state = opened
       openLog(logOptions, (failure, log) => {
-        if (failure === null) made.log = log
+        if (failure === null) target.log = log
         done(failure)
       })
     })
   }
 
   /** Fills the first directory: the backup, then the archived log, then the switch to a new cluster. */
-  #fill(made: Made, done: Callback): void {
+  #fill(target: TargetDirectory, done: Callback): void {
     const { backup, seams } = this.#options
-    const state = must(made.state, 'state')
+    const state = must(target.state, 'state')
     const { store, engine } = state
     steps(
       [
         (next) => copyState({ from: backup, to: store, onBytes: this.#counter('tables', this.#bytes) }, next),
         (next) => next(load(state)),
-        (next) => this.#openTrace(made, next),
-        (next) => this.#replayEntries(state, must(made.trace, 'trace'), next),
+        (next) => this.#openTrace(target, next),
+        (next) => this.#replayEntries(state, must(target.trace, 'trace'), next),
         (next) => next(unmatchedError(this.#options.skips ?? [], this.#replay?.skipped ?? [])),
         (next) => {
           // Keys that have expired since, by this machine's clock, stay expired (docs/time.md).
           engine.beginEntry(engine.wallTime.toLog(seams.clock.wallMs()))
           const { clock } = seams
-          beginAnew(
+          startNewCluster(
             {
               state,
-              founders: this.#founders,
+              initialMembers: this.#initialMembers,
               index: this.#index,
               term: this.#term,
               clock,
@@ -290,10 +311,10 @@ class Restoring {
   }
 
   /** An attempt that was killed has left its trace in the directory. */
-  #openTrace(made: Made, done: Callback): void {
+  #openTrace(target: TargetDirectory, done: Callback): void {
     const range = { applied: this.#index, last: Number.POSITIVE_INFINITY }
-    openApplyTrace({ ...this.#options.seams, folder: made.folder, ...range }, (trace) => {
-      made.trace = trace
+    openApplyTrace({ ...this.#options.seams, folder: target.folder, ...range }, (trace) => {
+      target.trace = trace
       reportEarlierFailure(trace, this.#options)
       done(null)
     })
@@ -302,7 +323,7 @@ class Restoring {
   #replayEntries(state: OfflineState, trace: ApplyTrace, done: Callback): void {
     const { entries: archive, untilMs, seams, onProgress, skips = [] } = this.#options
     if (archive === null) return done(null)
-    const log = new ArchivedLog({ state, archive, untilMs, timeMs: this.#timeMs })
+    const log = new PointInTimeRecovery({ state, archive, untilMs, timeMs: this.#timeMs })
     const first = this.#index
     const replay = new EntryReplay({
       state,
@@ -323,7 +344,7 @@ class Restoring {
   }
 
   /** Copies the state from the first directory to that of another initial member. */
-  #copy(from: Made, to: Made, done: Callback): void {
+  #copy(from: TargetDirectory, to: TargetDirectory, done: Callback): void {
     const source = must(from.state, 'state').store
     const state = must(to.state, 'state')
     const snapshot = source.snapshot()
@@ -336,7 +357,7 @@ class Restoring {
     })
   }
 
-  #found({ folder, state, log }: Made, done: Callback): void {
+  #initializeMember({ folder, state, log }: TargetDirectory, done: Callback): void {
     steps(
       [
         (next) =>
@@ -350,15 +371,15 @@ class Restoring {
             next,
           ),
         traceRemoved(this.#options.seams.disk, folder),
-        formed(this.#options.seams.disk, folder, this.#founders),
+        writeBootstrapRecord(this.#options.seams.disk, folder, this.#initialMembers),
       ],
       done,
     )
   }
 
   /** Once the first directory is finished the cluster exists, and none of its data may be deleted. */
-  #finish({ folder, identity }: Made, done: Callback): void {
-    for (const made of this.#made) made.isOwn = false
+  #finish({ folder, identity }: TargetDirectory, done: Callback): void {
+    for (const target of this.#targets) target.isOwn = false
     writeIdentity(this.#options.seams.disk, folder, finished(identity), done)
   }
 
@@ -373,9 +394,10 @@ class Restoring {
   /** Releases the locks. A failed restore leaves only empty directories. */
   #release(isFailed: boolean, done: () => void): void {
     const { disk } = this.#options.seams
-    const left = this.#made.filter(({ isOwn }) => isFailed && isOwn)
-    const clear = ({ folder }: Made, next: Callback): void => discardRestore(disk, folder, () => next(null))
-    const locks = this.#made.map(({ lock }) => ({ state: null, log: null, lock }))
-    inTurn(left, clear, () => closeAll(locks, done))
+    const left = this.#targets.filter(({ isOwn }) => isFailed && isOwn)
+    const clear = ({ folder }: TargetDirectory, next: Callback): void =>
+      discardRestore(disk, folder, () => next(null))
+    const locks = this.#targets.map(({ lock }) => ({ state: null, log: null, lock }))
+    eachInSeries(left, clear, () => closeAll(locks, done))
   }
 }

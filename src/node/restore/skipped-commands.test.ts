@@ -7,20 +7,20 @@ import { encodeCommand } from '../../protocol/commands.ts'
 import { EntryKind, encodeEntry } from '../../protocol/entry.ts'
 import { encodeRun, encodeStamp } from '../../protocol/runs.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
-import { folderTarget } from '../../storage/backup/folder-target.ts'
-import { entriesOf } from '../../storage/backup/log-reader.ts'
+import { readArchive } from '../../storage/backup/archive-reader.ts'
+import { directoryTarget } from '../../storage/backup/directory-target.ts'
 import { readBackup } from '../../storage/backup/read-backup.ts'
 import { BackupScheduleFixture, EVERY_MS, FOLDER } from '../../testing/node-sim/backup-schedule-fixture.ts'
 import { command } from '../../testing/node-sim/commands.ts'
-import { DATA_FOLDER, type Machine, SMALL_COLLECTIONS } from '../../testing/node-sim/machine.ts'
-import { runOn } from '../../testing/node-sim/rebirth.ts'
+import { DATA_DIRECTORY, type Machine, SMALL_COLLECTIONS } from '../../testing/node-sim/machine.ts'
+import { runOn } from '../../testing/node-sim/restore-helpers.ts'
 import { optionsOf, SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { runSql } from '../../testing/node-sim/sql-client.ts'
 import { patch } from '../../testing/patch.ts'
 import { ReplayCrash } from './replay.ts'
-import { type Restored, restoreInto } from './restore.ts'
+import { type RestoreResult, restoreInto } from './restore.ts'
 import type { SkippedCommand } from './skipped-commands.ts'
-import { type Recovered, type RecoverOptions, recoverFolder } from './unsafe-recovery.ts'
+import { type UnsafeRecoveryOptions, type UnsafeRecoveryResult, unsafeRecover } from './unsafe-recovery.ts'
 
 const LARGE_MEMTABLE = { memtableBytes: 1 << 26, memtableLogBytes: 1 << 26 }
 
@@ -49,10 +49,10 @@ function writePoison(cluster: SmallCluster, between = () => {}): void {
   cluster.run(leader, ['incr', 'n'])
 }
 
-function recover(machine: Machine, changes: Partial<RecoverOptions>): Recovered {
-  const options = { folder: DATA_FOLDER, collectionShape: SMALL_COLLECTIONS, ...changes }
-  const recovered = runOn<Recovered>(machine, (seams, done) =>
-    recoverFolder({ ...options, seams, confirm: (_survey, answer) => answer(true) }, done),
+function recover(machine: Machine, changes: Partial<UnsafeRecoveryOptions>): UnsafeRecoveryResult {
+  const options = { folder: DATA_DIRECTORY, collectionShape: SMALL_COLLECTIONS, ...changes }
+  const recovered = runOn<UnsafeRecoveryResult>(machine, (seams, done) =>
+    unsafeRecover({ ...options, seams, confirm: (_survey, answer) => answer(true) }, done),
   )
   return must(recovered, 'result')
 }
@@ -82,8 +82,8 @@ test('R21: recover names the command that throws, then leaves out only it and it
       const { core, clients } = must(node.group.replica, 'replica')
       const { spec, args } = command('incr', 'poison')
       const header = {
-        session: clients.origin.session,
-        firstSequence: clients.origin.nextSequence - 2,
+        session: clients.forwarder.session,
+        firstSequence: clients.forwarder.nextSequence - 2,
         floor: 0,
       }
       const chunks = [
@@ -124,7 +124,7 @@ test('R21: a skip that is declined or names no command changes nothing', () => {
   ] as const)
     assert.throws(() => recover(leader, { skips: [{ index, command: at }] }), /NO_COMMAND/)
   const shown: SkippedCommand[] = []
-  const confirmSkips: RecoverOptions['confirmSkips'] = (commands, answer) => {
+  const confirmSkips: UnsafeRecoveryOptions['confirmSkips'] = (commands, answer) => {
     shown.push(...commands)
     answer(false)
   }
@@ -145,13 +145,13 @@ test('R21: restore names the archived command that throws, and leaves it out', (
   for (const machine of cluster.machines) machine.kill()
   injectBug(t)
   const copy = cluster.machine('copy', [])
-  const restore = (skips: LogPosition[]): Restored | null =>
-    runOn<Restored>(copy, (seams, done) => {
-      const target = folderTarget({ ...seams, disk: fixture.shared.mount(seams.process), folder: FOLDER })
+  const restore = (skips: LogPosition[]): RestoreResult | null =>
+    runOn<RestoreResult>(copy, (seams, done) => {
+      const target = directoryTarget({ ...seams, disk: fixture.shared.mount(seams.process), folder: FOLDER })
       readBackup(target, oldest, (error, backup) => {
         assert.ifError(error)
-        const entries = entriesOf({ target, head: backup.head })
-        const nodes = [{ name: copy.name, folder: DATA_FOLDER, peerAddress: '' }]
+        const entries = readArchive({ target, head: backup.head })
+        const nodes = [{ name: copy.name, folder: DATA_DIRECTORY, peerAddress: '' }]
         const options = { untilMs: Number.POSITIVE_INFINITY, collectionShape: SMALL_COLLECTIONS }
         restoreInto({ ...options, backup, entries, nodes, seams, skips }, done)
       })

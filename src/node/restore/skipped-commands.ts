@@ -6,10 +6,11 @@ import {
   findCommandRow,
   internalCommands,
   KV_CODES,
-  PROGRAM_CODES,
+  WRITE_PLAN_CODES,
 } from '../../engine/commands/command-table.ts'
 import type { Engine } from '../../engine/types.ts'
 import { codedError } from '../../lib/coded-error.ts'
+import { decodeAuthStamp } from '../../protocol/auth-stamp.ts'
 import { commandKeys } from '../../protocol/command-keys.ts'
 import type { DecodedCommand } from '../../protocol/commands.ts'
 import { type Entry, EntryKind } from '../../protocol/entry.ts'
@@ -17,7 +18,6 @@ import { decodeKv } from '../../protocol/kv.ts'
 import { decodeOnce } from '../../protocol/once.ts'
 import { decodeStamp } from '../../protocol/runs.ts'
 import { decodeInner } from '../../protocol/transaction.ts'
-import { decodeWarrant } from '../../protocol/warrant.ts'
 import { type LogPosition, positionText } from '../../replica/apply-trace.ts'
 import { CommandCursor } from '../../replica/command-cursor.ts'
 import { decodeTemplate } from '../../sql/write-plan/codec.ts'
@@ -56,7 +56,7 @@ export function skippedAt(cursor: CommandCursor, engine: Engine): SkippedCommand
     index: cursor.index,
     command: cursor.number,
     timeMs: engine.wallTime.toWall(decodeStamp(cursor.payload)),
-    user: command.warrant === undefined ? '' : decodeWarrant(command.warrant).account,
+    user: command.authStamp === undefined ? '' : decodeAuthStamp(command.authStamp).account,
     database: command.database,
     bytes: command.args.reduce((sum, arg) => sum + arg.length, 0),
     description: describe(command, engine),
@@ -87,7 +87,7 @@ function describeArguments(name: string, { code, args }: DecodedCommand, engine:
   if (code === once.code) return describe(decodeOnce(args).command, engine)
   if (code === exec.code)
     return `MULTI (${listed(decodeInner(args), (inner) => describe(inner, engine), '; ')})`
-  if (PROGRAM_CODES.includes(code)) {
+  if (WRITE_PLAN_CODES.includes(code)) {
     const templates = args.filter((_, at) => at % 2 === 1)
     return `SQL ${listed(templates, (template) => statementText(template, engine), '; ')}`
   }

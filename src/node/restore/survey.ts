@@ -7,18 +7,18 @@ import { decodeConfChange } from '../../raft/conf-change.ts'
 import { changeConf } from '../../raft/membership.ts'
 import { Configuration } from '../../replica/members/configuration.ts'
 import type { Callback } from '../../storage/disk.ts'
-import type { LogGroup } from '../../storage/log/types.ts'
+import type { LogGroup } from '../../storage/wal/types.ts'
 import type { OfflineState } from './offline-state.ts'
 
 const READ_BYTES = 4 * 1024 * 1024
 
 /** 'former': it was removed from its cluster. */
-export type Role = 'voter' | 'learner' | 'former'
+export type SurveyedRole = 'voter' | 'learner' | 'former'
 
-export interface Survey {
+export interface RecoverySurvey {
   readonly node: string
   readonly clusterId: string
-  readonly role: Role
+  readonly role: SurveyedRole
   /** The other members, according to this node's log. */
   readonly others: readonly Member[]
   /** The last entry. `lastMs` is its wall-clock time, or NaN if unknown. */

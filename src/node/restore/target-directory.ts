@@ -5,28 +5,28 @@
 import type { Clock } from '../../lib/clock.ts'
 import { codedError, errorCode } from '../../lib/coded-error.ts'
 import { TRACE_FILE } from '../../replica/apply-trace.ts'
-import { readIdentity } from '../../storage/data-folder.ts'
+import { readIdentity } from '../../storage/data-directory.ts'
 import type { Callback, Disk } from '../../storage/disk.ts'
-import { inTurn, type Step, steps } from '../../storage/steps.ts'
+import { type CallbackStep, eachInSeries, steps } from '../../storage/steps.ts'
 
 /** Leftovers of locks and of a write cut off by a power loss, and what file systems keep in their roots. */
-const NOTHING = /^(lock-.*|LOCK-.*|IDENTITY\.tmp|lost\+found)$/
+const IGNORED_NAMES = /^(lock-.*|LOCK-.*|IDENTITY\.tmp|lost\+found)$/
 /** The subdirectories that a restore creates. */
 export const RESTORED_PARTS: readonly string[] = ['store', 'log']
 
-const ROOM_WAIT_MS = 10_000
-const ROOM_LOOK_MS = 500
+const SPACE_WAIT_MS = 10_000
+const SPACE_POLL_MS = 500
 
 /** Whether a directory with this entry still counts as empty. */
-export function isNothing(name: string): boolean {
-  return NOTHING.test(name)
+export function isIgnoredName(name: string): boolean {
+  return IGNORED_NAMES.test(name)
 }
 
 /** Fails with NOT_EMPTY if the directory holds anything other than the leftovers of a restore. */
 export function requireEmpty(disk: Disk, folder: string, done: Callback): void {
   disk.list(folder, (error, names) => {
     if (error !== null) return done(error)
-    const found = names.filter((name) => !isNothing(name)).sort()
+    const found = names.filter((name) => !isIgnoredName(name)).sort()
     if (found.length === 0) return done(null)
     readIdentity(disk, folder, (_error, identity) => {
       const command = identity?.unfinished?.command
@@ -49,34 +49,34 @@ export function requireEmpty(disk: Disk, folder: string, done: Callback): void {
 /** The total number of entries in the directories. Those that a failed restore leaves are empty. */
 function countIn(disk: Disk, folders: readonly string[], done: (count: number) => void): void {
   let count = 0
-  const look = (folder: string, next: Callback): void =>
+  const check = (folder: string, next: Callback): void =>
     disk.list(folder, (error, names) => {
       count += error === null ? names.length : 1
       next(null)
     })
-  inTurn(folders, look, () => done(count))
+  eachInSeries(folders, check, () => done(count))
 }
 
 /** Fails with ENOSPC if the bytes do not fit. Some file systems take seconds to free the space of removed files. */
-export function requireRoom(
+export function requireSpace(
   { disk, clock }: { readonly disk: Disk; readonly clock: Clock },
   folder: string,
-  wanted: number,
+  neededBytes: number,
   done: Callback,
 ): void {
-  const untilMs = clock.monotonicMs() + ROOM_WAIT_MS
-  const look = (): void =>
+  const untilMs = clock.monotonicMs() + SPACE_WAIT_MS
+  const check = (): void =>
     disk.space(folder, (error, space) => {
-      if (error !== null || space.freeBytes >= wanted) return done(error)
-      if (clock.monotonicMs() < untilMs) return void clock.setTimer(ROOM_LOOK_MS, look)
-      const what = `${folder} has room for ${space.freeBytes} bytes, and the backup needs ${wanted}`
+      if (error !== null || space.freeBytes >= neededBytes) return done(error)
+      if (clock.monotonicMs() < untilMs) return void clock.setTimer(SPACE_POLL_MS, check)
+      const what = `${folder} has room for ${space.freeBytes} bytes, and the backup needs ${neededBytes}`
       done(codedError('ENOSPC', what))
     })
-  look()
+  check()
 }
 
 /** Removes what an unfinished restore has written, but keeps the unfinished mark. */
-export function clearFolder(disk: Disk, folder: string, done: Callback): void {
+export function clearDirectory(disk: Disk, folder: string, done: Callback): void {
   const parts = RESTORED_PARTS.map((part) => clearPart(disk, `${folder}/${part}`))
   steps([...parts, removed(disk, `${folder}/formation`)], done)
 }
@@ -85,7 +85,7 @@ export function clearFolder(disk: Disk, folder: string, done: Callback): void {
 export function discardRestore(disk: Disk, folder: string, done: Callback): void {
   steps(
     [
-      (next) => clearFolder(disk, folder, next),
+      (next) => clearDirectory(disk, folder, next),
       traceRemoved(disk, folder),
       removed(disk, `${folder}/IDENTITY`),
       (next) => disk.syncFolder(folder, next),
@@ -95,11 +95,11 @@ export function discardRestore(disk: Disk, folder: string, done: Callback): void
 }
 
 /** The positions in the apply trace belong to the former cluster's log. */
-export function traceRemoved(disk: Disk, folder: string): Step {
+export function traceRemoved(disk: Disk, folder: string): CallbackStep {
   return removed(disk, `${folder}/${TRACE_FILE}`)
 }
 
-function clearPart(disk: Disk, folder: string): Step {
+function clearPart(disk: Disk, folder: string): CallbackStep {
   return (next) =>
     disk.list(folder, (error, names) => {
       if (errorCode(error) === 'ENOENT') return next(null)
@@ -111,6 +111,6 @@ function clearPart(disk: Disk, folder: string): Step {
     })
 }
 
-function removed(disk: Disk, path: string): Step {
+function removed(disk: Disk, path: string): CallbackStep {
   return (next) => disk.remove(path, (error) => next(errorCode(error) === 'ENOENT' ? null : error))
 }

@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { TokenKey } from '../../engine/accounts/token-keys.ts'
-import type { Job } from '../../engine/tables/parquet/definitions.ts'
+import type { TableJob } from '../../engine/tables/parquet/definitions.ts'
 import { must } from '../../lib/assert.ts'
 import { errorCode } from '../../lib/coded-error.ts'
-import { addressOf, DATA_FOLDER, type Machine, SMALL_COLLECTIONS } from '../../testing/node-sim/machine.ts'
-import { recoverOn } from '../../testing/node-sim/rebirth.ts'
+import { addressOf, DATA_DIRECTORY, type Machine, SMALL_COLLECTIONS } from '../../testing/node-sim/machine.ts'
+import { recoverOn } from '../../testing/node-sim/restore-helpers.ts'
 import { optionsOf, SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { runSql } from '../../testing/node-sim/sql-client.ts'
-import type { Survey } from './survey.ts'
-import { recoverFolder } from './unsafe-recovery.ts'
+import type { RecoverySurvey } from './survey.ts'
+import { unsafeRecover } from './unsafe-recovery.ts'
 
 const KEYS = 40
 
@@ -36,7 +36,7 @@ function killed(seed = 11): Killed {
 
 function lastIndexOf(machine: Machine): number {
   let lastIndex = 0
-  const look = (survey: Survey): boolean => {
+  const look = (survey: RecoverySurvey): boolean => {
     ;({ lastIndex } = survey)
     return false
   }
@@ -68,7 +68,7 @@ function assertWhole(cluster: SmallCluster, machine: Machine, what = ''): void {
 
 test('the survivor of three goes on with all that was acknowledged, and starts with its old list', () => {
   const { cluster, survivor, others } = killed()
-  const surveys: Survey[] = []
+  const surveys: RecoverySurvey[] = []
   const recovered = recoverOn(survivor, (survey) => surveys.push(survey) > 0)
   const names = others.map(({ name }) => name).sort()
   assert.deepEqual(
@@ -188,7 +188,7 @@ test('the first flush of the new cluster writes all rows of all users again', ()
   const [survivor, other] = cluster.machines as [Machine, Machine]
   const run = (text: string): unknown => runSql(cluster, survivor, text)
   const written = (): number => {
-    const flushed = (): Job | undefined => survivor.node?.engine.tables.cold.jobs.at(-1)
+    const flushed = (): TableJob | undefined => survivor.node?.engine.tables.parquet.jobs.at(-1)
     run('STORAGE FLUSH TABLE notes')
     cluster.until('the flush to end', () => flushed()?.state === 'completed')
     return flushed()?.rows ?? 0
@@ -217,8 +217,8 @@ test('a recovery that finds no room says so and comes to rest; with room it goes
   disk.failNext({ operation: 'write', path: '.tbl', code: 'ENOSPC', count: Number.POSITIVE_INFINITY })
   let message = ''
   const seams = survivor.sim.start()
-  const options = { folder: DATA_FOLDER, seams, collectionShape: SMALL_COLLECTIONS }
-  recoverFolder({ ...options, confirm: (_survey, answer) => answer(true) }, (error) => {
+  const options = { folder: DATA_DIRECTORY, seams, collectionShape: SMALL_COLLECTIONS }
+  unsafeRecover({ ...options, confirm: (_survey, answer) => answer(true) }, (error) => {
     message = error?.message ?? 'done'
   })
   world.runUntil(() => message !== '', 'an answer')
@@ -242,7 +242,7 @@ test('a removal that was never committed makes no cluster of one', () => {
   leader.ask({ kind: 'removeNode', name: lost.name }, () => {})
   cluster.pass(300)
   leader.kill()
-  const surveys: Survey[] = []
+  const surveys: RecoverySurvey[] = []
   assert.notEqual(
     recoverOn(leader, (survey) => surveys.push(survey) > 0),
     null,

@@ -13,43 +13,57 @@ import { type ApplyTrace, openApplyTrace } from '../../replica/apply-trace.ts'
 import type { Configuration } from '../../replica/members/configuration.ts'
 import { readFileIfPresent } from '../../storage/atomic-file.ts'
 import {
+  type DirectoryIdentity,
   finished,
-  type Identity,
   newIdentity,
   readIdentity,
   unfinishedError,
   writeIdentity,
-} from '../../storage/data-folder.ts'
-import type { Callback, FolderLock } from '../../storage/disk.ts'
-import { openLog } from '../../storage/log/log.ts'
-import type { FoundGroup, Log } from '../../storage/log/types.ts'
-import { inTurn, steps } from '../../storage/steps.ts'
-import { readManifestFile } from '../../storage/store/manifest-file.ts'
-import { clusterIdOf, decodeFormationFile, formedClusterId } from '../bootstrap/bootstrap-record.ts'
+} from '../../storage/data-directory.ts'
+import type { Callback, DirectoryLock } from '../../storage/disk.ts'
+import { readManifestFile } from '../../storage/lsm/manifest-file.ts'
+import { eachInSeries, steps } from '../../storage/steps.ts'
+import type { FoundGroup, Log } from '../../storage/wal/types.ts'
+import { openLog } from '../../storage/wal/write-ahead-log.ts'
+import { bootstrappedClusterId, clusterIdOf, decodeBootstrapFile } from '../bootstrap/bootstrap-record.ts'
 import { DEFAULT_GROUP } from '../default-group.ts'
-import { judgeFolder, type ReadParts } from '../missing-files.ts'
+import { checkDirectory, type PartsBeforeLog } from '../missing-files.ts'
 import { selfMember } from '../node-storage.ts'
-import { Attempt } from './attempt.ts'
-import { ADDRESS_UNKNOWN, beginLog, closeAll, formed, setFilesAside } from './member-directory.ts'
-import { beginAnew } from './new-cluster.ts'
-import { type OfflineState, openState, type RebirthSeams, type StateShape } from './offline-state.ts'
+import { AbortableSteps } from './abortable-steps.ts'
+import {
+  ADDRESS_UNKNOWN,
+  beginLog,
+  closeAll,
+  setExportAside,
+  writeBootstrapRecord,
+} from './member-directory.ts'
+import { startNewCluster } from './new-cluster.ts'
+import {
+  type CollectionShapeOptions,
+  type OfflineState,
+  openOfflineState,
+  type RestoreSeams,
+} from './offline-state.ts'
 import { EntryReplay, reportEarlierFailure, type SkipOptions } from './replay.ts'
 import { type SkippedCommand, skippedIn, unmatchedError } from './skipped-commands.ts'
-import { type LogEnd, type Role, readLogEnd, type Survey } from './survey.ts'
+import { type LogEnd, type RecoverySurvey, readLogEnd, type SurveyedRole } from './survey.ts'
 import { traceRemoved } from './target-directory.ts'
 
-export interface RecoverOptions extends StateShape, SkipOptions {
+export interface UnsafeRecoveryOptions extends CollectionShapeOptions, SkipOptions {
   readonly folder: string
-  readonly seams: RebirthSeams
+  readonly seams: RestoreSeams
   /** Called before anything is changed; false cancels. Not called when an earlier recovery is resumed. */
-  readonly confirm: (survey: Survey, answer: (isWanted: boolean) => void) => void
+  readonly confirm: (survey: RecoverySurvey, answer: (isConfirmed: boolean) => void) => void
   /** Called before any command is skipped, also when an earlier recovery is resumed. */
-  readonly confirmSkips?: (commands: readonly SkippedCommand[], answer: (isWanted: boolean) => void) => void
+  readonly confirmSkips?: (
+    commands: readonly SkippedCommand[],
+    answer: (isConfirmed: boolean) => void,
+  ) => void
   /** Reports the number of entries applied, and their total. */
   readonly onProgress?: (done: number, total: number) => void
 }
 
-export interface Recovered {
+export interface UnsafeRecoveryResult {
   readonly self: Member
   readonly clusterId: string
   /** The last entry of the old cluster that it has. */
@@ -66,8 +80,8 @@ export interface Recovered {
  * Errors: NO_NODE, LOCKED, NO_DATA, ALONE, DECLINED, UNFINISHED (a restore), INCOMPLETE with the missing part,
  * CORRUPT with file and offset, UNSUPPORTED, NO_COMMAND (a skip names none); ReplayCrash; system errors.
  */
-export function recoverFolder(options: RecoverOptions, done: Callback<Recovered>): void {
-  new Recovery(options).run(done)
+export function unsafeRecover(options: UnsafeRecoveryOptions, done: Callback<UnsafeRecoveryResult>): void {
+  new UnsafeRecovery(options).run(done)
 }
 
 /** What is open and known once the directory has been read. */
@@ -78,14 +92,14 @@ interface Opened {
   readonly self: Member
 }
 
-class Recovery {
-  readonly #options: RecoverOptions
-  readonly #attempt = new Attempt()
-  #lock: FolderLock | null = null
+class UnsafeRecovery {
+  readonly #options: UnsafeRecoveryOptions
+  readonly #attempt = new AbortableSteps()
+  #lock: DirectoryLock | null = null
   /** The identity that was found, and the one that the directory has during the recovery. */
-  #former: Identity | null = null
-  #identity: Identity | null = null
-  #parts: ReadParts = { formation: null, manifest: null }
+  #former: DirectoryIdentity | null = null
+  #identity: DirectoryIdentity | null = null
+  #parts: PartsBeforeLog = { formation: null, manifest: null }
   #log: Log | null = null
   #state: OfflineState | null = null
   #opened: Opened | null = null
@@ -94,14 +108,14 @@ class Recovery {
   #toSkip: SkippedCommand[] = []
   #filesIn = ''
 
-  constructor(options: RecoverOptions) {
+  constructor(options: UnsafeRecoveryOptions) {
     this.#options = options
   }
 
-  run(done: Callback<Recovered>): void {
+  run(done: Callback<UnsafeRecoveryResult>): void {
     this.#attempt.run(
       [
-        (next) => this.#take(next),
+        (next) => this.#lockDirectory(next),
         (next) => this.#readParts(next),
         (next) => this.#openLog(next),
         (next) => this.#openState(next),
@@ -109,24 +123,24 @@ class Recovery {
         (next) => this.#findSkipped(next),
         (next) => this.#survey(next),
         (next) => this.#confirmSkips(next),
-        (next) => writeIdentity(this.#options.seams.disk, this.#options.folder, this.#known, next),
-        (next) => this.#begin(next),
-        (next) => this.#found(next),
+        (next) => writeIdentity(this.#options.seams.disk, this.#options.folder, this.#newIdentity, next),
+        (next) => this.#replayAndStartCluster(next),
+        (next) => this.#initializeMember(next),
       ],
       (error) => this.#close(() => done(error, error === null ? this.#result() : (undefined as never))),
     )
   }
 
-  get #known(): Identity {
+  get #newIdentity(): DirectoryIdentity {
     return must(this.#identity, 'identity')
   }
 
   /** An earlier call has begun. The old identity is gone, but everything that is needed remains. */
-  get #goesOn(): boolean {
+  get #isResuming(): boolean {
     return this.#former?.unfinished?.command === 'recover'
   }
 
-  #take(done: Callback): void {
+  #lockDirectory(done: Callback): void {
     const { folder, seams } = this.#options
     const { disk, random, clock } = seams
     const nobody = codedError('NO_NODE', `${folder} does not hold the data of a node`)
@@ -136,10 +150,10 @@ class Recovery {
       readIdentity(disk, folder, (failure, identity) => {
         if (failure !== null || identity === null) return done(failure ?? nobody)
         this.#former = identity
-        this.#identity = this.#goesOn
+        this.#identity = this.#isResuming
           ? identity
           : newIdentity(identity.node, random, clock.wallMs(), { command: 'recover' })
-        done(this.#goesOn ? null : unfinishedError(identity, folder))
+        done(this.#isResuming ? null : unfinishedError(identity, folder))
       })
     })
   }
@@ -149,7 +163,7 @@ class Recovery {
     const path = `${folder}/formation`
     readFileIfPresent(seams.disk, path, (error, bytes) => {
       if (error !== null) return done(error)
-      const formation = bytes === null ? null : decodeFormationFile(bytes)
+      const formation = bytes === null ? null : decodeBootstrapFile(bytes)
       if (typeof formation === 'string')
         return done(codedError('CORRUPT', `Cannot use ${path}: ${formation}`))
       readManifestFile(seams.disk, `${folder}/store`, (failure, manifest) => {
@@ -168,7 +182,7 @@ class Recovery {
       // The replay reports damage too, because applying stops there.
       onDamage: () => {},
       engineLevelMax: ENGINE_LEVEL,
-      judge: (found: FoundGroup) => (this.#goesOn ? null : this.#judge(found)),
+      validate: (found: FoundGroup) => (this.#isResuming ? null : this.#checkParts(found)),
     }
     openLog(logOptions, (error, log) => {
       if (error === null) this.#log = log
@@ -176,16 +190,16 @@ class Recovery {
     })
   }
 
-  #judge(found: FoundGroup): Error | null {
+  #checkParts(found: FoundGroup): Error | null {
     const { folder } = this.#options
-    const missing = judgeFolder(folder, this.#parts, found)
+    const missing = checkDirectory(folder, this.#parts, found)
     if (missing instanceof Error) return missing
     if (missing !== null)
       return codedError(
         'INCOMPLETE',
         `a part of the data folder is missing: ${folder}/${missing}. Put it back`,
       )
-    const isFormed = formedClusterId(this.#parts.formation) !== ''
+    const isFormed = bootstrappedClusterId(this.#parts.formation) !== ''
     if (isFormed && found.lastIndex > 0) return null
     const what = isFormed ? 'has not received anything of its cluster yet' : 'has not been in any cluster yet'
     return codedError('NO_DATA', `the node of ${folder} ${what}: there is nothing to recover`)
@@ -194,25 +208,28 @@ class Recovery {
   #openState(done: Callback): void {
     const log = must(this.#log, 'log')
     const { install } = log.recovered(DEFAULT_GROUP)
-    const founders = this.#parts.formation?.members ?? []
+    const initialMembers = this.#parts.formation?.members ?? []
     const pendingInstall = install?.manifest ?? null
     const { fail } = this.#attempt
-    openState({ ...this.#options, identity: this.#known, founders, pendingInstall, fail }, (error, state) => {
-      if (error !== null) return done(error)
-      this.#state = state
-      if (install !== null) log.group(DEFAULT_GROUP).installed(install.index)
-      const { commitIndex } = log.recovered(DEFAULT_GROUP).hardState
-      readLogEnd(state, log.group(DEFAULT_GROUP), commitIndex, (failure, end) => {
-        if (failure !== null) return done(failure)
-        this.#opened = { log, state, end, self: this.#founder(end) }
-        done(null)
-      })
-    })
+    openOfflineState(
+      { ...this.#options, identity: this.#newIdentity, initialMembers, pendingInstall, fail },
+      (error, state) => {
+        if (error !== null) return done(error)
+        this.#state = state
+        if (install !== null) log.group(DEFAULT_GROUP).installed(install.index)
+        const { commitIndex } = log.recovered(DEFAULT_GROUP).hardState
+        readLogEnd(state, log.group(DEFAULT_GROUP), commitIndex, (failure, end) => {
+          if (failure !== null) return done(failure)
+          this.#opened = { log, state, end, self: this.#initialMember(end) }
+          done(null)
+        })
+      },
+    )
   }
 
   /** It keeps its name and address. The new incarnation makes it a different peer. */
-  #founder({ configuration }: LogEnd): Member {
-    const identity = this.#known
+  #initialMember({ configuration }: LogEnd): Member {
+    const identity = this.#newIdentity
     return selfMember({ identity }, configuration.named(identity.node)?.peerAddress ?? ADDRESS_UNKNOWN)
   }
 
@@ -232,7 +249,7 @@ class Recovery {
     const group = log.group(DEFAULT_GROUP)
     const applied = state.store.manifestIndex
     // An earlier call may already have passed some of them.
-    const skips = (this.#options.skips ?? []).filter(({ index }) => !this.#goesOn || index > applied)
+    const skips = (this.#options.skips ?? []).filter(({ index }) => !this.#isResuming || index > applied)
     const indexes = [...new Set(skips.map(({ index }) => index))].sort((a, b) => a - b)
     const find = (index: number, next: Callback): void =>
       group.read(index, index + 1, 1, (error, entries) => {
@@ -241,17 +258,17 @@ class Recovery {
         next(error)
       })
     const inLog = indexes.filter((index) => index > applied && index <= group.lastIndex())
-    inTurn(inLog, find, (error) => done(error ?? unmatchedError(skips, this.#toSkip)))
+    eachInSeries(inLog, find, (error) => done(error ?? unmatchedError(skips, this.#toSkip)))
   }
 
   #confirmSkips(done: Callback): void {
     const { confirmSkips } = this.#options
     if (this.#toSkip.length === 0 || confirmSkips === undefined) return done(null)
-    confirmSkips(this.#toSkip, (isWanted) => done(isWanted ? null : declined()))
+    confirmSkips(this.#toSkip, (isConfirmed) => done(isConfirmed ? null : declined()))
   }
 
   #survey(done: Callback): void {
-    if (this.#goesOn) return done(null)
+    if (this.#isResuming) return done(null)
     const { log, state, end } = must(this.#opened, 'folder')
     const { node, incarnation } = must(this.#former, 'identity')
     const { configuration, stampMs } = end
@@ -263,9 +280,9 @@ class Recovery {
       return done(this.#toSkip.length > 0 ? null : alone)
     }
     const group = log.group(DEFAULT_GROUP)
-    const survey: Survey = {
+    const survey: RecoverySurvey = {
       node,
-      clusterId: formedClusterId(this.#parts.formation),
+      clusterId: bootstrappedClusterId(this.#parts.formation),
       role,
       others,
       lastIndex: group.lastIndex(),
@@ -273,11 +290,11 @@ class Recovery {
       lastMs: state.engine.wallTime.toWall(stampMs),
       commitIndex: log.recovered(DEFAULT_GROUP).hardState.commitIndex,
     }
-    this.#options.confirm(survey, (isWanted) => done(isWanted ? null : declined()))
+    this.#options.confirm(survey, (isConfirmed) => done(isConfirmed ? null : declined()))
   }
 
   /** Applies the whole log and makes the result the first state of the new cluster, unless that is done already. */
-  #begin(done: Callback): void {
+  #replayAndStartCluster(done: Callback): void {
     const { seams, onProgress } = this.#options
     const { log, state, self } = must(this.#opened, 'folder')
     if (state.configuration.member(self.peerId) !== undefined) return done(null)
@@ -300,13 +317,16 @@ class Recovery {
       [
         (next) => replay.advance(last, next),
         (next) =>
-          beginAnew({ state, founders: [self], index: last, term, clock, attempt: this.#attempt }, next),
+          startNewCluster(
+            { state, initialMembers: [self], index: last, term, clock, attempt: this.#attempt },
+            next,
+          ),
       ],
       done,
     )
   }
 
-  #found(done: Callback): void {
+  #initializeMember(done: Callback): void {
     const { folder, seams } = this.#options
     const { disk } = seams
     const { log, state, self } = must(this.#opened, 'folder')
@@ -314,19 +334,19 @@ class Recovery {
       [
         (next) => beginLog({ log, store: state.store, clock: seams.clock, attempt: this.#attempt }, next),
         (next) =>
-          setFilesAside(disk, folder, self.incarnation, (error, path) => {
+          setExportAside(disk, folder, self.incarnation, (error, path) => {
             this.#filesIn = path
             next(error)
           }),
         traceRemoved(disk, folder),
-        formed(disk, folder, [self]),
-        (next) => writeIdentity(disk, folder, finished(this.#known), next),
+        writeBootstrapRecord(disk, folder, [self]),
+        (next) => writeIdentity(disk, folder, finished(this.#newIdentity), next),
       ],
       done,
     )
   }
 
-  #result(): Recovered {
+  #result(): UnsafeRecoveryResult {
     const { state, self } = must(this.#opened, 'folder')
     return {
       self,
@@ -349,7 +369,7 @@ function declined(): Error {
   return codedError('DECLINED', 'nothing was changed')
 }
 
-function roleOf(configuration: Configuration, peer: number): Role {
+function roleOf(configuration: Configuration, peer: number): SurveyedRole {
   if (configuration.isVoter(peer)) return 'voter'
   return configuration.removed.includes(peer) ? 'former' : 'learner'
 }

@@ -1,7 +1,7 @@
 /** System tables whose rows are read from the store and can be many: users and the audit log. */
 
-import { ACCOUNTS, decodeAccount, nameAt } from '../../engine/accounts/account.ts'
-import { AUDIT, decodeRecord } from '../../engine/accounts/audit.ts'
+import { ACCOUNTS_RANGE, decodeAccount, nameAt } from '../../engine/accounts/account.ts'
+import { AUDIT_RANGE, decodeRecord } from '../../engine/accounts/audit.ts'
 import type { KeyRange } from '../../engine/keyspace/keys.ts'
 import type { Row } from '../../engine/state/store.ts'
 import type { SystemTableName } from '../../sql/schema/system-tables.ts'
@@ -16,8 +16,8 @@ export interface StoredSystemTable {
 }
 
 export const storedTables: { readonly [N in SystemTableName<'system'>]?: StoredSystemTable } = {
-  users: { range: ACCOUNTS, first: (host) => [root(host)], rowOf: user },
-  audit_log: { range: AUDIT, first: () => [], rowOf: auditRecord },
+  users: { range: ACCOUNTS_RANGE, first: (host) => [root(host)], rowOf: user },
+  audit_log: { range: AUDIT_RANGE, first: () => [], rowOf: auditRecord },
 }
 
 /** The row of root, whose creation time is that of the default namespace. */

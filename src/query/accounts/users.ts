@@ -2,12 +2,12 @@
 
 import type { AccountDraft } from '../../api/accounts.ts'
 import { type Account, isAtLeast, newAccount, type Role } from '../../engine/accounts/account.ts'
-import { ALL_RIGHTS } from '../../engine/accounts/acl/rules.ts'
+import { ALL_PRIVILEGES } from '../../engine/accounts/acl/rules.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { UserChange } from '../../sql/parser/syntax.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
-import { bindRunners, type Done, type SchemaRunner, told } from '../schema/runner.ts'
+import { bindRunners, messageResult, type SchemaRunner, type StatementCallback } from '../schema/runner.ts'
 
 /** Role names, including KalamDB's aliases. */
 const ROLES: Readonly<Record<string, Role>> = {
@@ -22,11 +22,12 @@ const ROLES: Readonly<Record<string, Role>> = {
   system: 'system',
 }
 const EMAIL_BYTES = 254
-const OPEN = '; root has no password yet: who reaches this cluster may do everything until --password is set'
+const OPEN_ROOT_WARNING =
+  '; root has no password yet: who reaches this cluster may do everything until --password is set'
 
 const createUser: SchemaRunner<'create user'> = (host, call, { name, ifNotExists, changes }, done) => {
   const exists = new SqlFailure('USER_EXISTS', [name.text], name.at)
-  const made = told(`User '${name.text}' created${call.isRootOpen ? OPEN : ''}`)
+  const made = messageResult(`User '${name.text}' created${call.isRootOpen ? OPEN_ROOT_WARNING : ''}`)
   const password = changes.find(({ kind }) => kind === 'password')
   if (password === undefined) {
     throw new SqlFailure('INVALID_USER', [name.text, "WITH PASSWORD '…' is missing"], name.at)
@@ -39,9 +40,9 @@ const createUser: SchemaRunner<'create user'> = (host, call, { name, ifNotExists
     made,
     (before) => {
       if (before !== null && before.droppedMs === 0) throw exists
-      return changed(newAccount(name.text, before), changes, call.actor.role)
+      return applyChanges(newAccount(name.text, before), changes, call.actor.role)
     },
-    (failure) => (ifNotExists && failure === exists ? told(exists.message) : null),
+    (failure) => (ifNotExists && failure === exists ? messageResult(exists.message) : null),
   )
 }
 
@@ -51,14 +52,14 @@ const alterUser: SchemaRunner<'alter user'> = (host, call, { name, changes }, do
   const isOwn = user === name.text && changes.every(({ kind }) => kind === 'password' || kind === 'email')
   if (!isAdmin && !isOwn) throw new SqlFailure('ADMIN_ONLY', ['user operations'], name.at)
   const isRestored = changes.some(({ kind }) => kind === 'restore')
-  change(host, call, name, done, told(`User '${name.text}' updated`), (before) => {
+  change(host, call, name, done, messageResult(`User '${name.text}' updated`), (before) => {
     if (before === null || (before.droppedMs > 0 && !isRestored)) {
       throw new SqlFailure('USER_NOT_FOUND', [name.text], name.at)
     }
     if (isRestored && before.droppedMs === 0) throw new SqlFailure('USER_NOT_DROPPED', [name.text], name.at)
     if (before.isErased) throw new SqlFailure('INVALID_USER', [name.text, 'was dropped for good'], name.at)
-    checkReach(before, role, name.at)
-    return changed({ ...before, droppedMs: 0 }, changes, role)
+    checkRank(before, role, name.at)
+    return applyChanges({ ...before, droppedMs: 0 }, changes, role)
   })
 }
 
@@ -69,14 +70,15 @@ const dropUser: SchemaRunner<'drop user'> = (host, call, { name, ifExists, isPur
     call,
     name,
     done,
-    told(`User '${name.text}' dropped (${isPurged ? 'for good' : 'soft delete'})`),
+    messageResult(`User '${name.text}' dropped (${isPurged ? 'for good' : 'soft delete'})`),
     (before) => {
       const isGone = before !== null && (isPurged ? before.isErased : before.droppedMs > 0)
       if (before === null || isGone) throw missing
-      checkReach(before, call.actor.role, name.at)
+      checkRank(before, call.actor.role, name.at)
       return { account: { ...before, droppedMs: 1, isErased: isPurged } }
     },
-    (failure) => (ifExists && failure === missing ? told(`User '${name.text}' does not exist`) : null),
+    (failure) =>
+      ifExists && failure === missing ? messageResult(`User '${name.text}' does not exist`) : null,
   )
 }
 
@@ -89,10 +91,10 @@ function change(
   { accounts }: QueryHost,
   { options }: StatementCall,
   { text, at }: Name,
-  done: Done,
-  outcome: ReturnType<typeof told>,
+  done: StatementCallback,
+  outcome: ReturnType<typeof messageResult>,
   edit: (before: Account | null) => AccountDraft,
-  pardon: (failure: SqlFailure) => ReturnType<typeof told> | null = () => null,
+  recover: (failure: SqlFailure) => ReturnType<typeof messageResult> | null = () => null,
 ): void {
   let failure: SqlFailure | null = null
   const tryEdit = (before: Account | null): AccountDraft | string => {
@@ -108,7 +110,7 @@ function change(
     if (refusal === null) return done(outcome)
     if ('text' in refusal) {
       const reason = failure ?? new SqlFailure('INVALID_USER', [text, refusal.text], at)
-      return done(pardon(reason) ?? { kind: 'error', error: { kind: 'sql', failure: reason } })
+      return done(recover(reason) ?? { kind: 'error', error: { kind: 'sql', failure: reason } })
     }
     const { code } = refusal
     if (code === 'ACCOUNT_CHANGED') done({ kind: 'again' })
@@ -117,13 +119,13 @@ function change(
 }
 
 /** An admin cannot change a user with a higher role. */
-function checkReach({ role }: Account, actor: Role, at: number): void {
+function checkRank({ role }: Account, actor: Role, at: number): void {
   if (role === 'system' && actor !== 'system') {
     throw new SqlFailure('ROLE_TOO_HIGH', [actor.toUpperCase(), 'change users of'], at)
   }
 }
 
-function changed(before: Account, changes: readonly UserChange[], actor: Role): AccountDraft {
+function applyChanges(before: Account, changes: readonly UserChange[], actor: Role): AccountDraft {
   let account = before
   let addedPasswords: readonly Buffer[] = []
   for (const { kind, value, at } of changes) {
@@ -148,11 +150,11 @@ function withRole(account: Account, name: string, actor: Role, at: number): Acco
     throw new SqlFailure('ROLE_TOO_HIGH', [actor.toUpperCase(), 'grant'], at)
   }
   // Admin privileges come and go with the role: a demoted admin keeps none of them.
-  const isAlike = isAtLeast(account.role, 'dba') === isAtLeast(role, 'dba')
-  return { ...account, role, acl: isAlike ? account.acl : rightsOf(role) }
+  const isSameClass = isAtLeast(account.role, 'dba') === isAtLeast(role, 'dba')
+  return { ...account, role, acl: isSameClass ? account.acl : privilegesOf(role) }
 }
 
 /** An admin has all privileges on keys and channels. Others have none until ACL SETUSER grants them. */
-function rightsOf(role: Role): string {
-  return isAtLeast(role, 'dba') ? ALL_RIGHTS : ''
+function privilegesOf(role: Role): string {
+  return isAtLeast(role, 'dba') ? ALL_PRIVILEGES : ''
 }

@@ -3,15 +3,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
-import { Mirror } from '../../testing/live/mirror.ts'
-import { CopiedBackup } from '../../testing/node-sim/copied-backup.ts'
+import { LiveQueryMirror } from '../../testing/live/mirror.ts'
+import { InMemoryBackup } from '../../testing/node-sim/in-memory-backup.ts'
 import type { Machine } from '../../testing/node-sim/machine.ts'
-import { restoreOn } from '../../testing/node-sim/rebirth.ts'
+import { restoreOn } from '../../testing/node-sim/restore-helpers.ts'
 import { optionsOf, SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { runSql } from '../../testing/node-sim/sql-client.ts'
 
 /** Waits until the subscription has caught up or ended. */
-function subscribe(cluster: SmallCluster, machine: Machine, mirror: Mirror): Mirror {
+function subscribe(cluster: SmallCluster, machine: Machine, mirror: LiveQueryMirror): LiveQueryMirror {
   const sql = 'SELECT id, n FROM default.t'
   const request = {
     id: 's',
@@ -26,7 +26,7 @@ function subscribe(cluster: SmallCluster, machine: Machine, mirror: Mirror): Mir
     const node = must(machine.node, 'node')
     node.live.open(request, optionsOf(machine, node), mirror)
   })
-  cluster.until('it has begun', () => mirror.isWhole || mirror.error !== null)
+  cluster.until('it has begun', () => mirror.isComplete || mirror.error !== null)
   return mirror
 }
 
@@ -38,7 +38,7 @@ test('every node tells the same changes in one order, and goes on where another 
     follower,
     'CREATE TABLE default.t (id INT PRIMARY KEY, n INT); INSERT INTO default.t VALUES (0, 0)',
   )
-  const mirrors = machines.map((machine) => subscribe(cluster, machine, new Mirror()))
+  const mirrors = machines.map((machine) => subscribe(cluster, machine, new LiveQueryMirror()))
   for (let i = 1; i <= 10; i++)
     runSql(cluster, machines[i % 3] as Machine, `INSERT INTO default.t VALUES (${i}, 0)`)
   cluster.until('all are told', () => mirrors.every(({ changes }) => changes.length === 10))
@@ -50,7 +50,7 @@ test('every node tells the same changes in one order, and goes on where another 
     return machines.some(({ node }) => node?.status().role === 'leader')
   })
   runSql(cluster, follower, 'DELETE FROM default.t WHERE id < 9; UPDATE default.t SET n = 1 WHERE id = 10')
-  const left = subscribe(cluster, follower, mirrors[machines.indexOf(leader)] as Mirror)
+  const left = subscribe(cluster, follower, mirrors[machines.indexOf(leader)] as LiveQueryMirror)
   assert.deepEqual([...left.rows.keys()].sort(), ['10', '9'])
 })
 
@@ -62,8 +62,8 @@ test('Q13: a validated ALTER TABLE restarts an affected query when it commits, a
     leader,
     'CREATE TABLE default.t (id INT PRIMARY KEY, n INT); INSERT INTO default.t VALUES (1, 1)',
   )
-  const connected = subscribe(cluster, follower, new Mirror())
-  const away = Object.assign(new Mirror(), { checkpoint: connected.checkpoint })
+  const connected = subscribe(cluster, follower, new LiveQueryMirror())
+  const away = Object.assign(new LiveQueryMirror(), { checkpoint: connected.checkpoint })
   runSql(cluster, leader, 'CREATE INDEX by_n ON default.t (n); INSERT INTO default.t VALUES (2, 2)')
   cluster.until('it continues after the index', () => connected.rows.size === 2)
   runSql(
@@ -84,8 +84,8 @@ test('Q14: nobody goes on in a restored cluster with what he knew of the old one
     source,
     'CREATE TABLE default.t (id INT PRIMARY KEY, n INT); INSERT INTO default.t VALUES (1, 0)',
   )
-  const mirror = subscribe(cluster, source, new Mirror())
-  const backup = new CopiedBackup(cluster, source)
+  const mirror = subscribe(cluster, source, new LiveQueryMirror())
+  const backup = new InMemoryBackup(cluster, source)
   runSql(cluster, source, 'INSERT INTO default.t VALUES (2, 0)')
   cluster.until('it is told', () => mirror.changes.length === 1)
   source.kill()
@@ -102,7 +102,7 @@ test('a client that takes nothing for half a minute is told to come back', () =>
   const cluster = new SmallCluster({ names: ['n1'] })
   const machine = must(cluster.machines[0], 'machine')
   runSql(cluster, machine, 'CREATE TABLE default.t (id INT PRIMARY KEY, n INT)')
-  const mirror = subscribe(cluster, machine, new Mirror())
+  const mirror = subscribe(cluster, machine, new LiveQueryMirror())
   const ended = () => mirror.error?.code ?? null
   mirror.hasRoom = false
   cluster.pass(40_000)

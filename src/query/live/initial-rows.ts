@@ -6,7 +6,7 @@ import { TombstoneSkipper } from './tombstone-skipper.ts'
 /** Larger rows come in smaller batches. */
 const BATCH_BYTES = 1024 * 1024
 
-interface Found {
+interface InitialRow {
   readonly row: LiveRow
   readonly seq: number
 }
@@ -26,7 +26,7 @@ export interface InitialRowsOptions {
 export class InitialRows {
   readonly skipper: TombstoneSkipper
   readonly #options: InitialRowsOptions
-  #found: Found[] = []
+  #found: InitialRow[] = []
   #bytes = 0
   #batches = 0
 
@@ -44,7 +44,7 @@ export class InitialRows {
       // The last row stays here, so that the last batch is never empty.
       if (isFull && this.#found.length > 0) {
         if (this.#batches === 0) this.#open(Math.max(expected, this.#found.length + 1), null)
-        this.#give(this.#found, null)
+        this.#sendBatch(this.#found, null)
         this.#found = []
         this.#bytes = bytes
       }
@@ -59,7 +59,7 @@ export class InitialRows {
     const { batchRows } = this.#options
     if (this.#batches === 0) this.#open(found.length, found.length === 0 ? seq : null)
     for (let at = 0; at < found.length; at += batchRows) {
-      this.#give(found.slice(at, at + batchRows), at + batchRows >= found.length ? seq : null)
+      this.#sendBatch(found.slice(at, at + batchRows), at + batchRows >= found.length ? seq : null)
     }
   }
 
@@ -68,12 +68,12 @@ export class InitialRows {
   }
 
   /** `lastSeq` is set for the last batch: the client then has everything up to it. */
-  #give(batch: readonly Found[], lastSeq: number | null): void {
-    const seq = lastSeq ?? (batch.at(-1) as Found).seq
-    const place = { number: this.#batches++, isLast: lastSeq !== null, seq }
+  #sendBatch(batch: readonly InitialRow[], lastSeq: number | null): void {
+    const seq = lastSeq ?? (batch.at(-1) as InitialRow).seq
+    const position = { number: this.#batches++, isLast: lastSeq !== null, seq }
     this.#options.sink.batch(
       batch.map(({ row }) => row),
-      place,
+      position,
     )
   }
 }

@@ -8,10 +8,10 @@ import { KvEngine } from '../../engine/engine.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
 import { LiveNode, until } from '../../testing/live/live-node.ts'
-import { Mirror, textOf } from '../../testing/live/mirror.ts'
+import { LiveQueryMirror, textOf } from '../../testing/live/mirror.ts'
 import { patch } from '../../testing/patch.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
-import { Reads } from '../reads/reads.ts'
+import { SqlReads } from '../reads/reads.ts'
 import { LiveQuery } from './live-query.ts'
 
 async function withRooms(): Promise<LiveNode> {
@@ -26,14 +26,14 @@ const ROOM_A = "SELECT id, text FROM default.chat WHERE room = 'a'"
 test('Q13: a row that enters the condition is an insert, that stays an update, that leaves a delete', async () => {
   const node = await withRooms()
   const mirror = await node.subscribed(ROOM_A)
-  assert.deepEqual(mirror.heard, ['opened 2', 'batch 0: 2, last', 'settled'])
+  assert.deepEqual(mirror.calls, ['opened 2', 'batch 0: 2, last', 'settled'])
   await node.rows("UPDATE chat SET room = 'a' WHERE id = 2")
   await node.rows("UPDATE chat SET text = 'TWO' WHERE id = 2")
   await node.rows("UPDATE chat SET room = 'b' WHERE id = 2")
   await node.rows("UPDATE chat SET text = 'nobody' WHERE id = 2")
   await node.rows('DELETE FROM chat WHERE id = 1')
   await until(() => mirror.changes.length === 4)
-  assert.deepEqual(mirror.heard.slice(3), ['insert', 'update', 'delete', 'delete'])
+  assert.deepEqual(mirror.calls.slice(3), ['insert', 'update', 'delete', 'delete'])
   const [, update, left] = mirror.changes
   assert.deepEqual(
     [update?.before?.slice(0, 2), update?.after?.slice(0, 2)],
@@ -49,11 +49,11 @@ test('Q13: a row that enters the condition is an insert, that stays an update, t
 test('rows come in batches, the oldest change first, or only the newest ones', async () => {
   const node = new LiveNode()
   await node.rows('CREATE TABLE t (id INT PRIMARY KEY, n INT); CREATE INDEX numbers ON t (n)')
-  assert.deepEqual((await node.subscribed('SELECT * FROM default.t')).heard, ['opened 0', 'settled'])
+  assert.deepEqual((await node.subscribed('SELECT * FROM default.t')).calls, ['opened 0', 'settled'])
   const values = Array.from({ length: 25 }, (_none, i) => `(${25 - i}, 0)`)
   await node.rows(`INSERT INTO t VALUES ${values.join()}`)
   const all = await node.subscribed('SELECT * FROM default.t ORDER BY id', { batchRows: 10 })
-  assert.deepEqual(all.heard, ['opened 25', 'batch 0: 10', 'batch 1: 10', 'batch 2: 5, last', 'settled'])
+  assert.deepEqual(all.calls, ['opened 25', 'batch 0: 10', 'batch 1: 10', 'batch 2: 5, last', 'settled'])
   assert.deepEqual([...all.rows.keys()].slice(0, 3), ['25', '24', '23'])
   for (const rows of [25, 2_000]) {
     const more = Array.from({ length: rows - 25 }, (_none, i) => `(${26 + i}, 0)`)
@@ -61,13 +61,13 @@ test('rows come in batches, the oldest change first, or only the newest ones', a
     await node.rows('UPDATE t SET n = 1 WHERE id IN (7, 3)')
     const newest = await node.subscribed('SELECT id FROM default.t WHERE n = 1', { lastRows: 1 })
     assert.deepEqual(
-      [[...newest.rows.keys()], newest.heard],
+      [[...newest.rows.keys()], newest.calls],
       [['7'], ['opened 1', 'batch 0: 1, last', 'settled']],
     )
     const first = await node.subscribed('SELECT id FROM default.t', { from: 0, lastRows: 0 })
     assert.equal(first.rows.size, rows, 'behind 0 there is everything')
     const none = await node.subscribed('SELECT id FROM default.t', { lastRows: 0 })
-    assert.deepEqual(none.heard, ['opened 0', 'settled'])
+    assert.deepEqual(none.calls, ['opened 0', 'settled'])
     await node.rows('UPDATE t SET n = n + 2 WHERE id = 9')
     await until(() => none.changes.length === 1)
   }
@@ -83,14 +83,14 @@ test('rows come in batches, the oldest change first, or only the newest ones', a
     assert.deepEqual([...(await node.subscribed(sql, { lastRows: 1 })).rows.keys()], keys.slice(-1), where)
   }
   const large = await node.subscribed('SELECT id FROM default.t', { batchRows: 1_000 })
-  assert.deepEqual(large.heard, ['opened 2000', 'batch 0: 1000', 'batch 1: 1000, last', 'settled'])
+  assert.deepEqual(large.calls, ['opened 2000', 'batch 0: 1000', 'batch 1: 1000, last', 'settled'])
 })
 
 test('Q14: who comes back is told what has changed, deletions included, and nothing that he cannot know', async () => {
   const node = await withRooms()
-  const mirror = new Mirror()
+  const mirror = new LiveQueryMirror()
   const first = node.subscribe(ROOM_A, mirror)
-  await until(() => mirror.isWhole)
+  await until(() => mirror.isComplete)
   first.close()
   await node.rows(
     "INSERT INTO chat VALUES (4, 'a', 'four'), (5, 'a', 'came and went'), (6, 'b', 'elsewhere')",
@@ -98,10 +98,10 @@ test('Q14: who comes back is told what has changed, deletions included, and noth
   await node.rows('DELETE FROM chat WHERE id IN (1, 5)')
   await node.rows("UPDATE chat SET text = 'THREE' WHERE id = 3")
   mirror.resume()
-  mirror.heard.length = 0
+  mirror.calls.length = 0
   node.subscribe(ROOM_A, mirror, { from: mirror.checkpoint })
-  await until(() => mirror.isWhole)
-  assert.deepEqual(mirror.heard, ['opened 0', 'insert', 'delete', 'update', 'settled'])
+  await until(() => mirror.isComplete)
+  assert.deepEqual(mirror.calls, ['opened 0', 'insert', 'delete', 'update', 'settled'])
   assert.deepEqual([...mirror.rows.keys()].sort(), ['3', '4'])
 })
 
@@ -113,16 +113,16 @@ test('Q14: among many rows, too', async () => {
     return node.rows(`INSERT INTO t VALUES ${values.join()}`)
   }
   await insert(0)
-  const mirror = new Mirror()
+  const mirror = new LiveQueryMirror()
   const first = node.subscribe('SELECT * FROM default.t', mirror)
-  await until(() => mirror.isWhole)
+  await until(() => mirror.isComplete)
   first.close()
   await insert(1_000)
   await node.rows('DELETE FROM t WHERE id IN (5, 1005); UPDATE t SET n = 1 WHERE id IN (7, 1007)')
   const from = mirror.checkpoint as number
   mirror.resume()
   node.subscribe('SELECT * FROM default.t', mirror, { from })
-  await until(() => mirror.isWhole)
+  await until(() => mirror.isComplete)
   assert(mirror.changes.length < 1_010, `${mirror.changes.length} changes of 1 002 rows`)
   assert.deepEqual(mirror.texts, (await node.rows('SELECT * FROM t')).map(textOf).sort())
 })
@@ -184,12 +184,12 @@ test('what was emptied, or is of another history, cannot be gone on with', async
   const { checkpoint } = await node.subscribed(ROOM_A)
   const from = checkpoint as number
   const tooOld = ['RESUME_TOO_OLD']
-  assert.deepEqual((await node.subscribed(ROOM_A, { from: from + 1 })).heard, tooOld)
+  assert.deepEqual((await node.subscribed(ROOM_A, { from: from + 1 })).calls, tooOld)
   await node.rows('TRUNCATE TABLE chat')
-  assert.deepEqual((await node.subscribed(ROOM_A, { from })).heard, tooOld)
+  assert.deepEqual((await node.subscribed(ROOM_A, { from })).calls, tooOld)
   await node.rows("INSERT INTO chat VALUES (1, 'a', 'one')")
-  assert.deepEqual((await node.subscribed(ROOM_A, { from })).heard, tooOld)
-  assert.deepEqual((await node.subscribed(ROOM_A, { from: from - 1 })).heard, tooOld)
+  assert.deepEqual((await node.subscribed(ROOM_A, { from })).calls, tooOld)
+  assert.deepEqual((await node.subscribed(ROOM_A, { from: from - 1 })).calls, tooOld)
 })
 
 test('R20: texts of live queries are bounded, each and all', async () => {
@@ -197,7 +197,7 @@ test('R20: texts of live queries are bounded, each and all', async () => {
   const long = (letters: number): string => `${ROOM_A} AND text <> '${'x'.repeat(letters)}'`
   assert.equal((await node.subscribed(long(limits.liveTextBytes))).error?.code, 'INVALID_SQL')
   const count = Math.ceil(limits.liveTextsBytes / 7_900)
-  const mirrors = Array.from({ length: count }, () => new Mirror())
+  const mirrors = Array.from({ length: count }, () => new LiveQueryMirror())
   const open = mirrors.map((mirror, i) => node.subscribe(long(7_900 + (i % 2)), mirror))
   await until(() => mirrors.at(-1)?.error !== null)
   assert.equal(mirrors.at(-1)?.error?.code, 'SUBSCRIPTION_LIMIT_EXCEEDED')
@@ -209,7 +209,7 @@ test('a node that lags asks the others before it says that a place is not known'
   const node = await withRooms()
   const { checkpoint } = await node.subscribed(ROOM_A)
   node.executor.isRecording = true
-  const mirror = new Mirror()
+  const mirror = new LiveQueryMirror()
   const [session, from] = [node.executor.openSession(), (checkpoint as number) + 1]
   const request = { id: 's', connection: 'c', sql: ROOM_A, from, lastRows: null, batchRows: 1 }
   const options = { session, consistency: 'stale', deadlineMs: Infinity, principal: ROOT } as const
@@ -222,17 +222,17 @@ test('a node that lags asks the others before it says that a place is not known'
 
 test('a slow client is told the newest when it has room again; others do not wait for it', async () => {
   const node = await withRooms()
-  const slow = new Mirror()
+  const slow = new LiveQueryMirror()
   const subscription = node.subscribe(ROOM_A, slow)
   const quick = await node.subscribed(ROOM_A)
-  await until(() => slow.isWhole)
+  await until(() => slow.isComplete)
   slow.hasRoom = false
   for (let i = 0; i < 5; i++) await node.rows(`UPDATE chat SET text = 'now ${i}' WHERE id = 1`)
   await node.rows('DELETE FROM chat WHERE id = 3')
   await until(() => quick.changes.length === 6)
   assert.equal(slow.changes.length, 0)
   slow.hasRoom = true
-  subscription.hasRoomAgain()
+  subscription.onDrain()
   await until(() => slow.changes.length === 2)
   assert.deepEqual(slow.texts, quick.texts)
   await node.rows("UPDATE chat SET text = 'at once' WHERE id = 1")
@@ -242,18 +242,18 @@ test('a slow client is told the newest when it has room again; others do not wai
 
 test('of many live queries a change asks those alone that it may concern', async () => {
   const node = await withRooms()
-  const mirrors = Array.from({ length: 2_000 }, () => new Mirror())
+  const mirrors = Array.from({ length: 2_000 }, () => new LiveQueryMirror())
   mirrors.forEach((mirror, i) => {
     node.subscribe(`SELECT * FROM default.chat WHERE text <> 'x' AND room = 'r${i}' AND id > 1`, mirror)
   })
   const same = await node.subscribed(
     "SELECT * FROM default.chat WHERE text <> 'x' AND room = 'r7' AND id > 1",
   )
-  await until(() => mirrors.every(({ isWhole }) => isWhole))
+  await until(() => mirrors.every(({ isComplete }) => isComplete))
   let asked = 0
   const undo = patch(
     LiveQuery.prototype,
-    'judge',
+    'evaluate',
     (judge) =>
       function (this: LiveQuery, event) {
         asked++
@@ -266,7 +266,7 @@ test('of many live queries a change asks those alone that it may concern', async
   undo()
   assert.equal(asked, 3)
   assert.deepEqual(
-    [mirrors[7]?.heard.slice(-2), same.heard.slice(-2)],
+    [mirrors[7]?.calls.slice(-2), same.calls.slice(-2)],
     [
       ['insert', 'delete'],
       ['insert', 'delete'],
@@ -285,7 +285,7 @@ test('a change that is slow to be judged by many live queries leaves turns to ot
   const undoClock = patch(node.executor.live.host.clock, 'monotonicMs', () => () => nowMs)
   const undo = patch(
     LiveQuery.prototype,
-    'judge',
+    'evaluate',
     (judge) =>
       function (this: LiveQuery, event) {
         asked++
@@ -309,7 +309,7 @@ test('rights are judged when it begins, and again as they change', async () => {
   const node = await withRooms()
   await node.rows("CREATE TABLE news (id INT PRIMARY KEY) WITH (ACCESS_LEVEL = 'public')")
   const [ann, bob] = [new TestAccount('ann', 'service'), new TestAccount('bob', 'user')]
-  const read = (sql: string, { principal }: TestAccount): Promise<Mirror> =>
+  const read = (sql: string, { principal }: TestAccount): Promise<LiveQueryMirror> =>
     node.subscribed(sql, {}, principal)
   assert.equal((await read(ROOM_A, bob)).error?.code, 'UNAUTHORIZED')
   assert.equal(
@@ -336,10 +336,10 @@ test('who loses his right while his first rows are read is told none of them', a
   await node.rows(`INSERT INTO t VALUES ${Array.from({ length: 300 }, (_none, i) => `(${i})`).join()}`)
   const ann = new TestAccount('ann', 'service')
   const undo = patch(
-    Reads.prototype,
+    SqlReads.prototype,
     'pinned',
     (pinned) =>
-      function (this: Reads, caller, table, begin, done) {
+      function (this: SqlReads, caller, table, begin, done) {
         pinned.call(this, caller, table, begin, (outcome) => {
           ann.change({ role: 'user' })
           done(outcome)
@@ -349,7 +349,7 @@ test('who loses his right while his first rows are read is told none of them', a
   const sql = 'SELECT id FROM default.t WHERE id IN (1, 2, 3)'
   const mirror = await node.subscribed(sql, { batchRows: 1 }, ann.principal)
   undo()
-  assert.deepEqual(mirror.heard, ['UNAUTHORIZED'])
+  assert.deepEqual(mirror.calls, ['UNAUTHORIZED'])
 })
 
 test('who asks the same about himself is answered for himself', async () => {
@@ -376,13 +376,13 @@ test('of rows that each has of his own nobody is told those of others', async ()
   const sql = 'SELECT id, text FROM default.notes'
   const [ann, bob] = await Promise.all(people.map(({ principal }) => node.subscribed(sql, {}, principal)))
   const root = await node.subscribed(sql)
-  assert.deepEqual([ann?.heard[0], bob?.heard[0], root.heard[0]], ['opened 1', 'opened 0', 'opened 0'])
+  assert.deepEqual([ann?.calls[0], bob?.calls[0], root.calls[0]], ['opened 1', 'opened 0', 'opened 0'])
   await write(1, "INSERT INTO notes VALUES (1, 'of bob'), (2, 'too')")
   await write(0, 'DELETE FROM notes WHERE id = 1')
   await until(() => ann?.changes.length === 1 && bob?.changes.length === 2)
   assert.deepEqual([ann?.rows.size, bob?.rows.size, root.changes.length], [0, 2, 0])
   const later = await node.subscribed(sql, { from: ann?.checkpoint ?? 0 }, people[0]?.principal)
-  assert.deepEqual(later.heard, ['opened 0', 'settled'])
+  assert.deepEqual(later.calls, ['opened 0', 'settled'])
 })
 
 test('of a table the engine is asked once, however many have rows of their own there', async () => {
@@ -398,11 +398,11 @@ test('of a table the engine is asked once, however many have rows of their own t
         wantRows.call(this, tables)
       },
   )
-  const mirrors = Array.from({ length: 50 }, () => new Mirror())
+  const mirrors = Array.from({ length: 50 }, () => new LiveQueryMirror())
   const subscriptions = mirrors.map((mirror, i) =>
     node.subscribe('SELECT * FROM default.notes', mirror, {}, new TestAccount(`u${i}`, 'user').principal),
   )
-  await until(() => mirrors.every(({ isWhole }) => isWhole))
+  await until(() => mirrors.every(({ isComplete }) => isComplete))
   for (const subscription of subscriptions) subscription.close()
   undo()
   assert.deepEqual(asked, [1, 0])
@@ -441,8 +441,11 @@ test('whatever is written, each copy is what the SELECT answers', async () => {
     ' WHERE 5 = id',
     ' WHERE kind IS NULL',
   ]
-  const copies = wheres.map((where) => ({ sql: `SELECT * FROM default.t${where}`, mirror: new Mirror() }))
-  const open = (sql: string, mirror: Mirror): LiveSubscription => {
+  const copies = wheres.map((where) => ({
+    sql: `SELECT * FROM default.t${where}`,
+    mirror: new LiveQueryMirror(),
+  }))
+  const open = (sql: string, mirror: LiveQueryMirror): LiveSubscription => {
     mirror.resume()
     const lastRows = mirror.checkpoint === null && random.below(4) === 0 ? 1_000 : null
     return node.subscribe(sql, mirror, { from: mirror.checkpoint, lastRows, batchRows: 1 + random.below(5) })
@@ -468,13 +471,13 @@ test('whatever is written, each copy is what the SELECT answers', async () => {
       subscriptions[at] = open(sql, mirror)
     } else if (random.below(5) === 0) {
       mirror.hasRoom = !mirror.hasRoom
-      if (mirror.hasRoom) subscriptions[at]?.hasRoomAgain()
+      if (mirror.hasRoom) subscriptions[at]?.onDrain()
     }
     if (random.below(50) === 0) node.executor.live.reset()
   }
   for (const [at, { mirror }] of copies.entries()) {
     mirror.hasRoom = true
-    subscriptions[at]?.hasRoomAgain()
+    subscriptions[at]?.onDrain()
   }
   for (const { sql, mirror } of copies) {
     const rows = (await node.rows(sql)).map(textOf).sort()

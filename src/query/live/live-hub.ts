@@ -7,8 +7,8 @@
 import type { EffectsListener, ExecuteOptions } from '../../api/execute.ts'
 import type {
   LiveChange,
-  LiveFacts,
   LiveQueries,
+  LiveQueryStatus,
   LiveRequest,
   LiveSink,
   LiveSubscription,
@@ -19,7 +19,7 @@ import type { Clock } from '../../lib/clock.ts'
 import type { Task } from '../../lib/scheduler.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { QueryHost } from '../host.ts'
-import { Reads } from '../reads/reads.ts'
+import { SqlReads } from '../reads/reads.ts'
 import { LiveFailure } from './live-failure.ts'
 import { type LivePlan, LivePlans } from './live-plan.ts'
 import type { LiveMember, LiveQuery } from './live-query.ts'
@@ -39,7 +39,7 @@ type Queued = RowEvent | 'schema'
 /** Listens to the effects of the entries that this node applies. */
 export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   readonly host: QueryHost
-  readonly reads: Reads
+  readonly reads: SqlReads
   readonly plans: LivePlans
   readonly #clock: Clock
   readonly #subscriptions = new Set<Subscription>()
@@ -56,18 +56,18 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   /** All changes up to this `_seq` were delivered to every member. */
   #doneSeq = 0
   /** The delivery of the next event, while it is in progress. */
-  #telling: Iterator<void> | null = null
+  #delivering: Iterator<void> | null = null
 
   constructor(host: QueryHost) {
     this.host = host
     this.#clock = host.clock
-    this.reads = new Reads(host)
+    this.reads = new SqlReads(host)
     this.plans = new LivePlans(host)
   }
 
-  open(asked: LiveRequest, options: ExecuteOptions, sink: LiveSink): LiveSubscription {
+  open(requested: LiveRequest, options: ExecuteOptions, sink: LiveSink): LiveSubscription {
     // Resuming from 0 means reading everything.
-    const request = asked.from === 0 ? { ...asked, from: null, lastRows: null } : asked
+    const request = requested.from === 0 ? { ...requested, from: null, lastRows: null } : requested
     const subscription = new Subscription(this, request, options, sink)
     this.#subscriptions.add(subscription)
     this.#textBytes += subscription.textBytes
@@ -77,7 +77,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
     return subscription
   }
 
-  list(): readonly LiveFacts[] {
+  list(): readonly LiveQueryStatus[] {
     return [...this.#subscriptions].map(({ facts }) => facts)
   }
 
@@ -100,7 +100,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   /** Discards the queue. Each member then reads what it has missed. */
   reset(): void {
     this.#empty()
-    this.#giveUp([...this.#tables], this.#doneSeq)
+    this.#detach([...this.#tables], this.#doneSeq)
   }
 
   // --- For subscriptions ---
@@ -111,12 +111,12 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
     const { prefix } = plan.places
     let live = this.#tables.get(prefix)
     if (live?.definition !== table) {
-      if (live !== undefined) this.#giveUp([[prefix, live]], this.#toldSeq)
+      if (live !== undefined) this.#detach([[prefix, live]], this.#deliveredSeq)
       live = new LiveTable(table)
       this.#tables.set(prefix, live)
       this.#watch(table.id, 1)
     }
-    this.#doneSeq = this.#toldSeq
+    this.#doneSeq = this.#deliveredSeq
     const query = live.query(plan)
     query.members.add(member)
     return query
@@ -149,15 +149,15 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   }
 
   /** Adjusts the number of owners whose rows in the table are subscribed to. */
-  #watch(table: number, more: 1 | -1): void {
+  #watch(table: number, delta: 1 | -1): void {
     const before = this.#watched.get(table) ?? 0
-    if (before + more > 0) this.#watched.set(table, before + more)
+    if (before + delta > 0) this.#watched.set(table, before + delta)
     else this.#watched.delete(table)
-    if (before === 0 || before + more === 0) this.host.group.wantRows(new Set(this.#watched.keys()))
+    if (before === 0 || before + delta === 0) this.host.group.wantRows(new Set(this.#watched.keys()))
   }
 
   /** The `_seq` that all members have reached, as far as the queue shows. */
-  get #toldSeq(): number {
+  get #deliveredSeq(): number {
     return this.#next === this.#queue.length ? this.host.group.state.tables.lastSeq : this.#doneSeq
   }
 
@@ -165,7 +165,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
     this.#queue = []
     this.#next = 0
     this.#bytes = 0
-    this.#telling = null
+    this.#delivering = null
   }
 
   /** Q13: delivers the queued changes in their order. */
@@ -177,34 +177,34 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
           this.#adoptSchema()
           continue
         }
-        this.#telling ??= this.#tell(next)
-        while (this.#telling.next().done !== true) if (!slice.hasTime()) return 'again'
-        this.#telling = null
+        this.#delivering ??= this.#deliver(next)
+        while (this.#delivering.next().done !== true) if (!slice.hasTime()) return 'again'
+        this.#delivering = null
         this.#doneSeq = next.seq
         this.#next++
         if (!slice.hasTime()) return 'again'
       }
-      this.#doneSeq = this.#toldSeq
+      this.#doneSeq = this.#deliveredSeq
       this.#empty()
       return 'waiting'
     },
   };
 
   /** Yields wherever the time slice may end. A condition that cannot be evaluated ends its subscriptions. */
-  *#tell(event: RowEvent): Generator<void> {
-    let told = 0
-    for (const query of this.#tables.get(event.prefix)?.concernedBy(event) ?? []) {
+  *#deliver(event: RowEvent): Generator<void> {
+    let notified = 0
+    for (const query of this.#tables.get(event.prefix)?.affectedBy(event) ?? []) {
       let change: LiveChange | null = null
       try {
-        change = query.judge(event)
+        change = query.evaluate(event)
       } catch (error) {
         for (const member of [...query.members]) member.fail(error as Error)
       }
       yield
       if (change === null) continue
       for (const member of query.members) {
-        member.tell(change)
-        if (++told % MEMBERS_PER_CHECK === 0) yield
+        member.notify(change)
+        if (++notified % MEMBERS_PER_CHECK === 0) yield
       }
     }
   }
@@ -212,15 +212,16 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   /** Q5: queries on tables whose definition has changed are planned again. */
   #adoptSchema(): void {
     const { catalogue } = this.host.group.state.tables
-    const isOver = ({ definition }: LiveTable): boolean => catalogue.tableById(definition.id) !== definition
-    this.#giveUp(
-      [...this.#tables].filter(([, table]) => isOver(table)),
-      this.#toldSeq,
+    const isOutdated = ({ definition }: LiveTable): boolean =>
+      catalogue.tableById(definition.id) !== definition
+    this.#detach(
+      [...this.#tables].filter(([, table]) => isOutdated(table)),
+      this.#deliveredSeq,
     )
   }
 
   /** Detaches members, which have all changes up to `seq`, to catch up by reading, some in each time slice. */
-  #giveUp(tables: readonly (readonly [ByteString, LiveTable])[], seq: number): void {
+  #detach(tables: readonly (readonly [ByteString, LiveTable])[], seq: number): void {
     for (const [prefix, { definition }] of tables) {
       this.#tables.delete(prefix)
       this.#watch(definition.id, -1)
@@ -228,7 +229,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
     const leaving = leave(tables, seq)
     this.host.scheduler.wake({
       step: (slice) => {
-        while (leaving.next().done !== true) if (!slice.goesOn()) return 'again'
+        while (leaving.next().done !== true) if (!slice.shouldContinue()) return 'again'
         return 'done'
       },
     })

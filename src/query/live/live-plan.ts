@@ -6,28 +6,28 @@ import { limits } from '../../protocol/limits.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
 import { compile } from '../../sql/expression/compile.ts'
 import { comparisonOf, conjunctsOf } from '../../sql/expression/conditions.ts'
-import type { Evaluate, Expression, Frame, Moment } from '../../sql/expression/expression.ts'
-import { isMoment, replace, valuesOf } from '../../sql/expression/hoist.ts'
-import type { Inputs } from '../../sql/expression/inputs.ts'
+import type { EvalFrame, Evaluate, Expression, StatementContext } from '../../sql/expression/expression.ts'
+import { evaluateHoisted, rewriteExpression, usesStatementContext } from '../../sql/expression/hoist.ts'
+import type { StatementInputs } from '../../sql/expression/inputs.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { QuerySyntax, SelectSyntax } from '../../sql/parser/query-syntax.ts'
-import { isForSize } from '../../sql/planner/access.ts'
+import { fitsTableSize } from '../../sql/planner/access-path.ts'
 import type { OutputColumn, SelectPlan, TableSource } from '../../sql/planner/plan.ts'
 import { type RelationColumn, tableColumns } from '../../sql/planner/relation.ts'
 import { planSelect } from '../../sql/planner/select.ts'
-import { TablePlaces } from '../../sql/rows/places.ts'
+import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { SEQ_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
-import { writeValue } from '../../sql/types/codec.ts'
 import { extentOf } from '../../sql/types/value.ts'
-import { isSameForm } from '../../sql/types/widening.ts'
+import { writeValue } from '../../sql/types/value-codec.ts'
+import { isSameRepresentation } from '../../sql/types/widening.ts'
 import type { Actor } from '../actor.ts'
-import { checkRights, toldTo } from '../authorization.ts'
+import { authorizeStatement, redactFailure } from '../authorization.ts'
 import type { QueryHost } from '../host.ts'
 import { PlanCache, type PlannedCall } from '../plan-cache.ts'
 import { LiveFailure } from './live-failure.ts'
 
 /** The part of a plan that is shared by queries which differ only in their literals. */
-export interface LiveForm {
+export interface LiveTemplate {
   /** Unique within this process. */
   readonly number: number
   readonly table: TableDefinition
@@ -49,11 +49,11 @@ export interface LiveForm {
 }
 
 export interface LivePlan {
-  readonly form: LiveForm
+  readonly form: LiveTemplate
   /** The owner of the rows, in USER and STREAM tables. */
   readonly owner: string
-  readonly places: TablePlaces
-  readonly frame: Frame
+  readonly places: TableKeyspace
+  readonly frame: EvalFrame
   /** Equal for queries that have the same results. */
   readonly identity: string
 }
@@ -69,7 +69,7 @@ const CODES: Readonly<Partial<Record<SqlErrorName, LiveError>>> = {
 }
 /** Each open query keeps the values of its constant expressions, which can be far longer than its text. */
 const CONSTANT_BYTES = 8 * limits.liveTextBytes
-const FORM = 'a live query is SELECT … FROM namespace.table [WHERE …]'
+const SYNTAX_HINT = 'a live query is SELECT … FROM namespace.table [WHERE …]'
 
 type LiveText = Pick<LiveRequest, 'sql' | 'parameters'>
 
@@ -79,64 +79,64 @@ export function textBytesOf({ sql, parameters }: LiveText): number {
 
 export class LivePlans {
   readonly #host: QueryHost
-  readonly #forms: PlanCache<LiveForm>
+  readonly #templates: PlanCache<LiveTemplate>
   #lastNumber = 0
-  #lastMoment = 0
+  #lastPrivateId = 0
 
   constructor(host: QueryHost) {
     this.#host = host
     const { tables } = host.group.state
-    this.#forms = new PlanCache(
+    this.#templates = new PlanCache(
       (call, inputs) => this.#bind(call, inputs),
-      ({ source, table }) => isForSize(source.access, tables.rowsOf(table.id)),
+      ({ source, table }) => fitsTableSize(source.access, tables.rowsOf(table.id)),
     )
   }
 
   /** Plans with the current schema and privileges, in the subscription's context. Throws LiveFailure. */
-  get(asked: LiveText, moment: Moment, actor: Actor): LivePlan {
+  get(requested: LiveText, moment: StatementContext, actor: Actor): LivePlan {
     try {
-      return this.#get(asked, moment, actor)
+      return this.#get(requested, moment, actor)
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
-      const told = toldTo(actor.role, error)
-      throw new LiveFailure(CODES[told.code] ?? 'INVALID_SQL', told.message)
+      const redacted = redactFailure(actor.role, error)
+      throw new LiveFailure(CODES[redacted.code] ?? 'INVALID_SQL', redacted.message)
     }
   }
 
-  #get(asked: LiveText, moment: Moment, actor: Actor): LivePlan {
-    const { sql, parameters: { values: parameters = [] } = {} } = asked
-    if (textBytesOf(asked) > limits.liveTextBytes)
+  #get(requested: LiveText, moment: StatementContext, actor: Actor): LivePlan {
+    const { sql, parameters: { values: parameters = [] } = {} } = requested
+    if (textBytesOf(requested) > limits.liveTextBytes)
       throw new LiveFailure('INVALID_SQL', `a live query has at most ${limits.liveTextBytes} bytes`)
     const [parsed, ...others] = parse(sql)
-    if (parsed === undefined || others.length > 0) throw new LiveFailure('INVALID_SQL', FORM)
+    if (parsed === undefined || others.length > 0) throw new LiveFailure('INVALID_SQL', SYNTAX_HINT)
     if (parsed.parameters > parameters.length)
       throw new SqlFailure('MISSING_PARAMETER', [`${parsed.parameters}`, `${parameters.length}`])
     const { catalogue } = this.#host.group.state.tables
-    const surroundings = { catalogue, namespace: NAMESPACE }
-    checkRights(actor, parsed.statement, surroundings)
-    const { plan: form, inputs } = this.#forms.get({ parsed, parameters, ...surroundings })
+    const resolution = { catalogue, namespace: NAMESPACE }
+    authorizeStatement(actor, parsed.statement, resolution)
+    const { plan: form, inputs } = this.#templates.get({ parsed, parameters, ...resolution })
     moment.beginRow?.()
-    const values = valuesOf(form.taken, { values: inputs.values, moment })
+    const values = evaluateHoisted(form.taken, { values: inputs.values, context: moment })
     if (values.reduce<number>((sum, value) => sum + extentOf(value), 0) > CONSTANT_BYTES) {
       throw new LiveFailure('INVALID_SQL', `the constants of a live query may total ${CONSTANT_BYTES} bytes`)
     }
     const writer = new ByteWriter()
     for (const value of values) writeValue(writer, value)
     // A NOW() or CURRENT_USER() that could not be folded makes the results specific to one subscription.
-    const own = form.isOfMoment ? `${++this.#lastMoment} ` : ''
+    const own = form.isOfMoment ? `${++this.#lastPrivateId} ` : ''
     const identity = `${form.number} ${own}${writer.finish().toString('latin1')}`
     const { owner } = actor
-    const places = TablePlaces.reachedBy(owner, form.table)
-    return { form, owner, places, frame: { values, moment }, identity }
+    const places = TableKeyspace.visibleTo(owner, form.table)
+    return { form, owner, places, frame: { values, context: moment }, identity }
   }
 
-  #bind({ parsed: { statement }, catalogue, namespace }: PlannedCall, inputs: Inputs): LiveForm {
-    if (statement.kind !== 'select') throw new LiveFailure('INVALID_SQL', FORM)
+  #bind({ parsed: { statement }, catalogue, namespace }: PlannedCall, inputs: StatementInputs): LiveTemplate {
+    if (statement.kind !== 'select') throw new LiveFailure('INVALID_SQL', SYNTAX_HINT)
     const { tables } = this.#host.group.state
     const rowsOf = (table: number): number => tables.rowsOf(table)
     const plan = planSelect(simpleQuery(statement.query), { catalogue, namespace, inputs, rowsOf })
     const { source, where, taken } = plan
-    if (plan.grouping !== null || plan.isVolatile) throw new LiveFailure('INVALID_SQL', FORM)
+    if (plan.grouping !== null || plan.isVolatile) throw new LiveFailure('INVALID_SQL', SYNTAX_HINT)
     if (source.kind !== 'table')
       throw new LiveFailure('UNSUPPORTED', 'Tables of the system have no live queries')
     if (source.isDeleted) throw new LiveFailure('UNSUPPORTED', 'Deleted rows have no live queries')
@@ -159,7 +159,7 @@ export class LivePlans {
       matches: where === null ? null : compile(where),
       equalities: where === null ? [] : conjunctsOf(where).flatMap((one) => equalityOf(one) ?? []),
       taken,
-      isOfMoment: expressions.some(isMoment),
+      isOfMoment: expressions.some(usesStatementContext),
     }
   }
 }
@@ -168,7 +168,7 @@ export class LivePlans {
 function simpleQuery(query: QuerySyntax): QuerySyntax {
   const { body } = query
   const isWhole = query.with.length === 0 && query.limit === null && query.offset === null
-  if (!isWhole || body.kind !== 'select' || !isSimple(body)) throw new LiveFailure('INVALID_SQL', FORM)
+  if (!isWhole || body.kind !== 'select' || !isSimple(body)) throw new LiveFailure('INVALID_SQL', SYNTAX_HINT)
   if (body.from?.kind === 'table' && body.from.table.namespace === '') {
     throw new LiveFailure('INVALID_SQL', 'Query must use namespace.table format')
   }
@@ -183,21 +183,21 @@ function isSimple({ from, distinct, group, having, windows }: SelectSyntax): boo
 /** Clients identify rows by primary key and resume by `_seq`, so both are added if they were not selected. */
 function withKey(
   table: TableDefinition,
-  asked: readonly OutputColumn[],
+  requested: readonly OutputColumn[],
   expressions: readonly Expression[],
 ): { readonly shape: LiveShape; readonly items: readonly Expression[] } {
-  const columns = [...asked]
+  const columns = [...requested]
   const items = [...expressions]
   const all = tableColumns(table, false)
-  const placeOf = (column: number): number => {
+  const columnIndexOf = (column: number): number => {
     const at = items.findIndex((item) => item.kind === 'column' && item.column === column)
     if (at >= 0) return at
     const missing = all.find((one) => one.column === column) as RelationColumn
     columns.push(missing)
     return items.push({ kind: 'column', type: missing.type, column }) - 1
   }
-  const keyAt = table.primaryKey.map(placeOf)
-  const seqAt = placeOf(SEQ_COLUMN)
+  const keyAt = table.primaryKey.map(columnIndexOf)
+  const seqAt = columnIndexOf(SEQ_COLUMN)
   return { shape: { columns, keyAt: keyAt.length === 0 ? [seqAt] : keyAt, seqAt }, items }
 }
 
@@ -207,17 +207,19 @@ function columnsIn(expressions: readonly Expression[]): ReadonlySet<number> {
     if (part.kind === 'column') ids.add(part.column)
     return null
   }
-  for (const expression of expressions) replace(expression, note)
+  for (const expression of expressions) rewriteExpression(expression, note)
   return ids
 }
 
 /** Recognizes `column = value` for types whose equal values are also the same Map key. */
-function equalityOf(condition: Expression): LiveForm['equalities'][number] | null {
+function equalityOf(condition: Expression): LiveTemplate['equalities'][number] | null {
   const comparison = comparisonOf(condition)
   if (comparison?.operator !== '=') return null
   const sides = [comparison.left, ...comparison.right]
   const column = sides.find((side) => side.kind === 'column')
   const value = sides.find((side) => side.kind === 'value')
   if (column?.kind !== 'column' || value?.kind !== 'value') return null
-  return isSameForm(value.type.kind, column.type.kind) ? { column: column.column, index: value.index } : null
+  return isSameRepresentation(value.type.kind, column.type.kind)
+    ? { column: column.column, index: value.index }
+    : null
 }

@@ -8,16 +8,16 @@ import type { RowEvent } from '../../engine/effects/effects.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { sizeOfValues } from '../../sql/executor/kept-values.ts'
-import { decodeKey } from '../../sql/rows/keys.ts'
+import { sizeOfValues } from '../../sql/executor/retained-values.ts'
+import { decodeKey } from '../../sql/rows/key-codec.ts'
 import { keyTypesOf } from '../../sql/rows/layout.ts'
-import { ownPart } from '../../sql/rows/places.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { keySuffix } from '../../sql/rows/storage-keys.ts'
 import type { LivePlan } from './live-plan.ts'
 
 /** A subscription that has caught up and is notified of each change as it happens. */
 export interface LiveMember {
-  tell(change: LiveChange): void
+  notify(change: LiveChange): void
   /** The member gets no more notifications and must catch up by reading. It has all changes up to `seq`. */
   fallBehind(seq: number): void
   fail(error: Error): void
@@ -32,9 +32,9 @@ export class LiveQuery {
   }
 
   /** Returns null if the change does not affect this query. May throw SqlFailure. */
-  judge({ place, before, after, seq }: RowEvent): LiveChange | null {
-    const was = before === null ? null : this.shown(place, before)
-    const is = after === null ? null : this.shown(place, after)
+  evaluate({ place, before, after, seq }: RowEvent): LiveChange | null {
+    const was = before === null ? null : this.project(place, before)
+    const is = after === null ? null : this.project(place, after)
     if (was === null && is === null) return null
     return this.change(place, was, is, was === null ? 'insert' : is === null ? 'delete' : 'update', seq)
   }
@@ -49,16 +49,16 @@ export class LiveQuery {
     const { shape, table } = this.plan.form
     const row = after ?? before
     const key =
-      row === null ? decodeKey(keyTypesOf(table), ownPart(place)) : shape.keyAt.map((at) => row[at] ?? null)
+      row === null ? decodeKey(keyTypesOf(table), keySuffix(place)) : shape.keyAt.map((at) => row[at] ?? null)
     return { kind, shape, key, before, after, seq, bodies: new Map() }
   }
 
   /** Returns the query's output for the row, or null if it does not match. May throw SqlFailure. */
-  shown(place: ByteString, bytes: Buffer): LiveRow | null {
+  project(place: ByteString, bytes: Buffer): LiveRow | null {
     const { form, frame } = this.plan
     const { table, matches, items } = form
-    frame.moment.beginRow?.()
-    const row = new StoredRow(frame.moment.meter).set(table, place, bytes)
+    frame.context.beginRow?.()
+    const row = new StoredRow(frame.context.meter).set(table, place, bytes)
     if (matches !== null && matches(row, frame) !== true) return null
     const values = items.map((item) => item(row, frame))
     if (sizeOfValues(values) <= limits.queryBytes) return values

@@ -26,8 +26,8 @@ export class LiveTable {
   /** Keyed by column, then by the required value. */
   readonly #byValue = new Map<number, Map<Value, Queries>>()
   /** The index key of each query; null for queries that every change may affect. */
-  readonly #places = new Map<LiveQuery, Equality | null>()
-  readonly #others: Queries = new Set()
+  readonly #slots = new Map<LiveQuery, Equality | null>()
+  readonly #unindexed: Queries = new Set()
   readonly #before = new StoredRow()
   readonly #after = new StoredRow()
 
@@ -49,20 +49,20 @@ export class LiveTable {
     if (known !== undefined) return known
     const query = new LiveQuery(plan)
     this.#all.set(plan.identity, query)
-    const place = this.#rarest(plan)
-    this.#places.set(query, place)
-    if (place === null) this.#others.add(query)
+    const place = this.#mostSelective(plan)
+    this.#slots.set(query, place)
+    if (place === null) this.#unindexed.add(query)
     else this.#at(place).add(query)
     return query
   }
 
   /** Removes a query that has no members left. Returns false if it is not in this table. */
   forget(query: LiveQuery): boolean {
-    const place = this.#places.get(query)
+    const place = this.#slots.get(query)
     if (place === undefined) return false
     this.#all.delete(query.plan.identity)
-    this.#places.delete(query)
-    if (place === null) return this.#others.delete(query)
+    this.#slots.delete(query)
+    if (place === null) return this.#unindexed.delete(query)
     const queries = this.#at(place)
     queries.delete(query)
     const values = this.#byValue.get(place.column)
@@ -72,8 +72,8 @@ export class LiveTable {
   }
 
   /** Yields each query that the change may affect, once. Queries may be added or removed meanwhile. */
-  *concernedBy({ place, before, after }: RowEvent): Generator<LiveQuery> {
-    yield* this.#others
+  *affectedBy({ place, before, after }: RowEvent): Generator<LiveQuery> {
+    yield* this.#unindexed
     if (this.#byValue.size === 0) return
     const old = before === null ? null : this.#before.set(this.definition, place, before)
     const now = after === null ? null : this.#after.set(this.definition, place, after)
@@ -86,7 +86,7 @@ export class LiveTable {
   }
 
   /** The equality that the fewest other queries share. */
-  #rarest({ form, frame }: LivePlan): Equality | null {
+  #mostSelective({ form, frame }: LivePlan): Equality | null {
     const shared = ({ column, value }: Equality): number => this.#byValue.get(column)?.get(value)?.size ?? 0
     const equalities = form.equalities
       .map(({ column, index }) => ({ column, value: frame.values[index] ?? null }))

@@ -3,45 +3,45 @@
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { readChange } from '../../sql/rows/changes.ts'
-import type { TablePlaces } from '../../sql/rows/places.ts'
-import type { VisitPlaced, Walk } from '../../storage/store/types.ts'
-import { lookUp } from '../reads/index-rows.ts'
+import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import type { SlicedRead, VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import { lookUp } from '../reads/index-scan.ts'
+import { guardKeyspace, type ReadableState } from '../reads/keyspace-guard.ts'
 import type { QueryExecution } from '../reads/query-task.ts'
-import { RangeRows } from '../reads/range-rows.ts'
-import { type ReadState, within } from '../reads/within.ts'
+import { RangeScan } from '../reads/range-scan.ts'
 
 /** The size of a batch of lookups. It starts small, because only a few rows may be needed. */
 const LOOKUPS_MIN = 16
 const LOOKUPS_MAX = 1_024
 
 export class NewestRows implements QueryExecution {
-  readonly #state: ReadState
+  readonly #state: ReadableState
   readonly #ready: () => void
-  readonly #visit: VisitPlaced
-  readonly #changes: RangeRows
+  readonly #visit: VisitBorrowedRow
+  readonly #changes: RangeScan
   #found: ByteString[] = []
   #lookups = LOOKUPS_MIN
-  #rows: Walk | null = null
+  #rows: SlicedRead | null = null
   #isRead = false
   #isEnded = false
   /** The number of tombstones passed so far. */
   tombstones = 0
 
   /** `visit` gets the rows from newest to oldest, and returns false to stop. */
-  constructor(state: ReadState, places: TablePlaces, visit: VisitPlaced, ready: () => void) {
-    this.#state = within(places, state)
+  constructor(state: ReadableState, places: TableKeyspace, visit: VisitBorrowedRow, ready: () => void) {
+    this.#state = guardKeyspace(places, state)
     this.#ready = ready
     this.#visit = (row) => {
       this.#isEnded = !visit(row)
       return !this.#isEnded
     }
-    const take: VisitPlaced = ({ value }) => {
+    const take: VisitBorrowedRow = ({ value }) => {
       const { isDeletion, key } = readChange(value)
       if (isDeletion) this.tombstones++
       else this.#found.push(places.row(key))
       return true
     }
-    this.#changes = new RangeRows(this.#state, [{ ...places.changes(0), reverse: true }], take, ready)
+    this.#changes = new RangeScan(this.#state, [{ ...places.changes(0), reverse: true }], take, ready)
   }
 
   step(slice: Slice): 'again' | 'waiting' | 'done' | Error {
@@ -54,7 +54,9 @@ export class NewestRows implements QueryExecution {
         continue
       }
       if (!this.#isRead && this.#found.length < this.#lookups) {
-        const isShort = { goesOn: (): boolean => this.#found.length < this.#lookups && slice.goesOn() }
+        const isShort = {
+          shouldContinue: (): boolean => this.#found.length < this.#lookups && slice.shouldContinue(),
+        }
         const outcome = this.#changes.step(isShort)
         if (outcome === 'waiting' || outcome instanceof Error) return outcome
         this.#isRead = outcome === 'done'

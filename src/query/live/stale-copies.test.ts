@@ -37,7 +37,7 @@ for (const [statement, stale] of Object.entries(CHANGES)) {
     for (const { name, sql, connected, from } of copies) {
       const expected = stale.includes(name) ? 'RESUME_TOO_OLD' : undefined
       await until(
-        () => connected.error !== null || connected.heard.filter((one) => one === 'settled').length > 1,
+        () => connected.error !== null || connected.calls.filter((one) => one === 'settled').length > 1,
       )
       assert.equal(connected.error?.code, expected, `${name}, connected`)
       assert.equal((await node.subscribed(sql, { from })).error?.code, expected, `${name}, resumed`)

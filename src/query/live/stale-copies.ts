@@ -5,15 +5,15 @@
 
 import type { TablesView } from '../../engine/tables/tables.ts'
 import { isSameType } from '../../sql/expression/coerce.ts'
-import { livingColumns, type TableDefinition } from '../../sql/schema/definition.ts'
-import type { LiveForm } from './live-plan.ts'
+import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import type { LiveTemplate } from './live-plan.ts'
 
 /** Whether a copy that was made while the table was `earlier` differs from what the query shows now. */
-export function isStale({ table, usedColumns }: LiveForm, earlier: TableDefinition): boolean {
+export function isStale({ table, usedColumns }: LiveTemplate, earlier: TableDefinition): boolean {
   if (earlier.id !== table.id || earlier.name !== table.name || earlier.namespace !== table.namespace)
     return true
-  const before = new Map(livingColumns(earlier).map((column) => [column.id, column]))
-  for (const { id, name, type, initial } of livingColumns(table)) {
+  const before = new Map(liveColumns(earlier).map((column) => [column.id, column]))
+  for (const { id, name, type, initial } of liveColumns(table)) {
     const old = before.get(id)
     before.delete(id)
     if (usedColumns?.has(id) === false) continue
@@ -25,7 +25,7 @@ export function isStale({ table, usedColumns }: LiveForm, earlier: TableDefiniti
 }
 
 /** Whether a copy from `seq` is still valid: no TRUNCATE or ALTER TABLE since then affects it. */
-export function canResume(form: LiveForm, tables: TablesView, seq: number): boolean {
+export function canResume(form: LiveTemplate, tables: TablesView, seq: number): boolean {
   const { id, createdMs } = form.table
   const versions = tables.catalogue.versionsOf(id).filter((version) => version.id === id)
   // TRUNCATE takes no `_seq` of its own, so a client at that one may still have the rows from before.

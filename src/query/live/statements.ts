@@ -1,20 +1,20 @@
 /** The system tables that list live queries, and KILL LIVE QUERY. */
 
-import type { LiveFacts } from '../../api/live.ts'
+import type { LiveQueryStatus } from '../../api/live.ts'
 import type { Role } from '../../engine/accounts/account.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import type { QueryHost } from '../host.ts'
-import { errorOf, type Kind, type SchemaRunner, told } from '../schema/runner.ts'
+import { errorOf, messageResult, type SchemaRunner, type StatementKind } from '../schema/runner.ts'
 import { type SystemRow, timestampOf } from '../system/system-row.ts'
 
 /** The id that KILL LIVE QUERY takes. It is unique in the cluster. */
-export function liveId(node: string, { user, request }: LiveFacts): string {
+export function liveId(node: string, { user, request }: LiveQueryStatus): string {
   return `${user}-${node}.${request.connection}-${request.id}`
 }
 
 /** Lists this node's live queries. Query texts contain values, so other users' texts show only the table. */
-function* live(host: QueryHost, _catalogue: Catalogue, _role: Role, asking: string): Generator<SystemRow> {
+function* live(host: QueryHost, _catalogue: Catalogue, _role: Role, caller: string): Generator<SystemRow> {
   const { name: node } = host.status()
   for (const facts of host.live()) {
     const { user, request, namespace, table, isCurrent, createdMs, updatedMs, changes } = facts
@@ -26,7 +26,7 @@ function* live(host: QueryHost, _catalogue: Catalogue, _role: Role, asking: stri
       namespace_id: namespace === '' ? null : namespace,
       table_name: table === '' ? null : table,
       user_id: user,
-      query: user === asking ? request.sql : `SELECT … FROM ${namespace}.${table}`,
+      query: user === caller ? request.sql : `SELECT … FROM ${namespace}.${table}`,
       options: JSON.stringify({ from, last_rows: lastRows, batch_size: batchRows }),
       status: isCurrent ? 'active' : 'loading',
       created_at: timestampOf(host, createdMs),
@@ -44,8 +44,8 @@ const kill: SchemaRunner<'kill live'> = (host, { options }, { query }, done) => 
   const command = { spec: internalCommands.killLive, database: 0, args: [Buffer.from(query)] }
   host.group.execute(command, options, (result) => {
     const error = errorOf(result)
-    done(error === null ? told(`Live query killed: ${query}`) : { kind: 'error', error })
+    done(error === null ? messageResult(`Live query killed: ${query}`) : { kind: 'error', error })
   })
 }
 
-export const liveRunners: { readonly [K in Kind]?: SchemaRunner<K> } = { 'kill live': kill }
+export const liveRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = { 'kill live': kill }

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { LiveNode, until } from '../../testing/live/live-node.ts'
-import { Mirror } from '../../testing/live/mirror.ts'
+import { LiveQueryMirror } from '../../testing/live/mirror.ts'
 
 const ALL = 'SELECT id, room FROM default.events'
 
@@ -31,34 +31,34 @@ test('Q15: it begins with the rows that are there, and what expires is not told'
   }
   await node.rows("INSERT INTO events VALUES (1, 'again'); DELETE FROM events WHERE id = 3")
   await until(() => early.changes.length === 2)
-  assert.deepEqual(early.heard.slice(-2), ['insert', 'delete'])
+  assert.deepEqual(early.calls.slice(-2), ['insert', 'delete'])
 })
 
 test('whoever was away is told of deletions, and is not sent back to the beginning', async () => {
   const node = await withEvents()
-  const mirror = new Mirror()
+  const mirror = new LiveQueryMirror()
   const first = node.subscribe(ALL, mirror)
-  await until(() => mirror.isWhole)
+  await until(() => mirror.isComplete)
   first.close()
   await node.rows("DELETE FROM events WHERE id = 1; INSERT INTO events VALUES (3, 'c')")
   mirror.resume()
   const second = node.subscribe(ALL, mirror, { from: mirror.checkpoint })
-  await until(() => mirror.isWhole)
+  await until(() => mirror.isComplete)
   assert.deepEqual([...mirror.rows.keys()], ['2', '3'])
   second.close()
   node.executor.pass(30 * 24 * 3_600_000)
   await node.rows("INSERT INTO events VALUES (4, 'd')")
   mirror.resume()
   node.subscribe(ALL, mirror, { from: mirror.checkpoint })
-  await until(() => mirror.isWhole)
-  assert.deepEqual(mirror.heard.slice(-3), ['opened 0', 'insert', 'settled'])
+  await until(() => mirror.isComplete)
+  assert.deepEqual(mirror.calls.slice(-3), ['opened 0', 'insert', 'settled'])
 })
 
 test('a deletion while the first rows are on their way ends nobody', async () => {
   const node = await withEvents()
   const rows = Array.from({ length: 2_000 }, (_none, i) => `(${10 + i}, 'x')`)
   await node.rows(`INSERT INTO events VALUES ${rows.join()}`)
-  const mirror = new Mirror()
+  const mirror = new LiveQueryMirror()
   const { execute } = node.executor
   let reads = 0
   node.executor.execute = (command, options, done) => {
@@ -70,7 +70,7 @@ test('a deletion while the first rows are on their way ends nobody', async () =>
     } else execute.call(node.executor, command, options, done)
   }
   node.subscribe(ALL, mirror)
-  await until(() => mirror.isWhole || mirror.error !== null)
+  await until(() => mirror.isComplete || mirror.error !== null)
   assert.equal(mirror.error, null)
   assert(reads >= 8, `${reads} reads`)
   const left = await node.rows('SELECT id FROM events')

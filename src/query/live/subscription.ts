@@ -9,7 +9,7 @@ import type { ExecuteOptions } from '../../api/execute.ts'
 import type {
   LiveChange,
   LiveError,
-  LiveFacts,
+  LiveQueryStatus,
   LiveRequest,
   LiveSink,
   LiveSubscription,
@@ -17,25 +17,25 @@ import type {
 import type { Account } from '../../engine/accounts/account.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import {
-  type ChangedRow,
   type ChangedSince,
+  type ChangeLogRow,
   changedSinceArgs,
   decodeChangedSince,
 } from '../../engine/tables/changed-since.ts'
 import type { Timer } from '../../lib/clock.ts'
-import { setPatientTimer } from '../../lib/patient-timer.ts'
+import { setPauseTolerantTimer } from '../../lib/pause-tolerant-timer.ts'
 import type { Task } from '../../lib/scheduler.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { sizeOfValues } from '../../sql/executor/kept-values.ts'
-import { readDeletion } from '../../sql/rows/changes.ts'
+import { sizeOfValues } from '../../sql/executor/retained-values.ts'
+import { readTombstone } from '../../sql/rows/changes.ts'
 import { bornOf, seqOf } from '../../sql/rows/row-codec.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { actorOf } from '../actor.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
 import { errorOf } from '../schema/runner.ts'
-import { OriginMoment } from '../writes/gateway-context.ts'
-import { type Beginning, beginningOf } from './beginning.ts'
+import { GatewayContext } from '../writes/gateway-context.ts'
 import { InitialRows } from './initial-rows.ts'
+import { type InitialScan, initialScanOf } from './initial-scan.ts'
 import { failureOf, isTooLarge, LiveFailure, tooOld } from './live-failure.ts'
 import { textBytesOf } from './live-plan.ts'
 import { type LiveMember, LiveQuery } from './live-query.ts'
@@ -53,10 +53,10 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   readonly #options: ExecuteOptions
   readonly #sink: LiveSink
   /** Fixes NOW() and CURRENT_USER for the life of the subscription. */
-  readonly #moment: OriginMoment
+  readonly #context: GatewayContext
   readonly #createdMs: number
   readonly #user: string
-  readonly #letGo: (() => void) | null
+  readonly #releaseAccount: (() => void) | null
   /** The account with which it was planned. */
   #account: Account | null = null
   /** The read barrier has passed, so the state is as fresh as the client requires. */
@@ -71,12 +71,12 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   /** Rows last changed up to this `_seq` are the initial rows. Null before the subscription has begun. */
   #beginSeq: number | null = null
   /** Every change up to this `_seq` has been sent or does not concern the client. */
-  #toldSeq: number
+  #sentSeq: number
   #initial: InitialRows | null = null
   /** The initial rows are too large to hold in memory at once. */
   #isLarge = false
   /** Runs while the client's send buffer is full. */
-  #slow: Timer | null = null
+  #slowTimer: Timer | null = null
   #changes = 0
   #updatedMs = 0
 
@@ -85,15 +85,15 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     this.#request = request
     this.#options = options
     this.#sink = sink
-    this.#toldSeq = request.from ?? 0
+    this.#sentSeq = request.from ?? 0
     this.#mayLag = options.consistency !== 'linearizable'
     const { principal } = options
     this.#user = actorOf(principal)?.user ?? principal.name
-    this.#moment = new OriginMoment(hub.host, this.#user)
+    this.#context = new GatewayContext(hub.host, this.#user)
     this.#createdMs = Math.floor(hub.host.group.logTimeMs())
     // A dropped user's subscription must end even if no row changes.
-    this.#letGo =
-      principal.account?.hold(() => this.#reader !== null && this.#try(() => this.#planned())) ?? null
+    this.#releaseAccount =
+      principal.account?.hold(() => this.#reader !== null && this.#try(() => this.#currentQuery())) ?? null
   }
 
   /** The size of the client's query, parameters and subscription id. */
@@ -101,7 +101,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     return textBytesOf(this.#request) + Buffer.byteLength(this.#request.id)
   }
 
-  get facts(): LiveFacts {
+  get facts(): LiveQueryStatus {
     const request = this.#request
     const { namespace = '', name: table = '' } = this.#reader?.plan.form.table ?? {}
     const times = { createdMs: this.#createdMs, updatedMs: this.#updatedMs }
@@ -111,33 +111,33 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
 
   // --- For the frontend ---
 
-  hasRoomAgain(): void {
-    if (this.#slow === null) return
-    this.#slow.cancel()
-    this.#slow = null
+  onDrain(): void {
+    if (this.#slowTimer === null) return
+    this.#slowTimer.cancel()
+    this.#slowTimer = null
     this.#hub.host.scheduler.wake(this)
   }
 
   close(): void {
     this.#isClosed = true
     this.#leave()
-    this.#slow?.cancel()
-    this.#letGo?.()
+    this.#slowTimer?.cancel()
+    this.#releaseAccount?.()
     this.#hub.forget(this)
   }
 
   // --- As a member ---
 
-  tell(change: LiveChange): void {
-    if (change.seq <= this.#toldSeq) return
-    if (!this.#sink.hasRoom || !this.#isPermitted) return this.fallBehind(this.#hub.doneSeq)
-    this.#toldSeq = change.seq
-    this.#give(change)
+  notify(change: LiveChange): void {
+    if (change.seq <= this.#sentSeq) return
+    if (!this.#sink.hasRoom || !this.#isAuthorized) return this.fallBehind(this.#hub.doneSeq)
+    this.#sentSeq = change.seq
+    this.#send(change)
   }
 
   fallBehind(seq: number): void {
     this.#leave()
-    this.#toldSeq = Math.max(this.#toldSeq, seq)
+    this.#sentSeq = Math.max(this.#sentSeq, seq)
     this.#hub.host.scheduler.wake(this)
   }
 
@@ -154,14 +154,14 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
 
   step(): Step {
     let next: Step = 'waiting'
-    let isWithin = true
+    let isSynchronous = true
     this.#try(() =>
       this.#advance((outcome) => {
-        if (isWithin) next = outcome
+        if (isSynchronous) next = outcome
         else if (outcome === 'again') this.#hub.host.scheduler.wake(this)
       }),
     )
-    isWithin = false
+    isSynchronous = false
     return next
   }
 
@@ -176,32 +176,32 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
 
   /** Does one read, or prepares for one. Calls `done`, possibly synchronously, when another step may follow. */
   #advance(done: (next: Step) => void): void {
-    if (!this.#isConfirmed) return this.#confirm(done)
-    if (!this.#sink.hasRoom) return this.#rest()
-    const reader = this.#planned()
+    if (!this.#isConfirmed) return this.#readBarrier(done)
+    if (!this.#sink.hasRoom) return this.#awaitRoom()
+    const reader = this.#currentQuery()
     if (this.#beginSeq === null && this.#request.from === null && !this.#isLarge) {
       const memory = this.#hub.reads.memory.open()
       const tableRows = this.#hub.host.group.state.tables.rowsOf(reader.plan.form.table.id)
-      const beginning = beginningOf(reader, tableRows, this.#request.lastRows, memory)
-      if (beginning !== null) return this.#readBeginning(reader, beginning, memory, done)
+      const scan = initialScanOf(reader, tableRows, this.#request.lastRows, memory)
+      if (scan !== null) return this.#runInitialScan(reader, scan, memory, done)
     }
     if (this.#initial?.skipper.isDue === true) return this.#skipTombstones(reader, this.#initial, done)
     const command = {
       spec: internalCommands.changedSince,
       database: 0,
-      args: changedSinceArgs(reader.plan.form.table.id, reader.plan.owner, this.#toldSeq),
+      args: changedSinceArgs(reader.plan.form.table.id, reader.plan.owner, this.#sentSeq),
     }
-    this.#hub.host.group.execute(command, this.#patient, (result) =>
+    this.#hub.host.group.execute(command, this.#localReadOptions, (result) =>
       this.#try(() => {
         const error = errorOf(result)
         if (error !== null) throw failureOf(error)
-        done(this.#take(reader, decodeChangedSince(result.reply)))
+        done(this.#onChanges(reader, decodeChangedSince(result.reply)))
       }),
     )
   }
 
   /** This node's applied state must be fresh enough, which takes a ReadIndex round as for any other query. */
-  #confirm(done: (next: Step) => void): void {
+  #readBarrier(done: (next: Step) => void): void {
     const options: ExecuteOptions = this.#mayLag
       ? this.#options
       : { ...this.#options, consistency: 'linearizable' }
@@ -215,28 +215,28 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   }
 
   /** After the read barrier, reads are local and have no deadline. */
-  get #patient(): ExecuteOptions {
+  get #localReadOptions(): ExecuteOptions {
     return { ...this.#options, consistency: 'stale', deadlineMs: Number.POSITIVE_INFINITY }
   }
 
   /** Whether the account still has the privileges that the query was planned with. */
-  get #isPermitted(): boolean {
+  get #isAuthorized(): boolean {
     const { account } = this.#options.principal
     // A login does not change the revision, so it does not disturb subscriptions.
     return account === null || account.now?.revision === this.#account?.revision
   }
 
   /** Q5: plans the query again if the schema or the privileges have changed. */
-  #planned(): LiveQuery {
+  #currentQuery(): LiveQuery {
     const { catalogue } = this.#hub.host.group.state.tables
     const before = this.#reader
     const known = before?.plan.form.table
-    if (before !== null && catalogue.tableById(known?.id ?? 0) === known && this.#isPermitted) return before
+    if (before !== null && catalogue.tableById(known?.id ?? 0) === known && this.#isAuthorized) return before
     const { principal } = this.#options
     const actor = actorOf(principal)
     if (actor === null) throw new LiveFailure('UNAUTHORIZED', 'the account is gone')
     this.#account = principal.account?.now ?? null
-    const plan = this.#hub.plans.get(this.#request, this.#moment, actor)
+    const plan = this.#hub.plans.get(this.#request, this.#context, actor)
     this.#reader = new LiveQuery(plan)
     if (before !== null && this.#beginSeq !== null) {
       const { table, shape } = before.plan.form
@@ -247,12 +247,12 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     return this.#reader
   }
 
-  #take(reader: LiveQuery, changed: ChangedSince | null): Step {
+  #onChanges(reader: LiveQuery, changed: ChangedSince | null): Step {
     const { host } = this.#hub
     const { tables } = host.group.state
     const { table } = reader.plan.form
     const isSame = changed !== null && tables.catalogue.tableById(table.id) === table
-    if (!isSame || !this.#isPermitted) return 'again'
+    if (!isSame || !this.#isAuthorized) return 'again'
     const { from } = this.#request
     if (this.#beginSeq === null && this.#mayLag && from !== null && from > changed.lastSeq) {
       // This node may lag the one that the client was connected to before.
@@ -261,17 +261,17 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
       return 'again'
     }
     const sinceSeq = this.#beginSeq ?? from ?? Number.POSITIVE_INFINITY
-    if (Math.max(sinceSeq, this.#toldSeq) < changed.floorSeq) throw tooOld()
+    if (Math.max(sinceSeq, this.#sentSeq) < changed.floorSeq) throw tooOld()
     if (this.#beginSeq === null) this.#begin(reader, changed.lastSeq, 0)
-    const knownSeq = this.#toldSeq
+    const knownSeq = this.#sentSeq
     for (const row of changed.rows) {
-      this.#look(reader, row, knownSeq)
+      this.#onRow(reader, row, knownSeq)
       if (this.#isClosed) return 'done'
     }
     if (!changed.isAll) return 'again'
     this.#initial?.finish(changed.lastSeq)
     this.#initial = null
-    this.#toldSeq = changed.lastSeq
+    this.#sentSeq = changed.lastSeq
     if (this.#isClosed) return 'done'
     // More changes may have been applied since the read.
     if (tables.lastSeq !== changed.lastSeq) return 'again'
@@ -297,9 +297,9 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   }
 
   /** Q14: the client has all changes up to `knownSeq`, so it may have a row created by then, but no later one. */
-  #look(reader: LiveQuery, { place, value, isDeletion }: ChangedRow, knownSeq: number): void {
-    const { seq, born } = isDeletion ? readDeletion(value) : { seq: seqOf(value), born: bornOf(value) }
-    const row = isDeletion ? null : reader.shown(place, value)
+  #onRow(reader: LiveQuery, { place, value, isDeletion }: ChangeLogRow, knownSeq: number): void {
+    const { seq, born } = isDeletion ? readTombstone(value) : { seq: seqOf(value), born: bornOf(value) }
+    const row = isDeletion ? null : reader.project(place, value)
     if (seq <= (this.#beginSeq ?? 0)) {
       if (row !== null) this.#initial?.add(row, seq, value.length)
       else if (isDeletion) this.#initial?.skipper.countTombstone()
@@ -308,14 +308,14 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
       this.#initial = null
       const isKnown = born <= knownSeq
       const kind = row === null ? 'delete' : isKnown ? 'update' : 'insert'
-      if (row !== null || isKnown) this.#give(reader.change(place, null, row, kind, seq))
+      if (row !== null || isKnown) this.#send(reader.change(place, null, row, kind, seq))
     }
-    this.#toldSeq = seq
+    this.#sentSeq = seq
   }
 
-  #readBeginning(
+  #runInitialScan(
     reader: LiveQuery,
-    beginning: Beginning,
+    scan: InitialScan,
     memory: QueryMemory,
     done: (next: Step) => void,
   ): void {
@@ -323,22 +323,21 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     const { table, shape } = reader.plan.form
     let lastSeq = 0
     reads.pinned(
-      { options: this.#patient, worked: () => {}, actor: reader.plan },
+      { options: this.#localReadOptions, worked: () => {}, actor: reader.plan },
       table,
       (state, ready) => {
         memory.release()
         lastSeq = host.group.state.tables.lastSeq
-        return beginning.begin(state, ready)
+        return scan.begin(state, ready)
       },
       (outcome) => {
         memory.release()
         this.#try(() => {
           // A user who has lost the privilege meanwhile gets none of the rows.
-          if (outcome.kind === 'done' && this.#isPermitted) {
-            this.#begin(reader, lastSeq, beginning.rows.length)
-            for (const row of beginning.rows)
-              this.#initial?.add(row, Number(row[shape.seqAt]), sizeOfValues(row))
-            this.#toldSeq = lastSeq
+          if (outcome.kind === 'done' && this.#isAuthorized) {
+            this.#begin(reader, lastSeq, scan.rows.length)
+            for (const row of scan.rows) this.#initial?.add(row, Number(row[shape.seqAt]), sizeOfValues(row))
+            this.#sentSeq = lastSeq
           } else if (outcome.kind === 'error') {
             // The rows do not fit in memory at once, so they are read in batches through the change index.
             this.#isLarge = isTooLarge(outcome.error) && this.#request.lastRows === null
@@ -351,12 +350,12 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   }
 
   #skipTombstones(reader: LiveQuery, initial: InitialRows, done: (next: Step) => void): void {
-    const seqs = [this.#toldSeq, this.#beginSeq ?? 0] as const
-    initial.skipper.scan(this.#hub.reads, this.#patient, reader, seqs, (window) =>
+    const seqs = [this.#sentSeq, this.#beginSeq ?? 0] as const
+    initial.skipper.scan(this.#hub.reads, this.#localReadOptions, reader, seqs, (window) =>
       this.#try(() => {
-        if (window !== null && this.#isPermitted) {
+        if (window !== null && this.#isAuthorized) {
           for (const { row, seq, bytes } of window.rows) initial.add(row, seq, bytes)
-          this.#toldSeq = window.upToSeq
+          this.#sentSeq = window.upToSeq
         }
         done('again')
       }),
@@ -364,8 +363,8 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   }
 
   /** Waits until the client's buffer has room, or drops the client after SLOW_MS. */
-  #rest(): void {
-    this.#slow = setPatientTimer(this.#hub.host.clock, SLOW_MS, () =>
+  #awaitRoom(): void {
+    this.#slowTimer = setPauseTolerantTimer(this.#hub.host.clock, SLOW_MS, () =>
       this.#end(
         'SLOW_CLIENT',
         `nothing was taken for ${SLOW_MS / 1000} s: come back, and go on from the last _seq`,
@@ -373,7 +372,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     )
   }
 
-  #give(change: LiveChange): void {
+  #send(change: LiveChange): void {
     this.#changes++
     this.#updatedMs = Math.floor(this.#hub.host.group.logTimeMs())
     this.#sink.change(change)

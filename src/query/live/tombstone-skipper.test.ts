@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { LiveNode, until } from '../../testing/live/live-node.ts'
-import { Mirror, textOf } from '../../testing/live/mirror.ts'
+import { LiveQueryMirror, textOf } from '../../testing/live/mirror.ts'
 
 const ALL = 'SELECT * FROM default.t'
 
@@ -44,7 +44,7 @@ for (const kind of ['SHARED', 'USER']) {
 test('rows that exceed one scan arrive in order, and writes in between are not lost', async (t) => {
   const node = await withTombstones('SHARED', 30_000)
   const reads = countIndexReads(t, node)
-  const mirror = new Mirror()
+  const mirror = new LiveQueryMirror()
   const batch = mirror.batch.bind(mirror)
   mirror.batch = (rows, place) => {
     batch(rows, place)
@@ -55,8 +55,8 @@ test('rows that exceed one scan arrive in order, and writes in between are not l
   assert.ok(mirror.rows.size < 200, 'a client without room is not sent everything')
   await node.rows("UPDATE t SET text = 'new' WHERE id % 10000 = 1; DELETE FROM t WHERE id % 10000 = 2")
   mirror.hasRoom = true
-  subscription.hasRoomAgain()
-  await until(() => mirror.isWhole)
+  subscription.onDrain()
+  await until(() => mirror.isComplete)
   assert.deepEqual(mirror.texts, (await node.rows(ALL)).map(textOf).sort())
   assert.ok(reads() < 20, `${reads()} reads`)
 })

@@ -6,13 +6,13 @@
 
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { LiveRow } from '../../api/live.ts'
-import { sizeOfValues } from '../../sql/executor/kept-values.ts'
-import type { Memory } from '../../sql/executor/operator.ts'
-import { kinds } from '../../sql/rows/places.ts'
+import type { MemoryAccount } from '../../sql/executor/operator.ts'
+import { sizeOfValues } from '../../sql/executor/retained-values.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
-import type { VisitPlaced } from '../../storage/store/types.ts'
-import { RangeRows } from '../reads/range-rows.ts'
-import type { Reads } from '../reads/reads.ts'
+import { kinds } from '../../sql/rows/storage-keys.ts'
+import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import { RangeScan } from '../reads/range-scan.ts'
+import type { SqlReads } from '../reads/reads.ts'
 import type { LiveQuery } from './live-query.ts'
 
 /** Fewer tombstones do not justify a pinned state. */
@@ -44,7 +44,7 @@ class RowWindow {
     return seq > this.#afterSeq && seq <= this.upToSeq
   }
 
-  add(row: LiveRow, seq: number, memory: Memory): void {
+  add(row: LiveRow, seq: number, memory: MemoryAccount): void {
     const before = this.#bytes
     const bytes = sizeOfValues(row)
     this.rows.push({ row, seq, bytes })
@@ -86,7 +86,7 @@ export class TombstoneSkipper {
 
   /** `done` gets null if the scan fails; the rows are then read through the change index. */
   scan(
-    reads: Reads,
+    reads: SqlReads,
     options: ExecuteOptions,
     query: LiveQuery,
     [afterSeq, upToSeq]: readonly [number, number],
@@ -95,10 +95,10 @@ export class TombstoneSkipper {
     const { plan } = query
     const memory = reads.memory.open()
     let window = new RowWindow(afterSeq, upToSeq)
-    const visit: VisitPlaced = (stored) => {
+    const visit: VisitBorrowedRow = (stored) => {
       this.#scanRows++
       const seq = seqOf(stored.bytes, stored.start)
-      const row = window.covers(seq) ? query.shown(stored.key, stored.value) : null
+      const row = window.covers(seq) ? query.project(stored.key, stored.value) : null
       if (row !== null) window.add(row, seq, memory)
       return true
     }
@@ -109,7 +109,7 @@ export class TombstoneSkipper {
         memory.release()
         window = new RowWindow(afterSeq, upToSeq)
         this.#scanRows = 0
-        return new RangeRows(state, [{ ...plan.places.range(kinds.row), reverse: false }], visit, ready)
+        return new RangeScan(state, [{ ...plan.places.range(kinds.row), reverse: false }], visit, ready)
       },
       ({ kind }) => {
         memory.release()

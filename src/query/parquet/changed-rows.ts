@@ -4,20 +4,20 @@
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import { readChange } from '../../sql/rows/changes.ts'
-import { seqOfChange, type TablePlaces } from '../../sql/rows/places.ts'
+import { seqOfChange, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Callback } from '../../storage/disk.ts'
-import type { PinnedState } from '../../storage/store/types.ts'
+import type { PinnedState } from '../../storage/lsm/types.ts'
 import type { RowBatch } from './writer/row-batch.ts'
 
 /** The number of changes whose rows are looked up together. */
-const STRETCH = 1_000
+const BATCH_SIZE = 1_000
 /** The most deletions that one scan skips. */
-const FORGOTTEN_MAX = 10_000
+const SKIPPED_MAX = 10_000
 /** Concurrent lookups. Each one waits for the disk if its rows are not in memory. */
 const LOOKUPS = 8
 
 /** Size limits of a file. A row that exceeds them gets a file of its own. */
-export interface FileLimits {
+export interface ExportFileLimits {
   readonly rows: number
   readonly bytes: number
   /** With this many more files than necessary, the files are compacted. */
@@ -26,7 +26,7 @@ export interface FileLimits {
   readonly owners: number
 }
 
-export interface ChangedRows {
+export interface ChangedRowsResult {
   /** All changes up to this `_seq` were added or are in earlier files. */
   readonly seq: number
   /** There are no later changes. */
@@ -36,25 +36,25 @@ export interface ChangedRows {
 export interface ChangedRowsOptions {
   readonly pin: PinnedState
   /** The keyspace of the table or owner. */
-  readonly places: TablePlaces
+  readonly places: TableKeyspace
   /** Rows are appended to it, and its existing contents count toward the limits. */
   readonly batch: RowBatch
   readonly afterSeq: number
   /** Deletions up to this `_seq` are skipped. */
   readonly forgottenSeq: number
-  readonly limits: FileLimits
+  readonly limits: ExportFileLimits
 }
 
-export function readChangedRows(options: ChangedRowsOptions, done: Callback<ChangedRows>): void {
+export function readChangedRows(options: ChangedRowsOptions, done: Callback<ChangedRowsResult>): void {
   const { pin, places, batch, afterSeq, forgottenSeq, limits } = options
   let seq = afterSeq
   const finish = (error: Error | null, isAll: boolean): void => done(error, { seq, isAll })
 
-  const stretch = (): void => {
+  const scanBatch = (): void => {
     const keys: ByteString[] = []
     const seqs: number[] = []
     let last = seq
-    let forgotten = 0
+    let skipped = 0
     const { from, to } = places.changes(seq)
     pin.scan(
       { from, to, reverse: false },
@@ -62,24 +62,24 @@ export function readChangedRows(options: ChangedRowsOptions, done: Callback<Chan
         const change = readChange(value)
         const changeSeq = seqOfChange(key)
         last = changeSeq
-        if (change.isDeletion && changeSeq <= forgottenSeq) return ++forgotten < FORGOTTEN_MAX
+        if (change.isDeletion && changeSeq <= forgottenSeq) return ++skipped < SKIPPED_MAX
         keys.push(change.isDeletion ? places.deleted(change.key) : places.row(change.key))
         seqs.push(changeSeq)
-        return keys.length < STRETCH
+        return keys.length < BATCH_SIZE
       },
       (error) => {
         if (error !== null || last === seq) finish(error, true)
-        else if (keys.length > 0) look(keys, seqs)
+        else if (keys.length > 0) lookUpBatch(keys, seqs)
         else {
           seq = last
-          stretch()
+          scanBatch()
         }
       },
       'high',
     )
   }
 
-  const look = (keys: readonly ByteString[], seqs: readonly number[]): void =>
+  const lookUpBatch = (keys: readonly ByteString[], seqs: readonly number[]): void =>
     lookUp(pin, keys, (error, values) => {
       if (error !== null) return finish(error, false)
       for (const [at, value] of values.entries()) {
@@ -88,10 +88,10 @@ export function readChangedRows(options: ChangedRowsOptions, done: Callback<Chan
         seq = seqs[at] as number
         if (batch.count >= limits.rows || batch.size >= limits.bytes) return finish(null, false)
       }
-      stretch()
+      scanBatch()
     })
 
-  stretch()
+  scanBatch()
 }
 
 /** Reads the value of each key. */

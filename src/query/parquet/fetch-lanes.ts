@@ -5,7 +5,7 @@
 
 import { crc32 } from '../../lib/crc32.ts'
 import type { FileFetcher } from './file-fetcher.ts'
-import { type FilePlace, placeName } from './file-frames.ts'
+import { type ExportFileRef, fileKey } from './file-frames.ts'
 
 const LANES = 3
 
@@ -29,7 +29,7 @@ export class FetchLanes implements Pick<FileFetcher, 'fetch' | 'chunk' | 'tick'>
   }
 
   /** All messages about one file go to the same lane. */
-  #laneOf(place: FilePlace): FileFetcher {
-    return this.#lanes[crc32(Buffer.from(placeName(place))) % LANES] as FileFetcher
+  #laneOf(ref: ExportFileRef): FileFetcher {
+    return this.#lanes[crc32(Buffer.from(fileKey(ref))) % LANES] as FileFetcher
   }
 }

@@ -4,27 +4,27 @@
  * final name only after it is complete and synced.
  */
 
-import type { FileFacts } from '../../engine/tables/parquet/job-steps.ts'
+import type { ExportFileInfo } from '../../engine/tables/parquet/job-steps.ts'
 import { must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import type { PeerId } from '../../protocol/members.ts'
-import { folderOf } from '../../storage/atomic-file.ts'
+import { directoryOf } from '../../storage/atomic-file.ts'
 import type { Callback, Disk, DiskFile } from '../../storage/disk.ts'
 import { steps } from '../../storage/steps.ts'
-import { ChunkPace } from '../../transport/chunk-pace.ts'
+import { ChunkSizer } from '../../transport/chunk-sizer.ts'
 import { answerMs } from '../../transport/timing.ts'
 import type { Transport } from '../../transport/types.ts'
-import { type FileMessage, type FilePlace, placeName } from './file-frames.ts'
+import { type ExportFileRef, type FileMessage, fileKey } from './file-frames.ts'
 import { fileName } from './paths.ts'
 import type { StorageRoot } from './storage-root.ts'
-import { UNFINISHED } from './writer/write-spec.ts'
+import { TEMP_SUFFIX } from './writer/write-spec.ts'
 
-const STILL_MS = 2_000
+const STALL_MS = 2_000
 const ATTEMPTS = 3
 /** Local files are checksummed in chunks of this size, so that the event loop is not blocked. */
-const LOOK_BYTES = 1024 * 1024
+const VERIFY_BYTES = 1024 * 1024
 
 export interface FileFetcherOptions {
   readonly clock: Clock
@@ -36,9 +36,9 @@ export interface FileFetcherOptions {
   readonly sources: () => readonly PeerId[]
 }
 
-interface Wanted {
-  readonly place: FilePlace
-  readonly file: FileFacts
+interface FetchRequest {
+  readonly ref: ExportFileRef
+  readonly file: ExportFileInfo
   readonly done: Callback[]
   sources: PeerId[]
 }
@@ -48,16 +48,16 @@ interface Receiving {
   readonly out: DiskFile
   offset: number
   checksum: number
-  askedMs: number
+  requestedMs: number
   attempts: number
   isWriting: boolean
 }
 
 export class FileFetcher {
   readonly #options: FileFetcherOptions
-  readonly #pace = new ChunkPace()
+  readonly #pace = new ChunkSizer()
   /** Keyed by fileKey(). The first one is in progress. */
-  readonly #wanted = new Map<string, Wanted>()
+  readonly #requests = new Map<string, FetchRequest>()
   #isBusy = false
   #receiving: Receiving | null = null
   received = 0
@@ -67,15 +67,15 @@ export class FileFetcher {
   }
 
   /** `from` is the peer that offers the file, or 0 if there is none. */
-  fetch(place: FilePlace, file: FileFacts, from: PeerId, done: Callback): void {
-    const name = placeName(place)
-    const wanted = this.#wanted.get(name)
-    if (wanted !== undefined) {
-      wanted.done.push(done)
+  fetch(ref: ExportFileRef, file: ExportFileInfo, from: PeerId, done: Callback): void {
+    const name = fileKey(ref)
+    const request = this.#requests.get(name)
+    if (request !== undefined) {
+      request.done.push(done)
       return
     }
     const others = this.#options.sources().filter((peer) => peer !== from)
-    this.#wanted.set(name, { place, file, done: [done], sources: from === 0 ? others : [from, ...others] })
+    this.#requests.set(name, { ref, file, done: [done], sources: from === 0 ? others : [from, ...others] })
     this.#next()
   }
 
@@ -83,22 +83,22 @@ export class FileFetcher {
     const receiving = this.#receiving
     if (receiving === null || receiving.isWriting) return
     const { sources } = this.#first
-    const waitMs = answerMs(STILL_MS, this.#options.transport.rttMs(sources[0] ?? 0))
-    if (nowMs - receiving.askedMs < waitMs) return
+    const waitMs = answerMs(STALL_MS, this.#options.transport.rttMs(sources[0] ?? 0))
+    if (nowMs - receiving.requestedMs < waitMs) return
     this.#pace.stalled()
-    if (receiving.attempts < ATTEMPTS) this.#ask(receiving)
+    if (receiving.attempts < ATTEMPTS) this.#requestChunk(receiving)
     else this.#nextSource(receiving)
   }
 
   chunk(from: PeerId, message: FileMessage & { kind: 'chunk' }, bytes: Buffer): void {
     const receiving = this.#receiving
     if (receiving === null || receiving.isWriting) return
-    const { place, file, sources } = this.#first
-    if (placeName(message) !== placeName(place) || from !== sources[0] || message.offset !== receiving.offset)
+    const { ref, file, sources } = this.#first
+    if (fileKey(message) !== fileKey(ref) || from !== sources[0] || message.offset !== receiving.offset)
       return
     if (bytes.length === 0 || receiving.offset + bytes.length > file.bytes) return this.#nextSource(receiving)
     const { clock, transport } = this.#options
-    this.#pace.came(bytes.length, clock.monotonicMs() - receiving.askedMs, transport.rttMs(from))
+    this.#pace.onChunk(bytes.length, clock.monotonicMs() - receiving.requestedMs, transport.rttMs(from))
     receiving.isWriting = true
     receiving.out.write(receiving.offset, [bytes], (error) => {
       receiving.isWriting = false
@@ -106,55 +106,66 @@ export class FileFetcher {
       receiving.offset += bytes.length
       receiving.checksum = crc32(bytes, receiving.checksum)
       receiving.attempts = 0
-      if (receiving.offset < file.bytes) this.#ask(receiving)
+      if (receiving.offset < file.bytes) this.#requestChunk(receiving)
       else if (receiving.checksum === file.checksum) this.#complete(receiving)
       else this.#nextSource(receiving)
     })
   }
 
-  get #first(): Wanted {
-    const [first] = this.#wanted.values()
+  get #first(): FetchRequest {
+    const [first] = this.#requests.values()
     return must(first, 'file that is fetched')
   }
 
   #next(): void {
-    if (this.#isBusy || this.#wanted.size === 0) return
+    if (this.#isBusy || this.#requests.size === 0) return
     this.#isBusy = true
     const { root, disk } = this.#options
-    const { place, file } = this.#first
-    root.folder(place.folder, (error, folder) => {
+    const { ref, file } = this.#first
+    root.folder(ref.folder, (error, folder) => {
       if (error !== null) return this.#end(error)
-      const path = `${folder}/${fileName(place.number)}`
-      this.#isHere(path, file, (isHere) => {
-        if (isHere) return this.#end(null)
-        const unfinished = `${path}${UNFINISHED}`
-        steps([(next) => root.room(file.bytes, next), (next) => root.clear(unfinished, next)], (refused) => {
-          if (refused !== null) return this.#end(refused)
-          disk.open(unfinished, 'create', (failure, out) => {
-            if (failure !== null) return this.#end(failure)
-            const receiving = { path, out, offset: 0, checksum: 0, askedMs: 0, attempts: 0, isWriting: true }
-            this.#receiving = receiving
-            this.#restart(receiving)
-          })
-        })
+      const path = `${folder}/${fileName(ref.number)}`
+      this.#isPresent(path, file, (isPresent) => {
+        if (isPresent) return this.#end(null)
+        const unfinished = `${path}${TEMP_SUFFIX}`
+        steps(
+          [(next) => root.checkFreeSpace(file.bytes, next), (next) => root.clear(unfinished, next)],
+          (refused) => {
+            if (refused !== null) return this.#end(refused)
+            disk.open(unfinished, 'create', (failure, out) => {
+              if (failure !== null) return this.#end(failure)
+              const receiving = {
+                path,
+                out,
+                offset: 0,
+                checksum: 0,
+                requestedMs: 0,
+                attempts: 0,
+                isWriting: true,
+              }
+              this.#receiving = receiving
+              this.#restart(receiving)
+            })
+          },
+        )
       })
     })
   }
 
-  #isHere(path: string, { bytes, checksum }: FileFacts, done: (isHere: boolean) => void): void {
+  #isPresent(path: string, { bytes, checksum }: ExportFileInfo, done: (isPresent: boolean) => void): void {
     this.#options.disk.open(path, 'read', (error, file) => {
       if (error !== null) return done(false)
-      const finish = (isHere: boolean): void => file.close(() => done(isHere))
-      const look = (at: number, sum: number): void =>
-        file.read(at, LOOK_BYTES, (failure, chunk) => {
+      const finish = (isPresent: boolean): void => file.close(() => done(isPresent))
+      const verify = (at: number, sum: number): void =>
+        file.read(at, VERIFY_BYTES, (failure, chunk) => {
           if (failure !== null) return finish(false)
           const now = crc32(chunk, sum)
-          if (at + chunk.length > bytes || chunk.length < LOOK_BYTES) {
+          if (at + chunk.length > bytes || chunk.length < VERIFY_BYTES) {
             return finish(at + chunk.length === bytes && now === checksum)
           }
-          look(at + chunk.length, now)
+          verify(at + chunk.length, now)
         })
-      look(0, 0)
+      verify(0, 0)
     })
   }
 
@@ -170,7 +181,7 @@ export class FileFetcher {
       receiving.offset = 0
       receiving.checksum = 0
       receiving.attempts = 0
-      this.#ask(receiving)
+      this.#requestChunk(receiving)
     })
   }
 
@@ -179,14 +190,14 @@ export class FileFetcher {
     this.#restart(receiving)
   }
 
-  #ask(receiving: Receiving): void {
-    const { place, sources, file } = this.#first
+  #requestChunk(receiving: Receiving): void {
+    const { ref, sources, file } = this.#first
     const bytes = Math.min(this.#pace.bytes, file.bytes - receiving.offset)
     receiving.attempts++
-    receiving.askedMs = this.#options.clock.monotonicMs()
+    receiving.requestedMs = this.#options.clock.monotonicMs()
     this.#options.send(must(sources[0], 'source'), {
       kind: 'read',
-      ...place,
+      ...ref,
       offset: receiving.offset,
       bytes,
     })
@@ -199,8 +210,8 @@ export class FileFetcher {
     steps(
       [
         (next) => out.sync(next),
-        (next) => disk.rename(`${path}${UNFINISHED}`, path, next),
-        (next) => disk.syncFolder(folderOf(path), next),
+        (next) => disk.rename(`${path}${TEMP_SUFFIX}`, path, next),
+        (next) => disk.syncFolder(directoryOf(path), next),
       ],
       (error) => {
         if (error === null) this.received++
@@ -215,8 +226,8 @@ export class FileFetcher {
   }
 
   #end(error: Error | null): void {
-    const { place, done } = this.#first
-    this.#wanted.delete(placeName(place))
+    const { ref, done } = this.#first
+    this.#requests.delete(fileKey(ref))
     this.#isBusy = false
     for (const each of done) each(error)
     this.#next()
@@ -227,13 +238,13 @@ export class FileFetcher {
 export function readChunk(
   { disk, root }: Pick<FileFetcherOptions, 'disk' | 'root'>,
   { folder, number, offset, bytes }: FileMessage & { kind: 'read' },
-  most: number,
+  maxBytes: number,
   done: (chunk: Buffer) => void,
 ): void {
   const nothing = Buffer.alloc(0)
   disk.open(`${root.path}/${folder}/${fileName(number)}`, 'read', (error, file) => {
     if (error !== null) return done(nothing)
-    file.read(offset, Math.min(bytes, most), (failure, chunk) =>
+    file.read(offset, Math.min(bytes, maxBytes), (failure, chunk) =>
       file.close(() => done(failure === null ? chunk : nothing)),
     )
   })

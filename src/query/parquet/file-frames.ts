@@ -3,22 +3,22 @@
  * written. A peer that has it, or has fetched it chunk by chunk, replies 'held'. A node that lacks a file fetches it
  * from its peers in the same way.
  */
-import type { FileFacts } from '../../engine/tables/parquet/job-steps.ts'
+import type { ExportFileInfo } from '../../engine/tables/parquet/job-steps.ts'
 
 /** Identifies a file permanently, because file numbers are never reused. */
-export interface FilePlace {
+export interface ExportFileRef {
   /** Relative to the storage root. */
   readonly folder: string
   readonly number: number
 }
 
 export type FileMessage =
-  | ({ readonly kind: 'offer'; readonly file: FileFacts } & FilePlace)
-  | ({ readonly kind: 'held'; readonly checksum: number } & FilePlace)
-  | ({ readonly kind: 'read'; readonly offset: number; readonly bytes: number } & FilePlace)
+  | ({ readonly kind: 'offer'; readonly file: ExportFileInfo } & ExportFileRef)
+  | ({ readonly kind: 'held'; readonly checksum: number } & ExportFileRef)
+  | ({ readonly kind: 'read'; readonly offset: number; readonly bytes: number } & ExportFileRef)
   /** The bytes follow the message. There are none if the file is missing or cannot be read. */
-  | ({ readonly kind: 'chunk'; readonly offset: number } & FilePlace)
+  | ({ readonly kind: 'chunk'; readonly offset: number } & ExportFileRef)
 
-export function placeName({ folder, number }: FilePlace): string {
+export function fileKey({ folder, number }: ExportFileRef): string {
   return `${folder}/${number}`
 }

@@ -3,18 +3,18 @@
  * voters has each one (Q17). It then waits briefly for the rest, so that in a healthy cluster every node has the files
  * when the job ends.
  */
-import type { FileFacts } from '../../engine/tables/parquet/job-steps.ts'
+import type { ExportFileInfo } from '../../engine/tables/parquet/job-steps.ts'
 import { must } from '../../lib/assert.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import type { PeerId } from '../../protocol/members.ts'
-import { type FileMessage, placeName } from './file-frames.ts'
+import { type FileMessage, fileKey } from './file-frames.ts'
 
 const REPEAT_MS = 1_000
-const REST_MS = 1_000
+const GRACE_MS = 1_000
 /** An offer fails after this long without progress. */
 const GIVE_UP_MS = 60_000
 /** The most unacknowledged offers to one member. */
-const AT_ONCE = 64
+const IN_FLIGHT_MAX = 64
 
 export interface FileOffersOptions {
   readonly self: PeerId
@@ -24,7 +24,7 @@ export interface FileOffersOptions {
 
 export interface OfferedFile {
   readonly folder: string
-  readonly file: FileFacts
+  readonly file: ExportFileInfo
 }
 
 /** `holders`, including this node, have every file that reached a majority. `missing` has the others' keys. */
@@ -42,34 +42,34 @@ interface Offer {
   readonly files: ReadonlyMap<string, OfferedFile>
   readonly members: Map<PeerId, Missing>
   readonly done: Done
-  grownMs: number
+  progressMs: number
 }
 
 export class FileOffers {
   readonly #options: FileOffersOptions
   /** There is at most one, because flushes run one at a time. */
   #offer: Offer | null = null
-  #hasGrown = false
+  #hasProgress = false
 
   constructor(options: FileOffersOptions) {
     this.#options = options
   }
 
   offer(files: readonly OfferedFile[], nowMs: number, done: Done): void {
-    const places = files.map((one): [string, OfferedFile] => [nameOf(one), one])
-    this.#offer = { files: new Map(places), members: new Map(), done, grownMs: nowMs }
-    this.#hasGrown = true
+    const entries = files.map((one): [string, OfferedFile] => [keyOf(one), one])
+    this.#offer = { files: new Map(entries), members: new Map(), done, progressMs: nowMs }
+    this.#hasProgress = true
     this.tick(nowMs)
   }
 
   held(from: PeerId, message: FileMessage & { kind: 'held' }, nowMs: number): void {
     const offer = this.#offer
-    const place = placeName(message)
-    if (offer?.files.get(place)?.file.checksum !== message.checksum) return
+    const key = fileKey(message)
+    if (offer?.files.get(key)?.file.checksum !== message.checksum) return
     const missing = offer.members.get(from)
-    if (missing === undefined || !(missing.offered.delete(place) || missing.waiting.delete(place))) return
-    offer.grownMs = nowMs
-    this.#hasGrown = true
+    if (missing === undefined || !(missing.offered.delete(key) || missing.waiting.delete(key))) return
+    offer.progressMs = nowMs
+    this.#hasProgress = true
   }
 
   /** Cancels the offer without calling its callback. */
@@ -82,17 +82,17 @@ export class FileOffers {
     if (offer === null) return
     const others = this.#options.voters().filter((peer) => peer !== this.#options.self)
     for (const peer of others) this.#offerTo(peer, offer, nowMs)
-    const sinceMs = nowMs - offer.grownMs
-    if (!this.#hasGrown && sinceMs < REST_MS) return
-    this.#hasGrown = false
+    const sinceMs = nowMs - offer.progressMs
+    if (!this.#hasProgress && sinceMs < GRACE_MS) return
+    this.#hasProgress = false
     const isLate = others.some((peer) => missingAt(offer, peer).length > 0)
-    if (isLate && sinceMs < REST_MS) return
+    if (isLate && sinceMs < GRACE_MS) return
     const missing = withoutMajority(offer, others)
     if (missing.size > 0 && sinceMs < GIVE_UP_MS) return
     this.#offer = null
     const error =
       missing.size === 0 ? null : codedError('UNAVAILABLE', 'no majority of the nodes could store the file')
-    const hasAll = (peer: PeerId): boolean => missingAt(offer, peer).every((place) => missing.has(place))
+    const hasAll = (peer: PeerId): boolean => missingAt(offer, peer).every((key) => missing.has(key))
     offer.done([this.#options.self, ...others.filter(hasAll)], error, missing)
   }
 
@@ -100,16 +100,16 @@ export class FileOffers {
     const missing = members.get(peer) ?? { offered: new Map(), waiting: new Set(files.keys()) }
     members.set(peer, missing)
     const { offered, waiting } = missing
-    for (const [place, offeredMs] of offered) {
+    for (const [key, offeredMs] of offered) {
       if (nowMs - offeredMs < REPEAT_MS) break
-      offered.delete(place)
-      waiting.add(place)
+      offered.delete(key)
+      waiting.add(key)
     }
-    for (const place of waiting) {
-      if (offered.size === AT_ONCE) return
-      waiting.delete(place)
-      offered.set(place, nowMs)
-      const { folder, file } = must(files.get(place), 'offered file')
+    for (const key of waiting) {
+      if (offered.size === IN_FLIGHT_MAX) return
+      waiting.delete(key)
+      offered.set(key, nowMs)
+      const { folder, file } = must(files.get(key), 'offered file')
       this.#options.send(peer, { kind: 'offer', folder, number: file.number, file })
     }
   }
@@ -123,13 +123,13 @@ function missingAt({ members }: Offer, peer: PeerId): readonly string[] {
 function withoutMajority(offer: Offer, others: readonly PeerId[]): ReadonlySet<string> {
   const counts = new Map<string, number>()
   for (const peer of others) {
-    for (const place of missingAt(offer, peer)) counts.set(place, (counts.get(place) ?? 0) + 1)
+    for (const key of missingAt(offer, peer)) counts.set(key, (counts.get(key) ?? 0) + 1)
   }
   const voters = others.length + 1
   const isMissing = ([, without]: readonly [string, number]): boolean => 2 * (voters - without) <= voters
-  return new Set([...counts].filter(isMissing).map(([place]) => place))
+  return new Set([...counts].filter(isMissing).map(([key]) => key))
 }
 
-function nameOf({ folder, file }: OfferedFile): string {
-  return placeName({ folder, number: file.number })
+function keyOf({ folder, file }: OfferedFile): string {
+  return fileKey({ folder, number: file.number })
 }

@@ -3,22 +3,22 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { parquetReadObjects } from 'hyparquet'
-import type { Job } from '../../engine/tables/parquet/definitions.ts'
+import type { TableJob } from '../../engine/tables/parquet/definitions.ts'
 import { must } from '../../lib/assert.ts'
 import type { Value } from '../../sql/types/value.ts'
+import { exportFileBytes, exportFilesIn, settleFlushes } from '../../testing/node-sim/export-files.ts'
 import type { Machine } from '../../testing/node-sim/machine.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { runSql } from '../../testing/node-sim/sql-client.ts'
-import { bytesIn, filesIn, settleFlushes } from '../../testing/node-sim/table-folder.ts'
 
 const TABLE = 'app/items'
 
 function filesOf(machine: Machine, folder = TABLE): string[] {
-  return filesIn(machine, folder)
+  return exportFilesIn(machine, folder)
 }
 
 function bytesOf(machine: Machine, name: string): Buffer {
-  return bytesIn(machine, `${TABLE}/${name}`)
+  return exportFileBytes(machine, `${TABLE}/${name}`)
 }
 
 /** The table as external readers see it: the newest version of each key, without deleted rows. */
@@ -59,9 +59,9 @@ class Flushing {
     return this.run('SELECT id, name FROM items ORDER BY id') as [number, string][]
   }
 
-  get lastJob(): Job {
+  get lastJob(): TableJob {
     const { engine } = must(this.cluster.leader.node, 'node')
-    return must(engine.tables.cold.jobs.at(-1) ?? null, 'job')
+    return must(engine.tables.parquet.jobs.at(-1) ?? null, 'job')
   }
 
   /** Waits until no job is running and every node has the same files. */
@@ -77,7 +77,7 @@ function stateOf(machine: Machine): string {
   if (!files.includes('manifest.json')) return machine.name
   const manifest = bytesOf(machine, 'manifest.json').toString()
   const { segments, last_sequence_number } = JSON.parse(manifest)
-  const isWhole = last_sequence_number === machine.node?.engine.tables.cold.archive(TABLE)?.seq
+  const isWhole = last_sequence_number === machine.node?.engine.tables.parquet.directory(TABLE)?.seq
   return isWhole && files.length === segments.length + 1 ? `${files.join()} ${manifest}` : machine.name
 }
 
@@ -260,7 +260,7 @@ test('a policy rests after a flush that failed', () => {
   flushing.run("CREATE TABLE few (id BIGINT PRIMARY KEY) WITH (FLUSH_POLICY = 'rows:1')")
   flushing.run('INSERT INTO few (id) VALUES (1)')
   flushing.cluster.pass(10_000)
-  const states = must(leader.node, 'node').engine.tables.cold.jobs.map(({ state }) => state)
+  const states = must(leader.node, 'node').engine.tables.parquet.jobs.map(({ state }) => state)
   assert.deepEqual(states, ['failed'])
   leader.sim.disk.faults.clear()
   flushing.cluster.pass(30_000)

@@ -5,12 +5,12 @@
  */
 
 import type { Group } from '../../api/group.ts'
-import { type Archive, type Job, OUTDATED } from '../../engine/tables/parquet/definitions.ts'
+import { type ExportDirectory, OUTDATED, type TableJob } from '../../engine/tables/parquet/definitions.ts'
 import {
-  ALL_LEFT,
-  type FileFacts,
-  type FilesLeft,
+  ALL_REMAIN,
+  type ExportFileInfo,
   type JobStep,
+  type RemainingFiles,
 } from '../../engine/tables/parquet/job-steps.ts'
 import type { TablesView } from '../../engine/tables/tables.ts'
 import { must } from '../../lib/assert.ts'
@@ -18,18 +18,18 @@ import type { Clock } from '../../lib/clock.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Logger } from '../../lib/logger.ts'
 import type { PeerId } from '../../protocol/members.ts'
-import { TablePlaces } from '../../sql/rows/places.ts'
+import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { JobHandle, Jobs } from '../../storage/jobs.ts'
-import type { PinnedState } from '../../storage/store/types.ts'
-import { type ChangedRows, type FileLimits, readChangedRows } from './changed-rows.ts'
+import type { PinnedState } from '../../storage/lsm/types.ts'
+import { type ChangedRowsResult, type ExportFileLimits, readChangedRows } from './changed-rows.ts'
 import type { FileOffers } from './file-offers.ts'
 import { fileName } from './paths.ts'
 import type { StorageRoot } from './storage-root.ts'
 import { RowBatch } from './writer/row-batch.ts'
 import { WRITE_JOB, type WriteSpec, type WrittenFile } from './writer/write-spec.ts'
 
-const LOST_MAX = 5
+const LOST_PINS_MAX = 5
 
 /** What a flush needs from its node. */
 export interface FlushHost {
@@ -40,28 +40,28 @@ export interface FlushHost {
   readonly jobs: Jobs
   readonly root: StorageRoot
   readonly offers: FileOffers
-  readonly fileLimits: FileLimits
+  readonly fileLimits: ExportFileLimits
   /** R12: log time, in ms. */
   readonly stampMs: () => number
   readonly nameOf: (peer: PeerId) => string
   /** `done` gets false if the job has changed since the step was made, or the command was lost. */
   readonly submit: (step: JobStep, done: (isDone: boolean) => void) => void
   /** Reports that the directory may contain orphaned files. */
-  readonly lookAgain: (folder: string) => void
+  readonly markDirty: (folder: string) => void
 }
 
 /** A table as of one log entry. */
-interface Moment {
+interface TableSnapshot {
   readonly pin: PinnedState
   readonly table: TableDefinition
-  readonly archive: Archive
+  readonly archive: ExportDirectory
   readonly file: number
   readonly seq: number
   readonly changes: number
 }
 
 /** A compaction: all live rows go into new files, and the old files are removed when those are complete. */
-interface Rewriting extends FilesLeft {
+interface Rewrite extends RemainingFiles {
   /** The new files contain the rows up to this `_seq`. */
   seq: number
   /** Deletions up to this `_seq` affect only the old files. */
@@ -70,16 +70,16 @@ interface Rewriting extends FilesLeft {
   rows: number
 }
 
-export class Flush {
+export class SharedFlush {
   readonly #host: FlushHost
   readonly #number: number
   readonly #done: () => void
   /** The table's position when the flush began. The flush ends there, however much is written meanwhile. */
-  #target: Pick<Moment, 'seq' | 'changes'> | null = null
+  #target: Pick<TableSnapshot, 'seq' | 'changes'> | null = null
   /** Null for an incremental flush; undefined until that is decided. */
-  #rewriting: Rewriting | null | undefined = undefined
+  #rewrite: Rewrite | null | undefined = undefined
   /** The number of pinned states that were evicted during the flush. */
-  #lost = 0
+  #lostPins = 0
   #handle: JobHandle | null = null
   #isStopped = false
 
@@ -87,9 +87,9 @@ export class Flush {
   constructor(host: FlushHost, number: number, done: () => void) {
     this.#host = host
     this.#number = number
-    const folder = host.tables.cold.job(number)?.folder ?? ''
+    const folder = host.tables.parquet.job(number)?.folder ?? ''
     this.#done = () => {
-      host.lookAgain(folder)
+      host.markDirty(folder)
       done()
     }
     this.#nextFile()
@@ -113,12 +113,12 @@ export class Flush {
       if (typeof pin === 'string') return this.#done()
       const job = this.#job
       const table = tables.catalogue.tableById(job?.tableId ?? 0)
-      const archive = tables.cold.archiveOf(job?.tableId ?? 0)
+      const archive = tables.parquet.directoryOf(job?.tableId ?? 0)
       if (job === null || table === null || archive === null) {
         pin.release()
         return this.#done()
       }
-      const moment = {
+      const snapshot = {
         pin,
         table,
         archive,
@@ -126,10 +126,10 @@ export class Flush {
         seq: tables.lastSeq,
         changes: tables.changesOf(table.id),
       }
-      this.#target ??= moment
-      if (this.#rewriting === undefined) this.#rewriting = this.#begin(moment)
-      if (tables.rowsOf(table.id) > 0) this.#read(moment)
-      else this.#writeNothing(moment, true)
+      this.#target ??= snapshot
+      if (this.#rewrite === undefined) this.#rewrite = this.#planRewrite(snapshot)
+      if (tables.rowsOf(table.id) > 0) this.#read(snapshot)
+      else this.#writeNothing(snapshot, true)
     })
   }
 
@@ -137,110 +137,115 @@ export class Flush {
    * Files are rewritten when their columns differ from the table's, when there are too many of them, or when they hold
    * too many superseded row versions.
    */
-  #begin({ table, archive, file }: Moment): Rewriting | null {
+  #planRewrite({ table, archive, file }: TableSnapshot): Rewrite | null {
     const { tables, fileLimits: limits } = this.#host
-    const living = tables.rowsOf(table.id)
-    const isSparse = archive.rows > 2 * living + limits.rows
-    const areMany = archive.files >= limits.files + (2 * living) / limits.rows
-    const isAnew = archive.changes === OUTDATED || isSparse || areMany
-    return isAnew ? { first: file, files: 0, rows: 0, seq: 0, forgottenSeq: archive.seq } : null
+    const liveRows = tables.rowsOf(table.id)
+    const isSparse = archive.rows > 2 * liveRows + limits.rows
+    const areMany = archive.files >= limits.files + (2 * liveRows) / limits.rows
+    const needsRewrite = archive.changes === OUTDATED || isSparse || areMany
+    return needsRewrite ? { first: file, files: 0, rows: 0, seq: 0, forgottenSeq: archive.seq } : null
   }
 
   /** The job while this flush owns it; null once it was ended or taken over. */
-  get #job(): Job | null {
-    const job = this.#isStopped ? null : this.#host.tables.cold.job(this.#number)
+  get #job(): TableJob | null {
+    const job = this.#isStopped ? null : this.#host.tables.parquet.job(this.#number)
     return job?.state === 'running' && job.file >= 0 ? job : null
   }
 
-  #writeNothing({ pin, file, seq, changes }: Moment, isEmptied: boolean): void {
+  #writeNothing({ pin, file, seq, changes }: TableSnapshot, isEmptied: boolean): void {
     pin.release()
-    const left = isEmptied ? { first: file, files: 0, rows: 0 } : this.#left
+    const left = isEmptied ? { first: file, files: 0, rows: 0 } : this.#remainingFiles
     const step = { kind: 'none', job: this.#number, file, seq, changes, left } as const
     this.#host.submit(step, () => this.#done())
   }
 
-  #read(moment: Moment): void {
+  #read(snapshot: TableSnapshot): void {
     const { fileLimits } = this.#host
-    const { pin, table, archive } = moment
-    const { seq: afterSeq, forgottenSeq } = this.#rewriting ?? { seq: archive.seq, forgottenSeq: 0 }
+    const { pin, table, archive } = snapshot
+    const { seq: afterSeq, forgottenSeq } = this.#rewrite ?? { seq: archive.seq, forgottenSeq: 0 }
     const batch = new RowBatch()
-    const places = TablePlaces.of(table, '')
+    const places = TableKeyspace.of(table, '')
     const options = { pin, places, batch, afterSeq, forgottenSeq, limits: fileLimits }
     readChangedRows(options, (error, rows) => {
       pin.release()
       // The pin may have been evicted because writes needed its memory.
-      if (errorCode(error) === 'GONE' && ++this.#lost < LOST_MAX) return this.#nextFile()
-      if (error !== null) return this.#fail(moment, error)
-      if (batch.count === 0) this.#writeNothing(moment, false)
-      else this.#write(moment, rows, batch)
+      if (errorCode(error) === 'GONE' && ++this.#lostPins < LOST_PINS_MAX) return this.#nextFile()
+      if (error !== null) return this.#fail(snapshot, error)
+      if (batch.count === 0) this.#writeNothing(snapshot, false)
+      else this.#write(snapshot, rows, batch)
     })
   }
 
-  #write(moment: Moment, rows: ChangedRows, batch: RowBatch): void {
+  #write(snapshot: TableSnapshot, rows: ChangedRowsResult, batch: RowBatch): void {
     const { root, jobs } = this.#host
-    const { archive, table, file } = moment
+    const { archive, table, file } = snapshot
     root.folder(archive.folder, (error, folder) => {
-      if (error !== null) return this.#fail(moment, error)
-      root.room(batch.size, (refused) => {
-        if (refused !== null) return this.#fail(moment, refused)
+      if (error !== null) return this.#fail(snapshot, error)
+      root.checkFreeSpace(batch.size, (refused) => {
+        if (refused !== null) return this.#fail(snapshot, refused)
         if (this.#job === null) return this.#done()
         const path = `${folder}/${fileName(file)}`
         const spec: WriteSpec = { kind: WRITE_JOB, path, table, chunks: batch.chunks }
         this.#handle = jobs.run(spec, (failure, written) => {
           this.#handle = null
-          if (failure === null) this.#spread(moment, rows, written as WrittenFile)
-          else this.#fail(moment, failure)
+          if (failure === null) this.#replicate(snapshot, rows, written as WrittenFile)
+          else this.#fail(snapshot, failure)
         })
       })
     })
   }
 
-  #spread(moment: Moment, rows: ChangedRows, written: WrittenFile): void {
+  #replicate(snapshot: TableSnapshot, rows: ChangedRowsResult, written: WrittenFile): void {
     const { clock, offers, stampMs } = this.#host
     if (this.#job === null) return this.#done()
-    const { archive, table, file: number } = moment
-    const file: FileFacts = {
+    const { archive, table, file: number } = snapshot
+    const file: ExportFileInfo = {
       ...written,
       number,
       schemaVersion: table.version,
       createdMs: Math.floor(stampMs()),
     }
     offers.offer([{ folder: archive.folder, file }], clock.monotonicMs(), (holders, error) => {
-      if (error === null) this.#enter(moment, rows, file, holders)
-      else this.#fail(moment, error)
+      if (error === null) this.#commit(snapshot, rows, file, holders)
+      else this.#fail(snapshot, error)
     })
   }
 
-  #enter(moment: Moment, { seq, isAll }: ChangedRows, file: FileFacts, holders: readonly PeerId[]): void {
+  #commit(
+    snapshot: TableSnapshot,
+    { seq, isAll }: ChangedRowsResult,
+    file: ExportFileInfo,
+    holders: readonly PeerId[],
+  ): void {
     const { submit, nameOf } = this.#host
-    const target = isAll ? moment : must(this.#target, 'end of the flush')
-    const rewriting = this.#rewriting ?? null
+    const target = isAll ? snapshot : must(this.#target, 'end of the flush')
+    const rewrite = this.#rewrite ?? null
     // New files replace the old ones only when they have every row, including those changed meanwhile.
-    const isDone = isAll || (rewriting === null && seq >= target.seq)
-    const reached = isAll ? moment.seq : seq
-    if (rewriting !== null) {
-      rewriting.seq = reached
-      rewriting.files++
-      rewriting.rows += file.rows
+    const isDone = isAll || (rewrite === null && seq >= target.seq)
+    const reached = isAll ? snapshot.seq : seq
+    if (rewrite !== null) {
+      rewrite.seq = reached
+      rewrite.files++
+      rewrite.rows += file.rows
     }
     const step: JobStep = {
       kind: 'enter',
       job: this.#number,
       file,
-      seq: Math.max(moment.archive.seq, reached),
+      seq: Math.max(snapshot.archive.seq, reached),
       changes: isDone ? target.changes : -1,
       holders: holders.map(nameOf).sort(),
-      left: isDone ? this.#left : ALL_LEFT,
+      left: isDone ? this.#remainingFiles : ALL_REMAIN,
     }
-    submit(step, (isEntered) => (isEntered && !isDone ? this.#nextFile() : this.#done()))
+    submit(step, (isCommitted) => (isCommitted && !isDone ? this.#nextFile() : this.#done()))
   }
 
   /** The files that remain when this flush ends. */
-  get #left(): FilesLeft {
-    return this.#rewriting ?? ALL_LEFT
+  get #remainingFiles(): RemainingFiles {
+    return this.#rewrite ?? ALL_REMAIN
   }
 
-  #fail({ file, table }: Moment, error: Error): void {
+  #fail({ file, table }: TableSnapshot, error: Error): void {
     if (this.#job === null) return this.#done()
     const name = `${table.namespace}.${table.name}`
     this.#host.logger.warn('A table could not be flushed', { table: name, error: error.message })

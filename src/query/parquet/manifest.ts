@@ -1,10 +1,10 @@
 /** manifest.json: describes the Parquet files of a directory for external readers. Kvorum does not depend on it. */
-import type { FileFacts } from '../../engine/tables/parquet/job-steps.ts'
+import type { ExportFileInfo } from '../../engine/tables/parquet/job-steps.ts'
 import { fileName } from './paths.ts'
 
 const MICROS = 1_000
 
-export interface Described {
+export interface ManifestHeader {
   readonly table: { readonly namespace: string; readonly name: string }
   /** The owner of the rows; null for a shared table. */
   readonly user: string | null
@@ -16,7 +16,7 @@ export interface Described {
 }
 
 /** Deterministic: every node that knows the same files produces the same text. */
-export function manifestText(folder: Described, files: readonly FileFacts[]): string {
+export function manifestText(folder: ManifestHeader, files: readonly ExportFileInfo[]): string {
   const { table, user, version, createdMs, updatedMs, seq } = folder
   const manifest = {
     table_id: { namespace_id: table.namespace, table_name: table.name },

@@ -2,15 +2,15 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { SHARED_TEMPLATE, USER_TEMPLATE } from '../../engine/tables/parquet/cold-files.ts'
+import { SHARED_TEMPLATE, USER_TEMPLATE } from '../../engine/tables/parquet/export-state.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import {
-  below,
+  directoryProblem,
   encodePart,
   fileName,
   fileNumber,
-  folderProblem,
-  tableFolder,
+  relativeTo,
+  tableDirectory,
   templateProblem,
 } from './paths.ts'
 
@@ -39,14 +39,17 @@ describe('paths of table files', () => {
       assert.match(part, /^[a-z0-9_%A-F-]+$/)
       assert.equal(parts.get(part) ?? name, name)
       parts.set(part, name)
-      const folder = tableFolder(storage, { namespace: name, name, kind: 'shared' })
+      const folder = tableDirectory(storage, { namespace: name, name, kind: 'shared' })
       assert.equal(folder.split('/').length, 3)
       assert.ok(folder.startsWith('cold/') && !folder.includes('..'))
     }
-    assert.equal(tableFolder(storage, { namespace: 'App', name: 'Items', kind: 'shared' }), 'cold/app/items')
+    assert.equal(
+      tableDirectory(storage, { namespace: 'App', name: 'Items', kind: 'shared' }),
+      'cold/app/items',
+    )
     // The rows of a shared table have no owner.
     const others = { ...storage, sharedTemplate: '{userId}/{tableName}' }
-    assert.equal(tableFolder(others, { namespace: 'App', name: 'Items', kind: 'shared' }), 'cold/_/items')
+    assert.equal(tableDirectory(others, { namespace: 'App', name: 'Items', kind: 'shared' }), 'cold/_/items')
   })
 
   test('of storages are refused when they lead elsewhere', () => {
@@ -64,11 +67,11 @@ describe('paths of table files', () => {
       '/a',
       'x'.repeat(501),
     ])
-      assert.notEqual(folderProblem(folder), null, folder)
-    for (const folder of ['', 'a', 'a.b/c-d_E']) assert.equal(folderProblem(folder), null, folder)
-    assert.equal(below('/data/storage', '/data/storage/a/'), 'a')
-    assert.equal(below('/data/storage', '/data/storage'), '')
-    assert.equal(below('/data/storage', '/data/storages/a'), null)
+      assert.notEqual(directoryProblem(folder), null, folder)
+    for (const folder of ['', 'a', 'a.b/c-d_E']) assert.equal(directoryProblem(folder), null, folder)
+    assert.equal(relativeTo('/data/storage', '/data/storage/a/'), 'a')
+    assert.equal(relativeTo('/data/storage', '/data/storage'), '')
+    assert.equal(relativeTo('/data/storage', '/data/storages/a'), null)
     assert.equal(templateProblem(SHARED_TEMPLATE, '{tableName}'), null)
     for (const template of ['{namespace}', '{tableName}/../x', '{tableName}/{other}', '/{tableName}'])
       assert.notEqual(templateProblem(template, '{tableName}'), null, template)

@@ -4,12 +4,12 @@
  */
 import { createHash } from 'node:crypto'
 import type { StorageDefinition } from '../../engine/tables/parquet/definitions.ts'
-import { OWNER } from '../../engine/tables/parquet/folders.ts'
+import { OWNER } from '../../engine/tables/parquet/directories.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 
 /** A valid segment of a directory that an operator names. */
 const PART = /^[A-Za-z0-9_-][A-Za-z0-9_.-]*$/
-const FOLDER_LENGTH_MAX = 500
+const DIRECTORY_LENGTH_MAX = 500
 /** The longest name in a path. File systems allow slightly more. */
 const PART_LENGTH_MAX = 200
 const PATH_LENGTH_MAX = 4_000
@@ -35,7 +35,7 @@ export function encodePart(name: string): string {
  * The directory of a table, with {userId} as a placeholder if it has owners. Table names are case-insensitive, so they
  * are lowercased.
  */
-export function tableFolder(
+export function tableDirectory(
   storage: StorageDefinition,
   table: Pick<TableDefinition, 'namespace' | 'name' | 'kind'>,
 ): string {
@@ -47,7 +47,7 @@ export function tableFolder(
 }
 
 /** The directory of one owner. `folder` is the table's directory. */
-export function ownerFolder(folder: string, owner: string): string {
+export function ownerDirectory(folder: string, owner: string): string {
   return folder.replaceAll(OWNER, encodePart(owner))
 }
 
@@ -68,23 +68,23 @@ export function fileNumber(name: string): number {
 }
 
 /** Validates a directory that is relative to the root. Returns the problem, or null. */
-export function folderProblem(folder: string): string | null {
-  if (folder.length > FOLDER_LENGTH_MAX) return `it has more than ${FOLDER_LENGTH_MAX} characters`
+export function directoryProblem(folder: string): string | null {
+  if (folder.length > DIRECTORY_LENGTH_MAX) return `it has more than ${DIRECTORY_LENGTH_MAX} characters`
   const part = folder.split('/').find((each) => !PART.test(each))
   if (folder === '' || part === undefined) return null
   return `'${part}' is no name of a folder: letters, digits, '_', '-' and '.' are, and the first is no '.'`
 }
 
 /** Validates a path template, which must contain `required`. */
-export function templateProblem(template: string, wanted: string): string | null {
-  if (!template.includes(wanted)) return `it must hold ${wanted}`
+export function templateProblem(template: string, required: string): string | null {
+  if (!template.includes(required)) return `it must hold ${required}`
   let rest = template
   for (const placeholder of PLACEHOLDERS) rest = rest.replaceAll(placeholder, 'x')
-  return folderProblem(rest)
+  return directoryProblem(rest)
 }
 
 /** Makes `path` relative to `root`, without outer slashes or a leading './'. Null if it is outside `root`. */
-export function below(root: string, path: string): string | null {
+export function relativeTo(root: string, path: string): string | null {
   const clean = path.replace(/\/+$/, '')
   if (!path.startsWith('/')) return clean.replace(/^\.\//, '')
   if (clean === root) return ''

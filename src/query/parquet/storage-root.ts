@@ -6,9 +6,9 @@ import { codedError, errorCode } from '../../lib/coded-error.ts'
 import { parseJsonObject } from '../../lib/json.ts'
 import { readFileIfPresent, writeFileAtomically } from '../../storage/atomic-file.ts'
 import type { Callback, Disk, SpaceReport } from '../../storage/disk.ts'
-import { type Step, steps } from '../../storage/steps.ts'
+import { type CallbackStep, steps } from '../../storage/steps.ts'
 
-const MARK = 'kvorum-storage.json'
+const MARKER_FILE = 'kvorum-storage.json'
 
 export interface StorageRootOptions {
   readonly disk: Disk
@@ -21,7 +21,7 @@ export interface StorageRootOptions {
 }
 
 /** The operations that succeeded in a directory. */
-export interface Trial {
+export interface DirectoryProbe {
   readonly can: {
     readonly written: boolean
     readonly read: boolean
@@ -39,7 +39,7 @@ export class StorageRoot {
   /** The resolved path, set once the root is known to belong to this cluster. */
   #realPath = ''
   readonly #waiting: Callback[] = []
-  #trials = 0
+  #probes = 0
 
   constructor(options: StorageRootOptions) {
     this.path = options.path
@@ -66,7 +66,7 @@ export class StorageRoot {
   }
 
   /** Removes a directory if it is empty and not reached through a symbolic link. */
-  removeFolder(relative: string, done: () => void): void {
+  removeDirectory(relative: string, done: () => void): void {
     const { disk } = this.#options
     const path = `${this.path}/${relative}`
     disk.realPath(path, (error, real) => {
@@ -76,7 +76,7 @@ export class StorageRoot {
   }
 
   /** Fails if writing `bytes` more would leave less than the reserve. */
-  room(bytes: number, done: Callback): void {
+  checkFreeSpace(bytes: number, done: Callback): void {
     const { disk, path, reserveBytes } = this.#options
     disk.space(path, (error, report) => {
       if (error !== null || report.freeBytes >= bytes + reserveBytes) return done(error)
@@ -105,20 +105,20 @@ export class StorageRoot {
   }
 
   /** Writes, reads, lists and removes a small file in a directory under the root. */
-  tryFolder(relative: string, done: (trial: Trial) => void): void {
+  probeDirectory(relative: string, done: (trial: DirectoryProbe) => void): void {
     const { disk, node } = this.#options
     const can = { written: false, read: false, listed: false, removed: false }
     const text = Buffer.from(`written by ${node} to see whether that is possible\n`)
-    const name = `kvorum-check-${node}-${++this.#trials}`
+    const name = `kvorum-check-${node}-${++this.#probes}`
     this.folder(relative, (error, folder) => {
       if (error !== null) return done({ can, space: null, error })
       const path = `${folder}/${name}`
-      const trials: Step[] = [
+      const probeSteps: CallbackStep[] = [
         (next) =>
           this.write(
             path,
             text,
-            passed(next, () => (can.written = true)),
+            onSuccess(next, () => (can.written = true)),
           ),
         (next) =>
           readFileIfPresent(disk, path, (failure, bytes) => {
@@ -133,10 +133,10 @@ export class StorageRoot {
         (next) =>
           disk.remove(
             path,
-            passed(next, () => (can.removed = true)),
+            onSuccess(next, () => (can.removed = true)),
           ),
       ]
-      steps(trials, (failure) =>
+      steps(probeSteps, (failure) =>
         disk.space(folder, (noSpace, space) =>
           done({ can, space: noSpace === null ? space : null, error: failure }),
         ),
@@ -174,7 +174,7 @@ export class StorageRoot {
     steps(
       [
         (next) => disk.makeFolder(path, next),
-        (next) => this.#mark(next),
+        (next) => this.#checkMarker(next),
         (next) =>
           disk.realPath(path, (error, real) => {
             if (error === null) this.#realPath = real
@@ -188,20 +188,20 @@ export class StorageRoot {
   }
 
   /** Creates the marker if it is missing, then reads it again, because another node may have won the race. */
-  #mark(done: Callback, isMade = false): void {
+  #checkMarker(done: Callback, isMade = false): void {
     const { disk, path, clusterId } = this.#options
-    readFileIfPresent(disk, `${path}/${MARK}`, (error, bytes) => {
+    readFileIfPresent(disk, `${path}/${MARKER_FILE}`, (error, bytes) => {
       if (error !== null) return done(error)
-      if (bytes === null && isMade) return done(codedError('ENOENT', `${path}/${MARK} does not stay`))
+      if (bytes === null && isMade) return done(codedError('ENOENT', `${path}/${MARKER_FILE} does not stay`))
       if (bytes === null) {
         const mark = Buffer.from(`${JSON.stringify({ cluster_id: clusterId })}\n`)
-        return this.write(`${path}/${MARK}`, mark, (failure) =>
-          failure === null ? this.#mark(done, true) : done(failure),
+        return this.write(`${path}/${MARKER_FILE}`, mark, (failure) =>
+          failure === null ? this.#checkMarker(done, true) : done(failure),
         )
       }
       const owner = parseJsonObject<{ cluster_id: string }>(bytes.toString())?.cluster_id
       if (owner === clusterId) return done(null)
-      const whose = owner === undefined ? `has a damaged ${MARK}` : `belongs to cluster ${owner}`
+      const whose = owner === undefined ? `has a damaged ${MARKER_FILE}` : `belongs to cluster ${owner}`
       const remedy = 'move that folder away, or name another --storage-root'
       done(
         codedError('WRONG_CLUSTER', `storage root ${path} ${whose}; this is cluster ${clusterId}: ${remedy}`),
@@ -211,7 +211,7 @@ export class StorageRoot {
 }
 
 /** Returns a callback that calls `note` on success, and `next` in any case. */
-function passed(next: Callback, note: () => void): Callback {
+function onSuccess(next: Callback, note: () => void): Callback {
   return (error) => {
     if (error === null) note()
     next(error)

@@ -1,16 +1,16 @@
 /** System tables of the Parquet export: system.storages, jobs, job_nodes and manifest. */
-import type { Archive, Job } from '../../engine/tables/parquet/definitions.ts'
+import type { ExportDirectory, TableJob } from '../../engine/tables/parquet/definitions.ts'
 import { isUnfinished, jobId } from '../../engine/tables/parquet/definitions.ts'
-import { isOfOwners } from '../../engine/tables/parquet/folders.ts'
+import { isPerOwner } from '../../engine/tables/parquet/directories.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { QueryHost } from '../host.ts'
 import { type SystemRow, type SystemRows, timestampOf } from '../system/system-row.ts'
 import { MANIFEST } from './paths.ts'
 
-export const fileTables = {
+export const exportTables = {
   storages: (host) => {
     const root = host.files()?.root.path ?? ''
-    return host.group.state.tables.cold.storages.map((storage) => ({
+    return host.group.state.tables.parquet.storages.map((storage) => ({
       storage_id: storage.name,
       storage_name: storage.title,
       description: storage.description === '' ? null : storage.description,
@@ -18,50 +18,50 @@ export const fileTables = {
       base_directory: storage.folder === '' ? root : `${root}/${storage.folder}`,
       shared_tables_template: storage.sharedTemplate,
       user_tables_template: storage.userTemplate,
-      created_at: shownTime(host, storage.createdMs),
-      updated_at: shownTime(host, storage.updatedMs),
+      created_at: timestampOrNull(host, storage.createdMs),
+      updated_at: timestampOrNull(host, storage.updatedMs),
     }))
   },
 
   jobs: (host) => {
     const leader = host.status().leader
-    return host.group.state.tables.cold.jobs.map((job) => ({
+    return host.group.state.tables.parquet.jobs.map((job) => ({
       job_id: jobId(job),
       job_type: job.kind,
       status: job.state,
       leader_status: job.state,
       parameters: JSON.stringify({ namespace_id: job.namespace, table_name: job.table }),
-      message: shownText(job.message),
-      result: job.state === 'completed' ? shownText(job.message) : null,
-      error_message: job.state === 'failed' ? shownText(job.message) : null,
+      message: textOrNull(job.message),
+      result: job.state === 'completed' ? textOrNull(job.message) : null,
+      error_message: job.state === 'failed' ? textOrNull(job.message) : null,
       retry_count: 0,
       max_retries: 0,
       ...timesOf(host, job),
-      updated_at: shownTime(host, job.updatedMs),
-      completed_at: shownTime(host, job.finishedMs),
-      node_id: shownText(job.node),
-      leader_node_id: isUnfinished(job) ? leader : shownText(job.node),
+      updated_at: timestampOrNull(host, job.updatedMs),
+      completed_at: timestampOrNull(host, job.finishedMs),
+      node_id: textOrNull(job.node),
+      leader_node_id: isUnfinished(job) ? leader : textOrNull(job.node),
     }))
   },
 
   /** For each flush, the nodes that had all its files when the job ended. */
   job_nodes: (host) =>
-    host.group.state.tables.cold.jobs.flatMap((job) =>
+    host.group.state.tables.parquet.jobs.flatMap((job) =>
       job.holders.map((node) => ({
         job_id: jobId(job),
         node_id: node,
         status: job.state,
         error_message: null,
         ...timesOf(host, job),
-        updated_at: shownTime(host, job.updatedMs),
+        updated_at: timestampOrNull(host, job.updatedMs),
       })),
     ),
 
   manifest: (host) => {
     const files = host.files()
-    const { cold, catalogue } = host.group.state.tables
+    const { parquet, catalogue } = host.group.state.tables
     const rows: SystemRow[] = []
-    for (const archive of cold.archives) {
+    for (const archive of parquet.directories) {
       const table = catalogue.tableById(archive.tableId)
       if (table === null || files === null) continue
       const { namespace, name } = table
@@ -70,14 +70,14 @@ export const fileTables = {
         namespace_id: namespace,
         table_name: name,
         // A USER table gets a single row, because it has a manifest for each of its possibly many users.
-        scope: isOfOwners(archive.folder) ? 'user' : 'shared',
+        scope: isPerOwner(archive.folder) ? 'user' : 'shared',
         etag: String(archive.version),
-        last_refreshed: shownTime(host, archive.updatedMs),
-        last_accessed: shownTime(host, archive.updatedMs),
-        in_memory: files.keeper.manifestOf(archive.folder) !== '',
+        last_refreshed: timestampOrNull(host, archive.updatedMs),
+        last_accessed: timestampOrNull(host, archive.updatedMs),
+        in_memory: files.shared.manifestOf(archive.folder) !== '',
         source_path: `${files.root.path}/${archive.folder}/${MANIFEST}`,
         sync_state: syncState(host, archive),
-        manifest_json: shownText(files.keeper.manifestOf(archive.folder)),
+        manifest_json: textOrNull(files.shared.manifestOf(archive.folder)),
       })
     }
     return rows.sort((a, b) => (String(a.cache_key) < String(b.cache_key) ? -1 : 1))
@@ -85,28 +85,28 @@ export const fileTables = {
 } as const satisfies Readonly<Record<string, SystemRows>>
 
 /** 'stale' means that this node's directory or its manifest.json lacks some committed files. */
-function syncState(host: QueryHost, { folder, tableId }: Archive): string {
+function syncState(host: QueryHost, { folder, tableId }: ExportDirectory): string {
   const { tables } = host.group.state
   const files = host.files()
   if (files?.hasFailed(folder) === true) return 'error'
-  if (tables.cold.flushOf(tableId) !== null) return 'syncing'
-  if (files?.isSettled(folder) === false) return 'stale'
-  return tables.cold.unwritten(tableId, tables.changesOf(tableId)) === 0 ? 'in_sync' : 'pending_write'
+  if (tables.parquet.flushOf(tableId) !== null) return 'syncing'
+  if (files?.isReconciled(folder) === false) return 'stale'
+  return tables.parquet.unwritten(tableId, tables.changesOf(tableId)) === 0 ? 'in_sync' : 'pending_write'
 }
 
-function timesOf(host: QueryHost, job: Job): SystemRow {
+function timesOf(host: QueryHost, job: TableJob): SystemRow {
   return {
-    created_at: shownTime(host, job.createdMs),
-    started_at: shownTime(host, job.startedMs),
-    finished_at: shownTime(host, job.finishedMs),
+    created_at: timestampOrNull(host, job.createdMs),
+    started_at: timestampOrNull(host, job.startedMs),
+    finished_at: timestampOrNull(host, job.finishedMs),
   }
 }
 
 /** 0 means never. */
-function shownTime(host: QueryHost, ms: number): Value {
+function timestampOrNull(host: QueryHost, ms: number): Value {
   return ms === 0 ? null : timestampOf(host, ms)
 }
 
-function shownText(text: string): Value {
+function textOrNull(text: string): Value {
   return text === '' ? null : text
 }

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fromByteString } from '../../lib/bytes.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
-import { encodeIndexColumns, encodeKey } from '../../sql/rows/keys.ts'
-import { TablePlaces } from '../../sql/rows/places.ts'
+import { encodeIndexColumns, encodeKey } from '../../sql/rows/key-codec.ts'
 import { encodeRow } from '../../sql/rows/row-codec.ts'
+import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
-import type { PinnedState } from '../../storage/store/types.ts'
+import type { PinnedState } from '../../storage/lsm/types.ts'
 import { CountedSlice } from '../../testing/counted-slice.ts'
 import { DirectSelect } from '../../testing/queries/direct-select.ts'
 import { tableOf } from '../../testing/sql/tables.ts'
@@ -56,12 +56,12 @@ function fill(store: MapStore, table: TableDefinition, rows: readonly Row[]): vo
     const columns = table.primaryKey.length === 0 ? [1] : table.primaryKey
     const key = encodeKey(typesOf(columns), valuesAt(columns))
     store.put(
-      TablePlaces.of(table, '').row(key),
+      TableKeyspace.of(table, '').row(key),
       encodeRow(table, (column) => row[column - 1] as Value, 1, 1),
     )
     for (const { id, columns, isUnique } of table.indexes) {
       const values = valuesAt(columns)
-      const place = TablePlaces.of(table, '').index(id) + encodeIndexColumns(typesOf(columns), values)
+      const place = TableKeyspace.of(table, '').index(id) + encodeIndexColumns(typesOf(columns), values)
       const isHeld = isUnique && !values.includes(null)
       store.put(isHeld ? place : place + key, fromByteString(isHeld ? key : ''))
     }

@@ -106,5 +106,5 @@ test('Q13: a live query whose row exceeds the limits ends, and the write and oth
   await node.rows("INSERT INTO t VALUES (1, REPEAT('x', 1000000))")
   await until(() => cheap.changes.length === 1)
   assert.equal(costly.changes.length, 0)
-  assert.equal(costly.heard.at(-1), 'INVALID_SQL')
+  assert.equal(costly.calls.at(-1), 'INVALID_SQL')
 })

@@ -5,11 +5,11 @@ import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { explainSelect, rowsText } from '../../sql/planner/explain.ts'
 import type { QueryHost, RunStatement, StatementCall, StatementOutcome } from '../host.ts'
 import { answerOf } from '../system/small-answer.ts'
-import type { Reads } from './reads.ts'
+import type { SqlReads } from './reads.ts'
 import { executeSelect, prepare, type SelectPlans } from './select.ts'
 import { SelectRun } from './select-run.ts'
 
-export function explainRunner(host: QueryHost, reads: Reads, plans: SelectPlans): RunStatement {
+export function explainRunner(host: QueryHost, reads: SqlReads, plans: SelectPlans): RunStatement {
   return (call, done) => {
     const { statement, isAnalyze } = call.parsed.statement as Extract<
       StatementSyntax,
@@ -19,7 +19,7 @@ export function explainRunner(host: QueryHost, reads: Reads, plans: SelectPlans)
     const explained = { ...call, parsed: { ...call.parsed, statement } }
     const { prepared, frame } = prepare(host, reads, plans, explained)
     const lines = explainSelect(prepared.plan, frame.values)
-    if (!isAnalyze) return done(told(call, lines))
+    if (!isAnalyze) return done(explainResult(call, lines))
     let workMs = 0
     const measured: StatementCall = {
       ...explained,
@@ -32,13 +32,13 @@ export function explainRunner(host: QueryHost, reads: Reads, plans: SelectPlans)
     const run = new SelectRun(measured, prepared, frame, reads.memory.open())
     executeSelect(host, reads, run, (outcome) => {
       if (outcome.kind !== 'result') return done(outcome)
-      const summary = `${rowsText(run.answered)} of ${run.read} that were read, in ${workMs.toFixed(3)} ms of work`
-      done(told(call, [...lines, summary]))
+      const summary = `${rowsText(run.resultRows)} of ${run.read} that were read, in ${workMs.toFixed(3)} ms of work`
+      done(explainResult(call, [...lines, summary]))
     })
   }
 }
 
-export function told(call: StatementCall, lines: readonly string[]): StatementOutcome {
+export function explainResult(call: StatementCall, lines: readonly string[]): StatementOutcome {
   return answerOf(
     call,
     { plan: 'text' },

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
-import { NodeMemory } from './query-memory.ts'
+import { QueryMemoryPool } from './query-memory.ts'
 
 test('Q11: one query, and all of a node, keep no more than their limits, and the operator is named', () => {
-  const node = new NodeMemory()
+  const node = new QueryMemoryPool()
   const first = node.open()
   first.take(limits.queryBytes, 'ORDER BY')
   assert.throws(() => first.take(1, 'GROUP BY'), { code: 'QUERY_TOO_LARGE', message: /^GROUP BY needs more/ })

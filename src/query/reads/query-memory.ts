@@ -3,10 +3,10 @@
 import { assert } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { Memory } from '../../sql/executor/operator.ts'
+import type { MemoryAccount } from '../../sql/executor/operator.ts'
 
 /** The memory of all queries on a node. */
-export class NodeMemory {
+export class QueryMemoryPool {
   bytes = 0
 
   /** Opens the account of one query, which lasts until its release(). */
@@ -15,11 +15,11 @@ export class NodeMemory {
   }
 }
 
-export class QueryMemory implements Memory {
-  readonly #node: NodeMemory
+export class QueryMemory implements MemoryAccount {
+  readonly #node: QueryMemoryPool
   #bytes = 0
 
-  constructor(node: NodeMemory) {
+  constructor(node: QueryMemoryPool) {
     this.#node = node
   }
 

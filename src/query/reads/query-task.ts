@@ -7,11 +7,11 @@ import type { Clock } from '../../lib/clock.ts'
 import type { Scheduler, Task } from '../../lib/scheduler.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { Moment } from '../../sql/expression/expression.ts'
+import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { StatementCall } from '../host.ts'
 
 /** The statement's session and deadline, and the callback that receives its execution time. */
-export type Caller = Pick<StatementCall, 'options' | 'worked'>
+export type QueryCaller = Pick<StatementCall, 'options' | 'worked'>
 
 /** A part of a statement that runs in time slices. step() may throw; a returned error is GONE or CORRUPT. */
 export interface QueryExecution {
@@ -19,10 +19,10 @@ export interface QueryExecution {
 }
 
 /** Wraps `execution` so that the cost of its expressions is reported to each time slice. */
-export function weighed(execution: QueryExecution, moment: Moment): QueryExecution {
+export function metered(execution: QueryExecution, context: StatementContext): QueryExecution {
   return {
     step: (slice) => {
-      moment.beginSlice?.(slice)
+      context.beginSlice?.(slice)
       return execution.step(slice)
     },
   }
@@ -31,12 +31,12 @@ export function weighed(execution: QueryExecution, moment: Moment): QueryExecuti
 export class QueryTask implements Task {
   readonly #scheduler: Scheduler
   readonly #clock: Clock
-  readonly #caller: Caller
+  readonly #caller: QueryCaller
   readonly #done: (error: Error | null) => void
   #execution: QueryExecution | null = null
 
   /** `done` gets the error, or null on success. */
-  constructor(scheduler: Scheduler, clock: Clock, caller: Caller, done: (error: Error | null) => void) {
+  constructor(scheduler: Scheduler, clock: Clock, caller: QueryCaller, done: (error: Error | null) => void) {
     this.#scheduler = scheduler
     this.#clock = clock
     this.#caller = caller

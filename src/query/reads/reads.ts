@@ -12,23 +12,23 @@ import { errorCode } from '../../lib/coded-error.ts'
 import { type Slice, WeighedSlice } from '../../lib/slice.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { compile } from '../../sql/expression/compile.ts'
-import type { Expression, Frame } from '../../sql/expression/expression.ts'
-import { beginningOf } from '../../sql/functions/like.ts'
-import { chooseAccess } from '../../sql/planner/access.ts'
-import { TablePlaces } from '../../sql/rows/places.ts'
+import type { EvalFrame, Expression } from '../../sql/expression/expression.ts'
+import { likePrefix } from '../../sql/functions/like.ts'
+import { chooseAccessPath } from '../../sql/planner/access-path.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
-import type { PinnedState, VisitPlaced } from '../../storage/store/types.ts'
+import type { PinnedState, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import type { Actor } from '../actor.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
 import { NodeIds } from '../writes/node-ids.ts'
-import { NodeMemory } from './query-memory.ts'
-import { type Caller, type QueryExecution, QueryTask, weighed } from './query-task.ts'
-import { accessRows } from './table-rows.ts'
-import { livingRows } from './unexpired-rows.ts'
+import { QueryMemoryPool } from './query-memory.ts'
+import { metered, type QueryCaller, type QueryExecution, QueryTask } from './query-task.ts'
+import { scanByAccess } from './table-scan.ts'
+import { withoutExpiredRows } from './unexpired-rows.ts'
 
 /** 'again' means that the table's definition has changed since the statement was planned. */
-export type ReadOutcome =
+export type SqlReadOutcome =
   | { readonly kind: 'done' }
   | { readonly kind: 'again' }
   | { readonly kind: 'error'; readonly error: StatementError }
@@ -43,11 +43,11 @@ export interface RowSearch {
   readonly condition: Expression | null
   /** Rows with lower primary keys are skipped. */
   readonly from: ByteString
-  readonly frame: Frame
+  readonly frame: EvalFrame
   /** Called at the start and on every restart. Rows that `visit` got earlier must be discarded. */
   readonly begin: () => void
   /** Gets each match in key order, and returns false to stop. `row` is reused for the next match. */
-  readonly visit: (place: ByteString, row: StoredRow) => boolean
+  readonly visit: (storageKey: ByteString, row: StoredRow) => boolean
 }
 
 /** Identifies the state that a search has read. */
@@ -57,8 +57,8 @@ export interface SearchedState {
   readonly changes: number
 }
 
-export class Reads {
-  readonly memory = new NodeMemory()
+export class SqlReads {
+  readonly memory = new QueryMemoryPool()
   /** For queries that generate ids. */
   readonly ids: NodeIds
   readonly #host: QueryHost
@@ -73,23 +73,23 @@ export class Reads {
    * is retried once.
    */
   pinned(
-    caller: Reader,
+    caller: ReadCaller,
     table: TableDefinition | null,
     begin: BeginRead,
-    done: (outcome: ReadOutcome) => void,
+    done: (outcome: SqlReadOutcome) => void,
   ): void {
     this.#attempt({ caller, table, begin, done }, false)
   }
 
   /** Runs in time slices on data that is already in memory. */
-  run(caller: Caller, begin: () => QueryExecution, done: (outcome: ReadOutcome) => void): void {
+  run(caller: QueryCaller, begin: () => QueryExecution, done: (outcome: SqlReadOutcome) => void): void {
     new QueryTask(this.#host.scheduler, this.#host.clock, caller, (error) =>
       done(error === null ? { kind: 'done' } : { kind: 'error', error: this.#errorOf(error) }),
     ).start(begin)
   }
 
   /** Like run(), but starts synchronously. Most executions on a few rows also finish within the call. */
-  runAtOnce(caller: Caller, begin: () => QueryExecution, done: (outcome: ReadOutcome) => void): void {
+  runAtOnce(caller: QueryCaller, begin: () => QueryExecution, done: (outcome: SqlReadOutcome) => void): void {
     const { clock } = this.#host
     const beganMs = clock.monotonicMs()
     let work: QueryExecution
@@ -107,11 +107,11 @@ export class Reads {
   }
 
   /** Runs synchronously to the end. Only for work that takes no longer than a command. */
-  runNow({ worked }: Caller, work: () => QueryExecution): ReadOutcome {
+  runNow({ worked }: QueryCaller, work: () => QueryExecution): SqlReadOutcome {
     const { clock } = this.#host
     const beganMs = clock.monotonicMs()
     try {
-      const outcome = work().step(ENDLESS)
+      const outcome = work().step(UNLIMITED)
       assert(outcome === 'done', 'Work on what is at hand does not wait')
       return { kind: 'done' }
     } catch (error) {
@@ -131,16 +131,16 @@ export class Reads {
   /** Visits the matching rows of a table, all from one snapshot. */
   searchRows(
     { call, table, condition, from, frame, begin, visit }: RowSearch,
-    done: (outcome: ReadOutcome, state: SearchedState) => void,
+    done: (outcome: SqlReadOutcome, state: SearchedState) => void,
   ): void {
     const { tables } = this.#host.group.state
     const memory = this.memory.open()
     const matches = condition === null ? null : compile(condition)
-    const row = new StoredRow(frame.moment.meter)
-    const visitPlaced: VisitPlaced = (placed) => {
-      frame.moment.beginRow?.()
-      row.read(table, placed)
-      return (matches !== null && matches(row, frame) !== true) || visit(placed.key, row)
+    const row = new StoredRow(frame.context.meter)
+    const visitRecord: VisitBorrowedRow = (record) => {
+      frame.context.beginRow?.()
+      row.read(table, record)
+      return (matches !== null && matches(row, frame) !== true) || visit(record.key, row)
     }
     let state: SearchedState = { seq: 0, changes: 0 }
     this.pinned(
@@ -152,18 +152,18 @@ export class Reads {
         state = { seq: tables.lastSeq, changes: tables.changesOf(table.id) }
         const tableRows = tables.rowsOf(table.id)
         const hasBeginning = (pattern: Expression): boolean =>
-          pattern.kind === 'value' && beginningOf(frame.values[pattern.index] ?? null) !== ''
-        const wanted = {
+          pattern.kind === 'value' && likePrefix(frame.values[pattern.index] ?? null) !== ''
+        const request = {
           tableRows,
           where: condition,
           order: [],
           take: Number.POSITIVE_INFINITY,
           hasBeginning,
         }
-        const access = chooseAccess(table, wanted)
-        const places = TablePlaces.reachedBy(call.actor.owner, table)
-        const read = { table, places, access, from, tableRows, frame, memory, visit: visitPlaced }
-        return weighed(accessRows(read, pinned, ready), frame.moment)
+        const access = chooseAccessPath(table, request)
+        const places = TableKeyspace.visibleTo(call.actor.owner, table)
+        const read = { table, places, access, from, tableRows, frame, memory, visit: visitRecord }
+        return metered(scanByAccess(read, pinned, ready), frame.context)
       },
       (outcome) => {
         memory.release()
@@ -182,7 +182,7 @@ export class Reads {
     return { kind: 'cluster', code: 'INTERNAL', detail: '' }
   }
 
-  #attempt(read: PinnedRead, wasGone: boolean): void {
+  #attempt(read: PinnedRead, wasEvicted: boolean): void {
     const { caller, table, begin, done } = read
     const { clock, group } = this.#host
     const barrier = table?.kind === 'stream' ? settledCommand(table, caller.actor.owner) : undefined
@@ -199,7 +199,7 @@ export class Reads {
         new QueryTask(this.#host.scheduler, clock, caller, (failure) => {
           state.release()
           if (failure === null) done({ kind: 'done' })
-          else if (errorCode(failure) === 'GONE' && !wasGone) this.#attempt(read, true)
+          else if (errorCode(failure) === 'GONE' && !wasEvicted) this.#attempt(read, true)
           else done({ kind: 'error', error: this.#errorOf(failure) })
         }).start((ready) => begin(state, ready))
       },
@@ -217,22 +217,22 @@ export class Reads {
     if (table?.kind !== 'stream') return state
     const { stampMs, tables } = group.state
     const shownMs = consistency === 'stale' ? Math.max(stampMs, Math.floor(group.logTimeMs())) : stampMs
-    return livingRows(state, tables.expiredSeq(table, shownMs))
+    return withoutExpiredRows(state, tables.expiredSeq(table, shownMs))
   }
 }
 
 /** The weight of the work that does not wait for a time slice: about two milliseconds. */
 const AT_ONCE_BYTES = 128 * 1024
-const ENDLESS: Slice = { goesOn: () => true }
+const UNLIMITED: Slice = { shouldContinue: () => true }
 
 /** `actor` determines whose rows are read. */
-export type Reader = Caller & { readonly actor: Pick<Actor, 'owner'> }
+export type ReadCaller = QueryCaller & { readonly actor: Pick<Actor, 'owner'> }
 
 interface PinnedRead {
-  readonly caller: Reader
+  readonly caller: ReadCaller
   readonly table: TableDefinition | null
   readonly begin: BeginRead
-  readonly done: (outcome: ReadOutcome) => void
+  readonly done: (outcome: SqlReadOutcome) => void
 }
 
 /** Whether `table` is still the definition that a statement was planned with (Q5). */

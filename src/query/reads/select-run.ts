@@ -7,33 +7,33 @@ import { must } from '../../lib/assert.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { Answer, type TakeRow } from '../../sql/executor/answer.ts'
-import { type Operator, Places } from '../../sql/executor/operator.ts'
-import type { Pipeline } from '../../sql/executor/pipeline.ts'
-import type { Frame } from '../../sql/expression/expression.ts'
+import { ComputedRow, type Operator } from '../../sql/executor/operator.ts'
+import type { QueryPipeline } from '../../sql/executor/pipeline.ts'
+import { ResultSink, type RowConsumer } from '../../sql/executor/result-sink.ts'
+import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { SelectPlan, TableSource } from '../../sql/planner/plan.ts'
 import { DeletedRow } from '../../sql/rows/changes.ts'
-import { TablePlaces } from '../../sql/rows/places.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Tuple } from '../../sql/types/value.ts'
-import type { PinnedState, VisitPlaced } from '../../storage/store/types.ts'
+import type { PinnedState, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
 import type { QueryMemory } from './query-memory.ts'
 import type { QueryExecution } from './query-task.ts'
-import { RangeRows } from './range-rows.ts'
-import type { ReadOutcome } from './reads.ts'
-import { accessRows, deletedRows } from './table-rows.ts'
+import { RangeScan } from './range-scan.ts'
+import type { SqlReadOutcome } from './reads.ts'
+import { scanByAccess, scanDeleted } from './table-scan.ts'
 
 /** A plan, ready to be executed. */
 export interface PreparedSelect {
   readonly plan: SelectPlan
-  readonly pipeline: Pipeline
+  readonly pipeline: QueryPipeline
 }
 
 /** Holds the result sink and the memory account of one execution. */
 export class SelectRun {
   readonly call: StatementCall
-  readonly frame: Frame
+  readonly frame: EvalFrame
   /** The number of rows read from the source. */
   read = 0
   readonly #prepared: PreparedSelect
@@ -41,9 +41,9 @@ export class SelectRun {
   #sink: RowSink | null = null
   /** The slice of the current step. */
   #slice: Slice | null = null
-  #answer: Answer | null = null
+  #answer: ResultSink | null = null
 
-  constructor(call: StatementCall, prepared: PreparedSelect, frame: Frame, memory: QueryMemory) {
+  constructor(call: StatementCall, prepared: PreparedSelect, frame: EvalFrame, memory: QueryMemory) {
     this.call = call
     this.frame = frame
     this.#prepared = prepared
@@ -55,19 +55,19 @@ export class SelectRun {
   }
 
   /** The number of rows in the result. */
-  get answered(): number {
+  get resultRows(): number {
     return this.#answer?.count ?? 0
   }
 
   /** Opens the operators. Each attempt gets new ones, so that no output of a failed attempt is returned. */
-  #begin(comes: 'as groups' | 'by access' | 'by key'): Operator {
+  #begin(input: 'as groups' | 'by access' | 'by key'): Operator {
     const { plan, pipeline } = this.#prepared
     const memory = this.#memory
     memory.release()
     this.read = 0
     const sink = this.call.rows(plan.columns)
     if (sink.isOver === true) throw new SqlFailure('QUERY_TOO_LARGE', ['The answer', `${limits.queryBytes}`])
-    const weighed: TakeRow = {
+    const weighed: RowConsumer = {
       add: (row) => {
         const bytes = sink.add(row)
         this.#slice?.weigh?.(bytes)
@@ -75,22 +75,22 @@ export class SelectRun {
       },
     }
     this.#sink = sink
-    this.#answer = new Answer(weighed, plan.columns.length, memory)
+    this.#answer = new ResultSink(weighed, plan.columns.length, memory)
     const context = { frame: this.frame, memory }
-    if (comes === 'as groups') return pipeline.openGroups(context, this.#answer)
-    return pipeline.open(context, this.#answer, comes === 'by access')
+    if (input === 'as groups') return pipeline.openGroups(context, this.#answer)
+    return pipeline.open(context, this.#answer, input === 'by access')
   }
 
   #beginRow(): void {
     this.read++
-    this.frame.moment.beginRow?.()
+    this.frame.context.beginRow?.()
   }
 
   /** Answers a query that only counts rows from the table's row counter. */
   overCount(rows: number): QueryExecution {
     const groups = this.#begin('as groups')
-    const counts = new Places(this.plan.grouping?.aggregates.map(() => rows))
-    return this.#work(new GivenRows([counts], (row) => groups.add(row)), groups)
+    const counts = new ComputedRow(this.plan.grouping?.aggregates.map(() => rows))
+    return this.#work(new InMemoryRows([counts], (row) => groups.add(row)), groups)
   }
 
   /** Runs the operators on `tuples`. `isByAccess` means that they are in the order of the plan's access path. */
@@ -100,29 +100,29 @@ export class SelectRun {
       this.#beginRow()
       return rows.add(row)
     }
-    return this.#work(new GivenRows(tuples, visit), rows)
+    return this.#work(new InMemoryRows(tuples, visit), rows)
   }
 
   /** Runs the operators on a table's rows in a pinned state. `tableRows` is its row counter. */
   overTable(source: TableSource, tableRows: number, state: PinnedState, ready: () => void): QueryExecution {
     const { table, access, isDeleted } = source
     const rows = this.#begin('by access')
-    const places = TablePlaces.reachedBy(this.call.actor.owner, table)
+    const places = TableKeyspace.visibleTo(this.call.actor.owner, table)
     const read = { table, places, access, tableRows, frame: this.frame, memory: this.#memory }
     if (isDeleted) {
       const row = new DeletedRow()
-      const visit: VisitPlaced = ({ key, value }) => {
+      const visit: VisitBorrowedRow = ({ key, value }) => {
         this.#beginRow()
         return rows.add(row.set(table, key, value))
       }
-      return this.#work(deletedRows({ ...read, visit }, state, ready), rows)
+      return this.#work(scanDeleted({ ...read, visit }, state, ready), rows)
     }
-    const row = new StoredRow(this.frame.moment.meter)
-    const visit: VisitPlaced = (placed) => {
+    const row = new StoredRow(this.frame.context.meter)
+    const visit: VisitBorrowedRow = (record) => {
       this.#beginRow()
-      return rows.add(row.read(table, placed))
+      return rows.add(row.read(table, record))
     }
-    return this.#work(accessRows({ ...read, visit }, state, ready), rows)
+    return this.#work(scanByAccess({ ...read, visit }, state, ready), rows)
   }
 
   /** Runs the operators on a system table: `first`, and then the rows in a range of a pinned state. */
@@ -139,10 +139,10 @@ export class SelectRun {
       return rows.add(row)
     }
     const sources = [
-      new GivenRows(first, visit),
-      new RangeRows(state, [{ ...range, reverse: false }], (row) => visit(tupleOf(row)), ready),
+      new InMemoryRows(first, visit),
+      new RangeScan(state, [{ ...range, reverse: false }], (row) => visit(tupleOf(row)), ready),
     ]
-    return this.#work(new InTurn(sources), rows)
+    return this.#work(new Concatenation(sources), rows)
   }
 
   /** Reads the source, and then drains the operators. */
@@ -151,7 +151,7 @@ export class SelectRun {
     return {
       step: (slice) => {
         this.#slice = slice
-        this.frame.moment.beginSlice?.(slice)
+        this.frame.context.beginSlice?.(slice)
         if (!isRead) {
           const outcome = source.step(slice)
           if (outcome !== 'done') return outcome
@@ -162,17 +162,17 @@ export class SelectRun {
     }
   }
 
-  end(outcome: ReadOutcome): StatementOutcome {
+  end(outcome: SqlReadOutcome): StatementOutcome {
     this.#memory.release()
     if (outcome.kind !== 'done') return outcome
     const { columns } = this.#prepared.plan
     const sink = must(this.#sink, 'sink of an answer')
-    return { kind: 'result', result: { kind: 'rows', columns, sink, count: this.answered } }
+    return { kind: 'result', result: { kind: 'rows', columns, sink, count: this.resultRows } }
   }
 }
 
 /** Runs executions in sequence. */
-class InTurn implements QueryExecution {
+class Concatenation implements QueryExecution {
   readonly #parts: QueryExecution[]
 
   constructor(parts: readonly QueryExecution[]) {
@@ -190,7 +190,7 @@ class InTurn implements QueryExecution {
 }
 
 /** A source of rows that are already in memory. */
-class GivenRows implements QueryExecution {
+class InMemoryRows implements QueryExecution {
   readonly #tuples: Iterator<Tuple>
   readonly #visit: (row: Tuple) => boolean
 
@@ -200,7 +200,7 @@ class GivenRows implements QueryExecution {
   }
 
   step(slice: Slice): 'again' | 'done' {
-    while (slice.goesOn()) {
+    while (slice.shouldContinue()) {
       const { done, value } = this.#tuples.next()
       if (done === true || !this.#visit(value)) return 'done'
     }

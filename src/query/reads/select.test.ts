@@ -1,7 +1,7 @@
 /** Tests of single-table SELECT, with the results that frontends get. */
 import assert from 'node:assert/strict'
 import { before, test } from 'node:test'
-import { placeOf } from '../../sql/parser/place.ts'
+import { sourcePositionOf } from '../../sql/parser/source-position.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { type RowList, SqlNode } from '../../testing/queries/sql-node.ts'
 
@@ -151,7 +151,11 @@ for (const [text, failing] of Object.entries(places)) {
   test(`the place of what fails while rows are read: ${text}`, async () => {
     const { error } = await node.answer(text)
     assert(error?.kind === 'sql')
-    assert.equal(placeOf(text, error.failure.at)?.offset, text.lastIndexOf(failing), error.failure.message)
+    assert.equal(
+      sourcePositionOf(text, error.failure.at)?.offset,
+      text.lastIndexOf(failing),
+      error.failure.message,
+    )
   })
 }
 

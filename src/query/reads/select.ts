@@ -2,12 +2,12 @@
 
 import type { Row } from '../../engine/state/store.ts'
 import { assert } from '../../lib/assert.ts'
-import { Places } from '../../sql/executor/operator.ts'
-import { Pipeline } from '../../sql/executor/pipeline.ts'
+import { ComputedRow } from '../../sql/executor/operator.ts'
+import { QueryPipeline } from '../../sql/executor/pipeline.ts'
 import { evaluateOnce } from '../../sql/expression/compile.ts'
-import type { Expression, Frame } from '../../sql/expression/expression.ts'
-import { valuesOf } from '../../sql/expression/hoist.ts'
-import { isForSize } from '../../sql/planner/access.ts'
+import type { EvalFrame, Expression } from '../../sql/expression/expression.ts'
+import { evaluateHoisted } from '../../sql/expression/hoist.ts'
+import { fitsTableSize } from '../../sql/planner/access-path.ts'
 import type { TableSource } from '../../sql/planner/plan.ts'
 import { planSelect } from '../../sql/planner/select.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
@@ -16,9 +16,9 @@ import { storedTables } from '../accounts/stored-tables.ts'
 import type { QueryHost, RunStatement, StatementCall, StatementOutcome } from '../host.ts'
 import { PlanCache } from '../plan-cache.ts'
 import { systemTuples, tupleOf } from '../system/rows.ts'
-import { OriginMoment } from '../writes/gateway-context.ts'
-import { fewRows, readFew } from './few-rows.ts'
-import { isCurrent, type ReadOutcome, type Reads } from './reads.ts'
+import { GatewayContext } from '../writes/gateway-context.ts'
+import { pointRead, pointReadArgs } from './point-read.ts'
+import { isCurrent, type SqlReadOutcome, type SqlReads } from './reads.ts'
 import { type PreparedSelect, SelectRun } from './select-run.ts'
 
 export type SelectPlans = PlanCache<PreparedSelect>
@@ -30,26 +30,27 @@ export function selectPlans(host: QueryHost): SelectPlans {
     ({ parsed: { statement }, catalogue, namespace }, inputs) => {
       assert(statement.kind === 'select', () => `No SELECT, but ${statement.kind}`)
       const plan = planSelect(statement.query, { catalogue, namespace, inputs, rowsOf })
-      return { plan, pipeline: new Pipeline(plan) }
+      return { plan, pipeline: new QueryPipeline(plan) }
     },
-    ({ plan: { source } }) => source.kind !== 'table' || isForSize(source.access, rowsOf(source.table.id)),
+    ({ plan: { source } }) =>
+      source.kind !== 'table' || fitsTableSize(source.access, rowsOf(source.table.id)),
   )
 }
 
 /** Returns the plan for a call and the values for this execution. Throws SqlFailure. */
 export function prepare(
   host: QueryHost,
-  reads: Reads,
+  reads: SqlReads,
   plans: SelectPlans,
   call: StatementCall,
-): { readonly prepared: PreparedSelect; readonly frame: Frame } {
-  const moment = new OriginMoment(host, call.actor.user, reads.ids)
+): { readonly prepared: PreparedSelect; readonly frame: EvalFrame } {
+  const moment = new GatewayContext(host, call.actor.user, reads.ids)
   const { plan: prepared, inputs } = plans.get(call, moment.meter)
-  const values = valuesOf(prepared.plan.taken, { values: inputs.values, moment })
-  return { prepared, frame: { values, moment } }
+  const values = evaluateHoisted(prepared.plan.taken, { values: inputs.values, context: moment })
+  return { prepared, frame: { values, context: moment } }
 }
 
-export function selectRunner(host: QueryHost, reads: Reads, plans: SelectPlans): RunStatement {
+export function selectRunner(host: QueryHost, reads: SqlReads, plans: SelectPlans): RunStatement {
   return (call, done) => {
     const { prepared, frame } = prepare(host, reads, plans, call)
     runSelect(host, reads, call, prepared, frame, done)
@@ -59,10 +60,10 @@ export function selectRunner(host: QueryHost, reads: Reads, plans: SelectPlans):
 /** Executes a plan with the values of `frame`. */
 export function runSelect(
   host: QueryHost,
-  reads: Reads,
+  reads: SqlReads,
   call: StatementCall,
   prepared: PreparedSelect,
-  frame: Frame,
+  frame: EvalFrame,
   done: (outcome: StatementOutcome) => void,
 ): void {
   executeSelect(host, reads, new SelectRun(call, prepared, frame, reads.memory.open()), done)
@@ -70,7 +71,7 @@ export function runSelect(
 
 export function executeSelect(
   host: QueryHost,
-  reads: Reads,
+  reads: SqlReads,
   run: SelectRun,
   done: (outcome: StatementOutcome) => void,
 ): void {
@@ -83,13 +84,13 @@ export function executeSelect(
 
 function readSource(
   host: QueryHost,
-  reads: Reads,
+  reads: SqlReads,
   run: SelectRun,
   done: (outcome: StatementOutcome) => void,
 ): void {
   const { call, frame } = run
   const { source } = run.plan
-  const end = (outcome: ReadOutcome): void => done(run.end(outcome))
+  const end = (outcome: SqlReadOutcome): void => done(run.end(outcome))
   if (source.kind === 'none') return reads.run(call, () => run.over([NO_COLUMNS]), end)
   if (source.kind === 'values') return reads.run(call, () => run.over(valuesRows(source.rows, frame)), end)
   const { table } = source
@@ -121,9 +122,9 @@ function readSource(
   const tableRows = tables.rowsOf(table.id)
   const readAll = (): void =>
     reads.pinned(call, table, (state, ready) => run.overTable(source, tableRows, state, ready), end)
-  const few = fewRows(source, call.actor.owner, tableRows, frame)
-  if (few === null) return readAll()
-  readFew(host, source, few, call.options, (outcome) => {
+  const pointArgs = pointReadArgs(source, call.actor.owner, tableRows, frame)
+  if (pointArgs === null) return readAll()
+  pointRead(host, source, pointArgs, call.options, (outcome) => {
     if (outcome.kind === 'many') readAll()
     else if (outcome.kind === 'rows') {
       reads.runAtOnce(call, () => run.over(storedRows(source, outcome.rows, frame), true), end)
@@ -131,14 +132,18 @@ function readSource(
   })
 }
 
-const NO_COLUMNS = new Places()
+const NO_COLUMNS = new ComputedRow()
 
-function* valuesRows(rows: readonly (readonly Expression[])[], frame: Frame): Iterable<Tuple> {
-  for (const row of rows) yield new Places(row.map((item) => evaluateOnce(item, frame)))
+function* valuesRows(rows: readonly (readonly Expression[])[], frame: EvalFrame): Iterable<Tuple> {
+  for (const row of rows) yield new ComputedRow(row.map((item) => evaluateOnce(item, frame)))
 }
 
-function* storedRows({ table, access }: TableSource, rows: readonly Row[], frame: Frame): Iterable<Tuple> {
-  const stored = new StoredRow(frame.moment.meter)
+function* storedRows(
+  { table, access }: TableSource,
+  rows: readonly Row[],
+  frame: EvalFrame,
+): Iterable<Tuple> {
+  const stored = new StoredRow(frame.context.meter)
   for (const { key, value } of access.isReverse ? rows.toReversed() : rows) {
     yield stored.set(table, key, value)
   }

@@ -2,29 +2,29 @@
 
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { alteredTable, withoutIndex } from '../../sql/schema/altered-table.ts'
+import { alteredTable, withoutIndex } from '../../sql/schema/alter-table.ts'
 import { withIndex } from '../../sql/schema/constraints.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
-import { checkUserShare } from '../../sql/schema/user-share.ts'
+import { checkUserQuota } from '../../sql/schema/user-quota.ts'
 import {
   changeSchema,
   checkStorage,
-  confirm,
-  making,
+  confirmSchema,
+  ddlContext,
+  messageResult,
   nextVersion,
   replaced,
   type SchemaRunner,
   tableOf,
-  told,
 } from './runner.ts'
-import { replaceTable, waitForTable } from './settle.ts'
+import { replaceTable, waitForTable } from './validation.ts'
 
 export const alterTable: SchemaRunner<'alter table'> = (host, call, statement, done) => {
   const { table: name, changes, ifExists, at } = statement
   const wanted = name.namespace === '' ? call.namespace : name.namespace
   if (ifExists && call.catalogue.table(wanted, name.name) === null) {
-    const missing = told(`Table ${wanted}.${name.name} does not exist (skipped)`)
-    return confirm(host, call, (newest) => newest.table(wanted, name.name), missing, done)
+    const missing = messageResult(`Table ${wanted}.${name.name} does not exist (skipped)`)
+    return confirmSchema(host, call, (newest) => newest.table(wanted, name.name), missing, done)
   }
   const table = tableOf(call, name)
   if (isBeingChanged(table)) return waitForTable(host, call, table, done)
@@ -33,16 +33,18 @@ export const alterTable: SchemaRunner<'alter table'> = (host, call, statement, d
     table: after,
     said,
     isChanged,
-  } = alteredTable(table, nextVersion(table), changes, making(host, call, hasRows))
-  const called = `Table ${table.namespace}.${table.name}`
+  } = alteredTable(table, nextVersion(table), changes, ddlContext(host, call, hasRows))
+  const label = `Table ${table.namespace}.${table.name}`
   if (!isChanged) {
-    const unchanged = told(`${called} unchanged: ${said} (version ${table.version} - no changes needed)`)
-    return confirm(host, call, (newest) => newest.tableById(table.id), unchanged, done)
+    const unchanged = messageResult(
+      `${label} unchanged: ${said} (version ${table.version} - no changes needed)`,
+    )
+    return confirmSchema(host, call, (newest) => newest.tableById(table.id), unchanged, done)
   }
   checkStorage(host, after, at)
-  if (!isAtLeast(call.actor.role, 'service')) checkUserShare(table, after, at)
+  if (!isAtLeast(call.actor.role, 'service')) checkUserQuota(table, after, at)
   replaceTable(host, call, { table, after, hasRows }, done, (version) =>
-    done(told(`${called} altered successfully: ${said} (version ${version})`)),
+    done(messageResult(`${label} altered successfully: ${said} (version ${version})`)),
   )
 }
 
@@ -55,8 +57,8 @@ export const createIndex: SchemaRunner<'create index'> = (host, call, statement,
   const isSkipped = ifNotExists && known?.index.state === 'ready'
   if (!isSkipped && isBeingChanged(busy)) return waitForTable(host, call, busy, done)
   if (isSkipped) {
-    const exists = told(`Index ${name} already exists (IF NOT EXISTS)`)
-    return confirm(host, call, (newest) => newest.tableById(known.table.id), exists, done)
+    const exists = messageResult(`Index ${name} already exists (IF NOT EXISTS)`)
+    return confirmSchema(host, call, (newest) => newest.tableById(known.table.id), exists, done)
   }
   const names = columns.map(({ expression }) => {
     if (expression.kind === 'column') return { text: expression.name, at: expression.at }
@@ -67,12 +69,12 @@ export const createIndex: SchemaRunner<'create index'> = (host, call, statement,
   const after = withIndex(
     nextVersion(table),
     { name, columns: names, isUnique, at },
-    making(host, call, hasRows),
+    ddlContext(host, call, hasRows),
     'idx',
   )
   const made = after.indexes.at(-1)?.name ?? name
   replaceTable(host, call, { table, after, hasRows }, done, () =>
-    done(told(`Index ${made} on ${table.namespace}.${table.name} created successfully`)),
+    done(messageResult(`Index ${made} on ${table.namespace}.${table.name} created successfully`)),
   )
 }
 
@@ -80,14 +82,14 @@ export const dropIndex: SchemaRunner<'drop index'> = (host, call, { index: name,
   const namespace = name.namespace === '' ? call.namespace : name.namespace
   const found = call.catalogue.indexNamed(namespace, name.name)
   if (found === null && ifExists) {
-    const missing = told(`Index ${namespace}.${name.name} does not exist (skipped)`)
-    return confirm(host, call, (newest) => newest.indexNamed(namespace, name.name), missing, done)
+    const missing = messageResult(`Index ${namespace}.${name.name} does not exist (skipped)`)
+    return confirmSchema(host, call, (newest) => newest.indexNamed(namespace, name.name), missing, done)
   }
   if (found === null) throw new SqlFailure('INDEX_NOT_FOUND', [namespace, name.name], name.at)
   const { table, index } = found
   if (table.pending !== undefined) return waitForTable(host, call, table, done)
   const after = withoutIndex(nextVersion(table), index)
   changeSchema(host, call, { tables: [replaced(table, after)] }, done, () =>
-    done(told(`Index ${namespace}.${index.name} dropped successfully`)),
+    done(messageResult(`Index ${namespace}.${index.name} dropped successfully`)),
   )
 }

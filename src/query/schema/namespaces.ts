@@ -7,15 +7,15 @@ import { checkNamespaceName } from '../../sql/schema/names.ts'
 import { namespaceOptions } from '../../sql/schema/options.ts'
 import { systemNamespaces } from '../../sql/schema/system-tables.ts'
 import type { StatementCall } from '../host.ts'
-import { changeSchema, confirm, type SchemaRunner, told } from './runner.ts'
+import { changeSchema, confirmSchema, messageResult, type SchemaRunner } from './runner.ts'
 import { dropTables } from './tables.ts'
 
 export const createNamespace: SchemaRunner<'create namespace'> = (host, call, statement, done) => {
   const { name, ifNotExists } = statement
   const known = call.catalogue.namespace(name.text)
-  const created = told(`Namespace '${known?.name ?? name.text}' created successfully`)
+  const created = messageResult(`Namespace '${known?.name ?? name.text}' created successfully`)
   if (known !== null && ifNotExists) {
-    return confirm(host, call, (catalogue) => catalogue.namespace(name.text), created, done)
+    return confirmSchema(host, call, (catalogue) => catalogue.namespace(name.text), created, done)
   }
   if (!systemNamespaces.has(name.text.toLowerCase()) && known !== null) {
     throw new SqlFailure('NAMESPACE_EXISTS', [known.name], name.at)
@@ -26,10 +26,10 @@ export const createNamespace: SchemaRunner<'create namespace'> = (host, call, st
 }
 
 export const alterNamespace: SchemaRunner<'alter namespace'> = (host, call, { name, options }, done) => {
-  const known = ownNamespace(call, name)
+  const known = alterableNamespace(call, name)
   const after = { ...known, revision: known.revision + 1, ...namespaceOptions(known.options, options) }
   const change = { name: known.name, before: known.revision, after }
-  const altered = told(`Namespace '${known.name}' altered successfully`)
+  const altered = messageResult(`Namespace '${known.name}' altered successfully`)
   changeSchema(host, call, { namespaces: [change] }, done, () => done(altered))
 }
 
@@ -38,10 +38,10 @@ export const dropNamespace: SchemaRunner<'drop namespace'> = (host, call, statem
   const { name, ifExists, isCascade } = statement
   const { catalogue } = call
   if (ifExists && catalogue.namespace(name.text) === null) {
-    const missing = told(`Namespace '${name.text}' does not exist`)
-    return confirm(host, call, (newest) => newest.namespace(name.text), missing, done)
+    const missing = messageResult(`Namespace '${name.text}' does not exist`)
+    return confirmSchema(host, call, (newest) => newest.namespace(name.text), missing, done)
   }
-  const known = ownNamespace(call, name)
+  const known = alterableNamespace(call, name)
   if (known.name === 'default') {
     throw new SqlFailure(
       'INVALID_NAME',
@@ -54,12 +54,12 @@ export const dropNamespace: SchemaRunner<'drop namespace'> = (host, call, statem
     throw new SqlFailure('NAMESPACE_NOT_EMPTY', [known.name, `${tables.length}`], name.at)
   }
   const change = { name: known.name, before: known.revision, after: null }
-  const dropped = told(`Namespace '${known.name}' dropped successfully`)
+  const dropped = messageResult(`Namespace '${known.name}' dropped successfully`)
   dropTables(host, call, tables, [change], done, () => done(dropped))
 }
 
 /** Throws SqlFailure if the namespace is missing or reserved. */
-function ownNamespace({ catalogue }: StatementCall, { text, at }: Name): NamespaceDefinition {
+function alterableNamespace({ catalogue }: StatementCall, { text, at }: Name): NamespaceDefinition {
   const known = catalogue.namespace(text)
   if (known === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [text], at)
   if (!systemNamespaces.has(known.name)) return known

@@ -12,9 +12,9 @@ export function poll(
   isOver: () => boolean,
   then: () => void,
 ): void {
-  const look = (retries: number): void => {
+  const check = (retries: number): void => {
     if (isOver() || clock.monotonicMs() >= call.options.deadlineMs) then()
-    else clock.setTimer(backoffMs(BACKOFF, retries), () => look(retries + 1))
+    else clock.setTimer(backoffMs(BACKOFF, retries), () => check(retries + 1))
   }
-  look(0)
+  check(0)
 }

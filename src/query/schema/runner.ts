@@ -1,6 +1,6 @@
 /** Helpers that the DDL statements share. */
 
-import type { Result } from '../../api/execute.ts'
+import type { ExecuteResult } from '../../api/execute.ts'
 import type { StatementError, StatementResult } from '../../api/sql.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Command } from '../../protocol/commands.ts'
@@ -12,7 +12,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { inputsOf } from '../../sql/expression/inputs.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
-import type { Making } from '../../sql/schema/constraints.ts'
+import type { TableDdlContext } from '../../sql/schema/constraints.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
 import { findTable } from '../../sql/schema/find-table.ts'
 import {
@@ -23,18 +23,18 @@ import {
   type TableReplacement,
 } from '../../sql/schema/schema-change.ts'
 import type { QueryHost, RunStatement, StatementCall, StatementOutcome } from '../host.ts'
-import { OriginMoment } from '../writes/gateway-context.ts'
+import { GatewayContext } from '../writes/gateway-context.ts'
 
-export type Kind = StatementSyntax['kind']
-export type Done = (outcome: StatementOutcome) => void
-export type Failed = Extract<StatementOutcome, { readonly kind: 'error' }>
+export type StatementKind = StatementSyntax['kind']
+export type StatementCallback = (outcome: StatementOutcome) => void
+export type FailedOutcome = Extract<StatementOutcome, { readonly kind: 'error' }>
 
 /** Executes one kind of statement. Throws SqlFailure synchronously if it cannot be planned. */
-export type SchemaRunner<K extends Kind> = (
+export type SchemaRunner<K extends StatementKind> = (
   host: QueryHost,
   call: StatementCall,
   statement: Extract<StatementSyntax, { readonly kind: K }>,
-  done: Done,
+  done: StatementCallback,
 ) => void
 
 const ZERO = 0x30
@@ -49,11 +49,11 @@ const LIMIT_NAMES: Readonly<Record<SchemaLimit, string>> = {
 /** Binds runners to a host, for the dispatch table. */
 export function bindRunners(
   host: QueryHost,
-  runners: { readonly [K in Kind]?: SchemaRunner<K> },
-): [Kind, RunStatement][] {
+  runners: { readonly [K in StatementKind]?: SchemaRunner<K> },
+): [StatementKind, RunStatement][] {
   return Object.entries(runners).map(([kind, run]) => [
-    kind as Kind,
-    (call, done) => (run as SchemaRunner<Kind>)(host, call, call.parsed.statement, done),
+    kind as StatementKind,
+    (call, done) => (run as SchemaRunner<StatementKind>)(host, call, call.parsed.statement, done),
   ])
 }
 
@@ -62,7 +62,7 @@ export function changeSchema(
   host: QueryHost,
   call: StatementCall,
   change: Partial<SchemaChange>,
-  done: Done,
+  done: StatementCallback,
   then: (job: string) => void,
 ): void {
   const args = [encodeSchemaChange({ namespaces: [], tables: [], ...change })]
@@ -104,7 +104,7 @@ export function submit(
   { options }: StatementCall,
   command: Command,
   outcome: StatementOutcome,
-  done: Done,
+  done: StatementCallback,
 ): void {
   host.group.execute(command, options, (result) => {
     const error = errorOf(result)
@@ -117,17 +117,17 @@ export function submit(
  * For results that depend only on the catalogue. Reports `outcome` if `select` finds the same in the cluster's newest
  * schema. Otherwise the statement is planned again.
  */
-export function confirm(
+export function confirmSchema(
   host: QueryHost,
   { catalogue, options }: StatementCall,
-  look: (catalogue: Catalogue) => unknown,
+  select: (catalogue: Catalogue) => unknown,
   outcome: StatementOutcome,
-  done: Done,
+  done: StatementCallback,
 ): void {
-  const planned = look(catalogue)
+  const planned = select(catalogue)
   host.group.readBarrier(options, (code) => {
     if (code !== null) return done({ kind: 'error', error: { kind: 'cluster', code, detail: '' } })
-    done(look(host.group.state.tables.catalogue) === planned ? outcome : { kind: 'again' })
+    done(select(host.group.state.tables.catalogue) === planned ? outcome : { kind: 'again' })
   })
 }
 
@@ -146,7 +146,7 @@ export function replaced(table: TableDefinition, after: TableDefinition | null):
 }
 
 export function checkStorage({ group }: QueryHost, { options }: TableDefinition, at: number): void {
-  if (group.state.tables.cold.storage(options.storage) !== null) return
+  if (group.state.tables.parquet.storage(options.storage) !== null) return
   throw new SqlFailure('UNKNOWN_STORAGE', [options.storage], at)
 }
 
@@ -157,16 +157,16 @@ export function tableOf({ catalogue, namespace }: StatementCall, name: Qualified
   throw new SqlFailure('MANAGED_TABLE', [`${table.namespace}.${table.name}`], name.at)
 }
 
-export function making(
+export function ddlContext(
   host: QueryHost,
   { parsed, parameters, catalogue, actor }: StatementCall,
   hasRows: boolean,
-): Making {
-  const moment = new OriginMoment(host, actor.user)
-  return { catalogue, inputs: inputsOf(parsed.literals, parameters), moment, hasRows }
+): TableDdlContext {
+  const context = new GatewayContext(host, actor.user)
+  return { catalogue, inputs: inputsOf(parsed.literals, parameters), context, hasRows }
 }
 
-export function failed(failure: SqlFailure): Failed {
+export function failed(failure: SqlFailure): FailedOutcome {
   return { kind: 'error', error: { kind: 'sql', failure } }
 }
 
@@ -174,22 +174,22 @@ export function failed(failure: SqlFailure): Failed {
 export function stillValidating(
   { namespace, name }: Pick<TableDefinition, 'namespace' | 'name'>,
   where: string,
-): Failed {
+): FailedOutcome {
   const failure = new SqlFailure('ROWS_NOT_SEEN', [`${namespace}.${name}`, where])
   return { kind: 'error', error: { kind: 'sql', failure, effect: 'unknown' } }
 }
 
-export function unknownOutcome(detail: string): Failed {
+export function unknownOutcome(detail: string): FailedOutcome {
   return { kind: 'error', error: { kind: 'cluster', code: 'UNKNOWN_OUTCOME', detail } }
 }
 
 /** The outcome of a statement that returns a message and no rows. */
-export function told(message: string): StatementOutcome {
+export function messageResult(message: string): StatementOutcome {
   return { kind: 'result', result: { kind: 'done', message, count: 0 } }
 }
 
 /** The error that the cluster or the command returned, or null. */
-export function errorOf({ reply, error }: Result): StatementError | null {
+export function errorOf({ reply, error }: ExecuteResult): StatementError | null {
   if (error !== null) return { kind: 'cluster', code: error, detail: '' }
   if (!isErrorReply(reply)) return null
   const text = reply.toString('utf8', 1, reply.length - 2)

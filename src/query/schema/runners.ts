@@ -3,13 +3,13 @@
 import type { QueryHost, RunStatement } from '../host.ts'
 import { alterTable, createIndex, dropIndex } from './alter-table.ts'
 import { alterNamespace, createNamespace, dropNamespace } from './namespaces.ts'
-import { bindRunners, type Kind, type SchemaRunner } from './runner.ts'
+import { bindRunners, type SchemaRunner, type StatementKind } from './runner.ts'
 import { set } from './session-settings.ts'
 import { describe, show } from './show.ts'
 import { subscribe } from './subscribe.ts'
 import { createTable, dropTable, truncate } from './tables.ts'
 
-const runners: { readonly [K in Kind]?: SchemaRunner<K> } = {
+const runners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
   'create namespace': createNamespace,
   'alter namespace': alterNamespace,
   'drop namespace': dropNamespace,
@@ -25,6 +25,6 @@ const runners: { readonly [K in Kind]?: SchemaRunner<K> } = {
   subscribe,
 }
 
-export function schemaRunners(host: QueryHost): [Kind, RunStatement][] {
+export function schemaRunners(host: QueryHost): [StatementKind, RunStatement][] {
   return bindRunners(host, runners)
 }

@@ -2,7 +2,7 @@
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
-import { type SchemaRunner, told } from './runner.ts'
+import { messageResult, type SchemaRunner } from './runner.ts'
 
 export const WIDE_STATEMENTS = 'wide_statements'
 
@@ -16,7 +16,7 @@ const FIXED: Readonly<Record<string, readonly string[]>> = {
   transaction: ['serializable'],
 }
 
-export function shownSetting(
+export function settingValue(
   host: QueryHost,
   { namespace, settings }: StatementCall,
   name: string,
@@ -31,18 +31,18 @@ export function shownSetting(
 /** Accepts only the fixed value of a setting. The exception is wide_statements, which a request may choose. */
 export const set: SchemaRunner<'set'> = (_host, { settings }, { name, value, at }, done) => {
   if (name === WIDE_STATEMENTS) {
-    const wanted = value.toLowerCase() === 'default' ? 'refuse' : value.toLowerCase()
-    if (wanted !== 'refuse' && wanted !== 'batches') {
+    const mode = value.toLowerCase() === 'default' ? 'refuse' : value.toLowerCase()
+    if (mode !== 'refuse' && mode !== 'batches') {
       throw new SqlFailure('INVALID_OPTION', [`${name} is 'refuse' or 'batches'`], at)
     }
-    settings.wideStatements = wanted
-    return done(told('SET'))
+    settings.wideStatements = mode
+    return done(messageResult('SET'))
   }
   const values = allowedFor(name, at)
   if (value !== 'default' && !values.some((each) => each.toLowerCase() === value.toLowerCase())) {
     throw new SqlFailure('INVALID_OPTION', [`${name} is always ${values[0]}`], at)
   }
-  done(told('SET'))
+  done(messageResult('SET'))
 }
 
 function allowedFor(name: string, at: number): readonly string[] {

@@ -3,18 +3,18 @@
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
-import { livingColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { columnTypeText, defaultText } from '../../sql/schema/describe.ts'
 import { findTable } from '../../sql/schema/find-table.ts'
 import { isUnvalidated } from '../../sql/schema/pending-change.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { QueryHost, StatementCall, StatementOutcome } from '../host.ts'
 import { systemRows } from '../system/rows.ts'
-import { answerOf, answerRows, type Columns, resultColumn } from '../system/small-answer.ts'
-import type { Done, SchemaRunner } from './runner.ts'
-import { shownSetting } from './session-settings.ts'
+import { answerOf, answerRows, type ColumnSpec, resultColumn } from '../system/small-answer.ts'
+import type { SchemaRunner, StatementCallback } from './runner.ts'
+import { settingValue } from './session-settings.ts'
 
-const DESCRIBED: Columns = {
+const DESCRIBED: ColumnSpec = {
   column_name: 'text',
   ordinal_position: 'int',
   column_id: 'int',
@@ -25,7 +25,7 @@ const DESCRIBED: Columns = {
   column_comment: 'text?',
   schema_version: 'int',
 }
-const STATS: Columns = {
+const STATS: ColumnSpec = {
   table_name: 'text',
   namespace: 'text',
   schema_version: 'int',
@@ -34,7 +34,7 @@ const STATS: Columns = {
   active_streams: 'int',
   memory_bytes: 'bigint?',
 }
-const INDEXES: Columns = {
+const INDEXES: ColumnSpec = {
   index_name: 'text',
   columns: 'text',
   is_unique: 'boolean',
@@ -53,21 +53,21 @@ const LISTS: ReadonlyMap<string, string> = new Map([
 ])
 
 export const describe: SchemaRunner<'describe'> = (host, call, { table: name, isHistory }, done) =>
-  answer(host, call, done, () => {
-    const table = tableNow(host, call, name)
+  answerAfterBarrier(host, call, done, () => {
+    const table = currentTable(host, call, name)
     const versions =
       isHistory && table.kind !== 'system' ? host.group.state.tables.catalogue.versionsOf(table.id) : [table]
     return answerOf(call, DESCRIBED, versions.flatMap(describedColumns))
   })
 
 export const show: SchemaRunner<'show'> = (host, call, { what, table: name, namespace, at }, done) =>
-  answer(host, call, done, () => {
-    if (name !== null) return showTable(host, call, what, tableNow(host, call, name))
+  answerAfterBarrier(host, call, done, () => {
+    if (name !== null) return showTable(host, call, what, currentTable(host, call, name))
     const list = LISTS.get(what)
-    if (list === undefined) return answerOf(call, { [what]: 'text' }, [[shownSetting(host, call, what, at)]])
+    if (list === undefined) return answerOf(call, { [what]: 'text' }, [[settingValue(host, call, what, at)]])
     const { catalogue } = host.group.state.tables
     const table = must(catalogue.table('system', list), 'system table')
-    const place = table.columns.findIndex((column) => column.name === 'namespace_id')
+    const position = table.columns.findIndex((column) => column.name === 'namespace_id')
     const wanted = namespace === '' ? null : catalogue.namespace(namespace)
     if (namespace !== '' && wanted === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [namespace], at)
     const columns = table.columns.map(({ name: title, type, isNullable }) =>
@@ -77,7 +77,7 @@ export const show: SchemaRunner<'show'> = (host, call, { what, table: name, name
     return answerRows(
       call,
       columns,
-      wanted === null ? rows : rows.filter((row) => row[place] === wanted.name),
+      wanted === null ? rows : rows.filter((row) => row[position] === wanted.name),
     )
   })
 
@@ -90,16 +90,16 @@ function showTable(
   if (what === 'columns') return answerOf(call, DESCRIBED, describedColumns(table))
   if (what === 'indexes') return answerOf(call, INDEXES, describedIndexes(table))
   const { tables } = host.group.state
-  const archive = tables.cold.archiveOf(table.id)
+  const archive = tables.parquet.directoryOf(table.id)
   const files = archive?.files ?? 0
   const { name, namespace, version, id } = table
   return answerOf(call, STATS, [[name, namespace, version, tables.rowsOf(id), files, 0, null]])
 }
 
 function describedColumns(table: TableDefinition): Value[][] {
-  return livingColumns(table).map((column, place) => [
+  return liveColumns(table).map((column, position) => [
     column.name,
-    place + 1,
+    position + 1,
     column.id,
     columnTypeText(column),
     column.isNullable,
@@ -124,7 +124,12 @@ function describedIndexes(table: TableDefinition): Value[][] {
 }
 
 /** Runs `make` on the newest schema. */
-export function answer(host: QueryHost, call: StatementCall, done: Done, make: () => StatementOutcome): void {
+export function answerAfterBarrier(
+  host: QueryHost,
+  call: StatementCall,
+  done: StatementCallback,
+  make: () => StatementOutcome,
+): void {
   host.group.readBarrier(call.options, (code) => {
     if (code !== null) return done({ kind: 'error', error: { kind: 'cluster', code, detail: '' } })
     let outcome: StatementOutcome
@@ -141,6 +146,6 @@ export function answer(host: QueryHost, call: StatementCall, done: Done, make: (
   })
 }
 
-function tableNow(host: QueryHost, { namespace }: StatementCall, name: QualifiedName): TableDefinition {
+function currentTable(host: QueryHost, { namespace }: StatementCall, name: QualifiedName): TableDefinition {
   return findTable(host.group.state.tables.catalogue, namespace, name)
 }

@@ -4,14 +4,14 @@ import { crc32 } from '../../lib/crc32.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { LiveFailure } from '../live/live-failure.ts'
 import { LivePlans } from '../live/live-plan.ts'
-import { answerOf, type Columns } from '../system/small-answer.ts'
-import { OriginMoment } from '../writes/gateway-context.ts'
+import { answerOf, type ColumnSpec } from '../system/small-answer.ts'
+import { GatewayContext } from '../writes/gateway-context.ts'
 import type { SchemaRunner } from './runner.ts'
-import { answer } from './show.ts'
+import { answerAfterBarrier } from './show.ts'
 
-const COLUMNS: Columns = { status: 'text', ws_url: 'text', subscription: 'json', message: 'text' }
+const COLUMNS: ColumnSpec = { status: 'text', ws_url: 'text', subscription: 'json', message: 'text' }
 const OPTIONS = ['last_rows', 'batch_size', 'from']
-const HOW = 'Log in at ws_url, and send {"type":"subscribe","subscription":…}'
+const INSTRUCTIONS = 'Log in at ws_url, and send {"type":"subscribe","subscription":…}'
 
 export const subscribe: SchemaRunner<'subscribe'> = (host, call, { sql, options: given, at }, done) => {
   const options: Record<string, number> = {}
@@ -22,9 +22,9 @@ export const subscribe: SchemaRunner<'subscribe'> = (host, call, { sql, options:
     }
     options[name] = count
   }
-  answer(host, call, done, () => {
+  answerAfterBarrier(host, call, done, () => {
     try {
-      new LivePlans(host).get({ sql }, new OriginMoment(host, call.actor.user), call.actor)
+      new LivePlans(host).get({ sql }, new GatewayContext(host, call.actor.user), call.actor)
     } catch (error) {
       if (error instanceof LiveFailure) throw new SqlFailure('INVALID_OPTION', [error.message], at)
       throw error
@@ -32,6 +32,6 @@ export const subscribe: SchemaRunner<'subscribe'> = (host, call, { sql, options:
     const { httpAddress: address } = host.status()
     const id = `sub-${crc32(Buffer.from(sql)).toString(16).padStart(8, '0')}`
     const url = address === '' ? null : `${call.isSecure ? 'wss' : 'ws'}://${address}/v1/ws`
-    return answerOf(call, COLUMNS, [['active', url, JSON.stringify({ id, sql, options }), HOW]])
+    return answerOf(call, COLUMNS, [['active', url, JSON.stringify({ id, sql, options }), INSTRUCTIONS]])
   })
 }

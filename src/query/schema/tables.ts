@@ -4,55 +4,55 @@ import { isAtLeast } from '../../engine/accounts/account.ts'
 import { ACCOUNTS_LEVEL, ATOMIC_SCHEMA_LEVEL } from '../../engine/level.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
+import { emptied, isSameTable, newTable } from '../../sql/schema/create-table.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
-import { emptied, isSameTable, newTable } from '../../sql/schema/new-table.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
 import { systemNamespaces } from '../../sql/schema/system-tables.ts'
-import { checkUserTable } from '../../sql/schema/user-share.ts'
-import { kindOfNew } from '../authorization.ts'
+import { checkUserTable } from '../../sql/schema/user-quota.ts'
+import { newTableKind } from '../authorization.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
 import {
   changeSchema,
   checkStorage,
-  confirm,
-  type Done,
+  confirmSchema,
+  ddlContext,
   failed,
-  making,
+  messageResult,
   nextVersion,
   replaced,
   type SchemaRunner,
+  type StatementCallback,
   tableOf,
-  told,
 } from './runner.ts'
-import { waitForTable } from './settle.ts'
+import { waitForTable } from './validation.ts'
 
 export const createTable: SchemaRunner<'create table'> = (host, call, statement, done) => {
   const { table, at } = statement
   const { catalogue } = call
-  const wanted = namespaceOf(call, table)
-  const namespace = catalogue.namespace(wanted)
-  if (namespace === null) throw new SqlFailure('CREATE_NAMESPACE_FIRST', [wanted], at)
+  const namespaceName = namespaceOf(call, table)
+  const namespace = catalogue.namespace(namespaceName)
+  if (namespace === null) throw new SqlFailure('CREATE_NAMESPACE_FIRST', [namespaceName], at)
   if (systemNamespaces.has(namespace.name)) {
     throw new SqlFailure('MANAGED_TABLE', [`${namespace.name}.${table.name}`], table.at)
   }
-  const known = catalogue.table(wanted, table.name)
-  const kind = kindOfNew(statement, call.actor, wanted)
+  const known = catalogue.table(namespaceName, table.name)
+  const kind = newTableKind(statement, call.actor, namespaceName)
   // R7: members of the previous cluster version do not support these kinds of tables.
   if (kind !== 'shared' && host.group.state.engineLevel < ACCOUNTS_LEVEL)
     return done({ kind: 'error', error: { kind: 'cluster', code: 'UPGRADING', detail: '' } })
-  const after = newTable(statement, kind, namespace, making(host, call, false), known?.id ?? 0)
+  const after = newTable(statement, kind, namespace, ddlContext(host, call, false), known?.id ?? 0)
   checkStorage(host, after, at)
   if (known !== null) {
     // The same statement may be sent to every node of a cluster.
     if (!statement.ifNotExists && !isSameTable(known, after)) {
       throw new SqlFailure('TABLE_EXISTS', [known.namespace, known.name], table.at)
     }
-    const exists = told(`Table ${known.namespace}.${known.name} already exists (IF NOT EXISTS)`)
-    return confirm(host, call, (newest) => newest.table(wanted, table.name), exists, done)
+    const exists = messageResult(`Table ${known.namespace}.${known.name} already exists (IF NOT EXISTS)`)
+    return confirmSchema(host, call, (newest) => newest.table(namespaceName, table.name), exists, done)
   }
   if (!isAtLeast(call.actor.role, 'service')) checkUserTable(catalogue, after, at)
-  const created = told(
+  const created = messageResult(
     `${kind[0]?.toUpperCase()}${kind.slice(1)} table ${after.namespace}.${after.name} created successfully`,
   )
   const change = { id: 0, before: 0, after, isEmptied: false, isEmpty: false }
@@ -79,16 +79,16 @@ export const dropTable: SchemaRunner<'drop table'> = (host, call, statement, don
   const drop = (): void =>
     dropTables(host, call, [...found], [], done, () => {
       const dropped = [...found].map(({ id, namespace, name }) => {
-        const job = host.group.state.tables.cold.cleanupOf(id)
+        const job = host.group.state.tables.parquet.cleanupOf(id)
         return `Table ${namespace}.${name} dropped successfully${job === '' ? '' : `. Cleanup job: ${job}`}`
       })
-      done(told([...dropped, ...skipped].join('; ')))
+      done(messageResult([...dropped, ...skipped].join('; ')))
     })
   if (missing.length === 0) return drop()
-  const look = (catalogue: Catalogue): boolean =>
+  const anyExists = (catalogue: Catalogue): boolean =>
     missing.some((name) => catalogue.table(namespaceOf(call, name), name.name) !== null)
-  const answer = told(skipped.join('; '))
-  confirm(host, call, look, answer, (outcome) => {
+  const answer = messageResult(skipped.join('; '))
+  confirmSchema(host, call, anyExists, answer, (outcome) => {
     if (outcome === answer && found.size > 0) drop()
     else done(outcome)
   })
@@ -103,7 +103,7 @@ export function dropTables(
   call: StatementCall,
   tables: readonly TableDefinition[],
   namespaces: readonly NamespaceReplacement[],
-  done: Done,
+  done: StatementCallback,
   then: () => void,
 ): void {
   if (tables.length > LEVEL_9_DROPS_MAX && host.group.state.engineLevel < ATOMIC_SCHEMA_LEVEL) {
@@ -123,7 +123,7 @@ export const truncate: SchemaRunner<'truncate'> = (host, call, statement, done) 
     return { ...replaced(table, emptied(nextVersion(table))), isEmptied: true }
   })
   const names = [...tables].map(({ namespace, name }) => `${namespace}.${name}`)
-  const answer = told(`Table ${names.join(', ')} truncated successfully`)
+  const answer = messageResult(`Table ${names.join(', ')} truncated successfully`)
   changeSchema(host, call, { tables: changes }, done, () => done(answer))
 }
 

@@ -2,8 +2,8 @@
 
 import type { NodeStatus, PeerStatus } from '../../api/execute.ts'
 import { machineFields } from '../../api/machine-metrics.ts'
-import { peerFacts } from '../../api/peer-status.ts'
-import { isStreamSetting, type LimitSetting, USUAL_LIMITS } from '../../engine/cluster/settings.ts'
+import { peerSummary } from '../../api/peer-status.ts'
+import { DEFAULT_LIMITS, isStreamSetting, type LimitSetting } from '../../engine/cluster/settings.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import type { QueryHost } from '../host.ts'
@@ -27,7 +27,7 @@ function cluster(host: QueryHost): readonly SystemRow[] {
 
 function peerRow(status: NodeStatus, peer: PeerStatus): SystemRow {
   const { member, httpAddress } = peer
-  const { isSelf, isLeader, isActive, role, lag } = peerFacts(status, peer)
+  const { isSelf, isLeader, isActive, role, lag } = peerSummary(status, peer)
   return {
     cluster_id: status.clusterId,
     node_id: member.name,
@@ -113,8 +113,8 @@ function* settings({ group }: QueryHost): Generator<SystemRow> {
   }
   const notices = 'classes of keyspace notices, as CONFIG SET has them'
   yield { name: NOTICES, value: group.state.setting(NOTICES) ?? '', description: notices, category: 'keys' }
-  for (const [name, usual] of Object.entries(USUAL_LIMITS)) {
-    const value = group.state.setting(name as LimitSetting) ?? String(usual)
+  for (const [name, defaultValue] of Object.entries(DEFAULT_LIMITS)) {
+    const value = group.state.setting(name as LimitSetting) ?? String(defaultValue)
     yield {
       name,
       value,

@@ -7,10 +7,10 @@ import type { Tuple, Value } from '../../sql/types/value.ts'
 import type { Actor } from '../actor.ts'
 import type { QueryHost } from '../host.ts'
 import { liveTables } from '../live/statements.ts'
-import { fileTables } from '../parquet/system-rows.ts'
+import { exportTables } from '../parquet/system-rows.ts'
+import { informationSchemaTables } from './information-schema.ts'
 import { nodeTables } from './node-tables.ts'
 import { schemaTables } from './schema-tables.ts'
-import { standardTables } from './standard-tables.ts'
 import type { SystemRow, SystemRows } from './system-row.ts'
 
 type Stored = 'users' | 'audit_log'
@@ -19,8 +19,8 @@ type Stored = 'users' | 'audit_log'
 const sources: {
   readonly [N in SystemNamespaceName]: Readonly<Record<Exclude<SystemTableName<N>, Stored>, SystemRows>>
 } = {
-  system: { ...schemaTables, ...nodeTables, ...fileTables, ...liveTables },
-  information_schema: standardTables,
+  system: { ...schemaTables, ...nodeTables, ...exportTables, ...liveTables },
+  information_schema: informationSchemaTables,
 }
 
 /** Yields values in column order, using the schema at the time when the first row is requested. */

@@ -1,6 +1,6 @@
 /** KalamDB-compatible system tables that list namespaces, tables and columns, excluding the system's own. */
 
-import { type Catalogue, livingColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { type Catalogue, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { columnTypeText, defaultText, optionsText } from '../../sql/schema/describe.ts'
 import type { QueryHost } from '../host.ts'
 import { type SystemRow, timestampOf } from './system-row.ts'
@@ -57,7 +57,7 @@ function* columns(_host: QueryHost, catalogue: Catalogue): Generator<SystemRow> 
 
 function columnRows(table: TableDefinition): SystemRow[] {
   const { namespace, name, version, primaryKey } = table
-  return livingColumns(table).map((column, place) => {
+  return liveColumns(table).map((column, index) => {
     const inKey = primaryKey.indexOf(column.id)
     return {
       namespace_id: namespace,
@@ -67,7 +67,7 @@ function columnRows(table: TableDefinition): SystemRow[] {
       column_name: column.name,
       data_type: columnTypeText(column),
       default_value: defaultText(column, table),
-      ordinal: place + 1,
+      ordinal: index + 1,
       nullable: column.isNullable,
       primary_key: inKey >= 0,
       primary_key_pos: inKey >= 0 ? inKey + 1 : null,

@@ -6,11 +6,11 @@ import type { Value } from '../../sql/types/value.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
 
 /** Column names and types, in order. A '?' after the type makes the column nullable. */
-export type Columns = Readonly<Record<string, SqlType['kind'] | `${SqlType['kind']}?`>>
+export type ColumnSpec = Readonly<Record<string, SqlType['kind'] | `${SqlType['kind']}?`>>
 
 export function answerOf(
   call: StatementCall,
-  columns: Columns,
+  columns: ColumnSpec,
   rows: Iterable<readonly Value[]>,
 ): StatementOutcome {
   const described = Object.entries(columns).map(([name, type]) => {

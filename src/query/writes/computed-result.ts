@@ -3,14 +3,14 @@
 import type { ResultColumn } from '../../api/sql.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { Template } from '../../sql/write-plan/program.ts'
 import { leastBytes, type ResultRows } from '../../sql/write-plan/results-reply.ts'
+import type { WriteTemplate } from '../../sql/write-plan/write-plan.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
 import type { QueryExecution } from '../reads/query-task.ts'
-import type { ReadOutcome, Reads } from '../reads/reads.ts'
+import type { SqlReadOutcome, SqlReads } from '../reads/reads.ts'
 
 export interface ComputedResult {
-  readonly kind: Template['kind']
+  readonly kind: WriteTemplate['kind']
   readonly columns: readonly ResultColumn[]
   /** The number of rows that the statement changed. */
   readonly count: number
@@ -18,7 +18,7 @@ export interface ComputedResult {
 }
 
 export function deliverResult(
-  reads: Reads,
+  reads: SqlReads,
   call: StatementCall,
   { kind, columns, count, rows }: ComputedResult,
   done: (outcome: StatementOutcome) => void,
@@ -26,7 +26,7 @@ export function deliverResult(
   const returned = { columns, sink: call.rows(columns), count: rows.length }
   const left = rows.values()
   const step = (slice: Slice): 'again' | 'done' => {
-    while (slice.goesOn()) {
+    while (slice.shouldContinue()) {
       const { value } = left.next()
       if (value === undefined) return 'done'
       const bytes = returned.sink.add(value)
@@ -35,7 +35,7 @@ export function deliverResult(
     return 'again'
   }
   const work = (): QueryExecution => ({ step })
-  const end = (outcome: ReadOutcome): void => {
+  const end = (outcome: SqlReadOutcome): void => {
     if (outcome.kind !== 'done') done(outcome)
     else if (kind === 'select') done({ kind: 'result', result: { kind: 'rows', ...returned } })
     else done({ kind: 'result', result: { kind: 'changed', verb: kind, count, returned } })

@@ -4,22 +4,26 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { explainSelect } from '../../sql/planner/explain.ts'
 import { explainWrite } from '../../sql/write-plan/explain.ts'
-import { evaluateAll, type WritePlan } from '../../sql/write-plan/plan.ts'
+import { evaluateAll, type PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import type { RunStatement, StatementCall } from '../host.ts'
 import type { PlanCache } from '../plan-cache.ts'
-import { told } from '../reads/explain.ts'
+import { explainResult } from '../reads/explain.ts'
 import { prepare } from '../reads/select.ts'
-import { OriginMoment } from './gateway-context.ts'
-import type { Tools } from './part.ts'
+import { GatewayContext } from './gateway-context.ts'
+import type { WriteDeps } from './statement-part.ts'
 
 /** SELECT is delegated to `explainQuery`. */
-export function explainRunner(tools: Tools, plans: PlanCache<WritePlan>, others: RunStatement): RunStatement {
+export function explainWriteRunner(
+  deps: WriteDeps,
+  plans: PlanCache<PreparedWrite>,
+  explainQuery: RunStatement,
+): RunStatement {
   return (call, done) => {
     const { statement, isAnalyze } = call.parsed.statement as Extract<
       StatementSyntax,
       { readonly kind: 'explain' }
     >
-    if (statement.kind === 'select') return others(call, done)
+    if (statement.kind === 'select') return explainQuery(call, done)
     if (isAnalyze) {
       const hint = 'EXPLAIN alone changes nothing; BEGIN; …; ROLLBACK tries a statement'
       throw new SqlFailure(
@@ -28,17 +32,17 @@ export function explainRunner(tools: Tools, plans: PlanCache<WritePlan>, others:
         call.parsed.statement.at,
       )
     }
-    done(told(call, linesOf(tools, plans, { ...call, parsed: { ...call.parsed, statement } })))
+    done(explainResult(call, linesOf(deps, plans, { ...call, parsed: { ...call.parsed, statement } })))
   }
 }
 
 function linesOf(
-  { host, reads, selects }: Tools,
-  plans: PlanCache<WritePlan>,
+  { host, reads, selects }: WriteDeps,
+  plans: PlanCache<PreparedWrite>,
   call: StatementCall,
 ): readonly string[] {
   const { plan, inputs } = plans.get(call)
-  const moment = new OriginMoment(host, call.actor.user)
+  const context = new GatewayContext(host, call.actor.user)
   const { computed } = plan
   let query: readonly string[] = []
   if (computed !== null) {
@@ -48,7 +52,7 @@ function linesOf(
   }
   return explainWrite({
     plan,
-    values: evaluateAll(plan.values, { values: inputs.values, moment }),
+    values: evaluateAll(plan.values, { values: inputs.values, context }),
     query,
     rowsOf: (table) => host.group.state.tables.rowsOf(table),
   })

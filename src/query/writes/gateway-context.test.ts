@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 import type { QueryHost } from '../host.ts'
-import { OriginMoment } from './gateway-context.ts'
+import { GatewayContext } from './gateway-context.ts'
 
 test('Q8: a statement computes no more at once than a change may', async () => {
   const node = new SqlNode()
@@ -23,13 +23,13 @@ test('Q8: a statement computes no more at once than a change may', async () => {
 
 test('Q11: what functions of a row take counts for its slice', async () => {
   const { engine } = new SqlNode().executor
-  const moment = new OriginMoment(
+  const moment = new GatewayContext(
     { group: { state: engine, logTimeMs: () => 0 } } as unknown as QueryHost,
     'root',
   )
   let weight = 0
   moment.beginSlice({
-    goesOn: () => true,
+    shouldContinue: () => true,
     weigh: (bytes) => {
       weight += bytes
     },

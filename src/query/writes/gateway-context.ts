@@ -2,14 +2,14 @@
 
 import type { Slice } from '../../lib/slice.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { Moment } from '../../sql/expression/expression.ts'
+import type { StatementContext } from '../../sql/expression/expression.ts'
 import { QueryMeter } from '../../sql/expression/query-meter.ts'
 import { STEP_COST } from '../../sql/functions/costs.ts'
 import type { Integer } from '../../sql/types/value.ts'
 import type { QueryHost } from '../host.ts'
 import type { NodeIds } from './node-ids.ts'
 
-export class OriginMoment implements Moment {
+export class GatewayContext implements StatementContext {
   readonly nowMs: number
   readonly user: string
   readonly meter = new QueryMeter()
@@ -35,11 +35,11 @@ export class OriginMoment implements Moment {
   }
 
   snowflakeId(): Integer {
-    return this.#madeIds().take()
+    return this.#requireIds().take()
   }
 
   uniqueBytes(): Buffer {
-    return this.#madeIds().uniqueBytes()
+    return this.#requireIds().uniqueBytes()
   }
 
   spend(steps: number): void {
@@ -55,7 +55,7 @@ export class OriginMoment implements Moment {
     this.meter.begin()
   }
 
-  #madeIds(): NodeIds {
+  #requireIds(): NodeIds {
     if (this.#ids !== null) return this.#ids
     throw new SqlFailure('NOT_SUPPORTED', ['An id made in RETURNING', 'return the column that has it'])
   }

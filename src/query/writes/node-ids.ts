@@ -6,7 +6,7 @@
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { Group } from '../../api/group.ts'
 import type { StatementError } from '../../api/sql.ts'
-import { programCommands } from '../../engine/write-plans/commands.ts'
+import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { RESERVED_IDS } from '../../engine/write-plans/reserve-ids.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { uniqueBytes } from '../../lib/unique-bytes.ts'
@@ -25,16 +25,16 @@ export class NodeIds {
   /** Reserves a new block unless enough ids remain for a query. */
   prepare(options: ExecuteOptions, done: (error: StatementError | null) => void): void {
     if (this.#end - this.#next >= RESERVED_IDS / 2) return done(null)
-    const command = { spec: programCommands.reserveIds, database: 0, args: [] }
+    const command = { spec: writePlanCommands.reserveIds, database: 0, args: [] }
     this.#group.execute(command, options, ({ reply, error }) => {
       if (error !== null) return done({ kind: 'cluster', code: error, detail: '' })
-      const [first, chance] = reply.toString('latin1').split('\r\n:').slice(1).map(Number.parseFloat) as [
+      const [first, entropy] = reply.toString('latin1').split('\r\n:').slice(1).map(Number.parseFloat) as [
         number,
         number,
       ]
       this.#next = first
       this.#end = first + RESERVED_IDS
-      this.#random = new SeededRandom(first + chance)
+      this.#random = new SeededRandom(first + entropy)
       done(null)
     })
   }

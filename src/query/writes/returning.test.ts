@@ -1,7 +1,7 @@
 /** Tests of where and how RETURNING is evaluated. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { decodeHead } from '../../sql/write-plan/codec.ts'
+import { decodeHeader } from '../../sql/write-plan/codec.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 test('RETURNING that the gateway computes at cluster version 9 lets other work run', async () => {
@@ -44,7 +44,7 @@ test('a point statement sends its RETURNING to the replicas only if that can fai
   node.executor.isRecording = true
   for (const [list, isSent] of Object.entries({ 'id, n': false, s: true, '1 / n': true })) {
     const { error } = await node.answer(`UPDATE t SET n = n + 1 WHERE id = 1 RETURNING ${list}`)
-    const head = decodeHead(node.executor.seen.at(-1)?.command.args[0] as Buffer)
+    const head = decodeHeader(node.executor.seen.at(-1)?.command.args[0] as Buffer)
     assert.deepEqual([error, head.results !== undefined], [null, isSent], list)
   }
 })

@@ -7,12 +7,12 @@ import type { ResultColumn, RowSink } from '../../api/sql.ts'
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { compileOutput } from '../../sql/expression/compile.ts'
-import type { Evaluate, Frame } from '../../sql/expression/expression.ts'
-import { TablePlaces } from '../../sql/rows/places.ts'
+import type { EvalFrame, Evaluate } from '../../sql/expression/expression.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
-import type { WritePlan } from '../../sql/write-plan/plan.ts'
+import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../host.ts'
 import type { QueryExecution } from '../reads/query-task.ts'
 
@@ -24,36 +24,36 @@ export class Returning implements QueryExecution {
     readonly count: number
   }
   readonly #table: TableDefinition
-  readonly #places: TablePlaces
+  readonly #places: TableKeyspace
   readonly #evaluates: readonly Evaluate[]
-  readonly #frame: Frame
+  readonly #frame: EvalFrame
   readonly #rows: readonly ReturnedRow[]
   readonly #row: StoredRow
   readonly #cells: Value[] = []
   #at = 0
 
   constructor(
-    { table, returning }: WritePlan,
+    { table, returning }: PreparedWrite,
     call: StatementCall,
-    frame: Frame,
+    frame: EvalFrame,
     rows: readonly ReturnedRow[],
   ) {
     const columns = returning.map(({ shown }) => shown)
     this.result = { columns, sink: call.rows(columns), count: rows.length }
     this.#table = table
-    this.#places = TablePlaces.reachedBy(call.actor.owner, table)
+    this.#places = TableKeyspace.visibleTo(call.actor.owner, table)
     this.#evaluates = returning.map(({ expression }) => compileOutput(expression))
     this.#frame = frame
-    this.#row = new StoredRow(frame.moment.meter)
+    this.#row = new StoredRow(frame.context.meter)
     this.#rows = rows
   }
 
   step(slice: Slice): 'again' | 'done' {
-    this.#frame.moment.beginSlice?.(slice)
-    while (slice.goesOn()) {
+    this.#frame.context.beginSlice?.(slice)
+    while (slice.shouldContinue()) {
       const next = this.#rows[this.#at++]
       if (next === undefined) return 'done'
-      this.#frame.moment.beginRow?.()
+      this.#frame.context.beginRow?.()
       this.#row.set(this.#table, this.#places.row(next.key), next.bytes)
       this.#evaluates.forEach((evaluate, i) => {
         this.#cells[i] = evaluate(this.#row, this.#frame)

@@ -1,7 +1,7 @@
 /** Tests that errors name the row and the statement that caused them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { placeOf } from '../../sql/parser/place.ts'
+import { sourcePositionOf } from '../../sql/parser/source-position.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 const ITEMS = `CREATE TABLE items (id BIGINT PRIMARY KEY, name TEXT NOT NULL UNIQUE,
@@ -19,7 +19,7 @@ async function failure(node: SqlNode, text: string): Promise<[string, string, nu
   const { error, failed } = await node.answer(text)
   assert.ok(error?.kind === 'sql', text)
   const { message, at } = error.failure
-  const place = at === -1 ? '' : text.slice(placeOf(text, at).offset).split(/[\s,);]/, 1)[0]
+  const place = at === -1 ? '' : text.slice(sourcePositionOf(text, at).offset).split(/[\s,);]/, 1)[0]
   return [message, place ?? '', failed + 1]
 }
 

@@ -5,26 +5,31 @@
 
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { Frame } from '../../sql/expression/expression.ts'
-import { valuesOf } from '../../sql/expression/hoist.ts'
-import { TablePlaces } from '../../sql/rows/places.ts'
+import type { EvalFrame } from '../../sql/expression/expression.ts'
+import { evaluateHoisted } from '../../sql/expression/hoist.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Tuple } from '../../sql/types/value.ts'
-import { keysOf } from '../../sql/write-plan/plan.ts'
 import { targetOf } from '../../sql/write-plan/plan-target.ts'
+import { keysOf } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../host.ts'
 import { executeSelect } from '../reads/select.ts'
 import { type PreparedSelect, SelectRun } from '../reads/select-run.ts'
-import { OriginMoment } from './gateway-context.ts'
-import type { Part, Tools } from './part.ts'
-import { Search } from './search.ts'
+import { GatewayContext } from './gateway-context.ts'
+import { TargetKeySearch } from './key-search.ts'
+import type { StatementPart, WriteDeps } from './statement-part.ts'
 
-export function selectPart(tools: Tools, prepared: PreparedSelect, call: StatementCall, given: Frame): Part {
-  const { host, reads } = tools
+export function selectPart(
+  deps: WriteDeps,
+  prepared: PreparedSelect,
+  call: StatementCall,
+  given: EvalFrame,
+): StatementPart {
+  const { host, reads } = deps
   const { source, where, taken } = prepared.plan
-  const values = valuesOf(taken, given)
-  const frame = { values, moment: source.kind === 'table' ? given.moment : momentWithIds(tools, call) }
+  const values = evaluateHoisted(taken, given)
+  const frame = { values, context: source.kind === 'table' ? given.context : contextWithIds(deps, call) }
   const run = new SelectRun(call, prepared, frame, reads.memory.open())
   if (source.kind !== 'table') {
     return { step: null, answer: (_applied, done) => executeSelect(host, reads, run, done) }
@@ -38,7 +43,7 @@ export function selectPart(tools: Tools, prepared: PreparedSelect, call: Stateme
       values: frame.values,
       inputs:
         access.keys === null
-          ? new Search(tools, call, access, frame, true)
+          ? new TargetKeySearch(deps, call, access, frame, true)
           : { rows: [], keys: keysOf(access, frame), found: null },
       output: { columns: prepared.plan.columns, plan: prepared.plan, frame },
       rows: [],
@@ -56,17 +61,17 @@ export function selectPart(tools: Tools, prepared: PreparedSelect, call: Stateme
 }
 
 /** NOW() is already among the values, so it remains the transaction's time. */
-function momentWithIds({ host, reads }: Tools, { actor }: StatementCall): OriginMoment {
-  return new OriginMoment(host, actor.user, reads.ids)
+function contextWithIds({ host, reads }: WriteDeps, { actor }: StatementCall): GatewayContext {
+  return new GatewayContext(host, actor.user, reads.ids)
 }
 
 function* storedRows(
   table: TableDefinition,
   owner: string,
   rows: readonly ReturnedRow[],
-  frame: Frame,
+  frame: EvalFrame,
 ): Iterable<Tuple> {
-  const row = new StoredRow(frame.moment.meter)
-  const places = TablePlaces.reachedBy(owner, table)
+  const row = new StoredRow(frame.context.meter)
+  const places = TableKeyspace.visibleTo(owner, table)
   for (const { key, bytes } of rows) yield row.set(table, places.row(key), bytes)
 }

@@ -2,17 +2,17 @@
 
 import type { StatementError } from '../../api/sql.ts'
 import { onceCommand } from '../../engine/kv/once-command.ts'
-import { programCommands } from '../../engine/write-plans/commands.ts'
+import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import type { Returned } from '../../engine/write-plans/returned-rows.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
 import { decodeOnceReply } from '../../protocol/once.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type Catalogue, isOwned } from '../../sql/schema/definition.ts'
-import { encodeHead, encodeProgram, type ResultsSection } from '../../sql/write-plan/codec.ts'
+import { encodeHeader, encodeWritePlan, type ResultsSection } from '../../sql/write-plan/codec.ts'
 import { readOutcome } from '../../sql/write-plan/outcome.ts'
-import type { Program, Template } from '../../sql/write-plan/program.ts'
 import { decodeResultsReply } from '../../sql/write-plan/results-reply.ts'
+import type { WritePlan, WriteTemplate } from '../../sql/write-plan/write-plan.ts'
 import { actorOf } from '../actor.ts'
 import type { QueryHost, StatementCall, StepOutcome } from '../host.ts'
 
@@ -20,8 +20,8 @@ const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
 /** The dedupe table may also have dropped an error. Only a stored answer proves that the write succeeded. */
 const REPLY_LOST: StatementError = { kind: 'cluster', code: 'REPLY_NOT_KEPT', detail: '', effect: 'unknown' }
 
-export interface SentPrograms {
-  readonly programs: readonly Program[]
+export interface WritePlanBatch {
+  readonly plans: readonly WritePlan[]
   readonly wantsRows: boolean
   readonly results: ResultsSection | undefined
   /** The wall time of NOW(); 0 means the time of the log entry. */
@@ -29,7 +29,7 @@ export interface SentPrograms {
   readonly isKept: boolean
 }
 
-export interface AppliedPrograms {
+export interface AppliedWritePlans {
   readonly kind: 'done'
   /** The number of rows that each statement changed. */
   readonly counts: readonly number[]
@@ -38,20 +38,20 @@ export interface AppliedPrograms {
 }
 
 /** An earlier request with the same idempotency key has stored this answer. */
-export interface Replayed {
+export interface ReplayedWrite {
   readonly kind: 'replayed'
   readonly outcome: StepOutcome
 }
 
-export type ProgramsOutcome =
-  | AppliedPrograms
-  | Replayed
+export type WritePlansOutcome =
+  | AppliedWritePlans
+  | ReplayedWrite
   | { readonly kind: 'plan' }
   | { readonly kind: 'search' }
   | { readonly kind: 'error'; readonly error: StatementError; readonly statement: number }
 
 /** Whether the template touches a USER or STREAM table. */
-function reachesOwned(template: Template, catalogue: Catalogue): boolean {
+function reachesOwned(template: WriteTemplate, catalogue: Catalogue): boolean {
   const isOwnedOne = (part: { readonly table: number } | null): boolean => {
     const table = part === null ? null : catalogue.tableById(part.table)
     return table !== null && isOwned(table)
@@ -60,30 +60,30 @@ function reachesOwned(template: Template, catalogue: Catalogue): boolean {
   return isOwnedOne(template) || isOwnedOne(template.source) || isOwnedOne(template.basis)
 }
 
-export function sendPrograms(
+export function sendWritePlans(
   { group }: QueryHost,
   { actor, catalogue, options, record }: StatementCall,
-  { programs, wantsRows, results, nowMs, isKept }: SentPrograms,
-  done: (outcome: ProgramsOutcome) => void,
+  { plans, wantsRows, results, nowMs, isKept }: WritePlanBatch,
+  done: (outcome: WritePlansOutcome) => void,
 ): void {
   // The privileges may have changed since the rows were found. From here on, the authorization stamp covers that.
   if (actorOf(options.principal)?.revision !== actor.revision) return done({ kind: 'plan' })
   const rowsFor = wantsRows ? group.returnedRows.nextNumber() : 0
-  const isOwners = programs.some(({ template }) => reachesOwned(template, catalogue))
+  const isOwners = plans.some(({ template }) => reachesOwned(template, catalogue))
   const owner = isOwners ? actor.owner : ''
-  const args = [encodeHead({ isKept, rowsFor, nowMs, user: actor.user, owner, results })]
-  for (const [statement, program] of programs.entries()) {
+  const args = [encodeHeader({ isKept, rowsFor, nowMs, user: actor.user, owner, results })]
+  for (const [statement, plan] of plans.entries()) {
     try {
-      args.push(...encodeProgram(program))
+      args.push(...encodeWritePlan(plan))
     } catch (error) {
       // The original caller may have returned long ago, so nothing else would catch this.
       if (!(error instanceof SqlFailure)) throw error
       return done({ kind: 'error', error: { kind: 'sql', failure: error }, statement })
     }
   }
-  const grows = programs.some(({ template }) => template.kind === 'insert' || template.kind === 'update')
+  const grows = plans.some(({ template }) => template.kind === 'insert' || template.kind === 'update')
   const command = {
-    spec: grows ? programCommands.changeRows : programCommands.deleteRows,
+    spec: grows ? writePlanCommands.changeRows : writePlanCommands.deleteRows,
     database: 0,
     args,
   }
@@ -107,7 +107,7 @@ export function sendPrograms(
   )
 }
 
-function outcomeOf(reply: Buffer, returned: Returned | null): ProgramsOutcome {
+function outcomeOf(reply: Buffer, returned: Returned | null): WritePlansOutcome {
   const computed = decodeResultsReply(reply)
   if (computed !== null) {
     const { counts, results } = computed

@@ -3,30 +3,30 @@
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
-import type { Frame, Moment } from '../../sql/expression/expression.ts'
-import type { Inputs } from '../../sql/expression/inputs.ts'
+import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
+import type { StatementInputs } from '../../sql/expression/inputs.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { PlanContext } from '../../sql/planner/relation.ts'
-import { evaluateAll, keysOf, type WritePlan } from '../../sql/write-plan/plan.ts'
-import { planDelete, planUpdate } from '../../sql/write-plan/plan-change.ts'
 import { planInsert } from '../../sql/write-plan/plan-insert.ts'
+import { planDelete, planUpdate } from '../../sql/write-plan/plan-update-delete.ts'
+import { evaluateAll, keysOf, type PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import { projection } from '../../sql/write-plan/result-query.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
-import { PlanCache, type Planned } from '../plan-cache.ts'
-import type { ReadOutcome } from '../reads/reads.ts'
-import { ComputedFinder } from './computed-rows.ts'
-import type { Output, Part, Step, Tools } from './part.ts'
+import { type BoundPlan, PlanCache } from '../plan-cache.ts'
+import type { SqlReadOutcome } from '../reads/reads.ts'
+import { InsertSelectFinder } from './insert-select.ts'
+import { TargetKeySearch } from './key-search.ts'
 import { Returning } from './returning.ts'
-import { Search } from './search.ts'
+import type { StatementOutput, StatementPart, WriteDeps, WriteStep } from './statement-part.ts'
 
-export function writePlans({ group }: QueryHost): PlanCache<WritePlan> {
+export function writePlans({ group }: QueryHost): PlanCache<PreparedWrite> {
   const rowsOf = (table: number): number => group.state.tables.rowsOf(table)
   return new PlanCache(({ parsed: { statement }, catalogue, namespace }, inputs) =>
     planWrite(statement, { catalogue, namespace, inputs, rowsOf }),
   )
 }
 
-function planWrite(statement: StatementSyntax, context: PlanContext): WritePlan {
+function planWrite(statement: StatementSyntax, context: PlanContext): PreparedWrite {
   switch (statement.kind) {
     case 'insert':
       return planInsert(statement, context)
@@ -40,17 +40,17 @@ function planWrite(statement: StatementSyntax, context: PlanContext): WritePlan 
 }
 
 export function writePart(
-  tools: Tools,
-  { plan, inputs }: Planned<WritePlan>,
+  deps: WriteDeps,
+  { plan, inputs }: BoundPlan<PreparedWrite>,
   call: StatementCall,
-  moment: Moment,
-): Part {
-  const given = { values: inputs.values, moment }
+  context: StatementContext,
+): StatementPart {
+  const given = { values: inputs.values, context }
   const wantsRows = plan.returning.length > 0
   const output = wantsRows ? outputOf(plan, given) : null
   const step = { template: plan.template, output, rows: plan.rows }
   return {
-    step: { ...step, ...inputsOf(tools, plan, call, inputs, moment) },
+    step: { ...step, ...inputsOf(deps, plan, call, inputs, context) },
     answer: (applied, done) => {
       const { count, rows } = must(applied, 'what a statement did')
       const { verb } = plan
@@ -58,22 +58,22 @@ export function writePart(
         return done({ kind: 'result', result: { kind: 'changed', verb, count, returned: null } })
       if (rows === null) throw new SqlFailure('ROWS_GONE', [`${count}`])
       const returning = new Returning(plan, call, given, rows)
-      const end = (outcome: ReadOutcome): void => {
+      const end = (outcome: SqlReadOutcome): void => {
         if (outcome.kind !== 'done') return done(outcome)
         done({ kind: 'result', result: { kind: 'changed', verb, count, returned: returning.result } })
       }
       // The most common case, such as RETURNING id, does not queue behind queries.
       const isPlain =
         rows.length === 1 && plan.returning.every(({ expression }) => expression.kind === 'column')
-      if (isPlain) end(tools.reads.runNow(call, () => returning))
-      else tools.reads.run(call, () => returning, end)
+      if (isPlain) end(deps.reads.runNow(call, () => returning))
+      else deps.reads.run(call, () => returning, end)
     },
   }
 }
 
-const outputs = new WeakMap<WritePlan, Omit<Output, 'frame'>>()
+const outputs = new WeakMap<PreparedWrite, Omit<StatementOutput, 'frame'>>()
 
-function outputOf(write: WritePlan, frame: Frame): Output {
+function outputOf(write: PreparedWrite, frame: EvalFrame): StatementOutput {
   let known = outputs.get(write)
   if (known === undefined) {
     const { returning } = write
@@ -87,22 +87,22 @@ function outputOf(write: WritePlan, frame: Frame): Output {
 }
 
 function inputsOf(
-  tools: Tools,
-  plan: WritePlan,
+  deps: WriteDeps,
+  plan: PreparedWrite,
   call: StatementCall,
-  inputs: Inputs,
-  moment: Moment,
-): Pick<Step, 'values' | 'inputs'> {
+  inputs: StatementInputs,
+  context: StatementContext,
+): Pick<WriteStep, 'values' | 'inputs'> {
   const { access, computed } = plan
-  const given = { values: inputs.values, moment }
+  const given = { values: inputs.values, context }
   const values = evaluateAll(plan.values, given)
   if (computed !== null) {
-    return { values, inputs: new ComputedFinder(tools, call, computed, moment) }
+    return { values, inputs: new InsertSelectFinder(deps, call, computed, context) }
   }
   if (access !== null && access.keys === null) {
-    return { values, inputs: new Search(tools, call, access, { values, moment }) }
+    return { values, inputs: new TargetKeySearch(deps, call, access, { values, context }) }
   }
   const rows = mapRows(plan.rows, (row) => ({ form: row.form, values: evaluateAll(row.values, given) }))
-  const keys = access === null ? [] : keysOf(access, { values, moment })
+  const keys = access === null ? [] : keysOf(access, { values, context })
   return { values, inputs: { rows, keys, found: null } }
 }

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ROOT } from '../../api/execute.ts'
-import type { ParameterValue, SqlAnswer } from '../../api/sql.ts'
+import type { ParameterValue, SqlRunResult } from '../../api/sql.ts'
 import { kvCommand } from '../../engine/kv/kv-command.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Value } from '../../sql/types/value.ts'
@@ -20,15 +20,15 @@ async function people(...rows: readonly string[]): Promise<SqlNode> {
 }
 
 /** Each statement's result, including its rows, followed by the error. */
-function told({ results, error }: SqlAnswer): unknown[] {
-  const said = results.map((result): unknown => {
+function resultsOf({ results, error }: SqlRunResult): unknown[] {
+  const items = results.map((result): unknown => {
     if (result.kind === 'done') return result.message
     if (result.kind === 'rows') return (result.sink as RowList).rows
     const { verb, count, returned } = result
     return returned === null ? `${verb} ${count}` : [count, (returned.sink as RowList).rows]
   })
-  if (error === null) return said
-  return [...said, error.kind === 'sql' ? `error: ${error.failure.message}` : error.code]
+  if (error === null) return items
+  return [...items, error.kind === 'sql' ? `error: ${error.failure.message}` : error.code]
 }
 
 async function run(
@@ -36,7 +36,7 @@ async function run(
   text: string,
   ...parameters: readonly ParameterValue[]
 ): Promise<unknown[]> {
-  return told(await node.answer(text, parameters))
+  return resultsOf(await node.answer(text, parameters))
 }
 
 function names(node: SqlNode): Promise<Value[][]> {
@@ -247,7 +247,7 @@ test('R13: under an idempotency key a statement takes effect once', async () => 
       const idempotency = { key: Buffer.from(key), fingerprint: Buffer.from(text) }
       const rows = (columns: ConstructorParameters<typeof RowList>[0]): RowList => new RowList(columns)
       const request = { text, parameters: [], namespace: 'default', idempotency, rows }
-      executor.sql.run(request, optionsOf(), (answer) => resolve(told(answer)))
+      executor.sql.run(request, optionsOf(), (answer) => resolve(resultsOf(answer)))
     })
   const text = 'UPDATE people SET age = age + 1 WHERE id = 1'
   assert.deepEqual(
@@ -346,8 +346,8 @@ test('Q1: an expression that replicas could not take apart is refused, however i
   for (let level = 0; level < 8; level++)
     nested = `CASE WHEN (${others}, ${nested}) < (${others}, 5) THEN 1 ELSE 0 END`
   for (const where of [`id = 1 AND ${nested} = 1`, `${nested} = 1`]) {
-    const [said] = await run(node, `UPDATE people SET age = 2 WHERE ${where}`)
-    assert.match(String(said), /error: (an|the) expression/)
+    const [items] = await run(node, `UPDATE people SET age = 2 WHERE ${where}`)
+    assert.match(String(items), /error: (an|the) expression/)
   }
   assert.deepEqual(await names(node), [[1, 'Alice', 1]])
 })
@@ -355,9 +355,9 @@ test('Q1: an expression that replicas could not take apart is refused, however i
 test('what fails behind the search of another statement is told, too', async () => {
   const node = await people("(1, 'Alice', 1)")
   await node.rows('CREATE TABLE counts (id BIGINT PRIMARY KEY, n INT)')
-  const [said] = await run(
+  const [items] = await run(
     node,
     `BEGIN; DELETE FROM counts WHERE n > 0; INSERT INTO counts SELECT COUNT(*), 1 / 0 FROM people; COMMIT`,
   )
-  assert.equal(said, 'error: division by zero')
+  assert.equal(items, 'error: division by zero')
 })

@@ -7,60 +7,66 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { LONG_KINDS } from '../../sql/types/sql-type.ts'
 import type { ResultsSection } from '../../sql/write-plan/codec.ts'
-import { failureOfRow, type WritePlan } from '../../sql/write-plan/plan.ts'
+import { failureOfRow, type PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import { encodeResultQuery } from '../../sql/write-plan/result-query.ts'
 import { NO_MEMO } from '../../sql/write-plan/results-reply.ts'
 import { errorOf } from '../effect.ts'
 import type { QueryHost, RunStatement, RunTransaction, StatementCall, TransactionOutcome } from '../host.ts'
 import { encodeMemo, type MemoEntry } from '../memo.ts'
 import type { PlanCache } from '../plan-cache.ts'
-import type { Reads } from '../reads/reads.ts'
+import type { SqlReads } from '../reads/reads.ts'
 import type { SelectPlans } from '../reads/select.ts'
 import { memoEntryOf } from '../stored-answer.ts'
-import { type MakeResult, makeResults } from './answers.ts'
+import { retryInBatches } from './batched-write.ts'
 import { deliverResult } from './computed-result.ts'
-import { explainRunner } from './explain.ts'
-import { OriginMoment } from './gateway-context.ts'
-import { isFinder, type Output, type Part, type Step, type Tools } from './part.ts'
-import { ProgramRequest } from './plan-request.ts'
+import { explainWriteRunner } from './explain.ts'
+import { GatewayContext } from './gateway-context.ts'
+import { type MakeResult, makeResults } from './results.ts'
 import { selectPart } from './select-part.ts'
-import type { AppliedPrograms } from './send.ts'
-import { changeInSteps } from './steps.ts'
+import type { AppliedWritePlans } from './send.ts'
+import {
+  isFinder,
+  type StatementOutput,
+  type StatementPart,
+  type WriteDeps,
+  type WriteStep,
+} from './statement-part.ts'
 import { writePart, writePlans } from './write-part.ts'
+import { WritePlanRequest } from './write-plan-request.ts'
 
-type Planned = Part | StatementResult
+type PartOrResult = StatementPart | StatementResult
 
 interface Execution {
   readonly call: StatementCall
-  readonly moment: OriginMoment
+  readonly context: GatewayContext
   /** False if it ends with ROLLBACK. */
   readonly isKept: boolean
   /** The results of BEGIN and of the transaction's end; null for a single statement. */
   readonly messages: readonly [StatementResult, StatementResult] | null
 }
 
-export class Writes {
-  readonly #tools: Tools
-  readonly #plans: PlanCache<WritePlan>
+export class SqlWrites {
+  readonly #deps: WriteDeps
+  readonly #plans: PlanCache<PreparedWrite>
   /** The memos of single statements, by the result columns of their cached plans. */
-  readonly #memos = new WeakMap<Output['columns'], Buffer>()
+  readonly #memos = new WeakMap<StatementOutput['columns'], Buffer>()
   #bootId = ''
   /** Numbers this node's transactions, so that they can be told apart in logs. */
   #transactions = 0
 
-  constructor(host: QueryHost, reads: Reads, selects: SelectPlans) {
-    this.#tools = { host, reads, selects }
+  constructor(host: QueryHost, reads: SqlReads, selects: SelectPlans) {
+    this.#deps = { host, reads, selects }
     this.#plans = writePlans(host)
   }
 
   readonly run: RunStatement = (call, done) => {
-    const moment = new OriginMoment(this.#tools.host, call.actor.user)
-    const planned = this.#plans.get(call, moment.meter)
-    const part = writePart(this.#tools, planned, call, moment)
-    this.#execute([part], { call, moment, isKept: true, messages: null }, (outcome) => {
+    const context = new GatewayContext(this.#deps.host, call.actor.user)
+    const planned = this.#plans.get(call, context.meter)
+    const part = writePart(this.#deps, planned, call, context)
+    this.#execute([part], { call, context, isKept: true, messages: null }, (outcome) => {
       if (outcome.kind === 'error') {
         const step = must(part.step, 'step of a change')
-        return changeInSteps(this.#tools, call, planned.plan, step, moment, outcome.error, done)
+        return retryInBatches(this.#deps, call, planned.plan, step, context, outcome.error, done)
       }
       if (outcome.kind !== 'results') return done(outcome)
       done({ kind: 'result', result: outcome.results[0] as StatementResult })
@@ -68,53 +74,53 @@ export class Writes {
   }
 
   /** EXPLAIN. SELECT is delegated to `explainQuery`. */
-  explain(others: RunStatement): RunStatement {
-    return explainRunner(this.#tools, this.#plans, others)
+  explain(explainQuery: RunStatement): RunStatement {
+    return explainWriteRunner(this.#deps, this.#plans, explainQuery)
   }
 
   readonly transaction: RunTransaction = (calls, isKept, done) => {
     // Cached, because building a node status is expensive.
-    this.#bootId ||= this.#tools.host.status().bootId
+    this.#bootId ||= this.#deps.host.status().bootId
     const id = `${this.#bootId}-${++this.#transactions}`
     const messages = [
-      told(`Transaction started (${id})`),
-      told(`Transaction ${isKept ? 'committed' : 'rolled back'} (${id})`),
+      messageResult(`Transaction started (${id})`),
+      messageResult(`Transaction ${isKept ? 'committed' : 'rolled back'} (${id})`),
     ] as const
     const [first] = calls
     if (first === undefined) return done({ kind: 'results', results: messages })
-    const moment = new OriginMoment(this.#tools.host, first.actor.user)
+    const context = new GatewayContext(this.#deps.host, first.actor.user)
     const written = new Set<number>()
     const parts = calls.map((call) => {
       try {
-        return this.#partOf(call, moment, written)
+        return this.#partOf(call, context, written)
       } catch (error) {
         // The source position identifies the failed statement.
-        throw error instanceof SqlFailure ? error.placedAt(call.parsed.statement.at) : error
+        throw error instanceof SqlFailure ? error.withPosition(call.parsed.statement.at) : error
       }
     })
     // A SELECT that reads no table runs first, so that its failure prevents the commit.
     const early = parts.filter(({ step }) => step === null)
     const makers = early.map(
       (part): MakeResult =>
-        (take) =>
-          part.answer(null, take),
+        (onResult) =>
+          part.answer(null, onResult),
     )
     makeResults(makers, 0, (outcome) => {
       if (outcome.kind === 'again') return done(outcome)
       if (outcome.kind === 'error')
-        return done({ ...outcome, statement: parts.indexOf(early[outcome.statement ?? 0] as Part) })
+        return done({ ...outcome, statement: parts.indexOf(early[outcome.statement ?? 0] as StatementPart) })
       const results = outcome.results.values()
       const planned = parts.map((part) =>
         part.step === null ? (results.next().value as StatementResult) : part,
       )
-      this.#execute(planned, { call: first, moment, isKept, messages }, done)
+      this.#execute(planned, { call: first, context, isKept, messages }, done)
     })
   }
 
   /** `written` has the ids of the tables that earlier statements change. */
-  #partOf(call: StatementCall, moment: OriginMoment, written: Set<number>): Part {
+  #partOf(call: StatementCall, context: GatewayContext, written: Set<number>): StatementPart {
     if (call.parsed.statement.kind !== 'select') {
-      const planned = this.#plans.get(call, moment.meter)
+      const planned = this.#plans.get(call, context.meter)
       const { table, computed } = planned.plan
       if (computed !== null && computed.table !== null && written.has(computed.table.id)) {
         // The rows are computed before the transaction runs, so they would miss its own changes.
@@ -125,25 +131,25 @@ export class Writes {
         )
       }
       written.add(table.id)
-      return writePart(this.#tools, planned, call, moment)
+      return writePart(this.#deps, planned, call, context)
     }
-    const { plan, inputs } = this.#tools.selects.get(call, moment.meter)
-    return selectPart(this.#tools, plan, call, { values: inputs.values, moment })
+    const { plan, inputs } = this.#deps.selects.get(call, context.meter)
+    return selectPart(this.#deps, plan, call, { values: inputs.values, context })
   }
 
   /** `parts` has, for each statement, what to send or the result that it already has. */
   #execute(
-    parts: readonly Planned[],
+    parts: readonly PartOrResult[],
     execution: Execution,
     done: (outcome: TransactionOutcome) => void,
   ): void {
-    const { call, moment, isKept, messages } = execution
+    const { call, context, isKept, messages } = execution
     const steps = parts.flatMap((part) => ('step' in part && part.step !== null ? [part.step] : []))
-    const answer = (applied: AppliedPrograms): void => {
+    const answer = (applied: AppliedWritePlans): void => {
       const changed = isKept ? applied.counts.reduce((sum, count) => sum + count, 0) : 0
       makeResults(this.#makers(parts, call, applied), changed, (outcome) => {
         if (outcome.kind !== 'results' || messages === null) return done(outcome)
-        const inner = isKept ? outcome.results : outcome.results.map(takenBack)
+        const inner = isKept ? outcome.results : outcome.results.map(rolledBack)
         done({ kind: 'results', results: [messages[0], ...inner, messages[1]] })
       })
     }
@@ -152,9 +158,9 @@ export class Writes {
     try {
       results = this.#resultsSection(parts, steps, execution)
     } catch (error) {
-      return done({ kind: 'error', error: errorOf(this.#tools.host, error) })
+      return done({ kind: 'error', error: errorOf(this.#deps.host, error) })
     }
-    new ProgramRequest({ tools: this.#tools, call, moment, isKept, results }, steps, (outcome) => {
+    new WritePlanRequest({ deps: this.#deps, call, context, isKept, results }, steps, (outcome) => {
       if (outcome.kind === 'error') {
         const step = steps[outcome.statement ?? 0]
         const statement = parts.findIndex((part) => 'step' in part && part.step === step)
@@ -166,55 +172,55 @@ export class Writes {
 
   /** Undefined if the replicas only count the rows and the gateway computes any results. Throws SqlFailure. */
   #resultsSection(
-    parts: readonly Planned[],
-    steps: readonly Step[],
+    parts: readonly PartOrResult[],
+    steps: readonly WriteStep[],
     { call, isKept, messages }: Execution,
   ): ResultsSection | undefined {
-    const first = steps[0] as Step
+    const first = steps[0] as WriteStep
     if (messages === null && (first.output === null || (call.record === null && cannotFail(first))))
       return undefined
-    if (this.#tools.host.group.state.engineLevel < RESULTS_LEVEL) return undefined
+    if (this.#deps.host.group.state.engineLevel < RESULTS_LEVEL) return undefined
     const queries = steps.map(
       ({ output }) => output && encodeResultQuery(output.plan, output.columns.length, output.frame),
     )
     if (call.record === null || !isKept) return { queries, memo: NO_MEMO }
     if (messages !== null) return { queries, memo: memoFor([messages[0], ...parts, messages[1]]) }
-    const { columns } = first.output as Output
+    const { columns } = first.output as StatementOutput
     if (!this.#memos.has(columns)) this.#memos.set(columns, Buffer.from(memoFor(parts)))
     return { queries, memo: this.#memos.get(columns) as Buffer }
   }
 
   #makers(
-    parts: readonly Planned[],
+    parts: readonly PartOrResult[],
     call: StatementCall,
-    { counts, returned }: AppliedPrograms,
+    { counts, returned }: AppliedWritePlans,
   ): MakeResult[] {
     const computed = returned?.kind === 'computed' ? returned.results.values() : null
     let at = 0
     return parts.map((part): MakeResult => {
-      if (!('step' in part)) return (take) => take({ kind: 'result', result: part })
+      if (!('step' in part)) return (onResult) => onResult({ kind: 'result', result: part })
       const { template, output } = must(part.step, 'step of a statement')
       const stored = returned?.kind === 'stored' ? returned.rows[at] : null
       const count = counts[at++] as number
       if (output === null || computed === null)
-        return (take) => part.answer({ count, rows: stored ?? null }, take)
+        return (onResult) => part.answer({ count, rows: stored ?? null }, onResult)
       const rows = must(computed.next().value ?? null, 'result of a statement')
       const result = { kind: template.kind, columns: output.columns, count, rows }
-      return (take) => deliverResult(this.#tools.reads, call, result, take)
+      return (onResult) => deliverResult(this.#deps.reads, call, result, onResult)
     })
   }
 }
 
 /** A result of one row of fixed-size columns, such as RETURNING id, gives the replicas nothing to check. */
-function cannotFail({ inputs, output }: Step): boolean {
+function cannotFail({ inputs, output }: WriteStep): boolean {
   if (isFinder(inputs) || inputs.rows.length + inputs.keys.length !== 1) return false
-  return (output as Output).plan.items.every(
+  return (output as StatementOutput).plan.items.every(
     ({ kind, type }) => kind === 'column' && !LONG_KINDS.has(type.kind),
   )
 }
 
 /** Empty when it is too large to be stored. */
-function memoFor(parts: readonly Planned[]): Buffer {
+function memoFor(parts: readonly PartOrResult[]): Buffer {
   const entries: MemoEntry[] = []
   for (const part of parts) {
     if ('step' in part) {
@@ -231,18 +237,18 @@ function memoFor(parts: readonly Planned[]): Buffer {
 }
 
 /** Converts a result for ROLLBACK, so that clients do not count its rows as changed. */
-function takenBack(result: StatementResult): StatementResult {
+function rolledBack(result: StatementResult): StatementResult {
   if (result.kind !== 'changed') return result
   const { verb, count, returned } = result
   if (returned !== null) return { kind: 'rows', ...returned }
-  return told(`${verb.toUpperCase()} of ${count} row(s), rolled back`)
+  return messageResult(`${verb.toUpperCase()} of ${count} row(s), rolled back`)
 }
 
-function errorOfRow(error: StatementError, step: Step | undefined): StatementError {
+function errorOfRow(error: StatementError, step: WriteStep | undefined): StatementError {
   if (error.kind !== 'sql' || step === undefined) return error
   return { ...error, failure: failureOfRow(error.failure, step.rows) }
 }
 
-function told(message: string): StatementResult {
+function messageResult(message: string): StatementResult {
   return { kind: 'done', message, count: 0 }
 }

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
-import { MISS } from '../../storage/store/types.ts'
+import { MISS } from '../../storage/lsm/types.ts'
 import { command } from '../../testing/node-sim/commands.ts'
-import type { ReadRequest } from '../frames.ts'
+import type { ReadIndexRequest } from '../frames.ts'
 import { ClientSide, type ClientSideOptions } from './client-side.ts'
 import { beginRead, type OrderedSession, type PendingWrite } from './pending.ts'
 
@@ -13,7 +13,7 @@ const LEADER = 7
 
 function fixture(options: { engine?: object; store?: object } = {}) {
   const answers: string[] = []
-  const asked: ReadRequest[] = []
+  const asked: ReadIndexRequest[] = []
   const session: OrderedSession = { id: 1, closed: false, lastWrite: 0, newestWrite: null, reads: [] }
   const engine = {
     stampMs: 0,
@@ -29,8 +29,8 @@ function fixture(options: { engine?: object; store?: object } = {}) {
     store: { whenExpected: () => false, ...options.store },
     link: {
       forward: () => true,
-      isCrowded: () => false,
-      ask: (_: number, request: ReadRequest) => asked.push(request) > 0,
+      isCongested: () => false,
+      requestReadIndex: (_: number, request: ReadIndexRequest) => asked.push(request) > 0,
       openSession: () => true,
     },
     transport: { rttMs: () => Number.NaN },
@@ -57,7 +57,7 @@ function fixture(options: { engine?: object; store?: object } = {}) {
       readsAfter: null,
     }
     session.newestWrite = pending
-    clients.origin.submit(pending)
+    clients.forwarder.submit(pending)
   }
   const read = (name: string): void => {
     const given = {
@@ -81,7 +81,7 @@ test('R3: a snapshot with the writes on both sides of a read refuses the read', 
   const { request } = must(asked[0], 'round')
   clients.gate.confirmed({ request, index: 3, stampMs: 0 }, 3)
   assert.deepEqual(answers, [], 'both reads wait for the writes ahead of them')
-  clients.resolveFromTable(9, 0)
+  clients.resolveFromDedupeTable(9, 0)
   assert.deepEqual(answers.sort(), [
     'behind answered',
     'between NOT_READY',
@@ -111,7 +111,7 @@ test('C18: a large reply that a snapshot brought is read, and given', () => {
   write('large')
   write('small')
   clients.flush(0)
-  clients.resolveFromTable(9, 0)
+  clients.resolveFromDedupeTable(9, 0)
   assert.deepEqual(answers, ['small answered'])
   isThere = true
   for (const done of fetched) done()

@@ -10,15 +10,15 @@ import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import { RunningTime } from '../../lib/running-time.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
-import { MISS, type Store } from '../../storage/store/types.ts'
+import { MISS, type Store } from '../../storage/lsm/types.ts'
 import { answerMs } from '../../transport/timing.ts'
 import type { Lane, Transport } from '../../transport/types.ts'
-import type { ReadRequest } from '../frames.ts'
+import type { ReadIndexRequest } from '../frames.ts'
 import { AppliedWaiters } from './applied-waiters.ts'
 import { answerRead, type PendingRead, waitsForWrite } from './pending.ts'
+import { ReadIndexGate } from './read-index-gate.ts'
 import { ReadRunner, type ReadRunnerOptions } from './read-runner.ts'
-import { ReadGate } from './reads.ts'
-import { Origin } from './write-forwarder.ts'
+import { WriteForwarder } from './write-forwarder.ts'
 
 /**
  * The retry timeout of a session request, longer for a distant leader. It doubles, because each request may create an
@@ -30,8 +30,8 @@ const SESSION_BACKOFF: Backoff = { initialMs: 200, maxMs: 3_200 }
 export interface LeaderLink {
   forward(leader: PeerId, chunks: readonly Buffer[]): boolean
   /** Much forwarded data is still queued in this node's connection to the leader. */
-  isCrowded(leader: PeerId): boolean
-  ask(leader: PeerId, request: ReadRequest): boolean
+  isCongested(leader: PeerId): boolean
+  requestReadIndex(leader: PeerId, request: ReadIndexRequest): boolean
   openSession(leader: PeerId): boolean
 }
 
@@ -56,8 +56,8 @@ export interface ClientSideOptions {
 }
 
 export class ClientSide {
-  readonly origin: Origin
-  readonly gate: ReadGate
+  readonly forwarder: WriteForwarder
+  readonly gate: ReadIndexGate
   readonly runner: ReadRunner
   readonly waiters = new AppliedWaiters()
   readonly #options: ClientSideOptions
@@ -84,18 +84,18 @@ export class ClientSide {
       rttMs: () => this.#rttMs,
       atBoundary: (deadlineMs, done) => this.waiters.wait(() => store.canPin, deadlineMs, done),
     })
-    this.gate = new ReadGate({
-      ask: (request) => this.#leader !== 0 && link.ask(this.#leader, request),
+    this.gate = new ReadIndexGate({
+      ask: (request) => this.#leader !== 0 && link.requestReadIndex(this.#leader, request),
       serve: (read) => this.runner.serve(read),
       whenExpected: (done) => store.whenExpected(done),
       hasQuorum,
       rttMs: () => this.#rttMs,
       firstRequest: Number.parseInt(options.bootId.slice(0, 8), 16) >>> 0,
     })
-    this.origin = new Origin({
+    this.forwarder = new WriteForwarder({
       send: (leader, chunks) => link.forward(leader, chunks),
-      isFar: (leader) => leader !== options.self,
-      isCrowded: (leader) => link.isCrowded(leader),
+      isRemote: (leader) => leader !== options.self,
+      isCongested: (leader) => link.isCongested(leader),
       hasQuorum,
       unblocked: (reads) => {
         for (const read of reads) if (read.done !== null && !waitsForWrite(read)) this.runner.serve(read)
@@ -107,20 +107,20 @@ export class ClientSide {
   /** The leader or the term has changed, so everything unresolved is resent. 0 means that no leader is known. */
   setLeader(leader: PeerId): void {
     this.#leader = leader
-    this.origin.setLeader(leader)
+    this.forwarder.setLeader(leader)
     this.gate.restart(this.runner.takeWaiting())
-    this.#askSessionAnew()
+    this.#resetSessionBackoff()
   }
 
   /** Frames to `peer` use a new connection from now on, and those on the old one may be lost. */
   reconnected(peer: PeerId, lane: Lane): void {
     if (peer !== this.#leader) return
-    if (lane === 'bulk') return this.origin.reconnected()
+    if (lane === 'bulk') return this.forwarder.reconnected()
     this.gate.repeat()
-    this.#askSessionAnew()
+    this.#resetSessionBackoff()
   }
 
-  #askSessionAnew(): void {
+  #resetSessionBackoff(): void {
     this.#sessionAskedMs = Number.NEGATIVE_INFINITY
     this.#sessionRetries = 0
   }
@@ -128,7 +128,7 @@ export class ClientSide {
   /** Once per iteration: forwards writes and starts a ReadIndex round. Returns the ms until the next call, or 0. */
   flush(nowMs: number): number {
     const ranMs = this.ranMs(nowMs)
-    const waitMs = this.origin.flush(ranMs)
+    const waitMs = this.forwarder.flush(ranMs)
     this.gate.flush(ranMs)
     return waitMs
   }
@@ -137,12 +137,12 @@ export class ClientSide {
   tick(nowMs: number, graceMs = 0): void {
     this.#running.tick(nowMs)
     const ranMs = this.ranMs(nowMs)
-    this.origin.tick(ranMs, graceMs)
+    this.forwarder.tick(ranMs, graceMs)
     // Without a session this node is still catching up after its start, and other nodes can answer sooner.
-    this.gate.tick(ranMs, this.origin.session === 0 ? 0 : graceMs)
+    this.gate.tick(ranMs, this.forwarder.session === 0 ? 0 : graceMs)
     this.runner.tick(ranMs, this.#options.hasQuorum())
     this.waiters.tick(ranMs)
-    if (this.origin.session !== 0 || this.#leader === 0) return
+    if (this.forwarder.session !== 0 || this.#leader === 0) return
     const timeoutMs = answerMs(backoffMs(SESSION_BACKOFF, this.#sessionRetries), this.#rttMs)
     if (ranMs - this.#sessionAskedMs < timeoutMs) return
     if (!this.#options.link.openSession(this.#leader)) return
@@ -157,8 +157,8 @@ export class ClientSide {
 
   /** No client request is waiting here. */
   get isIdle(): boolean {
-    const { origin, gate, runner } = this
-    if (origin.session === 0 || origin.unresolvedCount > 0 || origin.heldCount > 0) return false
+    const { forwarder, gate, runner } = this
+    if (forwarder.session === 0 || forwarder.unresolvedCount > 0 || forwarder.heldCount > 0) return false
     return gate.waiting === 0 && !runner.isWaiting
   }
 
@@ -182,26 +182,26 @@ export class ClientSide {
   /** Takes over this process's session if the applied state holds one. */
   adoptSession(): void {
     const session = this.#options.engine.sessionOf(this.#options.self, this.#options.bootId)
-    if (session !== null) this.origin.sessionOpened(session)
+    if (session !== null) this.forwarder.sessionOpened(session)
   }
 
   /** After a Raft snapshot install, answers the pending writes that it contains from the dedupe table (R13). */
-  resolveFromTable(index: number, nowMs: number): void {
+  resolveFromDedupeTable(index: number, nowMs: number): void {
     const replies = new Map<number, Buffer>()
-    for (let sequence = this.origin.floor; sequence < this.origin.nextSequence; sequence++) {
+    for (let sequence = this.forwarder.floor; sequence < this.forwarder.nextSequence; sequence++) {
       const reply = this.#storedReply(sequence)
       if (reply === null) continue
-      this.#refusePassed(this.origin.readsBefore(sequence) ?? [])
+      this.#refuseOvertaken(this.forwarder.readsBefore(sequence) ?? [])
       if (reply !== 'missing') replies.set(sequence, reply)
       else this.#fetchReply(sequence, index, nowMs)
     }
     // Resolved last, because resolving a write serves the reads after it, which may precede another write.
-    for (const [sequence, reply] of replies) this.origin.resolve(sequence, reply, index, this.ranMs(nowMs))
+    for (const [sequence, reply] of replies) this.forwarder.resolve(sequence, reply, index, this.ranMs(nowMs))
   }
 
   #storedReply(sequence: number): Buffer | null | 'missing' {
     try {
-      return this.#options.engine.storedReply(this.origin.session, sequence)
+      return this.#options.engine.storedReply(this.forwarder.session, sequence)
     } catch (error) {
       if (error !== MISS) throw error
       return 'missing'
@@ -215,19 +215,19 @@ export class ClientSide {
       const reply = error === null ? this.#storedReply(sequence) : errorCodeReply('REPLY_NOT_KEPT')
       pin?.release()
       if (reply === 'missing') this.#fetchReply(sequence, index, nowMs)
-      else if (reply !== null) this.origin.resolve(sequence, reply, index, this.ranMs(nowMs))
+      else if (reply !== null) this.forwarder.resolve(sequence, reply, index, this.ranMs(nowMs))
     })
   }
 
   /** Refuses reads that precede a write in a Raft snapshot: the state they should see never existed here (R3). */
-  #refusePassed(reads: readonly PendingRead[]): void {
+  #refuseOvertaken(reads: readonly PendingRead[]): void {
     const reply = errorCodeReply('NOT_READY', 'its state was replaced by a newer one')
     for (const read of reads) answerRead(read, reply, 'NOT_READY')
   }
 
   /** Answers all remaining requests with their true outcome. */
   stop(): void {
-    this.origin.abandon()
+    this.forwarder.abandon()
     this.gate.close()
     this.runner.close()
     this.waiters.close()

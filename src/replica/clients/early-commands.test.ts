@@ -5,17 +5,17 @@ import { type ExecuteOptions, ROOT, type Session } from '../../api/execute.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
 import type { Command } from '../../protocol/commands.ts'
-import { HandClock } from '../../testing/frontends/hand-clock.ts'
+import { ManualClock } from '../../testing/frontends/manual-clock.ts'
 import { EarlyCommands } from './early-commands.ts'
 
 const GET: Command = { spec: must(commandTable.get('get'), 'get'), database: 0, args: [Buffer.from('k')] }
 
-let clock: HandClock
+let clock: ManualClock
 let early: EarlyCommands
 let answers: string[]
 
 beforeEach(() => {
-  clock = new HandClock()
+  clock = new ManualClock()
   early = new EarlyCommands(clock, 5_000, () => 'n2 has not answered')
   answers = []
 })

@@ -11,7 +11,7 @@ import { errorCodeReply } from '../../protocol/reply.ts'
 
 const TICK_MS = 50
 
-interface Early {
+interface EarlyCommand {
   readonly command: Command
   readonly options: ExecuteOptions
   readonly done: ExecuteDone
@@ -23,7 +23,7 @@ export class EarlyCommands {
   readonly #clock: Clock
   readonly #why: () => string | undefined
   #endMs: number
-  #waiting: Early[] = []
+  #waiting: EarlyCommand[] = []
   #bytes = 0
   #timer: Timer | null = null
 

@@ -1,7 +1,7 @@
 /** The queue of writes that this node has not forwarded yet, oldest first. */
 import { assert, must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { Gathering } from '../batching.ts'
+import type { GroupCommit } from '../group-commit.ts'
 import type { PendingWrite } from './pending.ts'
 
 export class HeldWrites {
@@ -57,9 +57,9 @@ export class HeldWrites {
   }
 
   /** How many more ms the writes should wait for group commit; 0 sends them now. */
-  waitMs(gathering: Gathering, nowMs: number): number {
+  waitMs(groupCommit: GroupCommit, nowMs: number): number {
     this.#sinceMs ??= nowMs
-    const waitMs = gathering.waitMs(this.count, nowMs - this.#sinceMs, nowMs)
+    const waitMs = groupCommit.waitMs(this.count, nowMs - this.#sinceMs, nowMs)
     return this.#bytes >= limits.entryBytes ? 0 : waitMs
   }
 }

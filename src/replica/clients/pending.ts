@@ -131,8 +131,8 @@ export function answerRead(read: PendingRead, reply: Buffer, error: ErrorCode | 
   const reads = read.session.reads
   if (reads[0] === read) reads.shift()
   else {
-    const place = reads.indexOf(read)
-    if (place >= 0) reads.splice(place, 1)
+    const position = reads.indexOf(read)
+    if (position >= 0) reads.splice(position, 1)
   }
   done({ reply, error })
 }

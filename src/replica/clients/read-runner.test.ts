@@ -6,7 +6,7 @@ import type { Engine } from '../../engine/types.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
-import { MISS, type Store } from '../../storage/store/types.ts'
+import { MISS, type Store } from '../../storage/lsm/types.ts'
 import type { OrderedSession, PendingRead } from './pending.ts'
 import { ReadRunner } from './read-runner.ts'
 

@@ -4,7 +4,7 @@
  * tick entry (R12).
  */
 
-import type { LongOrderRead } from '../../engine/keyspace/collections/long-order-read.ts'
+import type { LongRangeRead } from '../../engine/keyspace/collections/long-range-read.ts'
 import type { LongRead } from '../../engine/keyspace/collections/long-read.ts'
 import { expiryRangeBetween } from '../../engine/keyspace/expiry-index.ts'
 import { isStateCommand } from '../../engine/kv/kv-command.ts'
@@ -13,7 +13,7 @@ import { assert } from '../../lib/assert.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import type { Callback } from '../../storage/disk.ts'
-import { MISS, type Pin, type PinnedState, type Row, type Store } from '../../storage/store/types.ts'
+import { MISS, type Pin, type PinnedState, type Row, type Store } from '../../storage/lsm/types.ts'
 import { answerMs } from '../../transport/timing.ts'
 import type { SlicedQueue } from '../time-slice.ts'
 import { answerRead, type PendingRead, refuseRead, sweepReads } from './pending.ts'
@@ -149,7 +149,7 @@ export class ReadRunner {
   #run(read: PendingRead, nowMs: number, answered: (() => void) | null): boolean {
     const { engine, store } = this.#options
     if (isStateCommand(read.command) && nowMs > engine.stampMs && !isStale(read)) {
-      this.#settle(read, nowMs)
+      this.#runStateRead(read, nowMs)
       return true
     }
     try {
@@ -168,7 +168,7 @@ export class ReadRunner {
     const fetched: Callback<Pin> = (error, pin) => {
       this.#fetching.delete(read)
       if (read.done === null) pin?.release()
-      else if (error !== null) this.#damaged(read)
+      else if (error !== null) this.#failCorrupt(read)
       else if (answered === null && !this.#options.queue.hasTime())
         this.#enqueue(read, () => this.#serve(read, nowMs), pin)
       else {
@@ -185,7 +185,7 @@ export class ReadRunner {
   }
 
   /** Runs a long read in time slices, on a read snapshot pinned at an entry boundary. */
-  #readLong(read: PendingRead, long: LongRead | LongOrderRead): void {
+  #readLong(read: PendingRead, long: LongRead | LongRangeRead): void {
     const { engine, store, atBoundary } = this.#options
     if (!store.canPin) {
       return atBoundary(read.deadlineMs, (inTime) => {
@@ -198,21 +198,21 @@ export class ReadRunner {
     // Nothing in an ordered collection expires, so such a read never has to be repeated for a tick.
     if (!('range' in long)) this.#pinned.set(read, false)
     let countedBytes = 0
-    const goesOn = (): boolean => {
+    const shouldContinue = (): boolean => {
       const moreBytes = long.bytes - countedBytes
-      if (read.done !== null && moreBytes > 0 && this.#makeRoom(read, long.bytes, moreBytes))
+      if (read.done !== null && moreBytes > 0 && this.#chargeReply(read, long.bytes, moreBytes))
         countedBytes += moreBytes
       return read.done !== null
     }
-    giveRows(pinned, long, goesOn, (error) => {
+    feedRows(pinned, long, shouldContinue, (error) => {
       this.#slicedBytes -= countedBytes
       this.#fetching.delete(read)
-      const isPassed = this.#pinned.get(read) === true
+      const isOvertaken = this.#pinned.get(read) === true
       this.#pinned.delete(read)
       pinned.release()
       if (read.done === null) return
-      if (isPassed && error !== null && errorCode(error) === 'GONE') return refuseRead(read, 'NOT_READY')
-      if (error !== null && errorCode(error) !== 'GONE') this.#damaged(read)
+      if (isOvertaken && error !== null && errorCode(error) === 'GONE') return refuseRead(read, 'NOT_READY')
+      if (error !== null && errorCode(error) !== 'GONE') this.#failCorrupt(read)
       else if (error === null && (!long.needsTick || isStale(read))) answerRead(read, long.reply(), null)
       // If the tick was applied meanwhile, nothing would wake the read.
       else if (error === null && read.nowMs > engine.stampMs) this.#waitForTick(read)
@@ -221,7 +221,7 @@ export class ReadRunner {
   }
 
   /** Counts the growth of a reply, or refuses its read. */
-  #makeRoom(read: PendingRead, ownBytes: number, moreBytes: number): boolean {
+  #chargeReply(read: PendingRead, ownBytes: number, moreBytes: number): boolean {
     const limit = this.#options.slicedReplyBytes
     if (ownBytes > limit) {
       const text = `the reply exceeds the ${limit} bytes that --memory leaves for clients: read it in parts`
@@ -235,28 +235,28 @@ export class ReadRunner {
   }
 
   /** The whole state may be read only if no key expires between the applied stamp and `nowMs`. */
-  #settle(read: PendingRead, nowMs: number): void {
+  #runStateRead(read: PendingRead, nowMs: number): void {
     const { engine, store } = this.#options
     const { from, to } = expiryRangeBetween(engine.stampMs, nowMs)
     this.#fetching.add(read)
     store.fetchRange(from, to, 1, (error, rows) => {
       this.#fetching.delete(read)
-      if (error !== null) this.#damaged(read)
+      if (error !== null) this.#failCorrupt(read)
       // If the tick was applied meanwhile, nothing would wake the read.
       else if (rows.length > 0 && read.done !== null && nowMs > engine.stampMs) this.#waitForTick(read)
       else this.#run(read, engine.stampMs, null)
     })
   }
 
-  #damaged(read: PendingRead): void {
+  #failCorrupt(read: PendingRead): void {
     answerRead(read, errorCodeReply('CORRUPT'), 'CORRUPT')
   }
 }
 
 /** Feeds a long read the rows that it needs, as long as a client waits for it. */
-function giveRows(
+function feedRows(
   pinned: PinnedState,
-  long: LongRead | LongOrderRead,
+  long: LongRead | LongRangeRead,
   isWanted: () => boolean,
   done: Callback,
 ): void {
@@ -267,14 +267,14 @@ function giveRows(
     }
     return pinned.scan({ ...long.range, reverse: false }, visit, done)
   }
-  const keys = isWanted() ? long.wanted() : []
+  const keys = isWanted() ? long.nextKeys() : []
   if (!isWanted() || keys.length === 0) return done(null)
   const values: (Buffer | null)[] = []
   const visit = (value: Buffer | null): boolean => values.push(value) > 0
   return pinned.lookUp(keys, visit, (error) => {
     if (error !== null) return done(error)
     long.take(values)
-    return giveRows(pinned, long, isWanted, done)
+    return feedRows(pinned, long, isWanted, done)
   })
 }
 

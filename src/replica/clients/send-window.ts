@@ -8,14 +8,14 @@ import { assert } from '../../lib/assert.ts'
 const KiB = 1024
 
 const BYTES_MIN = 256 * KiB
-const BYTES_AT_FIRST = 1024 * KiB
+const BYTES_INITIAL = 1024 * KiB
 const BYTES_MAX = 16 * 1024 * KiB
 /** This many frames fill the window, so that one travels to the leader while another is being replicated. */
 const FRAMES = 8
 const FRAME_BYTES_MIN = 64 * KiB
 const FRAME_BYTES_MAX = 1024 * KiB
 /** The queueing delay to aim for under overload. */
-const TARGET_MS = 1_000
+const TARGET_DELAY_MS = 1_000
 
 interface Frame {
   /** Its number in the stream. */
@@ -27,7 +27,7 @@ interface Frame {
   readonly sentMs: number
 }
 
-interface OnItsWay {
+interface InFlightFrame {
   readonly frame: Frame
   /** The bytes in flight when it was sent, including its own. */
   readonly ahead: number
@@ -35,13 +35,13 @@ interface OnItsWay {
 
 export class SendWindow {
   /** Oldest first. */
-  readonly #frames: OnItsWay[] = []
+  readonly #frames: InFlightFrame[] = []
   #bytes = 0
-  #bytesMax = BYTES_AT_FIRST
+  #bytesMax = BYTES_INITIAL
   #isFull = false
   /** The latency of the last frame, and the lowest latency, which is that without queueing. */
-  #tookMs = 0
-  #leastMs = Number.POSITIVE_INFINITY
+  #latencyMs = 0
+  #baseLatencyMs = Number.POSITIVE_INFINITY
 
   /** The size limit of the next frame; 0 if none may be sent now. Call this only when there is data to send. */
   room(): number {
@@ -63,7 +63,7 @@ export class SendWindow {
 
   /** The time that a write must have left to be worth sending while others wait. One is always tried. */
   get delayMs(): number {
-    return this.#frames.length === 0 ? 0 : this.#tookMs
+    return this.#frames.length === 0 ? 0 : this.#latencyMs
   }
 
   sent(frame: Frame): void {
@@ -79,12 +79,12 @@ export class SendWindow {
   /** The write at `sequence` is applied here, which also settles everything sent before it. */
   settled(sequence: number, nowMs: number): void {
     while (this.#frames.length > 0) {
-      const { frame, ahead } = this.#frames[0] as OnItsWay
+      const { frame, ahead } = this.#frames[0] as InFlightFrame
       if (frame.to > sequence + 1) return
       this.#frames.shift()
       this.#bytes -= frame.bytes
-      this.#tookMs = nowMs - frame.sentMs
-      this.#leastMs = Math.min(this.#leastMs, this.#tookMs)
+      this.#latencyMs = nowMs - frame.sentMs
+      this.#baseLatencyMs = Math.min(this.#baseLatencyMs, this.#latencyMs)
       this.#adapt(ahead)
     }
     assert(this.#bytes === 0, () => `Nothing is on its way, but ${this.#bytes} bytes`)
@@ -103,9 +103,9 @@ export class SendWindow {
 
   /** Resizes the window from a frame sent with `ahead` bytes in flight, to the size that gives the target delay. */
   #adapt(ahead: number): void {
-    const waitedMs = Math.max(1, this.#tookMs - this.#leastMs)
-    const bytes = (ahead * TARGET_MS) / waitedMs
-    if (waitedMs > TARGET_MS) this.#bytesMax = Math.max(BYTES_MIN, Math.min(this.#bytesMax, bytes))
+    const waitedMs = Math.max(1, this.#latencyMs - this.#baseLatencyMs)
+    const bytes = (ahead * TARGET_DELAY_MS) / waitedMs
+    if (waitedMs > TARGET_DELAY_MS) this.#bytesMax = Math.max(BYTES_MIN, Math.min(this.#bytesMax, bytes))
     else if (this.#isFull && bytes > this.#bytesMax)
       this.#bytesMax = Math.min(BYTES_MAX, bytes, 2 * this.#bytesMax)
   }

@@ -1,13 +1,13 @@
 /** Tests of the write forwarder: order, holding, resending and the outcomes it may report (R13, R14, R15). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Result } from '../../api/execute.ts'
+import type { ExecuteResult } from '../../api/execute.ts'
 import { encodeCommand } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { decodeRunHeader } from '../../protocol/runs.ts'
 import { decodeForwardHeader, FORWARD_HEADER_SIZE } from '../frames.ts'
 import type { OrderedSession, PendingWrite } from './pending.ts'
-import { Origin } from './write-forwarder.ts'
+import { WriteForwarder } from './write-forwarder.ts'
 
 interface Sent {
   leader: number
@@ -19,7 +19,7 @@ interface Sent {
 function fixture() {
   const sent: Sent[] = []
   const state = { quorum: true, accept: true, crowded: false, far: false }
-  const origin = new Origin({
+  const forwarder = new WriteForwarder({
     send: (leader, chunks) => {
       if (!state.accept) return false
       const payload = Buffer.concat(chunks)
@@ -33,12 +33,12 @@ function fixture() {
       sent.push({ leader, ...header, runs })
       return true
     },
-    isFar: () => state.far,
-    isCrowded: () => state.crowded,
+    isRemote: () => state.far,
+    isCongested: () => state.crowded,
     hasQuorum: () => state.quorum,
     unblocked: () => {},
   })
-  const answers: (Result | null)[] = []
+  const answers: (ExecuteResult | null)[] = []
   const errors = (): (string | null)[] =>
     answers.map((answer) => (answer === null ? 'waiting' : answer.error))
   const write = (deadlineMs = 1_000, session: OrderedSession | null = null): PendingWrite => {
@@ -58,24 +58,24 @@ function fixture() {
     }
   }
   const ready = (): void => {
-    origin.setLeader(7)
-    origin.sessionOpened(42)
+    forwarder.setLeader(7)
+    forwarder.sessionOpened(42)
   }
-  return { origin, sent, state, answers, errors, write, ready }
+  return { origin: forwarder, sent, state, answers, errors, write, ready }
 }
 
 const OK = Buffer.from('+OK\r\n')
 
 test('R13: writes are numbered when forwarded, in the order of submission', () => {
-  const { origin, sent, write, ready } = fixture()
-  origin.submit(write())
-  origin.submit(write())
-  origin.flush(0)
+  const { origin: forwarder, sent, write, ready } = fixture()
+  forwarder.submit(write())
+  forwarder.submit(write())
+  forwarder.flush(0)
   assert.equal(sent.length, 0, 'nothing leaves without leader and session')
   ready()
-  origin.flush(0)
-  origin.submit(write())
-  origin.flush(0)
+  forwarder.flush(0)
+  forwarder.submit(write())
+  forwarder.flush(0)
   assert.deepEqual(sent, [
     { leader: 7, stream: 1, frame: 0, runs: [{ first: 1, count: 2, floor: 1 }] },
     { leader: 7, stream: 1, frame: 1, runs: [{ first: 3, count: 1, floor: 1 }] },
@@ -83,26 +83,26 @@ test('R13: writes are numbered when forwarded, in the order of submission', () =
 })
 
 test('R1: writes for another node gather until they are as many as those on their way, for 4 ms at most', () => {
-  const { origin, sent, state, write, ready } = fixture()
+  const { origin: forwarder, sent, state, write, ready } = fixture()
   const submit = (count: number): void => {
-    for (let i = 0; i < count; i++) origin.submit(write())
+    for (let i = 0; i < count; i++) forwarder.submit(write())
   }
   ready()
   state.far = true
   submit(4)
-  assert.equal(origin.flush(0), 0, 'nothing is on its way')
+  assert.equal(forwarder.flush(0), 0, 'nothing is on its way')
   submit(3)
-  assert.equal(origin.flush(1), limits.entryDelayMs)
+  assert.equal(forwarder.flush(1), limits.entryDelayMs)
   submit(1)
-  assert.equal(origin.flush(2), 0)
+  assert.equal(forwarder.flush(2), 0)
   submit(7)
-  assert.equal(origin.flush(3), limits.entryDelayMs)
-  assert.equal(origin.flush(4), limits.entryDelayMs - 1)
-  for (let sequence = 1; sequence <= 4; sequence++) origin.resolve(sequence, OK, 10, 4)
-  assert.equal(origin.flush(5), 0)
+  assert.equal(forwarder.flush(3), limits.entryDelayMs)
+  assert.equal(forwarder.flush(4), limits.entryDelayMs - 1)
+  for (let sequence = 1; sequence <= 4; sequence++) forwarder.resolve(sequence, OK, 10, 4)
+  assert.equal(forwarder.flush(5), 0)
   submit(1)
-  assert.equal(origin.flush(6), 1, 'the way took 4 ms')
-  assert.equal(origin.flush(7), 0)
+  assert.equal(forwarder.flush(6), 1, 'the way took 4 ms')
+  assert.equal(forwarder.flush(7), 0)
   assert.deepEqual(
     sent.map(({ runs }) => runs.map(({ count }) => count)),
     [[4], [4], [7], [1]],
@@ -110,47 +110,47 @@ test('R1: writes for another node gather until they are as many as those on thei
 })
 
 test('R1: writes that were given up hold nobody up', () => {
-  const { origin, sent, state, write, ready } = fixture()
+  const { origin: forwarder, sent, state, write, ready } = fixture()
   ready()
   state.far = true
-  origin.submit(write())
-  origin.submit(write(100))
-  origin.flush(0)
-  origin.tick(100)
-  origin.reconnected()
-  origin.flush(100)
-  origin.resolve(1, OK, 10, 101)
-  origin.submit(write())
-  assert.equal(origin.flush(101), 0, 'nothing is on its way')
+  forwarder.submit(write())
+  forwarder.submit(write(100))
+  forwarder.flush(0)
+  forwarder.tick(100)
+  forwarder.reconnected()
+  forwarder.flush(100)
+  forwarder.resolve(1, OK, 10, 101)
+  forwarder.submit(write())
+  assert.equal(forwarder.flush(101), 0, 'nothing is on its way')
   assert.deepEqual(sent.at(-1)?.runs, [{ first: 3, count: 1, floor: 3 }])
 })
 
 test('R1: a write gathers as long as others did, whatever became of those held before', () => {
-  const { origin, state, errors, write, ready } = fixture()
+  const { origin: forwarder, state, errors, write, ready } = fixture()
   ready()
   state.far = true
-  for (let i = 0; i < 3; i++) origin.submit(write())
-  origin.flush(0)
-  origin.submit(write(2))
-  assert.equal(origin.flush(1), limits.entryDelayMs)
-  origin.tick(2)
+  for (let i = 0; i < 3; i++) forwarder.submit(write())
+  forwarder.flush(0)
+  forwarder.submit(write(2))
+  assert.equal(forwarder.flush(1), limits.entryDelayMs)
+  forwarder.tick(2)
   assert.equal(errors()[3], 'NO_LEADER')
-  origin.submit(write())
-  assert.equal(origin.flush(3), limits.entryDelayMs)
+  forwarder.submit(write())
+  assert.equal(forwarder.flush(3), limits.entryDelayMs)
 })
 
 test('R14: after a refusal everything unresolved is sent again in order before anything newer', () => {
-  const { origin, sent, answers, write, ready } = fixture()
+  const { origin: forwarder, sent, answers, write, ready } = fixture()
   ready()
-  for (let i = 0; i < 3; i++) origin.submit(write())
-  origin.flush(0)
-  origin.resolve(2, OK, 10, 0)
-  origin.refused(1, 0)
-  origin.submit(write())
-  origin.flush(1)
+  for (let i = 0; i < 3; i++) forwarder.submit(write())
+  forwarder.flush(0)
+  forwarder.resolve(2, OK, 10, 0)
+  forwarder.refused(1, 0)
+  forwarder.submit(write())
+  forwarder.flush(1)
   assert.equal(sent.length, 1)
-  origin.tick(1)
-  origin.flush(1)
+  forwarder.tick(1)
+  forwarder.flush(1)
   assert.deepEqual(sent.slice(1), [
     {
       leader: 7,
@@ -167,33 +167,33 @@ test('R14: after a refusal everything unresolved is sent again in order before a
 })
 
 test('R15: after a refusal one more attempt per tick is made, and one at once when the leader changes', () => {
-  const { origin, sent, write, ready } = fixture()
+  const { origin: forwarder, sent, write, ready } = fixture()
   ready()
-  origin.submit(write())
-  origin.flush(0)
+  forwarder.submit(write())
+  forwarder.flush(0)
   for (let stream = 1; stream <= 2; stream++) {
-    origin.refused(stream, 0)
-    origin.flush(0)
-    origin.flush(0)
+    forwarder.refused(stream, 0)
+    forwarder.flush(0)
+    forwarder.flush(0)
     assert.equal(sent.length, stream)
-    origin.tick(10)
-    origin.flush(10)
+    forwarder.tick(10)
+    forwarder.flush(10)
   }
-  origin.refused(3, 0)
-  origin.setLeader(8)
-  origin.flush(10)
+  forwarder.refused(3, 0)
+  forwarder.setLeader(8)
+  forwarder.flush(10)
   assert.equal(sent.length, 4)
 })
 
 test('R14: a refusal of an older stream is ignored', () => {
-  const { origin, sent, write, ready } = fixture()
+  const { origin: forwarder, sent, write, ready } = fixture()
   ready()
-  origin.submit(write())
-  origin.flush(0)
-  origin.setLeader(8)
-  origin.flush(0)
-  origin.refused(1, 0)
-  origin.flush(0)
+  forwarder.submit(write())
+  forwarder.flush(0)
+  forwarder.setLeader(8)
+  forwarder.flush(0)
+  forwarder.refused(1, 0)
+  forwarder.flush(0)
   assert.deepEqual(
     sent.map(({ leader, stream }) => ({ leader, stream })),
     [
@@ -204,157 +204,157 @@ test('R14: a refusal of an older stream is ignored', () => {
 })
 
 test('R15: at the deadline a forwarded write is unknown, a held one is not applied', () => {
-  const { origin, errors, write, ready } = fixture()
+  const { origin: forwarder, errors, write, ready } = fixture()
   ready()
-  origin.submit(write(100))
-  origin.flush(0)
-  origin.setLeader(0)
-  origin.submit(write(100))
-  origin.tick(99)
+  forwarder.submit(write(100))
+  forwarder.flush(0)
+  forwarder.setLeader(0)
+  forwarder.submit(write(100))
+  forwarder.tick(99)
   assert.deepEqual(errors(), ['waiting', 'waiting'])
-  origin.tick(100)
+  forwarder.tick(100)
   assert.deepEqual(errors(), ['UNKNOWN_OUTCOME', 'NO_LEADER'])
 })
 
 test('R15: a numbered write that no frame carried away is surely not applied', () => {
-  const { origin, state, errors, sent, write, ready } = fixture()
+  const { origin: forwarder, state, errors, sent, write, ready } = fixture()
   ready()
-  origin.submit(write())
-  origin.flush(0)
+  forwarder.submit(write())
+  forwarder.flush(0)
   state.accept = false
-  origin.submit(write())
-  origin.submit(write(100))
-  origin.flush(1)
-  origin.tick(200)
+  forwarder.submit(write())
+  forwarder.submit(write(100))
+  forwarder.flush(1)
+  forwarder.tick(200)
   assert.deepEqual(errors(), ['waiting', 'waiting', 'NO_LEADER'])
   state.quorum = false
-  origin.tick(201)
+  forwarder.tick(201)
   assert.deepEqual(errors(), ['waiting', 'NO_QUORUM', 'NO_LEADER'])
   state.accept = true
   state.quorum = true
-  origin.flush(300)
+  forwarder.flush(300)
   assert.deepEqual(sent.at(-1)?.runs, [{ first: 1, count: 1, floor: 1 }], 'they are never sent')
-  origin.tick(1_000)
+  forwarder.tick(1_000)
   assert.equal(errors()[0], 'UNKNOWN_OUTCOME')
 })
 
 test('R15: what was in a frame once stays unknown, also when sending it again fails', () => {
-  const { origin, state, errors, write, ready } = fixture()
+  const { origin: forwarder, state, errors, write, ready } = fixture()
   ready()
-  origin.submit(write(100))
-  origin.flush(0)
+  forwarder.submit(write(100))
+  forwarder.flush(0)
   state.accept = false
-  origin.setLeader(8)
-  origin.flush(1)
+  forwarder.setLeader(8)
+  forwarder.flush(1)
   state.quorum = false
-  origin.tick(2)
+  forwarder.tick(2)
   assert.deepEqual(errors(), ['waiting'])
-  origin.abandon()
+  forwarder.abandon()
   assert.deepEqual(errors(), ['UNKNOWN_OUTCOME'])
 })
 
 test('R13: a write answered unknown is not sent again and the floor moves past it', () => {
-  const { origin, sent, write, ready } = fixture()
+  const { origin: forwarder, sent, write, ready } = fixture()
   ready()
-  origin.submit(write(100))
-  origin.submit(write(1_000))
-  origin.flush(0)
-  origin.tick(100)
-  assert.equal(origin.floor, 2)
-  origin.refused(1, 0)
-  origin.tick(100)
-  origin.flush(100)
+  forwarder.submit(write(100))
+  forwarder.submit(write(1_000))
+  forwarder.flush(0)
+  forwarder.tick(100)
+  assert.equal(forwarder.floor, 2)
+  forwarder.refused(1, 0)
+  forwarder.tick(100)
+  forwarder.flush(100)
   assert.deepEqual(sent.at(-1)?.runs, [{ first: 2, count: 1, floor: 2 }])
 })
 
 test('R15: without a majority new writes and held writes are refused at once, forwarded ones are not', () => {
-  const { origin, errors, state, write, ready } = fixture()
+  const { origin: forwarder, errors, state, write, ready } = fixture()
   ready()
-  origin.submit(write())
-  origin.flush(0)
-  origin.setLeader(0)
-  origin.submit(write())
+  forwarder.submit(write())
+  forwarder.flush(0)
+  forwarder.setLeader(0)
+  forwarder.submit(write())
   state.quorum = false
-  origin.tick(1)
-  origin.submit(write())
+  forwarder.tick(1)
+  forwarder.submit(write())
   assert.deepEqual(errors(), ['waiting', 'NO_QUORUM', 'NO_QUORUM'])
 })
 
 test('R15: a held write of a client that is gone is dropped', () => {
-  const { origin, sent, write, ready } = fixture()
+  const { origin: forwarder, sent, write, ready } = fixture()
   const session: OrderedSession = { id: 1, closed: false, lastWrite: 0, newestWrite: null, reads: [] }
-  origin.submit(write(1_000, session))
+  forwarder.submit(write(1_000, session))
   session.closed = true
   ready()
-  origin.flush(0)
+  forwarder.flush(0)
   assert.deepEqual(sent, [])
 })
 
 test('a frame that could not be sent breaks the stream; the next flush starts another', () => {
-  const { origin, sent, state, write, ready } = fixture()
+  const { origin: forwarder, sent, state, write, ready } = fixture()
   ready()
   state.accept = false
-  origin.submit(write())
-  origin.flush(0)
+  forwarder.submit(write())
+  forwarder.flush(0)
   state.accept = true
-  origin.flush(1)
+  forwarder.flush(1)
   assert.equal(sent.length, 1)
   assert.deepEqual(sent[0]?.runs, [{ first: 1, count: 1, floor: 1 }])
   assert.equal(sent[0]?.frame, 0)
 })
 
 test('R14: what takes long is not sent again; the leader is asked whether it has the stream', () => {
-  const { origin, sent, write, ready } = fixture()
+  const { origin: forwarder, sent, write, ready } = fixture()
   ready()
-  origin.submit(write(60_000))
-  origin.flush(0)
+  forwarder.submit(write(60_000))
+  forwarder.flush(0)
   for (let nowMs = 10; nowMs <= 5_000; nowMs += 10) {
-    origin.tick(nowMs)
-    origin.flush(nowMs)
+    forwarder.tick(nowMs)
+    forwarder.flush(nowMs)
   }
   const questions = sent.slice(1)
   assert.ok(questions.length >= 8 && questions.length <= 10, `${questions.length}`)
   questions.forEach((question, i) => {
     assert.deepEqual(question, { leader: 7, stream: 1, frame: i + 1, runs: [] })
   })
-  origin.refused(1, 3)
-  origin.tick(5_010)
-  origin.flush(5_010)
+  forwarder.refused(1, 3)
+  forwarder.tick(5_010)
+  forwarder.flush(5_010)
   assert.deepEqual(sent.at(-1), { leader: 7, stream: 2, frame: 0, runs: [{ first: 1, count: 1, floor: 1 }] })
 })
 
 test('R14: over another connection to the leader everything unresolved is sent again', () => {
-  const { origin, sent, write, ready } = fixture()
+  const { origin: forwarder, sent, write, ready } = fixture()
   ready()
-  origin.submit(write())
-  origin.flush(0)
-  origin.reconnected()
-  origin.flush(1)
+  forwarder.submit(write())
+  forwarder.flush(0)
+  forwarder.reconnected()
+  forwarder.flush(1)
   assert.deepEqual(sent.at(-1), { leader: 7, stream: 2, frame: 0, runs: [{ first: 1, count: 1, floor: 1 }] })
 })
 
 test('R15: writes that the leader refused are surely not applied, those ahead of them may be', () => {
-  const { origin, state, errors, write, ready } = fixture()
+  const { origin: forwarder, state, errors, write, ready } = fixture()
   ready()
-  origin.submit(write())
-  origin.flush(0)
-  origin.submit(write())
-  origin.flush(0)
-  origin.refused(1, 1)
+  forwarder.submit(write())
+  forwarder.flush(0)
+  forwarder.submit(write())
+  forwarder.flush(0)
+  forwarder.refused(1, 1)
   state.quorum = false
-  origin.tick(1)
+  forwarder.tick(1)
   assert.deepEqual(errors(), ['waiting', 'NO_QUORUM'])
 })
 
 test('R15: nothing is put into a connection that has much to send, so that it can still be refused', () => {
-  const { origin, state, errors, sent, write, ready } = fixture()
+  const { origin: forwarder, state, errors, sent, write, ready } = fixture()
   ready()
   state.crowded = true
-  origin.submit(write())
-  origin.flush(0)
+  forwarder.submit(write())
+  forwarder.flush(0)
   assert.deepEqual(sent, [])
   state.quorum = false
-  origin.tick(1)
+  forwarder.tick(1)
   assert.deepEqual(errors(), ['NO_QUORUM'])
 })
 
@@ -367,27 +367,27 @@ test('R16: what waited behind others until its deadline is told so, and not that
   crowded.origin.tick(100)
   assert.deepEqual(crowded.errors(), ['OVERLOADED'])
 
-  const { origin, answers, write, ready } = fixture()
+  const { origin: forwarder, answers, write, ready } = fixture()
   ready()
-  for (let i = 0; i < limits.sessionWindow; i++) origin.submit(write(1_000))
-  origin.submit(write(100))
-  origin.flush(0)
-  origin.tick(100)
+  for (let i = 0; i < limits.sessionWindow; i++) forwarder.submit(write(1_000))
+  forwarder.submit(write(100))
+  forwarder.flush(0)
+  forwarder.tick(100)
   assert.equal(answers.at(-1)?.error, 'OVERLOADED')
 })
 
 test('R15: writes do not wait for ever behind others that were given up and may never be applied', () => {
-  const { origin, errors, sent, write, ready } = fixture()
+  const { origin: forwarder, errors, sent, write, ready } = fixture()
   ready()
   const encoded = encodeCommand(1, 0, [Buffer.alloc(600 * 1024)])
-  for (let i = 0; i < 2; i++) origin.submit({ ...write(100), encoded })
-  origin.flush(0)
-  origin.tick(100)
+  for (let i = 0; i < 2; i++) forwarder.submit({ ...write(100), encoded })
+  forwarder.flush(0)
+  forwarder.tick(100)
   assert.deepEqual(errors(), ['UNKNOWN_OUTCOME', 'UNKNOWN_OUTCOME'])
-  origin.submit(write(5_000))
+  forwarder.submit(write(5_000))
   for (let nowMs = 110; nowMs < 1_000; nowMs += 10) {
-    origin.flush(nowMs)
-    origin.tick(nowMs)
+    forwarder.flush(nowMs)
+    forwarder.tick(nowMs)
   }
   assert.deepEqual(sent.filter(({ runs }) => runs.length > 0).at(-1), {
     leader: 7,
@@ -398,7 +398,7 @@ test('R15: writes do not wait for ever behind others that were given up and may 
 })
 
 test('R20: beyond its bytes the origin refuses with a retryable error', () => {
-  const { origin, answers } = fixture()
+  const { origin: forwarder, answers } = fixture()
   const big = (done: PendingWrite['done']): PendingWrite => ({
     session: null,
     encoded: Buffer.alloc(40 * 1024 * 1024),
@@ -409,19 +409,19 @@ test('R20: beyond its bytes the origin refuses with a retryable error', () => {
     readsAfter: null,
     previous: null,
   })
-  origin.submit(big(() => {}))
-  origin.submit(big((result) => answers.push(result)))
+  forwarder.submit(big(() => {}))
+  forwarder.submit(big((result) => answers.push(result)))
   assert.equal(answers[0]?.error, 'OVERLOADED')
 })
 
 test('R17: closing refuses what is held and lets forwarded writes resolve', () => {
-  const { origin, errors, write, ready } = fixture()
+  const { origin: forwarder, errors, write, ready } = fixture()
   ready()
-  origin.submit(write())
-  origin.flush(0)
-  origin.setLeader(0)
-  origin.submit(write())
-  origin.close()
-  origin.resolve(1, OK, 5, 2)
+  forwarder.submit(write())
+  forwarder.flush(0)
+  forwarder.setLeader(0)
+  forwarder.submit(write())
+  forwarder.close()
+  forwarder.resolve(1, OK, 5, 2)
   assert.deepEqual(errors(), [null, 'SHUTTING_DOWN'])
 })

@@ -18,8 +18,8 @@ import { limits } from '../../protocol/limits.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { encodeRun } from '../../protocol/runs.ts'
-import { Gathering } from '../batching.ts'
 import { encodeForwardHeader } from '../frames.ts'
+import { GroupCommit } from '../group-commit.ts'
 import { HeldWrites } from './held-writes.ts'
 import { answerWrite, type OrderedSession, type PendingRead, type PendingWrite } from './pending.ts'
 import { SendWindow } from './send-window.ts'
@@ -29,26 +29,26 @@ const WINDOW = limits.sessionWindow
 const RUN_COMMANDS = 256
 const RUN_BYTES = 256 * 1024
 /** After this time without progress, a probe checks that the leader still has the stream. */
-const ASK_MS = 500
+const PROBE_MS = 500
 
-export interface OriginOptions {
+export interface WriteForwarderOptions {
   /** Sends one forward frame to the leader. Returns false if it was certainly not sent. */
   readonly send: (leader: PeerId, chunks: readonly Buffer[]) => boolean
   /** The leader is another node. */
-  readonly isFar: (leader: PeerId) => boolean
+  readonly isRemote: (leader: PeerId) => boolean
   /** The connection to the leader has so much to send that more data would only queue in it. */
-  readonly isCrowded: (leader: PeerId) => boolean
+  readonly isCongested: (leader: PeerId) => boolean
   /** R15: a majority was reachable within the last second. */
   readonly hasQuorum: () => boolean
   /** Reads whose only remaining condition was a write that is resolved now (R3): serve them. */
   readonly unblocked: (reads: readonly PendingRead[]) => void
 }
 
-export class Origin {
-  readonly #options: OriginOptions
+export class WriteForwarder {
+  readonly #options: WriteForwarderOptions
   readonly #window: (PendingWrite | null)[] = new Array(WINDOW).fill(null)
   readonly #held = new HeldWrites()
-  #gathering = new Gathering()
+  #groupCommit = new GroupCommit()
   #windowBytes = 0
   #session = 0
   #nextSequence = 1
@@ -58,7 +58,7 @@ export class Origin {
   #sentBefore = 1
   /** The next sequence to send in the current stream. */
   #unsentFrom = 1
-  #onTheWay = new SendWindow()
+  #sendWindow = new SendWindow()
   #floor = 1
   #leader: PeerId = 0
   #stream = 0
@@ -73,7 +73,7 @@ export class Origin {
   resolved = 0
   restarts = 0
 
-  constructor(options: OriginOptions) {
+  constructor(options: WriteForwarderOptions) {
     this.#options = options
   }
 
@@ -107,7 +107,7 @@ export class Origin {
   setLeader(leader: PeerId): void {
     this.#leader = leader
     this.#refused = false
-    this.#onTheWay = new SendWindow()
+    this.#sendWindow = new SendWindow()
     this.#breakStream()
   }
 
@@ -122,7 +122,7 @@ export class Origin {
   /** The leader refused `stream` from `frame` on: nothing in that frame or after it was proposed. */
   refused(stream: number, frame: number): void {
     if (stream !== this.#stream || !this.#streamOpen) return
-    const first = this.#onTheWay.firstOf(frame)
+    const first = this.#sendWindow.firstOf(frame)
     if (first !== null) this.#sentBelow = Math.max(this.#sentBefore, first)
     this.#refused = true
     this.#breakStream()
@@ -141,20 +141,24 @@ export class Origin {
   flush(nowMs: number): number {
     if (this.#leader === 0 || this.#session === 0 || this.#refused) return 0
     if (!this.#streamOpen) this.#openStream(nowMs)
-    this.#gathering.onTurn(nowMs)
-    if (this.#unsentFrom === this.#nextSequence && this.heldCount > 0 && this.#options.isFar(this.#leader)) {
-      const waitMs = this.#held.waitMs(this.#gathering, nowMs)
+    this.#groupCommit.onIteration(nowMs)
+    if (
+      this.#unsentFrom === this.#nextSequence &&
+      this.heldCount > 0 &&
+      this.#options.isRemote(this.#leader)
+    ) {
+      const waitMs = this.#held.waitMs(this.#groupCommit, nowMs)
       if (waitMs > 0) return waitMs
     }
     // A write with little time left is refused only while others compete for the window.
-    const delayMs = this.#onTheWay.isFull ? this.#onTheWay.delayMs : 0
+    const delayMs = this.#sendWindow.isFull ? this.#sendWindow.delayMs : 0
     while (this.#unsentFrom < this.#nextSequence || this.heldCount > 0) {
-      const room = this.#onTheWay.room()
-      if (room === 0 || this.#options.isCrowded(this.#leader)) return 0
+      const room = this.#sendWindow.room()
+      if (room === 0 || this.#options.isCongested(this.#leader)) return 0
       if (this.#unsentFrom === this.#nextSequence && !this.#numberHeld(room, nowMs, delayMs)) return 0
       if (!this.#sendFrame(room, nowMs)) return 0
     }
-    this.#onTheWay.allSent()
+    this.#sendWindow.allSent()
     return 0
   }
 
@@ -171,8 +175,8 @@ export class Origin {
   /** The command with `sequence` was just applied here, in the entry at `logIndex`. */
   resolve(sequence: number, reply: Buffer, logIndex: number, nowMs: number): void {
     this.#progressMs = nowMs
-    this.#onTheWay.settled(sequence, nowMs)
-    this.#gathering.applied(sequence, this.heldCount, nowMs)
+    this.#sendWindow.settled(sequence, nowMs)
+    this.#groupCommit.applied(sequence, this.heldCount, nowMs)
     const write = this.#at(sequence)
     if (write === null) return
     this.#removeAt(sequence, write)
@@ -201,13 +205,13 @@ export class Origin {
       // C14: the command may pop an element for a blocked client, so its outcome must be known.
       const isAwaited = write.awaitsOutcome && sequence < this.#sentBelow
       const deadlineMs = write.deadlineMs + (sequence < this.#sentBelow ? graceMs : 0)
-      if (deadlineMs <= nowMs && !isAwaited) this.#giveUp(sequence, write, this.#lateness)
+      if (deadlineMs <= nowMs && !isAwaited) this.#giveUp(sequence, write, this.#timeoutError)
       else if (!quorum && sequence >= this.#sentBelow) this.#giveUp(sequence, write, 'NO_QUORUM')
     }
-    if (nowMs - this.#progressMs <= ASK_MS) return
-    if (this.#floor < this.#unsentFrom) this.#askForStream(nowMs)
+    if (nowMs - this.#progressMs <= PROBE_MS) return
+    if (this.#floor < this.#unsentFrom) this.#probeStream(nowMs)
     // The frames in flight are abandoned and may never apply. A new stream makes the leader drop what it has.
-    else if (this.#onTheWay.isFull) this.#breakStream()
+    else if (this.#sendWindow.isFull) this.#breakStream()
   }
 
   /** R17: held writes are refused as not applied; forwarded ones still resolve. */
@@ -281,14 +285,14 @@ export class Origin {
     this.#streamOpen = true
     this.#sentBefore = this.#sentBelow
     this.#unsentFrom = this.#floor
-    this.#onTheWay.clear()
-    this.#gathering = new Gathering()
+    this.#sendWindow.clear()
+    this.#groupCommit = new GroupCommit()
     this.#progressMs = nowMs
     this.restarts++
   }
 
   /** Sends an empty frame. A leader that has lost the stream, or missed earlier frames of it, refuses it. */
-  #askForStream(nowMs: number): void {
+  #probeStream(nowMs: number): void {
     if (!this.#streamOpen || this.#nextFrame === 0) return
     const header = { stream: this.#stream, frame: this.#nextFrame }
     this.#progressMs = nowMs
@@ -296,9 +300,9 @@ export class Origin {
   }
 
   /** The error for a write that reaches its deadline without having been sent. */
-  get #lateness(): ErrorCode {
-    const isBehind = this.#onTheWay.isFull || this.unresolvedCount >= WINDOW
-    return isBehind || this.#options.isCrowded(this.#leader) ? 'OVERLOADED' : 'NO_LEADER'
+  get #timeoutError(): ErrorCode {
+    const isBehind = this.#sendWindow.isFull || this.unresolvedCount >= WINDOW
+    return isBehind || this.#options.isCongested(this.#leader) ? 'OVERLOADED' : 'NO_LEADER'
   }
 
   /**
@@ -319,9 +323,9 @@ export class Origin {
       left -= write.encoded.length
       assert(write.sequence === 0, () => `A held write has sequence ${write.sequence}`)
       write.sequence = this.#nextSequence++
-      const place = write.sequence % WINDOW
-      assert(this.#window[place] === null, () => `The place of write ${write.sequence} is taken`)
-      this.#window[place] = write
+      const slot = write.sequence % WINDOW
+      assert(this.#window[slot] === null, () => `The place of write ${write.sequence} is taken`)
+      this.#window[slot] = write
       this.#windowBytes += write.encoded.length
     }
     return this.#nextSequence > first
@@ -352,8 +356,8 @@ export class Origin {
       if (!this.#options.send(this.#leader, chunks) || !this.#streamOpen) return false
       this.#nextFrame++
       this.#sentBelow = Math.max(this.#sentBelow, to)
-      this.#onTheWay.sent({ number, from, to, bytes, sentMs: nowMs })
-      if (this.#options.isFar(this.#leader)) this.#gathering.left(last, commands, nowMs)
+      this.#sendWindow.sent({ number, from, to, bytes, sentMs: nowMs })
+      if (this.#options.isRemote(this.#leader)) this.#groupCommit.sent(last, commands, nowMs)
     }
     this.#unsentFrom = to
     return true
@@ -381,7 +385,7 @@ export class Origin {
     for (const write of this.#held.takeAll()) {
       if (write.session?.closed === true) this.#refuse(write, 'SHUTTING_DOWN')
       else if (!quorum) this.#refuse(write, 'NO_QUORUM')
-      else if (write.deadlineMs <= nowMs) this.#refuse(write, this.#lateness)
+      else if (write.deadlineMs <= nowMs) this.#refuse(write, this.#timeoutError)
       else kept.push(write)
     }
     this.#held.putBack(kept)

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
-import type { Log } from '../../storage/log/types.ts'
+import type { Log } from '../../storage/wal/types.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { LogRetention } from './log-retention.ts'
 

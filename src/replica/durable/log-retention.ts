@@ -4,8 +4,8 @@
  * after a Raft snapshot in transfer and, up to a limit, those not yet archived.
  */
 import { assert } from '../../lib/assert.ts'
-import type { Log } from '../../storage/log/types.ts'
-import type { Store } from '../../storage/store/types.ts'
+import type { Store } from '../../storage/lsm/types.ts'
+import type { Log } from '../../storage/wal/types.ts'
 
 export interface LogRetentionOptions {
   readonly group: number

@@ -5,7 +5,7 @@
 import { assert } from '../../lib/assert.ts'
 import type { Message } from '../../raft/messages.ts'
 import type { HardState, Ready } from '../../raft/types.ts'
-import type { LogGroup } from '../../storage/log/types.ts'
+import type { LogGroup } from '../../storage/wal/types.ts'
 
 export class Persister {
   readonly #log: LogGroup

@@ -3,7 +3,7 @@
  * leader, gets the manifest and its list of files, requests the missing chunks one by one, and sends `end`. The
  * manifest or the chunk follows the JSON.
  */
-import type { SnapshotFile } from '../../storage/store/types.ts'
+import type { SnapshotFile } from '../../storage/lsm/types.ts'
 
 export type SnapshotRequest =
   /** `index` is the lowest acceptable snapshot index. Older receivers omit it. */

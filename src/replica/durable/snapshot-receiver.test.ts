@@ -1,7 +1,7 @@
 /** Tests of the Raft snapshot receiver: what it pulls, what it rejects, and what an interruption leaves. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Store } from '../../storage/store/types.ts'
+import type { Store } from '../../storage/lsm/types.ts'
 import type { SnapshotReply, SnapshotRequest } from './snapshot-frames.ts'
 import { type ReceivedSnapshot, SnapshotReceiver } from './snapshot-receiver.ts'
 

@@ -6,24 +6,24 @@
 import { assert, must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { PeerId } from '../../protocol/members.ts'
-import type { SnapshotFile, Store } from '../../storage/store/types.ts'
-import { ChunkPace } from '../../transport/chunk-pace.ts'
+import type { SnapshotFile, Store } from '../../storage/lsm/types.ts'
+import { ChunkSizer } from '../../transport/chunk-sizer.ts'
 import { answerMs } from '../../transport/timing.ts'
 import type { Transport } from '../../transport/types.ts'
 import type { SnapshotReply, SnapshotRequest } from './snapshot-frames.ts'
 
 /** The last request is repeated after this time without progress, or later if the sender is distant. */
-const STILL_MS = 2_000
+const STALL_MS = 2_000
 /** This many bytes from the sender count as progress; pings alone do not. */
 const PROGRESS_BYTES = 1024
 /** After this many failed requests for one chunk, more than the chunk is lost and the transfer restarts. */
 const ATTEMPTS = 3
 /** The sender gives up after 30 s without a request, so during slow steps one byte is requested this often. */
-const HOLD_MS = 10_000
+const KEEPALIVE_MS = 10_000
 /** A sender that cannot read its files is not asked again for this long. */
-const REST_MS = 5_000
+const SENDER_BACKOFF_MS = 5_000
 /** After a local write error, all offers are declined for this long. */
-const OWN_REST_MS = 1_000
+const LOCAL_BACKOFF_MS = 1_000
 
 export interface ReceivedSnapshot {
   readonly index: number
@@ -57,7 +57,7 @@ type State = 'idle' | 'asking' | 'pulling' | 'finishing'
 
 export class SnapshotReceiver {
   readonly #options: SnapshotReceiverOptions
-  readonly #pace = new ChunkPace()
+  readonly #chunkSizer = new ChunkSizer()
   #state: State = 'idle'
   #transfer: Transfer | null = null
   /** The target, time and attempt count of the last request. */
@@ -67,9 +67,9 @@ export class SnapshotReceiver {
   /** The number of connections made to that node by then. */
   #askedConnections = 0
   /** The last sign of progress, and the sender's bytes then. */
-  #movedMs = 0
-  #movedBytes = 0
-  #heldMs = 0
+  #progressMs = 0
+  #progressBytes = 0
+  #keepAliveMs = 0
   /** The index of the offer that the core waits for: nothing older may be installed. */
   #offeredIndex = 0
   /** A chunk is being written, possibly of an earlier transfer. The next one is requested afterwards. */
@@ -77,8 +77,8 @@ export class SnapshotReceiver {
   /** The index of a Raft snapshot whose files may be here although it was not installed; 0 if none. */
   #leftoverIndex = 0
   /** Until when offers are declined, and from which node; 0 means from all. */
-  #restUntilMs = 0
-  #restFrom: PeerId = 0
+  #backoffUntilMs = 0
+  #backoffFrom: PeerId = 0
   received = 0
   bytesReceived = 0
 
@@ -94,8 +94,8 @@ export class SnapshotReceiver {
   start(from: PeerId, offeredIndex: number, nowMs: number): void {
     this.#offeredIndex = offeredIndex
     if (this.#state !== 'idle') return
-    const isDeclined = this.#restFrom === 0 || this.#restFrom === from
-    if (isDeclined && nowMs < this.#restUntilMs) this.#options.abandoned()
+    const isDeclined = this.#backoffFrom === 0 || this.#backoffFrom === from
+    if (isDeclined && nowMs < this.#backoffUntilMs) this.#options.abandoned()
     else this.#begin(from, nowMs)
   }
 
@@ -107,12 +107,12 @@ export class SnapshotReceiver {
       this.#options.store.discardReceived()
       return
     }
-    this.#hold(nowMs)
+    this.#keepAlive(nowMs)
     if (this.#state === 'finishing' || this.#isWriting) return
     const leader = this.#options.leader()
     if (leader === 0) return
     if (leader !== this.#asked) this.#begin(leader, nowMs)
-    else if (this.#isStill(nowMs)) this.#askAgain(nowMs)
+    else if (this.#isStalled(nowMs)) this.#askAgain(nowMs)
   }
 
   /** The replica installed the snapshot, or could not. */
@@ -135,22 +135,22 @@ export class SnapshotReceiver {
     this.#giveUpOn(from, nowMs)
   }
 
-  #isStill(nowMs: number): boolean {
+  #isStalled(nowMs: number): boolean {
     const { transport } = this.#options
     const bytes = transport.bulkBytesIn(this.#asked)
-    if (Math.abs(bytes - this.#movedBytes) >= PROGRESS_BYTES) {
-      this.#movedBytes = bytes
-      this.#movedMs = nowMs
+    if (Math.abs(bytes - this.#progressBytes) >= PROGRESS_BYTES) {
+      this.#progressBytes = bytes
+      this.#progressMs = nowMs
     }
     // After a reconnection other traffic proves nothing, because the request or its reply may have been lost.
     const mayBeLost = transport.connections(this.#asked) !== this.#askedConnections
-    const sinceMs = mayBeLost ? this.#askedMs : Math.max(this.#askedMs, this.#movedMs)
-    return nowMs - sinceMs >= answerMs(STILL_MS, transport.rttMs(this.#asked))
+    const sinceMs = mayBeLost ? this.#askedMs : Math.max(this.#askedMs, this.#progressMs)
+    return nowMs - sinceMs >= answerMs(STALL_MS, transport.rttMs(this.#asked))
   }
 
   #askAgain(nowMs: number): void {
     const transfer = this.#transfer
-    this.#pace.stalled()
+    this.#chunkSizer.stalled()
     if (transfer === null || transfer.missing === null || this.#attempts >= ATTEMPTS)
       return this.#begin(this.#asked, nowMs)
     const attempts = this.#attempts
@@ -159,12 +159,12 @@ export class SnapshotReceiver {
   }
 
   /** The sender must keep the files, and the log after them, until the snapshot is installed here. */
-  #hold(nowMs: number): void {
+  #keepAlive(nowMs: number): void {
     const transfer = this.#transfer
     const file = transfer?.files.at(-1)
     if (transfer === null || file === undefined) return
-    if (nowMs - Math.max(this.#askedMs, this.#heldMs) < HOLD_MS) return
-    this.#heldMs = nowMs
+    if (nowMs - Math.max(this.#askedMs, this.#keepAliveMs) < KEEPALIVE_MS) return
+    this.#keepAliveMs = nowMs
     const { id, from } = transfer
     const last = { name: file.name, offset: Math.max(0, file.size - 1), bytes: 1 }
     this.#options.request(from, { kind: 'chunk', transfer: id, ...last })
@@ -223,7 +223,13 @@ export class SnapshotReceiver {
     this.#noteAsked(transfer.from, clock.monotonicMs())
     const { name } = file
     const offset = store.receivedBytes(name)
-    request(transfer.from, { kind: 'chunk', transfer: transfer.id, name, offset, bytes: this.#pace.bytes })
+    request(transfer.from, {
+      kind: 'chunk',
+      transfer: transfer.id,
+      name,
+      offset,
+      bytes: this.#chunkSizer.bytes,
+    })
   }
 
   /** Accepts the next expected chunk from any transfer, however late, because the files are identical. */
@@ -239,7 +245,7 @@ export class SnapshotReceiver {
     // An older sender whose file is too short.
     if (bytes.length === 0 && id === transfer.id) return this.#giveUpOn(transfer.from, nowMs)
     if (bytes.length === 0 || offset + bytes.length > file.size) return
-    this.#pace.came(bytes.length, nowMs - this.#askedMs, transport.rttMs(transfer.from))
+    this.#chunkSizer.onChunk(bytes.length, nowMs - this.#askedMs, transport.rttMs(transfer.from))
     this.#isWriting = true
     store.receive(name, offset, bytes, (error) => {
       this.#isWriting = false
@@ -261,19 +267,19 @@ export class SnapshotReceiver {
 
   /** The sender's files are damaged. It transfers leadership if it can, and the next leader makes its own offer. */
   #giveUpOn(from: PeerId, nowMs: number): void {
-    this.#rest(from, nowMs + REST_MS)
+    this.#backOff(from, nowMs + SENDER_BACKOFF_MS)
     this.#failed(new Error('The sender cannot read its files'))
   }
 
   /** The disk is probably full, so an immediate retry would fail the same way, as fast as the leader offers. */
   #failedHere(error: Error): void {
-    this.#rest(0, this.#options.clock.monotonicMs() + OWN_REST_MS)
+    this.#backOff(0, this.#options.clock.monotonicMs() + LOCAL_BACKOFF_MS)
     this.#failed(error)
   }
 
-  #rest(from: PeerId, untilMs: number): void {
-    this.#restFrom = from
-    this.#restUntilMs = untilMs
+  #backOff(from: PeerId, untilMs: number): void {
+    this.#backoffFrom = from
+    this.#backoffUntilMs = untilMs
   }
 
   /** The data is damaged or cannot be written, so it is not used. The leader will offer again. */

@@ -6,7 +6,7 @@
 /** Several elections long. */
 const LAST_RESORT_MS = 5_000
 /** Writes pause during a leadership transfer, so the attempts are spaced out. */
-const HAND_OVER_INTERVAL_MS = 5_000
+const TRANSFER_INTERVAL_MS = 5_000
 
 export interface DamagedNode {
   /** There is a leader, as far as this node knows. */
@@ -19,7 +19,7 @@ export interface DamagedNode {
 
 export class DamageGuard {
   #ledMs = Number.NEGATIVE_INFINITY
-  #nextHandOverMs = Number.NEGATIVE_INFINITY
+  #nextTransferMs = Number.NEGATIVE_INFINITY
 
   /** May the damaged node campaign? Asked at each tick. */
   mayCampaign({ hasLeader, isAlone, isStuck }: DamagedNode, nowMs: number): boolean {
@@ -28,9 +28,9 @@ export class DamageGuard {
   }
 
   /** True if the damaged leader should now try to transfer leadership. */
-  handsOver(nowMs: number): boolean {
-    if (nowMs < this.#nextHandOverMs) return false
-    this.#nextHandOverMs = nowMs + HAND_OVER_INTERVAL_MS
+  shouldTransfer(nowMs: number): boolean {
+    if (nowMs < this.#nextTransferMs) return false
+    this.#nextTransferMs = nowMs + TRANSFER_INTERVAL_MS
     return true
   }
 }

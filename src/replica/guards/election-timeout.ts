@@ -4,26 +4,26 @@
  */
 import type { PeerId } from '../../protocol/members.ts'
 import type { Configuration } from '../members/configuration.ts'
-import { electionMsOver, TICK_MS, type Timing } from '../timing.ts'
+import { electionMsForRtt, TICK_MS, type Timing } from '../timing.ts'
 
 const INTERVAL_MS = 200
 /** The timeout is lowered only when it shrinks by this factor. It is always raised. */
-const SHORTER = 0.8
+const SHRINK_FACTOR = 0.8
 
-export interface PatienceOptions {
+export interface AdaptiveElectionTimeoutOptions {
   readonly core: { setElectionTicks(ticks: number): void }
   readonly configuration: Pick<Configuration, 'confState'>
   readonly transport: { rttMs(peer: PeerId): number }
   readonly timing: Timing
 }
 
-export class Patience {
-  readonly #options: PatienceOptions
+export class AdaptiveElectionTimeout {
+  readonly #options: AdaptiveElectionTimeoutOptions
   #nextMs = 0
   /** The timeout in effect. */
   #electionMs: number
 
-  constructor(options: PatienceOptions) {
+  constructor(options: AdaptiveElectionTimeoutOptions) {
     this.#options = options
     this.#electionMs = options.timing.electionMs
   }
@@ -32,14 +32,14 @@ export class Patience {
     if (nowMs < this.#nextMs) return
     this.#nextMs = nowMs + INTERVAL_MS
     const { core, timing } = this.#options
-    const electionMs = electionMsOver(timing, this.#longestMs())
+    const electionMs = electionMsForRtt(timing, this.#longestRttMs())
     const isLeast = electionMs === timing.electionMs && this.#electionMs !== electionMs
-    if (electionMs <= this.#electionMs && electionMs > this.#electionMs * SHORTER && !isLeast) return
+    if (electionMs <= this.#electionMs && electionMs > this.#electionMs * SHRINK_FACTOR && !isLeast) return
     this.#electionMs = electionMs
     core.setElectionTicks(Math.ceil(electionMs / TICK_MS))
   }
 
-  #longestMs(): number {
+  #longestRttMs(): number {
     const { configuration, transport } = this.#options
     let longestMs = 0
     for (const voter of configuration.confState.voters) {

@@ -3,7 +3,7 @@
  * a stall of this process the second starts again, because the peers' messages are waiting in the sockets. After
  * startup the peers get longer to be heard for the first time, because they may still be starting or dialling.
  */
-import { STANDSTILL_MS } from '../../lib/running-time.ts'
+import { PAUSE_THRESHOLD_MS } from '../../lib/running-time.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { ConfState } from '../../raft/types.ts'
 import type { Configuration } from '../members/configuration.ts'
@@ -37,7 +37,7 @@ export class Reachability {
 
   tick(nowMs: number): void {
     if (this.#tickedMs === Number.NEGATIVE_INFINITY) this.#awaitedUntilMs = nowMs + this.#options.firstMs
-    else if (nowMs - this.#tickedMs >= STANDSTILL_MS) this.#sinceMs = nowMs
+    else if (nowMs - this.#tickedMs >= PAUSE_THRESHOLD_MS) this.#sinceMs = nowMs
     this.#tickedMs = nowMs
     this.#quorate = null
   }

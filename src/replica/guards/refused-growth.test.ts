@@ -1,7 +1,7 @@
 /** Tests of R6 on simulated nodes: a write refused for lack of space costs no entry, and retries are answered. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Result } from '../../api/execute.ts'
+import type { ExecuteResult } from '../../api/execute.ts'
 import { kvCommand } from '../../engine/kv/kv-command.ts'
 import { onceCommand } from '../../engine/kv/once-command.ts'
 import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
@@ -18,8 +18,9 @@ test('R6: growth that takes effect once, or in a transaction, is refused before 
   const cluster = new SmallCluster()
   const [machine] = cluster.machines as [Machine]
   const ask = (asked: Command): Buffer =>
-    cluster.ask<Result>(machine, (node, answer) => node.execute(asked, optionsOf(machine, node), answer))
-      .reply
+    cluster.ask<ExecuteResult>(machine, (node, answer) =>
+      node.execute(asked, optionsOf(machine, node), answer),
+    ).reply
   const once = (key: string, ...[name = '', ...words]: readonly string[]): string => {
     const { isReplay, reply } = decodeOnceReply(ask(onceCommand(kvIdempotency(key), command(name, ...words))))
     return `${isReplay ? 'again ' : ''}${reply}`

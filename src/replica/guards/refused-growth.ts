@@ -1,18 +1,18 @@
 /** Admission of writes while disk space is short (R6): they are refused before forwarding and never logged. */
 
-import type { Result } from '../../api/execute.ts'
+import type { ExecuteResult } from '../../api/execute.ts'
 import { commandRow, internalCommands, KV_CODES } from '../../engine/commands/command-table.ts'
 import { grows as growsAlone } from '../../engine/commands/growth.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { decodeKv } from '../../protocol/kv.ts'
 import { decodeOnce } from '../../protocol/once.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
-import type { SpaceState } from './space.ts'
+import type { SpaceState } from './space-monitor.ts'
 
 const DISK_FULL = errorCodeReply('DISK_FULL')
 
-export interface Refusal {
-  readonly result: Result
+export interface SpaceRefusal {
+  readonly result: ExecuteResult
   /**
    * A read to try first, because the retry of an idempotent command must always get its original reply. Null if the
    * command has no idempotency key.
@@ -21,7 +21,11 @@ export interface Refusal {
 }
 
 /** Null if the write is allowed. `space` is this node's state, and `growthRefused` is the cluster's. */
-export function refusalForSpace(command: Command, space: SpaceState, growthRefused: boolean): Refusal | null {
+export function refusalForSpace(
+  command: Command,
+  space: SpaceState,
+  growthRefused: boolean,
+): SpaceRefusal | null {
   const error = space === 'full' ? 'NODE_DISK_FULL' : growthRefused && grows(command) ? 'DISK_FULL' : null
   return error === null
     ? null

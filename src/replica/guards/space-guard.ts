@@ -8,9 +8,9 @@ import type { Engine } from '../../engine/types.ts'
 import type { Logger } from '../../lib/logger.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { Disk } from '../../storage/disk.ts'
-import type { Store } from '../../storage/store/types.ts'
+import type { Store } from '../../storage/lsm/types.ts'
 import type { Replica } from '../replica.ts'
-import { SPACE_STATES, type SpaceState, SpaceWatch } from './space.ts'
+import { SPACE_STATES, SpaceMonitor, type SpaceState } from './space-monitor.ts'
 
 /** The space byte of a node that has space but must not become leader (R17): it is leaving or damaged. */
 const NO_SUCCESSOR = 3
@@ -19,7 +19,7 @@ const FULL = SPACE_STATES.indexOf('full')
 const RECLAIM_INTERVAL_MS = 10_000
 const GARBAGE_INTERVAL_MS = 20_000
 
-export interface SpaceDutyOptions {
+export interface SpaceGuardOptions {
   readonly disk: Disk
   readonly folder: string
   readonly lowSpaceBytes: number
@@ -35,17 +35,17 @@ export interface SpaceDutyOptions {
   readonly endBackups: () => void
 }
 
-export class SpaceDuty {
-  readonly watch: SpaceWatch
-  readonly #options: SpaceDutyOptions
+export class SpaceGuard {
+  readonly watch: SpaceMonitor
+  readonly #options: SpaceGuardOptions
   #nextReclaimMs = 0
   #nextGarbageMs = 0
   #isProposed = false
 
-  constructor(options: SpaceDutyOptions) {
+  constructor(options: SpaceGuardOptions) {
     this.#options = options
     const { disk, folder, lowSpaceBytes } = options
-    this.watch = new SpaceWatch({
+    this.watch = new SpaceMonitor({
       disk,
       folder,
       lowBytes: lowSpaceBytes,
@@ -56,13 +56,13 @@ export class SpaceDuty {
 
   tick(nowMs: number): void {
     this.watch.tick(nowMs)
-    this.#judge()
+    this.#updateGrowthRefusal()
     this.#reclaim(nowMs)
     this.#reviewGarbage(nowMs)
   }
 
   /** Updates the space byte that goes to the leader with every acknowledgement. */
-  show(): void {
+  reportToLeader(): void {
     const { replica, isNoSuccessor } = this.#options
     const { state } = this.watch
     replica.core.setSpace(state === 'ok' && isNoSuccessor() ? NO_SUCCESSOR : SPACE_STATES.indexOf(state))
@@ -87,7 +87,7 @@ export class SpaceDuty {
     store.reclaim(state !== 'ok')
     if (state !== 'ok') endBackups()
     logger.warn(`Disk space is ${state}`, { freeBytes, lowSpaceBytes })
-    this.show()
+    this.reportToLeader()
   }
 
   /** Whether a voter has space, according to its last report to this leader. */
@@ -98,13 +98,13 @@ export class SpaceDuty {
     return space !== LOW && space !== FULL
   }
 
-  #judge(): void {
+  #updateGrowthRefusal(): void {
     const { replica, engine, submit } = this.#options
     if (!replica.leading || this.#isProposed) return
-    const isRoomy = replica.configuration.hasMajority(this.#hasRoom)
-    if (engine.growthRefused === !isRoomy) return
+    const hasSpace = replica.configuration.hasMajority(this.#hasRoom)
+    if (engine.growthRefused === !hasSpace) return
     this.#isProposed = true
-    submit(engine.growthCommand(!isRoomy), () => {
+    submit(engine.growthCommand(!hasSpace), () => {
       this.#isProposed = false
     })
   }

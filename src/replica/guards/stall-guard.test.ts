@@ -2,33 +2,33 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RunningTime } from '../../lib/running-time.ts'
-import { judgeStall, type Stall, StallGuard } from './stall-guard.ts'
+import { classifyStall, type DiskStall, DiskStallGuard } from './stall-guard.ts'
 
 const MiB = 1024 * 1024
 
 test('R4: a small sync is a stall after 500 ms, a large one gets 1 s per 10 MiB more', () => {
-  assert.equal(judgeStall({ syncAgeMs: 499, syncBytes: 0 }, 400), 'none')
-  assert.equal(judgeStall({ syncAgeMs: 501, syncBytes: 0 }, 400), 'stalled')
-  assert.equal(judgeStall({ syncAgeMs: 1_400, syncBytes: 10 * MiB }, 400), 'none')
-  assert.equal(judgeStall({ syncAgeMs: 1_501, syncBytes: 10 * MiB }, 400), 'stalled')
+  assert.equal(classifyStall({ syncAgeMs: 499, syncBytes: 0 }, 400), 'none')
+  assert.equal(classifyStall({ syncAgeMs: 501, syncBytes: 0 }, 400), 'stalled')
+  assert.equal(classifyStall({ syncAgeMs: 1_400, syncBytes: 10 * MiB }, 400), 'none')
+  assert.equal(classifyStall({ syncAgeMs: 1_501, syncBytes: 10 * MiB }, 400), 'stalled')
 })
 
 test('R4: past 30 s the disk counts as dead', () => {
-  assert.equal(judgeStall({ syncAgeMs: 30_001, syncBytes: 100 * MiB }, 400), 'dead')
+  assert.equal(classifyStall({ syncAgeMs: 30_001, syncBytes: 100 * MiB }, 400), 'dead')
 })
 
 test('R4: it is no stall while nobody would call an election for it', () => {
-  assert.equal(judgeStall({ syncAgeMs: 2_999, syncBytes: 0 }, 3_000), 'none')
-  assert.equal(judgeStall({ syncAgeMs: 3_001, syncBytes: 0 }, 3_000), 'stalled')
+  assert.equal(classifyStall({ syncAgeMs: 2_999, syncBytes: 0 }, 3_000), 'none')
+  assert.equal(classifyStall({ syncAgeMs: 3_001, syncBytes: 0 }, 3_000), 'stalled')
 })
 
 /** The guard of a process that started at 0. Returns its verdict at a tick, for a sync in flight since `sinceMs`. */
-function guarded(): (nowMs: number, sinceMs: number) => Stall {
-  const guard = new StallGuard()
+function guarded(): (nowMs: number, sinceMs: number) => DiskStall {
+  const guard = new DiskStallGuard()
   const running = new RunningTime(0)
   return (nowMs, sinceMs) => {
     running.tick(nowMs)
-    return guard.judge({ syncAgeMs: nowMs - sinceMs, syncBytes: 0 }, 400, nowMs, running.at(nowMs))
+    return guard.check({ syncAgeMs: nowMs - sinceMs, syncBytes: 0 }, 400, nowMs, running.at(nowMs))
   }
 }
 
@@ -58,7 +58,7 @@ test('R4: a disk that does not answer is found out all the same, some time after
 test('R4: without a standstill the guard says what the age of the sync says', () => {
   const judge = guarded()
   for (let nowMs = 10; nowMs < 40_000; nowMs += 10) {
-    const expected = judgeStall({ syncAgeMs: nowMs - 3, syncBytes: 0 }, 400)
+    const expected = classifyStall({ syncAgeMs: nowMs - 3, syncBytes: 0 }, 400)
     assert.equal(judge(nowMs, 3), expected)
   }
 })

@@ -4,41 +4,44 @@
  * because a normal exit would wait for threads that hang in the kernel. Only time in which the process ran counts:
  * after a pause (SIGSTOP, a paused virtual machine), ticks arrive before the completion of a sync that ended long ago.
  */
-import type { LogStatus } from '../../storage/log/types.ts'
+import type { LogStatus } from '../../storage/wal/types.ts'
 
 const STALL_MS = 500
 const MS_PER_BYTE = 1_000 / (10 * 1024 * 1024)
 const DEAD_MS = 30_000
 
-export type Stall = 'none' | 'stalled' | 'dead'
+export type DiskStall = 'none' | 'stalled' | 'dead'
 
 /** Classifies the disk by the age of the log sync in flight. `electionMs` is as in Timing. */
-export function judgeStall(status: Pick<LogStatus, 'syncAgeMs' | 'syncBytes'>, electionMs: number): Stall {
+export function classifyStall(
+  status: Pick<LogStatus, 'syncAgeMs' | 'syncBytes'>,
+  electionMs: number,
+): DiskStall {
   if (status.syncAgeMs > DEAD_MS) return 'dead'
   const limitMs = Math.max(electionMs, STALL_MS) + status.syncBytes * MS_PER_BYTE
   return status.syncAgeMs > limitMs ? 'stalled' : 'none'
 }
 
 /** Follows the syncs of one log from tick to tick. */
-export class StallGuard {
+export class DiskStallGuard {
   /** The monotonic time and the running time of the process at the last check. */
-  #lookedMs = 0
-  #lookedRanMs = 0
+  #checkedMs = 0
+  #checkedRanMs = 0
   /** The running time at the last check before the sync in flight began. */
   #sinceRanMs = 0
 
   /** `nowMs` must be read after `status`. `ranMs` is how long this process has run by then (RunningTime). */
-  judge(
+  check(
     status: Pick<LogStatus, 'syncAgeMs' | 'syncBytes'>,
     electionMs: number,
     nowMs: number,
     ranMs: number,
-  ): Stall {
-    const isNew = status.syncAgeMs <= nowMs - this.#lookedMs
-    if (isNew) this.#sinceRanMs = this.#lookedRanMs
-    this.#lookedMs = nowMs
-    this.#lookedRanMs = ranMs
+  ): DiskStall {
+    const isNew = status.syncAgeMs <= nowMs - this.#checkedMs
+    if (isNew) this.#sinceRanMs = this.#checkedRanMs
+    this.#checkedMs = nowMs
+    this.#checkedRanMs = ranMs
     const syncAgeMs = Math.min(status.syncAgeMs, ranMs - this.#sinceRanMs)
-    return judgeStall({ syncAgeMs, syncBytes: status.syncBytes }, electionMs)
+    return classifyStall({ syncAgeMs, syncBytes: status.syncBytes }, electionMs)
   }
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Configuration } from '../members/configuration.ts'
-import { EngineLevels, olderProgram } from './cluster-version.ts'
+import { ClusterVersionUpgrader, olderBinaryError } from './cluster-version.ts'
 
 function fixture() {
   const members = [1, 2, 3].map((peerId) => ({
@@ -18,11 +18,11 @@ function fixture() {
     [3, 3],
   ])
   const state = { leading: true, level: 1, confPending: false }
-  const levels = new EngineLevels({
+  const levels = new ClusterVersionUpgrader({
     self: 1,
     levelMax: 3,
     configuration: new Configuration(confState, members),
-    reign: {
+    leaderState: {
       get leading() {
         return state.leading
       },
@@ -42,32 +42,32 @@ function fixture() {
 test('the highest level that every member knows is proposed', () => {
   const { levels, proposed, known } = fixture()
   known.set(2, 2)
-  levels.consider()
+  levels.maybeUpgrade()
   known.set(2, 9)
-  levels.consider()
+  levels.maybeUpgrade()
   assert.deepEqual(proposed, [2, 3])
 })
 
 test('a learner counts, and a member that is not connected holds the level back', () => {
   const { levels, proposed, known } = fixture()
   known.set(3, 1)
-  levels.consider()
+  levels.maybeUpgrade()
   known.delete(3)
-  levels.consider()
+  levels.maybeUpgrade()
   assert.deepEqual(proposed, [])
   known.set(3, 3)
-  levels.consider()
+  levels.maybeUpgrade()
   assert.deepEqual(proposed, [3])
 })
 
 test('nothing is proposed by a follower, while members change, or above the level that is on its way', () => {
   const { levels, proposed, state } = fixture()
   state.leading = false
-  levels.consider()
+  levels.maybeUpgrade()
   Object.assign(state, { leading: true, confPending: true })
-  levels.consider()
+  levels.maybeUpgrade()
   Object.assign(state, { confPending: false, level: 3 })
-  levels.consider()
+  levels.maybeUpgrade()
   assert.deepEqual(proposed, [])
 })
 
@@ -81,10 +81,10 @@ test('it looks now and then, not in every tick', () => {
 })
 
 test('an older program is told both levels and the remedy', () => {
-  const peer = { name: 'n2', engineLevel: 1 } as Parameters<typeof olderProgram>[0]
-  assert.equal(olderProgram(peer, 1), null)
+  const peer = { name: 'n2', engineLevel: 1 } as Parameters<typeof olderBinaryError>[0]
+  assert.equal(olderBinaryError(peer, 1), null)
   assert.match(
-    olderProgram(peer, 2) ?? '',
+    olderBinaryError(peer, 2) ?? '',
     /level 1, the cluster is at 2: start n2 with the version of the other/,
   )
 })

@@ -33,43 +33,47 @@ export function levelOf(transport: Pick<Transport, 'peers'>, peer: PeerId): numb
 }
 
 /** Why a peer's binary cannot take part in a cluster at `level`, with the remedy; null if it can. */
-export function olderProgram({ name, engineLevel }: PeerInfo, level: number): string | null {
+export function olderBinaryError({ name, engineLevel }: PeerInfo, level: number): string | null {
   if (engineLevel >= level) return null
   const what = `${name} runs a version of kvorum that knows engine level ${engineLevel}, the cluster is at ${level}`
   return `${what}: start ${name} with the version of the other nodes`
 }
 
-export interface EngineLevelsOptions {
+export interface ClusterVersionUpgraderOptions {
   readonly self: PeerId
   /** The highest cluster version that this binary supports. */
   readonly levelMax: number
   readonly configuration: Configuration
-  readonly reign: { readonly leading: boolean; readonly level: number; proposeLevel(level: number): void }
+  readonly leaderState: {
+    readonly leading: boolean
+    readonly level: number
+    proposeLevel(level: number): void
+  }
   /** A configuration entry is not applied yet, so there may be members that are not counted. */
   readonly confPending: () => boolean
   /** The highest version that a member supports, from its hello; null while it is not connected. */
   readonly levelOf: (peer: PeerId) => number | null
 }
 
-export class EngineLevels {
-  readonly #options: EngineLevelsOptions
+export class ClusterVersionUpgrader {
+  readonly #options: ClusterVersionUpgraderOptions
   #nextMs = 0
 
-  constructor(options: EngineLevelsOptions) {
+  constructor(options: ClusterVersionUpgraderOptions) {
     this.#options = options
   }
 
   tick(nowMs: number): void {
     if (nowMs < this.#nextMs) return
     this.#nextMs = nowMs + INTERVAL_MS
-    this.consider()
+    this.maybeUpgrade()
   }
 
   /** On the leader: proposes the highest version that all members support, if it is above the current one. */
-  consider(): void {
-    const { levelMax, reign, confPending } = this.#options
-    if (!reign.leading || reign.level >= levelMax || confPending()) return
-    reign.proposeLevel(this.#commonLevel())
+  maybeUpgrade(): void {
+    const { levelMax, leaderState, confPending } = this.#options
+    if (!leaderState.leading || leaderState.level >= levelMax || confPending()) return
+    leaderState.proposeLevel(this.#commonLevel())
   }
 
   #commonLevel(): number {

@@ -2,18 +2,18 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerId } from '../../protocol/members.ts'
-import { Script } from '../../testing/core-sim/script.ts'
-import { HandClock } from '../../testing/frontends/hand-clock.ts'
-import { CommitNews } from './commit-notifier.ts'
+import { ScriptedCluster } from '../../testing/core-sim/scripted-cluster.ts'
+import { ManualClock } from '../../testing/frontends/manual-clock.ts'
+import { CommitNotifier } from './commit-notifier.ts'
 
 /** Node 1 leads 2 and 3. `writers` have commands in the committed entries; `sent` holds the notifications. */
 function fixture() {
-  const clock = new HandClock()
-  const script = new Script({ voters: [1, 2, 3], limits: { inflightMessages: 1 } })
+  const clock = new ManualClock()
+  const script = new ScriptedCluster({ voters: [1, 2, 3], limits: { inflightMessages: 1 } })
   script.elect(1)
   const writers: PeerId[] = []
   const sent: string[] = []
-  const news: CommitNews = new CommitNews({
+  const news: CommitNotifier = new CommitNotifier({
     clock,
     core: script.core(1),
     proposer: { takeRemote: () => writers.splice(0) },
@@ -25,13 +25,13 @@ function fixture() {
   return { clock, script, writers, sent, news }
 }
 
-function turn(news: CommitNews): void {
-  news.tellWaiting()
-  news.consider()
+function turn(news: CommitNotifier): void {
+  news.notifyWaiting()
+  news.notifyIfDue()
 }
 
 /** The leader commits an entry that `followers` have got. */
-function commit(script: Script, ...followers: number[]): void {
+function commit(script: ScriptedCluster, ...followers: number[]): void {
   script.propose(1, 'x')
   script.ready(1)
   script.persist(1)
@@ -81,7 +81,7 @@ test('R1: nodes whose clients wait for the news get it at once, the others when 
   clock.pass(1)
   assert.deepEqual(sent.splice(0), ['heartbeat 2', 'heartbeat 3'])
   commit(script, 2, 3)
-  news.hurry(3)
+  news.notifySoon(3)
   turn(news)
   assert.deepEqual(sent, ['heartbeat 3'])
 })
@@ -92,7 +92,7 @@ test('R1: whom an append has told hears nothing more', () => {
   script.propose(1, 'y')
   script.ready(1)
   writers.push(2)
-  news.hurry(3)
+  news.notifySoon(3)
   turn(news)
   clock.pass(5)
   assert.deepEqual(sent, [])

@@ -15,7 +15,7 @@ const FLOW_MS = limits.entryDelayMs
 /** After a slow command, more of them are expected for this long. */
 const SLOW_PERIOD_MS = 60_000
 
-export interface CommitNewsOptions {
+export interface CommitNotifierOptions {
   readonly clock: Clock
   readonly core: Pick<RaftCore, 'commitIndex' | 'commitBroadcastDue' | 'broadcastCommit'>
   readonly proposer: Pick<Proposer, 'takeRemote'>
@@ -25,8 +25,8 @@ export interface CommitNewsOptions {
   readonly schedule: () => void
 }
 
-export class CommitNews {
-  readonly #options: CommitNewsOptions
+export class CommitNotifier {
+  readonly #options: CommitNotifierOptions
   /** The nodes whose clients wait for the commit index. */
   readonly #waiting: PeerId[] = []
   /** Since when some follower has lacked the commit index; null if all have it. */
@@ -37,15 +37,15 @@ export class CommitNews {
   #timer: Timer | null = null
   #slowUntilMs = Number.NEGATIVE_INFINITY
 
-  constructor(options: CommitNewsOptions) {
+  constructor(options: CommitNotifierOptions) {
     this.#options = options
   }
 
   /** Called after an iteration's appends, so that waiting nodes get the commit index together with them. */
-  tellWaiting(): void {
+  notifyWaiting(): void {
     const { proposer, core } = this.#options
     for (const writer of proposer.takeRemote(core.commitIndex)) this.#waiting.push(writer)
-    if (this.#waiting.length > 0) this.#tell(this.#waiting.splice(0))
+    if (this.#waiting.length > 0) this.#notify(this.#waiting.splice(0))
   }
 
   /** A command has blocked this node. */
@@ -59,11 +59,11 @@ export class CommitNews {
    * would be blocked in turn. A new leader has to expect the entry that blocked its predecessor.
    */
   beforeApplying(isNewLeader: boolean, nowMs: number): void {
-    if ((isNewLeader || nowMs < this.#slowUntilMs) && this.#options.core.commitBroadcastDue) this.#tell()
+    if ((isNewLeader || nowMs < this.#slowUntilMs) && this.#options.core.commitBroadcastDue) this.#notify()
   }
 
   /** Called at the end of an iteration. Notifies the remaining followers if their delay is over. */
-  consider(): void {
+  notifyIfDue(): void {
     const { core, clock } = this.#options
     if (!core.commitBroadcastDue) {
       this.#sinceMs = null
@@ -72,11 +72,11 @@ export class CommitNews {
     this.#sinceMs ??= this.#begin(clock.monotonicMs())
     if (this.#waits(this.#sinceMs)) return
     this.#sinceMs = null
-    this.#tell()
+    this.#notify()
   }
 
   /** A read on the node `reader` waits for the commit index, which is sent at the end of this iteration. */
-  hurry(reader: PeerId): void {
+  notifySoon(reader: PeerId): void {
     this.#waiting.push(reader)
   }
 
@@ -104,7 +104,7 @@ export class CommitNews {
   }
 
   /** Notifies the followers that lack the commit index: all of them, or those among `only`. */
-  #tell(only?: readonly PeerId[]): void {
+  #notify(only?: readonly PeerId[]): void {
     this.#options.core.broadcastCommit(only)
     this.#options.pump()
   }

@@ -8,26 +8,26 @@ import type { Clock } from '../../lib/clock.ts'
 import type { Random } from '../../lib/random.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { RaftCore } from '../../raft/core.ts'
-import type { Store } from '../../storage/store/types.ts'
+import type { Store } from '../../storage/lsm/types.ts'
 import type { SnapshotReply } from '../durable/snapshot-frames.ts'
-import type { ForwardHeader, ReadRequest, ReadResponse, RefuseReason } from '../frames.ts'
+import type { ForwardHeader, ReadIndexRequest, ReadIndexResponse, RefuseReason } from '../frames.ts'
 import type { Configuration } from '../members/configuration.ts'
 import type { LogTime } from '../time/log-time.ts'
 import { Backlog } from './backlog.ts'
-import { EngineLevels, SALT_SIZE } from './cluster-version.ts'
-import { CommitNews } from './commit-notifier.ts'
-import { Reign } from './leader-state.ts'
+import { ClusterVersionUpgrader, SALT_SIZE } from './cluster-version.ts'
+import { CommitNotifier } from './commit-notifier.ts'
+import { LeaderState } from './leader-state.ts'
 import { Proposer } from './proposer.ts'
-import { RoundRequests } from './read-index.ts'
+import { ReadIndexRequests } from './read-index.ts'
 import { SnapshotSender } from './snapshot-sender.ts'
 
 /** An entry is old to linearizable reads after this share of the hold limit. docs/outcomes.md relies on it. */
 const OLD_SHARE = 0.75
 
 /** How the leader side answers nodes, this one included. */
-export interface OriginLink {
-  refuse(origin: PeerId, header: ForwardHeader, reason: RefuseReason): void
-  respond(origin: PeerId, response: ReadResponse): void
+export interface GatewayLink {
+  refuse(gateway: PeerId, header: ForwardHeader, reason: RefuseReason): void
+  respond(gateway: PeerId, response: ReadIndexResponse): void
   snapshot(to: PeerId, reply: SnapshotReply, bytes?: Buffer): unknown
 }
 
@@ -41,7 +41,7 @@ export interface LeaderSideOptions {
   readonly time: LogTime
   readonly random: Random
   readonly configuration: Configuration
-  readonly link: OriginLink
+  readonly link: GatewayLink
   /** R15: the longest that anybody waits for a command. */
   readonly holdMs: number
   /** R7: the highest cluster version that this binary supports, and that of a connected peer. */
@@ -53,12 +53,12 @@ export interface LeaderSideOptions {
 }
 
 export class LeaderSide {
-  readonly reign: Reign
+  readonly leaderState: LeaderState
   readonly proposer: Proposer
-  readonly rounds: RoundRequests
+  readonly readIndex: ReadIndexRequests
   readonly sender: SnapshotSender
-  readonly commitNews: CommitNews
-  readonly levels: EngineLevels
+  readonly commitNotifier: CommitNotifier
+  readonly upgrader: ClusterVersionUpgrader
   readonly #core: RaftCore
   readonly #backlog: Backlog
 
@@ -66,7 +66,7 @@ export class LeaderSide {
     const { group, self, clock, core, store, engine, time, configuration, link, schedule } = options
     this.#core = core
     this.#backlog = new Backlog(OLD_SHARE * options.holdMs)
-    this.reign = new Reign({
+    this.leaderState = new LeaderState({
       group,
       core,
       engine,
@@ -74,16 +74,16 @@ export class LeaderSide {
       time,
       newSalt: () => options.random.bytes(SALT_SIZE),
       began: () => {
-        this.levels.consider()
-        this.rounds.began()
+        this.upgrader.maybeUpgrade()
+        this.readIndex.began()
       },
       changed: schedule,
     })
-    this.levels = new EngineLevels({
+    this.upgrader = new ClusterVersionUpgrader({
       self,
       levelMax: options.levelMax,
       configuration,
-      reign: this.reign,
+      leaderState: this.leaderState,
       confPending: () => core.status().confPending,
       levelOf: options.levelOf,
     })
@@ -94,17 +94,17 @@ export class LeaderSide {
       stampMs: () => time.nowMs(),
       isLeader: () => core.role === 'leader',
       holdMs: options.holdMs,
-      refuse: (origin, header, reason) => link.refuse(origin, header, reason),
+      refuse: (gateway, header, reason) => link.refuse(gateway, header, reason),
     })
-    this.rounds = new RoundRequests({
-      readIndex: () => (this.reign.leading ? core.readIndex() : null),
+    this.readIndex = new ReadIndexRequests({
+      readIndex: () => (this.leaderState.leading ? core.readIndex() : null),
       isElected: () => core.role === 'leader',
       stampMs: () => time.nowMs(),
-      tick: (stampMs) => this.reign.wantTick(stampMs),
+      tick: (stampMs) => this.leaderState.wantTick(stampMs),
       respond: (to, response) => {
         const index = Math.max(response.index, this.#backlog.oldIndex)
         link.respond(to, { ...response, index })
-        if (to !== self) this.commitNews.hurry(to)
+        if (to !== self) this.commitNotifier.notifySoon(to)
       },
     })
     this.sender = new SnapshotSender({
@@ -115,32 +115,38 @@ export class LeaderSide {
         schedule()
       },
     })
-    this.commitNews = new CommitNews({ clock, core, proposer: this.proposer, pump: options.pump, schedule })
+    this.commitNotifier = new CommitNotifier({
+      clock,
+      core,
+      proposer: this.proposer,
+      pump: options.pump,
+      schedule,
+    })
   }
 
   /** Leadership began, ended, or passed through another term: nothing queued or waiting survives. */
   restart(firstIndex: number, appliedIndex: number): void {
     this.proposer.clear()
     this.#backlog.clear()
-    this.rounds.clear()
+    this.readIndex.clear()
     this.sender.drop(null)
-    this.reign.restart(firstIndex, appliedIndex)
+    this.leaderState.restart(firstIndex, appliedIndex)
   }
 
   /** False when this node does not lead. */
-  readRequested(origin: PeerId, request: ReadRequest): boolean {
-    return this.rounds.request(origin, request)
+  readRequested(gateway: PeerId, request: ReadIndexRequest): boolean {
+    return this.readIndex.request(gateway, request)
   }
 
   /** Cuts entries if it may (R1); the milliseconds after which to call again, or 0. */
   cut(nowMs: number): number {
-    if (!this.reign.leading) return 0
+    if (!this.leaderState.leading) return 0
     this.#backlog.note(this.#core.lastIndex, nowMs)
     return this.proposer.cut(nowMs)
   }
 
   forgetPeer(peer: PeerId): void {
-    this.proposer.forgetOrigin(peer)
+    this.proposer.forgetGateway(peer)
     this.sender.drop(peer)
   }
 }

@@ -15,7 +15,7 @@ import type { LogTime } from '../time/log-time.ts'
 import { encodeLevel } from './cluster-version.ts'
 import type { ProposalTarget } from './proposer.ts'
 
-export interface ReignOptions {
+export interface LeaderStateOptions {
   readonly group: number
   readonly core: ProposalTarget
   readonly engine: Engine
@@ -29,15 +29,15 @@ export interface ReignOptions {
   readonly changed: () => void
 }
 
-export class Reign {
-  readonly #options: ReignOptions
+export class LeaderState {
+  readonly #options: LeaderStateOptions
   /** Index of this term's first entry while elected and not yet leading; 0 otherwise. */
-  #awaited = 0
+  #firstIndex = 0
   #leading = false
   #tickMs = 0
   #level = 0
 
-  constructor(options: ReignOptions) {
+  constructor(options: LeaderStateOptions) {
     this.#options = options
   }
 
@@ -58,16 +58,16 @@ export class Reign {
     this.#leading = false
     this.#tickMs = 0
     this.#level = 0
-    this.#awaited = firstIndex
+    this.#firstIndex = firstIndex
     this.#options.time.resign()
     this.applied(appliedIndex)
   }
 
   applied(index: number): void {
-    if (this.#awaited === 0 || index < this.#awaited) return
-    this.#awaited = 0
+    if (this.#firstIndex === 0 || index < this.#firstIndex) return
+    this.#firstIndex = 0
     this.#options.time.lead(() => {
-      assert(!this.#leading && this.#awaited === 0, 'A reign begins twice')
+      assert(!this.#leading && this.#firstIndex === 0, 'A reign begins twice')
       this.#leading = true
       this.#options.began()
       this.#options.changed()

@@ -1,6 +1,6 @@
 /**
  * Proposer: the leader's end of the gateway nodes' write streams (R1, R14). It takes runs in order from each gateway,
- * refuses a stream from a gap on, and cuts log entries: when group commit says so (batching.ts), at 1 MiB or 1 000
+ * refuses a stream from a gap on, and cuts log entries: when group commit says so (group-commit.ts), at 1 MiB or 1 000
  * commands, or after 4 ms.
  *
  * When it drops runs it forgets their stream. The stream's next frame is then refused, and the gateway resends the
@@ -13,8 +13,8 @@ import { type Entry, EntryKind, encodeEntry } from '../../protocol/entry.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import { encodeStamp, RUN_HEADER_SIZE, runCommands, runEnd } from '../../protocol/runs.ts'
-import { Gathering } from '../batching.ts'
 import { decodeForwardHeader, FORWARD_HEADER_SIZE, type ForwardHeader, type RefuseReason } from '../frames.ts'
+import { GroupCommit } from '../group-commit.ts'
 
 const NOBODY: readonly PeerId[] = []
 
@@ -33,11 +33,11 @@ export interface ProposerOptions {
   readonly isLeader: () => boolean
   /** The longest that anybody waits for a command. */
   readonly holdMs: number
-  readonly refuse: (origin: PeerId, header: ForwardHeader, reason: RefuseReason) => void
+  readonly refuse: (gateway: PeerId, header: ForwardHeader, reason: RefuseReason) => void
 }
 
 interface QueuedRun {
-  readonly origin: PeerId
+  readonly gateway: PeerId
   readonly bytes: Buffer
   readonly commands: number
   readonly takenMs: number
@@ -45,7 +45,7 @@ interface QueuedRun {
 
 interface RemoteCommands {
   readonly index: number
-  readonly origin: PeerId
+  readonly gateway: PeerId
 }
 
 interface Stream {
@@ -62,7 +62,7 @@ export class Proposer {
   #queue: QueuedRun[] = []
   #bytes = 0
   #commands = 0
-  #gathering = new Gathering()
+  #groupCommit = new GroupCommit()
   /** The entries that carry commands of other nodes, oldest first, until takeRemote() returns them. */
   #remote: RemoteCommands[] = []
   /** Counters for status and tests (entries per operation). */
@@ -83,34 +83,34 @@ export class Proposer {
    * A forward frame. Frames of one stream are taken in order without gaps, or the stream is refused from there on;
    * false for a frame that is refused.
    */
-  receive(origin: PeerId, payload: Buffer, nowMs: number): boolean {
+  receive(gateway: PeerId, payload: Buffer, nowMs: number): boolean {
     if (!isRunChain(payload)) return false
     const header = decodeForwardHeader(payload)
-    if (!this.#options.isLeader()) return this.#refuse(origin, header, 'notLeader')
-    const known = this.#streams.get(origin)
+    if (!this.#options.isLeader()) return this.#refuse(gateway, header, 'notLeader')
+    const known = this.#streams.get(gateway)
     if (header.frame === 0) {
       const begun = { session: sessionOf(payload), stream: header.stream, nextFrame: 1 }
       // The frame is from a connection that the gateway has abandoned. Its writes were already resent.
       if (known !== undefined && isOlder(begun, known)) return true
-      this.#drop(origin)
-      this.#streams.set(origin, begun)
+      this.#drop(gateway)
+      this.#streams.set(gateway, begun)
     } else if (known?.stream !== header.stream || known.nextFrame !== header.frame) {
-      if (known?.stream === header.stream) this.#streams.delete(origin)
-      return this.#refuse(origin, header, 'gap')
+      if (known?.stream === header.stream) this.#streams.delete(gateway)
+      return this.#refuse(gateway, header, 'gap')
     } else known.nextFrame++
-    this.#queueRuns(payload, origin, nowMs)
+    this.#queueRuns(payload, gateway, nowMs)
     return true
   }
 
-  #refuse(origin: PeerId, header: ForwardHeader, reason: RefuseReason): false {
-    this.#options.refuse(origin, header, reason)
+  #refuse(gateway: PeerId, header: ForwardHeader, reason: RefuseReason): false {
+    this.#options.refuse(gateway, header, reason)
     return false
   }
 
   /** Forgets the gateway's stream and its queued runs. Its next stream resends everything unresolved. */
-  #drop(origin: PeerId): void {
-    this.#streams.delete(origin)
-    const kept = this.#queue.filter((run) => run.origin !== origin)
+  #drop(gateway: PeerId): void {
+    this.#streams.delete(gateway)
+    const kept = this.#queue.filter((run) => run.gateway !== gateway)
     this.#queue = kept
     this.#bytes = kept.reduce((sum, run) => sum + run.bytes.length, 0)
     this.#commands = kept.reduce((sum, run) => sum + run.commands, 0)
@@ -124,7 +124,7 @@ export class Proposer {
     for (;;) {
       const oldest = this.#queue[0]
       if (oldest === undefined || nowMs - oldest.takenMs < this.#options.holdMs) return
-      this.#drop(oldest.origin)
+      this.#drop(oldest.gateway)
     }
   }
 
@@ -132,31 +132,31 @@ export class Proposer {
   takeRemote(commitIndex: number): readonly PeerId[] {
     if (this.#remote.length === 0) return NOBODY
     const next = this.#remote.findIndex(({ index }) => index > commitIndex)
-    return this.#remote.splice(0, next < 0 ? this.#remote.length : next).map(({ origin }) => origin)
+    return this.#remote.splice(0, next < 0 ? this.#remote.length : next).map(({ gateway }) => gateway)
   }
 
   /** Leadership is lost. Nothing in the queue was proposed, and the gateways resend it. */
   clear(): void {
     this.#streams.clear()
-    this.#gathering = new Gathering()
+    this.#groupCommit = new GroupCommit()
     this.#remote = []
     this.#queue = []
     this.#bytes = 0
     this.#commands = 0
   }
 
-  forgetOrigin(origin: PeerId): void {
-    this.#streams.delete(origin)
+  forgetGateway(gateway: PeerId): void {
+    this.#streams.delete(gateway)
   }
 
   /** Cuts entries as R1 says. Returns the ms after which it must be called again even if nothing happens, or 0. */
   cut(nowMs: number): number {
-    this.#gathering.onTurn(nowMs)
+    this.#groupCommit.onIteration(nowMs)
     this.#dropOld(nowMs)
     while (this.#queue.length > 0) {
       const full = this.#bytes >= limits.entryBytes || this.#commands >= limits.entryCommands
       const waited = nowMs - (this.#queue[0] as QueuedRun).takenMs
-      const waitMs = this.#gathering.waitMs(this.#commands, waited, nowMs)
+      const waitMs = this.#groupCommit.waitMs(this.#commands, waited, nowMs)
       if (waitMs > 0 && !full) return waitMs
       if (!this.#cutOne(nowMs)) return 0
       this.queued.record(waited / 1000)
@@ -166,10 +166,10 @@ export class Proposer {
 
   /** Entries up to `index` are applied here. */
   applied(index: number, nowMs: number): void {
-    this.#gathering.applied(index, this.#commands, nowMs)
+    this.#groupCommit.applied(index, this.#commands, nowMs)
   }
 
-  #queueRuns(payload: Buffer, origin: PeerId, nowMs: number): void {
+  #queueRuns(payload: Buffer, gateway: PeerId, nowMs: number): void {
     const newest = this.#queue.at(-1)
     assert(
       newest === undefined || newest.takenMs <= nowMs,
@@ -179,7 +179,7 @@ export class Proposer {
     while (at < payload.length) {
       const commands = runCommands(payload, at)
       const end = runEnd(payload, at)
-      this.#queue.push({ origin, bytes: payload.subarray(at, end), commands, takenMs: nowMs })
+      this.#queue.push({ gateway, bytes: payload.subarray(at, end), commands, takenMs: nowMs })
       this.#bytes += end - at
       this.#commands += commands
       at = end
@@ -190,7 +190,7 @@ export class Proposer {
     const chunks: Buffer[] = [encodeStamp(this.#options.stampMs())]
     let bytes = 0
     let commands = 0
-    const origins = new Set<PeerId>()
+    const gateways = new Set<PeerId>()
     let next = 0
     while (next < this.#queue.length) {
       const run = this.#queue[next] as QueuedRun
@@ -200,7 +200,7 @@ export class Proposer {
       chunks.push(run.bytes)
       bytes += run.bytes.length
       commands += run.commands
-      if (run.origin !== this.#options.self) origins.add(run.origin)
+      if (run.gateway !== this.#options.self) gateways.add(run.gateway)
       next++
     }
     const { target, group } = this.#options
@@ -210,8 +210,8 @@ export class Proposer {
       target.lastIndex === entry.index,
       () => `Entry ${entry.index} was proposed, the last is ${target.lastIndex}`,
     )
-    this.#gathering.left(entry.index, commands, nowMs)
-    for (const origin of origins) this.#remote.push({ index: entry.index, origin })
+    this.#groupCommit.sent(entry.index, commands, nowMs)
+    for (const gateway of gateways) this.#remote.push({ index: entry.index, gateway })
     this.#queue.splice(0, next)
     this.#bytes -= bytes
     this.#commands -= commands

@@ -1,7 +1,7 @@
 /** Tests of the Raft snapshot sender: what it holds, for whom, and how much it sends at once. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { SnapshotFile, Store } from '../../storage/store/types.ts'
+import type { SnapshotFile, Store } from '../../storage/lsm/types.ts'
 import type { SnapshotReply } from '../durable/snapshot-frames.ts'
 import { SnapshotSender } from './snapshot-sender.ts'
 

@@ -6,8 +6,8 @@
 import { assert, must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { PeerId } from '../../protocol/members.ts'
-import { totalSize } from '../../storage/store/manifest.ts'
-import type { SnapshotFile, Store, StoreSnapshot } from '../../storage/store/types.ts'
+import { totalSize } from '../../storage/lsm/manifest.ts'
+import type { SnapshotFile, Store, StoreSnapshot } from '../../storage/lsm/types.ts'
 import type { SnapshotReply, SnapshotRequest } from '../durable/snapshot-frames.ts'
 
 const IDLE_MS = 30_000
@@ -84,9 +84,9 @@ export class SnapshotSender {
   }
 
   /** The receiver cannot install a snapshot older than `minIndex`. */
-  #begin(from: PeerId, least: number, nowMs: number): void {
+  #begin(from: PeerId, minIndex: number, nowMs: number): void {
     const held = this.#transfers.get(from)
-    if (held === undefined || held.snapshot.index < least) {
+    if (held === undefined || held.snapshot.index < minIndex) {
       const snapshot = this.#options.store.snapshot()
       const before = held?.snapshot.index ?? 0
       assert(snapshot.index >= before, () => `Manifest ${snapshot.index} follows ${before}`)
@@ -115,9 +115,12 @@ export class SnapshotSender {
   }
 
   #sendChunk(to: PeerId, transfer: Transfer, request: SnapshotRequest & { kind: 'chunk' }): void {
-    const { name, offset, bytes: wanted } = request
-    const most = wanted === undefined ? transfer.chunkBytes : Math.min(limits.snapshotChunkBytesMax, wanted)
-    this.#options.store.readFile(name, offset, most, (error, bytes) => {
+    const { name, offset, bytes: requestedBytes } = request
+    const maxBytes =
+      requestedBytes === undefined
+        ? transfer.chunkBytes
+        : Math.min(limits.snapshotChunkBytesMax, requestedBytes)
+    this.#options.store.readFile(name, offset, maxBytes, (error, bytes) => {
       if (this.#transfers.get(to) !== transfer) return
       if (error !== null) {
         // The store has reported the damage. An empty chunk would only be requested again.
@@ -126,7 +129,7 @@ export class SnapshotSender {
       }
       this.bytesSent += bytes.length
       // A request for a single byte is only a keepalive.
-      if (wanted !== 1)
+      if (requestedBytes !== 1)
         transfer.doneBytes = bytesBefore(transfer.snapshot.files, name) + offset + bytes.length
       this.#options.reply(to, { kind: 'chunk', transfer: transfer.id, name, offset }, bytes)
     })

@@ -5,7 +5,7 @@ import { silentLogger } from '../../lib/logger.ts'
 import type { Member } from '../../protocol/members.ts'
 import { EMPTY_CONF } from '../../raft/membership.ts'
 import type { PeerInfo, Transport } from '../../transport/types.ts'
-import { Whereabouts } from './address-book.ts'
+import { AddressBook } from './address-book.ts'
 import { Configuration } from './configuration.ts'
 
 interface Said {
@@ -36,7 +36,7 @@ function fixture(configured: string, list: string, said: Said | null = null) {
     },
     peers: () => (said === null ? [] : [{ info, cameFrom: said.cameFrom ?? '' }]),
   } as unknown as Transport
-  const whereabouts = new Whereabouts({
+  const addressBook = new AddressBook({
     self: members[0] as Member,
     listed: () => {
       looks++
@@ -50,7 +50,7 @@ function fixture(configured: string, list: string, said: Said | null = null) {
     transport,
     logger: silentLogger,
     hasLeader: () => true,
-    tellLeader: ({ name, peerAddress }, done) => {
+    reportMove: ({ name, peerAddress }, done) => {
       told.push(`${name} ${peerAddress}`)
       done(null)
     },
@@ -59,8 +59,8 @@ function fixture(configured: string, list: string, said: Said | null = null) {
   /** Lets time pass; the addresses that are dialled for n2 then. */
   const pass = (ms: number): string[] => {
     for (const endMs = nowMs + ms; nowMs < endMs; nowMs += 100) {
-      whereabouts.tick(nowMs)
-      dialled = whereabouts.peers(nowMs).map(({ address }) => address)
+      addressBook.tick(nowMs)
+      dialled = addressBook.peers(nowMs).map(({ address }) => address)
     }
     return dialled.filter((address) => address !== '10.0.0.3:9090')
   }

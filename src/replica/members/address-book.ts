@@ -14,7 +14,7 @@ import { atHost, isConnectable, parseAddress } from '../../transport/address.ts'
 import type { DialledPeer, Transport } from '../../transport/types.ts'
 import type { Configuration } from './configuration.ts'
 
-const LOOK_MS = 200
+const POLL_MS = 200
 /** A member that is unreachable for this long is searched for elsewhere. */
 const SEARCH_AFTER_MS = 1_000
 /** A new address must work for this long before it is reported to the leader. */
@@ -23,14 +23,14 @@ const SETTLED_MS = 1_000
 const REPORT_BACKOFF: Backoff = { initialMs: 500, maxMs: 60_000 }
 /** A refusal is logged once the backoff has grown to this. */
 const REFUSED_MS = 8_000
-const SAY_AFTER_MS = 5_000
-const SAY_AGAIN_MS = 60_000
+const WARN_AFTER_MS = 5_000
+const WARN_AGAIN_MS = 60_000
 /** An address at which this node reached itself is not dialled for this long. */
 const SELF_MS = 60_000
 
 type Move = Extract<AdminRequest, { kind: 'moveNode' }>
 
-export interface WhereaboutsOptions {
+export interface AddressBookOptions {
   readonly self: Member
   /** The --cluster list or the current DNS answer; names may be ''. Called only during a search. */
   readonly listed: () => readonly { readonly name: string; readonly address: string }[]
@@ -40,10 +40,10 @@ export interface WhereaboutsOptions {
   readonly transport: Transport
   readonly logger: Logger
   readonly hasLeader: () => boolean
-  readonly tellLeader: (move: Move, done: (error: string | null) => void) => void
+  readonly reportMove: (move: Move, done: (error: string | null) => void) => void
 }
 
-interface Place {
+interface MemberAddress {
   /** The address in the configuration. */
   configured: string
   /** One address while the member is reached there; else all candidates. */
@@ -52,19 +52,19 @@ interface Place {
   reachedMs: number
   /** It is reached at another address than the configured one. */
   hasMoved: boolean
-  tellMs: number
+  reportMs: number
   reportsSent: number
-  sayMs: number
+  warnMs: number
 }
 
-export class Whereabouts {
-  readonly #options: WhereaboutsOptions
-  readonly #places = new Map<PeerId, Place>()
+export class AddressBook {
+  readonly #options: AddressBookOptions
+  readonly #entries = new Map<PeerId, MemberAddress>()
   /** This node's own addresses, each with the time until which that is assumed. */
   readonly #own = new Map<string, number>()
   #nextMs = 0
 
-  constructor(options: WhereaboutsOptions) {
+  constructor(options: AddressBookOptions) {
     this.#options = options
   }
 
@@ -72,7 +72,7 @@ export class Whereabouts {
   peers(nowMs: number): DialledPeer[] {
     const peers = new Map<string, DialledPeer>()
     for (const member of this.#others()) {
-      const { dialled } = this.#placeOf(member, nowMs)
+      const { dialled } = this.#entryOf(member, nowMs)
       for (const address of dialled) {
         // The address is a candidate for two members, so accept either.
         const name = peers.has(address) ? '' : member.name
@@ -85,18 +85,18 @@ export class Whereabouts {
   /** Checks periodically who was reached where. Returns true if peers() has changed. */
   tick(nowMs: number): boolean {
     if (nowMs < this.#nextMs) return false
-    this.#nextMs = nowMs + LOOK_MS
-    return this.look(nowMs)
+    this.#nextMs = nowMs + POLL_MS
+    return this.refresh(nowMs)
   }
 
   /** Like tick(), but at once, for when a peer has connected. */
-  look(nowMs: number): boolean {
+  refresh(nowMs: number): boolean {
     let hasChanged = false
     for (const member of this.#others()) {
-      const place = this.#placeOf(member, nowMs)
-      const before = place.dialled
-      this.#seek(member, place, nowMs)
-      if (before.join() !== place.dialled.join()) hasChanged = true
+      const entry = this.#entryOf(member, nowMs)
+      const before = entry.dialled
+      this.#seek(member, entry, nowMs)
+      if (before.join() !== entry.dialled.join()) hasChanged = true
     }
     return hasChanged
   }
@@ -106,35 +106,35 @@ export class Whereabouts {
     return configuration.members.filter(({ peerId }) => peerId !== self.peerId)
   }
 
-  #placeOf({ peerId, peerAddress }: Member, nowMs: number): Place {
-    const known = this.#places.get(peerId)
+  #entryOf({ peerId, peerAddress }: Member, nowMs: number): MemberAddress {
+    const known = this.#entries.get(peerId)
     if (known?.configured === peerAddress) return known
     const dialled = isConnectable(peerAddress) ? [peerAddress] : []
-    const place = {
+    const entry = {
       configured: peerAddress,
       dialled,
       reachedMs: dialled.length === 0 ? Number.NEGATIVE_INFINITY : nowMs,
       hasMoved: false,
-      tellMs: 0,
+      reportMs: 0,
       reportsSent: 0,
-      sayMs: nowMs + SAY_AFTER_MS,
+      warnMs: nowMs + WARN_AFTER_MS,
     }
-    this.#places.set(peerId, place)
-    return place
+    this.#entries.set(peerId, entry)
+    return entry
   }
 
-  #seek(member: Member, place: Place, nowMs: number): void {
-    const at = place.dialled.find((address) => this.#isAt(address, member.peerId, nowMs))
+  #seek(member: Member, entry: MemberAddress, nowMs: number): void {
+    const at = entry.dialled.find((address) => this.#isAt(address, member.peerId, nowMs))
     if (at !== undefined) {
-      place.dialled = [at]
-      place.reachedMs = nowMs
-      place.sayMs = nowMs + SAY_AFTER_MS
-      return this.#noteMove(member, place, at, nowMs)
+      entry.dialled = [at]
+      entry.reachedMs = nowMs
+      entry.warnMs = nowMs + WARN_AFTER_MS
+      return this.#noteMove(member, entry, at, nowMs)
     }
-    place.hasMoved = false
-    if (nowMs - place.reachedMs <= SEARCH_AFTER_MS) return
-    place.dialled = this.#candidates(member, nowMs)
-    if (nowMs >= place.sayMs) this.#sayMissing(member, place, nowMs)
+    entry.hasMoved = false
+    if (nowMs - entry.reachedMs <= SEARCH_AFTER_MS) return
+    entry.dialled = this.#candidates(member, nowMs)
+    if (nowMs >= entry.warnMs) this.#warnMissing(member, entry, nowMs)
   }
 
   #isAt(address: string, peerId: PeerId, nowMs: number): boolean {
@@ -150,10 +150,10 @@ export class Whereabouts {
     const named = listed.filter((node) => node.name === name)
     const nameless = listed.filter((node) => node.name === '')
     const peer = transport.peers().find(({ info }) => info.peerId === peerId)
-    const said = peer?.info.peerAddress ?? ''
+    const advertised = peer?.info.peerAddress ?? ''
     const cameFrom =
-      peer === undefined || peer.cameFrom === '' ? '' : atHost(said || peerAddress, peer.cameFrom)
-    const all = [peerAddress, ...[...named, ...nameless].map(({ address }) => address), said, cameFrom]
+      peer === undefined || peer.cameFrom === '' ? '' : atHost(advertised || peerAddress, peer.cameFrom)
+    const all = [peerAddress, ...[...named, ...nameless].map(({ address }) => address), advertised, cameFrom]
     return [...new Set(all)].filter((address) => {
       const isOwn = address === self.peerAddress || (this.#own.get(address) ?? 0) > nowMs
       return isConnectable(address) && !isOwn && !this.#isTaken(address, peerId, nowMs)
@@ -162,33 +162,33 @@ export class Whereabouts {
 
   /** Another member is reached there, and only there. */
   #isTaken(address: string, peerId: PeerId, nowMs: number): boolean {
-    return [...this.#places].some(([other, { dialled }]) => {
+    return [...this.#entries].some(([other, { dialled }]) => {
       const isOnly = other !== peerId && dialled.length === 1 && dialled[0] === address
       return isOnly && this.#isAt(address, other, nowMs)
     })
   }
 
   /** The member was reached at `at`. If the configuration differs, this reports it to the leader. */
-  #noteMove({ peerId, name }: Member, place: Place, at: string, nowMs: number): void {
-    const { logger, hasLeader, tellLeader } = this.#options
-    if (at === place.configured) {
-      place.hasMoved = false
+  #noteMove({ peerId, name }: Member, entry: MemberAddress, at: string, nowMs: number): void {
+    const { logger, hasLeader, reportMove } = this.#options
+    if (at === entry.configured) {
+      entry.hasMoved = false
       return
     }
-    if (!place.hasMoved) {
-      place.hasMoved = true
-      place.tellMs = nowMs + SETTLED_MS
-      place.reportsSent = 0
-      const taken = this.#isForAll(name, place.configured, at)
+    if (!entry.hasMoved) {
+      entry.hasMoved = true
+      entry.reportMs = nowMs + SETTLED_MS
+      entry.reportsSent = 0
+      const taken = this.#isUsableByAll(name, entry.configured, at)
         ? 'its cluster is told'
         : 'only this node uses that'
-      logger.info(`${name} does not answer at ${place.configured} and was found at ${at}: ${taken}`)
+      logger.info(`${name} does not answer at ${entry.configured} and was found at ${at}: ${taken}`)
     }
-    if (nowMs < place.tellMs || !hasLeader() || !this.#isForAll(name, place.configured, at)) return
-    const delayMs = backoffMs(REPORT_BACKOFF, place.reportsSent++)
+    if (nowMs < entry.reportMs || !hasLeader() || !this.#isUsableByAll(name, entry.configured, at)) return
+    const delayMs = backoffMs(REPORT_BACKOFF, entry.reportsSent++)
     const isOld = delayMs >= REFUSED_MS
-    place.tellMs = nowMs + delayMs
-    tellLeader({ kind: 'moveNode', name, peerId, peerAddress: at }, (error) => {
+    entry.reportMs = nowMs + delayMs
+    reportMove({ kind: 'moveNode', name, peerId, peerAddress: at }, (error) => {
       if (error !== null && isOld) logger.info(`The new address of ${name}, ${at}, was not taken: ${error}`)
     })
   }
@@ -197,7 +197,7 @@ export class Whereabouts {
    * Whether all members can use the address that was found. A loopback address does not qualify, and neither does the
    * IP address behind a configured host name, which will lead to the member again.
    */
-  #isForAll(name: string, configured: string, at: string): boolean {
+  #isUsableByAll(name: string, configured: string, at: string): boolean {
     const found = parseAddress(at)?.host ?? ''
     const before = parseAddress(configured)?.host ?? ''
     if (isLoopbackHost(found)) return isLoopbackHost(before)
@@ -206,10 +206,10 @@ export class Whereabouts {
     return this.#options.listed().some((node) => node.address === at && isOf(node))
   }
 
-  #sayMissing({ peerId, name }: Member, place: Place, nowMs: number): void {
+  #warnMissing({ peerId, name }: Member, entry: MemberAddress, nowMs: number): void {
     const { transport, logger, hasLeader, movedRemedy } = this.#options
-    place.sayMs = hasLeader() ? Number.POSITIVE_INFINITY : nowMs + SAY_AGAIN_MS
-    const tried = place.dialled.length === 0 ? 'any address' : place.dialled.join(' or ')
+    entry.warnMs = hasLeader() ? Number.POSITIVE_INFINITY : nowMs + WARN_AGAIN_MS
+    const tried = entry.dialled.length === 0 ? 'any address' : entry.dialled.join(' or ')
     const isConnected = transport.peers().some(({ info }) => info.peerId === peerId)
     const remedy = isConnected
       ? `it has reached this node, which answers over that connection; start ${name} with a --cluster list that says ` +

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { AdminRequest } from '../../api/execute.ts'
 import { LEADER_CHANGED, learningIn, learningText, NO_LEADER } from '../../protocol/membership-answers.ts'
-import { AdminDesk } from './admin-service.ts'
+import { AdminService } from './admin-service.ts'
 
 const add = { kind: 'addNode', name: 'n4', peerAddress: 'n4:9090' } as const
 const removal = { kind: 'removeNode', name: 'n4' } as const
@@ -22,7 +22,7 @@ function answered(
     timers.push(timer)
     return { cancel: () => void timers.splice(timers.indexOf(timer), 1) }
   }
-  const desk = new AdminDesk({
+  const desk = new AdminService({
     clock: { monotonicMs: () => nowMs, wallMs: () => 0, uptimeMs: () => 0, setTimer, defer() {} },
     self: 1,
     leader: () => 1,

@@ -24,12 +24,12 @@ import {
 
 const DEADLINE_MS = 65_000
 /** Clients without `waitMs` time out after ten minutes, so they get a progress report before that. */
-const PATIENCE_MS = 500_000
+const JOIN_WAIT_MS = 500_000
 /** No election takes this long, so a join that finds no leader for longer fails. */
 const LEADERLESS_MS = 15_000
-const AGAIN_MS = 200
+const RETRY_MS = 200
 
-export interface AdminDeskOptions {
+export interface AdminServiceOptions {
   readonly clock: Clock
   readonly self: PeerId
   readonly leader: () => PeerId
@@ -40,12 +40,12 @@ export interface AdminDeskOptions {
   readonly perform: (request: AdminRequest, done: (error: string | null) => void) => void
 }
 
-interface Waiting {
+interface PendingRequest {
   readonly leader: PeerId
   readonly done: (error: string | null) => void
 }
 
-interface Joining {
+interface PendingJoin {
   readonly request: JoinRequest
   readonly done: (error: string | null) => void
   readonly untilMs: number
@@ -53,37 +53,37 @@ interface Joining {
   ledMs: number
 }
 
-export class AdminDesk {
-  readonly #options: AdminDeskOptions
-  readonly #waiting = new Map<number, Waiting>()
+export class AdminService {
+  readonly #options: AdminServiceOptions
+  readonly #waiting = new Map<number, PendingRequest>()
   #nextNumber = 1
 
-  constructor(options: AdminDeskOptions) {
+  constructor(options: AdminServiceOptions) {
     this.#options = options
   }
 
   /** `done` gets null, or why it failed. */
   request(request: AdminRequest, done: (error: string | null) => void): void {
-    if (!isJoin(request)) return this.#ask(request, done)
+    if (!isJoin(request)) return this.#sendToLeader(request, done)
     const nowMs = this.#options.clock.monotonicMs()
-    const patienceMs = request.waitMs === undefined ? PATIENCE_MS : 0
-    this.#pursue({ request, done, untilMs: nowMs + patienceMs, ledMs: nowMs })
+    const waitMs = request.waitMs === undefined ? JOIN_WAIT_MS : 0
+    this.#retryJoin({ request, done, untilMs: nowMs + waitMs, ledMs: nowMs })
   }
 
-  #pursue(joining: Joining): void {
+  #retryJoin(joining: PendingJoin): void {
     const { clock } = this.#options
-    this.#ask(joining.request, (answer) => {
+    this.#sendToLeader(joining.request, (answer) => {
       const nowMs = clock.monotonicMs()
       const isLearning = learningIn(answer) !== null
-      if (isLearning && nowMs < joining.untilMs) return this.#pursue(joining)
+      if (isLearning && nowMs < joining.untilMs) return this.#retryJoin(joining)
       if (answer === LOST || answer === LEADER_CHANGED) joining.ledMs = nowMs
       const isOver = nowMs > Math.min(joining.ledMs, joining.untilMs) + LEADERLESS_MS
       if (!isLeaderless(answer) || isOver) return joining.done(answer)
-      clock.setTimer(AGAIN_MS, () => this.#pursue(joining))
+      clock.setTimer(RETRY_MS, () => this.#retryJoin(joining))
     })
   }
 
-  #ask(request: AdminRequest, done: (error: string | null) => void): void {
+  #sendToLeader(request: AdminRequest, done: (error: string | null) => void): void {
     const { leader, self, perform, send, clock } = this.#options
     const to = leader()
     if (to === 0) return done(NO_LEADER)

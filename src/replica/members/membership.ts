@@ -14,9 +14,9 @@ import type { RaftCore } from '../../raft/core.ts'
 import type { ConfChangeStep } from '../../raft/types.ts'
 import { isConnectable } from '../../transport/address.ts'
 import type { Transport } from '../../transport/types.ts'
-import { olderProgram } from '../leader/cluster-version.ts'
+import { olderBinaryError } from '../leader/cluster-version.ts'
 import type { Configuration } from './configuration.ts'
-import { Operation } from './operation.ts'
+import { MembershipOperation } from './operation.ts'
 import { isBegun, isDone, type MemberChange, memberThere, type NamedPeer } from './repeated-change.ts'
 
 const INTERVAL_MS = 50
@@ -28,7 +28,7 @@ const BUSY = 'another membership change is under way; try again when it is done'
 /** A learner is promoted when it lacks at most this many entries, not counting recently committed ones. */
 const CAUGHT_UP_ENTRIES = 200
 /** A distant learner's progress is known a round trip late, so it may lack the last one or two such intervals. */
-const LATELY_MS = 500
+const RECENT_MS = 500
 
 export interface MembershipOptions {
   readonly core: RaftCore
@@ -55,7 +55,7 @@ type MoveRequest = Extract<AdminRequest, { kind: 'moveNode' }>
 
 export class Membership {
   readonly #options: MembershipOptions
-  #operations: readonly Operation[] = []
+  #operations: readonly MembershipOperation[] = []
   #nextMs = 0
   /** The commit index at the last two samples, RECENT_MS apart. */
   #commits: readonly [earlier: number, last: number] = [0, 0]
@@ -89,7 +89,7 @@ export class Membership {
     if (isDone && request.kind !== 'replaceNode') return done(null)
     const refusal = isDone ? null : this.#check(request)
     if (refusal !== null) return done(refusal)
-    const operation = new Operation(request, nowMs, this.#options.configuration.confState.voters)
+    const operation = new MembershipOperation(request, nowMs, this.#options.configuration.confState.voters)
     operation.wait(request, done, nowMs)
     this.#operations = [...this.#operations, operation]
     this.#options.peersChanged()
@@ -183,13 +183,13 @@ export class Membership {
     return configuration.isVoter(member.peerId) ? null : `${name} is not a voter yet`
   }
 
-  #advance(operation: Operation, nowMs: number): void {
+  #advance(operation: MembershipOperation, nowMs: number): void {
     if (operation.isLate(nowMs)) return this.#finish(operation, operation.timeoutText)
     const { request } = operation
     switch (request.kind) {
       case 'addNode':
       case 'replaceNode':
-        return this.#bringIn(operation, request, nowMs)
+        return this.#advanceJoin(operation, request, nowMs)
       case 'removeNode':
         return this.#remove(operation, request.name)
       case 'transferLeader':
@@ -197,7 +197,7 @@ export class Membership {
     }
   }
 
-  #bringIn(operation: Operation, request: JoinRequest, nowMs: number): void {
+  #advanceJoin(operation: MembershipOperation, request: JoinRequest, nowMs: number): void {
     const { initialVoters, sinceMs, learner } = operation
     if (this.#isDone(request, sinceMs)) return this.#finish(operation, null)
     const { configuration, transport, clusterId, invite, clock } = this.#options
@@ -215,14 +215,14 @@ export class Membership {
       fresh.find(({ info }) => !isFormer(info.peerId)) ??
       fresh.find(({ lastHeardMs }) => lastHeardMs >= aliveMs)
     if (peer === undefined) {
-      if (learner === 0) operation.lack = this.#absence(request)
+      if (learner === 0) operation.timeoutReason = this.#whyAbsent(request)
       return
     }
     const { info } = peer
-    const older = olderProgram(info, this.#options.level())
+    const older = olderBinaryError(info, this.#options.level())
     if (older !== null) return this.#finish(operation, older)
     if (info.clusterId === '') {
-      operation.lack = 'it was invited and does not come; its log may say why'
+      operation.timeoutReason = 'it was invited and does not come; its log may say why'
       return invite(info.peerId)
     }
     if (info.clusterId !== clusterId)
@@ -234,7 +234,8 @@ export class Membership {
         `${request.name} was a member before: empty its data folder and start it again`,
       )
     }
-    if (configuration.contains(peerId)) operation.learns(info.name, peerId, this.#learning(peerId), nowMs)
+    if (configuration.contains(peerId))
+      operation.onProgress(info.name, peerId, this.#catchUpProgress(peerId), nowMs)
     const settled = configuration.confState.votersOutgoing.length === 0
     if (configuration.isVoter(peerId)) {
       const old = this.#replaced(request, peerId)
@@ -253,14 +254,14 @@ export class Membership {
   }
 
   /** Explains why no node of that name can join. */
-  #absence({ name, peerAddress }: JoinRequest): string {
+  #whyAbsent({ name, peerAddress }: JoinRequest): string {
     const sinceMs = this.#options.clock.monotonicMs() - ALIVE_MS
     return this.#connected(sinceMs).some((peer) => peer.name === name && peer.isHeard)
       ? 'it runs with the data that it has as a member; stop it, empty its data folder, and start it'
       : `no node of that name answers there; is it running, and does ${this.#options.self.name} reach ${peerAddress}?`
   }
 
-  #learning(peer: PeerId): Learning {
+  #catchUpProgress(peer: PeerId): Learning {
     const copied = this.#options.copied(peer)
     if (copied !== null) return { ...copied, unit: 'bytes' }
     const { core } = this.#options
@@ -275,14 +276,14 @@ export class Membership {
     return members.find((member) => member.name === request.old && member.peerId !== newPeer) ?? null
   }
 
-  #remove(operation: Operation, name: string): void {
+  #remove(operation: MembershipOperation, name: string): void {
     const { configuration } = this.#options
     const member = configuration.named(name)
     if (member === undefined) return this.#finish(operation, null)
     this.#propose([{ kind: 'remove', peer: member.peerId }], [])
   }
 
-  #transfer(operation: Operation, to: string | null): void {
+  #transfer(operation: MembershipOperation, to: string | null): void {
     const named = to === null ? null : (this.#options.configuration.named(to)?.peerId ?? null)
     if (named === this.#options.self.peerId) return this.#finish(operation, null)
     // Each quorum check resets the activity flags, so finding no target proves nothing before the deadline.
@@ -311,9 +312,9 @@ export class Membership {
 
   #noteCommit(nowMs: number): void {
     const sinceMs = nowMs - this.#commitsMs
-    if (sinceMs < LATELY_MS) return
+    if (sinceMs < RECENT_MS) return
     const { commitIndex } = this.#options.core
-    this.#commits = [sinceMs < 2 * LATELY_MS ? this.#commits[1] : commitIndex, commitIndex]
+    this.#commits = [sinceMs < 2 * RECENT_MS ? this.#commits[1] : commitIndex, commitIndex]
     this.#commitsMs = nowMs
   }
 
@@ -345,8 +346,8 @@ export class Membership {
 
   #propose(steps: readonly ConfChangeStep[], members: readonly Member[]): boolean {
     const known = [...members, ...this.#options.configuration.members]
-    const stranger = steps.find(({ peer }) => !known.some(({ peerId }) => peerId === peer))
-    assert(stranger === undefined, () => `Peer ${stranger?.peer} has no name and address`)
+    const unnamed = steps.find(({ peer }) => !known.some(({ peerId }) => peerId === peer))
+    assert(unnamed === undefined, () => `Peer ${unnamed?.peer} has no name and address`)
     const outcome = this.#options.core.proposeConfChange({ steps, members })
     if (outcome === 'ok')
       this.#options.logger.info('Membership change proposed', { steps: JSON.stringify(steps) })
@@ -357,7 +358,7 @@ export class Membership {
   /**
    * This node no longer leads. Its own removal has succeeded, a transfer may have, and the rest may go on elsewhere.
    */
-  #finishAsFollower(operation: Operation, nowMs: number): void {
+  #finishAsFollower(operation: MembershipOperation, nowMs: number): void {
     const { request } = operation
     const { configuration } = this.#options
     if (request.kind === 'transferLeader') return this.#finishTransfer(operation, request.to, nowMs)
@@ -367,7 +368,7 @@ export class Membership {
   }
 
   /** A transfer succeeds only when another node leads: this node may have stepped down for lack of a quorum. */
-  #finishTransfer(operation: Operation, to: string | null, nowMs: number): void {
+  #finishTransfer(operation: MembershipOperation, to: string | null, nowMs: number): void {
     const { core, configuration } = this.#options
     const leader = core.leader === 0 ? null : (configuration.member(core.leader)?.name ?? 'another member')
     if (leader === null && !operation.isLate(nowMs)) return
@@ -376,7 +377,7 @@ export class Membership {
     else this.#finish(operation, to === null || to === leader ? null : `${leader} leads now, and not ${to}`)
   }
 
-  #finish(operation: Operation, error: string | null): void {
+  #finish(operation: MembershipOperation, error: string | null): void {
     assert(
       this.#operations.includes(operation),
       () => `A ${operation.request.kind} ends that is not under way`,

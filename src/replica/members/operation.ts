@@ -6,11 +6,11 @@ import { type Learning, learningText } from '../../protocol/membership-answers.t
 import type { MemberChange } from './repeated-change.ts'
 
 /** A change without progress fails after this time. */
-const PATIENCE_MS = 60_000
+const TIMEOUT_MS = 60_000
 /** Writes pause during a leadership transfer, so its timeout is short. */
 const TRANSFER_MS = 2_000
 /** Waiters get a learner's progress after this time, because proxying nodes give up on the leader after 65 s. */
-const NEWS_MS = 50_000
+const REPORT_MS = 50_000
 /** How often a failed Raft snapshot may restart. On a full disk it would do so forever. */
 const RESTARTS = 3
 /** The most repeats of one request that may wait. */
@@ -18,20 +18,20 @@ const WAITING_MAX = 64
 
 type Done = (error: string | null) => void
 
-interface Waiting {
+interface Waiter {
   readonly done: Done
-  readonly newsMs: number
+  readonly reportMs: number
 }
 
-export class Operation {
+export class MembershipOperation {
   readonly request: MemberChange
   readonly sinceMs: number
   /** Voters when the operation began: the joining node is none of them. */
   readonly initialVoters: ReadonlySet<PeerId>
   /** What it is waiting for, which becomes the error message at a timeout. */
-  lack = 'the change was not completed in time'
+  timeoutReason = 'the change was not completed in time'
   /** There are several if the request was repeated. */
-  #waiting: Waiting[] = []
+  #waiting: Waiter[] = []
   #deadlineMs: number
   #learner: PeerId = 0
   #mostEntries = 0
@@ -43,7 +43,7 @@ export class Operation {
   constructor(request: MemberChange, nowMs: number, initialVoters: Iterable<PeerId>) {
     this.request = request
     this.sinceMs = nowMs
-    this.#deadlineMs = nowMs + (request.kind === 'transferLeader' ? TRANSFER_MS : PATIENCE_MS)
+    this.#deadlineMs = nowMs + (request.kind === 'transferLeader' ? TRANSFER_MS : TIMEOUT_MS)
     this.initialVoters = new Set(initialVoters)
   }
 
@@ -62,36 +62,36 @@ export class Operation {
 
   /** The error message at a timeout. */
   get timeoutText(): string {
-    const { request, lack } = this
+    const { request, timeoutReason } = this
     if (request.kind === 'transferLeader')
       return `${request.to ?? 'another member'} must be up to date, reachable and have room on its disk`
     return isJoin(request)
-      ? `${request.name} at ${request.peerAddress} did not become a member: ${lack}`
-      : lack
+      ? `${request.name} at ${request.peerAddress} did not become a member: ${timeoutReason}`
+      : timeoutReason
   }
 
   /** False when too many wait already. */
   wait(request: MemberChange, done: Done, nowMs: number): boolean {
     if (this.#waiting.length >= WAITING_MAX) return false
-    const waitMs = isJoin(request) ? (request.waitMs ?? NEWS_MS) : 0
-    this.#waiting.push({ done, newsMs: nowMs + Math.min(waitMs, NEWS_MS) })
+    const waitMs = isJoin(request) ? (request.waitMs ?? REPORT_MS) : 0
+    this.#waiting.push({ done, reportMs: nowMs + Math.min(waitMs, REPORT_MS) })
     return true
   }
 
   /** Records the joining node's progress. Any advance extends the deadline. */
-  learns(name: string, peer: PeerId, learning: Learning, nowMs: number): void {
-    const hasMoved = this.#hasMoved(learning)
-    if (hasMoved || peer !== this.#learner) this.#deadlineMs = nowMs + PATIENCE_MS
+  onProgress(name: string, peer: PeerId, learning: Learning, nowMs: number): void {
+    const hasProgressed = this.#hasProgressed(learning)
+    if (hasProgressed || peer !== this.#learner) this.#deadlineMs = nowMs + TIMEOUT_MS
     this.#learner = peer
     const { done, total, unit } = learning
-    this.lack = `it has ${done} of ${total} ${unit} and got no more for a minute; its log may say why`
-    const told = this.#waiting.filter(({ newsMs }) => nowMs >= newsMs)
-    if (told.length === 0) return
-    this.#waiting = this.#waiting.filter(({ newsMs }) => nowMs < newsMs)
-    for (const waiting of told) waiting.done(learningText(name, learning))
+    this.timeoutReason = `it has ${done} of ${total} ${unit} and got no more for a minute; its log may say why`
+    const due = this.#waiting.filter(({ reportMs }) => nowMs >= reportMs)
+    if (due.length === 0) return
+    this.#waiting = this.#waiting.filter(({ reportMs }) => nowMs < reportMs)
+    for (const waiting of due) waiting.done(learningText(name, learning))
   }
 
-  #hasMoved({ done, total, unit }: Learning): boolean {
+  #hasProgressed({ done, total, unit }: Learning): boolean {
     if (unit === 'entries') {
       if (done <= this.#mostEntries) return false
       this.#mostEntries = done

@@ -6,7 +6,7 @@
 import type { ElapsedTime } from '../../lib/elapsed-time.ts'
 
 /** More than the drift between two clocks of one cluster. */
-const SLOWER = 1 / 1000
+const SLOWDOWN = 1 / 1000
 /**
  * A report from the same leader may lag the carried time by this share of the interval, which a fast local clock
  * explains. A report that lags more has waited in a socket during a stall of this process or its link.
@@ -27,7 +27,7 @@ export class CarriedTime {
   /** Null if this process has never received the log time. */
   nowMs(): number | null {
     if (this.#atMs === null) return null
-    return this.#atMs + (this.#elapsed.nowMs() - this.#elapsedMs) * (1 - SLOWER)
+    return this.#atMs + (this.#elapsed.nowMs() - this.#elapsedMs) * (1 - SLOWDOWN)
   }
 
   /** The time since the last report; Infinity if there was none. */
@@ -36,7 +36,7 @@ export class CarriedTime {
   }
 
   /** The leader of `term` reports that log time is `logMs`. */
-  told(logMs: number, term: number): void {
+  update(logMs: number, term: number): void {
     const carriedMs = this.nowMs()
     const elapsedMs = this.#elapsed.nowMs()
     if (carriedMs !== null && term === this.#term) {

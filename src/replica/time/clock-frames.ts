@@ -9,14 +9,14 @@ import { readU64, writeU64 } from '../../lib/bytes.ts'
 const TELL_SIZE = 25
 const SHOW_SIZE = 33
 
-export interface ClockTold {
+export interface LeaderClockFrame {
   readonly kind: 'tell'
   readonly term: number
   readonly logMs: number
   readonly sentMs: number
 }
 
-export interface ClockShown {
+export interface MemberClockFrame {
   readonly kind: 'show'
   readonly term: number
   readonly logMs: number
@@ -24,7 +24,7 @@ export interface ClockShown {
   readonly wallMs: number
 }
 
-export type ClockFrame = ClockTold | ClockShown
+export type ClockFrame = LeaderClockFrame | MemberClockFrame
 
 export function encodeClockFrame(frame: ClockFrame): Buffer {
   const out = Buffer.alloc(frame.kind === 'tell' ? TELL_SIZE : SHOW_SIZE)
@@ -38,10 +38,11 @@ export function encodeClockFrame(frame: ClockFrame): Buffer {
 
 /** Null if this binary does not know the frame's format. */
 export function decodeClockFrame(payload: Buffer): ClockFrame | null {
-  const isTold = payload[0] === 0
-  if (payload.length < (isTold ? TELL_SIZE : SHOW_SIZE) || (!isTold && payload[0] !== 1)) return null
+  const isFromLeader = payload[0] === 0
+  if (payload.length < (isFromLeader ? TELL_SIZE : SHOW_SIZE) || (!isFromLeader && payload[0] !== 1))
+    return null
   const common = { term: readU64(payload, 1), logMs: readU64(payload, 9), sentMs: payload.readDoubleLE(17) }
-  return isTold
+  return isFromLeader
     ? { kind: 'tell', ...common }
     : { kind: 'show', ...common, wallMs: readU64(payload, TELL_SIZE) }
 }

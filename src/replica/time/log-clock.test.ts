@@ -25,7 +25,7 @@ test('R12: it nears where it should be by one in 2000 at most, and goes no furth
   ] as const) {
     const { elapsed, clock } = fixture()
     clock.start(0)
-    clock.aim(ahead)
+    clock.slewBy(ahead)
     elapsed.ms = 100_000
     assert.equal(clock.nowMs(), after)
   }
@@ -36,7 +36,7 @@ test('R12: it never goes back, however far ahead it is', () => {
   clock.start(0)
   let last = 0
   for (let i = 0; i < 1_000; i++) {
-    clock.aim(1e9)
+    clock.slewBy(1e9)
     elapsed.ms += 0.7
     const at = clock.nowMs()
     assert.ok(at >= last, `${at} follows ${last}`)

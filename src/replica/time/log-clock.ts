@@ -37,7 +37,7 @@ export class LogClock {
   }
 
   /** Starts to slew away an error: the clock is `aheadMs` ahead of where it should be. */
-  aim(aheadMs: number): void {
+  slewBy(aheadMs: number): void {
     this.#aheadMs = aheadMs
   }
 }

@@ -12,12 +12,12 @@ import type { Logger } from '../../lib/logger.ts'
 import type { Member, PeerId } from '../../protocol/members.ts'
 import type { Configuration } from '../members/configuration.ts'
 import { CarriedTime } from './carried-time.ts'
-import type { ClockFrame, ClockTold } from './clock-frames.ts'
+import type { ClockFrame, LeaderClockFrame } from './clock-frames.ts'
 import { LogClock } from './log-clock.ts'
 import { MemberClocks } from './member-clocks.ts'
 import {
   DAY_MS,
-  judgeOffset,
+  majorityOffset,
   nearestMedian,
   OUTAGE_DAYS,
   STAMP_MS,
@@ -27,14 +27,14 @@ import {
 } from './wall-clocks.ts'
 
 /** How often a leader broadcasts the time, and how often a new one asks for it. */
-const TELL_MS = 500
+const BROADCAST_MS = 500
 const ASK_MS = 100
 /** Time carried for longer than this without a report falls behind, so a new leader asks the others first. */
 const FRESH_MS = 5_000
 /** Once a majority has replied, a new leader waits up to this long for the other connected members. */
-const PATIENCE_MS = 500
+const REPLY_WAIT_MS = 500
 /** If a new leader is behind the old one by up to this much, stale reads freeze their time rather than go back. */
-const STANDSTILL_MS = 10_000
+const FREEZE_MAX_MS = 10_000
 
 export interface LogTimeOptions {
   readonly self: PeerId
@@ -64,7 +64,7 @@ export class LogTime {
   #began: (() => void) | null = null
   #askedMs = 0
   #isLeading = false
-  #toldMs = Number.NEGATIVE_INFINITY
+  #broadcastMs = Number.NEGATIVE_INFINITY
   #staleMs = 0
   /** The last applied stamp, and when it was new. */
   #stampMs = 0
@@ -89,7 +89,7 @@ export class LogTime {
   staleMs(): number {
     const { stampMs } = this.#options.engine
     const knownMs = Math.max(stampMs, Math.floor(this.#knownMs() ?? this.#sinceStampMs(stampMs)))
-    const isBack = knownMs < this.#staleMs && this.#staleMs - knownMs <= STANDSTILL_MS
+    const isBack = knownMs < this.#staleMs && this.#staleMs - knownMs <= FREEZE_MAX_MS
     if (!isBack) this.#staleMs = knownMs
     return this.#staleMs
   }
@@ -119,61 +119,64 @@ export class LogTime {
     }
     this.#began = began
     this.#askedMs = this.#elapsed.nowMs()
-    this.#tell()
-    this.#consider()
+    this.#broadcast()
+    this.#beginIfKnown()
   }
 
   /** This node no longer leads, or its term has changed. */
   resign(): void {
-    if (this.#isLeading) this.#carried.told(this.#clock.nowMs(), 0)
+    if (this.#isLeading) this.#carried.update(this.#clock.nowMs(), 0)
     this.#isLeading = false
     this.#began = null
   }
 
   tick(): void {
     const elapsedMs = this.#elapsed.nowMs()
-    if (elapsedMs - this.#toldMs < (this.#began === null ? TELL_MS : ASK_MS)) return
-    this.#toldMs = elapsedMs
-    this.#watchOwn()
-    if (this.#isLeading || this.#began !== null) this.#tell()
-    if (this.#isLeading) this.#judge()
-    this.#consider()
+    if (elapsedMs - this.#broadcastMs < (this.#began === null ? BROADCAST_MS : ASK_MS)) return
+    this.#broadcastMs = elapsedMs
+    this.#checkOwnSkew()
+    if (this.#isLeading || this.#began !== null) this.#broadcast()
+    if (this.#isLeading) this.#adjustToWallClocks()
+    this.#beginIfKnown()
   }
 
   receive(from: PeerId, frame: ClockFrame): void {
     const { core, clock, send } = this.#options
     if (frame.term !== core.term) return
     if (frame.kind === 'show') {
-      this.#members.show(from, frame, this.#elapsed.nowMs())
-      return this.#consider()
+      this.#members.record(from, frame, this.#elapsed.nowMs())
+      return this.#beginIfKnown()
     }
     if (from !== core.leader) return
     const { term, sentMs, logMs } = frame
     const carriedMs = this.#carried.nowMs() ?? 0
-    if (logMs !== 0) this.#carried.told(logMs, term)
+    if (logMs !== 0) this.#carried.update(logMs, term)
     send(from, { kind: 'show', term, sentMs, logMs: carriedMs, wallMs: clock.wallMs() })
   }
 
-  #tell(): void {
+  #broadcast(): void {
     const { self, core, configuration, send } = this.#options
     const logMs = this.#isLeading ? this.#clock.nowMs() : 0
-    const frame: ClockTold = { kind: 'tell', term: core.term, logMs, sentMs: this.#elapsed.nowMs() }
+    const frame: LeaderClockFrame = { kind: 'tell', term: core.term, logMs, sentMs: this.#elapsed.nowMs() }
     for (const { peerId } of configuration.members) {
-      if (peerId !== self && this.#program(peerId) === 'present') send(peerId, frame)
+      if (peerId !== self && this.#peerSupport(peerId) === 'present') send(peerId, frame)
     }
   }
 
   /** Lets a new leader without fresh carried time begin, once enough members have replied. */
-  #consider(): void {
+  #beginIfKnown(): void {
     const began = this.#began
     if (began === null) return
     const { engine, configuration } = this.#options
     const nowMs = this.#elapsed.nowMs()
     const isAwaited = ({ peerId }: Member): boolean => {
-      return configuration.isVoter(peerId) && !this.#isKnown(peerId) && this.#program(peerId) === 'present'
+      return (
+        configuration.isVoter(peerId) && !this.#isKnown(peerId) && this.#peerSupport(peerId) === 'present'
+      )
     }
-    if (nowMs - this.#askedMs < PATIENCE_MS && configuration.members.some(isAwaited)) return
-    if (!configuration.hasMajority((peer) => this.#isKnown(peer) || this.#program(peer) === 'older')) return
+    if (nowMs - this.#askedMs < REPLY_WAIT_MS && configuration.members.some(isAwaited)) return
+    if (!configuration.hasMajority((peer) => this.#isKnown(peer) || this.#peerSupport(peer) === 'older'))
+      return
     const carriedMs = Math.max(this.#carried.nowMs() ?? 0, this.#members.carriedMs(nowMs))
     const startMs = carriedMs > 0 ? carriedMs : this.#startAfterOutage()
     this.#began = null
@@ -204,12 +207,12 @@ export class LogTime {
     this.#clock.start(startMs)
     this.#isLeading = true
     began()
-    this.#judge()
-    this.#tell()
+    this.#adjustToWallClocks()
+    this.#broadcast()
   }
 
   /** A binary that predates clock frames never replies, and is not waited for. */
-  #program(peer: PeerId): 'present' | 'older' | 'away' {
+  #peerSupport(peer: PeerId): 'present' | 'older' | 'away' {
     const level = this.#options.levelOf(peer)
     if (level === null) return 'away'
     return level >= WALL_TIME_LEVEL ? 'present' : 'older'
@@ -225,15 +228,15 @@ export class LogTime {
   }
 
   /** Updates the offset and the slew of the log clock from the wall clocks of a majority. */
-  #judge(): void {
+  #adjustToWallClocks(): void {
     const { engine, configuration, proposeTick } = this.#options
     const nowMs = this.#clock.nowMs()
     if (configuration.hasMajority((peer) => this.#isKnown(peer))) {
       const aheadMs = this.#wallsMs().map((wallMs) => nowMs - wallMs)
       // Older cluster versions cannot record an offset, so log time follows the wall clocks as closely as it may.
       const canDiffer = this.#options.level() >= WALL_TIME_LEVEL
-      this.offsetMs = canDiffer ? judgeOffset(aheadMs, engine.wallTime.offsetMs) : 0
-      this.#clock.aim(nearestMedian(aheadMs, this.offsetMs) - this.offsetMs)
+      this.offsetMs = canDiffer ? majorityOffset(aheadMs, engine.wallTime.offsetMs) : 0
+      this.#clock.slewBy(nearestMedian(aheadMs, this.offsetMs) - this.offsetMs)
     }
     if (this.offsetMs !== engine.wallTime.offsetMs || nowMs - engine.stampMs >= STAMP_MS) proposeTick()
   }
@@ -252,7 +255,7 @@ export class LogTime {
     return stampMs + elapsedMs - this.#stampedMs
   }
 
-  #watchOwn(): void {
+  #checkOwnSkew(): void {
     const skewMs = this.skewMs()
     if (skewMs === null || Math.abs(skewMs) > WRONG_MS === this.#isWrong) return
     this.#isWrong = !this.#isWrong

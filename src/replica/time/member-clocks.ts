@@ -1,11 +1,11 @@
 /** Member clocks: the latest clock readings that the members have sent to their leader (R12). */
 import type { PeerId } from '../../protocol/members.ts'
-import type { ClockShown } from './clock-frames.ts'
+import type { MemberClockFrame } from './clock-frames.ts'
 
 /** An older reading is ignored, because the clock may have been set since. */
 const FRESH_MS = 5_000
 
-interface Shown {
+interface ClockReading {
   readonly atMs: number
   /** The member's wall clock minus the leader's elapsed time. */
   readonly wallAheadMs: number
@@ -15,21 +15,21 @@ interface Shown {
 
 /** All times here are those of the leader's ElapsedTime. */
 export class MemberClocks {
-  readonly #shown = new Map<PeerId, Shown>()
+  readonly #readings = new Map<PeerId, ClockReading>()
 
   clear(): void {
-    this.#shown.clear()
+    this.#readings.clear()
   }
 
   /** Assumes that half of the round trip has passed since the member read its clock. */
-  show(from: PeerId, { sentMs, wallMs, logMs }: ClockShown, nowMs: number): void {
+  record(from: PeerId, { sentMs, wallMs, logMs }: MemberClockFrame, nowMs: number): void {
     const oneWayMs = Math.max(0, nowMs - sentMs) / 2
-    this.#shown.set(from, { atMs: nowMs, wallAheadMs: wallMs + oneWayMs - nowMs, carriedMs: logMs })
+    this.#readings.set(from, { atMs: nowMs, wallAheadMs: wallMs + oneWayMs - nowMs, carriedMs: logMs })
   }
 
   has(peer: PeerId, nowMs: number): boolean {
-    const shown = this.#shown.get(peer)
-    return shown !== undefined && nowMs - shown.atMs <= FRESH_MS
+    const reading = this.#readings.get(peer)
+    return reading !== undefined && nowMs - reading.atMs <= FRESH_MS
   }
 
   /** The estimated current reading of each wall clock. */
@@ -44,7 +44,7 @@ export class MemberClocks {
     }, 0)
   }
 
-  #fresh(nowMs: number): Shown[] {
-    return [...this.#shown.values()].filter(({ atMs }) => nowMs - atMs <= FRESH_MS)
+  #fresh(nowMs: number): ClockReading[] {
+    return [...this.#readings.values()].filter(({ atMs }) => nowMs - atMs <= FRESH_MS)
   }
 }

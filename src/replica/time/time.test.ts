@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { WallTime } from '../../engine/keyspace/wall-time.ts'
 import { CarriedTime } from './carried-time.ts'
 import { type ClockFrame, decodeClockFrame, encodeClockFrame } from './clock-frames.ts'
-import { judgeOffset, nearestMedian, startWithoutCarrier, uncountedOutageMs } from './wall-clocks.ts'
+import { majorityOffset, nearestMedian, startWithoutCarrier, uncountedOutageMs } from './wall-clocks.ts'
 
 const DAY = 86_400_000
 const STAMP = 1_767_225_600_000
@@ -46,21 +46,21 @@ describe('R12: where log time begins when nobody carries it', () => {
 
 describe('R12: what lies between log time and wall time', () => {
   test('R12: stays while half of the clocks agree with it', () => {
-    assert.equal(judgeOffset([0], 1_000), 1_000)
-    assert.equal(judgeOffset([0, 50_000], 0), 0)
-    assert.equal(judgeOffset([-900, 1_000, DAY], 0), 0)
-    assert.equal(judgeOffset([0, 10, DAY, DAY], 0), 0)
+    assert.equal(majorityOffset([0], 1_000), 1_000)
+    assert.equal(majorityOffset([0, 50_000], 0), 0)
+    assert.equal(majorityOffset([-900, 1_000, DAY], 0), 0)
+    assert.equal(majorityOffset([0, 10, DAY, DAY], 0), 0)
   })
 
   test('R12: becomes that of the median, in whole seconds; of two the nearer', () => {
-    assert.equal(judgeOffset([DAY + 400], 0), DAY)
-    assert.equal(judgeOffset([2 * DAY, -DAY - 600], 0), -DAY - 1_000)
-    assert.equal(judgeOffset([0, DAY, DAY + 700], 0), DAY)
-    assert.equal(judgeOffset([-DAY, -2 * DAY], 0), -DAY)
+    assert.equal(majorityOffset([DAY + 400], 0), DAY)
+    assert.equal(majorityOffset([2 * DAY, -DAY - 600], 0), -DAY - 1_000)
+    assert.equal(majorityOffset([0, DAY, DAY + 700], 0), DAY)
+    assert.equal(majorityOffset([-DAY, -2 * DAY], 0), -DAY)
   })
 
   test('R12: follows the later of two clocks when the other is behind log time', () => {
-    assert.equal(judgeOffset([DAY, -8 * DAY], 0), -8 * DAY)
+    assert.equal(majorityOffset([DAY, -8 * DAY], 0), -8 * DAY)
   })
 
   test('R12: shows an outage that was not counted for 30 days, unless the clocks are set back', () => {
@@ -78,8 +78,8 @@ describe('R12: what lies between log time and wall time', () => {
     const ahead = fc.array(fc.integer({ min: -1e12, max: 1e12 }), { minLength: 1, maxLength: 7 })
     fc.assert(
       fc.property(ahead, fc.integer({ min: -1e9, max: 1e9 }), (clocks, seconds) => {
-        const once = judgeOffset(clocks, seconds * 1_000)
-        assert.equal(judgeOffset(clocks, once), once)
+        const once = majorityOffset(clocks, seconds * 1_000)
+        assert.equal(majorityOffset(clocks, once), once)
         assert.ok(once % 1_000 === 0)
       }),
       { seed: 12, numRuns: 500 },
@@ -102,17 +102,17 @@ describe('R12: a member carries log time', () => {
   test('R12: a little slow, and as its leader last told', () => {
     const { elapsed, carried } = fixture()
     assert.equal(carried.nowMs(), null)
-    carried.told(STAMP, 1)
+    carried.update(STAMP, 1)
     elapsed.ms = 10_000
     assert.equal(carried.nowMs(), STAMP + 9_990)
-    carried.told(STAMP + 9_995, 1)
+    carried.update(STAMP + 9_995, 1)
     assert.equal(carried.nowMs(), STAMP + 9_995)
   })
 
   test('R12: a clock that runs fast here adds nothing up', () => {
     const { elapsed, carried } = fixture()
     for (let second = 0; second < 1_000; second++) {
-      carried.told(STAMP + second * 1_000, 1)
+      carried.update(STAMP + second * 1_000, 1)
       elapsed.ms += 1_050
     }
     assert.ok((carried.nowMs() ?? 0) - (STAMP + 1_000_000) <= 50)
@@ -120,17 +120,17 @@ describe('R12: a member carries log time', () => {
 
   test('R12: what waited in a socket while this process stood still is no news', () => {
     const { elapsed, carried } = fixture()
-    carried.told(STAMP, 1)
+    carried.update(STAMP, 1)
     elapsed.ms = 60_000
-    carried.told(STAMP + 500, 1)
+    carried.update(STAMP + 500, 1)
     assert.equal(carried.nowMs(), STAMP + 59_940)
   })
 
   test('R12: another leader may be behind', () => {
     const { elapsed, carried } = fixture()
-    carried.told(STAMP, 1)
+    carried.update(STAMP, 1)
     elapsed.ms = 60_000
-    carried.told(STAMP + 500, 2)
+    carried.update(STAMP + 500, 2)
     assert.equal(carried.nowMs(), STAMP + 500)
   })
 })

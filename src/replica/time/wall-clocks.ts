@@ -21,7 +21,7 @@ const DATE_MS = 1.5 * DAY_MS
 /** How long time that was not counted is reported. */
 const REPORTED_MS = 30 * DAY_MS
 
-export interface Start {
+export interface LogTimeStart {
   readonly atMs: number
   /** How far the earliest clock is after `atMs` (an outage that was not counted) or, if negative, before it. */
   readonly ignoredMs: number
@@ -39,7 +39,7 @@ export function startWithoutCarrier(
   shownMs: readonly number[],
   stampMs: number,
   confirmedMs = Number.NEGATIVE_INFINITY,
-): Start {
+): LogTimeStart {
   assert(shownMs.length > 0, 'A node knows its own clock at least')
   if (stampMs === 0) return { atMs: Math.max(0, middleOf(shownMs).low), ignoredMs: 0 }
   const plausible = shownMs.filter((ms) => ms >= stampMs - WRONG_MS)
@@ -63,7 +63,7 @@ export function uncountedOutageMs(wallTime: WallTime, stampMs: number): number {
  * The whole seconds, in ms, by which log time is ahead of wall time. The current `offsetMs` stays unless more than half
  * of the known clocks disagree with it. `aheadMs` is log time minus each clock.
  */
-export function judgeOffset(aheadMs: readonly number[], offsetMs: number): number {
+export function majorityOffset(aheadMs: readonly number[], offsetMs: number): number {
   const wrong = aheadMs.filter((ahead) => Math.abs(ahead - offsetMs) > WRONG_MS)
   if (wrong.length * 2 <= aheadMs.length) return offsetMs
   // Log time never runs ahead of a correct clock. So if it lies between the two in the middle, the later clock is the

@@ -7,11 +7,11 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { AwsV4Signer } from 'aws4fetch'
 import { type Backoff, backoffMs, withJitter } from '../../lib/backoff.ts'
 import type { Random } from '../../lib/random.ts'
-import { PlaceError } from '../../storage/backup/place-error.ts'
+import { DestinationError } from '../../storage/backup/destination-error.ts'
 import type { S3Settings } from './s3-settings.ts'
 
 /** Timeouts in milliseconds for one attempt and for all attempts. */
-export interface Patience {
+export interface RequestTimeouts {
   readonly tryMs: number
   readonly allMs: number
 }
@@ -27,21 +27,21 @@ export interface S3Request {
   readonly result?: string
   /** The maximum size of the response. */
   readonly bytesMax?: number
-  readonly patience: Patience
+  readonly timeouts: RequestTimeouts
 }
 
-export interface S3Answer {
+export interface S3Response {
   readonly status: number
   readonly headers: Headers
   readonly body: Buffer
 }
 
-const ANSWER_BYTES_MAX = 16 * 1024 * 1024
+const RESPONSE_BYTES_MAX = 16 * 1024 * 1024
 const BACKOFF: Backoff = { initialMs: 100, maxMs: 5_000 }
 const MESSAGE_LENGTH_MAX = 200
-const RANGE_BEHIND_END = 416
+const RANGE_NOT_SATISFIABLE = 416
 /** Statuses that are worth a retry. */
-const PASSING = new Set([408, 425, 429, 500, 502, 503, 504])
+const TRANSIENT_STATUSES = new Set([408, 425, 429, 500, 502, 503, 504])
 /** The number of attempts when a response has a success status but its body shows a failure. */
 const FALSE_SUCCESS_TRIES = 3
 
@@ -56,25 +56,25 @@ export class S3Client {
   }
 
   /** Error codes: ENOENT (no object), BEHIND_END (range past its end), NO_UPLOAD, NO_BUCKET, REFUSED, UNREACHABLE. */
-  async call(request: S3Request): Promise<S3Answer> {
-    const endMs = performance.now() + request.patience.allMs
+  async call(request: S3Request): Promise<S3Response> {
+    const endMs = performance.now() + request.timeouts.allMs
     let falseSuccesses = 0
     for (let retries = 0; ; retries++) {
       const answer = await this.#try(request, endMs).catch((error: Error) => error)
       if (!(answer instanceof Error) && isSuccess(request, answer)) return answer
-      const isPassing =
+      const isRetryable =
         answer instanceof Error ||
         isTransient(answer) ||
         (answer.status < 300 && ++falseSuccesses < FALSE_SUCCESS_TRIES)
       const waitMs = withJitter(backoffMs(BACKOFF, retries), this.#random.float())
-      if (isPassing && performance.now() + waitMs < endMs) await pause(waitMs)
+      if (isRetryable && performance.now() + waitMs < endMs) await pause(waitMs)
       else if (answer instanceof Error) throw this.#unreachable(answer)
       else throw this.#refused(request, answer)
     }
   }
 
-  async #try(request: S3Request, endMs: number): Promise<S3Answer> {
-    const { method, key, query = {}, headers = {}, body, patience } = request
+  async #try(request: S3Request, endMs: number): Promise<S3Response> {
+    const { method, key, query = {}, headers = {}, body, timeouts } = request
     const { bucketUrl } = this.#settings
     const search = new URLSearchParams(query).toString()
     const signed = await new AwsV4Signer({
@@ -92,7 +92,7 @@ export class S3Client {
       headers: signed.headers,
       // Credentials go only to the endpoint that the operator configured.
       redirect: 'manual',
-      signal: AbortSignal.timeout(Math.min(leftMs, patience.tryMs)),
+      signal: AbortSignal.timeout(Math.min(leftMs, timeouts.tryMs)),
       ...(body !== undefined && { body }),
     })
     const { status } = response
@@ -102,29 +102,29 @@ export class S3Client {
   #unreachable(error: Error): Error {
     const { cause } = error
     const reason = cause instanceof Error && cause.message !== '' ? cause.message : error.message
-    return new PlaceError('UNREACHABLE', `No answer from ${this.#settings.endpoint}: ${reason}`)
+    return new DestinationError('UNREACHABLE', `No answer from ${this.#settings.endpoint}: ${reason}`)
   }
 
-  #refused({ key }: S3Request, { status, headers, body }: S3Answer): Error {
+  #refused({ key }: S3Request, { status, headers, body }: S3Response): Error {
     const { endpoint, bucket, region } = this.#settings
     const text = body.toString()
     const code =
       xmlText(text, 'Code') || `status ${status}${status < 300 ? ' with an incomplete response' : ''}`
     if (code === 'NoSuchBucket')
-      return new PlaceError('NO_BUCKET', `There is no bucket ${bucket} at ${endpoint}`)
+      return new DestinationError('NO_BUCKET', `There is no bucket ${bucket} at ${endpoint}`)
     if (code === 'NoSuchUpload')
-      return new PlaceError('NO_UPLOAD', `The upload of ${key} was ended by somebody else`)
+      return new DestinationError('NO_UPLOAD', `The upload of ${key} was ended by somebody else`)
     if (status === 404 && key !== '')
-      return new PlaceError('ENOENT', `There is no object ${key} in ${bucket}`)
-    if (status === RANGE_BEHIND_END) return new PlaceError('BEHIND_END', `${key} ends before that`)
+      return new DestinationError('ENOENT', `There is no object ${key} in ${bucket}`)
+    if (status === RANGE_NOT_SATISFIABLE) return new DestinationError('BEHIND_END', `${key} ends before that`)
     const home = headers.get('x-amz-bucket-region') ?? xmlText(text, 'Region')
     if (home !== '' && home !== region)
-      return new PlaceError(
+      return new DestinationError(
         'REFUSED',
         `Bucket ${bucket} is in the region ${home.slice(0, 50)}: set AWS_REGION`,
       )
     const message = xmlText(text, 'Message').slice(0, MESSAGE_LENGTH_MAX)
-    return new PlaceError(
+    return new DestinationError(
       'REFUSED',
       `${endpoint} refuses the request for ${bucket}: ${code}. ${message}`.trim(),
     )
@@ -132,7 +132,7 @@ export class S3Client {
 }
 
 /** A store sends its status before it knows the outcome, so a 200 may be followed by an error, or by nothing. */
-function isSuccess({ method, result }: S3Request, { status, body }: S3Answer): boolean {
+function isSuccess({ method, result }: S3Request, { status, body }: S3Response): boolean {
   if (status >= 300) return false
   // The contents of an object can be anything; its reader verifies checksums.
   if (method === 'GET' && result === undefined) return true
@@ -141,8 +141,11 @@ function isSuccess({ method, result }: S3Request, { status, body }: S3Answer): b
 }
 
 /** S3 reports an upload that stalled as 400 RequestTimeout. */
-function isTransient({ status, body }: S3Answer): boolean {
-  return PASSING.has(status) || (status === 400 && xmlText(body.toString(), 'Code') === 'RequestTimeout')
+function isTransient({ status, body }: S3Response): boolean {
+  return (
+    TRANSIENT_STATUSES.has(status) ||
+    (status === 400 && xmlText(body.toString(), 'Code') === 'RequestTimeout')
+  )
 }
 
 /** Returns the text of the first element with that name, or ''. */
@@ -161,7 +164,7 @@ function unescaped(text: string): string {
   return text.replace(/&(\w+);/g, (whole, name: string) => ENTITIES[name] ?? whole)
 }
 
-async function bodyOf(response: Response, bytesMax = ANSWER_BYTES_MAX): Promise<Buffer> {
+async function bodyOf(response: Response, bytesMax = RESPONSE_BYTES_MAX): Promise<Buffer> {
   const chunks: Uint8Array[] = []
   let size = 0
   for await (const chunk of response.body ?? []) {

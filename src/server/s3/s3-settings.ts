@@ -16,12 +16,12 @@ export interface S3Settings {
   readonly sessionToken: string
 }
 
-const PLACE = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*)\/*$/
+const S3_URL = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*)\/*$/
 /** Self-hosted stores have no regions and accept any. */
 const ANY_REGION = 'us-east-1'
 
-export function isS3Place(place: string): boolean {
-  return /^s3:\/\//i.test(place)
+export function isS3Url(destination: string): boolean {
+  return /^s3:\/\//i.test(destination)
 }
 
 /** Redacts credentials, which some tools accept in front of the bucket, so that the URL can be shown. */
@@ -30,10 +30,10 @@ export function withoutUser(address: string): string {
 }
 
 /** Throws an error, ready to show to users, if a setting is missing or invalid. */
-export function s3Settings(place: string, environment: NodeJS.ProcessEnv): S3Settings {
-  const match = PLACE.exec(place)
+export function s3Settings(destination: string, environment: NodeJS.ProcessEnv): S3Settings {
+  const match = S3_URL.exec(destination)
   const refuse = (problem: string): Error =>
-    new Error(`Cannot use ${withoutUser(place)} for backups: ${problem}`)
+    new Error(`Cannot use ${withoutUser(destination)} for backups: ${problem}`)
   if (match === null)
     throw refuse(
       "wanted s3://BUCKET/PREFIX, where names of the prefix consist of letters, digits, '.', '_', '-'",

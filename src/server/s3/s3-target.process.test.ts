@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
-import { type BackupList, listBackups } from '../../storage/backup/list-backups.ts'
-import { type PlacedBackup, readBackup } from '../../storage/backup/read-backup.ts'
-import { type Removed, removeOld } from '../../storage/backup/remove-old.ts'
+import { type BackupListing, listBackups } from '../../storage/backup/list-backups.ts'
+import { type OpenedBackup, readBackup } from '../../storage/backup/read-backup.ts'
+import { applyRetention, type RetentionResult } from '../../storage/backup/retention.ts'
 import { type TakenBackup, takeBackup } from '../../storage/backup/take-backup.ts'
 import type { BackupSource, BackupTarget, ObjectWriter, StoredObject } from '../../storage/backup/types.ts'
-import { type Verified, verifyBackups } from '../../storage/backup/verify-backups.ts'
+import { type BackupVerification, verifyBackups } from '../../storage/backup/verify-backups.ts'
 import { writeObject } from '../../storage/backup/write-object.ts'
 import type { Callback } from '../../storage/disk.ts'
 import { freePorts } from '../../testing/free-ports.ts'
@@ -16,12 +16,12 @@ import { backupSource, TEST_HEAD } from '../../testing/storage/backup-fixture.ts
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { RealClock } from '../seams/real-clock.ts'
 import { s3Settings } from './s3-settings.ts'
-import { type S3Patience, s3Target } from './s3-target.ts'
+import { type S3Timeouts, s3Target } from './s3-target.ts'
 
 const random = new SeededRandom(1)
 const clock = new RealClock()
 const SHORT = { tryMs: 1_000, allMs: 300 }
-const HASTE: S3Patience = { data: SHORT, control: SHORT, removal: SHORT }
+const HASTE: S3Timeouts = { data: SHORT, control: SHORT, removal: SHORT }
 const PART = 8 * 1024 * 1024
 
 function call<T>(run: (done: Callback<T>) => void): Promise<T> {
@@ -59,7 +59,7 @@ function heldSource(store: StoreFixture): BackupSource {
 
 describe('backups in a bucket', { skip: skipWithoutS3() }, () => {
   let server: S3Server
-  const open = (place: string, patience?: S3Patience, environment = server.environment): BackupTarget =>
+  const open = (place: string, patience?: S3Timeouts, environment = server.environment): BackupTarget =>
     s3Target(s3Settings(place, environment), random, patience)
 
   before(async () => {
@@ -117,20 +117,20 @@ describe('backups in a bucket', { skip: skipWithoutS3() }, () => {
       taken.push(await call<TakenBackup>((done) => takeBackup({ source, target, clock }, done)))
     }
     assert.ok((taken[2]?.copiedTables ?? 0) < (taken[2]?.tables ?? 0))
-    const { backups } = await call<BackupList>((done) => listBackups(target, done))
+    const { backups } = await call<BackupListing>((done) => listBackups(target, done))
     assert.deepEqual(
       backups.map(({ id }) => id),
       taken.map(({ id }) => id),
     )
-    const whole = await call<Verified>((done) => verifyBackups({ target, id: null }, done))
+    const whole = await call<BackupVerification>((done) => verifyBackups({ target, id: null }, done))
     assert.deepEqual([whole.backups.length, whole.damages], [3, []])
     const { clusterId } = TEST_HEAD
-    const removed = await call<Removed>((done) =>
-      removeOld({ target, clock, random, clusterId, keep: 1 }, done),
+    const removed = await call<RetentionResult>((done) =>
+      applyRetention({ target, clock, random, clusterId, keep: 1 }, done),
     )
     assert.equal(removed.backups.length, 2)
     const id = taken[2]?.id ?? ''
-    const backup = await call<PlacedBackup>((done) => readBackup(target, id, done))
+    const backup = await call<OpenedBackup>((done) => readBackup(target, id, done))
     const source = heldSource(store)
     for (const { name, size } of backup.tables) {
       const [mine, theirs] = await Promise.all(

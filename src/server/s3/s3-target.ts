@@ -1,49 +1,49 @@
 /** An S3 bucket or prefix as a backup destination. Large objects use multipart upload, to bound memory. */
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Random } from '../../lib/random.ts'
+import { DestinationError } from '../../storage/backup/destination-error.ts'
 import { isObjectName } from '../../storage/backup/names.ts'
-import { PlaceError } from '../../storage/backup/place-error.ts'
 import type { BackupTarget, ObjectWriter, StoredObject } from '../../storage/backup/types.ts'
 import type { Callback } from '../../storage/disk.ts'
 import { toCallback } from '../seams/to-callback.ts'
-import { type Patience, S3Client, type S3Request, xmlElements, xmlText } from './s3-client.ts'
+import { type RequestTimeouts, S3Client, type S3Request, xmlElements, xmlText } from './s3-client.ts'
 import type { S3Settings } from './s3-settings.ts'
 
 /** S3 requires at least 5 MiB for every part but the last. */
 const PART_BYTES = 8 * 1024 * 1024
 /** An error body may be longer than the range that was requested. */
-const REFUSAL_BYTES = 64 * 1024
+const ERROR_BODY_BYTES = 64 * 1024
 
-export interface S3Patience {
+export interface S3Timeouts {
   /** For requests that transfer megabytes. */
-  readonly data: Patience
-  readonly control: Patience
+  readonly data: RequestTimeouts
+  readonly control: RequestTimeouts
   /** The removal of SSTables must finish within a bounded time (storage/backup/take-backup.ts). */
-  readonly removal: Patience
+  readonly removal: RequestTimeouts
 }
 
-const PATIENCE: S3Patience = {
+const TIMEOUTS: S3Timeouts = {
   data: { tryMs: 120_000, allMs: 300_000 },
   control: { tryMs: 10_000, allMs: 20_000 },
   removal: { tryMs: 5_000, allMs: 10_000 },
 }
 
-export function s3Target(settings: S3Settings, random: Random, patience = PATIENCE): BackupTarget {
-  return new S3Target(settings, random, patience)
+export function s3Target(settings: S3Settings, random: Random, timeouts = TIMEOUTS): BackupTarget {
+  return new S3Target(settings, random, timeouts)
 }
 
 class S3Target implements BackupTarget {
   readonly place: string
   readonly #client: S3Client
   readonly #prefix: string
-  readonly #patience: S3Patience
+  readonly #timeouts: S3Timeouts
 
-  constructor(settings: S3Settings, random: Random, patience: S3Patience) {
+  constructor(settings: S3Settings, random: Random, timeouts: S3Timeouts) {
     const { bucket, prefix } = settings
     this.place = `s3://${bucket}/${prefix}`.replace(/\/$/, '')
     this.#client = new S3Client(settings, random)
     this.#prefix = prefix
-    this.#patience = patience
+    this.#timeouts = timeouts
   }
 
   list(prefix: string, done: Callback<readonly StoredObject[]>): void {
@@ -55,7 +55,7 @@ class S3Target implements BackupTarget {
   }
 
   write(name: string, done: Callback<ObjectWriter>): void {
-    const writer: ObjectWriter = new S3Writer(this.#client, this.#prefix + name, this.#patience)
+    const writer: ObjectWriter = new S3Writer(this.#client, this.#prefix + name, this.#timeouts)
     toCallback(Promise.resolve(writer), done)
   }
 
@@ -86,7 +86,7 @@ class S3Target implements BackupTarget {
         key: '',
         query,
         result: 'ListBucketResult',
-        patience: this.#patience.control,
+        timeouts: this.#timeouts.control,
       })
       const xml = body.toString()
       for (const item of xmlElements(xml, 'Contents')) {
@@ -99,7 +99,7 @@ class S3Target implements BackupTarget {
       if (token === '' && xmlText(xml, 'IsTruncated').trim().toLowerCase() === 'false') return found
       if (token === '' || tokens.has(token)) {
         const why = 'the store neither said that it is complete nor gave a new continuation token'
-        throw new PlaceError('INCOMPLETE', `The listing of ${this.place} is incomplete: ${why}`)
+        throw new DestinationError('INCOMPLETE', `The listing of ${this.place} is incomplete: ${why}`)
       }
       tokens.add(token)
     }
@@ -112,8 +112,8 @@ class S3Target implements BackupTarget {
         method: 'GET',
         key: this.#prefix + name,
         headers: { range: `bytes=${offset}-${offset + length - 1}` },
-        bytesMax: Math.max(length, REFUSAL_BYTES),
-        patience: this.#patience.data,
+        bytesMax: Math.max(length, ERROR_BODY_BYTES),
+        timeouts: this.#timeouts.data,
       })
       return body.subarray(0, length)
     } catch (error) {
@@ -123,20 +123,20 @@ class S3Target implements BackupTarget {
   }
 
   async #remove(name: string): Promise<void> {
-    await deleteIfPresent(this.#client, { key: this.#prefix + name, patience: this.#patience.removal })
+    await deleteIfPresent(this.#client, { key: this.#prefix + name, timeouts: this.#timeouts.removal })
   }
 
   /** Lists without a prefix, which some stores treat as a whole key. Uploads without a start time are kept. */
   async #removeUnfinished(beforeMs: number): Promise<void> {
     for (let from: Readonly<Record<string, string>> | null = {}; from !== null; ) {
       const request = { method: 'GET', key: '', query: { uploads: '', ...from } } as const
-      const { body } = await this.#client.call({ ...request, patience: this.#patience.control })
+      const { body } = await this.#client.call({ ...request, timeouts: this.#timeouts.control })
       const xml = body.toString()
       for (const item of xmlElements(xml, 'Upload')) {
         const key = xmlText(item, 'Key')
         const isOurs = key.startsWith(this.#prefix) && isObjectName(key.slice(this.#prefix.length))
         if (!isOurs || !(Date.parse(xmlText(item, 'Initiated')) < beforeMs)) continue
-        await abortUpload(this.#client, key, xmlText(item, 'UploadId'), this.#patience.control)
+        await abortUpload(this.#client, key, xmlText(item, 'UploadId'), this.#timeouts.control)
       }
       const isWhole = xmlText(xml, 'IsTruncated') !== 'true'
       const [key, id] = [xmlText(xml, 'NextKeyMarker'), xmlText(xml, 'NextUploadIdMarker')]
@@ -149,7 +149,7 @@ class S3Target implements BackupTarget {
 class S3Writer implements ObjectWriter {
   readonly #client: S3Client
   readonly #key: string
-  readonly #patience: S3Patience
+  readonly #timeouts: S3Timeouts
   #held: Buffer[] = []
   #heldBytes = 0
   /** '' before the first part. */
@@ -157,12 +157,12 @@ class S3Writer implements ObjectWriter {
   /** The total number of bytes appended. */
   #size = 0
   /** The ETag of each uploaded part. */
-  readonly #tags: string[] = []
+  readonly #etags: string[] = []
 
-  constructor(client: S3Client, key: string, patience: S3Patience) {
+  constructor(client: S3Client, key: string, timeouts: S3Timeouts) {
     this.#client = client
     this.#key = key
-    this.#patience = patience
+    this.#timeouts = timeouts
   }
 
   append(bytes: Buffer, done: Callback): void {
@@ -180,11 +180,11 @@ class S3Writer implements ObjectWriter {
   /** Copies the bytes, so the caller may reuse its buffer. */
   async #append(bytes: Buffer): Promise<void> {
     for (let at = 0; at < bytes.length; ) {
-      const piece = Buffer.from(bytes.subarray(at, at + PART_BYTES - this.#heldBytes))
-      this.#held.push(piece)
-      this.#heldBytes += piece.length
-      at += piece.length
-      this.#size += piece.length
+      const chunk = Buffer.from(bytes.subarray(at, at + PART_BYTES - this.#heldBytes))
+      this.#held.push(chunk)
+      this.#heldBytes += chunk.length
+      at += chunk.length
+      this.#size += chunk.length
       if (this.#heldBytes === PART_BYTES) await this.#sendPart()
     }
   }
@@ -205,22 +205,22 @@ class S3Writer implements ObjectWriter {
       method: 'PUT',
       key: this.#key,
       body: this.#take(),
-      patience: this.#patience.data,
+      timeouts: this.#timeouts.data,
     })
   }
 
   async #sendPart(): Promise<void> {
     if (this.#uploadId === '') this.#uploadId = await this.#begin()
-    const query = { partNumber: String(this.#tags.length + 1), uploadId: this.#uploadId }
+    const query = { partNumber: String(this.#etags.length + 1), uploadId: this.#uploadId }
     const request = {
       method: 'PUT',
       key: this.#key,
       query,
       body: this.#take(),
-      patience: this.#patience.data,
+      timeouts: this.#timeouts.data,
     } as const
     const { headers } = await this.#client.call(request)
-    this.#tags.push(headers.get('etag') ?? '')
+    this.#etags.push(headers.get('etag') ?? '')
   }
 
   async #begin(): Promise<string> {
@@ -228,16 +228,16 @@ class S3Writer implements ObjectWriter {
       method: 'POST',
       key: this.#key,
       query: { uploads: '' },
-      patience: this.#patience.control,
+      timeouts: this.#timeouts.control,
     } as const
     const { body } = await this.#client.call(request)
     const id = xmlText(body.toString(), 'UploadId')
-    if (id === '') throw new PlaceError('REFUSED', `The store does not take ${this.#key} in parts`)
+    if (id === '') throw new DestinationError('REFUSED', `The store does not take ${this.#key} in parts`)
     return id
   }
 
   async #complete(): Promise<void> {
-    const parts = this.#tags.map(
+    const parts = this.#etags.map(
       (tag, index) => `<Part><PartNumber>${index + 1}</PartNumber><ETag>${escaped(tag)}</ETag></Part>`,
     )
     const request = {
@@ -246,19 +246,19 @@ class S3Writer implements ObjectWriter {
       query: { uploadId: this.#uploadId },
       body: Buffer.from(`<CompleteMultipartUpload>${parts.join('')}</CompleteMultipartUpload>`),
       result: 'CompleteMultipartUploadResult',
-      patience: this.#patience.data,
+      timeouts: this.#timeouts.data,
     } as const
     try {
       await this.#client.call(request)
     } catch (error) {
-      if (errorCode(error) !== 'NO_UPLOAD' || !(await this.#isThere())) throw error
+      if (errorCode(error) !== 'NO_UPLOAD' || !(await this.#exists())) throw error
     }
   }
 
   /** The response to an earlier request that completed the upload may have been lost. */
-  async #isThere(): Promise<boolean> {
+  async #exists(): Promise<boolean> {
     const query = { 'list-type': '2', prefix: this.#key, 'max-keys': '1' }
-    const request = { method: 'GET', key: '', query, patience: this.#patience.control } as const
+    const request = { method: 'GET', key: '', query, timeouts: this.#timeouts.control } as const
     const [item = ''] = xmlElements((await this.#client.call(request)).body.toString(), 'Contents')
     return xmlText(item, 'Key') === this.#key && Number(xmlText(item, 'Size')) === this.#size
   }
@@ -266,7 +266,7 @@ class S3Writer implements ObjectWriter {
   async #abort(): Promise<void> {
     this.#take()
     if (this.#uploadId !== '')
-      await abortUpload(this.#client, this.#key, this.#uploadId, this.#patience.control)
+      await abortUpload(this.#client, this.#key, this.#uploadId, this.#timeouts.control)
   }
 
   #take(): Buffer {
@@ -277,8 +277,13 @@ class S3Writer implements ObjectWriter {
   }
 }
 
-function abortUpload(client: S3Client, key: string, uploadId: string, patience: Patience): Promise<void> {
-  return deleteIfPresent(client, { key, query: { uploadId }, patience })
+function abortUpload(
+  client: S3Client,
+  key: string,
+  uploadId: string,
+  timeouts: RequestTimeouts,
+): Promise<void> {
+  return deleteIfPresent(client, { key, query: { uploadId }, timeouts })
 }
 
 /** Amazon answers 204 for an object that does not exist, Google Cloud Storage 404. */

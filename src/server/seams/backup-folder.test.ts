@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, test } from 'node:test'
-import { folderTarget } from '../../storage/backup/folder-target.ts'
+import { directoryTarget } from '../../storage/backup/directory-target.ts'
 import type { BackupTarget, ObjectWriter, StoredObject } from '../../storage/backup/types.ts'
 import { writeObject } from '../../storage/backup/write-object.ts'
 import type { Callback } from '../../storage/disk.ts'
@@ -28,7 +28,7 @@ let target: BackupTarget
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'kvorum-backups-'))
   const options = { disk, clock: new RealClock(), random: new RealRandom() }
-  target = folderTarget({ ...options, folder: `${root}/place` })
+  target = directoryTarget({ ...options, folder: `${root}/place` })
 })
 
 afterEach(() => rmSync(root, { recursive: true }))
@@ -91,7 +91,7 @@ test('nothing is read, written or removed behind a link that leads out of the pl
 
 test('a place that must exist is not made', async () => {
   const options = { disk, clock: new RealClock(), random: new RealRandom(), mustExist: true }
-  target = folderTarget({ ...options, folder: `${root}/mount/backups` })
+  target = directoryTarget({ ...options, folder: `${root}/mount/backups` })
   const refusal = { code: 'ENOENT', message: /^There is no folder .*backups: make it/ }
   await assert.rejects(list(''), refusal)
   await assert.rejects(write('tables/a', 'x'), refusal)

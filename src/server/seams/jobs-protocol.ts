@@ -7,7 +7,7 @@ export interface JobRequest {
   readonly cancelled: SharedArrayBuffer
 }
 
-export type JobAnswer =
+export type JobResponse =
   | { readonly kind: 'output'; readonly output: unknown }
   | {
       readonly kind: 'error'

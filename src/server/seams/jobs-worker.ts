@@ -6,8 +6,8 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { must } from '../../lib/assert.ts'
 import { codedError, errorCode, isBug } from '../../lib/coded-error.ts'
 import type { JobCatalog } from '../../storage/jobs.ts'
-import { collector } from '../collector.ts'
-import type { JobAnswer, JobRequest } from './jobs-protocol.ts'
+import { exposeGc } from '../gc-tuning.ts'
+import type { JobRequest, JobResponse } from './jobs-protocol.ts'
 import { RealJobDisk } from './real-job-disk.ts'
 
 const port = must(parentPort, 'parent of the jobs thread')
@@ -32,7 +32,7 @@ function runJob(request: JobRequest): unknown {
   }
 }
 
-function answerOf(request: JobRequest): JobAnswer {
+function answerOf(request: JobRequest): JobResponse {
   try {
     return { kind: 'output', output: runJob(request) }
   } catch (thrown) {
@@ -48,7 +48,7 @@ function answerOf(request: JobRequest): JobAnswer {
  * An idle thread runs no GC, and V8 does not count shared memory. Without a forced GC, the memtable of a flush and the
  * buffers of a compaction would stay in memory until some later job.
  */
-const collect = collector()
+const collect = exposeGc()
 
 port.on('message', (request: JobRequest) => {
   port.postMessage(answerOf(request))

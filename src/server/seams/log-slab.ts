@@ -35,4 +35,4 @@ export function logSlab(
 }
 
 /** The writer's response; null means success. */
-export type LogAnswer = { readonly code: string; readonly message: string } | null
+export type LogWriteResult = { readonly code: string; readonly message: string } | null

@@ -9,7 +9,7 @@ import { errorCode } from '../../lib/coded-error.ts'
 import {
   FILE_DESCRIPTOR,
   LENGTH,
-  type LogAnswer,
+  type LogWriteResult,
   logSlab,
   OFFSET_HIGH,
   OFFSET_LOW,
@@ -24,7 +24,7 @@ function word(index: number): number {
   return must(control[index], 'control word')
 }
 
-function handle(): LogAnswer {
+function handle(): LogWriteResult {
   const fd = word(FILE_DESCRIPTOR)
   const length = word(LENGTH)
   const offset = word(OFFSET_HIGH) * 2 ** 31 + word(OFFSET_LOW)

@@ -11,7 +11,7 @@ import type { Callback } from '../../storage/disk.ts'
 import {
   FILE_DESCRIPTOR,
   LENGTH,
-  type LogAnswer,
+  type LogWriteResult,
   logSlab,
   OFFSET_HIGH,
   OFFSET_LOW,
@@ -117,7 +117,7 @@ export class LogWriter {
     return length
   }
 
-  readonly #onAnswer = (answer: LogAnswer): void => {
+  readonly #onAnswer = (answer: LogWriteResult): void => {
     const write = must(this.#queue[0], 'log write')
     if (answer === null && this.#progress.chunk < write.chunks.length) {
       this.#submit()

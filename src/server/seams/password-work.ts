@@ -4,12 +4,12 @@
  */
 import { pbkdf2 } from 'node:crypto'
 import { limits } from '../../protocol/limits.ts'
-import type { PasswordWork } from '../../services/accounts/passwords.ts'
+import type { PasswordHasher } from '../../services/accounts/passwords.ts'
 
-const AT_ONCE = 2
+const CONCURRENCY = 2
 const KEY_SIZE = 32
 
-export function realPasswordWork(): PasswordWork {
+export function realPasswordWork(): PasswordHasher {
   const waiting: (() => void)[] = []
   let running = 0
   const next = (): void => {
@@ -26,7 +26,7 @@ export function realPasswordWork(): PasswordWork {
         done(salted)
       })
     }
-    if (running < AT_ONCE) begin()
+    if (running < CONCURRENCY) begin()
     else waiting.push(begin)
   }
 }

@@ -5,19 +5,19 @@
  */
 
 /** The capacity of the ring; a power of two. */
-export const PLACES = 4_096
+export const RING_SLOTS = 4_096
 /** The words of a slot. File offset = OFFSET_HIGH * 2^31 + OFFSET_LOW. */
 export const FILE_DESCRIPTOR = 0
 export const LENGTH = 1
 export const OFFSET_HIGH = 2
 export const OFFSET_LOW = 3
-const PLACE_WORDS = 4
+const SLOT_WORDS = 4
 
 /** Indexes of the control words. Both counters wrap around. */
-export const GIVEN = 0
+export const QUEUED = 0
 export const TAKEN = 1
 /** A moving average of how many of the workers' reads miss the page cache, per million. */
-export const MEDIUM_SHARE = 2
+export const DISK_READ_SHARE = 2
 /** The worker that increments TAKEN to this value notifies the main thread. */
 export const AWAITED = 3
 const CONTROL_WORDS = 16
@@ -25,20 +25,20 @@ const CONTROL_WORDS = 16
 export interface ReadAheadSlab {
   readonly shared: SharedArrayBuffer
   readonly control: Int32Array
-  readonly places: Int32Array
+  readonly slots: Int32Array
 }
 
 export function readAheadSlab(
-  shared: SharedArrayBuffer = new SharedArrayBuffer(4 * (CONTROL_WORDS + PLACES * PLACE_WORDS)),
+  shared: SharedArrayBuffer = new SharedArrayBuffer(4 * (CONTROL_WORDS + RING_SLOTS * SLOT_WORDS)),
 ): ReadAheadSlab {
   return {
     shared,
     control: new Int32Array(shared, 0, CONTROL_WORDS),
-    places: new Int32Array(shared, 4 * CONTROL_WORDS),
+    slots: new Int32Array(shared, 4 * CONTROL_WORDS),
   }
 }
 
 /** Returns the index of the first word of the slot for this request number. */
-export function placeAt(number: number): number {
-  return (number & (PLACES - 1)) * PLACE_WORDS
+export function slotAt(number: number): number {
+  return (number & (RING_SLOTS - 1)) * SLOT_WORDS
 }

@@ -7,14 +7,14 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { must } from '../../lib/assert.ts'
 import {
   AWAITED,
+  DISK_READ_SHARE,
   FILE_DESCRIPTOR,
-  GIVEN,
   LENGTH,
-  MEDIUM_SHARE,
   OFFSET_HIGH,
   OFFSET_LOW,
-  placeAt,
+  QUEUED,
   readAheadSlab,
+  slotAt,
   TAKEN,
 } from './read-ahead-slab.ts'
 
@@ -22,13 +22,13 @@ const BUFFER_BYTES = 16 * 1024
 const MILLION = 1_000_000
 const LATEST_SHARE = 1 / 32
 
-const { control, places } = readAheadSlab(workerData as SharedArrayBuffer)
+const { control, slots } = readAheadSlab(workerData as SharedArrayBuffer)
 const port = must(parentPort, 'parent of the thread')
 const buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES)
 /** How much the process has read from disk so far. */
-let fromMedia = 0
+let diskReads = 0
 
-function readPlace(fd: number, offset: number, length: number): void {
+function readRange(fd: number, offset: number, length: number): void {
   try {
     readSync(fd, buffer, 0, Math.min(length, BUFFER_BYTES), offset)
   } catch {
@@ -36,21 +36,21 @@ function readPlace(fd: number, offset: number, length: number): void {
     return
   }
   const { fsRead } = process.resourceUsage()
-  const latest = fsRead === fromMedia ? 0 : MILLION
-  fromMedia = fsRead
-  const share = Atomics.load(control, MEDIUM_SHARE)
+  const latest = fsRead === diskReads ? 0 : MILLION
+  diskReads = fsRead
+  const share = Atomics.load(control, DISK_READ_SHARE)
   // This may race with another thread, but one lost sample changes little.
-  Atomics.store(control, MEDIUM_SHARE, Math.round(share + (latest - share) * LATEST_SHARE))
+  Atomics.store(control, DISK_READ_SHARE, Math.round(share + (latest - share) * LATEST_SHARE))
 }
 
 for (;;) {
   const number = Atomics.load(control, TAKEN)
-  if (number === Atomics.load(control, GIVEN)) {
-    Atomics.wait(control, GIVEN, number)
+  if (number === Atomics.load(control, QUEUED)) {
+    Atomics.wait(control, QUEUED, number)
     continue
   }
-  const at = placeAt(number)
-  const word = (index: number): number => must(places[at + index], 'word of a place')
+  const at = slotAt(number)
+  const word = (index: number): number => must(slots[at + index], 'word of a place')
   const fd = word(FILE_DESCRIPTOR)
   const offset = word(OFFSET_HIGH) * 2 ** 31 + word(OFFSET_LOW)
   const length = word(LENGTH)
@@ -58,5 +58,5 @@ for (;;) {
   if (Atomics.compareExchange(control, TAKEN, number, next) !== number) continue
   // Notify before reading: the read takes no longer than the message, and a hung thread then blocks nobody.
   if (Atomics.load(control, AWAITED) === next) port.postMessage(null)
-  readPlace(fd, offset, length)
+  readRange(fd, offset, length)
 }

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { patch } from '../../testing/patch.ts'
 import { until } from '../../testing/processes/wait.ts'
 import { ReadAhead } from './read-ahead.ts'
-import { GIVEN, PLACES } from './read-ahead-slab.ts'
+import { QUEUED, RING_SLOTS } from './read-ahead-slab.ts'
 
 /** The number of 512-byte units in a block that is not page-aligned. */
 const BLOCK_UNITS = 16
@@ -70,7 +70,7 @@ test('G7: files that are closed by then and more places than may wait harm nothi
   blocks(64, 1)
   const closed = openSync(fileURLToPath(import.meta.url), 'r')
   closeSync(closed)
-  for (let i = 0; i < 3 * PLACES; i++) ahead.read(closed, 2 ** 33 + i, 500)
+  for (let i = 0; i < 3 * RING_SLOTS; i++) ahead.read(closed, 2 ** 33 + i, 500)
   await off()
 })
 
@@ -85,7 +85,7 @@ test('G6: a thread that falls asleep while it is given another place is woken', 
   const pause = new Int32Array(new SharedArrayBuffer(4))
   const slowly = (store: typeof Atomics.store) =>
     ((words: Int32Array, index: number, value: number) => {
-      if (index === GIVEN) Atomics.wait(pause, 0, 0, 50)
+      if (index === QUEUED) Atomics.wait(pause, 0, 0, 50)
       return store(words, index, value)
     }) as typeof store
   const undo = patch(Atomics, 'store', slowly)

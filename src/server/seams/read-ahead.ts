@@ -9,26 +9,26 @@
 import { Worker } from 'node:worker_threads'
 import {
   AWAITED,
+  DISK_READ_SHARE,
   FILE_DESCRIPTOR,
-  GIVEN,
   LENGTH,
-  MEDIUM_SHARE,
   OFFSET_HIGH,
   OFFSET_LOW,
-  PLACES,
-  placeAt,
+  QUEUED,
+  RING_SLOTS,
   readAheadSlab,
+  slotAt,
   TAKEN,
 } from './read-ahead-slab.ts'
 import { siblingModule } from './sibling-module.ts'
 
 /** The backlog per busy thread before another is added. A fast disk needs only one. */
-const PLACES_EACH = 32
+const BACKLOG_PER_THREAD = 32
 const THREADS_MAX = 4
 /** The number of main-thread reads between two samples of the disk read counter. */
-const LOOK_READS = 32
+const SAMPLE_READS = 32
 /** The threshold in 512-byte units: one in four of those reads goes to disk, with 4 KiB blocks. */
-const LOOK_UNITS = (LOOK_READS / 4) * 8
+const SAMPLE_UNITS = (SAMPLE_READS / 4) * 8
 /** Per million: the initial share of the workers' reads that go to disk, and the share that ends it. */
 const SHARE_FIRST = 500_000
 const SHARE_MIN = 200_000
@@ -50,52 +50,52 @@ export class ReadAhead {
   readonly #fromMedia: () => number
   /** The main thread's reads since the last sample, and the value of #diskReads at that sample. */
   #reads = 0
-  #fromMediaBefore = 0
+  #diskReadsBefore = 0
 
   /** `diskReads` returns how much this process has read from disk so far, in 512-byte units. */
-  constructor(fromMedia = () => process.resourceUsage().fsRead) {
-    this.#fromMedia = fromMedia
-    this.#fromMediaBefore = fromMedia()
+  constructor(diskReads = () => process.resourceUsage().fsRead) {
+    this.#fromMedia = diskReads
+    this.#diskReadsBefore = diskReads()
   }
 
   /** Whether read-ahead is currently worthwhile. */
   get isOn(): boolean {
-    if (!this.#isOn || Atomics.load(this.#slab.control, MEDIUM_SHARE) >= SHARE_MIN) return this.#isOn
-    this.#fromMediaBefore = this.#fromMedia()
+    if (!this.#isOn || Atomics.load(this.#slab.control, DISK_READ_SHARE) >= SHARE_MIN) return this.#isOn
+    this.#diskReadsBefore = this.#fromMedia()
     this.#isOn = false
     return false
   }
 
   /** Called after each read on the main thread. */
   onRead(): void {
-    if (this.#isOn || ++this.#reads < LOOK_READS) return
+    if (this.#isOn || ++this.#reads < SAMPLE_READS) return
     this.#reads = 0
-    const fromMedia = this.#fromMedia()
+    const diskReads = this.#fromMedia()
     // Compactions may have caused those disk reads; the workers then find that out.
-    this.#isOn = fromMedia - this.#fromMediaBefore >= LOOK_UNITS
-    this.#fromMediaBefore = fromMedia
-    if (this.#isOn) Atomics.store(this.#slab.control, MEDIUM_SHARE, SHARE_FIRST)
+    this.#isOn = diskReads - this.#diskReadsBefore >= SAMPLE_UNITS
+    this.#diskReadsBefore = diskReads
+    if (this.#isOn) Atomics.store(this.#slab.control, DISK_READ_SHARE, SHARE_FIRST)
   }
 
   /** Does nothing if the ring is full (G7). */
   read(fd: number, offset: number, length: number): void {
-    const { control, places } = this.#slab
-    const given = Atomics.load(control, GIVEN)
-    if (this.#waitingBefore(given) === PLACES) return
-    const at = placeAt(given)
-    places[at + FILE_DESCRIPTOR] = fd
-    places[at + LENGTH] = length
-    places[at + OFFSET_HIGH] = Math.floor(offset / 2 ** 31)
-    places[at + OFFSET_LOW] = offset % 2 ** 31
-    Atomics.store(control, GIVEN, (given + 1) | 0)
+    const { control, slots } = this.#slab
+    const given = Atomics.load(control, QUEUED)
+    if (this.#waitingBefore(given) === RING_SLOTS) return
+    const at = slotAt(given)
+    slots[at + FILE_DESCRIPTOR] = fd
+    slots[at + LENGTH] = length
+    slots[at + OFFSET_HIGH] = Math.floor(offset / 2 ** 31)
+    slots[at + OFFSET_LOW] = offset % 2 ** 31
+    Atomics.store(control, QUEUED, (given + 1) | 0)
     // Check only now: until the request was published, the last thread could still go to sleep.
     const waiting = this.#waitingBefore(given)
-    if (waiting % PLACES_EACH === 0) this.#wakeOne(waiting / PLACES_EACH)
+    if (waiting % BACKLOG_PER_THREAD === 0) this.#wakeOne(waiting / BACKLOG_PER_THREAD)
   }
 
   /** Calls `done` asynchronously once all requests so far are taken. Returns false if they already are. */
   whenTaken(done: () => void): boolean {
-    const number = Atomics.load(this.#slab.control, GIVEN)
+    const number = Atomics.load(this.#slab.control, QUEUED)
     if (!this.#isUp || this.#isTaken(number)) return false
     this.#waiters.push({ number, done })
     if (this.#waiters.length === 1) this.#await()
@@ -132,7 +132,7 @@ export class ReadAhead {
 
   /** `others` threads are busy. A thread that is awake keeps going until the ring is empty. */
   #wakeOne(others: number): void {
-    if (Atomics.notify(this.#slab.control, GIVEN, 1) > 0) return
+    if (Atomics.notify(this.#slab.control, QUEUED, 1) > 0) return
     const { length } = this.#threads
     // A backlog that builds up while the first thread starts says nothing about the disk.
     if (length === 0 || (this.#isUp && length <= others && length < THREADS_MAX)) this.#start()

@@ -5,15 +5,15 @@
 import { write } from 'node:fs'
 import { workerData } from 'node:worker_threads'
 import { closeSockets } from './close-sockets.ts'
-import type { ReadWatchData } from './read-watch.ts'
+import type { ReadWatchdogData } from './read-watch.ts'
 
 const TICK_MS = 1_000
 
-const { current, deadMs } = workerData as ReadWatchData
-const nobody = new Int32Array(new SharedArrayBuffer(4))
+const { current, deadMs } = workerData as ReadWatchdogData
+const sleepWord = new Int32Array(new SharedArrayBuffer(4))
 
 function sleep(): void {
-  Atomics.wait(nobody, 0, 0, TICK_MS)
+  Atomics.wait(sleepWord, 0, 0, TICK_MS)
 }
 
 /** Closes sockets first: a thread that hangs in the kernel keeps them open even after SIGKILL. */

@@ -18,7 +18,7 @@ const readWatch = siblingModule('read-watch', import.meta.url)
 
 test('R4: a read that does not end ends the process; those that end do not', () => {
   const text = `
-    const watch = new ReadWatch(1_000)
+    const watch = new ReadWatchdog(1_000)
     const wait = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
     for (let i = 0; i < 40; i++) {
       watch.begin()
@@ -29,25 +29,25 @@ test('R4: a read that does not end ends the process; those that end do not', () 
     watch.begin()
     wait(60_000)
     process.stdout.write(', went on')`
-  const { signal, stdout, stderr } = spawnSync(process.execPath, program(readWatch, 'ReadWatch', text))
+  const { signal, stdout, stderr } = spawnSync(process.execPath, program(readWatch, 'ReadWatchdog', text))
   assert.deepEqual([signal, String(stdout)], ['SIGKILL', 'true'])
   assert.match(String(stderr), /has not ended for 1 s: the process ends/)
 })
 
 test('R4: a read that ends after all, when its process is being ended, ends it at once', () => {
   const text = `
-    const watch = new ReadWatch()
+    const watch = new ReadWatchdog()
     watch.begin()
     // Takes the number away, as the thread does.
     watch.end()
     watch.end()
     process.stdout.write('went on')`
-  const { signal, stdout } = spawnSync(process.execPath, program(readWatch, 'ReadWatch', text))
+  const { signal, stdout } = spawnSync(process.execPath, program(readWatch, 'ReadWatchdog', text))
   assert.deepEqual([signal, String(stdout)], ['SIGKILL', ''])
 })
 
 test('R4: the watch does not keep a process from its end', () => {
-  const words = program(readWatch, 'ReadWatch', 'new ReadWatch().begin()')
+  const words = program(readWatch, 'ReadWatchdog', 'new ReadWatchdog().begin()')
   const { status } = spawnSync(process.execPath, words, { timeout: 20_000 })
   assert.equal(status, 0)
 })

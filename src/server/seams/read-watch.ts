@@ -9,20 +9,20 @@ import { siblingModule } from './sibling-module.ts'
 const DEAD_MS = 30_000
 
 /** The watchdog thread's workerData. */
-export interface ReadWatchData {
+export interface ReadWatchdogData {
   /** One shared word: the number of the read in progress, or 0. The thread clears it before it kills. */
   readonly current: Int32Array
   /** A read that takes longer ends the process. */
   readonly deadMs: number
 }
 
-export class ReadWatch {
+export class ReadWatchdog {
   readonly #current = new Int32Array(new SharedArrayBuffer(4))
   #number = 0
   #worker: Worker | null = null
 
   constructor(deadMs = DEAD_MS) {
-    const workerData: ReadWatchData = { current: this.#current, deadMs }
+    const workerData: ReadWatchdogData = { current: this.#current, deadMs }
     try {
       this.#worker = new Worker(siblingModule('read-watch-worker', import.meta.url), {
         workerData,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { realWaiter, settle } from '../../testing/conformance/harness.ts'
-import type { Connection, Listener } from '../../transport/network.ts'
+import type { Connection, NetworkListener } from '../../transport/network.ts'
 import { RealNetwork } from './real-network.ts'
 
 const HOST = '127.0.0.1'
@@ -11,7 +11,7 @@ const CONNECT_MS = 60_000
 test('flush() hands what is queued to the kernel within the call', async () => {
   const network = new RealNetwork()
   const accepted: Connection[] = []
-  const listener = await settle<Listener>(realWaiter, (done) =>
+  const listener = await settle<NetworkListener>(realWaiter, (done) =>
     network.listen({ host: HOST, port: 0 }, (connection) => accepted.push(connection), done),
   )
   const connection = await settle<Connection>(realWaiter, (done) =>

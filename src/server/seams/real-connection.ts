@@ -16,7 +16,7 @@ export class RealConnection implements Connection {
   readonly identity: PeerIdentity | null
   readonly #socket: Socket
   /** The TCP socket underneath a TLS socket; otherwise the same as #socket. */
-  readonly #carrier: Socket
+  readonly #tcpSocket: Socket
   #pending: Buffer[] = []
   #pendingBytes = 0
   #flushing = false
@@ -27,9 +27,9 @@ export class RealConnection implements Connection {
   #drainHandler: (() => void) | null = null
 
   /** The socket must be connected and have allowHalfOpen. */
-  constructor(socket: Socket, carrier: Socket = socket, identity: PeerIdentity | null = null) {
+  constructor(socket: Socket, tcpSocket: Socket = socket, identity: PeerIdentity | null = null) {
     this.#socket = socket
-    this.#carrier = carrier
+    this.#tcpSocket = tcpSocket
     this.identity = identity
     this.remote = remoteOf(socket)
     socket.setNoDelay(true)
@@ -93,8 +93,8 @@ export class RealConnection implements Connection {
     this.#pending = []
     this.#pendingBytes = 0
     // Only TCP can be reset.
-    if ('encrypted' in this.#carrier) this.#carrier.destroy()
-    else if (!this.#carrier.destroyed) this.#carrier.resetAndDestroy()
+    if ('encrypted' in this.#tcpSocket) this.#tcpSocket.destroy()
+    else if (!this.#tcpSocket.destroyed) this.#tcpSocket.resetAndDestroy()
   }
 
   readonly flush = (): void => {
@@ -103,14 +103,14 @@ export class RealConnection implements Connection {
     if (pending.length === 0 || this.#closed) return
     this.#pending = []
     this.#pendingBytes = 0
-    const pieces = pending.length === 1 ? pending : coalesce(pending)
-    if (pieces.length === 1) {
-      this.#socket.write(pieces[0] as Buffer, this.#onWritten)
+    const chunks = pending.length === 1 ? pending : coalesce(pending)
+    if (chunks.length === 1) {
+      this.#socket.write(chunks[0] as Buffer, this.#onWritten)
       return
     }
     this.#socket.cork()
-    for (let i = 0; i < pieces.length - 1; i++) this.#socket.write(pieces[i] as Buffer)
-    this.#socket.write(pieces[pieces.length - 1] as Buffer, this.#onWritten)
+    for (let i = 0; i < chunks.length - 1; i++) this.#socket.write(chunks[i] as Buffer)
+    this.#socket.write(chunks[chunks.length - 1] as Buffer, this.#onWritten)
     this.#socket.uncork()
   }
 

@@ -27,15 +27,15 @@ import { dirname } from 'node:path'
 import { codedError, errorCode } from '../../lib/coded-error.ts'
 import type {
   Callback,
+  DirectoryLock,
   Disk,
   DiskEntry,
   DiskFile,
-  FolderLock,
   OpenMode,
   ReadNow,
   SpaceReport,
 } from '../../storage/disk.ts'
-import { lockFolder } from './folder-lock.ts'
+import { lockDirectory } from './directory-lock.ts'
 import { LogWriter } from './log-writer.ts'
 import { toCallback } from './to-callback.ts'
 import { WarmReads } from './warm-reads.ts'
@@ -118,8 +118,8 @@ export class RealDisk implements Disk {
     })
   }
 
-  lock(folder: string, done: Callback<FolderLock>): void {
-    toCallback(lockFolder(folder), done)
+  lock(folder: string, done: Callback<DirectoryLock>): void {
+    toCallback(lockDirectory(folder), done)
   }
 
   /** Stops the disk's threads. No log write may be in flight. */

@@ -8,7 +8,7 @@ import { must } from '../../lib/assert.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import type { Callback } from '../../storage/disk.ts'
 import type { JobHandle, JobSpec, Jobs } from '../../storage/jobs.ts'
-import type { JobAnswer, JobRequest } from './jobs-protocol.ts'
+import type { JobRequest, JobResponse } from './jobs-protocol.ts'
 import { siblingModule } from './sibling-module.ts'
 
 /** A module and the name of the JobCatalog it exports. */
@@ -75,7 +75,7 @@ export class RealJobs implements Jobs {
     return worker
   }
 
-  readonly #onAnswer = (answer: JobAnswer): void => {
+  readonly #onAnswer = (answer: JobResponse): void => {
     const job = must(this.#queue.shift(), 'job')
     if (this.#queue.length > 0) this.#submit()
     else this.#worker?.unref()

@@ -5,26 +5,30 @@ import { bracketed } from '../../lib/host-port.ts'
 import { isTls } from '../../lib/tls-record.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Callback } from '../../storage/disk.ts'
-import type { Address, Connection, Listener, Network } from '../../transport/network.ts'
+import type { Address, Connection, Network, NetworkListener } from '../../transport/network.ts'
 import { readUpgradeHead, upgradeRequest } from '../../transport/upgrade.ts'
+import { handshakeFailure } from '../tls/handshake-errors.ts'
 import { identityOf, type PeerTls, peek } from '../tls/peer-tls.ts'
-import { handshakeFailure } from '../tls/reasons.ts'
 import { RealConnection } from './real-connection.ts'
-import { RealNames } from './real-names.ts'
+import { RealResolver } from './real-resolver.ts'
 
 export class RealNetwork implements Network {
   readonly #tls: PeerTls | null
-  readonly #names: RealNames
+  readonly #names: RealResolver
   /** Connections that have sent nothing yet, oldest first. */
   readonly #silent = new Set<Socket>()
 
-  constructor(tls: PeerTls | null = null, names = new RealNames()) {
+  constructor(tls: PeerTls | null = null, names = new RealResolver()) {
     this.#tls = tls
     this.#names = names
   }
 
   /** Port 0 takes a free one. */
-  listen(address: Address, onConnection: (connection: Connection) => void, done: Callback<Listener>): void {
+  listen(
+    address: Address,
+    onConnection: (connection: Connection) => void,
+    done: Callback<NetworkListener>,
+  ): void {
     const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
       this.#accept(socket, onConnection)
     })
@@ -68,7 +72,7 @@ export class RealNetwork implements Network {
     if (!tls.takesPlain) return secure()
     // The dialler speaks first, with or without TLS. A silent one gets the handshake timeout.
     const isKnown = (bytes: Buffer): boolean => isTls(bytes) !== null
-    const timer = tls.acceptor.whenTooLong(() => socket.destroy())
+    const timer = tls.acceptor.setHandshakeTimer(() => socket.destroy())
     const cancel = (): void => {
       timer.cancel()
       this.#silent.delete(socket)
@@ -98,7 +102,7 @@ export class RealNetwork implements Network {
 /** One connection attempt: TCP, then TLS if enabled, all within one timeout. */
 class Dial {
   readonly #tls: PeerTls | null
-  readonly #names: RealNames
+  readonly #names: RealResolver
   readonly #address: Address
   readonly #done: Callback<Connection>
   readonly #timer: NodeJS.Timeout
@@ -107,7 +111,7 @@ class Dial {
 
   constructor(
     tls: PeerTls | null,
-    names: RealNames,
+    names: RealResolver,
     address: Address,
     timeoutMs: number,
     done: Callback<Connection>,

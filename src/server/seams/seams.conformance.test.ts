@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { clockConformance } from '../../testing/conformance/clock.ts'
 import { diskConformance } from '../../testing/conformance/disk.ts'
+import { dnsConformance } from '../../testing/conformance/dns.ts'
 import { realWaiter } from '../../testing/conformance/harness.ts'
 import { jobsConformance } from '../../testing/conformance/jobs.ts'
-import { namesConformance } from '../../testing/conformance/names.ts'
 import { networkConformance } from '../../testing/conformance/network.ts'
 import { randomConformance } from '../../testing/conformance/random.ts'
 import { DnsServer } from '../../testing/dns/dns-server.ts'
@@ -14,9 +14,9 @@ import { RealClock } from './real-clock.ts'
 import { RealDisk } from './real-disk.ts'
 import { RealJobDisk } from './real-job-disk.ts'
 import { RealJobs } from './real-jobs.ts'
-import { RealNames } from './real-names.ts'
 import { RealNetwork } from './real-network.ts'
 import { RealRandom } from './real-random.ts'
+import { RealResolver } from './real-resolver.ts'
 import { siblingModule } from './sibling-module.ts'
 
 const catalog = {
@@ -64,12 +64,12 @@ networkConformance('real', async () => ({
   ...realWaiter,
 }))
 
-namesConformance('real', async () => {
+dnsConformance('real', async () => {
   const server = await DnsServer.start()
   return {
-    network: new RealNetwork(null, new RealNames([server.address])),
+    network: new RealNetwork(null, new RealResolver([server.address])),
     host: '127.0.0.1',
-    tell: (name, records) => server.set(name, records),
+    setRecords: (name, records) => server.set(name, records),
     fail: () => {
       server.isFailing = true
     },

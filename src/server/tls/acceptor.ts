@@ -7,11 +7,11 @@ import { constants } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
 import type { Clock, Timer } from '../../lib/clock.ts'
-import { setPatientTimer } from '../../lib/patient-timer.ts'
+import { setPauseTolerantTimer } from '../../lib/pause-tolerant-timer.ts'
 import { limits } from '../../protocol/limits.ts'
 import { remoteOf } from '../seams/remote-address.ts'
+import { handshakeFailure } from './handshake-errors.ts'
 import type { TlsMaterial } from './material.ts'
-import { handshakeFailure } from './reasons.ts'
 
 /** Whether clients must present a certificate: not requested, verified if presented, or required. */
 export type ClientCertificates = 'none' | 'optional' | 'required'
@@ -69,8 +69,8 @@ export class TlsAcceptor {
   }
 
   /** Calls `cut` when a handshake that starts now times out. */
-  whenTooLong(cut: () => void): Timer {
-    return setPatientTimer(this.#options.clock, this.#options.handshakeMs, cut)
+  setHandshakeTimer(cut: () => void): Timer {
+    return setPauseTolerantTimer(this.#options.clock, this.#options.handshakeMs, cut)
   }
 
   /** Uses a new certificate for future handshakes. Established connections are unaffected. */
@@ -87,7 +87,7 @@ export class TlsAcceptor {
     if (key === null) return void socket.destroy()
     this.#makeRoom()
     const remote = remoteOf(socket)
-    const timer = this.whenTooLong(() => {
+    const timer = this.setHandshakeTimer(() => {
       this.#refuse(key, `the TLS handshake was not finished within ${this.#options.handshakeMs} ms`)
     })
     this.#pending.set(key, { socket, remote, timer, done })
@@ -110,7 +110,7 @@ export class TlsAcceptor {
     const reason = this.#certificateRefusal(secured)
     if (reason === null) return pending.done(secured)
     this.#options.onRefused(pending.remote, reason)
-    sayGoodbye(secured, this.#options.refusal)
+    refuseAndClose(secured, this.#options.refusal)
   }
 
   /** Returns the reason to refuse the client, or null. */
@@ -151,7 +151,7 @@ export class TlsAcceptor {
 }
 
 /** A client that does not close its end is disconnected. */
-function sayGoodbye(secured: TLSSocket, text: string): void {
+function refuseAndClose(secured: TLSSocket, text: string): void {
   if (text === '') return void secured.destroy()
   secured.on('error', () => secured.destroy())
   secured.setTimeout(REFUSED_MS, () => secured.destroy())
@@ -180,7 +180,7 @@ function whenReadable(socket: Socket, then: () => void): void {
 }
 
 /** A handshake blocks for about half a millisecond, so a burst of them must not stall the event loop. */
-const STARTS_PER_TURN = 4
+const STARTS_PER_ITERATION = 4
 const waiting: (() => boolean)[] = []
 
 /** `start` returns whether it started a handshake; connections that are gone by then do not count. */
@@ -191,7 +191,8 @@ function startPaced(start: () => boolean): void {
 function startSome(): void {
   let started = 0
   let taken = 0
-  while (started < STARTS_PER_TURN && taken < waiting.length) if (waiting[taken++]?.() === true) started++
+  while (started < STARTS_PER_ITERATION && taken < waiting.length)
+    if (waiting[taken++]?.() === true) started++
   waiting.splice(0, taken)
   if (waiting.length > 0) setImmediate(startSome)
 }

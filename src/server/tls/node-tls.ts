@@ -18,7 +18,8 @@ import type { PeerTls } from './peer-tls.ts'
 /** Warnings start this many days before a certificate expires. */
 const WARN_DAYS = 30
 const DAY_MS = 86_400_000
-const WANTS_CERTIFICATE = 'this port wants a client certificate that the authority of this cluster has signed'
+const CERTIFICATE_REQUIRED =
+  'this port wants a client certificate that the authority of this cluster has signed'
 
 export class NodeTls {
   readonly ports: TlsPorts
@@ -54,13 +55,13 @@ export class NodeTls {
       const secure = (socket: Socket, done: (secured: Socket) => void): void => acceptor.secure(socket, done)
       return { takesPlain: mode === 'both', secure }
     }
-    const httpRefusal = rawProblem('DENIED', 'Forbidden', WANTS_CERTIFICATE)
+    const httpRefusal = rawProblem('DENIED', 'Forbidden', CERTIFICATE_REQUIRED)
     this.ports = {
-      redis: port(config.tlsRedis, '', `-DENIED ${WANTS_CERTIFICATE}\r\n`),
+      redis: port(config.tlsRedis, '', `-DENIED ${CERTIFICATE_REQUIRED}\r\n`),
       http: port(config.tlsHttp, 'http/1.1', httpRefusal),
     }
     this.peers = config.tlsPeer === 'off' ? null : this.#peerTls(config.tlsPeer === 'both')
-    this.#tellValidity()
+    this.#logValidity()
   }
 
   /** When the certificate expires, in Unix milliseconds. */
@@ -81,12 +82,12 @@ export class NodeTls {
         `The certificate in ${material.paths.cert} expired on ${material.notAfter.toISOString()}`,
       )
     }
-    if (material.listsEndAtMs < this.#clock.wallMs()) throw new Error(listsEnded(material))
+    if (material.listsEndAtMs < this.#clock.wallMs()) throw new Error(crlExpiredMessage(material))
     const isNew = material.fingerprint !== this.#material.fingerprint
     this.#material = material
     if (!isNew) return false
     for (const user of this.#users) user.renew(material)
-    this.#tellValidity()
+    this.#logValidity()
     return true
   }
 
@@ -117,20 +118,20 @@ export class NodeTls {
     return user
   }
 
-  #tellValidity(): void {
+  #logValidity(): void {
     const days = this.daysLeft
     const fields = { file: this.#material.paths.cert, until: this.#material.notAfter.toISOString() }
     if (days < 0) this.#logger.error('The TLS certificate has expired', fields)
     else if (days < WARN_DAYS) this.#logger.warn(`The TLS certificate expires in ${days} days`, fields)
     else this.#logger.info('TLS is on', fields)
-    this.#tellListsEnd()
+    this.#logCrlExpiry()
     for (const warning of this.#material.warnings) this.#logger.warn(warning)
   }
 
-  #tellListsEnd(): void {
+  #logCrlExpiry(): void {
     const { listsEndAtMs } = this.#material
     const days = Math.floor((listsEndAtMs - this.#clock.wallMs()) / DAY_MS)
-    if (days < 0) this.#logger.error(`${listsEnded(this.#material)}: every certificate is refused`)
+    if (days < 0) this.#logger.error(`${crlExpiredMessage(this.#material)}: every certificate is refused`)
     else if (days < WARN_DAYS) {
       this.#logger.warn(`The revocation list expires in ${days} days: then every certificate is refused`, {
         file: this.#material.paths.crl,
@@ -140,7 +141,7 @@ export class NodeTls {
   }
 }
 
-function listsEnded({ paths, listsEndAtMs }: TlsMaterial): string {
+function crlExpiredMessage({ paths, listsEndAtMs }: TlsMaterial): string {
   return `The revocation list in ${paths.crl} expired on ${new Date(listsEndAtMs).toISOString()}`
 }
 

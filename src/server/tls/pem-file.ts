@@ -24,32 +24,34 @@ const PKCS12_HEAD = 8
  * that named it ('' = none) and what the file holds instead. With `warn`, damaged certificates are reported to it and
  * skipped, as long as others remain: one unreadable CA is no reason to reject a whole bundle.
  */
-export function readPem(path: string, setting: string, wanted: PemContent, warn?: Warn): readonly string[] {
-  const place = setting === '' ? path : `${path} (${setting})`
+export function readPem(path: string, setting: string, expected: PemContent, warn?: Warn): readonly string[] {
+  const location = setting === '' ? path : `${path} (${setting})`
   let bytes: Buffer
   try {
     bytes = readFileSync(path)
   } catch (error) {
-    throw new Error(`Cannot read ${place}: ${readFailure(error)}`)
+    throw new Error(`Cannot read ${location}: ${readFailure(error)}`)
   }
   const refuse = (reason: string): Error =>
-    new Error(`There is no ${wanted} in PEM form in ${place}${reason === '' ? '' : `: ${reason}`}`)
+    new Error(`There is no ${expected} in PEM form in ${location}${reason === '' ? '' : `: ${reason}`}`)
   let text: string
   try {
     text = pemText(bytes)
   } catch (error) {
-    const der = wanted === 'certificate' ? certificateIn(bytes) : null
+    const der = expected === 'certificate' ? certificateIn(bytes) : null
     if (der !== null) return [der.toString()]
-    throw refuse(binaryReason(bytes, path, wanted) ?? (error as Error).message)
+    throw refuse(binaryReason(bytes, path, expected) ?? (error as Error).message)
   }
-  const blocks = blocksOf(text, LABELS[wanted])
-  if (blocks.length === 0) throw refuse(textReason(text, path, wanted))
-  const begun = text.match(new RegExp(`^-----BEGIN ${LABELS[wanted]}-----`, 'gm')) ?? []
-  const isWhole = (block: string): boolean => wanted !== 'certificate' || certificateIn(block) !== null
+  const blocks = blocksOf(text, LABELS[expected])
+  if (blocks.length === 0) throw refuse(textReason(text, path, expected))
+  const begun = text.match(new RegExp(`^-----BEGIN ${LABELS[expected]}-----`, 'gm')) ?? []
+  const isWhole = (block: string): boolean => expected !== 'certificate' || certificateIn(block) !== null
   const whole = blocks.filter(isWhole)
-  const problems = blocks.flatMap((block, at) => (isWhole(block) ? [] : [damage(at, blocks.length, place)]))
+  const problems = blocks.flatMap((block, at) =>
+    isWhole(block) ? [] : [damage(at, blocks.length, location)],
+  )
   if (begun.length > blocks.length)
-    problems.push(`A ${wanted} in ${place} is cut off: its END line is missing`)
+    problems.push(`A ${expected} in ${location} is cut off: its END line is missing`)
   if (problems.length > 0 && (warn === undefined || whole.length === 0)) throw new Error(problems.join('; '))
   for (const problem of problems) warn?.(`${problem}. It is left out`)
   return whole
@@ -77,8 +79,8 @@ function pemText(bytes: Buffer): string {
   return text.replaceAll('\\n', '\n').replace(/[\t ]*(?:\r\n?|\n)[\t ]*/g, '\n')
 }
 
-function damage(at: number, count: number, place: string): string {
-  return `${count === 1 ? 'The certificate' : `Certificate ${at + 1} of ${count}`} in ${place} is damaged`
+function damage(at: number, count: number, location: string): string {
+  return `${count === 1 ? 'The certificate' : `Certificate ${at + 1} of ${count}`} in ${location} is damaged`
 }
 
 /** Parses PEM or DER. Returns null if it is not a certificate. */
@@ -91,10 +93,10 @@ function certificateIn(content: string | Buffer): X509Certificate | null {
 }
 
 /** Says what a binary file holds and how to convert it, or returns null if it is not recognized. */
-function binaryReason(bytes: Buffer, path: string, wanted: PemContent): string | null {
+function binaryReason(bytes: Buffer, path: string, expected: PemContent): string | null {
   const convert = (command: string): string => `Convert it: openssl ${command} -in ${path} -out ${path}.pem`
   if (bytes.subarray(0, PKCS12_HEAD).includes(PKCS12_VERSION)) {
-    const part = wanted === 'private key' ? '-nocerts -nodes' : '-nokeys'
+    const part = expected === 'private key' ? '-nocerts -nodes' : '-nokeys'
     return `it is a PKCS#12 container (.pfx, .p12). ${convert(`pkcs12 ${part}`)}`
   }
   if (certificateIn(bytes) !== null) return `it is a certificate in DER form. ${convert('x509 -inform der')}`
@@ -103,17 +105,17 @@ function binaryReason(bytes: Buffer, path: string, wanted: PemContent): string |
   )
   if (isKey) return `it is a private key in DER form. ${convert('pkey -inform der')}`
   const isDer = bytes[0] === 0x30
-  return isDer && wanted === 'revocation list'
+  return isDer && expected === 'revocation list'
     ? `it may be one in DER form. ${convert('crl -inform der')}`
     : null
 }
 
 /** Says what a text file holds instead, going by the labels of its blocks. */
-function textReason(text: string, path: string, wanted: PemContent): string {
+function textReason(text: string, path: string, expected: PemContent): string {
   if (text.trim() === '') return 'it is empty'
   const label = /-----BEGIN ([A-Z0-9 ]+)-----/.exec(text)?.[1] ?? ''
   if (label === '') return ''
-  if (new RegExp(`^${LABELS[wanted]}$`).test(label)) return 'it is cut off, its END line is missing'
+  if (new RegExp(`^${LABELS[expected]}$`).test(label)) return 'it is cut off, its END line is missing'
   if (label.endsWith('CERTIFICATE REQUEST')) return 'it is a request, which an authority has yet to sign'
   if (label === 'PKCS7')
     return `it is PKCS#7. Convert it: openssl pkcs7 -print_certs -in ${path} -out ${path}.pem`

@@ -5,7 +5,7 @@
 import { X509Certificate } from 'node:crypto'
 
 /** One DER value (X.690, 8.1). */
-interface Element {
+interface DerElement {
   readonly tag: number
   readonly content: Buffer
 }
@@ -26,7 +26,7 @@ const AUTHORITY_KEY = '551d23'
 const SUBJECT_KEY = '551d0e'
 
 /** A CA as a CRL identifies it. CAs with the same name are distinguished by their keys. */
-interface Authority {
+interface CaIdentity {
   readonly name: string
   /** The key identifier in hexadecimal, or '' if absent. */
   readonly key: string
@@ -46,11 +46,11 @@ export function listsEndAtMs(lists: readonly string[], authorities: readonly str
   return ends.length === 0 ? null : Math.min(...ends)
 }
 
-function isSame(one: Authority, other: Authority): boolean {
+function isSame(one: CaIdentity, other: CaIdentity): boolean {
   return one.name === other.name && (one.key === '' || other.key === '' || one.key === other.key)
 }
 
-function listIn(pem: string): { issuer: Authority; endsAtMs: number } {
+function listIn(pem: string): { issuer: CaIdentity; endsAtMs: number } {
   const der = Buffer.from(pem.replace(/-----[^-]+-----/g, ''), 'base64')
   const fields = signedFields(der, tags.integer)
   const extension = extensionOf(fields, tags.listExtensions, AUTHORITY_KEY)
@@ -59,7 +59,7 @@ function listIn(pem: string): { issuer: Authority; endsAtMs: number } {
   return { issuer: { name: nameOf(fields[1]), key: hexOf(key) }, endsAtMs: timeOf(fields[3]) }
 }
 
-function subjectOf({ raw }: X509Certificate): Authority {
+function subjectOf({ raw }: X509Certificate): CaIdentity {
   const fields = signedFields(raw, tags.version)
   const key = extensionOf(fields, tags.certificateExtensions, SUBJECT_KEY)
   // serialNumber, signature, issuer, validity, subject
@@ -67,7 +67,7 @@ function subjectOf({ raw }: X509Certificate): Authority {
 }
 
 /** Returns the value of the extension `id`. `tag` is that of the field with the extensions. */
-function extensionOf(fields: readonly Element[], tag: number, id: string): Element | undefined {
+function extensionOf(fields: readonly DerElement[], tag: number, id: string): DerElement | undefined {
   const [extensions] = elementsOf(fields.find((field) => field.tag === tag)?.content)
   for (const { content } of elementsOf(extensions?.content)) {
     const parts = elementsOf(content)
@@ -76,19 +76,19 @@ function extensionOf(fields: readonly Element[], tag: number, id: string): Eleme
   return undefined
 }
 
-function hexOf(element: Element | undefined): string {
+function hexOf(element: DerElement | undefined): string {
   return element?.content.toString('hex') ?? ''
 }
 
 /** Returns the fields of the signed part, without its optional version. */
-function signedFields(der: Buffer, version: number): Element[] {
+function signedFields(der: Buffer, version: number): DerElement[] {
   const [signed] = elementsOf(elementsOf(der)[0]?.content)
   const fields = elementsOf(signed?.content)
   return fields[0]?.tag === version ? fields.slice(1) : fields
 }
 
 /** Normalizes a name for comparison (RFC 5280, 7.1), ignoring case, extra spaces and the string type. */
-function nameOf(name: Element | undefined): string {
+function nameOf(name: DerElement | undefined): string {
   if (name === undefined) return ''
   if ((name.tag & CONSTRUCTED) !== 0) return elementsOf(name.content).map(nameOf).join('\n')
   if (name.tag === tags.objectIdentifier) return hexOf(name)
@@ -96,7 +96,7 @@ function nameOf(name: Element | undefined): string {
 }
 
 /** Returns Infinity if the optional field is absent. */
-function timeOf(time: Element | undefined): number {
+function timeOf(time: DerElement | undefined): number {
   if (time?.tag !== tags.utcTime && time?.tag !== tags.generalizedTime) return Number.POSITIVE_INFINITY
   const text = time.content.toString('latin1')
   // RFC 5280, 4.1.2.5.1: a two-digit year is between 1950 and 2049.
@@ -109,8 +109,8 @@ function timeOf(time: Element | undefined): number {
 }
 
 /** Returns the consecutive DER values in `content`. */
-function elementsOf(content: Buffer = Buffer.alloc(0)): Element[] {
-  const found: Element[] = []
+function elementsOf(content: Buffer = Buffer.alloc(0)): DerElement[] {
+  const found: DerElement[] = []
   for (let at = 0; at + 1 < content.length; ) {
     const tag = content.readUInt8(at)
     const short = content.readUInt8(at + 1)

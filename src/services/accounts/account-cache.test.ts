@@ -3,12 +3,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encodeAccount, newAccount } from '../../engine/accounts/account.ts'
 import { Scheduler } from '../../lib/scheduler.ts'
-import { KnownAccounts } from './account-cache.ts'
+import { AccountCache } from './account-cache.ts'
 
 test('of many who hold an account some are told in each turn, and none that has let go', () => {
   const turns: (() => void)[] = []
   let nowMs = 0
-  const known = new KnownAccounts(
+  const known = new AccountCache(
     new Scheduler({ defer: (turn) => turns.push(turn), monotonicMs: () => nowMs }),
   )
   const account = newAccount('ann', null)

@@ -9,35 +9,35 @@ import type { AccountEvent } from '../../engine/effects/effects.ts'
 import type { Scheduler, Task } from '../../lib/scheduler.ts'
 import { limits } from '../../protocol/limits.ts'
 
-class KnownAccount implements LiveAccount {
+class CachedAccount implements LiveAccount {
   readonly name: string
   now: Account | null
   readonly holders = new Set<{ readonly changed: () => void }>()
-  readonly #known: KnownAccounts
+  readonly #cache: AccountCache
 
-  constructor(now: Account, known: KnownAccounts) {
+  constructor(now: Account, known: AccountCache) {
     this.name = now.name
     this.now = now
-    this.#known = known
+    this.#cache = known
   }
 
   hold(changed: () => void): () => void {
     const holder = { changed }
     this.holders.add(holder)
-    this.#known.moved(this)
+    this.#cache.reclassify(this)
     return () => {
-      if (this.holders.delete(holder)) this.#known.moved(this)
+      if (this.holders.delete(holder)) this.#cache.reclassify(this)
     }
   }
 }
 
-export class KnownAccounts {
+export class AccountCache {
   readonly #scheduler: Scheduler
-  readonly #held = new Map<string, KnownAccount>()
+  readonly #held = new Map<string, CachedAccount>()
   /** In LRU order, the most recently used last. */
-  readonly #others = new Map<string, KnownAccount>()
+  readonly #unheld = new Map<string, CachedAccount>()
   /** Accounts whose holders have yet to be notified. */
-  readonly #changed = new Set<KnownAccount>()
+  readonly #changed = new Set<CachedAccount>()
   /** Null when no notification is in progress. */
   #notifying: Iterator<void> | null = null
 
@@ -49,10 +49,10 @@ export class KnownAccounts {
   get(name: string): LiveAccount | null {
     const held = this.#held.get(name)
     if (held !== undefined) return held
-    const other = this.#others.get(name)
+    const other = this.#unheld.get(name)
     if (other === undefined) return null
-    this.#others.delete(name)
-    this.#others.set(name, other)
+    this.#unheld.delete(name)
+    this.#unheld.set(name, other)
     return other
   }
 
@@ -60,14 +60,14 @@ export class KnownAccounts {
   add(now: Account): LiveAccount {
     const known = this.get(now.name)
     if (known !== null) return known
-    const account = new KnownAccount(now, this)
-    this.moved(account)
+    const account = new CachedAccount(now, this)
+    this.reclassify(account)
     return account
   }
 
   /** Called while the log is applied. */
   apply({ name, row }: AccountEvent): void {
-    const known = this.#held.get(name) ?? this.#others.get(name)
+    const known = this.#held.get(name) ?? this.#unheld.get(name)
     if (known === undefined) return
     const account = decodeAccount(name, row)
     this.#set(known, account.droppedMs === 0 ? account : null)
@@ -75,29 +75,29 @@ export class KnownAccounts {
 
   /** Called when this node's state was replaced, because the changes in between are unknown. */
   forgetAll(): void {
-    for (const known of [...this.#held.values(), ...this.#others.values()]) this.#set(known, null)
+    for (const known of [...this.#held.values(), ...this.#unheld.values()]) this.#set(known, null)
   }
 
   /** Called when an account is added, held or released. A dropped account never returns to the cache. */
-  moved(account: KnownAccount): void {
+  reclassify(account: CachedAccount): void {
     const { name, now, holders } = account
     if (now === null) return
-    const [from, to] = holders.size === 0 ? [this.#held, this.#others] : [this.#others, this.#held]
+    const [from, to] = holders.size === 0 ? [this.#held, this.#unheld] : [this.#unheld, this.#held]
     from.delete(name)
     to.set(name, account)
-    const [oldest] = this.#others.size > limits.knownAccounts ? this.#others.values() : []
+    const [oldest] = this.#unheld.size > limits.knownAccounts ? this.#unheld.values() : []
     if (oldest !== undefined) this.#set(oldest, null)
   }
 
-  #set(known: KnownAccount, now: Account | null): void {
+  #set(known: CachedAccount, now: Account | null): void {
     // A login does not change the revision, and holders need not hear of it.
-    const isAlike = now !== null && now.revision === known.now?.revision
+    const isSameRevision = now !== null && now.revision === known.now?.revision
     known.now = now
     if (now === null) {
       this.#held.delete(known.name)
-      this.#others.delete(known.name)
+      this.#unheld.delete(known.name)
     }
-    if (isAlike || known.holders.size === 0) return
+    if (isSameRevision || known.holders.size === 0) return
     this.#changed.add(known)
     this.#scheduler.wake(this.#notification, 'high')
   }

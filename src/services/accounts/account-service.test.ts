@@ -1,10 +1,10 @@
 /** Tests of the account service as frontends use it, on a real engine. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { AccountDraft, EditAccount, LiveAccount, Login } from '../../api/accounts.ts'
+import type { AccountDraft, EditAccount, LiveAccount, LoginResult } from '../../api/accounts.ts'
 import { type ExecuteOptions, ROOT } from '../../api/execute.ts'
 import { type Account, newAccount } from '../../engine/accounts/account.ts'
-import { AUDIT, decodeRecord } from '../../engine/accounts/audit.ts'
+import { AUDIT_RANGE, decodeRecord } from '../../engine/accounts/audit.ts'
 import { FAILURES_MAX, LOCKED_MS, tokenKeyChange } from '../../engine/accounts/commands.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
@@ -33,7 +33,7 @@ class Node {
     return this.change(name, (before) => ({ account: { ...must(before, name), ...changes }, ...rest }))
   }
 
-  logIn(name: string, password: string): Promise<Login> {
+  logIn(name: string, password: string): Promise<LoginResult> {
     return new Promise((resolve) => this.accounts.logIn(name, Buffer.from(password), this.options, resolve))
   }
 
@@ -190,7 +190,7 @@ test('what changes an account is recorded with it', async () => {
   await node.make('ann', 'secret')
   const note = { action: 'LOGIN', actor: 'ann', subject: '', target: '', details: '', address: '::1' }
   await new Promise((resolve) => node.accounts.audit(note, node.options, resolve))
-  const records = node.executor.store.range(AUDIT.from, AUDIT.to, 10)
+  const records = node.executor.store.range(AUDIT_RANGE.from, AUDIT_RANGE.to, 10)
   assert.deepEqual(
     records.map(({ key, value }) => decodeRecord(key, value).action),
     ['LOGIN'],

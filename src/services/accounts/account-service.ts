@@ -5,18 +5,24 @@
  */
 
 import {
+  type AccountChangeDone,
   type AccountDraft,
   type Accounts,
-  type ChangeDone,
   type EditAccount,
   type LiveAccount,
-  type Login,
+  type LoginResult,
   nameProblem,
   throughVerifier,
 } from '../../api/accounts.ts'
 import { type EffectsListener, type ExecuteOptions, ROOT } from '../../api/execute.ts'
 import type { Group } from '../../api/group.ts'
-import { ACCOUNTS, type Account, accountKey, decodeAccount, nameAt } from '../../engine/accounts/account.ts'
+import {
+  ACCOUNTS_RANGE,
+  type Account,
+  accountKey,
+  decodeAccount,
+  nameAt,
+} from '../../engine/accounts/account.ts'
 import { type AuditNote, encodeNote } from '../../engine/accounts/audit.ts'
 import { accountChange, tokenKeyChange } from '../../engine/accounts/commands.ts'
 import { decodeTokenKeys, KEY_SIGNS_MS, TOKEN_KEYS, type TokenKey } from '../../engine/accounts/token-keys.ts'
@@ -31,7 +37,7 @@ import type { ErrorCode } from '../../protocol/errors.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
 import { limits } from '../../protocol/limits.ts'
 import { isErrorReply } from '../../protocol/reply.ts'
-import { KnownAccounts } from './account-cache.ts'
+import { AccountCache } from './account-cache.ts'
 import { Passwords, type PasswordsOptions } from './passwords.ts'
 
 const { changeAccount, changeTokenKeys, countLogin, readRows, writeRecord } = internalCommands
@@ -40,26 +46,26 @@ const LOGIN_MS = 60 * 60_000
 /** A change that has to be retried this often is racing with a loop of other changes. */
 const EDITS_MAX = 32
 /** An account that leaves the cache while its password is being checked is looked up again. */
-const LOOKS_MAX = 3
+const LOOKUPS_MAX = 3
 const CHANGED = ':1\r\n'
 
-export interface AccountDeskOptions extends PasswordsOptions {
+export interface AccountServiceOptions extends PasswordsOptions {
   readonly scheduler: Scheduler
   readonly group: Group
 }
 
-export class AccountDesk implements Accounts, EffectsListener {
-  readonly #options: AccountDeskOptions
-  readonly #known: KnownAccounts
+export class AccountService implements Accounts, EffectsListener {
+  readonly #options: AccountServiceOptions
+  readonly #cache: AccountCache
   readonly #passwords: Passwords
   /** As applied on this node; null until first needed. */
   #tokenKeys: readonly TokenKey[] | null = null
   /** Null until first needed. */
-  #areThere: boolean | null = null
+  #hasAccounts: boolean | null = null
 
-  constructor(options: AccountDeskOptions) {
+  constructor(options: AccountServiceOptions) {
     this.#options = options
-    this.#known = new KnownAccounts(options.scheduler)
+    this.#cache = new AccountCache(options.scheduler)
     this.#passwords = new Passwords(options)
   }
 
@@ -68,16 +74,16 @@ export class AccountDesk implements Accounts, EffectsListener {
       if (event.name === '') {
         this.#tokenKeys = decodeTokenKeys(event.row)
       } else {
-        this.#known.apply(event)
-        this.#areThere = true
+        this.#cache.apply(event)
+        this.#hasAccounts = true
       }
     }
   }
 
   reset(): void {
-    this.#known.forgetAll()
+    this.#cache.forgetAll()
     this.#tokenKeys = null
-    this.#areThere = null
+    this.#hasAccounts = null
   }
 
   find(
@@ -85,18 +91,18 @@ export class AccountDesk implements Accounts, EffectsListener {
     options: ExecuteOptions,
     done: (account: LiveAccount | null, error: ErrorCode | null) => void,
   ): void {
-    const known = options.consistency === 'stale' ? this.#known.get(name) : null
+    const known = options.consistency === 'stale' ? this.#cache.get(name) : null
     if (known !== null) return done(known, null)
     this.read(name, options, (account, error) => {
-      done(account === null || account.droppedMs > 0 ? null : this.#known.add(account), error)
+      done(account === null || account.droppedMs > 0 ? null : this.#cache.add(account), error)
     })
   }
 
-  logIn(name: string, password: Buffer, options: ExecuteOptions, done: (login: Login) => void): void {
-    this.#logIn(name, password, options, done, LOOKS_MAX)
+  logIn(name: string, password: Buffer, options: ExecuteOptions, done: (login: LoginResult) => void): void {
+    this.#logIn(name, password, options, done, LOOKUPS_MAX)
   }
 
-  change(name: string, edit: EditAccount, options: ExecuteOptions, done: ChangeDone): void {
+  change(name: string, edit: EditAccount, options: ExecuteOptions, done: AccountChangeDone): void {
     const problem = nameProblem(name)
     // Deferred like every other answer, so that a caller who changes many accounts does not recurse.
     if (problem !== null) return this.#options.clock.defer(() => done({ text: problem }))
@@ -128,7 +134,7 @@ export class AccountDesk implements Accounts, EffectsListener {
   ): void {
     this.#options.group.snapshot(asRoot(options), (pinned) => {
       if (typeof pinned === 'string') return done(pinned)
-      const range = { ...ACCOUNTS, reverse: false }
+      const range = { ...ACCOUNTS_RANGE, reverse: false }
       pinned.scan(
         range,
         ({ key, value }) => {
@@ -144,8 +150,8 @@ export class AccountDesk implements Accounts, EffectsListener {
     })
   }
 
-  areThere(options: ExecuteOptions, done: (are: boolean) => void): void {
-    if (this.#areThere !== null) return done(this.#areThere)
+  anyExist(options: ExecuteOptions, done: (are: boolean) => void): void {
+    if (this.#hasAccounts !== null) return done(this.#hasAccounts)
     let found = false
     const visit = (): boolean => {
       found = true
@@ -154,8 +160,8 @@ export class AccountDesk implements Accounts, EffectsListener {
     this.list(visit, options, (error) => {
       if (error !== null) return done(true)
       // An account may have been created meanwhile.
-      this.#areThere ??= found
-      done(this.#areThere)
+      this.#hasAccounts ??= found
+      done(this.#hasAccounts)
     })
   }
 
@@ -219,39 +225,39 @@ export class AccountDesk implements Accounts, EffectsListener {
     name: string,
     password: Buffer,
     options: ExecuteOptions,
-    done: (login: Login) => void,
-    looks: number,
+    done: (login: LoginResult) => void,
+    lookupsLeft: number,
   ): void {
     this.find(name, options, (account, error) => {
       if (error !== null) return done({ kind: 'error', code: error })
       const before = account?.now ?? null
       if (this.#isLocked(before)) return done({ kind: 'locked' })
       // Keeps the account in the cache while the password is checked.
-      const letGo = account?.hold(() => {})
+      const release = account?.hold(() => {})
       this.#passwords.check(name, before, password, (verifier) => {
         // This node's state was replaced meanwhile, or the account was dropped.
-        if (before !== null && account?.now === null && looks > 1) {
-          this.#logIn(name, password, options, done, looks - 1)
-        } else done(this.#judge(account, verifier, options))
-        letGo?.()
+        if (before !== null && account?.now === null && lookupsLeft > 1) {
+          this.#logIn(name, password, options, done, lookupsLeft - 1)
+        } else done(this.#decideLogin(account, verifier, options))
+        release?.()
       })
     })
   }
 
   /** Uses the account's state after hashing, so that concurrent guesses get no more tries than sequential ones. */
-  #judge(account: LiveAccount | null, verifier: number | null, options: ExecuteOptions): Login {
+  #decideLogin(account: LiveAccount | null, verifier: number | null, options: ExecuteOptions): LoginResult {
     if (verifier === null) return { kind: 'busy' }
     const now = account?.now ?? null
     if (account === null || now?.isOn !== true) return { kind: 'wrong' }
     if (this.#isLocked(now)) return { kind: 'locked' }
     if (verifier === 0 && !now.needsNoPassword) {
-      this.#count(account.name, '0', options)
+      this.#recordLogin(account.name, '0', options)
       return { kind: 'wrong' }
     }
     const seen = throughVerifier(account, verifier)
     if (seen.now === null) return { kind: 'wrong' }
     const isOld = now.lastLoginMs + LOGIN_MS < this.#options.group.logTimeMs()
-    if (now.failures > 0 || isOld) this.#count(account.name, '1', options)
+    if (now.failures > 0 || isOld) this.#recordLogin(account.name, '1', options)
     return { kind: 'right', account: seen, verifier }
   }
 
@@ -260,13 +266,13 @@ export class AccountDesk implements Accounts, EffectsListener {
   }
 
   /** Not awaited, so that an attacker learns nothing from the response time. */
-  #count(name: string, right: '0' | '1', options: ExecuteOptions): void {
+  #recordLogin(name: string, right: '0' | '1', options: ExecuteOptions): void {
     this.#write(countLogin, [Buffer.from(name), Buffer.from(right)], asRoot(options), () => {})
   }
 
   #withPasswords(
     { account, addedPasswords = [], removedPasswords = [] }: AccountDraft,
-    done: (account: Account | null, failure: Parameters<ChangeDone>[0]) => void,
+    done: (account: Account | null, failure: Parameters<AccountChangeDone>[0]) => void,
   ): void {
     const busy = (): void => done(null, { code: 'OVERLOADED' })
     const [removed] = removedPasswords
@@ -286,8 +292,8 @@ export class AccountDesk implements Accounts, EffectsListener {
     }
     this.#passwords.make(added, account.verifiers, (made) => {
       if (made === null) return busy()
-      const isThere = account.verifiers.some(({ storedKey }) => storedKey.equals(made.storedKey))
-      const verifiers = isThere ? account.verifiers : [...account.verifiers, made]
+      const isDuplicate = account.verifiers.some(({ storedKey }) => storedKey.equals(made.storedKey))
+      const verifiers = isDuplicate ? account.verifiers : [...account.verifiers, made]
       const rest = { account: { ...account, verifiers }, addedPasswords: addedPasswords.slice(1) }
       this.#withPasswords(rest, done)
     })

@@ -4,13 +4,13 @@
  * once.
  */
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto'
-import type { Account, Verifier } from '../../engine/accounts/account.ts'
+import type { Account, ScramVerifier } from '../../engine/accounts/account.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { Random } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
 
 /** PBKDF2 with HMAC-SHA-256, 32 bytes. `done` is called asynchronously, with null if the queue is full. */
-export type PasswordWork = (
+export type PasswordHasher = (
   password: Buffer,
   salt: Buffer,
   iterations: number,
@@ -23,9 +23,9 @@ type Checked = (verifier: number | null) => void
 /** Takes about 6 ms on one thread. */
 const ITERATIONS = 16_384
 const SALT_SIZE = 16
-const REMEMBERED_MS = 5 * 60_000
+const CACHE_MS = 5 * 60_000
 /** Users without a password are checked against this verifier. Nothing matches it, but it takes as long. */
-const NOTHING: Verifier = {
+const DUMMY_VERIFIER: ScramVerifier = {
   id: 0,
   iterations: ITERATIONS,
   salt: Buffer.alloc(SALT_SIZE),
@@ -36,7 +36,7 @@ const NOTHING: Verifier = {
 export interface PasswordsOptions {
   readonly clock: Clock
   readonly random: Random
-  readonly work: PasswordWork
+  readonly work: PasswordHasher
 }
 
 export class Passwords {
@@ -44,7 +44,7 @@ export class Passwords {
   /** The HMAC key of the cache, so that its contents reveal no passwords. */
   readonly #secret: Buffer
   /** Keyed by an HMAC of name and password, oldest first. */
-  readonly #right = new Map<string, { readonly verifier: number; readonly untilMs: number }>()
+  readonly #verified = new Map<string, { readonly verifier: number; readonly untilMs: number }>()
   readonly #waiting = new Map<string, Checked[]>()
 
   constructor(options: PasswordsOptions) {
@@ -58,38 +58,38 @@ export class Passwords {
    */
   check(name: string, account: Account | null, password: Buffer, done: Checked): void {
     const verifiers = account?.verifiers ?? []
-    const mark = this.#markOf(name, account?.revision ?? 0, password)
-    const known = this.#right.get(mark)
+    const cacheKey = this.#cacheKeyOf(name, account?.revision ?? 0, password)
+    const known = this.#verified.get(cacheKey)
     if (known !== undefined && known.untilMs > this.#options.clock.monotonicMs()) return done(known.verifier)
     // Identical concurrent checks share one hash: a loading web page sends a hundred requests at once.
-    const waiting = this.#waiting.get(mark)
+    const waiting = this.#waiting.get(cacheKey)
     if (waiting !== undefined) {
       waiting.push(done)
       return
     }
     const all = [done]
-    this.#waiting.set(mark, all)
-    this.find(verifiers.length === 0 ? [NOTHING] : verifiers, password, (found) => {
-      this.#waiting.delete(mark)
-      if (found !== null && found !== 0) this.#remember(mark, found)
+    this.#waiting.set(cacheKey, all)
+    this.find(verifiers.length === 0 ? [DUMMY_VERIFIER] : verifiers, password, (found) => {
+      this.#waiting.delete(cacheKey)
+      if (found !== null && found !== 0) this.#remember(cacheKey, found)
       for (const one of all) one(found)
     })
   }
 
   /** Like check(), but without the cache. */
-  find(verifiers: readonly Verifier[], password: Buffer, done: Checked): void {
+  find(verifiers: readonly ScramVerifier[], password: Buffer, done: Checked): void {
     const [first] = verifiers
     if (first === undefined) return done(0)
     const { salt, iterations } = first
-    const isAlike = (verifier: Verifier): boolean =>
+    const hasSameSalt = (verifier: ScramVerifier): boolean =>
       verifier.iterations === iterations && verifier.salt.equals(salt)
     this.#options.work(password, salt, iterations, (salted) => {
       if (salted === null) return done(null)
       const { storedKey } = keysOf(salted)
-      const found = verifiers.find((one) => isAlike(one) && timingSafeEqual(one.storedKey, storedKey))
+      const found = verifiers.find((one) => hasSameSalt(one) && timingSafeEqual(one.storedKey, storedKey))
       if (found !== undefined) return done(found.id)
       this.find(
-        verifiers.filter((one) => !isAlike(one)),
+        verifiers.filter((one) => !hasSameSalt(one)),
         password,
         done,
       )
@@ -97,29 +97,33 @@ export class Passwords {
   }
 
   /** Null if the hashing queue is full. An account's verifiers share a salt, so one hash checks them all. */
-  make(password: Buffer, beside: readonly Verifier[], done: (verifier: Verifier | null) => void): void {
+  make(
+    password: Buffer,
+    existing: readonly ScramVerifier[],
+    done: (verifier: ScramVerifier | null) => void,
+  ): void {
     const { work, random } = this.#options
-    const { salt, iterations } = beside[0] ?? { salt: random.bytes(SALT_SIZE), iterations: ITERATIONS }
+    const { salt, iterations } = existing[0] ?? { salt: random.bytes(SALT_SIZE), iterations: ITERATIONS }
     work(password, salt, iterations, (salted) => {
       done(salted === null ? null : { id: random.u32() || 1, iterations, salt, ...keysOf(salted) })
     })
   }
 
   /** Includes the revision, because the passwords may change with it. */
-  #markOf(name: string, revision: number, password: Buffer): string {
+  #cacheKeyOf(name: string, revision: number, password: Buffer): string {
     const hash = createHmac('sha256', this.#secret).update(`${revision} ${name}\0`).update(password)
     return hash.digest('base64')
   }
 
-  #remember(mark: string, verifier: number): void {
-    this.#right.delete(mark)
-    this.#right.set(mark, { verifier, untilMs: this.#options.clock.monotonicMs() + REMEMBERED_MS })
-    const [oldest] = this.#right.size > limits.knownPasswords ? this.#right.keys() : []
-    if (oldest !== undefined) this.#right.delete(oldest)
+  #remember(cacheKey: string, verifier: number): void {
+    this.#verified.delete(cacheKey)
+    this.#verified.set(cacheKey, { verifier, untilMs: this.#options.clock.monotonicMs() + CACHE_MS })
+    const [oldest] = this.#verified.size > limits.knownPasswords ? this.#verified.keys() : []
+    if (oldest !== undefined) this.#verified.delete(oldest)
   }
 }
 
-function keysOf(salted: Buffer): Pick<Verifier, 'storedKey' | 'serverKey'> {
+function keysOf(salted: Buffer): Pick<ScramVerifier, 'storedKey' | 'serverKey'> {
   const of = (name: string): Buffer => createHmac('sha256', salted).update(name).digest()
   return {
     storedKey: createHash('sha256').update(of('Client Key')).digest(),

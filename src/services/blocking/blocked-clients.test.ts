@@ -1,13 +1,20 @@
 /** Tests of blocked clients on one or several nodes: who is served, what they get, and that nothing is lost. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { Result, Session } from '../../api/execute.ts'
+import type { ExecuteResult, Session } from '../../api/execute.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { arrayReply, errorCodeReply, NULL_ARRAY_REPLY, textReply } from '../../protocol/reply.ts'
-import { ModelLog, type ModelNode, ModelTime, requestOf, TYPE, wordsOf } from '../../testing/waiting-model.ts'
-import { WaitingRoom } from './blocked-clients.ts'
-import { KeyLines } from './key-queues.ts'
-import { Waiter } from './waiter.ts'
+import {
+  ModelLog,
+  type ModelNode,
+  ModelTime,
+  requestOf,
+  TYPE,
+  wordsOf,
+} from '../../testing/blocking-model.ts'
+import { BlockedClients } from './blocked-clients.ts'
+import { KeyQueues } from './key-queues.ts'
+import { BlockedClient } from './waiter.ts'
 
 const FOREVER = Number.POSITIVE_INFINITY
 let lastSession = 0
@@ -18,11 +25,11 @@ function waitAt(
   { room }: Pick<ModelNode, 'room'>,
   keys: string[],
   timeoutMs: number,
-  told: string[],
+  replies: string[],
   name = '',
 ): Session {
   const session = newSession()
-  room.begin(requestOf(session, keys, timeoutMs), (reply) => told.push(`${name}${wordOf(reply)}`))
+  room.begin(requestOf(session, keys, timeoutMs), (reply) => replies.push(`${name}${wordOf(reply)}`))
   return session
 }
 
@@ -40,80 +47,81 @@ function oneNode(): { log: ModelLog; node: ModelNode } {
 describe('C14: clients that wait', () => {
   test('get elements in the order in which they came', () => {
     const { log, node } = oneNode()
-    const told: string[] = []
-    for (const name of ['x:', 'y:', 'z:']) waitAt(node, ['a'], FOREVER, told, name)
-    log.time.pass(100)
-    assert.deepEqual([told, node.given], [[], 0], 'who waits gives no command')
+    const replies: string[] = []
+    for (const name of ['x:', 'y:', 'z:']) waitAt(node, ['a'], FOREVER, replies, name)
+    log.time.advance(100)
+    assert.deepEqual([replies, node.given], [[], 0], 'who waits gives no command')
     for (const element of ['1', '2']) log.push('a', element)
-    log.time.pass(2_000)
-    assert.deepEqual(told.sort(), ['x:1', 'y:2'])
+    log.time.advance(2_000)
+    assert.deepEqual(replies.sort(), ['x:1', 'y:2'])
     assert.equal(node.room.count, 1)
   })
 
   test('find what is there already, and what comes to any of their keys', () => {
     const { log, node } = oneNode()
     log.push('b', '1')
-    log.time.pass(1_000)
-    const told: string[] = []
-    waitAt(node, ['a', 'b'], FOREVER, told)
-    waitAt(node, ['c', 'a'], FOREVER, told)
-    log.time.pass(1_000)
-    assert.deepEqual(told, ['1'])
+    log.time.advance(1_000)
+    const replies: string[] = []
+    waitAt(node, ['a', 'b'], FOREVER, replies)
+    waitAt(node, ['c', 'a'], FOREVER, replies)
+    log.time.advance(1_000)
+    assert.deepEqual(replies, ['1'])
     log.push('a', '2')
-    log.time.pass(1_000)
-    assert.deepEqual(told, ['1', '2'])
+    log.time.advance(1_000)
+    assert.deepEqual(replies, ['1', '2'])
   })
 
   test('that are unblocked are told so, or as if their time were over', () => {
     const { log, node } = oneNode()
-    const told: string[] = []
-    const [a, b] = [waitAt(node, ['a'], FOREVER, told), waitAt(node, ['a'], FOREVER, told)]
-    log.time.pass(10)
+    const replies: string[] = []
+    const [a, b] = [waitAt(node, ['a'], FOREVER, replies), waitAt(node, ['a'], FOREVER, replies)]
+    log.time.advance(10)
     node.room.unblock(a, true)
     node.room.unblock(b, false)
-    log.time.pass(1_000)
-    assert.deepEqual(told, ['-UNBLOCKED client unblocked via CLIENT UNBLOCK', 'null'])
+    log.time.advance(1_000)
+    assert.deepEqual(replies, ['-UNBLOCKED client unblocked via CLIENT UNBLOCK', 'null'])
   })
 
   test('are served again after a pause', () => {
     const { log, node } = oneNode()
-    const told: string[] = []
-    waitAt(node, ['a'], FOREVER, told)
+    const replies: string[] = []
+    waitAt(node, ['a'], FOREVER, replies)
     node.room.hold('write')
     log.push('a', '1')
-    log.time.pass(1_000)
-    assert.deepEqual(told, [])
+    log.time.advance(1_000)
+    assert.deepEqual(replies, [])
     node.room.hold(null)
-    log.time.pass(1_000)
-    assert.deepEqual(told, ['1'])
+    log.time.advance(1_000)
+    assert.deepEqual(replies, ['1'])
   })
 })
 
 test('who waits for many keys takes no more memory than there is for all, however short they are', () => {
   const { node } = oneNode()
-  const told: string[] = []
+  const replies: string[] = []
   const wait = (words: number): void => {
     const request = requestOf(newSession(), ['a'], FOREVER)
     const args = new Array(words).fill(Buffer.alloc(0))
     node.room.begin({ ...request, command: { ...request.command, args } }, (reply) =>
-      told.push(wordOf(reply)),
+      replies.push(wordOf(reply)),
     )
   }
   wait(5_000)
-  assert.match(String(told.pop()), / what one client waits for takes 1 MiB at most/)
+  assert.match(String(replies.pop()), / what one client waits for takes 1 MiB at most/)
   for (let i = 0; i < 65; i++) wait(4_000)
-  assert.deepEqual(told, [])
+  assert.deepEqual(replies, [])
   wait(4_000)
-  assert.match(String(told), /^-TRYAGAIN .* too much waits at it/)
-  const lines = new KeyLines()
+  assert.match(String(replies), /^-TRYAGAIN .* too much waits at it/)
+  const lines = new KeyQueues()
   const waiters = [['a', 'b', 'a'], ['b']].map(
-    (keys) => new Waiter(requestOf(newSession(), keys, 1), () => {}, 0),
+    (keys) => new BlockedClient(requestOf(newSession(), keys, 1), () => {}, 0),
   )
-  const sizes = [(one: Waiter) => lines.join(one), (one: Waiter) => lines.leave(one)].flatMap((change) =>
-    waiters.map((one) => {
-      change(one)
-      return lines.bytes
-    }),
+  const sizes = [(one: BlockedClient) => lines.join(one), (one: BlockedClient) => lines.leave(one)].flatMap(
+    (change) =>
+      waiters.map((one) => {
+        change(one)
+        return lines.bytes
+      }),
   )
   const [two = 0] = sizes
   assert.ok(two > 0)
@@ -123,64 +131,64 @@ test('who waits for many keys takes no more memory than there is for all, howeve
 describe('C15: when the time is over', () => {
   test('one read round serves everybody who waited when it began', () => {
     const { log, node } = oneNode()
-    const told: string[] = []
-    for (let i = 0; i < 100; i++) waitAt(node, ['a'], 1_000, told)
-    log.time.pass(990)
-    assert.equal(told.length, 0)
-    log.time.pass(1_000)
-    assert.deepEqual([...new Set(told)], ['null'])
-    assert.equal(told.length, 100)
+    const replies: string[] = []
+    for (let i = 0; i < 100; i++) waitAt(node, ['a'], 1_000, replies)
+    log.time.advance(990)
+    assert.equal(replies.length, 0)
+    log.time.advance(1_000)
+    assert.deepEqual([...new Set(replies)], ['null'])
+    assert.equal(replies.length, 100)
     assert.equal(node.given, 0, 'nothing of it is in the log')
   })
 
   test('long waits end together, short ones when they should', () => {
     const { log, node } = oneNode()
-    const told: string[] = []
+    const replies: string[] = []
     for (let i = 0; i < 20; i++) {
-      waitAt(node, ['a'], 5_000, told)
-      log.time.pass(1)
+      waitAt(node, ['a'], 5_000, replies)
+      log.time.advance(1)
     }
-    const gone = waitAt(node, ['a'], 5_000, told)
+    const gone = waitAt(node, ['a'], 5_000, replies)
     assert.equal(log.time.timers, 2)
     node.room.leave(gone)
-    log.time.pass(4_979)
-    assert.equal(told.length, 1)
-    log.time.pass(110)
-    assert.equal(told.length, 21)
-    waitAt(node, ['a'], 100, told)
-    log.time.pass(106)
-    assert.equal(told.length, 22)
+    log.time.advance(4_979)
+    assert.equal(replies.length, 1)
+    log.time.advance(110)
+    assert.equal(replies.length, 21)
+    waitAt(node, ['a'], 100, replies)
+    log.time.advance(106)
+    assert.equal(replies.length, 22)
   })
 
   test('a node without a majority, or one that leaves, tells nothing', () => {
     const { log, node } = oneNode()
-    const told: string[] = []
+    const replies: string[] = []
     node.isCutOff = true
-    waitAt(node, ['a'], 1_000, told)
-    log.time.pass(2_000)
-    assert.deepEqual(told, ['closed'])
-    waitAt(node, ['a'], FOREVER, told)
+    waitAt(node, ['a'], 1_000, replies)
+    log.time.advance(2_000)
+    assert.deepEqual(replies, ['closed'])
+    waitAt(node, ['a'], FOREVER, replies)
     let isClosed = false
     node.room.close(() => {
       isClosed = true
     })
-    assert.deepEqual([told, isClosed], [['closed', 'closed'], true])
+    assert.deepEqual([replies, isClosed], [['closed', 'closed'], true])
   })
 })
 
-const NO_QUORUM: Result = { reply: errorCodeReply('NO_QUORUM'), error: 'NO_QUORUM' }
+const NO_QUORUM: ExecuteResult = { reply: errorCodeReply('NO_QUORUM'), error: 'NO_QUORUM' }
 
 /** A node whose commands the test answers. Without a majority it refuses synchronously, as real nodes do. */
-class SteeredNode {
+class ScriptedNode {
   readonly time = new ModelTime()
   /** Commands in flight, oldest first. */
-  readonly given: ((result: Result) => void)[] = []
+  readonly given: ((result: ExecuteResult) => void)[] = []
   hasMajority = true
   #members: Record<string, number> = {}
-  readonly room = new WaitingRoom({
+  readonly room = new BlockedClients({
     clock: this.time,
-    give: (_request, done) => (this.hasMajority ? void this.given.push(done) : done(NO_QUORUM)),
-    look: (_database, keys, done) => {
+    execute: (_request, done) => (this.hasMajority ? void this.given.push(done) : done(NO_QUORUM)),
+    readKeyStates: (_database, keys, done) => {
       const counts = keys.map((key) => this.#members[key] ?? 0)
       done(counts.map((members) => ({ type: members === 0 ? null : TYPE, members, expiresAt: 0 })))
     },
@@ -193,7 +201,7 @@ class SteeredNode {
   have(members: Record<string, number>): void {
     this.#members = members
     this.room.reset()
-    this.time.pass(1)
+    this.time.advance(1)
   }
 
   /** Answers every command in flight with an element. */
@@ -205,56 +213,56 @@ class SteeredNode {
 
 describe('C14: when the cluster refuses for the moment', () => {
   test('who waits for other keys is served afterwards, too', () => {
-    const node = new SteeredNode()
-    const told: string[] = []
-    for (const key of ['a', 'b']) waitAt(node, [key], FOREVER, told, `${key}:`)
+    const node = new ScriptedNode()
+    const replies: string[] = []
+    for (const key of ['a', 'b']) waitAt(node, [key], FOREVER, replies, `${key}:`)
     node.hasMajority = false
     node.have({ a: 1, b: 1 })
-    node.time.pass(1_000)
+    node.time.advance(1_000)
     node.hasMajority = true
-    node.time.pass(1_000)
+    node.time.advance(1_000)
     node.serve()
-    assert.deepEqual(told.sort(), ['a:element', 'b:element'])
+    assert.deepEqual(replies.sort(), ['a:element', 'b:element'])
   })
 
   test('what came to another key of that client meanwhile is not forgotten', () => {
-    const node = new SteeredNode()
-    const told: string[] = []
-    waitAt(node, ['a', 'b'], FOREVER, told)
+    const node = new ScriptedNode()
+    const replies: string[] = []
+    waitAt(node, ['a', 'b'], FOREVER, replies)
     node.have({ a: 1 })
     node.have({ b: 1 })
     node.given.shift()?.(NO_QUORUM)
-    node.time.pass(1_000)
+    node.time.advance(1_000)
     node.serve()
-    assert.deepEqual(told, ['element'])
+    assert.deepEqual(replies, ['element'])
   })
 
   test('C15: without a majority the time ends also for those who stand behind others', () => {
     for (const isUnderWay of [false, true]) {
-      const node = new SteeredNode()
-      const told: string[] = []
-      waitAt(node, ['a'], FOREVER, told, 'first:')
-      waitAt(node, ['a'], 500, told, 'second:')
+      const node = new ScriptedNode()
+      const replies: string[] = []
+      waitAt(node, ['a'], FOREVER, replies, 'first:')
+      waitAt(node, ['a'], 500, replies, 'second:')
       node.hasMajority = isUnderWay
       node.have({ a: 1 })
       node.hasMajority = false
-      node.time.pass(1_000)
-      assert.deepEqual(told, ['second:closed'])
+      node.time.advance(1_000)
+      assert.deepEqual(replies, ['second:closed'])
     }
   })
 })
 
 test('C16: what comes for somebody who is gone goes back, and to the next', () => {
   const { log, node } = oneNode()
-  const told: string[] = []
+  const replies: string[] = []
   const gone = waitAt(node, ['a'], FOREVER, [])
-  waitAt(node, ['a'], FOREVER, told)
+  waitAt(node, ['a'], FOREVER, replies)
   log.push('a', '1')
-  while (node.given === 0) log.time.pass(0.1)
+  while (node.given === 0) log.time.advance(0.1)
   gone.closed = true
   node.room.leave(gone)
-  log.time.pass(3_000)
-  assert.deepEqual(told, ['1'])
+  log.time.advance(3_000)
+  assert.deepEqual(replies, ['1'])
 })
 
 interface Told {
@@ -301,9 +309,9 @@ function runHistory(seed: number): void {
         for (const { room } of log.nodes) room.leave(one.session)
       }
     }
-    log.time.pass(random.float() * 20)
+    log.time.advance(random.float() * 20)
   }
-  log.time.pass(10_000)
+  log.time.advance(10_000)
   const left = ['a', 'b', 'c'].flatMap((key) => log.newest.of(key))
   const expected = Array.from({ length: pushed }, (_none, i) => i)
   const sorted = [...delivered, ...left].map(Number).sort((a, b) => a - b)

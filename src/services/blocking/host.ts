@@ -2,21 +2,21 @@
 
 import type { ExecuteOptions, Session } from '../../api/execute.ts'
 import type { Group, OwnCommand } from '../../api/group.ts'
-import { decodeStates } from '../../engine/blocking/look.ts'
+import { decodeKeyStates } from '../../engine/blocking/key-states.ts'
 import { putBackArguments } from '../../engine/blocking/put-back.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
 import { fromByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { errors } from '../../protocol/errors.ts'
-import type { WaitingHost } from './blocked-clients.ts'
+import type { BlockingHost } from './blocked-clients.ts'
 
 /** An empty read. Unlike Group.readBarrier(), it does not wait for the log to reach the expiry times of keys. */
 const BARRIER = transactionCommand([], [])
 /** C16: putting back an element of a disconnected client is retried until it succeeds. */
-const AGAIN_MS = 100
+const RETRY_MS = 100
 
-export function waitingHost(group: Group, clock: Clock): WaitingHost {
+export function blockingHost(group: Group, clock: Clock): BlockingHost {
   const options = (session: Session | null): ExecuteOptions => {
     const own = group.ownReadOptions('linearizable')
     return session === null ? own : { ...own, session }
@@ -26,18 +26,18 @@ export function waitingHost(group: Group, clock: Clock): WaitingHost {
       command,
       ({ error }) => {
         if (error === null || error === 'SHUTTING_DOWN' || errors[error].effect !== 'none') return done()
-        clock.setTimer(AGAIN_MS, () => submitUntilDone(command, done))
+        clock.setTimer(RETRY_MS, () => submitUntilDone(command, done))
       },
       true,
     )
   return {
     clock,
-    give: ({ command, session, principal }, done) =>
+    execute: ({ command, session, principal }, done) =>
       group.execute(command, { ...options(session), principal, awaitsOutcome: true }, done),
-    look: (database, keys, done) => {
+    readKeyStates: (database, keys, done) => {
       const command = { spec: internalCommands.look, database, args: keys.map(fromByteString) }
       group.execute(command, group.ownReadOptions('stale'), ({ reply, error }) =>
-        done(error === null ? decodeStates(reply) : error === 'UPGRADING' ? reply : null),
+        done(error === null ? decodeKeyStates(reply) : error === 'UPGRADING' ? reply : null),
       )
     },
     confirm: (session, done) => group.execute(BARRIER, options(session), ({ error }) => done(error === null)),

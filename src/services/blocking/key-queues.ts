@@ -3,66 +3,66 @@
  * effects of commands (C17), so it is as fresh as the state. It never replies to clients itself.
  */
 
-import type { KeyState } from '../../engine/blocking/look.ts'
+import type { KeyState } from '../../engine/blocking/key-states.ts'
 import type { DatabaseChange, KeyChange, RecordChange } from '../../engine/effects/effects.ts'
 import { membersOf } from '../../engine/keyspace/collections/head.ts'
 import { KeyRecord, RecordType } from '../../engine/keyspace/records.ts'
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
-import type { Waiter } from './waiter.ts'
+import type { BlockedClient } from './waiter.ts'
 
-export interface KeyLine extends KeyState {
+export interface KeyQueue extends KeyState {
   readonly database: number
   readonly key: ByteString
   /** In arrival order. A waiter with a command in flight keeps its position. */
-  readonly waiters: Set<Waiter>
+  readonly waiters: Set<BlockedClient>
   isKnown: boolean
   /** The number of commands in flight that were submitted because of this key. */
-  underWay: number
+  inFlight: number
   /** The value of KeyQueues.changes when the key last changed. */
   changedAt: number
 }
 
 /** The approximate memory of one queue. */
-const LINE_BYTES = 512
+const QUEUE_BYTES = 512
 const NOTHING: Readonly<KeyState> = { type: null, members: 0, expiresAt: 0 }
 
-export class KeyLines {
+export class KeyQueues {
   /** By database. */
-  readonly #lines = new Map<number, Map<ByteString, KeyLine>>()
-  #touched = new Set<KeyLine>()
-  readonly #unknown = new Set<KeyLine>()
+  readonly #queues = new Map<number, Map<ByteString, KeyQueue>>()
+  #touched = new Set<KeyQueue>()
+  readonly #unknown = new Set<KeyQueue>()
   /** Counts the changes of all keys, to detect whether a key has changed since an earlier reading. */
   changes = 0
   #count = 0
 
   /** The approximate memory of all queues. */
   get bytes(): number {
-    return this.#count * LINE_BYTES
+    return this.#count * QUEUE_BYTES
   }
 
   /** Appends the waiter to the queue of each of its keys. */
-  join(waiter: Waiter): void {
+  join(waiter: BlockedClient): void {
     const { command, wish } = waiter.request
-    waiter.lines = wish.keys.map((key) => this.#lineOf(command.database, toByteString(key)))
-    for (const { waiters } of waiter.lines) waiters.add(waiter)
+    waiter.queues = wish.keys.map((key) => this.#queueOf(command.database, toByteString(key)))
+    for (const { waiters } of waiter.queues) waiters.add(waiter)
   }
 
-  leave(waiter: Waiter): void {
-    for (const line of waiter.lines) {
-      line.waiters.delete(waiter)
-      if (line.waiters.size > 0) continue
-      this.#touched.delete(line)
-      this.#unknown.delete(line)
-      if (this.#lines.get(line.database)?.delete(line.key) === true) this.#count--
+  leave(waiter: BlockedClient): void {
+    for (const queue of waiter.queues) {
+      queue.waiters.delete(waiter)
+      if (queue.waiters.size > 0) continue
+      this.#touched.delete(queue)
+      this.#unknown.delete(queue)
+      if (this.#queues.get(queue.database)?.delete(queue.key) === true) this.#count--
     }
   }
 
-  find(database: number, key: ByteString): KeyLine | null {
-    return this.#lines.get(database)?.get(key) ?? null
+  find(database: number, key: ByteString): KeyQueue | null {
+    return this.#queues.get(database)?.get(key) ?? null
   }
 
   /** The queues that have changed or were touched since the last call. */
-  takeTouched(): ReadonlySet<KeyLine> {
+  takeTouched(): ReadonlySet<KeyQueue> {
     const touched = this.#touched
     if (touched.size > 0) this.#touched = new Set()
     return touched
@@ -72,54 +72,54 @@ export class KeyLines {
     return this.#touched.size > 0
   }
 
-  touch(line: KeyLine): void {
-    this.#touched.add(line)
+  touch(queue: KeyQueue): void {
+    this.#touched.add(queue)
   }
 
   touchAll(): void {
-    for (const line of this.#all()) this.touch(line)
+    for (const queue of this.#all()) this.touch(queue)
   }
 
   /** Whether the state of some keys is not known yet. */
-  get isIgnorant(): boolean {
+  get hasUnknown(): boolean {
     return this.#unknown.size > 0
   }
 
   /** Returns up to `count` queues of one database whose key state is unknown. */
-  unknown(count: number): KeyLine[] {
-    const found: KeyLine[] = []
-    for (const line of this.#unknown) {
+  unknown(count: number): KeyQueue[] {
+    const found: KeyQueue[] = []
+    for (const queue of this.#unknown) {
       if (found.length === count) break
-      if (line.database === (found[0] ?? line).database) found.push(line)
+      if (queue.database === (found[0] ?? queue).database) found.push(queue)
     }
     return found
   }
 
   /** Records the key's current local state. */
-  learn(line: KeyLine, state: Readonly<KeyState>): void {
-    line.type = state.type
-    line.members = state.members
+  learn(queue: KeyQueue, state: Readonly<KeyState>): void {
+    queue.type = state.type
+    queue.members = state.members
     // A deleted key keeps its expiry time here, because its last element may be put back (C16).
-    if (state.type !== null) line.expiresAt = state.expiresAt
-    line.isKnown = true
-    this.#unknown.delete(line)
-    this.touch(line)
+    if (state.type !== null) queue.expiresAt = state.expiresAt
+    queue.isKnown = true
+    this.#unknown.delete(queue)
+    this.touch(queue)
   }
 
   /** Called when the state was replaced, which invalidates all known key states. */
   forget(): void {
-    for (const line of this.#all()) this.#forgetOne(line)
+    for (const queue of this.#all()) this.#forgetOne(queue)
   }
 
-  #forgetOne(line: KeyLine): void {
-    line.isKnown = false
-    line.changedAt = ++this.changes
-    this.#unknown.add(line)
+  #forgetOne(queue: KeyQueue): void {
+    queue.isKnown = false
+    queue.changedAt = ++this.changes
+    this.#unknown.add(queue)
   }
 
-  #change(line: KeyLine, state: Readonly<KeyState>): void {
-    line.changedAt = ++this.changes
-    this.learn(line, state)
+  #change(queue: KeyQueue, state: Readonly<KeyState>): void {
+    queue.changedAt = ++this.changes
+    this.learn(queue, state)
   }
 
   follow(changes: readonly KeyChange[]): void {
@@ -130,38 +130,38 @@ export class KeyLines {
   }
 
   #followRecord({ database, key, record }: RecordChange): void {
-    const lines = this.#lines.get(database)
-    if (lines === undefined || lines.size === 0) return
-    const line = lines.get(toByteString(key))
-    if (line !== undefined) this.#change(line, record === null ? NOTHING : stateOf(record))
+    const queues = this.#queues.get(database)
+    if (queues === undefined || queues.size === 0) return
+    const queue = queues.get(toByteString(key))
+    if (queue !== undefined) this.#change(queue, record === null ? NOTHING : stateOf(record))
   }
 
   #followDatabases({ kind, database, other }: DatabaseChange): void {
-    for (const line of this.#all()) {
-      if (line.database !== database && line.database !== other) continue
-      if (kind === 'flush') this.#change(line, NOTHING)
-      else this.#forgetOne(line)
+    for (const queue of this.#all()) {
+      if (queue.database !== database && queue.database !== other) continue
+      if (kind === 'flush') this.#change(queue, NOTHING)
+      else this.#forgetOne(queue)
     }
   }
 
-  *#all(): Generator<KeyLine> {
-    for (const lines of this.#lines.values()) yield* lines.values()
+  *#all(): Generator<KeyQueue> {
+    for (const queues of this.#queues.values()) yield* queues.values()
   }
 
-  #lineOf(database: number, key: ByteString): KeyLine {
-    let lines = this.#lines.get(database)
-    if (lines === undefined) {
-      lines = new Map()
-      this.#lines.set(database, lines)
+  #queueOf(database: number, key: ByteString): KeyQueue {
+    let queues = this.#queues.get(database)
+    if (queues === undefined) {
+      queues = new Map()
+      this.#queues.set(database, queues)
     }
-    let line = lines.get(key)
-    if (line === undefined) {
-      line = { ...NOTHING, database, key, waiters: new Set(), isKnown: false, underWay: 0, changedAt: 0 }
-      lines.set(key, line)
+    let queue = queues.get(key)
+    if (queue === undefined) {
+      queue = { ...NOTHING, database, key, waiters: new Set(), isKnown: false, inFlight: 0, changedAt: 0 }
+      queues.set(key, queue)
       this.#count++
-      this.#unknown.add(line)
+      this.#unknown.add(queue)
     }
-    return line
+    return queue
   }
 }
 

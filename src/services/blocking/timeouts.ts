@@ -4,7 +4,7 @@
  */
 import type { Clock, Timer } from '../../lib/clock.ts'
 
-const GRAIN_MS = 100
+const GRANULARITY_MS = 100
 /** Shorter timeouts are exact. */
 const LONG_MS = 1_000
 
@@ -13,7 +13,7 @@ interface Slot {
   readonly ends: Set<() => void>
 }
 
-export class TimeOuts {
+export class BlockingTimeouts {
   readonly #clock: Clock
   /** Keyed by expiry time, in units of GRANULARITY_MS. */
   readonly #slots = new Map<number, Slot>()
@@ -26,8 +26,8 @@ export class TimeOuts {
   set(ms: number, end: () => void): Timer {
     if (ms < LONG_MS) return this.#clock.setTimer(ms, end)
     const nowMs = this.#clock.monotonicMs()
-    const at = Math.ceil((nowMs + ms) / GRAIN_MS)
-    const slot = this.#slots.get(at) ?? this.#open(at, at * GRAIN_MS - nowMs)
+    const at = Math.ceil((nowMs + ms) / GRANULARITY_MS)
+    const slot = this.#slots.get(at) ?? this.#open(at, at * GRANULARITY_MS - nowMs)
     slot.ends.add(end)
     return { cancel: () => this.#cancel(at, slot, end) }
   }

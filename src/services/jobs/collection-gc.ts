@@ -6,7 +6,7 @@
  */
 import type { LeaderJob } from '../../api/group.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
-import { encodeRemoval, removalStep } from '../../engine/keyspace/collections/removal.ts'
+import { encodeRemoval, removalStep } from '../../engine/keyspace/collections/collection-gc.ts'
 import { REMOVALS } from '../../engine/keyspace/collections/row-keys.ts'
 
 /** Each row takes a few microseconds on every replica. */

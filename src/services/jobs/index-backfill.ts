@@ -7,21 +7,21 @@
 import type { AppliedState, JobPass, JobSteps, LeaderJob, OwnCommand } from '../../api/group.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { encodeStep } from '../../engine/tables/parquet/job-steps.ts'
-import { encodeFill, type TableWork, workOf } from '../../engine/write-plans/fill.ts'
+import { encodeBackfill, type TableWork, workOf } from '../../engine/write-plans/backfill.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
 import { isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
 import {
   indexAt,
+  keySuffix,
   kindAt,
   kinds,
-  ownPart,
-  type PlaceRange,
-  placeInTable,
-  TablePlaces,
+  type StorageKeyRange,
+  stripTablePrefix,
+  TableKeyspace,
   tableRange,
-} from '../../sql/rows/places.ts'
+} from '../../sql/rows/storage-keys.ts'
 import { type Catalogue, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { readOutcome } from '../../sql/write-plan/outcome.ts'
@@ -43,7 +43,7 @@ interface Backfill {
 interface Scan {
   readonly work: TableWork
   /** What has not been processed yet. */
-  range: PlaceRange
+  range: StorageKeyRange
   /** In a table with owners, the range also contains keys that the scan must skip. */
   readonly includes: (key: ByteString) => boolean
   /** How the command identifies the row with this storage key. */
@@ -107,7 +107,7 @@ export class IndexBackfill implements LeaderJob {
       backfill.batchRows = Math.min(BATCH_ROWS, Math.ceil(backfill.batchRows * BATCH_GROWTH))
     }
     if (keys.length === 0) return continueAfter(scanned.at(-1))
-    const args = encodeFill(backfill.table, scan.work, keys.map(scan.nameOf))
+    const args = encodeBackfill(backfill.table, scan.work, keys.map(scan.nameOf))
     const reply = yield* pass.submit({ code: internalCommands.fillIndexes.code, args })
     if (reply.equals(OK_REPLY)) return continueAfter(scanned.at(-1))
     if (!isErrorReply(reply)) {
@@ -125,7 +125,7 @@ export class IndexBackfill implements LeaderJob {
   /** Proposes the outcome of the scans: `problem` is '' if all rows have passed. */
   *#end(pass: JobPass, table: TableDefinition, work: TableWork, problem: string): JobSteps {
     if (!this.#isCurrent(table)) return
-    const job = this.#tables.cold.schemaJobOf(table.id)
+    const job = this.#tables.parquet.schemaJobOf(table.id)
     yield* pass.submit(
       job === null ? endInDefinition(table, work, problem) : endOfJob(job.number, work, problem),
     )
@@ -137,7 +137,7 @@ export class IndexBackfill implements LeaderJob {
 function failureOf(reply: Buffer): { readonly problem: string; readonly isOfBatch: boolean } | null {
   const outcome = readOutcome(reply)
   if (outcome?.kind === 'failed') {
-    return { problem: outcome.failure.message, isOfBatch: outcome.failure.form.isOfStatement === true }
+    return { problem: outcome.failure.message, isOfBatch: outcome.failure.form.isStatementLevel === true }
   }
   if (errorCodeOf(reply.toString('utf8', 1)) !== 'TOO_LARGE') return null
   return { problem: 'validating one row exceeds the cost limit of a command', isOfBatch: true }
@@ -148,11 +148,11 @@ function scanOf(table: TableDefinition, work: TableWork): Scan {
   if (isOwned(table)) {
     const includes = (place: ByteString): boolean =>
       index === null ? kindAt(place) === kinds.row : indexAt(place) === index
-    return { work, range: tableRange(table.id), includes, nameOf: placeInTable }
+    return { work, range: tableRange(table.id), includes, nameOf: stripTablePrefix }
   }
-  const places = TablePlaces.of(table, '')
+  const places = TableKeyspace.of(table, '')
   const includes = (): boolean => true
-  if (index === null) return { work, range: places.range(kinds.row), includes, nameOf: ownPart }
+  if (index === null) return { work, range: places.range(kinds.row), includes, nameOf: keySuffix }
   const range = { from: places.index(index), to: places.index(index + 1) }
   return { work, range, includes, nameOf: (place) => place.slice(range.from.length) }
 }

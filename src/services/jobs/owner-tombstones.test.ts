@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
-import { kinds, TablePlaces } from '../../sql/rows/places.ts'
+import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { runSql } from '../../testing/node-sim/sql-client.ts'
 
@@ -21,7 +21,7 @@ test('what an owner has deleted is forgotten at every node when its time is over
     machines.map(({ node }) => {
       const { engine, storage } = must(node, 'node')
       const table = must(engine.tables.catalogue.table('default', 't'), 'table')
-      const { from, to } = TablePlaces.of(table, 'root').range(kinds.deleted)
+      const { from, to } = TableKeyspace.of(table, 'root').range(kinds.deleted)
       return storage.store.range(from, to, 10).length
     })
   cluster.until('all have it', () => remembered().every((count) => count === 1))

@@ -6,8 +6,8 @@ import { costLimitReply } from '../../engine/state/abort.ts'
 import { must } from '../../lib/assert.ts'
 import { inputsOf } from '../../sql/expression/inputs.ts'
 import { parse } from '../../sql/parser/parse.ts'
-import { kinds, TablePlaces } from '../../sql/rows/places.ts'
-import { alteredTable } from '../../sql/schema/altered-table.ts'
+import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { alteredTable } from '../../sql/schema/alter-table.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { moment, SqlEngine } from '../../testing/engine/sql-engine.ts'
@@ -124,7 +124,7 @@ test('deletions are forgotten after the time that the table remembers them', () 
   const { sql } = leader
   const table = sql.create('CREATE TABLE t (id BIGINT PRIMARY KEY) WITH (DELETED_RETENTION_HOURS = 2)')
   const remembered = (): number => {
-    const { from, to } = TablePlaces.of(table, '').range(kinds.deleted)
+    const { from, to } = TableKeyspace.of(table, '').range(kinds.deleted)
     return sql.store.range(from, to, Number.POSITIVE_INFINITY).length
   }
   const rows = Array.from({ length: ROWS }, (_none, id) => `(${id})`)
@@ -187,7 +187,7 @@ function beginChange({ sql }: Leader, table: TableDefinition, text: string): voi
   const making = {
     catalogue: sql.engine.tables.catalogue,
     inputs: inputsOf(literals, []),
-    moment,
+    context: moment,
     hasRows: true,
   }
   const next = { ...table, version: table.version + 1 }
@@ -200,7 +200,7 @@ function beginChange({ sql }: Leader, table: TableDefinition, text: string): voi
 
 /** The states of all jobs, once none is running. */
 function finishChanges(leader: Leader): string[] {
-  const states = () => leader.sql.engine.tables.cold.jobs.map(({ state }) => state)
+  const states = () => leader.sql.engine.tables.parquet.jobs.map(({ state }) => state)
   leader.run(() => !states().includes('running'))
   return states()
 }
@@ -222,7 +222,7 @@ test('Q18: a pending change survives a restore, and leaves exact indexes whether
     [7, 'completed'],
   ] as const) {
     beginChange(leader, currentTable(leader, table), alter(bound))
-    sql.engine.tables.beginAnew(sql.nowMs, sql.nowMs)
+    sql.engine.tables.beginAfterRestore(sql.nowMs, sql.nowMs)
     sql.engine.load(sql.engine.save())
     sql.run(`INSERT INTO t VALUES (${bound}, ${-bound})`)
     assert.deepEqual(finishChanges(leader), [state])
@@ -244,7 +244,7 @@ test('expensive rows are validated in short batches that skip no row, while othe
   beginChange(leader, large, "ALTER TABLE large ADD CHECK (MD5(REPEAT(a, 1000000)) <> '' AND id <> 39)")
   beginChange(leader, small, 'ALTER TABLE small ADD CHECK (id > 0)')
   assert.deepEqual(finishChanges(leader), ['failed', 'completed'])
-  const [slow, quick] = sql.engine.tables.cold.jobs
+  const [slow, quick] = sql.engine.tables.parquet.jobs
   assert.match(slow?.message ?? '', /id = 39 violates/)
   assert.ok(must(quick, 'job').finishedMs < must(slow, 'job').finishedMs)
 })

@@ -9,9 +9,9 @@
 import type { AppliedState, JobPass, JobSteps, LeaderJob } from '../../api/group.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Row } from '../../engine/state/store.ts'
-import { encodeForget, floorOf } from '../../engine/write-plans/forget.ts'
+import { encodeTombstoneGc, floorOf } from '../../engine/write-plans/tombstone-gc.ts'
 import { readChange } from '../../sql/rows/changes.ts'
-import { kinds, seqOfChange, TablePlaces } from '../../sql/rows/places.ts'
+import { kinds, seqOfChange, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 
 const BATCH_ROWS = 1_000
@@ -46,7 +46,7 @@ export class TombstoneGc implements LeaderJob {
   }
 
   *#collect(pass: JobPass, table: TableDefinition): JobSteps {
-    const keys = TablePlaces.of(table, '')
+    const keys = TableKeyspace.of(table, '')
     if ((yield* pass.read(keys.range(kinds.deleted), 1)).length === 0) return
     const [facts] = yield* pass.read({ from: keys.facts, to: `${keys.facts}\0` }, 1)
     const lastSeq = this.#lastRemovableSeq(table, pass.nowMs())
@@ -55,7 +55,10 @@ export class TombstoneGc implements LeaderJob {
       const rows: Row[] = yield* pass.read(keys.changes(cursor, lastSeq), BATCH_ROWS)
       const seqs = rows.filter(({ value }) => readChange(value).isDeletion).map(({ key }) => seqOfChange(key))
       if (seqs.length > 0)
-        yield* pass.submit({ code: internalCommands.forgetRows.code, args: encodeForget(table.id, seqs) })
+        yield* pass.submit({
+          code: internalCommands.forgetRows.code,
+          args: encodeTombstoneGc(table.id, seqs),
+        })
       cursor = rows.length < BATCH_ROWS ? lastSeq : seqOfChange((rows.at(-1) as Row).key)
       this.#cursors.set(table.id, cursor)
       yield* pass.sleep(0)
@@ -64,8 +67,8 @@ export class TombstoneGc implements LeaderJob {
 
   /** A tombstone stays for the table's retention, and until the table's Parquet files, if any, contain it. */
   #lastRemovableSeq({ id, options }: TableDefinition, nowMs: number): number {
-    const { cold } = this.#tables
+    const { parquet } = this.#tables
     const last = this.#tables.seqAt(nowMs - options.deletedRetentionHours * HOUR_MS)
-    return cold.archiveOf(id) === null ? last : Math.min(last, cold.archivedSeq(id))
+    return parquet.directoryOf(id) === null ? last : Math.min(last, parquet.exportedSeq(id))
   }
 }

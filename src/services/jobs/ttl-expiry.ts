@@ -6,16 +6,16 @@
  *
  * A pass continues after the rows that it has proposed, so several commands can be in flight however far away the other
  * nodes are. Each pass starts at the front of the index, where it finds again what was refused, was changed meanwhile
- * or came late. The store skips the deleted rows there (storage/store/gaps.ts).
+ * or came late. The store skips the deleted rows there (storage/lsm/tombstone-gaps.ts).
  */
 import type { AppliedState, JobPass, JobSteps, LeaderJob, OwnCommand, RowBounds } from '../../api/group.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { encodeDueFields } from '../../engine/keyspace/collections/field-expiry.ts'
 import { fieldExpiryUntil } from '../../engine/keyspace/collections/row-keys.ts'
 import { encodeDueKey, expiryRangeUntil, parseExpiryRow } from '../../engine/keyspace/expiry-index.ts'
-import { endedMost } from '../../engine/leases/commands.ts'
+import { endedFullBatch } from '../../engine/leases/commands.ts'
 import { leaseEndsUntil, leaseOfEnd } from '../../engine/leases/lease.ts'
-import { dueRange } from '../../engine/owners/due.ts'
+import { dueRange } from '../../engine/owners/retention-queue.ts'
 import { wasFull } from '../../engine/owners/sweep.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { type ByteString, fromByteString } from '../../lib/bytes.ts'
@@ -63,7 +63,7 @@ export function ttlExpiryJobs({ tables }: Pick<AppliedState, 'tables'>): LeaderJ
         code: endLeases.code,
         args: rows.map(({ key }) => Buffer.from(String(leaseOfEnd(key)))),
       }),
-      hasMore: endedMost,
+      hasMore: endedFullBatch,
     }),
   ]
 }

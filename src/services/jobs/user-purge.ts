@@ -1,9 +1,9 @@
 /**
  * User purge: a leader job that deletes the rows of dropped users once they can no longer be restored. Each command
- * deletes one batch (engine/accounts/erasure.ts).
+ * deletes one batch (engine/accounts/user-purge.ts).
  */
 import type { LeaderJob } from '../../api/group.ts'
-import { erasuresDue } from '../../engine/accounts/erasure.ts'
+import { duePurgesRange } from '../../engine/accounts/user-purge.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { fromByteString } from '../../lib/bytes.ts'
 
@@ -12,7 +12,7 @@ export const userPurge: LeaderJob = {
   intervalMs: 1_000,
   *run(pass) {
     for (;;) {
-      const [due] = yield* pass.read(erasuresDue(pass.nowMs()), 1)
+      const [due] = yield* pass.read(duePurgesRange(pass.nowMs()), 1)
       if (due === undefined) return
       pass.propose({ code: internalCommands.eraseOwner.code, args: [fromByteString(due.key)] })
       yield* pass.sleep(0)

@@ -3,15 +3,15 @@
  * end, it either waits for the catch-up scan to find its next event, or is positioned at an event and reads from there.
  */
 
-import type { Watch, WatchEvent, WatchOptions } from '../../api/watch.ts'
+import type { HistoryEvent, WatchCursor, WatchRequest } from '../../api/watch.ts'
 import type { WallTime } from '../../engine/keyspace/wall-time.ts'
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import {
+  cursorAfter,
   type EventFilter,
   eventAt,
-  type HistoryPlace,
-  passes,
-  placeAfter,
+  type HistoryCursor,
+  matchesFilter,
   revisionAt,
   sizeAt,
   type WatchHistory,
@@ -20,7 +20,7 @@ import { databasePrefix, type IndexedWatch } from './watch-index.ts'
 
 /** The most events that one take() examines. If none matches, the catch-up scan continues the search. */
 const EXAMINED_MAX = 512
-const NONE: readonly WatchEvent[] = []
+const NONE: readonly HistoryEvent[] = []
 
 type State = 'placed' | 'sweeping' | 'idle' | 'compacted' | 'closed'
 
@@ -36,18 +36,18 @@ export interface WatchHost {
   forget(watch: HistoryWatch): void
 }
 
-export class HistoryWatch implements Watch, IndexedWatch {
+export class HistoryWatch implements WatchCursor, IndexedWatch {
   readonly from: ByteString
   readonly to: ByteString
   readonly #host: WatchHost
   readonly #filter: EventFilter
   readonly #onReady: () => void
   /** All earlier events have been examined. Null at the end of the history. */
-  #place: HistoryPlace | null = null
+  #cursor: HistoryCursor | null = null
   #state: State = 'placed'
-  #isCalled = false
+  #isScheduled = false
 
-  constructor(host: WatchHost, options: WatchOptions, onReady: () => void) {
+  constructor(host: WatchHost, options: WatchRequest, onReady: () => void) {
     this.#host = host
     this.#onReady = onReady
     const { database, after, afterSub = Number.POSITIVE_INFINITY } = options
@@ -62,8 +62,8 @@ export class HistoryWatch implements Watch, IndexedWatch {
     return this.#filter.database
   }
 
-  get place(): HistoryPlace | null {
-    return this.#place
+  get cursor(): HistoryCursor | null {
+    return this.#cursor
   }
 
   get isIdle(): boolean {
@@ -72,93 +72,93 @@ export class HistoryWatch implements Watch, IndexedWatch {
 
   get revision(): number {
     const seen = this.isIdle ? this.#host.history.revision : this.#revisionBefore()
-    return Math.max(this.#wholeAfter, seen)
+    return Math.max(this.#completeRevision, seen)
   }
 
   /** Positions the cursor. Called once. */
   start(): void {
     const { history } = this.#host
     const { after, afterSub } = this.#filter
-    if (history.isBelow(after, afterSub)) return this.#end()
-    this.#place = history.seek(after, afterSub)
-    if (this.#place === null) this.#become('idle')
+    if (history.isCompacted(after, afterSub)) return this.#endCompacted()
+    this.#cursor = history.seek(after, afterSub)
+    if (this.#cursor === null) this.#setState('idle')
     else this.#sweep()
   }
 
-  take(maxEvents: number, maxBytes: number): readonly WatchEvent[] | 'compacted' {
-    if (this.#state === 'placed' && this.#place?.chunk.isEvicted) this.#become('compacted')
+  take(maxEvents: number, maxBytes: number): readonly HistoryEvent[] | 'compacted' {
+    if (this.#state === 'placed' && this.#cursor?.chunk.isEvicted) this.#setState('compacted')
     if (this.#state === 'compacted') return 'compacted'
     if (this.#state !== 'placed') return NONE
-    const events: WatchEvent[] = []
+    const events: HistoryEvent[] = []
     let bytes = 0
-    for (let left = EXAMINED_MAX; left > 0 && this.#place !== null; left--) {
-      if (passes(this.#place, this.#filter)) {
+    for (let left = EXAMINED_MAX; left > 0 && this.#cursor !== null; left--) {
+      if (matchesFilter(this.#cursor, this.#filter)) {
         if (events.length >= maxEvents || (events.length > 0 && bytes >= maxBytes)) return events
-        events.push(eventAt(this.#place, this.#host.wallTime))
-        bytes += sizeAt(this.#place)
+        events.push(eventAt(this.#cursor, this.#host.wallTime))
+        bytes += sizeAt(this.#cursor)
       }
-      this.#place = placeAfter(this.#place)
+      this.#cursor = cursorAfter(this.#cursor)
     }
-    if (this.#place === null) this.#become('idle')
+    if (this.#cursor === null) this.#setState('idle')
     else if (events.length === 0) this.#sweep()
     return events
   }
 
   close(): void {
     if (this.#state === 'closed') return
-    this.#become('closed')
-    this.#place = null
+    this.#setState('closed')
+    this.#cursor = null
     this.#host.forget(this)
   }
 
   // --- For the hub and the sweep ---
 
   /** Offers an event on its keys. If it passes the filter, the watch moves there, is notified and returns true. */
-  onEvent(place: HistoryPlace): boolean {
-    if (!passes(place, this.#filter)) return false
-    this.#place = place
-    this.#become('placed')
-    this.#call()
+  onEvent(cursor: HistoryCursor): boolean {
+    if (!matchesFilter(cursor, this.#filter)) return false
+    this.#cursor = cursor
+    this.#setState('placed')
+    this.#schedule()
     return true
   }
 
   /** The catch-up scan has reached the end of the history, or the cursor's chunk was evicted. */
   onSwept(): void {
-    if (this.#place?.chunk.isEvicted) return this.#end()
-    this.#place = null
-    this.#become('idle')
+    if (this.#cursor?.chunk.isEvicted) return this.#endCompacted()
+    this.#cursor = null
+    this.#setState('idle')
   }
 
   /** The history restarts at another revision. It had reached `before`. */
   onReset(before: number): void {
-    const seen = this.isIdle ? Math.max(before, this.#wholeAfter) : -1
-    if (seen < this.#host.history.revision) this.#end()
+    const seen = this.isIdle ? Math.max(before, this.#completeRevision) : -1
+    if (seen < this.#host.history.revision) this.#endCompacted()
   }
 
   onCalled(): void {
-    this.#isCalled = false
+    this.#isScheduled = false
     if (this.#state !== 'closed') this.#onReady()
   }
 
   #sweep(): void {
-    this.#become('sweeping')
+    this.#setState('sweeping')
     this.#host.sweep(this)
   }
 
   /** The history no longer reaches back to the cursor. */
-  #end(): void {
-    this.#become('compacted')
-    this.#place = null
-    this.#call()
+  #endCompacted(): void {
+    this.#setState('compacted')
+    this.#cursor = null
+    this.#schedule()
   }
 
-  #call(): void {
-    if (this.#isCalled) return
-    this.#isCalled = true
+  #schedule(): void {
+    if (this.#isScheduled) return
+    this.#isScheduled = true
     this.#host.call(this)
   }
 
-  #become(state: State): void {
+  #setState(state: State): void {
     if (this.#state === state) return
     if (this.#state === 'idle') this.#host.countIdle(-1)
     if (state === 'idle') this.#host.countIdle(1)
@@ -166,13 +166,13 @@ export class HistoryWatch implements Watch, IndexedWatch {
   }
 
   /** The last revision that the client had seen completely when the watch was opened. */
-  get #wholeAfter(): number {
+  get #completeRevision(): number {
     const { after, afterSub } = this.#filter
     return afterSub === Number.POSITIVE_INFINITY ? after : after - 1
   }
 
   /** The revision at the cursor may have been delivered only in part. */
   #revisionBefore(): number {
-    return this.#place === null || this.#place.chunk.isEvicted ? 0 : revisionAt(this.#place) - 1
+    return this.#cursor === null || this.#cursor.chunk.isEvicted ? 0 : revisionAt(this.#cursor) - 1
   }
 }

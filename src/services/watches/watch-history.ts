@@ -12,7 +12,7 @@
  * For a collection, only the head of its record is stored, without the entries.
  */
 
-import type { WatchEvent } from '../../api/watch.ts'
+import type { HistoryEvent } from '../../api/watch.ts'
 import type { KeyChange } from '../../engine/effects/effects.ts'
 import { KeyRecord } from '../../engine/keyspace/records.ts'
 import type { WallTime } from '../../engine/keyspace/wall-time.ts'
@@ -26,7 +26,7 @@ const KINDS = ['put', 'delete', 'expire', 'flush', 'swap'] as const
 const CHUNK_MIN = 16 * 1024
 const CHUNK_MAX = 1024 * 1024
 /** The number of chunks in a full history, unless they would exceed CHUNK_MAX. */
-const CHUNKS_AIM = 64
+const TARGET_CHUNKS = 64
 const NOTHING = Buffer.alloc(0)
 
 /** A run of events. A chunk that has left the history is marked as evicted and emptied. */
@@ -42,7 +42,7 @@ export interface HistoryChunk {
 }
 
 /** The position of an event. */
-export interface HistoryPlace {
+export interface HistoryCursor {
   readonly chunk: HistoryChunk
   readonly at: number
 }
@@ -56,7 +56,7 @@ export class WatchHistory {
   /** The buffer of an evicted chunk of the standard size, kept for reuse. */
   #spare: Buffer | null = null
   /** How much more shared memory may be allocated. */
-  #unshared: number
+  #sharedBudget: number
   /** The total size of the chunks. */
   #bytes = 0
   #nextNumber = 0
@@ -68,8 +68,8 @@ export class WatchHistory {
   /** Holds at most `limitBytes`, but always the newest event. */
   constructor(limitBytes: number) {
     this.#limit = limitBytes
-    this.#unshared = limitBytes
-    this.#chunkSize = Math.max(CHUNK_MIN, Math.min(CHUNK_MAX, Math.floor(limitBytes / CHUNKS_AIM)))
+    this.#sharedBudget = limitBytes
+    this.#chunkSize = Math.max(CHUNK_MIN, Math.min(CHUNK_MAX, Math.floor(limitBytes / TARGET_CHUNKS)))
   }
 
   get bytes(): number {
@@ -104,15 +104,15 @@ export class WatchHistory {
   }
 
   /** The position of the newest event, which must exist. */
-  get newest(): HistoryPlace {
+  get newest(): HistoryCursor {
     return { chunk: must(this.#newest, 'newest chunk'), at: this.#newestAt }
   }
 
   /** Appends a copy of the change. */
   append(change: KeyChange, revision: number): void {
-    const isWhole = 'other' in change
-    const key = isWhole ? NOTHING : change.key
-    const record = isWhole || change.record === null ? NOTHING : withoutEntries(change.record)
+    const isDatabaseEvent = 'other' in change
+    const key = isDatabaseEvent ? NOTHING : change.key
+    const record = isDatabaseEvent || change.record === null ? NOTHING : withoutEntries(change.record)
     const exact = HEADER_SIZE + key.length + record.length
     const size = align8(exact)
     const chunk = this.#roomFor(size)
@@ -120,7 +120,7 @@ export class WatchHistory {
     writeU32(bytes, at, size)
     bytes[at + 4] = KINDS.indexOf(change.kind)
     bytes[at + 5] = change.database
-    bytes[at + 6] = isWhole ? change.other : change.database
+    bytes[at + 6] = isDatabaseEvent ? change.other : change.database
     writeU32(bytes, at + 8, key.length)
     writeU64(bytes, at + 16, revision)
     writeU32(bytes, at + 24, change.sub)
@@ -134,12 +134,12 @@ export class WatchHistory {
   }
 
   /** Whether events after (revision, sub) have been evicted. */
-  isBelow(revision: number, sub: number): boolean {
+  isCompacted(revision: number, sub: number): boolean {
     return revision < this.#floorRevision || (revision === this.#floorRevision && sub < this.#floorSub)
   }
 
   /** A cursor at or before the first event after (revision, sub); null if there is no such event yet. */
-  seek(revision: number, sub: number): HistoryPlace | null {
+  seek(revision: number, sub: number): HistoryCursor | null {
     for (let chunk = this.#oldest; chunk !== null; chunk = chunk.next) {
       const { lastRevision, lastSub } = chunk
       if (lastRevision > revision || (lastRevision === revision && lastSub > sub)) return { chunk, at: 0 }
@@ -173,8 +173,8 @@ export class WatchHistory {
       this.#spare = null
       return spare
     }
-    if (size !== this.#chunkSize || size > this.#unshared) return Buffer.allocUnsafeSlow(size)
-    this.#unshared -= size
+    if (size !== this.#chunkSize || size > this.#sharedBudget) return Buffer.allocUnsafeSlow(size)
+    this.#sharedBudget -= size
     return Buffer.from(new SharedArrayBuffer(size))
   }
 
@@ -196,29 +196,29 @@ function evict(chunk: HistoryChunk): void {
 }
 
 /** The position after an event, or null at the end of the history. */
-export function placeAfter({ chunk, at }: HistoryPlace): HistoryPlace | null {
+export function cursorAfter({ chunk, at }: HistoryCursor): HistoryCursor | null {
   const next = at + readU32(chunk.bytes, at)
   if (next < chunk.used) return { chunk, at: next }
   return chunk.next === null ? null : { chunk: chunk.next, at: 0 }
 }
 
-export function isBefore(a: HistoryPlace, b: HistoryPlace): boolean {
+export function isBefore(a: HistoryCursor, b: HistoryCursor): boolean {
   return a.chunk.number < b.chunk.number || (a.chunk.number === b.chunk.number && a.at < b.at)
 }
 
 /** Reads an event's databases and key without decoding it. The key is null for flush and swap. */
-export function eventKeyAt({ chunk: { bytes }, at }: HistoryPlace): IndexedEvent {
+export function eventKeyAt({ chunk: { bytes }, at }: HistoryCursor): IndexedEvent {
   const kind = KINDS[bytes[at + 4] as number]
   const start = at + HEADER_SIZE
-  const isWhole = kind === 'flush' || kind === 'swap'
+  const isDatabaseEvent = kind === 'flush' || kind === 'swap'
   return {
     database: bytes[at + 5] as number,
     other: bytes[at + 6] as number,
-    key: isWhole ? null : bytes.subarray(start, start + readU32(bytes, at + 8)),
+    key: isDatabaseEvent ? null : bytes.subarray(start, start + readU32(bytes, at + 8)),
   }
 }
 
-export function revisionAt({ chunk, at }: HistoryPlace): number {
+export function revisionAt({ chunk, at }: HistoryCursor): number {
   return readU64(chunk.bytes, at + 16)
 }
 
@@ -233,7 +233,7 @@ export interface EventFilter {
 }
 
 /** Whether the event matches the filter. */
-export function passes({ chunk: { bytes }, at }: HistoryPlace, filter: EventFilter): boolean {
+export function matchesFilter({ chunk: { bytes }, at }: HistoryCursor, filter: EventFilter): boolean {
   const revision = readU64(bytes, at + 16)
   if (revision < filter.after) return false
   if (revision === filter.after && readU32(bytes, at + 24) <= filter.afterSub) return false
@@ -248,13 +248,13 @@ export function passes({ chunk: { bytes }, at }: HistoryPlace, filter: EventFilt
 }
 
 /** The size of the key and the record, which counts toward a batch's limit. */
-export function sizeAt({ chunk: { bytes }, at }: HistoryPlace): number {
+export function sizeAt({ chunk: { bytes }, at }: HistoryCursor): number {
   return readU32(bytes, at) - readU32(bytes, at + 28) - HEADER_SIZE
 }
 
 /** Decodes the event. Its buffers are views into the history. */
-export function eventAt({ chunk: { bytes }, at }: HistoryPlace, wallTime: WallTime): WatchEvent {
-  const kind = KINDS[bytes[at + 4] as number] as WatchEvent['kind']
+export function eventAt({ chunk: { bytes }, at }: HistoryCursor, wallTime: WallTime): HistoryEvent {
+  const kind = KINDS[bytes[at + 4] as number] as HistoryEvent['kind']
   const start = at + HEADER_SIZE
   const keyEnd = start + readU32(bytes, at + 8)
   const end = at + readU32(bytes, at) - readU32(bytes, at + 28)

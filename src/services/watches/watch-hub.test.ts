@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import type { Watch, WatchEvent, WatchOptions } from '../../api/watch.ts'
+import type { HistoryEvent, WatchCursor, WatchRequest } from '../../api/watch.ts'
 import { Scheduler } from '../../lib/scheduler.ts'
 import { EffectsHub } from '../../replica/effects-hub.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
@@ -40,19 +40,19 @@ class World {
   }
 
   /** A watch that takes all events as soon as it is notified. */
-  follow(options: Partial<WatchOptions> = {}, batch = 3): Follower {
+  follow(options: Partial<WatchRequest> = {}, batch = 3): Follower {
     return new Follower(this, { database: 0, from: Buffer.alloc(0), to: null, after: 0, ...options }, batch)
   }
 }
 
 class Follower {
-  readonly events: WatchEvent[] = []
+  readonly events: HistoryEvent[] = []
   isCompacted = false
   calls = 0
-  readonly watch: Watch
+  readonly watch: WatchCursor
 
-  constructor(world: World, options: WatchOptions, batch: number) {
-    const watch: Watch | null = world.hub.open(options, () => {
+  constructor(world: World, options: WatchRequest, batch: number) {
+    const watch: WatchCursor | null = world.hub.open(options, () => {
       this.calls++
       for (;;) {
         const taken = this.watch.take(batch, MANY)
@@ -75,17 +75,17 @@ class Follower {
 }
 
 /** A copy that does not point into the history. */
-function detached(event: WatchEvent): WatchEvent {
+function detached(event: HistoryEvent): HistoryEvent {
   const { key, item } = event
   const value = item === null || item.value === null ? null : Buffer.from(item.value)
   return { ...event, key: key && Buffer.from(key), item: item && { ...item, value } }
 }
 
-function prefix(text: string): Pick<WatchOptions, 'from' | 'to'> {
+function prefix(text: string): Pick<WatchRequest, 'from' | 'to'> {
   return { from: Buffer.from(text), to: Buffer.from(`${text}\xff`, 'latin1') }
 }
 
-function single(key: string): Pick<WatchOptions, 'from' | 'to'> {
+function single(key: string): Pick<WatchRequest, 'from' | 'to'> {
   return { from: Buffer.from(key), to: Buffer.from(`${key}\0`) }
 }
 
@@ -316,7 +316,7 @@ test('events applied to a map give the state, however they are taken', () => {
       const world = new World()
       const map = new Map<string, string>()
       let last = 0
-      let events: WatchEvent[] = []
+      let events: HistoryEvent[] = []
       const watch = world.hub.open({ database: 0, from: Buffer.alloc(0), to: null, after: 0 }, () => {})
       const take = (batch: number): boolean => {
         const taken = watch?.take(batch, MANY) ?? []
@@ -383,7 +383,7 @@ test('watches that resume anywhere, at any time, get exactly what is theirs', ()
       world.settle()
       assert.equal(all.events.length, world.client.engine.revision)
       for (const { follower, after, from, to } of followers) {
-        const isTheirs = ({ revision, key }: WatchEvent): boolean => {
+        const isTheirs = ({ revision, key }: HistoryEvent): boolean => {
           const name = key?.toString('latin1') ?? from
           return revision > after && name >= from && name < to
         }

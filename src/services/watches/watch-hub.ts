@@ -5,7 +5,7 @@
  */
 
 import type { EffectsListener } from '../../api/execute.ts'
-import type { Watch, WatchOptions } from '../../api/watch.ts'
+import type { WatchCursor, WatchRequest } from '../../api/watch.ts'
 import type { Effects, KeyChange } from '../../engine/effects/effects.ts'
 import type { WallTime } from '../../engine/keyspace/wall-time.ts'
 import type { Engine } from '../../engine/types.ts'
@@ -13,7 +13,7 @@ import { assert } from '../../lib/assert.ts'
 import type { Scheduler, Task } from '../../lib/scheduler.ts'
 import { limits } from '../../protocol/limits.ts'
 import { HistoryWatch, type WatchHost } from './history-watch.ts'
-import type { HistoryPlace, WatchHistory } from './watch-history.ts'
+import type { HistoryCursor, WatchHistory } from './watch-history.ts'
 import { WatchIndex } from './watch-index.ts'
 import { WatchSweep } from './watch-sweep.ts'
 
@@ -32,7 +32,7 @@ export class WatchHub implements EffectsListener, WatchHost {
   readonly #sweep: WatchSweep
   #idle = 0
   readonly #due = new Set<HistoryWatch>()
-  #place: HistoryPlace | null = null
+  #cursor: HistoryCursor | null = null
 
   constructor(options: WatchHubOptions) {
     this.#options = options
@@ -47,7 +47,7 @@ export class WatchHub implements EffectsListener, WatchHost {
   }
 
   /** Returns null if limits.watchers are already open. */
-  open(options: WatchOptions, onReady: () => void): Watch | null {
+  open(options: WatchRequest, onReady: () => void): WatchCursor | null {
     if (this.size >= limits.watchers) return null
     const watch = new HistoryWatch(this, options, onReady)
     this.#index.add(watch)
@@ -59,8 +59,8 @@ export class WatchHub implements EffectsListener, WatchHost {
     for (const change of changes) {
       this.history.append(change, revision)
       if (this.#idle === 0) continue
-      this.#place = this.history.newest
-      this.#index.visit(eventOf(change), this.#give)
+      this.#cursor = this.history.newest
+      this.#index.visit(eventOf(change), this.#offerEvent)
     }
     this.history.advance(revision)
   }
@@ -96,8 +96,8 @@ export class WatchHub implements EffectsListener, WatchHost {
     this.#sweep.leave(watch)
   }
 
-  readonly #give = (watch: HistoryWatch): void => {
-    if (watch.isIdle) watch.onEvent(this.#place as HistoryPlace)
+  readonly #offerEvent = (watch: HistoryWatch): void => {
+    if (watch.isIdle) watch.onEvent(this.#cursor as HistoryCursor)
   }
 
   /** Notifies the watches that are due, in order. */

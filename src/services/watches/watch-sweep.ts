@@ -5,7 +5,7 @@
 import type { Scheduler, Task } from '../../lib/scheduler.ts'
 import type { Slice } from '../../lib/slice.ts'
 import type { HistoryWatch } from './history-watch.ts'
-import { eventKeyAt, type HistoryPlace, isBefore, placeAfter } from './watch-history.ts'
+import { cursorAfter, eventKeyAt, type HistoryCursor, isBefore } from './watch-history.ts'
 import type { WatchIndex } from './watch-index.ts'
 
 export class WatchSweep implements Task {
@@ -15,7 +15,7 @@ export class WatchSweep implements Task {
   #current = new Set<HistoryWatch>()
   #later = new Set<HistoryWatch>()
   /** The next event; null between scans. */
-  #place: HistoryPlace | null = null
+  #cursor: HistoryCursor | null = null
 
   constructor(scheduler: Scheduler, index: WatchIndex<HistoryWatch>) {
     this.#scheduler = scheduler
@@ -24,8 +24,8 @@ export class WatchSweep implements Task {
 
   /** The watch waits for its next event, or for the end of the history. */
   join(watch: HistoryWatch): void {
-    const at = watch.place
-    const isAhead = this.#place !== null && at !== null && !isBefore(at, this.#place)
+    const at = watch.cursor
+    const isAhead = this.#cursor !== null && at !== null && !isBefore(at, this.#cursor)
     if (isAhead) this.#current.add(watch)
     else this.#later.add(watch)
     this.#scheduler.wake(this, 'high')
@@ -37,12 +37,12 @@ export class WatchSweep implements Task {
   }
 
   step(slice: Slice): 'again' | 'waiting' {
-    if (this.#place === null || this.#place.chunk.isEvicted) this.#begin()
-    while (this.#place !== null && slice.goesOn()) {
-      if (this.#current.size === 0) this.#place = null
-      else this.#look(this.#place)
+    if (this.#cursor === null || this.#cursor.chunk.isEvicted) this.#begin()
+    while (this.#cursor !== null && slice.shouldContinue()) {
+      if (this.#current.size === 0) this.#cursor = null
+      else this.#examine(this.#cursor)
     }
-    return this.#place !== null || this.#later.size > 0 ? 'again' : 'waiting'
+    return this.#cursor !== null || this.#later.size > 0 ? 'again' : 'waiting'
   }
 
   /** Starts a scan at the lowest position of any waiting watch. Watches whose position was evicted are notified. */
@@ -50,25 +50,25 @@ export class WatchSweep implements Task {
     const waiting = [...this.#current, ...this.#later]
     this.#current = new Set()
     this.#later = new Set()
-    this.#place = null
+    this.#cursor = null
     for (const watch of waiting) {
-      const at = watch.place
+      const at = watch.cursor
       if (at === null || at.chunk.isEvicted) {
         watch.onSwept()
         continue
       }
       this.#current.add(watch)
-      if (this.#place === null || isBefore(at, this.#place)) this.#place = at
+      if (this.#cursor === null || isBefore(at, this.#cursor)) this.#cursor = at
     }
   }
 
-  #look(place: HistoryPlace): void {
-    this.#index.visit(eventKeyAt(place), (watch) => {
-      if (!this.#current.has(watch) || watch.place === null || isBefore(place, watch.place)) return
-      if (watch.onEvent(place)) this.#current.delete(watch)
+  #examine(cursor: HistoryCursor): void {
+    this.#index.visit(eventKeyAt(cursor), (watch) => {
+      if (!this.#current.has(watch) || watch.cursor === null || isBefore(cursor, watch.cursor)) return
+      if (watch.onEvent(cursor)) this.#current.delete(watch)
     })
-    this.#place = placeAfter(place)
-    if (this.#place !== null) return
+    this.#cursor = cursorAfter(cursor)
+    if (this.#cursor !== null) return
     for (const watch of this.#current) watch.onSwept()
     this.#current = new Set()
   }

@@ -1,6 +1,6 @@
 /** SQL errors about user accounts: numbers 700 to 799. */
 
-import type { ErrorForms } from './form.ts'
+import type { SqlErrorSpecs } from './error-spec.ts'
 
 export const accountErrors = {
   USER_EXISTS: { number: 700, state: '42710', text: "User '{0}' already exists" },
@@ -26,4 +26,4 @@ export const accountErrors = {
     hint: 'all users see the same rows in a SHARED table',
   },
   ROLE_TOO_HIGH: { number: 705, state: '42501', text: '{0} cannot {1} System role' },
-} as const satisfies ErrorForms
+} as const satisfies SqlErrorSpecs

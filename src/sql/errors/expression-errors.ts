@@ -1,6 +1,6 @@
 /** SQL errors about names, types and functions in expressions: numbers 200 to 299. */
 
-import type { ErrorForms } from './form.ts'
+import type { SqlErrorSpecs } from './error-spec.ts'
 
 export const expressionErrors = {
   UNKNOWN_COLUMN: { number: 200, state: '42703', text: 'column "{0}" does not exist', hint: '{1}' },
@@ -82,4 +82,4 @@ export const expressionErrors = {
     state: '54000',
     text: '{0} accepts strings of at most {1} characters, but got {2} (limit sqlCallSteps)',
   },
-} as const satisfies ErrorForms
+} as const satisfies SqlErrorSpecs

@@ -5,17 +5,17 @@
 
 import { must } from '../../lib/assert.ts'
 import { accountErrors } from './account-errors.ts'
+import type { SqlErrorSpec } from './error-spec.ts'
 import { expressionErrors } from './expression-errors.ts'
-import type { ErrorForm } from './form.ts'
 import { jobErrors } from './job-errors.ts'
 import { queryErrors } from './query-errors.ts'
 import { schemaErrors } from './schema-errors.ts'
-import { textErrors } from './text-errors.ts'
+import { syntaxErrors } from './syntax-errors.ts'
 import { valueErrors } from './value-errors.ts'
 import { writeErrors } from './write-errors.ts'
 
 const forms = {
-  ...textErrors,
+  ...syntaxErrors,
   ...valueErrors,
   ...expressionErrors,
   ...schemaErrors,
@@ -54,15 +54,15 @@ export class SqlFailure extends Error {
 
   /** Returns a copy with a row index. An error about the whole statement is returned unchanged. */
   inRow(row: number): SqlFailure {
-    return this.form.isOfStatement === true ? this : new SqlFailure(this.code, this.values, this.at, row)
+    return this.form.isStatementLevel === true ? this : new SqlFailure(this.code, this.values, this.at, row)
   }
 
   /** Returns a copy with a source position, unless the error already has one. */
-  placedAt(at: number): SqlFailure {
+  withPosition(at: number): SqlFailure {
     return this.at === -1 ? new SqlFailure(this.code, this.values, at, this.row) : this
   }
 
-  get form(): ErrorForm {
+  get form(): SqlErrorSpec {
     return forms[this.code]
   }
 

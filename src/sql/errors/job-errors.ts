@@ -1,6 +1,6 @@
 /** SQL errors about storages, flushes and other jobs: numbers 600 to 699. */
 
-import type { ErrorForms } from './form.ts'
+import type { SqlErrorSpecs } from './error-spec.ts'
 
 export const jobErrors = {
   STORAGE_NOT_FOUND: {
@@ -43,4 +43,4 @@ export const jobErrors = {
     hint: 'backups include these rows',
   },
   CANNOT_FLUSH: { number: 609, state: '42809', text: "Cannot flush system table '{0}'" },
-} as const satisfies ErrorForms
+} as const satisfies SqlErrorSpecs

@@ -1,6 +1,6 @@
 /** SQL errors about queries: numbers 500 to 599. */
 
-import type { ErrorForms } from './form.ts'
+import type { SqlErrorSpecs } from './error-spec.ts'
 
 export const queryErrors = {
   QUERY_TOO_LARGE: {
@@ -13,21 +13,21 @@ export const queryErrors = {
     state: '54000',
     text: 'the statement or transaction needs more than about {0} seconds of CPU time at once (limit commandCost)',
     hint: 'change fewer rows per statement or transaction, or apply fewer functions to long values',
-    isOfStatement: true,
+    isStatementLevel: true,
   },
   MEMORY_LIMIT: {
     number: 541,
     state: '54000',
     text: 'the statement or transaction needs more than {0} MiB of memory at once (limit commandMemoryBytes)',
     hint: 'change fewer rows per statement or transaction, or use long values fewer times in one row',
-    isOfStatement: true,
+    isStatementLevel: true,
   },
   WRITE_TOO_LARGE: {
     number: 542,
     state: '54000',
     text: 'the values and keys of the statement or transaction total more than {0} bytes (limit requestBytes)',
     hint: 'change fewer rows per statement or transaction; a parameter counts each time that it is used',
-    isOfStatement: true,
+    isStatementLevel: true,
   },
   STATEMENT_TOO_LONG: {
     number: 501,
@@ -123,4 +123,4 @@ export const queryErrors = {
     state: '40001',
     text: 'the schema changed repeatedly while the statement was running; retry it',
   },
-} as const satisfies ErrorForms
+} as const satisfies SqlErrorSpecs

@@ -1,6 +1,6 @@
 /** SQL errors about namespaces, tables and schema changes: numbers 300 to 399. */
 
-import type { ErrorForms } from './form.ts'
+import type { SqlErrorSpecs } from './error-spec.ts'
 
 export const schemaErrors = {
   TABLE_NOT_FOUND: {
@@ -104,4 +104,4 @@ export const schemaErrors = {
     text: 'nothing was changed: {0} requires cluster version 10',
     hint: 'finish upgrading the cluster, or split the statement',
   },
-} as const satisfies ErrorForms
+} as const satisfies SqlErrorSpecs

@@ -1,6 +1,6 @@
 /** SQL errors about values and types: numbers 100 to 199. */
 
-import type { ErrorForms } from './form.ts'
+import type { SqlErrorSpecs } from './error-spec.ts'
 
 export const valueErrors = {
   INVALID_TEXT: { number: 100, state: '22P02', text: 'invalid input syntax for type {0}: "{1}"' },
@@ -31,4 +31,4 @@ export const valueErrors = {
     state: '54000',
     text: 'the key is {0} bytes long; the maximum is {1} (limit sqlKeyBytes)',
   },
-} as const satisfies ErrorForms
+} as const satisfies SqlErrorSpecs

@@ -1,6 +1,6 @@
 /** SQL errors of INSERT, UPDATE and DELETE: numbers 400 to 499. */
 
-import type { ErrorForms } from './form.ts'
+import type { SqlErrorSpecs } from './error-spec.ts'
 
 const WIDE =
   "work in batches: add a condition such as AND key < value, or put SET wide_statements = 'batches' first; TRUNCATE empties a table of any size"
@@ -31,14 +31,14 @@ export const writeErrors = {
     state: '54000',
     text: 'the statement would change {0} rows; the maximum is {1} (limit sqlChangedRows): nothing was changed',
     hint: WIDE,
-    isOfStatement: true,
+    isStatementLevel: true,
   },
   TOO_MANY_BYTES: {
     number: 406,
     state: '54000',
     text: 'the statement would write {0} bytes; the maximum is {1} (limit sqlChangedBytes): nothing was changed',
     hint: 'write fewer or smaller rows per statement or transaction',
-    isOfStatement: true,
+    isStatementLevel: true,
   },
   SECOND_CHANGE: {
     number: 407,
@@ -141,13 +141,13 @@ export const writeErrors = {
     state: '54000',
     text: 'the matching rows total {0} bytes; the maximum is {1} (limit sqlFoundBytes): nothing was changed',
     hint: WIDE,
-    isOfStatement: true,
+    isStatementLevel: true,
   },
   TOO_MANY_STEPS: {
     number: 421,
     state: '54000',
     text: 'the function calls of the statement would take more than {0} steps (limit sqlSteps): nothing was changed',
     hint: 'change fewer rows at once, or use shorter strings',
-    isOfStatement: true,
+    isStatementLevel: true,
   },
-} as const satisfies ErrorForms
+} as const satisfies SqlErrorSpecs

@@ -3,28 +3,29 @@
 import { GrowingMap } from '../../lib/growing-map.ts'
 import type { Slice } from '../../lib/slice.ts'
 import type { Value } from '../types/value.ts'
-import { type Identity, identityOfRow } from './identity.ts'
-import type { Memory, Operator, Places } from './operator.ts'
+import { type HashKey, hashKeyOfRow } from './hash-key.ts'
+import type { ComputedRow, MemoryAccount, Operator } from './operator.ts'
 
 /** The memory of one Map entry. */
 const ENTRY_BYTES = 48
 
-export class Distinct implements Operator<Places> {
-  readonly #seen = new GrowingMap<Identity, true>()
-  readonly #places: readonly number[] | null
-  readonly #memory: Memory
-  readonly #next: Operator<Places>
+export class Distinct implements Operator<ComputedRow> {
+  readonly #seen = new GrowingMap<HashKey, true>()
+  readonly #columns: readonly number[] | null
+  readonly #memory: MemoryAccount
+  readonly #next: Operator<ComputedRow>
 
   /** `columns` holds the indexes of the columns to compare; null means all. */
-  constructor(places: readonly number[] | null, memory: Memory, next: Operator<Places>) {
-    this.#places = places
+  constructor(columns: readonly number[] | null, memory: MemoryAccount, next: Operator<ComputedRow>) {
+    this.#columns = columns
     this.#memory = memory
     this.#next = next
   }
 
-  add(row: Places): boolean {
-    const values = this.#places === null ? row.values : this.#places.map((place) => row.at(place) as Value)
-    const identity = identityOfRow(values)
+  add(row: ComputedRow): boolean {
+    const values =
+      this.#columns === null ? row.values : this.#columns.map((column) => row.at(column) as Value)
+    const identity = hashKeyOfRow(values)
     if (this.#seen.get(identity) === true) return true
     this.#seen.add(identity, true)
     this.#memory.take(ENTRY_BYTES + (typeof identity === 'string' ? 2 * identity.length : 0), 'DISTINCT')

@@ -1,24 +1,24 @@
-/** Key ranges: the ranges that an access path (sql/planner/access.ts) scans, given the values of one execution. */
+/** Key ranges: the ranges that an access path (sql/planner/access-path.ts) scans, given the values of one execution. */
 
 import type { ByteString } from '../../lib/bytes.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { Expression, Frame } from '../expression/expression.ts'
-import { beginningOf } from '../functions/like.ts'
-import type { Access, Bound } from '../planner/access.ts'
+import type { EvalFrame, Expression } from '../expression/expression.ts'
+import { likePrefix } from '../functions/like.ts'
+import type { AccessPath, RangeBound } from '../planner/access-path.ts'
 import {
-  encodeBeginning,
-  encodeGroup,
-  encodeGroupBeginning,
+  encodeIndexTextPrefix,
   encodeKey,
-  encodeKeyStart,
-} from '../rows/keys.ts'
+  encodeKeyPrefix,
+  encodeNullableColumns,
+  encodeTextPrefix,
+} from '../rows/key-codec.ts'
 import { columnOf } from '../rows/layout.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { extentOf, type Value } from '../types/value.ts'
 
 /** Half-open. */
-export interface KeyRange {
+export interface AccessRange {
   readonly from: ByteString
   /** Null means no upper bound. */
   readonly to: ByteString | null
@@ -29,12 +29,16 @@ const PRESENT = '\x01'
 const NULLS = '\x02'
 
 /** Whether each range is one whole primary key. */
-export function areKeys(table: TableDefinition, { index, points }: Access): boolean {
+export function isPointLookup(table: TableDefinition, { index, points }: AccessPath): boolean {
   return index === null && points.length === table.primaryKey.length && points.length > 0
 }
 
 /** Returns the ranges in key order, without duplicates. Index ranges omit the leading index number. */
-export function keyRanges(table: TableDefinition, access: Access, frame: Frame): readonly KeyRange[] {
+export function keyRanges(
+  table: TableDefinition,
+  access: AccessPath,
+  frame: EvalFrame,
+): readonly AccessRange[] {
   const columns = access.index?.columns ?? table.primaryKey
   const types = columns.map((column) => columnOf(table, column).type)
   const coder = access.index === null ? keyCoder(types) : indexCoder(types)
@@ -43,10 +47,10 @@ export function keyRanges(table: TableDefinition, access: Access, frame: Frame):
   const bounds: Value[] = []
   for (const bound of [access.low, access.high])
     if (bound !== null) bounds.push(constantOf(bound.value, frame))
-  const ranges: KeyRange[] = []
+  const ranges: AccessRange[] = []
   for (const values of starts) {
     chargeKey(frame, [...values, ...bounds])
-    ranges.push(...rangeBehind(values, access, coder, frame))
+    ranges.push(...rangeForPoints(values, access, coder, frame))
   }
   if (ranges.length === 1) return ranges
   return ranges
@@ -59,7 +63,7 @@ const KEY_COST = 40
 const KEY_BYTES = 4
 
 /** Charges for encoding, sorting and keeping a lookup key. */
-export function chargeKey({ moment: { meter } }: Frame, values: readonly Value[]): void {
+export function chargeKey({ context: { meter } }: EvalFrame, values: readonly Value[]): void {
   let size = 0
   for (const value of values) size += 16 + extentOf(value)
   meter?.charge(KEY_COST * size)
@@ -67,11 +71,11 @@ export function chargeKey({ moment: { meter } }: Frame, values: readonly Value[]
 }
 
 /** Drops NULLs, which equal nothing. */
-function valuesOf(points: readonly Expression[], frame: Frame): readonly Value[] {
+function valuesOf(points: readonly Expression[], frame: EvalFrame): readonly Value[] {
   return points.map((point) => constantOf(point, frame)).filter((value) => value !== null)
 }
 
-function constantOf(expression: Expression, { values }: Frame): Value {
+function constantOf(expression: Expression, { values }: EvalFrame): Value {
   if (expression.kind === 'constant') return expression.value
   return expression.kind === 'value' ? (values[expression.index] as Value) : null
 }
@@ -87,22 +91,22 @@ function combinations(points: readonly (readonly Value[])[]): readonly (readonly
 }
 
 /** Encodes the leading columns of a key. */
-interface Coder {
+interface KeyEncoder {
   /** Returns null if no key can start with these values. */
   readonly encode: (values: readonly Value[]) => ByteString | null
   /** The prefix of all keys that start with `values`, followed by a string that starts with `text`. */
-  readonly beginning: (values: readonly Value[], text: string) => ByteString
+  readonly textPrefix: (values: readonly Value[], text: string) => ByteString
   /** The lowest key above all keys whose first `count` columns encode to `start`. */
-  readonly behind: (start: ByteString, count: number) => ByteString | null
+  readonly after: (start: ByteString, count: number) => ByteString | null
   /** The bounds of the next column's values. */
   readonly lowest: ByteString
   readonly highest: ByteString | null
 }
 
-function keyCoder(types: readonly SqlType[]): Coder {
+function keyCoder(types: readonly SqlType[]): KeyEncoder {
   return {
     encode: (values) => {
-      if (values.length < types.length) return encodeKeyStart(types.slice(0, values.length), values)
+      if (values.length < types.length) return encodeKeyPrefix(types.slice(0, values.length), values)
       try {
         return encodeKey(types, values)
       } catch (error) {
@@ -110,49 +114,49 @@ function keyCoder(types: readonly SqlType[]): Coder {
         throw error
       }
     },
-    beginning: (values, text) =>
-      encodeKeyStart(types.slice(0, values.length), values) +
-      encodeBeginning(text, values.length === types.length - 1),
+    textPrefix: (values, text) =>
+      encodeKeyPrefix(types.slice(0, values.length), values) +
+      encodeTextPrefix(text, values.length === types.length - 1),
     // A complete key can be a prefix of longer keys, which must not be included.
-    behind: (start, count) => (count === types.length ? `${start}\0` : endOfPrefix(start)),
+    after: (start, count) => (count === types.length ? `${start}\0` : endOfPrefix(start)),
     lowest: '',
     highest: null,
   }
 }
 
-function indexCoder(types: readonly SqlType[]): Coder {
+function indexCoder(types: readonly SqlType[]): KeyEncoder {
   return {
-    encode: (values) => encodeGroup(types.slice(0, values.length), values),
-    beginning: (values, text) =>
-      encodeGroup(types.slice(0, values.length), values) + encodeGroupBeginning(text),
-    behind: endOfPrefix,
+    encode: (values) => encodeNullableColumns(types.slice(0, values.length), values),
+    textPrefix: (values, text) =>
+      encodeNullableColumns(types.slice(0, values.length), values) + encodeIndexTextPrefix(text),
+    after: endOfPrefix,
     lowest: PRESENT,
     highest: NULLS,
   }
 }
 
-function rangeBehind(
+function rangeForPoints(
   points: readonly Value[],
-  { low, high }: Access,
-  coder: Coder,
-  frame: Frame,
-): readonly KeyRange[] {
+  { low, high }: AccessPath,
+  coder: KeyEncoder,
+  frame: EvalFrame,
+): readonly AccessRange[] {
   const start = coder.encode(points)
   if (start === null) return []
   let from: ByteString | null = start
-  let to = points.length === 0 ? null : coder.behind(start, points.length)
+  let to = points.length === 0 ? null : coder.after(start, points.length)
   if (low === null && high === null) return [{ from, to }]
   from += coder.lowest
   if (coder.highest !== null) to = start + coder.highest
-  const edge = (bound: Bound, isBehind: boolean, otherwise: ByteString | null): ByteString | null => {
+  const edge = (bound: RangeBound, isAfter: boolean, otherwise: ByteString | null): ByteString | null => {
     if (bound.isPattern) {
-      const beginning = coder.beginning(points, beginningOf(constantOf(bound.value, frame)))
-      return isBehind ? endOfPrefix(beginning) : beginning
+      const textPrefix = coder.textPrefix(points, likePrefix(constantOf(bound.value, frame)))
+      return isAfter ? endOfPrefix(textPrefix) : textPrefix
     }
     // If the bound is too long for a key, this end of the range stays open and the filter decides.
     const found = coder.encode([...points, constantOf(bound.value, frame)])
     if (found === null) return otherwise
-    return isBehind ? coder.behind(found, points.length + 1) : found
+    return isAfter ? coder.after(found, points.length + 1) : found
   }
   if ([low, high].some((bound) => bound !== null && constantOf(bound.value, frame) === null)) return []
   if (low !== null) from = edge(low, !low.isIncluded, from)

@@ -4,7 +4,7 @@
  */
 
 import type { Slice } from '../../lib/slice.ts'
-import type { Frame } from '../expression/expression.ts'
+import type { EvalFrame } from '../expression/expression.ts'
 import type { Tuple, Value } from '../types/value.ts'
 
 export interface Operator<Row extends Tuple = Tuple> {
@@ -15,25 +15,25 @@ export interface Operator<Row extends Tuple = Tuple> {
 }
 
 /** Charges the memory that operators retain to both the query and the node. */
-export interface Memory {
+export interface MemoryAccount {
   /** Negative `bytes` release memory. Over a limit, it throws a SqlFailure that names the operator. */
   take(bytes: number, operator: string): void
 }
 
 export interface RunContext {
-  readonly frame: Frame
-  readonly memory: Memory
+  readonly frame: EvalFrame
+  readonly memory: MemoryAccount
 }
 
 /** A row that an operator computed, with its values indexed by column position. */
-export class Places implements Tuple {
+export class ComputedRow implements Tuple {
   values: readonly Value[]
 
   constructor(values: readonly Value[] = []) {
     this.values = values
   }
 
-  at(place: number): Value {
-    return this.values[place] as Value
+  at(column: number): Value {
+    return this.values[column] as Value
   }
 }

@@ -4,16 +4,16 @@ import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
 import { CountedSlice } from '../../testing/counted-slice.ts'
 import { MODEL_COLUMNS, randomQuery, randomRows } from '../../testing/queries/query-model.ts'
-import { fixedMoment } from '../../testing/sql/expressions.ts'
+import { fixedStatementContext } from '../../testing/sql/expressions.ts'
 import { tableOf } from '../../testing/sql/tables.ts'
-import { valuesOf } from '../expression/hoist.ts'
+import { evaluateHoisted } from '../expression/hoist.ts'
 import { inputsOf } from '../expression/inputs.ts'
 import { parse } from '../parser/parse.ts'
 import { planSelect } from '../planner/select.ts'
 import type { Catalogue } from '../schema/definition.ts'
 import type { Value } from '../types/value.ts'
-import { Answer } from './answer.ts'
-import { Pipeline } from './pipeline.ts'
+import { QueryPipeline } from './pipeline.ts'
+import { ResultSink } from './result-sink.ts'
 
 const TYPES = ['int', 'int', 'int', 'text'] as const
 const table = tableOf(MODEL_COLUMNS.map((name, i) => ({ name, type: { kind: TYPES[i] ?? 'text' } })))
@@ -29,8 +29,11 @@ function run(text: string, rows: readonly (readonly Value[])[], random: SeededRa
     inputs,
     rowsOf: () => rows.length,
   })
-  const moment = fixedMoment()
-  const frame = { values: valuesOf(plan.taken, { values: inputs.values, moment }), moment }
+  const moment = fixedStatementContext()
+  const frame = {
+    values: evaluateHoisted(plan.taken, { values: inputs.values, context: moment }),
+    context: moment,
+  }
   let bytes = 0
   const memory = {
     take: (more: number): void => {
@@ -38,9 +41,9 @@ function run(text: string, rows: readonly (readonly Value[])[], random: SeededRa
     },
   }
   const found: Value[][] = []
-  const answer = new Answer({ add: (row) => found.push([...row]) }, plan.columns.length, memory)
+  const answer = new ResultSink({ add: (row) => found.push([...row]) }, plan.columns.length, memory)
   const isByAccess = random.below(2) === 0
-  const operator = new Pipeline(plan).open({ frame, memory }, answer, isByAccess)
+  const operator = new QueryPipeline(plan).open({ frame, memory }, answer, isByAccess)
   const isReverse = isByAccess && plan.source.kind === 'table' && plan.source.access.isReverse
   for (const row of isReverse ? rows.toReversed() : rows) {
     if (!operator.add({ at: (column) => row[column - 1] ?? null })) break

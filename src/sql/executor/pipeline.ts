@@ -4,28 +4,28 @@ import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { accumulators } from '../expression/accumulate.ts'
 import { compileOutput, evaluateOnce } from '../expression/compile.ts'
-import type { Evaluate, Expression, Frame } from '../expression/expression.ts'
+import type { EvalFrame, Evaluate, Expression } from '../expression/expression.ts'
 import type { SelectPlan } from '../planner/plan.ts'
 import { LONG_KINDS } from '../types/sql-type.ts'
 import { Distinct } from './distinct.ts'
-import { type Grouped, GroupRows } from './group.ts'
-import type { Operator, Places, RunContext } from './operator.ts'
+import { type CompiledGrouping, HashAggregate } from './hash-aggregate.ts'
+import type { ComputedRow, Operator, RunContext } from './operator.ts'
 import { Filter, Limit, Project } from './row-operators.ts'
 import { rowOrder } from './row-order.ts'
-import { Sort, type SortOptions } from './sort.ts'
-import { Top } from './top.ts'
+import { FullSort, type SortSpec } from './sort.ts'
+import { TopN } from './top-n.ts'
 
 /** What a plan does with the rows of its source. */
 export type PipelinePlan = Omit<SelectPlan, 'columns' | 'source' | 'taken' | 'isVolatile'>
 
 /** A plan with its expressions compiled, once for all executions. */
-export class Pipeline {
+export class QueryPipeline {
   readonly #plan: PipelinePlan
   readonly #where: Evaluate | null
-  readonly #grouped: Grouped | null
+  readonly #grouped: CompiledGrouping | null
   readonly #having: Evaluate | null
   readonly #items: readonly Evaluate[]
-  readonly #sort: SortOptions | null
+  readonly #sort: SortSpec | null
 
   constructor(plan: PipelinePlan, compile: (expression: Expression) => Evaluate = compileOutput) {
     const { items, order, where, grouping, isSortedLast } = plan
@@ -36,7 +36,7 @@ export class Pipeline {
         ? null
         : {
             keys: grouping.keys.map(compile),
-            makers: grouping.aggregates.map((aggregate) => accumulators(aggregate, compile)),
+            factories: grouping.aggregates.map((aggregate) => accumulators(aggregate, compile)),
             first: grouping.isFirst ? compile(must(grouping.aggregates[0]?.args[0], 'argument')) : null,
             grows: grouping.aggregates.some(
               ({ isDistinct, aggregate, type }) =>
@@ -53,9 +53,9 @@ export class Pipeline {
             order: rowOrder(order),
             values: isSortedLast
               ? items.map(
-                  (_item, place): Evaluate =>
+                  (_item, column): Evaluate =>
                     (row) =>
-                      row.at(place),
+                      row.at(column),
                 )
               : this.#items,
           }
@@ -66,51 +66,56 @@ export class Pipeline {
    * `output`, which drops the values after the plan's columns. `isByAccess` says that rows arrive in the order of the
    * plan's access path.
    */
-  open(context: RunContext, output: Operator<Places>, isByAccess: boolean): Operator {
+  open(context: RunContext, output: Operator<ComputedRow>, isByAccess: boolean): Operator {
     const groups = this.openGroups(context, output, isByAccess)
     const grouped = this.#grouped === null || isByAccess ? this.#grouped : { ...this.#grouped, first: null }
-    const rows = grouped === null ? groups : new GroupRows(grouped, context, groups)
+    const rows = grouped === null ? groups : new HashAggregate(grouped, context, groups)
     return this.#where === null ? rows : new Filter(this.#where, context.frame, rows)
   }
 
   /** Like open(), for rows that are already filtered and, if the plan groups, already grouped. */
-  openGroups(context: RunContext, output: Operator<Places>, isByAccess = false): Operator {
+  openGroups(context: RunContext, output: Operator<ComputedRow>, isByAccess = false): Operator {
     const { frame } = context
     const offset = countOf(this.#plan.offset, 'OFFSET', frame) ?? 0
     const limit = countOf(this.#plan.limit, 'LIMIT', frame) ?? Number.POSITIVE_INFINITY
     const isCut = offset > 0 || limit < Number.POSITIVE_INFINITY
     const end = isCut ? new Limit(limit, offset, output) : output
     const sort = isByAccess && this.#plan.isInOrder ? null : this.#sort
-    const rows = this.#arrange(sort, offset + limit, context, end)
+    const rows = this.#sortAndDistinct(sort, offset + limit, context, end)
     return this.#having === null ? rows : new Filter(this.#having, frame, rows)
   }
 
   /** Builds DISTINCT and ORDER BY. At most `maxRows` rows are needed. */
-  #arrange(sort: SortOptions | null, wanted: number, context: RunContext, end: Operator<Places>): Operator {
+  #sortAndDistinct(
+    sort: SortSpec | null,
+    maxRows: number,
+    context: RunContext,
+    end: Operator<ComputedRow>,
+  ): Operator {
     const { distinct, isSortedLast } = this.#plan
     const { frame, memory } = context
     if (isSortedLast) {
-      const sorted = sort === null ? end : sortRows(sort, wanted, context, end)
+      const sorted = sort === null ? end : sortRows(sort, maxRows, context, end)
       return new Project(this.#items, frame, new Distinct(distinct, memory, sorted))
     }
     const next = distinct === null ? end : new Distinct(distinct, memory, end)
     if (sort === null) return new Project(this.#items, frame, next)
-    return sortRows(sort, distinct === null ? wanted : Number.POSITIVE_INFINITY, context, next)
+    return sortRows(sort, distinct === null ? maxRows : Number.POSITIVE_INFINITY, context, next)
   }
 }
 
 function sortRows(
-  options: SortOptions,
-  wanted: number,
+  options: SortSpec,
+  maxRows: number,
   context: RunContext,
-  next: Operator<Places>,
+  next: Operator<ComputedRow>,
 ): Operator {
-  if (wanted === Number.POSITIVE_INFINITY) return new Sort(options, context, next)
-  return new Top(wanted, options, context, next)
+  if (maxRows === Number.POSITIVE_INFINITY) return new FullSort(options, context, next)
+  return new TopN(maxRows, options, context, next)
 }
 
 /** Evaluates LIMIT or OFFSET. Returns null if the clause is absent or NULL. */
-function countOf(expression: Expression | null, clause: string, frame: Frame): number | null {
+function countOf(expression: Expression | null, clause: string, frame: EvalFrame): number | null {
   const value = expression === null ? null : evaluateOnce(expression, frame)
   if (value === null) return null
   if (Number(value) < 0) throw new SqlFailure('NEGATIVE_LIMIT', [clause])

@@ -1,16 +1,16 @@
 /** Streaming operators, which retain no rows: filter, project and limit. */
 
 import type { Slice } from '../../lib/slice.ts'
-import type { Evaluate, Frame } from '../expression/expression.ts'
+import type { EvalFrame, Evaluate } from '../expression/expression.ts'
 import type { Tuple, Value } from '../types/value.ts'
-import { type Operator, Places } from './operator.ts'
+import { ComputedRow, type Operator } from './operator.ts'
 
 export class Filter implements Operator {
   readonly #condition: Evaluate
-  readonly #frame: Frame
+  readonly #frame: EvalFrame
   readonly #next: Operator
 
-  constructor(condition: Evaluate, frame: Frame, next: Operator) {
+  constructor(condition: Evaluate, frame: EvalFrame, next: Operator) {
     this.#condition = condition
     this.#frame = frame
     this.#next = next
@@ -27,17 +27,17 @@ export class Filter implements Operator {
 
 export class Project implements Operator {
   readonly #items: readonly Evaluate[]
-  readonly #frame: Frame
-  readonly #next: Operator<Places>
+  readonly #frame: EvalFrame
+  readonly #next: Operator<ComputedRow>
   readonly #values: Value[]
-  readonly #row: Places
+  readonly #row: ComputedRow
 
-  constructor(items: readonly Evaluate[], frame: Frame, next: Operator<Places>) {
+  constructor(items: readonly Evaluate[], frame: EvalFrame, next: Operator<ComputedRow>) {
     this.#items = items
     this.#frame = frame
     this.#next = next
     this.#values = items.map(() => null)
-    this.#row = new Places(this.#values)
+    this.#row = new ComputedRow(this.#values)
   }
 
   add(row: Tuple): boolean {

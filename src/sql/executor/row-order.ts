@@ -3,7 +3,7 @@
 import { compareValues } from '../types/compare.ts'
 import type { Value } from '../types/value.ts'
 
-export interface Direction {
+export interface SortDirection {
   readonly isDescending: boolean
   readonly nullsFirst: boolean
 }
@@ -11,8 +11,8 @@ export interface Direction {
 /** Returns a negative number if `a` sorts first. */
 export type CompareRows = (a: readonly Value[], b: readonly Value[]) => number
 
-export function rowOrder(directions: readonly Direction[]): CompareRows {
-  const compares = directions.map(comparePlace)
+export function rowOrder(directions: readonly SortDirection[]): CompareRows {
+  const compares = directions.map(compareColumn)
   const [first] = compares
   if (first !== undefined && compares.length === 1) return first
   return (a, b) => {
@@ -24,12 +24,12 @@ export function rowOrder(directions: readonly Direction[]): CompareRows {
   }
 }
 
-function comparePlace({ isDescending, nullsFirst }: Direction, place: number): CompareRows {
+function compareColumn({ isDescending, nullsFirst }: SortDirection, column: number): CompareRows {
   const sign = isDescending ? -1 : 1
   const nullOrder = nullsFirst ? -1 : 1
   return (a, b) => {
-    const left = a[place] as Value
-    const right = b[place] as Value
+    const left = a[column] as Value
+    const right = b[column] as Value
     if (left === null) return right === null ? 0 : nullOrder
     if (right === null) return -nullOrder
     return sign * compareValues(left, right)

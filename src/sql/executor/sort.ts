@@ -2,10 +2,10 @@
 
 import type { Slice } from '../../lib/slice.ts'
 import { StepSort } from '../../lib/step-sort.ts'
-import type { Evaluate, Frame } from '../expression/expression.ts'
+import type { EvalFrame, Evaluate } from '../expression/expression.ts'
 import type { Tuple, Value } from '../types/value.ts'
-import { kept, sizeOfValues } from './kept-values.ts'
-import { type Operator, Places, type RunContext } from './operator.ts'
+import { ComputedRow, type Operator, type RunContext } from './operator.ts'
+import { retainValue, sizeOfValues } from './retained-values.ts'
 import type { CompareRows } from './row-order.ts'
 
 /** A buffered row: its sort keys and its output values. */
@@ -14,22 +14,22 @@ interface SortedRow {
   readonly values: readonly Value[]
 }
 
-export interface SortOptions {
+export interface SortSpec {
   readonly keys: readonly Evaluate[]
   readonly order: CompareRows
   readonly values: readonly Evaluate[]
 }
 
-export class Sort implements Operator {
-  readonly #options: SortOptions
+export class FullSort implements Operator {
+  readonly #options: SortSpec
   readonly #context: RunContext
-  readonly #next: Operator<Places>
+  readonly #next: Operator<ComputedRow>
   readonly #rows: StepSort<SortedRow>
-  readonly #output = new Places()
+  readonly #output = new ComputedRow()
   #sorted: readonly SortedRow[] | null = null
   #at = 0
 
-  constructor(options: SortOptions, context: RunContext, next: Operator<Places>) {
+  constructor(options: SortSpec, context: RunContext, next: Operator<ComputedRow>) {
     this.#options = options
     this.#context = context
     this.#next = next
@@ -39,7 +39,10 @@ export class Sort implements Operator {
   add(row: Tuple): boolean {
     const { keys, values } = this.#options
     const { frame, memory } = this.#context
-    const sorted = { keys: evaluated(keys, row, frame), values: evaluated(values, row, frame) }
+    const sorted = {
+      keys: evaluateAndRetain(keys, row, frame),
+      values: evaluateAndRetain(values, row, frame),
+    }
     memory.take(sizeOfValues(sorted.keys) + sizeOfValues(sorted.values), 'ORDER BY')
     this.#rows.add(sorted)
     return true
@@ -49,8 +52,8 @@ export class Sort implements Operator {
     this.#sorted ??= this.#rows.finish(slice)
     if (this.#sorted === null) return false
     while (this.#at < this.#sorted.length) {
-      if (!slice.goesOn()) return false
-      this.#context.frame.moment.beginRow?.()
+      if (!slice.shouldContinue()) return false
+      this.#context.frame.context.beginRow?.()
       this.#output.values = (this.#sorted[this.#at++] as SortedRow).values
       if (!this.#next.add(this.#output)) this.#at = this.#sorted.length
     }
@@ -58,8 +61,8 @@ export class Sort implements Operator {
   }
 }
 
-export function evaluated(items: readonly Evaluate[], row: Tuple, frame: Frame): Value[] {
+export function evaluateAndRetain(items: readonly Evaluate[], row: Tuple, frame: EvalFrame): Value[] {
   const values: Value[] = new Array(items.length)
-  for (let i = 0; i < items.length; i++) values[i] = kept((items[i] as Evaluate)(row, frame))
+  for (let i = 0; i < items.length; i++) values[i] = retainValue((items[i] as Evaluate)(row, frame))
   return values
 }

@@ -3,15 +3,15 @@
 import { GrowingMap } from '../../lib/growing-map.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { StepSort } from '../../lib/step-sort.ts'
-import { kept } from '../executor/kept-values.ts'
+import { retainValue } from '../executor/retained-values.ts'
 import { type CompareRows, rowOrder } from '../executor/row-order.ts'
 import type { Accumulator, Aggregate, Collector } from '../functions/aggregate.ts'
-import { sizeOfValue } from '../types/codec.ts'
 import { printValue } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
+import { sizeOfValue } from '../types/value-codec.ts'
 import { compileOutput } from './compile.ts'
-import type { Evaluate, Expression, Frame } from './expression.ts'
+import type { EvalFrame, Evaluate, Expression } from './expression.ts'
 
 /** The memory of an accumulator and its collector. */
 const OWN_BYTES = 128
@@ -64,7 +64,7 @@ class PlainAccumulator implements Accumulator {
     this.#collector = collector
   }
 
-  add(row: Tuple, frame: Frame): void {
+  add(row: Tuple, frame: EvalFrame): void {
     const { first, second, filter, takesNulls } = this.#compiled
     if (filter !== null && filter(row, frame) !== true) return
     const value = first(row, frame)
@@ -97,10 +97,10 @@ class Distinct implements Collector {
   }
 
   add(value: Value, second: Value): void {
-    const mark = value !== null && typeof value === 'object' ? printValue(value, this.#type) : value
-    if (this.#seen.get(mark) === true) return
-    this.#seen.add(mark, true)
-    this.#seenBytes += ENTRY_BYTES + sizeOfValue(mark)
+    const key = value !== null && typeof value === 'object' ? printValue(value, this.#type) : value
+    if (this.#seen.get(key) === true) return
+    this.#seen.add(key, true)
+    this.#seenBytes += ENTRY_BYTES + sizeOfValue(key)
     this.#collector.add(value, second)
   }
 
@@ -113,7 +113,7 @@ class Distinct implements Collector {
   }
 }
 
-interface Held {
+interface BufferedRow {
   readonly value: Value
   readonly second: Value
   readonly keys: readonly Value[]
@@ -129,25 +129,25 @@ interface Ordered extends Compiled {
 class OrderedAccumulator implements Accumulator {
   readonly #ordered: Ordered
   readonly #collector: Collector
-  readonly #held: Held[] = []
+  readonly #held: BufferedRow[] = []
   #heldBytes = 0
   /** Progress of finish(): first the rows added to #sort, then the rows passed to the collector. */
   #at = 0
-  #sort: StepSort<Held> | null = null
-  #sorted: readonly Held[] | null = null
+  #sort: StepSort<BufferedRow> | null = null
+  #sorted: readonly BufferedRow[] | null = null
 
   constructor(ordered: Ordered, collector: Collector) {
     this.#ordered = ordered
     this.#collector = collector
   }
 
-  add(row: Tuple, frame: Frame): void {
+  add(row: Tuple, frame: EvalFrame): void {
     const { first, second, filter, takesNulls, keys } = this.#ordered
     if (filter !== null && filter(row, frame) !== true) return
-    const value = kept(first(row, frame))
+    const value = retainValue(first(row, frame))
     if (value === null && !takesNulls) return
-    const order = keys === null ? [value] : keys.map((key) => kept(key(row, frame)))
-    const held = { value, second: kept(second(row, frame)), keys: order }
+    const order = keys === null ? [value] : keys.map((key) => retainValue(key(row, frame)))
+    const held = { value, second: retainValue(second(row, frame)), keys: order }
     this.#held.push(held)
     this.#heldBytes += ENTRY_BYTES + sizeOfValue(value) + sizeOfValue(held.second)
     if (keys !== null) for (const key of order) this.#heldBytes += sizeOfValue(key)
@@ -158,16 +158,16 @@ class OrderedAccumulator implements Accumulator {
     this.#sort ??= new StepSort((a, b) => order(a.keys, b.keys))
     if (this.#sorted === null) {
       while (this.#at < this.#held.length) {
-        if (!slice.goesOn()) return false
-        this.#sort.add(this.#held[this.#at++] as Held)
+        if (!slice.shouldContinue()) return false
+        this.#sort.add(this.#held[this.#at++] as BufferedRow)
       }
       this.#sorted = this.#sort.finish(slice)
       if (this.#sorted === null) return false
       this.#at = 0
     }
     while (this.#at < this.#sorted.length) {
-      if (!slice.goesOn()) return false
-      const { value, second } = this.#sorted[this.#at++] as Held
+      if (!slice.shouldContinue()) return false
+      const { value, second } = this.#sorted[this.#at++] as BufferedRow
       this.#collector.add(value, second)
     }
     return true

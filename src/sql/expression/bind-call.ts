@@ -4,15 +4,15 @@ import { must } from '../../lib/assert.ts'
 import { nearestWord } from '../../lib/suggest.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Aggregate, AggregateFunction, AggregateOrder } from '../functions/aggregate.ts'
-import { FUNCTION } from '../functions/numbers.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import { aggregatesNamed, callableNames, functionsNamed } from '../functions/function-table.ts'
 import { resolve } from '../functions/resolve.ts'
-import { aggregatesNamed, callableNames, functionsNamed } from '../functions/table.ts'
 import type { ExpressionSyntax, OrderSyntax } from '../parser/query-syntax.ts'
 import { typeText } from '../types/print.ts'
-import { callOf, castArguments, isGiven, resultOf } from './call.ts'
+import { callOf, castArguments, isRowIndependent, resultOf } from './call.ts'
 import type { Expression } from './expression.ts'
-import { refuseKnown } from './refusals.ts'
 import type { Binder } from './scope.ts'
+import { refuseUnsupportedFunction } from './unsupported.ts'
 
 const ASCENDING = { isDescending: false, nullsFirst: null }
 
@@ -25,13 +25,13 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
   if (aggregates.length > 0) return bindAggregate(binder, aggregates, syntax)
   const callees = functionsNamed(name)
   // Refuse before binding the arguments, which may not bind at all, as in FILE("photo").
-  if (callees.length === 0) refuseKnown(name, at)
-  for (const [isSaid, what] of [
+  if (callees.length === 0) refuseUnsupportedFunction(name, at)
+  for (const [isPresent, what] of [
     [syntax.isDistinct, 'DISTINCT'],
     [syntax.filter !== null, 'FILTER'],
     [syntax.order.length > 0, 'ORDER BY'],
   ] as const) {
-    if (isSaid) throw new SqlFailure('NOT_AN_AGGREGATE', [what, name], at)
+    if (isPresent) throw new SqlFailure('NOT_AN_AGGREGATE', [what, name], at)
   }
   const { inputs } = binder.scope
   const bound = args.map((arg) => binder.bind(arg))
@@ -61,18 +61,20 @@ function orderBy(
 }
 
 function bindAggregate(binder: Binder, named: readonly AggregateFunction[], syntax: CallSyntax): Expression {
-  const { name, isDistinct, isWithin, at } = syntax
+  const { name, isDistinct, isWithinGroup, at } = syntax
   const { scope } = binder
   if (scope.aggregate === null || !binder.takesAggregates)
     throw new SqlFailure('NO_AGGREGATE_HERE', [name], at)
-  if (isWithin && !named.some(({ isOrderedSet }) => isOrderedSet))
+  if (isWithinGroup && !named.some(({ isOrderedSet }) => isOrderedSet))
     throw new SqlFailure('NOT_WITHIN_GROUP', [name], at)
   // The sorted expression becomes the first argument: PERCENTILE_CONT(0.5) WITHIN GROUP (ORDER BY x).
-  const args = isWithin ? [...syntax.order.map(({ expression }) => expression), ...syntax.args] : syntax.args
+  const args = isWithinGroup
+    ? [...syntax.order.map(({ expression }) => expression), ...syntax.args]
+    : syntax.args
   const [first] = args
-  const isOfRows = name === 'count' && args.length === 1 && first?.kind === 'star'
+  const isCountStar = name === 'count' && args.length === 1 && first?.kind === 'star'
   const inner = binder.inner()
-  const bound = isOfRows ? [] : args.map((arg) => inner.bind(arg))
+  const bound = isCountStar ? [] : args.map((arg) => inner.bind(arg))
   const found = resolve(
     named,
     bound.map(({ type }) => type),
@@ -80,11 +82,11 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
   if (found === null || (name === 'count' && args.length === 0)) return refuse(name, bound, at)
   const cast = castArguments(found.signature, bound, name, at, scope.inputs)
   const { isOrderedSet } = found.callee
-  if (isOrderedSet && !isWithin && syntax.order.length > 0) {
+  if (isOrderedSet && !isWithinGroup && syntax.order.length > 0) {
     const hint = `${name}(…) WITHIN GROUP (ORDER BY …) says what is sorted, and how`
     throw new SqlFailure('NOT_SUPPORTED', [`ORDER BY among the arguments of ${name}`, hint], at)
   }
-  if (isOrderedSet && !cast.slice(1).every(isGiven)) throw new SqlFailure('SHARE_OF_ROW', [name], at)
+  if (isOrderedSet && !cast.slice(1).every(isRowIndependent)) throw new SqlFailure('SHARE_OF_ROW', [name], at)
   const aggregate: Aggregate = {
     aggregate: found.callee,
     type: resultOf(found.signature, cast, scope.inputs),
@@ -92,7 +94,7 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
     isDistinct,
     filter: syntax.filter === null ? null : inner.condition(syntax.filter, 'FILTER'),
     order: isOrderedSet
-      ? [orderBy(must(cast[0], 'argument'), isWithin ? syntax.order[0] : undefined)]
+      ? [orderBy(must(cast[0], 'argument'), isWithinGroup ? syntax.order[0] : undefined)]
       : syntax.order.map((key) => orderBy(inner.bind(key.expression), key)),
   }
   return scope.aggregate(aggregate)

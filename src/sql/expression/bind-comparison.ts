@@ -1,16 +1,16 @@
 /** Binding of comparisons: =, <, IN, ANY and ALL, on values and on rows, as in (a, b) < (1, 2). */
 
 import { SqlFailure } from '../errors/failure.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import { functionOf } from '../functions/function-table.ts'
 import { listOf } from '../functions/json-path.ts'
-import { FUNCTION } from '../functions/numbers.ts'
-import { functionOf } from '../functions/table.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
-import { compared } from './call.ts'
+import { coerceForComparison } from './call.ts'
 import { BOOLEAN, condition, UNKNOWN } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { assume } from './inputs.ts'
-import { refusalOf } from './refusals.ts'
 import type { Binder } from './scope.ts'
+import { unsupportedExpression } from './unsupported.ts'
 
 type RowSyntax = Extract<ExpressionSyntax, { readonly kind: 'array' | 'row' }>
 
@@ -47,8 +47,8 @@ export function bindComparison(
   at: number,
 ): Expression {
   if (left.kind === 'row' && right.kind === 'row') return compareRows(binder, number, left, right, at)
-  if (left.kind === 'row') throw refusalOf(left)
-  if (right.kind === 'row') throw refusalOf(right)
+  if (left.kind === 'row') throw unsupportedExpression(left)
+  if (right.kind === 'row') throw unsupportedExpression(right)
   return compare(binder, number, binder.bind(left), binder.bind(right), at)
 }
 
@@ -59,7 +59,10 @@ export function compare(
   right: Expression,
   at: number,
 ): Expression {
-  return condition(number, compared([left, right], functionOf(number).name, at, binder.scope.inputs))
+  return condition(
+    number,
+    coerceForComparison([left, right], functionOf(number).name, at, binder.scope.inputs),
+  )
 }
 
 function compareRows(
@@ -124,7 +127,7 @@ function isIn(
     )
   }
   const args = [operand, ...items].map((each) => binder.bind(each))
-  return condition(FUNCTION.in, compared(args, 'IN', at, binder.scope.inputs))
+  return condition(FUNCTION.in, coerceForComparison(args, 'IN', at, binder.scope.inputs))
 }
 
 /** x = ANY (ARRAY[…]) is x IN (…), and so is x = ANY ($1) with a list. */
@@ -140,7 +143,7 @@ export function bindQuantified(
   }
   const value = binder.bind(left)
   if (number === FUNCTION.equal && quantifier === 'any') {
-    return condition(FUNCTION.in, compared([value, ...items], 'IN', at, binder.scope.inputs))
+    return condition(FUNCTION.in, coerceForComparison([value, ...items], 'IN', at, binder.scope.inputs))
   }
   const conditions = items.map((item) => compare(binder, number, binder.copy(value, at), item, at))
   return joined(quantifier === 'any' ? FUNCTION.or : FUNCTION.and, conditions)

@@ -6,7 +6,7 @@
 import { nearestWord } from '../../lib/suggest.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { FUNCTION } from '../functions/numbers.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { readInterval } from '../types/interval.ts'
 import { namedType } from '../types/named-type.ts'
@@ -21,12 +21,12 @@ import {
   comparisonNumbers,
   negated,
 } from './bind-comparison.ts'
-import { callNumber, callOperator, compared, unified } from './call.ts'
+import { callNumber, callOperator, coerceForComparison, unifyTypes } from './call.ts'
 import { BOOLEAN, coerce, condition, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { chargeNodes, nodesOf } from './plan-size.ts'
-import { refusalOf } from './refusals.ts'
-import type { Binder, Scope } from './scope.ts'
+import type { Binder, NameScope } from './scope.ts'
+import { unsupportedExpression } from './unsupported.ts'
 
 type Of<Kind extends ExpressionSyntax['kind']> = Extract<ExpressionSyntax, { readonly kind: Kind }>
 
@@ -34,12 +34,12 @@ type Of<Kind extends ExpressionSyntax['kind']> = Extract<ExpressionSyntax, { rea
  * Throws SqlFailure. A bare string literal, string parameter or NULL keeps the type `unknown`: coerce() converts it to
  * the type of a column, and resolveUnknown() to text.
  */
-export function bind(syntax: ExpressionSyntax, scope: Scope): Expression {
+export function bind(syntax: ExpressionSyntax, scope: NameScope): Expression {
   return new ExpressionBinder(scope).bind(syntax)
 }
 
 /** Binds the condition of WHERE, HAVING, CHECK or FILTER. `what` names the clause for errors. */
-export function bindCondition(syntax: ExpressionSyntax, scope: Scope, what = 'WHERE'): Expression {
+export function bindCondition(syntax: ExpressionSyntax, scope: NameScope, what = 'WHERE'): Expression {
   return conditionOf(bind(syntax, scope), what, syntax.at)
 }
 
@@ -50,14 +50,14 @@ function conditionOf(expression: Expression, what: string, at: number): Expressi
 }
 
 class ExpressionBinder implements Binder {
-  readonly scope: Scope
+  readonly scope: NameScope
   readonly takesAggregates: boolean
   /** The number of duplicated nodes: x BETWEEN 1 AND 2 uses x twice. */
   #copies = 0
   /** The number of items expanded from lists that were passed as a single value. */
   #listed = 0
 
-  constructor(scope: Scope, takesAggregates = scope.aggregate !== null) {
+  constructor(scope: NameScope, takesAggregates = scope.aggregate !== null) {
     this.scope = scope
     this.takesAggregates = takesAggregates
   }
@@ -87,12 +87,12 @@ class ExpressionBinder implements Binder {
       case 'interval':
         return this.#interval(syntax)
       default:
-        return this.#form(syntax)
+        return this.#specialForm(syntax)
     }
   }
 
   /** Binds the special forms that are rewritten to function calls. */
-  #form(syntax: Exclude<ExpressionSyntax, Of<'literal' | 'column'>>): Expression {
+  #specialForm(syntax: Exclude<ExpressionSyntax, Of<'literal' | 'column'>>): Expression {
     switch (syntax.kind) {
       case 'between':
         return this.#between(syntax)
@@ -109,7 +109,7 @@ class ExpressionBinder implements Binder {
       case 'array':
         return callNumber(FUNCTION.array, this.#all(syntax.items), syntax.at, this.scope.inputs)
       default:
-        throw refusalOf(syntax)
+        throw unsupportedExpression(syntax)
     }
   }
 
@@ -232,7 +232,7 @@ class ExpressionBinder implements Binder {
     const nothing: Expression = { kind: 'constant', type: { kind: 'unknown' }, value: null }
     const results = this.#all(branches.map(({ then }) => then))
     results.push(otherwise === null ? nothing : this.bind(otherwise))
-    const thens = unified(results, 'CASE', at)
+    const thens = unifyTypes(results, 'CASE', at)
     const type = (thens[0] as Expression).type
     const last = thens.pop() as Expression
     if (operand === null) {
@@ -240,7 +240,7 @@ class ExpressionBinder implements Binder {
       const args = thens.flatMap((then, i) => [whens[i] as Expression, then])
       return { kind: 'call', type, function: FUNCTION.case, args: [...args, last] }
     }
-    const [value, ...whens] = compared(
+    const [value, ...whens] = coerceForComparison(
       this.#all([operand, ...branches.map(({ when }) => when)]),
       'CASE',
       at,

@@ -1,28 +1,33 @@
 /** Typed calls of functions and operators, with the implicit casts that their arguments need. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { isWhole, type Parameter, type Signature, type SqlFunction } from '../functions/function.ts'
-import { FUNCTION } from '../functions/numbers.ts'
+import {
+  type FunctionSignature,
+  isIntegerType,
+  type ParameterType,
+  type SqlFunction,
+} from '../functions/function.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import { functionOf, functionsNamed } from '../functions/function-table.ts'
 import { isExactly, parameterAt, resolve } from '../functions/resolve.ts'
-import { functionOf, functionsNamed } from '../functions/table.ts'
 import { readDecimal } from '../types/decimal.ts'
 import { typeText } from '../types/print.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
-import { isSameForm } from '../types/widening.ts'
-import { castTo, coerce, commonType, decimalType, settle, TEXT } from './coerce.ts'
+import { isSameRepresentation } from '../types/widening.ts'
+import { castTo, coerce, commonType, decimalType, resolveUnknown, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
-import { assume, type Inputs, typeOfDecimal } from './inputs.ts'
-import { refuseKnown } from './refusals.ts'
+import { assume, type StatementInputs, typeOfDecimal } from './inputs.ts'
+import { refuseUnsupportedFunction } from './unsupported.ts'
 
 const REAL: readonly TypeKind[] = ['decimal', 'float', 'double']
-const MOMENTS: readonly TypeKind[] = ['date', 'time', 'timestamp', 'datetime']
+const TEMPORAL: readonly TypeKind[] = ['date', 'time', 'timestamp', 'datetime']
 
 export function callNumber(
   number: number,
   args: readonly Expression[],
   at: number,
-  inputs: Inputs,
+  inputs: StatementInputs,
 ): Expression {
   const callee = functionOf(number)
   return callOf([callee], args, at, inputs) ?? refuseOperator(callee.name, args, at)
@@ -33,7 +38,7 @@ export function callOperator(
   name: string,
   args: readonly Expression[],
   at: number,
-  inputs: Inputs,
+  inputs: StatementInputs,
 ): Expression {
   const callees = functionsNamed(name)
   const known = args.find(({ type }) => type.kind !== 'unknown')
@@ -51,7 +56,7 @@ export function callOperator(
 }
 
 function refuseOperator(name: string, args: readonly Expression[], at: number): never {
-  refuseKnown(name, at)
+  refuseUnsupportedFunction(name, at)
   const [left = '', right] = args.map(({ type }) => typeText(type))
   const shown = right === undefined ? `${name} ${left}` : `${left} ${name} ${right}`
   throw new SqlFailure('NO_OPERATOR', [shown], at)
@@ -62,7 +67,7 @@ export function callOf(
   callees: readonly SqlFunction[],
   args: readonly Expression[],
   at: number,
-  inputs: Inputs,
+  inputs: StatementInputs,
 ): Expression | null {
   const found = resolve(
     callees,
@@ -74,7 +79,11 @@ export function callOf(
   return { kind: 'call', type: resultOf(signature, cast, inputs), function: callee.number, args: cast, at }
 }
 
-export function resultOf(signature: Signature, args: readonly Expression[], inputs: Inputs): SqlType {
+export function resultOf(
+  signature: FunctionSignature,
+  args: readonly Expression[],
+  inputs: StatementInputs,
+): SqlType {
   return signature.result(
     args.map(({ type }) => type),
     (argument) => constantOf(args[argument], inputs),
@@ -82,7 +91,7 @@ export function resultOf(signature: Signature, args: readonly Expression[], inpu
 }
 
 /** Returns the value of an argument if it is known at bind time. */
-function constantOf(arg: Expression | undefined, inputs: Inputs): Value | undefined {
+function constantOf(arg: Expression | undefined, inputs: StatementInputs): Value | undefined {
   if (arg?.kind === 'constant') return arg.value
   if (arg?.kind === 'value') return assume(inputs, arg.index)
   if (arg?.kind !== 'call' || arg.function !== FUNCTION.negate) return undefined
@@ -91,14 +100,14 @@ function constantOf(arg: Expression | undefined, inputs: Inputs): Value | undefi
 }
 
 export function castArguments(
-  signature: Signature,
+  signature: FunctionSignature,
   args: readonly Expression[],
   name: string,
   at: number,
-  inputs: Inputs,
+  inputs: StatementInputs,
 ): readonly Expression[] {
   const isSame = args.map((_arg, i) => parameterAt(signature, i) === 'same')
-  const same = unified(
+  const same = unifyTypes(
     args.filter((_arg, i) => isSame[i]),
     name.toUpperCase(),
     at,
@@ -108,15 +117,20 @@ export function castArguments(
   )
 }
 
-function castArgument(arg: Expression, parameter: Parameter, at: number, inputs: Inputs): Expression {
+function castArgument(
+  arg: Expression,
+  parameter: ParameterType,
+  at: number,
+  inputs: StatementInputs,
+): Expression {
   const { kind } = arg.type
   switch (parameter) {
     case 'any':
-      return settle(arg)
+      return resolveUnknown(arg)
     case 'shown':
       return coerce(arg, TEXT, 'explicit', at)
     case 'whole':
-      return isWhole(arg.type) ? arg : coerce(arg, { kind: 'bigint' }, 'implicit', at)
+      return isIntegerType(arg.type) ? arg : coerce(arg, { kind: 'bigint' }, 'implicit', at)
     case 'text':
       return coerce(arg, TEXT, kind === 'uuid' ? 'explicit' : 'implicit', at)
     case 'decimal':
@@ -130,7 +144,7 @@ function castArgument(arg: Expression, parameter: Parameter, at: number, inputs:
 }
 
 /** Coerces a string literal to `type`. A decimal keeps all the digits of the literal. */
-function literalAs(arg: Expression, type: SqlType, inputs: Inputs): Expression {
+function literalAs(arg: Expression, type: SqlType, inputs: StatementInputs): Expression {
   if (type.kind !== 'decimal' || arg.kind !== 'value') return coerce(arg, type, 'implicit')
   const digits = assume(inputs, arg.index, digitsOfText)
   if (typeof digits !== 'number') return coerce(arg, type, 'implicit')
@@ -149,7 +163,7 @@ function digitsOfText(value: Value): number | null {
 }
 
 /** Coerces the arguments to a common type, for calls that return one of them. `what` names the construct. */
-export function unified(args: readonly Expression[], what: string, at: number): Expression[] {
+export function unifyTypes(args: readonly Expression[], what: string, at: number): Expression[] {
   const type = commonType(args.map((arg) => arg.type))
   if (type === null) throw mismatch(args, what, at)
   return args.map((arg) => coerce(arg, type, 'implicit', at))
@@ -160,34 +174,34 @@ export function unified(args: readonly Expression[], what: string, at: number): 
  * number compared with text is taken as the text that it is written as: `id = 3` where id is TEXT. An integer compared
  * with a date or time is taken as a result cell of that type shows it: days or microseconds.
  */
-export function compared(
+export function coerceForComparison(
   args: readonly Expression[],
   what: string,
   at: number,
-  inputs: Inputs,
+  inputs: StatementInputs,
 ): Expression[] {
   const isTexts = args.some((arg) => arg.type.kind === 'text')
-  const moment = args.find((arg) => MOMENTS.includes(arg.type.kind))?.type
+  const temporal = args.find((arg) => TEMPORAL.includes(arg.type.kind))?.type
   const shown = args.map((arg) => {
     if (isTexts && arg.kind === 'value' && isNumber(arg.type)) return castTo(arg, TEXT)
-    if (moment === undefined || !isWhole(arg.type) || !isGiven(arg)) return arg
-    return coerce(arg, moment, 'assignment', at)
+    if (temporal === undefined || !isIntegerType(arg.type) || !isRowIndependent(arg)) return arg
+    return coerce(arg, temporal, 'assignment', at)
   })
   const type = commonType(shown.map((arg) => arg.type))
   if (type === null) throw mismatch(args, what, at)
   return shown.map((arg) => {
     if (arg.type.kind === 'unknown') return literalAs(arg, type, inputs)
-    return isSameForm(arg.type.kind, type.kind) ? arg : coerce(arg, type, 'implicit', at)
+    return isSameRepresentation(arg.type.kind, type.kind) ? arg : coerce(arg, type, 'implicit', at)
   })
 }
 
 /** Whether the expression refers to no column. */
-export function isGiven(expression: Expression): boolean {
-  return expression.kind === 'call' ? expression.args.every(isGiven) : expression.kind !== 'column'
+export function isRowIndependent(expression: Expression): boolean {
+  return expression.kind === 'call' ? expression.args.every(isRowIndependent) : expression.kind !== 'column'
 }
 
 function isNumber(type: SqlType): boolean {
-  return isWhole(type) || REAL.includes(type.kind)
+  return isIntegerType(type) || REAL.includes(type.kind)
 }
 
 function mismatch(args: readonly Expression[], what: string, at: number): SqlFailure {

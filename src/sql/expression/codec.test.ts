@@ -7,18 +7,18 @@ import {
   boundExpression,
   decodeExpression,
   encodeExpression,
-  fixedMoment,
+  fixedStatementContext,
   outcomeOf,
 } from '../../testing/sql/expressions.ts'
 import { GOLDEN_CALLS, goldenCalls, goldenLine, runGoldenCall } from '../../testing/sql/golden-calls.ts'
 import { randomExpressions, randomRow } from '../../testing/sql/random-expressions.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { allFunctions } from '../functions/table.ts'
+import { allFunctions } from '../functions/function-table.ts'
 import { compile } from './compile.ts'
-import type { Expression, Frame } from './expression.ts'
-import { hoist, valuesOf } from './hoist.ts'
-import type { Inputs } from './inputs.ts'
-import { emptyScope, type Scope } from './scope.ts'
+import type { EvalFrame, Expression } from './expression.ts'
+import { evaluateHoisted, hoist } from './hoist.ts'
+import type { StatementInputs } from './inputs.ts'
+import { emptyScope, type NameScope } from './scope.ts'
 
 const golden = goldenCalls()
 
@@ -69,7 +69,7 @@ test('Q2: what is taken out of an expression changes nothing', () => {
       const wanted = outcomeOf(mixed, row, frame(values))
       let found: string
       try {
-        found = outcomeOf(hoisted, row, frame(valuesOf(taken, frame(values))))
+        found = outcomeOf(hoisted, row, frame(evaluateHoisted(taken, frame(values))))
       } catch (error) {
         if (!(error instanceof SqlFailure)) throw error
         // An error that every row would raise may be raised before the first row.
@@ -89,12 +89,12 @@ function withValues(expression: Expression, random: SeededRandom): Expression {
   return { ...expression, args: expression.args.map((arg) => withValues(arg, random)) }
 }
 
-function frame(values: Frame['values']): Frame {
-  return { values, moment: fixedMoment() }
+function frame(values: EvalFrame['values']): EvalFrame {
+  return { values, context: fixedStatementContext() }
 }
 
 test('what a condition without columns has decided is not computed behind it', () => {
-  const scope = (inputs: Inputs): Scope => ({
+  const scope = (inputs: StatementInputs): NameScope => ({
     ...emptyScope(inputs),
     column: () => ({ kind: 'column', type: { kind: 'int' }, column: 1 }),
   })
@@ -108,7 +108,7 @@ test('what a condition without columns has decided is not computed behind it', (
     const { expression, inputs } = boundExpression(text, [parameter], scope)
     const taken: Expression[] = []
     const hoisted = hoist(expression, taken)
-    const values = valuesOf(taken, frame(inputs.values))
+    const values = evaluateHoisted(taken, frame(inputs.values))
     assert.equal(compile(hoisted)({ at: () => 7 }, frame(values)), wanted, text)
   }
 })

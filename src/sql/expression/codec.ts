@@ -9,9 +9,9 @@ import { assert, unreachable } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { functionOf } from '../functions/table.ts'
-import { readValue, writeValue } from '../types/codec.ts'
+import { functionOf } from '../functions/function-table.ts'
 import { readType, writeType } from '../types/type-codec.ts'
+import { readValue, writeValue } from '../types/value-codec.ts'
 import type { Expression } from './expression.ts'
 
 const KINDS = { value: 1, column: 2, constant: 3, call: 4 } as const

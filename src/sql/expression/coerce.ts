@@ -1,12 +1,12 @@
 /** Type coercion: which types are compatible, and the casts that convert expressions to a common type. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { FUNCTION } from '../functions/numbers.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
 import { isCastable } from '../types/cast.ts'
 import { MAX_PRECISION } from '../types/decimal.ts'
 import { typeText } from '../types/print.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
-import { isSameForm } from '../types/widening.ts'
+import { isSameRepresentation } from '../types/widening.ts'
 import type { Expression } from './expression.ts'
 
 export const TEXT: SqlType = { kind: 'text' }
@@ -29,14 +29,14 @@ export function isSameType(a: SqlType, b: SqlType): boolean {
 }
 
 /** Whether every value of `from` is already a valid value of `to`, so that a cast is a no-op. */
-export function isWithin(from: SqlType, to: SqlType): boolean {
+export function isBinaryCoercible(from: SqlType, to: SqlType): boolean {
   if (from.kind === 'decimal' && to.kind === 'decimal') {
     return from.scale === to.scale && from.precision <= to.precision
   }
   if (isSameType(from, to)) return true
-  if (!isSameForm(from.kind, to.kind)) return false
+  if (!isSameRepresentation(from.kind, to.kind)) return false
   // These types are all stored as text, but not every string is a valid value of them.
-  if (isSameForm(to.kind, 'text')) return to.kind === 'text'
+  if (isSameRepresentation(to.kind, 'text')) return to.kind === 'text'
   return from.kind !== 'double' && NUMERIC.indexOf(from.kind) <= NUMERIC.indexOf(to.kind)
 }
 
@@ -49,7 +49,7 @@ export function coerce(
 ): Expression {
   const from = expression.type
   if (isSameType(from, type)) return expression
-  if (isWithin(from, type) || isText(from, type)) {
+  if (isBinaryCoercible(from, type) || isText(from, type)) {
     return expression.kind === 'call' ? castTo(expression, type, at) : { ...expression, type }
   }
   if (from.kind !== 'unknown' && !isCastable(from, type, how)) {
@@ -72,8 +72,8 @@ export function castTo(
   at = -1,
   number: number = FUNCTION.cast,
 ): Expression {
-  const place = expression.kind === 'value' ? (expression.at ?? at) : at
-  return { kind: 'call', type, function: number, args: [expression], at: place }
+  const position = expression.kind === 'value' ? (expression.at ?? at) : at
+  return { kind: 'call', type, function: number, args: [expression], at: position }
 }
 
 /** Builds a call with a boolean result. */
@@ -82,7 +82,7 @@ export function condition(number: number, args: readonly Expression[]): Expressi
 }
 
 /** Resolves the type `unknown` to text, as a select list requires. */
-export function settle(expression: Expression): Expression {
+export function resolveUnknown(expression: Expression): Expression {
   return expression.type.kind === 'unknown' ? coerce(expression, TEXT, 'implicit') : expression
 }
 
@@ -106,8 +106,8 @@ function join(a: SqlType, b: SqlType): SqlType | null {
     if (kind === 'decimal') return joinDecimals(decimalType(a), decimalType(b))
     return { kind: kind === 'float' ? 'double' : kind } as SqlType
   }
-  if (isWithin(a, b) || isCastable(a, b, 'implicit')) return b
-  return isWithin(b, a) || isCastable(b, a, 'implicit') ? a : null
+  if (isBinaryCoercible(a, b) || isCastable(a, b, 'implicit')) return b
+  return isBinaryCoercible(b, a) || isCastable(b, a, 'implicit') ? a : null
 }
 
 function joinDecimals(a: DecimalType, b: DecimalType): SqlType {

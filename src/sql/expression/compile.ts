@@ -5,27 +5,27 @@
 
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { kept } from '../executor/kept-values.ts'
+import { retainValue } from '../executor/retained-values.ts'
 import { checkLength, detachedText } from '../functions/characters.ts'
 import {
   callSteps,
   callSurcharge,
-  checkGiven,
+  checkArgumentLength,
   lengthSteps,
   lengthSurcharge,
   outputCost,
 } from '../functions/costs.ts'
-import { FUNCTION } from '../functions/numbers.ts'
-import { functionOf } from '../functions/table.ts'
-import { sizeOfValue } from '../types/codec.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import { functionOf } from '../functions/function-table.ts'
 import { LONG_KINDS } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
-import { isWithin } from './coerce.ts'
-import type { CallExpression, Evaluate, Expression, Frame } from './expression.ts'
+import { sizeOfValue } from '../types/value-codec.ts'
+import { isBinaryCoercible } from './coerce.ts'
+import type { CallExpression, EvalFrame, Evaluate, Expression } from './expression.ts'
 import { nodesOf } from './plan-size.ts'
 
 /** Wraps the closure of each call. */
-type Around = (evaluate: Evaluate, call: CallExpression) => Evaluate
+type CallWrapper = (evaluate: Evaluate, call: CallExpression) => Evaluate
 
 /** A long result that was read or computed stays held in the cost meter until the caller releases it. */
 export function compile(expression: Expression): Evaluate {
@@ -34,13 +34,13 @@ export function compile(expression: Expression): Evaluate {
   const steps = callSteps(expression)
   const surcharge = callSurcharge(expression)
   return (row, frame) => {
-    frame.moment.spend?.(steps)
-    if (surcharge > 0) frame.moment.meter?.charge(surcharge)
+    frame.context.spend?.(steps)
+    if (surcharge > 0) frame.context.meter?.charge(surcharge)
     return evaluate(row, frame)
   }
 }
 
-function compileAround(expression: Expression, around: Around | null): Evaluate {
+function compileAround(expression: Expression, around: CallWrapper | null): Evaluate {
   switch (expression.kind) {
     case 'value': {
       const { index } = expression
@@ -61,9 +61,9 @@ function compileAround(expression: Expression, around: Around | null): Evaluate 
   }
 }
 
-function compileCall(call: CallExpression, around: Around | null): Evaluate {
+function compileCall(call: CallExpression, around: CallWrapper | null): Evaluate {
   const args = call.args.map((arg) => compileAround(arg, around))
-  if (call.function === FUNCTION.cast && isWithin(must(call.args[0], 'operand').type, call.type)) {
+  if (call.function === FUNCTION.cast && isBinaryCoercible(must(call.args[0], 'operand').type, call.type)) {
     return must(args[0], 'operand')
   }
   const given = args.map((arg, at) => {
@@ -84,11 +84,11 @@ function charged(evaluate: Evaluate, call: CallExpression, at: number): Evaluate
     const value = evaluate(row, frame)
     if (value === null) return null
     const { length } = value as string | Buffer | Float32Array
-    checkGiven(length, number)
-    frame.moment.spend?.(length * steps)
+    checkArgumentLength(length, number)
+    frame.context.spend?.(length * steps)
     if (extra !== null) {
-      frame.moment.meter?.charge(length * extra.cost)
-      frame.moment.meter?.hold(length * extra.bytes)
+      frame.context.meter?.charge(length * extra.cost)
+      frame.context.meter?.hold(length * extra.bytes)
     }
     return value
   }
@@ -97,7 +97,7 @@ function charged(evaluate: Evaluate, call: CallExpression, at: number): Evaluate
 /** Releases what the arguments held. */
 function withShortResult(evaluate: Evaluate): Evaluate {
   return (row, frame) => {
-    const { meter } = frame.moment
+    const { meter } = frame.context
     const held = meter?.heldBytes ?? 0
     const value = evaluate(row, frame)
     meter?.release(meter.heldBytes - held)
@@ -108,7 +108,7 @@ function withShortResult(evaluate: Evaluate): Evaluate {
 /** Limits the length of the result, and holds its memory instead of that of the arguments. */
 function withLongResult(evaluate: Evaluate): Evaluate {
   return (row, frame) => {
-    const { meter } = frame.moment
+    const { meter } = frame.context
     const held = meter?.heldBytes ?? 0
     const value = evaluate(row, frame)
     const argumentBytes = (meter?.heldBytes ?? 0) - held
@@ -116,7 +116,7 @@ function withLongResult(evaluate: Evaluate): Evaluate {
     if (value === null) return null
     const { length } = value as string | Buffer | Float32Array
     checkLength(length)
-    frame.moment.spend?.(length)
+    frame.context.spend?.(length)
     const bytes = sizeOfValue(value)
     meter?.hold(bytes)
     return argumentBytes > bytes + SHARED_BYTES ? detached(value) : value
@@ -128,7 +128,7 @@ const SHARED_BYTES = 256
 
 /** Copies the value, because a substring or subarray keeps its whole parent in memory. */
 function detached(value: Value): Value {
-  return typeof value === 'string' ? detachedText(value) : kept(value)
+  return typeof value === 'string' ? detachedText(value) : retainValue(value)
 }
 
 /**
@@ -136,11 +136,11 @@ function detached(value: Value): Value {
  * a parameter or a constant, which a statement could otherwise repeat many times for free.
  */
 export function compileOutput(expression: Expression): Evaluate {
-  const evaluate = compilePlaced(expression)
+  const evaluate = compileWithPositions(expression)
   const { kind } = expression.type
   if (!LONG_KINDS.has(kind) && kind !== 'unknown') return evaluate
   return (row, frame) => {
-    const { meter } = frame.moment
+    const { meter } = frame.context
     const held = meter?.heldBytes ?? 0
     const value = evaluate(row, frame)
     if (value === null || meter === undefined) return value
@@ -157,45 +157,46 @@ const NO_ROW: Tuple = { at: () => null }
  * Like compile(), but errors carry the source position of the call that failed. The position is found after a failure
  * by evaluating the expression again, so it costs nothing on the success path.
  */
-export function compilePlaced(expression: Expression): Evaluate {
+export function compileWithPositions(expression: Expression): Evaluate {
   const evaluate = compile(expression)
-  if (!hasPlace(expression)) return evaluate
+  if (!hasPosition(expression)) return evaluate
   return (row, frame) => {
     try {
       return evaluate(row, frame)
     } catch (error) {
       // A statement-level limit has no position, and evaluating again would only exceed it further.
-      const isOfPart = error instanceof SqlFailure && error.at === -1 && error.form.isOfStatement !== true
-      if (isOfPart) compileAround(expression, watched)(row, frame)
+      const needsPosition =
+        error instanceof SqlFailure && error.at === -1 && error.form.isStatementLevel !== true
+      if (needsPosition) compileAround(expression, addPosition)(row, frame)
       throw error
     }
   }
 }
 
-function hasPlace(expression: Expression): boolean {
-  return expression.kind === 'call' && ((expression.at ?? -1) !== -1 || expression.args.some(hasPlace))
+function hasPosition(expression: Expression): boolean {
+  return expression.kind === 'call' && ((expression.at ?? -1) !== -1 || expression.args.some(hasPosition))
 }
 
 /** The error gets the position of the innermost failing call that has one. */
-const watched: Around =
+const addPosition: CallWrapper =
   (evaluate, { at = -1 }) =>
   (row, frame) => {
     try {
       return evaluate(row, frame)
     } catch (error) {
-      throw error instanceof SqlFailure ? error.placedAt(at) : error
+      throw error instanceof SqlFailure ? error.withPosition(at) : error
     }
   }
 
 const COMPILED_NODE_COST = 1_500
 
 /** The value of an expression without columns. */
-export function evaluateOnce(expression: Expression, frame: Frame): Value {
+export function evaluateOnce(expression: Expression, frame: EvalFrame): Value {
   if (expression.kind !== 'value') {
-    frame.moment.meter?.charge(COMPILED_NODE_COST * nodesOf(expression))
+    frame.context.meter?.charge(COMPILED_NODE_COST * nodesOf(expression))
     return compileOutput(expression)(NO_ROW, frame)
   }
   const value = frame.values[expression.index] as Value
-  if (typeof value === 'string') frame.moment.meter?.hold(value.length)
+  if (typeof value === 'string') frame.context.meter?.hold(value.length)
   return value
 }

@@ -9,8 +9,8 @@ import type { SqlType } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
 import { accumulators } from './accumulate.ts'
 import { comparisonOf, conjunctsOf, isSameExpression } from './conditions.ts'
-import type { Inputs } from './inputs.ts'
-import type { Scope } from './scope.ts'
+import type { StatementInputs } from './inputs.ts'
+import type { NameScope } from './scope.ts'
 
 /** Columns a INT, b TEXT, c DECIMAL(10, 2). */
 const COLUMNS: Readonly<Record<string, SqlType>> = {
@@ -19,7 +19,7 @@ const COLUMNS: Readonly<Record<string, SqlType>> = {
   c: { kind: 'decimal', precision: 10, scale: 2 },
 }
 
-function scopeWith(aggregates: Aggregate[]): (inputs: Inputs) => Scope {
+function scopeWith(aggregates: Aggregate[]): (inputs: StatementInputs) => NameScope {
   const names = Object.keys(COLUMNS)
   return (inputs) => ({
     column: (_table, name) => {

@@ -1,15 +1,15 @@
 /** Predicate analysis for the planner: conjuncts, comparisons and equality of bound expressions. */
 
-import { FUNCTION } from '../functions/numbers.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
 import { compareValues } from '../types/compare.ts'
 import { extentOf, type Value } from '../types/value.ts'
 import { isSameType } from './coerce.ts'
 import type { Expression } from './expression.ts'
-import type { Inputs } from './inputs.ts'
+import type { StatementInputs } from './inputs.ts'
 
 export type ComparisonOperator = '=' | '<>' | '<' | '<=' | '>' | '>=' | 'in' | 'is null'
 
-export interface Comparison {
+export interface BoundComparison {
   readonly operator: ComparisonOperator
   readonly left: Expression
   /** One operand; the whole list for `in`, and none for `is null`. */
@@ -33,7 +33,7 @@ export function conjunctsOf(condition: Expression): readonly Expression[] {
   return condition.args.flatMap(conjunctsOf)
 }
 
-export function comparisonOf(condition: Expression): Comparison | null {
+export function comparisonOf(condition: Expression): BoundComparison | null {
   if (condition.kind !== 'call') return null
   const operator = operators.get(condition.function)
   const [left, ...right] = condition.args
@@ -44,7 +44,11 @@ export function comparisonOf(condition: Expression): Comparison | null {
 const COMPARISON_COST = 40
 
 /** Compares inputs by their `values`, so that SELECT x % 2 matches GROUP BY x % 2. */
-export function isSameExpression(a: Expression, b: Expression, inputs: Partial<Inputs> = {}): boolean {
+export function isSameExpression(
+  a: Expression,
+  b: Expression,
+  inputs: Partial<StatementInputs> = {},
+): boolean {
   const { values, meter } = inputs
   meter?.charge(COMPARISON_COST)
   if (a === b) return true
@@ -70,7 +74,11 @@ export function isSameExpression(a: Expression, b: Expression, inputs: Partial<I
 }
 
 /** Both values must have the same type. */
-function isSameValue(a: Value | undefined, b: Value | undefined, { meter }: Partial<Inputs>): boolean {
+function isSameValue(
+  a: Value | undefined,
+  b: Value | undefined,
+  { meter }: Partial<StatementInputs>,
+): boolean {
   if (a === undefined || b === undefined) return false
   meter?.charge(COMPARISON_COST + Math.min(extentOf(a), extentOf(b)))
   return a === b || (a !== null && b !== null && compareValues(a, b) === 0)

@@ -2,7 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { boundExpression, checkExpressions, fixedMoment, shown } from '../../testing/sql/expressions.ts'
+import {
+  boundExpression,
+  checkExpressions,
+  fixedStatementContext,
+  shown,
+} from '../../testing/sql/expressions.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { compile, evaluateOnce } from './compile.ts'
 
@@ -105,7 +110,7 @@ test('Q8: what a statement did too much of is no matter of one place', () => {
   const spend = (): void => {
     if (++calls > 2) throw new SqlFailure('TOO_MANY_STEPS', ['2'])
   }
-  const frame = { values: inputs.values, moment: { ...fixedMoment(), spend } }
+  const frame = { values: inputs.values, context: { ...fixedStatementContext(), spend } }
   assert.throws(() => evaluateOnce(expression, frame), { code: 'TOO_MANY_STEPS', at: -1 })
   assert.equal(calls, 3)
 })
@@ -115,7 +120,7 @@ test('a pattern that failed fails again, whatever its closure has seen (Q2)', ()
   const evaluate = compile(expression)
   const matches = (pattern: string, mark: string): unknown => {
     const values = ['a%', pattern, mark]
-    return evaluate({ at: () => null }, { values, moment: fixedMoment() })
+    return evaluate({ at: () => null }, { values, context: fixedStatementContext() })
   }
   assert.equal(matches('a|%', '|'), true)
   assert.equal(matches('a|%', '!'), false)

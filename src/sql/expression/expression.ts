@@ -28,7 +28,7 @@ export interface CallExpression {
 }
 
 /** The context that NOW(), SNOWFLAKE_ID() and similar functions read. A statement or transaction has one. */
-export interface Moment {
+export interface StatementContext {
   /** Microseconds since 1970. */
   readonly nowMicros: number
   /** The acting user, for CURRENT_USER. */
@@ -52,10 +52,10 @@ export interface Moment {
   beginSlice?(slice: Slice): void
 }
 
-export interface Frame {
+export interface EvalFrame {
   /** Indexed by the `index` of `value` expressions. */
   readonly values: readonly Value[]
-  readonly moment: Moment
+  readonly context: StatementContext
 }
 
-export type Evaluate = (row: Tuple, frame: Frame) => Value
+export type Evaluate = (row: Tuple, frame: EvalFrame) => Value

@@ -4,12 +4,12 @@
  * yield equal plans.
  */
 
-import { FUNCTION } from '../functions/numbers.ts'
-import { functionOf } from '../functions/table.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import { functionOf } from '../functions/function-table.ts'
 import type { Value } from '../types/value.ts'
 import { condition } from './coerce.ts'
 import { evaluateOnce } from './compile.ts'
-import type { CallExpression, Expression, Frame } from './expression.ts'
+import type { CallExpression, EvalFrame, Expression } from './expression.ts'
 
 /** Functions that may skip arguments after the first. Those could fail, so they must not be computed early. */
 const LAZY = new Set<number>([FUNCTION.case, FUNCTION.switch, FUNCTION.coalesce])
@@ -18,44 +18,46 @@ const LAZY = new Set<number>([FUNCTION.case, FUNCTION.switch, FUNCTION.coalesce]
  * Value k of the result is taken[k] evaluated on the statement's inputs. Stable functions such as NOW() are hoisted
  * only if `withStable` is set, and volatile ones such as SNOWFLAKE_ID() never.
  */
-export function hoist(expression: Expression, taken: Expression[], withMoment = false): Expression {
-  return new Hoist(taken, withMoment).apply(expression, false)
+export function hoist(expression: Expression, taken: Expression[], withStable = false): Expression {
+  return new Hoist(taken, withStable).apply(expression, false)
 }
 
 /** The values that the result of hoist() refers to. */
-export function valuesOf(taken: readonly Expression[], frame: Frame): Value[] {
+export function evaluateHoisted(taken: readonly Expression[], frame: EvalFrame): Value[] {
   return taken.map((expression) => evaluateOnce(expression, frame))
 }
 
 class Hoist {
   readonly #taken: Expression[]
-  readonly #withMoment: boolean
+  readonly #withStable: boolean
   readonly #fixed = new Map<Expression, boolean>()
 
-  constructor(taken: Expression[], withMoment: boolean) {
+  constructor(taken: Expression[], withStable: boolean) {
     this.#taken = taken
-    this.#withMoment = withMoment
+    this.#withStable = withStable
   }
 
   /** `guards` are column-free conditions that must hold for `expression` to be evaluated at all. */
-  apply(expression: Expression, isLazy: boolean, needs: readonly Expression[] = []): Expression {
+  apply(expression: Expression, isLazy: boolean, guards: readonly Expression[] = []): Expression {
     if (expression.kind === 'column') return expression
-    if (isLazy ? isLiteral(expression) : this.#isFixed(expression)) return this.#take(expression, needs)
+    if (isLazy ? isLiteral(expression) : this.#isFixed(expression)) return this.#take(expression, guards)
     if (expression.kind !== 'call') return expression
     const isLazyCall = LAZY.has(expression.function)
-    const open = [...needs]
+    const open = [...guards]
     const args = expression.args.map((arg, at) => {
       const applied = this.apply(arg, isLazy || (isLazyCall && at > 0), open)
-      const need = this.#needOf(expression, arg)
+      const need = this.#guardOf(expression, arg)
       if (need !== null) open.push(need)
       return applied
     })
     return { ...expression, args }
   }
 
-  #take(expression: Expression, needs: readonly Expression[]): Expression {
+  #take(expression: Expression, guards: readonly Expression[]): Expression {
     const { type } = expression
-    this.#taken.push(expression.kind === 'call' && needs.length > 0 ? guarded(expression, needs) : expression)
+    this.#taken.push(
+      expression.kind === 'call' && guards.length > 0 ? guarded(expression, guards) : expression,
+    )
     return { kind: 'value', type, index: this.#taken.length - 1 }
   }
 
@@ -63,7 +65,7 @@ class Hoist {
    * The condition under which the arguments after `arg` are evaluated. In $1 = '' OR id = CAST($1 AS INT), it is that
    * $1 is not empty.
    */
-  #needOf({ function: number }: CallExpression, arg: Expression): Expression | null {
+  #guardOf({ function: number }: CallExpression, arg: Expression): Expression | null {
     const decisive =
       number === FUNCTION.or ? FUNCTION.isTrue : number === FUNCTION.and ? FUNCTION.isFalse : null
     if (decisive === null || !this.#isFixed(arg)) return null
@@ -75,7 +77,7 @@ class Hoist {
     const known = this.#fixed.get(expression)
     if (known !== undefined) return known
     const { stability } = functionOf(expression.function)
-    const isStable = stability === 'always' || (stability === 'moment' && this.#withMoment)
+    const isStable = stability === 'always' || (stability === 'moment' && this.#withStable)
     const isFixed = isStable && expression.args.every((arg) => this.#isFixed(arg))
     this.#fixed.set(expression, isFixed)
     return isFixed
@@ -83,9 +85,9 @@ class Hoist {
 }
 
 /** Yields NULL if a guard fails: an earlier operand has then decided the result. */
-function guarded(expression: Expression, needs: readonly Expression[]): Expression {
-  const [first] = needs
-  const need = needs.length === 1 && first !== undefined ? first : condition(FUNCTION.and, needs)
+function guarded(expression: Expression, guards: readonly Expression[]): Expression {
+  const [first] = guards
+  const need = guards.length === 1 && first !== undefined ? first : condition(FUNCTION.and, guards)
   const nothing: Expression = { kind: 'constant', type: expression.type, value: null }
   return { kind: 'call', type: expression.type, function: FUNCTION.case, args: [need, expression, nothing] }
 }
@@ -103,7 +105,7 @@ export function isFrozen(expression: Expression): boolean {
 }
 
 /** Whether the expression calls a stable or volatile function, such as NOW() or an id generator. */
-export function isMoment(expression: Expression): boolean {
+export function usesStatementContext(expression: Expression): boolean {
   return hasCall(expression, ({ function: number }) => functionOf(number).stability !== 'always')
 }
 
@@ -118,9 +120,12 @@ function hasCall(expression: Expression, holds: (call: CallExpression) => boolea
 }
 
 /** Rewrites `expression` from the top down, replacing each node for which `other` returns an expression. */
-export function replace(expression: Expression, other: (part: Expression) => Expression | null): Expression {
+export function rewriteExpression(
+  expression: Expression,
+  other: (part: Expression) => Expression | null,
+): Expression {
   const found = other(expression)
   if (found !== null) return found
   if (expression.kind !== 'call') return expression
-  return { ...expression, args: expression.args.map((arg) => replace(arg, other)) }
+  return { ...expression, args: expression.args.map((arg) => rewriteExpression(arg, other)) }
 }

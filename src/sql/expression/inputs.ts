@@ -1,7 +1,7 @@
 /** Statement inputs: the literals of a statement, followed by its parameters. */
 
 import { JsonNumber } from '../../lib/exact-json.ts'
-import { isByteValue } from '../../lib/well-formed.ts'
+import { isWellFormed } from '../../lib/well-formed.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Literal } from '../parser/query-syntax.ts'
@@ -13,7 +13,7 @@ import type { Decimal, Value } from '../types/value.ts'
 import { BOOLEAN, type DecimalType, isSameType, UNKNOWN } from './coerce.ts'
 import { QueryMeter } from './query-meter.ts'
 
-export interface Inputs {
+export interface StatementInputs {
   readonly types: readonly SqlType[]
   readonly values: readonly Value[]
   /** The number of literals, which is also the index of $1. */
@@ -28,21 +28,21 @@ export interface Inputs {
 
 interface Assumption {
   readonly index: number
-  readonly look: Look
+  readonly probe: Probe
   readonly found: Value
 }
 
 /** Extracts a property of a value. The result must be a primitive, so that === can compare it. */
-type Look = (value: Value) => Value
+type Probe = (value: Value) => Value
 
 /** What a bound statement depends on, apart from the schema. Inputs that match it can share the plan. */
-export interface InputsKey extends Pick<Inputs, 'types' | 'assumptions'> {
+export interface InputsKey extends Pick<StatementInputs, 'types' | 'assumptions'> {
   /** False if the plan contains a long value, and so should not be cached. */
-  readonly isKept: boolean
+  readonly isCacheable: boolean
 }
 
 /** A parameter as a frontend receives it. A JsonNumber is a number that no double can represent. */
-export type Parameter = null | boolean | number | string | JsonNumber | readonly number[]
+export type ParameterInput = null | boolean | number | string | JsonNumber | readonly number[]
 
 interface Input {
   readonly type: SqlType
@@ -50,7 +50,7 @@ interface Input {
 }
 
 /** The maximum length of a string in a cached plan. */
-const KEPT_LENGTH = 1_024
+const MAX_CACHED_LENGTH = 1_024
 const INT_MAX = 0x7fff_ffff
 const BIGINT_MAX = 2n ** 63n - 1n
 /** Numbers outside this range become doubles, because a decimal has too few digits for them. */
@@ -59,9 +59,9 @@ const DECIMAL_MIN = 1e-20
 
 export function inputsOf(
   literals: readonly Literal[],
-  parameters: readonly Parameter[],
+  parameters: readonly ParameterInput[],
   meter: Meter = new QueryMeter(),
-): Inputs {
+): StatementInputs {
   const all = [...literals.map(literalInput), ...parameters.map(parameterInput)]
   return {
     types: all.map(({ type }) => type),
@@ -73,23 +73,24 @@ export function inputsOf(
 }
 
 /** Returns the result of `probe` on a value, and records that the plan is valid only for that result. */
-export function assume(inputs: Inputs, index: number, look: Look = (value) => value): Value {
-  const found = look(inputs.values[index] as Value)
-  inputs.assumptions.push({ index, look, found })
+export function assume(inputs: StatementInputs, index: number, probe: Probe = (value) => value): Value {
+  const found = probe(inputs.values[index] as Value)
+  inputs.assumptions.push({ index, probe, found })
   return found
 }
 
 /** Call this after the statement has been bound. */
-export function keyOfInputs({ types, assumptions }: Inputs): InputsKey {
-  const isLong = ({ found }: Assumption): boolean => typeof found === 'string' && found.length > KEPT_LENGTH
-  return { types, assumptions, isKept: !assumptions.some(isLong) }
+export function keyOfInputs({ types, assumptions }: StatementInputs): InputsKey {
+  const isLong = ({ found }: Assumption): boolean =>
+    typeof found === 'string' && found.length > MAX_CACHED_LENGTH
+  return { types, assumptions, isCacheable: !assumptions.some(isLong) }
 }
 
-export function fitsInputs({ types, assumptions }: InputsKey, inputs: Inputs): boolean {
+export function fitsInputs({ types, assumptions }: InputsKey, inputs: StatementInputs): boolean {
   return (
     types.length === inputs.types.length &&
     types.every((type, at) => isSameType(type, inputs.types[at] as SqlType)) &&
-    assumptions.every(({ index, look, found }) => look(inputs.values[index] as Value) === found)
+    assumptions.every(({ index, probe, found }) => probe(inputs.values[index] as Value) === found)
   )
 }
 
@@ -109,11 +110,11 @@ function literalInput(literal: Literal): Input {
 }
 
 /** A string fits every type, like a quoted literal. An array becomes JSON text, for embeddings and JSON. */
-function parameterInput(value: Parameter): Input {
+function parameterInput(value: ParameterInput): Input {
   if (typeof value === 'boolean') return { type: BOOLEAN, value }
   if (typeof value === 'number') return numberInput(String(value))
   if (value instanceof JsonNumber) return numberInput(value.text)
-  if (typeof value === 'string' && !isByteValue(value)) {
+  if (typeof value === 'string' && !isWellFormed(value)) {
     throw new SqlFailure('MALFORMED', ['half a character in a parameter', '', ''])
   }
   return { type: UNKNOWN, value: value === null || typeof value === 'string' ? value : JSON.stringify(value) }

@@ -4,7 +4,7 @@
  */
 
 import type { Expression } from './expression.ts'
-import type { Inputs } from './inputs.ts'
+import type { StatementInputs } from './inputs.ts'
 
 /** The cost of binding, rewriting and compiling one node. */
 const NODE_COST = 5_000
@@ -18,7 +18,7 @@ export function nodesOf(expression: Expression): number {
 }
 
 /** Charges for nodes that a plan is about to get. Throws SqlFailure. */
-export function chargeNodes({ meter }: Inputs, count: number): void {
+export function chargeNodes({ meter }: StatementInputs, count: number): void {
   meter.charge(NODE_COST * count)
   meter.hold(NODE_BYTES * count)
 }

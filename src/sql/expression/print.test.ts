@@ -5,12 +5,12 @@ import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
 import { boundExpression, frameOf, outcomeOf } from '../../testing/sql/expressions.ts'
 import { randomExpressions, randomRow, TYPES } from '../../testing/sql/random-expressions.ts'
-import type { Inputs } from './inputs.ts'
+import type { StatementInputs } from './inputs.ts'
 import { printExpression, printText } from './print.ts'
-import type { Scope } from './scope.ts'
+import type { NameScope } from './scope.ts'
 
 /** Columns c0, c1 … of all types. */
-function scope(inputs: Inputs): Scope {
+function scope(inputs: StatementInputs): NameScope {
   return {
     column: (_table, name) => {
       const column = Number(name.slice(1))

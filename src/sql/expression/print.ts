@@ -4,9 +4,9 @@
 
 import { must } from '../../lib/assert.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
-import { FUNCTION } from '../functions/numbers.ts'
-import { functionOf } from '../functions/table.ts'
-import { isColumnWord } from '../parser/words.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import { functionOf } from '../functions/function-table.ts'
+import { isColumnWord } from '../parser/keywords.ts'
 import { printValue, typeText } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
@@ -53,8 +53,8 @@ export function printAggregate(
     return `${name}(${args.slice(1).map(print).join(', ')}) WITHIN GROUP (ORDER BY ${sorted})${condition}`
   }
   const all = args.length === 0 ? '*' : args.map(print).join(', ')
-  const isSaid = sorted !== '' && !isOrderedSet
-  const inside = `${isDistinct ? 'DISTINCT ' : ''}${all}${isSaid ? ` ORDER BY ${sorted}` : ''}`
+  const hasOrderBy = sorted !== '' && !isOrderedSet
+  const inside = `${isDistinct ? 'DISTINCT ' : ''}${all}${hasOrderBy ? ` ORDER BY ${sorted}` : ''}`
   return `${name}(${inside})${condition}`
 }
 

@@ -2,25 +2,25 @@
 
 import type { Aggregate } from '../functions/aggregate.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
-import { DELETED_COLUMN, livingColumns, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
+import { DELETED_COLUMN, liveColumns, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import type { Expression } from './expression.ts'
-import type { Inputs } from './inputs.ts'
+import type { StatementInputs } from './inputs.ts'
 
-export interface Scope {
+export interface NameScope {
   /** `table` is '' for an unqualified name. Returns null if there is no such column. */
   column(table: string, name: string): Expression | null
   /** For HAVING: resolves a select list alias. It is tried only if no column has the name. */
   item?(name: string): Expression | null
   /** For suggestions. */
   columnNames(): Iterable<string>
-  readonly inputs: Inputs
+  readonly inputs: StatementInputs
   /** Returns the expression that stands for an aggregate's result. Null where aggregates are not allowed. */
   readonly aggregate: ((aggregate: Aggregate) => Expression) | null
 }
 
 /** Binds the parts of one expression within a scope. bind.ts implements it. */
 export interface Binder {
-  readonly scope: Scope
+  readonly scope: NameScope
   /** False where no aggregate may appear: in WHERE, and in the arguments of an aggregate. */
   readonly takesAggregates: boolean
   bind(syntax: ExpressionSyntax): Expression
@@ -37,9 +37,9 @@ export interface Binder {
 export function tableScope(
   table: TableDefinition,
   alias: string,
-  inputs: Inputs,
-  aggregate: Scope['aggregate'] = null,
-): Scope {
+  inputs: StatementInputs,
+  aggregate: NameScope['aggregate'] = null,
+): NameScope {
   const { columns, names } = columnsOf(table)
   const called = (alias === '' ? table.name : alias).toLowerCase()
   return {
@@ -56,13 +56,13 @@ interface Columns {
   readonly names: readonly string[]
 }
 
-const known = new WeakMap<TableDefinition, Columns>()
+const columnCache = new WeakMap<TableDefinition, Columns>()
 
 /** Table definitions are immutable, so the result is cached. */
 function columnsOf(table: TableDefinition): Columns {
-  const found = known.get(table)
+  const found = columnCache.get(table)
   if (found !== undefined) return found
-  const living = livingColumns(table)
+  const living = liveColumns(table)
   const columns = new Map<string, Expression>([
     ['_seq', { kind: 'column', type: { kind: 'bigint' }, column: SEQ_COLUMN }],
     ['_deleted', { kind: 'column', type: { kind: 'boolean' }, column: DELETED_COLUMN }],
@@ -72,11 +72,11 @@ function columnsOf(table: TableDefinition): Columns {
     ]),
   ])
   const made = { columns, names: living.map(({ name }) => name) }
-  known.set(table, made)
+  columnCache.set(table, made)
   return made
 }
 
 /** A scope without columns, for VALUES, defaults and SELECT without FROM. */
-export function emptyScope(inputs: Inputs, aggregate: Scope['aggregate'] = null): Scope {
+export function emptyScope(inputs: StatementInputs, aggregate: NameScope['aggregate'] = null): NameScope {
   return { column: () => null, columnNames: () => [], inputs, aggregate }
 }

@@ -1,10 +1,10 @@
 /** Aggregate interfaces: the definition of an aggregate function, a bound call, and the state of one group. */
 
 import type { Slice } from '../../lib/slice.ts'
-import type { Expression, Frame } from '../expression/expression.ts'
+import type { EvalFrame, Expression } from '../expression/expression.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
-import type { Signature } from './function.ts'
+import type { FunctionSignature } from './function.ts'
 
 export interface AggregateOrder {
   readonly expression: Expression
@@ -24,7 +24,7 @@ export interface Aggregate {
 
 /** The running state of an aggregate for one group. */
 export interface Accumulator {
-  add(row: Tuple, frame: Frame): void
+  add(row: Tuple, frame: EvalFrame): void
   /** Ends the input. Returns false if the time slice ran out: call it again. Once true, call result(). */
   finish(slice: Slice): boolean
   result(): Value
@@ -44,7 +44,7 @@ export interface Collector {
 export interface AggregateFunction {
   /** The name and its aliases. */
   readonly names: readonly string[]
-  readonly signatures: readonly Signature[]
+  readonly signatures: readonly FunctionSignature[]
   /** Whether rows whose first argument is NULL are included. */
   readonly takesNulls: boolean
   /** Whether the result depends on the order of the rows. */

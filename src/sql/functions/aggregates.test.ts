@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
-import { disagreement, Oracle } from '../../testing/sql/oracle.ts'
+import { disagreement, PostgresOracle } from '../../testing/sql/oracle.ts'
 
 const COLUMNS = 'id INT PRIMARY KEY, k TEXT, n INT, x DOUBLE PRECISION, d NUMERIC(12, 2), s TEXT, m TIMESTAMP'
 const ROWS = `
@@ -36,9 +36,9 @@ const SHARED = [
 ]
 
 describe('beside PostgreSQL', () => {
-  let oracle: Oracle
+  let oracle: PostgresOracle
   before(async () => {
-    oracle = await Oracle.open()
+    oracle = await PostgresOracle.open()
     await oracle.reset()
     for (const text of [`CREATE TABLE o.t (${COLUMNS})`, `INSERT INTO o.t VALUES ${ROWS}`]) {
       assert.equal(disagreement(await oracle.theirs(text), await oracle.ours(text), true), '')

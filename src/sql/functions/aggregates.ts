@@ -6,6 +6,7 @@ import { integerOf } from '../types/integer.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Integer, Value } from '../types/value.ts'
 import type { Aggregate, AggregateFunction, Collector } from './aggregate.ts'
+import { DistinctEstimate, PercentileEstimate } from './approximate.ts'
 import {
   Count,
   Extreme,
@@ -16,28 +17,27 @@ import {
   SumOfIntegers,
   SumOfIntervals,
 } from './collectors.ts'
-import { DistinctEstimate, PercentileEstimate } from './estimates.ts'
-import { type Result, type Signature, signature } from './function.ts'
-import { Folded, JoinedText, jsonArray, jsonObject, plainText } from './lists.ts'
+import { Folded, JoinedText, jsonArray, jsonObject, plainText } from './concat-aggregates.ts'
+import { type FunctionSignature, type ResultTypeRule, signature } from './function.ts'
 import {
-  betweenIntervals,
-  betweenValues,
+  continuousIntervalPercentile,
+  continuousPercentile,
+  discretePercentile,
   LastValue,
   Mode,
+  NthValue,
   Percentile,
-  ValueAt,
-  valueBehind,
 } from './ordered-values.ts'
 import {
+  Covariance,
   correlation,
   determination,
   intercept,
-  JointSpread,
   type PairSums,
-  Spread,
   sampleDeviation,
   sampleVariance,
   slope,
+  Variance,
 } from './statistics.ts'
 
 /** The minimum scale of AVG over decimals. */
@@ -45,7 +45,7 @@ const MEAN_SCALE = 16
 
 type Call = Pick<Aggregate, 'type' | 'args'>
 
-interface Nature {
+interface Traits {
   readonly takesNulls?: boolean
   readonly dependsOnOrder?: boolean
   readonly isOrderedSet?: boolean
@@ -54,9 +54,9 @@ interface Nature {
 /** Names and signatures use the same notation as those of scalar functions. */
 function define(
   called: string,
-  signatures: string | readonly Signature[],
+  signatures: string | readonly FunctionSignature[],
   collectors: (call: Call) => () => Collector,
-  { takesNulls = false, dependsOnOrder = false, isOrderedSet = false }: Nature = {},
+  { takesNulls = false, dependsOnOrder = false, isOrderedSet = false }: Traits = {},
 ): AggregateFunction {
   const all =
     typeof signatures === 'string' ? signatures.split(',').map((text) => signature(text.trim())) : signatures
@@ -72,7 +72,7 @@ function scaleOf(type: SqlType | undefined): number {
 }
 
 /** A decimal result type with at least the given scale. */
-function decimalOf(scale: number): Result {
+function decimalOf(scale: number): ResultTypeRule {
   return ([type]) => ({ kind: 'decimal', precision: MAX_PRECISION, scale: Math.max(scaleOf(type), scale) })
 }
 
@@ -90,12 +90,15 @@ function meanOf(call: Call): () => Collector {
   return () => new Mean(isDouble ? new SumOfDoubles() : new SumOfIntegers())
 }
 
-function spread(called: string, result: (squares: number, count: number) => Value): AggregateFunction {
-  return define(called, 'double -> double', () => () => new Spread(result))
+function varianceAggregate(
+  called: string,
+  result: (squares: number, count: number) => Value,
+): AggregateFunction {
+  return define(called, 'double -> double', () => () => new Variance(result))
 }
 
-function joint(called: string, result: (sums: PairSums) => Value): AggregateFunction {
-  return define(called, 'double double -> double', () => () => new JointSpread(result))
+function bivariate(called: string, result: (sums: PairSums) => Value): AggregateFunction {
+  return define(called, 'double double -> double', () => () => new Covariance(result))
 }
 
 function bits(called: string, join: (a: bigint, b: bigint) => bigint): AggregateFunction {
@@ -103,7 +106,7 @@ function bits(called: string, join: (a: bigint, b: bigint) => bigint): Aggregate
   return define(called, 'whole -> first', () => () => new Folded<Integer>(joined))
 }
 
-function truths(called: string, join: (a: boolean, b: boolean) => boolean): AggregateFunction {
+function booleanAggregate(called: string, join: (a: boolean, b: boolean) => boolean): AggregateFunction {
   return define(called, 'boolean -> boolean', () => () => new Folded<boolean>(join))
 }
 
@@ -112,7 +115,7 @@ function joinedAs(form: ConstructorParameters<typeof JoinedText>[0]): () => Coll
 }
 
 function betweenOf({ type }: Call): ConstructorParameters<typeof Percentile>[0] {
-  return type.kind === 'interval' ? betweenIntervals : betweenValues
+  return type.kind === 'interval' ? continuousIntervalPercentile : continuousPercentile
 }
 
 const list = { takesNulls: true, dependsOnOrder: true } as const
@@ -142,8 +145,8 @@ export const aggregateFunctions: readonly AggregateFunction[] = [
   ),
   define('max', 'any -> first', () => () => new Extreme(1)),
   define('min', 'any -> first', () => () => new Extreme(-1)),
-  truths('bool_and,every', (a, b) => a && b),
-  truths('bool_or', (a, b) => a || b),
+  booleanAggregate('bool_and,every', (a, b) => a && b),
+  booleanAggregate('bool_or', (a, b) => a || b),
   bits('bit_and', (a, b) => a & b),
   bits('bit_or', (a, b) => a | b),
   bits('bit_xor', (a, b) => a ^ b),
@@ -157,22 +160,22 @@ export const aggregateFunctions: readonly AggregateFunction[] = [
       dependsOnOrder: true,
     },
   ),
-  spread('stddev,stddev_samp', sampleDeviation),
-  spread('stddev_pop', (squares, count) => Math.sqrt(squares / count)),
-  spread('variance,var_samp,var,var_sample', sampleVariance),
-  spread('var_pop,var_population', (squares, count) => squares / count),
-  joint('covar_pop', ({ xy, count }) => xy / count),
-  joint('covar_samp,covar', ({ xy, count }) => (count < 2 ? null : xy / (count - 1))),
-  joint('corr', correlation),
-  define('regr_count', 'double double -> bigint', () => () => new JointSpread(({ count }) => count, 0)),
-  joint('regr_avgx', ({ x, count }) => x / count),
-  joint('regr_avgy', ({ y, count }) => y / count),
-  joint('regr_sxx', ({ xx }) => xx),
-  joint('regr_syy', ({ yy }) => yy),
-  joint('regr_sxy', ({ xy }) => xy),
-  joint('regr_slope', slope),
-  joint('regr_intercept', intercept),
-  joint('regr_r2', determination),
+  varianceAggregate('stddev,stddev_samp', sampleDeviation),
+  varianceAggregate('stddev_pop', (squares, count) => Math.sqrt(squares / count)),
+  varianceAggregate('variance,var_samp,var,var_sample', sampleVariance),
+  varianceAggregate('var_pop,var_population', (squares, count) => squares / count),
+  bivariate('covar_pop', ({ xy, count }) => xy / count),
+  bivariate('covar_samp,covar', ({ xy, count }) => (count < 2 ? null : xy / (count - 1))),
+  bivariate('corr', correlation),
+  define('regr_count', 'double double -> bigint', () => () => new Covariance(({ count }) => count, 0)),
+  bivariate('regr_avgx', ({ x, count }) => x / count),
+  bivariate('regr_avgy', ({ y, count }) => y / count),
+  bivariate('regr_sxx', ({ xx }) => xx),
+  bivariate('regr_syy', ({ yy }) => yy),
+  bivariate('regr_sxy', ({ xy }) => xy),
+  bivariate('regr_slope', slope),
+  bivariate('regr_intercept', intercept),
+  bivariate('regr_r2', determination),
   define(
     'median',
     'double -> double, interval -> interval',
@@ -185,12 +188,12 @@ export const aggregateFunctions: readonly AggregateFunction[] = [
     (call) => () => new Percentile(betweenOf(call)),
     sorted,
   ),
-  define('percentile_disc', 'any double -> first', () => () => new Percentile(valueBehind), sorted),
+  define('percentile_disc', 'any double -> first', () => () => new Percentile(discretePercentile), sorted),
   define('mode', 'any -> first', (call) => () => new Mode(typeOf(call)), sorted),
-  define('any_value', 'any -> first', () => () => new ValueAt(1), { dependsOnOrder: true }),
-  define('first_value', 'any -> first', () => () => new ValueAt(1), list),
+  define('any_value', 'any -> first', () => () => new NthValue(1), { dependsOnOrder: true }),
+  define('first_value', 'any -> first', () => () => new NthValue(1), list),
   define('last_value', 'any -> first', () => () => new LastValue(), list),
-  define('nth_value', 'any whole -> first', () => () => new ValueAt(), list),
+  define('nth_value', 'any whole -> first', () => () => new NthValue(), list),
   define('approx_distinct', 'any -> bigint', () => () => new DistinctEstimate()),
   // The order in which values are merged affects the result slightly.
   define('approx_median', 'double -> double', () => () => new PercentileEstimate(0.5), {

@@ -15,8 +15,8 @@ import {
 } from '../types/integer.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Decimal, Integer, Value } from '../types/value.ts'
-import { type Compile, define, type SqlFunction, signature, strict } from './function.ts'
-import { FUNCTION } from './numbers.ts'
+import { type CompileCall, define, type SqlFunction, signature, strict } from './function.ts'
+import { FUNCTION } from './function-numbers.ts'
 
 /**
  * A quotient has at least QUOTIENT_SCALE. A product's scale is capped at PRODUCT_SCALE, or at an operand's if larger.
@@ -90,7 +90,7 @@ function finite(result: number, a: number, b: number): number {
   throw new SqlFailure('OUT_OF_RANGE', ['double precision'])
 }
 
-function arithmetic({ whole, decimal, double }: Arithmetic): Compile {
+function arithmetic({ whole, decimal, double }: Arithmetic): CompileCall {
   return (call, args) => strict(operationOf(call))(call, args)
 
   function operationOf({ type }: CallExpression): (...values: never[]) => Value {
@@ -126,7 +126,7 @@ function operator(number: number, name: string, operation: Arithmetic): SqlFunct
   return define(number, name, signaturesOf(operation), arithmetic(operation))
 }
 
-const negate: Compile = (call, args) => strict(negation(call.type))(call, args)
+const negate: CompileCall = (call, args) => strict(negation(call.type))(call, args)
 
 function negation({ kind }: SqlType): (...values: never[]) => Value {
   if (kind === 'decimal') return ({ units, scale }: Decimal) => ({ units: -units, scale })
@@ -138,7 +138,7 @@ function negation({ kind }: SqlType): (...values: never[]) => Value {
 type Bits = (a: bigint, b: bigint, wrap: bigint) => bigint
 
 /** Operates on integers of 16, 32 or 64 bits, according to their type. */
-function bitwise(evaluate: Bits): Compile {
+function bitwise(evaluate: Bits): CompileCall {
   return (call, args) => {
     const width = WIDTHS[call.type.kind as IntegerKind]
     return strict((a: Integer, b: Integer = 0) =>

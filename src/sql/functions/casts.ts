@@ -8,14 +8,14 @@ import { powerOfTen } from '../types/decimal.ts'
 import { printValue, typeText } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
-import { type Compile, define, form, type SqlFunction } from './function.ts'
-import { FUNCTION } from './numbers.ts'
+import { type CompileCall, define, type SqlFunction, specialForm } from './function.ts'
+import { FUNCTION } from './function-numbers.ts'
 
 function typesOf(call: CallExpression): readonly [from: SqlType, to: SqlType] {
   return [must(call.args[0], 'operand').type, call.type]
 }
 
-const cast: Compile = (call, [arg]) => {
+const cast: CompileCall = (call, [arg]) => {
   const operand = must(arg, 'operand')
   const [from, to] = typesOf(call)
   return (row, frame) => {
@@ -25,7 +25,7 @@ const cast: Compile = (call, [arg]) => {
 }
 
 /** The assignment cast to an integer column. It refuses a fraction, which CAST would round. */
-const castWhole: Compile = (call, args) => {
+const castWhole: CompileCall = (call, args) => {
   const round = cast(call, args)
   const operand = must(args[0], 'operand')
   const [from, to] = typesOf(call)
@@ -43,7 +43,7 @@ function hasFraction(value: Value): boolean {
 }
 
 /** Returns NULL if the cast fails. Errors in the operand still propagate. */
-const tryCast: Compile = (call, [arg]) => {
+const tryCast: CompileCall = (call, [arg]) => {
   const operand = must(arg, 'operand')
   const [from, to] = typesOf(call)
   return (row, frame) => {
@@ -59,14 +59,14 @@ const tryCast: Compile = (call, [arg]) => {
 }
 
 /** The name of the argument's type, which is known at compile time. */
-const typeOf: Compile = (call) => {
+const typeOf: CompileCall = (call) => {
   const name = typeText(must(call.args[0], 'operand').type)
   return () => name
 }
 
 export const castFunctions: readonly SqlFunction[] = [
-  define(FUNCTION.cast, 'cast', 'any -> first', cast, form),
-  define(FUNCTION.castWhole, 'cast', 'any -> first', castWhole, form),
-  define(FUNCTION.tryCast, 'try_cast', 'any -> first', tryCast, form),
+  define(FUNCTION.cast, 'cast', 'any -> first', cast, specialForm),
+  define(FUNCTION.castWhole, 'cast', 'any -> first', castWhole, specialForm),
+  define(FUNCTION.tryCast, 'try_cast', 'any -> first', tryCast, specialForm),
   define(18, 'pg_typeof,typeof', 'any -> text', typeOf),
 ]

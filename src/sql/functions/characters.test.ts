@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
-import { finderOf, SHORT_PART } from './characters.ts'
+import { finderOf, SHORT_NEEDLE } from './characters.ts'
 
 test('parts of any length are found first where they stand first', () => {
   const random = new SeededRandom(7)
@@ -15,12 +15,12 @@ test('parts of any length are found first where they stand first', () => {
     const text = (unit.repeat(30) + other).repeat(10)
     const from = random.below(text.length)
     const part =
-      text.slice(from, from + SHORT_PART - 5 + random.below(100)) + (random.below(4) === 0 ? 'a' : '')
+      text.slice(from, from + SHORT_NEEDLE - 5 + random.below(100)) + (random.below(4) === 0 ? 'a' : '')
     const find = finderOf(part)
     for (const start of [0, random.below(text.length), text.length]) {
       const wanted = text.indexOf(part, start)
       assert.equal(find(text, start), wanted, `${part} in ${text} from ${start}`)
-      if (wanted > 0 && part.length > SHORT_PART) found++
+      if (wanted > 0 && part.length > SHORT_NEEDLE) found++
     }
   }
   assert.ok(found > 50, `${found}`)

@@ -3,18 +3,18 @@
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 
-const HALVES = /[\ud800-\udbff]/
+const HIGH_SURROGATE = /[\ud800-\udbff]/
 
 /** Is every character one code unit? */
 function isSimple(text: string): boolean {
-  return !HALVES.test(text)
+  return !HIGH_SURROGATE.test(text)
 }
 
 export function charactersOf(text: string): readonly string[] {
   return isSimple(text) ? text.split('') : Array.from(text)
 }
 
-export function lengthOf(text: string): number {
+export function characterCount(text: string): number {
   if (isSimple(text)) return text.length
   let length = text.length
   for (let at = 0; at < text.length - 1; at++) {
@@ -33,7 +33,7 @@ export function sliceOf(text: string, from: number, to: number): string {
 /** The offset that lies `count` characters after `from`. */
 function skip(text: string, from: number, count: number): number {
   let at = from
-  for (let left = count; left > 0 && at < text.length; left--) at += isPair(text, at) ? 2 : 1
+  for (let left = count; left > 0 && at < text.length; left--) at += isSurrogatePair(text, at) ? 2 : 1
   return at
 }
 
@@ -57,42 +57,42 @@ export function detachedText(text: string): string {
 export type Find = (text: string, from: number) => number
 
 /** For longer needles, the runtime's search can take quadratic time. */
-export const SHORT_PART = 64
+export const SHORT_NEEDLE = 64
 
 /** Searches for `needle` in linear time (Knuth-Morris-Pratt). */
-export function finderOf(part: string): Find {
-  if (part.length <= SHORT_PART) return (text, from) => text.indexOf(part, from)
+export function finderOf(needle: string): Find {
+  if (needle.length <= SHORT_NEEDLE) return (text, from) => text.indexOf(needle, from)
   let borders: Int32Array | null = null
   return (text, from) => {
-    if (text.length - from < part.length) return -1
-    borders ??= bordersOf(part)
+    if (text.length - from < needle.length) return -1
+    borders ??= bordersOf(needle)
     let matched = 0
     for (let at = from; at < text.length; at++) {
-      matched = matchNext(part, borders, matched, text.charCodeAt(at))
-      if (matched === part.length) return at + 1 - matched
+      matched = matchNext(needle, borders, matched, text.charCodeAt(at))
+      if (matched === needle.length) return at + 1 - matched
     }
     return -1
   }
 }
 
 /** The length of the matched prefix of `needle` after `unit`, given that it was `matched` before. */
-function matchNext(part: string, borders: Int32Array, matched: number, unit: number): number {
+function matchNext(needle: string, borders: Int32Array, matched: number, unit: number): number {
   let length = matched
-  while (length > 0 && part.charCodeAt(length) !== unit) length = borders[length - 1] as number
-  return part.charCodeAt(length) === unit ? length + 1 : length
+  while (length > 0 && needle.charCodeAt(length) !== unit) length = borders[length - 1] as number
+  return needle.charCodeAt(length) === unit ? length + 1 : length
 }
 
 /** The KMP failure function: for each prefix, the length of its longest proper prefix that is also a suffix. */
-function bordersOf(part: string): Int32Array {
-  const borders = new Int32Array(part.length)
-  for (let at = 1; at < part.length; at++) {
-    borders[at] = matchNext(part, borders, borders[at - 1] as number, part.charCodeAt(at))
+function bordersOf(needle: string): Int32Array {
+  const borders = new Int32Array(needle.length)
+  for (let at = 1; at < needle.length; at++) {
+    borders[at] = matchNext(needle, borders, borders[at - 1] as number, needle.charCodeAt(at))
   }
   return borders
 }
 
 /** Whether the code units at `at` and `at + 1` form one character. */
-export function isPair(text: string, at: number): boolean {
+export function isSurrogatePair(text: string, at: number): boolean {
   return (text.charCodeAt(at) & 0xfc00) === 0xd800 && (text.charCodeAt(at + 1) & 0xfc00) === 0xdc00
 }
 

@@ -1,13 +1,13 @@
 /** Collectors for COUNT, SUM, AVG, MIN and MAX. */
 
-import { kept } from '../executor/kept-values.ts'
-import { sizeOfValue } from '../types/codec.ts'
+import { retainValue } from '../executor/retained-values.ts'
 import { compareValues } from '../types/compare.ts'
 import { checkPrecision, divideRounded, MAX_PRECISION, powerOfTen } from '../types/decimal.ts'
 import { addIntegers } from '../types/integer.ts'
 import type { Decimal, Integer, Interval, Value } from '../types/value.ts'
+import { sizeOfValue } from '../types/value-codec.ts'
 import type { Collector } from './aggregate.ts'
-import { joinIntervals, scaleInterval } from './times.ts'
+import { addIntervals, scaleInterval } from './times.ts'
 
 export class Count implements Collector {
   readonly heldBytes = 0
@@ -138,7 +138,7 @@ export class SumOfIntervals implements Collector {
   }
 
   add(value: Value): void {
-    this.#sum = joinIntervals(this.#sum, value as Interval)
+    this.#sum = addIntervals(this.#sum, value as Interval)
     this.#count++
   }
 
@@ -157,7 +157,8 @@ export class Extreme implements Collector {
   }
 
   add(value: Value): void {
-    if (this.#best === null || this.#sign * compareValues(value, this.#best) > 0) this.#best = kept(value)
+    if (this.#best === null || this.#sign * compareValues(value, this.#best) > 0)
+      this.#best = retainValue(value)
   }
 
   result(): Value {

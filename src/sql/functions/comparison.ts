@@ -1,12 +1,12 @@
 /** Comparison operators: =, <, IN and others. The binder has already coerced both sides to comparable types. */
 
 import { must } from '../../lib/assert.ts'
-import type { CallExpression, Evaluate, Expression, Frame } from '../expression/expression.ts'
+import type { CallExpression, EvalFrame, Evaluate, Expression } from '../expression/expression.ts'
 import { compareTexts, compareValues } from '../types/compare.ts'
 import { LONG_KINDS, type SqlType, type TypeKind } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
-import { type Compile, define, form, type SqlFunction } from './function.ts'
-import { FUNCTION } from './numbers.ts'
+import { type CompileCall, define, type SqlFunction, specialForm } from './function.ts'
+import { FUNCTION } from './function-numbers.ts'
 
 type Present = NonNullable<Value>
 type Test = (a: Present, b: Present) => boolean
@@ -64,7 +64,7 @@ export function isEqual(type: SqlType): Test {
 }
 
 /** The most common filter, a column compared with a value, calls no closure for either operand. */
-function comparison(operator: Operator): Compile {
+function comparison(operator: Operator): CompileCall {
   return (call, args) => {
     const [left, right] = call.args as [Expression, Expression]
     const test = testOf(left.type, operator)
@@ -93,30 +93,30 @@ function comparison(operator: Operator): Compile {
 }
 
 /** Compiled statements are cached, so their closures must not retain a longer string. */
-const KEPT_LENGTH = 512
+const MAX_CACHED_LENGTH = 512
 
 /** A stored row compares text in its encoded form, which takes a third of the time of decoding it. */
 function isText(column: number, index: number): Evaluate {
   let text = ''
   let encoded = Buffer.alloc(0)
   return (row, frame) => {
-    const wanted = frame.values[index] as string | null
-    if (wanted === null) return null
+    const expected = frame.values[index] as string | null
+    if (expected === null) return null
     if (row.hasText === undefined) {
       const found = row.at(column)
-      return found === null ? null : found === wanted
+      return found === null ? null : found === expected
     }
-    frame.moment.spend?.(wanted.length)
-    if (wanted.length > KEPT_LENGTH) return row.hasText(column, wanted, Buffer.from(wanted))
-    if (wanted !== text) {
-      text = wanted
+    frame.context.spend?.(expected.length)
+    if (expected.length > MAX_CACHED_LENGTH) return row.hasText(column, expected, Buffer.from(expected))
+    if (expected !== text) {
+      text = expected
       encoded = Buffer.from(text)
     }
     return row.hasText(column, text, encoded)
   }
 }
 
-const isDistinct: Compile = (call, args) => {
+const isDistinct: CompileCall = (call, args) => {
   const isSame = isEqual(must(call.args[0], 'operand').type)
   const [first, second] = args as [Evaluate, Evaluate]
   return (row, frame) => {
@@ -127,19 +127,19 @@ const isDistinct: Compile = (call, args) => {
 }
 
 /** From this length on, an IN list uses a hash set instead of a linear search. */
-const SET_FROM = 8
+const MIN_SET_SIZE = 8
 
 /** Whether this IN call uses a hash set. */
 export function isLookup({ args }: CallExpression): boolean {
   const { kind } = must(args[0], 'operand').type
   return (
-    args.length > SET_FROM &&
+    args.length > MIN_SET_SIZE &&
     (PLAIN.has(kind) || TEXTS.has(kind)) &&
     args.every((item, at) => at === 0 || item.kind === 'value')
   )
 }
 
-const isIn: Compile = (call, args) => {
+const isIn: CompileCall = (call, args) => {
   const [operand, ...items] = args as [Evaluate, ...Evaluate[]]
   const { kind } = must(call.args[0], 'operand').type
   if (isLookup(call)) {
@@ -185,15 +185,15 @@ function isInValues(operand: Evaluate, indexes: readonly number[]): Evaluate {
   }
 }
 
-function isAmong(text: string, others: readonly string[], { moment }: Frame): boolean {
+function isAmong(text: string, others: readonly string[], { context }: EvalFrame): boolean {
   return others.some((other) => {
-    moment.meter?.charge(other.length === text.length ? text.length >> 3 : 10)
+    context.meter?.charge(other.length === text.length ? text.length >> 3 : 10)
     return other === text
   })
 }
 
 /** GREATEST and LEAST ignore NULLs. */
-function extreme(sign: 1 | -1): Compile {
+function extreme(sign: 1 | -1): CompileCall {
   return (_call, args) => (row, frame) => {
     let best: Value = null
     for (const arg of args) {
@@ -213,8 +213,8 @@ export const comparisonFunctions: readonly SqlFunction[] = [
   define(FUNCTION.lessOrEqual, '<=', PAIR, comparison('<=')),
   define(FUNCTION.greater, '>', PAIR, comparison('>')),
   define(FUNCTION.greaterOrEqual, '>=', PAIR, comparison('>=')),
-  define(FUNCTION.isDistinct, 'is distinct from', PAIR, isDistinct, form),
-  define(FUNCTION.in, 'in', 'same same* -> boolean', isIn, form),
+  define(FUNCTION.isDistinct, 'is distinct from', PAIR, isDistinct, specialForm),
+  define(FUNCTION.in, 'in', 'same same* -> boolean', isIn, specialForm),
   define(FUNCTION.greatest, 'greatest', 'same* -> first', extreme(1)),
   define(FUNCTION.least, 'least', 'same* -> first', extreme(-1)),
 ]

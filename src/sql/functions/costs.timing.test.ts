@@ -6,11 +6,11 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { SeededRandom } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
-import { boundExpression, fixedMoment } from '../../testing/sql/expressions.ts'
+import { boundExpression, fixedStatementContext } from '../../testing/sql/expressions.ts'
 import { measureCall, type WorstCall, WorstCalls } from '../../testing/sql/worst-calls.ts'
 import { compile } from '../expression/compile.ts'
 import { callSteps, characterSteps } from './costs.ts'
-import { allFunctions } from './table.ts'
+import { allFunctions } from './function-table.ts'
 
 function spent(text: string): number {
   const { expression, inputs } = boundExpression(text)
@@ -18,7 +18,10 @@ function spent(text: string): number {
   const spend = (more: number): void => {
     steps += more
   }
-  compile(expression)({ at: () => null }, { values: inputs.values, moment: { ...fixedMoment(), spend } })
+  compile(expression)(
+    { at: () => null },
+    { values: inputs.values, context: { ...fixedStatementContext(), spend } },
+  )
   return steps
 }
 

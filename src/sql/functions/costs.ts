@@ -13,9 +13,9 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { LONG_KINDS, type TypeKind } from '../types/sql-type.ts'
 import { isLookup } from './comparison.ts'
-import { isWhole } from './function.ts'
-import { FUNCTION } from './numbers.ts'
-import { functionOf } from './table.ts'
+import { isIntegerType } from './function.ts'
+import { FUNCTION } from './function-numbers.ts'
+import { functionOf } from './function-table.ts'
 
 /** Units of the cost meter for one step. */
 export const STEP_COST = 2
@@ -111,7 +111,7 @@ export function lengthSteps(number: number, kind: TypeKind): number {
 const SHORT = 65_536
 
 /** A function call blocks the event loop, so it refuses a string that would take too long. */
-export function checkGiven(length: number, number: number): void {
+export function checkArgumentLength(length: number, number: number): void {
   if (length <= SHORT) return
   const most = Math.floor(limits.sqlCallSteps / characterSteps(number))
   if (length <= most) return
@@ -157,7 +157,7 @@ export function callSurcharge(expression: Expression): number {
   for (const arg of args) {
     const { kind } = arg.type
     if (PRINTING.has(number) && kind !== 'text' && kind !== 'json')
-      units += isWhole(arg.type) ? PRINTED_INTEGER : PRINTED_VALUE
+      units += isIntegerType(arg.type) ? PRINTED_INTEGER : PRINTED_VALUE
     if (number === FUNCTION.switch) units += COMPARED.get(kind) ?? COMPARED_OTHERS
     if (LONG_KINDS.has(kind)) units += LONG_ARGUMENT
     units += callSurcharge(arg)

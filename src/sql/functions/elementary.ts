@@ -6,25 +6,25 @@
 
 import {
   add,
+  type DoubleDouble,
   divide,
   exactProduct,
   exactSum,
   multiply,
   negate,
-  type Precise,
   precise,
   squareRoot,
   subtract,
 } from '../../lib/double-double.ts'
 import { arcTangent, arcTangent2, logarithm, scaleExponent, splitExponent } from '../../lib/mathematics.ts'
 
-const LN2: Precise = { high: Math.LN2, low: 2.3190468138462996e-17 }
-const LN10: Precise = { high: Math.LN10, low: -2.1707562233822494e-16 }
-const HALF_PI: Precise = { high: Math.PI / 2, low: 6.123233995736766e-17 }
+const LN2: DoubleDouble = { high: Math.LN2, low: 2.3190468138462996e-17 }
+const LN10: DoubleDouble = { high: Math.LN10, low: -2.1707562233822494e-16 }
+const HALF_PI: DoubleDouble = { high: Math.PI / 2, low: 6.123233995736766e-17 }
 const ONE = precise(1)
 const TERMS = 30
 /** 1 / n */
-const INVERSES: readonly Precise[] = Array.from({ length: TERMS }, (_, n) => divide(ONE, precise(n)))
+const INVERSES: readonly DoubleDouble[] = Array.from({ length: TERMS }, (_, n) => divide(ONE, precise(n)))
 /** Smaller terms add nothing to 1. */
 const TERM_MIN = 1e-34
 /** Above this range e^x overflows a double, and below it e^x is 0. */
@@ -43,24 +43,24 @@ const REST_BITS = 200n
 /** Smaller angles are reduced with a double-double π/2, without loss. */
 const SMALL_ANGLE = 1_000
 
-function rounded({ high, low }: Precise): number {
+function rounded({ high, low }: DoubleDouble): number {
   return high + low
 }
 
 /** e^x as value * 2^exponent. */
-function powerOfE(x: Precise): { readonly value: Precise; readonly exponent: number } {
+function powerOfE(x: DoubleDouble): { readonly value: DoubleDouble; readonly exponent: number } {
   const exponent = Math.round(x.high / LN2.high)
   const rest = subtract(x, multiply(LN2, precise(exponent)))
   let term = ONE
   let sum = ONE
   for (let n = 1; n < TERMS && Math.abs(term.high) > TERM_MIN; n++) {
-    term = multiply(multiply(term, rest), INVERSES[n] as Precise)
+    term = multiply(multiply(term, rest), INVERSES[n] as DoubleDouble)
     sum = add(sum, term)
   }
   return { value: sum, exponent }
 }
 
-function exponentialOf(x: Precise): number {
+function exponentialOf(x: DoubleDouble): number {
   if (Number.isNaN(x.high)) return x.high
   if (x.high > EXPONENT_MAX) return Number.POSITIVE_INFINITY
   if (x.high < EXPONENT_MIN) return 0
@@ -73,7 +73,7 @@ export function exponential(x: number): number {
 }
 
 /** Requires a finite x > 0. */
-function preciseLogarithm(x: number): Precise {
+function preciseLogarithm(x: number): DoubleDouble {
   let [mantissa, exponent] = splitExponent(x)
   // Center the mantissa on 1, to avoid cancellation near 1.
   if (mantissa < Math.SQRT1_2) {
@@ -83,13 +83,13 @@ function preciseLogarithm(x: number): Precise {
   const rough = logarithm(mantissa)
   const power = powerOfE(precise(-rough))
   // x * e^-rough is close to 1, and its logarithm is the error of the approximation.
-  const little = subtract(multiply(precise(scaleExponent(mantissa, power.exponent)), power.value), ONE)
-  const rest = subtract(little, precise((little.high * little.high) / 2))
+  const residual = subtract(multiply(precise(scaleExponent(mantissa, power.exponent)), power.value), ONE)
+  const rest = subtract(residual, precise((residual.high * residual.high) / 2))
   return add(add(precise(rough), rest), multiply(LN2, precise(exponent)))
 }
 
 /** Returns a logarithm function for x > 0. The logarithm of infinity is infinity. */
-function logarithmTo(base: Precise): (x: number) => number {
+function logarithmTo(base: DoubleDouble): (x: number) => number {
   return (x) => (Number.isFinite(x) ? rounded(divide(preciseLogarithm(x), base)) : x)
 }
 
@@ -117,7 +117,7 @@ export function cubeRoot(x: number): number {
 }
 
 /** Argument reduction: x minus a multiple of π/2, and that multiple, of which only two bits matter. */
-function reduced(x: number): { readonly rest: Precise; readonly quarters: number } {
+function reduced(x: number): { readonly rest: DoubleDouble; readonly quarters: number } {
   if (Math.abs(x) < SMALL_ANGLE) {
     const quarters = Math.round(x / HALF_PI.high)
     const turned = add(exactProduct(quarters, HALF_PI.high), exactProduct(quarters, HALF_PI.low))
@@ -139,13 +139,13 @@ function reduced(x: number): { readonly rest: Precise; readonly quarters: number
   }
 }
 
-interface Waves {
-  readonly sine: Precise
-  readonly cosine: Precise
+interface SinCos {
+  readonly sine: DoubleDouble
+  readonly cosine: DoubleDouble
 }
 
 /** Requires a finite x. */
-function wavesOf(x: number): Waves {
+function sinCosOf(x: number): SinCos {
   const { rest, quarters } = reduced(x)
   const { sine, cosine } = seriesOf(rest)
   switch (quarters & 3) {
@@ -160,46 +160,49 @@ function wavesOf(x: number): Waves {
   }
 }
 
-function seriesOf(x: Precise): Waves {
+function seriesOf(x: DoubleDouble): SinCos {
   const sums = [ONE, x]
   let term = x
   for (let n = 2; n < TERMS && Math.abs(term.high) > TERM_MIN * Math.abs(x.high); n++) {
-    term = multiply(multiply(term, x), INVERSES[n] as Precise)
+    term = multiply(multiply(term, x), INVERSES[n] as DoubleDouble)
     const isAdded = n % 4 < 2
-    sums[n % 2] = add(sums[n % 2] as Precise, isAdded ? term : negate(term))
+    sums[n % 2] = add(sums[n % 2] as DoubleDouble, isAdded ? term : negate(term))
   }
-  return { sine: sums[1] as Precise, cosine: sums[0] as Precise }
+  return { sine: sums[1] as DoubleDouble, cosine: sums[0] as DoubleDouble }
 }
 
 export function sine(x: number): number {
-  return Number.isFinite(x) ? (x === 0 ? x : rounded(wavesOf(x).sine)) : Number.NaN
+  return Number.isFinite(x) ? (x === 0 ? x : rounded(sinCosOf(x).sine)) : Number.NaN
 }
 
 export function cosine(x: number): number {
-  return Number.isFinite(x) ? rounded(wavesOf(x).cosine) : Number.NaN
+  return Number.isFinite(x) ? rounded(sinCosOf(x).cosine) : Number.NaN
 }
 
 export function tangent(x: number): number {
   if (!Number.isFinite(x)) return Number.NaN
-  const waves = wavesOf(x)
-  return x === 0 ? x : rounded(divide(waves.sine, waves.cosine))
+  const sinCos = sinCosOf(x)
+  return x === 0 ? x : rounded(divide(sinCos.sine, sinCos.cosine))
 }
 
 export function cotangent(x: number): number {
   if (!Number.isFinite(x)) return Number.NaN
   if (x === 0) return 1 / x
-  const waves = wavesOf(x)
-  return rounded(divide(waves.cosine, waves.sine))
+  const sinCos = sinCosOf(x)
+  return rounded(divide(sinCos.cosine, sinCos.sine))
 }
 
 /** The angle whose tangent y/x is, for x >= 0. */
-function angleOf(y: Precise, x: Precise): Precise {
+function angleOf(y: DoubleDouble, x: DoubleDouble): DoubleDouble {
   if (x.high === 0) return y.high === 0 ? precise(0) : y.high > 0 ? HALF_PI : negate(HALF_PI)
   const rough = arcTangent(y.high / x.high)
-  const { sine: sin, cosine: cos } = wavesOf(rough)
+  const { sine: sin, cosine: cos } = sinCosOf(rough)
   // This is the tangent of the approximation's error, which is so small that it equals the error.
-  const little = divide(subtract(multiply(y, cos), multiply(x, sin)), add(multiply(x, cos), multiply(y, sin)))
-  return add(precise(rough), little)
+  const residual = divide(
+    subtract(multiply(y, cos), multiply(x, sin)),
+    add(multiply(x, cos), multiply(y, sin)),
+  )
+  return add(precise(rough), residual)
 }
 
 export function inverseTangent(x: number): number {
@@ -234,12 +237,12 @@ export function inverseCosine(x: number): number {
 }
 
 /** Combines e^x / 2 and e^-x / 2 with `join`. */
-function hyperbolic(x: number, join: (up: Precise, down: Precise) => Precise): number {
+function hyperbolic(x: number, join: (up: DoubleDouble, down: DoubleDouble) => DoubleDouble): number {
   // e^x / 2 may fit in a double even if e^x overflows.
   const size = subtract(precise(Math.abs(x)), LN2)
   const up = powerOfE(size)
   if (size.high > 40) return scaleExponent(rounded(up.value), up.exponent)
-  const scaled = (part: Precise, exponent: number): Precise => ({
+  const scaled = (part: DoubleDouble, exponent: number): DoubleDouble => ({
     high: scaleExponent(part.high, exponent),
     low: scaleExponent(part.low, exponent),
   })
@@ -262,7 +265,10 @@ export function hyperbolicTangent(x: number): number {
   if (Math.abs(x) < 1e-9 || Number.isNaN(x)) return x
   if (Math.abs(x) > 22) return x > 0 ? 1 : -1
   const { value, exponent } = powerOfE(precise(2 * Math.abs(x)))
-  const up: Precise = { high: scaleExponent(value.high, exponent), low: scaleExponent(value.low, exponent) }
+  const up: DoubleDouble = {
+    high: scaleExponent(value.high, exponent),
+    low: scaleExponent(value.low, exponent),
+  }
   const size = rounded(divide(subtract(up, ONE), add(up, ONE)))
   return x < 0 ? -size : size
 }

@@ -2,8 +2,8 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { SqlType } from '../types/sql-type.ts'
-import { define, form, general, type SqlFunction, signature, strict } from './function.ts'
-import { FUNCTION } from './numbers.ts'
+import { define, nonStrict, type SqlFunction, signature, specialForm, strict } from './function.ts'
+import { FUNCTION } from './function-numbers.ts'
 
 function embeddingOf(types: readonly SqlType[]): SqlType {
   return { kind: 'embedding', dimensions: types.length }
@@ -42,8 +42,8 @@ export const embeddingFunctions: readonly SqlFunction[] = [
     FUNCTION.array,
     'array',
     [signature('double* -> embedding', embeddingOf)],
-    general((values) => (values.includes(null) ? null : Float32Array.from(values as number[]))),
-    form,
+    nonStrict((values) => (values.includes(null) ? null : Float32Array.from(values as number[]))),
+    specialForm,
   ),
   distance(320, 'cosine_distance', cosineDistance),
   distance(321, 'l2_distance', euclideanDistance),

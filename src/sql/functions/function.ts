@@ -9,30 +9,30 @@ import type { Value } from '../types/value.ts'
  * What a parameter accepts: a type; `whole`, any integer type, without a cast; `any`, any type, without a cast;
  * `shown`, any type, cast to text; or `same`, which casts all such arguments to their common type.
  */
-export type Parameter = TypeKind | 'whole' | 'any' | 'shown' | 'same'
+export type ParameterType = TypeKind | 'whole' | 'any' | 'shown' | 'same'
 
-export interface Signature {
-  readonly parameters: readonly Parameter[]
+export interface FunctionSignature {
+  readonly parameters: readonly ParameterType[]
   /** The number of required parameters. */
   readonly required: number
   /** Whether the last parameter may repeat. */
   readonly isVariadic: boolean
   /** The signature as declared, for messages and documentation. */
   readonly text: string
-  readonly result: Result
+  readonly result: ResultTypeRule
 }
 
 /** Computes the result type from the argument types after casting, and from constant argument values. */
-export type Result = (types: readonly SqlType[], constant: Constant) => SqlType
+export type ResultTypeRule = (types: readonly SqlType[], constant: ConstantArgument) => SqlType
 
 /** Returns an argument's value if it is known at bind time. The plan is then valid only for that value. */
-export type Constant = (argument: number) => Value | undefined
+export type ConstantArgument = (argument: number) => Value | undefined
 
 /** When equal arguments give equal results: always (immutable), within a statement (stable) or never (volatile). */
 export type Stability = 'always' | 'moment' | 'never'
 
 /** Compiles a call into a closure. `args` are the closures of its arguments. */
-export type Compile = (call: CallExpression, args: readonly Evaluate[]) => Evaluate
+export type CompileCall = (call: CallExpression, args: readonly Evaluate[]) => Evaluate
 
 export interface SqlFunction {
   /** Must never change: write plans in the log carry it. A function with a different result needs a new number. */
@@ -41,22 +41,22 @@ export interface SqlFunction {
   readonly name: string
   /** The name and its aliases. Empty for special forms such as CASE, which cannot be called by name. */
   readonly names: readonly string[]
-  readonly signatures: readonly Signature[]
+  readonly signatures: readonly FunctionSignature[]
   /** Q2: the result is identical on every Node version, so the function may appear in a write plan. */
   readonly isFrozen: boolean
   readonly stability: Stability
-  readonly compile: Compile
+  readonly compile: CompileCall
 }
 
 /**
  * Parses a signature such as `text whole [whole] -> text`. [x] is optional and x* repeats. The result is a type, or
  * `first` for the type of the first argument.
  */
-export function signature(text: string, result?: Result): Signature {
+export function signature(text: string, result?: ResultTypeRule): FunctionSignature {
   const [left = '', right = ''] = text.split('->').map((part) => part.trim())
   const words = left === '' ? [] : left.split(/\s+/)
   return {
-    parameters: words.map((word) => word.replace(/[[\]*]/g, '') as Parameter),
+    parameters: words.map((word) => word.replace(/[[\]*]/g, '') as ParameterType),
     required: words.filter((word) => !word.startsWith('[')).length,
     isVariadic: left.endsWith('*') || left.endsWith('*]'),
     text,
@@ -64,7 +64,7 @@ export function signature(text: string, result?: Result): Signature {
   }
 }
 
-function resultOf(text: string): Result {
+function resultOf(text: string): ResultTypeRule {
   if (text === 'first') return (types) => must(types[0], 'type of the first argument')
   if (text === 'widest') return widestOf
   const type = { kind: text } as SqlType
@@ -72,20 +72,20 @@ function resultOf(text: string): Result {
 }
 
 /** From narrow to wide. */
-const WHOLE: readonly TypeKind[] = ['smallint', 'int', 'bigint']
+const INTEGER_KINDS: readonly TypeKind[] = ['smallint', 'int', 'bigint']
 
-export function isWhole({ kind }: SqlType): boolean {
-  return WHOLE.includes(kind)
+export function isIntegerType({ kind }: SqlType): boolean {
+  return INTEGER_KINDS.includes(kind)
 }
 
 /** The widest of the given integer types. */
 function widestOf(types: readonly SqlType[]): SqlType {
-  const widest = Math.max(...types.map(({ kind }) => WHOLE.indexOf(kind)))
-  return { kind: must(WHOLE[widest], 'integer type') } as SqlType
+  const widest = Math.max(...types.map(({ kind }) => INTEGER_KINDS.indexOf(kind)))
+  return { kind: must(INTEGER_KINDS[widest], 'integer type') } as SqlType
 }
 
-interface Nature {
-  readonly isForm?: boolean
+interface Traits {
+  readonly isSpecialForm?: boolean
   readonly isFrozen?: boolean
   readonly stability?: Stability
 }
@@ -94,9 +94,9 @@ interface Nature {
 export function define(
   number: number,
   called: string,
-  signatures: string | readonly Signature[],
-  compile: Compile,
-  { isForm = false, isFrozen = true, stability = 'always' }: Nature = {},
+  signatures: string | readonly FunctionSignature[],
+  compile: CompileCall,
+  { isSpecialForm = false, isFrozen = true, stability = 'always' }: Traits = {},
 ): SqlFunction {
   const all =
     typeof signatures === 'string' ? signatures.split(',').map((text) => signature(text.trim())) : signatures
@@ -104,7 +104,7 @@ export function define(
   return {
     number,
     name: names[0] ?? '',
-    names: isForm ? [] : names,
+    names: isSpecialForm ? [] : names,
     signatures: all,
     isFrozen,
     stability,
@@ -113,10 +113,10 @@ export function define(
 }
 
 /** Marks a function that only special syntax can produce. */
-export const form = { isForm: true } as const
+export const specialForm = { isSpecialForm: true } as const
 
 /** Compiles a strict function, which returns NULL if any argument is NULL. */
-export function strict(evaluate: (...args: never[]) => Value): Compile {
+export function strict(evaluate: (...args: never[]) => Value): CompileCall {
   const call = evaluate as (...args: Value[]) => Value
   return (_call, args) => {
     const [first, second, third] = args
@@ -148,7 +148,7 @@ export function strict(evaluate: (...args: never[]) => Value): Compile {
 }
 
 /** Compiles a function that handles NULLs itself. It receives all arguments in one array. */
-export function general(evaluate: (values: readonly Value[], call: CallExpression) => Value): Compile {
+export function nonStrict(evaluate: (values: readonly Value[], call: CallExpression) => Value): CompileCall {
   return (call, args) => (row, frame) =>
     evaluate(
       args.map((arg) => arg(row, frame)),

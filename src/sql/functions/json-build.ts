@@ -7,17 +7,17 @@ import type { SqlType } from '../types/sql-type.ts'
 import { timestampText } from '../types/times.ts'
 import type { Integer, Value } from '../types/value.ts'
 import { checkLength } from './characters.ts'
-import { type Compile, define, type SqlFunction, strict } from './function.ts'
+import { type CompileCall, define, type SqlFunction, strict } from './function.ts'
 import { pathOf } from './json-path.ts'
 import {
+  type JsonMember,
+  type JsonSpan,
   jsonKind,
-  type Member,
   membersOf,
-  type Part,
-  partAlong,
-  partAt,
-  plainText,
-  wholeOf,
+  rootSpan,
+  spanAtPath,
+  spanAtStep,
+  unquote,
 } from './json-text.ts'
 
 /** Numbers and booleans stay as they are, timestamps use ISO 8601, and everything else becomes a string. */
@@ -47,7 +47,7 @@ export function jsonText(value: Value, type: SqlType): string {
 }
 
 /** Compiles a builder that receives each argument as JSON text, converted according to its type. */
-function building(make: (texts: readonly string[], values: readonly Value[]) => string): Compile {
+function building(make: (texts: readonly string[], values: readonly Value[]) => string): CompileCall {
   return (call, args) => {
     const types = call.args.map(({ type }) => type)
     return (row, frame) => {
@@ -78,41 +78,41 @@ function objectOf(texts: readonly string[], values: readonly Value[]): string {
   return `{${members.join(',')}}`
 }
 
-const toJson: Compile = (call, args) => {
+const toJson: CompileCall = (call, args) => {
   const type = must(call.args[0], 'argument').type
   return strict((value: Value) => jsonText(value, type))(call, args)
 }
 
 /** Replaces a span of `text` with `other`. */
-function exchange(text: string, { start, end }: Part, other: string): string {
+function replaceSpan(text: string, { start, end }: JsonSpan, other: string): string {
   return text.slice(0, start) + other + text.slice(end)
 }
 
 /** Inserts a member or element at the end of the container, or at the start if `isFirst`. */
-function insert(text: string, of: Part, member: string, isFirst: boolean): string {
+function insert(text: string, of: JsonSpan, member: string, isFirst: boolean): string {
   const isEmpty = membersOf(text, of).next().done === true
   const at = isFirst ? of.start + 1 : of.end - 1
   const added = isEmpty ? member : isFirst ? `${member},` : `,${member}`
-  return exchange(text, { start: at, end: at }, added)
+  return replaceSpan(text, { start: at, end: at }, added)
 }
 
 /** Creates a missing member or element only if its container exists and `createMissing` is set. */
-function set(text: string, path: string, value: string, isMade = true): string {
+function set(text: string, path: string, value: string, createMissing = true): string {
   const steps = pathOf(path)
   const last = steps.at(-1)
   if (last === undefined) return text
-  const container = partAlong(text, steps.slice(0, -1))
+  const container = spanAtPath(text, steps.slice(0, -1))
   if (container === null) return text
-  const found = partAt(text, container, last)
-  if (found !== null) return exchange(text, found, value)
-  if (!isMade) return text
+  const found = spanAtStep(text, container, last)
+  if (found !== null) return replaceSpan(text, found, value)
+  if (!createMissing) return text
   const kind = jsonKind(text, container)
   if (kind === 'object') return insert(text, container, `${JSON.stringify(last)}:${value}`, false)
   return kind === 'array' ? insert(text, container, value, last.startsWith('-')) : text
 }
 
-function textsOf(text: string, isKept: (member: Member) => boolean): string {
-  const whole = wholeOf(text)
+function textsOf(text: string, isKept: (member: JsonMember) => boolean): string {
+  const whole = rootSpan(text)
   const isObject = jsonKind(text, whole) === 'object'
   const kept: string[] = []
   for (const member of membersOf(text, whole)) {
@@ -125,22 +125,22 @@ function textsOf(text: string, isKept: (member: Member) => boolean): string {
 
 /** Removes the object member with that name, or the array elements that equal that string. */
 function removeKey(text: string, name: string): string {
-  const whole = wholeOf(text)
+  const whole = rootSpan(text)
   const isObject = jsonKind(text, whole) === 'object'
   return textsOf(text, ({ key, start, end }) => {
     const candidate = isObject ? key : text.slice(start, end)
-    return !(candidate.startsWith('"') && plainText(candidate) === name)
+    return !(candidate.startsWith('"') && unquote(candidate) === name)
   })
 }
 
 function removeElement(text: string, index: Integer): string {
-  const found = partAt(text, wholeOf(text), Number(index))
+  const found = spanAtStep(text, rootSpan(text), Number(index))
   return found === null ? text : textsOf(text, ({ start }) => start !== found.start)
 }
 
 /** Merges objects, where `b` wins, and concatenates arrays. Any other value counts as one element. */
 function join(a: string, b: string): string {
-  const [first, second] = [wholeOf(a), wholeOf(b)]
+  const [first, second] = [rootSpan(a), rootSpan(b)]
   if (jsonKind(a, first) === 'object' && jsonKind(b, second) === 'object') {
     const members = new Map<string, string>()
     for (const [text, whole] of [
@@ -148,12 +148,12 @@ function join(a: string, b: string): string {
       [b, second],
     ] as const) {
       for (const { key, start, end } of membersOf(text, whole))
-        members.set(plainText(key), text.slice(start, end))
+        members.set(unquote(key), text.slice(start, end))
     }
     const texts = Array.from(members, ([key, value]) => `${JSON.stringify(key)}:${value}`)
     return `{${texts.join(',')}}`
   }
-  const elementsOf = (text: string, whole: Part): string[] =>
+  const elementsOf = (text: string, whole: JsonSpan): string[] =>
     jsonKind(text, whole) === 'array'
       ? Array.from(membersOf(text, whole), ({ start, end }) => text.slice(start, end))
       : [text.slice(whole.start, whole.end)]

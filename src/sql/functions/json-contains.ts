@@ -11,43 +11,43 @@ import {
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Evaluate } from '../expression/expression.ts'
-import { type Compile, define, type SqlFunction } from './function.ts'
+import { type CompileCall, define, type SqlFunction } from './function.ts'
 
 /** Non-scalar array elements are searched for one by one, so the number of steps is limited. */
 class Search {
   steps = 0
 
   /** An object or array contains another if it has all of the other's members or elements, in any order. */
-  holds(whole: Json, part: Json): boolean {
+  contains(whole: Json, part: Json): boolean {
     if (++this.steps > limits.sqlJsonSteps) throw new SqlFailure('JSON_TOO_LARGE', [`${limits.sqlJsonSteps}`])
-    if (Array.isArray(whole) && Array.isArray(part)) return this.#holdsElements(whole, part)
+    if (Array.isArray(whole) && Array.isArray(part)) return this.#containsElements(whole, part)
     if (isJsonObject(whole) && isJsonObject(part)) {
       return Object.keys(part).every(
-        (key) => Object.hasOwn(whole, key) && this.holds(whole[key] as Json, part[key] as Json),
+        (key) => Object.hasOwn(whole, key) && this.contains(whole[key] as Json, part[key] as Json),
       )
     }
-    return isPlain(whole) && isPlain(part) && markOf(whole) === markOf(part)
+    return isScalar(whole) && isScalar(part) && scalarKey(whole) === scalarKey(part)
   }
 
-  #holdsElements(whole: readonly Json[], part: readonly Json[]): boolean {
-    const plain = new Set(whole.filter(isPlain).map(markOf))
-    const others = whole.filter((element) => !isPlain(element))
-    return part.every((wanted) =>
-      isPlain(wanted)
-        ? plain.has(markOf(wanted))
+  #containsElements(whole: readonly Json[], part: readonly Json[]): boolean {
+    const scalars = new Set(whole.filter(isScalar).map(scalarKey))
+    const others = whole.filter((element) => !isScalar(element))
+    return part.every((needle) =>
+      isScalar(needle)
+        ? scalars.has(scalarKey(needle))
         : others.some(
-            (element) => Array.isArray(element) === Array.isArray(wanted) && this.holds(element, wanted),
+            (element) => Array.isArray(element) === Array.isArray(needle) && this.contains(element, needle),
           ),
     )
   }
 }
 
-function isPlain(value: Json): boolean {
+function isScalar(value: Json): boolean {
   return value === null || typeof value !== 'object' || value instanceof JsonNumber
 }
 
 /** Equal scalars have equal keys: 1 and 1.0 are the same number. */
-function markOf(value: Json): string {
+function scalarKey(value: Json): string {
   return writeJson(exactNumber(value) ?? value)
 }
 
@@ -55,7 +55,7 @@ function markOf(value: Json): string {
 const STEP = 700
 
 /** `whole` is the index of the containing argument. */
-function contains(whole: 0 | 1): Compile {
+function contains(whole: 0 | 1): CompileCall {
   return (_call, args) => {
     const [first, second] = args as [Evaluate, Evaluate]
     return (row, frame) => {
@@ -64,8 +64,8 @@ function contains(whole: 0 | 1): Compile {
       const [outer, part] = [readJson(texts[whole] as string), readJson(texts[1 - whole] as string)]
       const search = new Search()
       // An array contains a scalar that is one of its elements.
-      const result = search.holds(outer, Array.isArray(outer) && isPlain(part) ? [part] : part)
-      frame.moment.spend?.(STEP * search.steps)
+      const result = search.contains(outer, Array.isArray(outer) && isScalar(part) ? [part] : part)
+      frame.context.spend?.(STEP * search.steps)
       return result
     }
   }

@@ -2,7 +2,7 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { isJson } from '../types/json.ts'
-import { membersOf, textOf, wholeOf } from './json-text.ts'
+import { membersOf, rootSpan, textOf } from './json-text.ts'
 
 /** Parses a path, which is a PostgreSQL text array such as {a,"b,c",0}. */
 export function pathOf(text: string): readonly string[] {
@@ -47,5 +47,5 @@ function readQuoted(array: string, from: number): { readonly step: string; reado
 export function listOf(text: string): readonly (string | null)[] {
   if (!/^\s*\[/.test(text)) return pathOf(text).map((item) => (item.toUpperCase() === 'NULL' ? null : item))
   if (!isJson(text)) throw new SqlFailure('INVALID_TEXT', ['a list', text])
-  return Array.from(membersOf(text, wholeOf(text)), (item) => textOf(text, item))
+  return Array.from(membersOf(text, rootSpan(text)), (item) => textOf(text, item))
 }

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Random, SeededRandom } from '../../lib/random.ts'
-import { membersOf, partAlong, type Step, textOf, wholeOf } from './json-text.ts'
+import { type JsonPathStep, membersOf, rootSpan, spanAtPath, textOf } from './json-text.ts'
 
 const TEXTS = ['', 'a', 'b', '0', '1', 'ä😀', 'a"b', '\\', 'a\\', '{"a":1}', '],', 'null']
 
@@ -30,7 +30,7 @@ function randomJson(random: Random, depth: number): string {
 }
 
 /** Returns undefined if the path does not exist. */
-function follow(json: unknown, path: readonly Step[]): unknown {
+function follow(json: unknown, path: readonly JsonPathStep[]): unknown {
   let found = json
   for (const step of path) {
     if (Array.isArray(found)) {
@@ -48,9 +48,9 @@ test('a path leads to what it leads to in the parsed value', () => {
   for (let round = 0; round < 5_000; round++) {
     const text = randomJson(random, 4)
     const path = Array.from({ length: random.below(4) }, () =>
-      pick<Step>(random, [...TEXTS, '-1', 0, 1, -1, -2]),
+      pick<JsonPathStep>(random, [...TEXTS, '-1', 0, 1, -1, -2]),
     )
-    const part = partAlong(text, path)
+    const part = spanAtPath(text, path)
     const expected = follow(JSON.parse(text), path)
     const shown = `${text} ${JSON.stringify(path)}`
     if (part === null) assert.equal(expected, undefined, shown)
@@ -67,7 +67,7 @@ test('members are those of the parsed value', () => {
   const random = new SeededRandom(12)
   for (let round = 0; round < 1_000; round++) {
     const text = randomJson(random, 3)
-    const whole = wholeOf(text)
+    const whole = rootSpan(text)
     assert.equal(text.slice(whole.start, whole.end), text.trim())
     const values = Array.from(membersOf(text, whole), ({ key, start, end }) => [key, text.slice(start, end)])
     const isObject = text.trim().startsWith('{')

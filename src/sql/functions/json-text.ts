@@ -5,12 +5,12 @@
 
 import { endOfString } from '../types/json.ts'
 
-export interface Part {
+export interface JsonSpan {
   readonly start: number
   readonly end: number
 }
 
-export interface Member extends Part {
+export interface JsonMember extends JsonSpan {
   /** The key as written, with its quotes; '' in an array. */
   readonly key: string
 }
@@ -50,7 +50,7 @@ function endOfValue(text: string, from: number): number {
 }
 
 /** The span of the whole document. Its end is computed on demand. */
-class Whole implements Part {
+class RootSpan implements JsonSpan {
   readonly #text: string
   readonly start: number
 
@@ -64,8 +64,8 @@ class Whole implements Part {
   }
 }
 
-export function wholeOf(text: string): Part {
-  return new Whole(text)
+export function rootSpan(text: string): JsonSpan {
+  return new RootSpan(text)
 }
 
 /** The offset of the next member or element after one that ends at `from`, or of the closing bracket. */
@@ -75,7 +75,7 @@ function nextOf(text: string, from: number): number {
 }
 
 /** The offset of the value that follows a key and its colon. */
-function behindKey(text: string, end: number): number {
+function afterKey(text: string, end: number): number {
   return skipSpace(text, skipSpace(text, end) + 1)
 }
 
@@ -85,7 +85,7 @@ function isEnd(text: string, at: number): boolean {
 }
 
 /** Yields the members of the object or array at `start`, and nothing for a scalar. */
-export function* membersOf(text: string, { start }: Part): Generator<Member> {
+export function* membersOf(text: string, { start }: JsonSpan): Generator<JsonMember> {
   const isObject = text.charCodeAt(start) === OBJECT
   if (!isObject && text.charCodeAt(start) !== ARRAY) return
   for (let at = skipSpace(text, start + 1); !isEnd(text, at); ) {
@@ -93,7 +93,7 @@ export function* membersOf(text: string, { start }: Part): Generator<Member> {
     if (isObject) {
       const end = endOfString(text, at)
       key = text.slice(at, end)
-      at = behindKey(text, end)
+      at = afterKey(text, end)
     }
     const end = endOfValue(text, at)
     yield { key, start: at, end }
@@ -102,22 +102,22 @@ export function* membersOf(text: string, { start }: Part): Generator<Member> {
 }
 
 /** A string without its quotes and escapes. */
-export function plainText(quoted: string): string {
+export function unquote(quoted: string): string {
   return quoted.includes('\\') ? (JSON.parse(quoted) as string) : quoted.slice(1, -1)
 }
 
 /** Returns a value as SQL text. A string loses its quotes, and JSON null becomes NULL. */
-export function textOf(text: string, part: Part | null): string | null {
+export function textOf(text: string, part: JsonSpan | null): string | null {
   if (part === null) return null
   const found = text.slice(part.start, part.end)
-  return found === 'null' ? null : found.startsWith('"') ? plainText(found) : found
+  return found === 'null' ? null : found.startsWith('"') ? unquote(found) : found
 }
 
 /** A step of a path: a member name or an array index, which may be given as text. */
-export type Step = string | number
+export type JsonPathStep = string | number
 
 /** Negative indexes count from the end. Returns NaN if the step is not an index. */
-function placeOf(step: Step): number {
+function indexOfStep(step: JsonPathStep): number {
   if (typeof step === 'number') return step
   return /^\s*[+-]?\d{1,9}\s*$/.test(step) ? Number(step) : Number.NaN
 }
@@ -125,17 +125,17 @@ function placeOf(step: Step): number {
 /** Follows a path of any depth in one pass: each value is either skipped or searched, never both. */
 class Search {
   readonly #text: string
-  readonly #path: readonly Step[]
+  readonly #path: readonly JsonPathStep[]
   /** The span of the last match. #start is -1 if there is none. */
   #start = -1
   #end = -1
 
-  constructor(text: string, path: readonly Step[]) {
+  constructor(text: string, path: readonly JsonPathStep[]) {
     this.#text = text
     this.#path = path
   }
 
-  get found(): Part | null {
+  get found(): JsonSpan | null {
     return this.#start === -1 ? null : { start: this.#start, end: this.#end }
   }
 
@@ -149,7 +149,7 @@ class Search {
     if (step !== undefined && first === OBJECT && typeof step === 'string') {
       return this.#member(start, step, depth)
     }
-    if (step !== undefined && first === ARRAY) return this.#element(start, placeOf(step), depth, needsEnd)
+    if (step !== undefined && first === ARRAY) return this.#element(start, indexOfStep(step), depth, needsEnd)
     const end = step === undefined || needsEnd ? endOfValue(this.#text, start) : start
     return this.#keep(step === undefined ? start : -1, end, end)
   }
@@ -162,8 +162,8 @@ class Search {
     let at = skipSpace(text, start + 1)
     while (!isEnd(text, at)) {
       const end = endOfString(text, at)
-      const isNamed = plainText(text.slice(at, end)) === name
-      at = behindKey(text, end)
+      const isNamed = unquote(text.slice(at, end)) === name
+      at = afterKey(text, end)
       if (isNamed) {
         at = this.go(at, depth + 1, true)
         foundStart = this.#start
@@ -175,7 +175,7 @@ class Search {
   }
 
   /** A negative index is resolved only at the end of the array, so every element is a candidate until then. */
-  #element(start: number, place: number, depth: number, needsEnd: boolean): number {
+  #element(start: number, position: number, depth: number, needsEnd: boolean): number {
     const text = this.#text
     /** A ring buffer with the matches in the last -position elements. */
     const starts: number[] = []
@@ -183,40 +183,40 @@ class Search {
     let at = skipSpace(text, start + 1)
     let index = 0
     for (; !isEnd(text, at); index++) {
-      if (place < 0 || index === place) {
-        at = this.go(at, depth + 1, needsEnd || place < 0)
-        const slot = place < 0 ? index % -place : 0
+      if (position < 0 || index === position) {
+        at = this.go(at, depth + 1, needsEnd || position < 0)
+        const slot = position < 0 ? index % -position : 0
         starts[slot] = this.#start
         ends[slot] = this.#end
-        if (index === place && !needsEnd) return at
+        if (index === position && !needsEnd) return at
       } else at = endOfValue(text, at)
       at = nextOf(text, at)
     }
     // The oldest entry is in the slot that would be written next.
-    const slot = place < 0 ? index % -place : 0
-    const isThere = index + place >= 0
-    return this.#keep(isThere ? (starts[slot] ?? -1) : -1, ends[slot] ?? -1, at + 1)
+    const slot = position < 0 ? index % -position : 0
+    const exists = index + position >= 0
+    return this.#keep(exists ? (starts[slot] ?? -1) : -1, ends[slot] ?? -1, at + 1)
   }
 
-  #keep(start: number, end: number, behind: number): number {
+  #keep(start: number, end: number, next: number): number {
     this.#start = start
     this.#end = end
-    return behind
+    return next
   }
 }
 
 /** Returns null if the path does not exist. */
-export function partAlong(text: string, path: readonly Step[], from = 0): Part | null {
+export function spanAtPath(text: string, path: readonly JsonPathStep[], from = 0): JsonSpan | null {
   const search = new Search(text, path)
   search.go(skipSpace(text, from), 0, false)
   return search.found
 }
 
-export function partAt(text: string, { start }: Part, step: Step): Part | null {
-  return partAlong(text, [step], start)
+export function spanAtStep(text: string, { start }: JsonSpan, step: JsonPathStep): JsonSpan | null {
+  return spanAtPath(text, [step], start)
 }
 
-export function jsonKind(text: string, { start }: Part): string {
+export function jsonKind(text: string, { start }: JsonSpan): string {
   switch (text[start]) {
     case '{':
       return 'object'

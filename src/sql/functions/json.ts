@@ -5,62 +5,62 @@ import { SqlFailure } from '../errors/failure.ts'
 import { readDouble } from '../types/double.ts'
 import { readInteger } from '../types/integer.ts'
 import type { Integer, Value } from '../types/value.ts'
-import { define, general, type SqlFunction, strict } from './function.ts'
+import { define, nonStrict, type SqlFunction, strict } from './function.ts'
 import { jsonBuilders } from './json-build.ts'
 import { containmentFunctions } from './json-contains.ts'
 import { pathOf } from './json-path.ts'
 import {
+  type JsonPathStep,
+  type JsonSpan,
   jsonKind,
   membersOf,
-  type Part,
-  partAlong,
-  partAt,
-  plainText,
-  type Step,
+  rootSpan,
+  spanAtPath,
+  spanAtStep,
   textOf,
-  wholeOf,
+  unquote,
 } from './json-text.ts'
 
-function jsonOf(text: string, part: Part | null): string | null {
+function jsonOf(text: string, part: JsonSpan | null): string | null {
   return part === null ? null : text.slice(part.start, part.end)
 }
 
 /** Converts the arguments after the document into path steps. */
-function stepsOf(values: readonly Value[]): readonly Step[] | null {
+function stepsOf(values: readonly Value[]): readonly JsonPathStep[] | null {
   if (values.includes(null)) return null
   return values.map((value) => (typeof value === 'string' ? value : Number(value)))
 }
 
 /** Compiles a function of the value at the end of a path. */
-function along(evaluate: (text: string, part: Part) => Value): ReturnType<typeof general> {
-  return general(([document, ...rest]) => {
+function atPath(evaluate: (text: string, part: JsonSpan) => Value): ReturnType<typeof nonStrict> {
+  return nonStrict(([document, ...rest]) => {
     const steps = stepsOf(rest)
     if (document === null || steps === null) return null
-    const part = partAlong(document as string, steps)
+    const part = spanAtPath(document as string, steps)
     return part === null ? null : evaluate(document as string, part)
   })
 }
 
-function ofKind(kind: string, evaluate: (text: string) => Value): ReturnType<typeof general> {
-  return along((text, part) =>
+function ofKind(kind: string, evaluate: (text: string) => Value): ReturnType<typeof nonStrict> {
+  return atPath((text, part) =>
     jsonKind(text, part) === kind ? evaluate(text.slice(part.start, part.end)) : null,
   )
 }
 
 /** The keys of an object, the string elements of an array, or the value itself if it is a string. */
 function namesIn(text: string): ReadonlySet<string> {
-  const whole = wholeOf(text)
+  const whole = rootSpan(text)
   const kind = jsonKind(text, whole)
-  if (kind === 'string') return new Set([plainText(text.slice(whole.start, whole.end))])
+  if (kind === 'string') return new Set([unquote(text.slice(whole.start, whole.end))])
   const names = new Set<string>()
   for (const { key, start, end } of membersOf(text, whole)) {
-    if (kind === 'object') names.add(plainText(key))
-    else if (text.startsWith('"', start)) names.add(plainText(text.slice(start, end)))
+    if (kind === 'object') names.add(unquote(key))
+    else if (text.startsWith('"', start)) names.add(unquote(text.slice(start, end)))
   }
   return names
 }
 
-function countOf(text: string, part: Part): number | null {
+function countOf(text: string, part: JsonSpan): number | null {
   const kind = jsonKind(text, part)
   if (kind !== 'object' && kind !== 'array') return null
   let count = 0
@@ -69,7 +69,7 @@ function countOf(text: string, part: Part): number | null {
 }
 
 function arrayLength(text: string): number {
-  const whole = wholeOf(text)
+  const whole = rootSpan(text)
   const kind = jsonKind(text, whole)
   if (kind !== 'array')
     throw new SqlFailure('INVALID_ARGUMENT', [`cannot get array length of a JSON ${kind}`])
@@ -77,20 +77,20 @@ function arrayLength(text: string): number {
 }
 
 /** Returns the keys as a JSON array of strings. */
-function objectKeys(text: string, part: Part): string | null {
+function objectKeys(text: string, part: JsonSpan): string | null {
   if (jsonKind(text, part) !== 'object') return null
   const keys = new Set(Array.from(membersOf(text, part), ({ key }) => key))
   return `[${[...keys].join(',')}]`
 }
 
 const get = strict((text: string, step: Value) =>
-  jsonOf(text, partAt(text, wholeOf(text), typeof step === 'string' ? step : Number(step))),
+  jsonOf(text, spanAtStep(text, rootSpan(text), typeof step === 'string' ? step : Number(step))),
 )
 const getText = strict((text: string, step: Value) =>
-  textOf(text, partAt(text, wholeOf(text), typeof step === 'string' ? step : Number(step))),
+  textOf(text, spanAtStep(text, rootSpan(text), typeof step === 'string' ? step : Number(step))),
 )
-const getAlong = strict((text: string, path: string) => jsonOf(text, partAlong(text, pathOf(path))))
-const getTextAlong = strict((text: string, path: string) => textOf(text, partAlong(text, pathOf(path))))
+const getAlong = strict((text: string, path: string) => jsonOf(text, spanAtPath(text, pathOf(path))))
+const getTextAlong = strict((text: string, path: string) => textOf(text, spanAtPath(text, pathOf(path))))
 
 /** Accepts only numbers that are written as integers. */
 function wholeNumber(text: string): Integer | null {
@@ -136,24 +136,24 @@ const readers: readonly SqlFunction[] = [
     300,
     'json_typeof,jsonb_typeof',
     'json -> text',
-    strict((text: string) => jsonKind(text, wholeOf(text))),
+    strict((text: string) => jsonKind(text, rootSpan(text))),
   ),
   define(301, 'json_array_length,jsonb_array_length', 'json -> int', strict(arrayLength)),
-  define(302, 'json_length', 'json [any*] -> int', along(countOf)),
-  define(303, 'json_object_keys,jsonb_object_keys', 'json [any*] -> json', along(objectKeys)),
+  define(302, 'json_length', 'json [any*] -> int', atPath(countOf)),
+  define(303, 'json_object_keys,jsonb_object_keys', 'json [any*] -> json', atPath(objectKeys)),
   define(
     304,
     'json_get,json_get_json,json_extract_path,jsonb_extract_path',
     'json [any*] -> json',
-    along(jsonOf),
+    atPath(jsonOf),
   ),
   define(
     305,
     'json_as_text,json_extract_path_text,jsonb_extract_path_text',
     'json [any*] -> text',
-    along(textOf),
+    atPath(textOf),
   ),
-  define(306, 'json_get_str', 'json [any*] -> text', ofKind('string', plainText)),
+  define(306, 'json_get_str', 'json [any*] -> text', ofKind('string', unquote)),
   define(307, 'json_get_int', 'json [any*] -> bigint', ofKind('number', wholeNumber)),
   define(308, 'json_get_float', 'json [any*] -> double', ofKind('number', readDouble)),
   define(
@@ -166,9 +166,9 @@ const readers: readonly SqlFunction[] = [
     310,
     'json_contains',
     'json any* -> boolean',
-    general(([document, ...rest]) => {
+    nonStrict(([document, ...rest]) => {
       const steps = stepsOf(rest)
-      return document === null || steps === null ? null : partAlong(document as string, steps) !== null
+      return document === null || steps === null ? null : spanAtPath(document as string, steps) !== null
     }),
   ),
 ]

@@ -8,10 +8,10 @@ import type { Meter } from '../../protocol/cost-meter.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Evaluate } from '../expression/expression.ts'
 import type { Value } from '../types/value.ts'
-import { detachedText, finderOf, isPair, SHORT_PART } from './characters.ts'
-import { type Compile, define, form, type SqlFunction } from './function.ts'
-import { lowerCase } from './letters.ts'
-import { FUNCTION } from './numbers.ts'
+import { lowerCase } from './case-mapping.ts'
+import { detachedText, finderOf, isSurrogatePair, SHORT_NEEDLE } from './characters.ts'
+import { type CompileCall, define, type SqlFunction, specialForm } from './function.ts'
+import { FUNCTION } from './function-numbers.ts'
 
 /** Stands for _ among the characters of a piece. */
 const ANY = -1
@@ -21,7 +21,7 @@ const COMPARED_MAX = 16
 /** The extra steps (costs.ts) for each character of the pattern and of the text. */
 function stepsOf(pattern: string): number {
   if (pattern.includes('_')) return 2 * COMPARED_MAX
-  return pattern.length > SHORT_PART ? COMPARED_MAX : 0
+  return pattern.length > SHORT_NEEDLE ? COMPARED_MAX : 0
 }
 
 interface Piece {
@@ -42,7 +42,7 @@ interface Budget {
 type FindEnd = (text: string, from: number, budget: Budget) => number
 
 /** Splits a pattern at %. */
-function piecesOf(pattern: string, mark: string): readonly Piece[] {
+function piecesOf(pattern: string, escapeChar: string): readonly Piece[] {
   const pieces: Piece[] = []
   let units: number[] = []
   let text = ''
@@ -56,7 +56,7 @@ function piecesOf(pattern: string, mark: string): readonly Piece[] {
     if (character === '%') end()
     else if (character === '_') units.push(ANY)
     else {
-      if (character === mark && ++at === pattern.length) throw new SqlFailure('PATTERN_ENDS_IN_ESCAPE')
+      if (character === escapeChar && ++at === pattern.length) throw new SqlFailure('PATTERN_ENDS_IN_ESCAPE')
       units.push(pattern.charCodeAt(at))
       text += pattern.charAt(at)
     }
@@ -65,9 +65,9 @@ function piecesOf(pattern: string, mark: string): readonly Piece[] {
   return pieces
 }
 
-export function matcherOf(pattern: string, mark: string): Matcher {
-  if (mark.length > 1) throw new SqlFailure('INVALID_ESCAPE', [mark])
-  const pieces = piecesOf(pattern, mark)
+export function matcherOf(pattern: string, escapeChar: string): Matcher {
+  if (escapeChar.length > 1) throw new SqlFailure('INVALID_ESCAPE', [escapeChar])
+  const pieces = piecesOf(pattern, escapeChar)
   const first = must(pieces[0], 'piece')
   const last = must(pieces.at(-1), 'piece')
   if (pieces.length === 1) {
@@ -93,7 +93,7 @@ export function matcherOf(pattern: string, mark: string): Matcher {
 }
 
 /** The prefix that every match starts with. It is '' if there is none, or if the pattern has escapes. */
-export function beginningOf(pattern: Value): string {
+export function likePrefix(pattern: Value): string {
   if (typeof pattern !== 'string' || pattern.includes('\\')) return ''
   const end = pattern.search(/[%_]/)
   return end === -1 ? pattern : pattern.slice(0, end)
@@ -104,7 +104,7 @@ function matchAt(text: string, from: number, { units }: Piece): number {
   let at = from
   for (const unit of units) {
     if (at >= text.length) return from - at - 1
-    if (unit === ANY) at += isPair(text, at) ? 2 : 1
+    if (unit === ANY) at += isSurrogatePair(text, at) ? 2 : 1
     else if (text.charCodeAt(at++) !== unit) return from - at
   }
   return at
@@ -115,7 +115,7 @@ function matchBefore(text: string, { units }: Piece): number {
   let at = text.length
   for (let i = units.length - 1; i >= 0; i--) {
     if (at <= 0) return -1
-    if (units[i] === ANY) at -= at > 1 && isPair(text, at - 2) ? 2 : 1
+    if (units[i] === ANY) at -= at > 1 && isSurrogatePair(text, at - 2) ? 2 : 1
     else if (text.charCodeAt(--at) !== units[i]) return -1
   }
   return at
@@ -133,7 +133,7 @@ function endFinderOf(piece: Piece): FindEnd {
 
 /** Searches for a piece that contains _. */
 function findAny(text: string, from: number, piece: Piece, budget: Budget): number {
-  for (let at = from; at < text.length; at += isPair(text, at) ? 2 : 1) {
+  for (let at = from; at < text.length; at += isSurrogatePair(text, at) ? 2 : 1) {
     const end = matchAt(text, at, piece)
     budget.left -= end >= 0 ? end - at : -end
     if (budget.left < 0) throw new SqlFailure('PATTERN_TOO_SLOW', [`${COMPARED_MAX}`])
@@ -149,14 +149,14 @@ const PIECE_SIZE = 400
 const CACHED_CHARACTERS = 32 * 1024
 
 interface Pattern {
-  readonly mark: string
+  readonly escapeChar: string
   readonly matches: Matcher
   readonly steps: number
   readonly size: number
 }
 
 /** Recent patterns of all calls. A cache for each call would be unbounded: a statement can have thousands of them. */
-class Patterns {
+class PatternCache {
   readonly #fold: (text: string) => string
   readonly #cached = new Map<string, Pattern>()
   #characters = 0
@@ -166,15 +166,15 @@ class Patterns {
   }
 
   /** Charges the same whether or not the pattern is cached. */
-  get(text: string, mark: string, meter: Meter | undefined): Pattern {
+  get(text: string, escapeChar: string, meter: Meter | undefined): Pattern {
     const known = this.#cached.get(text)
     const size = known?.size ?? sizeOf(text)
     meter?.charge(size)
     meter?.hold(size)
-    if (known?.mark === mark) return known
+    if (known?.escapeChar === escapeChar) return known
     const own = detachedText(text)
-    const matches = matcherOf(this.#fold(own), this.#fold(mark))
-    const pattern = { mark, matches, steps: stepsOf(own), size }
+    const matches = matcherOf(this.#fold(own), this.#fold(escapeChar))
+    const pattern = { escapeChar, matches, steps: stepsOf(own), size }
     if (own.length >= CACHED_CHARACTERS) return pattern
     this.#characters += own.length + 1
     if (this.#characters > CACHED_CHARACTERS) {
@@ -193,17 +193,17 @@ function sizeOf(pattern: string): number {
 }
 
 /** The arguments are the text, the pattern and the escape character. */
-function like(fold: (text: string) => string): Compile {
-  const patterns = new Patterns(fold)
+function like(fold: (text: string) => string): CompileCall {
+  const patterns = new PatternCache(fold)
   return (_call, args) => {
     const [operand, template, escapeArg] = args as [Evaluate, Evaluate, Evaluate | undefined]
     return (row, frame) => {
       const text = operand(row, frame) as string | null
       const pattern = template(row, frame) as string | null
-      const mark = escapeArg === undefined ? '\\' : (escapeArg(row, frame) as string | null)
-      if (text === null || pattern === null || mark === null) return null
-      const { matches, steps } = patterns.get(pattern, mark, frame.moment.meter)
-      if (steps > 0) frame.moment.spend?.(steps * (text.length + pattern.length))
+      const escapeChar = escapeArg === undefined ? '\\' : (escapeArg(row, frame) as string | null)
+      if (text === null || pattern === null || escapeChar === null) return null
+      const { matches, steps } = patterns.get(pattern, escapeChar, frame.context.meter)
+      if (steps > 0) frame.context.spend?.(steps * (text.length + pattern.length))
       return matches(fold(text))
     }
   }
@@ -217,7 +217,7 @@ export const likeFunctions: readonly SqlFunction[] = [
     'like',
     SIGNATURE,
     like((text) => text),
-    form,
+    specialForm,
   ),
-  define(FUNCTION.ilike, 'ilike', SIGNATURE, like(lowerCase), form),
+  define(FUNCTION.ilike, 'ilike', SIGNATURE, like(lowerCase), specialForm),
 ]

@@ -1,14 +1,14 @@
 /** Logical and conditional forms with short-circuit evaluation: AND, OR, CASE, COALESCE and others. */
 
 import { must } from '../../lib/assert.ts'
-import type { Evaluate, Frame } from '../expression/expression.ts'
+import type { EvalFrame, Evaluate } from '../expression/expression.ts'
 import type { Tuple, Value } from '../types/value.ts'
 import { isEqual } from './comparison.ts'
-import { type Compile, define, form, type SqlFunction } from './function.ts'
-import { FUNCTION } from './numbers.ts'
+import { type CompileCall, define, type SqlFunction, specialForm } from './function.ts'
+import { FUNCTION } from './function-numbers.ts'
 
 /** AND or OR of any number of conditions. `decisive` ends the evaluation; otherwise any NULL yields NULL. */
-function connective(decisive: boolean): Compile {
+function connective(decisive: boolean): CompileCall {
   return (_call, args) => {
     const [first, second] = args
     if (args.length === 2 && first !== undefined && second !== undefined) {
@@ -33,7 +33,7 @@ function connective(decisive: boolean): Compile {
 }
 
 /** The arguments are: when, then, when, then, …, else. */
-const compileCase: Compile = (_call, args) => (row, frame) => {
+const compileCase: CompileCall = (_call, args) => (row, frame) => {
   let at = 0
   for (; at + 1 < args.length; at += 2) {
     if (run(args, at, row, frame) === true) return run(args, at + 1, row, frame)
@@ -42,7 +42,7 @@ const compileCase: Compile = (_call, args) => (row, frame) => {
 }
 
 /** The arguments are: operand, when, then, when, then, …, else. */
-const compileSwitch: Compile = (call, args) => {
+const compileSwitch: CompileCall = (call, args) => {
   const type = must(call.args[0], 'operand').type
   const isSame = isEqual(type)
   return (row, frame) => {
@@ -57,11 +57,11 @@ const compileSwitch: Compile = (call, args) => {
   }
 }
 
-function run(args: readonly Evaluate[], at: number, row: Tuple, frame: Frame): Value {
+function run(args: readonly Evaluate[], at: number, row: Tuple, frame: EvalFrame): Value {
   return (args[at] as Evaluate)(row, frame)
 }
 
-const coalesce: Compile = (_call, args) => (row, frame) => {
+const coalesce: CompileCall = (_call, args) => (row, frame) => {
   for (const arg of args) {
     const value = arg(row, frame)
     if (value !== null) return value
@@ -69,7 +69,7 @@ const coalesce: Compile = (_call, args) => (row, frame) => {
   return null
 }
 
-const nullIf: Compile = (call, args) => {
+const nullIf: CompileCall = (call, args) => {
   const isSame = isEqual(must(call.args[0], 'argument').type)
   return (row, frame) => {
     const value = run(args, 0, row, frame)
@@ -80,14 +80,14 @@ const nullIf: Compile = (call, args) => {
 }
 
 /** Compiles a predicate on one value. Its result is never NULL. */
-function test(holds: (value: Value) => boolean): Compile {
+function test(holds: (value: Value) => boolean): CompileCall {
   return (_call, [arg]) => {
     const operand = must(arg, 'operand')
     return (row, frame) => holds(operand(row, frame))
   }
 }
 
-const not: Compile = (_call, [arg]) => {
+const not: CompileCall = (_call, [arg]) => {
   const operand = must(arg, 'operand')
   return (row, frame) => {
     const value = operand(row, frame)
@@ -96,32 +96,32 @@ const not: Compile = (_call, [arg]) => {
 }
 
 export const logicFunctions: readonly SqlFunction[] = [
-  define(FUNCTION.and, 'and', 'boolean boolean* -> boolean', connective(false), form),
-  define(FUNCTION.or, 'or', 'boolean boolean* -> boolean', connective(true), form),
-  define(FUNCTION.not, 'not', 'boolean -> boolean', not, form),
+  define(FUNCTION.and, 'and', 'boolean boolean* -> boolean', connective(false), specialForm),
+  define(FUNCTION.or, 'or', 'boolean boolean* -> boolean', connective(true), specialForm),
+  define(FUNCTION.not, 'not', 'boolean -> boolean', not, specialForm),
   define(
     FUNCTION.isNull,
     'is null',
     'any -> boolean',
     test((value) => value === null),
-    form,
+    specialForm,
   ),
   define(
     FUNCTION.isTrue,
     'is true',
     'boolean -> boolean',
     test((value) => value === true),
-    form,
+    specialForm,
   ),
   define(
     FUNCTION.isFalse,
     'is false',
     'boolean -> boolean',
     test((value) => value === false),
-    form,
+    specialForm,
   ),
-  define(FUNCTION.case, 'case', 'boolean same [same*] -> first', compileCase, form),
-  define(FUNCTION.switch, 'case of', 'same same same* -> first', compileSwitch, form),
+  define(FUNCTION.case, 'case', 'boolean same [same*] -> first', compileCase, specialForm),
+  define(FUNCTION.switch, 'case of', 'same same same* -> first', compileSwitch, specialForm),
   define(FUNCTION.coalesce, 'coalesce,ifnull,nvl', 'same* -> first', coalesce),
   define(17, 'nullif', 'same same -> first', nullIf),
 ]

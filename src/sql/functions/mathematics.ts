@@ -32,14 +32,21 @@ import {
   sine,
   tangent,
 } from './elementary.ts'
-import { type Compile, define, type Result, type SqlFunction, signature, strict } from './function.ts'
-import { FUNCTION } from './numbers.ts'
+import {
+  type CompileCall,
+  define,
+  type ResultTypeRule,
+  type SqlFunction,
+  signature,
+  strict,
+} from './function.ts'
+import { FUNCTION } from './function-numbers.ts'
 
 /** The maximum number of significant digits of a double. */
 const DIGITS_MAX = 17
 
 /** Compiles a function of doubles. Domain errors and overflow of finite arguments throw. */
-function real(evaluate: (x: number, y: number) => number): Compile {
+function real(evaluate: (x: number, y: number) => number): CompileCall {
   return strict((x: number, y = 0) => {
     const result = evaluate(x, y)
     if (Number.isFinite(result) || Number.isNaN(x) || Number.isNaN(y)) return result
@@ -114,7 +121,7 @@ function whole(value: Decimal, sign: 1n | -1n): Decimal {
 }
 
 /** Rounds to `digits` after the point, or before it if negative, then rescales to the result type. */
-function decimalRounding(round: Rounding): Compile {
+function decimalRounding(round: Rounding): CompileCall {
   return (call, args) => {
     const { type } = call
     const scale = type.kind === 'decimal' ? type.scale : 0
@@ -128,17 +135,17 @@ function decimalRounding(round: Rounding): Compile {
 }
 
 /** The result has the requested scale if that is known at bind time and fits into 38 digits. */
-const roundedType: Result = ([type], constant) => {
+const roundedType: ResultTypeRule = ([type], constant) => {
   const digits = constant(1)
   const { precision, scale } = type as Extract<SqlType, { readonly kind: 'decimal' }>
   const before = precision - scale
-  const wanted = typeof digits === 'number' ? Math.max(digits, 0) : scale
-  const kept = Math.min(wanted, MAX_PRECISION - before)
+  const requested = typeof digits === 'number' ? Math.max(digits, 0) : scale
+  const kept = Math.min(requested, MAX_PRECISION - before)
   return { kind: 'decimal', precision: Math.min(before + kept + 1, MAX_PRECISION), scale: kept }
 }
 
-const longestWhole: Result = () => ({ kind: 'decimal', precision: MAX_PRECISION, scale: 0 })
-const wholeType: Result = (types) => roundedType(types, () => 0)
+const longestWhole: ResultTypeRule = () => ({ kind: 'decimal', precision: MAX_PRECISION, scale: 0 })
+const wholeType: ResultTypeRule = (types) => roundedType(types, () => 0)
 
 function greatestDivisor(a: Integer, b: Integer): bigint {
   let [x, y] = [BigInt(a), BigInt(b)]
@@ -174,7 +181,7 @@ function ofNumber(
   integer: (value: Integer) => Integer,
   decimal: (value: Decimal) => Decimal,
   double: (value: number) => number,
-): Compile {
+): CompileCall {
   return (call, args) => {
     const { kind } = call.type
     const isWhole = kind === 'smallint' || kind === 'int' || kind === 'bigint'

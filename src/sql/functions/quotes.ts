@@ -1,7 +1,7 @@
 /** Quoting functions: QUOTE_LITERAL, QUOTE_NULLABLE and QUOTE_IDENT. */
 
-import { keywords } from '../parser/words.ts'
-import { define, general, type SqlFunction, strict } from './function.ts'
+import { keywords } from '../parser/keywords.ts'
+import { define, nonStrict, type SqlFunction, strict } from './function.ts'
 
 /** Not replaceAll(), whose result takes 64 bytes for each match until it is read. */
 function doubled(text: string, character: string): string {
@@ -25,7 +25,7 @@ export const quoteFunctions: readonly SqlFunction[] = [
     136,
     'quote_nullable',
     'shown -> text',
-    general(([text]) => (typeof text === 'string' ? quoteLiteral(text) : 'NULL')),
+    nonStrict(([text]) => (typeof text === 'string' ? quoteLiteral(text) : 'NULL')),
   ),
   define(137, 'quote_ident', 'text -> text', strict(quoteName)),
 ]

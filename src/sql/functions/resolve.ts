@@ -4,27 +4,27 @@
  * tie.
  */
 
-import { isWithin } from '../expression/coerce.ts'
+import { isBinaryCoercible } from '../expression/coerce.ts'
 import { isCastable } from '../types/cast.ts'
 import type { SqlType } from '../types/sql-type.ts'
-import { isWhole, type Parameter, type Signature } from './function.ts'
+import { type FunctionSignature, isIntegerType, type ParameterType } from './function.ts'
 
 interface Callable {
-  readonly signatures: readonly Signature[]
+  readonly signatures: readonly FunctionSignature[]
 }
 
-export interface Resolved<Kind> {
+export interface ResolvedCall<Kind> {
   readonly callee: Kind
-  readonly signature: Signature
+  readonly signature: FunctionSignature
 }
 
-const PREFERRED = new Set<Parameter>(['double', 'text', 'timestamp', 'interval', 'boolean'])
+const PREFERRED = new Set<ParameterType>(['double', 'text', 'timestamp', 'interval', 'boolean'])
 
 /** Null when nothing fits. */
 export function resolve<Kind extends Callable>(
   callees: readonly Kind[],
   types: readonly SqlType[],
-): Resolved<Kind> | null {
+): ResolvedCall<Kind> | null {
   let left = callees.flatMap((callee) =>
     callee.signatures
       .filter((signature) => fits(signature, types))
@@ -41,36 +41,36 @@ export function resolve<Kind extends Callable>(
 }
 
 /** The parameter that argument `at` is passed to. */
-export function parameterAt({ parameters, isVariadic }: Signature, at: number): Parameter {
-  return parameters[isVariadic ? Math.min(at, parameters.length - 1) : at] as Parameter
+export function parameterAt({ parameters, isVariadic }: FunctionSignature, at: number): ParameterType {
+  return parameters[isVariadic ? Math.min(at, parameters.length - 1) : at] as ParameterType
 }
 
-function fits(signature: Signature, types: readonly SqlType[]): boolean {
+function fits(signature: FunctionSignature, types: readonly SqlType[]): boolean {
   const { parameters, required, isVariadic } = signature
   if (types.length < required || (types.length > parameters.length && !isVariadic)) return false
-  return types.every((type, at) => isTaken(type, parameterAt(signature, at)))
+  return types.every((type, at) => isAccepted(type, parameterAt(signature, at)))
 }
 
-function isTaken(type: SqlType, parameter: Parameter): boolean {
+function isAccepted(type: SqlType, parameter: ParameterType): boolean {
   if (type.kind === 'unknown' || type.kind === parameter) return true
   if (parameter === 'any' || parameter === 'shown' || parameter === 'same') return true
-  if (parameter === 'whole') return isWhole(type)
+  if (parameter === 'whole') return isIntegerType(type)
   // UUID_V7() returns text in KalamDB, and applications pass it to text functions.
   if (type.kind === 'uuid' && parameter === 'text') return true
-  const wanted = { kind: parameter } as SqlType
-  return isWithin(type, wanted) || isCastable(type, wanted, 'implicit')
+  const target = { kind: parameter } as SqlType
+  return isBinaryCoercible(type, target) || isCastable(type, target, 'implicit')
 }
 
 /** Whether every argument has exactly the type of its parameter. */
-export function isExactly(signature: Signature, types: readonly SqlType[]): boolean {
+export function isExactly(signature: FunctionSignature, types: readonly SqlType[]): boolean {
   return countOf(signature, types, isExact) === types.length
 }
 
-type Rule = (type: SqlType, parameter: Parameter) => boolean
+type Rule = (type: SqlType, parameter: ParameterType) => boolean
 
 const isExact: Rule = (type, parameter) =>
   type.kind === parameter ||
-  (parameter === 'whole' && isWhole(type)) ||
+  (parameter === 'whole' && isIntegerType(type)) ||
   (parameter === 'double' && type.kind === 'float')
 
 const isExactOrPreferred: Rule = (type, parameter) =>
@@ -79,6 +79,6 @@ const isExactOrPreferred: Rule = (type, parameter) =>
 const isTextForUnknown: Rule = ({ kind }, parameter) =>
   kind === 'unknown' && (parameter === 'text' || parameter === 'shown')
 
-function countOf(signature: Signature, types: readonly SqlType[], rule: Rule): number {
+function countOf(signature: FunctionSignature, types: readonly SqlType[], rule: Rule): number {
   return types.filter((type, at) => rule(type, parameterAt(signature, at))).length
 }

@@ -7,7 +7,7 @@ import type { Value } from '../types/value.ts'
 import type { Collector } from './aggregate.ts'
 
 /** `result` computes the result from the sum of squares and the count. */
-export class Spread implements Collector {
+export class Variance implements Collector {
   readonly heldBytes = 0
   readonly #result: (squares: number, count: number) => Value
   #count = 0
@@ -43,10 +43,10 @@ export interface PairSums {
 }
 
 /** Collects the pairs (y, x) in which neither value is NULL. */
-export class JointSpread implements Collector {
+export class Covariance implements Collector {
   readonly heldBytes = 0
   readonly #result: (sums: PairSums) => Value
-  readonly #ofNone: Value
+  readonly #emptyResult: Value
   #count = 0
   #sumX = 0
   #sumY = 0
@@ -54,9 +54,9 @@ export class JointSpread implements Collector {
   #yy = 0
   #xy = 0
 
-  constructor(result: (sums: PairSums) => Value, ofNone: Value = null) {
+  constructor(result: (sums: PairSums) => Value, emptyResult: Value = null) {
     this.#result = result
-    this.#ofNone = ofNone
+    this.#emptyResult = emptyResult
   }
 
   add(first: Value, second: Value): void {
@@ -75,7 +75,7 @@ export class JointSpread implements Collector {
   }
 
   result(): Value {
-    if (this.#count === 0) return this.#ofNone
+    if (this.#count === 0) return this.#emptyResult
     const [x, y, xx, yy, xy] = [this.#sumX, this.#sumY, this.#xx, this.#yy, this.#xy]
     return this.#result({ count: this.#count, x, y, xx, yy, xy })
   }

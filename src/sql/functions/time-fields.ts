@@ -11,12 +11,19 @@ import { typeText } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { DAY, HOUR, joinMicros, MINUTE, SECOND, splitMicros } from '../types/times.ts'
 import type { Integer, Interval, Value } from '../types/value.ts'
-import { type Compile, define, type Result, type SqlFunction, signature, strict } from './function.ts'
-import { FUNCTION } from './numbers.ts'
+import {
+  type CompileCall,
+  define,
+  type ResultTypeRule,
+  type SqlFunction,
+  signature,
+  strict,
+} from './function.ts'
+import { FUNCTION } from './function-numbers.ts'
 import { isoWeekOf, shownYear, weekdayOf } from './weeks.ts'
 
 /** A timestamp broken down into its parts. */
-interface Pieces extends CalendarDate {
+interface TimestampParts extends CalendarDate {
   /** Days since 1970. */
   readonly days: number
   /** Microseconds since midnight. */
@@ -26,7 +33,7 @@ interface Pieces extends CalendarDate {
 interface Field {
   /** The field's value is an integer in units of 10^-scale. */
   readonly scale: number
-  readonly of: (pieces: Pieces) => Integer
+  readonly of: (parts: TimestampParts) => Integer
 }
 
 /** Centuries and millennia start with year 1, not year 0. */
@@ -82,8 +89,8 @@ function partOf(micros: Integer, unit: number): number {
 }
 
 function fieldNamed(name: string): string {
-  const small = name.toLowerCase()
-  return unitOfTime(small) ?? small
+  const lower = name.toLowerCase()
+  return unitOfTime(lower) ?? lower
 }
 
 /** Reads one field from values of one type. */
@@ -104,11 +111,11 @@ function readerOf(name: string, type: SqlType): FieldReader {
     } else if (type.kind === 'time') {
       if (TIME_FIELDS.has(known)) return { scale, read: (value) => read(0, value as number) }
     } else {
-      const readMoment = (value: Value): Integer => {
+      const readTimestamp = (value: Value): Integer => {
         const { days, micros } = splitMicros(value as Integer)
         return read(days, micros)
       }
-      return { scale, read: readMoment }
+      return { scale, read: readTimestamp }
     }
   }
   throw new SqlFailure('UNKNOWN_TIME_UNIT', [name, typeText(type)])
@@ -118,15 +125,15 @@ function readerOf(name: string, type: SqlType): FieldReader {
  * Compiles a function of a field or unit name and a value. `of` resolves the name, and is called again only when the
  * name differs from that of the previous row.
  */
-function byName(of: (name: string, call: CallExpression) => (value: Value) => Value): Compile {
+function byName(of: (name: string, call: CallExpression) => (value: Value) => Value): CompileCall {
   return (call, args) => {
     let name: string | null = null
     let evaluate: (value: Value) => Value = () => null
-    return strict((asked: string, value: Value) => {
-      if (asked !== name) {
-        evaluate = of(asked, call)
+    return strict((requested: string, value: Value) => {
+      if (requested !== name) {
+        evaluate = of(requested, call)
         // Cache the name only after it resolved: a name that failed must fail again (Q2).
-        name = asked
+        name = requested
       }
       return evaluate(value)
     })(call, args)
@@ -134,7 +141,7 @@ function byName(of: (name: string, call: CallExpression) => (value: Value) => Va
 }
 
 /** `finish` computes the result from an integer in units of 10^-scale. */
-function extraction(finish: (found: Integer, scale: number, type: SqlType) => Value): Compile {
+function extraction(finish: (found: Integer, scale: number, type: SqlType) => Value): CompileCall {
   return byName((name, { type, args }) => {
     const { scale, read } = readerOf(name, must(args[1], 'operand').type)
     return (value) => finish(read(value), scale, type)
@@ -147,7 +154,7 @@ const extract = extraction((found, scale, { kind }) =>
 const datePart = extraction((found, scale) => Number(found) / Number(powerOfTen(scale)))
 
 /** Fields that include seconds are decimals, and so is any field that is not known at bind time. */
-const extractType: Result = ([, type], constant) => {
+const extractType: ResultTypeRule = ([, type], constant) => {
   const name = constant(0)
   const field = typeof name === 'string' && type !== undefined ? readerOf(name, type) : null
   return field?.scale === 0 ? { kind: 'bigint' } : { kind: 'decimal', precision: 38, scale: 6 }
@@ -171,20 +178,21 @@ const MICROS: ReadonlyMap<string, number> = new Map([
   ['day', DAY],
 ])
 
-function truncation(name: string): (moment: Value) => Value {
+function truncation(name: string): (timestamp: Value) => Value {
   const unit = fieldNamed(name)
   const size = MICROS.get(unit)
   if (size !== undefined) {
-    return (moment) => {
-      const { days, micros } = splitMicros(moment as Integer)
+    return (timestamp) => {
+      const { days, micros } = splitMicros(timestamp as Integer)
       return joinMicros(days, micros - (micros % size))
     }
   }
   const length = MONTHS.get(unit)
-  if (length !== undefined) return (moment) => startOfMonths(splitMicros(moment as Integer).days, length)
+  if (length !== undefined)
+    return (timestamp) => startOfMonths(splitMicros(timestamp as Integer).days, length)
   if (unit !== 'week') throw new SqlFailure('UNKNOWN_TIME_UNIT', [name, 'TIMESTAMP'])
-  return (moment) => {
-    const { days } = splitMicros(moment as Integer)
+  return (timestamp) => {
+    const { days } = splitMicros(timestamp as Integer)
     return joinMicros(days - weekdayOf(days) + 1, 0)
   }
 }
@@ -218,7 +226,7 @@ function intervalTruncation(name: string): (interval: Value) => Value {
 }
 
 /** The start of the bin that contains `timestamp`. Bins are `stride` wide and aligned with `origin`. */
-function bin(stride: Interval, moment: Integer, origin: Integer = 0): Integer {
+function bin(stride: Interval, timestamp: Integer, origin: Integer = 0): Integer {
   if (stride.months !== 0) {
     throw new SqlFailure('INVALID_ARGUMENT', [
       'timestamps cannot be binned into intervals containing months or years',
@@ -226,9 +234,9 @@ function bin(stride: Interval, moment: Integer, origin: Integer = 0): Integer {
   }
   const size = BigInt(stride.days) * BigInt(DAY) + BigInt(stride.micros)
   if (size <= 0n) throw new SqlFailure('INVALID_ARGUMENT', ['stride must be greater than zero'])
-  const distance = BigInt(moment) - BigInt(origin)
+  const distance = BigInt(timestamp) - BigInt(origin)
   const rest = ((distance % size) + size) % size
-  return integerOf(BigInt(moment) - rest)
+  return integerOf(BigInt(timestamp) - rest)
 }
 
 const OF_ALL = ['text timestamp', 'text datetime', 'text interval', 'text time']

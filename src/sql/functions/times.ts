@@ -15,8 +15,8 @@ const MONTH_DAYS = 30
 const DAY_SECONDS = 86_400
 
 /** Adds months first, then days, then microseconds: a month after 31 January is 28 February. */
-export function addInterval(moment: Integer, { months, days, micros }: Interval): Integer {
-  const split = splitMicros(moment)
+export function addInterval(timestamp: Integer, { months, days, micros }: Interval): Integer {
+  const split = splitMicros(timestamp)
   const day = (months === 0 ? split.days : addMonths(split.days, months)) + days
   return checkTimestamp(addIntegers(joinMicros(checkDays(day), split.micros), micros))
 }
@@ -25,7 +25,7 @@ export function negatedInterval({ months, days, micros }: Interval): Interval {
   return intervalOf(-months, -days, subtractIntegers(0, micros))
 }
 
-export function joinIntervals(a: Interval, b: Interval): Interval {
+export function addIntervals(a: Interval, b: Interval): Interval {
   return intervalOf(a.months + b.months, a.days + b.days, addIntegers(a.micros, b.micros))
 }
 
@@ -50,7 +50,7 @@ function roundMicros(value: number): number {
 }
 
 /** The difference of two timestamps: whole days, and a remainder with the same sign. */
-function betweenMoments(a: Integer, b: Integer): Interval {
+function subtractTimestamps(a: Integer, b: Integer): Interval {
   const micros = subtractIntegers(a, b)
   const days = Number(BigInt(micros) / BigInt(DAY))
   return intervalOf(0, days, subtractIntegers(micros, multiplyIntegers(days, DAY)))
@@ -101,7 +101,7 @@ function makeTimestamp(...values: [Integer, Integer, Integer, Integer, Integer, 
 }
 
 /** Converts seconds since 1970 to a timestamp. */
-function momentOf(seconds: number): Integer {
+function timestampOfSeconds(seconds: number): Integer {
   const micros = Math.round(seconds * SECOND)
   if (!Number.isSafeInteger(micros)) throw new SqlFailure('OUT_OF_RANGE', ['timestamp'])
   return checkTimestamp(micros)
@@ -110,7 +110,7 @@ function momentOf(seconds: number): Integer {
 /** Converts each 24 hours into a day. */
 function justifyHours({ months, days, micros }: Interval): Interval {
   const more = Number(BigInt(micros) / BigInt(DAY))
-  return alike(intervalOf(months, days + more, subtractIntegers(micros, multiplyIntegers(more, DAY))))
+  return alignSigns(intervalOf(months, days + more, subtractIntegers(micros, multiplyIntegers(more, DAY))))
 }
 
 /** Converts each 30 days into a month. */
@@ -123,7 +123,7 @@ function justifyDays({ months, days, micros }: Interval): Interval {
 }
 
 /** Gives the days and the microseconds the same sign. */
-function alike({ months, days, micros }: Interval): Interval {
+function alignSigns({ months, days, micros }: Interval): Interval {
   if (days > 0 && micros < 0) return intervalOf(months, days - 1, addIntegers(micros, DAY))
   if (days < 0 && micros > 0) return intervalOf(months, days + 1, addIntegers(micros, -DAY))
   return { months, days, micros }
@@ -133,10 +133,10 @@ function alike({ months, days, micros }: Interval): Interval {
 function justify(interval: Interval): Interval {
   const { months, days, micros } = justifyDays(justifyHours(interval))
   if (months > 0 && (days < 0 || (days === 0 && micros < 0)))
-    return alike(intervalOf(months - 1, days + MONTH_DAYS, micros))
+    return alignSigns(intervalOf(months - 1, days + MONTH_DAYS, micros))
   if (months < 0 && (days > 0 || (days === 0 && micros > 0)))
-    return alike(intervalOf(months + 1, days - MONTH_DAYS, micros))
-  return alike({ months, days, micros })
+    return alignSigns(intervalOf(months + 1, days - MONTH_DAYS, micros))
+  return alignSigns({ months, days, micros })
 }
 
 const plus: readonly SqlFunction[] = [
@@ -157,9 +157,9 @@ const plus: readonly SqlFunction[] = [
     63,
     '+',
     'interval timestamp -> timestamp, interval datetime -> datetime',
-    strict((interval: Interval, moment: Integer) => addInterval(moment, interval)),
+    strict((interval: Interval, timestamp: Integer) => addInterval(timestamp, interval)),
   ),
-  define(64, '+', 'interval interval -> interval', strict(joinIntervals)),
+  define(64, '+', 'interval interval -> interval', strict(addIntervals)),
   define(65, '+', 'date time -> timestamp', strict(joinMicros)),
   define(
     66,
@@ -186,14 +186,19 @@ const minus: readonly SqlFunction[] = [
     72,
     '-',
     'timestamp interval -> timestamp, datetime interval -> datetime',
-    strict((moment: Integer, interval: Interval) => addInterval(moment, negatedInterval(interval))),
+    strict((timestamp: Integer, interval: Interval) => addInterval(timestamp, negatedInterval(interval))),
   ),
-  define(73, '-', 'timestamp timestamp -> interval, datetime datetime -> interval', strict(betweenMoments)),
+  define(
+    73,
+    '-',
+    'timestamp timestamp -> interval, datetime datetime -> interval',
+    strict(subtractTimestamps),
+  ),
   define(
     74,
     '-',
     'interval interval -> interval',
-    strict((a: Interval, b: Interval) => joinIntervals(a, negatedInterval(b))),
+    strict((a: Interval, b: Interval) => addIntervals(a, negatedInterval(b))),
   ),
   define(
     75,
@@ -239,7 +244,12 @@ const made: readonly SqlFunction[] = [
   define(251, 'make_date', 'whole whole whole -> date', strict(makeDate)),
   define(252, 'make_time', 'whole whole double -> time', strict(makeTime)),
   define(253, 'make_timestamp', 'whole whole whole whole whole double -> timestamp', strict(makeTimestamp)),
-  define(254, 'to_timestamp,to_timestamp_seconds,from_unixtime', 'double -> timestamp', strict(momentOf)),
+  define(
+    254,
+    'to_timestamp,to_timestamp_seconds,from_unixtime',
+    'double -> timestamp',
+    strict(timestampOfSeconds),
+  ),
   define(
     258,
     'to_timestamp',
@@ -258,8 +268,8 @@ const made: readonly SqlFunction[] = [
 ]
 
 /** Only UTC is supported, because the rules of other time zones change with the runtime. */
-function inZone(zone: string, moment: Integer): Integer {
-  if (/^(?:utc|gmt|z|zulu|etc\/utc)$/i.test(zone)) return moment
+function inZone(zone: string, timestamp: Integer): Integer {
+  if (/^(?:utc|gmt|z|zulu|etc\/utc)$/i.test(zone)) return timestamp
   throw new SqlFailure('NOT_SUPPORTED', [`the time zone "${zone}"`, 'times are UTC: add an INTERVAL'])
 }
 
@@ -269,7 +279,7 @@ const converted: readonly SqlFunction[] = [
     267,
     'date,to_date',
     'timestamp -> date',
-    strict((moment: Integer) => splitMicros(moment).days),
+    strict((timestamp: Integer) => splitMicros(timestamp).days),
   ),
 ]
 

@@ -3,7 +3,7 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { decimalText, rescale, roundDouble } from '../types/decimal.ts'
 import type { Decimal } from '../types/value.ts'
-import { type Compile, define, type SqlFunction, strict } from './function.ts'
+import { type CompileCall, define, type SqlFunction, strict } from './function.ts'
 
 /** Matches quoted text, a supported pattern, an unsupported pattern, or a literal character. */
 const TOKENS = /"((?:[^"\\]|\\.)*)"?|(FM|MI|PL|SG|PR|[09.,DGLS])|(EEEE|RN|TH|[VB])|./gis
@@ -21,7 +21,7 @@ interface Template {
   /** The number of fraction digits that are always printed. */
   readonly lastZero: number
   /** FM (fill mode) suppresses padding and trailing zeros. */
-  readonly isShort: boolean
+  readonly isFillMode: boolean
   /** The position of the sign: S before or after the digits, MI or SG where they appear, PR around the digits. */
   readonly sign: '' | 'before' | 'behind' | 'own' | 'around'
 }
@@ -52,13 +52,13 @@ function readTemplate(text: string): Template {
     else if (token === 'S') sign = whole + fraction === 0 ? 'before' : 'behind'
     tokens.push(token ?? `"${quoted === undefined ? all : quoted.replace(/\\(.)/g, '$1')}`)
   }
-  return { tokens, whole, fraction, firstZero, lastZero, isShort: tokens.includes('FM'), sign }
+  return { tokens, whole, fraction, firstZero, lastZero, isFillMode: tokens.includes('FM'), sign }
 }
 
 interface Digits {
   readonly isNegative: boolean
   /** The character at each digit position; '' is a blank. */
-  readonly places: readonly string[]
+  readonly positions: readonly string[]
   readonly hasPoint: boolean
 }
 
@@ -90,26 +90,26 @@ function roundedDouble(value: number, most: number): Rounded {
 }
 
 function digitsOf({ value, isNegative, fraction }: Rounded, template: Template): Digits {
-  const { whole, firstZero, lastZero, isShort } = template
+  const { whole, firstZero, lastZero, isFillMode } = template
   const { units, scale } = value ?? { units: 0n, scale: 0 }
   const text = String(units < 0n ? -units : units).padStart(scale + 1, '0')
   const before = text.slice(0, text.length - scale)
   if (value === null || before.length > whole) {
-    return { isNegative, places: Array.from({ length: whole + fraction }, () => '#'), hasPoint: true }
+    return { isNegative, positions: Array.from({ length: whole + fraction }, () => '#'), hasPoint: true }
   }
   const behind = [...text.slice(text.length - scale).padEnd(fraction, '0')]
-  if (isShort) while (behind.length > lastZero && behind.at(-1) === '0') behind.pop()
+  if (isFillMode) while (behind.length > lastZero && behind.at(-1) === '0') behind.pop()
   // Omit the leading zero of .5, but keep that of a plain 0.
   const isHidden = before === '0' && fraction > 0 && firstZero > whole && behind.length > 0
-  const places = Array.from({ length: whole }, (_none, place) => {
-    const digit = before[place - whole + before.length]
-    return digit === undefined || isHidden ? (place >= firstZero ? '0' : '') : digit
+  const positions = Array.from({ length: whole }, (_none, position) => {
+    const digit = before[position - whole + before.length]
+    return digit === undefined || isHidden ? (position >= firstZero ? '0' : '') : digit
   })
-  return { isNegative, places: [...places, ...behind], hasPoint: fraction > 0 }
+  return { isNegative, positions: [...positions, ...behind], hasPoint: fraction > 0 }
 }
 
-function show({ places, hasPoint, isNegative }: Digits, { tokens, isShort, sign }: Template): string {
-  const blank = isShort ? '' : ' '
+function show({ positions, hasPoint, isNegative }: Digits, { tokens, isFillMode, sign }: Template): string {
+  const blank = isFillMode ? '' : ' '
   const minus = isNegative ? '-' : ''
   const ends = {
     '': [minus || blank, ''],
@@ -118,10 +118,10 @@ function show({ places, hasPoint, isNegative }: Digits, { tokens, isShort, sign 
     own: ['', ''],
     around: isNegative ? ['<', '>'] : [blank, blank],
   }[sign]
-  const lastPlace = Math.max(...['0', '9', '.'].map((token) => tokens.lastIndexOf(token)))
+  const lastPosition = Math.max(...['0', '9', '.'].map((token) => tokens.lastIndexOf(token)))
   let result = ''
   let hasBegun = false
-  let place = 0
+  let position = 0
   const add = (text: string): void => {
     if (!hasBegun) result += ends[0]
     hasBegun = true
@@ -129,7 +129,7 @@ function show({ places, hasPoint, isNegative }: Digits, { tokens, isShort, sign 
   }
   for (const [at, token] of tokens.entries()) {
     if (token === '0' || token === '9') {
-      const digit = places[place++]
+      const digit = positions[position++]
       if (digit === '') result += blank
       else if (digit !== undefined) add(digit)
     } else if (token === '.') {
@@ -140,13 +140,13 @@ function show({ places, hasPoint, isNegative }: Digits, { tokens, isShort, sign 
     else if (token === 'PL') result += isNegative ? blank : '+'
     else if (token === 'L') result += ' '
     else if (token.startsWith('"')) result += token.slice(1)
-    if (at === lastPlace) result += ends[1]
+    if (at === lastPosition) result += ends[1]
   }
   return result
 }
 
 /** Caches the parsed template, which is usually the same for all rows. */
-function byTemplate<Kind>(round: (value: Kind, fraction: number) => Rounded): Compile {
+function byTemplate<Kind>(round: (value: Kind, fraction: number) => Rounded): CompileCall {
   return (call, args) => {
     let known: string | null = null
     let template = readTemplate('')

@@ -7,7 +7,7 @@ import type { Integer } from '../types/value.ts'
 import { define, type SqlFunction, strict } from './function.ts'
 import { isoWeekOf, JULIAN_1970, shownYear, weekdayOf } from './weeks.ts'
 
-interface Moment extends CalendarDate {
+interface TimestampParts extends CalendarDate {
   readonly days: number
   readonly micros: number
 }
@@ -28,7 +28,7 @@ const number = (digits: number, value: number): Piece => ({ digits, value })
 const text = (shown: string, width = 0): Piece => ({ text: shown, width })
 
 /** Returns the name in the case of its pattern: MONTH, Month or month. */
-function named(pattern: string, name: string): string {
+function matchCase(pattern: string, name: string): string {
   if (pattern === pattern.toUpperCase()) return name.toUpperCase()
   return pattern === pattern.toLowerCase() ? name.toLowerCase() : name
 }
@@ -43,12 +43,14 @@ function half(pattern: string, isSecond: boolean, names: readonly [string, strin
   return text(pattern === pattern.toLowerCase() ? dotted.toLowerCase() : dotted)
 }
 
-const month = (pattern: string, { month: at }: Moment): string => named(pattern, MONTHS[at - 1] as string)
-const day = (pattern: string, { days }: Moment): string => named(pattern, DAYS[weekdayOf(days) % 7] as string)
-const dayOfYear = ({ days, year }: Moment): number => days - daysOf(year, 1, 1) + 1
+const month = (pattern: string, { month: at }: TimestampParts): string =>
+  matchCase(pattern, MONTHS[at - 1] as string)
+const day = (pattern: string, { days }: TimestampParts): string =>
+  matchCase(pattern, DAYS[weekdayOf(days) % 7] as string)
+const dayOfYear = ({ days, year }: TimestampParts): number => days - daysOf(year, 1, 1) + 1
 
 /** Keyed by the pattern in upper case. A pattern comes before those that are its prefixes. */
-const patterns: Readonly<Record<string, (moment: Moment, pattern: string) => Piece>> = {
+const patterns: Readonly<Record<string, (timestamp: TimestampParts, pattern: string) => Piece>> = {
   'A.D.': ({ year }, pattern) => half(pattern, year > 0, ['BC', 'AD']),
   'B.C.': ({ year }, pattern) => half(pattern, year > 0, ['BC', 'AD']),
   'A.M.': ({ micros }, pattern) => half(pattern, micros >= 12 * HOUR, ['AM', 'PM']),
@@ -58,16 +60,16 @@ const patterns: Readonly<Record<string, (moment: Moment, pattern: string) => Pie
     return text(`${shown.slice(0, -3)},${shown.slice(-3)}`)
   },
   SSSSS: ({ micros }) => number(0, Math.floor(micros / SECOND)),
-  MONTH: (moment, pattern) => text(month(pattern, moment), NAME_WIDTH),
+  MONTH: (timestamp, pattern) => text(month(pattern, timestamp), NAME_WIDTH),
   HH24: ({ micros }) => number(2, Math.floor(micros / HOUR)),
   HH12: ({ micros }) => number(2, hour12(micros)),
   SSSS: ({ micros }) => number(0, Math.floor(micros / SECOND)),
   YYYY: ({ year }) => number(4, Math.abs(shownYear(year))),
   IYYY: ({ days }) => number(4, Math.abs(shownYear(isoWeekOf(days).year))),
   IDDD: ({ days }) => number(3, (isoWeekOf(days).week - 1) * 7 + weekdayOf(days)),
-  MON: (moment, pattern) => text(month(pattern, moment).slice(0, 3)),
-  DAY: (moment, pattern) => text(day(pattern, moment), NAME_WIDTH),
-  DDD: (moment) => number(3, dayOfYear(moment)),
+  MON: (timestamp, pattern) => text(month(pattern, timestamp).slice(0, 3)),
+  DAY: (timestamp, pattern) => text(day(pattern, timestamp), NAME_WIDTH),
+  DDD: (timestamp) => number(3, dayOfYear(timestamp)),
   YYY: ({ year }) => number(3, Math.abs(shownYear(year)) % 1000),
   IYY: ({ days }) => number(3, Math.abs(shownYear(isoWeekOf(days).year)) % 1000),
   TZH: () => text('+00'),
@@ -90,14 +92,14 @@ const patterns: Readonly<Record<string, (moment: Moment, pattern: string) => Pie
   YY: ({ year }) => number(2, Math.abs(shownYear(year)) % 100),
   IY: ({ days }) => number(2, Math.abs(shownYear(isoWeekOf(days).year)) % 100),
   ID: ({ days }) => number(0, weekdayOf(days)),
-  DY: (moment, pattern) => text(day(pattern, moment).slice(0, 3)),
+  DY: (timestamp, pattern) => text(day(pattern, timestamp).slice(0, 3)),
   DD: ({ day: at }) => number(2, at),
   MM: ({ month: at }) => number(2, at),
-  WW: (moment) => number(2, Math.floor((dayOfYear(moment) - 1) / 7) + 1),
+  WW: (timestamp) => number(2, Math.floor((dayOfYear(timestamp) - 1) / 7) + 1),
   IW: ({ days }) => number(2, isoWeekOf(days).week),
   CC: ({ year }) => number(2, Math.floor((year + 99) / 100)),
-  RM: ({ month: at }, pattern) => text(named(pattern, ROMAN[at - 1] as string), 4),
-  TZ: (_moment, pattern) => text(named(pattern, 'UTC')),
+  RM: ({ month: at }, pattern) => text(matchCase(pattern, ROMAN[at - 1] as string), 4),
+  TZ: (_moment, pattern) => text(matchCase(pattern, 'UTC')),
   OF: () => text('+00'),
   Y: ({ year }) => number(0, Math.abs(shownYear(year)) % 10),
   I: ({ days }) => number(0, Math.abs(shownYear(isoWeekOf(days).year)) % 10),
@@ -126,27 +128,32 @@ function ordinal(value: number): string {
 }
 
 /** An empty template yields NULL, as in PostgreSQL. */
-function toChar(moment: Integer, template: string): string | null {
+function toChar(timestamp: Integer, template: string): string | null {
   if (template === '') return null
-  const { days, micros } = splitMicros(moment)
-  const pieces: Moment = { ...dateOf(days), days, micros }
+  const { days, micros } = splitMicros(timestamp)
+  const pieces: TimestampParts = { ...dateOf(days), days, micros }
   let result = ''
-  for (const [all, quoted, isShort, name, suffix, refused] of template.matchAll(TOKENS)) {
+  for (const [all, quoted, isFillMode, name, suffix, refused] of template.matchAll(TOKENS)) {
     if (refused !== undefined) throw new SqlFailure('NOT_SUPPORTED', [`${refused} in TO_CHAR`, ''])
     if (quoted !== undefined) result += quoted.replace(/\\(.)/g, '$1')
     else if (name === undefined) result += all
-    else result += shownPiece(pieces, name, isShort !== undefined, suffix)
+    else result += shownPiece(pieces, name, isFillMode !== undefined, suffix)
   }
   return result
 }
 
-function shownPiece(moment: Moment, name: string, isShort: boolean, suffix: string | undefined): string {
+function shownPiece(
+  timestamp: TimestampParts,
+  name: string,
+  isFillMode: boolean,
+  suffix: string | undefined,
+): string {
   const make = patterns[name.toUpperCase()]
-  const piece = make === undefined ? text(name) : make(moment, name)
-  if ('text' in piece) return isShort ? piece.text : piece.text.padEnd(piece.width)
+  const piece = make === undefined ? text(name) : make(timestamp, name)
+  if ('text' in piece) return isFillMode ? piece.text : piece.text.padEnd(piece.width)
   const shown = String(piece.value)
-  const ending = suffix === undefined ? '' : named(suffix, ordinal(piece.value))
-  return `${isShort ? shown : shown.padStart(piece.digits, '0')}${ending}`
+  const ending = suffix === undefined ? '' : matchCase(suffix, ordinal(piece.value))
+  return `${isFillMode ? shown : shown.padStart(piece.digits, '0')}${ending}`
 }
 
 export const toCharFunctions: readonly SqlFunction[] = [

@@ -1,14 +1,14 @@
 /** Grammar of user statements. It accepts both KalamDB's and PostgreSQL's syntax. */
 
+import { TEXT } from './lexer.ts'
 import type { Name } from './query-syntax.ts'
-import type { Reader } from './reader.ts'
 import type { StatementSyntax, UserChange } from './syntax.ts'
-import { TEXT } from './tokens.ts'
+import type { TokenReader } from './token-reader.ts'
 
 const FOREIGN = 'users log in with a password'
 
 /** Called after CREATE. */
-export function parseCreateUser(reader: Reader, at: number): StatementSyntax {
+export function parseCreateUser(reader: TokenReader, at: number): StatementSyntax {
   reader.expect('user')
   const ifNotExists = reader.takeAll('if not exists')
   const name = parseUserName(reader)
@@ -17,7 +17,7 @@ export function parseCreateUser(reader: Reader, at: number): StatementSyntax {
 }
 
 /** Called after ALTER. */
-export function parseAlterUser(reader: Reader, at: number): StatementSyntax {
+export function parseAlterUser(reader: TokenReader, at: number): StatementSyntax {
   reader.expect('user')
   const name = parseUserName(reader)
   reader.take('with')
@@ -26,7 +26,7 @@ export function parseAlterUser(reader: Reader, at: number): StatementSyntax {
 }
 
 /** Called after UPDATE system.users, which is how KalamDB restores a dropped user. Returns null for other updates. */
-export function parseRestoredUser(reader: Reader, at: number): StatementSyntax | null {
+export function parseRestoredUser(reader: TokenReader, at: number): StatementSyntax | null {
   if (!reader.takeAll('set deleted_at = null where')) return null
   reader.expectOne(['user_id', 'username'])
   reader.expect('=')
@@ -39,7 +39,7 @@ export function parseRestoredUser(reader: Reader, at: number): StatementSyntax |
 }
 
 /** Called after DROP. */
-export function parseDropUser(reader: Reader, at: number): StatementSyntax {
+export function parseDropUser(reader: TokenReader, at: number): StatementSyntax {
   reader.expect('user')
   const ifExists = reader.takeAll('if exists')
   const name = parseUserName(reader)
@@ -47,12 +47,12 @@ export function parseDropUser(reader: Reader, at: number): StatementSyntax {
 }
 
 /** A user name may be in single quotes, in double quotes or unquoted. */
-function parseUserName(reader: Reader): Name {
+function parseUserName(reader: TokenReader): Name {
   const { at } = reader
   return reader.kind === TEXT ? { text: reader.quoted(), at } : reader.anyName('the name of a user')
 }
 
-function parseChanges(reader: Reader): UserChange[] {
+function parseChanges(reader: TokenReader): UserChange[] {
   const changes: UserChange[] = []
   while (!reader.isEnd()) {
     const { at } = reader

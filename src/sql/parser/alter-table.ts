@@ -3,13 +3,13 @@
 import { isConstraintNext, parseColumn, parseConstraint, parseDefault } from './columns.ts'
 import { parseOptions, parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
-import type { Reader } from './reader.ts'
 import type { StatementSyntax, TableChange } from './syntax.ts'
 import { parseCascade } from './tables.ts'
+import type { TokenReader } from './token-reader.ts'
 import { parseType } from './types.ts'
 
 /** Called after ALTER. */
-export function parseAlterTable(reader: Reader, at: number): StatementSyntax {
+export function parseAlterTable(reader: TokenReader, at: number): StatementSyntax {
   if (reader.word !== 'table') reader.advance()
   reader.expect('table')
   const ifExists = reader.takeAll('if exists')
@@ -21,7 +21,7 @@ export function parseAlterTable(reader: Reader, at: number): StatementSyntax {
   return { kind: 'alter table', table, ifExists, changes, at }
 }
 
-function parseChange(reader: Reader): TableChange {
+function parseChange(reader: TokenReader): TableChange {
   const { at, word } = reader
   reader.advance()
   switch (word) {
@@ -61,12 +61,12 @@ function parseChange(reader: Reader): TableChange {
   return reader.fail()
 }
 
-function parseNullable(reader: Reader): boolean | null {
+function parseNullable(reader: TokenReader): boolean | null {
   if (reader.takeAll('not null')) return false
   return reader.take('null') ? true : null
 }
 
-function parseAdd(reader: Reader, at: number): TableChange {
+function parseAdd(reader: TokenReader, at: number): TableChange {
   if (isConstraintNext(reader)) {
     const constraint = parseConstraint(reader)
     if (reader.takeAll('not valid')) reader.unsupported('NOT VALID')
@@ -77,7 +77,7 @@ function parseAdd(reader: Reader, at: number): TableChange {
   return { kind: 'add column', column: parseColumn(reader), ifNotExists, at }
 }
 
-function parseDrop(reader: Reader, at: number): TableChange {
+function parseDrop(reader: TokenReader, at: number): TableChange {
   if (reader.take('constraint')) {
     const ifExists = reader.takeAll('if exists')
     const name = reader.name('the name of a constraint')
@@ -94,7 +94,7 @@ function parseDrop(reader: Reader, at: number): TableChange {
   return { kind: 'drop column', column, ifExists, at }
 }
 
-function parseRename(reader: Reader, at: number): TableChange {
+function parseRename(reader: TokenReader, at: number): TableChange {
   if (reader.take('to')) return { kind: 'rename table', to: reader.name(), at }
   if (reader.word === 'constraint') reader.unsupported('RENAME CONSTRAINT')
   reader.take('column')
@@ -103,7 +103,7 @@ function parseRename(reader: Reader, at: number): TableChange {
   return { kind: 'rename column', column, to: reader.name('the name of a column'), at }
 }
 
-function parseAlterColumn(reader: Reader, at: number): TableChange {
+function parseAlterColumn(reader: TokenReader, at: number): TableChange {
   reader.take('column')
   const column = reader.name('the name of a column')
   if (reader.take('type') || reader.takeAll('set data type')) {
@@ -115,7 +115,7 @@ function parseAlterColumn(reader: Reader, at: number): TableChange {
   return parseColumnChange(reader, column, isSet, at)
 }
 
-function parseColumnChange(reader: Reader, column: Name, isSet: boolean, at: number): TableChange {
+function parseColumnChange(reader: TokenReader, column: Name, isSet: boolean, at: number): TableChange {
   if (reader.takeAll('not null')) return { kind: 'nullable', column, isNullable: !isSet, at }
   if (reader.word !== 'default') {
     for (const word of ['statistics', 'storage', 'compression', 'generated', 'identity', 'expression', '(']) {
@@ -127,7 +127,7 @@ function parseColumnChange(reader: Reader, column: Name, isSet: boolean, at: num
   return { kind: 'default', column, value: isSet ? parseDefault(reader) : null, at }
 }
 
-function parseSet(reader: Reader, at: number): TableChange {
+function parseSet(reader: TokenReader, at: number): TableChange {
   if (reader.take('tblproperties') || reader.word === '(')
     return { kind: 'options', options: parseOptions(reader), at }
   if (reader.takeAll('access level')) {

@@ -1,9 +1,9 @@
 /** Grammar of function calls, including those with keywords between their arguments. */
 
+import { typeWords } from './keywords.ts'
+import { TEXT, WORD } from './lexer.ts'
 import type { ExpressionSyntax, OrderSyntax, WindowSyntax } from './query-syntax.ts'
-import type { Reader } from './reader.ts'
-import { TEXT, WORD } from './tokens.ts'
-import { typeWords } from './words.ts'
+import type { TokenReader } from './token-reader.ts'
 
 /** Builds a call without aggregate or window clauses. */
 export function plainCall(name: string, args: readonly ExpressionSyntax[], at: number): ExpressionSyntax {
@@ -13,7 +13,7 @@ export function plainCall(name: string, args: readonly ExpressionSyntax[], at: n
     args,
     isDistinct: false,
     order: [],
-    isWithin: false,
+    isWithinGroup: false,
     filter: null,
     window: null,
     at,
@@ -34,7 +34,7 @@ const BARE_CALLS = new Set([
   'current_schema',
   'current_catalog',
 ])
-const SPECIAL: Readonly<Record<string, (reader: Reader, at: number) => ExpressionSyntax>> = {
+const SPECIAL: Readonly<Record<string, (reader: TokenReader, at: number) => ExpressionSyntax>> = {
   extract: parseExtract,
   position: parsePosition,
   substring: parseSubstring,
@@ -52,11 +52,11 @@ const CALLED_TYPE_WORDS = new Set([
   'treat',
 ])
 
-export function isSpecialCall(reader: Reader): boolean {
+export function isSpecialCall(reader: TokenReader): boolean {
   return BARE_CALLS.has(reader.word) || (Object.hasOwn(SPECIAL, reader.word) && reader.peek() === '(')
 }
 
-export function parseSpecialCall(reader: Reader): ExpressionSyntax {
+export function parseSpecialCall(reader: TokenReader): ExpressionSyntax {
   const { at, word } = reader
   reader.advance()
   const read = Object.hasOwn(SPECIAL, word) ? SPECIAL[word] : undefined
@@ -74,12 +74,12 @@ export function parseSpecialCall(reader: Reader): ExpressionSyntax {
 }
 
 /** Whether the current word, followed by a parenthesis, names a function rather than a type. */
-export function isFunctionCall(reader: Reader): boolean {
+export function isFunctionCall(reader: TokenReader): boolean {
   return reader.isFunctionName() || CALLED_TYPE_WORDS.has(reader.word) || /^(?:json|xml)/.test(reader.word)
 }
 
 /** Parses name(…), and any aggregate and window clauses after it. */
-export function parseCall(reader: Reader): ExpressionSyntax {
+export function parseCall(reader: TokenReader): ExpressionSyntax {
   const { at, word } = reader
   if (!isFunctionCall(reader)) {
     if (typeWords.has(word))
@@ -101,18 +101,28 @@ export function parseCall(reader: Reader): ExpressionSyntax {
     filter = reader.expression()
     reader.expect(')')
   }
-  return { kind: 'call', name, args, isDistinct, order, isWithin, filter, window: parseOver(reader), at }
+  return {
+    kind: 'call',
+    name,
+    args,
+    isDistinct,
+    order,
+    isWithinGroup: isWithin,
+    filter,
+    window: parseOver(reader),
+    at,
+  }
 }
 
 /** (ORDER BY …) */
-function parseWithin(reader: Reader): readonly OrderSyntax[] {
+function parseWithin(reader: TokenReader): readonly OrderSyntax[] {
   reader.expect('(')
   const order = reader.grammar.order(reader)
   reader.expect(')')
   return order
 }
 
-function parseArguments(reader: Reader): {
+function parseArguments(reader: TokenReader): {
   args: readonly ExpressionSyntax[]
   isDistinct: boolean
   order: readonly OrderSyntax[]
@@ -131,7 +141,7 @@ function parseArguments(reader: Reader): {
   return { args, isDistinct, order: reader.word === 'order' ? reader.grammar.order(reader) : [] }
 }
 
-function parseOver(reader: Reader): WindowSyntax | null {
+function parseOver(reader: TokenReader): WindowSyntax | null {
   if (reader.word !== 'over') return null
   if (reader.peek() === '(') {
     reader.advance()
@@ -143,7 +153,7 @@ function parseOver(reader: Reader): WindowSyntax | null {
 }
 
 /** ([name] [PARTITION BY …] [ORDER BY …] [ROWS …]) */
-export function parseWindow(reader: Reader): WindowSyntax {
+export function parseWindow(reader: TokenReader): WindowSyntax {
   reader.expect('(')
   const isNamed = reader.isName() && !['partition', 'rows', 'range', 'groups'].includes(reader.word)
   const name = isNamed ? reader.name().text : ''
@@ -153,7 +163,7 @@ export function parseWindow(reader: Reader): WindowSyntax {
 }
 
 /** Parses ROWS BETWEEN … AND …, through the closing parenthesis. */
-function parseFrame(reader: Reader): string {
+function parseFrame(reader: TokenReader): string {
   const first = reader.at
   if (reader.word !== ')') reader.expectOne(['rows', 'range', 'groups'])
   while (reader.word !== ')') {
@@ -167,21 +177,21 @@ function parseFrame(reader: Reader): string {
   return frame
 }
 
-function parseExtract(reader: Reader, at: number): ExpressionSyntax {
+function parseExtract(reader: TokenReader, at: number): ExpressionSyntax {
   const field = reader.at
   const text = reader.kind === TEXT ? reader.quoted().toLowerCase() : reader.anyName('a field like YEAR').text
   reader.expect('from')
   return plainCall('extract', [{ kind: 'symbol', text, at: field }, reader.expression()], at)
 }
 
-function parsePosition(reader: Reader, at: number): ExpressionSyntax {
+function parsePosition(reader: TokenReader, at: number): ExpressionSyntax {
   const part = reader.grammar.expression(reader, 0, true)
   reader.expect('in')
   return plainCall('position', [part, reader.grammar.expression(reader, 0, true)], at)
 }
 
 /** SUBSTRING(x FROM a FOR b), in any order, or with commas. */
-function parseSubstring(reader: Reader, at: number): ExpressionSyntax {
+function parseSubstring(reader: TokenReader, at: number): ExpressionSyntax {
   const args = [reader.expression()]
   if (reader.word === ',') {
     while (reader.take(',')) args.push(reader.expression())
@@ -202,7 +212,7 @@ function parseSubstring(reader: Reader, at: number): ExpressionSyntax {
 }
 
 /** TRIM becomes one of PostgreSQL's three functions: btrim, ltrim or rtrim. */
-function parseTrim(reader: Reader, at: number): ExpressionSyntax {
+function parseTrim(reader: TokenReader, at: number): ExpressionSyntax {
   const { word } = reader
   const isNamed = reader.take('both') || reader.take('leading') || reader.take('trailing')
   const name = !isNamed || word === 'both' ? 'btrim' : word === 'leading' ? 'ltrim' : 'rtrim'
@@ -214,7 +224,7 @@ function parseTrim(reader: Reader, at: number): ExpressionSyntax {
   return plainCall(name, args, at)
 }
 
-function parseOverlay(reader: Reader, at: number): ExpressionSyntax {
+function parseOverlay(reader: TokenReader, at: number): ExpressionSyntax {
   const args = [reader.expression()]
   if (reader.word === ',') {
     while (reader.take(',')) args.push(reader.expression())

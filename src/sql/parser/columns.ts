@@ -1,15 +1,15 @@
 /** Grammar of column definitions and table constraints, for CREATE TABLE and ALTER TABLE. */
 
 import type { ExpressionSyntax, QualifiedName } from './query-syntax.ts'
-import type { Reader } from './reader.ts'
 import type { ColumnSyntax, ConstraintSyntax } from './syntax.ts'
+import type { TokenReader } from './token-reader.ts'
 import { parseCollation, parseType } from './types.ts'
 
 type Writable<T> = { -readonly [K in keyof T]: T[K] }
 
 const SERIALS = new Set(['serial', 'serial2', 'serial4', 'serial8', 'smallserial', 'bigserial'])
 
-export function parseColumn(reader: Reader): ColumnSyntax {
+export function parseColumn(reader: TokenReader): ColumnSyntax {
   const { at } = reader
   const name = reader.newName('the name of a column')
   const type = parseType(reader)
@@ -33,7 +33,7 @@ export function parseColumn(reader: Reader): ColumnSyntax {
 
 /** Parses one column constraint, such as NOT NULL or DEFAULT. Returns false if none follows. */
 function parseColumnPart(
-  reader: Reader,
+  reader: TokenReader,
   column: Writable<ColumnSyntax>,
   checks: ConstraintSyntax[],
 ): boolean {
@@ -89,17 +89,17 @@ function parseColumnPart(
 }
 
 /** Parses an expression without keyword operators, so that NOT NULL may follow it. */
-export function parseDefault(reader: Reader): ExpressionSyntax {
+export function parseDefault(reader: TokenReader): ExpressionSyntax {
   return reader.grammar.expression(reader, 0, true)
 }
 
-function parseNulls(reader: Reader): void {
+function parseNulls(reader: TokenReader): void {
   if (reader.takeAll('nulls not distinct')) reader.unsupported('NULLS NOT DISTINCT')
   reader.takeAll('nulls distinct')
 }
 
 /** GENERATED … AS IDENTITY; true when it is ALWAYS. */
-function parseIdentity(reader: Reader): boolean {
+function parseIdentity(reader: TokenReader): boolean {
   reader.expect('generated')
   const isAlways = reader.take('always')
   if (!isAlways) {
@@ -114,7 +114,7 @@ function parseIdentity(reader: Reader): boolean {
   return isAlways
 }
 
-function parseCheck(reader: Reader, name: string, at: number): ConstraintSyntax {
+function parseCheck(reader: TokenReader, name: string, at: number): ConstraintSyntax {
   reader.expect('check')
   reader.expect('(')
   const first = reader.at
@@ -126,7 +126,7 @@ function parseCheck(reader: Reader, name: string, at: number): ConstraintSyntax 
 }
 
 /** REFERENCES t [(a)] [ON DELETE …] is parsed in full, so that it can be reported as unsupported. */
-function parseReferences(reader: Reader): QualifiedName {
+function parseReferences(reader: TokenReader): QualifiedName {
   reader.expect('references')
   const table = reader.qualified()
   if (reader.word === '(') reader.names()
@@ -143,7 +143,7 @@ function parseReferences(reader: Reader): QualifiedName {
   }
 }
 
-function parseTiming(reader: Reader): boolean {
+function parseTiming(reader: TokenReader): boolean {
   return (
     reader.take('deferrable') ||
     reader.takeAll('not deferrable') ||
@@ -155,11 +155,11 @@ function parseTiming(reader: Reader): boolean {
 const CONSTRAINT_WORDS = new Set(['constraint', 'primary', 'unique', 'check', 'foreign', 'exclude', 'like'])
 
 /** Whether a table constraint follows, rather than a column definition. */
-export function isConstraintNext(reader: Reader): boolean {
+export function isConstraintNext(reader: TokenReader): boolean {
   return CONSTRAINT_WORDS.has(reader.word)
 }
 
-export function parseConstraint(reader: Reader): ConstraintSyntax {
+export function parseConstraint(reader: TokenReader): ConstraintSyntax {
   const { at } = reader
   const name = reader.take('constraint') ? reader.name('the name of a constraint').text : ''
   const constraint = parseConstraintBody(reader, name, at)
@@ -169,7 +169,7 @@ export function parseConstraint(reader: Reader): ConstraintSyntax {
   return constraint
 }
 
-function parseConstraintBody(reader: Reader, name: string, at: number): ConstraintSyntax {
+function parseConstraintBody(reader: TokenReader, name: string, at: number): ConstraintSyntax {
   switch (reader.word) {
     case 'primary':
       reader.advance()

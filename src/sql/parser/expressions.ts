@@ -1,11 +1,11 @@
 /** Expression parser: parses operators by precedence climbing. operands.ts parses their operands. */
 
 import { plainCall } from './calls.ts'
+import { SYMBOL } from './lexer.ts'
 import { parseGroup, parseOperand } from './operands.ts'
-import { LEVEL, levelOf } from './operators.ts'
+import { PRECEDENCE, precedenceOf } from './operators.ts'
 import type { ExpressionSyntax } from './query-syntax.ts'
-import type { Reader } from './reader.ts'
-import { SIGN } from './tokens.ts'
+import type { TokenReader } from './token-reader.ts'
 import { parseCollation } from './types.ts'
 
 type Like = Extract<ExpressionSyntax, { readonly kind: 'like' }>['operator']
@@ -13,22 +13,22 @@ type Like = Extract<ExpressionSyntax, { readonly kind: 'like' }>['operator']
 const LIKE_WORDS = ['between', 'in', 'like', 'ilike', 'similar']
 
 export function parseExpression(
-  reader: Reader,
-  lowest: number = LEVEL.lowest,
-  isPlain = false,
+  reader: TokenReader,
+  lowest: number = PRECEDENCE.lowest,
+  isRestricted = false,
 ): ExpressionSyntax {
   reader.enter()
   let links = 1
-  let left = parsePrefix(reader, isPlain)
+  let left = parsePrefix(reader, isRestricted)
   // The precedence of the operator just parsed, if it is non-associative: a < b < c is an error.
-  let single = 0
+  let nonAssociative = 0
   for (;;) {
-    const level = levelOf(reader.word, reader.kind === SIGN)
-    if (level === 0 || level < lowest || (isPlain && !isPlainOperator(reader, level))) break
+    const level = precedenceOf(reader.word, reader.kind === SYMBOL)
+    if (level === 0 || level < lowest || (isRestricted && !isRestrictedOperator(reader, level))) break
     if (reader.word === 'not' && !LIKE_WORDS.includes(reader.peek())) break
-    if (level === single) reader.fail('which comparison comes first? put it in parentheses')
-    left = parseNext(reader, left, level, isPlain)
-    single = isOpen(left, level) ? level : 0
+    if (level === nonAssociative) reader.fail('which comparison comes first? put it in parentheses')
+    left = parseNext(reader, left, level, isRestricted)
+    nonAssociative = isOpen(left, level) ? level : 0
     reader.enter()
     links++
   }
@@ -36,87 +36,87 @@ export function parseExpression(
   return left
 }
 
-function isPlainOperator(reader: Reader, level: number): boolean {
-  if (level === LEVEL.is) {
+function isRestrictedOperator(reader: TokenReader, level: number): boolean {
+  if (level === PRECEDENCE.is) {
     return reader.word === 'is' && (reader.peek() === 'distinct' || reader.peek(2) === 'distinct')
   }
-  return level === LEVEL.comparison || (level >= LEVEL.other && level <= LEVEL.power)
+  return level === PRECEDENCE.comparison || (level >= PRECEDENCE.other && level <= PRECEDENCE.power)
 }
 
 /** Whether `node` ends in a bare operand, so that another operator of the same precedence would be ambiguous. */
 function isOpen(node: ExpressionSyntax, level: number): boolean {
   switch (level) {
-    case LEVEL.comparison:
+    case PRECEDENCE.comparison:
       return node.kind === 'binary'
-    case LEVEL.is:
+    case PRECEDENCE.is:
       return node.kind === 'distinct'
-    case LEVEL.like:
+    case PRECEDENCE.like:
       return node.kind === 'between' || node.kind === 'like'
     default:
       return false
   }
 }
 
-function parsePrefix(reader: Reader, isPlain: boolean): ExpressionSyntax {
+function parsePrefix(reader: TokenReader, isRestricted: boolean): ExpressionSyntax {
   const { at, word } = reader
   if (word === 'not') {
-    if (isPlain) reader.fail()
+    if (isRestricted) reader.fail()
     reader.advance()
-    return { kind: 'unary', operator: 'not', operand: parseExpression(reader, LEVEL.not), at }
+    return { kind: 'unary', operator: 'not', operand: parseExpression(reader, PRECEDENCE.not), at }
   }
-  if (reader.kind !== SIGN || word === '(') return parseOperand(reader)
+  if (reader.kind !== SYMBOL || word === '(') return parseOperand(reader)
   const isSign = word === '-' || word === '+'
-  if (!isSign && (word === '?' || word === '`' || levelOf(word, true) !== LEVEL.other))
+  if (!isSign && (word === '?' || word === '`' || precedenceOf(word, true) !== PRECEDENCE.other))
     return parseOperand(reader)
   reader.advance()
-  const operand = parseExpression(reader, isSign ? LEVEL.sign : LEVEL.other + 1, isPlain)
+  const operand = parseExpression(reader, isSign ? PRECEDENCE.sign : PRECEDENCE.other + 1, isRestricted)
   return { kind: 'unary', operator: word, operand, at }
 }
 
 /** Parses the operator that follows `left`. */
 function parseNext(
-  reader: Reader,
+  reader: TokenReader,
   left: ExpressionSyntax,
   level: number,
-  isPlain: boolean,
+  isRestricted: boolean,
 ): ExpressionSyntax {
   switch (level) {
-    case LEVEL.or:
-    case LEVEL.and:
+    case PRECEDENCE.or:
+    case PRECEDENCE.and:
       return parseChain(reader, left, level)
-    case LEVEL.is:
-      return parseIs(reader, left, isPlain)
-    case LEVEL.like:
+    case PRECEDENCE.is:
+      return parseIs(reader, left, isRestricted)
+    case PRECEDENCE.like:
       return parseLike(reader, left)
-    case LEVEL.zone:
+    case PRECEDENCE.zone:
       return parseZone(reader, left)
-    case LEVEL.refused:
+    case PRECEDENCE.refused:
       if (reader.word !== 'collate') reader.unsupported(reader.word.toUpperCase())
       parseCollation(reader)
       return left
     default:
-      return parseBinary(reader, left, level, isPlain)
+      return parseBinary(reader, left, level, isRestricted)
   }
 }
 
 function parseBinary(
-  reader: Reader,
+  reader: TokenReader,
   left: ExpressionSyntax,
   level: number,
-  isPlain: boolean,
+  isRestricted: boolean,
 ): ExpressionSyntax {
   const { at } = reader
   const operator = reader.word === '!=' ? '<>' : reader.word
   reader.advance()
   const quantified = parseQuantified(reader, left, operator, at)
   if (quantified !== null) return quantified
-  const right = parseExpression(reader, level + 1, isPlain)
+  const right = parseExpression(reader, level + 1, isRestricted)
   return { kind: 'binary', operator, left, right, at }
 }
 
 /** Parses ANY, SOME or ALL after an operator. */
 function parseQuantified(
-  reader: Reader,
+  reader: TokenReader,
   left: ExpressionSyntax,
   operator: string,
   at: number,
@@ -129,7 +129,7 @@ function parseQuantified(
   return { kind: 'quantified', operator, left, quantifier: word === 'all' ? 'all' : 'any', right, at }
 }
 
-function only(reader: Reader, group: readonly ExpressionSyntax[]): ExpressionSyntax {
+function only(reader: TokenReader, group: readonly ExpressionSyntax[]): ExpressionSyntax {
   const [first] = group
   if (first === undefined || group.length > 1)
     reader.fail('one array or one query is expected in the parentheses')
@@ -137,12 +137,12 @@ function only(reader: Reader, group: readonly ExpressionSyntax[]): ExpressionSyn
 }
 
 /** Parses a OR b OR c … into a balanced tree, in order, because applications generate thousands of terms. */
-function parseChain(reader: Reader, first: ExpressionSyntax, level: number): ExpressionSyntax {
+function parseChain(reader: TokenReader, first: ExpressionSyntax, level: number): ExpressionSyntax {
   const operator = reader.word
   const operands = [first]
-  const places = [first.at]
+  const positions = [first.at]
   while (reader.word === operator) {
-    places.push(reader.at)
+    positions.push(reader.at)
     reader.advance()
     operands.push(parseExpression(reader, level + 1))
   }
@@ -154,13 +154,13 @@ function parseChain(reader: Reader, first: ExpressionSyntax, level: number): Exp
       operator,
       left: join(from, middle),
       right: join(middle, to),
-      at: places[middle] ?? 0,
+      at: positions[middle] ?? 0,
     }
   }
   return join(0, operands.length)
 }
 
-function parseIs(reader: Reader, operand: ExpressionSyntax, isPlain: boolean): ExpressionSyntax {
+function parseIs(reader: TokenReader, operand: ExpressionSyntax, isRestricted: boolean): ExpressionSyntax {
   const { at } = reader
   if (reader.take('isnull')) return { kind: 'is', operand, what: 'null', isNegated: false, at }
   if (reader.take('notnull')) return { kind: 'is', operand, what: 'null', isNegated: true, at }
@@ -168,7 +168,7 @@ function parseIs(reader: Reader, operand: ExpressionSyntax, isPlain: boolean): E
   const isNegated = reader.take('not')
   if (reader.take('distinct')) {
     reader.expect('from')
-    const right = parseExpression(reader, LEVEL.is + 1, isPlain)
+    const right = parseExpression(reader, PRECEDENCE.is + 1, isRestricted)
     return { kind: 'distinct', left: operand, right, isNegated, at }
   }
   const { word } = reader
@@ -178,7 +178,7 @@ function parseIs(reader: Reader, operand: ExpressionSyntax, isPlain: boolean): E
   return { kind: 'is', operand, what: what as 'null' | 'true' | 'false' | 'unknown', isNegated, at }
 }
 
-function parseLike(reader: Reader, operand: ExpressionSyntax): ExpressionSyntax {
+function parseLike(reader: TokenReader, operand: ExpressionSyntax): ExpressionSyntax {
   const { at } = reader
   const isNegated = reader.take('not')
   const word = reader.expectOne(LIKE_WORDS)
@@ -188,27 +188,27 @@ function parseLike(reader: Reader, operand: ExpressionSyntax): ExpressionSyntax 
   const operator = word as Like
   const quantified = parseQuantified(reader, operand, isNegated ? `not ${operator}` : operator, at)
   if (quantified !== null) return quantified
-  const pattern = parseExpression(reader, LEVEL.like + 1)
-  const sign = reader.take('escape') ? parseExpression(reader, LEVEL.like + 1) : null
+  const pattern = parseExpression(reader, PRECEDENCE.like + 1)
+  const sign = reader.take('escape') ? parseExpression(reader, PRECEDENCE.like + 1) : null
   return { kind: 'like', operand, pattern, escape: sign, operator, isNegated, at }
 }
 
 function parseBetween(
-  reader: Reader,
+  reader: TokenReader,
   operand: ExpressionSyntax,
   isNegated: boolean,
   at: number,
 ): ExpressionSyntax {
   const isSymmetric = reader.take('symmetric')
   if (!isSymmetric) reader.take('asymmetric')
-  const low = parseExpression(reader, LEVEL.lowest, true)
+  const low = parseExpression(reader, PRECEDENCE.lowest, true)
   reader.expect('and')
-  const high = parseExpression(reader, LEVEL.like + 1)
+  const high = parseExpression(reader, PRECEDENCE.like + 1)
   return { kind: 'between', operand, low, high, isSymmetric, isNegated, at }
 }
 
 function parseIn(
-  reader: Reader,
+  reader: TokenReader,
   operand: ExpressionSyntax,
   isNegated: boolean,
   at: number,
@@ -219,9 +219,9 @@ function parseIn(
   return { kind: 'in', operand, items: parseGroup(reader), isNegated, at }
 }
 
-function parseZone(reader: Reader, operand: ExpressionSyntax): ExpressionSyntax {
+function parseZone(reader: TokenReader, operand: ExpressionSyntax): ExpressionSyntax {
   const { at } = reader
   if (!reader.takeAll('at time zone')) reader.unsupported('AT LOCAL', "write AT TIME ZONE 'UTC'")
-  const zone = parseExpression(reader, LEVEL.zone + 1)
+  const zone = parseExpression(reader, PRECEDENCE.zone + 1)
   return plainCall('timezone', [zone, operand], at)
 }

@@ -1,14 +1,14 @@
 /** Literal decoding: converts literal tokens into values. */
 
 import { SqlFailure } from '../errors/failure.ts'
+import { BYTES, INTEGER, NUMBER, type SqlTokens } from './lexer.ts'
 import type { Literal } from './query-syntax.ts'
-import { BYTES, INTEGER, NUMBER, type Tokens } from './tokens.ts'
 
 const ESCAPES: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }
 const ESCAPE = /''|\\(?:x[\da-fA-F]{1,2}|[0-7]{1,3}|u[\da-fA-F]{4}|U[\da-fA-F]{8}|[\s\S])/g
 
 /** Decodes a token of a kind from INTEGER to BYTES. Throws SqlFailure. */
-export function literalOf(tokens: Tokens, token: number): Literal {
+export function literalOf(tokens: SqlTokens, token: number): Literal {
   const kind = tokens.kinds[token]
   const text = tokens.slice(token)
   if (kind === INTEGER) return { kind: 'integer', text: digitsOf(text) }

@@ -1,12 +1,12 @@
 /** Grammar of namespace statements. CREATE SCHEMA creates a namespace with PostgreSQL compatibility. */
 
 import { parseOptions } from './options.ts'
-import type { Reader } from './reader.ts'
 import type { StatementSyntax } from './syntax.ts'
 import { parseCascade } from './tables.ts'
+import type { TokenReader } from './token-reader.ts'
 
 /** Called after CREATE. */
-export function parseCreateNamespace(reader: Reader, at: number): StatementSyntax {
+export function parseCreateNamespace(reader: TokenReader, at: number): StatementSyntax {
   const isSchema = reader.expectOne(['namespace', 'schema']) === 'schema'
   const ifNotExists = reader.takeAll('if not exists')
   if (isSchema && reader.word === 'authorization') reader.unsupported('AUTHORIZATION')
@@ -17,17 +17,17 @@ export function parseCreateNamespace(reader: Reader, at: number): StatementSynta
 }
 
 /** Called after ALTER. */
-export function parseAlterNamespace(reader: Reader, at: number): StatementSyntax {
+export function parseAlterNamespace(reader: TokenReader, at: number): StatementSyntax {
   reader.expectOne(['namespace', 'schema'])
   const name = reader.namespace()
   if (reader.word === 'rename' || reader.word === 'owner') {
     reader.unsupported(`ALTER NAMESPACE … ${reader.word.toUpperCase()}`)
   }
   reader.expect('set')
-  const place = reader.at
+  const position = reader.at
   if (reader.take('description')) {
     reader.take('=')
-    const options = [{ name: 'description', value: reader.quoted(), at: place }]
+    const options = [{ name: 'description', value: reader.quoted(), at: position }]
     return { kind: 'alter namespace', name, options, at }
   }
   reader.take('options')
@@ -35,7 +35,7 @@ export function parseAlterNamespace(reader: Reader, at: number): StatementSyntax
 }
 
 /** Called after DROP. */
-export function parseDropNamespace(reader: Reader, at: number): StatementSyntax {
+export function parseDropNamespace(reader: TokenReader, at: number): StatementSyntax {
   reader.expectOne(['namespace', 'schema'])
   const ifExists = reader.takeAll('if exists')
   const name = reader.namespace()

@@ -1,13 +1,13 @@
 /** Grammar of operands: literals, names, calls, CASE and parenthesized expressions. */
 
 import { isFunctionCall, isSpecialCall, parseCall, parseSpecialCall } from './calls.ts'
+import { typeWords } from './keywords.ts'
+import { BYTES, INTEGER, PARAMETER, QUOTED_NAME, TEXT, WORD } from './lexer.ts'
 import type { ExpressionSyntax, QuerySyntax } from './query-syntax.ts'
-import type { Reader } from './reader.ts'
-import { BYTES, INTEGER, PARAMETER, QUOTED_NAME, TEXT, WORD } from './tokens.ts'
+import type { TokenReader } from './token-reader.ts'
 import { parseType, parseUnit } from './types.ts'
-import { typeWords } from './words.ts'
 
-export function parseOperand(reader: Reader): ExpressionSyntax {
+export function parseOperand(reader: TokenReader): ExpressionSyntax {
   let found = parsePrimary(reader)
   let links = 0
   for (;;) {
@@ -26,7 +26,7 @@ export function parseOperand(reader: Reader): ExpressionSyntax {
 }
 
 /** Parses (a, b) or (SELECT …), and returns the contents of the parentheses. */
-export function parseGroup(reader: Reader): readonly ExpressionSyntax[] | QuerySyntax {
+export function parseGroup(reader: TokenReader): readonly ExpressionSyntax[] | QuerySyntax {
   reader.expect('(')
   if (reader.word !== '(' && reader.isQueryNext()) {
     const query = reader.grammar.query(reader)
@@ -45,7 +45,7 @@ export function parseGroup(reader: Reader): readonly ExpressionSyntax[] | QueryS
   return items
 }
 
-function parsePrimary(reader: Reader): ExpressionSyntax {
+function parsePrimary(reader: TokenReader): ExpressionSyntax {
   const { kind } = reader
   if (kind === WORD) return parseWord(reader)
   if (kind >= INTEGER && kind <= BYTES) return reader.input()
@@ -57,7 +57,7 @@ function parsePrimary(reader: Reader): ExpressionSyntax {
   return reader.fail()
 }
 
-function parseParentheses(reader: Reader): ExpressionSyntax {
+function parseParentheses(reader: TokenReader): ExpressionSyntax {
   const { at } = reader
   const group = parseGroup(reader)
   if ('kind' in group) return { kind: 'subquery', query: group, at }
@@ -65,7 +65,7 @@ function parseParentheses(reader: Reader): ExpressionSyntax {
   return group.length === 1 && first !== undefined ? first : { kind: 'row', items: group, at }
 }
 
-function parseWord(reader: Reader): ExpressionSyntax {
+function parseWord(reader: TokenReader): ExpressionSyntax {
   const { at, word } = reader
   switch (word) {
     case 'null':
@@ -103,7 +103,7 @@ function parseWord(reader: Reader): ExpressionSyntax {
 const STANDARD_FUNCTIONS = 'pg_catalog'
 
 /** Parses a column, a call, or a typed literal such as DATE '2026-01-02'. */
-function parseNamed(reader: Reader): ExpressionSyntax {
+function parseNamed(reader: TokenReader): ExpressionSyntax {
   const { at, kind } = reader
   const next = reader.kindAt()
   const nextWord = reader.peek()
@@ -126,7 +126,7 @@ function parseNamed(reader: Reader): ExpressionSyntax {
 }
 
 /** Whether a typed literal follows whose type has several words or a length. */
-function isTypeNext(reader: Reader, next: string): boolean {
+function isTypeNext(reader: TokenReader, next: string): boolean {
   const { word } = reader
   if (word === 'double') return next === 'precision'
   if (!typeWords.has(word)) return false
@@ -137,7 +137,7 @@ function isTypeNext(reader: Reader, next: string): boolean {
   )
 }
 
-function parseTyped(reader: Reader): ExpressionSyntax {
+function parseTyped(reader: TokenReader): ExpressionSyntax {
   const { at } = reader
   const type = parseType(reader)
   if (reader.kind !== TEXT)
@@ -145,7 +145,7 @@ function parseTyped(reader: Reader): ExpressionSyntax {
   return { kind: 'cast', operand: reader.input(), type, isTry: false, at }
 }
 
-function parseCase(reader: Reader): ExpressionSyntax {
+function parseCase(reader: TokenReader): ExpressionSyntax {
   const { at } = reader
   reader.advance()
   const operand = reader.word === 'when' ? null : reader.expression()
@@ -161,7 +161,7 @@ function parseCase(reader: Reader): ExpressionSyntax {
   return { kind: 'case', operand, branches, otherwise, at }
 }
 
-function parseCast(reader: Reader): ExpressionSyntax {
+function parseCast(reader: TokenReader): ExpressionSyntax {
   const { at, word } = reader
   reader.advance()
   reader.expect('(')
@@ -172,7 +172,7 @@ function parseCast(reader: Reader): ExpressionSyntax {
   return { kind: 'cast', operand, type, isTry: word === 'try_cast', at }
 }
 
-function parseExists(reader: Reader): ExpressionSyntax {
+function parseExists(reader: TokenReader): ExpressionSyntax {
   const { at } = reader
   reader.advance()
   const group = parseGroup(reader)
@@ -180,7 +180,7 @@ function parseExists(reader: Reader): ExpressionSyntax {
   return { kind: 'exists', query: group, at }
 }
 
-function parseArray(reader: Reader): ExpressionSyntax {
+function parseArray(reader: TokenReader): ExpressionSyntax {
   const { at } = reader
   reader.advance()
   if (reader.word === '(') reader.unsupported('ARRAY (SELECT …)')
@@ -188,7 +188,7 @@ function parseArray(reader: Reader): ExpressionSyntax {
 }
 
 /** [a, b], [[a], [b]]. */
-function parseItems(reader: Reader, at: number): ExpressionSyntax {
+function parseItems(reader: TokenReader, at: number): ExpressionSyntax {
   reader.enter()
   reader.expect('[')
   const items: ExpressionSyntax[] = []
@@ -201,7 +201,7 @@ function parseItems(reader: Reader, at: number): ExpressionSyntax {
   return { kind: 'array', items, at }
 }
 
-function parseRow(reader: Reader): ExpressionSyntax {
+function parseRow(reader: TokenReader): ExpressionSyntax {
   const { at } = reader
   reader.advance()
   reader.expect('(')
@@ -210,13 +210,13 @@ function parseRow(reader: Reader): ExpressionSyntax {
   return { kind: 'row', items, at }
 }
 
-function isIntervalNext(reader: Reader): boolean {
+function isIntervalNext(reader: TokenReader): boolean {
   const next = reader.kindAt()
   return next === TEXT || next === INTEGER || (reader.peek() === '(' && reader.kindAt(2) === INTEGER)
 }
 
 /** INTERVAL '1 hour', INTERVAL '1-2' YEAR TO MONTH, and without quotes INTERVAL 5 DAY. */
-function parseInterval(reader: Reader): ExpressionSyntax {
+function parseInterval(reader: TokenReader): ExpressionSyntax {
   const { at } = reader
   reader.advance()
   if (reader.take('(')) {

@@ -1,6 +1,6 @@
 /** Operator precedence for infix operators, as in PostgreSQL. */
 
-export const LEVEL = {
+export const PRECEDENCE = {
   lowest: 0,
   or: 1,
   and: 2,
@@ -20,27 +20,27 @@ export const LEVEL = {
 
 /** Symbols that are not listed here are operators too, with precedence `other`. */
 const levels: ReadonlyMap<string, number> = new Map([
-  ['or', LEVEL.or],
-  ['and', LEVEL.and],
-  ['is', LEVEL.is],
-  ['isnull', LEVEL.is],
-  ['notnull', LEVEL.is],
-  ...['=', '<>', '!=', '<', '<=', '>', '>='].map((sign) => [sign, LEVEL.comparison] as const),
-  ...['between', 'in', 'like', 'ilike', 'similar', 'not'].map((word) => [word, LEVEL.like] as const),
-  ['+', LEVEL.sum],
-  ['-', LEVEL.sum],
-  ...['*', '/', '%'].map((sign) => [sign, LEVEL.product] as const),
-  ['^', LEVEL.power],
-  ['at', LEVEL.zone],
-  ['collate', LEVEL.refused],
-  ['overlaps', LEVEL.refused],
+  ['or', PRECEDENCE.or],
+  ['and', PRECEDENCE.and],
+  ['is', PRECEDENCE.is],
+  ['isnull', PRECEDENCE.is],
+  ['notnull', PRECEDENCE.is],
+  ...['=', '<>', '!=', '<', '<=', '>', '>='].map((sign) => [sign, PRECEDENCE.comparison] as const),
+  ...['between', 'in', 'like', 'ilike', 'similar', 'not'].map((word) => [word, PRECEDENCE.like] as const),
+  ['+', PRECEDENCE.sum],
+  ['-', PRECEDENCE.sum],
+  ...['*', '/', '%'].map((sign) => [sign, PRECEDENCE.product] as const),
+  ['^', PRECEDENCE.power],
+  ['at', PRECEDENCE.zone],
+  ['collate', PRECEDENCE.refused],
+  ['overlaps', PRECEDENCE.refused],
 ])
 /** Symbols that are not operators. */
 const others = new Set(['(', ')', '[', ']', ',', ';', '.', ':', '::', ':=', '=>', '..'])
 
 /** Returns 0 if the token is not an infix operator. */
-export function levelOf(word: string, isSign: boolean): number {
+export function precedenceOf(word: string, isSymbol: boolean): number {
   const level = levels.get(word)
   if (level !== undefined) return level
-  return isSign && !others.has(word) ? LEVEL.other : 0
+  return isSymbol && !others.has(word) ? PRECEDENCE.other : 0
 }

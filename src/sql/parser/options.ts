@@ -1,11 +1,11 @@
 /** Grammar of table, namespace and storage options: name-value pairs, in parentheses or as clauses. */
 
-import type { Reader } from './reader.ts'
+import { END, MEASURE, SYMBOL, TEXT } from './lexer.ts'
 import type { OptionSyntax } from './syntax.ts'
-import { END, MEASURE, SIGN, TEXT } from './tokens.ts'
+import type { TokenReader } from './token-reader.ts'
 
 /** (name = value, …) */
-export function parseOptions(reader: Reader): OptionSyntax[] {
+export function parseOptions(reader: TokenReader): OptionSyntax[] {
   const found: OptionSyntax[] = []
   reader.expect('(')
   if (reader.take(')')) return found
@@ -21,24 +21,24 @@ export function parseOptions(reader: Reader): OptionSyntax[] {
 }
 
 /** Names of settings and options may contain dots. */
-export function parseDotted(reader: Reader): string {
+export function parseDotted(reader: TokenReader): string {
   let name = reader.anyName('the name of an option').text
   while (reader.take('.')) name += `.${reader.anyName().text}`
   return name
 }
 
 /** Parses a quoted string, a word or a number, and returns it as text. */
-export function parseValue(reader: Reader): string {
+export function parseValue(reader: TokenReader): string {
   if (reader.kind === TEXT) return reader.quoted('a value')
   const sign = reader.take('-') ? '-' : ''
-  if (reader.kind === END || reader.kind === SIGN) reader.fail('a value is expected')
+  if (reader.kind === END || reader.kind === SYMBOL) reader.fail('a value is expected')
   const { at } = reader
   reader.advance()
   return sign + reader.text(at)
 }
 
 /** Parses one of KalamDB's legacy clauses after the column list into the equivalent option. */
-export function parseOlderClause(reader: Reader): OptionSyntax | null {
+export function parseLegacyClause(reader: TokenReader): OptionSyntax | null {
   const { at } = reader
   if (reader.take('storage')) return { name: 'storage_id', value: parseValue(reader), at }
   if (reader.take('ttl')) return { name: 'ttl_seconds', value: parseSeconds(reader), at }
@@ -55,7 +55,7 @@ export function parseOlderClause(reader: Reader): OptionSyntax | null {
 }
 
 /** 300 or 300s. */
-function parseSeconds(reader: Reader): string {
+function parseSeconds(reader: TokenReader): string {
   if (reader.kind !== MEASURE) return `${reader.integer('a number of seconds')}`
   const seconds = /^(\d+)s$/i.exec(reader.tokens.slice(reader.at))?.[1]
   if (seconds === undefined) return reader.fail('a number of seconds is expected, like 300s')

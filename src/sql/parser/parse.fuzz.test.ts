@@ -7,7 +7,7 @@ import { SeededRandom } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
 import { type SqlErrorName, SqlFailure } from '../errors/failure.ts'
 import { parse } from './parse.ts'
-import { placeOf } from './place.ts'
+import { sourcePositionOf } from './source-position.ts'
 
 const PARTS = [
   ...'select|from|where|group by|order by|limit|insert into|values|update|set|delete from|create table'.split(
@@ -75,7 +75,7 @@ describe('texts that nobody means', () => {
         accepted++
       } catch (error) {
         if (!(error instanceof SqlFailure)) throw error
-        const { offset } = placeOf(text, error.at)
+        const { offset } = sourcePositionOf(text, error.at)
         assert.ok(offset <= text.length, text)
       }
     }

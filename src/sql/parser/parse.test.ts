@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { SqlFailure } from '../errors/failure.ts'
 import { parse } from './parse.ts'
-import { placeOf } from './place.ts'
 import type { ExpressionSyntax } from './query-syntax.ts'
+import { sourcePositionOf } from './source-position.ts'
 import type { ParsedStatement } from './syntax.ts'
 
 function only(text: string): ParsedStatement {
@@ -186,7 +186,11 @@ describe('parsing of SQL', () => {
     const text = "SELECT 'é',\n  1;\nSELECT a FRM t WHERE x"
     const failure = failureOf(text)
     assert.equal(failure.message, 'syntax error at or near "t"')
-    assert.deepEqual(placeOf(text, failure.at), { line: 3, column: 14, offset: text.indexOf(' t WHERE') + 1 })
+    assert.deepEqual(sourcePositionOf(text, failure.at), {
+      line: 3,
+      column: 14,
+      offset: text.indexOf(' t WHERE') + 1,
+    })
   })
 
   test('common mistakes get a hint', () => {

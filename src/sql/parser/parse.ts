@@ -1,21 +1,21 @@
 /** SQL parser: the entry point that turns text into statements. */
 
-import { isByteValue } from '../../lib/well-formed.ts'
+import { isWellFormed } from '../../lib/well-formed.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { Reader } from './reader.ts'
-import { type Shape, Shapes, statementOf } from './shapes.ts'
+import { SqlTokens } from './lexer.ts'
+import { ParseCache, type ParsedShape, statementOf } from './parse-cache.ts'
 import { grammar, parseStatement } from './statements.ts'
 import type { ParsedStatement } from './syntax.ts'
-import { Tokens } from './tokens.ts'
+import { TokenReader } from './token-reader.ts'
 
-const tokens = new Tokens()
-const shapes = new Shapes()
+const tokens = new SqlTokens()
+const shapes = new ParseCache()
 
 /** Parses the statements of `text`, skipping empty ones. Throws SqlFailure. */
 export function parse(text: string): readonly ParsedStatement[] {
-  if (!isByteValue(text)) throw new SqlFailure('MALFORMED', ['half a character', '', ''])
+  if (!isWellFormed(text)) throw new SqlFailure('MALFORMED', ['half a character', '', ''])
   tokens.read(text)
-  const key = Shapes.isKept(tokens) ? Shapes.keyOf(tokens) : null
+  const key = ParseCache.isCacheable(tokens) ? ParseCache.keyOf(tokens) : null
   const known = key === null ? undefined : shapes.find(key)
   if (known !== undefined) return known.map((shape) => statementOf(shape, tokens, false))
   const found = read()
@@ -24,13 +24,13 @@ export function parse(text: string): readonly ParsedStatement[] {
   return found.map((shape) => statementOf(shape, tokens, true))
 }
 
-function countInputs({ literalTokens }: Shape): number {
+function countInputs({ literalTokens }: ParsedShape): number {
   return literalTokens.reduce((count, token) => (token < 0 ? count : count + 1), 0)
 }
 
-function read(): readonly Shape[] {
-  const reader = new Reader(tokens, grammar)
-  const found: Shape[] = []
+function read(): readonly ParsedShape[] {
+  const reader = new TokenReader(tokens, grammar)
+  const found: ParsedShape[] = []
   while (reader.at < tokens.count) {
     if (reader.take(';')) continue
     const first = reader.at

@@ -1,6 +1,9 @@
 /** Grammar of queries: SELECT, VALUES, set operations, WITH, ORDER BY and LIMIT. */
 
 import { parseWindow } from './calls.ts'
+import { parseSources } from './from-clause.ts'
+import { isBareAlias } from './keywords.ts'
+import { END, QUOTED_NAME, WORD } from './lexer.ts'
 import type {
   CommonTable,
   ExpressionSyntax,
@@ -11,10 +14,7 @@ import type {
   SelectSyntax,
   WindowSyntax,
 } from './query-syntax.ts'
-import type { Reader } from './reader.ts'
-import { parseSources } from './sources.ts'
-import { END, QUOTED_NAME, WORD } from './tokens.ts'
-import { isBareAlias } from './words.ts'
+import type { TokenReader } from './token-reader.ts'
 
 type With = Pick<QuerySyntax, 'with' | 'isRecursive'>
 
@@ -22,7 +22,7 @@ const NO_TABLES: With = { with: [], isRecursive: false }
 const CHANGE_WORDS = new Set(['insert', 'update', 'delete', 'merge'])
 const SET_WORDS = new Set(['union', 'intersect', 'except'])
 
-export function parseQuery(reader: Reader): QuerySyntax {
+export function parseQuery(reader: TokenReader): QuerySyntax {
   const { at } = reader
   reader.enter()
   const tables = reader.word === 'with' ? parseWith(reader) : NO_TABLES
@@ -38,7 +38,7 @@ export function parseQuery(reader: Reader): QuerySyntax {
 }
 
 /** Continues after a parenthesized query: ((SELECT 1) UNION …). */
-export function parseQueryRest(reader: Reader, first: QuerySyntax): QuerySyntax {
+export function parseQueryRest(reader: TokenReader, first: QuerySyntax): QuerySyntax {
   if (!SET_WORDS.has(reader.word)) return parseEnd(reader, first)
   return parseEnd(reader, queryOf(NO_TABLES, parseUnion(reader, first), first.at))
 }
@@ -48,7 +48,7 @@ function queryOf(tables: With, body: QueryBody, at: number): QuerySyntax {
   return { kind: 'query', with: names, isRecursive, body, order: [], limit: null, offset: null, at }
 }
 
-function parseWith(reader: Reader): With {
+function parseWith(reader: TokenReader): With {
   reader.expect('with')
   const isRecursive = reader.take('recursive')
   const tables: CommonTable[] = []
@@ -66,7 +66,7 @@ function parseWith(reader: Reader): With {
   return { with: tables, isRecursive }
 }
 
-function parseUnion(reader: Reader, first: QuerySyntax | null): QueryBody {
+function parseUnion(reader: TokenReader, first: QuerySyntax | null): QueryBody {
   let left = parseIntersect(reader, first)
   let links = 0
   while (reader.word === 'union' || reader.word === 'except') {
@@ -88,7 +88,7 @@ function parseUnion(reader: Reader, first: QuerySyntax | null): QueryBody {
   return left
 }
 
-function parseIntersect(reader: Reader, first: QuerySyntax | null): QueryBody {
+function parseIntersect(reader: TokenReader, first: QuerySyntax | null): QueryBody {
   let left = first === null ? parseBody(reader) : bodyOf(first)
   let links = 0
   while (reader.word === 'intersect') {
@@ -103,11 +103,11 @@ function parseIntersect(reader: Reader, first: QuerySyntax | null): QueryBody {
   return left
 }
 
-function parseIsAll(reader: Reader): boolean {
+function parseIsAll(reader: TokenReader): boolean {
   return reader.take('all') || (reader.take('distinct') && false)
 }
 
-function parseBody(reader: Reader): QueryBody {
+function parseBody(reader: TokenReader): QueryBody {
   const { at } = reader
   switch (reader.word) {
     case 'select':
@@ -154,7 +154,7 @@ function selectAll(from: SelectSyntax['from'], at: number): SelectSyntax {
   }
 }
 
-function parseValues(reader: Reader): QueryBody {
+function parseValues(reader: TokenReader): QueryBody {
   const { at } = reader
   reader.advance()
   const rows: ExpressionSyntax[][] = []
@@ -167,7 +167,7 @@ function parseValues(reader: Reader): QueryBody {
   return { kind: 'values', rows, at }
 }
 
-function parseSelect(reader: Reader): SelectSyntax {
+function parseSelect(reader: TokenReader): SelectSyntax {
   const { at } = reader
   reader.advance()
   const distinct = parseDistinct(reader)
@@ -188,7 +188,7 @@ function parseSelect(reader: Reader): SelectSyntax {
   return { kind: 'select', distinct, items, from, where, group, having, windows, at }
 }
 
-function parseDistinct(reader: Reader): SelectSyntax['distinct'] {
+function parseDistinct(reader: TokenReader): SelectSyntax['distinct'] {
   if (!reader.take('distinct')) {
     reader.take('all')
     return 'all'
@@ -201,7 +201,7 @@ function parseDistinct(reader: Reader): SelectSyntax['distinct'] {
 }
 
 /** Parses a select list or a RETURNING list. */
-export function parseItems(reader: Reader): SelectItem[] {
+export function parseItems(reader: TokenReader): SelectItem[] {
   const items: SelectItem[] = []
   if (reader.isEnd() || reader.word === 'from') reader.fail('what is selected is missing: SELECT * FROM …')
   do {
@@ -212,7 +212,7 @@ export function parseItems(reader: Reader): SelectItem[] {
   return items
 }
 
-function parseAlias(reader: Reader): string {
+function parseAlias(reader: TokenReader): string {
   if (reader.take('as')) return reader.anyName('an alias').text
   if (reader.kind === QUOTED_NAME || (reader.kind === WORD && isBareAlias(reader.word))) {
     return reader.anyName().text
@@ -220,7 +220,7 @@ function parseAlias(reader: Reader): string {
   return ''
 }
 
-function parseGroupBy(reader: Reader): ExpressionSyntax[] {
+function parseGroupBy(reader: TokenReader): ExpressionSyntax[] {
   reader.expect('by')
   if (!reader.take('all')) reader.take('distinct')
   const found: ExpressionSyntax[] = []
@@ -241,7 +241,7 @@ function parseGroupBy(reader: Reader): ExpressionSyntax[] {
 }
 
 /** Parses an expression or a select list position. A position is part of the statement's shape, not a literal. */
-function parseOrdinal(reader: Reader): ExpressionSyntax {
+function parseOrdinal(reader: TokenReader): ExpressionSyntax {
   const { at } = reader
   const expression = reader.expression()
   const last = reader.literals.length - 1
@@ -254,7 +254,7 @@ function parseOrdinal(reader: Reader): ExpressionSyntax {
 }
 
 /** Parses ORDER BY …, which must come next. */
-export function parseOrder(reader: Reader): OrderSyntax[] {
+export function parseOrder(reader: TokenReader): OrderSyntax[] {
   reader.expect('order')
   reader.expect('by')
   const found: OrderSyntax[] = []
@@ -264,7 +264,7 @@ export function parseOrder(reader: Reader): OrderSyntax[] {
 }
 
 /** [ASC | DESC] [NULLS FIRST | LAST] */
-export function parseOrderItem(reader: Reader, expression: ExpressionSyntax): OrderSyntax {
+export function parseOrderItem(reader: TokenReader, expression: ExpressionSyntax): OrderSyntax {
   if (reader.word === 'using') reader.unsupported('ORDER BY … USING', 'write ASC or DESC')
   const isDescending = reader.take('desc')
   if (!isDescending) reader.take('asc')
@@ -273,7 +273,7 @@ export function parseOrderItem(reader: Reader, expression: ExpressionSyntax): Or
 }
 
 /** Parses ORDER BY, LIMIT and OFFSET after `query`. Each may appear once. */
-function parseEnd(reader: Reader, query: QuerySyntax): QuerySyntax {
+function parseEnd(reader: TokenReader, query: QuerySyntax): QuerySyntax {
   let { order, limit, offset } = query
   for (;;) {
     const { word } = reader
@@ -294,7 +294,7 @@ function parseEnd(reader: Reader, query: QuerySyntax): QuerySyntax {
 }
 
 /** LIMIT ALL and LIMIT NULL mean no limit. */
-function parseLimit(reader: Reader): ExpressionSyntax | null {
+function parseLimit(reader: TokenReader): ExpressionSyntax | null {
   reader.advance()
   if (reader.take('all')) return null
   const limit = reader.expression()
@@ -303,7 +303,7 @@ function parseLimit(reader: Reader): ExpressionSyntax | null {
 }
 
 /** FETCH FIRST [n] ROWS ONLY */
-function parseFetch(reader: Reader): ExpressionSyntax {
+function parseFetch(reader: TokenReader): ExpressionSyntax {
   const { at } = reader
   reader.advance()
   reader.expectOne(['first', 'next'])

@@ -1,7 +1,7 @@
 /**
  * Syntax tree (AST) of expressions and queries. Statements that differ only in literals share one tree, so the tree can
- * serve as the key of their plan. `at` is a token number in the text of the request (place.ts maps it to a line and
- * column). Quoted names keep their case; others are folded to lower case.
+ * serve as the key of their plan. `at` is a token number in the text of the request (source-position.ts maps it to a
+ * line and column). Quoted names keep their case; others are folded to lower case.
  */
 
 export interface Name {
@@ -33,11 +33,11 @@ export type Literal =
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'bytes'; readonly value: Buffer }
 
-export interface At {
+export interface Positioned {
   readonly at: number
 }
 
-export type ExpressionSyntax = At &
+export type ExpressionSyntax = Positioned &
   /** The value is at `index` in the statement's literals. */
   (
     | { readonly kind: 'literal'; readonly index: number }
@@ -123,7 +123,7 @@ export type ExpressionSyntax = At &
         readonly isDistinct: boolean
         readonly order: readonly OrderSyntax[]
         /** Whether `order` came from WITHIN GROUP (…). */
-        readonly isWithin: boolean
+        readonly isWithinGroup: boolean
         readonly filter: ExpressionSyntax | null
         readonly window: WindowSyntax | null
       }
@@ -164,7 +164,7 @@ export interface SelectItem {
 }
 
 /** `columns` are the column aliases of AS alias (a, b). */
-export type SourceSyntax = At &
+export type SourceSyntax = Positioned &
   (
     | {
         readonly kind: 'table'
@@ -196,7 +196,7 @@ export type SourceSyntax = At &
       }
   )
 
-export interface SelectSyntax extends At {
+export interface SelectSyntax extends Positioned {
   readonly kind: 'select'
   /** An array holds the expressions of DISTINCT ON (…). */
   readonly distinct: 'all' | 'distinct' | readonly ExpressionSyntax[]
@@ -212,8 +212,8 @@ export interface SelectSyntax extends At {
 
 export type QueryBody =
   | SelectSyntax
-  | (At & { readonly kind: 'values'; readonly rows: readonly (readonly ExpressionSyntax[])[] })
-  | (At & {
+  | (Positioned & { readonly kind: 'values'; readonly rows: readonly (readonly ExpressionSyntax[])[] })
+  | (Positioned & {
       readonly kind: 'set'
       readonly operator: 'union' | 'intersect' | 'except'
       readonly isAll: boolean
@@ -227,7 +227,7 @@ export interface CommonTable {
   readonly query: QuerySyntax
 }
 
-export interface QuerySyntax extends At {
+export interface QuerySyntax extends Positioned {
   readonly kind: 'query'
   readonly with: readonly CommonTable[]
   readonly isRecursive: boolean

@@ -1,13 +1,13 @@
 /** Grammar of session and introspection statements: transactions, SET, SHOW, USE and DESCRIBE. */
 
+import { END, TEXT } from './lexer.ts'
 import { parseDotted, parseValue } from './options.ts'
-import type { Reader } from './reader.ts'
 import { parseIn } from './storages.ts'
 import type { StatementSyntax } from './syntax.ts'
-import { END, TEXT } from './tokens.ts'
+import type { TokenReader } from './token-reader.ts'
 
 /** BEGIN, START TRANSACTION, COMMIT, END, ROLLBACK, ABORT. */
-export function parseTransaction(reader: Reader): StatementSyntax {
+export function parseTransaction(reader: TokenReader): StatementSyntax {
   const { at, word } = reader
   reader.advance()
   if (word === 'start') reader.expect('transaction')
@@ -22,7 +22,7 @@ export function parseTransaction(reader: Reader): StatementSyntax {
 }
 
 /** All transactions are serializable, which also satisfies the weaker isolation levels. */
-function parseModes(reader: Reader): void {
+function parseModes(reader: TokenReader): void {
   while (!reader.isEnd()) {
     if (reader.takeAll('isolation level')) {
       if (reader.take('read')) reader.expectOne(['committed', 'uncommitted'])
@@ -35,7 +35,7 @@ function parseModes(reader: Reader): void {
 }
 
 /** Parses a user name, quoted or not, and returns its index as a literal, so that all users share one plan. */
-export function parseActor(reader: Reader): number {
+export function parseActor(reader: TokenReader): number {
   if (reader.kind === TEXT) reader.input()
   else {
     const { text, at } = reader.name('the name of a user')
@@ -44,13 +44,13 @@ export function parseActor(reader: Reader): number {
   return reader.literals.length - 1
 }
 
-export function parseUse(reader: Reader): StatementSyntax {
+export function parseUse(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.expect('use')
   return parseNamespace(reader, at)
 }
 
-function parseNamespace(reader: Reader, at: number): StatementSyntax {
+function parseNamespace(reader: TokenReader, at: number): StatementSyntax {
   if (reader.peek() !== ';' && reader.kindAt() !== END) reader.take('namespace')
   return { kind: 'use namespace', name: reader.namespace(), at }
 }
@@ -59,7 +59,7 @@ function parseNamespace(reader: Reader, at: number): StatementSyntax {
 const SEARCH_PATH = 'search_path'
 
 /** SET name = value, SET name TO value; RESET name is SET name TO DEFAULT. */
-export function parseSet(reader: Reader): StatementSyntax {
+export function parseSet(reader: TokenReader): StatementSyntax {
   const { at, word } = reader
   reader.advance()
   if (word === 'reset') {
@@ -108,7 +108,7 @@ const SHOWN: Readonly<Record<string, string>> = {
   all: 'all',
 }
 
-export function parseShow(reader: Reader): StatementSyntax {
+export function parseShow(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.expect('show')
   const { word } = reader
@@ -139,7 +139,7 @@ export function parseShow(reader: Reader): StatementSyntax {
 }
 
 /** DESCRIBE [TABLE] t [HISTORY] */
-export function parseDescribe(reader: Reader): StatementSyntax {
+export function parseDescribe(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.expectOne(['describe', 'desc'])
   reader.take('table')

@@ -2,12 +2,11 @@
 
 import { parseAlterUser, parseCreateUser, parseDropUser } from './accounts.ts'
 import { parseAlterTable } from './alter-table.ts'
-import { parseDelete, parseInsert, parseUpdate } from './changes.ts'
+import { parseDelete, parseInsert, parseUpdate } from './dml.ts'
 import { parseExpression } from './expressions.ts'
 import { parseAlterNamespace, parseCreateNamespace, parseDropNamespace } from './namespaces.ts'
 import { parseOptions } from './options.ts'
 import { parseOrder, parseQuery, parseQueryRest } from './queries.ts'
-import type { Grammar, Reader } from './reader.ts'
 import { parseActor, parseDescribe, parseSet, parseShow, parseTransaction, parseUse } from './sessions.ts'
 import { parseDropStorage, parseFlush, parseKill, parseStorage, parseStorageWork } from './storages.ts'
 import { parseSubscribe } from './subscribe.ts'
@@ -19,9 +18,10 @@ import {
   parseDropTable,
   parseTruncate,
 } from './tables.ts'
+import type { Grammar, TokenReader } from './token-reader.ts'
 import { parseUnsupported } from './unsupported.ts'
 
-type Read = (reader: Reader) => StatementSyntax
+type Read = (reader: TokenReader) => StatementSyntax
 
 export const grammar: Grammar = {
   expression: parseExpression,
@@ -66,7 +66,7 @@ const EXPLAINED = new Set(['select', 'values', 'table', 'with', '(', 'insert', '
 const TABLE_WORDS = ['table', 'user', 'shared', 'stream']
 
 /** Parses the next statement to its end. Throws SqlFailure. */
-export function parseStatement(reader: Reader): StatementSyntax {
+export function parseStatement(reader: TokenReader): StatementSyntax {
   const isActing = reader.word === 'execute' && reader.peek() === 'as'
   const isKnown = isActing || EXPLAINED.has(reader.word)
   const statement = (isKnown ? null : parseUnsupported(reader)) ?? parseKnown(reader)
@@ -74,25 +74,25 @@ export function parseStatement(reader: Reader): StatementSyntax {
   return statement
 }
 
-function parseKnown(reader: Reader): StatementSyntax {
+function parseKnown(reader: TokenReader): StatementSyntax {
   const read = STATEMENTS.get(reader.word)
   if (read !== undefined) return read(reader)
   const known = [...STATEMENTS.keys()].map((word) => word.toUpperCase())
   return reader.fail(`no statement begins so${reader.suggestion(known)}`)
 }
 
-function parseSelect(reader: Reader): StatementSyntax {
+function parseSelect(reader: TokenReader): StatementSyntax {
   const { at } = reader
   const query = parseQuery(reader)
   return { kind: 'select', query, at }
 }
 
 /** CREATE USER TABLE creates a table, not a user. */
-function isUserNext(reader: Reader): boolean {
+function isUserNext(reader: TokenReader): boolean {
   return reader.word === 'user' && reader.peek() !== 'table'
 }
 
-function parseCreate(reader: Reader): StatementSyntax {
+function parseCreate(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.advance()
   if (isUserNext(reader)) return parseCreateUser(reader, at)
@@ -111,7 +111,7 @@ function parseCreate(reader: Reader): StatementSyntax {
   return reader.fail()
 }
 
-function parseAlter(reader: Reader): StatementSyntax {
+function parseAlter(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.advance()
   if (isUserNext(reader)) return parseAlterUser(reader, at)
@@ -129,7 +129,7 @@ function parseAlter(reader: Reader): StatementSyntax {
   return reader.fail()
 }
 
-function parseDrop(reader: Reader): StatementSyntax {
+function parseDrop(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.advance()
   if (isUserNext(reader)) return parseDropUser(reader, at)
@@ -148,7 +148,7 @@ function parseDrop(reader: Reader): StatementSyntax {
 }
 
 /** EXECUTE AS [USER] 'alice' (one statement) */
-function parseExecuteAs(reader: Reader): StatementSyntax {
+function parseExecuteAs(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.advance()
   reader.expect('as')
@@ -173,7 +173,7 @@ function parseExecuteAs(reader: Reader): StatementSyntax {
 }
 
 /** EXPLAIN [ANALYZE] [VERBOSE] …, EXPLAIN (ANALYZE, …) … */
-function parseExplain(reader: Reader): StatementSyntax {
+function parseExplain(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.expect('explain')
   let isAnalyze = false

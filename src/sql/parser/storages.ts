@@ -1,20 +1,20 @@
 /** Grammar of storage, flush and job statements, in KalamDB's syntax. */
 
+import { TEXT, WORD } from './lexer.ts'
 import { parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
-import type { Reader } from './reader.ts'
 import type { OptionSyntax, StatementSyntax } from './syntax.ts'
-import { TEXT, WORD } from './tokens.ts'
+import type { TokenReader } from './token-reader.ts'
 
 /** Storages may be named in single quotes, too. */
-function parseId(reader: Reader): Name {
+function parseId(reader: TokenReader): Name {
   const { at } = reader
   return reader.kind === TEXT ? { text: reader.quoted(), at } : reader.name('the name of a storage')
 }
 
 /** Called after CREATE or ALTER. */
 export function parseStorage(
-  reader: Reader,
+  reader: TokenReader,
   kind: 'create storage' | 'alter storage',
   at: number,
 ): StatementSyntax {
@@ -24,24 +24,24 @@ export function parseStorage(
   const options: OptionSyntax[] = []
   while (!reader.isEnd()) {
     reader.take('set')
-    const place = reader.at
+    const position = reader.at
     if (reader.kind !== WORD) reader.fail("an option is expected, like PATH '…'")
     const option = reader.anyName().text
     reader.take('=')
-    options.push({ name: option, value: parseValue(reader), at: place })
+    options.push({ name: option, value: parseValue(reader), at: position })
   }
   return { kind, name, ifNotExists, options, at }
 }
 
 /** Called after DROP. */
-export function parseDropStorage(reader: Reader, at: number): StatementSyntax {
+export function parseDropStorage(reader: TokenReader, at: number): StatementSyntax {
   reader.expect('storage')
   const ifExists = reader.takeAll('if exists')
   return { kind: 'drop storage', name: parseId(reader), ifExists, at }
 }
 
 /** STORAGE FLUSH …, STORAGE CHECK …, STORAGE COMPACT … */
-export function parseStorageWork(reader: Reader): StatementSyntax {
+export function parseStorageWork(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.expect('storage')
   const work = reader.expectOne(['flush', 'check', 'compact'])
@@ -52,13 +52,13 @@ export function parseStorageWork(reader: Reader): StatementSyntax {
 }
 
 /** FLUSH TABLE t, FLUSH ALL TABLES. */
-export function parseFlush(reader: Reader): StatementSyntax {
+export function parseFlush(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.expect('flush')
   return parseFlushed(reader, true, at)
 }
 
-function parseFlushed(reader: Reader, isOld: boolean, at: number): StatementSyntax {
+function parseFlushed(reader: TokenReader, isOld: boolean, at: number): StatementSyntax {
   if (reader.expectOne(['table', 'all']) === 'table') {
     return { kind: 'flush', table: reader.qualified(), namespace: '', isOld, at }
   }
@@ -67,14 +67,14 @@ function parseFlushed(reader: Reader, isOld: boolean, at: number): StatementSynt
 }
 
 /** [IN [NAMESPACE] n] */
-export function parseIn(reader: Reader): string {
+export function parseIn(reader: TokenReader): string {
   if (!reader.take('in') && !reader.take('from')) return ''
   if (reader.peek() !== ';' && reader.kindAt() !== 0) reader.take('namespace')
   return reader.namespace().text
 }
 
 /** KILL JOB 'id', KILL LIVE QUERY 'id' */
-export function parseKill(reader: Reader): StatementSyntax {
+export function parseKill(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.expect('kill')
   if (reader.expectOne(['job', 'live']) === 'live') {

@@ -3,10 +3,10 @@
  */
 
 import { parseOptions } from './options.ts'
-import type { Reader } from './reader.ts'
 import type { StatementSyntax } from './syntax.ts'
+import type { TokenReader } from './token-reader.ts'
 
-export function parseSubscribe(reader: Reader): StatementSyntax {
+export function parseSubscribe(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.expect('subscribe')
   reader.expect('to')

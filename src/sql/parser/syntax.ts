@@ -4,11 +4,11 @@
  */
 
 import type {
-  At,
   ExpressionSyntax,
   Literal,
   Name,
   OrderSyntax,
+  Positioned,
   QualifiedName,
   QuerySyntax,
   SelectItem,
@@ -21,7 +21,7 @@ export interface Assignment {
   readonly value: ExpressionSyntax
 }
 
-export interface InsertSyntax extends At {
+export interface InsertSyntax extends Positioned {
   readonly kind: 'insert'
   readonly table: QualifiedName
   readonly alias: string
@@ -35,7 +35,7 @@ export interface InsertSyntax extends At {
   readonly returning: readonly SelectItem[]
 }
 
-export interface ConflictSyntax extends At {
+export interface ConflictSyntax extends Positioned {
   /** Empty means any conflict, unless `constraint` is named. */
   readonly columns: readonly Name[]
   readonly constraint: string
@@ -44,7 +44,7 @@ export interface ConflictSyntax extends At {
   readonly where: ExpressionSyntax | null
 }
 
-export interface UpdateSyntax extends At {
+export interface UpdateSyntax extends Positioned {
   readonly kind: 'update'
   readonly table: QualifiedName
   readonly alias: string
@@ -54,7 +54,7 @@ export interface UpdateSyntax extends At {
   readonly returning: readonly SelectItem[]
 }
 
-export interface DeleteSyntax extends At {
+export interface DeleteSyntax extends Positioned {
   readonly kind: 'delete'
   readonly table: QualifiedName
   readonly alias: string
@@ -64,12 +64,12 @@ export interface DeleteSyntax extends At {
 }
 
 /** An option of a table, namespace or storage: its name in lower case, and its value as text. */
-export interface OptionSyntax extends At {
+export interface OptionSyntax extends Positioned {
   readonly name: string
   readonly value: string
 }
 
-export interface ColumnSyntax extends At {
+export interface ColumnSyntax extends Positioned {
   readonly name: Name
   readonly type: TypeSyntax
   /** Null if unspecified. */
@@ -86,13 +86,13 @@ export interface ColumnSyntax extends At {
   readonly references: QualifiedName | null
 }
 
-export type ConstraintSyntax = At & { readonly name: string } & (
+export type ConstraintSyntax = Positioned & { readonly name: string } & (
     | { readonly kind: 'primary key' | 'unique'; readonly columns: readonly Name[] }
     | { readonly kind: 'check'; readonly condition: ExpressionSyntax; readonly text: string }
     | { readonly kind: 'foreign key'; readonly columns: readonly Name[]; readonly references: QualifiedName }
   )
 
-export interface CreateTableSyntax extends At {
+export interface CreateTableSyntax extends Positioned {
   readonly kind: 'create table'
   readonly table: QualifiedName
   /** The kind in CREATE SHARED TABLE; '' if it is left to the options. */
@@ -104,7 +104,7 @@ export interface CreateTableSyntax extends At {
   readonly options: readonly OptionSyntax[]
 }
 
-export type TableChange = At &
+export type TableChange = Positioned &
   (
     | { readonly kind: 'add column'; readonly column: ColumnSyntax; readonly ifNotExists: boolean }
     | { readonly kind: 'drop column'; readonly column: Name; readonly ifExists: boolean }
@@ -126,13 +126,13 @@ export type TableChange = At &
     | { readonly kind: 'options'; readonly options: readonly OptionSyntax[] }
   )
 
-export interface UserChange extends At {
+export interface UserChange extends Positioned {
   readonly kind: 'password' | 'role' | 'email' | 'restore'
   /** '' for RESTORE. */
   readonly value: string
 }
 
-export type StatementSyntax = At &
+export type StatementSyntax = Positioned &
   (
     | { readonly kind: 'select'; readonly query: QuerySyntax }
     | InsertSyntax

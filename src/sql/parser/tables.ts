@@ -1,10 +1,9 @@
 /** Grammar of table and index statements. */
 
 import { isConstraintNext, parseColumn, parseConstraint } from './columns.ts'
-import { parseOlderClause, parseOptions } from './options.ts'
+import { parseLegacyClause, parseOptions } from './options.ts'
 import { parseOrderItem } from './queries.ts'
 import type { OrderSyntax, QualifiedName } from './query-syntax.ts'
-import type { Reader } from './reader.ts'
 import type {
   ColumnSyntax,
   ConstraintSyntax,
@@ -12,11 +11,12 @@ import type {
   OptionSyntax,
   StatementSyntax,
 } from './syntax.ts'
+import type { TokenReader } from './token-reader.ts'
 
 const KINDS = ['user', 'shared', 'stream'] as const
 
 /** Called after CREATE. */
-export function parseCreateTable(reader: Reader, at: number): CreateTableSyntax {
+export function parseCreateTable(reader: TokenReader, at: number): CreateTableSyntax {
   const tableKind = KINDS.find((kind) => reader.take(kind)) ?? ''
   reader.expect('table')
   const ifNotExists = reader.takeAll('if not exists')
@@ -37,16 +37,16 @@ export function parseCreateTable(reader: Reader, at: number): CreateTableSyntax 
   return { kind: 'create table', table, tableKind, ifNotExists, columns, constraints, options, at }
 }
 
-function refuseAs(reader: Reader): never {
+function refuseAs(reader: TokenReader): never {
   return reader.unsupported('CREATE TABLE … AS', 'CREATE TABLE, then INSERT … SELECT')
 }
 
-function parseTableOptions(reader: Reader): OptionSyntax[] {
+function parseTableOptions(reader: TokenReader): OptionSyntax[] {
   const options: OptionSyntax[] = []
   while (!reader.isEnd()) {
     if (reader.take('with')) options.push(...parseOptions(reader))
     else {
-      const option = parseOlderClause(reader)
+      const option = parseLegacyClause(reader)
       if (option === null) break
       options.push(option)
     }
@@ -59,7 +59,7 @@ function parseTableOptions(reader: Reader): OptionSyntax[] {
 }
 
 /** Called after DROP. */
-export function parseDropTable(reader: Reader, at: number): StatementSyntax {
+export function parseDropTable(reader: TokenReader, at: number): StatementSyntax {
   const tableKind = KINDS.find((kind) => reader.take(kind)) ?? ''
   reader.expect('table')
   const ifExists = reader.takeAll('if exists')
@@ -67,17 +67,17 @@ export function parseDropTable(reader: Reader, at: number): StatementSyntax {
   return { kind: 'drop table', tableKind, tables, ifExists, isCascade: parseCascade(reader), at }
 }
 
-function parseTables(reader: Reader): QualifiedName[] {
+function parseTables(reader: TokenReader): QualifiedName[] {
   const tables = [reader.qualified()]
   while (reader.take(',')) tables.push(reader.qualified())
   return tables
 }
 
-export function parseCascade(reader: Reader): boolean {
+export function parseCascade(reader: TokenReader): boolean {
   return reader.take('cascade') || (reader.take('restrict') && false)
 }
 
-export function parseTruncate(reader: Reader): StatementSyntax {
+export function parseTruncate(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.expect('truncate')
   reader.take('table')
@@ -91,7 +91,7 @@ export function parseTruncate(reader: Reader): StatementSyntax {
 }
 
 /** Called after CREATE. */
-export function parseCreateIndex(reader: Reader, at: number): StatementSyntax {
+export function parseCreateIndex(reader: TokenReader, at: number): StatementSyntax {
   const isUnique = reader.take('unique')
   reader.expect('index')
   reader.take('concurrently')
@@ -115,7 +115,7 @@ export function parseCreateIndex(reader: Reader, at: number): StatementSyntax {
 }
 
 /** Called after DROP. */
-export function parseDropIndex(reader: Reader, at: number): StatementSyntax {
+export function parseDropIndex(reader: TokenReader, at: number): StatementSyntax {
   reader.expect('index')
   reader.take('concurrently')
   const ifExists = reader.takeAll('if exists')

@@ -1,13 +1,13 @@
 /** Grammar of type names, in column definitions and casts. */
 
+import { isReserved } from './keywords.ts'
+import { QUOTED_NAME, WORD } from './lexer.ts'
 import type { TypeSyntax } from './query-syntax.ts'
-import type { Reader } from './reader.ts'
-import { QUOTED_NAME, WORD } from './tokens.ts'
-import { isReserved } from './words.ts'
+import type { TokenReader } from './token-reader.ts'
 
 const PARAMETERS_MAX = 8
 
-export function parseType(reader: Reader): TypeSyntax {
+export function parseType(reader: TokenReader): TypeSyntax {
   const { at } = reader
   if (reader.word === 'setof') reader.unsupported('SETOF')
   if (reader.kind !== QUOTED_NAME && (reader.kind !== WORD || isReserved(reader.word)))
@@ -31,7 +31,7 @@ export function parseType(reader: Reader): TypeSyntax {
 }
 
 /** Parses the rest of a multi-word type name. */
-function parseRest(reader: Reader, name: string): string {
+function parseRest(reader: TokenReader, name: string): string {
   if (name === 'double' && reader.take('precision')) return 'double precision'
   if (
     (name === 'character' || name === 'char' || name === 'national' || name === 'nchar' || name === 'bit') &&
@@ -44,14 +44,14 @@ function parseRest(reader: Reader, name: string): string {
   return name
 }
 
-function parseZone(reader: Reader): string {
+function parseZone(reader: TokenReader): string {
   if (reader.takeAll('with time zone')) return ' with time zone'
   if (reader.takeAll('without time zone')) return ' without time zone'
   return ''
 }
 
 /** [], [3], ARRAY. */
-function parseArray(reader: Reader): boolean {
+function parseArray(reader: TokenReader): boolean {
   if (reader.take('array')) {
     if (reader.take('[')) {
       reader.integer()
@@ -71,7 +71,7 @@ function parseArray(reader: Reader): boolean {
 const UNITS = ['year', 'month', 'day', 'hour', 'minute', 'second']
 
 /** Parses DAY, HOURS or DAY TO SECOND. Returns '' if no unit follows. */
-export function parseUnit(reader: Reader): string {
+export function parseUnit(reader: TokenReader): string {
   const first = reader.kind === WORD ? reader.word.replace(/s$/, '') : ''
   if (!UNITS.includes(first)) return ''
   reader.advance()
@@ -87,7 +87,7 @@ export function parseUnit(reader: Reader): string {
 const COLLATIONS = ['C', 'c', 'POSIX', 'posix', 'ucs_basic', 'default']
 
 /** COLLATE "C" */
-export function parseCollation(reader: Reader): void {
+export function parseCollation(reader: TokenReader): void {
   const { at } = reader
   reader.expect('collate')
   const { text } = reader.anyName('the name of a collation')

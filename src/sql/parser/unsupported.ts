@@ -1,7 +1,7 @@
 /** Unsupported statements that the parser recognizes, each with a hint about what to use instead. */
 
-import type { Reader } from './reader.ts'
 import type { StatementSyntax } from './syntax.ts'
+import type { TokenReader } from './token-reader.ts'
 
 type Hints = Readonly<Record<string, string>>
 
@@ -118,7 +118,7 @@ const STATEMENTS: Hints = {
 }
 
 /** Recognizes an unsupported statement by its first words, and skips the rest. Returns null for others. */
-export function parseUnsupported(reader: Reader): StatementSyntax | null {
+export function parseUnsupported(reader: TokenReader): StatementSyntax | null {
   const { at, word } = reader
   const verb = word === 'create' || word === 'alter' || word === 'drop' ? word : ''
   const first = verb === '' ? 0 : reader.peek() === 'or' ? 3 : 1
@@ -130,7 +130,7 @@ export function parseUnsupported(reader: Reader): StatementSyntax | null {
 }
 
 /** The longest sequence of up to three next words that is a key of `hints`. */
-function findWords(reader: Reader, first: number, hints: Hints): string | null {
+function findWords(reader: TokenReader, first: number, hints: Hints): string | null {
   for (let length = 3; length > 0; length--) {
     let words = reader.peek(first)
     for (let index = 1; index < length; index++) words += ` ${reader.peek(first + index)}`

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Expression } from '../expression/expression.ts'
 import { inputsOf } from '../expression/inputs.ts'
-import { FUNCTION } from '../functions/numbers.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
 import { DELETED_COLUMN } from '../schema/definition.ts'
-import { wantsDeleted } from './deleted-rows.ts'
+import { selectsDeletedRows } from './deleted-rows.ts'
 
 test('Q8: functions beside _deleted are counted', () => {
   const type = { kind: 'boolean' } as const
@@ -20,6 +20,6 @@ test('Q8: functions beside _deleted are counted', () => {
     ['a'.repeat(500_000), 'b'].map((text) => ({ kind: 'text', text })),
     [],
   )
-  assert.equal(wantsDeleted(oneOf(1), inputs), true)
-  assert.throws(() => wantsDeleted(oneOf(3000), inputs), { code: 'CPU_LIMIT' })
+  assert.equal(selectsDeletedRows(oneOf(1), inputs), true)
+  assert.throws(() => selectsDeletedRows(oneOf(3000), inputs), { code: 'CPU_LIMIT' })
 })

@@ -7,34 +7,35 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { compile } from '../expression/compile.ts'
 import { conjunctsOf } from '../expression/conditions.ts'
-import type { Expression, Moment } from '../expression/expression.ts'
-import { isMoment } from '../expression/hoist.ts'
-import { assume, type Inputs } from '../expression/inputs.ts'
+import type { Expression, StatementContext } from '../expression/expression.ts'
+import { usesStatementContext } from '../expression/hoist.ts'
+import { assume, type StatementInputs } from '../expression/inputs.ts'
 import { STEP_COST } from '../functions/costs.ts'
 import { DELETED_COLUMN } from '../schema/definition.ts'
 
-export function wantsDeleted(where: Expression, inputs: Inputs): boolean {
-  const moment = planMoment(inputs)
+export function selectsDeletedRows(where: Expression, inputs: StatementInputs): boolean {
+  const context = planningContext(inputs)
   return conjunctsOf(where)
     .filter((condition) => columnsOf(condition).includes(DELETED_COLUMN))
-    .map((condition) => isOfDeleted(condition, inputs, moment))
+    .map((condition) => matchesDeleted(condition, inputs, context))
     .includes(true)
 }
 
 /** Whether a condition on _deleted selects deleted rows rather than live ones. */
-function isOfDeleted(condition: Expression, inputs: Inputs, moment: Moment): boolean {
-  if (columnsOf(condition).some((column) => column !== DELETED_COLUMN) || isMoment(condition)) throw both()
+function matchesDeleted(condition: Expression, inputs: StatementInputs, context: StatementContext): boolean {
+  if (columnsOf(condition).some((column) => column !== DELETED_COLUMN) || usesStatementContext(condition))
+    throw both()
   assumeValues(condition, inputs)
   const holds = compile(condition)
   const [forDeleted, forOthers] = [true, false].map(
-    (mark) => holds({ at: () => mark }, { values: inputs.values, moment }) === true,
+    (isDeleted) => holds({ at: () => isDeleted }, { values: inputs.values, context }) === true,
   )
   if (forDeleted === true && forOthers === true) throw both()
   return forDeleted === true
 }
 
 /** No function that reads the time or ids runs here. Calls are charged, because planning cannot yield. */
-function planMoment({ meter }: Inputs): Moment {
+function planningContext({ meter }: StatementInputs): StatementContext {
   return {
     nowMicros: 0,
     user: '',
@@ -57,7 +58,7 @@ function columnsOf(expression: Expression): readonly number[] {
 }
 
 /** Records that the plan is valid only for these values. */
-function assumeValues(expression: Expression, inputs: Inputs): void {
+function assumeValues(expression: Expression, inputs: StatementInputs): void {
   if (expression.kind === 'value') assume(inputs, expression.index)
   else if (expression.kind === 'call') for (const arg of expression.args) assumeValues(arg, inputs)
 }

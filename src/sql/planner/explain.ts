@@ -5,7 +5,7 @@ import type { Expression } from '../expression/expression.ts'
 import { printAggregate, printName, printOver } from '../expression/print.ts'
 import { DELETED_COLUMN, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import type { Value } from '../types/value.ts'
-import type { Access, Bound, SortKey } from './access.ts'
+import type { AccessPath, RangeBound, SortKey } from './access-path.ts'
 import type { Grouping, SelectPlan } from './plan.ts'
 
 type Print = (expression: Expression) => string
@@ -27,14 +27,15 @@ export function explainSelect(plan: SelectPlan, values: readonly Value[]): reado
           ...grouping.keys.map(print),
           ...grouping.aggregates.map((aggregate) => printAggregate(aggregate, print)),
         ]
-  const printOutput = groups === null ? print : printer((place) => groups[place] ?? '')
+  const printOutput = groups === null ? print : printer((position) => groups[position] ?? '')
   const items = plan.items.map(printOutput)
-  const printSorted = isSortedLast ? printer((place) => items[place] ?? '') : printOutput
+  const printSorted = isSortedLast ? printer((position) => items[position] ?? '') : printOutput
   const sort =
     order.length === 0 || isInOrder
       ? []
       : [`Sort by ${order.map((key) => sortText(key, printSorted)).join(', ')}`]
-  const unique = distinct === null ? [] : [`Distinct ${distinct.map((place) => items[place]).join(', ')}`]
+  const unique =
+    distinct === null ? [] : [`Distinct ${distinct.map((position) => items[position]).join(', ')}`]
   const steps = [
     ...(limit === null ? [] : [`Limit ${print(limit)}`]),
     ...(offset === null ? [] : [`Offset ${print(offset)}`]),
@@ -91,7 +92,7 @@ export function rowsText(count: number): string {
 }
 
 /** The conditions that determine the scanned ranges. */
-function accessTexts(table: TableDefinition, access: Access, print: Print): string[] {
+function accessTexts(table: TableDefinition, access: AccessPath, print: Print): string[] {
   const columns = access.index?.columns ?? table.primaryKey
   const texts = access.points.map((points, at) => {
     const name = nameOf(table, columns[at] as number)
@@ -109,6 +110,6 @@ function accessTexts(table: TableDefinition, access: Access, print: Print): stri
   return texts
 }
 
-function signOf({ isIncluded, isPattern }: Bound, sign: '<' | '>'): string {
+function signOf({ isIncluded, isPattern }: RangeBound, sign: '<' | '>'): string {
   return isPattern ? 'LIKE' : isIncluded ? `${sign}=` : sign
 }

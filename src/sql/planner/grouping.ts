@@ -3,8 +3,8 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { isSameExpression } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
-import { replace } from '../expression/hoist.ts'
-import type { Inputs } from '../expression/inputs.ts'
+import { rewriteExpression } from '../expression/hoist.ts'
+import type { StatementInputs } from '../expression/inputs.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import type { Relation } from './relation.ts'
 
@@ -14,12 +14,12 @@ const FIRST_AGGREGATE = 2 ** 20
 const AGGREGATE_COST = 20
 
 /** The aggregates of a query, without duplicates. */
-export class Aggregates {
+export class AggregateList {
   readonly all: Aggregate[] = []
   /** Omits the input values, because the plan is reused with other ones. */
-  readonly #inputs: Pick<Inputs, 'meter'>
+  readonly #inputs: Pick<StatementInputs, 'meter'>
 
-  constructor({ meter }: Inputs) {
+  constructor({ meter }: StatementInputs) {
     this.#inputs = { meter }
   }
 
@@ -32,7 +32,7 @@ export class Aggregates {
   }
 }
 
-function isSameAggregate(a: Aggregate, b: Aggregate, inputs: Partial<Inputs>): boolean {
+function isSameAggregate(a: Aggregate, b: Aggregate, inputs: Partial<StatementInputs>): boolean {
   return (
     a.aggregate === b.aggregate &&
     a.isDistinct === b.isDistinct &&
@@ -56,22 +56,22 @@ export function mapAggregate(aggregate: Aggregate, other: (part: Expression) => 
 }
 
 /** Rewrites expressions over rows into expressions over groups. A group is a row of its keys, then its aggregates. */
-export class Groups {
+export class GroupRewriter {
   readonly #keys: Expression[]
   readonly #relation: Relation
-  readonly #inputs: Inputs
+  readonly #inputs: StatementInputs
   /** The keys include the primary key, so every column of the table has one value per group. */
-  readonly #isByRow: boolean
+  readonly #includesPrimaryKey: boolean
 
   /** Literals that are equal in `inputs` match each other, as in SELECT a + 1 … GROUP BY a + 1. */
-  constructor(keys: readonly Expression[], relation: Relation, inputs: Inputs) {
+  constructor(keys: readonly Expression[], relation: Relation, inputs: StatementInputs) {
     this.#keys = [...keys]
     this.#relation = relation
     this.#inputs = inputs
     const primaryKey = relation.table?.primaryKey ?? []
     const hasKey = (column: number): boolean =>
       keys.some((key) => key.kind === 'column' && key.column === column)
-    this.#isByRow = primaryKey.length > 0 && primaryKey.every(hasKey)
+    this.#includesPrimaryKey = primaryKey.length > 0 && primaryKey.every(hasKey)
   }
 
   /** The keys, plus any referenced columns that are functionally dependent on them. */
@@ -81,20 +81,20 @@ export class Groups {
 
   /** Throws SqlFailure for a column that has no single value in a group. */
   over(expression: Expression): Expression {
-    return replace(expression, (part) => {
+    return rewriteExpression(expression, (part) => {
       const key = this.#keys.findIndex((one) => isSameExpression(one, part, this.#inputs))
-      if (key >= 0) return placeExpression(part, key)
+      if (key >= 0) return columnAt(part, key)
       if (part.kind !== 'column' || part.column >= FIRST_AGGREGATE) return null
-      if (this.#isByRow) return placeExpression(part, this.#keys.push(part) - 1)
+      if (this.#includesPrimaryKey) return columnAt(part, this.#keys.push(part) - 1)
       throw new SqlFailure('UNGROUPED_COLUMN', [this.#nameOf(part.column)])
     })
   }
 
   /** Call after all expressions are rewritten. It numbers the aggregates after the last key. */
-  settle(expression: Expression): Expression {
-    return replace(expression, (part) =>
+  resolveAggregates(expression: Expression): Expression {
+    return rewriteExpression(expression, (part) =>
       part.kind === 'column' && part.column >= FIRST_AGGREGATE
-        ? placeExpression(part, this.#keys.length + part.column - FIRST_AGGREGATE)
+        ? columnAt(part, this.#keys.length + part.column - FIRST_AGGREGATE)
         : null,
     )
   }
@@ -104,6 +104,6 @@ export class Groups {
   }
 }
 
-export function placeExpression({ type }: Expression, place: number): Expression {
-  return { kind: 'column', type, column: place }
+export function columnAt({ type }: Expression, position: number): Expression {
+  return { kind: 'column', type, column: position }
 }

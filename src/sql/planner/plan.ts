@@ -6,7 +6,7 @@ import type { Expression } from '../expression/expression.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
-import type { Access, SortKey } from './access.ts'
+import type { AccessPath, SortKey } from './access-path.ts'
 
 export interface OutputColumn {
   readonly name: string
@@ -17,7 +17,7 @@ export interface OutputColumn {
   readonly isUnique: boolean
 }
 
-export type Source =
+export type PlanSource =
   /** One row without columns: SELECT without FROM. */
   | { readonly kind: 'none' }
   | { readonly kind: 'values'; readonly rows: readonly (readonly Expression[])[] }
@@ -32,7 +32,7 @@ export interface TableSource {
   readonly isDeleted: boolean
   /** The query needs only the number of rows, which the table's counter provides. */
   readonly isCounted: boolean
-  readonly access: Access
+  readonly access: AccessPath
 }
 
 /** A group is a row of its keys, followed by its aggregates. */
@@ -47,7 +47,7 @@ export interface Grouping {
 /** `value` expressions refer to the hoisted expressions in `taken`, which are evaluated once per execution. */
 export interface SelectPlan {
   readonly columns: readonly OutputColumn[]
-  readonly source: Source
+  readonly source: PlanSource
   readonly where: Expression | null
   readonly grouping: Grouping | null
   /** Expressions over the source rows or groups. Those beyond the length of `columns` are hidden. */

@@ -5,38 +5,42 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { bind } from '../expression/bind.ts'
-import { settle } from '../expression/coerce.ts'
+import { resolveUnknown } from '../expression/coerce.ts'
 import { isSameExpression } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
-import type { Scope } from '../expression/scope.ts'
+import type { NameScope } from '../expression/scope.ts'
 import type { ExpressionSyntax, OrderSyntax } from '../parser/query-syntax.ts'
-import type { SortKey } from './access.ts'
+import type { SortKey } from './access-path.ts'
 import type { PlannedItem } from './select-list.ts'
 
-export function groupKey(syntax: ExpressionSyntax, items: readonly PlannedItem[], scope: Scope): Expression {
+export function groupKey(
+  syntax: ExpressionSyntax,
+  items: readonly PlannedItem[],
+  scope: NameScope,
+): Expression {
   if (syntax.kind === 'ordinal') return itemAt(syntax.number, items, scope, 'GROUP BY', syntax.at)
   if (syntax.kind === 'column' && syntax.table === '' && scope.column('', syntax.name) === null) {
     const named = itemNamed(syntax.name, items, scope, 'GROUP BY', syntax.at)
     if (named !== null) return named
   }
-  return settle(bind(syntax, scope))
+  return resolveUnknown(bind(syntax, scope))
 }
 
-export function sortKey(order: OrderSyntax, items: readonly PlannedItem[], scope: Scope): SortKey {
+export function sortKey(order: OrderSyntax, items: readonly PlannedItem[], scope: NameScope): SortKey {
   const { isDescending } = order
   return {
-    expression: listed(order.expression, items, scope, 'ORDER BY'),
+    expression: bindOutputReference(order.expression, items, scope, 'ORDER BY'),
     isDescending,
     nullsFirst: order.nullsFirst ?? isDescending,
   }
 }
 
 /** Binds an expression of ORDER BY or DISTINCT ON. */
-export function listed(
+export function bindOutputReference(
   syntax: ExpressionSyntax,
   items: readonly PlannedItem[],
-  scope: Scope,
+  scope: NameScope,
   clause: string,
 ): Expression {
   if (syntax.kind === 'ordinal') return itemAt(syntax.number, items, scope, clause, syntax.at)
@@ -44,13 +48,13 @@ export function listed(
     const named = itemNamed(syntax.name, items, scope, clause, syntax.at)
     if (named !== null) return named
   }
-  return settle(bind(syntax, scope))
+  return resolveUnknown(bind(syntax, scope))
 }
 
 function itemAt(
   number: number,
   items: readonly PlannedItem[],
-  scope: Scope,
+  scope: NameScope,
   clause: string,
   at: number,
 ): Expression {
@@ -60,7 +64,7 @@ function itemAt(
 }
 
 /** The item's expression, to appear in the plan once more. */
-function repeated({ expression }: PlannedItem, { inputs }: Scope): Expression {
+function repeated({ expression }: PlannedItem, { inputs }: NameScope): Expression {
   chargeNodes(inputs, nodesOf(expression))
   return expression
 }
@@ -72,7 +76,7 @@ const NAME_COST = 100
 export function itemNamed(
   name: string,
   items: readonly PlannedItem[],
-  scope: Scope,
+  scope: NameScope,
   clause: string,
   at: number,
 ): Expression | null {

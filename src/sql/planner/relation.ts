@@ -4,33 +4,33 @@ import { SqlFailure } from '../errors/failure.ts'
 import { bind } from '../expression/bind.ts'
 import { coerce, commonType } from '../expression/coerce.ts'
 import type { Expression } from '../expression/expression.ts'
-import type { Inputs } from '../expression/inputs.ts'
-import { emptyScope, type Scope, tableScope } from '../expression/scope.ts'
+import type { StatementInputs } from '../expression/inputs.ts'
+import { emptyScope, type NameScope, tableScope } from '../expression/scope.ts'
 import type { ExpressionSyntax, SelectSyntax, SourceSyntax } from '../parser/query-syntax.ts'
 import {
   type Catalogue,
   type ColumnDefinition,
   DELETED_COLUMN,
-  livingColumns,
+  liveColumns,
   SEQ_COLUMN,
   type TableDefinition,
 } from '../schema/definition.ts'
 import { findTable } from '../schema/find-table.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { OutputColumn } from './plan.ts'
-import { checkedTable } from './refuse.ts'
+import { checkedTable } from './unsupported.ts'
 
 export interface PlanContext {
   readonly catalogue: Catalogue
   /** The default namespace for unqualified names. */
   readonly namespace: string
-  readonly inputs: Inputs
+  readonly inputs: StatementInputs
   /** Returns the row count of a table. */
   readonly rowsOf: (table: number) => number
 }
 
 /** The scope's callback for aggregates; null where they are not allowed. */
-type CollectAggregate = Scope['aggregate']
+type CollectAggregate = NameScope['aggregate']
 
 export interface RelationColumn extends OutputColumn {
   readonly column: number
@@ -46,11 +46,11 @@ export interface Relation {
   readonly isPlain: boolean
   /** The columns that `*` expands to. */
   readonly columns: readonly RelationColumn[]
-  readonly scope: (aggregate: CollectAggregate) => Scope
+  readonly scope: (aggregate: CollectAggregate) => NameScope
 }
 
 export function relationOf({ from }: SelectSyntax, context: PlanContext): Relation {
-  if (from === null) return placesRelation(null, [], context)
+  if (from === null) return positionalRelation(null, [], context)
   return tableRelation(checkedTable(from), context)
 }
 
@@ -60,7 +60,7 @@ function tableRelation(
 ): Relation {
   const { catalogue, namespace, inputs } = context
   const table = findTable(catalogue, namespace, name)
-  const isPlain = isPlainOf(table, context)
+  const isPlain = isPostgresCompatible(table, context)
   const columns = tableColumns(table, isPlain || table.kind === 'system')
   const relation = { table, rows: null, name: alias === '' ? table.name : alias, columns, isPlain }
   if (names.length === 0) {
@@ -73,7 +73,7 @@ function tableRelation(
 }
 
 /** Whether PostgreSQL compatibility applies. For system tables, or without a table, the request's namespace decides. */
-export function isPlainOf(
+export function isPostgresCompatible(
   table: TableDefinition | null,
   { catalogue, namespace }: Pick<PlanContext, 'catalogue' | 'namespace'>,
 ): boolean {
@@ -83,7 +83,7 @@ export function isPlainOf(
 
 /** The visible columns of a table in declaration order, with system columns last. */
 export function tableColumns(table: TableDefinition, isPlain: boolean): readonly RelationColumn[] {
-  const columns = livingColumns(table).map((column) => relationColumn(table, column))
+  const columns = liveColumns(table).map((column) => relationColumn(table, column))
   return isPlain ? columns : [...columns, SEQ, DELETED]
 }
 
@@ -115,20 +115,20 @@ export function valuesRelation(
   const scope = emptyScope(context.inputs)
   const bound = rows.map((row) => row.map((item) => bind(item, scope)))
   const width = bound[0]?.length ?? 0
-  checkEven(rows)
-  const types = Array.from({ length: width }, (_none, place) => {
-    const type = commonType(bound.map((row) => (row[place] as Expression).type))
-    if (type === null) throw new SqlFailure('VALUES_TYPES', [`${place + 1}`], rows[0]?.[place]?.at)
+  checkRowLengths(rows)
+  const types = Array.from({ length: width }, (_none, position) => {
+    const type = commonType(bound.map((row) => (row[position] as Expression).type))
+    if (type === null) throw new SqlFailure('VALUES_TYPES', [`${position + 1}`], rows[0]?.[position]?.at)
     return type
   })
   const coerced = bound.map((row) =>
-    row.map((item, place) => coerce(item, types[place] as SqlType, 'implicit')),
+    row.map((item, position) => coerce(item, types[position] as SqlType, 'implicit')),
   )
-  return placesRelation(coerced, types, context)
+  return positionalRelation(coerced, types, context)
 }
 
 /** A relation whose columns are numbered by position. */
-function placesRelation(
+function positionalRelation(
   rows: readonly (readonly Expression[])[] | null,
   types: readonly SqlType[],
   context: PlanContext,
@@ -138,7 +138,7 @@ function placesRelation(
     table: null,
     rows,
     name: '',
-    isPlain: isPlainOf(null, context),
+    isPlain: isPostgresCompatible(null, context),
     columns,
     scope: columnsScope('', columns, context.inputs),
   }
@@ -148,8 +148,8 @@ function placesRelation(
 function columnsScope(
   of: string,
   columns: readonly RelationColumn[],
-  inputs: Inputs,
-): (aggregate: CollectAggregate) => Scope {
+  inputs: StatementInputs,
+): (aggregate: CollectAggregate) => NameScope {
   return (aggregate) => ({
     inputs,
     aggregate,
@@ -163,7 +163,7 @@ function columnsScope(
 }
 
 /** Throws unless all rows of VALUES have the same length. */
-export function checkEven(rows: readonly (readonly ExpressionSyntax[])[]): void {
+export function checkRowLengths(rows: readonly (readonly ExpressionSyntax[])[]): void {
   const uneven = rows.find((row) => row.length !== rows[0]?.length)
   if (uneven !== undefined) throw new SqlFailure('UNEVEN_VALUES', [], uneven[0]?.at)
 }

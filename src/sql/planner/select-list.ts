@@ -2,10 +2,10 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { bind } from '../expression/bind.ts'
-import { settle } from '../expression/coerce.ts'
+import { resolveUnknown } from '../expression/coerce.ts'
 import type { Expression } from '../expression/expression.ts'
 import { chargeNodes } from '../expression/plan-size.ts'
-import type { Scope } from '../expression/scope.ts'
+import type { NameScope } from '../expression/scope.ts'
 import type { ExpressionSyntax, SelectItem } from '../parser/query-syntax.ts'
 import type { OutputColumn } from './plan.ts'
 import type { Relation, RelationColumn } from './relation.ts'
@@ -22,7 +22,7 @@ export interface PlannedItem {
 export function planItems(
   items: readonly SelectItem[],
   relation: Pick<Relation, 'name' | 'columns' | 'isPlain'>,
-  scope: Scope,
+  scope: NameScope,
 ): readonly PlannedItem[] {
   const planned = items.flatMap((item) => {
     const { expression: syntax } = item
@@ -38,11 +38,11 @@ export function planItems(
       isNamed: true,
     }))
   })
-  return relation.isPlain ? planned : withOwnNames(planned)
+  return relation.isPlain ? planned : withUniqueNames(planned)
 }
 
 /** KalamDB's clients turn rows into objects, so a generated name must differ from all other column names. */
-function withOwnNames(items: readonly PlannedItem[]): readonly PlannedItem[] {
+function withUniqueNames(items: readonly PlannedItem[]): readonly PlannedItem[] {
   const taken = new Set(items.filter(({ isNamed }) => isNamed).map(({ shown }) => shown.name))
   const numbers = new Map<string, number>()
   return items.map((item) => {
@@ -59,8 +59,8 @@ function withOwnNames(items: readonly PlannedItem[]): readonly PlannedItem[] {
   })
 }
 
-function plannedItem(item: SelectItem, columns: readonly RelationColumn[], scope: Scope): PlannedItem {
-  const expression = settle(bind(item.expression, scope))
+function plannedItem(item: SelectItem, columns: readonly RelationColumn[], scope: NameScope): PlannedItem {
+  const expression = resolveUnknown(bind(item.expression, scope))
   const column =
     expression.kind === 'column' ? columns.find((one) => one.column === expression.column) : undefined
   const { isKey = false, isRequired = false, isUnique = false } = column ?? {}

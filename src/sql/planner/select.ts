@@ -7,25 +7,25 @@ import { bind, bindCondition } from '../expression/bind.ts'
 import { coerce } from '../expression/coerce.ts'
 import type { Expression } from '../expression/expression.ts'
 import { hoist, isVolatile } from '../expression/hoist.ts'
-import { assume, type Inputs } from '../expression/inputs.ts'
-import { emptyScope, type Scope } from '../expression/scope.ts'
-import { beginningOf } from '../functions/like.ts'
+import { assume, type StatementInputs } from '../expression/inputs.ts'
+import { emptyScope, type NameScope } from '../expression/scope.ts'
+import { likePrefix } from '../functions/like.ts'
 import type { ExpressionSyntax, QuerySyntax, SelectSyntax } from '../parser/query-syntax.ts'
 import { isOwned } from '../schema/definition.ts'
 import type { Value } from '../types/value.ts'
-import { chooseAccess, type SortKey, type Wanted } from './access.ts'
-import { type Arranged, arrange } from './arrange.ts'
-import { wantsDeleted } from './deleted-rows.ts'
-import { Aggregates, Groups, mapAggregate } from './grouping.ts'
-import type { Grouping, SelectPlan, Source, TableSource } from './plan.ts'
-import { groupKey, itemNamed, listed, sortKey } from './references.ts'
-import { checkedBody } from './refuse.ts'
+import { type AccessRequest, chooseAccessPath, type SortKey } from './access-path.ts'
+import { selectsDeletedRows } from './deleted-rows.ts'
+import { AggregateList, GroupRewriter, mapAggregate } from './grouping.ts'
+import type { Grouping, PlanSource, SelectPlan, TableSource } from './plan.ts'
+import { bindOutputReference, groupKey, itemNamed, sortKey } from './references.ts'
 import { type PlanContext, type Relation, relationOf, valuesRelation } from './relation.ts'
 import { type PlannedItem, planItems } from './select-list.ts'
+import { planSortAndDistinct, type SortDistinctPlan } from './sort-distinct.ts'
+import { checkedBody } from './unsupported.ts'
 
 /** Throws SqlFailure. */
-export function planSelect(query: QuerySyntax, asked: PlanContext): SelectPlan {
-  const context = { ...asked, inputs: { ...asked.inputs, namespace: asked.namespace } }
+export function planSelect(query: QuerySyntax, requested: PlanContext): SelectPlan {
+  const context = { ...requested, inputs: { ...requested.inputs, namespace: requested.namespace } }
   const body = checkedBody(query)
   if (body.kind === 'select') return new Planner(context, relationOf(body, context)).plan(query, body)
   const all: SelectSyntax = {
@@ -54,12 +54,12 @@ interface Outputs {
 class Planner {
   readonly #context: PlanContext
   readonly #relation: Relation
-  readonly #aggregates: Aggregates
+  readonly #aggregates: AggregateList
 
   constructor(context: PlanContext, relation: Relation) {
     this.#context = context
     this.#relation = relation
-    this.#aggregates = new Aggregates(context.inputs)
+    this.#aggregates = new AggregateList(context.inputs)
   }
 
   plan(query: QuerySyntax, select: SelectSyntax): SelectPlan {
@@ -70,23 +70,23 @@ class Planner {
     const items = planItems(select.items, relation, scope)
     const order = query.order.map((one) => sortKey(one, items, scope))
     const having = select.having === null ? null : this.#having(select.having, items, scope)
-    const asked = {
+    const requested = {
       items: items.map(({ expression }) => expression),
       order,
       on: isList(select.distinct)
-        ? select.distinct.map((one) => listed(one, items, scope, 'DISTINCT ON'))
+        ? select.distinct.map((one) => bindOutputReference(one, items, scope, 'DISTINCT ON'))
         : [],
       grouping: null,
     }
     const isGrouped = select.group.length > 0 || having !== null || this.#aggregates.all.length > 0
     const outputs = isGrouped
       ? this.#group(
-          asked,
+          requested,
           having,
           select.group.map((key) => groupKey(key, items, rowScope)),
         )
-      : asked
-    const arranged = arrange(outputs, select.distinct === 'distinct', this.#context.inputs)
+      : requested
+    const arranged = planSortAndDistinct(outputs, select.distinct === 'distinct', this.#context.inputs)
     // These expressions were matched by value, so the plan is valid only for inputs with the same values.
     const compared = [
       ...(outputs.grouping?.keys ?? []),
@@ -96,13 +96,13 @@ class Planner {
     return this.#finish(query, items, where, outputs.grouping, arranged)
   }
 
-  #having(syntax: ExpressionSyntax, items: readonly PlannedItem[], scope: Scope): Expression {
+  #having(syntax: ExpressionSyntax, items: readonly PlannedItem[], scope: NameScope): Expression {
     const item = (name: string): Expression | null => itemNamed(name, items, scope, 'HAVING', syntax.at)
     return bindCondition(syntax, { ...scope, item }, 'HAVING')
   }
 
   #group({ items, order, on }: Outputs, having: Expression | null, keys: readonly Expression[]): Outputs {
-    const groups = new Groups(keys, this.#relation, this.#context.inputs)
+    const groups = new GroupRewriter(keys, this.#relation, this.#context.inputs)
     const over = (expression: Expression): Expression => groups.over(expression)
     const overAll = {
       items: items.map(over),
@@ -110,7 +110,7 @@ class Planner {
       on: on.map(over),
       having: having === null ? null : over(having),
     }
-    const settle = (expression: Expression): Expression => groups.settle(expression)
+    const settle = (expression: Expression): Expression => groups.resolveAggregates(expression)
     return {
       items: overAll.items.map(settle),
       order: overAll.order.map((key) => ({ ...key, expression: settle(key.expression) })),
@@ -130,24 +130,25 @@ class Planner {
     items: readonly PlannedItem[],
     where: Expression | null,
     grouping: Grouping | null,
-    { order, distinct, isSortedLast, ...arranged }: Arranged,
+    { order, distinct, isSortedLast, ...arranged }: SortDistinctPlan,
   ): SelectPlan {
     const taken: Expression[] = []
     let makesIds = false
-    const fixed = (expression: Expression): Expression => {
+    const hoistPart = (expression: Expression): Expression => {
       const found = hoist(expression, taken, true)
       makesIds ||= isVolatile(found)
       return found
     }
-    const condition = where === null ? null : fixed(where)
-    const isDeleted = where !== null && wantsDeleted(where, this.#context.inputs)
+    const condition = where === null ? null : hoistPart(where)
+    const isDeleted = where !== null && selectsDeletedRows(where, this.#context.inputs)
     const inAnyOrder = grouping !== null || (isSortedLast && order.length > 0)
     const extreme = grouping === null ? null : orderOfExtreme(grouping)
-    const take = grouping === null && distinct === null ? this.#guessedRows(query) : Number.POSITIVE_INFINITY
-    const wanted = {
+    const take =
+      grouping === null && distinct === null ? this.#estimatedLimit(query) : Number.POSITIVE_INFINITY
+    const request = {
       hasBeginning: (pattern: Expression): boolean => {
         const given = pattern.kind === 'value' ? taken[pattern.index] : undefined
-        const hasText = (value: Value): boolean => beginningOf(value) !== ''
+        const hasText = (value: Value): boolean => likePrefix(value) !== ''
         return given?.kind === 'value' && assume(this.#context.inputs, given.index, hasText) === true
       },
       where: condition,
@@ -158,7 +159,7 @@ class Planner {
     // The row counter of a table is not kept per owner.
     const isCounted =
       where === null && grouping !== null && countsRows(grouping) && !(table !== null && isOwned(table))
-    const source = this.#source(wanted, { isDeleted, isCounted }, fixed)
+    const source = this.#source(request, { isDeleted, isCounted }, hoistPart)
     const isOrdered = source.kind === 'table' && source.access.isOrdered
     const isInOrder = isOrdered && !inAnyOrder && !isSortedLast
     const plan = {
@@ -168,43 +169,46 @@ class Planner {
       grouping:
         grouping === null
           ? null
-          : { ...fixedGrouping(grouping, fixed), isFirst: extreme !== null && isOrdered },
-      items: arranged.items.map(fixed),
+          : { ...hoistGrouping(grouping, hoistPart), isFirst: extreme !== null && isOrdered },
+      items: arranged.items.map(hoistPart),
       distinct,
-      order: order.map((key) => ({ ...key, expression: fixed(key.expression) })),
+      order: order.map((key) => ({ ...key, expression: hoistPart(key.expression) })),
       isInOrder,
       isSortedLast,
-      limit: this.#count(query.limit, fixed),
-      offset: this.#count(query.offset, fixed),
+      limit: this.#count(query.limit, hoistPart),
+      offset: this.#count(query.offset, hoistPart),
       taken,
     }
     return { ...plan, isVolatile: makesIds }
   }
 
   #source(
-    wanted: Omit<Wanted, 'tableRows'>,
+    request: Omit<AccessRequest, 'tableRows'>,
     how: Pick<TableSource, 'isDeleted' | 'isCounted'>,
-    fixed: (part: Expression) => Expression,
-  ): Source {
+    hoistPart: (part: Expression) => Expression,
+  ): PlanSource {
     const { table, rows } = this.#relation
-    if (rows !== null) return { kind: 'values', rows: rows.map((row) => row.map(fixed)) }
+    if (rows !== null) return { kind: 'values', rows: rows.map((row) => row.map(hoistPart)) }
     if (table === null) return { kind: 'none' }
     if (table.kind === 'system') return { kind: 'system', table }
     const tableRows = this.#context.rowsOf(table.id)
-    const access = chooseAccess(how.isDeleted ? { ...table, indexes: [] } : table, { ...wanted, tableRows })
+    const access = chooseAccessPath(how.isDeleted ? { ...table, indexes: [] } : table, {
+      ...request,
+      tableRows,
+    })
     return { kind: 'table', table, access, ...how }
   }
 
   /** LIMIT and OFFSET. */
-  #count(syntax: ExpressionSyntax | null, fixed: (part: Expression) => Expression): Expression | null {
+  #count(syntax: ExpressionSyntax | null, hoistPart: (part: Expression) => Expression): Expression | null {
     if (syntax === null) return null
-    return fixed(
+    return hoistPart(
       coerce(bind(syntax, emptyScope(this.#context.inputs)), { kind: 'bigint' }, 'assignment', syntax.at),
     )
   }
 
   /** The order of magnitude of LIMIT plus OFFSET. The plan is valid only for that magnitude. */
-  #guessedRows({ limit, offset }: QuerySyntax): number {
+  #estimatedLimit({ limit, offset }: QuerySyntax): number {
     if (limit === null) return Number.POSITIVE_INFINITY
     const { inputs } = this.#context
     const [taken = 0, skipped = 0] = [limit, offset].map((syntax) => {
@@ -216,7 +220,7 @@ class Planner {
   }
 }
 
-function assumeInputs(expression: Expression, inputs: Inputs): void {
+function assumeInputs(expression: Expression, inputs: StatementInputs): void {
   if (expression.kind === 'value') assume(inputs, expression.index)
   if (expression.kind === 'call') for (const arg of expression.args) assumeInputs(arg, inputs)
 }
@@ -247,13 +251,13 @@ function orderOfExtreme({ keys, aggregates }: Grouping): SortKey | null {
   return expression?.kind === 'column' ? { expression, isDescending, nullsFirst: isDescending } : null
 }
 
-function fixedGrouping(
+function hoistGrouping(
   { keys, aggregates, having }: Grouping,
-  fixed: (part: Expression) => Expression,
+  hoistPart: (part: Expression) => Expression,
 ): Omit<Grouping, 'isFirst'> {
   return {
-    keys: keys.map(fixed),
-    aggregates: aggregates.map((aggregate) => mapAggregate(aggregate, fixed)),
-    having: having === null ? null : fixed(having),
+    keys: keys.map(hoistPart),
+    aggregates: aggregates.map((aggregate) => mapAggregate(aggregate, hoistPart)),
+    having: having === null ? null : hoistPart(having),
   }
 }

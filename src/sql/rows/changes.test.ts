@@ -4,10 +4,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { tableOf } from '../../testing/sql/tables.ts'
 import { DELETED_COLUMN, SEQ_COLUMN } from '../schema/definition.ts'
-import { DeletedRow, encodeChange, encodeDeletion, readChange, readDeletion } from './changes.ts'
-import { encodeKey } from './keys.ts'
+import { DeletedRow, encodeChange, encodeTombstone, readChange, readTombstone } from './changes.ts'
+import { encodeKey } from './key-codec.ts'
 import { keyTypesOf } from './layout.ts'
-import { TablePlaces } from './places.ts'
+import { TableKeyspace } from './storage-keys.ts'
 
 test('a change names its key', () => {
   assert.deepEqual(readChange(encodeChange(true, '\0\xffk')), { isDeletion: true, key: '\0\xffk' })
@@ -16,11 +16,11 @@ test('a change names its key', () => {
 
 test('a deleted row shows its key and when it was deleted', () => {
   const table = tableOf([{ type: { kind: 'text' } }, { type: { kind: 'int' } }, {}], { primaryKey: [2, 1] })
-  const bytes = encodeDeletion(2 ** 53 - 1, 9)
-  assert.deepEqual(readDeletion(bytes), { seq: 2 ** 53 - 1, born: 9 })
+  const bytes = encodeTombstone(2 ** 53 - 1, 9)
+  assert.deepEqual(readTombstone(bytes), { seq: 2 ** 53 - 1, born: 9 })
   const row = new DeletedRow().set(
     table,
-    TablePlaces.of(table, '').deleted(encodeKey(keyTypesOf(table), [5, 'a'])),
+    TableKeyspace.of(table, '').deleted(encodeKey(keyTypesOf(table), [5, 'a'])),
     bytes,
   )
   assert.deepEqual(

@@ -8,15 +8,15 @@
 import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
 import { DELETED_COLUMN, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import type { Tuple, Value } from '../types/value.ts'
-import { decodeKey } from './keys.ts'
+import { decodeKey } from './key-codec.ts'
 import { keyTypesOf } from './layout.ts'
-import { ownPart } from './places.ts'
 import { readU56, writeU56 } from './row-codec.ts'
+import { keySuffix } from './storage-keys.ts'
 
 const DELETION = 1
-const DELETED_SIZE = 14
+const TOMBSTONE_SIZE = 14
 
-export interface Change {
+export interface ChangeRecord {
   readonly isDeletion: boolean
   /** Encoded by encodeKey(). */
   readonly key: ByteString
@@ -26,19 +26,19 @@ export function encodeChange(isDeletion: boolean, key: ByteString): Buffer {
   return fromByteString(String.fromCharCode(isDeletion ? DELETION : 0) + key)
 }
 
-export function readChange(bytes: Buffer): Change {
+export function readChange(bytes: Buffer): ChangeRecord {
   return { isDeletion: bytes[0] === DELETION, key: toByteString(bytes.subarray(1)) }
 }
 
 /** `seq` is the seq of the deletion, and `born` the seq at which the key was inserted. */
-export function encodeDeletion(seq: number, born: number): Buffer {
-  const bytes = Buffer.allocUnsafe(DELETED_SIZE)
+export function encodeTombstone(seq: number, born: number): Buffer {
+  const bytes = Buffer.allocUnsafe(TOMBSTONE_SIZE)
   writeU56(bytes, 0, seq)
   writeU56(bytes, 7, born)
   return bytes
 }
 
-export function readDeletion(bytes: Buffer): { readonly seq: number; readonly born: number } {
+export function readTombstone(bytes: Buffer): { readonly seq: number; readonly born: number } {
   return { seq: readU56(bytes, 0), born: readU56(bytes, 7) }
 }
 
@@ -51,10 +51,10 @@ export class DeletedRow implements Tuple {
   #seq = 0
 
   /** `bytes` is the value stored at `storageKey`. */
-  set(table: TableDefinition, place: ByteString, bytes: Buffer): this {
+  set(table: TableDefinition, storageKey: ByteString, bytes: Buffer): this {
     this.#table = table
-    this.#key = decodeKey(keyTypesOf(table), ownPart(place))
-    this.#seq = readDeletion(bytes).seq
+    this.#key = decodeKey(keyTypesOf(table), keySuffix(storageKey))
+    this.#seq = readTombstone(bytes).seq
     return this
   }
 

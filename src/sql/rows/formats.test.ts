@@ -6,14 +6,14 @@ import { ByteWriter } from '../../lib/byte-writer.ts'
 import { toByteString } from '../../lib/bytes.ts'
 import { tableOf } from '../../testing/sql/tables.ts'
 import { decodeTable, encodeTable } from '../schema/definition-codec.ts'
-import { writeValue } from '../types/codec.ts'
 import { typeText } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
-import { encodeHead } from '../write-plan/codec.ts'
-import { encodeKey, encodeKeyStart } from './keys.ts'
-import { TablePlaces } from './places.ts'
+import { writeValue } from '../types/value-codec.ts'
+import { encodeHeader } from '../write-plan/codec.ts'
+import { encodeKey, encodeKeyPrefix } from './key-codec.ts'
 import { encodeRow } from './row-codec.ts'
+import { TableKeyspace } from './storage-keys.ts'
 
 /** A type, a value, its encoding as a non-final key column, and its encoding in a write plan. */
 const VALUES: readonly (readonly [SqlType, Value, string, string])[] = [
@@ -50,7 +50,7 @@ test('values have their bytes in keys and in programs', () => {
   for (const [type, value, inKey, inProgram] of VALUES) {
     const writer = new ByteWriter()
     writeValue(writer, value)
-    assert.equal(hex(encodeKeyStart([type], [value])), inKey, typeText(type))
+    assert.equal(hex(encodeKeyPrefix([type], [value])), inKey, typeText(type))
     assert.equal(writer.finish().toString('hex'), inProgram, typeText(type))
   }
 })
@@ -61,11 +61,11 @@ test('a row has its place and its bytes', () => {
     version: 258,
   })
   assert.equal(
-    hex(TablePlaces.of(table, '').row(encodeKey([{ kind: 'bigint' }], [1]))),
+    hex(TableKeyspace.of(table, '').row(encodeKey([{ kind: 'bigint' }], [1]))),
     '0000000700010a8000000000000001',
   )
   assert.equal(
-    hex(TablePlaces.of({ ...table, kind: 'user' }, 'a\0ä').row('key')),
+    hex(TableKeyspace.of({ ...table, kind: 'user' }, 'a\0ä').row('key')),
     '000000076100ffc3a400010a6b6579',
   )
   const row = encodeRow(table, (id) => VALUES[id - 2]?.[1] ?? null, 2 ** 53 - 1, 3)
@@ -89,9 +89,9 @@ test('definitions and programs have another format only where rows have owners',
   assert.equal(hex(toByteString(encodeTable(owned))), `02${common.slice(2)}02020100000300000000000000`)
   for (const table of [shared, owned]) assert.deepEqual(decodeTable(encodeTable(table)), table)
   const head = { isKept: true, rowsFor: 3, nowMs: 5, user: 'a', owner: '' }
-  assert.equal(encodeHead(head).toString('hex'), '01010300000005000000000000000100000061')
+  assert.equal(encodeHeader(head).toString('hex'), '01010300000005000000000000000100000061')
   assert.equal(
-    encodeHead({ ...head, owner: 'b' }).toString('hex'),
+    encodeHeader({ ...head, owner: 'b' }).toString('hex'),
     '020103000000050000000000000001000000610100000062',
   )
 })

@@ -29,7 +29,7 @@ export const FORM = {
   changed: 11,
 } as const
 
-export interface Slot {
+export interface ColumnSlot {
   readonly column: ColumnDefinition
   /** The type of the value in rows of this version. */
   readonly type: SqlType
@@ -47,16 +47,16 @@ export interface Slot {
   /** The value of every row, if the form is `fixed`. */
   readonly fixed: Value
   /** If the form is `changed`: the slot as written, and the successive types of the column since then. */
-  readonly written: { readonly slot: Slot; readonly types: readonly SqlType[] } | null
+  readonly written: { readonly slot: ColumnSlot; readonly types: readonly SqlType[] } | null
 }
 
-export interface Layout {
+export interface RowLayout {
   readonly version: number
   readonly keyTypes: readonly SqlType[]
   /** Stored columns, in the order of the table. */
-  readonly stored: readonly Slot[]
+  readonly stored: readonly ColumnSlot[]
   /** Indexed by column id. */
-  readonly slots: readonly (Slot | undefined)[]
+  readonly slots: readonly (ColumnSlot | undefined)[]
   /** The offset of the variable-length data. */
   readonly textsAt: number
 }
@@ -94,12 +94,12 @@ export function keyTypesOf(table: TableDefinition): readonly SqlType[] {
   return table.primaryKey.map((id) => columnOf(table, id).type)
 }
 
-const layouts = new WeakMap<TableDefinition, Map<number, Layout>>()
+const layouts = new WeakMap<TableDefinition, Map<number, RowLayout>>()
 /** The limit on columns across all cached layouts of a table, whose rows may each have a different version. */
 const CACHED_SLOTS = 50_000
 
 /** The layout with which `table` reads rows that were written at `version`. */
-export function layoutOf(table: TableDefinition, version: number): Layout {
+export function layoutOf(table: TableDefinition, version: number): RowLayout {
   let known = layouts.get(table)
   if (known === undefined) {
     known = new Map()
@@ -114,14 +114,14 @@ export function layoutOf(table: TableDefinition, version: number): Layout {
   return layout
 }
 
-function makeLayout(table: TableDefinition, version: number): Layout {
+function makeLayout(table: TableDefinition, version: number): RowLayout {
   const isStored = (column: ColumnDefinition): boolean =>
     column.addedIn <= version &&
     (column.droppedIn === 0 || column.droppedIn > version) &&
     !table.primaryKey.includes(column.id)
   const columns = table.columns.filter(isStored)
-  const slots: (Slot | undefined)[] = []
-  const stored: Slot[] = []
+  const slots: (ColumnSlot | undefined)[] = []
+  const stored: ColumnSlot[] = []
   let at = HEADER_SIZE + Math.ceil(columns.length / 8)
   let before = 0
   columns.forEach((column, i) => {
@@ -130,7 +130,7 @@ function makeLayout(table: TableDefinition, version: number): Layout {
     const form = FORMS[type.kind]
     const size = SIZES[form] as number
     const nulls = { nullAt: HEADER_SIZE + (i >> 3), nullBit: 1 << (i & 7) }
-    const slot: Slot = { column, type, form, at, size, before, ...nulls, fixed: null, written: null }
+    const slot: ColumnSlot = { column, type, form, at, size, before, ...nulls, fixed: null, written: null }
     stored.push(slot)
     const isSame = types.every((each) => isReadAlike(type, each))
     slots[column.id] = isSame ? slot : { ...slot, form: FORM.changed, written: { slot, types } }
@@ -143,9 +143,9 @@ function makeLayout(table: TableDefinition, version: number): Layout {
 }
 
 /** The slot of a column that rows of this version do not store. */
-function absentSlot(column: ColumnDefinition): Slot {
-  const nowhere = { at: 0, size: 0, before: 0, nullAt: 0, nullBit: 0 }
-  return { column, type: column.type, form: FORM.fixed, ...nowhere, fixed: column.initial, written: null }
+function absentSlot(column: ColumnDefinition): ColumnSlot {
+  const noStorage = { at: 0, size: 0, before: 0, nullAt: 0, nullBit: 0 }
+  return { column, type: column.type, form: FORM.fixed, ...noStorage, fixed: column.initial, written: null }
 }
 
 /** The types that `column` had from `version` on. */
@@ -159,17 +159,17 @@ function isReadAlike(written: SqlType, type: SqlType): boolean {
   return isSameInKeys(written, type) && FORMS[written.kind] === FORMS[type.kind]
 }
 
-function keySlots(table: TableDefinition): readonly Slot[] {
+function keySlots(table: TableDefinition): readonly ColumnSlot[] {
   /** The offset of the next column in the key; NaN after the first variable-length column. */
   let next = 0
   return table.primaryKey.map((id, i) => {
     const column = columnOf(table, id)
     const form = FORMS[column.type.kind]
-    const isPlaced = form === FORM.integer && !Number.isNaN(next)
+    const hasFixedOffset = form === FORM.integer && !Number.isNaN(next)
     const slot = {
       ...absentSlot(column),
-      form: isPlaced ? FORM.keyInteger : FORM.key,
-      at: isPlaced ? next : i,
+      form: hasFixedOffset ? FORM.keyInteger : FORM.key,
+      at: hasFixedOffset ? next : i,
     }
     next += form < FORM.text ? (SIZES[form] as number) : Number.NaN
     return slot

@@ -14,10 +14,10 @@ import {
 import { castValue } from '../types/cast.ts'
 import type { Value } from '../types/value.ts'
 import { isSameInKeys, isWidening } from '../types/widening.ts'
-import { encodeKey } from './keys.ts'
+import { encodeKey } from './key-codec.ts'
 import { keyTypesOf } from './layout.ts'
-import { TablePlaces } from './places.ts'
 import { encodeRow, StoredRow } from './row-codec.ts'
+import { TableKeyspace } from './storage-keys.ts'
 
 describe('stored rows', () => {
   test('give back every value, also after columns were added, dropped and changed', () => {
@@ -30,7 +30,7 @@ describe('stored rows', () => {
       for (const { id, type } of definition.columns) {
         values.set(id, id > 1 && random.below(4) === 0 ? null : randomValue(random, type))
       }
-      const place = TablePlaces.of(definition, '').row(
+      const place = TableKeyspace.of(definition, '').row(
         encodeKey(keyTypesOf(definition), [values.get(1) as Value]),
       )
       const bytes = encodeRow(definition, (id) => values.get(id) as Value, 2 ** 53 - 1, 5)
@@ -78,11 +78,11 @@ describe('stored rows', () => {
 
   test('of a table without a primary key have a number as their key', () => {
     const definition = tableOf([{}], { primaryKey: [] })
-    const place = TablePlaces.of(definition, '').row(encodeKey(keyTypesOf(definition), [42]))
+    const place = TableKeyspace.of(definition, '').row(encodeKey(keyTypesOf(definition), [42]))
     const bytes = encodeRow(definition, () => 'a', 1, 1)
     const row = new StoredRow().set(definition, place, bytes)
     const copy = row.copy()
-    row.set(definition, TablePlaces.of(definition, '').row('12345678'), bytes.fill(0xff, 4))
+    row.set(definition, TableKeyspace.of(definition, '').row('12345678'), bytes.fill(0xff, 4))
     assert.deepEqual([copy.key, copy.at(1), copy.seq], [[42], 'a', 1])
     assert.ok(copy.size > bytes.length)
   })

@@ -13,11 +13,11 @@ import type { Meter } from '../../protocol/cost-meter.ts'
 import { DELETED_COLUMN, isOwned, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import { castValue } from '../types/cast.ts'
 import { rescale } from '../types/decimal.ts'
-import { readI128, readUuid, writeI128, writeUuid } from '../types/sixteen-bytes.ts'
+import { readI128, readUuid, writeI128, writeUuid } from '../types/int128-codec.ts'
 import { type Decimal, extentOf, type Integer, type Tuple, type Value } from '../types/value.ts'
-import { decodeInteger, decodeKey } from './keys.ts'
-import { FORM, HEADER_SIZE, type Layout, layoutOf, type Slot } from './layout.ts'
-import { ownStart, SHARED_START } from './places.ts'
+import { decodeInteger, decodeKey } from './key-codec.ts'
+import { type ColumnSlot, FORM, HEADER_SIZE, layoutOf, type RowLayout } from './layout.ts'
+import { SHARED_START, suffixStart } from './storage-keys.ts'
 
 const FORMAT = 1
 const HIGH = 2 ** 32
@@ -94,7 +94,7 @@ function writeText(row: Buffer, at: number, text: string): number {
   return at + (units < 0x80 ? text.length : row.write(text, at))
 }
 
-function writeSlot(bytes: Buffer, slot: Slot, value: Value): void {
+function writeSlot(bytes: Buffer, slot: ColumnSlot, value: Value): void {
   switch (slot.form) {
     case FORM.boolean:
       bytes[slot.at] = value === true ? 1 : 0
@@ -113,7 +113,7 @@ function writeSlot(bytes: Buffer, slot: Slot, value: Value): void {
   }
 }
 
-function writeDecimal(bytes: Buffer, { at, type }: Slot, value: Decimal): void {
+function writeDecimal(bytes: Buffer, { at, type }: ColumnSlot, value: Decimal): void {
   const { units } = type.kind === 'decimal' ? rescale(value, type.scale) : value
   writeI128(bytes, at, units)
 }
@@ -160,7 +160,7 @@ export function bornOf(row: Buffer): number {
 const NOTHING: Buffer = Buffer.alloc(HEADER_SIZE)
 
 /** An encoded row in place: it occupies `bytes` from `start` to `end`. */
-export interface PlacedBytes {
+export interface RowBytes {
   /** The storage key. */
   readonly key: ByteString
   readonly bytes: Buffer
@@ -168,7 +168,7 @@ export interface PlacedBytes {
   readonly end: number
 }
 
-const NOWHERE: PlacedBytes = { key: '', bytes: NOTHING, start: 0, end: HEADER_SIZE }
+const NO_ROW: RowBytes = { key: '', bytes: NOTHING, start: 0, end: HEADER_SIZE }
 
 /** Charges to the cost meter. Numbers and booleans are part of the charge of whatever uses them. */
 const READ = {
@@ -190,8 +190,8 @@ const OBJECT_BYTES = 64
 /** A view of an encoded row. One object is reused for many rows. */
 export class StoredRow implements Tuple {
   #table: TableDefinition | null = null
-  #layout: Layout | null = null
-  #row = NOWHERE
+  #layout: RowLayout | null = null
+  #row = NO_ROW
   #bytes = NOTHING
   #start = 0
   /** Decoded on first access to a key column. */
@@ -205,12 +205,12 @@ export class StoredRow implements Tuple {
   }
 
   /** `bytes` is the value stored at `storageKey`. */
-  set(table: TableDefinition, place: ByteString, bytes: Buffer): this {
-    return this.read(table, { key: place, bytes, start: 0, end: bytes.length })
+  set(table: TableDefinition, storageKey: ByteString, bytes: Buffer): this {
+    return this.read(table, { key: storageKey, bytes, start: 0, end: bytes.length })
   }
 
   /** `row` must stay unchanged until the next call. */
-  read(table: TableDefinition, row: PlacedBytes): this {
+  read(table: TableDefinition, row: RowBytes): this {
     const { bytes, start } = row
     const version = readU16(bytes, start + 2)
     if (this.#table !== table || this.#layout?.version !== version) {
@@ -250,7 +250,7 @@ export class StoredRow implements Tuple {
   /** The values of the primary key. */
   get key(): readonly Value[] {
     if (this.#key !== null) return this.#key
-    const { keyTypes } = this.#layout as Layout
+    const { keyTypes } = this.#layout as RowLayout
     const { key } = this.#row
     this.#charge(READ.object * keyTypes.length + READ.keyByte * key.length, 2 * key.length)
     this.#key = decodeKey(keyTypes, key.slice(this.#keyStart()))
@@ -259,18 +259,18 @@ export class StoredRow implements Tuple {
 
   at(column: number): Value {
     if (column >= SEQ_COLUMN) return column === DELETED_COLUMN ? false : this.seq
-    return this.#read((this.#layout as Layout).slots[column] as Slot)
+    return this.#read((this.#layout as RowLayout).slots[column] as ColumnSlot)
   }
 
   /** The bytes of a text, byte string or embedding that this row stores for a column; 0 for any other value. */
   storedBytesOf(column: number): number {
-    const slot = (this.#layout as Layout).slots[column]
+    const slot = (this.#layout as RowLayout).slots[column]
     const isLong = slot !== undefined && slot.form >= FORM.text && slot.form <= FORM.embedding
     return isLong ? this.#end(slot) - this.#begin(slot) : 0
   }
 
   hasText(column: number, text: string, encoded: Buffer): boolean | null {
-    const slot = (this.#layout as Layout).slots[column] as Slot
+    const slot = (this.#layout as RowLayout).slots[column] as ColumnSlot
     if (slot.form !== FORM.text) {
       const value = this.#read(slot)
       return value === null ? null : value === text
@@ -283,7 +283,7 @@ export class StoredRow implements Tuple {
     return true
   }
 
-  #read(slot: Slot): Value {
+  #read(slot: ColumnSlot): Value {
     const bytes = this.#bytes
     const start = this.#start
     if (((bytes[start + slot.nullAt] as number) & slot.nullBit) !== 0) return null
@@ -303,7 +303,7 @@ export class StoredRow implements Tuple {
       case FORM.text:
         return this.#text(this.#begin(slot), this.#end(slot))
       default:
-        return this.#rare(slot)
+        return this.#readUncommon(slot)
     }
   }
 
@@ -323,22 +323,22 @@ export class StoredRow implements Tuple {
 
   /** The offset of the primary key in the storage key, after the owner. */
   #keyStart(): number {
-    return isOwned(this.#table as TableDefinition) ? ownStart(this.#row.key) : SHARED_START
+    return isOwned(this.#table as TableDefinition) ? suffixStart(this.#row.key) : SHARED_START
   }
 
-  #begin(slot: Slot): number {
+  #begin(slot: ColumnSlot): number {
     const start = this.#start
     return (
       start +
-      (slot.before === 0 ? (this.#layout as Layout).textsAt : readU32(this.#bytes, start + slot.before))
+      (slot.before === 0 ? (this.#layout as RowLayout).textsAt : readU32(this.#bytes, start + slot.before))
     )
   }
 
-  #end(slot: Slot): number {
+  #end(slot: ColumnSlot): number {
     return this.#start + readU32(this.#bytes, this.#start + slot.at)
   }
 
-  #rare(slot: Slot): Value {
+  #readUncommon(slot: ColumnSlot): Value {
     if (slot.written !== null) {
       const { slot: written, types } = slot.written
       this.#charge(READ.cast * types.length, OBJECT_BYTES)

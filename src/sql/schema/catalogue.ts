@@ -6,7 +6,7 @@ import { isSameType } from '../expression/coerce.ts'
 import {
   type Catalogue,
   type IndexDefinition,
-  livingColumns,
+  liveColumns,
   type NamedIndex,
   type NamespaceDefinition,
   type TableDefinition,
@@ -14,16 +14,16 @@ import {
 } from './definition.ts'
 import { encodeTable } from './definition-codec.ts'
 import {
-  type Refusal,
   SCHEMA_LIMITS,
   type SchemaChange,
   type SchemaLimit,
+  type SchemaRefusal,
   type TableReplacement,
 } from './schema-change.ts'
 import { systemNamespaces } from './system-tables.ts'
 
 /** What a schema change needs from the state that it is applied to. */
-export interface Circumstances {
+export interface SchemaApplyContext {
   readonly nowMs: number
   readonly lastSeq: number
   /** The `_seq` for a change of a table's name or columns; null before cluster version 10. */
@@ -41,7 +41,7 @@ export interface ChangedSchema {
   readonly made: readonly number[]
 }
 
-interface Space {
+interface NamespaceEntry {
   readonly definition: NamespaceDefinition
   /** Keyed by lower-case name. */
   readonly tables: Tables
@@ -58,7 +58,7 @@ const HISTORY_BYTES = limits.sqlSchemaBytes / 2
 export class Schema implements Catalogue {
   readonly epoch: number
   /** Keyed by lower-case name. */
-  readonly #spaces: ReadonlyMap<string, Space>
+  readonly #namespaces: ReadonlyMap<string, NamespaceEntry>
   /** Keyed by table id. */
   readonly #versions: SharedMap<number, Versions>
   readonly bytes: number
@@ -67,19 +67,19 @@ export class Schema implements Catalogue {
 
   private constructor(
     epoch: number,
-    spaces: ReadonlyMap<string, Space>,
+    spaces: ReadonlyMap<string, NamespaceEntry>,
     versions: SharedMap<number, Versions>,
     bytes: number,
   ) {
     this.epoch = epoch
-    this.#spaces = spaces
+    this.#namespaces = spaces
     this.#versions = versions
     this.bytes = bytes
   }
 
   /** Restores a saved schema from the versions of each table, with the current one last. */
   static of(epoch: number, namespaces: readonly NamespaceDefinition[], tables: readonly Versions[]): Schema {
-    const spaces = new Map<string, Space>()
+    const spaces = new Map<string, NamespaceEntry>()
     for (const definition of namespaces) {
       spaces.set(keyOf(definition.name), { definition, tables: new SharedMap() })
     }
@@ -95,7 +95,7 @@ export class Schema implements Catalogue {
   }
 
   get namespaces(): readonly NamespaceDefinition[] {
-    return inOrder([...this.#spaces.values()].map(({ definition }) => definition))
+    return inOrder([...this.#namespaces.values()].map(({ definition }) => definition))
   }
 
   get tables(): readonly TableDefinition[] {
@@ -116,10 +116,10 @@ export class Schema implements Catalogue {
   }
 
   indexNamed(namespace: string, name: string): NamedIndex | null {
-    const wanted = keyOf(name)
-    const isWanted = (index: IndexDefinition): boolean => keyOf(index.name) === wanted
+    const key = keyOf(name)
+    const matches = (index: IndexDefinition): boolean => keyOf(index.name) === key
     for (const table of this.#find(namespace)?.tables.values() ?? []) {
-      const index = table.indexes.find(isWanted) ?? table.pending?.indexes.find(isWanted)
+      const index = table.indexes.find(matches) ?? table.pending?.indexes.find(matches)
       if (index !== undefined) return { table, index }
     }
     return null
@@ -137,13 +137,13 @@ export class Schema implements Catalogue {
     return this.#versions.get(id) ?? []
   }
 
-  #find(namespace: string): Space | undefined {
-    return this.#spaces.get(keyOf(namespace)) ?? systemNamespaces.get(keyOf(namespace))
+  #find(namespace: string): NamespaceEntry | undefined {
+    return this.#namespaces.get(keyOf(namespace)) ?? systemNamespaces.get(keyOf(namespace))
   }
 
   /** Returns the schema after `change`, or the reason why the change is refused (Q5). */
-  changed(change: SchemaChange, circumstances: Circumstances): ChangedSchema | Refusal {
-    const spaces = new Map(this.#spaces)
+  changed(change: SchemaChange, context: SchemaApplyContext): ChangedSchema | SchemaRefusal {
+    const spaces = new Map(this.#namespaces)
     const versions = new SharedMap(this.#versions)
     const left: number[] = []
     const made: number[] = []
@@ -152,23 +152,23 @@ export class Schema implements Catalogue {
       const space = spaces.get(keyOf(name))
       if ((space?.definition.revision ?? 0) !== before) return 'again'
       if (after === null) continue
-      const createdMs = space?.definition.createdMs ?? circumstances.nowMs
+      const createdMs = space?.definition.createdMs ?? context.nowMs
       spaces.set(keyOf(name), {
         definition: { ...after, createdMs },
         tables: space?.tables ?? new SharedMap(),
       })
     }
-    const tablesOf = changeable(spaces)
+    const tablesOf = copyOnWrite(spaces)
     for (const { id, before, isEmpty } of change.tables) {
       if (id === 0) continue
       const table = this.tableById(id)
       if (table === null || table.version !== before) return 'again'
-      if (isEmpty && circumstances.rowsOf(id) > 0) return 'again'
+      if (isEmpty && context.rowsOf(id) > 0) return 'again'
       tablesOf(table.namespace)?.delete(keyOf(table.name))
     }
     for (const replacement of change.tables) {
       const old = this.versionsOf(replacement.id)
-      const table = placed(replacement, old.at(-1) ?? null, circumstances)
+      const table = finalDefinition(replacement, old.at(-1) ?? null, context)
       versions.delete(replacement.id)
       bytes -= bytesOf(old)
       if (replacement.id !== 0 && table?.id !== replacement.id) left.push(replacement.id)
@@ -194,9 +194,9 @@ export class Schema implements Catalogue {
   }
 
   /** The first limit that this schema exceeds while also having grown since `before`. */
-  #excess(before: Schema): Refusal | null {
+  #excess(before: Schema): SchemaRefusal | null {
     const sizes = (schema: Schema): Readonly<Record<SchemaLimit, number>> => ({
-      sqlNamespaces: schema.#spaces.size,
+      sqlNamespaces: schema.#namespaces.size,
       sqlTables: schema.tableCount,
       sqlSchemaBytes: schema.bytes,
     })
@@ -206,7 +206,7 @@ export class Schema implements Catalogue {
 }
 
 /** Returns an accessor for the mutable tables of a namespace, which are copied on first access. */
-function changeable(spaces: Map<string, Space>): (namespace: string) => Tables | null {
+function copyOnWrite(spaces: Map<string, NamespaceEntry>): (namespace: string) => Tables | null {
   const copies = new Map<string, Tables>()
   return (namespace) => {
     const key = keyOf(namespace)
@@ -223,10 +223,10 @@ function changeable(spaces: Map<string, Space>): (namespace: string) => Tables |
 }
 
 /** The new definition with its id, seqs and times filled in; null if the table is dropped. */
-function placed(
+function finalDefinition(
   { id, after, isEmptied }: TableReplacement,
   old: TableDefinition | null,
-  { nowMs, lastSeq, alterSeq, expiredSeqOf, takeId }: Circumstances,
+  { nowMs, lastSeq, alterSeq, expiredSeqOf, takeId }: SchemaApplyContext,
 ): TableDefinition | null {
   if (after === null) return null
   const isNew = old === null || isEmptied
@@ -242,7 +242,7 @@ function placed(
 
 /** Whether both have the same name, and the same columns with the same names and types. */
 function looksSame(a: TableDefinition, b: TableDefinition): boolean {
-  const [ours, theirs] = [livingColumns(a), livingColumns(b)]
+  const [ours, theirs] = [liveColumns(a), liveColumns(b)]
   if (a.namespace !== b.namespace || a.name !== b.name || ours.length !== theirs.length) return false
   return ours.every(({ id, name, type }, at) => {
     const other = theirs[at]

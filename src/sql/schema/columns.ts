@@ -2,7 +2,7 @@
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { lengthOf } from '../functions/characters.ts'
+import { characterCount } from '../functions/characters.ts'
 import { plainCall } from '../parser/calls.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import type { ColumnSyntax } from '../parser/syntax.ts'
@@ -12,7 +12,7 @@ import { textLength } from '../types/text-length.ts'
 import type { Value } from '../types/value.ts'
 import type { ColumnDefinition } from './definition.ts'
 import { checkQuotedName } from './names.ts'
-import { type Given, storedDefault } from './stored.ts'
+import { type DdlContext, storedDefault } from './stored-expression.ts'
 
 /** Types whose values have no sort order. */
 const WITHOUT_ORDER: readonly TypeKind[] = ['json', 'file', 'embedding']
@@ -24,7 +24,7 @@ export function newColumn(
   syntax: ColumnSyntax,
   others: readonly ColumnDefinition[],
   version: number,
-  given: Given,
+  ddl: DdlContext,
 ): ColumnDefinition {
   const { name, at } = syntax
   checkQuotedName(name)
@@ -39,9 +39,10 @@ export function newColumn(
   if (syntax.references !== null) {
     throw new SqlFailure('NOT_SUPPORTED', ['REFERENCES', 'check it in your program; they will come'], at)
   }
-  const wanted = columnType(name, syntax.type)
+  const requested = columnType(name, syntax.type)
   // Generated numbers have 64 bits, as those of SERIAL do.
-  const type: SqlType = syntax.isGenerated && TOO_SMALL.includes(wanted.kind) ? { kind: 'bigint' } : wanted
+  const type: SqlType =
+    syntax.isGenerated && TOO_SMALL.includes(requested.kind) ? { kind: 'bigint' } : requested
   const value = syntax.isGenerated ? plainCall('snowflake_id', [], at) : syntax.default
   return {
     id: Math.max(0, ...others.map(({ id }) => id)) + 1,
@@ -51,7 +52,7 @@ export function newColumn(
     earlier: [],
     isNullable: syntax.isNullable ?? true,
     isAlwaysGenerated: syntax.isAlwaysGenerated,
-    default: value === null ? null : storedDefault(value, type, given),
+    default: value === null ? null : storedDefault(value, type, ddl),
     addedIn: version,
     initial: null,
     droppedIn: 0,
@@ -60,8 +61,8 @@ export function newColumn(
 
 /** Ignores dropped columns. */
 export function findColumn(columns: readonly ColumnDefinition[], name: string): ColumnDefinition | null {
-  const wanted = name.toLowerCase()
-  return columns.find((column) => column.droppedIn === 0 && column.name.toLowerCase() === wanted) ?? null
+  const requested = name.toLowerCase()
+  return columns.find((column) => column.droppedIn === 0 && column.name.toLowerCase() === requested) ?? null
 }
 
 export function columnNamed(columns: readonly ColumnDefinition[], { text, at }: Name): ColumnDefinition {
@@ -88,6 +89,6 @@ export function columnType(name: Name, syntax: ColumnSyntax['type']): SqlType {
 export function checkTextLength(value: Value, { name, maxLength }: ColumnDefinition): void {
   // A string never has more characters than code units.
   if (maxLength === 0 || typeof value !== 'string' || value.length <= maxLength) return
-  const length = lengthOf(value)
+  const length = characterCount(value)
   if (length > maxLength) throw new SqlFailure('VALUE_TOO_LONG', [name, `${maxLength}`, `${length}`])
 }

@@ -8,10 +8,10 @@ import type { ConstraintSyntax } from '../parser/syntax.ts'
 import { keyColumn } from './columns.ts'
 import type { Catalogue, CheckDefinition, IndexDefinition, TableDefinition } from './definition.ts'
 import { checkName } from './names.ts'
-import { type Given, storedCheck } from './stored.ts'
+import { type DdlContext, storedCheck } from './stored-expression.ts'
 
 /** The context for changing a table definition. */
-export interface Making extends Given {
+export interface TableDdlContext extends DdlContext {
   readonly catalogue: Catalogue
   /** Existing rows must be validated before the change takes effect. */
   readonly hasRows: boolean
@@ -29,11 +29,11 @@ interface IndexSyntax {
 export function withConstraint(
   table: TableDefinition,
   constraint: ConstraintSyntax,
-  making: Making,
+  ddl: TableDdlContext,
 ): TableDefinition {
   switch (constraint.kind) {
     case 'unique':
-      return withIndex(table, { ...constraint, isUnique: true }, making, 'key')
+      return withIndex(table, { ...constraint, isUnique: true }, ddl, 'key')
     case 'check': {
       const { name, at } = constraint
       if (name !== '') checkName({ text: name, at })
@@ -41,7 +41,7 @@ export function withConstraint(
       if (table.checks.length >= limits.sqlChecks) {
         throw new SqlFailure('SCHEMA_LIMIT', ['checks of a table', `${limits.sqlChecks}`, 'sqlChecks'], at)
       }
-      return withCheck(table, constraint, making)
+      return withCheck(table, constraint, ddl)
     }
     case 'primary key': {
       if (table.primaryKey.length > 0) throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [], constraint.at)
@@ -58,7 +58,7 @@ export function withConstraint(
 export function withIndex(
   table: TableDefinition,
   { name, columns, isUnique, at }: IndexSyntax,
-  { catalogue, hasRows }: Making,
+  { catalogue, hasRows }: TableDdlContext,
   ending: 'key' | 'idx',
 ): TableDefinition {
   const ids = columns.map((column) => keyColumn(table.columns, column).id)
@@ -66,7 +66,7 @@ export function withIndex(
   if (table.indexes.length >= limits.sqlIndexes) {
     throw new SqlFailure('SCHEMA_LIMIT', ['indexes of a table', `${limits.sqlIndexes}`, 'sqlIndexes'], at)
   }
-  const isTaken = (wanted: string): boolean => isIndexName(catalogue, table, wanted)
+  const isTaken = (candidate: string): boolean => isIndexName(catalogue, table, candidate)
   if (name !== '') {
     checkName({ text: name, at })
     if (isTaken(name)) throw new SqlFailure('INDEX_EXISTS', [table.namespace, name], at)
@@ -91,13 +91,13 @@ interface CheckSyntax {
 export function withCheck(
   table: TableDefinition,
   { name, condition, at }: CheckSyntax,
-  making: Making,
+  ddl: TableDdlContext,
 ): TableDefinition {
-  const stored = storedCheck(condition, table, making)
+  const stored = storedCheck(condition, table, ddl)
   const check: CheckDefinition = {
     name: name === '' ? checkNameFor(table, stored.expression, at) : name,
     condition: stored,
-    state: making.hasRows ? 'checking' : 'ready',
+    state: ddl.hasRows ? 'checking' : 'ready',
     problem: '',
   }
   return { ...table, checks: [...table.checks, check] }
@@ -108,7 +108,7 @@ function checkNameFor(table: TableDefinition, condition: Expression, at: number)
   const columns = ids.size === 1 ? table.columns.filter(({ id }) => ids.has(id)) : []
   const names = columns.map(({ name }) => ({ text: name, at }))
   const taken = new Set(table.checks.map(({ name }) => name.toLowerCase()))
-  return nameFor(table, names, 'check', (wanted) => taken.has(wanted.toLowerCase()))
+  return nameFor(table, names, 'check', (candidate) => taken.has(candidate.toLowerCase()))
 }
 
 /** The ids of the columns that an expression refers to. */
@@ -120,8 +120,8 @@ export function columnsOf(expression: Expression, found = new Set<number>()): Re
 
 /** Names are case-insensitive. */
 export function findNamed<T extends { readonly name: string }>(items: readonly T[], name: string): T | null {
-  const wanted = name.toLowerCase()
-  return items.find((item) => item.name.toLowerCase() === wanted) ?? null
+  const candidate = name.toLowerCase()
+  return items.find((item) => item.name.toLowerCase() === candidate) ?? null
 }
 
 /** `table` may be newer than the catalogue's. */

@@ -4,8 +4,8 @@ import { assert, must } from '../../lib/assert.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { readExpression, writeExpression } from '../expression/codec.ts'
-import { readValue, writeValue } from '../types/codec.ts'
 import { readType, writeType } from '../types/type-codec.ts'
+import { readValue, writeValue } from '../types/value-codec.ts'
 import {
   type AccessLevel,
   type CheckDefinition,
@@ -150,9 +150,9 @@ function readOwned(table: TableDefinition, reader: ByteReader): TableDefinition 
 
 function readOptions(reader: ByteReader): TableOptions {
   const [storage, flushRows, flushSeconds] = [reader.text(), reader.u32(), reader.u32()]
-  const [deletedRetentionHours, places] = [reader.u32(), reader.u8()]
-  const accessLevel = must(ACCESS_LEVELS[places & 0x0f], 'access level of a table')
-  const compression = must(COMPRESSIONS[places >> 4], 'compression of a table')
+  const [deletedRetentionHours, packed] = [reader.u32(), reader.u8()]
+  const accessLevel = must(ACCESS_LEVELS[packed & 0x0f], 'access level of a table')
+  const compression = must(COMPRESSIONS[packed >> 4], 'compression of a table')
   return { storage, flushRows, flushSeconds, deletedRetentionHours, accessLevel, compression, ttlSeconds: 0 }
 }
 

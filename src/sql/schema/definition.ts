@@ -161,6 +161,6 @@ export function withoutPending(table: TableDefinition): TableDefinition {
 }
 
 /** The columns that are not dropped, in the order of SELECT *. */
-export function livingColumns({ columns }: TableDefinition): readonly ColumnDefinition[] {
+export function liveColumns({ columns }: TableDefinition): readonly ColumnDefinition[] {
   return columns.filter(({ droppedIn }) => droppedIn === 0)
 }

@@ -19,14 +19,14 @@ export function findTable(
   name: QualifiedName,
   columns: readonly Name[] = [],
 ): TableDefinition {
-  const wanted = name.namespace === '' ? namespace : name.namespace
-  const table = catalogue.table(wanted, name.name)
+  const searched = name.namespace === '' ? namespace : name.namespace
+  const table = catalogue.table(searched, name.name)
   if (table !== null) return table
-  const near = nearestTable(catalogue, wanted, name.name)
+  const near = nearestTable(catalogue, searched, name.name)
   const made =
-    columns.length === 0 ? '' : wantedTable(`${printName(wanted)}.${printName(name.name)}`, columns)
+    columns.length === 0 ? '' : createTableHint(`${printName(searched)}.${printName(name.name)}`, columns)
   const advice = near === null ? made : `did you mean ${near}?`
-  throw new SqlFailure('TABLE_NOT_FOUND', [wanted, name.name, advice], name.at)
+  throw new SqlFailure('TABLE_NOT_FOUND', [searched, name.name, advice], name.at)
 }
 
 /** The most similar name in the namespace, or else the same name in another namespace; otherwise null. */
@@ -41,7 +41,7 @@ function nearestTable(catalogue: Catalogue, namespace: string, name: string): st
   return other === undefined ? null : `${printName(other.name)}.${printName(name)}`
 }
 
-function wantedTable(name: string, columns: readonly Name[]): string {
+function createTableHint(name: string, columns: readonly Name[]): string {
   const others = columns.filter(({ text }) => text.toLowerCase() !== 'id')
   const key = 'id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID()'
   const list = [key, ...others.map(({ text }) => `${printName(text)} TEXT`)].join(', ')

@@ -22,7 +22,7 @@ const HOURS_MAX = 100 * 366 * 24
 const LEVELS: readonly AccessLevel[] = ['public', 'private', 'restricted', 'dba']
 const COMPRESSIONS: readonly Compression[] = ['none', 'snappy', 'zstd', 'lz4', 'gzip', 'brotli']
 
-const FIRST_OPTIONS: TableOptions = {
+const DEFAULT_OPTIONS: TableOptions = {
   storage: 'local',
   flushRows: 10_000,
   flushSeconds: 0,
@@ -64,7 +64,7 @@ export function namespaceOptions(
 }
 
 /** The table kind that CREATE TABLE specifies, or '' if it specifies none. Throws SqlFailure. */
-export function wantedKind({ tableKind, options, at }: CreateTableSyntax): TableKind | '' {
+export function requestedKind({ tableKind, options, at }: CreateTableSyntax): TableKind | '' {
   const named = options.find(({ name }) => name === 'type')
   const kind = named?.value.toLowerCase() ?? ''
   if (named !== undefined && !isKind(kind)) {
@@ -88,7 +88,7 @@ export function newTableOptions(
   isPlain: boolean,
 ): TableOptions {
   // Only KalamDB-compatible tables flush to files by default, and streams never do.
-  const first = isPlain || kind === 'stream' ? { ...FIRST_OPTIONS, flushRows: 0 } : FIRST_OPTIONS
+  const first = isPlain || kind === 'stream' ? { ...DEFAULT_OPTIONS, flushRows: 0 } : DEFAULT_OPTIONS
   const made = tableOptions(
     kind,
     first,

@@ -7,7 +7,7 @@
 import { castValue } from '../types/cast.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
-import { withNotNull } from './altered-table.ts'
+import { withNotNull } from './alter-table.ts'
 import type { CheckDefinition, IndexDefinition, TableDefinition } from './definition.ts'
 
 export type Constraint = IndexDefinition | CheckDefinition

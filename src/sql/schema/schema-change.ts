@@ -40,7 +40,7 @@ export const SCHEMA_LIMITS = ['sqlNamespaces', 'sqlTables', 'sqlSchemaBytes'] as
 export type SchemaLimit = (typeof SCHEMA_LIMITS)[number]
 
 /** Why a change was refused. 'again' means that its preconditions no longer hold (Q5). */
-export type Refusal = 'again' | SchemaLimit
+export type SchemaRefusal = 'again' | SchemaLimit
 
 export function encodeSchemaChange({ namespaces, tables }: SchemaChange): Buffer {
   const writer = new ByteWriter()

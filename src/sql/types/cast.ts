@@ -21,11 +21,11 @@ import { checkTimestamp, DAY, joinMicros, readDate, readTime, readTimestamp, spl
 import { type Decimal, type Integer, type Interval, shortened, type Value } from './value.ts'
 
 /** An implicit cast applies anywhere, an assignment cast when storing into a column, an explicit one only in CAST. */
-export type CastHow = 'implicit' | 'assignment' | 'explicit'
+export type CastContext = 'implicit' | 'assignment' | 'explicit'
 
 const NUMBERS: readonly TypeKind[] = ['smallint', 'int', 'bigint', 'decimal', 'float', 'double']
 const INTEGERS = NUMBERS.slice(0, 3)
-const MOMENTS: readonly TypeKind[] = ['date', 'timestamp', 'datetime']
+const TEMPORAL: readonly TypeKind[] = ['date', 'timestamp', 'datetime']
 
 /** Assignment casts by target type, in addition to the implicit ones and every cast to TEXT. */
 const ASSIGNMENTS: Readonly<Partial<Record<TypeKind, readonly TypeKind[]>>> = {
@@ -36,9 +36,9 @@ const ASSIGNMENTS: Readonly<Partial<Record<TypeKind, readonly TypeKind[]>>> = {
   float: NUMBERS,
   double: NUMBERS,
   // An integer means what a result cell of the type shows: days, or microseconds.
-  date: [...MOMENTS, ...INTEGERS],
-  timestamp: [...MOMENTS, ...INTEGERS],
-  datetime: [...MOMENTS, ...INTEGERS],
+  date: [...TEMPORAL, ...INTEGERS],
+  timestamp: [...TEMPORAL, ...INTEGERS],
+  datetime: [...TEMPORAL, ...INTEGERS],
   time: ['timestamp', 'datetime', 'interval', ...INTEGERS],
   json: ['file'],
 }
@@ -56,7 +56,7 @@ const EXPLICIT: Readonly<Partial<Record<TypeKind, readonly TypeKind[]>>> = {
   embedding: ['json'],
 }
 
-export function isCastable(from: SqlType, to: SqlType, how: CastHow): boolean {
+export function isCastable(from: SqlType, to: SqlType, how: CastContext): boolean {
   if (from.kind === to.kind || from.kind === 'unknown' || isImplicit(from.kind, to.kind)) return true
   if (how === 'implicit') return false
   if (to.kind === 'text' || (ASSIGNMENTS[to.kind] ?? []).includes(from.kind)) return true
@@ -66,8 +66,8 @@ export function isCastable(from: SqlType, to: SqlType, how: CastHow): boolean {
 function isImplicit(from: TypeKind, to: TypeKind): boolean {
   const rank = NUMBERS.indexOf(from)
   if (rank !== -1) return NUMBERS.indexOf(to) > rank
-  const moment = MOMENTS.indexOf(from)
-  return moment === -1 ? from === 'time' && to === 'interval' : MOMENTS.indexOf(to) > moment
+  const temporalRank = TEMPORAL.indexOf(from)
+  return temporalRank === -1 ? from === 'time' && to === 'interval' : TEMPORAL.indexOf(to) > temporalRank
 }
 
 /** Casts `value` to `to`. isCastable() says which pairs of types are supported. */
@@ -93,7 +93,7 @@ export function castValue(value: Value, from: SqlType, to: SqlType): Value {
     case 'datetime':
     case 'date':
     case 'time':
-      return toMoment(value, from, to)
+      return toTemporal(value, from, to)
     default:
       return toOther(value, from, to)
   }
@@ -174,8 +174,8 @@ function toBoolean(value: Value, from: SqlType, to: SqlType): boolean {
   throw refused(from, to)
 }
 
-function toMoment(value: Value, from: SqlType, to: SqlType): Integer {
-  if (typeof value === 'string') return momentOfText(value, to)
+function toTemporal(value: Value, from: SqlType, to: SqlType): Integer {
+  if (typeof value === 'string') return temporalOfText(value, to)
   if (from.kind === 'interval' && to.kind === 'time') {
     return splitMicros((value as Interval).micros).micros
   }
@@ -194,7 +194,7 @@ function checkTime(value: Integer, to: SqlType): number {
 /** Microseconds, as result cells show a timestamp. Fewer digits could be meant as a date. */
 const SHOWN_MICROS = /^\s*-?\d{15,18}\s*$/
 
-function momentOfText(text: string, to: SqlType): Integer {
+function temporalOfText(text: string, to: SqlType): Integer {
   if ((to.kind === 'timestamp' || to.kind === 'datetime') && SHOWN_MICROS.test(text)) {
     return checkTimestamp(integerOf(BigInt(text)))
   }

@@ -18,13 +18,13 @@ export function compareValues(a: Value, b: Value): number {
 }
 
 /** Common prefixes are skipped in chunks of this length, which is much faster than by character. */
-const PIECE = 256
+const CHUNK = 256
 
 /** By code points, which is the order of UTF-8 bytes. JavaScript's own order differs from U+E000 on. */
 export function compareTexts(a: string, b: string): number {
   const length = Math.min(a.length, b.length)
   let from = 0
-  while (from + PIECE < length && a.slice(from, from + PIECE) === b.slice(from, from + PIECE)) from += PIECE
+  while (from + CHUNK < length && a.slice(from, from + CHUNK) === b.slice(from, from + CHUNK)) from += CHUNK
   for (let i = from; i < length; i++) {
     const left = a.charCodeAt(i)
     const right = b.charCodeAt(i)

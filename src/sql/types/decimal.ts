@@ -56,12 +56,12 @@ export function readDecimal(text: string): Decimal | null {
   const kept = digits.slice(0, Math.max(digits.length - scale + READ_DIGITS, 0))
   const units = BigInt(kept === '' ? '0' : kept) * (sign === '-' ? -1n : 1n)
   const exact = scale - (digits.length - kept.length)
-  if (exact < 0) return fitting({ units: units * powerOfTen(-exact), scale: 0 })
-  return fitting({ units, scale: exact })
+  if (exact < 0) return fitPrecision({ units: units * powerOfTen(-exact), scale: 0 })
+  return fitPrecision({ units, scale: exact })
 }
 
 /** Rounds off fraction digits until the value fits 38 digits. Throws if that is not enough. */
-export function fitting(value: Decimal): Decimal {
+export function fitPrecision(value: Decimal): Decimal {
   let fitted = value.scale > MAX_PRECISION ? rescale(value, MAX_PRECISION) : value
   while (digitsOf(fitted.units) > MAX_PRECISION) {
     const excess = digitsOf(fitted.units) - MAX_PRECISION

@@ -41,8 +41,8 @@ const SHORT_NAMES: ReadonlyMap<string, string> = new Map(
 
 /** The canonical name of a time unit (`secs` becomes `second`), or null. */
 export function unitOfTime(name: string): string | null {
-  const small = name.toLowerCase()
-  const known = SHORT_NAMES.get(small) ?? small.replace(/s$/, '')
+  const lower = name.toLowerCase()
+  const known = SHORT_NAMES.get(lower) ?? lower.replace(/s$/, '')
   return Object.hasOwn(UNITS, known) ? known : null
 }
 
@@ -169,12 +169,12 @@ export function intervalOf(months: number, days: number, micros: Integer): Inter
 
 /** A month counts as 30 days, a day as 24 hours. */
 export function compareIntervals(a: Interval, b: Interval): number {
-  const left = lengthOf(a)
-  const right = lengthOf(b)
+  const left = intervalMicros(a)
+  const right = intervalMicros(b)
   return left < right ? -1 : left > right ? 1 : 0
 }
 
-export function lengthOf({ months, days, micros }: Interval): bigint {
+export function intervalMicros({ months, days, micros }: Interval): bigint {
   return BigInt(months * 30 + days) * BigInt(DAY) + BigInt(micros)
 }
 

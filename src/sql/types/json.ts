@@ -1,13 +1,13 @@
 /** JSON validation. JSON values are stored as their original text. */
 
-import { isByteValue } from '../../lib/well-formed.ts'
+import { isWellFormed } from '../../lib/well-formed.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 
 /** Whether `text` is one JSON value whose strings can all be stored. Throws if it is nested too deeply. */
 export function isJson(text: string): boolean {
   checkDepth(text)
-  if (hasHalves(text)) return false
+  if (hasLoneSurrogate(text)) return false
   try {
     JSON.parse(text)
     return true
@@ -45,9 +45,9 @@ export function isFile(text: string): boolean {
 const ESCAPE = /\\(?:u([\da-f]{4})|.)/gi
 
 /** Whether an escape encodes an unpaired surrogate. */
-function hasHalves(text: string): boolean {
+function hasLoneSurrogate(text: string): boolean {
   if (!/\\ud[89a-f]/i.test(text)) return false
-  return !isByteValue(
+  return !isWellFormed(
     text.replace(ESCAPE, (_all, code?: string) =>
       code === undefined ? ' ' : String.fromCharCode(Number(`0x${code}`)),
     ),

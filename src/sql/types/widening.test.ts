@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
 import { COLUMN_TYPES, randomValue } from '../../testing/sql/random-values.ts'
-import { encodeGroup } from '../rows/keys.ts'
+import { encodeNullableColumns } from '../rows/key-codec.ts'
 import { castValue } from './cast.ts'
 import { printValue, typeText } from './print.ts'
 import type { SqlType } from './sql-type.ts'
@@ -29,7 +29,7 @@ test('widening gives every value back, and in keys the same bytes', () => {
         const message = `${typeText(from)} to ${typeText(to)}: ${printValue(value, from)}`
         assert.equal(printValue(castValue(wide, to, from), from), printValue(value, from), message)
         if (isSameInKeys(from, to))
-          assert.equal(encodeGroup([to], [wide]), encodeGroup([from], [value]), message)
+          assert.equal(encodeNullableColumns([to], [wide]), encodeNullableColumns([from], [value]), message)
       }
     }
   }

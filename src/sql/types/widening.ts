@@ -27,7 +27,7 @@ export function isWidening(from: SqlType, to: SqlType): boolean {
   return from.kind === to.kind || to.kind === 'text' || (WIDER[from.kind] ?? []).includes(to.kind)
 }
 
-/** Types with the same number compare without a cast, and have the same key encoding (rows/keys.ts). */
+/** Types with the same number compare without a cast, and have the same key encoding (sql/rows/key-codec.ts). */
 const FORMS: Readonly<Partial<Record<TypeKind, number>>> = {
   smallint: 1,
   int: 1,
@@ -42,12 +42,12 @@ const FORMS: Readonly<Partial<Record<TypeKind, number>>> = {
 }
 
 /** Whether values of both kinds compare without a cast. In keys, decimals must also have the same scale. */
-export function isSameForm(a: TypeKind, b: TypeKind): boolean {
+export function isSameRepresentation(a: TypeKind, b: TypeKind): boolean {
   return a === b || (FORMS[a] !== undefined && FORMS[a] === FORMS[b])
 }
 
 /** Whether a key or index column may change from one type to the other. Rows are found by their old key bytes. */
 export function isSameInKeys(from: SqlType, to: SqlType): boolean {
   if (from.kind === 'decimal' && to.kind === 'decimal') return from.scale === to.scale
-  return isSameForm(from.kind, to.kind)
+  return isSameRepresentation(from.kind, to.kind)
 }

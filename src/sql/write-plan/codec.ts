@@ -18,16 +18,24 @@ import { ByteWriter } from '../../lib/byte-writer.ts'
 import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
 import { readExpression, writeExpression } from '../expression/codec.ts'
 import type { Expression } from '../expression/expression.ts'
-import { readValue, writeValue } from '../types/codec.ts'
 import type { Value } from '../types/value.ts'
-import type { Assignment, ConflictRule, Inputs, InsertedRow, Program, Target, Template } from './program.ts'
+import { readValue, writeValue } from '../types/value-codec.ts'
+import type {
+  ColumnAssignment,
+  InsertedRow,
+  OnConflictRule,
+  WriteInputs,
+  WritePlan,
+  WriteTarget,
+  WriteTemplate,
+} from './write-plan.ts'
 
 const FORMAT = 1
 const OWNED_FORMAT = 2
 const RESULTS_FORMAT = 3
 const KINDS = ['insert', 'update', 'delete', 'select'] as const
 
-export interface ProgramHead {
+export interface WritePlanHeader {
   /** If false, all statements are executed and then rolled back. */
   readonly isKept: boolean
   /** The handle by which the gateway node collects the rows; 0 if it needs none. */
@@ -48,15 +56,15 @@ export interface ResultsSection {
   readonly queries: readonly (Buffer | null)[]
 }
 
-export function encodeHead(head: ProgramHead): Buffer {
+export function encodeHeader(header: WritePlanHeader): Buffer {
   const writer = new ByteWriter()
-  const { owner, results } = head
+  const { owner, results } = header
   const format = results !== undefined ? RESULTS_FORMAT : owner === '' ? FORMAT : OWNED_FORMAT
   writer.u8(format)
-  writer.u8(head.isKept ? 1 : 0)
-  writer.u32(head.rowsFor)
-  writer.u64(head.nowMs)
-  writer.text(head.user)
+  writer.u8(header.isKept ? 1 : 0)
+  writer.u32(header.rowsFor)
+  writer.u64(header.nowMs)
+  writer.text(header.user)
   if (format !== FORMAT) writer.text(owner)
   if (results !== undefined) {
     writer.bytes(results.memo)
@@ -66,11 +74,11 @@ export function encodeHead(head: ProgramHead): Buffer {
 }
 
 /** Returns the two arguments of a statement. Throws SqlFailure. */
-export function encodeProgram({ template, inputs }: Program): readonly Buffer[] {
+export function encodeWritePlan({ template, inputs }: WritePlan): readonly Buffer[] {
   return [encodeTemplate(template), encodeInputs(inputs)]
 }
 
-export function decodeHead(bytes: Buffer): ProgramHead {
+export function decodeHeader(bytes: Buffer): WritePlanHeader {
   const reader = new ByteReader(bytes)
   const format = reader.u8()
   assert(format >= FORMAT && format <= RESULTS_FORMAT, () => `Program has format ${format}`)
@@ -89,9 +97,9 @@ function readResults(reader: ByteReader): ResultsSection {
 }
 
 /** Cached plans reuse their templates, so each is encoded only once. */
-const encoded = new WeakMap<Template, Buffer>()
+const encoded = new WeakMap<WriteTemplate, Buffer>()
 
-function encodeTemplate(template: Template): Buffer {
+function encodeTemplate(template: WriteTemplate): Buffer {
   const known = encoded.get(template)
   if (known !== undefined) return known
   const bytes = Buffer.from(writeTemplate(template))
@@ -99,7 +107,7 @@ function encodeTemplate(template: Template): Buffer {
   return bytes
 }
 
-function writeTemplate(template: Template): Buffer {
+function writeTemplate(template: WriteTemplate): Buffer {
   const writer = new ByteWriter()
   writer.u8(KINDS.indexOf(template.kind))
   if (template.kind === 'insert') {
@@ -123,14 +131,14 @@ function writeTemplate(template: Template): Buffer {
   return writer.finish()
 }
 
-export function decodeTemplate(bytes: Buffer): Template {
+export function decodeTemplate(bytes: Buffer): WriteTemplate {
   const reader = new ByteReader(bytes)
   const template = readTemplate(reader)
   reader.end()
   return template
 }
 
-function readTemplate(reader: ByteReader): Template {
+function readTemplate(reader: ByteReader): WriteTemplate {
   const kind = KINDS[reader.u8()]
   assert(kind !== undefined, 'Program has an unknown kind')
   if (kind === 'insert') {
@@ -148,7 +156,7 @@ function readTemplate(reader: ByteReader): Template {
   return kind === 'update' ? { kind, target, assignments: readAssignments(reader) } : { kind, target }
 }
 
-function encodeInputs({ values, rows, keys, found }: Inputs): Buffer {
+function encodeInputs({ values, rows, keys, found }: WriteInputs): Buffer {
   const writer = new ByteWriter()
   writeValues(writer, values)
   writer.list(rows, (row) => {
@@ -163,9 +171,9 @@ function encodeInputs({ values, rows, keys, found }: Inputs): Buffer {
   return writer.finish()
 }
 
-export function decodeInputs(bytes: Buffer): Inputs {
+export function decodeInputs(bytes: Buffer): WriteInputs {
   const reader = new ByteReader(bytes)
-  const inputs: Inputs = {
+  const inputs: WriteInputs = {
     values: readValues(reader),
     rows: reader.list((): InsertedRow => ({ form: reader.u32(), values: readValues(reader) })),
     keys: reader.list((): ByteString => toByteString(reader.bytes())),
@@ -175,17 +183,17 @@ export function decodeInputs(bytes: Buffer): Inputs {
   return inputs
 }
 
-function writeTarget(writer: ByteWriter, { table, version, condition }: Target): void {
+function writeTarget(writer: ByteWriter, { table, version, condition }: WriteTarget): void {
   writer.u32(table)
   writer.u32(version)
   writeCondition(writer, condition)
 }
 
-function readTarget(reader: ByteReader): Target {
+function readTarget(reader: ByteReader): WriteTarget {
   return { table: reader.u32(), version: reader.u32(), condition: readCondition(reader) }
 }
 
-function readConflict(reader: ByteReader): ConflictRule {
+function readConflict(reader: ByteReader): OnConflictRule {
   return {
     arbiter: reader.u32(),
     assignments: readOptional(reader, () => readAssignments(reader)),
@@ -193,14 +201,14 @@ function readConflict(reader: ByteReader): ConflictRule {
   }
 }
 
-function writeAssignments(writer: ByteWriter, assignments: readonly Assignment[]): void {
+function writeAssignments(writer: ByteWriter, assignments: readonly ColumnAssignment[]): void {
   writer.list(assignments, ({ column, value }) => {
     writer.u32(column)
     writeCondition(writer, value)
   })
 }
 
-function readAssignments(reader: ByteReader): Assignment[] {
+function readAssignments(reader: ByteReader): ColumnAssignment[] {
   return reader.list(() => ({ column: reader.u32(), value: readCondition(reader) }))
 }
 

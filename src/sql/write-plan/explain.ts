@@ -4,17 +4,17 @@
  */
 
 import { printName, printOver } from '../expression/print.ts'
-import { chooseAccess } from '../planner/access.ts'
+import { chooseAccessPath } from '../planner/access-path.ts'
 import { explainSelect, nameOf, rowsText } from '../planner/explain.ts'
 import type { SelectPlan } from '../planner/plan.ts'
-import { type IndexDefinition, livingColumns, type TableDefinition } from '../schema/definition.ts'
+import { type IndexDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { checkText, columnTypeText, defaultText } from '../schema/describe.ts'
 import type { Value } from '../types/value.ts'
-import type { Access, WritePlan } from './plan.ts'
-import { ANY_CONSTRAINT, type Assignment, type ConflictRule, EXCLUDED_COLUMNS } from './program.ts'
+import type { PreparedWrite, TargetAccess } from './prepared-write.ts'
+import { ANY_CONSTRAINT, type ColumnAssignment, EXCLUDED_COLUMNS, type OnConflictRule } from './write-plan.ts'
 
-export interface Explained {
-  readonly plan: WritePlan
+export interface ExplainWriteInput {
+  readonly plan: PreparedWrite
   /** The values of one execution. */
   readonly values: readonly Value[]
   /** The plan of the query that is computed beforehand; empty if there is none. */
@@ -22,7 +22,7 @@ export interface Explained {
   readonly rowsOf: (table: number) => number
 }
 
-export function explainWrite(explained: Explained): readonly string[] {
+export function explainWrite(explained: ExplainWriteInput): readonly string[] {
   const { plan, query } = explained
   const { table, access } = plan
   const source = access === null ? query : rowLines(explained, access)
@@ -41,7 +41,7 @@ export function explainWrite(explained: Explained): readonly string[] {
   ]
 }
 
-function contentOf({ access, computed }: WritePlan): string {
+function contentOf({ access, computed }: PreparedWrite): string {
   if (computed !== null) {
     const given = 'with the rows that the query gave before'
     return computed.table === null ? given : `${given}; begun anew if its table has changed since`
@@ -51,7 +51,7 @@ function contentOf({ access, computed }: WritePlan): string {
   return 'with the keys that a search has found before; rows changed since are judged again'
 }
 
-function headOf({ plan, values }: Explained): string {
+function headOf({ plan, values }: ExplainWriteInput): string {
   const { table, template, verb } = plan
   const name = `${printName(table.namespace)}.${printName(table.name)}`
   if (verb === 'delete') return `Delete from ${name}`
@@ -60,7 +60,11 @@ function headOf({ plan, values }: Explained): string {
   return `Insert into ${name}${names.length === 0 ? '' : ` (${names.join(', ')})`}`
 }
 
-function assigned(table: TableDefinition, list: readonly Assignment[], values: readonly Value[]): string {
+function assigned(
+  table: TableDefinition,
+  list: readonly ColumnAssignment[],
+  values: readonly Value[],
+): string {
   return list
     .map(({ column, value }) => {
       const given = value === null ? 'DEFAULT' : printOver(value, values, conflictNames(table))
@@ -91,16 +95,16 @@ const ROWS: Omit<SelectPlan, 'source' | 'where'> = {
 
 /** Describes how the existing rows are found. */
 function rowLines(
-  { plan, values, rowsOf }: Explained,
-  { table, condition, keys }: Access,
+  { plan, values, rowsOf }: ExplainWriteInput,
+  { table, condition, keys }: TargetAccess,
 ): readonly string[] {
   const { template } = plan
   const target = template.kind === 'insert' ? template.source : template.target
   // Rows that are specified by primary key are never found through an index.
   const found = keys === null ? table : { ...table, indexes: [] }
   const tableRows = rowsOf(table.id)
-  const wanted = { tableRows, where: condition, order: [], take: Number.POSITIVE_INFINITY }
-  const access = chooseAccess(found, wanted)
+  const request = { tableRows, where: condition, order: [], take: Number.POSITIVE_INFINITY }
+  const access = chooseAccessPath(found, request)
   const where = keys === null ? condition : (target?.condition ?? null)
   const source = { kind: 'table', table, isDeleted: false, isCounted: false, access } as const
   const lines = explainSelect({ ...ROWS, source, where }, values)
@@ -113,7 +117,7 @@ function rowLines(
   ]
 }
 
-function conflictLines({ plan, values }: Explained): readonly string[] {
+function conflictLines({ plan, values }: ExplainWriteInput): readonly string[] {
   const { template, table } = plan
   if (template.kind !== 'insert' || template.conflict === null) return []
   const { assignments, condition } = template.conflict
@@ -122,24 +126,24 @@ function conflictLines({ plan, values }: Explained): readonly string[] {
   return [`On conflict${arbiterText(table, template.conflict)}: ${does}`]
 }
 
-function arbiterText(table: TableDefinition, { arbiter }: ConflictRule): string {
+function arbiterText(table: TableDefinition, { arbiter }: OnConflictRule): string {
   if (arbiter === ANY_CONSTRAINT) return ''
   const index = table.indexes.find(({ id }) => id === arbiter)
   return ` with ${index === undefined ? keyText(table) : indexText(table, index)}`
 }
 
 /** The columns that every row of an INSERT supplies. */
-function givenColumns({ template }: WritePlan): ReadonlySet<number> {
+function givenColumns({ template }: PreparedWrite): ReadonlySet<number> {
   const forms = template.kind === 'insert' ? template.forms : []
   const given = forms.map((form) => form.filter(({ value }) => value !== null).map(({ column }) => column))
   return new Set(given[0]?.filter((column) => given.every((columns) => columns.includes(column))))
 }
 
-function defaultLines(plan: WritePlan): readonly string[] {
+function defaultLines(plan: PreparedWrite): readonly string[] {
   if (plan.verb !== 'insert') return []
   const { table } = plan
   const given = givenColumns(plan)
-  const others = livingColumns(table).filter(({ id, default: value }) => value !== null && !given.has(id))
+  const others = liveColumns(table).filter(({ id, default: value }) => value !== null && !given.has(id))
   return listLine(
     'Defaults',
     others.map((column) => `${nameOf(table, column.id)} = ${defaultText(column, table)}`),
@@ -147,22 +151,22 @@ function defaultLines(plan: WritePlan): readonly string[] {
 }
 
 /** The columns that are assigned; null means all. */
-function touchedColumns({ template }: WritePlan): ReadonlySet<number> | null {
+function touchedColumns({ template }: PreparedWrite): ReadonlySet<number> | null {
   return template.kind === 'update' ? new Set(template.assignments.map(({ column }) => column)) : null
 }
 
 /** The constraints that a written row must satisfy. A DELETE has none. */
-function constraintsOf(plan: WritePlan): readonly string[] {
+function constraintsOf(plan: PreparedWrite): readonly string[] {
   const { table, verb } = plan
   if (verb === 'delete') return []
   const touched = touchedColumns(plan)
   const isTouched = (columns: readonly number[]): boolean =>
     touched === null || columns.some((column) => touched.has(column))
-  const required = livingColumns(table).filter(({ id, isNullable }) => !isNullable && isTouched([id]))
+  const required = liveColumns(table).filter(({ id, isNullable }) => !isNullable && isTouched([id]))
   return [
     ...(table.primaryKey.length > 0 && isTouched(table.primaryKey) ? [keyText(table)] : []),
     ...required.map(({ id }) => `${nameOf(table, id)} NOT NULL`),
-    ...livingColumns(table)
+    ...liveColumns(table)
       .filter(({ id, maxLength }) => maxLength > 0 && isTouched([id]))
       .map((column) => `${nameOf(table, column.id)} ${columnTypeText(column)}`),
     ...table.checks.filter(({ state }) => state !== 'failed').map((check) => checkText(check, table)),
@@ -170,7 +174,7 @@ function constraintsOf(plan: WritePlan): readonly string[] {
 }
 
 /** The indexes that the statement must maintain. */
-function changedIndexes(plan: WritePlan): readonly IndexDefinition[] {
+function changedIndexes(plan: PreparedWrite): readonly IndexDefinition[] {
   const { indexes, primaryKey } = plan.table
   const touched = touchedColumns(plan)
   return indexes.filter(({ state, columns }) => {

@@ -14,14 +14,14 @@ import { SqlFailure } from '../errors/failure.ts'
 import { shortened } from '../types/value.ts'
 
 /** What one statement changed. If it changed nothing, `first` and `last` are 0. */
-export interface Changed {
+export interface StatementChanges {
   readonly count: number
   readonly first: number
   readonly last: number
 }
 
-export type Outcome =
-  | { readonly kind: 'done'; readonly statements: readonly Changed[] }
+export type WriteOutcome =
+  | { readonly kind: 'done'; readonly statements: readonly StatementChanges[] }
   | { readonly kind: 'plan' | 'search' }
   | { readonly kind: 'failed'; readonly failure: SqlFailure; readonly statement: number }
 
@@ -32,7 +32,7 @@ const FAILED = '-SQLERROR '
 export const PLAN_AGAIN = errorReply('SQLAGAIN plan')
 export const SEARCH_AGAIN = errorReply('SQLAGAIN search')
 
-export function doneReply(statements: readonly Changed[]): Buffer {
+export function doneReply(statements: readonly StatementChanges[]): Buffer {
   const bytes = Buffer.allocUnsafe(statements.length * CHANGED_BYTES)
   statements.forEach(({ count, first, last }, i) => {
     writeU32(bytes, i * CHANGED_BYTES, count)
@@ -49,7 +49,7 @@ export function failedReply({ form, values, row }: SqlFailure, statement: number
 }
 
 /** Returns null if the reply is a cluster error rather than the outcome of a write plan. */
-export function readOutcome(reply: Buffer): Outcome | null {
+export function readOutcome(reply: Buffer): WriteOutcome | null {
   if (!isErrorReply(reply)) return { kind: 'done', statements: readChanged(reply) }
   const text = reply.toString('utf8', 0, reply.length - 2)
   if (text.startsWith(AGAIN)) return { kind: text.endsWith('plan') ? 'plan' : 'search' }
@@ -64,9 +64,9 @@ export function readOutcome(reply: Buffer): Outcome | null {
   }
 }
 
-function readChanged(reply: Buffer): readonly Changed[] {
+function readChanged(reply: Buffer): readonly StatementChanges[] {
   const end = reply.length - 2
-  const statements: Changed[] = []
+  const statements: StatementChanges[] = []
   for (let at = reply.indexOf('\n') + 1; at < end; at += CHANGED_BYTES) {
     statements.push({
       count: readU32(reply, at),

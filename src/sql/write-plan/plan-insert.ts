@@ -8,39 +8,39 @@ import { coerce } from '../expression/coerce.ts'
 import { compileOutput } from '../expression/compile.ts'
 import { isSameExpression } from '../expression/conditions.ts'
 import type { Evaluate, Expression } from '../expression/expression.ts'
-import { replace } from '../expression/hoist.ts'
-import { emptyScope, type Scope, tableScope } from '../expression/scope.ts'
+import { rewriteExpression } from '../expression/hoist.ts'
+import { emptyScope, type NameScope, tableScope } from '../expression/scope.ts'
 import type { ExpressionSyntax, QuerySyntax } from '../parser/query-syntax.ts'
 import type { ConflictSyntax, InsertSyntax } from '../parser/syntax.ts'
-import { checkEven, type PlanContext } from '../planner/relation.ts'
+import { checkRowLengths, type PlanContext } from '../planner/relation.ts'
 import {
   type ColumnDefinition,
   type IndexDefinition,
-  livingColumns,
+  liveColumns,
   type TableDefinition,
 } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
-import { compileAll, type PlannedRow, type WritePlan } from './plan.ts'
-import { namedColumns, planAssignments, refuseGenerated } from './plan-change.ts'
-import { GIVEN_ROWS, type InsertSource, planQuery } from './plan-query.ts'
-import { programmed } from './plan-target.ts'
+import { GIVEN_ROWS, type InsertSource, planInsertSelect } from './plan-insert-select.ts'
+import { hoistForReplicas } from './plan-target.ts'
+import { namedColumns, planAssignments, refuseGenerated } from './plan-update-delete.ts'
+import { compileAll, type PlannedRow, type PreparedWrite } from './prepared-write.ts'
 import {
   ANY_CONSTRAINT,
-  type Assignment,
-  type ConflictRule,
+  type ColumnAssignment,
   EXCLUDED_COLUMNS,
+  type OnConflictRule,
   PRIMARY_KEY,
-} from './program.ts'
+} from './write-plan.ts'
 import { planReturning, writableTable } from './written-table.ts'
 
-export function planInsert(syntax: InsertSyntax, context: PlanContext): WritePlan {
+export function planInsert(syntax: InsertSyntax, context: PlanContext): PreparedWrite {
   const table = writableTable('insert', syntax.table, context, syntax.columns)
   const columns = columnsOf(table, syntax)
-  const taken: Expression[] = []
-  const source = sourceOf(syntax, columns, context, taken)
+  const hoisted: Expression[] = []
+  const source = sourceOf(syntax, columns, context, hoisted)
   const conflict =
-    syntax.conflict === null ? null : planConflict(syntax.conflict, table, syntax, context, taken)
+    syntax.conflict === null ? null : planConflict(syntax.conflict, table, syntax, context, hoisted)
   const { forms, target, basis } = source
   return {
     verb: 'insert',
@@ -54,7 +54,7 @@ export function planInsert(syntax: InsertSyntax, context: PlanContext): WritePla
       source: target,
       basis,
     },
-    values: compileAll(taken, context.inputs),
+    values: compileAll(hoisted, context.inputs),
     rows: source.rows,
     access: source.access,
     computed: source.computed,
@@ -63,7 +63,7 @@ export function planInsert(syntax: InsertSyntax, context: PlanContext): WritePla
 }
 
 function columnsOf(table: TableDefinition, { columns }: InsertSyntax): readonly ColumnDefinition[] {
-  return columns.length === 0 ? livingColumns(table) : namedColumns(table, columns)
+  return columns.length === 0 ? liveColumns(table) : namedColumns(table, columns)
 }
 
 /** DEFAULT VALUES is one row without values. */
@@ -71,18 +71,18 @@ function sourceOf(
   syntax: InsertSyntax,
   columns: readonly ColumnDefinition[],
   context: PlanContext,
-  taken: Expression[],
+  hoisted: Expression[],
 ): InsertSource {
   const { source } = syntax
   const rows = source === 'default' ? [[]] : rowsOf(source)
   if (rows === null) {
     if (!syntax.isOverriding) for (const column of columns) refuseGenerated(column, syntax.at)
-    return planQuery(source as QuerySyntax, columns, context, taken)
+    return planInsertSelect(source as QuerySyntax, columns, context, hoisted)
   }
   if (rows.length > limits.sqlChangedRows) {
     throw new SqlFailure('TOO_MANY_ROWS', [`${rows.length}`, `${limits.sqlChangedRows}`], syntax.at)
   }
-  checkEven(rows)
+  checkRowLengths(rows)
   const forms = new Forms(columns, syntax, context)
   mapRows(rows, (row) => forms.add(row))
   return { ...GIVEN_ROWS, forms: forms.forms, rows: forms.rows }
@@ -106,10 +106,10 @@ const FORMS_COMPARED = 8
 class Forms {
   readonly #columns: readonly ColumnDefinition[]
   readonly #syntax: InsertSyntax
-  readonly #scope: Scope
+  readonly #scope: NameScope
   /** Compiled casts, by column and source type. */
   readonly #casts = new Map<string, Evaluate>()
-  readonly forms: (readonly Assignment[])[] = []
+  readonly forms: (readonly ColumnAssignment[])[] = []
   readonly rows: PlannedRow[] = []
 
   constructor(columns: readonly ColumnDefinition[], syntax: InsertSyntax, { inputs }: PlanContext) {
@@ -124,7 +124,7 @@ class Forms {
     if (row.length > this.#columns.length || (row.length < this.#columns.length && !isShort)) {
       throw new SqlFailure('VALUE_COUNT', [`${this.#columns.length}`, `${row.length}`], row[0]?.at ?? at)
     }
-    const form: Assignment[] = []
+    const form: ColumnAssignment[] = []
     const values: Evaluate[] = []
     row.forEach((syntax, i) => {
       if (syntax.kind === 'default') return
@@ -144,12 +144,14 @@ class Forms {
       values.push(given)
       return { kind: 'value', type, index: first }
     }
-    const taken: Expression[] = []
+    const hoisted: Expression[] = []
     const value = coerce(bind(syntax, this.#scope), type, 'assignment', syntax.at)
-    const cell = programmed(value, taken, syntax.at)
-    values.push(...taken.map((one) => placedValue(compileOutput(one), syntax.at)))
+    const cell = hoistForReplicas(value, hoisted, syntax.at)
+    values.push(...hoisted.map((one) => withErrorPosition(compileOutput(one), syntax.at)))
     if (first === 0) return cell
-    return replace(cell, (part) => (part.kind === 'value' ? { ...part, index: part.index + first } : null))
+    return rewriteExpression(cell, (part) =>
+      part.kind === 'value' ? { ...part, index: part.index + first } : null,
+    )
   }
 
   /** The fast path for a literal or parameter, whose cast is planned once per type. Returns null for other cells. */
@@ -169,10 +171,10 @@ class Forms {
     return givenValue(cast, index, syntax.at)
   }
 
-  #numberOf(form: readonly Assignment[]): number {
+  #numberOf(form: readonly ColumnAssignment[]): number {
     const last = this.forms.length - 1
     for (let at = last; at >= 0 && at > last - FORMS_COMPARED; at--) {
-      if (isSameForm(this.forms[at] as readonly Assignment[], form)) return at
+      if (isSameForm(this.forms[at] as readonly ColumnAssignment[], form)) return at
     }
     return this.forms.push(form) - 1
   }
@@ -180,25 +182,28 @@ class Forms {
 
 /** Casts the statement's input `index` for a column. `at` is its source position. */
 function givenValue(cast: Evaluate, index: number, at: number): Evaluate {
-  return placedValue((row, { values, moment }) => cast(row, { values: [values[index] as Value], moment }), at)
+  return withErrorPosition(
+    (row, { values, context }) => cast(row, { values: [values[index] as Value], context }),
+    at,
+  )
 }
 
 /** Gives errors the source position of their cell. */
-function placedValue(evaluate: Evaluate, at: number): Evaluate {
+function withErrorPosition(evaluate: Evaluate, at: number): Evaluate {
   return (row, frame) => {
     try {
       return evaluate(row, frame)
     } catch (error) {
-      throw error instanceof SqlFailure ? error.placedAt(at) : error
+      throw error instanceof SqlFailure ? error.withPosition(at) : error
     }
   }
 }
 
-function isSameForm(a: readonly Assignment[], b: readonly Assignment[]): boolean {
-  return a.length === b.length && a.every((one, i) => isSameAssignment(one, b[i] as Assignment))
+function isSameForm(a: readonly ColumnAssignment[], b: readonly ColumnAssignment[]): boolean {
+  return a.length === b.length && a.every((one, i) => isSameAssignment(one, b[i] as ColumnAssignment))
 }
 
-function isSameAssignment(a: Assignment, b: Assignment): boolean {
+function isSameAssignment(a: ColumnAssignment, b: ColumnAssignment): boolean {
   if (a.column !== b.column) return false
   return a.value === null || b.value === null ? a.value === b.value : isSameExpression(a.value, b.value)
 }
@@ -208,8 +213,8 @@ function planConflict(
   table: TableDefinition,
   { alias }: InsertSyntax,
   { inputs }: PlanContext,
-  taken: Expression[],
-): ConflictRule {
+  hoisted: Expression[],
+): OnConflictRule {
   const names = namedColumns(table, columns).map(({ id }) => id)
   const arbiter =
     names.length === 0 && constraint === '' ? ANY_CONSTRAINT : arbiterOf(table, names, constraint)
@@ -219,33 +224,33 @@ function planConflict(
   const scope = conflictScope(tableScope(table, alias, inputs))
   return {
     arbiter,
-    assignments: planAssignments(table, assignments, scope, taken, false),
-    condition: where === null ? null : programmed(bindCondition(where, scope), taken, where.at),
+    assignments: planAssignments(table, assignments, scope, hoisted, false),
+    condition: where === null ? null : hoistForReplicas(bindCondition(where, scope), hoisted, where.at),
   }
 }
 
 /** The primary key or unique index that has exactly these columns, or this name. */
 function arbiterOf(table: TableDefinition, columns: readonly number[], constraint: string): number | null {
-  const isMeant = (own: readonly number[], name: string): boolean =>
+  const matches = (own: readonly number[], name: string): boolean =>
     constraint === ''
       ? own.length === columns.length && own.every((id) => columns.includes(id))
       : name.toLowerCase() === constraint.toLowerCase()
-  if (table.primaryKey.length > 0 && isMeant(table.primaryKey, `${table.name}_pkey`)) return PRIMARY_KEY
+  if (table.primaryKey.length > 0 && matches(table.primaryKey, `${table.name}_pkey`)) return PRIMARY_KEY
   // Until its backfill ends, an index can miss a conflicting row.
   const isArbiter = ({ isUnique, state, columns: own, name }: IndexDefinition): boolean =>
-    isUnique && state === 'ready' && isMeant(own, name)
+    isUnique && state === 'ready' && matches(own, name)
   return table.indexes.find(isArbiter)?.id ?? null
 }
 
 /** Adds `excluded`, the row proposed for insertion, to the scope of the existing row. */
-function conflictScope(there: Scope): Scope {
+function conflictScope(existing: NameScope): NameScope {
   return {
-    inputs: there.inputs,
+    inputs: existing.inputs,
     aggregate: null,
-    columnNames: () => there.columnNames(),
+    columnNames: () => existing.columnNames(),
     column: (table, name) => {
-      if (table.toLowerCase() !== 'excluded') return there.column(table, name)
-      const found = there.column('', name)
+      if (table.toLowerCase() !== 'excluded') return existing.column(table, name)
+      const found = existing.column('', name)
       return found?.kind === 'column' ? { ...found, column: found.column + EXCLUDED_COLUMNS } : found
     },
   }

@@ -5,35 +5,35 @@ import { bindCondition } from '../expression/bind.ts'
 import { conjunctsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { hoist, isFrozen, isVolatile } from '../expression/hoist.ts'
-import type { Scope } from '../expression/scope.ts'
+import type { NameScope } from '../expression/scope.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
-import { chooseAccess } from '../planner/access.ts'
+import { chooseAccessPath } from '../planner/access-path.ts'
 import type { TableDefinition } from '../schema/definition.ts'
-import type { Access } from './plan.ts'
-import type { Target } from './program.ts'
+import type { TargetAccess } from './prepared-write.ts'
+import type { WriteTarget } from './write-plan.ts'
 
 export interface PlannedTarget {
-  readonly access: Access
+  readonly access: TargetAccess
   /** Holds the residual condition, which is evaluated when the write plan is applied. */
-  readonly target: Target
+  readonly target: WriteTarget
 }
 
 /** Hoisted parts of the condition are appended to `hoisted`. */
 export function planTarget(
   table: TableDefinition,
   where: ExpressionSyntax | null,
-  scope: Scope,
-  taken: Expression[],
+  scope: NameScope,
+  hoisted: Expression[],
 ): PlannedTarget {
   if (where === null) return targetOf(table, null)
   const bound = bindCondition(where, scope)
-  const named: Expression[] = [...taken]
+  const named: Expression[] = [...hoisted]
   const planned = targetOf(table, hoist(bound, named), where.at)
   if (planned.access.keys === null) {
     // Q7: a search condition uses the time of the search, wherever it is evaluated.
-    return targetOf(table, hoist(bound, taken, true), where.at)
+    return targetOf(table, hoist(bound, hoisted, true), where.at)
   }
-  taken.push(...named.slice(taken.length))
+  hoisted.push(...named.slice(hoisted.length))
   return planned
 }
 
@@ -58,13 +58,13 @@ export function targetOf(table: TableDefinition, where: Expression | null, at = 
  * Q2: what replicas evaluate must be deterministic, so other functions are computed where the statement is planned.
  * Hoisted expressions are appended to `hoisted`.
  */
-export function programmed(
+export function hoistForReplicas(
   bound: Expression,
-  taken: Expression[],
+  hoisted: Expression[],
   at: number,
-  withMoment = false,
+  withStable = false,
 ): Expression {
-  return frozen(hoist(bound, taken, withMoment || !isFrozen(bound)), at)
+  return frozen(hoist(bound, hoisted, withStable || !isFrozen(bound)), at)
 }
 
 function frozen(expression: Expression, at: number): Expression {
@@ -77,8 +77,8 @@ function refused(what: string, at: number): SqlFailure {
 }
 
 /** The possible values of each primary key column, or null unless the condition fixes them all. */
-function keysIn(table: TableDefinition, where: Expression): Access['keys'] {
-  const wanted = { where, order: null, take: Number.POSITIVE_INFINITY, tableRows: 1 }
-  const { points } = chooseAccess({ ...table, indexes: [] }, wanted)
+function keysIn(table: TableDefinition, where: Expression): TargetAccess['keys'] {
+  const request = { where, order: null, take: Number.POSITIVE_INFINITY, tableRows: 1 }
+  const { points } = chooseAccessPath({ ...table, indexes: [] }, request)
   return points.length === 0 || points.length < table.primaryKey.length ? null : points
 }

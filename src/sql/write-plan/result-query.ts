@@ -9,11 +9,11 @@ import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import type { PipelinePlan } from '../executor/pipeline.ts'
 import { readExpression, writeExpression } from '../expression/codec.ts'
-import type { Expression, Frame } from '../expression/expression.ts'
-import { isFrozen, replace, valuesOf } from '../expression/hoist.ts'
+import type { EvalFrame, Expression } from '../expression/expression.ts'
+import { evaluateHoisted, isFrozen, rewriteExpression } from '../expression/hoist.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import { aggregateFunctions } from '../functions/aggregates.ts'
-import type { SortKey } from '../planner/access.ts'
+import type { SortKey } from '../planner/access-path.ts'
 import type { Grouping } from '../planner/plan.ts'
 import { readType, writeType } from '../types/type-codec.ts'
 import type { Value } from '../types/value.ts'
@@ -46,12 +46,12 @@ export function projection(items: readonly Expression[]): PipelinePlan {
  * Encodes a query with those values of `frame` that it uses. The WHERE clause is left out, because the statement has
  * applied it. Throws SqlFailure.
  */
-export function encodeResultQuery(plan: PipelinePlan, width: number, frame: Frame): Buffer {
+export function encodeResultQuery(plan: PipelinePlan, width: number, frame: EvalFrame): Buffer {
   const { bytes, taken } = encoded.get(plan) ?? encodePlan(plan, width)
   if (taken.length === 0) return bytes
   const writer = new ByteWriter()
   writer.raw(bytes)
-  writeValues(writer, valuesOf(taken, frame))
+  writeValues(writer, evaluateHoisted(taken, frame))
   return writer.finish()
 }
 
@@ -112,7 +112,7 @@ class QueryEncoder {
   }
 
   readonly #expression = (expression: Expression): void => {
-    const shipped = replace(expression, this.#take)
+    const shipped = rewriteExpression(expression, this.#take)
     assert(isFrozen(shipped), 'Q2: a function with arguments is frozen')
     writeExpression(this.writer, shipped)
   }

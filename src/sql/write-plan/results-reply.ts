@@ -10,8 +10,8 @@
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { limits } from '../../protocol/limits.ts'
-import { readValue, writeValue } from '../types/codec.ts'
 import type { Value } from '../types/value.ts'
+import { readValue, writeValue } from '../types/value-codec.ts'
 import { readOptional, writeOptional } from './codec.ts'
 
 export type ResultRows = readonly (readonly Value[])[]

@@ -3,11 +3,11 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { tableScope } from '../expression/scope.ts'
 import type { Name, QualifiedName, SelectItem } from '../parser/query-syntax.ts'
-import { isPlainOf, type PlanContext, tableColumns } from '../planner/relation.ts'
+import { isPostgresCompatible, type PlanContext, tableColumns } from '../planner/relation.ts'
 import { type PlannedItem, planItems } from '../planner/select-list.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import { findTable } from '../schema/find-table.ts'
-import type { WritePlan } from './plan.ts'
+import type { PreparedWrite } from './prepared-write.ts'
 
 interface Writing {
   readonly at: number
@@ -17,7 +17,7 @@ interface Writing {
 
 /** `columns` are those that the statement names. They are used in the hint if the table does not exist. */
 export function writableTable(
-  verb: WritePlan['verb'],
+  verb: PreparedWrite['verb'],
   name: QualifiedName,
   { catalogue, namespace }: PlanContext,
   columns: readonly Name[] = [],
@@ -33,7 +33,7 @@ export function planReturning(
   context: PlanContext,
 ): readonly PlannedItem[] {
   if (returning.length === 0) return []
-  const isPlain = isPlainOf(table, context)
+  const isPlain = isPostgresCompatible(table, context)
   const relation = { name: alias === '' ? table.name : alias, isPlain, columns: tableColumns(table, isPlain) }
   return planItems(returning, relation, tableScope(table, alias, context.inputs))
 }

@@ -6,19 +6,19 @@
  *   12  4  length of the header
  *   16  -  header: JSON; unknown fields are ignored, for later versions
  *    -  4  CRC-32 of the preceding bytes; a listing reads no further
- *    -  -  the store's manifest (store/manifest.ts)
+ *    -  -  the store's manifest (storage/lsm/manifest.ts)
  *    -  4  CRC-32 of the preceding bytes
  */
 import { readU32 } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import { parseJsonObject } from '../../lib/json.ts'
-import { CorruptError } from '../store/errors.ts'
-import { decodeManifest, type Manifest, manifestTables, totalSize } from '../store/manifest.ts'
-import type { TableInfo } from '../store/table-format.ts'
-import { ByteWriter } from '../store/varint.ts'
+import { CorruptError } from '../lsm/errors.ts'
+import { decodeManifest, type Manifest, manifestSSTables, totalSize } from '../lsm/manifest.ts'
+import type { SSTableInfo } from '../lsm/sstable-format.ts'
+import { VarintWriter } from '../lsm/varint.ts'
+import { DestinationError } from './destination-error.ts'
 import { isEncrypted } from './encryption.ts'
-import { PlaceError } from './place-error.ts'
-import type { BackupHead } from './types.ts'
+import type { BackupHeader } from './types.ts'
 
 const FORMAT_VERSION = 1
 const MAGIC = Buffer.from('KVORUMBK', 'latin1')
@@ -32,24 +32,24 @@ const NUMBERS = ['revision', 'index', 'term', 'timeMs', 'engineLevel', 'keys', '
 
 /** What a listing shows without reading the manifest. */
 export interface BackupSummary {
-  readonly head: BackupHead
+  readonly head: BackupHeader
   readonly tables: number
   /** The total size of its SSTables. */
   readonly bytes: number
 }
 
 export interface BackupContents {
-  readonly head: BackupHead
+  readonly head: BackupHeader
   /** Verbatim. */
   readonly manifest: Buffer
-  readonly tables: readonly TableInfo[]
+  readonly tables: readonly SSTableInfo[]
 }
 
 /** `tables` are the SSTables of the manifest. */
-export function encodeBackup(head: BackupHead, manifest: Buffer, tables: readonly TableInfo[]): Buffer {
+export function encodeBackup(head: BackupHeader, manifest: Buffer, tables: readonly SSTableInfo[]): Buffer {
   const fields = { ...head, tables: tables.length, bytes: totalSize(tables) }
   const json = Buffer.from(JSON.stringify(fields))
-  const writer = new ByteWriter(json.length + manifest.length + HEAD_OFFSET + 8)
+  const writer = new VarintWriter(json.length + manifest.length + HEAD_OFFSET + 8)
   writer.bytes(MAGIC)
   writer.u32(FORMAT_VERSION)
   writer.u32(json.length)
@@ -62,7 +62,7 @@ export function encodeBackup(head: BackupHead, manifest: Buffer, tables: readonl
 
 /** `bytes` is the whole file or at least its first HEAD_BYTES. Throws CORRUPT or WRONG_KEY, naming `file`. */
 export function decodeSummary(bytes: Buffer, file: string): BackupSummary {
-  if (isEncrypted(bytes)) throw new PlaceError('WRONG_KEY', `${file} is encrypted: name its key file`)
+  if (isEncrypted(bytes)) throw new DestinationError('WRONG_KEY', `${file} is encrypted: name its key file`)
   if (!isBackupFile(bytes)) throw new CorruptError(file, 0, 'not a backup')
   const length = bytes.length < HEAD_OFFSET ? Number.POSITIVE_INFINITY : readU32(bytes, 12)
   const end = HEAD_OFFSET + length
@@ -72,7 +72,7 @@ export function decodeSummary(bytes: Buffer, file: string): BackupSummary {
   const version = readU32(bytes, 8)
   if (version !== FORMAT_VERSION)
     throw new CorruptError(file, 8, `format version ${version} is not known: a later Kvorum has made it`)
-  const fields = parseJsonObject<BackupSummary & BackupHead>(bytes.toString('utf8', HEAD_OFFSET, end))
+  const fields = parseJsonObject<BackupSummary & BackupHeader>(bytes.toString('utf8', HEAD_OFFSET, end))
   const head = headOf(fields)
   if (head === null) throw new CorruptError(file, HEAD_OFFSET, 'the head does not say what it must')
   const { tables, bytes: size } = fields as BackupSummary
@@ -92,17 +92,17 @@ export function decodeBackup(bytes: Buffer, file: string): BackupContents {
   if (crc32(bytes.subarray(0, end)) !== readU32(bytes, end))
     throw new CorruptError(file, start, 'the manifest is damaged or cut short')
   const manifest = bytes.subarray(start, end)
-  return { head, manifest, tables: manifestTables(decoded(manifest, `${file}, manifest`)) }
+  return { head, manifest, tables: manifestSSTables(decoded(manifest, `${file}, manifest`)) }
 }
 
 /** Validates an untrusted header. Returns null if a field is missing or invalid. */
-export function headOf(fields: Partial<BackupHead> | null): BackupHead | null {
+export function headOf(fields: Partial<BackupHeader> | null): BackupHeader | null {
   if (fields === null || !/^[0-9a-f]{8,64}$/.test(fields.clusterId ?? '')) return null
   if (!TEXTS.every((name) => typeof fields[name] === 'string')) return null
   if (!NUMBERS.every((name) => isCount(fields[name]))) return null
   if (fields.lastChecksum !== null && !isCount(fields.lastChecksum)) return null
   const { clusterId, node, revision, index, term, lastChecksum, timeMs, engineLevel, version, keys, rows } =
-    fields as BackupHead
+    fields as BackupHeader
   return { clusterId, node, revision, index, term, lastChecksum, timeMs, engineLevel, version, keys, rows }
 }
 

@@ -4,13 +4,13 @@ import { test } from 'node:test'
 import { codedError, errorCode } from '../../lib/coded-error.ts'
 import { type Entry, EntryKind, encodeEntry } from '../../protocol/entry.ts'
 import { encodeStamp } from '../../protocol/runs.ts'
-import { backupSource, PlaceFixture, TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
+import { backupSource, DestinationFixture, TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
 import { MemoryTarget } from '../../testing/storage/memory-target.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
-import { type BackupList, listBackups } from './list-backups.ts'
-import { entriesOf } from './log-reader.ts'
-import { type WritePieceOptions, writePiece } from './log-writer.ts'
-import { removeOld } from './remove-old.ts'
+import { readArchive } from './archive-reader.ts'
+import { type ArchiveWriteOptions, writeArchiveSegment } from './archive-writer.ts'
+import { type BackupListing, listBackups } from './list-backups.ts'
+import { applyRetention } from './retention.ts'
 import { type TakenBackup, takeBackup } from './take-backup.ts'
 
 const { clusterId } = TEST_HEAD
@@ -18,10 +18,10 @@ const { clusterId } = TEST_HEAD
 /** Three backups with different SSTables, at entries 1 to 3, and the log up to entry 4. Nothing has expired. */
 function setUp() {
   const store = new StoreFixture({ tableBytes: 4 * 1024 })
-  const place = new PlaceFixture(store.world)
-  const { process, clock } = place.user()
+  const destination = new DestinationFixture(store.world)
+  const { process, clock } = destination.user()
   const target = new MemoryTarget((run) => process.defer(run))
-  const read: WritePieceOptions['read'] = (low, _high, _bytes, done) =>
+  const read: ArchiveWriteOptions['read'] = (low, _high, _bytes, done) =>
     done(null, [encodeEntry(1, 1, low, EntryKind.commands, [encodeStamp(0)])])
   const ids = [1, 2, 3].map((index) => {
     const node = new StoreFixture({ world: store.world, name: `n${index}` })
@@ -30,9 +30,10 @@ function setUp() {
     node.store.endEntry(index, 1)
     node.flush(index)
     const piece = { first: index, last: index + 1, sinceMs: 0, engineLevel: 1, toWall: Number }
-    place.wait((done) => writePiece({ target, clusterId, read, ...piece }, done))
-    return place.wait<TakenBackup>((done) => takeBackup({ source: backupSource(node), target, clock }, done))
-      .id
+    destination.wait((done) => writeArchiveSegment({ target, clusterId, read, ...piece }, done))
+    return destination.wait<TakenBackup>((done) =>
+      takeBackup({ source: backupSource(node), target, clock }, done),
+    ).id
   })
   const list = target.list.bind(target)
   let listings = 0
@@ -51,8 +52,10 @@ function setUp() {
   }
   const options = { target, clock, random: store.world.random, clusterId, keep: 24 }
   const cleanUp = (newest: string | null): string =>
-    place.wait<string>((done) => removeOld({ ...options, newest }, (error) => done(null, errorCode(error))))
-  return { place, target, ids, omit, cleanUp, names: () => [...target.objects.keys()].sort() }
+    destination.wait<string>((done) =>
+      applyRetention({ ...options, newest }, (error) => done(null, errorCode(error))),
+    )
+  return { place: destination, target, ids, omit, cleanUp, names: () => [...target.objects.keys()].sort() }
 }
 
 test('cleanup deletes nothing, whichever listings are empty or partial', () => {
@@ -91,19 +94,19 @@ test('a backup that is listed but not found keeps its tables', () => {
 })
 
 test('a restore finds all backups and the whole log although one listing is empty, or else it fails', () => {
-  const { place, target, omit } = setUp()
+  const { place: destination, target, omit } = setUp()
   const head = { clusterId, index: 1, term: 1, lastChecksum: null }
   const lastEntry = (lastListed = 0): number => {
-    const archive = entriesOf({ target, head, lastListed })
+    const archive = readArchive({ target, head, lastListed })
     for (let last = head.index; ; ) {
-      const entry = place.wait<readonly Entry[]>((done) => archive.next(done)).at(-1)
+      const entry = destination.wait<readonly Entry[]>((done) => archive.next(done)).at(-1)
       if (entry === undefined) return last
       last = entry.index
     }
   }
   for (const bad of [0, 1]) {
     omit((_name, listing) => listing === bad)
-    assert.equal(place.wait<BackupList>((done) => listBackups(target, done)).backups.length, 3)
+    assert.equal(destination.wait<BackupListing>((done) => listBackups(target, done)).backups.length, 3)
     omit((_name, listing) => listing === bad)
     assert.equal(lastEntry(), 4)
   }

@@ -5,8 +5,8 @@
  */
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Callback } from '../disk.ts'
-import { inTurn } from '../steps.ts'
-import { PlaceError } from './place-error.ts'
+import { eachInSeries } from '../steps.ts'
+import { DestinationError } from './destination-error.ts'
 import { type BackupTarget, pathIn, type StoredObject } from './types.ts'
 
 /** How many listings are checked before an omission becomes an error. */
@@ -31,7 +31,7 @@ export function checkedListing(
       // Even if they were deleted, this listing may also have missed what replaced them.
       if (tries < TRIES) return check([...listed, ...missing], tries + 1)
       const confirm = (name: string, next: Callback): void => confirmDeleted(target, name, next)
-      inTurn(missing, confirm, (failure) => done(failure, failure === null ? objects : []))
+      eachInSeries(missing, confirm, (failure) => done(failure, failure === null ? objects : []))
     })
   if (known.length > 0) return check(known, 1)
   target.list(prefix, (error, objects) => {
@@ -45,6 +45,6 @@ function confirmDeleted(target: BackupTarget, name: string, done: Callback): voi
   target.read(name, 0, 1, (error) => {
     if (error !== null) return done(errorCode(error) === 'ENOENT' ? null : error)
     const what = `The listing of ${target.place} is incomplete: it omits ${pathIn(target, name)}`
-    done(new PlaceError('INCOMPLETE', what))
+    done(new DestinationError('INCOMPLETE', what))
   })
 }

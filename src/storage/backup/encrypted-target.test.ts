@@ -3,19 +3,19 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
-import { backupSource, PlaceFixture, TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
+import { backupSource, DestinationFixture, TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
 import { MemoryTarget } from '../../testing/storage/memory-target.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 import type { Callback } from '../disk.ts'
 import { encryptedTarget } from './encrypted-target.ts'
-import { CHUNK_BYTES, HEAD_SIZE, placeKey } from './encryption.ts'
-import { type BackupList, listBackups } from './list-backups.ts'
-import { type Removed, removeOld } from './remove-old.ts'
+import { CHUNK_BYTES, deriveBackupKey, HEAD_SIZE } from './encryption.ts'
+import { type BackupListing, listBackups } from './list-backups.ts'
+import { applyRetention, type RetentionResult } from './retention.ts'
 import { type TakenBackup, takeBackup } from './take-backup.ts'
 import type { BackupTarget, ObjectWriter, StoredObject } from './types.ts'
-import { type Verified, verifyBackups } from './verify-backups.ts'
+import { type BackupVerification, verifyBackups } from './verify-backups.ts'
 
-const KEY = placeKey('a key that is long enough for everybody')
+const KEY = deriveBackupKey('a key that is long enough for everybody')
 
 function call<T>(run: (done: Callback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) =>
@@ -127,15 +127,15 @@ test('a place has one key, or none: everything else is refused and changes nothi
   store.open()
   store.entry(1, { a: '1', b: '2' })
   store.flush(1)
-  const keys = { none: null, one: KEY, other: placeKey('another key that is long enough for all') }
+  const keys = { none: null, one: KEY, other: deriveBackupKey('another key that is long enough for all') }
   const messages = {
     none: /backup is encrypted: name its key file/,
     one: /backup is not encrypted: leave out the key file/,
     other: /backup is encrypted with another key/,
   }
   for (const first of ['none', 'one'] as const) {
-    const place = new PlaceFixture(world)
-    const user = (name: keyof typeof keys): ReturnType<PlaceFixture['user']> => {
+    const place = new DestinationFixture(world)
+    const user = (name: keyof typeof keys): ReturnType<DestinationFixture['user']> => {
       const made = place.user()
       const key = keys[name]
       return key === null
@@ -160,10 +160,16 @@ test('a place has one key, or none: everything else is refused and changes nothi
       const { clusterId } = TEST_HEAD
       const random = world.random.fork('cleaner')
       assert.throws(() => take(second), { code: 'WRONG_KEY', message })
-      assert.throws(() => place.wait<BackupList>((done) => listBackups(target, done)), message)
-      assert.throws(() => place.wait<Verified>((done) => verifyBackups({ target, id: null }, done)), message)
+      assert.throws(() => place.wait<BackupListing>((done) => listBackups(target, done)), message)
       assert.throws(
-        () => place.wait<Removed>((done) => removeOld({ target, clock, random, clusterId, keep: 1 }, done)),
+        () => place.wait<BackupVerification>((done) => verifyBackups({ target, id: null }, done)),
+        message,
+      )
+      assert.throws(
+        () =>
+          place.wait<RetentionResult>((done) =>
+            applyRetention({ target, clock, random, clusterId, keep: 1 }, done),
+          ),
         message,
       )
       assert.deepEqual(place.files(), files)
@@ -171,7 +177,7 @@ test('a place has one key, or none: everything else is refused and changes nothi
     world.runFor(1_000)
     assert.equal(take(first).copiedTables, 0, 'the same key goes on')
     const { target } = user(first)
-    const verified = place.wait<Verified>((done) => verifyBackups({ target, id: null }, done))
+    const verified = place.wait<BackupVerification>((done) => verifyBackups({ target, id: null }, done))
     assert.deepEqual([verified.backups.length, verified.damages], [2, []])
   }
 })

@@ -2,40 +2,40 @@
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Callback } from '../disk.ts'
-import { CorruptError } from '../store/errors.ts'
+import { CorruptError } from '../lsm/errors.ts'
 import { isBackupFile } from './backup-file.ts'
 import { decodeInto } from './decode-into.ts'
+import { DestinationError } from './destination-error.ts'
 import {
+  type BackupKey,
   CHUNK_BYTES,
   encodeHead,
   HEAD_SIZE,
   objectKey,
   openChunk,
   openHead,
-  type PlaceKey,
   plainSize,
   SALT_BYTES,
-  SEAL_BYTES,
   sealChunk,
+  TAG_BYTES,
 } from './encryption.ts'
-import { PlaceError } from './place-error.ts'
 import { type BackupTarget, type ObjectWriter, pathIn, type StoredObject } from './types.ts'
 
-const SEALED_BYTES = CHUNK_BYTES + SEAL_BYTES
+const SEALED_BYTES = CHUNK_BYTES + TAG_BYTES
 
-export function encryptedTarget(target: BackupTarget, key: PlaceKey, random: Random): BackupTarget {
+export function encryptedTarget(target: BackupTarget, key: BackupKey, random: Random): BackupTarget {
   return new EncryptedTarget(target, key, random)
 }
 
 class EncryptedTarget implements BackupTarget {
   readonly place: string
   readonly #target: BackupTarget
-  readonly #key: PlaceKey
+  readonly #key: BackupKey
   readonly #random: Random
   /** The key of the object that was read last. Most objects are read sequentially. */
-  #known: { readonly name: string; readonly key: Buffer } = { name: '', key: Buffer.alloc(0) }
+  #cachedKey: { readonly name: string; readonly key: Buffer } = { name: '', key: Buffer.alloc(0) }
 
-  constructor(target: BackupTarget, key: PlaceKey, random: Random) {
+  constructor(target: BackupTarget, key: BackupKey, random: Random) {
     this.place = target.place
     this.#target = target
     this.#key = key
@@ -52,7 +52,7 @@ class EncryptedTarget implements BackupTarget {
   }
 
   read(name: string, offset: number, length: number, done: Callback<Buffer>): void {
-    const { name: knownName, key } = this.#known
+    const { name: knownName, key } = this.#cachedKey
     if (knownName !== name) return this.#readWithHead(name, offset, length, done)
     this.#readChunks(name, key, offset, length, (error, bytes) => {
       if (errorCode(error) !== 'CORRUPT') return done(error, bytes)
@@ -84,11 +84,14 @@ class EncryptedTarget implements BackupTarget {
       if (error !== null) return done(error, none)
       const path = pathIn(this, name)
       if (isBackupFile(head))
-        return done(new PlaceError('WRONG_KEY', `${path} is not encrypted: leave out the key file`), none)
+        return done(
+          new DestinationError('WRONG_KEY', `${path} is not encrypted: leave out the key file`),
+          none,
+        )
       const open = (): Buffer => openHead(head, this.#key, name, path)
       decodeInto<Buffer>(open, (failure, key) => {
         if (failure !== null) return done(failure, none)
-        this.#known = { name, key }
+        this.#cachedKey = { name, key }
         this.#readChunks(name, key, offset, length, done)
       })
     })

@@ -11,36 +11,36 @@
 import { createCipheriv, createDecipheriv, hkdfSync } from 'node:crypto'
 import { readU32, writeU32, writeU64 } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
-import { CorruptError } from '../store/errors.ts'
-import { PlaceError } from './place-error.ts'
+import { CorruptError } from '../lsm/errors.ts'
+import { DestinationError } from './destination-error.ts'
 
 export const CHUNK_BYTES = 64 * 1024
-export const SEAL_BYTES = 16
+export const TAG_BYTES = 16
 export const HEAD_SIZE = 40
 export const SALT_BYTES = 16
 const FORMAT_VERSION = 1
 const MAGIC = Buffer.from('KVORUMEN', 'latin1')
-const KEY_MARK_BYTES = 8
+const FINGERPRINT_BYTES = 8
 const CIPHER = 'aes-256-gcm'
 
 /** The encryption key of a backup destination. */
-export interface PlaceKey {
+export interface BackupKey {
   readonly secret: Buffer
   /** The fingerprint that identifies the key in object headers. */
   readonly mark: Buffer
 }
 
 /** `text` must be hard to guess, because no key stretching is applied. */
-export function placeKey(text: string): PlaceKey {
+export function deriveBackupKey(text: string): BackupKey {
   const secret = derive(Buffer.from(text), '', 'kvorum backup key', 32)
-  return { secret, mark: derive(secret, '', 'kvorum backup key mark', KEY_MARK_BYTES) }
+  return { secret, mark: derive(secret, '', 'kvorum backup key mark', FINGERPRINT_BYTES) }
 }
 
 export function isEncrypted(bytes: Buffer): boolean {
   return bytes.subarray(0, MAGIC.length).equals(MAGIC)
 }
 
-export function encodeHead({ mark }: PlaceKey, salt: Buffer): Buffer {
+export function encodeHead({ mark }: BackupKey, salt: Buffer): Buffer {
   const head = Buffer.alloc(HEAD_SIZE)
   MAGIC.copy(head)
   writeU32(head, 8, FORMAT_VERSION)
@@ -51,7 +51,7 @@ export function encodeHead({ mark }: PlaceKey, salt: Buffer): Buffer {
 }
 
 /** Checks a header and derives the object's key. `path` is for messages. Throws CORRUPT or WRONG_KEY. */
-export function openHead(head: Buffer, key: PlaceKey, name: string, path: string): Buffer {
+export function openHead(head: Buffer, key: BackupKey, name: string, path: string): Buffer {
   if (!isEncrypted(head)) throw new CorruptError(path, 0, 'it is not encrypted, or its beginning is damaged')
   if (head.length < HEAD_SIZE || crc32(head.subarray(0, 36)) !== readU32(head, 36))
     throw new CorruptError(path, 0, 'head checksum')
@@ -59,11 +59,11 @@ export function openHead(head: Buffer, key: PlaceKey, name: string, path: string
   if (version !== FORMAT_VERSION)
     throw new CorruptError(path, 8, `format version ${version} is not known: a later Kvorum has made it`)
   if (!head.subarray(28, 36).equals(key.mark))
-    throw new PlaceError('WRONG_KEY', `${path} is encrypted with another key`)
+    throw new DestinationError('WRONG_KEY', `${path} is encrypted with another key`)
   return objectKey(key, head.subarray(12, 28), name)
 }
 
-export function objectKey({ secret }: PlaceKey, salt: Buffer, name: string): Buffer {
+export function objectKey({ secret }: BackupKey, salt: Buffer, name: string): Buffer {
   return derive(secret, salt, `kvorum backup object ${name}`, 32)
 }
 
@@ -75,9 +75,9 @@ export function sealChunk(key: Buffer, index: number, isLast: boolean, plain: Bu
 
 /** Decrypts a chunk. Returns null if authentication fails. */
 export function openChunk(key: Buffer, index: number, isLast: boolean, sealed: Buffer): Buffer | null {
-  const end = sealed.length - SEAL_BYTES
+  const end = sealed.length - TAG_BYTES
   if (end < 0) return null
-  const decipher = createDecipheriv(CIPHER, key, nonce(index, isLast), { authTagLength: SEAL_BYTES })
+  const decipher = createDecipheriv(CIPHER, key, nonce(index, isLast), { authTagLength: TAG_BYTES })
   decipher.setAuthTag(sealed.subarray(end))
   const plain = decipher.update(sealed.subarray(0, end))
   try {
@@ -91,7 +91,7 @@ export function openChunk(key: Buffer, index: number, isLast: boolean, sealed: B
 /** The plaintext size of an object, given its encrypted size. */
 export function plainSize(size: number): number {
   const body = Math.max(0, size - HEAD_SIZE)
-  return Math.max(0, body - SEAL_BYTES * Math.ceil(body / (CHUNK_BYTES + SEAL_BYTES)))
+  return Math.max(0, body - TAG_BYTES * Math.ceil(body / (CHUNK_BYTES + TAG_BYTES)))
 }
 
 /** The nonce is unique for each chunk of an object. */

@@ -1,25 +1,25 @@
 /**
  * Backup hold: protects a backup's SSTables, and the archived log after it, while the backup is being read. It writes
- * the marker of a backup in progress, because cleanup spares everything that such a backup needs (remove-old.ts).
+ * the marker of a backup in progress, because cleanup spares everything that such a backup needs (retention.ts).
  */
 import type { Clock, Timer } from '../../lib/clock.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Callback } from '../disk.ts'
-import { inTurn } from '../steps.ts'
+import { eachInSeries } from '../steps.ts'
 import { type BackupContents, encodeBackup } from './backup-file.ts'
-import { backupId, backupName, begunName, clusterDigits, idOfBackup, parseBackupId } from './names.ts'
-import { PlaceError } from './place-error.ts'
-import { BEGUN_MS } from './take-backup.ts'
+import { DestinationError } from './destination-error.ts'
+import { backupId, backupName, clusterDigits, idOfBackup, inProgressName, parseBackupId } from './names.ts'
+import { IN_PROGRESS_TTL_MS } from './take-backup.ts'
 import { type BackupTarget, pathIn } from './types.ts'
 import { writeObject } from './write-object.ts'
 
 /** How often the marker is renewed. It is often enough that one failed attempt does no harm. */
-const RENEW_MS = BEGUN_MS / 4
+const RENEW_MS = IN_PROGRESS_TTL_MS / 4
 /**
  * Markers are backdated by a random time up to this. Several readers may start in the same second, and the first to
  * finish must not remove another's marker.
  */
-const SPREAD_MS = BEGUN_MS / 24
+const SPREAD_MS = IN_PROGRESS_TTL_MS / 24
 
 export interface HoldOptions {
   readonly target: BackupTarget
@@ -48,7 +48,7 @@ class Hold implements BackupHold {
   readonly #options: HoldOptions
   readonly #file: Buffer
   /** The markers that may exist. */
-  #marks: string[] = []
+  #markers: string[] = []
   #renewal: Timer | null = null
   #isReleased = false
 
@@ -62,11 +62,11 @@ class Hold implements BackupHold {
   begin(done: Callback<BackupHold>): void {
     const { target, id } = this.#options
     const name = backupName(id)
-    this.#mark(() =>
+    this.#writeMarker(() =>
       target.list('', (error, objects) => {
         if (error === null && objects.some((object) => object.name === name)) return done(null, this)
         this.release()
-        const gone = new PlaceError('ENOENT', `${pathIn(target, name)} was removed a moment ago`)
+        const gone = new DestinationError('ENOENT', `${pathIn(target, name)} was removed a moment ago`)
         done(error ?? gone, undefined as never)
       }),
     )
@@ -75,20 +75,20 @@ class Hold implements BackupHold {
   release(done: () => void = () => {}): void {
     this.#isReleased = true
     this.#renewal?.cancel()
-    this.#remove(this.#marks.splice(0), done)
+    this.#remove(this.#markers.splice(0), done)
   }
 
   /** Writes a new marker before it removes the old one. */
-  #mark(done: () => void): void {
+  #writeMarker(done: () => void): void {
     const { target, clock, random, backup } = this.#options
     this.#nowMs((nowMs) => {
-      const name = begunName(backupId(nowMs - random.below(SPREAD_MS), backup))
+      const name = inProgressName(backupId(nowMs - random.below(SPREAD_MS), backup))
       writeObject(target, name, this.#file, (error) => {
-        const old = error === null ? this.#marks.splice(0) : []
+        const old = error === null ? this.#markers.splice(0) : []
         // A write that reported an error may still have succeeded.
-        this.#marks.push(name)
+        this.#markers.push(name)
         if (this.#isReleased) return this.release()
-        this.#renewal = clock.setTimer(RENEW_MS, () => this.#mark(() => {}))
+        this.#renewal = clock.setTimer(RENEW_MS, () => this.#writeMarker(() => {}))
         this.#remove(old, done)
       })
     })
@@ -110,7 +110,7 @@ class Hold implements BackupHold {
     })
   }
 
-  #remove(marks: readonly string[], done: () => void): void {
-    inTurn(marks, (name, next) => this.#options.target.remove(name, () => next(null)), done)
+  #remove(markers: readonly string[], done: () => void): void {
+    eachInSeries(markers, (name, next) => this.#options.target.remove(name, () => next(null)), done)
   }
 }

@@ -1,11 +1,11 @@
 /** Listing of the backups at a destination. It reads only their headers, so that a long list is fast. */
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Callback } from '../disk.ts'
-import { inTurn } from '../steps.ts'
+import { eachInSeries } from '../steps.ts'
 import { type BackupSummary, decodeSummary, HEAD_BYTES } from './backup-file.ts'
 import { checkedListing } from './checked-listing.ts'
 import { decodeInto } from './decode-into.ts'
-import { backupName, compareIds, idOfBackup, idOfBegun, parseBackupId } from './names.ts'
+import { backupName, compareIds, idOfBackup, idOfInProgress, parseBackupId } from './names.ts'
 import { type BackupTarget, pathIn } from './types.ts'
 
 export interface StoredBackup extends BackupSummary {
@@ -20,7 +20,7 @@ export interface UnreadableBackup {
   readonly error: Error
 }
 
-export interface BackupList {
+export interface BackupListing {
   /** Oldest first. */
   readonly backups: readonly StoredBackup[]
   readonly unreadable: readonly UnreadableBackup[]
@@ -30,7 +30,7 @@ export interface BackupList {
  * Fails if the destination cannot be listed, or with WRONG_KEY: all its objects have the same key, or none. A
  * destination that does not exist yet is empty.
  */
-export function listBackups(target: BackupTarget, done: Callback<BackupList>): void {
+export function listBackups(target: BackupTarget, done: Callback<BackupListing>): void {
   const backups: StoredBackup[] = []
   const unreadable: UnreadableBackup[] = []
   checkedListing(target, '', [], (error, objects) => {
@@ -44,7 +44,7 @@ export function listBackups(target: BackupTarget, done: Callback<BackupList>): v
         else if (errorCode(failure) !== 'ENOENT') unreadable.push({ id, error: failure })
         next(null)
       })
-    inTurn(ids, read, (failure) => done(failure, { backups, unreadable }))
+    eachInSeries(ids, read, (failure) => done(failure, { backups, unreadable }))
   })
 }
 
@@ -64,7 +64,7 @@ export function checkKey(target: BackupTarget, done: Callback): void {
   checkedListing(target, '', [], (error, objects) => {
     if (error !== null) return done(error)
     const found = objects.flatMap(({ name }) => {
-      const id = idOfBackup(name) ?? idOfBegun(name)
+      const id = idOfBackup(name) ?? idOfInProgress(name)
       return id === null ? [] : [{ id, name }]
     })
     const newest = found.toSorted((a, b) => compareIds(a.id, b.id)).at(-1)?.name

@@ -7,11 +7,11 @@ import { encodeStamp } from '../../protocol/runs.ts'
 import { encodeTick } from '../../protocol/tick.ts'
 import { MemoryTarget } from '../../testing/storage/memory-target.ts'
 import type { Callback } from '../disk.ts'
-import { type PieceSummary, parsePieceName, pieceName } from './log-format.ts'
-import { type LogPiece, logPieces, readSummary } from './log-pieces.ts'
-import { entriesOf } from './log-reader.ts'
-import { verifyPiece } from './log-verify.ts'
-import { writePiece } from './log-writer.ts'
+import { type ArchiveSummary, archiveSegmentName, parseArchiveSegmentName } from './archive-format.ts'
+import { readArchive } from './archive-reader.ts'
+import { type ArchiveSegment, listArchiveSegments, readSummary } from './archive-segments.ts'
+import { verifyArchiveSegment } from './archive-verify.ts'
+import { writeArchiveSegment } from './archive-writer.ts'
 
 const CLUSTER = '0123456789abcdef0123456789abcdef'
 const OTHER = '0123456789abcdefffffffffffffffff'
@@ -48,9 +48,9 @@ async function archive(
   first: number,
   last: number,
   clusterId = CLUSTER,
-): Promise<PieceSummary> {
+): Promise<ArchiveSummary> {
   const options = { target, clusterId, engineLevel: 5, first, last, read, sinceMs: 1 }
-  return call((done) => writePiece({ ...options, toWall: (stampMs) => stampMs - BEHIND_MS }, done))
+  return call((done) => writeArchiveSegment({ ...options, toWall: (stampMs) => stampMs - BEHIND_MS }, done))
 }
 
 /** Returns the indexes of all restored entries, after comparing each with what was written. */
@@ -58,7 +58,7 @@ async function restored(target: MemoryTarget, from: number): Promise<{ indices: 
   const last = entry(from - 1)
   const { index, term } = last
   const head = { clusterId: CLUSTER, index, term, lastChecksum: entryChecksum(last) }
-  const entries = entriesOf({ target, head })
+  const entries = readArchive({ target, head })
   const indices: number[] = []
   try {
     for (;;) {
@@ -80,12 +80,12 @@ function range(from: number, to: number): number[] {
 
 async function damages(target: MemoryTarget): Promise<string[]> {
   const found: string[] = []
-  for (const piece of await call<Parameters<typeof verifyPiece>[1][]>((done) =>
-    logPieces(target, null, done as never),
+  for (const piece of await call<Parameters<typeof verifyArchiveSegment>[1][]>((done) =>
+    listArchiveSegments(target, null, done as never),
   )) {
     const onDamage = (file: string, offset: number, what: string): number =>
       found.push(`${file} ${offset}: ${what}`)
-    await call<void>((done) => verifyPiece(target, piece, onDamage, done))
+    await call<void>((done) => verifyArchiveSegment(target, piece, onDamage, done))
   }
   return found
 }
@@ -106,9 +106,9 @@ describe('archived log', () => {
     const target = new MemoryTarget()
     const written = await archive(target, 8, 14)
     const [piece] = await call<Parameters<typeof readSummary>[1][]>((done) =>
-      logPieces(target, CLUSTER, done as never),
+      listArchiveSegments(target, CLUSTER, done as never),
     )
-    const summary = await call<PieceSummary>((done) => readSummary(target, must(piece, 'piece'), done))
+    const summary = await call<ArchiveSummary>((done) => readSummary(target, must(piece, 'piece'), done))
     assert.deepEqual(summary, written)
     const times = { fromMs: 10_008 - BEHIND_MS, toMs: 10_013 - BEHIND_MS }
     assert.deepEqual(summary, {
@@ -136,18 +136,24 @@ describe('archived log', () => {
     await archive(target, 9, 12)
     const { indices, error } = await restored(target, 1)
     assert.deepEqual(indices, range(1, 5))
-    assert.equal(error, `GAP: Entries 6 to 8 are missing before /backups/${pieceName(CLUSTER, 9, 12)}`)
+    assert.equal(
+      error,
+      `GAP: Entries 6 to 8 are missing before /backups/${archiveSegmentName(CLUSTER, 9, 12)}`,
+    )
   })
 
   test('a piece that is written anew while it is read comes from the new one', async () => {
     const target = new MemoryTarget()
     await archive(target, 1, 9)
     await archive(target, 10, 11)
-    const entries = entriesOf({ target, head: { clusterId: CLUSTER, index: 0, term: 0, lastChecksum: null } })
+    const entries = readArchive({
+      target,
+      head: { clusterId: CLUSTER, index: 0, term: 0, lastChecksum: null },
+    })
     const next = (): Promise<readonly Entry[]> => call((done) => entries.next(done))
     assert.equal((await next()).length, 9)
     await archive(target, 10, 11 + 4)
-    target.objects.delete(pieceName(CLUSTER, 10, 11))
+    target.objects.delete(archiveSegmentName(CLUSTER, 10, 11))
     assert.equal((await next())[0]?.index, 10)
   })
 
@@ -162,7 +168,7 @@ describe('archived log', () => {
     ] as const) {
       const target = new MemoryTarget()
       await archive(target, first, 20)
-      const entries = entriesOf({ target, head: { clusterId: CLUSTER, index: 5, ...last } })
+      const entries = readArchive({ target, head: { clusterId: CLUSTER, index: 5, ...last } })
       await assert.rejects(
         call((done) => entries.next(done)),
         /OTHER_LOG: The log in \/backups behind entry 5 is of another history than the backup/,
@@ -184,7 +190,7 @@ describe('archived log', () => {
       read: changed,
       sinceMs: 1,
     }
-    await call((done) => writePiece({ ...other, toWall: (stampMs) => stampMs }, done))
+    await call((done) => writeArchiveSegment({ ...other, toWall: (stampMs) => stampMs }, done))
     assert.deepEqual(await restored(target, 6), { indices: range(6, 20), error: '' })
   })
 
@@ -197,7 +203,7 @@ describe('archived log', () => {
   test('every damaged byte is noticed, with its file and offset, and so is every cut', async () => {
     const target = new MemoryTarget()
     await archive(target, 1, 9)
-    const name = pieceName(CLUSTER, 1, 9)
+    const name = archiveSegmentName(CLUSTER, 1, 9)
     const whole = must(target.objects.get(name), 'piece')
     for (let at = 0; at < whole.length; at++) {
       const bytes = Buffer.from(whole)
@@ -219,10 +225,10 @@ describe('archived log', () => {
   test('verifying goes on behind a damaged entry', async () => {
     const target = new MemoryTarget()
     await archive(target, 1, 9)
-    const bytes = must(target.objects.get(pieceName(CLUSTER, 1, 9)), 'piece')
+    const bytes = must(target.objects.get(archiveSegmentName(CLUSTER, 1, 9)), 'piece')
     const places = [3, 8].map((index) => bytes.indexOf(entry(index).frame))
     for (const place of places) bytes[place + 45] = 0xff
-    const file = `/backups/${pieceName(CLUSTER, 1, 9)}`
+    const file = `/backups/${archiveSegmentName(CLUSTER, 1, 9)}`
     assert.deepEqual(await damages(target), [
       `${file} ${places[0]}: no valid entry 3`,
       `${file} ${places[1]}: no valid entry 8`,
@@ -236,14 +242,14 @@ describe('archived log', () => {
   test('a piece that the disk cannot read is damaged, and one that is gone is not', async () => {
     const target = new MemoryTarget()
     await archive(target, 1, 9)
-    const name = pieceName(CLUSTER, 1, 9)
+    const name = archiveSegmentName(CLUSTER, 1, 9)
     target.unreadable.add(name)
     assert.deepEqual(await damages(target), [`/backups/${name} 0: EIO: ${name}`])
     target.unreadable.clear()
-    const [piece] = await call<readonly LogPiece[]>((done) => logPieces(target, null, done))
+    const [piece] = await call<readonly ArchiveSegment[]>((done) => listArchiveSegments(target, null, done))
     target.objects.clear()
     const verified = call<void>((done) =>
-      verifyPiece(target, must(piece, 'piece'), () => assert.fail(), done),
+      verifyArchiveSegment(target, must(piece, 'piece'), () => assert.fail(), done),
     )
     await assert.rejects(verified, { code: 'ENOENT' })
   })
@@ -259,8 +265,8 @@ describe('archived log', () => {
   })
 
   test('names are those of pieces and no others', () => {
-    const name = pieceName(CLUSTER, 7, Number.MAX_SAFE_INTEGER)
-    assert.deepEqual(parsePieceName(name), {
+    const name = archiveSegmentName(CLUSTER, 7, Number.MAX_SAFE_INTEGER)
+    assert.deepEqual(parseArchiveSegmentName(name), {
       cluster: '0123456789abcdef',
       first: 7,
       last: Number.MAX_SAFE_INTEGER,
@@ -269,11 +275,11 @@ describe('archived log', () => {
       `${name}.tmp`,
       `x${name}`,
       name.replace('log/', 'log/../'),
-      pieceName(CLUSTER, 0, 5),
-      pieceName(CLUSTER, 6, 5),
+      archiveSegmentName(CLUSTER, 0, 5),
+      archiveSegmentName(CLUSTER, 6, 5),
       name.replace('9007199254740991', '9999999999999999'),
     ]) {
-      assert.equal(parsePieceName(other), null, other)
+      assert.equal(parseArchiveSegmentName(other), null, other)
     }
   })
 })

@@ -5,14 +5,14 @@ import { TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
 import {
   backupId,
   backupName,
-  begunName,
   compareIds,
   idOfBackup,
-  idOfBegun,
+  idOfInProgress,
+  inProgressName,
   isObjectName,
-  isTableObject,
+  isSSTableObject,
   parseBackupId,
-  tableObject,
+  sstableObjectName,
 } from './names.ts'
 
 /** Ends with its checksum. */
@@ -25,9 +25,9 @@ test('an id says when the backup was made, up to the second', () => {
     const timeMs = Date.parse(`${time.slice(0, 19)}Z`)
     assert.deepEqual(parseBackupId(id), { timeMs, index: 48_211, cluster: '01234567' })
     assert.equal(idOfBackup(backupName(id)), id)
-    assert.equal(idOfBegun(begunName(id)), id)
-    assert.equal(idOfBegun(backupName(id)), null)
-    assert.equal(idOfBackup(begunName(id)), null)
+    assert.equal(idOfInProgress(inProgressName(id)), id)
+    assert.equal(idOfInProgress(backupName(id)), null)
+    assert.equal(idOfBackup(inProgressName(id)), null)
   }
 })
 
@@ -45,9 +45,9 @@ test('names of others are no names of ours', () => {
   for (const name of ['notes.backup', '20261224T011500Z-9-0123456.backup', '.backup', 'a/20261224.backup'])
     assert.equal(idOfBackup(name), null, name)
   for (const name of ['tables/notes.txt', 'tables/a-1.tbl', 'tables/x/a-1-00000000.tbl', 'a-1-00000000.tbl'])
-    assert.equal(isTableObject(name), false, name)
-  assert.equal(isTableObject(tableObject({ name: 'a1-2.tbl', crc: 0xab })), true)
-  assert.equal(tableObject({ name: 'a1-2.tbl', crc: 0xab }), 'tables/a1-2-000000ab.tbl')
+    assert.equal(isSSTableObject(name), false, name)
+  assert.equal(isSSTableObject(sstableObjectName({ name: 'a1-2.tbl', crc: 0xab })), true)
+  assert.equal(sstableObjectName({ name: 'a1-2.tbl', crc: 0xab }), 'tables/a1-2-000000ab.tbl')
 })
 
 test('no name leads out of the place', () => {

@@ -5,16 +5,16 @@
 import { assert } from '../../lib/assert.ts'
 import { readU32 } from '../../lib/bytes.ts'
 import { dateOf, daysOf } from '../../lib/calendar.ts'
-import type { TableInfo } from '../store/table-format.ts'
+import type { SSTableInfo } from '../lsm/sstable-format.ts'
 import type { BackupSource } from './types.ts'
 
-export const TABLES = 'tables/'
+export const SSTABLES_PREFIX = 'tables/'
 const BACKUP = '.backup'
-const BEGUN = '.begun'
+const IN_PROGRESS = '.begun'
 const CLEANING = '.cleaning'
 const ID = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z-(\d{1,15})-([0-9a-f]{8})-[0-9a-f]{8}$/
 const TABLE = /^tables\/[A-Za-z0-9_][A-Za-z0-9_.-]{0,200}-[0-9a-f]{8}\.tbl$/
-const CLEANING_MARK = /^[0-9a-f]{16}\.cleaning$/
+const CLEANUP_MARKER = /^[0-9a-f]{16}\.cleaning$/
 const OBJECT = /^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$/
 const NAME_LENGTH_MAX = 800
 const DAY_SECONDS = 24 * 60 * 60
@@ -41,7 +41,7 @@ export function clusterDigits(clusterId: string): string {
 }
 
 /** A parsed id: the time of the backup by its writer's clock, its log index and its cluster. */
-export interface IdParts {
+export interface BackupIdParts {
   readonly timeMs: number
   readonly index: number
   /** The first 8 digits of the cluster's id. */
@@ -49,7 +49,7 @@ export interface IdParts {
 }
 
 /** Returns null if `id` is not a backup id. */
-export function parseBackupId(id: string): IdParts | null {
+export function parseBackupId(id: string): BackupIdParts | null {
   const match = ID.exec(id)
   if (match === null) return null
   const [year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0, index = 0] = match
@@ -76,8 +76,8 @@ export function backupName(id: string): string {
 }
 
 /** The marker of a backup in progress. It lists the SSTables that its writer relies on. */
-export function begunName(id: string): string {
-  return id + BEGUN
+export function inProgressName(id: string): string {
+  return id + IN_PROGRESS
 }
 
 /** The id of the backup whose descriptor has this name; null for all other objects. */
@@ -85,34 +85,34 @@ export function idOfBackup(name: string): string | null {
   return idBefore(name, BACKUP)
 }
 
-export function idOfBegun(name: string): string | null {
-  return idBefore(name, BEGUN)
+export function idOfInProgress(name: string): string | null {
+  return idBefore(name, IN_PROGRESS)
 }
 
 /** The marker that exists while a cleanup deletes SSTables. `token` is 16 random hexadecimal digits. */
-export function cleaningName(token: string): string {
+export function cleanupMarkerName(token: string): string {
   return token + CLEANING
 }
 
-export function isCleaningMark(name: string): boolean {
-  return CLEANING_MARK.test(name)
+export function isCleanupMarker(name: string): boolean {
+  return CLEANUP_MARKER.test(name)
 }
 
 /**
  * The name includes the checksum. A machine that was rolled back reuses SSTable names, and one backup must never refer
  * to another's different file.
  */
-export function tableObject({ name, crc }: Pick<TableInfo, 'name' | 'crc'>): string {
-  return `${TABLES}${name.replace(/\.tbl$/, '')}-${digits(crc)}.tbl`
+export function sstableObjectName({ name, crc }: Pick<SSTableInfo, 'name' | 'crc'>): string {
+  return `${SSTABLES_PREFIX}${name.replace(/\.tbl$/, '')}-${digits(crc)}.tbl`
 }
 
-export function isTableObject(name: string): boolean {
+export function isSSTableObject(name: string): boolean {
   return TABLE.test(name)
 }
 
 /** The checksum of a whole SSTable, parsed from its object name; null for other names. */
-export function tableCrc(name: string): number | null {
-  return isTableObject(name) ? Number.parseInt(name.slice(-'00000000.tbl'.length), 16) : null
+export function sstableCrc(name: string): number | null {
+  return isSSTableObject(name) ? Number.parseInt(name.slice(-'00000000.tbl'.length), 16) : null
 }
 
 /** Whether `name` may be passed to a BackupTarget. */

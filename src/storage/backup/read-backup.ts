@@ -3,17 +3,17 @@ import { must } from '../../lib/assert.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Callback } from '../disk.ts'
-import { CorruptError } from '../store/errors.ts'
-import type { TableInfo } from '../store/table-format.ts'
+import { CorruptError } from '../lsm/errors.ts'
+import type { SSTableInfo } from '../lsm/sstable-format.ts'
 import { type BackupContents, decodeBackup } from './backup-file.ts'
 import { decodeInto } from './decode-into.ts'
-import { backupName, tableObject } from './names.ts'
+import { backupName, sstableObjectName } from './names.ts'
 import { type BackupSource, type BackupTarget, pathIn } from './types.ts'
 
 /** The bytes of an object that one request reads. */
 export const READ_BYTES = 1024 * 1024
 
-export interface PlacedBackup extends BackupSource, BackupContents {
+export interface OpenedBackup extends BackupSource, BackupContents {
   /** The path of one of its SSTables, for messages. */
   fileOf(table: string): string
 }
@@ -22,15 +22,15 @@ export interface PlacedBackup extends BackupSource, BackupContents {
  * `done` gets CORRUPT, with the file's name, if the descriptor is damaged, and ENOENT if it is missing. SSTables are
  * not checked in advance; their data is verified only by the whole-file checksum at the end.
  */
-export function readBackup(target: BackupTarget, id: string, done: Callback<PlacedBackup>): void {
+export function readBackup(target: BackupTarget, id: string, done: Callback<OpenedBackup>): void {
   readBackupFile(target, backupName(id), (error, contents) => {
     if (error !== null) return done(error, undefined as never)
     const tables = new Map(contents.tables.map((table) => [table.name, table]))
-    const tableOf = (name: string): TableInfo => must(tables.get(name), 'table of the backup')
+    const tableOf = (name: string): SSTableInfo => must(tables.get(name), 'table of the backup')
     done(null, {
       ...contents,
-      fileOf: (name) => pathIn(target, tableObject(tableOf(name))),
-      read: (name, offset, length, answer) => readTable(target, tableOf(name), offset, length, answer),
+      fileOf: (name) => pathIn(target, sstableObjectName(tableOf(name))),
+      read: (name, offset, length, answer) => readSSTable(target, tableOf(name), offset, length, answer),
       release: () => {},
     })
   })
@@ -44,14 +44,14 @@ export function readBackupFile(target: BackupTarget, name: string, done: Callbac
   })
 }
 
-function readTable(
+function readSSTable(
   target: BackupTarget,
-  table: TableInfo,
+  table: SSTableInfo,
   offset: number,
   length: number,
   done: Callback<Buffer>,
 ): void {
-  const name = tableObject(table)
+  const name = sstableObjectName(table)
   const path = pathIn(target, name)
   const wanted = Math.min(length, Math.max(0, table.size - offset))
   target.read(name, offset, wanted, (error, bytes) => {
@@ -64,14 +64,14 @@ function readTable(
 }
 
 function readObject(target: BackupTarget, name: string, done: Callback<Buffer>): void {
-  const pieces: Buffer[] = []
+  const chunks: Buffer[] = []
   let size = 0
   const more = (): void =>
     target.read(name, size, READ_BYTES, (error, bytes) => {
       if (error !== null) return done(error, bytes)
-      pieces.push(bytes)
+      chunks.push(bytes)
       size += bytes.length
-      if (bytes.length < READ_BYTES) done(null, Buffer.concat(pieces))
+      if (bytes.length < READ_BYTES) done(null, Buffer.concat(chunks))
       else if (size <= limits.backupFileBytes) more()
       else done(new CorruptError(pathIn(target, name), size, 'it is larger than any backup'), bytes)
     })

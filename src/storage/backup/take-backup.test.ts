@@ -3,29 +3,34 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Clock } from '../../lib/clock.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
-import { backupSource, PLACE, PlaceFixture, TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
+import {
+  backupSource,
+  DESTINATION_PATH,
+  DestinationFixture,
+  TEST_HEAD,
+} from '../../testing/storage/backup-fixture.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 import type { BackupContents } from './backup-file.ts'
-import { folderTarget } from './folder-target.ts'
-import { type BackupList, listBackups } from './list-backups.ts'
-import { isTableObject, tableObject } from './names.ts'
+import { directoryTarget } from './directory-target.ts'
+import { type BackupListing, listBackups } from './list-backups.ts'
+import { isSSTableObject, sstableObjectName } from './names.ts'
 import { readBackup } from './read-backup.ts'
-import { removeOld } from './remove-old.ts'
+import { applyRetention } from './retention.ts'
 import { type TakenBackup, takeBackup } from './take-backup.ts'
 import type { BackupSource } from './types.ts'
-import { type Verified, verifyBackups } from './verify-backups.ts'
+import { type BackupVerification, verifyBackups } from './verify-backups.ts'
 
 const HOUR_MS = 60 * 60 * 1000
 
-class Setting {
+class Scenario {
   readonly store: StoreFixture
-  readonly place: PlaceFixture
+  readonly destination: DestinationFixture
 
   constructor(seed = 1) {
     const world = new SimWorld(seed)
     this.store = new StoreFixture({ world, tableBytes: 8 * 1024 })
     this.store.open()
-    this.place = new PlaceFixture(world)
+    this.destination = new DestinationFixture(world)
   }
 
   fill(index: number, text: string, count = 1_000): void {
@@ -34,11 +39,11 @@ class Setting {
     this.store.flush(index)
   }
 
-  take(user = this.place.user(), damaged: ReadonlySet<string> = new Set()): TakenBackup {
+  take(user = this.destination.user(), damaged: ReadonlySet<string> = new Set()): TakenBackup {
     const source = backupSource(this.store)
     try {
       const { target, clock } = user
-      return this.place.wait<TakenBackup>(
+      return this.destination.wait<TakenBackup>(
         (done) => takeBackup({ source, target, clock, damaged }, done),
         'backup',
       )
@@ -47,18 +52,21 @@ class Setting {
     }
   }
 
-  list(): BackupList {
-    return this.place.wait<BackupList>((done) => listBackups(this.place.user().target, done), 'list')
+  list(): BackupListing {
+    return this.destination.wait<BackupListing>(
+      (done) => listBackups(this.destination.user().target, done),
+      'list',
+    )
   }
 
   /** Throws unless the destination has an exact copy of every SSTable of the backup. */
   check(id: string): BackupContents {
-    const backup = this.place.wait<BackupContents>(
-      (done) => readBackup(this.place.user().target, id, done),
+    const backup = this.destination.wait<BackupContents>(
+      (done) => readBackup(this.destination.user().target, id, done),
       'backup is read',
     )
     for (const table of backup.tables) {
-      const stored = this.place.disk.peek(`${PLACE}/${tableObject(table)}`)
+      const stored = this.destination.disk.peek(`${DESTINATION_PATH}/${sstableObjectName(table)}`)
       assert.equal(stored?.length, table.size, table.name)
     }
     return backup
@@ -66,14 +74,14 @@ class Setting {
 }
 
 test('a backup holds the manifest and its tables; the next one copies only new tables', () => {
-  const on = new Setting()
+  const on = new Scenario()
   on.fill(5, 'a')
   const first = on.take()
   assert.match(first.id, /^20260101T000000Z-5-01234567-[0-9a-f]{8}$/)
   assert.ok(first.tables > 1)
   assert.equal(first.copiedTables, first.tables)
   assert.equal(on.check(first.id).manifest.equals(backupSource(on.store).manifest), true)
-  on.place.world.runFor(5_000)
+  on.destination.world.runFor(5_000)
   on.fill(9, 'b')
   const second = on.take()
   assert.ok(second.copiedTables < second.tables, `${second.copiedTables} of ${second.tables}`)
@@ -90,33 +98,34 @@ test('a backup holds the manifest and its tables; the next one copies only new t
       bytes,
     })),
   )
-  const others = on.place.files().filter((name) => !/^tables\/.*\.tbl$|\.backup$/.test(name))
+  const others = on.destination.files().filter((name) => !/^tables\/.*\.tbl$|\.backup$/.test(name))
   assert.deepEqual(others, [], 'nothing else is left')
 })
 
 test('a table that is known to be damaged is written anew, and all that share it are whole again', () => {
-  const on = new Setting()
+  const on = new Scenario()
   on.fill(5, 'a')
   const first = on.take()
-  const [table = ''] = on.place.files().filter(isTableObject)
-  on.place.disk.flipBit(`${PLACE}/${table}`, 300)
+  const [table = ''] = on.destination.files().filter(isSSTableObject)
+  on.destination.disk.flipBit(`${DESTINATION_PATH}/${table}`, 300)
   const verify = (): number => {
-    const { target } = on.place.user()
-    return on.place.wait<Verified>((done) => verifyBackups({ target, id: first.id }, done)).damages.length
+    const { target } = on.destination.user()
+    return on.destination.wait<BackupVerification>((done) => verifyBackups({ target, id: first.id }, done))
+      .damages.length
   }
-  on.place.world.runFor(5_000)
+  on.destination.world.runFor(5_000)
   assert.equal(on.take().copiedTables, 0)
   assert.equal(verify(), 1)
-  on.place.world.runFor(5_000)
-  assert.equal(on.take(on.place.user(), new Set([table, 'tables/gone-00000000.tbl'])).copiedTables, 1)
+  on.destination.world.runFor(5_000)
+  assert.equal(on.take(on.destination.user(), new Set([table, 'tables/gone-00000000.tbl'])).copiedTables, 1)
   assert.equal(verify(), 0)
 })
 
 test('a backup that is copied for days keeps its first tables, whoever cleans up meanwhile', () => {
-  const on = new Setting()
+  const on = new Scenario()
   on.fill(5, 'a', 2_000)
-  const { process, clock: realClock } = on.place.user()
-  const { random } = on.place.world
+  const { process, clock: realClock } = on.destination.user()
+  const { random } = on.destination.world
   const { clusterId } = TEST_HEAD
   const source = backupSource(on.store)
   let passedMs = 0
@@ -127,19 +136,24 @@ test('a backup that is copied for days keeps its first tables, whoever cleans up
     setTimer: (delayMs, fn) => realClock.setTimer(delayMs, fn),
     defer: (fn) => realClock.defer(fn),
   }
-  const target = folderTarget({ disk: on.place.disk.mount(process), folder: PLACE, clock, random })
+  const target = directoryTarget({
+    disk: on.destination.disk.mount(process),
+    folder: DESTINATION_PATH,
+    clock,
+    random,
+  })
   const slow: BackupSource = {
     ...source,
     read: (...args) => {
       passedMs += 10 * HOUR_MS
-      removeOld({ target, clock, random, clusterId, keep: 1 }, () => source.read(...args))
+      applyRetention({ target, clock, random, clusterId, keep: 1 }, () => source.read(...args))
     },
   }
-  const { id, tables, copiedTables } = on.place.wait<TakenBackup>((done) =>
+  const { id, tables, copiedTables } = on.destination.wait<TakenBackup>((done) =>
     takeBackup({ source: slow, target, clock }, done),
   )
   assert.ok(passedMs > 48 * HOUR_MS, `${tables} tables`)
   assert.equal(copiedTables, tables)
   on.check(id)
-  assert.ok(!on.place.files().some((name) => name.endsWith('.begun')))
+  assert.ok(!on.destination.files().some((name) => name.endsWith('.begun')))
 })

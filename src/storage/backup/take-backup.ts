@@ -3,33 +3,40 @@
  * destination lacks, and finally the descriptor that completes the backup. Others may write and clean up concurrently.
  * An interrupted run leaves SSTables that the next one reuses.
  *
- * Cleanup (remove-old.ts) writes its own marker before it reads which SSTables are needed. So either it sees this
+ * Cleanup (retention.ts) writes its own marker before it reads which SSTables are needed. So either it sees this
  * backup's marker, or this backup sees the cleanup marker and waits for it before the final check of the SSTables.
  */
 import type { Clock } from '../../lib/clock.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import type { Callback } from '../disk.ts'
-import { inTurn } from '../steps.ts'
-import { CorruptError } from '../store/errors.ts'
-import { decodeManifest, manifestTables, totalSize } from '../store/manifest.ts'
-import type { TableInfo } from '../store/table-format.ts'
+import { CorruptError } from '../lsm/errors.ts'
+import { decodeManifest, manifestSSTables, totalSize } from '../lsm/manifest.ts'
+import type { SSTableInfo } from '../lsm/sstable-format.ts'
+import { eachInSeries } from '../steps.ts'
 import { encodeBackup } from './backup-file.ts'
+import { DestinationError } from './destination-error.ts'
 import { checkKey } from './list-backups.ts'
-import { backupId, backupName, begunName, isCleaningMark, TABLES, tableObject } from './names.ts'
-import { PlaceError } from './place-error.ts'
+import {
+  backupId,
+  backupName,
+  inProgressName,
+  isCleanupMarker,
+  SSTABLES_PREFIX,
+  sstableObjectName,
+} from './names.ts'
 import { READ_BYTES } from './read-backup.ts'
 import type { BackupSource, BackupTarget } from './types.ts'
 import { writeObject } from './write-object.ts'
 
 /** How long, in wall-clock time, cleanup spares the files of a backup in progress. */
-export const BEGUN_MS = 24 * 60 * 60 * 1000
+export const IN_PROGRESS_TTL_MS = 24 * 60 * 60 * 1000
 /** Cleanup renews its marker within this time, so an older one belongs to a dead process. */
-export const CLEANING_MS = 30_000
-const LOOK_AGAIN_MS = 500
+export const CLEANUP_TTL_MS = 30_000
+const POLL_MS = 500
 /** How many times files that disappear during a backup are written again. */
 const ROUNDS_MAX = 10
 
-export interface TakeOptions {
+export interface TakeBackupOptions {
   /** The caller keeps ownership and releases it. */
   readonly source: BackupSource
   readonly target: BackupTarget
@@ -49,25 +56,25 @@ export interface TakenBackup {
   readonly copiedBytes: number
 }
 
-export function takeBackup(options: TakeOptions, done: Callback<TakenBackup>): void {
-  const taking = new Taking(options, done)
+export function takeBackup(options: TakeBackupOptions, done: Callback<TakenBackup>): void {
+  const taking = new BackupRun(options, done)
   checkKey(options.target, (error) => (error === null ? taking.begin() : done(error, undefined as never)))
 }
 
-class Taking {
-  readonly #options: TakeOptions
+class BackupRun {
+  readonly #options: TakeBackupOptions
   readonly #done: Callback<TakenBackup>
   readonly #file: Buffer
-  readonly #tables: readonly TableInfo[]
+  readonly #tables: readonly SSTableInfo[]
   /** This run's in-progress markers, oldest first. */
-  readonly #begun: string[] = []
+  readonly #ownMarkers: string[] = []
   #id = ''
   #begunMs = 0
   #begins = 0
   /** The damaged SSTables that have not been rewritten yet. */
   readonly #damaged: Set<string>
   /** When each cleanup marker was first seen. */
-  readonly #marks = new Map<string, number>()
+  readonly #cleanupMarkers = new Map<string, number>()
   /** The backup's descriptor has been written. */
   #isWritten = false
   #rounds = 0
@@ -75,18 +82,18 @@ class Taking {
   #copiedBytes = 0
   #totalBytes = 0
 
-  constructor(options: TakeOptions, done: Callback<TakenBackup>) {
+  constructor(options: TakeBackupOptions, done: Callback<TakenBackup>) {
     const { head, manifest } = options.source
     this.#damaged = new Set(options.damaged)
     this.#options = options
     this.#done = done
-    this.#tables = manifestTables(decodeManifest(manifest))
+    this.#tables = manifestSSTables(decodeManifest(manifest))
     this.#file = encodeBackup(head, manifest, this.#tables)
   }
 
   begin(): void {
-    if (++this.#begins > ROUNDS_MAX) return this.#lost(begunName(this.#id))
-    this.#announce((error) => (error === null ? this.#look() : this.#fail(error)))
+    if (++this.#begins > ROUNDS_MAX) return this.#lost(inProgressName(this.#id))
+    this.#announce((error) => (error === null ? this.#check() : this.#fail(error)))
   }
 
   /** Writes an in-progress marker, which makes cleanup spare this backup's files. */
@@ -94,62 +101,62 @@ class Taking {
     const { source, target, clock } = this.#options
     this.#begunMs = clock.monotonicMs()
     this.#id = backupId(clock.wallMs(), source)
-    const name = begunName(this.#id)
-    this.#begun.push(name)
+    const name = inProgressName(this.#id)
+    this.#ownMarkers.push(name)
     writeObject(target, name, this.#file, done)
   }
 
   /** False once the marker is old enough that others may soon consider it expired. */
-  get #isYoung(): boolean {
-    return this.#options.clock.monotonicMs() - this.#begunMs < BEGUN_MS / 2
+  get #isMarkerFresh(): boolean {
+    return this.#options.clock.monotonicMs() - this.#begunMs < IN_PROGRESS_TTL_MS / 2
   }
 
   /** Lists markers before SSTables: an SSTable that exists after no cleanup marker was seen will not be deleted. */
-  #look(): void {
+  #check(): void {
     const { target } = this.#options
     target.list('', (error, objects) => {
       if (error !== null) return this.#fail(error)
       const names = objects.map(({ name }) => name)
-      const marks = names.filter(isCleaningMark)
-      const isBegun = this.#isYoung && names.includes(begunName(this.#id))
-      target.list(TABLES, (failure, tables) => {
+      const markers = names.filter(isCleanupMarker)
+      const isBegun = this.#isMarkerFresh && names.includes(inProgressName(this.#id))
+      target.list(SSTABLES_PREFIX, (failure, tables) => {
         if (failure !== null) return this.#fail(failure)
         const sizes = new Map(tables.map(({ name, size }) => [name, size]))
-        const isMissing = (table: TableInfo): boolean => {
-          const name = tableObject(table)
+        const isMissing = (table: SSTableInfo): boolean => {
+          const name = sstableObjectName(table)
           return sizes.get(name) !== table.size || this.#damaged.has(name)
         }
         const missing = this.#tables.filter(isMissing)
         if (missing.length > 0) this.#copy(missing)
         else if (this.#isWritten) this.#end()
-        else if (marks.length > 0) this.#wait(marks)
+        else if (markers.length > 0) this.#wait(markers)
         else if (isBegun) this.#finish()
         else this.begin()
       })
     })
   }
 
-  #copy(missing: readonly TableInfo[]): void {
-    if (++this.#rounds > ROUNDS_MAX) return this.#lost(tableObject(missing[0] as TableInfo))
+  #copy(missing: readonly SSTableInfo[]): void {
+    if (++this.#rounds > ROUNDS_MAX) return this.#lost(sstableObjectName(missing[0] as SSTableInfo))
     this.#totalBytes = this.#copiedBytes + totalSize(missing)
-    this.#tell()
-    const copyTable = (table: TableInfo, next: Callback): void => this.#copyTable(table, next)
+    this.#reportProgress()
+    const copyTable = (table: SSTableInfo, next: Callback): void => this.#copyTable(table, next)
     // Copying may take days, and the first SSTables must stay until the last one is copied.
-    const copy = (table: TableInfo, next: Callback): void => {
-      if (this.#isYoung || this.#isWritten) return copyTable(table, next)
+    const copy = (table: SSTableInfo, next: Callback): void => {
+      if (this.#isMarkerFresh || this.#isWritten) return copyTable(table, next)
       this.#announce((error) => (error === null ? copyTable(table, next) : next(error)))
     }
-    inTurn(missing, copy, (error) => {
-      if (error === null) return this.#look()
+    eachInSeries(missing, copy, (error) => {
+      if (error === null) return this.#check()
       if (!this.#isWritten) return this.#fail(error)
       // The backup is invalid without its SSTables.
       this.#options.target.remove(backupName(this.#id), () => this.#fail(error))
     })
   }
 
-  #copyTable(table: TableInfo, done: Callback): void {
+  #copyTable(table: SSTableInfo, done: Callback): void {
     const { source, target } = this.#options
-    target.write(tableObject(table), (error, writer) => {
+    target.write(sstableObjectName(table), (error, writer) => {
       if (error !== null) return done(error)
       const fail = (failure: Error): void => writer.abort(() => done(failure))
       let at = 0
@@ -164,7 +171,7 @@ class Taking {
             at += bytes.length
             sum = crc32(bytes, sum)
             this.#copiedBytes += bytes.length
-            this.#tell()
+            this.#reportProgress()
             more()
           })
         })
@@ -172,7 +179,7 @@ class Taking {
       const finish = (): void => {
         if (sum !== table.crc) return fail(new CorruptError(table.name, 0, 'the table has another checksum'))
         this.#copiedTables++
-        this.#damaged.delete(tableObject(table))
+        this.#damaged.delete(sstableObjectName(table))
         writer.commit(done)
       }
       more()
@@ -180,14 +187,17 @@ class Taking {
   }
 
   /** Waits for the cleanups that may not have seen this backup's marker. */
-  #wait(marks: readonly string[]): void {
+  #wait(markers: readonly string[]): void {
     const { target, clock } = this.#options
     const nowMs = clock.monotonicMs()
-    for (const mark of marks) if (!this.#marks.has(mark)) this.#marks.set(mark, nowMs)
-    const dead = marks.filter((mark) => nowMs - (this.#marks.get(mark) ?? nowMs) > CLEANING_MS)
-    const remove = (mark: string, next: Callback): void => target.remove(mark, next)
-    inTurn(dead, remove, (error) => {
-      if (error === null) clock.setTimer(LOOK_AGAIN_MS, () => this.#look())
+    for (const marker of markers)
+      if (!this.#cleanupMarkers.has(marker)) this.#cleanupMarkers.set(marker, nowMs)
+    const dead = markers.filter(
+      (marker) => nowMs - (this.#cleanupMarkers.get(marker) ?? nowMs) > CLEANUP_TTL_MS,
+    )
+    const remove = (marker: string, next: Callback): void => target.remove(marker, next)
+    eachInSeries(dead, remove, (error) => {
+      if (error === null) clock.setTimer(POLL_MS, () => this.#check())
       else this.#fail(error)
     })
   }
@@ -200,7 +210,7 @@ class Taking {
     writeObject(this.#options.target, backupName(this.#id), this.#file, (error) => {
       if (error !== null) return this.#fail(error)
       this.#isWritten = true
-      this.#look()
+      this.#check()
     })
   }
 
@@ -213,24 +223,26 @@ class Taking {
       copiedBytes: this.#copiedBytes,
     }
     // If removing the markers fails, a later cleanup removes them.
-    this.#forget(() => this.#done(null, taken))
+    this.#removeMarkers(() => this.#done(null, taken))
   }
 
   #lost(name: string): void {
     const { place } = this.#options.target
-    this.#fail(new PlaceError('LOST', `Somebody removes files from ${place} while they are written: ${name}`))
+    this.#fail(
+      new DestinationError('LOST', `Somebody removes files from ${place} while they are written: ${name}`),
+    )
   }
 
   #fail(error: Error): void {
-    this.#forget(() => this.#done(error, undefined as never))
+    this.#removeMarkers(() => this.#done(error, undefined as never))
   }
 
-  #forget(done: () => void): void {
+  #removeMarkers(done: () => void): void {
     const { target } = this.#options
-    inTurn(this.#begun, (name, next) => target.remove(name, () => next(null)), done)
+    eachInSeries(this.#ownMarkers, (name, next) => target.remove(name, () => next(null)), done)
   }
 
-  #tell(): void {
+  #reportProgress(): void {
     this.#options.onProgress?.(this.#copiedBytes, this.#totalBytes)
   }
 }

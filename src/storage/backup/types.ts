@@ -5,7 +5,7 @@
 import type { Callback } from '../disk.ts'
 
 /** Identifies the state that a backup holds. */
-export interface BackupHead {
+export interface BackupHeader {
   readonly clusterId: string
   /** The name of the node that the backup was taken from. */
   readonly node: string
@@ -29,8 +29,8 @@ export interface BackupHead {
 
 /** A snapshot of a node's state. Its SSTables are retained until release(). */
 export interface BackupSource {
-  readonly head: BackupHead
-  /** The store's manifest (store/manifest.ts), verbatim. It lists the SSTables with their sizes and checksums. */
+  readonly head: BackupHeader
+  /** The store's manifest (storage/lsm/manifest.ts), verbatim. It lists the SSTables with their sizes and checksums. */
   readonly manifest: Buffer
   /** Reads and verifies bytes of one of the SSTables. */
   read(table: string, offset: number, length: number, done: Callback<Buffer>): void
@@ -53,7 +53,7 @@ export interface ObjectWriter {
 }
 
 /** The part of a destination that is needed to read objects. */
-export type ReadablePlace = Pick<BackupTarget, 'place' | 'read'>
+export type ReadableTarget = Pick<BackupTarget, 'place' | 'read'>
 
 /** The full path of an object, for messages. */
 export function pathIn({ place }: Pick<BackupTarget, 'place'>, name: string): string {

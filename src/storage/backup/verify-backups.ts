@@ -5,22 +5,22 @@
 import { errorCode } from '../../lib/coded-error.ts'
 import type { OnDamage } from '../damage.ts'
 import type { Callback } from '../disk.ts'
-import { inTurn, type Step, steps } from '../steps.ts'
-import { CorruptError } from '../store/errors.ts'
-import { totalSize } from '../store/manifest.ts'
-import type { TableInfo } from '../store/table-format.ts'
-import { checkStoredTable, isDamage } from './check-table.ts'
+import { CorruptError } from '../lsm/errors.ts'
+import { totalSize } from '../lsm/manifest.ts'
+import type { SSTableInfo } from '../lsm/sstable-format.ts'
+import { type CallbackStep, eachInSeries, steps } from '../steps.ts'
+import { type ArchiveSegment, listArchiveSegments } from './archive-segments.ts'
+import { verifyArchiveSegment } from './archive-verify.ts'
 import { checkedListing } from './checked-listing.ts'
-import { type LogPiece, logPieces } from './log-pieces.ts'
-import { verifyPiece } from './log-verify.ts'
-import { backupName, compareIds, idOfBackup, tableObject } from './names.ts'
+import { backupName, compareIds, idOfBackup, sstableObjectName } from './names.ts'
 import { readBackupFile } from './read-backup.ts'
 import { type BackupTarget, pathIn } from './types.ts'
+import { isDamage, verifyStoredSSTable } from './verify-sstable.ts'
 
 /** Further damage is only counted, because a failed disk has thousands of damaged locations. */
 const DAMAGES_MAX = 10_000
 
-export interface Damage {
+export interface BackupDamage {
   /** The full path at the destination. */
   readonly file: string
   readonly offset: number
@@ -29,19 +29,19 @@ export interface Damage {
   readonly backups: readonly string[]
 }
 
-export interface Verified {
+export interface BackupVerification {
   /** The ids of the backups that were read, oldest first. */
   readonly backups: readonly string[]
   readonly tables: number
   readonly logPieces: number
   /** The total bytes read. */
   readonly bytes: number
-  readonly damages: readonly Damage[]
+  readonly damages: readonly BackupDamage[]
   /** The number of damaged locations beyond those listed. */
   readonly more: number
 }
 
-export interface VerifyOptions {
+export interface VerifyBackupsOptions {
   readonly target: BackupTarget
   /** The backup to verify, or null for all backups and the log archive. */
   readonly id: string | null
@@ -50,45 +50,45 @@ export interface VerifyOptions {
 }
 
 /** `done` gets an error if the destination cannot be read, or ENOENT if it has no backup with that id. */
-export function verifyBackups(options: VerifyOptions, done: Callback<Verified>): void {
+export function verifyBackups(options: VerifyBackupsOptions, done: Callback<BackupVerification>): void {
   new Verification(options, done).run()
 }
 
 /** An SSTable and the backups that need it. */
-interface Wanted {
-  readonly table: TableInfo
+interface NeededSSTable {
+  readonly table: SSTableInfo
   readonly backups: string[]
 }
 
 class Verification {
-  readonly #options: VerifyOptions
-  readonly #done: Callback<Verified>
+  readonly #options: VerifyBackupsOptions
+  readonly #done: Callback<BackupVerification>
   readonly #ids: string[] = []
-  readonly #tables = new Map<string, Wanted>()
-  #pieces: readonly LogPiece[] = []
-  #damages: Damage[] = []
+  readonly #tables = new Map<string, NeededSSTable>()
+  #segments: readonly ArchiveSegment[] = []
+  #damages: BackupDamage[] = []
   #more = 0
   #bytes = 0
   #totalBytes = 0
 
-  constructor(options: VerifyOptions, done: Callback<Verified>) {
+  constructor(options: VerifyBackupsOptions, done: Callback<BackupVerification>) {
     this.#options = options
     this.#done = done
   }
 
   run(): void {
-    const all: Step[] = [
+    const all: CallbackStep[] = [
       (next) => this.#readBackups(next),
-      (next) => this.#findPieces(next),
+      (next) => this.#listSegments(next),
       (next) => this.#checkTables(next),
-      (next) => this.#checkPieces(next),
+      (next) => this.#checkSegments(next),
       (next) => this.#forgetRemoved(next),
     ]
     steps(all, (error) => {
       const result = {
         backups: this.#ids,
         tables: this.#tables.size,
-        logPieces: this.#pieces.length,
+        logPieces: this.#segments.length,
         bytes: this.#bytes,
         damages: this.#damages,
         more: this.#more,
@@ -105,7 +105,7 @@ class Verification {
       const ids = objects.flatMap(({ name }) => idOfBackup(name) ?? []).toSorted(compareIds)
       const read = (each: string, next: Callback): void =>
         this.#readBackup(each, (failure) => next(errorCode(failure) === 'ENOENT' ? null : failure))
-      inTurn(ids, read, done)
+      eachInSeries(ids, read, done)
     })
   }
 
@@ -117,13 +117,13 @@ class Verification {
       this.#ids.push(id)
       if (error !== null) {
         const [offset, what] = error instanceof CorruptError ? [error.offset, error.what] : [0, error.message]
-        this.#tell({ file: pathIn(target, name), offset, what, backups: [id] })
+        this.#report({ file: pathIn(target, name), offset, what, backups: [id] })
         return done(null)
       }
       for (const table of contents.tables) {
-        const object = tableObject(table)
-        const wanted = this.#tables.get(object)
-        if (wanted !== undefined) wanted.backups.push(id)
+        const object = sstableObjectName(table)
+        const needed = this.#tables.get(object)
+        if (needed !== undefined) needed.backups.push(id)
         else {
           this.#tables.set(object, { table, backups: [id] })
           this.#totalBytes += table.size
@@ -133,35 +133,35 @@ class Verification {
     })
   }
 
-  #findPieces(done: Callback): void {
+  #listSegments(done: Callback): void {
     if (this.#options.id !== null) return done(null)
-    logPieces(this.#options.target, null, (error, pieces) => {
-      this.#pieces = pieces
-      this.#totalBytes += totalSize(pieces)
+    listArchiveSegments(this.#options.target, null, (error, segments) => {
+      this.#segments = segments
+      this.#totalBytes += totalSize(segments)
       done(error)
     })
   }
 
   #checkTables(done: Callback): void {
     const { target } = this.#options
-    const check = ([name, { table, backups }]: [string, Wanted], next: Callback): void => {
-      const onDamage: OnDamage = (file, offset, what) => this.#tell({ file, offset, what, backups })
+    const check = ([name, { table, backups }]: [string, NeededSSTable], next: Callback): void => {
+      const onDamage: OnDamage = (file, offset, what) => this.#report({ file, offset, what, backups })
       const { size, crc } = table
       const onRead = (bytes: number): void => this.#read(bytes)
-      checkStoredTable(target, { name, path: pathIn(target, name), size, crc, onRead }, onDamage, next)
+      verifyStoredSSTable(target, { name, path: pathIn(target, name), size, crc, onRead }, onDamage, next)
     }
-    inTurn([...this.#tables], check, done)
+    eachInSeries([...this.#tables], check, done)
   }
 
-  #checkPieces(done: Callback): void {
+  #checkSegments(done: Callback): void {
     const { target } = this.#options
-    const onDamage: OnDamage = (file, offset, what) => this.#tell({ file, offset, what, backups: [] })
-    const check = (piece: LogPiece, next: Callback): void =>
-      verifyPiece(target, piece, onDamage, (error) => {
-        this.#read(piece.size)
+    const onDamage: OnDamage = (file, offset, what) => this.#report({ file, offset, what, backups: [] })
+    const check = (segment: ArchiveSegment, next: Callback): void =>
+      verifyArchiveSegment(target, segment, onDamage, (error) => {
+        this.#read(segment.size)
         next(errorCode(error) === 'ENOENT' ? null : error)
       })
-    inTurn(this.#pieces, check, done)
+    eachInSeries(this.#segments, check, done)
   }
 
   /** A backup that was removed while it was read is not damaged. */
@@ -178,7 +178,7 @@ class Verification {
     })
   }
 
-  #tell(damage: Damage): void {
+  #report(damage: BackupDamage): void {
     if (this.#damages.length < DAMAGES_MAX) this.#damages.push(damage)
     else this.#more++
   }

@@ -6,16 +6,16 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
-import { machine } from '../processes/figures.ts'
 import { runKvorum } from '../processes/kvorum.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import { type BenchmarkFigures, redisBenchmark } from './redis-benchmark.ts'
+import { machineInfo } from '../processes/statistics.ts'
+import { type BenchmarkStats, redisBenchmark } from './redis-benchmark.ts'
 
 const CONNECTIONS = 64
 const FILL_BYTES = 1_000
 const ROUNDS = 3
 
-export interface BackupRow extends BenchmarkFigures {
+export interface BackupRow extends BenchmarkStats {
   readonly from: 'nobody' | 'follower' | 'leader'
   /** Throughput of the backups, in MB/s. */
   readonly copiedMb: number
@@ -41,10 +41,10 @@ export async function backupBench(
         ['follower', follower],
         ['leader', leader],
       ] as const) {
-        const copying = node === null ? null : new Copying(cluster, node)
+        const copying = node === null ? null : new BackupLoop(cluster, node)
         const shape = { operation: 'set', connections: CONNECTIONS, pipeline: 1, count } as const
         const figures = await redisBenchmark(port, shape)
-        const row = { from, ...figures, copiedMb: (await copying?.stop()) ?? 0, load1: machine().load1 }
+        const row = { from, ...figures, copiedMb: (await copying?.stop()) ?? 0, load1: machineInfo().load1 }
         rows.push(row)
         print(line(row))
       }
@@ -54,8 +54,8 @@ export async function backupBench(
 }
 
 /** Takes full backups from one node, back to back. */
-class Copying {
-  readonly #sinceMs = performance.now()
+class BackupLoop {
+  readonly #startMs = performance.now()
   readonly #done: Promise<number>
   #isStopped = false
 
@@ -67,16 +67,16 @@ class Copying {
   async stop(): Promise<number> {
     this.#isStopped = true
     const bytes = await this.#done
-    return Math.round(bytes / 1_000 / (performance.now() - this.#sinceMs))
+    return Math.round(bytes / 1_000 / (performance.now() - this.#startMs))
   }
 
-  async #run(place: string, url: string): Promise<number> {
+  async #run(destination: string, url: string): Promise<number> {
     let bytes = 0
     while (!this.#isStopped) {
-      const { status, stdout, stderr } = await runKvorum(['-u', url, 'backup', '--to', place, '--json'])
+      const { status, stdout, stderr } = await runKvorum(['-u', url, 'backup', '--to', destination, '--json'])
       if (status !== 0) throw new Error(`The backup failed: ${stderr}`)
       bytes += (JSON.parse(stdout) as { copiedBytes: number }).copiedBytes
-      rmSync(place, { recursive: true, force: true })
+      rmSync(destination, { recursive: true, force: true })
     }
     return bytes
   }

@@ -8,11 +8,11 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorCode } from '../../lib/coded-error.ts'
 import { openCluster, type TestCluster } from '../processes/cluster.ts'
-import { summarize } from '../processes/figures.ts'
-import { membersOf } from './costs.ts'
-import { loadKeys, merged } from './loading.ts'
-import { type MeasuredFigures, measuredLoad, medians } from './measured-load.ts'
-import { printTable, withSpaces } from './table.ts'
+import { summarize } from '../processes/statistics.ts'
+import { processesOf } from './costs.ts'
+import { loadKeys, waitForCompaction } from './loading.ts'
+import { printTable, withSpaces } from './markdown-table.ts'
+import { type MeasuredStats, measuredLoad, medians } from './measured-load.ts'
 
 const MiB = 1024 * 1024
 const FLAGS = { 'block-cache-bytes': 16 * MiB, 'memtable-bytes': 8 * MiB }
@@ -28,7 +28,7 @@ const WARM_UPS = 2
 type Operation = 'set' | 'get'
 
 /** Medians of all rounds. */
-export interface CachesRow extends MeasuredFigures {
+export interface CachesRow extends MeasuredStats {
   readonly operation: Operation
   readonly keys: number
   /** Relative to the baseline in the same round. */
@@ -55,9 +55,12 @@ export async function cachesBench(
       }
       all.push(filled)
       await loadKeys(filled.cluster, 0, filled.keys)
-      await merged(filled.cluster)
+      await waitForCompaction(filled.cluster)
     }
-    const rows = [...(await inTurns(all, 'set', rounds, ms)), ...(await inTurns(all, 'get', rounds, ms / 8))]
+    const rows = [
+      ...(await runInterleaved(all, 'set', rounds, ms)),
+      ...(await runInterleaved(all, 'get', rounds, ms / 8)),
+    ]
     const cells = rows.map((row) => [
       row.operation.toUpperCase(),
       withSpaces(row.keys),
@@ -78,32 +81,32 @@ export async function cachesBench(
   }
 }
 
-async function inTurns(
+async function runInterleaved(
   all: readonly Filled[],
   operation: Operation,
   rounds: number,
   ms: number,
 ): Promise<CachesRow[]> {
-  const turns = all.map((filled) => ({ ...filled, figures: [] as MeasuredFigures[] }))
+  const runs = all.map((filled) => ({ ...filled, figures: [] as MeasuredStats[] }))
   for (let round = 1 - WARM_UPS; round <= rounds; round++) {
-    for (const { cluster, keys, figures } of turns) {
-      readTables(cluster)
+    for (const { cluster, keys, figures } of runs) {
+      readSSTables(cluster)
       const leader = await cluster.leader()
       const load = { operation, port: leader.options.redisPort, connections: CONNECTIONS, ms, keys }
-      const found = await measuredLoad(membersOf([leader, ...cluster.others(leader)]), load)
+      const found = await measuredLoad(processesOf([leader, ...cluster.others(leader)]), load)
       if (round > 0) figures.push(found)
       // Otherwise its compactions would overlap the other cluster's run.
-      if (operation === 'set') await merged(cluster)
+      if (operation === 'set') await waitForCompaction(cluster)
     }
   }
-  const fitting = turns[0]?.figures ?? []
-  return turns.map(({ keys, figures }) => {
+  const fitting = runs[0]?.figures ?? []
+  return runs.map(({ keys, figures }) => {
     const ratios = figures.map(({ perSecond }, round) => perSecond / (fitting[round]?.perSecond ?? 0))
     return { operation, keys, ...medians(figures), rateRatio: summarize(ratios).median }
   })
 }
 
-function readTables({ nodes }: TestCluster): void {
+function readSSTables({ nodes }: TestCluster): void {
   for (const { options } of nodes) {
     const folder = join(options.data, 'store')
     for (const entry of readdirSync(folder, { withFileTypes: true })) {

@@ -2,10 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Client, connect } from '../../client/web.ts'
 import { RULE_TIMES, type TestCluster, withCluster } from '../processes/cluster.ts'
-import { summarize } from '../processes/figures.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import { type LoopFigures, loopFigures } from './closed-loop.ts'
-import { printTable, withSpaces } from './table.ts'
+import { summarize } from '../processes/statistics.ts'
+import { type LoopStats, loopStats } from './closed-loop.ts'
+import { printTable, withSpaces } from './markdown-table.ts'
 
 const VALUE = 'v'.repeat(128)
 const FAULTS = 5
@@ -59,7 +59,7 @@ async function atLeader(cluster: TestCluster): Promise<Client> {
   return connect([leader, ...cluster.others(leader)].map(address))
 }
 
-async function loop(client: Client, call: Call, callers: number, ms: number): Promise<LoopFigures> {
+async function loop(client: Client, call: Call, callers: number, ms: number): Promise<LoopStats> {
   const latencies: number[] = []
   const sinceMs = performance.now()
   const caller = async (_: unknown, number: number): Promise<void> => {
@@ -69,7 +69,7 @@ async function loop(client: Client, call: Call, callers: number, ms: number): Pr
     }
   }
   await Promise.all(Array.from({ length: callers }, caller))
-  return loopFigures(latencies.length, latencies, sinceMs)
+  return loopStats(latencies.length, latencies, sinceMs)
 }
 
 /** The latency of the first write after the signal. */

@@ -1,7 +1,7 @@
 /** Helpers for closed-loop load generators on plain sockets: connecting, and latency statistics. */
 import { connect, type Socket } from 'node:net'
 
-export interface LoopFigures {
+export interface LoopStats {
   readonly operations: number
   readonly perSecond: number
   readonly p50Ms: number
@@ -21,7 +21,7 @@ function openSocket(port: number): Promise<Socket> {
 }
 
 /** Statistics for `operations` completed since `sinceMs`. Sorts `latencies` in place. */
-export function loopFigures(operations: number, latencies: number[], sinceMs: number): LoopFigures {
+export function loopStats(operations: number, latencies: number[], sinceMs: number): LoopStats {
   const seconds = (performance.now() - sinceMs) / 1_000
   latencies.sort((a, b) => a - b)
   const at = (share: number): number =>

@@ -10,11 +10,11 @@ import { join } from 'node:path'
 import { SeededRandom } from '../../lib/random.ts'
 import { openCluster } from '../processes/cluster.ts'
 import { findRedisServer, startRedisServer } from '../redis-server.ts'
-import { type Members, membersOf, withCosts } from './costs.ts'
-import { type MeasuredFigures, medians } from './measured-load.ts'
+import { processesOf, type ServerProcesses, withCosts } from './costs.ts'
+import { printTable, withSpaces } from './markdown-table.ts'
+import { type MeasuredStats, medians } from './measured-load.ts'
 import { command, keyOf } from './requests.ts'
 import { RespLoad, type RespWork, times, within } from './resp-load.ts'
-import { printTable, withSpaces } from './table.ts'
 
 const CONNECTIONS = 64
 /** Minimum total number of members over all collections of one type. */
@@ -41,7 +41,7 @@ interface Type {
 
 const random = new SeededRandom(1)
 /** A number that no member uses yet. */
-let further = 1e11
+let nextUnused = 1e11
 
 /** Members, fields, elements and values have 16 bytes. */
 const TYPES: Readonly<Record<string, Type>> = {
@@ -49,14 +49,14 @@ const TYPES: Readonly<Record<string, Type>> = {
     load: 'RPUSH',
     words: (n) => [keyOf(n)],
     operations: [
-      { name: 'LPUSH', request: (key) => command('LPUSH', key, keyOf(further++)) },
+      { name: 'LPUSH', request: (key) => command('LPUSH', key, keyOf(nextUnused++)) },
       { name: 'RPOP', request: (key) => command('RPOP', key) },
     ],
   },
   set: {
     load: 'SADD',
     words: (n) => [keyOf(n)],
-    operations: [{ name: 'SADD', request: (key) => command('SADD', key, keyOf(further++)) }],
+    operations: [{ name: 'SADD', request: (key) => command('SADD', key, keyOf(nextUnused++)) }],
   },
   hash: {
     load: 'HSET',
@@ -64,7 +64,7 @@ const TYPES: Readonly<Record<string, Type>> = {
     operations: [
       {
         name: 'HSET',
-        request: (key, members) => command('HSET', key, keyOf(random.below(members)), keyOf(further++)),
+        request: (key, members) => command('HSET', key, keyOf(random.below(members)), keyOf(nextUnused++)),
       },
     ],
   },
@@ -89,12 +89,12 @@ const TYPES: Readonly<Record<string, Type>> = {
   },
 }
 
-interface Server extends Members {
+interface Server extends ServerProcesses {
   readonly name: 'Kvorum' | 'redis-server'
   readonly port: number
 }
 
-export interface CollectionsRow extends MeasuredFigures {
+export interface CollectionsRow extends MeasuredStats {
   readonly server: Server['name']
   readonly operation: string
   readonly members: number
@@ -128,7 +128,7 @@ export async function collectionsBench(options: CollectionsOptions, print: Print
         for (const { port } of servers) await one(port, 'FLUSHALL')
       }
     }
-    tell(rows, print)
+    report(rows, print)
     return rows
   })
 }
@@ -144,7 +144,7 @@ async function withServers<T>(use: (servers: readonly Server[]) => Promise<T>): 
     const ours: Server = {
       name: 'Kvorum',
       port: leader.options.redisPort,
-      ...membersOf(nodes),
+      ...processesOf(nodes),
     }
     return await use([ours, { name: 'redis-server', port: redis.port, pids: [redis.pid], httpPorts: [] }])
   } finally {
@@ -185,7 +185,7 @@ async function measure(
   servers: readonly Server[],
   { type, name, members, ms }: Measured,
 ): Promise<CollectionsRow[]> {
-  const figures = new Map<string, MeasuredFigures[]>()
+  const figures = new Map<string, MeasuredStats[]>()
   for (let round = 0; round <= ROUNDS; round++) {
     for (const server of servers) {
       // An operation may remove at most as many members as the previous one added.
@@ -212,7 +212,7 @@ async function measure(
   )
 }
 
-async function run(server: Server, work: RespWork): Promise<MeasuredFigures> {
+async function run(server: Server, work: RespWork): Promise<MeasuredStats> {
   const sockets = await RespLoad.open(server.port, CONNECTIONS)
   try {
     return await withCosts(server, () => sockets.run(work))
@@ -226,7 +226,7 @@ async function one(port: number, ...words: readonly string[]): Promise<void> {
   await sockets.run({ next: times(1, () => command(...words)) }).finally(() => sockets.close())
 }
 
-function tell(rows: readonly CollectionsRow[], print: Print): void {
+function report(rows: readonly CollectionsRow[], print: Print): void {
   const ours = rows.filter(({ server }) => server === 'Kvorum')
   const cells = ours.map((row) => {
     const redis = rows.find(

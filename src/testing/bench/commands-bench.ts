@@ -9,13 +9,13 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { withCluster } from '../processes/cluster.ts'
-import { machine } from '../processes/figures.ts'
+import { machineInfo } from '../processes/statistics.ts'
 import { findRedisServer, startRedisServer } from '../redis-server.ts'
-import { type Costs, costsLine, type Members, membersOf, withCosts } from './costs.ts'
-import { type BenchmarkFigures, redisBenchmark } from './redis-benchmark.ts'
-import { printTable, withSpaces } from './table.ts'
+import { costsLine, type OperationCosts, processesOf, type ServerProcesses, withCosts } from './costs.ts'
+import { printTable, withSpaces } from './markdown-table.ts'
+import { type BenchmarkStats, redisBenchmark } from './redis-benchmark.ts'
 
-export interface CommandsRow extends BenchmarkFigures, Costs {
+export interface CommandsRow extends BenchmarkStats, OperationCosts {
   readonly target: string
   readonly operation: 'set' | 'get'
   readonly connections: number
@@ -23,7 +23,7 @@ export interface CommandsRow extends BenchmarkFigures, Costs {
   readonly load1: number
 }
 
-interface Target extends Members {
+interface Target extends ServerProcesses {
   readonly target: string
   readonly port: number
 }
@@ -45,7 +45,7 @@ export async function commandsBench(share: number, print: Print): Promise<Comman
   const ours = await withCluster({}, async (cluster) => {
     const leader = await cluster.leader()
     const [follower = leader, ...rest] = cluster.others(leader)
-    const members = membersOf([leader, follower, ...rest])
+    const members = processesOf([leader, follower, ...rest])
     const targets: readonly Target[] = [
       { ...members, target: 'leader', port: leader.options.redisPort },
       { ...members, target: 'follower', port: follower.options.redisPort },
@@ -55,7 +55,7 @@ export async function commandsBench(share: number, print: Print): Promise<Comman
     return rows
   })
   const rows = [...ours, ...(await measureRedis(share, print))]
-  tell(rows, print)
+  report(rows, print)
   return rows
 }
 
@@ -67,7 +67,7 @@ async function measure(target: Target, share: number, print: Print): Promise<Com
     for (const operation of OPERATIONS) {
       const shape = { operation, connections, pipeline, count }
       const figures = await withCosts(target, () => redisBenchmark(target.port, shape))
-      const about = { target: target.target, operation, connections, pipeline, load1: machine().load1 }
+      const about = { target: target.target, operation, connections, pipeline, load1: machineInfo().load1 }
       const row: CommandsRow = { ...about, ...figures }
       rows.push(row)
       print(line(row))
@@ -84,7 +84,7 @@ function line(row: CommandsRow): string {
 }
 
 /** Prints one row per load, with the servers side by side. */
-function tell(rows: readonly CommandsRow[], print: Print): void {
+function report(rows: readonly CommandsRow[], print: Print): void {
   const targets = [...new Set(rows.map(({ target }) => target))]
   const head = targets.flatMap((target) => [target, 'p50, p99 ms', 'CPU us'])
   const shapes = SHAPES.flatMap((shape) => OPERATIONS.map((operation) => ({ ...shape, operation })))

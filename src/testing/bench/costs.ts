@@ -5,13 +5,13 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { httpRequest } from '../clients/http-client.ts'
 import { parseMetrics } from '../clients/metrics-text.ts'
-import { cpuUs } from '../processes/figures.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { cpuUs } from '../processes/statistics.ts'
 
 /** The clock tick in which Linux counts CPU time. */
 const TICK_US = 10_000
 
-export interface Members {
+export interface ServerProcesses {
   /** All server processes, leader first. */
   readonly pids: readonly number[]
   /** The ports on which Kvorum nodes serve metrics. Empty for other servers. */
@@ -19,12 +19,12 @@ export interface Members {
 }
 
 /** The first of `nodes` must be the leader. */
-export function membersOf(nodes: readonly NodeProcess[]): Members {
+export function processesOf(nodes: readonly NodeProcess[]): ServerProcesses {
   return { pids: nodes.map(({ pid }) => pid), httpPorts: nodes.map(({ options }) => options.httpPort) }
 }
 
 /** Per operation, summed over all members unless stated otherwise. */
-export interface Costs {
+export interface OperationCosts {
   readonly cpuUs: number
   /** CPU time of the leader's main thread. */
   readonly mainUs: number
@@ -57,9 +57,9 @@ type NodeCounts = Readonly<Record<keyof typeof COUNTERS, number>>
 
 /** Returns the result of `run`, which includes the number of operations, along with their costs. */
 export async function withCosts<T extends { readonly operations: number }>(
-  { pids, httpPorts }: Members,
+  { pids, httpPorts }: ServerProcesses,
   run: () => Promise<T>,
-): Promise<T & Costs> {
+): Promise<T & OperationCosts> {
   // Sample the kernel's counters inside the nodes' counters, because scraping metrics has a cost too.
   const nodesBefore = await nodeCounts(httpPorts)
   const before = kernelCounts(pids)
@@ -82,7 +82,7 @@ export async function withCosts<T extends { readonly operations: number }>(
 }
 
 /** Formats costs as part of an output line. */
-export function costsLine(costs: Costs): string {
+export function costsLine(costs: OperationCosts): string {
   const { wakeUps, systemCalls, entryCommands } = costs
   const entry = entryCommands === 0 ? '' : `, ${entryCommands} commands an entry`
   const time = `${costs.cpuUs} us/op (leader's main thread ${costs.mainUs})`

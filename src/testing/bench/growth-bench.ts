@@ -9,11 +9,11 @@ import type { TestCluster } from '../processes/cluster.ts'
 import { runProgram } from '../processes/kvorum.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
-import { membersOf } from './costs.ts'
-import { type GrowthFolder, openGrowthFolder } from './growth-folder.ts'
-import { loadKeys, merged } from './loading.ts'
-import { type MeasuredFigures, measuredLoad } from './measured-load.ts'
-import { printTable, withSpaces } from './table.ts'
+import { processesOf } from './costs.ts'
+import { type GrowthDirectory, openGrowthDirectory } from './growth-directory.ts'
+import { loadKeys, waitForCompaction } from './loading.ts'
+import { printTable, withSpaces } from './markdown-table.ts'
+import { type MeasuredStats, measuredLoad } from './measured-load.ts'
 
 const MB = 1_000_000
 const CONNECTIONS = 64
@@ -25,8 +25,8 @@ const START_MS = 600_000
 export interface GrowthRow {
   readonly keys: number
   readonly loadedPerSecond: number
-  readonly set: MeasuredFigures
-  readonly get: MeasuredFigures
+  readonly set: MeasuredStats
+  readonly get: MeasuredStats
   /** Time until a killed follower is ready again. */
   readonly startSeconds: number
   /** The maximum over all nodes. */
@@ -50,7 +50,7 @@ type Print = (line: string) => void
 export async function growthBench(options: GrowthOptions, print: Print): Promise<readonly GrowthRow[]> {
   const { steps, ms, minutes } = options
   const endMs = performance.now() + 60_000 * minutes
-  const folder = await openGrowthFolder(options.folder)
+  const folder = await openGrowthDirectory(options.folder)
   try {
     for (const keys of steps) {
       if (folder.rows.some((row) => row.keys === keys)) continue
@@ -60,14 +60,14 @@ export async function growthBench(options: GrowthOptions, print: Print): Promise
         break
       }
       const cluster = await folder.start()
-      if (!(await load(folder, cluster, keys, endMs)) || !(await merged(cluster, endMs))) {
+      if (!(await load(folder, cluster, keys, endMs)) || !(await waitForCompaction(cluster, endMs))) {
         print(`${withSpaces(folder.loaded)} of ${withSpaces(keys)} keys: call it again, and it goes on`)
         break
       }
       folder.add(await measure(cluster, folder, keys, ms))
       print(`${withSpaces(keys)} keys: measured`)
     }
-    tell(folder.rows, print)
+    report(folder.rows, print)
     return folder.rows
   } finally {
     await folder.close()
@@ -76,7 +76,7 @@ export async function growthBench(options: GrowthOptions, print: Print): Promise
 
 /** Returns false if time ran out first. */
 async function load(
-  folder: GrowthFolder,
+  folder: GrowthDirectory,
   cluster: TestCluster,
   keys: number,
   endMs: number,
@@ -85,21 +85,21 @@ async function load(
     const sinceMs = performance.now()
     const end = Math.min(keys, folder.loaded + PART)
     await loadKeys(cluster, folder.loaded, end)
-    folder.tellLoaded(end, performance.now() - sinceMs)
+    folder.recordLoaded(end, performance.now() - sinceMs)
   }
   return folder.loaded >= keys
 }
 
 async function measure(
   cluster: TestCluster,
-  folder: GrowthFolder,
+  folder: GrowthDirectory,
   keys: number,
   ms: number,
 ): Promise<GrowthRow> {
   const leader = await cluster.leader()
   const nodes = [leader, ...cluster.others(leader)]
-  const members = membersOf(nodes)
-  const run = async (operation: 'set' | 'get'): Promise<MeasuredFigures> => {
+  const members = processesOf(nodes)
+  const run = async (operation: 'set' | 'get'): Promise<MeasuredStats> => {
     const work = { operation, port: leader.options.redisPort, connections: CONNECTIONS, keys } as const
     await measuredLoad(members, { ...work, ms: WARM_UP_MS })
     return measuredLoad(members, { ...work, ms })
@@ -132,9 +132,9 @@ async function diskOf({ options }: NodeProcess): Promise<number> {
   return Math.round((Number.parseInt(stdout, 10) * 1024) / MB)
 }
 
-function tell(rows: readonly GrowthRow[], print: Print): void {
+function report(rows: readonly GrowthRow[], print: Print): void {
   if (rows.length === 0) return
-  const figures = ({ perSecond, p50Ms, p99Ms, cpuUs, cacheMisses }: MeasuredFigures): string[] => [
+  const figures = ({ perSecond, p50Ms, p99Ms, cpuUs, cacheMisses }: MeasuredStats): string[] => [
     `${withSpaces(perSecond)}/s`,
     `${p50Ms}, ${p99Ms}`,
     String(cpuUs),

@@ -6,7 +6,7 @@
 
 import { withCluster } from '../processes/cluster.ts'
 import { startEtcd } from '../processes/etcd.ts'
-import { cpuUs, machine } from '../processes/figures.ts'
+import { cpuUs, machineInfo } from '../processes/statistics.ts'
 import { httpLoad } from './http-load.ts'
 
 const CONNECTIONS = 64
@@ -90,7 +90,7 @@ async function measure(
     const before = cpuUs(pids)
     const figures = await httpLoad({ ...load, requests: count })
     const serverCpuUs = Math.round((cpuUs(pids) - before) / count)
-    const row = { target, operation, ...figures, serverCpuUs, load1: machine().load1 }
+    const row = { target, operation, ...figures, serverCpuUs, load1: machineInfo().load1 }
     print(line(row))
     rows.push(row)
   }

@@ -3,7 +3,7 @@
  * CPU from the server. A response must have a length, or chunks that arrive with their terminator, or no body.
  */
 import type { Socket } from 'node:net'
-import { type LoopFigures, loopFigures, openSockets } from './closed-loop.ts'
+import { type LoopStats, loopStats, openSockets } from './closed-loop.ts'
 
 export interface HttpLoadOptions {
   readonly port: number
@@ -15,7 +15,7 @@ export interface HttpLoadOptions {
 
 const CHUNKS_END = '\r\n0\r\n\r\n'
 
-export async function httpLoad(options: HttpLoadOptions): Promise<LoopFigures> {
+export async function httpLoad(options: HttpLoadOptions): Promise<LoopStats> {
   const sockets = await openSockets(options.port, options.connections)
   const latencies: number[] = []
   let next = 0
@@ -29,7 +29,7 @@ export async function httpLoad(options: HttpLoadOptions): Promise<LoopFigures> {
   } finally {
     for (const socket of sockets) socket.destroy()
   }
-  return loopFigures(latencies.length, latencies, start)
+  return loopStats(latencies.length, latencies, start)
 }
 
 /** Sends requests one at a time until `next` returns null. Fails on a response that is not 2xx. */

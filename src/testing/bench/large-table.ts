@@ -4,10 +4,10 @@
  */
 
 import { withCluster } from '../processes/cluster.ts'
-import { cpuUs } from '../processes/figures.ts'
+import { cpuUs } from '../processes/statistics.ts'
 import { httpLoad } from './http-load.ts'
 import { type PostgresServer, withPostgres } from './postgres.ts'
-import { type Print, runner, type SqlRow, statement, tell } from './sql-figures.ts'
+import { type Print, report, runner, type SqlRow, statement } from './sql-helpers.ts'
 
 const CONNECTIONS = 64
 const TEXT = 'v'.repeat(160)
@@ -56,7 +56,7 @@ function measureOurs(
       const { perSecond, p50Ms: ms } = await httpLoad(load)
       const serverCpuUs = Math.round((cpuUs([pid]) - before) / statements)
       found.push(
-        tell({ target: 'kvorum', operation, connections: CONNECTIONS, perSecond, ms, serverCpuUs }, print),
+        report({ target: 'kvorum', operation, connections: CONNECTIONS, perSecond, ms, serverCpuUs }, print),
       )
     }
     return found
@@ -82,7 +82,7 @@ function measureTheirs(
     const before = postgres.cpuUs()
     const { perSecond, meanMs: ms } = load()
     const serverCpuUs = Math.round((postgres.cpuUs() - before) / statements)
-    return tell({ target, operation, connections: CONNECTIONS, perSecond, ms, serverCpuUs }, print)
+    return report({ target, operation, connections: CONNECTIONS, perSecond, ms, serverCpuUs }, print)
   })
 }
 

@@ -6,12 +6,12 @@
 
 import { WebSocket } from 'undici'
 import { withCluster } from '../processes/cluster.ts'
-import { cpuUs, machine } from '../processes/figures.ts'
+import { cpuUs, machineInfo } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
 import { SqlHttp } from '../sql/sql-http.ts'
-import type { Print } from './sql-figures.ts'
+import type { Print } from './sql-helpers.ts'
 
-export interface LiveRow {
+export interface LiveBenchRow {
   readonly queries: number
   /** How many of the queries each row matches. */
   readonly concerned: 'one' | 'all'
@@ -28,7 +28,7 @@ const EACH = 150
 /** The fraction of the rows to insert when every query matches each row. */
 const SHARE_OF_ALL = 0.1
 
-export function liveBench(rows: number, print: Print): Promise<LiveRow[]> {
+export function liveBench(rows: number, print: Print): Promise<LiveBenchRow[]> {
   return withCluster({ size: 1 }, async (cluster) => {
     const { options, pid } = await cluster.leader()
     const http = new SqlHttp(options.httpPort)
@@ -37,7 +37,7 @@ export function liveBench(rows: number, print: Print): Promise<LiveRow[]> {
       if (answer.kind === 'error') throw new Error(answer.message)
     }
     await sql('CREATE NAMESPACE bench')
-    const found: LiveRow[] = []
+    const found: LiveBenchRow[] = []
     for (const queries of [0, ...QUERIES]) {
       for (const concerned of ['one', 'all'] as const) {
         if (queries < 2 && concerned === 'all') continue
@@ -47,20 +47,20 @@ export function liveBench(rows: number, print: Print): Promise<LiveRow[]> {
           concerned === 'all' ? `SELECT * FROM ${table}` : `SELECT * FROM ${table} WHERE room = ${number}`,
         )
         const count = Math.ceil(rows * (concerned === 'all' ? SHARE_OF_ALL : 1))
-        const told = queries === 0 ? 0 : concerned === 'all' ? queries : 1
+        const notified = queries === 0 ? 0 : concerned === 'all' ? queries : 1
         const times: number[] = []
         const before = cpuUs([pid])
         for (let id = 0; id < count; id++) {
           const sinceMs = performance.now()
-          const all = clients.next(told)
+          const all = clients.next(notified)
           await sql(
             `INSERT INTO ${table} VALUES (${id}, ${id % Math.max(1, queries)}, 'hello to all of you')`,
           )
-          times.push((told === 0 ? performance.now() : await all) - sinceMs)
+          times.push((notified === 0 ? performance.now() : await all) - sinceMs)
         }
         const serverCpuUs = Math.round((cpuUs([pid]) - before) / count)
         clients.close()
-        const { load1 } = machine()
+        const { load1 } = machineInfo()
         const [p50Ms, p99Ms] = [quantile(times, 0.5), quantile(times, 0.99)]
         found.push({ queries, concerned, p50Ms, p99Ms, serverCpuUs, load1 })
         print(
@@ -81,9 +81,9 @@ function quantile(values: readonly number[], share: number): number {
 class Clients {
   readonly #sockets: WebSocket[] = []
   #changes = 0
-  #begun = 0
-  #wanted = Number.POSITIVE_INFINITY
-  #told: (ms: number) => void = () => {}
+  #started = 0
+  #expected = Number.POSITIVE_INFINITY
+  #resolve: (ms: number) => void = () => {}
 
   /** Resolves once all live queries have started. */
   static async open(port: number, queries: number, sqlOf: (number: number) => string): Promise<Clients> {
@@ -91,7 +91,7 @@ class Clients {
     for (let from = 0; from < queries; from += EACH) {
       const socket = new WebSocket(`ws://127.0.0.1:${port}/v1/ws`)
       clients.#sockets.push(socket)
-      socket.addEventListener('message', ({ data }) => clients.#heard(String(data)))
+      socket.addEventListener('message', ({ data }) => clients.#onMessage(String(data)))
       await new Promise((resolve) => socket.addEventListener('open', resolve))
       socket.send('{"type":"authenticate","method":"basic","username":"root","password":""}')
       for (let number = from; number < Math.min(from + EACH, queries); number++) {
@@ -99,16 +99,16 @@ class Clients {
         socket.send(JSON.stringify({ type: 'subscribe', subscription }))
       }
     }
-    await until('live queries to begin', () => clients.#begun === queries)
+    await until('live queries to begin', () => clients.#started === queries)
     return clients
   }
 
   /** Resolves to the time at which `count` more changes have arrived. */
   next(count: number): Promise<number> {
     this.#changes = 0
-    this.#wanted = count
+    this.#expected = count
     return new Promise((resolve) => {
-      this.#told = resolve
+      this.#resolve = resolve
     })
   }
 
@@ -116,9 +116,9 @@ class Clients {
     for (const socket of this.#sockets) socket.close()
   }
 
-  #heard(message: string): void {
-    if (message.startsWith('{"type":"subscription_ack"')) this.#begun++
-    if (message.startsWith('{"type":"change"') && ++this.#changes === this.#wanted)
-      this.#told(performance.now())
+  #onMessage(message: string): void {
+    if (message.startsWith('{"type":"subscription_ack"')) this.#started++
+    if (message.startsWith('{"type":"change"') && ++this.#changes === this.#expected)
+      this.#resolve(performance.now())
   }
 }

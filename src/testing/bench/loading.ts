@@ -1,8 +1,8 @@
 /** Data loader: fills a cluster with keys for measuredLoad() and waits for compaction to finish. */
 import type { TestCluster } from '../processes/cluster.ts'
-import { cpuUs } from '../processes/figures.ts'
+import { cpuUs } from '../processes/statistics.ts'
 import { pause } from '../processes/wait.ts'
-import { msetRequest, scatteredKeyOf, Values } from './requests.ts'
+import { msetRequest, RandomValues, scatteredKeyOf } from './requests.ts'
 import { respLoad } from './resp-load.ts'
 
 /** The number of connections, and of keys per command. */
@@ -10,9 +10,9 @@ const LOADERS = 16
 const KEYS_EACH = 100
 /** Idle nodes that only exchange heartbeats together use less than this fraction of one core. */
 const QUIET = 0.3
-const LOOK_MS = 2_000
+const SAMPLE_MS = 2_000
 
-const values = new Values()
+const values = new RandomValues()
 
 /** Writes the keys with the numbers [from, to). */
 export async function loadKeys(cluster: TestCluster, from: number, to: number): Promise<void> {
@@ -29,11 +29,14 @@ export async function loadKeys(cluster: TestCluster, from: number, to: number): 
 }
 
 /** Waits until compaction has settled. Returns false if `endMs` is reached first. */
-export async function merged(cluster: TestCluster, endMs = Number.POSITIVE_INFINITY): Promise<boolean> {
+export async function waitForCompaction(
+  cluster: TestCluster,
+  endMs = Number.POSITIVE_INFINITY,
+): Promise<boolean> {
   const pids = cluster.nodes.map(({ pid }) => pid)
   while (performance.now() < endMs) {
     const [before, sinceMs] = [cpuUs(pids), performance.now()]
-    await pause(LOOK_MS)
+    await pause(SAMPLE_MS)
     const share = (cpuUs(pids) - before) / 1_000 / (performance.now() - sinceMs)
     if (share < QUIET) return true
   }

@@ -1,9 +1,9 @@
 /** Measured load: random writes or reads over a key range, with their costs, for benchmarks that repeat runs. */
 import { SeededRandom } from '../../lib/random.ts'
-import { summarize } from '../processes/figures.ts'
-import type { LoopFigures } from './closed-loop.ts'
-import { type Costs, type Members, withCosts } from './costs.ts'
-import { getRequest, scatteredKeyOf, setRequest, Values } from './requests.ts'
+import { summarize } from '../processes/statistics.ts'
+import type { LoopStats } from './closed-loop.ts'
+import { type OperationCosts, type ServerProcesses, withCosts } from './costs.ts'
+import { getRequest, RandomValues, scatteredKeyOf, setRequest } from './requests.ts'
 import { RespLoad, within } from './resp-load.ts'
 
 export interface MeasuredLoad {
@@ -14,22 +14,22 @@ export interface MeasuredLoad {
   /** The number of keys to choose from at random. */
   readonly keys: number
   /** An optional command that is sent after each write and has its own reply. */
-  readonly behind?: string
+  readonly suffix?: string
 }
 
-export type MeasuredFigures = LoopFigures & Costs
+export type MeasuredStats = LoopStats & OperationCosts
 
-const values = new Values()
+const values = new RandomValues()
 const random = new SeededRandom(1)
 
-export async function measuredLoad(members: Members, load: MeasuredLoad): Promise<MeasuredFigures> {
-  const { operation, port, connections, ms, keys, behind = '' } = load
+export async function measuredLoad(members: ServerProcesses, load: MeasuredLoad): Promise<MeasuredStats> {
+  const { operation, port, connections, ms, keys, suffix = '' } = load
   const isSet = operation === 'set'
   const request = (): Buffer => {
     const n = random.below(keys)
-    return isSet ? setRequest(scatteredKeyOf(n), values.of(n), behind) : getRequest(scatteredKeyOf(n))
+    return isSet ? setRequest(scatteredKeyOf(n), values.of(n), suffix) : getRequest(scatteredKeyOf(n))
   }
-  const replies = isSet && behind !== '' ? 2 : 1
+  const replies = isSet && suffix !== '' ? 2 : 1
   // Opening the connections does not count toward the cost of a command.
   const sockets = await RespLoad.open(port, connections)
   try {
@@ -40,8 +40,8 @@ export async function measuredLoad(members: Members, load: MeasuredLoad): Promis
 }
 
 /** Takes the median of each statistic separately. */
-export function medians(all: readonly MeasuredFigures[]): MeasuredFigures {
-  const names = Object.keys(all[0] ?? {}) as (keyof MeasuredFigures)[]
-  const median = (name: keyof MeasuredFigures): number => summarize(all.map((one) => one[name])).median
-  return Object.fromEntries(names.map((name) => [name, median(name)])) as unknown as MeasuredFigures
+export function medians(all: readonly MeasuredStats[]): MeasuredStats {
+  const names = Object.keys(all[0] ?? {}) as (keyof MeasuredStats)[]
+  const median = (name: keyof MeasuredStats): number => summarize(all.map((one) => one[name])).median
+  return Object.fromEntries(names.map((name) => [name, median(name)])) as unknown as MeasuredStats
 }

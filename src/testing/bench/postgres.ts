@@ -51,8 +51,8 @@ async function startPostgres(settings: readonly string[]): Promise<PostgresServe
   const isRoot = process.getuid?.() === 0
   if (isRoot) chownSync(folder, idOf('-u'), idOf('-g'))
   const run = (name: string, args: readonly string[], input = ''): string => {
-    const program = join(VERSIONS, version, 'bin', name)
-    const [command, ...rest] = isRoot ? ['runuser', '-u', 'postgres', '--', program] : [program]
+    const binary = join(VERSIONS, version, 'bin', name)
+    const [command, ...rest] = isRoot ? ['runuser', '-u', 'postgres', '--', binary] : [binary]
     const done = spawnSync(command as string, [...rest, ...args], { encoding: 'utf8', input, cwd: folder })
     if (done.status !== 0) throw new Error(`${name} failed: ${done.stderr}`)
     return done.stdout
@@ -72,10 +72,10 @@ async function startPostgres(settings: readonly string[]): Promise<PostgresServe
       const file = join(folder, 'load.sql')
       writeFileSync(file, script, { mode: 0o644 })
       const shape = ['-n', '-M', 'prepared', '-c', `${connections}`, '-t', `${each}`, '-f', file]
-      const said = run('pgbench', [...to, ...shape, 'postgres'])
+      const output = run('pgbench', [...to, ...shape, 'postgres'])
       return {
-        perSecond: Math.round(figure(said, /tps = ([\d.]+)/)),
-        meanMs: figure(said, /latency average = ([\d.]+) ms/),
+        perSecond: Math.round(parseNumber(output, /tps = ([\d.]+)/)),
+        meanMs: parseNumber(output, /latency average = ([\d.]+) ms/),
       }
     },
     cpuUs: () => cpuOf(Number(readFileSync(join(data, 'postmaster.pid'), 'utf8').split('\n')[0])),
@@ -90,7 +90,7 @@ function idOf(flag: '-u' | '-g'): number {
   return Number(spawnSync('id', [flag, 'postgres'], { encoding: 'utf8' }).stdout)
 }
 
-function figure(text: string, pattern: RegExp): number {
+function parseNumber(text: string, pattern: RegExp): number {
   return Number(pattern.exec(text)?.[1])
 }
 

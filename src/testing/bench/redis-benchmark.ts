@@ -15,7 +15,7 @@ export interface BenchmarkShape {
   readonly keys?: number
 }
 
-export interface BenchmarkFigures {
+export interface BenchmarkStats {
   readonly operations: number
   readonly perSecond: number
   readonly p50Ms: number
@@ -23,7 +23,7 @@ export interface BenchmarkFigures {
   readonly maxMs: number
 }
 
-export async function redisBenchmark(port: number, shape: BenchmarkShape): Promise<BenchmarkFigures> {
+export async function redisBenchmark(port: number, shape: BenchmarkShape): Promise<BenchmarkStats> {
   const { operation, connections, pipeline, count, valueBytes = 128, keys = 100_000 } = shape
   const load = ['-p', port, '-t', operation, '-c', connections, '-P', pipeline, '-n', count]
   const { stdout } = await run(

@@ -22,10 +22,10 @@ export async function openRedisReplicas(): Promise<RedisReplicas> {
   const path = findRedisServer()
   const folder = mkdtempSync(join(tmpdir(), 'kvorum-redis-'))
   const servers: RedisServer[] = []
-  const start = async (name: string, ...further: string[]): Promise<RedisServer> => {
+  const start = async (name: string, ...extra: string[]): Promise<RedisServer> => {
     const options = ['--appendonly', 'yes', '--appendfsync', 'always', '--repl-diskless-sync-delay', '0']
     const data = mkdtempSync(join(folder, name))
-    const server = await startRedisServer(path, [...options, '--dir', data, ...further])
+    const server = await startRedisServer(path, [...options, '--dir', data, ...extra])
     servers.push(server)
     return server
   }

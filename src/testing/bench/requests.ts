@@ -4,7 +4,7 @@ import { SeededRandom } from '../../lib/random.ts'
 const VALUE_BYTES = 128
 const POOL_BYTES = 16 * 1024 * 1024
 
-export class Values {
+export class RandomValues {
   readonly #pool = new SeededRandom(1).bytes(POOL_BYTES)
 
   /** Each key gets a different value, so SSTables cannot compress them. */
@@ -24,12 +24,12 @@ export function scatteredKeyOf(n: number): string {
 }
 
 /** `suffix` holds complete commands to send after the SET. */
-export function setRequest(key: string, value: Buffer, behind = ''): Buffer {
+export function setRequest(key: string, value: Buffer, suffix = ''): Buffer {
   const head = `*3\r\n$3\r\nSET\r\n$${key.length}\r\n${key}\r\n$${value.length}\r\n`
-  const bytes = Buffer.allocUnsafe(head.length + value.length + 2 + behind.length)
+  const bytes = Buffer.allocUnsafe(head.length + value.length + 2 + suffix.length)
   bytes.write(head, 0, 'latin1')
   value.copy(bytes, head.length)
-  bytes.write(`\r\n${behind}`, head.length + value.length, 'latin1')
+  bytes.write(`\r\n${suffix}`, head.length + value.length, 'latin1')
   return bytes
 }
 

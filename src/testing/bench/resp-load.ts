@@ -3,7 +3,7 @@
  * continues when all replies have arrived. It drives every server in a comparison, so its own cost is the same for all.
  */
 import { connect, type Socket } from 'node:net'
-import { type LoopFigures, loopFigures } from './closed-loop.ts'
+import { type LoopStats, loopStats } from './closed-loop.ts'
 
 export interface RespWork {
   /** Returns the next request, or null to stop. */
@@ -42,7 +42,7 @@ export function within(ms: number, request: () => Buffer): () => Buffer | null {
 }
 
 /** Opens connections, does the work, and closes them. */
-export async function respLoad(port: number, connections: number, work: RespWork): Promise<LoopFigures> {
+export async function respLoad(port: number, connections: number, work: RespWork): Promise<LoopStats> {
   const load = await RespLoad.open(port, connections)
   try {
     return await load.run(work)
@@ -63,11 +63,11 @@ export class RespLoad {
   }
 
   /** A pipelined batch counts as one latency sample. */
-  async run(work: RespWork): Promise<LoopFigures> {
+  async run(work: RespWork): Promise<LoopStats> {
     const latencies: number[] = []
     const sinceMs = performance.now()
     const counts = await Promise.all(this.#connections.map((connection) => connection.run(work, latencies)))
-    return loopFigures(
+    return loopStats(
       counts.reduce((sum, count) => sum + count, 0),
       latencies,
       sinceMs,

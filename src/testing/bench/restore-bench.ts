@@ -7,10 +7,10 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { replyText } from '../../client/reply.ts'
 import { TestCluster, withCluster } from '../processes/cluster.ts'
-import { machine } from '../processes/figures.ts'
 import { askKvorum, peerAddress, runKvorum, urlOf } from '../processes/kvorum.ts'
 import { NodeProcess } from '../processes/node-process.ts'
-import { keyOf, Values } from './requests.ts'
+import { machineInfo } from '../processes/statistics.ts'
+import { keyOf, RandomValues } from './requests.ts'
 
 export interface RestoreRow {
   readonly step: string
@@ -22,7 +22,7 @@ export interface RestoreRow {
 const KEYS_EACH = 500
 /** Commands in flight. */
 const DEPTH = 8
-const LOOKS = 1_000
+const SAMPLES = 1_000
 
 /** `print` gets one line per step. */
 export function restoreBench(keys: number, print: (text: string) => void): Promise<RestoreRow[]> {
@@ -31,24 +31,24 @@ export function restoreBench(keys: number, print: (text: string) => void): Promi
     const startMs = performance.now()
     const result = await work()
     const seconds = Math.round((performance.now() - startMs) / 100) / 10
-    const { load1 } = machine()
+    const { load1 } = machineInfo()
     rows.push({ step, keys, seconds, load1 })
     print(`${step.padEnd(12)} ${seconds.toFixed(1).padStart(7)} s (load ${load1})`)
     return result
   }
   return withCluster({ size: 1 }, async (cluster) => {
-    const values = new Values()
+    const values = new RandomValues()
     const node = cluster.node(0)
-    const [place, data] = [join(cluster.folder, 'backups'), join(cluster.folder, 'restored')]
+    const [destination, data] = [join(cluster.folder, 'backups'), join(cluster.folder, 'restored')]
     await timed('write', () => write(node, keys, values))
-    await timed('backup', () => kvorum('-u', urlOf(node), 'backup', '--to', place))
+    await timed('backup', () => kvorum('-u', urlOf(node), 'backup', '--to', destination))
     await node.kill()
     await rm(node.options.data, { recursive: true })
-    await timed('restore', () => kvorum('restore', place, '--data', data))
+    await timed('restore', () => kvorum('restore', destination, '--data', data))
     const restored = new NodeProcess({ ...node.options, data })
     cluster.nodes.push(restored)
     await timed('first start', () => restored.restart())
-    await judge(restored, keys, values)
+    await verify(restored, keys, values)
     const second = await cluster.addProcess('n2', TestCluster.members([restored]))
     second.start()
     await timed('node add', () => askKvorum(restored, 'node', 'add', 'n2', peerAddress(second)))
@@ -61,7 +61,7 @@ async function kvorum(...words: string[]): Promise<void> {
   assert.equal(status, 0, stderr)
 }
 
-async function write(node: NodeProcess, keys: number, values: Values): Promise<void> {
+async function write(node: NodeProcess, keys: number, values: RandomValues): Promise<void> {
   const connection = await node.connect()
   const flights: Promise<unknown>[] = []
   for (let from = 0; from < keys; from += KEYS_EACH) {
@@ -75,12 +75,12 @@ async function write(node: NodeProcess, keys: number, values: Values): Promise<v
 }
 
 /** Checks the key count and reads a sample of the keys. */
-async function judge(node: NodeProcess, keys: number, values: Values): Promise<void> {
+async function verify(node: NodeProcess, keys: number, values: RandomValues): Promise<void> {
   const connection = await node.connect()
   const size = await connection.command('DBSIZE')
   assert.equal(size.kind === 'integer' && Number(size.value), keys)
-  for (let look = 0; look < LOOKS; look++) {
-    const key = Math.floor((look * keys) / LOOKS)
+  for (let sample = 0; sample < SAMPLES; sample++) {
+    const key = Math.floor((sample * keys) / SAMPLES)
     const reply = await connection.command('GET', keyOf(key))
     assert.ok(
       reply.kind === 'bulk' && reply.bytes.equals(values.of(key)),

@@ -6,11 +6,11 @@
  */
 
 import { withCluster } from '../processes/cluster.ts'
-import { cpuUs } from '../processes/figures.ts'
+import { cpuUs } from '../processes/statistics.ts'
 import { httpLoad } from './http-load.ts'
 import { largeTable } from './large-table.ts'
 import { type PostgresServer, withPostgres } from './postgres.ts'
-import { http, type Print, runner, type SqlRow, statement, tell } from './sql-figures.ts'
+import { http, type Print, report, runner, type SqlRow, statement } from './sql-helpers.ts'
 
 const KEYS = 100_000
 const TEXT = 'v'.repeat(128)
@@ -55,7 +55,7 @@ async function measureOurs(
     const before = cpuUs([pid])
     const { perSecond, p50Ms } = await httpLoad({ port, connections, requests: count, request })
     const serverCpuUs = Math.round((cpuUs([pid]) - before) / count)
-    found.push(tell({ target: 'kvorum', operation, connections, perSecond, ms: p50Ms, serverCpuUs }, print))
+    found.push(report({ target: 'kvorum', operation, connections, perSecond, ms: p50Ms, serverCpuUs }, print))
   }
   await sql("CREATE NAMESPACE bench WITH (compatibility = 'postgresql')")
   await sql('CREATE TABLE bench.points (id BIGINT PRIMARY KEY, t TEXT, n INT)')
@@ -76,7 +76,9 @@ async function measureOurs(
     const [before, sinceMs] = [cpuUs([pid]), performance.now()]
     await sql(text.replace('facts', 'bench.facts'))
     const ms = Math.round(performance.now() - sinceMs)
-    found.push(tell({ target: 'kvorum', ...query(operation, ms), serverCpuUs: cpuUs([pid]) - before }, print))
+    found.push(
+      report({ target: 'kvorum', ...query(operation, ms), serverCpuUs: cpuUs([pid]) - before }, print),
+    )
   }
   return found
 }
@@ -97,7 +99,7 @@ function measureTheirs(postgres: PostgresServer, statements: number, rows: numbe
       const before = postgres.cpuUs()
       const { perSecond, meanMs } = postgres.load(script.replace(':last', last), connections, count)
       const serverCpuUs = Math.round((postgres.cpuUs() - before) / count)
-      found.push(tell({ target, operation, connections, perSecond, ms: meanMs, serverCpuUs }, print))
+      found.push(report({ target, operation, connections, perSecond, ms: meanMs, serverCpuUs }, print))
     }
   }
   postgres.sql('CREATE TABLE facts (id BIGINT PRIMARY KEY, g INT, n INT, t TEXT)')
@@ -110,7 +112,7 @@ function measureTheirs(postgres: PostgresServer, statements: number, rows: numbe
     const [before, sinceMs] = [postgres.cpuUs(), performance.now()]
     postgres.sql(text)
     const ms = Math.round(performance.now() - sinceMs)
-    found.push(tell({ target, ...query(operation, ms), serverCpuUs: postgres.cpuUs() - before }, print))
+    found.push(report({ target, ...query(operation, ms), serverCpuUs: postgres.cpuUs() - before }, print))
   }
   return found
 }

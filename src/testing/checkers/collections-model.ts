@@ -3,7 +3,7 @@
  * Its state is the set of all possible contents: SPOP picks a random member and a field with a TTL may expire at any
  * time, so only the replies reveal the actual contents.
  */
-import { ILLEGAL, type Model } from './linearizability-models.ts'
+import { ILLEGAL, type SequentialModel } from './linearizability-models.ts'
 
 export type CollectionsReply = string | number | null | readonly CollectionsReply[]
 
@@ -52,9 +52,9 @@ class Contents {
   }
 }
 
-type Possible = readonly Contents[]
+type PossibleStates = readonly Contents[]
 
-export const collectionsModel: Model<Possible, CollectionsInput, CollectionsOutput> = {
+export const collectionsModel: SequentialModel<PossibleStates, CollectionsInput, CollectionsOutput> = {
   initial: [new Contents(new Map())],
   step(state, { commands }, output) {
     let possible = state
@@ -84,7 +84,7 @@ function execute(
   if (typeof reply === 'string' && reply.startsWith('OOM ')) return [contents]
   if (words[0] === 'hlen') return isCountOf(contents.of(words[1] ?? ''), reply) ? [contents] : []
   const found: Contents[] = []
-  for (const [before, decided] of decisions(contents, words, reply)) {
+  for (const [before, decided] of nondeterministicChoices(contents, words, reply)) {
     const [after, answer] = run(before, decided)
     if (reply === undefined || same(decided, answer, reply)) found.push(after)
   }
@@ -97,17 +97,17 @@ function isCountOf(fields: Fields, reply: CollectionsReply | undefined): boolean
   return reply === undefined || (Number(reply) >= least && Number(reply) <= fields.size)
 }
 
-type Decision = readonly [Contents, readonly string[]]
+type Choice = readonly [Contents, readonly string[]]
 
 /** The random choices and expirations that may have preceded the command, as far as they affect it. */
-function decisions(
+function nondeterministicChoices(
   contents: Contents,
   words: readonly string[],
   reply: CollectionsReply | undefined,
-): Decision[] {
+): Choice[] {
   const [name = '', key = ''] = words
   const fields = contents.of(key)
-  const asIs: Decision = [contents, words]
+  const asIs: Choice = [contents, words]
   switch (name) {
     case 'spop': {
       if (words.length > 2 || fields.size === 0) return [asIs]
@@ -133,7 +133,7 @@ function decisions(
       ]
     }
     default:
-      return namedFields(words).reduce<Decision[]>(
+      return namedFields(words).reduce<Choice[]>(
         (all, field) => all.flatMap((one) => [one, ...withoutField(one, key, field)]),
         [asIs],
       )
@@ -149,7 +149,7 @@ function namedFields([name, , ...args]: readonly string[]): readonly string[] {
 }
 
 /** The choices in which the field has expired or been removed. HSET and HDEL may or may not count it. */
-function withoutField([contents, words]: Decision, key: string, field: string): Decision[] {
+function withoutField([contents, words]: Choice, key: string, field: string): Choice[] {
   const fields = contents.of(key)
   const life = fields.get(field)?.life ?? 'stays'
   if (life === 'stays') return []
@@ -160,7 +160,7 @@ function withoutField([contents, words]: Decision, key: string, field: string): 
     expired(fields, (name) => name === field),
   )
   if (!isCounted) return [[left, words]]
-  const gone: Decision = [contents.with(key, without(fields, [field])), words]
+  const gone: Choice = [contents.with(key, without(fields, [field])), words]
   // HDEL leaves an expired field to be removed later.
   return words[0] === 'hset' ? [gone] : [gone, [left, words.filter((word, i) => i < 2 || word !== field)]]
 }

@@ -3,7 +3,7 @@
  * unknown outcome at most once. It is cheaper than a linearizability check and exact about double execution, which many
  * unknown outcomes can hide from that checker but never from the sum.
  */
-import type { Operation } from './history.ts'
+import type { HistoryOperation } from './history.ts'
 import type { KeyInput, KeyOutput } from './linearizability-models.ts'
 
 /**
@@ -11,7 +11,7 @@ import type { KeyInput, KeyOutput } from './linearizability-models.ts'
  * violation. Only reads and increments by positive amounts may have touched the key.
  */
 export function checkCounter(
-  operations: readonly Operation<KeyInput, KeyOutput>[],
+  operations: readonly HistoryOperation<KeyInput, KeyOutput>[],
   finalValue: number,
 ): string | null {
   let acknowledged = 0

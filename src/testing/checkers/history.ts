@@ -6,7 +6,7 @@
 import { assert, must } from '../../lib/assert.ts'
 
 /** One operation. Operations known to have had no effect are not part of a history. */
-export interface Operation<Input, Output> {
+export interface HistoryOperation<Input, Output> {
   readonly client: number
   readonly key: string
   readonly input: Input
@@ -26,7 +26,7 @@ interface Pending<Input> {
 
 export class History<Input, Output> {
   readonly #pending = new Map<number, Pending<Input>>()
-  readonly #operations: Operation<Input, Output>[] = []
+  readonly #operations: HistoryOperation<Input, Output>[] = []
   #position = 0
 
   /** Call right before the request is sent; returns the operation's id. */
@@ -53,7 +53,7 @@ export class History<Input, Output> {
   }
 
   /** Everything recorded, in order of invocation; what has not returned counts as unknown. */
-  operations(): Operation<Input, Output>[] {
+  operations(): HistoryOperation<Input, Output>[] {
     const unfinished = [...this.#pending.values()].map((each) => ({
       ...each,
       output: null,
@@ -70,7 +70,7 @@ export class History<Input, Output> {
 }
 
 /** Formats an operation as one human-readable line. */
-export function formatOperation(operation: Operation<unknown, unknown>): string {
+export function formatOperation(operation: HistoryOperation<unknown, unknown>): string {
   const { client, key, input, output, invoked, returned } = operation
   const span = `[${invoked}, ${returned === Infinity ? '…' : returned}]`
   const answer = output === null ? '?' : JSON.stringify(output)

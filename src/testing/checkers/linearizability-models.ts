@@ -3,7 +3,7 @@
  * a history is linearizable exactly when it is for each key).
  */
 
-export interface Model<State, Input, Output> {
+export interface SequentialModel<State, Input, Output> {
   readonly initial: State
   /**
    * The state after `input`, or ILLEGAL when it could not have answered `output` in `state`. With output null
@@ -43,7 +43,7 @@ type KeyState = string | null
 const INTEGER = /^(0|-?[1-9][0-9]*)$/
 
 /** The value of one key, as Redis' GET, SET, DEL, INCRBY and WATCH/EXEC treat it. */
-export const keyModel: Model<KeyState, KeyInput, KeyOutput> = {
+export const keyModel: SequentialModel<KeyState, KeyInput, KeyOutput> = {
   initial: null,
   step(state, input, output) {
     const [next, answer] = execute(state, input)

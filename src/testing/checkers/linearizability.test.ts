@@ -4,11 +4,11 @@ import { describe, test } from 'node:test'
 import fc from 'fast-check'
 import { SeededRandom } from '../../lib/random.ts'
 import { checkCounter } from './counter-check.ts'
-import { History, type Operation } from './history.ts'
+import { History, type HistoryOperation } from './history.ts'
 import { checkLinearizability } from './linearizability.ts'
 import { ILLEGAL, type KeyInput, type KeyOutput, keyModel } from './linearizability-models.ts'
 
-type KeyOperation = Operation<KeyInput, KeyOutput>
+type KeyOperation = HistoryOperation<KeyInput, KeyOutput>
 
 const get = { kind: 'get' } as const
 const set = (value: string) => ({ kind: 'set', value }) as const

@@ -6,11 +6,11 @@
  * nowhere.
  */
 import { must } from '../../lib/assert.ts'
-import { formatOperation, type Operation } from './history.ts'
-import { ILLEGAL, type Model } from './linearizability-models.ts'
+import { formatOperation, type HistoryOperation } from './history.ts'
+import { ILLEGAL, type SequentialModel } from './linearizability-models.ts'
 import { LinearizedSet } from './linearized-set.ts'
 
-export type Verdict =
+export type LinearizabilityVerdict =
   | { readonly kind: 'linearizable' }
   /** `explanation`: the longest order that could be found, and what could not follow it. */
   | { readonly kind: 'illegal'; readonly key: string; readonly explanation: string }
@@ -26,11 +26,11 @@ export interface CheckBudget {
 
 /** Checks every key. Returns the first illegal verdict, or else the first unknown one. */
 export function checkLinearizability<State, Input, Output>(
-  operations: readonly Operation<Input, Output>[],
-  model: Model<State, Input, Output>,
+  operations: readonly HistoryOperation<Input, Output>[],
+  model: SequentialModel<State, Input, Output>,
   budget: CheckBudget = {},
-): Verdict {
-  let unknown: Verdict | null = null
+): LinearizabilityVerdict {
+  let unknown: LinearizabilityVerdict | null = null
   for (const [key, ofKey] of byKey(operations)) {
     const relevant = ofKey.filter((each) => each.output !== null || !model.isRead(each.input))
     const verdict = new Search(key, relevant, model, budget).run()
@@ -41,9 +41,9 @@ export function checkLinearizability<State, Input, Output>(
 }
 
 function byKey<Input, Output>(
-  operations: readonly Operation<Input, Output>[],
-): Map<string, Operation<Input, Output>[]> {
-  const groups = new Map<string, Operation<Input, Output>[]>()
+  operations: readonly HistoryOperation<Input, Output>[],
+): Map<string, HistoryOperation<Input, Output>[]> {
+  const groups = new Map<string, HistoryOperation<Input, Output>[]>()
   for (const operation of operations) {
     const group = groups.get(operation.key)
     if (group === undefined) groups.set(operation.key, [operation])
@@ -54,7 +54,7 @@ function byKey<Input, Output>(
 
 /** An invocation or return in the linked list of remaining events, in real-time order. */
 interface Event<Input, Output> {
-  readonly operation: Operation<Input, Output>
+  readonly operation: HistoryOperation<Input, Output>
   /** The operation's rank by invocation. Known and unknown outcomes are numbered separately. */
   readonly index: number
   readonly isReturn: boolean
@@ -77,8 +77,8 @@ const EXPIRY_STEPS = 4_096
 
 class Search<State, Input, Output> {
   readonly #key: string
-  readonly #operations: readonly Operation<Input, Output>[]
-  readonly #model: Model<State, Input, Output>
+  readonly #operations: readonly HistoryOperation<Input, Output>[]
+  readonly #model: SequentialModel<State, Input, Output>
   readonly #budget: CheckBudget
   /** Placed operations with known and unknown outcomes. Separate sets keep both names short. */
   readonly #known: LinearizedSet
@@ -90,12 +90,12 @@ class Search<State, Input, Output> {
   /** Operations with a known outcome that are not placed yet. */
   #openKnown: number
   #steps = 0
-  #best: { order: Operation<Input, Output>[]; blocked: Operation<Input, Output> } | null = null
+  #best: { order: HistoryOperation<Input, Output>[]; blocked: HistoryOperation<Input, Output> } | null = null
 
   constructor(
     key: string,
-    operations: readonly Operation<Input, Output>[],
-    model: Model<State, Input, Output>,
+    operations: readonly HistoryOperation<Input, Output>[],
+    model: SequentialModel<State, Input, Output>,
     budget: CheckBudget,
   ) {
     this.#key = key
@@ -109,13 +109,13 @@ class Search<State, Input, Output> {
     this.#head = eventList(this.#operations)
   }
 
-  run(): Verdict {
+  run(): LinearizabilityVerdict {
     let from = this.#head.next
     let isKnownPass = true
     let isNew = true
     while (this.#openKnown > 0) {
       if (this.#isExhausted()) return { kind: 'unknown', key: this.#key }
-      const neutral = isNew ? this.#placeNeutral() : 'none'
+      const neutral = isNew ? this.#placeRead() : 'none'
       if (neutral === 'placed') {
         from = this.#head.next
       } else if (neutral === 'none' && this.#placeNext(from, isKnownPass)) {
@@ -142,7 +142,7 @@ class Search<State, Input, Output> {
    * Places a read that is legal now. This loses no solution: in any order that continues from here, the read can be
    * moved to the front. Returns 'dead' if the resulting position was already searched without success.
    */
-  #placeNeutral(): 'placed' | 'dead' | 'none' {
+  #placeRead(): 'placed' | 'dead' | 'none' {
     const stateKey = this.#model.keyOf(this.#state)
     for (let event = this.#head.next; event !== null; event = event.next) {
       if (event.isReturn) return 'none'
@@ -172,7 +172,7 @@ class Search<State, Input, Output> {
     this.#steps++
     const { input, output } = event.operation
     const next = this.#model.step(this.#state, input, output)
-    if (next === ILLEGAL || this.#isNeedless(input, output, next)) return false
+    if (next === ILLEGAL || this.#isRedundant(input, output, next)) return false
     return this.#add(event, next, false)
   }
 
@@ -198,7 +198,7 @@ class Search<State, Input, Output> {
    * True if the last placed operation has an unknown outcome and this one would give the same result without it. An
    * order with fewer unknown operations then exists, and the search finds it elsewhere.
    */
-  #isNeedless(input: Input, output: Output | null, next: State): boolean {
+  #isRedundant(input: Input, output: Output | null, next: State): boolean {
     const last = this.#placed[this.#placed.length - 1]
     if (last === undefined || last.event.operation.output !== null) return false
     const without = this.#model.step(last.stateBefore, input, output)
@@ -210,12 +210,12 @@ class Search<State, Input, Output> {
     for (;;) {
       const last = this.#placed.pop()
       if (last === undefined) return null
-      this.#takeBack(last)
+      this.#undoPlacement(last)
       if (!last.isNeutral) return last.event
     }
   }
 
-  #takeBack({ event, stateBefore }: Placed<State, Input, Output>): void {
+  #undoPlacement({ event, stateBefore }: Placed<State, Input, Output>): void {
     unlift(event)
     this.#state = stateBefore
     if (event.operation.output === null) {
@@ -231,7 +231,7 @@ class Search<State, Input, Output> {
     return this.#steps % EXPIRY_STEPS === 0 && this.#budget.expired?.() === true
   }
 
-  #note(blocked: Operation<Input, Output>): void {
+  #note(blocked: HistoryOperation<Input, Output>): void {
     if (this.#best !== null && this.#best.order.length >= this.#placed.length) return
     this.#best = { order: this.#placed.map((each) => each.event.operation), blocked }
   }
@@ -250,7 +250,9 @@ class Search<State, Input, Output> {
 }
 
 /** Links all events after a sentinel head. At equal positions an invocation precedes a return. */
-function eventList<Input, Output>(operations: readonly Operation<Input, Output>[]): Event<Input, Output> {
+function eventList<Input, Output>(
+  operations: readonly HistoryOperation<Input, Output>[],
+): Event<Input, Output> {
   const events: Event<Input, Output>[] = []
   let known = 0
   let unknown = 0

@@ -1,7 +1,7 @@
 /** HTTP client for tests: one connection per request, with the whole response buffered as raw bytes. */
 import { request } from 'node:http'
 
-export interface HttpAnswer {
+export interface TestHttpResponse {
   readonly status: number
   /** Repeated headers are joined. */
   readonly headers: Readonly<Record<string, string | undefined>>
@@ -11,7 +11,7 @@ export interface HttpAnswer {
   json<T = Record<string, unknown>>(): T
 }
 
-export interface HttpOptions {
+export interface TestHttpOptions {
   readonly method?: string
   readonly headers?: Readonly<Record<string, string>>
   /** An object is sent as JSON. */
@@ -23,7 +23,11 @@ export interface HttpOptions {
 
 const LIMIT_MS = 120_000
 
-export function httpRequest(port: number, path: string, options: HttpOptions = {}): Promise<HttpAnswer> {
+export function httpRequest(
+  port: number,
+  path: string,
+  options: TestHttpOptions = {},
+): Promise<TestHttpResponse> {
   const { method = 'GET', headers = {}, host = '127.0.0.1', limitMs = LIMIT_MS } = options
   const { body, type } = bodyOf(options.body)
   return new Promise((resolve, reject) => {
@@ -58,7 +62,7 @@ export function httpRequest(port: number, path: string, options: HttpOptions = {
   })
 }
 
-function bodyOf(body: HttpOptions['body']): { body: Buffer; type: Record<string, string> } {
+function bodyOf(body: TestHttpOptions['body']): { body: Buffer; type: Record<string, string> } {
   if (body === undefined) return { body: Buffer.alloc(0), type: {} }
   if (typeof body === 'string' || Buffer.isBuffer(body)) return { body: Buffer.from(body), type: {} }
   return { body: Buffer.from(JSON.stringify(body)), type: { 'content-type': 'application/json' } }

@@ -1,10 +1,11 @@
 /**
- * Model of the live queries in KalamDB's TypeScript client: what it sends, how it tracks its position, which events it
- * drops and how it maintains its rows. It works against KalamDB's own server and must not notice a difference here.
+ * Model of the live queries in KalamDB's TypeScript client: what it sends, how it tracks its position, which
+ * events it drops and how it maintains its rows. It works against KalamDB's own server and must not notice a difference
+ * here.
  */
 import assert from 'node:assert/strict'
-import { eventually } from '../frontends/door-fixture.ts'
-import { LiveSocket, type Told } from './live-socket.ts'
+import { eventually } from '../frontends/frontend-fixture.ts'
+import { LiveSocket, type LiveSocketMessage } from './live-socket.ts'
 
 type Row = Readonly<Record<string, unknown>>
 
@@ -34,12 +35,13 @@ export class KalamSdk {
     const offered = login === 'subprotocol' ? `kalamdb.jwt.${this.#token}` : []
     const socket = await LiveSocket.open(port, {}, offered)
     const protocol = { serialization: 'json', compression: 'gzip' }
-    if (login === 'message') socket.say({ type: 'authenticate', method: 'jwt', token: this.#token, protocol })
+    if (login === 'message')
+      socket.send({ type: 'authenticate', method: 'jwt', token: this.#token, protocol })
     const { type, protocol: agreed } = await socket.nextMessage()
     assert.deepEqual([type, agreed], ['auth_success', { serialization: 'json', compression: 'none' }])
     this.#from = this.#known
     socket.subscribe(ID, this.#sql, this.#from === null ? {} : { from: this.#from })
-    socket.say({ type: 'ping' })
+    socket.send({ type: 'ping' })
     this.#socket = socket
     this.#taken = 1
     this.isReady = false
@@ -47,37 +49,37 @@ export class KalamSdk {
 
   drop(): void {
     this.#socket?.close()
-    this.hear()
+    this.drain()
   }
 
   /** Waits until it has `rows`, in any order. */
-  async shows(rows: readonly Row[]): Promise<void> {
+  async waitForRows(rows: readonly Row[]): Promise<void> {
     const textOf = (some: readonly Row[]): string =>
       some
         .map(({ _seq, _deleted, ...cells }) => JSON.stringify(cells))
         .sort()
         .join()
     await eventually(() => {
-      this.hear()
+      this.drain()
       return this.isReady && textOf(this.rows) === textOf(rows)
     })
   }
 
   /** Processes the messages that have arrived. */
-  hear(): void {
+  drain(): void {
     const texts = this.#socket?.texts ?? []
     for (; this.#taken < texts.length; this.#taken++) this.#take(JSON.parse(texts[this.#taken] as string))
   }
 
-  #take({ type, subscription_id, change_type, rows, old_values, batch_control }: Told): void {
+  #take({ type, subscription_id, change_type, rows, old_values, batch_control }: LiveSocketMessage): void {
     assert.equal(subscription_id, ID)
     const { last_seq_id: seq = null, status } = (batch_control ?? {}) as {
       last_seq_id?: number
       status?: string
     }
     if (status === 'ready') this.isReady = true
-    const added = this.#behind(rows as Row[] | undefined)
-    const gone = this.#behind(old_values as Row[] | undefined)
+    const added = this.#afterResumePoint(rows as Row[] | undefined)
+    const gone = this.#afterResumePoint(old_values as Row[] | undefined)
     for (const known of [seq, ...[...added, ...gone].map((row) => Number(row._seq))]) {
       if (known !== null) this.#known = Math.max(this.#known ?? 0, known)
     }
@@ -94,7 +96,7 @@ export class KalamSdk {
     }
   }
 
-  #behind(rows: readonly Row[] = []): Row[] {
+  #afterResumePoint(rows: readonly Row[] = []): Row[] {
     return rows.filter((row) => this.#from === null || Number(row._seq) > this.#from)
   }
 }

@@ -1,8 +1,8 @@
 /** Test client for /v1/ws: undici's WebSocket, with a record of every message received. */
 import { type CloseEvent, type MessageEvent, WebSocket } from 'undici'
-import { eventually } from '../frontends/door-fixture.ts'
+import { eventually } from '../frontends/frontend-fixture.ts'
 
-export interface Told {
+export interface LiveSocketMessage {
   readonly type: string
   readonly [member: string]: unknown
 }
@@ -38,7 +38,7 @@ export class LiveSocket {
   /** Opens a socket and logs in. */
   static async in(port: number, password = ''): Promise<LiveSocket> {
     const client = await LiveSocket.open(port)
-    client.say({ type: 'authenticate', method: 'basic', username: 'root', password })
+    client.send({ type: 'authenticate', method: 'basic', username: 'root', password })
     await client.next()
     return client
   }
@@ -47,14 +47,14 @@ export class LiveSocket {
     return this.#socket.readyState === WebSocket.OPEN
   }
 
-  say(message: object | string | Buffer): void {
+  send(message: object | string | Buffer): void {
     this.#socket.send(
       typeof message === 'string' || Buffer.isBuffer(message) ? message : JSON.stringify(message),
     )
   }
 
   subscribe(id: string, sql: string, options?: object): void {
-    this.say({ type: 'subscribe', subscription: { id, sql, options } })
+    this.send({ type: 'subscribe', subscription: { id, sql, options } })
   }
 
   /** Waits for the next unread message. */
@@ -66,7 +66,7 @@ export class LiveSocket {
     return text
   }
 
-  async nextMessage(): Promise<Told> {
+  async nextMessage(): Promise<LiveSocketMessage> {
     return JSON.parse(await this.next())
   }
 

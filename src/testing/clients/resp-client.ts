@@ -6,15 +6,15 @@ import { connect, type Socket } from 'node:net'
 
 type Word = string | number | Buffer
 
-interface Waiting {
+interface PendingReply {
   readonly resolve: (reply: Buffer) => void
   readonly reject: (error: Error) => void
 }
 
 /** One connection. */
-export class RespClient {
+export class RespTestClient {
   readonly #socket: Socket
-  readonly #waiting: Waiting[] = []
+  readonly #waiting: PendingReply[] = []
   #received: Buffer = Buffer.alloc(0)
   #failure: Error | null = null
   /** Raw bytes of pushes, oldest first. */
@@ -35,13 +35,13 @@ export class RespClient {
     })
   }
 
-  static connect(port: number, host = '127.0.0.1'): Promise<RespClient> {
+  static connect(port: number, host = '127.0.0.1'): Promise<RespTestClient> {
     return new Promise((resolve, reject) => {
       const socket = connect(port, host)
       socket.once('error', reject)
       socket.once('connect', () => {
         socket.off('error', reject)
-        resolve(new RespClient(socket))
+        resolve(new RespTestClient(socket))
       })
     })
   }
@@ -113,17 +113,17 @@ function replyEnd(bytes: Buffer, start: number): number {
   const line = bytes.indexOf(CRLF, start)
   if (line < 0) return -1
   const kind = String.fromCharCode(bytes[start] as number)
-  const behind = line + 2
+  const bodyStart = line + 2
   const size = Number(bytes.toString('latin1', start + 1, line))
   if (SIZED.has(kind)) {
-    const end = size < 0 ? behind : behind + size + 2
+    const end = size < 0 ? bodyStart : bodyStart + size + 2
     return end <= bytes.length ? end : -1
   }
-  if (LISTS.has(kind)) return elementsEnd(bytes, behind, Math.max(0, size))
-  if (kind === '%') return elementsEnd(bytes, behind, 2 * size)
+  if (LISTS.has(kind)) return elementsEnd(bytes, bodyStart, Math.max(0, size))
+  if (kind === '%') return elementsEnd(bytes, bodyStart, 2 * size)
   // Attributes precede the reply that they belong to.
-  if (kind === '|') return elementsEnd(bytes, behind, 2 * size + 1)
-  return behind
+  if (kind === '|') return elementsEnd(bytes, bodyStart, 2 * size + 1)
+  return bodyStart
 }
 
 function elementsEnd(bytes: Buffer, start: number, count: number): number {

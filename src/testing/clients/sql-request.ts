@@ -1,10 +1,10 @@
 /** Test client for POST /v1/api/sql, with the parts of KalamDB's response envelope that tests read. */
 
-import type { WatchPlace } from '../processes/line-stream.ts'
+import type { HttpEndpoint } from '../processes/line-stream.ts'
 import { until } from '../processes/wait.ts'
 import { httpRequest } from './http-client.ts'
 
-export interface SqlResult {
+export interface SqlReplyResult {
   readonly row_count: number
   readonly message?: string
   readonly rows?: readonly (readonly unknown[])[]
@@ -12,11 +12,11 @@ export interface SqlResult {
 
 export interface SqlReply {
   readonly status: number
-  readonly results: readonly SqlResult[]
+  readonly results: readonly SqlReplyResult[]
   readonly error: { readonly code: string; readonly message: string; readonly sqlstate?: string } | null
 }
 
-export interface SqlOptions {
+export interface SqlRequestOptions {
   /** Makes the request take effect only once. */
   readonly idempotencyKey?: string
   /** Requests a stale read of the node's local state. */
@@ -27,9 +27,9 @@ export interface SqlOptions {
 
 /** Rejects if the connection breaks before the response. */
 export async function askSql(
-  { options: { host, httpPort } }: WatchPlace,
+  { options: { host, httpPort } }: HttpEndpoint,
   sql: string,
-  { idempotencyKey, isStale = false, login }: SqlOptions = {},
+  { idempotencyKey, isStale = false, login }: SqlRequestOptions = {},
 ): Promise<SqlReply> {
   const { status, text } = await httpRequest(httpPort, `/v1/api/sql${isStale ? '?consistency=stale' : ''}`, {
     host,
@@ -49,7 +49,11 @@ export async function askSql(
  * machine any node may stall and the quorum may be lost briefly. In a multi-statement request, the statements before
  * the refused one stay applied.
  */
-export async function runSql(node: WatchPlace, sql: string, options?: SqlOptions): Promise<SqlResult> {
+export async function runSql(
+  node: HttpEndpoint,
+  sql: string,
+  options?: SqlRequestOptions,
+): Promise<SqlReplyResult> {
   const { status, results, error } = await until(`an answer to ${sql}`, async (saw) => {
     const reply = await askSql(node, sql, options)
     saw(reply.error)
@@ -60,6 +64,10 @@ export async function runSql(node: WatchPlace, sql: string, options?: SqlOptions
   return result
 }
 
-export async function rowsOf(node: WatchPlace, sql: string, options?: SqlOptions): Promise<unknown[][]> {
+export async function rowsOf(
+  node: HttpEndpoint,
+  sql: string,
+  options?: SqlRequestOptions,
+): Promise<unknown[][]> {
   return (await runSql(node, sql, options)).rows as unknown[][]
 }

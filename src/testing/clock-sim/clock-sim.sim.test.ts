@@ -1,7 +1,7 @@
 /** Histories of clocks (R12): a few seeds have no violation, and a seed always gives the same history. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { runClockHistories, runClockHistory } from './history.ts'
+import { runClockHistories, runClockHistory } from './simulation.ts'
 
 test('R12: lifetimes keep what is promised, whatever happens to clocks and machines', () => {
   const { failures, judged } = runClockHistories({ from: 1, count: 20 })

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Clock } from '../../lib/clock.ts'
-import type { Waiter } from './harness.ts'
+import type { ConditionWaiter } from './harness.ts'
 
-export interface ClockFixture extends Waiter {
+export interface ClockFixture extends ConditionWaiter {
   readonly clock: Clock
 }
 

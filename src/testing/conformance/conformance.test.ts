@@ -5,9 +5,9 @@ import { SimNode } from '../sim/node.ts'
 import { SimWorld } from '../sim/world.ts'
 import { clockConformance } from './clock.ts'
 import { diskConformance } from './disk.ts'
+import { dnsConformance } from './dns.ts'
 import { simWaiter } from './harness.ts'
 import { jobsConformance } from './jobs.ts'
-import { namesConformance } from './names.ts'
 import { networkConformance } from './network.ts'
 import { randomConformance } from './random.ts'
 import { testJobs } from './test-jobs.ts'
@@ -48,14 +48,14 @@ networkConformance('simulated', async () => {
   return { network: machine.start().network, host: 'a', close: async () => {}, ...simWaiter(world) }
 })
 
-namesConformance('simulated', async () => {
+dnsConformance('simulated', async () => {
   const { world, node: machine } = node()
   const { network } = machine.start()
   const { names } = machine.network
   return {
     network,
     host: 'a',
-    tell: (name, records) => names.set(name, records),
+    setRecords: (name, records) => names.set(name, records),
     fail: () => {
       names.failure = 'ESERVFAIL'
     },

@@ -1,8 +1,8 @@
 /** Fixture of the Disk conformance suite: the disk under test, with promise wrappers for common calls. */
 import type { Disk, DiskFile, JobDisk, OpenMode } from '../../storage/disk.ts'
-import { settle, type Waiter } from './harness.ts'
+import { type ConditionWaiter, settle } from './harness.ts'
 
-export interface DiskFixture extends Waiter {
+export interface DiskFixture extends ConditionWaiter {
   readonly disk: Disk
   readonly jobDisk: JobDisk
   /** The same disk as seen by another process. */
@@ -12,7 +12,7 @@ export interface DiskFixture extends Waiter {
   close(): Promise<void>
 }
 
-export class Fixture {
+export class DiskHarness {
   readonly on: DiskFixture
 
   constructor(on: DiskFixture) {
@@ -56,4 +56,4 @@ export class Fixture {
 }
 
 /** Registers a test that runs against the disk. */
-export type WithDisk = (title: string, body: (fixture: Fixture) => Promise<void>) => void
+export type WithDisk = (title: string, body: (fixture: DiskHarness) => Promise<void>) => void

@@ -1,18 +1,18 @@
 /** Conformance suite for Disk, run against the real and the simulated one. The simulator's tests cover crashes. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { Disk, DiskFile, FolderLock } from '../../storage/disk.ts'
-import { type DiskFixture, Fixture, type WithDisk } from './disk-fixture.ts'
+import type { DirectoryLock, Disk, DiskFile } from '../../storage/disk.ts'
+import { type DiskFixture, DiskHarness, type WithDisk } from './disk-fixture.ts'
 import { nameTests } from './disk-names.ts'
 import { settle } from './harness.ts'
 
 /** Registers the suite; `make` is called once per test. */
 export function diskConformance(name: string, make: () => Promise<DiskFixture>): void {
-  const withDisk = (title: string, body: (fixture: Fixture) => Promise<void>): void => {
+  const withDisk = (title: string, body: (fixture: DiskHarness) => Promise<void>): void => {
     test(title, async () => {
       const on = await make()
       try {
-        await body(new Fixture(on))
+        await body(new DiskHarness(on))
       } finally {
         await on.close()
       }
@@ -240,9 +240,9 @@ function jobTests(withDisk: WithDisk): void {
 }
 
 function lockTests(withDisk: WithDisk): void {
-  const lock = (f: Fixture, disk: Disk): Promise<FolderLock> =>
-    settle<FolderLock>(f.on, (done) => disk.lock(f.on.folder, done))
-  const release = (f: Fixture, { release }: FolderLock): Promise<void> =>
+  const lock = (f: DiskHarness, disk: Disk): Promise<DirectoryLock> =>
+    settle<DirectoryLock>(f.on, (done) => disk.lock(f.on.folder, done))
+  const release = (f: DiskHarness, { release }: DirectoryLock): Promise<void> =>
     settle<void>(f.on, (done) => release(() => done(null)))
 
   withDisk('R8: a locked folder is refused with its name, until it is released', async (f) => {
@@ -261,7 +261,7 @@ function lockTests(withDisk: WithDisk): void {
   withDisk('R8: of several that lock a folder at once exactly one gets it', async (f) => {
     const { disk, otherDisk } = f.on
     for (let round = 0; round < 10; round++) {
-      const locks: FolderLock[] = []
+      const locks: DirectoryLock[] = []
       const refusals: (Error | null)[] = []
       for (const one of [disk, otherDisk, disk, otherDisk])
         one.lock(f.on.folder, (error, taken) => {
@@ -276,7 +276,7 @@ function lockTests(withDisk: WithDisk): void {
 
   withDisk('a folder that does not exist cannot be locked', async (f) => {
     await assert.rejects(
-      settle<FolderLock>(f.on, (done) => f.on.disk.lock(f.path('missing'), done)),
+      settle<DirectoryLock>(f.on, (done) => f.on.disk.lock(f.path('missing'), done)),
       { code: 'ENOENT' },
     )
   })

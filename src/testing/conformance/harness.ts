@@ -6,14 +6,14 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Callback } from '../../storage/disk.ts'
 import type { SimWorld } from '../sim/world.ts'
 
-export interface Waiter {
+export interface ConditionWaiter {
   /** Resolves when `condition` holds; rejects when it does not in reasonable time. */
   wait(condition: () => boolean, what?: string): Promise<void>
 }
 
 const REAL_TIMEOUT_MS = 120_000
 
-export const realWaiter: Waiter = {
+export const realWaiter: ConditionWaiter = {
   async wait(condition, what = 'condition') {
     const deadlineMs = performance.now() + REAL_TIMEOUT_MS
     while (!condition()) {
@@ -23,7 +23,7 @@ export const realWaiter: Waiter = {
   },
 }
 
-export function simWaiter(world: SimWorld): Waiter {
+export function simWaiter(world: SimWorld): ConditionWaiter {
   return {
     async wait(condition, what) {
       world.runUntil(condition, what)
@@ -32,7 +32,7 @@ export function simWaiter(world: SimWorld): Waiter {
 }
 
 /** Starts an operation and waits for its callback. Returns the value or throws the error. */
-export async function settle<T>(waiter: Waiter, start: (done: Callback<T>) => void): Promise<T> {
+export async function settle<T>(waiter: ConditionWaiter, start: (done: Callback<T>) => void): Promise<T> {
   const answers: { error: Error | null; value: T }[] = []
   start((error, value) => answers.push({ error, value }))
   if (answers.length > 0) throw new Error('A callback ran inside the call')

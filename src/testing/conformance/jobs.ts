@@ -3,10 +3,10 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Disk, DiskFile } from '../../storage/disk.ts'
 import type { JobSpec, Jobs } from '../../storage/jobs.ts'
-import { settle, type Waiter } from './harness.ts'
+import { type ConditionWaiter, settle } from './harness.ts'
 import type { CopySpec, SpinSpec, SumSpec } from './test-jobs.ts'
 
-export interface JobsFixture extends Waiter {
+export interface JobsFixture extends ConditionWaiter {
   readonly jobs: Jobs
   readonly disk: Disk
   readonly folder: string

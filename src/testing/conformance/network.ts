@@ -1,12 +1,12 @@
 /** Conformance suite for Network, run against the real and the simulated one. The simulator's tests cover faults. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { Connection, Listener, Network } from '../../transport/network.ts'
-import { settle, type Waiter } from './harness.ts'
+import type { Connection, Network, NetworkListener } from '../../transport/network.ts'
+import { type ConditionWaiter, settle } from './harness.ts'
 
 const CONNECT_MS = 60_000
 
-export interface NetworkFixture extends Waiter {
+export interface NetworkFixture extends ConditionWaiter {
   readonly network: Network
   /** A host that `network` can listen on and connect to. */
   readonly host: string
@@ -14,7 +14,7 @@ export interface NetworkFixture extends Waiter {
 }
 
 /** One end of a connection, with everything it received. */
-class Heard {
+class RecordingEndpoint {
   readonly connection: Connection
   length = 0
   readonly #chunks: Buffer[] = []
@@ -44,36 +44,38 @@ class Heard {
 
 class Fixture {
   readonly on: NetworkFixture
-  readonly accepted: Heard[] = []
-  listener: Listener | null = null
+  readonly accepted: RecordingEndpoint[] = []
+  listener: NetworkListener | null = null
 
   constructor(on: NetworkFixture) {
     this.on = on
   }
 
-  async listen(): Promise<Listener> {
+  async listen(): Promise<NetworkListener> {
     const address = { host: this.on.host, port: 0 }
     const accept = (connection: Connection): void => {
-      this.accepted.push(new Heard(connection))
+      this.accepted.push(new RecordingEndpoint(connection))
     }
-    this.listener = await settle<Listener>(this.on, (done) => this.on.network.listen(address, accept, done))
+    this.listener = await settle<NetworkListener>(this.on, (done) =>
+      this.on.network.listen(address, accept, done),
+    )
     return this.listener
   }
 
-  async connect(port: number): Promise<Heard> {
+  async connect(port: number): Promise<RecordingEndpoint> {
     const address = { host: this.on.host, port }
-    return new Heard(
+    return new RecordingEndpoint(
       await settle<Connection>(this.on, (done) => this.on.network.connect(address, CONNECT_MS, done)),
     )
   }
 
   /** A connected pair: [client, server]. */
-  async pair(): Promise<[Heard, Heard]> {
+  async pair(): Promise<[RecordingEndpoint, RecordingEndpoint]> {
     const listener = this.listener ?? (await this.listen())
     const before = this.accepted.length
     const client = await this.connect(listener.port)
     await this.on.wait(() => this.accepted.length > before)
-    return [client, this.accepted[before] as Heard]
+    return [client, this.accepted[before] as RecordingEndpoint]
   }
 }
 
@@ -220,7 +222,7 @@ function listenTests(withNetwork: WithNetwork): void {
   withNetwork('a port has one listener', async (f) => {
     const listener = await f.listen()
     const address = { host: f.on.host, port: listener.port }
-    const again = settle<Listener>(f.on, (done) => f.on.network.listen(address, () => {}, done))
+    const again = settle<NetworkListener>(f.on, (done) => f.on.network.listen(address, () => {}, done))
     await assert.rejects(again, { code: 'EADDRINUSE' })
   })
 

@@ -5,7 +5,7 @@ import type { Browser, Locator, Page } from 'playwright-core'
 import type { Argument, Connection } from '../../client/connection.ts'
 import type { Reply } from '../../client/reply.ts'
 import { openCluster, type TestCluster } from '../processes/cluster.ts'
-import { openBrowser, originOf, PASSWORD, skipWithoutBrowser, Visit } from './visit.ts'
+import { ConsoleDriver, openBrowser, originOf, PASSWORD, skipWithoutBrowser } from './console-driver.ts'
 
 const HOSTILE = '<img src=x onerror=alert(1)>\x1b[31m'
 const HOSTILE_SHOWN = '<img src=x onerror=alert(1)>\\x1b[31m'
@@ -14,7 +14,7 @@ const ALL_BYTES = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte))
 let cluster: TestCluster
 let connection: Connection
 let browser: Browser
-let visit: Visit
+let visit: ConsoleDriver
 let page: Page
 
 /** Decodes bytes as Latin-1. */
@@ -88,7 +88,7 @@ describe('the page of keys', { skip: skipWithoutBrowser }, () => {
     cluster = await openCluster({ size: 1, flags: { password: PASSWORD } })
     connection = await cluster.node(0).connect(PASSWORD)
     browser = await openBrowser()
-    visit = await Visit.begin(browser, cluster)
+    visit = await ConsoleDriver.begin(browser, cluster)
     page = visit.page
     await visit.logIn()
   })
@@ -314,7 +314,7 @@ function testWatchAndRights(): void {
     await redis('ACL', 'SETUSER', 'ada', 'on', `>${PASSWORD}`, '~app:*', '+@all', '-lrem')
     await redis('RPUSH', 'app:list', 'a')
     await redis('SET', 'secret', 'v')
-    visit = await Visit.begin(browser, cluster)
+    visit = await ConsoleDriver.begin(browser, cluster)
     page = visit.page
     await visit.logIn(PASSWORD, 'ada')
     await visit.go('keys?key=secret&watch=1')

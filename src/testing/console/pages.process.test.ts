@@ -4,18 +4,18 @@ import { after, before, describe, test } from 'node:test'
 import type { Browser, Page } from 'playwright-core'
 import { connect } from '../../client/web.ts'
 import { until } from '../processes/wait.ts'
-import { openSample, PAGES, type Sample } from './sample.ts'
-import { openBrowser, originOf, PASSWORD, skipWithoutBrowser, Visit } from './visit.ts'
+import { ConsoleDriver, openBrowser, originOf, PASSWORD, skipWithoutBrowser } from './console-driver.ts'
+import { openSampleCluster, PAGES, type SampleCluster } from './sample.ts'
 
 describe('the console', { skip: skipWithoutBrowser }, () => {
   let browser: Browser
-  let sample: Sample
-  let visit: Visit
+  let sample: SampleCluster
+  let visit: ConsoleDriver
   let page: Page
 
   before(async () => {
-    ;[browser, sample] = await Promise.all([openBrowser(), openSample()])
-    visit = await Visit.begin(browser, sample.cluster)
+    ;[browser, sample] = await Promise.all([openBrowser(), openSampleCluster()])
+    visit = await ConsoleDriver.begin(browser, sample.cluster)
     page = visit.page
     await visit.logIn()
   })
@@ -94,7 +94,7 @@ describe('the console', { skip: skipWithoutBrowser }, () => {
   })
 
   test('gives an account no more than it may', async () => {
-    const hers = await Visit.begin(browser, sample.cluster)
+    const hers = await ConsoleDriver.begin(browser, sample.cluster)
     await hers.logIn(PASSWORD, 'ann')
     await hers.page.getByText('are for accounts that may give INFO').waitFor()
     for (const place of ['backups', 'slow', 'clients']) {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Client, connect } from '../../client/web.ts'
 import { NO_REFUSALS, openCluster, type TestCluster } from '../processes/cluster.ts'
-import { originOf, PASSWORD } from './visit.ts'
+import { originOf, PASSWORD } from './console-driver.ts'
 
 export const PAGES: Readonly<Record<string, RegExp>> = {
   overview: /resident/,
@@ -17,14 +17,14 @@ export const PAGES: Readonly<Record<string, RegExp>> = {
   clients: /connections? at n/,
 }
 
-export interface Sample {
+export interface SampleCluster {
   readonly cluster: TestCluster
   readonly client: Client
   close(): Promise<void>
 }
 
 /** Each node has its own host, so they share no cookies. The accounts are root and `ann`, with role `user`. */
-export async function openSample(): Promise<Sample> {
+export async function openSampleCluster(): Promise<SampleCluster> {
   const backups = await mkdtemp(join(tmpdir(), 'kvorum-backups-'))
   const cluster = await openCluster({
     places: [1, 2, 3].map((last) => ({ host: `127.0.0.${last}`, prefix: [] })),

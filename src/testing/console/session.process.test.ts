@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { Browser } from 'playwright-core'
 import { withCluster } from '../processes/cluster.ts'
-import { openBrowser, originOf, PASSWORD, skipWithoutBrowser, Visit } from './visit.ts'
+import { ConsoleDriver, openBrowser, originOf, PASSWORD, skipWithoutBrowser } from './console-driver.ts'
 
 /** Everything that the page has stored, plus the cookies that scripts can read. */
 const STORED = `indexedDB.databases().then((databases) =>
@@ -18,7 +18,7 @@ describe('a session of the console', { skip: skipWithoutBrowser }, () => {
 
   test('wants the password, leaves no secret in URLs or storage, and ends with the logout', () =>
     withCluster({ size: 1, flags: { password: PASSWORD } }, async (cluster) => {
-      const visit = await Visit.begin(browser, cluster)
+      const visit = await ConsoleDriver.begin(browser, cluster)
       const { page } = visit
       const urls: string[] = []
       page.on('request', (request) => urls.push(request.url()))
@@ -51,7 +51,7 @@ describe('a session of the console', { skip: skipWithoutBrowser }, () => {
 
   test('goes on at another port of the host, without a password, with what was typed', () =>
     withCluster({}, async (cluster) => {
-      const visit = await Visit.begin(browser, cluster)
+      const visit = await ConsoleDriver.begin(browser, cluster)
       const { page } = visit
       await visit.go('sql')
       await page.getByRole('textbox', { name: 'SQL' }).fill("SELECT '\"><b>' AS typed")

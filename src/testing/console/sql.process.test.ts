@@ -5,7 +5,7 @@ import type { Browser, Page } from 'playwright-core'
 import { replyText } from '../../client/reply.ts'
 import { openCluster, type TestCluster } from '../processes/cluster.ts'
 import { pause, until } from '../processes/wait.ts'
-import { openBrowser, originOf, PASSWORD, skipWithoutBrowser, Visit } from './visit.ts'
+import { ConsoleDriver, openBrowser, originOf, PASSWORD, skipWithoutBrowser } from './console-driver.ts'
 
 const TABLES = `CREATE SCHEMA shop;
   CREATE TABLE shop.items (id BIGINT PRIMARY KEY, plan TEXT, price DECIMAL(30, 2), sold TIMESTAMP, day DATE,
@@ -29,7 +29,7 @@ const SECRET = "x' ROLE dba -- \\ +@all"
 
 let cluster: TestCluster
 let browser: Browser
-let visit: Visit
+let visit: ConsoleDriver
 let page: Page
 const urls: string[] = []
 
@@ -81,7 +81,7 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     cluster = await openCluster({ size: 1, flags: { password: PASSWORD } })
     assert.deepEqual(await ask(TABLES), [])
     browser = await openBrowser()
-    visit = await Visit.begin(browser, cluster)
+    visit = await ConsoleDriver.begin(browser, cluster)
     page = visit.page
     page.on('request', (request) => urls.push(request.url()))
     await visit.logIn()
@@ -260,7 +260,7 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
 
   test('the role user has SQL, clear refusals, and its own password', async () => {
     await visit.end()
-    visit = await Visit.begin(browser, cluster)
+    visit = await ConsoleDriver.begin(browser, cluster)
     page = visit.page
     await visit.logIn('hush hush', 'bob')
     await visit.go('sql')

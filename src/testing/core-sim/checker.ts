@@ -6,20 +6,20 @@ import { EntryKind } from '../../protocol/entry.ts'
 import { allPeers } from '../../raft/membership.ts'
 import type { Message } from '../../raft/messages.ts'
 import type { ConfState, Ready } from '../../raft/types.ts'
-import type { SimNode } from './node.ts'
+import type { RaftSimNode } from './node.ts'
 
-export class Violation extends Error {
+export class RaftViolation extends Error {
   override readonly name = 'Violation'
 }
 
 function check(condition: boolean, invariant: string, detail: () => string): asserts condition {
-  if (!condition) throw new Violation(`${invariant}: ${detail()}`)
+  if (!condition) throw new RaftViolation(`${invariant}: ${detail()}`)
 }
 
 const TERMS = 65_536
 
 /** What the checker remembers of one node between steps, crashes included. */
-interface Seen {
+interface NodeHistory {
   term: number
   commitIndex: number
   appliedIndex: number
@@ -28,9 +28,9 @@ interface Seen {
   newLeader: boolean
 }
 
-export class Checker {
-  readonly #nodes = new Map<number, SimNode>()
-  readonly #seen = new Map<number, Seen>()
+export class RaftChecker {
+  readonly #nodes = new Map<number, RaftSimNode>()
+  readonly #seen = new Map<number, NodeHistory>()
   readonly #leaderOfTerm = new Map<number, number>()
   readonly #appenderOfTerm = new Map<number, number>()
   /** (node, term) -> candidate. */
@@ -53,23 +53,23 @@ export class Checker {
     return this.#committed.length - 1
   }
 
-  add(node: SimNode): void {
+  add(node: RaftSimNode): void {
     this.#nodes.set(node.id, node)
     this.#seen.set(node.id, { term: 0, commitIndex: 0, appliedIndex: 0, leading: false, newLeader: false })
   }
 
-  #of(node: SimNode): Seen {
-    return this.#seen.get(node.id) as Seen
+  #of(node: RaftSimNode): NodeHistory {
+    return this.#seen.get(node.id) as NodeHistory
   }
 
   /** Records the bootstrap: index 1 is committed. */
-  founded(chain: number): void {
+  bootstrapped(chain: number): void {
     this.#committed.push(chain)
     this.#committedIn.push(1)
   }
 
   /** Checks that a node that starts or restarts has kept its durable state. */
-  started(node: SimNode): void {
+  started(node: RaftSimNode): void {
     const seen = this.#of(node)
     const { hardState, manifest, durable } = node.disk
     const core = node.running
@@ -85,7 +85,7 @@ export class Checker {
   }
 
   /** After every call into a core. */
-  observe(node: SimNode): void {
+  observe(node: RaftSimNode): void {
     const seen = this.#of(node)
     const core = node.running
     check(core.term >= seen.term, 'terms never fall', () => `node ${node.id}: ${seen.term} to ${core.term}`)
@@ -93,10 +93,10 @@ export class Checker {
     if (core.role === 'leader') this.#leader(node, seen)
     else seen.leading = false
     check(core.commitIndex >= seen.commitIndex, 'commit index never falls', () => `node ${node.id}`)
-    if (core.role === 'leader' && core.commitIndex > seen.commitIndex) this.#counted(node, seen)
+    if (core.role === 'leader' && core.commitIndex > seen.commitIndex) this.#checkLeaderCommit(node, seen)
   }
 
-  #leader(node: SimNode, seen: Seen): void {
+  #leader(node: RaftSimNode, seen: NodeHistory): void {
     if (seen.leading) return
     seen.leading = true
     seen.newLeader = true
@@ -122,7 +122,7 @@ export class Checker {
   }
 
   /** Checks a leader that advanced its commit index by counting replicas. */
-  #counted(node: SimNode, seen: Seen): void {
+  #checkLeaderCommit(node: RaftSimNode, seen: NodeHistory): void {
     const { commitIndex, term, confState } = node.running
     seen.commitIndex = commitIndex
     const { visible } = node.disk
@@ -139,7 +139,8 @@ export class Checker {
     }
     this.#commit(node, commitIndex)
     for (const other of this.#nodes.values()) {
-      if (other.core?.role === 'leader' && other.core.term > term) this.#complete(other, commitIndex)
+      if (other.core?.role === 'leader' && other.core.term > term)
+        this.#checkLeaderCompleteness(other, commitIndex)
     }
   }
 
@@ -149,7 +150,7 @@ export class Checker {
     return disk.durable.base.index > index || disk.durable.chain(index) === chain
   }
 
-  #complete(leader: SimNode, index: number): void {
+  #checkLeaderCompleteness(leader: RaftSimNode, index: number): void {
     const { visible } = leader.disk
     if (this.#of(leader).newLeader || visible.base.index > index) return
     const same = visible.chain(index) === this.#committed[index]
@@ -157,7 +158,7 @@ export class Checker {
   }
 
   /** Compares a node's log with the known committed entries, and records newly committed ones. */
-  #commit(node: SimNode, index: number): void {
+  #commit(node: RaftSimNode, index: number): void {
     const { visible } = node.disk
     const known = Math.min(index, this.maxCommitted)
     const chain = visible.chain(known)
@@ -174,7 +175,7 @@ export class Checker {
   }
 
   /** A Ready was taken; its entries are visible now. */
-  ready(node: SimNode, ready: Ready<Message>): void {
+  ready(node: RaftSimNode, ready: Ready<Message>): void {
     const seen = this.#of(node)
     const core = node.running
     const first = ready.entries[0]
@@ -184,7 +185,7 @@ export class Checker {
         'nothing committed is replaced',
         () => `node ${node.id} ${first.index}`,
       )
-      for (const entry of ready.entries) this.#match(node, entry.index, entry.term)
+      for (const entry of ready.entries) this.#checkLogMatching(node, entry.index, entry.term)
     }
     seen.commitIndex = core.commitIndex
     this.#commit(node, core.commitIndex)
@@ -193,7 +194,7 @@ export class Checker {
       // This leader may have won late, after leaders of later terms committed more.
       let index = this.maxCommitted
       while (index > 0 && (this.#committedIn[index] as number) >= core.term) index--
-      this.#complete(node, index)
+      this.#checkLeaderCompleteness(node, index)
     }
     const durable = node.disk.durable.lastIndex
     check(
@@ -206,7 +207,7 @@ export class Checker {
     if (core.role === 'leader') this.#progress(node)
   }
 
-  #match(node: SimNode, index: number, term: number): void {
+  #checkLogMatching(node: RaftSimNode, index: number, term: number): void {
     const chain = node.disk.visible.chain(index) as number
     const key = index * TERMS + term
     const before = this.#chains.get(key) ?? chain
@@ -214,7 +215,7 @@ export class Checker {
     this.#chains.set(key, chain)
   }
 
-  #configurations(node: SimNode, commitIndex: number): void {
+  #configurations(node: RaftSimNode, commitIndex: number): void {
     const { visible } = node.disk
     let pending = 0
     for (let index = Math.max(commitIndex, visible.base.index) + 1; index <= visible.lastIndex; index++) {
@@ -224,7 +225,7 @@ export class Checker {
   }
 
   /** Checks that no message is sent before the state it depends on is durable. */
-  #message(node: SimNode, message: Message): void {
+  #message(node: RaftSimNode, message: Message): void {
     const { hardState, durable } = node.disk
     const { kind, term, to } = message
     if (kind === 'voteResponse' && !message.reject) {
@@ -246,7 +247,7 @@ export class Checker {
     }
   }
 
-  #progress(node: SimNode): void {
+  #progress(node: RaftSimNode): void {
     const { limits } = node.params
     for (const { peer, match, next, inflightMessages, inflightBytes } of node.running.status().progress) {
       check(match < next, 'match < next', () => `node ${node.id} of ${peer}: ${match}, ${next}`)
@@ -275,7 +276,7 @@ export class Checker {
   }
 
   /** The state machine of `node` ran the entry at `index`. */
-  applied(node: SimNode, index: number, chain: number): void {
+  applied(node: RaftSimNode, index: number, chain: number): void {
     const seen = this.#of(node)
     check(index === seen.appliedIndex + 1, 'entries are applied in order', () => `node ${node.id}: ${index}`)
     seen.appliedIndex = index
@@ -285,7 +286,7 @@ export class Checker {
   }
 
   /** A node that has applied a configuration must still know after a crash that it is committed. */
-  reconfigured(node: SimNode, index: number, conf: ConfState): void {
+  reconfigured(node: RaftSimNode, index: number, conf: ConfState): void {
     const durable = Math.max(node.disk.hardState.commitIndex, node.disk.manifest.index)
     check(
       durable >= index,
@@ -296,7 +297,7 @@ export class Checker {
   }
 
   /** The configuration in force on `node` after applying `index`. */
-  configured(node: SimNode, index: number, conf: ConfState): void {
+  configured(node: RaftSimNode, index: number, conf: ConfState): void {
     const text = JSON.stringify(conf)
     const before = this.#confs.get(index) ?? text
     check(
@@ -312,7 +313,7 @@ export class Checker {
   }
 
   /** A snapshot replaced the log and the state of `node`. */
-  installed(node: SimNode): void {
+  installed(node: RaftSimNode): void {
     const seen = this.#of(node)
     const { index, chain, conf } = node.disk.manifest
     check(chain === this.#committed[index], 'a snapshot equals the log it stands for', () => `${index}`)
@@ -323,18 +324,18 @@ export class Checker {
   }
 
   /** A snapshot carries the configuration of its index: that of the last change at or before it. */
-  configuredBySnapshot(node: SimNode, index: number, conf: ConfState): void {
+  configuredBySnapshot(node: RaftSimNode, index: number, conf: ConfState): void {
     let last = -1
     for (const at of this.#confs.keys()) if (at <= index && at > last) last = at
     if (last >= 0) this.configured(node, last, conf)
   }
 
-  readAsked(node: SimNode, position: number): void {
+  readAsked(node: RaftSimNode, position: number): void {
     this.#reads.set(`${node.id}/${node.generation}/${position}`, this.maxCommitted)
   }
 
   /** R3: the answer covers everything that was committed anywhere when the read was asked for. */
-  readAnswered(node: SimNode, position: number, index: number): void {
+  readAnswered(node: RaftSimNode, position: number, index: number): void {
     const key = `${node.id}/${node.generation}/${position}`
     const required = this.#reads.get(key)
     check(required !== undefined, 'a read is answered once', () => `node ${node.id}, position ${position}`)
@@ -348,7 +349,7 @@ export class Checker {
   }
 
   /** True if every member of the configuration of `leader` has applied the leader's whole log. */
-  converged(leader: SimNode): boolean {
+  converged(leader: RaftSimNode): boolean {
     const core = leader.running
     if (core.confState.votersOutgoing.length > 0 || core.commitIndex !== core.lastIndex) return false
     return allPeers(core.confState).every((peer) => {

@@ -9,36 +9,36 @@ import type { ConfState, HardState, SnapshotMeta } from '../../raft/types.ts'
 import { LogImage } from './log-image.ts'
 
 /** The durable state machine. The chain hash stands for its content. */
-export interface Manifest {
+export interface RaftSimManifest {
   readonly index: number
   readonly term: number
   readonly chain: number
   readonly conf: ConfState
 }
 
-export interface Install {
+export interface SnapshotInstall {
   readonly meta: SnapshotMeta
   readonly chain: number
 }
 
-export interface Write {
+export interface RaftSimWrite {
   readonly number: number
   readonly entries: readonly Entry[]
   readonly hardState: HardState | null
-  readonly install: Install | null
+  readonly install: SnapshotInstall | null
 }
 
-export class SimDisk {
+export class RaftSimDisk {
   /** What survives a crash. */
   readonly durable = new LogImage()
   hardState: HardState = { term: 0, votedFor: 0, commitIndex: 0 }
-  manifest: Manifest = { index: 0, term: 0, chain: 0, conf: EMPTY_CONF }
+  manifest: RaftSimManifest = { index: 0, term: 0, chain: 0, conf: EMPTY_CONF }
   /** What the node sees: durable plus everything appended. */
   readonly visible = new LogImage()
-  #queue: Write[] = []
+  #queue: RaftSimWrite[] = []
 
   /** Bootstraps an initial member, with the bootstrap entry either in the log or already compacted. */
-  found(entry: Entry, conf: ConfState | null): void {
+  bootstrap(entry: Entry, conf: ConfState | null): void {
     this.durable.append([entry])
     this.hardState = { term: entry.term, votedFor: 0, commitIndex: entry.index }
     if (conf !== null) {
@@ -53,19 +53,19 @@ export class SimDisk {
     return this.#queue.length === 0
   }
 
-  append(write: Write): void {
+  append(write: RaftSimWrite): void {
     this.#queue.push(write)
     this.visible.append(write.entries)
   }
 
   /** Makes the first `count` writes durable and returns them. */
-  complete(count: number): Write[] {
+  complete(count: number): RaftSimWrite[] {
     const done = this.#queue.splice(0, count)
     for (const write of done) this.#apply(write)
     return done
   }
 
-  #apply(write: Write): void {
+  #apply(write: RaftSimWrite): void {
     if (write.install !== null) {
       const { meta, chain } = write.install
       this.durable.reset({ index: meta.index, term: meta.term, chain })

@@ -5,31 +5,31 @@
 import type { Random } from '../../lib/random.ts'
 import { allPeers, isVoter } from '../../raft/membership.ts'
 import type { ConfChangeStep } from '../../raft/types.ts'
-import type { SimNetwork } from './network.ts'
-import { type SimNode, TICK_MS } from './node.ts'
-import type { SimParams } from './params.ts'
-import type { Scheduler } from './scheduler.ts'
+import type { RaftSimEventQueue } from './event-queue.ts'
+import type { RaftSimNetwork } from './network.ts'
+import { type RaftSimNode, TICK_MS } from './node.ts'
+import type { RaftSimParams } from './params.ts'
 
-export interface Cluster {
-  readonly scheduler: Scheduler
-  readonly network: SimNetwork
-  readonly params: SimParams
+export interface RaftSimCluster {
+  readonly scheduler: RaftSimEventQueue
+  readonly network: RaftSimNetwork
+  readonly params: RaftSimParams
   /** Every node that was ever started. */
-  readonly nodes: SimNode[]
+  readonly nodes: RaftSimNode[]
   /** Starts an empty node that no configuration knows yet; null when none is left. */
-  addSpare(): SimNode | null
+  addSpare(): RaftSimNode | null
   note(text: () => string): void
 }
 
 export type FaultCounts = Record<string, number>
 
-export class Faults {
-  readonly #cluster: Cluster
+export class RaftFaultInjector {
+  readonly #cluster: RaftSimCluster
   readonly #random: Random
   readonly counts: FaultCounts = {}
   #ended = false
 
-  constructor(cluster: Cluster, random: Random) {
+  constructor(cluster: RaftSimCluster, random: Random) {
     this.#cluster = cluster
     this.#random = random
   }
@@ -72,18 +72,18 @@ export class Faults {
     again()
   }
 
-  #pick(random: Random, allowed: (node: SimNode) => boolean): SimNode | null {
+  #pick(random: Random, allowed: (node: RaftSimNode) => boolean): RaftSimNode | null {
     const candidates = this.#cluster.nodes.filter(allowed)
     return candidates.length === 0 ? null : (candidates[random.below(candidates.length)] ?? null)
   }
 
   /** Picks a node, with a bias towards those that believe they lead, because bugs show up there. */
-  #victim(random: Random): SimNode | null {
+  #victim(random: Random): RaftSimNode | null {
     const leader = random.float() < 0.4 ? this.#leader(random) : null
     return leader ?? this.#pick(random, (node) => node.isUp)
   }
 
-  #leader(random: Random): SimNode | null {
+  #leader(random: Random): RaftSimNode | null {
     return this.#pick(random, (node) => node.isUp && node.core?.role === 'leader')
   }
 
@@ -103,7 +103,7 @@ export class Faults {
   }
 
   /** Simulates connection resets: the followers of a dead node forget it at once, later or never. */
-  #hintOthers(random: Random, dead: SimNode): void {
+  #hintOthers(random: Random, dead: RaftSimNode): void {
     if (this.#cluster.params.hintMs === 0) return
     for (const node of this.#cluster.nodes) {
       if (node === dead || node.core?.leader !== dead.id || random.float() < 0.2) continue
@@ -152,7 +152,7 @@ export class Faults {
     return true
   }
 
-  #drawSteps(random: Random, leader: SimNode): ConfChangeStep[] {
+  #drawSteps(random: Random, leader: RaftSimNode): ConfChangeStep[] {
     const conf = leader.running.confState
     const steps: ConfChangeStep[] = []
     const voters = conf.voters.filter((peer) => isVoter(conf, peer))

@@ -7,17 +7,17 @@ import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
 import { decodeMessage, encodeMessage } from '../../raft/message-codec.ts'
 import type { Message } from '../../raft/messages.ts'
-import { SIM_GROUP, type SimNode } from './node.ts'
-import type { SimParams } from './params.ts'
-import type { Scheduler } from './scheduler.ts'
+import type { RaftSimEventQueue } from './event-queue.ts'
+import { type RaftSimNode, SIM_GROUP } from './node.ts'
+import type { RaftSimParams } from './params.ts'
 
 const PEERS = 64
 
-export class SimNetwork {
-  readonly #scheduler: Scheduler
-  readonly #params: SimParams
+export class RaftSimNetwork {
+  readonly #scheduler: RaftSimEventQueue
+  readonly #params: RaftSimParams
   readonly #random: Random
-  readonly #nodes = new Map<number, SimNode>()
+  readonly #nodes = new Map<number, RaftSimNode>()
   /** Directed links that deliver nothing: from * PEERS + to. */
   readonly #blocked = new Set<number>()
   readonly #lastArrival = new Map<number, number>()
@@ -29,13 +29,13 @@ export class SimNetwork {
   /** Called with every delivery. */
   onDeliver: (message: Message) => void = () => {}
 
-  constructor(scheduler: Scheduler, params: SimParams, random: Random) {
+  constructor(scheduler: RaftSimEventQueue, params: RaftSimParams, random: Random) {
     this.#scheduler = scheduler
     this.#params = params
     this.#random = random
   }
 
-  add(node: SimNode): void {
+  add(node: RaftSimNode): void {
     this.#nodes.set(node.id, node)
   }
 

@@ -10,31 +10,31 @@ import { RaftCore } from '../../raft/core.ts'
 import { EMPTY_CONF } from '../../raft/membership.ts'
 import type { Message } from '../../raft/messages.ts'
 import type { ConfChange, ConfState, Ready, SnapshotMeta } from '../../raft/types.ts'
-import type { Checker } from './checker.ts'
-import { type Manifest, SimDisk, type Write } from './disk.ts'
-import type { SimParams } from './params.ts'
+import type { RaftChecker } from './checker.ts'
+import { RaftSimDisk, type RaftSimManifest, type RaftSimWrite } from './disk.ts'
+import type { RaftSimEventQueue } from './event-queue.ts'
+import type { RaftSimParams } from './params.ts'
 import { simReader } from './reader.ts'
-import type { Scheduler } from './scheduler.ts'
 
 export const SIM_GROUP = 1
 export const TICK_MS = 10
 
 /** The environment of a node. */
-export interface World {
-  readonly scheduler: Scheduler
-  readonly checker: Checker
-  readonly params: SimParams
-  send(from: SimNode, message: Message): void
+export interface RaftSimWorld {
+  readonly scheduler: RaftSimEventQueue
+  readonly checker: RaftChecker
+  readonly params: RaftSimParams
+  send(from: RaftSimNode, message: Message): void
   /** Records a state that is offered as a snapshot. */
-  offerSnapshot(manifest: Manifest): void
+  offerSnapshot(manifest: RaftSimManifest): void
   /** The state of an offered snapshot, or null if `from` is unreachable. */
-  fetchSnapshot(from: number, to: SimNode, meta: SnapshotMeta): Manifest | null
+  fetchSnapshot(from: number, to: RaftSimNode, meta: SnapshotMeta): RaftSimManifest | null
 }
 
-export class SimNode {
+export class RaftSimNode {
   readonly id: number
-  readonly disk = new SimDisk()
-  readonly #world: World
+  readonly disk = new RaftSimDisk()
+  readonly #world: RaftSimWorld
   readonly #random: Random
   /** Null while it is down. */
   core: RaftCore | null = null
@@ -50,17 +50,17 @@ export class SimNode {
   #applied = { index: 0, chain: 0, conf: EMPTY_CONF as ConfState }
   #applyTo = 0
   #applying = false
-  #turnDue = false
+  #readyScheduled = false
   #commitDue = false
   #diskBusy = false
 
-  constructor(id: number, world: World, random: Random) {
+  constructor(id: number, world: RaftSimWorld, random: Random) {
     this.id = id
     this.#world = world
     this.#random = random
   }
 
-  get params(): SimParams {
+  get params(): RaftSimParams {
     return this.#world.params
   }
 
@@ -78,7 +78,7 @@ export class SimNode {
     this.#applied = { index: manifest.index, chain: manifest.chain, conf: manifest.conf }
     this.#applyTo = manifest.index
     this.#applying = false
-    this.#turnDue = false
+    this.#readyScheduled = false
     this.#commitDue = false
     this.#diskBusy = false
     this.pausedUntil = 0
@@ -97,7 +97,7 @@ export class SimNode {
     })
     checker.started(this)
     this.#tickLater()
-    this.#turn()
+    this.#scheduleReady()
   }
 
   crash(): void {
@@ -123,7 +123,7 @@ export class SimNode {
   call<T>(action: (core: RaftCore) => T): T {
     const result = action(this.running)
     this.#world.checker.observe(this)
-    this.#turn()
+    this.#scheduleReady()
     return result
   }
 
@@ -165,20 +165,20 @@ export class SimNode {
     })
   }
 
-  #turn(): void {
-    if (this.#turnDue) return
-    this.#turnDue = true
+  #scheduleReady(): void {
+    if (this.#readyScheduled) return
+    this.#readyScheduled = true
     const { turnMs } = this.params
-    if (turnMs === 0) this.#runTurn()
-    else this.later(this.#random.float() * turnMs, () => this.#runTurn())
+    if (turnMs === 0) this.#processReady()
+    else this.later(this.#random.float() * turnMs, () => this.#processReady())
   }
 
-  #runTurn(): void {
+  #processReady(): void {
     for (let rounds = 0; this.running.hasReady(); rounds++) {
       assert(rounds < 100, 'A core has something to say forever')
       this.#handle(this.running.takeReady())
     }
-    this.#turnDue = false
+    this.#readyScheduled = false
     if (this.running.commitBroadcastDue) this.#broadcastLater()
   }
 
@@ -206,7 +206,7 @@ export class SimNode {
     if (ready.installSnapshot !== null) this.#fetch(ready.installSnapshot)
   }
 
-  #write(write: Write): void {
+  #write(write: RaftSimWrite): void {
     this.disk.append(write)
     if (this.#diskBusy) return
     this.#diskBusy = true

@@ -5,7 +5,7 @@
 import type { Random } from '../../lib/random.ts'
 import type { CoreLimits } from '../../raft/state.ts'
 
-export interface SimParams {
+export interface RaftSimParams {
   readonly voters: number
   /** Nodes that membership changes may add; every identity is used once. */
   readonly spares: number
@@ -57,7 +57,7 @@ export interface SimParams {
   readonly trailing: number
 }
 
-export function drawParams(random: Random): SimParams {
+export function drawParams(random: Random): RaftSimParams {
   const sometimes = (probability: number, value: () => number): number =>
     random.float() < probability ? value() : 0
   const between = (low: number, high: number): number => low + random.below(high - low + 1)

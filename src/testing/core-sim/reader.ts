@@ -5,9 +5,9 @@
 import type { Random } from '../../lib/random.ts'
 import type { LogReader, SnapshotMeta } from '../../raft/types.ts'
 import type { LogImage } from './log-image.ts'
-import type { SimNode, World } from './node.ts'
+import type { RaftSimNode, RaftSimWorld } from './node.ts'
 
-export function simReader(node: SimNode, world: World, random: Random): LogReader {
+export function simReader(node: RaftSimNode, world: RaftSimWorld, random: Random): LogReader {
   const { visibleAtOnce, notInMemory } = world.params
   const log: LogImage = visibleAtOnce ? node.disk.visible : node.disk.durable
   const misses = (): boolean => notInMemory > 0 && random.float() < notInMemory

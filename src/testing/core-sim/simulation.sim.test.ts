@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { mistakes, plant } from './planted.ts'
+import { injectBug, raftBugs } from './injected-bugs.ts'
 import { runCoreSeed, runCoreSeeds } from './simulation.ts'
 
 const SEEDS = 100
@@ -30,9 +30,9 @@ test('a seed gives the same events every time, traced or not', () => {
 })
 
 describe('planted mistakes are found', () => {
-  for (const name of mistakes) {
+  for (const name of raftBugs) {
     test(name, (context) => {
-      const remove = plant(name)
+      const remove = injectBug(name)
       try {
         const summary = runCoreSeeds({ from: 1, count: PLANTED_SEEDS, stopAtFirst: true, checkEvery: 0 })
         const [failure] = summary.failures

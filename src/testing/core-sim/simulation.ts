@@ -7,28 +7,28 @@ import { type Random, SeededRandom } from '../../lib/random.ts'
 import { confOfVoters } from '../../raft/membership.ts'
 import type { Message } from '../../raft/messages.ts'
 import type { SnapshotMeta } from '../../raft/types.ts'
-import { Checker, Violation } from './checker.ts'
-import type { Manifest } from './disk.ts'
-import { type Cluster, type FaultCounts, Faults } from './faults.ts'
-import { foundingEntry } from './founding.ts'
+import { bootstrapEntry } from './bootstrap-entry.ts'
+import { RaftChecker, RaftViolation } from './checker.ts'
+import type { RaftSimManifest } from './disk.ts'
+import { RaftSimEventQueue } from './event-queue.ts'
+import { type FaultCounts, RaftFaultInjector, type RaftSimCluster } from './faults.ts'
 import { chainAfter } from './log-image.ts'
-import { SimNetwork } from './network.ts'
-import { SIM_GROUP, SimNode, TICK_MS, type World } from './node.ts'
-import { drawParams, type SimParams } from './params.ts'
-import { Scheduler } from './scheduler.ts'
+import { RaftSimNetwork } from './network.ts'
+import { RaftSimNode, type RaftSimWorld, SIM_GROUP, TICK_MS } from './node.ts'
+import { drawParams, type RaftSimParams } from './params.ts'
 
-export interface SimOptions {
+export interface RaftSimOptions {
   /** Keep the text of every event; slow. */
   readonly trace?: boolean
   /** Overrides of what the seed draws. */
-  readonly params?: Partial<SimParams>
+  readonly params?: Partial<RaftSimParams>
   /** Called for every node before its first start, to inject bugs. */
-  readonly onNode?: (node: SimNode) => void
+  readonly onNode?: (node: RaftSimNode) => void
 }
 
-export interface SimReport {
+export interface RaftSimReport {
   readonly seed: number
-  readonly params: SimParams
+  readonly params: RaftSimParams
   /** A hash of all events. It differs between runs of one seed only if something is nondeterministic. */
   readonly hash: number
   readonly events: number
@@ -49,43 +49,43 @@ const KEPT_FAILURES = 20
 /** How long a healed cluster may take to converge, in election timeouts. */
 const CONVERGE_TIMEOUTS = 60
 
-class Simulation implements World, Cluster {
-  readonly scheduler = new Scheduler()
-  readonly checker = new Checker()
-  readonly params: SimParams
-  readonly network: SimNetwork
-  readonly nodes: SimNode[] = []
-  readonly faults: Faults
+class Simulation implements RaftSimWorld, RaftSimCluster {
+  readonly scheduler = new RaftSimEventQueue()
+  readonly checker = new RaftChecker()
+  readonly params: RaftSimParams
+  readonly network: RaftSimNetwork
+  readonly nodes: RaftSimNode[] = []
+  readonly faults: RaftFaultInjector
   readonly lines: string[] = []
   hash = 0
   readonly #random: Random
-  readonly #options: SimOptions
-  readonly #snapshots = new Map<number, Manifest>()
+  readonly #options: RaftSimOptions
+  readonly #snapshots = new Map<number, RaftSimManifest>()
   #sparesLeft: number
   #clientsStopped = false
   #proposals = 0
 
-  constructor(seed: number, options: SimOptions) {
+  constructor(seed: number, options: RaftSimOptions) {
     const random = new SeededRandom(seed)
     this.#random = random
     this.#options = options
     this.params = { ...drawParams(random.fork('params')), ...options.params }
     this.#sparesLeft = this.params.spares
-    this.network = new SimNetwork(this.scheduler, this.params, random.fork('network'))
+    this.network = new RaftSimNetwork(this.scheduler, this.params, random.fork('network'))
     this.network.onDeliver = (message) => this.#delivered(message)
-    this.faults = new Faults(this, random.fork('faults'))
+    this.faults = new RaftFaultInjector(this, random.fork('faults'))
   }
 
-  send(from: SimNode, message: Message): void {
+  send(from: RaftSimNode, message: Message): void {
     this.note(() => `${from.id} sends ${text(message)}`)
     this.network.send(message)
   }
 
-  offerSnapshot(manifest: Manifest): void {
+  offerSnapshot(manifest: RaftSimManifest): void {
     this.#snapshots.set(manifest.index, manifest)
   }
 
-  fetchSnapshot(from: number, to: SimNode, meta: SnapshotMeta): Manifest | null {
+  fetchSnapshot(from: number, to: RaftSimNode, meta: SnapshotMeta): RaftSimManifest | null {
     const source = this.nodes.find((node) => node.id === from)
     if (source === undefined || !source.isUp || !this.network.isOpen(from, to.id)) return null
     return this.#snapshots.get(meta.index) ?? null
@@ -95,7 +95,7 @@ class Simulation implements World, Cluster {
     if (this.#options.trace === true) this.lines.push(`${this.scheduler.now.toFixed(2)} ${line()}`)
   }
 
-  addSpare(): SimNode | null {
+  addSpare(): RaftSimNode | null {
     if (this.#sparesLeft === 0) return null
     this.#sparesLeft--
     const node = this.#addNode()
@@ -103,9 +103,9 @@ class Simulation implements World, Cluster {
     return node
   }
 
-  #addNode(): SimNode {
+  #addNode(): RaftSimNode {
     const id = this.nodes.length + 1
-    const node = new SimNode(id, this, this.#random.fork(`node ${id}`))
+    const node = new RaftSimNode(id, this, this.#random.fork(`node ${id}`))
     this.nodes.push(node)
     this.network.add(node)
     this.checker.add(node)
@@ -126,14 +126,14 @@ class Simulation implements World, Cluster {
 
   /** Runs the fault phase, then the phase in which the cluster must converge. */
   run(): void {
-    this.#found()
+    this.#bootstrap()
     this.#clients()
     this.faults.begin()
     while (this.scheduler.runOne(this.params.faultyMs)) this.#mix(this.scheduler.scheduled)
     this.#converge()
   }
 
-  #found(): void {
+  #bootstrap(): void {
     for (let i = 0; i < this.params.voters; i++) this.#addNode()
     const members = this.nodes.map(({ id }) => ({
       peerId: id,
@@ -141,11 +141,11 @@ class Simulation implements World, Cluster {
       incarnation: '',
       peerAddress: '',
     }))
-    const entry = foundingEntry(SIM_GROUP, members)
-    this.checker.founded(chainAfter(0, entry))
+    const entry = bootstrapEntry(SIM_GROUP, members)
+    this.checker.bootstrapped(chainAfter(0, entry))
     const conf = confOfVoters(this.nodes.map((node) => node.id))
     for (const node of this.nodes) {
-      node.disk.found(entry, this.params.foundedByEntry ? null : conf)
+      node.disk.bootstrap(entry, this.params.foundedByEntry ? null : conf)
       this.checker.configured(node, 1, conf)
       node.start()
     }
@@ -154,19 +154,19 @@ class Simulation implements World, Cluster {
   #clients(): void {
     const random = this.#random.fork('clients')
     const { proposeMs, readMs } = this.params
-    this.#often(random, proposeMs, () => this.#propose(random))
-    this.#often(random, readMs, () => this.#readEverywhere())
+    this.#repeat(random, proposeMs, () => this.#propose(random))
+    this.#repeat(random, readMs, () => this.#readEverywhere())
   }
 
-  #often(random: Random, meanMs: number, action: () => void): void {
+  #repeat(random: Random, meanMs: number, action: () => void): void {
     this.scheduler.after(meanMs * 2 * random.float(), () => {
       if (this.#clientsStopped) return
       action()
-      this.#often(random, meanMs, action)
+      this.#repeat(random, meanMs, action)
     })
   }
 
-  #leader(random: Random): SimNode | null {
+  #leader(random: Random): RaftSimNode | null {
     const leaders = this.nodes.filter((node) => node.isUp && node.core?.role === 'leader')
     return leaders[random.below(Math.max(leaders.length, 1))] ?? null
   }
@@ -204,11 +204,11 @@ class Simulation implements World, Cluster {
       // A few more proposals make lagging nodes notice; then they stop so that all can catch up.
       if (proposals++ < 10) this.#propose(random)
     }
-    throw new Violation(`a healed cluster converges: not within ${CONVERGE_TIMEOUTS} election timeouts`)
+    throw new RaftViolation(`a healed cluster converges: not within ${CONVERGE_TIMEOUTS} election timeouts`)
   }
 
   #hasConverged(): boolean {
-    let newest: SimNode | null = null
+    let newest: RaftSimNode | null = null
     for (const node of this.nodes) {
       if (node.core?.role !== 'leader') continue
       if (newest === null || node.running.term > newest.running.term) newest = node
@@ -224,13 +224,13 @@ function text(message: Message): string {
 }
 
 /** Runs one seed. A broken invariant is in the report; any other error of the simulation itself is thrown. */
-export function runCoreSeed(seed: number, options: SimOptions = {}): SimReport {
+export function runCoreSeed(seed: number, options: RaftSimOptions = {}): RaftSimReport {
   const simulation = new Simulation(seed, options)
   let violation: string | null = null
   try {
     simulation.run()
   } catch (error) {
-    if (!(error instanceof Violation) && !(error instanceof AssertionError)) throw error
+    if (!(error instanceof RaftViolation) && !(error instanceof AssertionError)) throw error
     violation = `${error.name}: ${error.message}`
     simulation.note(() => `${error.stack}`)
   }
@@ -251,7 +251,7 @@ export function runCoreSeed(seed: number, options: SimOptions = {}): SimReport {
   }
 }
 
-export interface SimSummary {
+export interface RaftSimSummary {
   readonly seeds: number
   readonly events: number
   readonly committed: number
@@ -259,26 +259,26 @@ export interface SimSummary {
   readonly reads: number
   readonly faults: FaultCounts
   /** Reports of seeds that broke an invariant, the first 20. */
-  readonly failures: readonly SimReport[]
+  readonly failures: readonly RaftSimReport[]
   readonly failed: number
 }
 
-export interface SeedRange extends SimOptions {
+export interface RaftSeedRange extends RaftSimOptions {
   readonly from: number
   readonly count: number
   /** Stop at the first violation. */
   readonly stopAtFirst?: boolean
   /** Every so many seeds one is run twice and its hashes compared; 0 = never. Default 50. */
   readonly checkEvery?: number
-  readonly onReport?: (report: SimReport) => void
+  readonly onReport?: (report: RaftSimReport) => void
 }
 
 /** Runs seeds from, from + 1, ...; a run that is not deterministic throws. */
-export function runCoreSeeds(range: SeedRange): SimSummary {
+export function runCoreSeeds(range: RaftSeedRange): RaftSimSummary {
   const { from, count, stopAtFirst = false, checkEvery = 50 } = range
   const total = { seeds: 0, events: 0, committed: 0, leaders: 0, reads: 0, failed: 0 }
   const faults: FaultCounts = {}
-  const failures: SimReport[] = []
+  const failures: RaftSimReport[] = []
   for (let seed = from; seed < from + count; seed++) {
     const report = runCoreSeed(seed, range)
     if (checkEvery > 0 && seed % checkEvery === 0) assertSame(report, runCoreSeed(seed, range))
@@ -297,6 +297,6 @@ export function runCoreSeeds(range: SeedRange): SimSummary {
   return { ...total, faults, failures }
 }
 
-function assertSame(first: SimReport, second: SimReport): void {
+function assertSame(first: RaftSimReport, second: RaftSimReport): void {
   assert(first.hash === second.hash, () => `Seed ${first.seed} is not deterministic`)
 }

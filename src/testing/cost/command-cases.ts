@@ -5,10 +5,10 @@
 import type { CommandRow } from '../../engine/commands/command.ts'
 import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
-import { type Argument, parseSyntax } from '../../protocol/command-syntax.ts'
-import type { EngineClient, Word } from '../engine/engine-client.ts'
+import { type CommandArgument, parseSyntax } from '../../protocol/command-syntax.ts'
+import type { EngineClient, TestArgument } from '../engine/engine-client.ts'
 
-export interface Shape {
+export interface DataShape {
   readonly name: string
   /** Members of each collection. */
   readonly count: number
@@ -25,7 +25,7 @@ const LONG = 20_000
 const BATCH = 2_000
 
 /** With `scale` 1, a call takes a few milliseconds. */
-export function shapesOf(scale: number): Shape[] {
+export function shapesOf(scale: number): DataShape[] {
   const many = 2_000 * scale
   const long = (index: number): string => String(index).padStart(LONG, 'a')
   return [
@@ -49,12 +49,12 @@ export function shapesOf(scale: number): Shape[] {
 }
 
 /** Two equal keys of each type: `hash:0`, `hash:1` and so on. */
-export function fill(client: EngineClient, { count, member, text }: Shape): void {
+export function fill(client: EngineClient, { count, member, text }: DataShape): void {
   for (const copy of [0, 1]) {
     client.run('SET', `string:${copy}`, text)
     for (let from = 0; from < count; from += BATCH) {
       const indexes = Array.from({ length: Math.min(BATCH, count - from) }, (_, i) => from + i)
-      const add = (name: string, type: KeyType, words: (index: number) => Word[]): void => {
+      const add = (name: string, type: KeyType, words: (index: number) => TestArgument[]): void => {
         client.run(name, `${type}:${copy}`, ...indexes.flatMap(words))
       }
       add('HSET', 'hash', (i) => [member(i), member(i)])
@@ -68,7 +68,12 @@ export function fill(client: EngineClient, { count, member, text }: Shape): void
 }
 
 /** Generates the arguments of one call. Some calls are syntax errors, which cost little. */
-export function generateCall(client: EngineClient, row: CommandRow, shape: Shape, random: Random): Word[] {
+export function generateCall(
+  client: EngineClient,
+  row: CommandRow,
+  shape: DataShape,
+  random: Random,
+): TestArgument[] {
   const pick = <T>(items: readonly T[]): T => must(items[random.below(items.length)], 'choice')
   const { count, member } = shape
   const group = row.group === 'bitmap' ? 'string' : row.group
@@ -78,7 +83,7 @@ export function generateCall(client: EngineClient, row: CommandRow, shape: Shape
   const first = pick([0, 0, count - 1, count])
   const copy = random.below(2)
 
-  const choices = ({ name, type: kind }: Argument, index: number): readonly Word[] => {
+  const choices = ({ name, type: kind }: CommandArgument, index: number): readonly TestArgument[] => {
     if (name === 'numkeys' || name === 'numfields') return [repeats]
     if (kind === 'key') return [/dest|dst|new/.test(name) ? 'target' : `${type}:${(copy + index) % 2}`]
     if (kind === 'pattern') return ['*', `*${'a'.repeat(200)}b`, `*[${'b'.repeat(200)}]`, 'string:*', '#']
@@ -99,12 +104,12 @@ export function generateCall(client: EngineClient, row: CommandRow, shape: Shape
     return [member(first + index)]
   }
 
-  const wordsOf = (argument: Argument): ((index: number) => Word[]) => {
+  const wordsOf = (argument: CommandArgument): ((index: number) => TestArgument[]) => {
     if (argument.isOptional && random.below(2) === 0) return () => []
     const token = argument.token === null ? [] : [argument.token]
     const choice = random.u32()
     const parts = (argument.type === 'oneof' ? [pick(argument.parts)] : argument.parts).map(wordsOf)
-    const once = (index: number): Word[] => {
+    const once = (index: number): TestArgument[] => {
       if (argument.type === 'pure-token') return token
       if (parts.length > 0) return [...token, ...parts.flatMap((part) => part(index))]
       const words = choices(argument, index)

@@ -4,10 +4,10 @@ import { must } from '../../lib/assert.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { CostMeter } from '../../protocol/cost-meter.ts'
 import { isErrorReply } from '../../protocol/reply.ts'
-import { EngineClient, type Word } from '../engine/engine-client.ts'
+import { EngineClient, type TestArgument } from '../engine/engine-client.ts'
 import { patch } from '../patch.ts'
 import { MapStore } from '../storage/map-store.ts'
-import { fill, generateCall, type Shape } from './command-cases.ts'
+import { type DataShape, fill, generateCall } from './command-cases.ts'
 
 export interface Measurement {
   readonly command: string
@@ -22,7 +22,7 @@ export interface Measurement {
 
 export interface CostRun {
   readonly seed: number
-  readonly shape: Shape
+  readonly shape: DataShape
   readonly callsPerCommand: number
   /** A call that takes longer is timed again, since compilation and garbage collection only ever add time. */
   readonly allowedNs: (chargedNs: number) => number
@@ -51,7 +51,7 @@ export function measureCommands(
     }
   })
 
-  const measure = (name: string, words: readonly Word[]): Measurement => {
+  const measure = (name: string, words: readonly TestArgument[]): Measurement => {
     const command = must(client.commandOf(words), 'command')
     const call = `${shape.name}: ${words
       .slice(0, 9)
@@ -85,8 +85,8 @@ export function measureCommands(
     return rows.flatMap((row) => {
       const random = new SeededRandom(seed).fork(`${shape.name} ${row.name}`)
       const calls: Measurement[] = []
-      const goesOn = (): boolean => calls.length < CALLS_MAX && calls.every(({ isError }) => isError)
-      while (calls.length < callsPerCommand || goesOn()) {
+      const needsMore = (): boolean => calls.length < CALLS_MAX && calls.every(({ isError }) => isError)
+      while (calls.length < callsPerCommand || needsMore()) {
         calls.push(measure(row.name, generateCall(client, row, shape, random)))
       }
       return calls

@@ -1,8 +1,8 @@
 /** Worst-case Redis requests for CPU time or memory. Each has a size that can be reduced until it is permitted. */
 import { limits } from '../../protocol/limits.ts'
-import type { Word } from '../engine/engine-client.ts'
+import type { TestArgument } from '../engine/engine-client.ts'
 
-type Commands = readonly (readonly Word[])[]
+type Commands = readonly (readonly TestArgument[])[]
 
 export interface RedisCase {
   readonly name: (size: number) => string
@@ -21,7 +21,11 @@ function times<T>(count: number, item: (index: number) => T): T[] {
   return Array.from({ length: count }, (_, index) => item(index))
 }
 
-function batches(head: readonly Word[], count: number, words: (index: number) => readonly Word[]): Commands {
+function batches(
+  head: readonly TestArgument[],
+  count: number,
+  words: (index: number) => readonly TestArgument[],
+): Commands {
   return times(count / BATCH, (batch) => [...head, ...times(BATCH, (i) => words(batch * BATCH + i)).flat()])
 }
 

@@ -6,16 +6,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { freePorts } from '../free-ports.ts'
-import { type ProgramResult, runWithInput } from '../processes/programs.ts'
-import { DEPLOY_FOLDER } from './prometheus.ts'
+import { type ProcessResult, runWithInput } from '../processes/executables.ts'
+import { DEPLOY_DIRECTORY } from './prometheus.ts'
 
-const SCRIPT = join(DEPLOY_FOLDER, '..', 'scripts', 'cluster.sh')
+const SCRIPT = join(DEPLOY_DIRECTORY, '..', 'scripts', 'cluster.sh')
 
 describe('scripts/cluster.sh --local', () => {
   let folder = ''
   let settings: string[] = []
 
-  function script(args: readonly string[], input = ''): Promise<ProgramResult> {
+  function script(args: readonly string[], input = ''): Promise<ProcessResult> {
     return runWithInput('env', [...settings, 'bash', SCRIPT, ...args], input)
   }
 

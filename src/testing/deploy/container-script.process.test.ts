@@ -4,8 +4,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { runWithInput } from '../processes/programs.ts'
-import { DEPLOY_FOLDER } from './prometheus.ts'
+import { runWithInput } from '../processes/executables.ts'
+import { DEPLOY_DIRECTORY } from './prometheus.ts'
 
 /** Lists the containers and volumes that the test specifies, and prints any other command it receives. */
 const DOCKER = `#!/usr/bin/env bash
@@ -36,7 +36,7 @@ describe('scripts/cluster.sh --docker', () => {
     return output
   }
 
-  const own = `${join(DEPLOY_FOLDER, '..', 'scripts', 'cluster.sh')} --docker`
+  const own = `${join(DEPLOY_DIRECTORY, '..', 'scripts', 'cluster.sh')} --docker`
   const kalamdb = /compose -f \S*\/deploy\/kalamdb\/compose\.yaml stop\n$/
 
   test('is for those of deploy/kalamdb', async () => {
@@ -53,7 +53,7 @@ describe('scripts/cluster.sh --docker', () => {
   })
 
   test('is for the others alone when it is called in their folder', async () => {
-    const script = join(DEPLOY_FOLDER, 'kalamdb', 'cluster.sh')
+    const script = join(DEPLOY_DIRECTORY, 'kalamdb', 'cluster.sh')
     assert.match(await stop(script, 'simple-kv-node1\\n', ''), kalamdb)
   })
 })

@@ -4,15 +4,15 @@
  */
 import assert from 'node:assert/strict'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
-import { machine, type Summary, summarize } from '../processes/figures.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { machineInfo, type Summary, summarize } from '../processes/statistics.ts'
 import { pause, until } from '../processes/wait.ts'
 import { Haproxy } from './haproxy.ts'
 
 const ANSWERS = 20
 const PAUSE_MS = 2
 
-export interface FailoverOptions {
+export interface HaproxyFailoverOptions {
   readonly signal: 'SIGKILL' | 'SIGSTOP'
   /** The HAProxy section to use: the leader only, or all ready nodes. */
   readonly via: 'redisLeader' | 'redis'
@@ -21,7 +21,7 @@ export interface FailoverOptions {
   readonly clients: number
 }
 
-export interface FailoverReport extends FailoverOptions {
+export interface HaproxyFailoverReport extends HaproxyFailoverOptions {
   readonly acknowledged: number
   /** Errors that the callers of the clients saw. */
   readonly errors: Readonly<Record<string, number>>
@@ -32,10 +32,10 @@ export interface FailoverReport extends FailoverOptions {
 
 /** `edit` changes the shipped configuration. */
 export function failover(
-  options: FailoverOptions,
+  options: HaproxyFailoverOptions,
   edit: (config: string) => string = (config) => config,
-): Promise<FailoverReport> {
-  const run = async (cluster: TestCluster, haproxy: Haproxy): Promise<FailoverReport> => {
+): Promise<HaproxyFailoverReport> {
+  const run = async (cluster: TestCluster, haproxy: Haproxy): Promise<HaproxyFailoverReport> => {
     const gaps: number[] = []
     await haproxy.settled(() => cluster.leader(), cluster.nodes)
     const clients = await Promise.all(
@@ -43,20 +43,20 @@ export function failover(
         Incrementer.open(haproxy.ports[options.via], `counter${i}`),
       ),
     )
-    const { load1 } = machine()
+    const { load1 } = machineInfo()
     try {
       for (let round = 0; round < options.rounds; round++)
         gaps.push(await loseLeader(cluster, haproxy, clients, options.signal))
     } finally {
       await Promise.all(clients.map((client) => client.stop()))
     }
-    for (const client of clients) await client.judge(cluster.node(0))
+    for (const client of clients) await client.verify(cluster.node(0))
     return {
       ...options,
       acknowledged: clients.reduce((sum, client) => sum + client.acknowledged, 0),
       errors: tally(clients.flatMap((client) => client.errors)),
       gapMs: summarize(gaps),
-      machine: { ...machine(), load1 },
+      machine: { ...machineInfo(), load1 },
     }
   }
   return withCluster({}, (cluster) => Haproxy.with(cluster.nodes, (haproxy) => run(cluster, haproxy), edit))
@@ -136,7 +136,7 @@ class Incrementer {
    * Checks that every acknowledged increment is counted. The counter may be higher, because ioredis resends in-flight
    * commands after a broken connection, and a failed call may have been applied.
    */
-  async judge(node: NodeProcess): Promise<void> {
+  async verify(node: NodeProcess): Promise<void> {
     const connection = await node.connect()
     const reply = await connection.command('GET', this.key)
     connection.close()

@@ -5,18 +5,18 @@ import { test } from 'node:test'
 import { httpRequest } from '../clients/http-client.ts'
 import { freePorts } from '../free-ports.ts'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
-import { lacksPrograms, runWithInput } from '../processes/programs.ts'
+import { lacksExecutables, runWithInput } from '../processes/executables.ts'
 import { until } from '../processes/wait.ts'
 import { failover } from './failover.ts'
-import { Haproxy, patient } from './haproxy.ts'
-import { DEPLOY_FOLDER } from './prometheus.ts'
+import { Haproxy, withLongCheckTimeout } from './haproxy.ts'
+import { DEPLOY_DIRECTORY } from './prometheus.ts'
 import { ProxiedWatches } from './watches.ts'
 
-const reason = lacksPrograms('haproxy')
+const reason = lacksExecutables('haproxy')
 
 test('haproxy accepts the shipped configuration', async (t) => {
   if (reason !== null) return t.skip(reason)
-  const file = join(DEPLOY_FOLDER, 'haproxy', 'haproxy.cfg')
+  const file = join(DEPLOY_DIRECTORY, 'haproxy', 'haproxy.cfg')
   const { status, output } = await runWithInput('haproxy', ['-c', '-f', file])
   assert.equal(status, 0, output)
   assert.ok(!/warning/i.test(output), output)
@@ -29,7 +29,7 @@ const forms = [{ inline: 'plain' }, { inline: 'json' }, { inline: 'resp' }]
 test('haproxy knows the leader, follows it to another node, and watches go on behind it', async (t) => {
   if (reason !== null) return t.skip(reason)
   await withCluster({ nodeFlags: forms }, (cluster) =>
-    Haproxy.with(cluster.nodes, (haproxy) => followLeader(cluster, haproxy), patient),
+    Haproxy.with(cluster.nodes, (haproxy) => followLeader(cluster, haproxy), withLongCheckTimeout),
   )
   return undefined
 })
@@ -48,7 +48,7 @@ async function followLeader(cluster: TestCluster, haproxy: Haproxy): Promise<voi
     for (const key of ['watched-1', 'watched-2']) await watches.write(key)
     await leader.kill()
     for (const key of ['watched-3', 'watched-4']) await watches.write(key)
-    await watches.judge()
+    await watches.verify()
   } finally {
     watches.close()
   }
@@ -59,12 +59,12 @@ async function followLeader(cluster: TestCluster, haproxy: Haproxy): Promise<voi
 }
 
 /** A request in flight when a node is lost gets 502 or 503, so it is retried. */
-async function answers(port: number, path: string, wanted: string): Promise<void> {
+async function answers(port: number, path: string, expected: string): Promise<void> {
   const text = await until(`an answer of ${path}`, async () => {
     const answer = await httpRequest(port, path)
     return answer.status === 200 ? answer.text : null
   })
-  assert.equal(text, wanted)
+  assert.equal(text, expected)
 }
 
 test('without a node an EventSource is told to come again, and others that there is none', async (t) => {
@@ -89,7 +89,10 @@ test('without a node an EventSource is told to come again, and others that there
 
 test('an unmodified client goes on through haproxy when the leader is killed', async (t) => {
   if (reason !== null) return t.skip(reason)
-  const report = await failover({ signal: 'SIGKILL', via: 'redisLeader', rounds: 1, clients: 2 }, patient)
+  const report = await failover(
+    { signal: 'SIGKILL', via: 'redisLeader', rounds: 1, clients: 2 },
+    withLongCheckTimeout,
+  )
   assert.equal(report.gapMs.count, 1)
   assert.ok(report.acknowledged > 0)
   return undefined

@@ -3,10 +3,10 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePorts } from '../free-ports.ts'
+import { BackgroundProcess } from '../processes/executables.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import { BackgroundProgram } from '../processes/programs.ts'
 import { until } from '../processes/wait.ts'
-import { DEPLOY_FOLDER } from './prometheus.ts'
+import { DEPLOY_DIRECTORY } from './prometheus.ts'
 
 /** The ports of the shipped configuration, by purpose. */
 const SHIPPED = { redis: 6390, redisLeader: 6391, http: 8090, httpLeader: 8091, statistics: 8404 } as const
@@ -23,7 +23,7 @@ export interface ServerState {
 }
 
 /** The address of a node, whether or not it is running. */
-export interface Served {
+export interface BackendNode {
   readonly options: { readonly host: string; readonly redisPort: number; readonly httpPort: number }
 }
 
@@ -36,7 +36,7 @@ export class Haproxy {
 
   /** Runs HAProxy in front of three nodes until `use` returns. `edit` changes the shipped configuration. */
   static async with<T>(
-    nodes: readonly Served[],
+    nodes: readonly BackendNode[],
     use: (haproxy: Haproxy) => Promise<T>,
     edit: (config: string) => string = (config) => config,
   ): Promise<T> {
@@ -45,9 +45,9 @@ export class Haproxy {
     const names = Object.keys(SHIPPED) as (keyof typeof SHIPPED)[]
     const ports = Object.fromEntries(names.map((name, i) => [name, first + i])) as unknown as HaproxyPorts
     const file = join(folder, 'haproxy.cfg')
-    const shipped = await readFile(join(DEPLOY_FOLDER, 'haproxy', 'haproxy.cfg'), 'utf8')
+    const shipped = await readFile(join(DEPLOY_DIRECTORY, 'haproxy', 'haproxy.cfg'), 'utf8')
     await writeFile(file, edit(configFor(shipped, ports, nodes)))
-    const program = new BackgroundProgram('haproxy', ['-f', file, '-db'])
+    const program = new BackgroundProcess('haproxy', ['-f', file, '-db'])
     try {
       return await use(new Haproxy(ports))
     } catch (error) {
@@ -78,9 +78,9 @@ export class Haproxy {
    * Waits until the leader sections have only the leader up, and the other sections have all of `ready` up. It calls
    * `findLeader` on every attempt, because on a busy machine the leader may change in the meantime.
    */
-  settled(look: () => Promise<NodeProcess>, ready: readonly NodeProcess[]): Promise<NodeProcess> {
+  settled(findLeader: () => Promise<NodeProcess>, ready: readonly NodeProcess[]): Promise<NodeProcess> {
     return until('HAProxy to see who leads', async () => {
-      const leader = await look()
+      const leader = await findLeader()
       const servers = await this.servers()
       const isRight = servers.every(({ section, server, isUp }) => {
         const names = section.endsWith('-leader') ? [leader.name] : ready.map(({ name }) => name)
@@ -92,11 +92,11 @@ export class Haproxy {
 }
 
 /** Marks a node as down only if it refuses connections, not if it responds late on a busy machine. */
-export function patient(config: string): string {
+export function withLongCheckTimeout(config: string): string {
   return replaced(config, 'timeout check 1s', 'timeout check 30s')
 }
 
-function configFor(shipped: string, ports: HaproxyPorts, nodes: readonly Served[]): string {
+function configFor(shipped: string, ports: HaproxyPorts, nodes: readonly BackendNode[]): string {
   let config = shipped.replaceAll('127.0.0.1:8404', ':8404')
   for (const [name, port] of Object.entries(SHIPPED)) {
     config = replaced(config, `bind :${port}`, `bind 127.0.0.1:${ports[name as keyof typeof SHIPPED]}`)

@@ -7,14 +7,14 @@ import assert from 'node:assert/strict'
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { blocksOfPage } from '../docs/blocks.ts'
+import { blocksOfPage } from '../docs/code-blocks.ts'
 import { runPage } from '../docs/run-page.ts'
 import { ControlPlane } from '../kubernetes/control-plane.ts'
-import { PodMachine } from '../kubernetes/machine.ts'
-import { runWithInput } from '../processes/programs.ts'
-import { DEPLOY_FOLDER } from './prometheus.ts'
+import { FakeKubelet } from '../kubernetes/kubelet.ts'
+import { runWithInput } from '../processes/executables.ts'
+import { DEPLOY_DIRECTORY } from './prometheus.ts'
 
-const ROOT = join(DEPLOY_FOLDER, '..')
+const ROOT = join(DEPLOY_DIRECTORY, '..')
 const PAGE = 'docs/kubernetes.md'
 /** The incidents that the page assumes, and this run's replacements for the page's example values. */
 const EVENTS = {
@@ -26,7 +26,11 @@ const EVENTS = {
   examples: { '14:04+01:00': '$MOMENT', '0123abcd': '$FORMER' },
 }
 /** On a busy machine, the leader must stay the leader and a slow node must not count as down. */
-const PATIENCE = { KVORUM_ELECTION_TIMEOUT_MS: '1500', KVORUM_SILENCE_MS: '5000', KVORUM_HOLD_MS: '30000' }
+const LONG_TIMEOUTS = {
+  KVORUM_ELECTION_TIMEOUT_MS: '1500',
+  KVORUM_SILENCE_MS: '5000',
+  KVORUM_HOLD_MS: '30000',
+}
 
 describe('Kubernetes', () => {
   let plane: ControlPlane
@@ -45,7 +49,7 @@ describe('Kubernetes', () => {
   test('takes the shipped objects as they are, in a namespace for pods without any rights', async () => {
     const rules = ['enforce', 'warn'].map((mode) => `pod-security.kubernetes.io/${mode}=restricted`)
     await kubectl('label', 'namespace', 'default', ...rules)
-    const file = join(DEPLOY_FOLDER, 'kubernetes', 'kvorum.yaml')
+    const file = join(DEPLOY_DIRECTORY, 'kubernetes', 'kvorum.yaml')
     const output = await kubectl('apply', '--dry-run=server', '--validate=strict', '-f', file)
     assert.deepEqual(output.trim().split('\n'), [
       'service/kvorum-peers created (server dry run)',
@@ -56,9 +60,9 @@ describe('Kubernetes', () => {
   })
 
   test(`every command of ${PAGE}`, async () => {
-    const machine = await PodMachine.start(plane, PATIENCE)
+    const machine = await FakeKubelet.start(plane, LONG_TIMEOUTS)
     try {
-      await runPage(placeFor(plane, machine), blocksOfPage(ROOT, PAGE), {
+      await runPage(shellEnvironmentFor(plane, machine), blocksOfPage(ROOT, PAGE), {
         ...EVENTS,
         isRunnable: ({ marks }) => marks.includes('kubernetes'),
       })
@@ -77,13 +81,13 @@ function newestOf(field: string): string {
 }
 
 /** Creates a directory with the files that the page names, and a kubectl that enters containers itself. */
-function placeFor(plane: ControlPlane, machine: PodMachine) {
+function shellEnvironmentFor(plane: ControlPlane, machine: FakeKubelet) {
   const [folder, programs, scratch] = ['home', 'programs', 'scratch'].map((name) => {
     const path = join(plane.folder, name)
     mkdirSync(path)
     return path
   }) as [string, string, string]
-  symlinkSync(DEPLOY_FOLDER, join(folder, 'deploy'))
+  symlinkSync(DEPLOY_DIRECTORY, join(folder, 'deploy'))
   writeFileSync(join(programs, 'kubectl'), enteringKubectl(plane.kubectl, machine.pidFolder), { mode: 0o755 })
   return { prefix: [], folder, scratch, path: [programs] }
 }

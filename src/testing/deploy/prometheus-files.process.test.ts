@@ -4,13 +4,13 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
-import { lacksPrograms, type ProgramResult, runWithInput } from '../processes/programs.ts'
+import { lacksExecutables, type ProcessResult, runWithInput } from '../processes/executables.ts'
 import { readSources } from '../source-tree.ts'
 import { unknownFamilies, unknownMetrics } from './metric-names.ts'
-import { DEPLOY_FOLDER } from './prometheus.ts'
+import { DEPLOY_DIRECTORY } from './prometheus.ts'
 
-const root = join(DEPLOY_FOLDER, '..')
-const folder = join(DEPLOY_FOLDER, 'prometheus')
+const root = join(DEPLOY_DIRECTORY, '..')
+const folder = join(DEPLOY_DIRECTORY, 'prometheus')
 const rules = readFileSync(join(folder, 'alerts.yml'), 'utf8')
 const ruleTests = readFileSync(join(folder, 'alerts.test.yml'), 'utf8')
 const alerts = [...rules.matchAll(/- alert: (\w+)/g)].map((match) => match[1] ?? '')
@@ -118,7 +118,7 @@ describe('the alert rules', () => {
   })
 
   test('pass promtool: config, rules and their unit tests', async (t) => {
-    const reason = lacksPrograms('promtool')
+    const reason = lacksExecutables('promtool')
     if (reason !== null) return t.skip(reason)
     for (const [verb, kind, file] of [
       ['check', 'config', 'prometheus.yml'],
@@ -188,7 +188,7 @@ describe('the Grafana dashboard', () => {
   })
 
   test('has queries that Prometheus can read', async (t) => {
-    const reason = lacksPrograms('promtool')
+    const reason = lacksExecutables('promtool')
     if (reason !== null) return t.skip(reason)
     const expressions = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => withValues(expr)))
     const rows = expressions.map((expr, i) => ({ record: `panel:${i}`, expr }))
@@ -219,13 +219,13 @@ function withValues(expression: string): string {
 }
 
 /** promtool reads YAML, and JSON is a subset of it. */
-async function checkRules(rules: object): Promise<ProgramResult> {
-  const place = mkdtempSync(join(tmpdir(), 'kvorum-rules-'))
+async function checkRules(rules: object): Promise<ProcessResult> {
+  const directory = mkdtempSync(join(tmpdir(), 'kvorum-rules-'))
   try {
-    const file = join(place, 'rules.yml')
+    const file = join(directory, 'rules.yml')
     writeFileSync(file, JSON.stringify(rules))
     return await runWithInput('promtool', ['check', 'rules', file])
   } finally {
-    rmSync(place, { recursive: true })
+    rmSync(directory, { recursive: true })
   }
 }

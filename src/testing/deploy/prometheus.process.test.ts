@@ -4,15 +4,15 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { withCluster } from '../processes/cluster.ts'
-import { lacksPrograms } from '../processes/programs.ts'
+import { lacksExecutables } from '../processes/executables.ts'
 import { until } from '../processes/wait.ts'
-import { DEPLOY_FOLDER, Prometheus } from './prometheus.ts'
+import { DEPLOY_DIRECTORY, Prometheus } from './prometheus.ts'
 
 /** Panels that show something only when something is wrong, or after a while. */
 const MAY_BE_EMPTY = new Set(['Cache hits', 'Error replies', 'Commands per entry'])
 
 function panelExpressions(): { title: string; expression: string }[] {
-  const text = readFileSync(join(DEPLOY_FOLDER, 'prometheus', 'grafana-dashboard.json'), 'utf8')
+  const text = readFileSync(join(DEPLOY_DIRECTORY, 'prometheus', 'grafana-dashboard.json'), 'utf8')
   const { panels } = JSON.parse(text) as { panels: { title: string; targets?: { expr: string }[] }[] }
   return panels.flatMap(({ title, targets = [] }) =>
     targets.map(({ expr }) => ({
@@ -26,7 +26,7 @@ function panelExpressions(): { title: string; expression: string }[] {
 }
 
 test('prometheus scrapes a cluster, evaluates the shipped rules and fills the shipped dashboard', async (t) => {
-  const reason = lacksPrograms('prometheus')
+  const reason = lacksExecutables('prometheus')
   if (reason !== null) return t.skip(reason)
   await withCluster({}, async (cluster) => {
     const targets = cluster.nodes.map(({ options }) => `127.0.0.1:${options.httpPort}`)

@@ -7,11 +7,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { freePorts } from '../free-ports.ts'
-import { BackgroundProgram } from '../processes/programs.ts'
+import { BackgroundProcess } from '../processes/executables.ts'
 import { until } from '../processes/wait.ts'
 
-export const DEPLOY_FOLDER = fileURLToPath(new URL('../../../deploy/', import.meta.url))
-const FOLDER = join(DEPLOY_FOLDER, 'prometheus')
+export const DEPLOY_DIRECTORY = fileURLToPath(new URL('../../../deploy/', import.meta.url))
+const FOLDER = join(DEPLOY_DIRECTORY, 'prometheus')
 
 /** One series of an instant query. */
 export interface QuerySample {
@@ -45,7 +45,7 @@ export class Prometheus {
     const shipped = await readFile(join(FOLDER, 'prometheus.yml'), 'utf8')
     await copyFile(join(FOLDER, 'alerts.yml'), join(folder, 'alerts.yml'))
     await writeFile(join(folder, 'prometheus.yml'), configFor(shipped, targets))
-    const program = new BackgroundProgram('prometheus', [
+    const program = new BackgroundProcess('prometheus', [
       `--config.file=${join(folder, 'prometheus.yml')}`,
       `--storage.tsdb.path=${join(folder, 'data')}`,
       `--web.listen-address=127.0.0.1:${port}`,

@@ -6,20 +6,20 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
-import { blocksOf, blocksOfPage } from '../docs/blocks.ts'
-import { Machine } from '../docs/machine.ts'
+import { blocksOf, blocksOfPage } from '../docs/code-blocks.ts'
 import { runPage } from '../docs/run-page.ts'
-import { program } from '../docs/service-machines.ts'
+import { Sandbox } from '../docs/sandbox.ts'
+import { fakeExecutable } from '../docs/service-machines.ts'
 import { SYSTEMCTL } from '../docs/systemctl.ts'
-import { lacksPrograms, runWithInput } from '../processes/programs.ts'
-import { DEPLOY_FOLDER } from './prometheus.ts'
+import { lacksExecutables, runWithInput } from '../processes/executables.ts'
+import { DEPLOY_DIRECTORY } from './prometheus.ts'
 
-const ROOT = join(DEPLOY_FOLDER, '..')
-const UNIT = join(DEPLOY_FOLDER, 'systemd', 'kvorum.service')
+const ROOT = join(DEPLOY_DIRECTORY, '..')
+const UNIT = join(DEPLOY_DIRECTORY, 'systemd', 'kvorum.service')
 /** On a scale of 100. A service without any sandbox scores 96. */
 const EXPOSURE = 20
 
-const skip = lacksPrograms('systemd-analyze') ?? false
+const skip = lacksExecutables('systemd-analyze') ?? false
 const isRoot = process.env.CI !== undefined || process.getuid?.() === 0
 
 test('systemd understands the unit, and finds it well protected', { skip }, async () => {
@@ -31,7 +31,7 @@ test('systemd understands the unit, and finds it well protected', { skip }, asyn
 
 test('the service starts as docs/deploy.md says', { skip: !isRoot && 'needs root' }, async () => {
   const dist = fileURLToPath(new URL('../..', import.meta.url))
-  const machine = await Machine.start({ root: ROOT, dist, hasUsers: true })
+  const machine = await Sandbox.start({ root: ROOT, dist, hasUsers: true })
   try {
     const blocks = [...blocksOfPage(ROOT, 'docs/deploy.md'), ...blocksOf('kvorum-admin', BUCKET)]
     await runPage(machine, blocks, {
@@ -54,5 +54,5 @@ error: ...AWS_ACCESS_KEY_ID is not set
 \`\`\``
 
 const WITH_SYSTEMCTL = `mkdir -p /run/programs
-${program('systemctl', SYSTEMCTL)}
+${fakeExecutable('systemctl', SYSTEMCTL)}
 export PATH=/run/programs:$PATH`

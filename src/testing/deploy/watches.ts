@@ -8,7 +8,7 @@ import { httpRequest } from '../clients/http-client.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { pause, until } from '../processes/wait.ts'
 import { WatchReader } from '../processes/watch-reader.ts'
-import { Haproxy, patient } from './haproxy.ts'
+import { Haproxy, withLongCheckTimeout } from './haproxy.ts'
 
 const HOST = '127.0.0.1'
 /** Readers per format. HAProxy spreads them so that every node has some. */
@@ -46,8 +46,8 @@ export class ProxiedWatches {
       source.onmessage = ({ data }) => keys.push(JSON.parse(data).key)
       return source
     })
-    const place = { options: { host: HOST, httpPort: port } }
-    this.#readers = this.#seen.map(() => new WatchReader([place], 0, `prefix=${prefix}`, String(revision)))
+    const target = { options: { host: HOST, httpPort: port } }
+    this.#readers = this.#seen.map(() => new WatchReader([target], 0, `prefix=${prefix}`, String(revision)))
   }
 
   /** How often an EventSource was opened: once each, plus once per lost connection. */
@@ -68,7 +68,7 @@ export class ProxiedWatches {
   }
 
   /** Checks that every watch eventually sees every written key, in order and exactly once. */
-  async judge(): Promise<void> {
+  async verify(): Promise<void> {
     const gaveUp = (): number => this.#sources.filter((source) => source.readyState === source.CLOSED).length
     const isComplete = (): boolean => this.#seen.every((keys) => keys.length >= this.#written.length)
     await until('all events', () => isComplete() || gaveUp() > 0).catch((error: Error) => {
@@ -100,12 +100,16 @@ export interface QuietWatchesReport {
 
 /** Stays idle for longer than HAProxy's timeout, so that only heartbeats keep the watches open. */
 export function quietWatches(timeoutSeconds: number, quietSeconds: number): Promise<QuietWatchesReport> {
-  const impatient = (config: string): string =>
-    patient(config)
+  const withShortTimeouts = (config: string): string =>
+    withLongCheckTimeout(config)
       .replace('timeout client 1h', `timeout client ${timeoutSeconds}s`)
       .replace('timeout server 1h', `timeout server ${timeoutSeconds}s`)
   return withCluster({}, (cluster) =>
-    Haproxy.with(cluster.nodes, (haproxy) => stayQuiet(haproxy, timeoutSeconds, quietSeconds), impatient),
+    Haproxy.with(
+      cluster.nodes,
+      (haproxy) => stayQuiet(haproxy, timeoutSeconds, quietSeconds),
+      withShortTimeouts,
+    ),
   )
 }
 
@@ -120,7 +124,7 @@ async function stayQuiet(
     await watches.write('quiet-before')
     await pause(quietSeconds * 1000)
     await watches.write('quiet-behind')
-    await watches.judge()
+    await watches.verify()
     assert.equal(watches.opened, READERS, 'a watch was cut off while nothing happened')
     return { timeoutSeconds, quietSeconds, opened: watches.opened }
   } finally {

@@ -5,7 +5,7 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { isIPv6 } from 'node:net'
-import type { SimRecords } from '../sim/names.ts'
+import type { SimDnsRecords } from '../sim/dns.ts'
 
 const TYPE = { a: 1, aaaa: 28, srv: 33 } as const
 const CODE = { noError: 0, serverFailure: 2, noSuchName: 3 } as const
@@ -15,7 +15,7 @@ const SAME_NAME = Buffer.from([0xc0, HEADER])
 
 export class DnsServer {
   readonly #socket: Socket
-  readonly #records = new Map<string, SimRecords>()
+  readonly #records = new Map<string, SimDnsRecords>()
   /** Answers every query with SERVFAIL. */
   isFailing = false
   /** Answers nothing. */
@@ -41,7 +41,7 @@ export class DnsServer {
     return `${address}:${port}`
   }
 
-  set(name: string, records: SimRecords): void {
+  set(name: string, records: SimDnsRecords): void {
     this.#records.set(name, records)
   }
 
@@ -77,7 +77,7 @@ function nameAt(message: Buffer, start: number): { name: string; end: number } {
   return { name: labels.join('.').toLowerCase(), end: at + 1 }
 }
 
-function answersOf({ hosts = [], services = [] }: SimRecords, type: number): Buffer[] {
+function answersOf({ hosts = [], services = [] }: SimDnsRecords, type: number): Buffer[] {
   if (type === TYPE.srv)
     return services.map(({ host, port }) =>
       record(type, Buffer.concat([numbers(0, 0, port), encodedName(host)])),

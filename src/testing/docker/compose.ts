@@ -4,10 +4,10 @@
  */
 import { join } from 'node:path'
 import { Connection } from '../../client/connection.ts'
-import { type HttpAnswer, httpRequest } from '../clients/http-client.ts'
+import { httpRequest, type TestHttpResponse } from '../clients/http-client.ts'
 import { until } from '../processes/wait.ts'
 import type { Reachable } from '../processes/writer.ts'
-import { docker, ROOT, run } from './engine.ts'
+import { docker, ROOT, run } from './docker-cli.ts'
 
 export const NETWORK = 'simple-kv_kv-cluster'
 export const VOLUMES = ['simple-kv_node1-data', 'simple-kv_node2-data', 'simple-kv_node3-data']
@@ -17,7 +17,7 @@ const HEALTHY_MS = 180_000
 const ANSWER_MS = 5_000
 
 /** One container and the ports that the file publishes for it. */
-export class Container implements Reachable {
+export class ComposeContainer implements Reachable {
   readonly name: string
   readonly container: string
   readonly service: string
@@ -58,7 +58,7 @@ export class Container implements Reachable {
   }
 
   /** Sends a GET to the published HTTP port. Fails while nothing listens in the container. */
-  http(path: string): Promise<HttpAnswer> {
+  http(path: string): Promise<TestHttpResponse> {
     return httpRequest(this.httpPort, path, { limitMs: ANSWER_MS })
   }
 
@@ -67,9 +67,9 @@ export class Container implements Reachable {
   }
 }
 
-export const containers = [1, 2, 3].map((number) => new Container(number))
+export const containers = [1, 2, 3].map((number) => new ComposeContainer(number))
 
-export function container(number: number): Container {
+export function container(number: number): ComposeContainer {
   const found = containers[number - 1]
   if (found === undefined) throw new Error(`There is no container ${number}`)
   return found
@@ -99,9 +99,9 @@ async function allHealthy(): Promise<boolean> {
 
 /** Waits until exactly one of `nodes` reports that it is the leader, and that node is not `other`. */
 export function leader(
-  nodes: readonly Container[] = containers,
-  other: Container | null = null,
-): Promise<Container> {
+  nodes: readonly ComposeContainer[] = containers,
+  other: ComposeContainer | null = null,
+): Promise<ComposeContainer> {
   return until('one leader', async () => {
     const answers = await Promise.all(nodes.map((node) => node.http('/readyz/leader')))
     const leading = nodes.filter((_, index) => answers[index]?.status === 200)

@@ -6,9 +6,9 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { until } from '../processes/wait.ts'
 import { compose } from './compose.ts'
-import { docker, ROOT, run } from './engine.ts'
-import type { Figures } from './scenarios.ts'
-import { runDockerBlocks } from './upkeep.ts'
+import { docker, ROOT, run } from './docker-cli.ts'
+import { runDockerBlocks } from './operations.ts'
+import type { ScenarioMetrics } from './scenarios.ts'
 
 const FOLDER = join(ROOT, 'deploy', 'kalamdb')
 const CONTAINERS = ['kalamdb-node1', 'kalamdb-node2', 'kalamdb-node3']
@@ -24,7 +24,7 @@ const curl = (node: number, sql: string): Promise<string> =>
 
 const healthy = (status: string): number => status.match(/● Healthy/g)?.length ?? 0
 
-export async function kalamdb(): Promise<Figures> {
+export async function kalamdb(): Promise<ScenarioMetrics> {
   // Both clusters use the same ports, and cluster.sh picks the other one as long as that one has data.
   await compose('down', '-v')
   const start = performance.now()

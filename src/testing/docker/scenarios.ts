@@ -4,11 +4,20 @@
  */
 import assert from 'node:assert/strict'
 import { until } from '../processes/wait.ts'
-import { Writer } from '../processes/writer.ts'
-import { type Container, compose, container, containers, leader, NETWORK, up, VOLUMES } from './compose.ts'
-import { docker } from './engine.ts'
+import { KeyWriter } from '../processes/writer.ts'
+import {
+  type ComposeContainer,
+  compose,
+  container,
+  containers,
+  leader,
+  NETWORK,
+  up,
+  VOLUMES,
+} from './compose.ts'
+import { docker } from './docker-cli.ts'
 
-export type Figures = Readonly<Record<string, number | string>>
+export type ScenarioMetrics = Readonly<Record<string, number | string>>
 
 const VALUE_BYTES = 100
 /** Acknowledged writes to wait for before injecting a fault. */
@@ -16,7 +25,7 @@ const WARM = 500
 const HEALTHY_LIMIT_MS = 30_000
 
 /** The cluster becomes healthy from scratch, and every node serves text, HTTP and Redis clients. */
-export async function starts(): Promise<Figures> {
+export async function starts(): Promise<ScenarioMetrics> {
   await compose('down', '-v')
   const healthyMs = await up()
   assert.ok(
@@ -29,7 +38,7 @@ export async function starts(): Promise<Figures> {
 }
 
 /** One node is stopped, the others continue, and it catches up when it returns. */
-export async function nodeFailure(): Promise<Figures> {
+export async function nodeFailure(): Promise<ScenarioMetrics> {
   await compose('stop', 'kv-node2')
   assert.equal(
     await container(2).inspect('{{.State.ExitCode}}'),
@@ -46,7 +55,7 @@ export async function nodeFailure(): Promise<Figures> {
 }
 
 /** An isolated container refuses writes and reports why, the majority keeps serving, and both agree later. */
-export async function partition(): Promise<Figures> {
+export async function partition(): Promise<ScenarioMetrics> {
   const old = await leader()
   const rest = containers.filter((node) => node !== old)
   await docker('network', 'disconnect', NETWORK, old.container)
@@ -68,9 +77,9 @@ export async function partition(): Promise<Figures> {
 }
 
 /** The leader's process gets SIGKILL, as from the OOM killer, and Docker restarts it. */
-export async function leaderKilled(): Promise<Figures> {
+export async function leaderKilled(): Promise<ScenarioMetrics> {
   let pid = 0
-  const lose = async (old: Container): Promise<void> => {
+  const lose = async (old: ComposeContainer): Promise<void> => {
     pid = Number(await old.inspect('{{.State.Pid}}'))
     process.kill(pid, 'SIGKILL')
   }
@@ -84,11 +93,11 @@ export async function leaderKilled(): Promise<Figures> {
 }
 
 /** The leader is paused with its connections open. When it resumes, it must not believe that it still leads. */
-export async function leaderPaused(): Promise<Figures> {
+export async function leaderPaused(): Promise<ScenarioMetrics> {
   // On a busy machine the kernel may fail to freeze a container at the first attempt and leave it running.
-  const lose = (old: Container): Promise<unknown> =>
+  const lose = (old: ComposeContainer): Promise<unknown> =>
     until('the leader to stand still', async () => (await docker('pause', old.container)) !== '')
-  const bringBack = async (old: Container): Promise<void> => {
+  const bringBack = async (old: ComposeContainer): Promise<void> => {
     await docker('unpause', old.container)
   }
   // A paused container cannot be removed.
@@ -97,19 +106,19 @@ export async function leaderPaused(): Promise<Figures> {
 
 /** The leader fails and returns while two clients write through the others, with no error and no lost write. */
 async function leaderLost(
-  lose: (old: Container) => Promise<unknown>,
-  bringBack: (old: Container) => Promise<void>,
-): Promise<Figures> {
+  lose: (old: ComposeContainer) => Promise<unknown>,
+  bringBack: (old: ComposeContainer) => Promise<void>,
+): Promise<ScenarioMetrics> {
   const old = await leader()
   const rest = containers.filter((node) => node !== old)
   const writers = rest.map((node) => newWriter(`lost-${old.name}-${node.name}`))
   for (const [index, node] of rest.entries()) writers[index]?.start(await node.connect())
-  await goOn(writers)
+  await waitForWrites(writers)
   await lose(old)
   const lostAt = performance.now()
   await leader(rest, old)
   const electedMs = Math.round(performance.now() - lostAt)
-  await goOn(writers)
+  await waitForWrites(writers)
   await bringBack(old)
   await old.ready()
   await Promise.all(writers.map((writer) => writer.stop()))
@@ -118,13 +127,13 @@ async function leaderLost(
 }
 
 /** Creates a writer that runs until stopped, with keys that are unique to this run. */
-export function newWriter(prefix: string): Writer {
+export function newWriter(prefix: string): KeyWriter {
   const run = Math.round(performance.timeOrigin + performance.now())
-  return new Writer({ prefix: `${prefix}-${run}`, count: Infinity, valueBytes: VALUE_BYTES })
+  return new KeyWriter({ prefix: `${prefix}-${run}`, count: Infinity, valueBytes: VALUE_BYTES })
 }
 
 /** Waits until every writer has had more writes acknowledged. */
-export async function goOn(writers: readonly Writer[]): Promise<void> {
+export async function waitForWrites(writers: readonly KeyWriter[]): Promise<void> {
   const goals = writers.map((writer) => writer.acknowledged + WARM)
   await until('writes to go on', () =>
     writers.every((writer, index) => writer.failure !== null || writer.acknowledged > (goals[index] ?? 0)),
@@ -132,13 +141,13 @@ export async function goOn(writers: readonly Writer[]): Promise<void> {
 }
 
 /** Checks that no writer saw an error and that every node has all acknowledged writes. */
-export async function verify(writers: readonly Writer[]): Promise<void> {
+export async function verify(writers: readonly KeyWriter[]): Promise<void> {
   for (const writer of writers) assert.equal(writer.failure, null)
   for (const writer of writers) for (const node of containers) await writer.verify(node)
 }
 
 /** Volumes hold the data: `down` keeps it, `down -v` removes it. */
-export async function volumes(): Promise<Figures> {
+export async function volumes(): Promise<ScenarioMetrics> {
   await container(1).command('SET', 'kept', 'in a volume')
   await compose('down')
   const downAndUpMs = await up()
@@ -152,7 +161,7 @@ export async function volumes(): Promise<Figures> {
 }
 
 /** The image runs by itself with a read-only filesystem, writing only to its volume. */
-export async function locked(): Promise<Figures> {
+export async function locked(): Promise<ScenarioMetrics> {
   const flags = ['--read-only', '--tmpfs', '/tmp', '--cap-drop', 'ALL', '--security-opt', 'no-new-privileges']
   const id = (await docker('run', '-d', '--rm', ...flags, '-e', 'KVORUM_INSECURE=true', image())).trim()
   try {

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { container, containers, up } from './compose.ts'
-import { docker, ROOT, run } from './engine.ts'
-import type { Figures } from './scenarios.ts'
+import { docker, ROOT, run } from './docker-cli.ts'
+import type { ScenarioMetrics } from './scenarios.ts'
 
 /** One published port serves both the line protocol and HTTP. */
-export async function textAndHttp(): Promise<Figures> {
+export async function textAndHttp(): Promise<ScenarioMetrics> {
   assert.equal(await lines(8081, 'SET greeting hello\nGET greeting\n'), 'OK\nhello\n')
   // As users type it inside the containers of the earlier store. The command must return by itself.
   const typed = ['sh', '-c', 'echo "GET greeting" | nc localhost 8080 && nc -z localhost 6379']
@@ -36,7 +36,7 @@ function lines(port: number, text: string): Promise<string> {
 }
 
 /** kv-cli.sh, unchanged. */
-export async function kvCli(): Promise<Figures> {
+export async function kvCli(): Promise<ScenarioMetrics> {
   const cli = (...args: string[]) => run('bash', [join(ROOT, 'kv-cli.sh'), ...args], { limitMs: 120_000 })
   assert.equal(await cli('-n', 'node2', 'set', 'key2', 'value2'), 'OK\n')
   assert.equal(await cli('-n', 'node3', 'get', 'key2'), 'value2\n')
@@ -54,16 +54,16 @@ export async function kvCli(): Promise<Figures> {
 }
 
 /** Runs scripts/cluster.sh --docker: its self-test and the other subcommands that users call. */
-export async function clusterScript(): Promise<Figures> {
+export async function clusterScript(): Promise<ScenarioMetrics> {
   const path = join(ROOT, 'scripts', 'cluster.sh')
   const script = (...args: string[]) => run('bash', [path, '--docker', ...args])
-  const told = (line: string, ...args: string[]) =>
+  const scriptWithInput = (line: string, ...args: string[]) =>
     run('bash', ['-c', 'printf "%s\\n" "$0" | bash "$@"', line, path, '--docker', ...args])
   assert.equal((await script('status')).match(/● Healthy/g)?.length, 3)
   assert.match(await script('full'), /All 19 checks passed\.\n$/)
   assert.match(await script('logs', '1'), /simple-kv-node1/)
-  assert.equal(await told('id -u', 'shell', '1'), '1000\n')
-  await assert.rejects(told('n', 'clean'), /nothing was removed/)
+  assert.equal(await scriptWithInput('id -u', 'shell', '1'), '1000\n')
+  await assert.rejects(scriptWithInput('n', 'clean'), /nothing was removed/)
   await assert.rejects(script('stop', '2'), /too many words: stop 2/)
   await script('restart')
   await script('stop')

@@ -11,9 +11,9 @@ export function exampleScript(text: string): string {
     /^((?:await )?[\w.]+\(.*\)) +\/\/ (\{.*\}|'.*'|\d+)$/gm,
     'deepEqual($1 as object, $2)',
   )
-  const program = `import { deepEqual } from 'node:assert/strict'\n${checked}`
+  const source = `import { deepEqual } from 'node:assert/strict'\n${checked}`
   return `cat > example.mts <<'END-OF-FILE'
-${program}END-OF-FILE
+${source}END-OF-FILE
 node node_modules/typescript/bin/tsc ${SETTINGS} example.mts
 timeout 60 node example.mjs`
 }

@@ -1,19 +1,19 @@
 /**
  * Documentation tests: run every command in the docs verbatim, in sandboxes where ports and addresses are free.
- * readers.ts sets up what a reader already has. Everything else must be on the page.
+ * page-setups.ts sets up what a reader already has. Everything else must be on the page.
  */
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
-import { lacksPrograms } from '../processes/programs.ts'
+import { lacksExecutables } from '../processes/executables.ts'
 import { skipWithoutS3 } from '../s3-server.ts'
-import { blocksOfPage, pagePaths } from './blocks.ts'
-import { lacksMachine, Machine } from './machine.ts'
-import { disastersWithBucket, LOCAL_CLUSTER, READERS } from './readers.ts'
+import { blocksOfPage, pagePaths } from './code-blocks.ts'
+import { disastersWithBucket, LOCAL_CLUSTER, PAGE_SETUPS } from './page-setups.ts'
 import { isRunnable, runPage } from './run-page.ts'
+import { lacksSandbox, Sandbox } from './sandbox.ts'
 
 /** Each part has its own test file, so that they run in parallel. */
-export type Part = 'manual' | 'migration' | 'disasters'
+export type DocsPart = 'manual' | 'migration' | 'disasters'
 
 const DISASTERS = 'docs/backup.md'
 const PROGRAMS = [
@@ -52,14 +52,14 @@ export function pagesToRun(root: string): string[] {
   return pagePaths(root).filter((page) => blocksOfPage(root, page).some(isRunnable))
 }
 
-export async function testPages(root: string, part: Part): Promise<void> {
+export async function testPages(root: string, part: DocsPart): Promise<void> {
   const dist = join(fileURLToPath(import.meta.url), '..', '..', '..')
-  const skip = lacksPrograms(...PROGRAMS) ?? (await lacksMachine({ root, dist })) ?? false
+  const skip = lacksExecutables(...PROGRAMS) ?? (await lacksSandbox({ root, dist })) ?? false
   const alone = pagesToRun(root).filter((page) => !TOGETHER.flat().includes(page))
   const groups = [...TOGETHER, ...alone.map((page) => [page])].filter(([page = '']) => partOf(page) === part)
-  const run = async (group: readonly string[], readers = READERS): Promise<void> => {
+  const run = async (group: readonly string[], readers = PAGE_SETUPS): Promise<void> => {
     const hasUsers = process.getuid?.() === 0 && group.some((page) => readers[page]?.hasUsers === true)
-    const machine = await Machine.start({ root, dist, hasUsers })
+    const machine = await Sandbox.start({ root, dist, hasUsers })
     try {
       for (const page of group)
         await runPage(machine, blocksOfPage(root, page), readers[page] ?? { before: LOCAL_CLUSTER })
@@ -75,7 +75,7 @@ export async function testPages(root: string, part: Part): Promise<void> {
     )
 }
 
-function partOf(page: string): Part {
+function partOf(page: string): DocsPart {
   if (page === DISASTERS) return 'disasters'
   return page.startsWith('docs/migrate/') ? 'migration' : 'manual'
 }

@@ -4,19 +4,24 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { blocksOf } from './blocks.ts'
+import { blocksOf } from './code-blocks.ts'
 import { exampleScript } from './example-script.ts'
-import { READERS } from './readers.ts'
-import { type PageOptions, runPage } from './run-page.ts'
-import type { Place } from './shell.ts'
+import { PAGE_SETUPS } from './page-setups.ts'
+import { type PageRunOptions, runPage } from './run-page.ts'
+import type { ShellEnvironment } from './shell.ts'
 
 const fenced = (info: string, text: string): string => `\`\`\`${info}\n${text}\n\`\`\`\n`
 
 describe('running a page', () => {
   let folder = ''
-  const place = (): Place => ({ prefix: [], folder: join(folder, 'home'), scratch: folder, path: [] })
-  const run = (markdown: string, options: PageOptions = {}): Promise<void> =>
-    runPage(place(), blocksOf('page.md', markdown), options)
+  const environment = (): ShellEnvironment => ({
+    prefix: [],
+    folder: join(folder, 'home'),
+    scratch: folder,
+    path: [],
+  })
+  const run = (markdown: string, options: PageRunOptions = {}): Promise<void> =>
+    runPage(environment(), blocksOf('page.md', markdown), options)
 
   before(() => {
     folder = mkdtempSync(join(tmpdir(), 'kvorum-page-'))
@@ -85,7 +90,7 @@ test('a program in a page is checked, and its comments are compared', () => {
 })
 
 test('the other machines of a cluster have names, addresses and folders of their own', () => {
-  const { elsewhere } = READERS['README.md'] ?? {}
+  const { elsewhere } = PAGE_SETUPS['README.md'] ?? {}
   assert.deepEqual(
     elsewhere?.('kvorum start --node-id n1 --host 10.0.0.1 --data /d --cluster n1=10.0.0.1:1'),
     [

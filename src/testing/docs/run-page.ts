@@ -5,11 +5,11 @@
  */
 import assert from 'node:assert/strict'
 import { until } from '../processes/wait.ts'
-import { type Block, patternOf, stepsOf } from './blocks.ts'
+import { type CodeBlock, patternOf, stepsOf } from './code-blocks.ts'
 import { exampleScript } from './example-script.ts'
-import { type Place, Shell, type Terminal } from './shell.ts'
+import { Shell, type ShellEnvironment, type Terminal } from './shell.ts'
 
-export interface PageOptions {
+export interface PageRunOptions {
   /** The page's commands involve several users, so the sandbox should have them if possible. */
   readonly hasUsers?: boolean
   /** A script that runs before the page and sets up what the reader already has. */
@@ -21,7 +21,7 @@ export interface PageOptions {
   /** Adapts a terminal script to the other machines of the reader's cluster. */
   readonly elsewhere?: (script: string) => readonly string[]
   /** Selects the blocks to run. The default is the function of the same name. */
-  readonly isRunnable?: (block: Block) => boolean
+  readonly isRunnable?: (block: CodeBlock) => boolean
 }
 
 /** Keeps the leader stable on a busy machine, unless the page stops it. */
@@ -31,7 +31,7 @@ const STEADY = 'export KVORUM_ELECTION_TIMEOUT_MS=1500'
 const SHOWN_ERROR = /^\(?error\b/im
 
 /** Whether the page runner executes this block. Long ones run only under npm run test:deploy. */
-export function isRunnable({ language, marks }: Block): boolean {
+export function isRunnable({ language, marks }: CodeBlock): boolean {
   const isLeftOut = marks.some((mark) =>
     ['checkout', 'install', 'docker', 'kubernetes', 'systemd'].includes(mark),
   )
@@ -40,8 +40,12 @@ export function isRunnable({ language, marks }: Block): boolean {
 }
 
 /** Runs all of `blocks`, which belong to one page. */
-export async function runPage(place: Place, blocks: readonly Block[], options: PageOptions): Promise<void> {
-  const run = new PageRun(new Shell(place), options)
+export async function runPage(
+  environment: ShellEnvironment,
+  blocks: readonly CodeBlock[],
+  options: PageRunOptions,
+): Promise<void> {
+  const run = new PageRun(new Shell(environment), options)
   try {
     await run.script(`${STEADY}\n${options.before ?? ''}`, 'before the page')
     for (const block of blocks.filter(options.isRunnable ?? isRunnable)) await run.block(block)
@@ -61,19 +65,19 @@ interface Shown {
 
 class PageRun {
   readonly #shell: Shell
-  readonly #options: PageOptions
+  readonly #options: PageRunOptions
   readonly #shown: Shown[] = []
   #chapter = ''
 
-  constructor(shell: Shell, options: PageOptions) {
+  constructor(shell: Shell, options: PageRunOptions) {
     this.#shell = shell
     this.#options = options
   }
 
-  async block(block: Block): Promise<void> {
+  async block(block: CodeBlock): Promise<void> {
     const where = `${block.page}:${block.line}`
     const { language, chapter } = block
-    const text = this.#ownWords(block.text)
+    const text = this.#substituteExamples(block.text)
     const event = chapter === this.#chapter ? undefined : this.#options.happens?.[chapter]
     this.#chapter = chapter
     if (event !== undefined) await this.script(event, `before '${chapter}'`)
@@ -87,7 +91,7 @@ class PageRun {
     if (language === 'yaml') await this.script(`promtool check config ${name}`, where)
   }
 
-  #ownWords(text: string): string {
+  #substituteExamples(text: string): string {
     const examples = Object.entries(this.#options.examples ?? {})
     return examples.reduce((words, [example, own]) => words.replaceAll(example, own), text)
   }
@@ -128,7 +132,7 @@ class PageRun {
     }
   }
 
-  async #open({ language, text }: Block, where: string): Promise<void> {
+  async #open({ language, text }: CodeBlock, where: string): Promise<void> {
     const steps = language === 'console' ? stepsOf(text) : [{ command: text, wanted: '' }]
     const first = this.#shown.length
     for (const { command, wanted } of steps) {
@@ -144,7 +148,7 @@ class PageRun {
   /** Output up to a line of dots must appear before the next command, and the rest by the end of the page. */
   async #shows({ terminal, wanted, where }: Shown): Promise<void> {
     const pattern = patternOf(wanted)
-    await ofTerminal(terminal, `${where} to show\n${wanted}`, () => pattern.test(terminal.stdout))
+    await waitForTerminal(terminal, `${where} to show\n${wanted}`, () => pattern.test(terminal.stdout))
   }
 
   /** Waits until a node is ready, or until any other server listens. */
@@ -152,12 +156,12 @@ class PageRun {
     const [, server] = /^(haproxy|prometheus) /m.exec(terminal.script) ?? []
     if (server !== undefined) {
       const listening = `ss -ltnpH | grep -q '"${server}"'`
-      await ofTerminal(terminal, listening, async () => (await this.#shell.run(listening)).status === 0)
+      await waitForTerminal(terminal, listening, async () => (await this.#shell.run(listening)).status === 0)
     }
     if (!/\bkvorum start\b/.test(terminal.script)) return
-    await ofTerminal(terminal, `${where}: open doors`, () => readyUrl(terminal) !== null)
+    await waitForTerminal(terminal, `${where}: open doors`, () => readyUrl(terminal) !== null)
     const look = `curl -sSk --max-time 5 ${readyUrl(terminal)}`
-    await ofTerminal(
+    await waitForTerminal(
       terminal,
       `${where}: a ready node`,
       async () => (await this.#shell.run(look)).stdout === 'ok',
@@ -175,7 +179,7 @@ function readyUrl(terminal: Terminal): string | null {
 }
 
 /** Waits until `look` returns true. If the terminal exits first, the page fails immediately. */
-async function ofTerminal(
+async function waitForTerminal(
   terminal: Terminal,
   what: string,
   look: () => boolean | Promise<boolean>,

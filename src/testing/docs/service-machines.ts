@@ -23,7 +23,7 @@ if chown 960 /run/owned 2> /dev/null; then id=960; else id=0; fi
 echo "kvorum:x:$id:$id::/:/bin/sh" >> /etc/passwd
 echo "kvorum:x:$id:" >> /etc/group
 if [ $id = 0 ]; then
-${program('setpriv', SETPRIV)}
+${fakeExecutable('setpriv', SETPRIV)}
 fi`
 
 /** Returns a script that creates the machines and starts the service on each, with these variables. */
@@ -56,8 +56,8 @@ until [ -s /run/${name}/pid ]; do sleep 0.1; done`
   })
   return `mkdir -p /run/programs /run/backups /etc/kvorum
 ${USER}
-${program('ssh', SSH)}
-${program('systemctl', SYSTEMCTL)}
+${fakeExecutable('ssh', SSH)}
+${fakeExecutable('systemctl', SYSTEMCTL)}
 cp deploy/systemd/kvorum.service /etc/systemd/system/
 cp deploy/systemd/kvorum-* /run/programs/
 export PATH=/run/programs:$PATH
@@ -81,7 +81,7 @@ rm -r /run/${name}/lib/kvorum`,
 }
 
 /** Shell scripts that stage incidents for a reader with backups at `destination`. */
-export interface Backups {
+export interface BackupScripts {
   /** Saves the time of the newest backup in /run/moment. A restore can reach it before any log is archived. */
   readonly moment: string
   /** Saves the first digits of the oldest cluster's id in /run/former, once another cluster has backups. */
@@ -92,9 +92,9 @@ export interface Backups {
   readonly setUpAnew: string
 }
 
-export function backupsIn(place: string): Backups {
+export function backupsIn(destination: string): BackupScripts {
   const admin = 'ssh n1 kvorum-admin -u redis://10.0.0.1 backup'
-  const words = `${place} --key-file /etc/kvorum/backup-key`
+  const words = `${destination} --key-file /etc/kvorum/backup-key`
   const clusters = `${admin} list ${words} --json | jq -r '.backups[].head.clusterId[0:8]' | uniq`
   const former = `until [ $(${clusters} | wc -l) -gt 1 ]; do sleep 0.1; done
 ${clusters} | head -1 > /run/former`
@@ -110,7 +110,7 @@ until [ $(${clusters} | wc -l) -gt 1 ]; do sleep 0.1; done`,
 }
 
 /** Installs a script that shadows others of its name once /run/programs is in the path. */
-export function program(name: string, text: string): string {
+export function fakeExecutable(name: string, text: string): string {
   return `cat > /run/programs/${name} <<'END-OF-PROGRAM'
 ${text}
 END-OF-PROGRAM

@@ -9,7 +9,7 @@ const KEPT_OUTPUT = 256 * 1024
 let shells = 0
 
 /** Where commands run. */
-export interface Place {
+export interface ShellEnvironment {
   /** The executable and arguments that run `bash` in this environment. */
   readonly prefix: readonly string[]
   /** The initial working directory. */
@@ -29,12 +29,12 @@ export interface ShellResult {
 }
 
 export class Shell {
-  readonly #place: Place
+  readonly #environment: ShellEnvironment
   readonly #state: string
 
-  constructor(place: Place) {
-    this.#place = place
-    this.#state = join(place.scratch, `shell-${++shells}`)
+  constructor(environment: ShellEnvironment) {
+    this.#environment = environment
+    this.#state = join(environment.scratch, `shell-${++shells}`)
   }
 
   /** Runs a script to completion. Its exports and working directory carry over to the next one. */
@@ -60,12 +60,12 @@ export class Shell {
   }
 
   #spawn(script: string): ChildProcess {
-    const { prefix, folder, path } = this.#place
-    const [program = '', ...args] = [...prefix, 'bash', '-c']
+    const { prefix, folder, path } = this.#environment
+    const [executable = '', ...args] = [...prefix, 'bash', '-c']
     const begin = `cd ${folder}\n[ ! -e ${this.#state} ] || . ${this.#state}`
     const env: NodeJS.ProcessEnv = { ...process.env, PATH: [...path, process.env.PATH].join(':') }
     for (const name of Object.keys(env)) if (/^(KVORUM_|REDISCLI_|CLUSTER_|KV_)/.test(name)) delete env[name]
-    return spawn(program, [...args, `${begin}\n${script}`], { env, stdio: ['ignore', 'pipe', 'pipe'] })
+    return spawn(executable, [...args, `${begin}\n${script}`], { env, stdio: ['ignore', 'pipe', 'pipe'] })
   }
 }
 

@@ -8,10 +8,10 @@ import { commandTable } from '../../engine/commands/command-table.ts'
 import { KvEngine } from '../../engine/engine.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { NameTable } from '../../frontends/resp/names.ts'
-import { Parsed, RespParser } from '../../frontends/resp/parser.ts'
+import { ParseResult, RespParser } from '../../frontends/resp/parser.ts'
 import { assert, must } from '../../lib/assert.ts'
 import { type CommandSpec, decodeCommand, encodeCommand } from '../../protocol/commands.ts'
-import { keyOf, setRequest, Values } from '../bench/requests.ts'
+import { keyOf, RandomValues, setRequest } from '../bench/requests.ts'
 import { patch } from '../patch.ts'
 import { StoreFixture } from '../storage/store-fixture.ts'
 
@@ -39,7 +39,7 @@ if (process.argv.includes('wasteful')) {
   )
 }
 
-const values = new Values()
+const values = new RandomValues()
 const requests = Array.from({ length: KEYS }, (_, key) => setRequest(keyOf(key), values.of(key)))
 const parser = new RespParser<CommandSpec>(new NameTable<CommandSpec>(commandTable))
 const store = new StoreFixture({ memtableBytes: MEMTABLE_BYTES }).open()
@@ -51,7 +51,7 @@ let sequence = 0
 /** Runs one SET as a connection and a replica would, in an entry of its own. */
 function set(): void {
   parser.push(requests[sequence % KEYS] as Buffer)
-  assert(parser.next() === Parsed.command, 'A request is a command')
+  assert(parser.next() === ParseResult.command, 'A request is a command')
   const bytes = encodeCommand(must(parser.entry, 'command').code, 0, parser.args)
   parser.release()
   engine.beginEntry(NOW_MS)

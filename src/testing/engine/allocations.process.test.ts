@@ -9,7 +9,7 @@ const PROGRAM = fileURLToPath(new URL('./allocations-main.js', import.meta.url))
 const COMPILING = '--no-concurrent-recompilation'
 const FLAGS = ['--expose-gc', '--min-semi-space-size=128', '--max-semi-space-size=128', COMPILING]
 /** The limit for a SET, in small Buffers: slightly above the actual value, which varies with Node.js. */
-const MOST = 10.8
+const MAX_BUFFERS = 10.8
 
 async function buffersOfSet(...words: string[]): Promise<number> {
   const { status, stdout, stderr } = await runProgram(process.execPath, [...FLAGS, PROGRAM, ...words])
@@ -21,10 +21,10 @@ async function buffersOfSet(...words: string[]): Promise<number> {
 
 test('a SET allocates no more than it did', async () => {
   const buffers = await buffersOfSet()
-  assert.ok(buffers <= MOST, `as much as ${buffers} Buffers`)
+  assert.ok(buffers <= MAX_BUFFERS, `as much as ${buffers} Buffers`)
 })
 
 test('the planted mistake of two Buffers more is found', async () => {
   const buffers = await buffersOfSet('wasteful')
-  assert.ok(buffers > MOST, `as much as ${buffers} Buffers`)
+  assert.ok(buffers > MAX_BUFFERS, `as much as ${buffers} Buffers`)
 })

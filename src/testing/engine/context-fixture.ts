@@ -1,7 +1,7 @@
 /** CommandContext fixture for tests of the layers below the commands. Each run() acts as one command. */
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { CommandContext } from '../../engine/context.ts'
-import { CollectionIds, type Shape } from '../../engine/keyspace/collections/collection-ids.ts'
+import { CollectionIds, type CollectionShape } from '../../engine/keyspace/collections/collection-ids.ts'
 import { MapStore, MISS } from '../storage/map-store.ts'
 
 export class ContextFixture {
@@ -9,7 +9,7 @@ export class ContextFixture {
   readonly context: CommandContext
   #revision = 0
 
-  constructor(shape: Partial<Shape> = {}, store = new MapStore()) {
+  constructor(shape: Partial<CollectionShape> = {}, store = new MapStore()) {
     this.store = store
     const none = () => null
     this.context = new CommandContext(

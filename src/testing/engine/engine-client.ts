@@ -5,9 +5,9 @@
  */
 import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
 import { KvEngine } from '../../engine/engine.ts'
+import { encodeRemoval, removalStep } from '../../engine/keyspace/collections/collection-gc.ts'
 import { CollectionIds } from '../../engine/keyspace/collections/collection-ids.ts'
 import { encodeDueFields } from '../../engine/keyspace/collections/field-expiry.ts'
-import { encodeRemoval, removalStep } from '../../engine/keyspace/collections/removal.ts'
 import { fieldExpiryUntil, REMOVALS } from '../../engine/keyspace/collections/row-keys.ts'
 import type { DueKey } from '../../engine/keyspace/expiry-index.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
@@ -19,14 +19,14 @@ import { checkCommand } from '../../protocol/check-command.ts'
 import type { Command, DecodedCommand } from '../../protocol/commands.ts'
 import { errorReply } from '../../protocol/reply.ts'
 import type { WatchedKey } from '../../protocol/transaction.ts'
-import { MISS } from '../../storage/store/types.ts'
+import { MISS } from '../../storage/lsm/types.ts'
 import { MapStore } from '../storage/map-store.ts'
 
 const SESSION = 1
 const PEER = 7
 
 /** A command argument. A string stands for its latin1 bytes. */
-export type Word = string | number | Buffer
+export type TestArgument = string | number | Buffer
 
 /** One engine, its store, its session and its clock. */
 export class EngineClient {
@@ -48,18 +48,18 @@ export class EngineClient {
   }
 
   /** Executes a command as a frontend would: validates it, then runs it as a read or a write. */
-  run(...words: Word[]): string {
+  run(...words: TestArgument[]): string {
     const command = this.command(...words)
     return toByteString(command === null ? errorReply('ERR unknown command') : this.execute(command))
   }
 
   /** Builds the command that the first word names, or returns null if there is no such command. */
-  command(...words: Word[]): Command | null {
+  command(...words: TestArgument[]): Command | null {
     return this.commandOf(words)
   }
 
   /** Like command(), for more arguments than a call can spread. */
-  commandOf(words: readonly Word[]): Command | null {
+  commandOf(words: readonly TestArgument[]): Command | null {
     const [name, ...args] = words.map(toBuffer)
     const word = toByteString(must(name, 'command name')).toLowerCase()
     const spec = commandTable.get(word)
@@ -76,7 +76,7 @@ export class EngineClient {
   }
 
   /** A transaction of commands given by their words, all in the current database. */
-  transaction(commands: readonly (readonly Word[])[], watched: readonly WatchedKey[] = []): string {
+  transaction(commands: readonly (readonly TestArgument[])[], watched: readonly WatchedKey[] = []): string {
     const { database } = this
     return this.transactionAcross(
       commands.map((words) => ({ database, words })),
@@ -86,7 +86,7 @@ export class EngineClient {
 
   /** A transaction in which each command names its own database. */
   transactionAcross(
-    commands: readonly { database: number; words: readonly Word[] }[],
+    commands: readonly { database: number; words: readonly TestArgument[] }[],
     watched: readonly WatchedKey[] = [],
   ): string {
     const inner = commands.map(({ database, words }) => {
@@ -145,7 +145,7 @@ export class EngineClient {
   }
 
   /** C11: removes the rows of deleted collections, `slice` per command. Returns the number of commands. */
-  removeLeft(slice = 1000): number {
+  runCollectionGc(slice = 1000): number {
     for (let commands = 0; ; commands++) {
       const [removal] = this.store.range(REMOVALS.from, REMOVALS.to, 1)
       if (removal === undefined) return commands
@@ -172,6 +172,6 @@ export class EngineClient {
   }
 }
 
-function toBuffer(word: Word): Buffer {
+function toBuffer(word: TestArgument): Buffer {
   return Buffer.isBuffer(word) ? word : Buffer.from(String(word), 'latin1')
 }

@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { toResp2, toResp3 } from '../../frontends/resp/convert.ts'
-import { RespClient } from '../clients/resp-client.ts'
+import { RespTestClient } from '../clients/resp-client.ts'
 import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../redis-server.ts'
-import { EngineClient, type Word } from './engine-client.ts'
+import { EngineClient, type TestArgument } from './engine-client.ts'
 import { scriptCases } from './script-cases.ts'
 import { withoutNames } from './script-differences.ts'
 
@@ -28,7 +28,7 @@ describe('scripts answer as with redis-server', { skip }, () => {
 
   for (const protocol of [2, 3] as const) {
     test(`each of ${scriptCases.length} in RESP${protocol}`, async () => {
-      const theirs = await RespClient.connect(redis.port)
+      const theirs = await RespTestClient.connect(redis.port)
       if (protocol === 3) await theirs.command('HELLO', '3')
       const convert = protocol === 2 ? toResp2 : toResp3
       const findings: string[] = []
@@ -36,7 +36,7 @@ describe('scripts answer as with redis-server', { skip }, () => {
         const words = ['EVAL', script, String(keys.length), ...keys, ...args].map((word) =>
           Buffer.from(word, 'latin1'),
         )
-        const setUp: Word[][] = [['FLUSHALL'], ['SET', 'k', 'abc'], ['SET', 'n', '10']]
+        const setUp: TestArgument[][] = [['FLUSHALL'], ['SET', 'k', 'abc'], ['SET', 'n', '10']]
         const ours = new EngineClient()
         for (const command of setUp) ours.run(...command)
         const [, , , expected] = await Promise.all(

@@ -6,33 +6,38 @@
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { KvEngine } from '../../engine/engine.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
-import { programCommands } from '../../engine/write-plans/commands.ts'
+import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { must } from '../../lib/assert.ts'
 import { compile } from '../../sql/expression/compile.ts'
-import type { Moment } from '../../sql/expression/expression.ts'
-import { inputsOf, type Parameter } from '../../sql/expression/inputs.ts'
+import type { StatementContext } from '../../sql/expression/expression.ts'
+import { inputsOf, type ParameterInput } from '../../sql/expression/inputs.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
-import { kinds, ownPart, TablePlaces } from '../../sql/rows/places.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { newTable } from '../../sql/schema/create-table.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
-import { newTable } from '../../sql/schema/new-table.ts'
-import { wantedKind } from '../../sql/schema/options.ts'
+import { requestedKind } from '../../sql/schema/options.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { encodeHead, encodeProgram } from '../../sql/write-plan/codec.ts'
-import { type Outcome, readOutcome } from '../../sql/write-plan/outcome.ts'
-import { type Access, evaluateAll, keysOf, type WritePlan } from '../../sql/write-plan/plan.ts'
-import { planDelete, planUpdate } from '../../sql/write-plan/plan-change.ts'
+import { encodeHeader, encodeWritePlan } from '../../sql/write-plan/codec.ts'
+import { readOutcome, type WriteOutcome } from '../../sql/write-plan/outcome.ts'
 import { planInsert } from '../../sql/write-plan/plan-insert.ts'
-import type { Inputs, Program } from '../../sql/write-plan/program.ts'
-import { MISS } from '../../storage/store/types.ts'
+import { planDelete, planUpdate } from '../../sql/write-plan/plan-update-delete.ts'
+import {
+  evaluateAll,
+  keysOf,
+  type PreparedWrite,
+  type TargetAccess,
+} from '../../sql/write-plan/prepared-write.ts'
+import type { WriteInputs, WritePlan } from '../../sql/write-plan/write-plan.ts'
+import { MISS } from '../../storage/lsm/types.ts'
 import { MapStore } from '../storage/map-store.ts'
 
 const SESSION = 1
 const EPOCH_MS = Date.UTC(2026, 0, 1)
 
-export const moment: Moment = {
+export const moment: StatementContext = {
   nowMicros: EPOCH_MS * 1000,
   user: 'root',
   version: '',
@@ -63,12 +68,12 @@ export class SqlEngine {
     const { statement, literals } = must(parse(text)[0], 'statement')
     if (statement.kind !== 'create table') throw new Error('not CREATE TABLE')
     const { catalogue } = this.engine.tables
-    const making = { catalogue, inputs: inputsOf(literals, []), moment, hasRows: false }
+    const making = { catalogue, inputs: inputsOf(literals, []), context: moment, hasRows: false }
     return this.replace(
       0,
       newTable(
         statement,
-        wantedKind(statement) || 'shared',
+        requestedKind(statement) || 'shared',
         must(catalogue.namespace('default'), 'namespace'),
         making,
         0,
@@ -122,23 +127,23 @@ export class SqlEngine {
     return rows.map(({ key, value }) => [key, value.toString('latin1')])
   }
 
-  run(text: string, parameters: readonly Parameter[] = []): Outcome {
+  run(text: string, parameters: readonly ParameterInput[] = []): WriteOutcome {
     return this.prepare(text, parameters)()
   }
 
   /** Searches for the rows now. The returned function executes all statements as one write. */
-  prepare(text: string, parameters: readonly Parameter[] = [], isKept = true): () => Outcome {
-    const programs = parse(text).map((parsed) => this.#programOf(parsed, parameters))
+  prepare(text: string, parameters: readonly ParameterInput[] = [], isKept = true): () => WriteOutcome {
+    const writePlans = parse(text).map((parsed) => this.#planOf(parsed, parameters))
     const { owner } = this
-    return () => this.send(programs, isKept, owner)
+    return () => this.send(writePlans, isKept, owner)
   }
 
-  send(programs: readonly Program[], isKept = true, owner = this.owner): Outcome {
+  send(writePlans: readonly WritePlan[], isKept = true, owner = this.owner): WriteOutcome {
     const args = [
-      encodeHead({ isKept, rowsFor: 0, nowMs: 0, user: 'root', owner }),
-      ...programs.flatMap(encodeProgram),
+      encodeHeader({ isKept, rowsFor: 0, nowMs: 0, user: 'root', owner }),
+      ...writePlans.flatMap(encodeWritePlan),
     ]
-    const reply = this.write(programCommands.changeRows.code, args)
+    const reply = this.write(writePlanCommands.changeRows.code, args)
     return must(readOutcome(Buffer.from(reply, 'latin1')), `outcome in ${reply}`)
   }
 
@@ -146,14 +151,14 @@ export class SqlEngine {
   rows(table: TableDefinition): Value[][] {
     const row = new StoredRow()
     const current = must(this.engine.tables.catalogue.tableById(table.id), 'table')
-    const { from, to } = TablePlaces.reachedBy(this.owner, table).range(kinds.row)
+    const { from, to } = TableKeyspace.visibleTo(this.owner, table).range(kinds.row)
     return this.store.range(from, to, Number.POSITIVE_INFINITY).map(({ key, value }) => {
       row.set(current, key, value)
       return current.columns.filter(({ droppedIn }) => droppedIn === 0).map(({ id }) => row.at(id))
     })
   }
 
-  #programOf(parsed: ParsedStatement, parameters: readonly Parameter[]): Program {
+  #planOf(parsed: ParsedStatement, parameters: readonly ParameterInput[]): WritePlan {
     const inputs = inputsOf(parsed.literals, parameters)
     const { tables } = this.engine
     const context = {
@@ -163,30 +168,30 @@ export class SqlEngine {
       rowsOf: (id: number) => tables.rowsOf(id),
     }
     const { statement } = parsed
-    let plan: WritePlan
+    let plan: PreparedWrite
     if (statement.kind === 'insert') plan = planInsert(statement, context)
     else if (statement.kind === 'update') plan = planUpdate(statement, context)
     else if (statement.kind === 'delete') plan = planDelete(statement, context)
     else throw new Error(`cannot run ${statement.kind}`)
-    const given = { values: inputs.values, moment }
+    const given = { values: inputs.values, context: moment }
     const values = evaluateAll(plan.values, given)
     const rows = plan.rows.map((row) => ({ form: row.form, values: evaluateAll(row.values, given) }))
     const { access } = plan
     if (access !== null && access.keys === null)
       return { template: plan.template, inputs: this.#search(access, values) }
-    const keys = access === null ? [] : keysOf(access, { values, moment })
+    const keys = access === null ? [] : keysOf(access, { values, context: moment })
     return { template: plan.template, inputs: { values, rows, keys, found: null } }
   }
 
-  #search({ table, condition }: Access, values: readonly Value[]): Inputs {
-    const frame = { values, moment }
+  #search({ table, condition }: TargetAccess, values: readonly Value[]): WriteInputs {
+    const frame = { values, context: moment }
     const matches = condition === null ? () => true : compile(condition)
     const row = new StoredRow()
-    const { from, to } = TablePlaces.reachedBy(this.owner, table).range(kinds.row)
+    const { from, to } = TableKeyspace.visibleTo(this.owner, table).range(kinds.row)
     const keys = this.store
       .range(from, to, Number.POSITIVE_INFINITY)
       .filter(({ key, value }) => matches(row.set(table, key, value), frame) === true)
-      .map(({ key }) => ownPart(key))
+      .map(({ key }) => keySuffix(key))
     const { tables } = this.engine
     const found = { seq: tables.lastSeq, changes: tables.changesOf(table.id) }
     return { values, rows: [], keys, found }

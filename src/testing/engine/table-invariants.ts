@@ -3,12 +3,18 @@
 import assert from 'node:assert/strict'
 import { shapeOf } from '../../engine/write-plans/table-shape.ts'
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
-import { readChange, readDeletion } from '../../sql/rows/changes.ts'
-import { encodeIndexColumns } from '../../sql/rows/keys.ts'
-import { kinds, ownPart, type RowKind, seqOfChange, TablePlaces } from '../../sql/rows/places.ts'
+import { readChange, readTombstone } from '../../sql/rows/changes.ts'
+import { encodeIndexColumns } from '../../sql/rows/key-codec.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
+import {
+  keySuffix,
+  kinds,
+  seqOfChange,
+  TableKeyspace,
+  type TableRecordKind,
+} from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
-import type { Row } from '../../storage/store/types.ts'
+import type { Row } from '../../storage/lsm/types.ts'
 import type { MapStore } from '../storage/map-store.ts'
 
 /**
@@ -16,27 +22,27 @@ import type { MapStore } from '../storage/map-store.ts'
  * the rows exactly. Returns the number of the owner's rows.
  */
 export function checkTable(store: MapStore, table: TableDefinition, owner = ''): number {
-  const places = TablePlaces.of(table, owner)
-  const rowsOf = (kind: RowKind): Row[] => {
+  const places = TableKeyspace.of(table, owner)
+  const rowsOf = (kind: TableRecordKind): Row[] => {
     const { from, to } = places.range(kind)
     return store.range(from, to, Number.POSITIVE_INFINITY)
   }
   const expected = new Map<number, string>()
   const indexed = new Map<ByteString, ByteString>()
   const row = new StoredRow()
-  const living = rowsOf(kinds.row)
-  for (const { key, value } of living) {
+  const liveRows = rowsOf(kinds.row)
+  for (const { key, value } of liveRows) {
     row.set(table, key, value)
-    expected.set(row.seq, `lives ${ownPart(key)}`)
+    expected.set(row.seq, `lives ${keySuffix(key)}`)
     for (const { definition, types } of shapeOf(table).indexes) {
       const values = definition.columns.map((column) => row.at(column))
-      const place = places.index(definition.id) + encodeIndexColumns(types, values)
-      if (definition.isUnique && !values.includes(null)) indexed.set(place, ownPart(key))
-      else indexed.set(place + ownPart(key), '')
+      const indexKey = places.index(definition.id) + encodeIndexColumns(types, values)
+      if (definition.isUnique && !values.includes(null)) indexed.set(indexKey, keySuffix(key))
+      else indexed.set(indexKey + keySuffix(key), '')
     }
   }
   for (const { key, value } of rowsOf(kinds.deleted)) {
-    expected.set(readDeletion(value).seq, `deleted ${ownPart(key)}`)
+    expected.set(readTombstone(value).seq, `deleted ${keySuffix(key)}`)
   }
   const changes = rowsOf(kinds.change).map(({ key, value }): [number, string] => {
     const change = readChange(value)
@@ -54,5 +60,5 @@ export function checkTable(store: MapStore, table: TableDefinition, owner = ''):
     found,
     [...indexed].sort(([a], [b]) => (a < b ? -1 : 1)),
   )
-  return living.length
+  return liveRows.length
 }

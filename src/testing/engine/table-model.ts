@@ -36,12 +36,12 @@ interface Condition {
   readonly holds: (row: ModelRow) => boolean
 }
 
-interface Setting {
+interface Assignment {
   readonly text: string
   readonly set: (row: ModelRow) => ModelRow
 }
 
-export class StatementMaker {
+export class StatementGenerator {
   readonly #random: Random
 
   constructor(random: Random) {
@@ -66,7 +66,7 @@ export class StatementMaker {
     const rows = this.#times(1 + this.#random.below(3), () => this.#row())
     return {
       text: `INSERT INTO t VALUES ${rows.map(rowText).join(', ')}`,
-      run: (table) => exchange(table, [], rows, rows.length),
+      run: (table) => replaceRows(table, [], rows, rows.length),
     }
   }
 
@@ -81,13 +81,13 @@ export class StatementMaker {
         let count = 0
         const taken = new Set<number>()
         for (const row of rows) {
-          const there = table.get(row.id)
-          if (there !== undefined && isNothing) continue
+          const existing = table.get(row.id)
+          if (existing !== undefined && isNothing) continue
           if (taken.has(row.id)) return null
           taken.add(row.id)
-          const after = there === undefined ? row : { ...there, a: row.a, b: there.b + row.b }
-          if (there !== undefined && isSame(there, after)) continue
-          const outcome = exchange(table, there === undefined ? [] : [there], [after], 1)
+          const after = existing === undefined ? row : { ...existing, a: row.a, b: existing.b + row.b }
+          if (existing !== undefined && isSame(existing, after)) continue
+          const outcome = replaceRows(table, existing === undefined ? [] : [existing], [after], 1)
           if (outcome === null) return null
           table = outcome.table
           count++
@@ -105,29 +105,29 @@ export class StatementMaker {
       text: `INSERT INTO t (id, a, b) SELECT id + ${by}, a, b FROM t WHERE ${text}`,
       run: (table) => {
         const copies = [...table.values()].filter(holds).map((row) => ({ ...row, id: row.id + by, u: null }))
-        return exchange(table, [], copies, copies.length)
+        return replaceRows(table, [], copies, copies.length)
       },
     }
   }
 
   #update(): ModelStatement {
-    const settings = this.#times(1 + this.#random.below(2), () => this.#setting()).filter(
+    const settings = this.#times(1 + this.#random.below(2), () => this.#assignment()).filter(
       ({ text }, i, all) => all.findIndex((other) => other.text[0] === text[0]) === i,
     )
     const { text, holds } = this.#condition()
     return {
       text: `UPDATE t SET ${settings.map((setting) => setting.text).join(', ')} WHERE ${text}`,
       run: (table) => {
-        const left: ModelRow[] = []
-        const entered: ModelRow[] = []
+        const removed: ModelRow[] = []
+        const added: ModelRow[] = []
         for (const row of table.values()) {
           if (!holds(row)) continue
           const after = Object.assign({}, row, ...settings.map(({ set }) => difference(row, set(row))))
           if (isSame(row, after)) continue
-          left.push(row)
-          entered.push(after)
+          removed.push(row)
+          added.push(after)
         }
-        return exchange(table, left, entered, left.length)
+        return replaceRows(table, removed, added, removed.length)
       },
     }
   }
@@ -137,8 +137,8 @@ export class StatementMaker {
     return {
       text: `DELETE FROM t WHERE ${text}`,
       run: (table) => {
-        const left = [...table.values()].filter(holds)
-        return exchange(table, left, [], left.length)
+        const removed = [...table.values()].filter(holds)
+        return replaceRows(table, removed, [], removed.length)
       },
     }
   }
@@ -175,7 +175,7 @@ export class StatementMaker {
     return simple
   }
 
-  #setting(): Setting {
+  #assignment(): Assignment {
     const by = 1 + this.#random.below(3)
     const u = this.#random.below(20)
     const b = this.#pick(WORDS)
@@ -200,15 +200,15 @@ export class StatementMaker {
 }
 
 /** Removes rows and adds others. Constraints are checked at the end. */
-function exchange(
+function replaceRows(
   table: ModelTable,
-  left: readonly ModelRow[],
-  entered: readonly ModelRow[],
+  removed: readonly ModelRow[],
+  added: readonly ModelRow[],
   count: number,
 ): ModelOutcome | null {
   const after = new Map(table)
-  for (const { id } of left) after.delete(id)
-  for (const row of entered) {
+  for (const { id } of removed) after.delete(id)
+  for (const row of added) {
     if (after.has(row.id)) return null
     after.set(row.id, row)
   }

@@ -7,12 +7,12 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
-import type { Boot, Session } from '../../console/wire.ts'
-import type { DoorsConfig } from '../../frontends/settings/config.ts'
-import { type HttpAnswer, type HttpOptions, httpRequest } from '../clients/http-client.ts'
-import { type DoorFixture, openFixture } from './door-fixture.ts'
+import type { BootData, ConsoleSession } from '../../console/wire.ts'
+import type { FrontendConfig } from '../../frontends/settings/config.ts'
+import { httpRequest, type TestHttpOptions, type TestHttpResponse } from '../clients/http-client.ts'
 import { FakeExecutor } from './fake-executor.ts'
-import { HandClock } from './hand-clock.ts'
+import { type FrontendFixture, openFixture } from './frontend-fixture.ts'
+import { ManualClock } from './manual-clock.ts'
 
 export const PASSWORD = 'secret'
 export const SCRIPT = 'console-AbCd1234.js'
@@ -22,18 +22,18 @@ const FILES = { 'index.html': '<meta content="%boot%">', [SCRIPT]: 'start()', 'n
 
 type Headers = Readonly<Record<string, string>>
 
-export interface Login extends Session {
+export interface ConsoleLogin extends ConsoleSession {
   /** name=token */
   readonly cookie: string
   readonly token: string
 }
 
 export class ConsoleFixture {
-  readonly fixture: DoorFixture
-  readonly clock: HandClock
+  readonly fixture: FrontendFixture
+  readonly clock: ManualClock
   readonly origin: string
 
-  private constructor(fixture: DoorFixture, clock: HandClock) {
+  private constructor(fixture: FrontendFixture, clock: ManualClock) {
     this.fixture = fixture
     this.clock = clock
     this.origin = `http://127.0.0.1:${fixture.doors.httpPort}`
@@ -42,15 +42,20 @@ export class ConsoleFixture {
   /** Opens a fixture that is closed after the test. */
   static async open(
     t: TestContext,
-    config: Partial<DoorsConfig> = {},
+    config: Partial<FrontendConfig> = {},
     clusterId = 'c1',
     executor = new FakeExecutor(),
   ): Promise<ConsoleFixture> {
     const consoleFolder = await mkdtemp(join(tmpdir(), 'kvorum-console-'))
     for (const [name, text] of Object.entries(FILES)) await writeFile(join(consoleFolder, name), text)
-    const clock = new HandClock()
+    const clock = new ManualClock()
     executor.overrides = { clusterId }
-    const fixture = await openFixture({ password: PASSWORD, consoleFolder, ...config }, executor, null, clock)
+    const fixture = await openFixture(
+      { password: PASSWORD, consoleDirectory: consoleFolder, ...config },
+      executor,
+      null,
+      clock,
+    )
     t.after(async () => {
       await fixture.close()
       await rm(consoleFolder, { recursive: true })
@@ -58,21 +63,21 @@ export class ConsoleFixture {
     return new ConsoleFixture(fixture, clock)
   }
 
-  ask(path: string, options: HttpOptions = {}): Promise<HttpAnswer> {
+  ask(path: string, options: TestHttpOptions = {}): Promise<TestHttpResponse> {
     return httpRequest(this.fixture.doors.httpPort, path, options)
   }
 
   /** Posts with the headers that the page sends. */
-  post(path: string, body: object, headers: Headers = {}): Promise<HttpAnswer> {
+  post(path: string, body: object, headers: Headers = {}): Promise<TestHttpResponse> {
     const own = { 'x-kvorum-console': '1', origin: this.origin, 'sec-fetch-site': 'same-origin' }
     return this.ask(path, { method: 'POST', body, headers: { ...own, ...headers } })
   }
 
-  async logIn(user = 'root', password = PASSWORD, headers: Headers = {}): Promise<Login> {
+  async logIn(user = 'root', password = PASSWORD, headers: Headers = {}): Promise<ConsoleLogin> {
     return loginOf(await this.post('/console/login', { user, password }, headers))
   }
 
-  async renew({ cookie }: Login): Promise<Login> {
+  async renew({ cookie }: ConsoleLogin): Promise<ConsoleLogin> {
     return loginOf(await this.post('/console/session', {}, { cookie }))
   }
 
@@ -83,18 +88,18 @@ export class ConsoleFixture {
     assert.equal(answer.status, 200, answer.text)
   }
 
-  look(ticket: string, origin = this.origin): Promise<HttpAnswer> {
+  look(ticket: string, origin = this.origin): Promise<TestHttpResponse> {
     return this.ask('/console/look', { method: 'POST', body: ticket, headers: { origin } })
   }
 
-  move(ticket: string, origin = this.origin, carried = '{}'): Promise<HttpAnswer> {
+  move(ticket: string, origin = this.origin, carried = '{}'): Promise<TestHttpResponse> {
     const body = new URLSearchParams({ ticket, carried }).toString()
     const headers = { origin, 'content-type': 'application/x-www-form-urlencoded' }
     return this.ask('/console', { method: 'POST', body, headers })
   }
 
   /** Which of the login's cookie and two tickets are still accepted. */
-  async standing(login: Login, origin = this.origin): Promise<string[]> {
+  async validCredentials(login: ConsoleLogin, origin = this.origin): Promise<string[]> {
     const holds = {
       cookie: (await this.post('/v1/command', ['PING'], { cookie: login.cookie })).status !== 401,
       look: (await this.look(login.lookTicket, origin)).status === 200,
@@ -105,17 +110,17 @@ export class ConsoleFixture {
 }
 
 /** Decodes the boot attribute of the page as a browser would. */
-export function bootOf({ text }: HttpAnswer): Boot {
+export function bootOf({ text }: TestHttpResponse): BootData {
   const [, attribute] = /^<meta content="([^"<>]*)">$/.exec(text) ?? assert.fail(text)
   const characters: Headers = { '&quot;': '"', '&lt;': '<', '&gt;': '>', '&amp;': '&' }
   return JSON.parse((attribute as string).replace(/&\w+;/g, (entity) => characters[entity] ?? '?'))
 }
 
-function loginOf(answer: HttpAnswer): Login {
+function loginOf(answer: TestHttpResponse): ConsoleLogin {
   assert.equal(answer.status, 200, answer.text)
   const cookie = answer.headers['set-cookie']?.split(';')[0] ?? ''
   return {
-    ...(answer.json<Session | null>() ?? assert.fail('no session')),
+    ...(answer.json<ConsoleSession | null>() ?? assert.fail('no session')),
     cookie,
     token: cookie.split('=')[1] ?? '',
   }

@@ -3,23 +3,23 @@
  * entry. Replies come at once, or when the test releases them.
  */
 
-import type { BackupFigures } from '../../api/backup-metrics.ts'
+import type { BackupMetrics } from '../../api/backup-metrics.ts'
 import type {
   AdminRequest,
   EffectsListener,
   ExecuteDone,
   ExecuteOptions,
+  ExecuteResult,
   Executor,
-  Measurements,
+  NodeMetrics,
+  NodePosition,
   NodeStatus,
-  Position,
-  Result,
   Session,
 } from '../../api/execute.ts'
-import { type Backups, type RandomPlace, ROOT, rulesOf } from '../../api/execute.ts'
+import { type BackupApi, type RandomKeyRange, ROOT, rulesOf } from '../../api/execute.ts'
 import type { Group } from '../../api/group.ts'
-import type { SnapshotDone, SnapshotOptions } from '../../api/listing.ts'
-import type { Watch, WatchOptions } from '../../api/watch.ts'
+import type { ListingDone, ListingOptions } from '../../api/listing.ts'
+import type { WatchCursor, WatchRequest } from '../../api/watch.ts'
 import type { SettingName } from '../../engine/cluster/settings.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { KvEngine } from '../../engine/engine.ts'
@@ -34,13 +34,13 @@ import { GroupServices } from '../../node/group-services.ts'
 import { type Command, type CommandSpec, decodeCommand } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { LiveHub } from '../../query/live/live-hub.ts'
-import type { SqlDesk } from '../../query/query-service.ts'
-import { encodeWrite, tellingChanges } from '../../replica/authorization-stamps.ts'
+import type { QueryService } from '../../query/query-service.ts'
+import { encodeWrite, reportingAccountChange } from '../../replica/authorization-stamps.ts'
 import { EffectsHub } from '../../replica/effects-hub.ts'
-import type { AccountDesk } from '../../services/accounts/account-service.ts'
-import type { WaitingRoom } from '../../services/blocking/blocked-clients.ts'
+import type { AccountService } from '../../services/accounts/account-service.ts'
+import type { BlockedClients } from '../../services/blocking/blocked-clients.ts'
 import type { Listings } from '../../services/listings.ts'
-import { randomPlace } from '../../services/random-key.ts'
+import { randomKeyPosition } from '../../services/random-key.ts'
 import type { WatchHub } from '../../services/watches/watch-hub.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
 import { quickPasswords } from '../sim/password-work.ts'
@@ -64,10 +64,10 @@ export class FakeExecutor implements Executor {
   readonly effects: EffectsHub
   readonly watches: WatchHub
   readonly listings: Listings
-  readonly sql: SqlDesk
+  readonly sql: QueryService
   readonly live: LiveHub
-  readonly accounts: AccountDesk
-  readonly waiting: WaitingRoom
+  readonly accounts: AccountService
+  readonly waiting: BlockedClients
   /** The commands received while `isRecording`, oldest first. */
   readonly seen: { command: Command; options: ExecuteOptions }[] = []
   isRecording = false
@@ -78,7 +78,7 @@ export class FakeExecutor implements Executor {
   sinceLedMs = Infinity
   shutdowns: boolean[] = []
   /** A store in memory has no files. */
-  backups: Backups = {
+  backups: BackupApi = {
     open: (_options, done) =>
       done(codedError('NOT_READY', 'it has no tables'), null as unknown as BackupSource),
   }
@@ -160,7 +160,7 @@ export class FakeExecutor implements Executor {
   /** The clock skew that measurements() reports. */
   clockSkewMs = 0
   /** The backup metrics that measurements() reports. */
-  backupFigures: BackupFigures = {
+  backupFigures: BackupMetrics = {
     everyMs: 3_600_000,
     isRunning: false,
     isFailing: false,
@@ -177,7 +177,7 @@ export class FakeExecutor implements Executor {
 
   execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
     if (this.isRecording) this.seen.push({ command, options })
-    const answer = tellingChanges(options.principal, done)
+    const answer = reportingAccountChange(options.principal, done)
     const run = (): void => answer(this.#run(command, options))
     if (this.isHolding) this.#held.push(run)
     else run()
@@ -224,8 +224,8 @@ export class FakeExecutor implements Executor {
     return this.effects.listen(listener)
   }
 
-  wantNotices(classes: number): void {
-    this.engine.wantNotices(classes)
+  wantNotifications(classes: number): void {
+    this.engine.wantNotifications(classes)
   }
 
   setting(name: SettingName): string | null {
@@ -243,29 +243,29 @@ export class FakeExecutor implements Executor {
     }
   }
 
-  randomPlace(database: number, fraction: number): RandomPlace {
-    return randomPlace(this, database, fraction)
+  randomKeyRange(database: number, fraction: number): RandomKeyRange {
+    return randomKeyPosition(this, database, fraction)
   }
 
   get oldestWatchRevision(): number {
     return this.watches.history.oldestRevision
   }
 
-  position(): Position {
+  position(): NodePosition {
     const { name, leader, term, appliedIndex, revision, engineLevel } = this.status()
     const sinceLedMs = leader === name ? 0 : this.sinceLedMs
     return { node: name, leader, term, appliedIndex, revision, engineLevel, sinceLedMs }
   }
 
-  openSnapshot(options: SnapshotOptions, done: SnapshotDone): void {
+  openListing(options: ListingOptions, done: ListingDone): void {
     this.listings.open(options, done)
   }
 
-  watch(options: WatchOptions, onReady: () => void): Watch | null {
+  watch(options: WatchRequest, onReady: () => void): WatchCursor | null {
     return this.watches.open(options, onReady)
   }
 
-  measurements(): Measurements {
+  measurements(): NodeMetrics {
     const backups = this.backupFigures
     const stages = { queued: new Histogram(), applied: new Histogram() }
     const watches = { open: 0, historyBytes: 0, oldestRevision: 0 }
@@ -299,7 +299,7 @@ export class FakeExecutor implements Executor {
     this.shutdowns.push(now)
   }
 
-  #run(command: Command, options: ExecuteOptions): Result {
+  #run(command: Command, options: ExecuteOptions): ExecuteResult {
     if (command.spec.kind === 'read') {
       const outcome = this.engine.executeRead(command, this.engine.stampMs, false, rulesOf(options.principal))
       if (outcome.kind === 'reply') return { reply: outcome.reply, error: null }

@@ -3,9 +3,9 @@ import type { ExecuteOptions } from '../../api/execute.ts'
 import type {
   ResultColumn,
   RowSink,
-  SqlAnswer,
   SqlExecutor,
   SqlRequest,
+  SqlRunResult,
   StatementResult,
 } from '../../api/sql.ts'
 import { effectOfError } from '../../query/effect.ts'
@@ -13,14 +13,14 @@ import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 
 /** Produces the response to a request. It may open row sinks through `request`. */
-export type Respond = (request: SqlRequest) => Partial<SqlAnswer>
+export type Respond = (request: SqlRequest) => Partial<SqlRunResult>
 
 export class FakeSql implements SqlExecutor {
   readonly seen: { readonly request: SqlRequest; readonly options: ExecuteOptions }[] = []
   /** Null: requests are not answered. */
   respond: Respond | null = () => ({})
 
-  run(request: SqlRequest, options: ExecuteOptions, done: (answer: SqlAnswer) => void): void {
+  run(request: SqlRequest, options: ExecuteOptions, done: (answer: SqlRunResult) => void): void {
     this.seen.push({ request, options })
     const { respond } = this
     if (respond === null) return

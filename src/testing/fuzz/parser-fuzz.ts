@@ -8,9 +8,9 @@
  */
 import assert from 'node:assert/strict'
 import { NameTable } from '../../frontends/resp/names.ts'
-import { Parsed, RespParser } from '../../frontends/resp/parser.ts'
+import { ParseResult, RespParser } from '../../frontends/resp/parser.ts'
 import { SeededRandom } from '../../lib/random.ts'
-import { encodeWords } from '../frontends/door-fixture.ts'
+import { encodeWords } from '../frontends/frontend-fixture.ts'
 import { corpus } from './corpus.ts'
 import { chunks, mutate } from './mutate.ts'
 
@@ -45,12 +45,12 @@ export class ParserFuzz {
   step(): void {
     this.cases++
     const bytes =
-      this.#random.below(8) === 0 ? this.#sound() : mutate(this.#random, this.#pick(), this.#pick())
-    this.judge(bytes)
+      this.#random.below(8) === 0 ? this.#validStream() : mutate(this.#random, this.#pick(), this.#pick())
+    this.check(bytes)
   }
 
   /** Checks one input, such as one from the corpus. */
-  judge(bytes: Buffer): void {
+  check(bytes: Buffer): void {
     try {
       const whole = parse([bytes], bytes.length)
       const cut = parse(chunks(this.#random, bytes), bytes.length)
@@ -67,7 +67,7 @@ export class ParserFuzz {
   }
 
   /** Generates a valid stream of commands and checks that it round-trips. */
-  #sound(): Buffer {
+  #validStream(): Buffer {
     const random = this.#random
     const count = 1 + random.below(5)
     const commands = Array.from({ length: count }, () =>
@@ -103,8 +103,8 @@ function parse(parts: readonly Buffer[], size: number): Outcome {
     for (let left = size + 1; ; left--) {
       assert.ok(left > 0, 'parsing does not end')
       const parsed = parser.next()
-      if (parsed === Parsed.error) return { commands, error: parser.error, hasHttp: parser.hasHttp }
-      if (parsed === Parsed.more) break
+      if (parsed === ParseResult.error) return { commands, error: parser.error, hasHttp: parser.hasHttp }
+      if (parsed === ParseResult.more) break
       const name = parser.entry ?? parser.name.toString('latin1')
       kept += parser.bytes
       assert.ok(kept <= size, 'more bytes of arguments than came')

@@ -8,9 +8,9 @@ import fc from 'fast-check'
 import { must } from '../../lib/assert.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
 import { check } from '../node-sim/violation.ts'
-import { type Shape, shapes } from '../sql/arbitrary-statements.ts'
-import { RequestMaker } from './requests.ts'
-import { type Request, Side } from './side.ts'
+import { type GeneratedTableShape, shapes } from '../sql/arbitrary-statements.ts'
+import { ComparedDatabase, type IsolationRequest } from './compared-database.ts'
+import { RequestGenerator } from './requests.ts'
 
 /** One name is a prefix of another. Users later in the list may act as earlier ones. */
 const USERS = ['ann', 'anna', 'sam', 'dan', 'root'] as const
@@ -31,7 +31,7 @@ interface Everywhere {
   readonly text: string
 }
 
-export interface Compared {
+export interface ComparisonStats {
   readonly statements: number
   /** Requests that returned an error. */
   readonly refused: number
@@ -41,9 +41,9 @@ export interface Compared {
 
 class Comparison {
   readonly #random: Random
-  readonly #maker: RequestMaker
-  readonly #common = new Side()
-  readonly #alone = new Map<string, Side>()
+  readonly #maker: RequestGenerator
+  readonly #common = new ComparedDatabase()
+  readonly #alone = new Map<string, ComparedDatabase>()
   /** Schema and account changes so far, to replay on databases that are created later. */
   readonly #everywhere: Everywhere[] = []
   readonly #where: string
@@ -57,12 +57,12 @@ class Comparison {
   constructor(seed: number) {
     const random = new SeededRandom(seed)
     const [drawn] = fc.sample(shapes, { numRuns: 1, seed })
-    const shape: Shape = { ...must(drawn ?? null, 'shape'), hasKey: true }
+    const shape: GeneratedTableShape = { ...must(drawn ?? null, 'shape'), hasKey: true }
     this.#random = random
-    this.#maker = new RequestMaker(random.fork('requests'), shape)
+    this.#maker = new RequestGenerator(random.fork('requests'), shape)
     this.#where = `seed ${seed}`
     this.#isCrowded = random.below(4) === 0
-    for (const name of USERS) this.#alone.set(name, new Side())
+    for (const name of USERS) this.#alone.set(name, new ComparedDatabase())
   }
 
   get statements(): number {
@@ -77,18 +77,18 @@ class Comparison {
     const kind = this.#random.below(100)
     if (kind === 0) return this.#replaceUser()
     if (kind === 1) return this.#changeTable()
-    this.#pass()
+    this.#advanceTime()
     const owners = USERS.filter(() => this.#random.below(2) === 0)
     await Promise.all(owners.map((owner) => this.#askBoth(owner)))
     for (const side of this.#sides) await side.settle()
     for (const name of USERS) {
-      const heard = this.#common.takeHeard(name)
+      const heard = this.#common.takeMessages(name)
       if (heard !== '') this.told++
-      this.#compare(`what ${name}'s live query tells`, heard, this.#aloneOf(name).takeHeard(name))
+      this.#compare(`what ${name}'s live query tells`, heard, this.#aloneOf(name).takeMessages(name))
     }
   }
 
-  get #sides(): readonly Side[] {
+  get #sides(): readonly ComparedDatabase[] {
     return [this.#common, ...this.#alone.values()]
   }
 
@@ -127,7 +127,7 @@ class Comparison {
     await this.#doEverywhere('root', 'DROP USER ann')
     await this.#doEverywhere('root', "CREATE USER ann PASSWORD 'y'")
     this.#common.forget('ann')
-    const side = new Side()
+    const side = new ComparedDatabase()
     for (const { atMs, user, text } of this.#everywhere) {
       side.setTime(atMs)
       await side.ask(user, user, { text, parameters: [] })
@@ -136,19 +136,19 @@ class Comparison {
   }
 
   async #doEverywhere(user: string, text: string): Promise<void> {
-    this.#pass()
+    this.#advanceTime()
     this.#everywhere.push({ atMs: this.#nowMs, user, text })
     const request = { text, parameters: [] }
     const answers = await Promise.all(this.#sides.map((side) => side.ask(user, user, request)))
     for (const answer of answers) this.#compare(text, answers[0] ?? '', answer)
   }
 
-  #pass(): void {
+  #advanceTime(): void {
     this.#nowMs += ROUND_MS
     for (const side of this.#sides) side.setTime(this.#nowMs)
   }
 
-  #aloneOf(name: string): Side {
+  #aloneOf(name: string): ComparedDatabase {
     return must(this.#alone.get(name) ?? null, name)
   }
 
@@ -160,12 +160,12 @@ class Comparison {
   }
 }
 
-function actingAs(owner: string, { text, parameters }: Request): Request {
+function actingAs(owner: string, { text, parameters }: IsolationRequest): IsolationRequest {
   return { text: `EXECUTE AS USER '${owner}' (${text})`, parameters }
 }
 
 /** Throws a Violation if any user gets a different result than when alone. */
-export async function compareUsers(seed: number, rounds: number): Promise<Compared> {
+export async function compareUsers(seed: number, rounds: number): Promise<ComparisonStats> {
   const comparison = new Comparison(seed)
   await comparison.begin()
   for (let round = 0; round < rounds; round++) await comparison.round()

@@ -1,7 +1,7 @@
 /** Tests of user isolation: generated statements of several users must each behave as if the user were alone. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { plantNodeMistake } from '../node-sim/planted.ts'
+import { injectNodeBug } from '../node-sim/injected-bugs.ts'
 import { compareUsers } from './comparison.ts'
 
 const SEEDS = 8
@@ -21,7 +21,7 @@ test('Q12: what a user is answered does not depend on the rows of others', async
 
 for (const mistake of ['ownerKeptWithTable', 'namesOwnRows', 'toldOfOthers'] as const) {
   test(`the planted mistake ${mistake} is found`, async () => {
-    const undo = plantNodeMistake(mistake)
+    const undo = injectNodeBug(mistake)
     try {
       await assert.rejects(async () => {
         for (let seed = 1; seed <= 100; seed++) await compareUsers(seed, ROUNDS)

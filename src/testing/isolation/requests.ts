@@ -2,8 +2,8 @@
 
 import fc from 'fast-check'
 import type { Random } from '../../lib/random.ts'
-import { type Shape, schemaOf, statementOn } from '../sql/arbitrary-statements.ts'
-import type { Request } from './side.ts'
+import { type GeneratedTableShape, schemaOf, statementOn } from '../sql/arbitrary-statements.ts'
+import type { IsolationRequest } from './compared-database.ts'
 
 /** The number of statements generated per batch. */
 const DRAWN = 100
@@ -15,12 +15,12 @@ const LOG = [
 ]
 const MANY = 700
 
-export class RequestMaker {
+export class RequestGenerator {
   readonly #random: Random
-  readonly #shape: Shape
+  readonly #shape: GeneratedTableShape
   #drawn: string[] = []
 
-  constructor(random: Random, shape: Shape) {
+  constructor(random: Random, shape: GeneratedTableShape) {
     this.#random = random
     this.#shape = shape
   }
@@ -35,7 +35,7 @@ export class RequestMaker {
     ]
   }
 
-  next(): Request {
+  next(): IsolationRequest {
     const kind = this.#random.below(20)
     if (kind < 11) return plain(this.#statement())
     if (kind < 13) return this.#transaction()
@@ -66,18 +66,18 @@ export class RequestMaker {
     return this.#drawn.pop() as string
   }
 
-  #transaction(): Request {
+  #transaction(): IsolationRequest {
     const statements = Array.from({ length: 1 + this.#random.below(3) }, () => this.#statement())
     return plain(`BEGIN; ${statements.join('; ')}; ${this.#pick(['COMMIT', 'COMMIT', 'ROLLBACK'])}`)
   }
 
-  #special(): Request {
+  #special(): IsolationRequest {
     const id = this.#random.below(30)
     const told = this.#random.below(1_000)
     const [seq, no] = [{ column: '_seq', told } as const, { column: 'no', told } as const]
     const word = this.#pick(['x', 'y', "it's", ''])
     const column = this.#pick(this.#shape.columns).name
-    const requests: readonly Request[] = [
+    const requests: readonly IsolationRequest[] = [
       // By database-generated numbers.
       { text: 'SELECT *, _seq FROM o.t WHERE _seq > $1 ORDER BY _seq', parameters: [seq] },
       { text: 'SELECT COUNT(*), MAX(_seq) AS _seq FROM o.t WHERE _seq <= $1', parameters: [seq] },
@@ -120,7 +120,7 @@ export class RequestMaker {
   }
 
   /** Truncated statements and invalid values. */
-  #broken(): Request {
+  #broken(): IsolationRequest {
     const text = this.#statement()
     return this.#pick([
       plain(text.slice(0, this.#random.below(text.length))),
@@ -142,6 +142,6 @@ export class RequestMaker {
   }
 }
 
-function plain(text: string): Request {
+function plain(text: string): IsolationRequest {
   return { text, parameters: [] }
 }

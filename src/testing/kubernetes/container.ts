@@ -66,14 +66,14 @@ export class Container {
 
   constructor({ name, prefix, ip, root, user, volumes, env, dns, command = START }: ContainerOptions) {
     mkdirSync(root, { recursive: true })
-    const told = { ...env, PATH, HOME: '/tmp', HOSTNAME: name }
+    const environment = { ...env, PATH, HOME: '/tmp', HOSTNAME: name }
     const [program = '', ...words] = [
       ...prefix,
       ...['bash', '-c', SETUP, name, root, CHECKOUT, process.execPath, dns.server, dns.search],
       ...[`${ip} ${name}`, String(user)],
       ...volumes.flatMap(({ folder, at, isReadOnly }) => [folder, at, isReadOnly ? 'ro' : 'rw']),
       '--',
-      ...Object.entries(told).map(([variable, value]) => `${variable}=${value}`),
+      ...Object.entries(environment).map(([variable, value]) => `${variable}=${value}`),
       ...command,
     ]
     this.#child = spawn(program, words, { stdio: ['ignore', 'pipe', 'pipe'] })

@@ -1,6 +1,6 @@
 /**
  * Kubernetes control plane without worker nodes: etcd, the API server and the controllers that Kvorum's objects need,
- * on loopback ports. machine.ts runs the pods.
+ * on loopback ports. kubelet.ts runs the pods.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { freePorts } from '../free-ports.ts'
-import { BackgroundProgram } from '../processes/programs.ts'
+import { BackgroundProcess } from '../processes/executables.ts'
 import { until } from '../processes/wait.ts'
 
 const PROGRAMS = fileURLToPath(new URL('../../../.tmp/kubernetes/bin', import.meta.url))
@@ -30,9 +30,9 @@ export function installKubernetes(): boolean {
 export class ControlPlane {
   /** Holds the files of the control plane and of its users. */
   readonly folder = mkdtempSync(join(tmpdir(), 'kvorum-kubernetes-'))
-  readonly #programs: BackgroundProgram[] = []
+  readonly #programs: BackgroundProcess[] = []
   #port = 0
-  #authority: Buffer = Buffer.alloc(0)
+  #ca: Buffer = Buffer.alloc(0)
 
   static async start(): Promise<ControlPlane> {
     const plane = new ControlPlane()
@@ -95,7 +95,7 @@ export class ControlPlane {
     })
     await until('the API server to be ready', async (saw) => {
       if (!existsSync(this.#path('certificates/apiserver.crt'))) return false
-      this.#authority = readFileSync(this.#path('certificates/apiserver.crt'))
+      this.#ca = readFileSync(this.#path('certificates/apiserver.crt'))
       const answer = await this.#ask('/readyz', 'GET')
       saw(answer.text)
       return answer.status === 200
@@ -134,7 +134,7 @@ export class ControlPlane {
 
   #run(name: string, flags: Readonly<Record<string, string | number>>): void {
     const words = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)
-    this.#programs.push(new BackgroundProgram(join(PROGRAMS, name), words))
+    this.#programs.push(new BackgroundProcess(join(PROGRAMS, name), words))
   }
 
   #path(name: string): string {
@@ -150,7 +150,7 @@ export class ControlPlane {
       'content-type': type,
       'content-length': Buffer.byteLength(text),
     }
-    const to = { host: '127.0.0.1', port: this.#port, path, method, headers, ca: this.#authority }
+    const to = { host: '127.0.0.1', port: this.#port, path, method, headers, ca: this.#ca }
     return new Promise((resolve, reject) => {
       const sent = request({ ...to, timeout: LIMIT_MS }, (response) => {
         let answer = ''

@@ -5,7 +5,7 @@ import { type ExecuteOptions, ROOT } from '../../api/execute.ts'
 import type { LiveRequest, LiveSubscription } from '../../api/live.ts'
 import type { FakeExecutor, FakeExecutorOptions } from '../frontends/fake-executor.ts'
 import { SqlNode } from '../queries/sql-node.ts'
-import { Mirror } from './mirror.ts'
+import { LiveQueryMirror } from './mirror.ts'
 
 export class LiveNode {
   readonly #node: SqlNode
@@ -32,7 +32,7 @@ export class LiveNode {
 
   subscribe(
     sql: string,
-    mirror: Mirror,
+    mirror: LiveQueryMirror,
     options: Partial<LiveRequest> = {},
     principal = ROOT,
   ): LiveSubscription {
@@ -56,10 +56,14 @@ export class LiveNode {
   }
 
   /** Subscribes and waits for the initial rows or an error. */
-  async subscribed(sql: string, options: Partial<LiveRequest> = {}, principal = ROOT): Promise<Mirror> {
-    const mirror = new Mirror()
+  async subscribed(
+    sql: string,
+    options: Partial<LiveRequest> = {},
+    principal = ROOT,
+  ): Promise<LiveQueryMirror> {
+    const mirror = new LiveQueryMirror()
     this.subscribe(sql, mirror, options, principal)
-    await until(() => mirror.isWhole || mirror.error !== null)
+    await until(() => mirror.isComplete || mirror.error !== null)
     return mirror
   }
 }

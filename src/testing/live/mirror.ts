@@ -7,17 +7,17 @@
 import type { LiveBatch, LiveChange, LiveError, LiveRow, LiveShape, LiveSink } from '../../api/live.ts'
 import { check } from '../node-sim/violation.ts'
 
-export class Mirror implements LiveSink {
+export class LiveQueryMirror implements LiveSink {
   hasRoom = true
   /** The rows by key, as text. */
   readonly rows = new Map<string, LiveRow>()
   /** Where to resume, or null to start over. */
   checkpoint: number | null = null
   /** The copy contains everything up to the checkpoint. */
-  isWhole = false
+  isComplete = false
   error: { readonly code: LiveError; readonly text: string } | null = null
   /** A short description of each call received. */
-  readonly heard: string[] = []
+  readonly calls: string[] = []
   readonly changes: LiveChange[] = []
   #shape: LiveShape | null = null
   #batches = 0
@@ -28,11 +28,11 @@ export class Mirror implements LiveSink {
     this.#shape = null
     this.#batches = 0
     this.error = null
-    this.isWhole = false
+    this.isComplete = false
   }
 
   opened(shape: LiveShape, total: number, checkpoint: number | null): void {
-    this.heard.push(`opened ${total}`)
+    this.calls.push(`opened ${total}`)
     check(this.#shape === null, () => 'A subscription was opened twice')
     this.#shape = shape
     if (checkpoint !== null) this.checkpoint = checkpoint
@@ -40,13 +40,13 @@ export class Mirror implements LiveSink {
   }
 
   batch(rows: readonly LiveRow[], { number, isLast, seq }: LiveBatch): void {
-    this.heard.push(`batch ${number}: ${rows.length}${isLast ? ', last' : ''}`)
+    this.calls.push(`batch ${number}: ${rows.length}${isLast ? ', last' : ''}`)
     const shape = this.#opened
     check(number === this.#batches++, () => `Batch ${number} is number ${this.#batches - 1}`)
     for (const row of rows) {
       const key = textOf(shape.keyAt.map((at) => row[at] ?? null))
       check(!this.rows.has(key), () => `Row ${key} is told twice`)
-      this.#pass(Number(row[shape.seqAt]))
+      this.#advance(Number(row[shape.seqAt]))
       this.rows.set(key, row)
     }
     check(seq >= this.#lastSeq, () => `A batch ends at ${seq} behind ${this.#lastSeq}`)
@@ -55,10 +55,10 @@ export class Mirror implements LiveSink {
 
   change(change: LiveChange): void {
     const { kind, key, before, after, seq } = change
-    this.heard.push(kind)
+    this.calls.push(kind)
     this.changes.push(change)
     check(this.#shape !== null, () => 'A change came before the answer')
-    this.#pass(seq)
+    this.#advance(seq)
     this.checkpoint = seq
     const name = textOf(key)
     const known = this.rows.get(name)
@@ -71,16 +71,16 @@ export class Mirror implements LiveSink {
   }
 
   settled(seq: number): void {
-    this.heard.push('settled')
+    this.calls.push('settled')
     check(seq >= this.#lastSeq, () => `Settled at ${seq} behind ${this.#lastSeq}`)
     this.checkpoint = seq
-    this.isWhole = true
+    this.isComplete = true
   }
 
   ended(code: LiveError, text: string): void {
-    this.heard.push(code)
+    this.calls.push(code)
     this.error = { code, text }
-    this.isWhole = false
+    this.isComplete = false
     if (code !== 'RESUME_TOO_OLD') return
     this.rows.clear()
     this.checkpoint = null
@@ -96,7 +96,7 @@ export class Mirror implements LiveSink {
     return this.#shape as LiveShape
   }
 
-  #pass(seq: number): void {
+  #advance(seq: number): void {
     check(seq > this.#lastSeq, () => `${seq} is told behind ${this.#lastSeq}`)
     this.#lastSeq = seq
   }

@@ -1,8 +1,8 @@
 /** Tests of accounts on simulated nodes: a create, change or drop takes effect on all nodes at once. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Login } from '../../api/accounts.ts'
-import type { Principal, Result } from '../../api/execute.ts'
+import type { LoginResult } from '../../api/accounts.ts'
+import type { ExecuteResult, Principal } from '../../api/execute.ts'
 import { FAILURES_MAX } from '../../engine/accounts/commands.ts'
 import { ACCOUNTS_LEVEL, ENGINE_LEVEL } from '../../engine/level.ts'
 import { command } from './commands.ts'
@@ -12,8 +12,8 @@ import { runSql, runSqlAtOnce } from './sql-client.ts'
 
 const CREATE = "CREATE USER ann PASSWORD 'secret' ROLE dba"
 
-function logIn(cluster: SmallCluster, machine: Machine, password = 'secret'): Login {
-  return cluster.ask<Login>(machine, (node, answer) =>
+function logIn(cluster: SmallCluster, machine: Machine, password = 'secret'): LoginResult {
+  return cluster.ask<LoginResult>(machine, (node, answer) =>
     node.accounts.logIn('ann', Buffer.from(password), optionsOf(machine, node), answer),
   )
 }
@@ -61,7 +61,7 @@ test('behind an acknowledged DROP USER no write of that user takes effect, at no
       const machine = machines[place] as Machine
       const principal = principals[place] as Principal
       return cluster
-        .ask<Result>(machine, (node, answer) =>
+        .ask<ExecuteResult>(machine, (node, answer) =>
           node.execute(command('set', key, 'v'), { ...optionsOf(machine, node), principal }, answer),
         )
         .reply.toString()

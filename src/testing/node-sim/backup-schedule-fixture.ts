@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import type { BackupPlan } from '../../api/backup-plan.ts'
 import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
-import { folderTarget } from '../../storage/backup/folder-target.ts'
-import { parsePieceName } from '../../storage/backup/log-format.ts'
-import { idOfBackup, idOfBegun } from '../../storage/backup/names.ts'
+import { parseArchiveSegmentName } from '../../storage/backup/archive-format.ts'
+import { directoryTarget } from '../../storage/backup/directory-target.ts'
+import { idOfBackup, idOfInProgress } from '../../storage/backup/names.ts'
 import { SimDisk } from '../sim/disk.ts'
 import type { SimSeams } from '../sim/node.ts'
 import type { Machine } from './machine.ts'
@@ -35,7 +35,7 @@ export const LITTLE_LOG: Partial<NodeSimParams> = {
   trailingLogBytes: 0,
 }
 
-export const isBegun = (name: string): boolean => idOfBegun(name) !== null
+export const isBegun = (name: string): boolean => idOfInProgress(name) !== null
 
 /** Three nodes, and every backup that ever existed, in order. */
 export class BackupScheduleFixture {
@@ -46,7 +46,7 @@ export class BackupScheduleFixture {
   readonly #isOwn: boolean
   readonly #seen = new Map<string, number>()
   /** Reading the destination's key file hangs. */
-  isKeyMute = false
+  isKeyFileHanging = false
 
   constructor({
     isOwn = false,
@@ -60,12 +60,12 @@ export class BackupScheduleFixture {
       const { process, disk: own, ...rest } = seams
       this.#shared ??= new SimDisk(process.world, 'shared')
       const disk = isOwn ? own : this.#shared.mount(process)
-      const target = folderTarget({ disk, folder: FOLDER, ...rest })
+      const target = directoryTarget({ disk, folder: FOLDER, ...rest })
       const open: BackupPlan['open'] = (done) =>
         process.defer(() => {
-          if (!this.isKeyMute) done(null, target)
+          if (!this.isKeyFileHanging) done(null, target)
         })
-      return { place: FOLDER, folder: isOwn ? FOLDER : null, open, everyMs, keep, log }
+      return { destination: FOLDER, folder: isOwn ? FOLDER : null, open, everyMs, keep, log }
     }
     this.cluster = new SmallCluster({ backups, params, seed: 5 })
     this.random = this.cluster.world.random.fork('test')
@@ -87,11 +87,11 @@ export class BackupScheduleFixture {
   pass(ms: number): void {
     for (let passed = 0; passed < ms; passed += STEP_MS) {
       this.cluster.pass(STEP_MS)
-      this.#look()
+      this.#recordBackups()
     }
   }
 
-  #look(): void {
+  #recordBackups(): void {
     const disks = this.#isOwn ? this.cluster.machines.map(({ sim }) => sim.disk) : [this.shared]
     for (const id of disks.flatMap((disk) => this.ids(disk))) {
       if (!this.#seen.has(id)) this.#seen.set(id, this.cluster.world.nowMs)
@@ -116,12 +116,12 @@ export class BackupScheduleFixture {
   }
 
   /** Runs until a new matching object appears. */
-  untilThere(isWanted: (name: string) => boolean): void {
-    this.#look()
+  untilCreated(matches: (name: string) => boolean): void {
+    this.#recordBackups()
     const before = new Set(this.names())
     const isThere = (): boolean => {
-      this.#look()
-      return this.names().some((name) => isWanted(name) && !before.has(name))
+      this.#recordBackups()
+      return this.names().some((name) => matches(name) && !before.has(name))
     }
     this.cluster.world.runUntil(isThere, 'the object', { timeoutMs: 2 * EVERY_MS })
   }
@@ -139,7 +139,7 @@ export class BackupScheduleFixture {
 
   /** The segments of archived log, in order. */
   pieces(): { first: number; last: number }[] {
-    return this.names().flatMap((name) => parsePieceName(name) ?? [])
+    return this.names().flatMap((name) => parseArchiveSegmentName(name) ?? [])
   }
 
   notes(text: string): string[] {

@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { Result } from '../../api/execute.ts'
+import type { ExecuteResult } from '../../api/execute.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
-import { encodePlace } from '../../engine/values/any/scan.ts'
+import { encodeRandomStart } from '../../engine/values/any/scan.ts'
 import { must } from '../../lib/assert.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { Machine } from './machine.ts'
@@ -171,15 +171,15 @@ function commandOf(name: string, ...args: Buffer[]): Command {
 const LOOKS: Readonly<Record<string, (cluster: SmallCluster, machine: Machine) => boolean>> = {
   GET: (cluster, machine) => cluster.run(machine, ['get', 'k']) === '$-1\r\n',
   SCAN: (cluster, machine) => {
-    const { reply } = cluster.ask<Result>(machine, (node, answer) =>
+    const { reply } = cluster.ask<ExecuteResult>(machine, (node, answer) =>
       node.execute(commandOf('scan', Buffer.from('0')), optionsOf(machine, node), answer),
     )
     return !reply.includes('$1\r\nk')
   },
   RANDOMKEY: (cluster, machine) => {
-    const { reply } = cluster.ask<Result>(machine, (node, answer) =>
+    const { reply } = cluster.ask<ExecuteResult>(machine, (node, answer) =>
       node.execute(
-        commandOf('randomkey', encodePlace(Buffer.alloc(0), 1, 7)),
+        commandOf('randomkey', encodeRandomStart(Buffer.alloc(0), 1, 7)),
         optionsOf(machine, node),
         answer,
       ),
@@ -196,7 +196,7 @@ const LOOKS: Readonly<Record<string, (cluster: SmallCluster, machine: Machine) =
       keysOnly: true,
     }
     const entries = cluster.ask<number>(machine, (node, answer) =>
-      node.openSnapshot({ ...optionsOf(machine, node), database: 0 }, (snapshot) =>
+      node.openListing({ ...optionsOf(machine, node), database: 0 }, (snapshot) =>
         snapshot?.page(page, (got) => {
           snapshot.release()
           answer(typeof got === 'string' ? -1 : got.entries.length)

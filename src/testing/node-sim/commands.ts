@@ -12,7 +12,7 @@ export function command(name: string, ...words: readonly (string | number)[]): C
 }
 
 /** `none`: certainly had no effect. `unknown`: may have had an effect. */
-export type Outcome = 'answer' | 'none' | 'unknown'
+export type CommandOutcome = 'answer' | 'none' | 'unknown'
 
 /**
  * Classifies a reply by its effect. An error that no simulated client should get is a violation. `isAnswer` accepts the
@@ -22,7 +22,7 @@ export function outcomeOf(
   reply: Buffer,
   error: ErrorCode | null,
   isAnswer: (text: string) => boolean = () => false,
-): Outcome {
+): CommandOutcome {
   if (error !== null) return errors[error].effect === 'none' ? 'none' : 'unknown'
   if (reply[0] !== 0x2d) return 'answer'
   const text = reply.toString('latin1', 1, reply.length - 2)
@@ -33,14 +33,14 @@ export function outcomeOf(
   throw new Violation(`A command was answered '${text}'`)
 }
 
-export type Parsed = string | number | null | readonly Parsed[]
+export type ParsedReply = string | number | null | readonly ParsedReply[]
 
 /** Parses the RESP3 value at the start of `reply`. Maps become alternating names and values. */
-export function parseReply(reply: Buffer): Parsed {
+export function parseReply(reply: Buffer): ParsedReply {
   return parseAt(reply.toString('latin1'), 0)[0]
 }
 
-function parseAt(text: string, at: number): [Parsed, number] {
+function parseAt(text: string, at: number): [ParsedReply, number] {
   const end = text.indexOf('\r\n', at)
   const head = text.slice(at + 1, end)
   const next = end + 2
@@ -64,9 +64,9 @@ function parseAt(text: string, at: number): [Parsed, number] {
   }
 }
 
-function parseItems(text: string, count: number, start: number): [Parsed, number] {
+function parseItems(text: string, count: number, start: number): [ParsedReply, number] {
   if (count < 0) return [null, start]
-  const items: Parsed[] = []
+  const items: ParsedReply[] = []
   let at = start
   for (let i = 0; i < count; i++) {
     const [item, next] = parseAt(text, at)
@@ -77,26 +77,29 @@ function parseItems(text: string, count: number, start: number): [Parsed, number
 }
 
 /** Converters from replies to the outputs of the models. */
-export const asValue = (parsed: Parsed): KeyOutput => ({ kind: 'value', value: textOf(parsed) })
-export const asNumber = (parsed: Parsed): KeyOutput => ({ kind: 'number', number: parsed as number })
-export const asFlag = (parsed: Parsed): KeyOutput => ({ kind: 'flag', flag: parsed === 1 || parsed === 'OK' })
+export const asValue = (parsed: ParsedReply): KeyOutput => ({ kind: 'value', value: textOf(parsed) })
+export const asNumber = (parsed: ParsedReply): KeyOutput => ({ kind: 'number', number: parsed as number })
+export const asFlag = (parsed: ParsedReply): KeyOutput => ({
+  kind: 'flag',
+  flag: parsed === 1 || parsed === 'OK',
+})
 export const asDone = (): KeyOutput => ({ kind: 'done' })
 
 /** A unique value: `id` and `size`, then '#' and the padding. Histories hold the part before the '#'. */
-export function ballasted(id: number, size: number): string {
+export function paddedValue(id: number, size: number): string {
   return `${id}.${size}#${'abcdefghij'[id % 10]?.repeat(size)}`
 }
 
 /** The part of a value that histories hold. Corrupt padding is a violation. */
-export function withoutBallast(value: string): string {
+export function withoutPadding(value: string): string {
   const mark = value.indexOf('#')
   if (mark < 0) return value
   const name = value.slice(0, mark)
   const [id = 0, size = 0] = name.split('.').map(Number)
-  if (value !== ballasted(id, size)) throw new Violation(`A value is damaged: ${value.slice(0, 40)}`)
+  if (value !== paddedValue(id, size)) throw new Violation(`A value is damaged: ${value.slice(0, 40)}`)
   return name
 }
 
-function textOf(parsed: Parsed): string | null {
-  return parsed === null ? null : withoutBallast(String(parsed))
+function textOf(parsed: ParsedReply): string | null {
+  return parsed === null ? null : withoutPadding(String(parsed))
 }

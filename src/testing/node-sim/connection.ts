@@ -4,15 +4,15 @@
  * outcome.
  */
 
-import { type Consistency, type Result, ROOT, type Session } from '../../api/execute.ts'
+import { type Consistency, type ExecuteResult, ROOT, type Session } from '../../api/execute.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import type { Node } from '../../node/node.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { SimProcess } from '../sim/process.ts'
-import { type Outcome, outcomeOf, type Parsed, parseReply } from './commands.ts'
+import { type CommandOutcome, outcomeOf, type ParsedReply, parseReply } from './commands.ts'
 import type { Machine } from './machine.ts'
 import type { AnyInput, AnyOutput } from './models.ts'
-import type { Recorder } from './recorder.ts'
+import type { HistoryRecorder } from './recorder.ts'
 import { check } from './violation.ts'
 
 /** One key's part of a command. */
@@ -20,25 +20,25 @@ export interface KeyPart {
   readonly key: string
   readonly input: AnyInput
   /** Extracts this key's output from the reply; null if the reply says that nothing happened. */
-  readonly output: (reply: Parsed) => AnyOutput | null
+  readonly output: (reply: ParsedReply) => AnyOutput | null
 }
 
-export interface Request {
+export interface SimRequest {
   readonly command: Command
   readonly parts: readonly KeyPart[]
   readonly consistency?: Consistency
   /** Accepts the errors that the command may legitimately return. Their text becomes the reply. */
   readonly failure?: (text: string) => boolean
-  readonly done?: (outcome: Outcome, reply: Parsed) => void
+  readonly done?: (outcome: CommandOutcome, reply: ParsedReply) => void
 }
 
 interface InFlight {
-  readonly request: Request
+  readonly request: SimRequest
   readonly ids: readonly number[]
   readonly invokedMs: number
 }
 
-export class Connection {
+export class SimClientConnection {
   readonly machine: Machine
   readonly node: Node
   readonly process: SimProcess
@@ -46,12 +46,12 @@ export class Connection {
   readonly staleCounters = new Map<string, number>()
   readonly #client: number
   readonly #timeoutMs: number
-  readonly #recorder: Recorder
+  readonly #recorder: HistoryRecorder
   readonly #session: Session
   readonly #inFlight = new Set<InFlight>()
-  #turns = 0
+  #scheduled = 0
 
-  constructor(client: number, machine: Machine, node: Node, recorder: Recorder, timeoutMs: number) {
+  constructor(client: number, machine: Machine, node: Node, recorder: HistoryRecorder, timeoutMs: number) {
     this.#timeoutMs = timeoutMs
     this.machine = machine
     this.node = node
@@ -68,20 +68,20 @@ export class Connection {
 
   /** Unanswered commands plus scheduled batches. */
   get pending(): number {
-    return this.process.alive ? this.#inFlight.size + this.#turns : 0
+    return this.process.alive ? this.#inFlight.size + this.#scheduled : 0
   }
 
   /** Runs `write` in one event of the node, `delayMs` from now. */
-  turn(delayMs: number, write: () => void): void {
-    this.#turns++
+  schedule(delayMs: number, write: () => void): void {
+    this.#scheduled++
     this.process.schedule(delayMs, 'client', () => {
-      this.#turns--
+      this.#scheduled--
       if (!this.#session.closed) write()
     })
   }
 
   /** Must be called within an event of the node. */
-  send(request: Request): void {
+  send(request: SimRequest): void {
     const { command, parts, consistency = 'linearizable' } = request
     const { history } = this.#recorder
     this.#recorder.operations++
@@ -99,20 +99,20 @@ export class Connection {
     this.process.schedule(0, 'client closes', () => this.node.closeSession(this.#session))
   }
 
-  #answered(flight: InFlight, { reply, error }: Result): void {
+  #answered(flight: InFlight, { reply, error }: ExecuteResult): void {
     // A process that is exiting sends no replies.
     if (!this.process.alive || !this.#inFlight.delete(flight)) return
     this.process.world.mix(crc32(reply))
     const outcome = outcomeOf(reply, error, flight.request.failure)
     const { command, consistency = 'linearizable' } = flight.request
     if (outcome === 'answer' && consistency === 'linearizable')
-      this.#recorder.judgeMajority(flight.invokedMs, `${command.spec.name} by ${this.machine.name}`)
+      this.#recorder.checkMajority(flight.invokedMs, `${command.spec.name} by ${this.machine.name}`)
     const parsed = outcome === 'answer' ? parseReply(reply) : null
     this.#record(flight, outcome, parsed)
     flight.request.done?.(outcome, parsed)
   }
 
-  #record({ request, ids }: InFlight, outcome: Outcome, parsed: Parsed): void {
+  #record({ request, ids }: InFlight, outcome: CommandOutcome, parsed: ParsedReply): void {
     const { history } = this.#recorder
     if (outcome === 'answer') this.#recorder.acknowledged++
     else if (outcome === 'none') this.#recorder.refused++

@@ -1,8 +1,8 @@
 /** Tests of all read consistency levels, listings and watches on three simulated nodes without random faults. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Consistency, Result } from '../../api/execute.ts'
-import type { ListingPage, PinnedSnapshot } from '../../api/listing.ts'
+import type { Consistency, ExecuteResult } from '../../api/execute.ts'
+import type { Listing, ListingPage } from '../../api/listing.ts'
 import { must } from '../../lib/assert.ts'
 import { command } from './commands.ts'
 import type { Machine } from './machine.ts'
@@ -40,7 +40,7 @@ test('a read of the leader asks nobody, and stands behind the writes ahead of it
   const { leader } = cluster
   const rounds = (): number => must(leader.node, 'node').status().counters.read_rounds ?? -1
   const before = rounds()
-  const reply = cluster.ask<Result>(leader, (node, answer) => {
+  const reply = cluster.ask<ExecuteResult>(leader, (node, answer) => {
     const options = { ...optionsOf(leader, node), consistency: 'leader' as Consistency }
     node.execute(command('set', 'k', 'v'), options, () => {})
     node.execute(command('get', 'k'), options, answer)
@@ -81,8 +81,8 @@ test('a listing at a follower has every write that was acknowledged before, and 
   const cluster = new SmallCluster()
   const { follower, leader } = cluster
   for (let i = 0; i < 30; i++) cluster.run(leader, ['set', `k${i}`, 'v'])
-  const snapshot = cluster.ask<PinnedSnapshot>(follower, (node, answer) =>
-    node.openSnapshot({ ...optionsOf(follower, node), database: 0 }, (opened) =>
+  const snapshot = cluster.ask<Listing>(follower, (node, answer) =>
+    node.openListing({ ...optionsOf(follower, node), database: 0 }, (opened) =>
       answer(must(opened, 'snapshot')),
     ),
   )

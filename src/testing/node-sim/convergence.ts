@@ -6,15 +6,15 @@
 import type { Row } from '../../engine/state/store.ts'
 import { fromByteString } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
-import { judgeCollections } from '../engine/stored-collections.ts'
-import { judgeBackups } from './backups-judgement.ts'
-import { asValue, command, type Parsed } from './commands.ts'
-import { INSIST_MS, insist } from './insist.ts'
+import { checkCollections } from '../engine/collection-invariants.ts'
+import { verifyBackups } from './backups-final-check.ts'
+import { readAccounts } from './bank-client.ts'
+import { asValue, command, type ParsedReply } from './commands.ts'
 import type { Machine } from './machine.ts'
 import { hasNoPendingChange } from './migrator.ts'
-import { readRowsOf } from './registrar.ts'
-import type { Simulation } from './simulation.ts'
-import { readAccounts } from './teller.ts'
+import { RETRY_TIMEOUT_MS, retryUntilAnswered } from './retry-until-answered.ts'
+import type { NodeSimulation } from './simulation.ts'
+import { readRowsOf } from './user-admin-client.ts'
 import { check } from './violation.ts'
 
 /** Longer than a command's deadline. */
@@ -24,7 +24,7 @@ const EQUAL_MS = 30_000
 const LEVEL_MS = 10_000
 const RECEIVED_MS = 1_000
 /** A watcher may be thousands of events behind, and occasionally lists all keys. */
-const ARRIVE_MS = 120_000
+const CATCH_UP_MS = 120_000
 /** The job that removes expired rows runs once a minute. */
 const EXPIRED_MS = 180_000
 const ASK_AGAIN_MS = 1_000
@@ -40,26 +40,27 @@ interface Content {
 }
 
 export class Convergence {
-  readonly #simulation: Simulation
+  readonly #simulation: NodeSimulation
 
-  constructor(simulation: Simulation) {
+  constructor(simulation: NodeSimulation) {
     this.#simulation = simulation
   }
 
   run(): void {
     const { clients, faults, machines, membership, recorder, params, world } = this.#simulation
-    const { idempotentWriters, messengers, roamers, tellers, liveWriters, backups } = this.#simulation
-    const { persons, registrars, workers } = this.#simulation
-    const asking = [...clients, ...roamers, ...workers]
+    const { idempotentWriters, publishers, batchSenders, bankClients, liveWriters, backups } =
+      this.#simulation
+    const { userClients, userAdmins, workers } = this.#simulation
+    const asking = [...clients, ...batchSenders, ...workers]
     const others = [
       ...idempotentWriters,
-      ...messengers,
-      ...tellers,
+      ...publishers,
+      ...bankClients,
       ...this.#simulation.migrators,
       ...this.#simulation.leaseHolders,
       ...liveWriters,
-      ...persons,
-      ...registrars,
+      ...userClients,
+      ...userAdmins,
     ]
     for (const client of [...asking, ...others]) client.stop()
     world.note('heal')
@@ -82,20 +83,20 @@ export class Convergence {
       this.#members().every(({ node }) => node?.engine.engineLevel === params.engineLevel),
     )
     const finals = this.#readEverything()
-    this.#jobsAreThere()
-    this.#scriptsAreKnown()
+    this.#checkQueueJobs()
+    this.#checkScriptCache()
     this.#deleteCollections()
-    this.#accountsAreRight()
-    this.#peopleHaveTheirs()
-    this.#migrationsEnd()
-    this.#becomeEqual()
+    this.#checkBankTotals()
+    this.#checkUserRows()
+    this.#checkMigrations()
+    this.#awaitEqualState()
     this.#await(RECEIVED_MS, 'what was received of snapshots and not installed is gone', () =>
       this.#members().every(({ node }) => node?.storage.store.status().receivedFiles === 0),
     )
-    this.#watchersArrive()
-    this.#mirrorsArrive()
-    recorder.judge(finals)
-    if (backups !== null) judgeBackups(this.#simulation, backups)
+    this.#awaitWatchers()
+    this.#awaitMirrors()
+    recorder.verify(finals)
+    if (backups !== null) verifyBackups(this.#simulation, backups)
   }
 
   #await(timeoutMs: number, what: string | (() => string), condition: () => boolean): void {
@@ -118,11 +119,11 @@ export class Convergence {
   /** Starts every stopped member, now and whenever a node exits. */
   #keepRunning(): void {
     const { world } = this.#simulation
-    const look = (): void => {
+    const poll = (): void => {
       for (const machine of this.#members()) if (!machine.sim.running) machine.start()
-      world.schedule(100, 'start machines', look)
+      world.schedule(100, 'start machines', poll)
     }
-    look()
+    poll()
   }
 
   /** Reads every key on every node. These reads are the last operations of the history. */
@@ -134,7 +135,7 @@ export class Convergence {
       let open = keys.length
       for (const key of keys) {
         const parts = [{ key, input: { kind: 'get' } as const, output: asValue }]
-        insist(
+        retryUntilAnswered(
           machine,
           recorder,
           collectionGroups.read(key) ?? { command: command('get', key), parts },
@@ -144,12 +145,17 @@ export class Convergence {
           },
         )
       }
-      this.#await(INSIST_MS, `${machine.name} answers reads`, () => open === 0)
+      this.#await(RETRY_TIMEOUT_MS, `${machine.name} answers reads`, () => open === 0)
       let written = false
-      insist(machine, recorder, { command: command('set', 'last', machine.name), parts: [] }, () => {
-        written = true
-      })
-      this.#await(INSIST_MS, `${machine.name} answers a write`, () => written)
+      retryUntilAnswered(
+        machine,
+        recorder,
+        { command: command('set', 'last', machine.name), parts: [] },
+        () => {
+          written = true
+        },
+      )
+      this.#await(RETRY_TIMEOUT_MS, `${machine.name} answers a write`, () => written)
     }
     return finals
   }
@@ -161,26 +167,31 @@ export class Convergence {
     const requests = [...collectionGroups.deletions(), ...workshop.deletions()]
     if (machine === undefined) return
     let open = requests.length
-    for (const request of requests) insist(machine, recorder, request, () => open--)
-    this.#await(INSIST_MS, `${machine.name} deletes collections`, () => open === 0)
+    for (const request of requests) retryUntilAnswered(machine, recorder, request, () => open--)
+    this.#await(RETRY_TIMEOUT_MS, `${machine.name} deletes collections`, () => open === 0)
   }
 
   /** Every node must know every loaded script, whether it arrived in an entry or in a snapshot. */
-  #scriptsAreKnown(): void {
+  #checkScriptCache(): void {
     const { recorder, scriptShelf } = this.#simulation
     const shas = [...scriptShelf.loaded]
     if (shas.length === 0) return
     for (const machine of this.#members()) {
-      let known: Parsed = null
-      insist(machine, recorder, { command: command('script|exists', ...shas), parts: [] }, (reply) => {
-        known = reply
-      })
-      this.#await(INSIST_MS, `${machine.name} says which scripts it knows`, () => known !== null)
+      let known: ParsedReply = null
+      retryUntilAnswered(
+        machine,
+        recorder,
+        { command: command('script|exists', ...shas), parts: [] },
+        (reply) => {
+          known = reply
+        },
+      )
+      this.#await(RETRY_TIMEOUT_MS, `${machine.name} says which scripts it knows`, () => known !== null)
       check(String(known) === String(shas.map(() => 1)), () => `${machine.name} lacks a script: ${known}`)
     }
   }
 
-  #accountsAreRight(): void {
+  #checkBankTotals(): void {
     const { bank } = this.#simulation
     if (!bank.isOpen) return
     for (const machine of this.#members()) {
@@ -191,7 +202,7 @@ export class Convergence {
   }
 
   /** Q18: no change stays pending, and each outcome that was reported is true. */
-  #migrationsEnd(): void {
+  #checkMigrations(): void {
     const { migrations, migrators } = this.#simulation
     if (migrators.length === 0) return
     const haveEnded = (): boolean => this.#sameIndex() && this.#members().every(hasNoPendingChange)
@@ -200,20 +211,25 @@ export class Convergence {
   }
 
   /** Every job must have been taken by a worker or be in a list, on every node. */
-  #jobsAreThere(): void {
+  #checkQueueJobs(): void {
     const { recorder, workers, workshop } = this.#simulation
     if (workers.length === 0) return
     for (const machine of this.#members()) {
       const found: string[] = []
       let open = workshop.keys.length
       for (const key of workshop.keys) {
-        insist(machine, recorder, { command: command('lrange', key, 0, -1), parts: [] }, (reply) => {
-          found.push(...(reply as readonly string[]))
-          open--
-        })
+        retryUntilAnswered(
+          machine,
+          recorder,
+          { command: command('lrange', key, 0, -1), parts: [] },
+          (reply) => {
+            found.push(...(reply as readonly string[]))
+            open--
+          },
+        )
       }
-      this.#await(INSIST_MS, `${machine.name} shows all jobs`, () => open === 0)
-      workshop.judge(found)
+      this.#await(RETRY_TIMEOUT_MS, `${machine.name} shows all jobs`, () => open === 0)
+      workshop.verify(found)
     }
   }
 
@@ -228,14 +244,15 @@ export class Convergence {
       this.#simulation.world.schedule(ASK_AGAIN_MS, 'again', again)
     }
     again()
-    this.#await(INSIST_MS, what, () => isAnswered)
+    this.#await(RETRY_TIMEOUT_MS, what, () => isAnswered)
   }
 
   /** Live queries of dropped users must have ended, and all other users' rows must be right on every node. */
-  #peopleHaveTheirs(): void {
-    const { people, persons } = this.#simulation
-    const haveEnded = (): boolean => persons.every(({ isEndedOrThere }) => isEndedOrThere)
-    this.#await(INSIST_MS, 'live queries end with their accounts', haveEnded)
+  #checkUserRows(): void {
+    const { people, userClients } = this.#simulation
+    const haveEnded = (): boolean =>
+      userClients.every(({ hasOnlyAuthorizedQueries }) => hasOnlyAuthorizedQueries)
+    this.#await(RETRY_TIMEOUT_MS, 'live queries end with their accounts', haveEnded)
     for (const name of people.names) {
       for (const machine of this.#members()) {
         this.#askUntilAnswered(`${machine.name} shows the rows of ${name}`, (done) =>
@@ -249,7 +266,7 @@ export class Convergence {
    * Waits until all members have the same engine state and records at the same applied index, and nothing is left of
    * deleted collections or of leases.
    */
-  #becomeEqual(): void {
+  #awaitEqualState(): void {
     const { world } = this.#simulation
     const deadlineMs = world.nowMs + EQUAL_MS
     for (;;) {
@@ -267,7 +284,7 @@ export class Convergence {
           )
           check(rows === contents[0]?.rows, () => `${name} and ${contents[0]?.name} hold different records`)
         }
-        const { faults, waiting } = judgeCollections(contents[0]?.records ?? [])
+        const { faults, waiting } = checkCollections(contents[0]?.records ?? [])
         check(faults.length === 0, () => `Collections: ${faults.join('; ')}`)
         if (waiting === 0 && this.#simulation.leases.haveEnded(contents[0]?.records ?? [])) return
       }
@@ -281,27 +298,27 @@ export class Convergence {
   }
 
   /** Every watcher's copy must come to match the listing of the last revision. */
-  #watchersArrive(): void {
+  #awaitWatchers(): void {
     const { watchers } = this.#simulation
     if (watchers.length === 0) return
     const revisionOf = (machine: Machine): number => machine.node?.engine.revision ?? -1
     const last = (): number => Math.max(...this.#members().map(revisionOf))
     const what = (): string =>
       `watchers reach revision ${last()}: ${watchers.map(({ revision }) => revision)}`
-    this.#await(ARRIVE_MS, what, () => watchers.every((watcher) => watcher.hasReached(last())))
+    this.#await(CATCH_UP_MS, what, () => watchers.every((watcher) => watcher.hasReached(last())))
   }
 
   /** Every copy of a live query must come to match its table, whichever node serves it. */
-  #mirrorsArrive(): void {
+  #awaitMirrors(): void {
     const { liveClients, params } = this.#simulation
     for (const client of liveClients) client.isSteady = true
     const what = (): string => `copies are whole: ${liveClients.map(({ description }) => description)}`
-    this.#await(ARRIVE_MS, what, () => liveClients.every(({ hasArrived }) => hasArrived))
-    if (liveClients.length > 0 && params.liveTtlSeconds > 0) this.#streamEnds()
+    this.#await(CATCH_UP_MS, what, () => liveClients.every(({ hasCaughtUp }) => hasCaughtUp))
+    if (liveClients.length > 0 && params.liveTtlSeconds > 0) this.#awaitStreamExpiry()
   }
 
   /** Q15: no member keeps expired rows. */
-  #streamEnds(): void {
+  #awaitStreamExpiry(): void {
     this.#await(EXPIRED_MS, 'expired rows are removed at every member', () =>
       this.#members().every(({ node }) => {
         const tables = node?.engine.tables
@@ -337,7 +354,7 @@ export class Convergence {
         })
       })
     }
-    this.#await(INSIST_MS, 'all records are read', () => found.length === members.length)
+    this.#await(RETRY_TIMEOUT_MS, 'all records are read', () => found.length === members.length)
     return found
   }
 }

@@ -6,9 +6,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { RaftCore } from '../../raft/core.ts'
-import { Gathering } from '../../replica/batching.ts'
 import { HeldWrites } from '../../replica/clients/held-writes.ts'
 import { Persister } from '../../replica/durable/persister.ts'
+import { GroupCommit } from '../../replica/group-commit.ts'
 import type { Timing } from '../../replica/timing.ts'
 import { Wire } from '../../replica/wire.ts'
 import { patch, patchGetter } from '../patch.ts'
@@ -54,7 +54,7 @@ type Plant = () => () => void
 
 const MISTAKES = {
   /** An entry is cut although more commands are in flight than are waiting. */
-  'nobody waits for others': () => patch(Gathering.prototype, 'waitMs', () => () => 0),
+  'nobody waits for others': () => patch(GroupCommit.prototype, 'waitMs', () => () => 0),
   /** A write is forwarded at once although more writes are in flight than are waiting. */
   'writes leave alone': () => patch(HeldWrites.prototype, 'waitMs', () => () => 0),
   /** A new commit index is broadcast at once, although the next entry could carry it. */

@@ -5,7 +5,7 @@
 import { FIRST_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
 import type { SimNetwork } from '../sim/network.ts'
-import { DATA_FOLDER, LOW_SPACE_BYTES, type Machine } from './machine.ts'
+import { DATA_DIRECTORY, LOW_SPACE_BYTES, type Machine } from './machine.ts'
 import type { MembershipChanges } from './membership.ts'
 import type { NodeSimParams } from './params.ts'
 
@@ -20,9 +20,9 @@ export interface FaultyCluster {
 const UNLIMITED_BYTES = 2 ** 40
 /** How long a crash waits for a log write, and how often it polls for one. */
 const WRITING_MS = 200
-const WRITING_LOOK_MS = 0.2
+const WRITING_POLL_MS = 0.2
 
-export class Faults {
+export class FaultInjector {
   readonly counts: Record<string, number> = {}
   readonly #cluster: FaultyCluster
   readonly #random: Random
@@ -40,40 +40,42 @@ export class Faults {
     this.#beginWorldFaults(params)
     this.#every('partition', params.partitionMs, (random) => this.#partition(random))
     this.#every('membership', params.membershipMs, (random) => membership.change(random))
-    this.#every('spoil', params.spoilMs, (random) => membership.spoil(random))
-    this.#revive()
+    this.#every('spoil', params.spoilMs, (random) => membership.corruptMember(random))
+    this.#restartStopped()
   }
 
   #beginProcessFaults(params: NodeSimParams): void {
-    this.#strike('crash', params.crashMs, (machine) => machine.crash())
-    this.#strike('kill', params.killMs, (machine) => machine.kill())
-    this.#strike('pause', params.pauseMs, (machine, random) => this.#pause(machine, random))
-    this.#strike('reset', params.resetMs, (machine, random) => this.#reset(machine, random))
-    this.#strike('resetOne', params.resetOneMs, (machine, random) => this.#resetOne(machine, random))
-    this.#strike('crashWriting', params.crashWritingMs, (machine) => this.#crashWriting(machine))
-    this.#strike('clockJump', params.clockJumpMs, (machine, random) => this.#jump(machine, random))
-    this.#strike('shutdown', params.shutdownMs, (machine) => machine.shutDown(() => {}))
-    this.#strike('otherProgram', params.otherProgramMs, (machine) => this.#changeProgram(machine))
-    this.#strike('transfer', params.transferMs, (machine, random) => this.#transfer(machine, random))
+    this.#everyOnMachine('crash', params.crashMs, (machine) => machine.crash())
+    this.#everyOnMachine('kill', params.killMs, (machine) => machine.kill())
+    this.#everyOnMachine('pause', params.pauseMs, (machine, random) => this.#pause(machine, random))
+    this.#everyOnMachine('reset', params.resetMs, (machine, random) => this.#reset(machine, random))
+    this.#everyOnMachine('resetOne', params.resetOneMs, (machine, random) => this.#resetOne(machine, random))
+    this.#everyOnMachine('crashWriting', params.crashWritingMs, (machine) => this.#crashWriting(machine))
+    this.#everyOnMachine('clockJump', params.clockJumpMs, (machine, random) => this.#jump(machine, random))
+    this.#everyOnMachine('shutdown', params.shutdownMs, (machine) => machine.shutDown(() => {}))
+    this.#everyOnMachine('otherProgram', params.otherProgramMs, (machine) => this.#changeVersion(machine))
+    this.#everyOnMachine('transfer', params.transferMs, (machine, random) => this.#transfer(machine, random))
   }
 
   /** Faults of whole machines and operator errors. */
   #beginWorldFaults(params: NodeSimParams): void {
-    this.#strike('sleep', params.sleepMs, (machine, random) => this.#sleep(machine, random))
-    this.#strike('intruder', params.intruderMs, (machine) => machine.intrude())
+    this.#everyOnMachine('sleep', params.sleepMs, (machine, random) => this.#sleep(machine, random))
+    this.#everyOnMachine('intruder', params.intruderMs, (machine) => machine.startSecondProcess())
     this.#every('clockSet', params.clockSetMs, (random) => this.#setClock(random))
     this.#every('blackout', params.blackoutMs, (random) => this.#blackout(random))
   }
 
   #beginDiskFaults(params: NodeSimParams): void {
-    this.#strike('stall', params.stallMs, (machine, random) => this.#stall(machine, random))
-    this.#strike('syncError', params.syncErrorMs, (machine) => this.#failDisk(machine, 'sync', '/log/'))
-    this.#strike('jobError', params.jobErrorMs, (machine, random) => this.#failJob(machine, random))
-    this.#strike('fullDisk', params.fullDiskMs, (machine, random) => this.#fill(machine, random))
+    this.#everyOnMachine('stall', params.stallMs, (machine, random) => this.#stall(machine, random))
+    this.#everyOnMachine('syncError', params.syncErrorMs, (machine) =>
+      this.#failDisk(machine, 'sync', '/log/'),
+    )
+    this.#everyOnMachine('jobError', params.jobErrorMs, (machine, random) => this.#failJob(machine, random))
+    this.#everyOnMachine('fullDisk', params.fullDiskMs, (machine, random) => this.#fill(machine, random))
   }
 
-  #strike(kind: string, meanMs: number, action: (machine: Machine, random: Random) => void): void {
-    this.#every(kind, meanMs, (random) => this.#hit(random, action))
+  #everyOnMachine(kind: string, meanMs: number, action: (machine: Machine, random: Random) => void): void {
+    this.#every(kind, meanMs, (random) => this.#injectOnMachine(random, action))
   }
 
   /** Heals all faults: no process is paused, and the disks and the network work. */
@@ -89,7 +91,7 @@ export class Faults {
       if (sim.running) sim.resume()
     }
     // All machines are upgraded in the end.
-    for (const machine of machines) if (machine.program < params.engineLevel) this.#changeProgram(machine)
+    for (const machine of machines) if (machine.program < params.engineLevel) this.#changeVersion(machine)
   }
 
   #every(kind: string, meanMs: number, action: (random: Random) => boolean): void {
@@ -113,7 +115,7 @@ export class Faults {
   }
 
   /** Picks a running machine, with a bias towards the leader, because bugs show up there. */
-  #hit(random: Random, action: (machine: Machine, random: Random) => void): boolean {
+  #injectOnMachine(random: Random, action: (machine: Machine, random: Random) => void): boolean {
     const running = this.#cluster.machines.filter((machine) => machine.sim.running)
     const leader = running.find((machine) => machine.node?.group.replica?.core.role === 'leader')
     const any = running[random.below(Math.max(1, running.length))]
@@ -124,28 +126,28 @@ export class Faults {
   }
 
   /** Restarts stopped machines after random delays. */
-  #revive(): void {
+  #restartStopped(): void {
     const random = this.#random.fork('revive')
-    const look = (): void => {
+    const poll = (): void => {
       for (const machine of this.#cluster.machines) {
         if (!machine.sim.running && random.float() < 0.1) machine.start()
       }
-      this.#later(40, 'revive', look)
+      this.#later(40, 'revive', poll)
     }
-    look()
+    poll()
   }
 
   /** Cuts the power in the middle of a log write, the worst time for it. */
   #crashWriting(machine: Machine): void {
     const { process } = machine.sim
     const endMs = process.world.nowMs + WRITING_MS
-    const look = (): void => {
+    const poll = (): void => {
       if (machine.sim.running && machine.sim.process === process && process.world.nowMs < endMs) {
         if (machine.node?.storage.log.busy) machine.crash()
-        else this.#later(WRITING_LOOK_MS, 'crash while writing', look)
+        else this.#later(WRITING_POLL_MS, 'crash while writing', poll)
       }
     }
-    look()
+    poll()
   }
 
   #pause(machine: Machine, random: Random): void {
@@ -163,7 +165,7 @@ export class Faults {
     const { machines } = this.#cluster
     const { time } = (machines[random.below(machines.length)] as Machine).sim
     const wrongMs = 1_000 * 1e8 ** random.float() * (random.below(2) === 0 ? 1 : -1)
-    time.jump((random.below(2) === 0 ? 0 : wrongMs) - time.wrongMs())
+    time.jump((random.below(2) === 0 ? 0 : wrongMs) - time.skewMs())
     return true
   }
 
@@ -224,7 +226,7 @@ export class Faults {
   /** A flush or a compaction fails. It must be retried without losing data. */
   #failJob(machine: Machine, random: Random): void {
     const operation = random.below(2) === 0 ? 'write' : 'sync'
-    this.#failDisk(machine, operation, `${DATA_FOLDER}/store/`)
+    this.#failDisk(machine, operation, `${DATA_DIRECTORY}/store/`)
   }
 
   /** R6: little space is left, or none, for a while. */
@@ -241,7 +243,7 @@ export class Faults {
   }
 
   /** R7: kills the process and upgrades it to the newest version, or downgrades it to the first. */
-  #changeProgram(machine: Machine): void {
+  #changeVersion(machine: Machine): void {
     const { engineLevel } = this.#cluster.params
     machine.program = machine.program < engineLevel ? engineLevel : FIRST_LEVEL
     machine.kill()

@@ -15,7 +15,7 @@ import { check } from './violation.ts'
 
 const PAUSE_MS = 40
 /** An unanswered attempt is retried at any node, while the original may still be in flight. */
-const PATIENCE_MS = 700
+const TIMEOUT_MS = 700
 
 export class IdempotentWriter {
   readonly #world: SimWorld
@@ -51,7 +51,7 @@ export class IdempotentWriter {
     const command = this.#command()
     const copies = this.#random.below(3) === 0 ? 2 : 1
     for (let i = 0; i < copies; i++) this.#ask(number, command)
-    this.#world.schedule(PATIENCE_MS, 'idempotent writer', () => {
+    this.#world.schedule(TIMEOUT_MS, 'idempotent writer', () => {
       if (number === this.written) this.#send()
     })
   }
@@ -63,7 +63,7 @@ export class IdempotentWriter {
     if (machine === undefined || node == null) return
     machine.sim.process.schedule(0, 'idempotent write', () => {
       const session = node.openSession()
-      const deadlineMs = machine.nowMs() + PATIENCE_MS
+      const deadlineMs = machine.nowMs() + TIMEOUT_MS
       const options = {
         session,
         consistency: 'linearizable',

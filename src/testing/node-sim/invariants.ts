@@ -8,12 +8,12 @@ import { crc32 } from '../../lib/crc32.ts'
 import { DEFAULT_GROUP } from '../../node/default-group.ts'
 import type { Node } from '../../node/node.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { Copies } from './copies.ts'
 import type { Machine } from './machine.ts'
+import type { QuorumChecker } from './quorum-checker.ts'
 import { check } from './violation.ts'
 
 /** The last observed state of one process, discarded on a restart. */
-interface Seen {
+interface ProcessHistory {
   readonly node: Node
   role: string
   term: number
@@ -31,13 +31,13 @@ interface Committed {
 }
 
 /** Events between two checks of logs and queues. The cheap checks run after every event. */
-const EVENTS_PER_LOOK = 32
+const EVENTS_PER_FULL_CHECK = 32
 const READ_BYTES = 1024 * 1024
 
 export class Invariants {
   readonly #machines: readonly Machine[]
-  readonly #copies: Copies
-  readonly #seen = new Map<string, Seen>()
+  readonly #copies: QuorumChecker
+  readonly #seen = new Map<string, ProcessHistory>()
   readonly #leaders = new Map<number, string>()
   readonly #committed = new Map<number, Committed>()
   #highestCommitted = 0
@@ -45,7 +45,7 @@ export class Invariants {
   /** Entries that were compared with another node's. */
   compared = 0
 
-  constructor(machines: readonly Machine[], copies: Copies) {
+  constructor(machines: readonly Machine[], copies: QuorumChecker) {
     this.#machines = machines
     this.#copies = copies
   }
@@ -65,18 +65,18 @@ export class Invariants {
 
   /** Call after every event. */
   afterEvent(): void {
-    const look = this.#events++ % EVENTS_PER_LOOK === 0
+    const look = this.#events++ % EVENTS_PER_FULL_CHECK === 0
     for (const machine of this.#machines) {
       const { node } = machine
       if (node === null || node.group.replica === null) continue
       const seen = this.#seenOf(machine.name, node)
       this.#checkCore(machine.name, seen)
-      this.#copies.look(machine.sim.process, node.group.replica, node.storage.log.group(DEFAULT_GROUP))
-      if (look) this.#look(machine.name, seen)
+      this.#copies.observe(machine.sim.process, node.group.replica, node.storage.log.group(DEFAULT_GROUP))
+      if (look) this.#checkLogAndQueues(machine.name, seen)
     }
   }
 
-  #seenOf(name: string, node: Node): Seen {
+  #seenOf(name: string, node: Node): ProcessHistory {
     let seen = this.#seen.get(name)
     if (seen === undefined || seen.node !== node) {
       seen = { node, role: '', term: 0, commitIndex: 0, appliedIndex: 0, comparedIndex: 0, engineLevel: 0 }
@@ -85,7 +85,7 @@ export class Invariants {
     return seen
   }
 
-  #checkCore(name: string, seen: Seen): void {
+  #checkCore(name: string, seen: ProcessHistory): void {
     const replica = seen.node.group.replica
     if (replica == null) return
     const { core, applier } = replica
@@ -108,14 +108,14 @@ export class Invariants {
   }
 
   /** R7: the cluster version never decreases, and every member has run a binary that supports it. */
-  #checkLevel(name: string, seen: Seen): void {
+  #checkLevel(name: string, seen: ProcessHistory): void {
     const { engineLevel } = seen.node.engine
     if (engineLevel === seen.engineLevel) return
     check(engineLevel > seen.engineLevel, () => `${name}: engine level fell from ${seen.engineLevel}`)
     seen.engineLevel = engineLevel
     for (const member of seen.node.group.replica?.configuration.members ?? []) {
       const machine = this.#machines.find((other) => other.name === member.name)
-      const newest = machine?.newestProgram ?? 0
+      const newest = machine?.newestVersion ?? 0
       check(
         newest >= engineLevel,
         () => `${name} is at engine level ${engineLevel}, ${member.name} knows ${newest}`,
@@ -123,7 +123,7 @@ export class Invariants {
     }
   }
 
-  #newRole(name: string, seen: Seen, role: string, term: number): void {
+  #newRole(name: string, seen: ProcessHistory, role: string, term: number): void {
     check(term >= seen.term, () => `${name}: term fell from ${seen.term} to ${term}`)
     seen.role = role
     seen.term = term
@@ -138,7 +138,7 @@ export class Invariants {
    * Leader completeness (Raft 5.4.3): a leader has all entries committed in earlier terms. A paused node may learn late
    * that it was elected, after a later term has committed more.
    */
-  #checkComplete(name: string, seen: Seen): void {
+  #checkComplete(name: string, seen: ProcessHistory): void {
     let index = this.#highestCommitted
     while ((this.#committed.get(index)?.term ?? 0) > seen.term) index--
     const committed = this.#committed.get(index)
@@ -150,24 +150,24 @@ export class Invariants {
     check(term === committed.term, what)
   }
 
-  #look(name: string, seen: Seen): void {
+  #checkLogAndQueues(name: string, seen: ProcessHistory): void {
     this.#compareEntries(name, seen)
     const replica = seen.node.group.replica
     if (replica == null) return
-    const { origin, gate } = replica.clients
+    const { forwarder, gate } = replica.clients
     check(
-      origin.pendingBytes <= limits.originBytes,
-      () => `${name}: ${origin.pendingBytes} bytes of writes wait`,
+      forwarder.pendingBytes <= limits.originBytes,
+      () => `${name}: ${forwarder.pendingBytes} bytes of writes wait`,
     )
     check(
-      origin.unresolvedCount <= limits.sessionWindow,
-      () => `${name}: ${origin.unresolvedCount} unresolved`,
+      forwarder.unresolvedCount <= limits.sessionWindow,
+      () => `${name}: ${forwarder.unresolvedCount} unresolved`,
     )
     check(gate.waiting <= 2 * limits.pendingReads, () => `${name}: ${gate.waiting} reads wait`)
   }
 
   /** State machine safety (Raft 5.4.3): what one node applied at an index, every other does too. */
-  #compareEntries(name: string, seen: Seen): void {
+  #compareEntries(name: string, seen: ProcessHistory): void {
     if (seen.comparedIndex >= seen.appliedIndex) return
     const log = seen.node.storage.log.group(DEFAULT_GROUP)
     const low = Math.max(seen.comparedIndex + 1, log.firstIndex())

@@ -3,7 +3,7 @@
  * The checks: its keys are deleted in one command and never early, a key that was overwritten outlives it, and in the
  * end nothing is left of any lease.
  */
-import { type Result, ROOT } from '../../api/execute.ts'
+import { type ExecuteResult, ROOT } from '../../api/execute.ts'
 import { RECORD_PREFIX_SIZE } from '../../engine/keyspace/keys.ts'
 import { kvCommand } from '../../engine/kv/kv-command.ts'
 import { leaseCommands } from '../../engine/leases/commands.ts'
@@ -16,7 +16,7 @@ import type { KvOperation } from '../../protocol/kv.ts'
 import { decodeKvReply, isKvFailure } from '../../protocol/kv-reply.ts'
 import { limits } from '../../protocol/limits.ts'
 import { kvGet, kvPut, kvRequest } from '../engine/kv-requests.ts'
-import type { ClientWorld } from './client.ts'
+import type { ClientWorld } from './key-value-client.ts'
 import { check } from './violation.ts'
 
 const TTL_MS = limits.shortestLeaseMs
@@ -58,7 +58,7 @@ class Lease {
 }
 
 /** All leases of a run. */
-export class Leases {
+export class LeaseOracle {
   readonly counts = { leasesGranted: 0, leasesRenewed: 0, leasesRevoked: 0, leasesExpired: 0, leasesRead: 0 }
   readonly #byKey = new Map<string, Lease>()
 
@@ -103,12 +103,12 @@ export class Leases {
 
 export class LeaseHolder {
   readonly #shared: ClientWorld
-  readonly #leases: Leases
+  readonly #leases: LeaseOracle
   readonly #random: Random
   #lease: Lease | null = null
   #isStopped = false
 
-  constructor(shared: ClientWorld, leases: Leases, random: Random) {
+  constructor(shared: ClientWorld, leases: LeaseOracle, random: Random) {
     this.#shared = shared
     this.#leases = leases
     this.#random = random
@@ -213,7 +213,7 @@ export class LeaseHolder {
   }
 
   /** Sends to any node. `sentMs` is a lower bound on the command's log time. */
-  #send(command: Command, done: (result: Result, sentMs: number, node: Node) => void): void {
+  #send(command: Command, done: (result: ExecuteResult, sentMs: number, node: Node) => void): void {
     const up = this.#shared.machines.filter(
       ({ node, leaving, program }) => node !== null && !leaving && program >= LEASES_LEVEL,
     )

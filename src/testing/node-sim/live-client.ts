@@ -10,14 +10,14 @@ import { SQL_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Node } from '../../node/node.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { Mirror, textOf } from '../live/mirror.ts'
-import type { ClientWorld } from './client.ts'
-import type { LiveTruth } from './live-truth.ts'
+import { LiveQueryMirror, textOf } from '../live/mirror.ts'
+import type { ClientWorld } from './key-value-client.ts'
+import type { LiveOracle } from './live-oracle.ts'
 import type { Machine } from './machine.ts'
 import { check } from './violation.ts'
 
 const STEP_MS = 40
-const PATIENCE_MS = 3_000
+const TIMEOUT_MS = 3_000
 
 interface Filter {
   readonly where: string
@@ -33,10 +33,10 @@ const FILTERS: readonly Filter[] = [
 
 export class LiveClient {
   readonly #shared: ClientWorld
-  readonly #truth: LiveTruth
+  readonly #truth: LiveOracle
   readonly #random: Random
   readonly #filter: Filter
-  readonly #mirror = new Mirror()
+  readonly #mirror = new LiveQueryMirror()
   #machine: Machine | null = null
   #node: Node | null = null
   #subscription: LiveSubscription | null = null
@@ -48,7 +48,7 @@ export class LiveClient {
   /** When set, the client stops disconnecting at random and applying backpressure. */
   isSteady = false
 
-  constructor(shared: ClientWorld, truth: LiveTruth, random: Random) {
+  constructor(shared: ClientWorld, truth: LiveOracle, random: Random) {
     this.#shared = shared
     this.#truth = truth
     this.#random = random
@@ -57,18 +57,18 @@ export class LiveClient {
   }
 
   /** True if the copy matches the final table, or if there is no table. */
-  get hasArrived(): boolean {
+  get hasCaughtUp(): boolean {
     this.#expire()
-    const wanted = this.#expected()
-    return wanted === null || (this.#mirror.isWhole && wanted === this.#found())
+    const expected = this.#expected()
+    return expected === null || (this.#mirror.isComplete && expected === this.#found())
   }
 
   get description(): string {
-    const { checkpoint, isWhole, error, rows } = this.#mirror
+    const { checkpoint, isComplete, error, rows } = this.#mirror
     return JSON.stringify({
       ...this.#filter,
       checkpoint,
-      isWhole,
+      isWhole: isComplete,
       error,
       rows: rows.size,
       at: this.#machine?.name,
@@ -87,31 +87,31 @@ export class LiveClient {
     const { world, machines } = this.#shared
     const random = this.#random
     const isGone = this.#node !== null && this.#machine?.node !== this.#node
-    const isStuck = !this.#mirror.isWhole && world.nowMs - this.#sinceMs > PATIENCE_MS
+    const isStuck = !this.#mirror.isComplete && world.nowMs - this.#sinceMs > TIMEOUT_MS
     if (isGone || isStuck || (!this.isSteady && random.below(25) === 0)) this.#leave()
     const node = this.#node
     if (node !== null) {
       const isOther = this.isSteady ? !this.#mirror.hasRoom : random.below(8) === 0
-      if (isOther) this.#in(node, () => this.#turnRoom())
+      if (isOther) this.#runOnNode(node, () => this.#toggleBackpressure())
       return
     }
     const up = machines.filter((machine) => machine.isUp && machine.program >= SQL_LEVEL)
     this.#machine = up[random.below(Math.max(1, up.length))] ?? null
     const chosen = this.#machine?.node ?? null
     this.#node = chosen
-    if (chosen !== null) this.#in(chosen, () => this.#open(chosen))
+    if (chosen !== null) this.#runOnNode(chosen, () => this.#open(chosen))
   }
 
   /** Runs `work` in an event of the node, unless the client has left it by then. */
-  #in(node: Node, work: () => void): void {
+  #runOnNode(node: Node, work: () => void): void {
     this.#machine?.sim.process.schedule(0, 'live client', () => {
       if (this.#node === node) work()
     })
   }
 
-  #turnRoom(): void {
+  #toggleBackpressure(): void {
     this.#mirror.hasRoom = !this.#mirror.hasRoom
-    if (this.#mirror.hasRoom) this.#subscription?.hasRoomAgain()
+    if (this.#mirror.hasRoom) this.#subscription?.onDrain()
   }
 
   #leave(): void {
@@ -135,11 +135,11 @@ export class LiveClient {
     const options = {
       session: node.openSession(),
       consistency: 'linearizable',
-      deadlineMs: (this.#machine?.nowMs() ?? 0) + PATIENCE_MS,
+      deadlineMs: (this.#machine?.nowMs() ?? 0) + TIMEOUT_MS,
       principal: ROOT,
     } as const
     // Ignores abandoned subscriptions. A violation must end the run, not just the subscription.
-    const hear = (work: () => void): void => {
+    const receive = (work: () => void): void => {
       if (this.#subscription !== subscription) return
       this.#expire()
       try {
@@ -152,15 +152,15 @@ export class LiveClient {
       get hasRoom() {
         return mirror.hasRoom
       },
-      opened: (shape, total, checkpoint) => hear(() => mirror.opened(shape, total, checkpoint)),
-      batch: (rows, batch) => hear(() => mirror.batch(rows, batch)),
-      change: (change) => hear(() => this.#change(node, request, change)),
+      opened: (shape, total, checkpoint) => receive(() => mirror.opened(shape, total, checkpoint)),
+      batch: (rows, batch) => receive(() => mirror.batch(rows, batch)),
+      change: (change) => receive(() => this.#change(node, request, change)),
       settled: (seq) =>
-        hear(() => {
+        receive(() => {
           mirror.settled(seq)
           this.#compare(seq)
         }),
-      ended: (code, text) => hear(() => this.#ended(code, text)),
+      ended: (code, text) => receive(() => this.#ended(code, text)),
     })
     this.#subscription = subscription
   }
@@ -183,30 +183,30 @@ export class LiveClient {
   }
 
   #compare(seq: number): void {
-    const wanted = this.#expected(seq)
-    if (wanted === null) return
+    const expected = this.#expected(seq)
+    if (expected === null) return
     this.#truth.counts.liveCompared++
     const found = this.#found()
     check(
-      found === wanted,
+      found === expected,
       () =>
-        `A copy from ${this.#machine?.name} ${this.#filter.where} at ${seq} has\n${found}\n--- not ---\n${wanted}`,
+        `A copy from ${this.#machine?.name} ${this.#filter.where} at ${seq} has\n${found}\n--- not ---\n${expected}`,
     )
   }
 
   #expected(seq?: number): string | null {
     const rows = this.#truth.at(seq)
-    return rows === null ? null : this.#living(rows.filter(this.#filter.holds))
+    return rows === null ? null : this.#unexpired(rows.filter(this.#filter.holds))
   }
 
   #found(): string {
-    return this.#living([...this.#mirror.rows.values()])
+    return this.#unexpired([...this.#mirror.rows.values()])
   }
 
   /** Formats the unexpired rows. Each row ends with its `_seq`. */
-  #living(rows: readonly (readonly Value[])[]): string {
-    const living = rows.filter((row) => Number(row.at(-1)) > this.#expiredSeq)
-    return living.map(textOf).sort().join('\n')
+  #unexpired(rows: readonly (readonly Value[])[]): string {
+    const unexpired = rows.filter((row) => Number(row.at(-1)) > this.#expiredSeq)
+    return unexpired.map(textOf).sort().join('\n')
   }
 
   /** Advances #expiredSeq to the current time of the client's node. */

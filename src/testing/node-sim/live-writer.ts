@@ -1,9 +1,9 @@
 /** Writer of the live query workload: changes the table through any node, regardless of earlier outcomes. */
 
 import type { Random } from '../../lib/random.ts'
-import type { ClientWorld } from './client.ts'
-import type { LiveTruth } from './live-truth.ts'
-import { askSql, machineForSql } from './teller.ts'
+import { askSql, machineForSql } from './bank-client.ts'
+import type { ClientWorld } from './key-value-client.ts'
+import type { LiveOracle } from './live-oracle.ts'
 import { check } from './violation.ts'
 
 const COLUMNS = '(id BIGINT PRIMARY KEY, kind INT, n BIGINT, note TEXT)'
@@ -15,17 +15,23 @@ const MANY_NEW = `INSERT INTO live (id, kind, n) VALUES
   ON CONFLICT (id) DO`
 const MANY = `${MANY_NEW} UPDATE SET n = live.n + 1`
 /** Errors that a valid statement may get. */
-const KNOWN = ['DUPLICATE_KEY', 'SEARCH_OVERTAKEN', 'SCHEMA_CHANGES', 'TABLE_NOT_FOUND', 'COLUMN_EXISTS']
+const EXPECTED_ERRORS = [
+  'DUPLICATE_KEY',
+  'SEARCH_OVERTAKEN',
+  'SCHEMA_CHANGES',
+  'TABLE_NOT_FOUND',
+  'COLUMN_EXISTS',
+]
 
 export class LiveWriter {
   readonly #shared: ClientWorld
-  readonly #truth: LiveTruth
+  readonly #truth: LiveOracle
   readonly #random: Random
   #pending = 0
   #columns = 0
   #isStopped = false
 
-  constructor(shared: ClientWorld, truth: LiveTruth, random: Random) {
+  constructor(shared: ClientWorld, truth: LiveOracle, random: Random) {
     this.#shared = shared
     this.#truth = truth
     this.#random = random
@@ -54,7 +60,7 @@ export class LiveWriter {
     askSql(machine, text, ({ error }) => {
       this.#pending--
       if (error === null) this.#truth.counts.liveWritten++
-      const isKnown = error?.kind !== 'sql' || KNOWN.includes(error.failure.code)
+      const isKnown = error?.kind !== 'sql' || EXPECTED_ERRORS.includes(error.failure.code)
       check(isKnown, () => `${machine.name} refused ${text}: ${JSON.stringify(error)}`)
     })
   }

@@ -16,9 +16,9 @@ import { openNode } from '../../node/open-node.ts'
 import { parquetJobs } from '../../query/parquet/writer/write-job.ts'
 import { DEFAULT_TIMING, type Timing } from '../../replica/timing.ts'
 import type { JobCatalog } from '../../storage/jobs.ts'
-import { logJobs } from '../../storage/log/jobs.ts'
-import { storeJobs } from '../../storage/store/jobs.ts'
-import type { Warmth } from '../sim/disk.ts'
+import { storeJobs } from '../../storage/lsm/compaction.ts'
+import { logJobs } from '../../storage/wal/preallocate.ts'
+import type { PageCacheRates } from '../sim/disk.ts'
 import type { SimNetwork } from '../sim/network.ts'
 import { SimNode, type SimSeams } from '../sim/node.ts'
 import type { SimProcess } from '../sim/process.ts'
@@ -27,7 +27,7 @@ import { check, Violation } from './violation.ts'
 
 const JOBS: JobCatalog = { ...logJobs, ...storeJobs, ...parquetJobs }
 export const PEER_PORT = 9090
-export const DATA_FOLDER = '/data'
+export const DATA_DIRECTORY = '/data'
 /** The free space below which a disk counts as low, in bytes. */
 export const LOW_SPACE_BYTES = 1024 * 1024
 
@@ -37,14 +37,14 @@ export const SMALL_COLLECTIONS = {
   nodeBytes: 40,
   fullBytes: 30,
   smallNodeBytes: 14,
-  anewFrom: 20,
+  rebuildFrom: 20,
   elementBytes: 12,
   streamEntryBytes: 24,
   smallBytes: 60,
   splitBytes: 48,
   joinBytes: 16,
   entryBytes: 32,
-  turnRows: 8,
+  sliceRows: 8,
 }
 
 /** A flush of a few rows writes several files. */
@@ -52,14 +52,14 @@ const SMALL_FILES = { rows: 16, bytes: 4_096, files: 12, owners: 3 }
 
 /** Block cache sizes in bytes, and page cache behaviours, that machines draw from with `ownMemory`. */
 const CACHES = [0, 16 * 1024, 64 * 1024, 1024 * 1024]
-const WARMTHS: readonly Warmth[] = [
+const WARMTHS: readonly PageCacheRates[] = [
   { warm: 0, cold: 0 },
   { warm: 1, cold: 0 },
   { warm: 0.5, cold: 0.3 },
 ]
 
 /** The files of a data directory that may be lost or truncated. */
-const SPOILED = [/\.tbl$/, /\.seg$/, /\/store\/manifest$/, /\/formation$/]
+const CORRUPTIBLE_FILES = [/\.tbl$/, /\.seg$/, /\/store\/manifest$/, /\/formation$/]
 /** The errors with which a node may refuse a damaged data directory. */
 const REFUSALS = new Set(['CORRUPT', 'INCOMPLETE', 'ENOENT'])
 
@@ -105,7 +105,7 @@ export class Machine {
   /** Its data directory was wiped and it has not rejoined yet. */
   wiped = false
   /** Some of its files were lost or truncated, so it may refuse to run until it is replaced. */
-  spoiled = false
+  corrupted = false
   /** Its data directory holds an unfinished restore, so it must refuse to run. */
   unfinished = false
   /** The --confirm-outage-until of its next process. */
@@ -117,16 +117,16 @@ export class Machine {
   closedCleanly = false
   /** R7: the cluster version that the installed binary supports, and the highest of any that it has run. */
   program: number
-  newestProgram: number
+  newestVersion: number
   #seams: SimSeams | null = null
   /** A second process that was started on the data directory. */
-  #intruder: SimProcess | null = null
+  #secondProcess: SimProcess | null = null
 
   constructor(options: MachineOptions) {
     const { network, name, params } = options
     this.name = name
     this.program = options.program ?? params.engineLevel
-    this.newestProgram = this.program
+    this.newestVersion = this.program
     this.#options = options
     const { latencyMs, syncMs, clockSkewMs, clockDrift, slowSync } = params
     const random = network.world.random.fork(`machine ${name}`)
@@ -167,7 +167,7 @@ export class Machine {
     this.#node = null
     this.leaving = false
     this.closedCleanly = false
-    this.newestProgram = Math.max(this.newestProgram, this.program)
+    this.newestVersion = Math.max(this.newestVersion, this.program)
     const seams = this.sim.start()
     this.#seams = seams
     const end = (error: Error | null): never => this.#end(error)
@@ -191,34 +191,34 @@ export class Machine {
   }
 
   /** Starts a second process on the data directory, which must detect the lock and exit. */
-  intrude(): void {
-    if (!this.isUp || this.#intruder?.alive === true) return
+  startSecondProcess(): void {
+    if (!this.isUp || this.#secondProcess?.alive === true) return
     const owner = this.sim.process
-    const seams = this.sim.startBeside()
+    const seams = this.sim.startSecondProcess()
     const { process } = seams
-    this.#intruder = process
+    this.#secondProcess = process
     const end = (): never => {
       process.kill()
       throw new ProcessEnded(process.name)
     }
-    const told = { settings: this.#settings(seams), seams, logger: this.#logger(), version: '0' }
-    openNode({ ...told, onFatal: end, onDead: end, onShutdown: () => {} }, (error) => {
+    const common = { settings: this.#settings(seams), seams, logger: this.#logger(), version: '0' }
+    openNode({ ...common, onFatal: end, onDead: end, onShutdown: () => {} }, (error) => {
       check(error !== null || !owner.alive, () => `${this.name}: two processes use one folder`)
       end()
     })
   }
 
   /** Durably deletes a random file, or half of it. Returns false if there is no file of the kind drawn. */
-  spoil(random: Random): boolean {
+  corrupt(random: Random): boolean {
     const { disk } = this.sim
-    const kind = SPOILED[random.below(SPOILED.length)] as RegExp
+    const kind = CORRUPTIBLE_FILES[random.below(CORRUPTIBLE_FILES.length)] as RegExp
     const paths = disk.folders.paths().filter((path) => kind.test(path))
     const path = paths[random.below(Math.max(1, paths.length))]
     if (path === undefined) return false
-    this.spoiled = true
+    this.corrupted = true
     const isCut = random.below(2) === 0
     this.#options.note(`${this.name} ${isCut ? 'has half of' : 'loses'} ${path}`)
-    if (isCut) disk.cutShort(path)
+    if (isCut) disk.truncateToHalf(path)
     else disk.lose(path)
     return true
   }
@@ -264,7 +264,7 @@ export class Machine {
   wipe(): void {
     this.crash()
     this.sim.disk.wipe()
-    this.spoiled = false
+    this.corrupted = false
     this.wiped = true
   }
 
@@ -272,24 +272,24 @@ export class Machine {
   #end(error: Error | null): never {
     const { note, onEnd } = this.#options
     note(`${this.name} ended itself: ${error?.message ?? 'its disk hangs'}`)
-    this.#judgeEnd(error)
+    this.#checkExit(error)
     this.kill()
     onEnd()
     throw new ProcessEnded(this.name)
   }
 
-  #judgeEnd(error: Error | null): void {
+  #checkExit(error: Error | null): void {
     const isRemoval = error !== null && /not (a )?member|no member|not in/i.test(error.message)
     if (isRemoval && this.removing) return
     const code = errorCode(error)
     // A binary older than the one that wrote the directory refuses it, and the operator upgrades again.
-    if (code === 'UNSUPPORTED' && this.program < this.newestProgram) {
-      this.program = this.newestProgram
+    if (code === 'UNSUPPORTED' && this.program < this.newestVersion) {
+      this.program = this.newestVersion
       return
     }
-    if (this.spoiled && REFUSALS.has(code)) return
+    if (this.corrupted && REFUSALS.has(code)) return
     if (code === 'UNFINISHED' && this.unfinished) return
-    if (code === 'LOCKED' && this.#intruder?.alive === true) return
+    if (code === 'LOCKED' && this.#secondProcess?.alive === true) return
     const isDiskFault = error === null || code === 'EIO' || code === 'ENOSPC'
     if (isDiskFault && this.diskFaults) return
     throw new Violation(`${this.name} ended itself without a reason: ${error?.stack ?? 'onDead'}`)
@@ -301,8 +301,8 @@ export class Machine {
     return {
       ...(plan === undefined ? {} : { backups: () => plan }),
       name: this.name,
-      folder: DATA_FOLDER,
-      storageRoot: `${DATA_FOLDER}/storage`,
+      folder: DATA_DIRECTORY,
+      storageRoot: `${DATA_DIRECTORY}/storage`,
       fileLimits: SMALL_FILES,
       peerListen: { host: '', port: PEER_PORT },
       peerAddress: addressOf(this.name),

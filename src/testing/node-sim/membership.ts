@@ -10,9 +10,9 @@ import { addressOf, type Machine } from './machine.ts'
 const NODES_MAX = 6
 const ASK_AGAIN_MS = 400
 /** An operator notices within this time that files are lost. */
-const NOTICE_MS = 1_500
+const DETECTION_MS = 1_500
 
-export interface MembershipOptions {
+export interface MembershipChangesOptions {
   readonly world: SimWorld
   readonly machines: readonly Machine[]
   /** Creates a machine that is not a member yet. */
@@ -29,25 +29,25 @@ interface Change {
 }
 
 export class MembershipChanges {
-  readonly #options: MembershipOptions
+  readonly #options: MembershipChangesOptions
   readonly #random: Random
   #change: Change | null = null
-  #spoiled: Machine | null = null
+  #corrupted: Machine | null = null
   readonly counts: Record<string, number> = {}
 
-  constructor(options: MembershipOptions, random: Random) {
+  constructor(options: MembershipChangesOptions, random: Random) {
     this.#options = options
     this.#random = random
   }
 
   get isBusy(): boolean {
-    return this.#change !== null || this.#spoiled !== null
+    return this.#change !== null || this.#corrupted !== null
   }
 
   get description(): string {
-    return this.#spoiled === null
+    return this.#corrupted === null
       ? JSON.stringify(this.#change?.request ?? null)
-      : `of ${this.#spoiled.name}, which lost files`
+      : `of ${this.#corrupted.name}, which lost files`
   }
 
   /** Begins a change unless one is in progress. Returns whether it began one. */
@@ -82,34 +82,34 @@ export class MembershipChanges {
   }
 
   /** Corrupts the files of a node. Some time later the operator notices and replaces it. */
-  spoil(random: Random): boolean {
+  corruptMember(random: Random): boolean {
     const { machines, world } = this.#options
     const members = machines.filter((machine) => !machine.removed)
     const machine = members[random.below(members.length)] as Machine
-    if (this.isBusy || !this.#isSpare(machine, members)) return false
+    if (this.isBusy || !this.#areOthersHealthy(machine, members)) return false
     const wasRunning = random.below(2) === 0
     if (!wasRunning) machine.crash()
-    if (!machine.spoil(random)) return false
-    this.#spoiled = machine
+    if (!machine.corrupt(random)) return false
+    this.#corrupted = machine
     const notice = (): void => {
-      const isDue = this.#isSpare(machine, members)
-      if (!isDue) return void world.schedule(NOTICE_MS, 'operator', notice)
-      this.#spoiled = null
+      const isDue = this.#areOthersHealthy(machine, members)
+      if (!isDue) return void world.schedule(DETECTION_MS, 'operator', notice)
+      this.#corrupted = null
       this.#replaceNow(machine)
     }
-    world.schedule(random.below(NOTICE_MS), 'operator', notice)
+    world.schedule(random.below(DETECTION_MS), 'operator', notice)
     return true
   }
 
   /** True if at least two other members exist and all of them are healthy. */
-  #isSpare(machine: Machine, members: readonly Machine[]): boolean {
+  #areOthersHealthy(machine: Machine, members: readonly Machine[]): boolean {
     const others = members.filter((other) => other !== machine)
     return others.length >= 2 && others.every((other) => other.isUp && !other.isPaused)
   }
 
   /** Wipes a node's disk. All other members must be healthy, because one replica is lost. */
   #replace(machine: Machine, members: readonly Machine[]): boolean {
-    return this.#isSpare(machine, members) && this.#replaceNow(machine)
+    return this.#areOthersHealthy(machine, members) && this.#replaceNow(machine)
   }
 
   #replaceNow(machine: Machine): boolean {
@@ -130,17 +130,17 @@ export class MembershipChanges {
     const { kind } = change.request
     this.counts[kind] = (this.counts[kind] ?? 0) + 1
     this.#options.world.note(`membership: ${JSON.stringify(change.request)}`)
-    this.#pursue()
+    this.#retryUntilDone()
     return true
   }
 
-  #pursue(): void {
+  #retryUntilDone(): void {
     const change = this.#change
     if (change === null) return
     if (this.#isDone(change)) return this.#finish(change)
     const asked = this.#options.machines.filter((machine) => machine.isUp && machine !== change.machine)
     asked[this.#random.below(Math.max(1, asked.length))]?.ask(change.request, () => {})
-    this.#options.world.schedule(ASK_AGAIN_MS, 'membership', () => this.#pursue())
+    this.#options.world.schedule(ASK_AGAIN_MS, 'membership', () => this.#retryUntilDone())
   }
 
   #isDone(change: Change): boolean {

@@ -31,7 +31,7 @@ test('Q18: schema changes are atomic and report true outcomes under faults', () 
 })
 
 test('the injected bug is found: the backfill skips existing rows', (t) => {
-  t.mock.method(TableRows.prototype, 'enterIndex', () => {})
+  t.mock.method(TableRows.prototype, 'backfillIndex', () => {})
   let violation: string | null = null
   for (let seed = 1; seed <= 20; seed++) violation ??= runNodeSeed(seed, { params: MIGRATING }).violation
   assert.match(violation ?? 'no violation', /Rows break migration/)

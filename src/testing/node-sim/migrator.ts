@@ -6,10 +6,10 @@
 import { ATOMIC_SCHEMA_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
-import { livingColumns, type TableDefinition } from '../../sql/schema/definition.ts'
-import type { ClientWorld } from './client.ts'
+import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { askSql, machineForSql } from './bank-client.ts'
+import type { ClientWorld } from './key-value-client.ts'
 import type { Machine } from './machine.ts'
-import { askSql, machineForSql } from './teller.ts'
 import { check } from './violation.ts'
 
 const IDS = 6
@@ -28,14 +28,14 @@ interface Migration {
 }
 
 /** The migrations of all migrators of a cluster. */
-export class Migrations {
+export class MigrationOracle {
   /** By their numbers; the first is CREATE TABLE. */
   readonly all: Migration[] = [{ parent: -1, bound: VALUES, isUnique: false, outcome: 'unknown' }]
   readonly counts = { migrationsSucceeded: 0, migrationsRefused: 0 }
 
   /** Checks that one migration made the whole definition, and returns its number. */
   numberOf(table: TableDefinition, where: string): number {
-    const columns = livingColumns(table).map(({ name }) => name)
+    const columns = liveColumns(table).map(({ name }) => name)
     const number = Number(columns[2]?.slice(1))
     const found = [
       ...columns,
@@ -64,11 +64,11 @@ export class Migrations {
 
 export class Migrator {
   readonly #shared: ClientWorld
-  readonly #migrations: Migrations
+  readonly #migrations: MigrationOracle
   readonly #random: Random
   #isStopped = false
 
-  constructor(shared: ClientWorld, migrations: Migrations, random: Random) {
+  constructor(shared: ClientWorld, migrations: MigrationOracle, random: Random) {
     this.#shared = shared
     this.#migrations = migrations
     this.#random = random

@@ -5,12 +5,12 @@ import {
   type KeyInput,
   type KeyOutput,
   keyModel,
-  type Model,
+  type SequentialModel,
 } from '../checkers/linearizability-models.ts'
-import type { OrdersInput } from '../checkers/orders-model.ts'
+import type { OrderedCollectionsInput } from '../checkers/ordered-collections-model.ts'
 
 /** The inputs and outputs of the history, for one key or for a group of collections. */
-export type AnyInput = SimInput | CollectionsInput | OrdersInput
+export type AnyInput = SimInput | CollectionsInput | OrderedCollectionsInput
 export type AnyOutput = KeyOutput | CollectionsOutput
 
 /** `setExpiring`: SET with PX. `expire`: PEXPIRE; answers whether the key was there. */
@@ -31,7 +31,7 @@ const ABSENT: State = { value: null, mayExpire: false }
  * The model does not check when a key expires, only that it stays gone. The first reply that shows an expiring key as
  * absent is taken as the time of its expiry.
  */
-export const simModel: Model<State, SimInput, KeyOutput> = {
+export const simModel: SequentialModel<State, SimInput, KeyOutput> = {
   initial: ABSENT,
   step(state, input, output) {
     const direct = step(state, input, output)

@@ -1,7 +1,7 @@
 /** Tests of outcomes and retries of SQL requests across simulated nodes, also during a rolling upgrade. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { SqlAnswer } from '../../api/sql.ts'
+import type { SqlRunResult } from '../../api/sql.ts'
 import { ENGINE_LEVEL, RESULTS_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
 import { RowList } from '../queries/sql-node.ts'
@@ -21,12 +21,12 @@ function ask(cluster: SmallCluster, machine: Machine, text: string): unknown[] {
   const rows = (columns: RowList['columns']) => sinks[sinks.push(new RowList(columns)) - 1] as RowList
   const idempotency = { key: Buffer.from(text), fingerprint: Buffer.from(text) }
   const request = { text, parameters: [], namespace: 'app', idempotency, rows }
-  const answers: SqlAnswer[] = []
+  const answers: SqlRunResult[] = []
   machine.sim.process.schedule(0, 'SQL', () =>
     node.sql.run(request, optionsOf(machine, node), (answer) => answers.push(answer)),
   )
   cluster.until('the answer', () => answers.length > 0)
-  const { error, effect } = answers[0] as SqlAnswer
+  const { error, effect } = answers[0] as SqlRunResult
   if (error !== null) return [error.kind === 'sql' ? error.failure.code : error.code, effect]
   return ['ok', effect, ...sinks.flatMap((sink) => sink.rows)]
 }

@@ -10,14 +10,17 @@ import {
   collectionsModel,
 } from '../checkers/collections-model.ts'
 import { checkCounter } from '../checkers/counter-check.ts'
-import { History, type Operation } from '../checkers/history.ts'
+import { History, type HistoryOperation } from '../checkers/history.ts'
 import { checkLinearizability } from '../checkers/linearizability.ts'
 import type { KeyInput, KeyOutput } from '../checkers/linearizability-models.ts'
-import { type OrdersInput, ordersModel } from '../checkers/orders-model.ts'
+import {
+  type OrderedCollectionsInput,
+  orderedCollectionsModel,
+} from '../checkers/ordered-collections-model.ts'
 import type { SimWorld } from '../sim/world.ts'
-import type { Copies } from './copies.ts'
 import { type AnyInput, type AnyOutput, type SimInput, simModel } from './models.ts'
 import type { NodeSimParams } from './params.ts'
+import type { QuorumChecker } from './quorum-checker.ts'
 import { check, Violation } from './violation.ts'
 
 /** The tolerances of docs/time.md. */
@@ -26,7 +29,7 @@ const LATE_MS = 400
 /** A search step costs more for whole collections than for a single value. */
 const COLLECTIONS_STEPS = 50_000
 const ROUNDING_MS = 2
-const TOLD_MS = 500
+const TIME_SYNC_MS = 500
 
 /** A key that was set once, with an expiry. */
 export interface TimedKey {
@@ -37,13 +40,13 @@ export interface TimedKey {
   returnedMs: number
 }
 
-export class Recorder {
+export class HistoryRecorder {
   readonly history = new History<AnyInput, AnyOutput>()
   readonly counters = new Set<string>()
   readonly keys = new Set<string>()
   readonly timed: TimedKey[] = []
   readonly #world: SimWorld
-  readonly #copies: Copies
+  readonly #quorum: QuorumChecker
   readonly #params: NodeSimParams
   operations = 0
   acknowledged = 0
@@ -52,16 +55,16 @@ export class Recorder {
   /** Counts linearizability searches that ran out of budget, which are neither a pass nor a violation. */
   undecided = 0
 
-  constructor(world: SimWorld, copies: Copies, params: NodeSimParams) {
+  constructor(world: SimWorld, copies: QuorumChecker, params: NodeSimParams) {
     this.#params = params
     this.#world = world
-    this.#copies = copies
+    this.#quorum = copies
   }
 
   /** R3: checks that a majority can have taken part in a linearizable command sent at `invokedMs`. */
-  judgeMajority(invokedMs: number, what: string): void {
+  checkMajority(invokedMs: number, what: string): void {
     const { nowMs } = this.#world
-    const isPossible = this.#copies.couldDecide(invokedMs)
+    const isPossible = this.#quorum.couldDecide(invokedMs)
     check(
       isPossible,
       () => `Answered without a majority: ${what}, asked at ${invokedMs}, answered at ${nowMs}`,
@@ -79,14 +82,14 @@ export class Recorder {
    * R12: checks a read of a timed key, sent at `invokedMs` and answered now, against true time. If no node may have
    * carried the time since the key was set, wall clocks affect the result, so it is checked only if they agree.
    */
-  judgeTimed(key: TimedKey, invokedMs: number, present: boolean): void {
+  checkExpiry(key: TimedKey, invokedMs: number, present: boolean): void {
     const { clockSkewMs, clockSetMs, clockDrift } = this.#params
     const isAgreed = clockSkewMs === 0 && clockSetMs === 0
-    if (!isAgreed && !this.#copies.isTimeCarried(key.invokedMs)) return
+    if (!isAgreed && !this.#quorum.isTimeCarried(key.invokedMs)) return
     const nowMs = this.#world.nowMs
     const text = (): string => `${key.key} of ${key.ttlMs} ms, set ${key.invokedMs}-${key.returnedMs}`
     // A member extrapolates with its own clock from the leader's last message, at most 0.5 s old.
-    const driftMs = 2 * clockDrift * (key.ttlMs + TOLD_MS)
+    const driftMs = 2 * clockDrift * (key.ttlMs + TIME_SYNC_MS)
     if (!present) {
       const earlyMs = key.invokedMs + key.ttlMs * (1 - EARLY_SHARE) - driftMs - ROUNDING_MS
       check(nowMs >= earlyMs, () => `Expired early: ${text()}, absent at ${nowMs}`)
@@ -97,14 +100,16 @@ export class Recorder {
   }
 
   /** `finals` holds the final value of every counter. */
-  judge(finals: ReadonlyMap<string, number>): void {
+  verify(finals: ReadonlyMap<string, number>): void {
     const operations = this.history.operations()
     const verdicts = [
       checkLinearizability(operations.filter(isOfKey), simModel),
       checkLinearizability(operations.filter(isOfCollections), collectionsModel, {
         steps: COLLECTIONS_STEPS,
       }),
-      checkLinearizability(operations.filter(isOfOrders), ordersModel, { steps: COLLECTIONS_STEPS }),
+      checkLinearizability(operations.filter(isOfOrderedCollections), orderedCollectionsModel, {
+        steps: COLLECTIONS_STEPS,
+      }),
     ]
     for (const verdict of verdicts) {
       if (verdict.kind === 'illegal') throw new Violation(`Not linearizable. ${verdict.explanation}`)
@@ -118,17 +123,19 @@ export class Recorder {
   }
 }
 
-type Any = Operation<AnyInput, AnyOutput>
+type Any = HistoryOperation<AnyInput, AnyOutput>
 
-function isOfKey(operation: Any): operation is Operation<SimInput, KeyOutput> {
+function isOfKey(operation: Any): operation is HistoryOperation<SimInput, KeyOutput> {
   return operation.input.kind !== 'collections' && operation.input.kind !== 'orders'
 }
 
-function isOfCollections(operation: Any): operation is Operation<CollectionsInput, CollectionsOutput> {
+function isOfCollections(operation: Any): operation is HistoryOperation<CollectionsInput, CollectionsOutput> {
   return operation.input.kind === 'collections'
 }
 
-function isOfOrders(operation: Any): operation is Operation<OrdersInput, CollectionsOutput> {
+function isOfOrderedCollections(
+  operation: Any,
+): operation is HistoryOperation<OrderedCollectionsInput, CollectionsOutput> {
   return operation.input.kind === 'orders'
 }
 

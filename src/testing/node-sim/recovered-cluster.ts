@@ -6,15 +6,15 @@
 
 import { must } from '../../lib/assert.ts'
 import { DEFAULT_GROUP } from '../../node/default-group.ts'
-import type { Survey } from '../../node/restore/survey.ts'
-import { recoverFolder } from '../../node/restore/unsafe-recovery.ts'
+import type { RecoverySurvey } from '../../node/restore/survey.ts'
+import { unsafeRecover } from '../../node/restore/unsafe-recovery.ts'
 import type { Callback } from '../../storage/disk.ts'
 import type { SimDisk } from '../sim/disk.ts'
 import type { SimSeams } from '../sim/node.ts'
-import { InterruptedProgram, type ProgramOptions } from './interrupted-program.ts'
+import { DerivedCluster, type DerivedClusterOptions } from './derived-cluster.ts'
+import { InterruptedRestore, type InterruptedRestoreOptions } from './interrupted-restore.ts'
 import type { Invariants } from './invariants.ts'
-import { DATA_FOLDER, type Machine, SMALL_COLLECTIONS } from './machine.ts'
-import { NewCluster, type NewClusterOptions } from './new-cluster.ts'
+import { DATA_DIRECTORY, type Machine, SMALL_COLLECTIONS } from './machine.ts'
 import { check } from './violation.ts'
 
 /** The state of a member at the time when all others are assumed lost. */
@@ -54,30 +54,30 @@ export class Survivor {
 }
 
 export interface RecoveredOptions
-  extends Omit<NewClusterOptions, 'names' | 'clusterId' | 'bank'>,
-    Pick<ProgramOptions, 'random' | 'onEnded'> {
+  extends Omit<DerivedClusterOptions, 'names' | 'clusterId' | 'bank'>,
+    Pick<InterruptedRestoreOptions, 'random' | 'onEnded'> {
   readonly survivor: Survivor
   /** The invariant checker of the old cluster. */
   readonly invariants: Invariants
 }
 
 /** `network` must have no other machines on it. */
-export function recoverCluster(options: RecoveredOptions): NewCluster {
+export function recoverCluster(options: RecoveredOptions): DerivedCluster {
   const { survivor, invariants, old, random, onEnded } = options
   const { name, clusterId, stableIndex } = survivor
-  const cluster = new NewCluster({ ...options, names: [name], clusterId, bank: null })
+  const cluster = new DerivedCluster({ ...options, names: [name], clusterId, bank: null })
   const machine = cluster.machines[0] as Machine
   survivor.putOn(machine.sim.disk)
   let index = 0
-  const confirm = ({ lastIndex }: Survey, answer: (isWanted: boolean) => void): void => {
+  const confirm = ({ lastIndex }: RecoverySurvey, answer: (isConfirmed: boolean) => void): void => {
     check(lastIndex >= stableIndex, () => `${name} had entry ${stableIndex}, and finds ${lastIndex}`)
     index = lastIndex
     answer(true)
   }
   const run = (seams: SimSeams, done: Callback<unknown>): void =>
-    recoverFolder({ folder: DATA_FOLDER, seams, collectionShape: SMALL_COLLECTIONS, confirm }, done)
+    unsafeRecover({ folder: DATA_DIRECTORY, seams, collectionShape: SMALL_COLLECTIONS, confirm }, done)
   // If the old cluster committed other entries than the survivor's last, the expected state is unknown.
   const done = (): void => cluster.begin(index, survivor.agrees(index, invariants) ? old.at(index) : null)
-  new InterruptedProgram({ machine, run, folders: 1, doneCode: 'ALONE', random, onEnded, done })
+  new InterruptedRestore({ machine, run, folders: 1, doneCode: 'ALONE', random, onEnded, done })
   return cluster
 }

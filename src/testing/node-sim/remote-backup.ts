@@ -3,7 +3,7 @@
  * arrives once either process has ended. The node notices when the reader is gone and releases its SSTables.
  */
 import { codedError } from '../../lib/coded-error.ts'
-import type { BackupHead, BackupSource } from '../../storage/backup/types.ts'
+import type { BackupHeader, BackupSource } from '../../storage/backup/types.ts'
 import type { Callback } from '../../storage/disk.ts'
 import type { SimProcess } from '../sim/process.ts'
 import type { Machine } from './machine.ts'
@@ -44,7 +44,7 @@ class Wire {
   #remote(source: BackupSource): BackupSource {
     const { head, manifest } = source
     return {
-      head: JSON.parse(JSON.stringify(head)) as BackupHead,
+      head: JSON.parse(JSON.stringify(head)) as BackupHeader,
       manifest: Buffer.from(manifest),
       read: (table, offset, length, done) =>
         this.#ask((answer) => source.read(table, offset, length, answer), done),

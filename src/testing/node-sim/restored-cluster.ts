@@ -3,18 +3,20 @@
  * restore is interrupted at random.
  */
 import { restoreInto } from '../../node/restore/restore.ts'
-import { entriesOf } from '../../storage/backup/log-reader.ts'
+import { readArchive } from '../../storage/backup/archive-reader.ts'
 import { readBackup } from '../../storage/backup/read-backup.ts'
 import type { Callback } from '../../storage/disk.ts'
 import type { SimDisk } from '../sim/disk.ts'
 import type { SimSeams } from '../sim/node.ts'
-import type { BackupPlace } from './backup-place.ts'
-import { InterruptedProgram, type ProgramOptions } from './interrupted-program.ts'
-import { addressOf, DATA_FOLDER, type Machine, SMALL_COLLECTIONS } from './machine.ts'
-import { NewCluster, type NewClusterOptions } from './new-cluster.ts'
+import type { SimBackupDestination } from './backup-destination.ts'
+import { DerivedCluster, type DerivedClusterOptions } from './derived-cluster.ts'
+import { InterruptedRestore, type InterruptedRestoreOptions } from './interrupted-restore.ts'
+import { addressOf, DATA_DIRECTORY, type Machine, SMALL_COLLECTIONS } from './machine.ts'
 
-export interface RestoredOptions extends NewClusterOptions, Pick<ProgramOptions, 'random' | 'onEnded'> {
-  readonly place: BackupPlace
+export interface RestoredOptions
+  extends DerivedClusterOptions,
+    Pick<InterruptedRestoreOptions, 'random' | 'onEnded'> {
+  readonly place: SimBackupDestination
   readonly id: string
   /** Replays archived log up to this wall time; null restores only the backup. */
   readonly untilMs: number | null
@@ -22,11 +24,11 @@ export interface RestoredOptions extends NewClusterOptions, Pick<ProgramOptions,
   readonly index: number
 }
 
-export function restoreCluster(options: RestoredOptions): NewCluster {
+export function restoreCluster(options: RestoredOptions): DerivedCluster {
   const { names, random, onEnded, old, index } = options
-  const cluster = new NewCluster(options)
+  const cluster = new DerivedCluster(options)
   const home = cluster.machines[0] as Machine
-  const folderOf = (name: string): string => (names.length === 1 ? DATA_FOLDER : `/restored/${name}`)
+  const folderOf = (name: string): string => (names.length === 1 ? DATA_DIRECTORY : `/restored/${name}`)
   const done = (): void => {
     if (names.length > 1)
       for (const { name, sim } of cluster.machines) copyFolder(home.sim.disk, folderOf(name), sim.disk)
@@ -34,7 +36,7 @@ export function restoreCluster(options: RestoredOptions): NewCluster {
   }
   const run = (seams: SimSeams, answer: Callback<unknown>): void => restore(options, folderOf, seams, answer)
   const folders = names.length
-  new InterruptedProgram({ machine: home, run, folders, doneCode: 'NOT_EMPTY', random, onEnded, done })
+  new InterruptedRestore({ machine: home, run, folders, doneCode: 'NOT_EMPTY', random, onEnded, done })
   return cluster
 }
 
@@ -48,7 +50,7 @@ function restore(
   readBackup(target, id, (error, backup) => {
     if (error !== null) return done(error, null)
     const nodes = names.map((name) => ({ name, folder: folderOf(name), peerAddress: addressOf(name) }))
-    const entries = untilMs === null ? null : entriesOf({ target, head: backup.head })
+    const entries = untilMs === null ? null : readArchive({ target, head: backup.head })
     const settings = { collectionShape: SMALL_COLLECTIONS, untilMs: untilMs ?? Number.POSITIVE_INFINITY }
     restoreInto({ backup, entries, nodes, seams, ...settings }, done)
   })
@@ -57,5 +59,5 @@ function restore(
 /** Copies a directory durably to the data directory of another machine. */
 function copyFolder(from: SimDisk, folder: string, to: SimDisk): void {
   for (const path of from.folders.paths().filter((name) => name.startsWith(`${folder}/`)))
-    to.store(`${DATA_FOLDER}${path.slice(folder.length)}`, from.peek(path) ?? Buffer.alloc(0))
+    to.store(`${DATA_DIRECTORY}${path.slice(folder.length)}`, from.peek(path) ?? Buffer.alloc(0))
 }

@@ -5,10 +5,10 @@ import { ATOMIC_SCHEMA_LEVEL, ENGINE_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
 import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import { askSql } from './bank-client.ts'
 import type { Machine } from './machine.ts'
 import { SmallCluster, type SmallClusterOptions } from './small-cluster.ts'
 import { runSql, runSqlAtOnce } from './sql-client.ts'
-import { askSql } from './teller.ts'
 
 const LEVEL_9: SmallClusterOptions = { programs: { n3: ATOMIC_SCHEMA_LEVEL - 1 } }
 const REPLACE_ALL = `ALTER TABLE app.t DROP COLUMN note, DROP CONSTRAINT lim, ADD CONSTRAINT lim CHECK (n > -5),

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { ENGINE_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
 import type { Machine } from './machine.ts'
 import { SmallCluster } from './small-cluster.ts'
-import { runSql, runSqlAtOnce, type SqlOutcome } from './sql-client.ts'
+import { runSql, runSqlAtOnce, type SimSqlOutcome } from './sql-client.ts'
 
 const CREATE = 'CREATE TABLE app.t (id BIGINT PRIMARY KEY, name TEXT)'
 
@@ -15,7 +15,7 @@ function withApp(): { cluster: SmallCluster; machines: [Machine, Machine, Machin
   return { cluster, machines }
 }
 
-const errorsOf = (outcomes: readonly SqlOutcome[]): string[] =>
+const errorsOf = (outcomes: readonly SimSqlOutcome[]): string[] =>
   outcomes.flatMap((outcome) => (outcome instanceof Error ? [outcome.message] : []))
 
 test('Q5: what one node makes, changes and drops is so on all of them at once', () => {

@@ -8,35 +8,35 @@ import { isBug } from '../../lib/coded-error.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
 import { SimNetwork } from '../sim/network.ts'
 import { SimWorld } from '../sim/world.ts'
-import { Backups } from './backups.ts'
-import { Client, type ClientWorld } from './client.ts'
-import { CollectionGroups, Collector } from './collector.ts'
+import { BackupWorkload } from './backup-workload.ts'
+import { Bank, BankClient } from './bank-client.ts'
+import type { BatchSender } from './batch-sender.ts'
+import { CollectionClient, CollectionGroups } from './collection-client.ts'
 import { Convergence } from './convergence.ts'
-import { Copies } from './copies.ts'
-import { Distances } from './distances.ts'
-import { Faults } from './faults.ts'
+import { FaultInjector } from './faults.ts'
 import { IdempotentWriter } from './idempotent-writer.ts'
 import { Invariants } from './invariants.ts'
-import { LeaseHolder, Leases } from './lease-holder.ts'
+import { type ClientWorld, KeyValueClient } from './key-value-client.ts'
+import { LeaseHolder, LeaseOracle } from './lease-holder.ts'
 import { LiveClient } from './live-client.ts'
-import { LiveTruth } from './live-truth.ts'
+import { LiveOracle } from './live-oracle.ts'
 import { LiveWriter } from './live-writer.ts'
 import { Machine, ProcessEnded } from './machine.ts'
 import { MembershipChanges } from './membership.ts'
-import { MessageOrder, Messenger } from './messenger.ts'
-import { Migrations, Migrator } from './migrator.ts'
+import { MigrationOracle, Migrator } from './migrator.ts'
 import { drawNodeParams, type NodeSimParams } from './params.ts'
-import { People } from './people.ts'
-import { Person } from './person.ts'
-import { Recorder } from './recorder.ts'
-import { Registrar } from './registrar.ts'
-import type { Roamer } from './roamer.ts'
-import { Scripter, ScriptShelf } from './scripter.ts'
-import { Bank, Teller } from './teller.ts'
+import { MessageOrder, SimPublisher } from './publisher.ts'
+import { QueueOracle, QueueWorker } from './queue-worker.ts'
+import { QuorumChecker } from './quorum-checker.ts'
+import { HistoryRecorder } from './recorder.ts'
+import { ScriptClient, ScriptRegistry } from './script-client.ts'
+import { Topology } from './topology.ts'
+import { UserAdminClient } from './user-admin-client.ts'
+import { UserClient } from './user-client.ts'
+import { UserOracle } from './user-oracle.ts'
 import { check, Violation } from './violation.ts'
-import { WatchedHistory, Watcher } from './watcher.ts'
-import { Worker, Workshop } from './worker.ts'
-import { WrittenRows } from './written-rows.ts'
+import { SimWatchClient, WatchOracle } from './watcher.ts'
+import { WriteOracle } from './write-oracle.ts'
 
 export interface NodeSimOptions {
   /** Overrides of what the seed draws. */
@@ -70,45 +70,45 @@ export interface NodeSimReport {
 
 const REPORT_LINES = 2_000
 
-class Simulation {
+class NodeSimulation {
   readonly world: SimWorld
   readonly network: SimNetwork
   readonly params: NodeSimParams
   readonly machines: Machine[] = []
-  readonly recorder: Recorder
-  readonly #distances: Distances
-  readonly faults: Faults
+  readonly recorder: HistoryRecorder
+  readonly #topology: Topology
+  readonly faults: FaultInjector
   readonly invariants: Invariants
   readonly membership: MembershipChanges
-  readonly clients: Client[] = []
-  readonly watched = new WatchedHistory()
-  readonly watchers: Watcher[] = []
+  readonly clients: KeyValueClient[] = []
+  readonly watched = new WatchOracle()
+  readonly watchers: SimWatchClient[] = []
   readonly idempotentWriters: IdempotentWriter[] = []
   readonly messageOrder = new MessageOrder()
-  readonly messengers: Messenger[] = []
+  readonly publishers: SimPublisher[] = []
   readonly bank = new Bank()
-  readonly tellers: Teller[] = []
-  readonly migrations = new Migrations()
+  readonly bankClients: BankClient[] = []
+  readonly migrations = new MigrationOracle()
   readonly migrators: Migrator[] = []
-  readonly leases = new Leases()
+  readonly leases = new LeaseOracle()
   readonly leaseHolders: LeaseHolder[] = []
-  readonly liveTruth = new LiveTruth()
+  readonly liveTruth = new LiveOracle()
   readonly liveClients: LiveClient[] = []
   readonly liveWriters: LiveWriter[] = []
-  readonly people = new People()
-  readonly persons: Person[] = []
-  readonly registrars: Registrar[] = []
-  readonly scriptShelf = new ScriptShelf()
+  readonly people = new UserOracle()
+  readonly userClients: UserClient[] = []
+  readonly userAdmins: UserAdminClient[] = []
+  readonly scriptShelf = new ScriptRegistry()
   /** The senders of the script and collection workloads. */
-  readonly roamers: Roamer[] = []
+  readonly batchSenders: BatchSender[] = []
   readonly collectionGroups = new CollectionGroups()
-  readonly workshop = new Workshop()
-  readonly workers: Worker[] = []
-  readonly writtenRows: WrittenRows
+  readonly workshop = new QueueOracle()
+  readonly workers: QueueWorker[] = []
+  readonly writtenRows: WriteOracle
   /** Null in seeds without backups. */
-  readonly backups: Backups | null
+  readonly backups: BackupWorkload | null
   /** Not forked from the world's generator, so its draws do not shift other events. */
-  readonly #watcherRandom: Random
+  readonly #workloadRandom: Random
   /** The initial members, which every node gets with --cluster. */
   readonly founders: readonly string[]
   snapshots = 0
@@ -121,19 +121,19 @@ class Simulation {
     const { latencyMs, resetRate, nodes } = this.params
     this.network = new SimNetwork(world, { link: { latencyMs, jitterMs: latencyMs } })
     this.network.resetRate = resetRate
-    const copies = new Copies(this.network)
-    this.recorder = new Recorder(world, copies, this.params)
+    const copies = new QuorumChecker(this.network)
+    this.recorder = new HistoryRecorder(world, copies, this.params)
     this.invariants = new Invariants(this.machines, copies)
     this.membership = new MembershipChanges(
       { world, machines: this.machines, addMachine: () => this.#addMachine() },
       world.random.fork('membership'),
     )
-    this.#distances = new Distances(this.network, this.params, new SeededRandom(seed).fork('distances'))
-    this.faults = new Faults(this, world.random.fork('faults'))
-    this.#watcherRandom = new SeededRandom(seed).fork('watchers')
+    this.#topology = new Topology(this.network, this.params, new SeededRandom(seed).fork('distances'))
+    this.faults = new FaultInjector(this, world.random.fork('faults'))
+    this.#workloadRandom = new SeededRandom(seed).fork('watchers')
     const hasBackups = this.params.backupMs > 0
-    this.writtenRows = new WrittenRows(hasBackups)
-    this.backups = hasBackups ? new Backups(this, new SeededRandom(seed).fork('backups')) : null
+    this.writtenRows = new WriteOracle(hasBackups)
+    this.backups = hasBackups ? new BackupWorkload(this, new SeededRandom(seed).fork('backups')) : null
     this.founders = Array.from({ length: nodes }, (_, i) => `n${i + 1}`)
   }
 
@@ -148,29 +148,29 @@ class Simulation {
       nextValue: 1,
     }
     for (let i = 0; i < params.clients; i++)
-      this.clients.push(new Client(shared, i, world.random.fork(`client ${i}`)))
+      this.clients.push(new KeyValueClient(shared, i, world.random.fork(`client ${i}`)))
     this.#addWatchers()
     for (let i = 0; i < params.scripters; i++) {
-      const random = this.#watcherRandom.fork(`scripter ${i}`)
-      this.roamers.push(new Scripter(shared, this.scriptShelf, i, random).roamer)
+      const random = this.#workloadRandom.fork(`scripter ${i}`)
+      this.batchSenders.push(new ScriptClient(shared, this.scriptShelf, i, random).roamer)
     }
     for (let i = 0; i < params.collectors; i++) {
-      const random = this.#watcherRandom.fork(`collector ${i}`)
-      this.roamers.push(new Collector(shared, this.collectionGroups, i, random).roamer)
+      const random = this.#workloadRandom.fork(`collector ${i}`)
+      this.batchSenders.push(new CollectionClient(shared, this.collectionGroups, i, random).roamer)
     }
     for (let i = 0; i < params.tellers; i++)
-      this.tellers.push(new Teller(shared, this.bank, this.#watcherRandom.fork(`teller ${i}`)))
+      this.bankClients.push(new BankClient(shared, this.bank, this.#workloadRandom.fork(`teller ${i}`)))
     this.#addLive(shared)
-    this.#addPeople(shared)
+    this.#addUsers(shared)
     for (let i = 0; i < params.workers; i++) {
       const name = `worker ${i}`
-      this.workers.push(new Worker(shared, this.workshop, name, this.#watcherRandom.fork(name)))
+      this.workers.push(new QueueWorker(shared, this.workshop, name, this.#workloadRandom.fork(name)))
     }
     for (let i = 0; i < params.migrators; i++)
-      this.migrators.push(new Migrator(shared, this.migrations, this.#watcherRandom.fork(`migrator ${i}`)))
+      this.migrators.push(new Migrator(shared, this.migrations, this.#workloadRandom.fork(`migrator ${i}`)))
     for (let i = 0; i < params.leaseHolders; i++)
       this.leaseHolders.push(
-        new LeaseHolder(shared, this.leases, this.#watcherRandom.fork(`lease holder ${i}`)),
+        new LeaseHolder(shared, this.leases, this.#workloadRandom.fork(`lease holder ${i}`)),
       )
     this.faults.begin()
     this.backups?.begin()
@@ -195,19 +195,21 @@ class Simulation {
   #addWatchers(): void {
     const { world, machines, params, watched: history } = this
     for (let i = 0; i < params.watchers; i++)
-      this.watchers.push(new Watcher({ world, machines, history }, this.#watcherRandom.fork(`watcher ${i}`)))
+      this.watchers.push(
+        new SimWatchClient({ world, machines, history }, this.#workloadRandom.fork(`watcher ${i}`)),
+      )
     for (let i = 0; i < params.idempotentWriters; i++)
       this.idempotentWriters.push(
-        new IdempotentWriter(world, machines, `once${i}`, this.#watcherRandom.fork(`writer ${i}`)),
+        new IdempotentWriter(world, machines, `once${i}`, this.#workloadRandom.fork(`writer ${i}`)),
       )
     for (let i = 0; i < params.messengers; i++) {
-      const random = this.#watcherRandom.fork(`messenger ${i}`)
-      this.messengers.push(new Messenger(world, machines, this.messageOrder, `m${i}`, random))
+      const random = this.#workloadRandom.fork(`messenger ${i}`)
+      this.publishers.push(new SimPublisher(world, machines, this.messageOrder, `m${i}`, random))
     }
   }
 
   #addLive(shared: ClientWorld): void {
-    const random = this.#watcherRandom
+    const random = this.#workloadRandom
     for (let i = 0; i < this.params.mirrors; i++) {
       this.liveClients.push(new LiveClient(shared, this.liveTruth, random.fork(`mirror ${i}`)))
       if (i % 2 === 0)
@@ -215,14 +217,17 @@ class Simulation {
     }
   }
 
-  #addPeople(shared: ClientWorld): void {
+  #addUsers(shared: ClientWorld): void {
     const { people } = this
-    const random = this.#watcherRandom
+    const random = this.#workloadRandom
     const names = Array.from({ length: this.params.people }, (_none, i) => `ann${'a'.repeat(i)}`)
     // Each user has two clients.
     for (const name of [...names, ...names])
-      this.persons.push(new Person(name, shared, people, random.fork(`person ${this.persons.length}`)))
-    if (names.length > 0) this.registrars.push(new Registrar(shared, people, names, random.fork('registrar')))
+      this.userClients.push(
+        new UserClient(name, shared, people, random.fork(`person ${this.userClients.length}`)),
+      )
+    if (names.length > 0)
+      this.userAdmins.push(new UserAdminClient(shared, people, names, random.fork('registrar')))
   }
 
   #step(): void {
@@ -264,16 +269,16 @@ class Simulation {
       },
     })
     this.machines.push(machine)
-    this.#distances.add(name)
+    this.#topology.add(name)
     return machine
   }
 }
 
-export type { Simulation }
+export type { NodeSimulation }
 
 /** Runs one seed. A violation goes into the report; any other error of the simulation is thrown. */
 export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSimReport {
-  const simulation = new Simulation(seed, options)
+  const simulation = new NodeSimulation(seed, options)
   const { world, recorder, invariants, faults, membership } = simulation
   let violation: string | null = null
   try {
@@ -322,7 +327,7 @@ function sumOf<T>(items: readonly T[], of: (item: T) => number): number {
   return items.reduce((sum, item) => sum + of(item), 0)
 }
 
-function trace({ world, machines }: Simulation): string[] {
+function trace({ world, machines }: NodeSimulation): string[] {
   return [...world.report(REPORT_LINES).split('\n'), ...machines.map(describe)]
 }
 
@@ -334,11 +339,11 @@ function describe(machine: Machine): string {
   if (node === null || replica === null)
     return `${name} ${JSON.stringify({ ...state, status: node?.status().reasons })}`
   const { log } = node.storage
-  const { origin, gate } = replica.clients
+  const { forwarder, gate } = replica.clients
   const clients = {
-    session: origin.session,
-    unresolved: origin.unresolvedCount,
-    held: origin.heldCount,
+    session: forwarder.session,
+    unresolved: forwarder.unresolvedCount,
+    held: forwarder.heldCount,
     reads: gate.waiting,
   }
   const status = {

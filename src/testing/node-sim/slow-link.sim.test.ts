@@ -28,7 +28,7 @@ function withOneBehind(bytesPerMs: number): { cluster: SmallCluster; behind: Mac
 }
 
 function receiverOf(machine: Machine) {
-  return machine.node?.group.replica?.intake.receiver
+  return machine.node?.group.replica?.installer.receiver
 }
 
 function untilInstalled(cluster: SmallCluster, behind: Machine, timeoutMs: number): number {

@@ -1,5 +1,5 @@
 /** Cluster fixture: a few simulated nodes without random faults, and helpers to send them requests. */
-import { type ExecuteOptions, type Result, ROOT } from '../../api/execute.ts'
+import { type ExecuteOptions, type ExecuteResult, ROOT } from '../../api/execute.ts'
 import { must } from '../../lib/assert.ts'
 import type { Node } from '../../node/node.ts'
 import { DEFAULT_TIMING, type Timing } from '../../replica/timing.ts'
@@ -12,7 +12,7 @@ import { drawNodeParams, type NodeSimParams } from './params.ts'
 
 const NAMES = ['n1', 'n2', 'n3']
 /** Computing a node's status is expensive. */
-const LOOK_MS = 10
+const POLL_MS = 10
 
 export interface SmallClusterOptions {
   /** The cluster version that each machine's binary supports (R7). Default: the newest. */
@@ -70,10 +70,10 @@ export class SmallCluster {
   /** Starts what is down and waits until all nodes are ready. */
   startAll(): void {
     for (const machine of this.machines) machine.start()
-    let lookMs = 0
+    let nextPollMs = 0
     this.until('all are ready', () => {
-      if (this.world.nowMs < lookMs) return false
-      lookMs = this.world.nowMs + LOOK_MS
+      if (this.world.nowMs < nextPollMs) return false
+      nextPollMs = this.world.nowMs + POLL_MS
       return this.machines.every(({ node }) => node?.group.replica != null && node.status().ready)
     })
   }
@@ -131,7 +131,7 @@ export class SmallCluster {
 
   run(machine: Machine, words: string[], options: Partial<ExecuteOptions> = {}): string {
     const [name = '', ...args] = words
-    const { reply } = this.ask<Result>(machine, (node, answer) =>
+    const { reply } = this.ask<ExecuteResult>(machine, (node, answer) =>
       node.execute(command(name, ...args), { ...optionsOf(machine, node), ...options }, answer),
     )
     return reply.toString()

@@ -1,12 +1,12 @@
 /** SQL helpers for simulated nodes: run statements and return their results in a form that tests can compare. */
-import type { SqlAnswer, StatementResult } from '../../api/sql.ts'
+import type { SqlRunResult, StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { Machine } from './machine.ts'
 import { optionsOf, type SmallCluster } from './small-cluster.ts'
 
 /** The rows, message or count of the last statement, or its error. */
-export type SqlOutcome = readonly Value[][] | string | Error
+export type SimSqlOutcome = readonly Value[][] | string | Error
 
 /** Runs the statements and throws if they fail. */
 export function runSql(cluster: SmallCluster, machine: Machine, text: string): readonly Value[][] | string {
@@ -19,18 +19,18 @@ export function runSql(cluster: SmallCluster, machine: Machine, text: string): r
 export function runSqlAtOnce(
   cluster: SmallCluster,
   requests: readonly (readonly [Machine, string])[],
-): readonly SqlOutcome[] {
-  const outcomes = new Map<number, SqlOutcome>()
-  for (const [place, [machine, text]] of requests.entries()) {
+): readonly SimSqlOutcome[] {
+  const outcomes = new Map<number, SimSqlOutcome>()
+  for (const [index, [machine, text]] of requests.entries()) {
     machine.sim.process.schedule(0, 'SQL', () =>
-      begin(machine, text, (outcome) => outcomes.set(place, outcome)),
+      begin(machine, text, (outcome) => outcomes.set(index, outcome)),
     )
   }
   cluster.until('every answer', () => outcomes.size === requests.length)
-  return requests.map((_, place) => must(outcomes.get(place), 'outcome'))
+  return requests.map((_, index) => must(outcomes.get(index), 'outcome'))
 }
 
-function begin(machine: Machine, text: string, done: (outcome: SqlOutcome) => void): void {
+function begin(machine: Machine, text: string, done: (outcome: SimSqlOutcome) => void): void {
   const node = must(machine.node, 'node')
   const sinks: Value[][][] = []
   const rows = () => {
@@ -42,7 +42,7 @@ function begin(machine: Machine, text: string, done: (outcome: SqlOutcome) => vo
   node.sql.run(request, optionsOf(machine, node), (answer) => done(outcomeOf(answer, sinks.at(-1) ?? [])))
 }
 
-function outcomeOf({ error, results }: SqlAnswer, rows: Value[][]): SqlOutcome {
+function outcomeOf({ error, results }: SqlRunResult, rows: Value[][]): SimSqlOutcome {
   if (error !== null)
     return error.kind === 'sql' ? error.failure : new Error(`${error.code}: ${error.detail}`)
   const last = results.at(-1) as StatementResult

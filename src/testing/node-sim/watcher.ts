@@ -5,8 +5,8 @@
  */
 
 import { ROOT } from '../../api/execute.ts'
-import type { PinnedSnapshot } from '../../api/listing.ts'
-import type { Watch, WatchEvent } from '../../api/watch.ts'
+import type { Listing } from '../../api/listing.ts'
+import type { HistoryEvent, WatchCursor } from '../../api/watch.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Node } from '../../node/node.ts'
@@ -30,14 +30,14 @@ const EXPIRES = '~'
 type Rows = Map<string, string>
 
 /** Shared by all watchers of a run: the content of each event, and the rows at each revision. */
-export class WatchedHistory {
+export class WatchOracle {
   readonly #events = new Map<string, string>()
   readonly #rows = new Map<number, string>()
   readonly #listed = new Set<number>()
   /** Counts of events, resumes, listings, and watches that fell out of the retained history. */
   readonly counts = { watchEvents: 0, watchResumes: 0, watchListings: 0, watchCompacted: 0 }
 
-  note({ revision, sub, kind, key, item }: WatchEvent): void {
+  note({ revision, sub, kind, key, item }: HistoryEvent): void {
     this.counts.watchEvents++
     check(
       item === null || item.modRevision === revision,
@@ -76,14 +76,14 @@ export class WatchedHistory {
   }
 }
 
-export interface WatcherWorld {
+export interface SimWatchClientWorld {
   readonly world: SimWorld
   readonly machines: readonly Machine[]
-  readonly history: WatchedHistory
+  readonly history: WatchOracle
 }
 
-export class Watcher {
-  readonly #shared: WatcherWorld
+export class SimWatchClient {
+  readonly #shared: SimWatchClientWorld
   readonly #random: Random
   /** The copy (null until a listing is done) and the position of its last event. */
   #rows: Rows | null = null
@@ -91,11 +91,11 @@ export class Watcher {
   #sub = Number.POSITIVE_INFINITY
   #machine: Machine | null = null
   #node: Node | null = null
-  #watch: Watch | null = null
+  #watch: WatchCursor | null = null
   #isBusy = false
   #busySinceMs = 0
 
-  constructor(shared: WatcherWorld, random: Random) {
+  constructor(shared: SimWatchClientWorld, random: Random) {
     this.#shared = shared
     this.#random = random
     this.#again()
@@ -180,7 +180,7 @@ export class Watcher {
     history.noteRows(this.#revision, rows)
   }
 
-  #apply(event: WatchEvent): void {
+  #apply(event: HistoryEvent): void {
     const { history } = this.#shared
     const rows = this.#rows
     if (rows === null) return
@@ -210,14 +210,14 @@ export class Watcher {
       deadlineMs,
       principal: ROOT,
     } as const
-    node.openSnapshot({ ...options, database: 0 }, (snapshot) => {
+    node.openListing({ ...options, database: 0 }, (snapshot) => {
       if (node !== this.#node) return snapshot?.release()
       if (snapshot === null) this.#isBusy = false
       else this.#page(node, snapshot, FROM, new Map())
     })
   }
 
-  #page(node: Node, snapshot: PinnedSnapshot, from: Buffer, rows: Rows): void {
+  #page(node: Node, snapshot: Listing, from: Buffer, rows: Rows): void {
     const limit = 1 + this.#random.below(PAGE_KEYS)
     snapshot.page({ ...PAGE, from, limit }, (page) => {
       if (node !== this.#node) return snapshot.release()
@@ -233,7 +233,7 @@ export class Watcher {
     })
   }
 
-  #listed(snapshot: PinnedSnapshot, rows: Rows): void {
+  #listed(snapshot: Listing, rows: Rows): void {
     const { history } = this.#shared
     snapshot.release()
     this.#isBusy = false
@@ -246,7 +246,7 @@ export class Watcher {
   }
 }
 
-function rowText(item: NonNullable<WatchEvent['item']>): string {
+function rowText(item: NonNullable<HistoryEvent['item']>): string {
   const value = crc32(item.value ?? FROM)
   return `${item.expiresAt === 0 ? '' : EXPIRES}${item.modRevision}/${item.version} ${value}`
 }

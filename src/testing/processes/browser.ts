@@ -8,7 +8,7 @@ import { createServer, type IncomingMessage, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { findProgram } from './programs.ts'
+import { findExecutable } from './executables.ts'
 
 /** A message from the page: 'open', an event's data, or an error with the reader's state (2 = it has given up). */
 export type PageMessage =
@@ -60,10 +60,10 @@ export class BrowserPage {
       '--disable-dev-shm-usage',
       '--no-first-run',
     ]
-    const place = `${this.origin}/?watch=${encodeURIComponent(watch)}`
+    const url = `${this.origin}/?watch=${encodeURIComponent(watch)}`
     const child = spawn(
-      findProgram('chromium') ?? 'chromium',
-      [...flags, `--user-data-dir=${folder}`, place],
+      findExecutable('chromium') ?? 'chromium',
+      [...flags, `--user-data-dir=${folder}`, url],
       {
         stdio: 'ignore',
         detached: true,

@@ -17,17 +17,17 @@ export interface LoadClient {
 }
 
 /** Reply timestamps by node. Clients append to them. */
-export type Stamps = ReadonlyMap<NodeProcess, number[]>
+export type ReplyTimes = ReadonlyMap<NodeProcess, number[]>
 
-export function stampsOf(nodes: readonly NodeProcess[]): Stamps {
+export function replyTimesOf(nodes: readonly NodeProcess[]): ReplyTimes {
   return new Map(nodes.map((node) => [node, []]))
 }
 
 export class ClientLoad<Client extends LoadClient = LoadClient> {
   readonly clients: readonly Client[]
-  readonly #stamps: Stamps
+  readonly #stamps: ReplyTimes
 
-  constructor(clients: readonly Client[], stamps: Stamps) {
+  constructor(clients: readonly Client[], stamps: ReplyTimes) {
     this.clients = clients
     this.#stamps = stamps
   }

@@ -9,9 +9,9 @@ import type { TlsOptions } from '../../client/socket.ts'
 import { formatHostPort } from '../../lib/host-port.ts'
 import { limits } from '../../protocol/limits.ts'
 import { freePorts } from '../free-ports.ts'
-import { closeDrivers } from './load.ts'
-import { LongWay, type LongWayOptions } from './long-way.ts'
+import { closeDrivers } from './counter-load.ts'
 import { NodeProcess } from './node-process.ts'
+import { SlowLink, type SlowLinkOptions } from './slow-link.ts'
 import { pause, until } from './wait.ts'
 
 const KiB = 1024
@@ -37,7 +37,7 @@ export const NO_REFUSALS = { 'silence-ms': 15_000, 'hold-ms': 100_000 } as const
 export const RULE_TIMES: Readonly<Record<string, number>> = { 'silence-ms': 1_000, 'hold-ms': limits.holdMs }
 
 /** Where a node runs, if not in the test's own environment. */
-export interface Place {
+export interface NodeHost {
   readonly host: string
   readonly prefix: readonly string[]
 }
@@ -51,9 +51,9 @@ export interface ClusterOptions {
   /** How to reach the nodes over TLS. */
   readonly tls?: TlsOptions
   /** Indexed by node from 0. The default is this machine's loopback. */
-  readonly places?: readonly Place[]
+  readonly places?: readonly NodeHost[]
   /** Simulated distance between nodes: peers reach each node through its own slow link. */
-  readonly way?: Pick<LongWayOptions, 'delayMs' | 'bytesPerMs'>
+  readonly way?: Pick<SlowLinkOptions, 'delayMs' | 'bytesPerMs'>
   /** The data directory of each node. The default is inside the test's directory. */
   readonly dataFolders?: readonly string[]
   /** The entry point that the nodes run initially (NodeProcess.entry). The default is this build's. */
@@ -64,7 +64,7 @@ export class TestCluster {
   readonly nodes: NodeProcess[]
   readonly folder: string
   /** Indexed by node. Empty if the nodes are connected directly. */
-  readonly ways: readonly LongWay[]
+  readonly ways: readonly SlowLink[]
   readonly #flags: Readonly<Record<string, string | number>>
   /** The test runner sets the exit code as soon as a test in this file fails. */
   readonly #exitCodeBefore = process.exitCode
@@ -74,7 +74,7 @@ export class TestCluster {
     nodes: NodeProcess[],
     folder: string,
     flags: Readonly<Record<string, string | number>>,
-    ways: readonly LongWay[] = [],
+    ways: readonly SlowLink[] = [],
   ) {
     this.nodes = nodes
     this.ways = ways
@@ -225,7 +225,7 @@ async function prepareCluster(options: ClusterOptions): Promise<TestCluster> {
     { length: size },
     (_, i) => options.places?.[i] ?? { host: '127.0.0.1', prefix: [] },
   )
-  const ways = await openWays(options, size, firstPort)
+  const ways = await openLinks(options, size, firstPort)
   const peerPort = (i: number): number => ways[i]?.port ?? firstPort + 3 * i + 2
   const members = places.map(({ host }, i) => `n${i + 1}=${host}:${peerPort(i)}`).join(',')
   const flags = options.flags ?? {}
@@ -248,12 +248,12 @@ async function prepareCluster(options: ClusterOptions): Promise<TestCluster> {
   return new TestCluster(nodes, folder, flags, ways)
 }
 
-async function openWays({ way }: ClusterOptions, size: number, firstPort: number): Promise<LongWay[]> {
+async function openLinks({ way }: ClusterOptions, size: number, firstPort: number): Promise<SlowLink[]> {
   if (way === undefined) return []
   const port = await freePorts(size)
   const ways = Array.from(
     { length: size },
-    (_, i) => new LongWay({ ...way, port: port + i, targetPort: firstPort + 3 * i + 2 }),
+    (_, i) => new SlowLink({ ...way, port: port + i, targetPort: firstPort + 3 * i + 2 }),
   )
   for (const one of ways) await one.open()
   return ways

@@ -16,7 +16,7 @@ export async function vikCluster(): Promise<TestCluster> {
   const nodes = Array.from({ length: SIZE }, (_, i) => {
     const wal = join(folder, `node${i + 1}`, 'wal')
     const words = ['-addr', `127.0.0.1:${first + i}`, '-node-id', `node${i + 1}`, `-cluster=${peers}`]
-    const further = ['-replication-port', `${first + SIZE + i}`, '-wal-path', wal, '-log-format', 'json']
+    const extra = ['-replication-port', `${first + SIZE + i}`, '-wal-path', wal, '-log-format', 'json']
     const storage = [
       '-memtable-max-size',
       '1048576',
@@ -25,7 +25,7 @@ export async function vikCluster(): Promise<TestCluster> {
     ]
     return nodeAt(`node${i + 1}`, first + i, {
       data: `${wal}.kvorum`,
-      words: [...words, ...further, ...storage],
+      words: [...words, ...extra, ...storage],
     })
   })
   return new TestCluster(nodes, folder, {})

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { httpRequest } from '../clients/http-client.ts'
 import { freePorts } from '../free-ports.ts'
-import { findProgram } from './programs.ts'
+import { findExecutable } from './executables.ts'
 import { until } from './wait.ts'
 
 export interface Etcd {
@@ -19,8 +19,8 @@ export interface Etcd {
 
 /** Null when etcd is not installed. */
 export async function startEtcd(): Promise<Etcd | null> {
-  const program = findProgram('etcd')
-  if (program === null) return null
+  const binary = findExecutable('etcd')
+  if (binary === null) return null
   const folder = await mkdtemp(join(tmpdir(), 'kvorum-etcd-'))
   const first = await freePorts(6)
   const url = (port: number): string => `http://127.0.0.1:${port}`
@@ -39,7 +39,7 @@ export async function startEtcd(): Promise<Etcd | null> {
       'log-level': 'error',
     }
     return spawn(
-      program,
+      binary,
       Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`),
       { stdio: 'ignore' },
     )

@@ -7,12 +7,12 @@ import { type ClientRequest, get, type IncomingMessage } from 'node:http'
 import { pause } from './wait.ts'
 
 /** A node, or a proxy in front of several. */
-export interface WatchPlace {
+export interface HttpEndpoint {
   readonly options: { readonly host: string; readonly httpPort: number }
 }
 
 export interface LineStreamOptions {
-  readonly nodes: readonly WatchPlace[]
+  readonly nodes: readonly HttpEndpoint[]
   /** The index of the node to start with. */
   readonly at: number
   /** Builds the request for each new connection. */
@@ -53,7 +53,7 @@ export class LineStream {
     const { nodes } = this.#options
     while (!this.#isClosed) {
       try {
-        await this.#readOne(nodes[this.#at % nodes.length] as WatchPlace)
+        await this.#readOne(nodes[this.#at % nodes.length] as HttpEndpoint)
       } catch (error) {
         if (error instanceof assert.AssertionError) {
           this.#failure = error
@@ -67,7 +67,7 @@ export class LineStream {
   }
 
   /** Reads from one node until its connection ends. */
-  #readOne({ options: { host, httpPort: port } }: WatchPlace): Promise<void> {
+  #readOne({ options: { host, httpPort: port } }: HttpEndpoint): Promise<void> {
     this.#rest = ''
     return new Promise((resolve, reject) => {
       const request = get({ host, port, agent: false, ...this.#options.request() })

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { rowsOf } from '../clients/sql-request.ts'
-import { LineStream, type WatchPlace } from './line-stream.ts'
+import { type HttpEndpoint, LineStream } from './line-stream.ts'
 import { until } from './wait.ts'
 
 type Row = Readonly<Record<string, unknown>>
@@ -29,7 +29,7 @@ export class LiveCopy {
   #seq: number | null = null
 
   /** Starts with the node at index `at`. */
-  constructor(nodes: readonly WatchPlace[], at: number, table: string) {
+  constructor(nodes: readonly HttpEndpoint[], at: number, table: string) {
     this.#table = table
     const sql = encodeURIComponent(`SELECT * FROM ${table}`)
     this.#stream = new LineStream({
@@ -52,7 +52,7 @@ export class LiveCopy {
   }
 
   /** Waits until the copy matches the table on `node`. */
-  async equals(node: WatchPlace): Promise<void> {
+  async equals(node: HttpEndpoint): Promise<void> {
     const sql = `SELECT id, _seq FROM ${this.#table} ORDER BY id`
     const rows = JSON.stringify(await rowsOf(node, sql, { isStale: true }))
     await until(`the copy of ${this.#table} to have all rows`, (saw) => {

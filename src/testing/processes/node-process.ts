@@ -20,16 +20,16 @@ export const WRONG_CLOCK_ENTRY = fileURLToPath(new URL('./wrong-clock-main.js', 
 export const FAULTY_APPLY_ENTRY = fileURLToPath(new URL('./faulty-apply-main.js', import.meta.url))
 const KEPT_OUTPUT = 200_000
 /** Timeout of one /readyz probe. Another probe follows. */
-const ASK_MS = 2_000
+const PROBE_MS = 2_000
 const CONNECT_MS = 60_000
 const COMMAND_MS = 60_000
 /**
  * A busy machine makes nodes slow, which is not a failure. These timeouts are longer than those of the rules, so that
  * slowness does not cause refusals. A test's flags take precedence.
  */
-const PATIENCE = { KVORUM_SILENCE_MS: '3000', KVORUM_HOLD_MS: '30000' }
+const LONG_TIMEOUTS = { KVORUM_SILENCE_MS: '3000', KVORUM_HOLD_MS: '30000' }
 
-export interface NodeOptions {
+export interface NodeProcessOptions {
   readonly name: string
   readonly host: string
   readonly redisPort: number
@@ -55,14 +55,14 @@ process.once('exit', () => {
 })
 
 export class NodeProcess {
-  readonly options: NodeOptions
+  readonly options: NodeProcessOptions
   /** The entry point for the next start: this build's, or node-main.js of another build. */
   entry = ENTRY
   #child: ChildProcess | null = null
   #exited: Promise<number | null> = Promise.resolve(null)
   #output = ''
 
-  constructor(options: NodeOptions) {
+  constructor(options: NodeProcessOptions) {
     this.options = options
   }
 
@@ -86,11 +86,15 @@ export class NodeProcess {
 
   /** Starts the process and returns at once. */
   start(): void {
-    const [program = process.execPath, ...words] = [...(this.options.prefix ?? []), process.execPath]
-    const child = spawn(program, [...words, '--enable-source-maps', this.entry, 'start', ...this.#flags()], {
-      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-      env: { ...withoutSettings(process.env), ...PATIENCE, ...this.options.env },
-    })
+    const [executable = process.execPath, ...words] = [...(this.options.prefix ?? []), process.execPath]
+    const child = spawn(
+      executable,
+      [...words, '--enable-source-maps', this.entry, 'start', ...this.#flags()],
+      {
+        stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+        env: { ...withoutSettings(process.env), ...LONG_TIMEOUTS, ...this.options.env },
+      },
+    )
     this.#child = child
     running.add(child)
     for (const stream of [child.stdout, child.stderr]) {
@@ -144,7 +148,7 @@ export class NodeProcess {
     const { host, httpPort, tls } = this.options
     return new Promise((resolve) => {
       const request = (tls === undefined ? get : getSecure)(
-        { host, port: httpPort, path: '/readyz', agent: false, timeout: ASK_MS, ...tls },
+        { host, port: httpPort, path: '/readyz', agent: false, timeout: PROBE_MS, ...tls },
         (response) => {
           response.resume()
           resolve(response.statusCode === 200)

@@ -3,7 +3,7 @@
  * every acknowledged message in log order. A subscriber records its messages, split where its connection broke.
  */
 
-import { type ClientKind, PATIENT } from './load.ts'
+import { type ClientKind, LONG_COMMAND_TIMEOUT } from './counter-load.ts'
 import type { NodeProcess } from './node-process.ts'
 import { pause } from './wait.ts'
 
@@ -24,7 +24,7 @@ interface PublishDriver {
   close(): void
 }
 
-export class Publisher {
+export class PublisherClient {
   readonly node: NodeProcess
   readonly name: string
   readonly acknowledged: Acknowledged[] = []
@@ -64,9 +64,13 @@ export class Publisher {
   }
 }
 
-export async function openPublisher(kind: ClientKind, node: NodeProcess, name: string): Promise<Publisher> {
+export async function openPublisher(
+  kind: ClientKind,
+  node: NodeProcess,
+  name: string,
+): Promise<PublisherClient> {
   const driver = await (kind.startsWith('io') ? publishByIoredis(kind, node) : publishByNodeRedis(kind, node))
-  return new Publisher(node, name, driver)
+  return new PublisherClient(node, name, driver)
 }
 
 async function publishByIoredis(kind: ClientKind, node: NodeProcess): Promise<PublishDriver> {
@@ -94,7 +98,7 @@ async function publishByNodeRedis(kind: ClientKind, node: NodeProcess): Promise<
   const { createClient } = await import(kind)
   const { host, redisPort: port } = node.options
   const socket = { host, port, reconnectStrategy: () => RECONNECT_MS }
-  const client = createClient({ socket, commandOptions: PATIENT })
+  const client = createClient({ socket, commandOptions: LONG_COMMAND_TIMEOUT })
   client.on('error', () => {})
   await client.connect()
   return {
@@ -112,7 +116,7 @@ function numberIn(reply: unknown): number {
 }
 
 /** A connection that subscribes to CHANNEL, and resubscribes after every reconnect. */
-export class Subscriber {
+export class SubscriberClient {
   readonly node: NodeProcess
   readonly kind: ClientKind
   /** The messages of each connection, in order. The last connection is still open. */
@@ -124,8 +128,8 @@ export class Subscriber {
     this.kind = kind
   }
 
-  static async open(kind: ClientKind, node: NodeProcess): Promise<Subscriber> {
-    const subscriber = new Subscriber(node, kind)
+  static async open(kind: ClientKind, node: NodeProcess): Promise<SubscriberClient> {
+    const subscriber = new SubscriberClient(node, kind)
     await (kind.startsWith('io') ? subscriber.#openIoredis() : subscriber.#openNodeRedis())
     return subscriber
   }
@@ -167,7 +171,7 @@ export class Subscriber {
     const { createClient } = await import(this.kind)
     const { host, redisPort: port } = this.node.options
     const socket = { host, port, reconnectStrategy: () => RECONNECT_MS }
-    const client = createClient({ socket, commandOptions: PATIENT })
+    const client = createClient({ socket, commandOptions: LONG_COMMAND_TIMEOUT })
     client.on('error', () => {})
     client.on('reconnecting', () => this.#broke())
     await client.connect()

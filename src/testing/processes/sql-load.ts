@@ -5,8 +5,8 @@
  */
 import assert from 'node:assert/strict'
 import { must } from '../../lib/assert.ts'
-import { askSql, rowsOf, runSql, type SqlOptions, type SqlReply } from '../clients/sql-request.ts'
-import { ClientLoad, type LoadClient, stampsOf } from './client-load.ts'
+import { askSql, rowsOf, runSql, type SqlReply, type SqlRequestOptions } from '../clients/sql-request.ts'
+import { ClientLoad, type LoadClient, replyTimesOf } from './client-load.ts'
 import type { NodeProcess } from './node-process.ts'
 import { pause } from './wait.ts'
 
@@ -15,7 +15,7 @@ const BALANCE = 1_000
 /** The size of one client's key range. */
 const KEYS = 10_000_000
 /** Acknowledged writes between two checks through another node. */
-const WRITES_PER_LOOK = 8
+const WRITES_PER_CHECK = 8
 const RETRY_MS = 20
 const PAGE = 5_000
 
@@ -106,7 +106,7 @@ class SqlClient implements LoadClient {
       const options = hasKey ? { idempotencyKey: `${this.#number}:${this.acknowledged}` } : {}
       if ((await this.#send(0, write(this.#number, this.acknowledged), options)) === null) return
       this.acknowledged++
-      if (this.acknowledged % WRITES_PER_LOOK !== 0) continue
+      if (this.acknowledged % WRITES_PER_CHECK !== 0) continue
       const [sql, rows] = look(this.#number, this.acknowledged)
       const reply = await this.#send(1, sql)
       const seen = JSON.stringify(reply?.results.at(-1)?.rows)
@@ -115,7 +115,7 @@ class SqlClient implements LoadClient {
   }
 
   /** Tries the node `from` positions after its own, then the next ones, until one succeeds. Null if refused. */
-  async #send(from: number, sql: string, options: SqlOptions = {}): Promise<SqlReply | null> {
+  async #send(from: number, sql: string, options: SqlRequestOptions = {}): Promise<SqlReply | null> {
     // A failing scenario stops its nodes, which in turn stops the clients.
     for (let sent = 0; this.#nodes.some((node) => node.isRunning); sent++) {
       const node = must(this.#nodes[(this.#number + from + sent) % this.#nodes.length], 'node')
@@ -125,7 +125,7 @@ class SqlClient implements LoadClient {
         if (node === this.node) this.breaks++
         continue
       }
-      if (reply.status === 200 || (sent > 0 && isThere(reply))) {
+      if (reply.status === 200 || (sent > 0 && isDuplicateKey(reply))) {
         if (node === this.node) this.#stamps.push(performance.now())
         return reply
       }
@@ -138,7 +138,7 @@ class SqlClient implements LoadClient {
 }
 
 /** An earlier attempt, whose connection broke, has inserted the row. */
-function isThere({ error }: SqlReply): boolean {
+function isDuplicateKey({ error }: SqlReply): boolean {
   return error?.sqlstate === '23505'
 }
 
@@ -157,7 +157,7 @@ export class SqlLoad extends ClientLoad<SqlClient> {
     await runSql(node, `INSERT INTO load.accounts (id, name, balance) VALUES ${accounts.join()}`)
     const counters = Array.from({ length: count }, (_, i) => `(${i}, 0)`)
     await runSql(node, `INSERT INTO load.counters (id, n) VALUES ${counters.join()}`)
-    const stamps = stampsOf(nodes)
+    const stamps = replyTimesOf(nodes)
     const clients = counters.map((_, i) => {
       return new SqlClient(nodes, i, must(stamps.get(must(nodes[i % nodes.length], 'node')), 'stamps'))
     })
@@ -165,7 +165,7 @@ export class SqlLoad extends ClientLoad<SqlClient> {
   }
 
   /** Compares each node's local data with the acknowledged writes. Call it after stop(), once all is applied. */
-  async judge(nodes: readonly NodeProcess[]): Promise<void> {
+  async verify(nodes: readonly NodeProcess[]): Promise<void> {
     for (const { key, kind, errors } of this.clients)
       assert.deepEqual(errors, [], `${key} (${kind}) saw errors`)
     let first: unknown = null
@@ -174,11 +174,11 @@ export class SqlLoad extends ClientLoad<SqlClient> {
       for (const table of Object.keys(TABLES)) contents[table] = await allRows(node, table)
       first ??= contents
       assert.deepEqual(contents, first, `${node.name} holds other rows`)
-      this.#judgeRows(contents as Readonly<Record<keyof typeof TABLES, readonly unknown[][]>>)
+      this.#verifyRows(contents as Readonly<Record<keyof typeof TABLES, readonly unknown[][]>>)
     }
   }
 
-  #judgeRows({
+  #verifyRows({
     lines,
     counters,
     accounts,

@@ -20,7 +20,7 @@ export function pause(ms: number, signal?: AbortSignal): Promise<void> {
  */
 export async function until<T>(
   what: string,
-  look: (saw: (seen: unknown) => void) => Promise<T | null | false> | T | null | false,
+  poll: (saw: (seen: unknown) => void) => Promise<T | null | false> | T | null | false,
   limitMs = LIMIT_MS,
 ): Promise<T> {
   const endMs = performance.now() + limitMs
@@ -31,7 +31,7 @@ export async function until<T>(
   }
   for (;;) {
     try {
-      const found = await look(saw)
+      const found = await poll(saw)
       if (found !== null && found !== false) return found
       failure = undefined
     } catch (error) {

@@ -3,10 +3,10 @@
  * the watch goes backwards or repeats one.
  */
 import assert from 'node:assert/strict'
-import { LineStream, type WatchPlace } from './line-stream.ts'
+import { type HttpEndpoint, LineStream } from './line-stream.ts'
 import { until } from './wait.ts'
 
-export interface Seen {
+export interface SeenEvent {
   readonly id: string
   readonly event: string
   readonly revision: number
@@ -23,12 +23,12 @@ interface Line {
 }
 
 export class WatchReader {
-  readonly events: Seen[] = []
+  readonly events: SeenEvent[] = []
   readonly #stream: LineStream
   #lastId: string
 
   /** Starts after the event `after`, on the node at index `at`. `query` selects the keys. */
-  constructor(nodes: readonly WatchPlace[], at: number, query: string, after: string) {
+  constructor(nodes: readonly HttpEndpoint[], at: number, query: string, after: string) {
     this.#lastId = after
     this.#stream = new LineStream({
       nodes,

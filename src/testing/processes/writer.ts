@@ -9,7 +9,7 @@ import type { NodeProcess } from './node-process.ts'
 const DEPTH = 64
 const PAGE = 500
 
-export interface WriterOptions {
+export interface KeyWriterOptions {
   readonly prefix: string
   /** The number of keys to write. Infinity means until stop(). */
   readonly count: number
@@ -23,15 +23,15 @@ export interface Reachable {
   connect(): Promise<Connection>
 }
 
-export class Writer {
-  readonly #options: WriterOptions
+export class KeyWriter {
+  readonly #options: KeyWriterOptions
   #acknowledged = 0
   #isStopped = false
   #done: Promise<void> = Promise.resolve()
   /** The error that stopped it, if any. */
   failure: Error | null = null
 
-  constructor(options: WriterOptions) {
+  constructor(options: KeyWriterOptions) {
     this.#options = options
   }
 
@@ -115,8 +115,8 @@ export class Writer {
 }
 
 /** Writes through `node` until everything is acknowledged. Throws on a failure. */
-export async function writeAll(node: NodeProcess, options: WriterOptions): Promise<Writer> {
-  const writer = new Writer(options)
+export async function writeAll(node: NodeProcess, options: KeyWriterOptions): Promise<KeyWriter> {
+  const writer = new KeyWriter(options)
   writer.start(await node.connect())
   await writer.done()
   if (writer.failure !== null) throw writer.failure

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { withCluster } from '../processes/cluster.ts'
-import { findUserProgram, runUserProgram, skipWithoutProgram } from './programs.ts'
+import { findApplication, runApplication, skipWithoutApplication } from './applications.ts'
 
-const bullmq = findUserProgram('bullmq')
+const bullmq = findApplication('bullmq')
 
-test('BullMQ works in the uses that its guide shows', { skip: skipWithoutProgram(bullmq) }, async () => {
+test('BullMQ works in the uses that its guide shows', { skip: skipWithoutApplication(bullmq) }, async () => {
   await withCluster({}, async (cluster) => {
-    const { hasPassed, output } = await runUserProgram(bullmq, cluster.node(0).options.redisPort)
+    const { hasPassed, output } = await runApplication(bullmq, cluster.node(0).options.redisPort)
     assert.ok(hasPassed, output)
   })
 })

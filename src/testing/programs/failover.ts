@@ -9,20 +9,20 @@ import { Violation } from '../node-sim/violation.ts'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
-import { nodeScript } from './programs.ts'
+import { nodeScript } from './applications.ts'
 
 const QUEUE = 'jobs'
 const CONCURRENCY = 50
 const LIMIT_MS = 3_600_000
 
-export interface FailoverOptions {
+export interface BullMqFailoverOptions {
   readonly jobs: number
   readonly kills: number
   /** Receives a progress message for each step. */
   readonly say: (text: string) => void
 }
 
-export interface FailoverResult {
+export interface BullMqFailoverResult {
   readonly seconds: number
   /** Jobs that were run more than once. */
   readonly again: number
@@ -32,13 +32,13 @@ export interface FailoverResult {
   readonly longestStartMs: number
 }
 
-export function runFailover(options: FailoverOptions): Promise<FailoverResult> {
+export function runFailover(options: BullMqFailoverOptions): Promise<BullMqFailoverResult> {
   return withCluster({}, (cluster) => new Failover(cluster, options).run())
 }
 
 class Failover {
   readonly #cluster: TestCluster
-  readonly #options: FailoverOptions
+  readonly #options: BullMqFailoverOptions
   /** How often each job ran. */
   readonly #runs: Uint8Array
   #started = 0
@@ -47,15 +47,15 @@ class Failover {
   #lastMs = 0
   #longestGapMs = 0
   #longestStartMs = 0
-  #isAway = false
+  #isNodeDown = false
 
-  constructor(cluster: TestCluster, options: FailoverOptions) {
+  constructor(cluster: TestCluster, options: BullMqFailoverOptions) {
     this.#cluster = cluster
     this.#options = options
     this.#runs = new Uint8Array(options.jobs)
   }
 
-  async run(): Promise<FailoverResult> {
+  async run(): Promise<BullMqFailoverResult> {
     const { jobs, kills, say } = this.#options
     const workers = this.#cluster.nodes.map((node) => this.#work(node))
     const producer = start(this.#cluster.node(0), 'bullmq-producer.mjs', String(jobs))
@@ -83,25 +83,25 @@ class Failover {
 
   async #killAndRestart(node: NodeProcess): Promise<void> {
     const sinceMs = performance.now()
-    this.#isAway = true
+    this.#isNodeDown = true
     await node.kill()
     await node.restart()
     this.#noteGap(performance.now())
-    this.#isAway = false
+    this.#isNodeDown = false
     this.#longestStartMs = Math.max(this.#longestStartMs, performance.now() - sinceMs)
   }
 
   /** At other times a gap says nothing about failover: the last jobs wait for their locks to expire. */
   #noteGap(nowMs: number): void {
-    if (this.#isAway) this.#longestGapMs = Math.max(this.#longestGapMs, nowMs - this.#lastMs)
+    if (this.#isNodeDown) this.#longestGapMs = Math.max(this.#longestGapMs, nowMs - this.#lastMs)
   }
 
   #doneUpTo(count: number): Promise<boolean> {
-    const look = (saw: (seen: unknown) => void): boolean => {
+    const poll = (saw: (seen: unknown) => void): boolean => {
       saw(this.#done)
       return this.#done >= count
     }
-    return until(`${count} jobs`, look, LIMIT_MS)
+    return until(`${count} jobs`, poll, LIMIT_MS)
   }
 
   async #areCompleted(): Promise<boolean> {

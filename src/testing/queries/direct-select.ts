@@ -3,22 +3,22 @@
 import { assert } from '../../lib/assert.ts'
 import type { Slice } from '../../lib/slice.ts'
 import type { StatementCall } from '../../query/host.ts'
-import { NodeMemory } from '../../query/reads/query-memory.ts'
+import { QueryMemoryPool } from '../../query/reads/query-memory.ts'
 import type { QueryExecution } from '../../query/reads/query-task.ts'
 import { SelectRun } from '../../query/reads/select-run.ts'
-import { Pipeline } from '../../sql/executor/pipeline.ts'
-import { valuesOf } from '../../sql/expression/hoist.ts'
+import { QueryPipeline } from '../../sql/executor/pipeline.ts'
+import { evaluateHoisted } from '../../sql/expression/hoist.ts'
 import { inputsOf } from '../../sql/expression/inputs.ts'
 import { parse } from '../../sql/parser/parse.ts'
-import type { Access } from '../../sql/planner/access.ts'
+import type { AccessPath } from '../../sql/planner/access-path.ts'
 import { planSelect } from '../../sql/planner/select.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
-import type { PinnedState } from '../../storage/store/types.ts'
-import { fixedMoment } from '../sql/expressions.ts'
+import type { PinnedState } from '../../storage/lsm/types.ts'
+import { fixedStatementContext } from '../sql/expressions.ts'
 
 export class DirectSelect {
-  readonly access: Access
+  readonly access: AccessPath
   readonly rows: Value[][] = []
   readonly #work: QueryExecution
 
@@ -36,12 +36,15 @@ export class DirectSelect {
     const inputs = inputsOf(parsed.literals, [])
     const context = { catalogue, namespace: 'app', inputs, rowsOf: () => tableRows }
     const plan = planSelect(parsed.statement.query, context)
-    const moment = fixedMoment()
-    const frame = { values: valuesOf(plan.taken, { values: inputs.values, moment }), moment }
+    const moment = fixedStatementContext()
+    const frame = {
+      values: evaluateHoisted(plan.taken, { values: inputs.values, context: moment }),
+      context: moment,
+    }
     const rows = () => ({ add: (row: readonly Value[]) => this.rows.push([...row]) })
     const call = { rows, actor: { owner: 'root' } }
-    const prepared = { plan, pipeline: new Pipeline(plan) }
-    const run = new SelectRun(call as unknown as StatementCall, prepared, frame, new NodeMemory().open())
+    const prepared = { plan, pipeline: new QueryPipeline(plan) }
+    const run = new SelectRun(call as unknown as StatementCall, prepared, frame, new QueryMemoryPool().open())
     assert(plan.source.kind === 'table', 'A SELECT from a table is wanted')
     this.access = plan.source.access
     this.#work = run.overTable(plan.source, tableRows, state, ready)

@@ -6,22 +6,22 @@
 import type { Random } from '../../lib/random.ts'
 
 type Cell = number | string | null
-export type ModelRow = readonly Cell[]
+export type QueryModelRow = readonly Cell[]
 
 /** The columns of table `t`: a key, two numbers and a string. */
 export const MODEL_COLUMNS = ['id', 'a', 'b', 's'] as const
 
 interface Condition {
   readonly text: string
-  readonly holds: (row: ModelRow) => boolean
+  readonly holds: (row: QueryModelRow) => boolean
 }
 
 interface Item {
   readonly text: string
-  readonly of: (rows: readonly ModelRow[]) => Cell
+  readonly of: (rows: readonly QueryModelRow[]) => Cell
 }
 
-interface Order {
+interface SortKey {
   readonly item: number
   readonly isDescending: boolean
   readonly nullsFirst: boolean
@@ -30,10 +30,10 @@ interface Order {
 export interface RandomQuery {
   readonly text: string
   /** The expected rows in order. Ties are ordered by the row's key, or by the first row of the group. */
-  readonly answer: (rows: readonly ModelRow[]) => Cell[][]
+  readonly answer: (rows: readonly QueryModelRow[]) => Cell[][]
 }
 
-export function randomRows(random: Random, count: number): ModelRow[] {
+export function randomRows(random: Random, count: number): QueryModelRow[] {
   const cell = <T extends Cell>(value: T): T | null => (random.below(6) === 0 ? null : value)
   return Array.from({ length: count }, (_none, id) => [
     id,
@@ -86,7 +86,7 @@ function columnItem(column: number): Item {
 
 function randomCondition(random: Random): Condition {
   const number = random.below(10)
-  const a = (row: ModelRow): number | null => row[1] as number | null
+  const a = (row: QueryModelRow): number | null => row[1] as number | null
   const all: readonly Condition[] = [
     { text: `a > ${number}`, holds: (row) => a(row) !== null && (a(row) as number) > number },
     { text: `a IN (${number}, 3)`, holds: (row) => a(row) === number || a(row) === 3 },
@@ -108,9 +108,9 @@ function isBetween(value: Cell | undefined, low: number, high: number): boolean 
 function randomAggregate(random: Random): Item {
   const column = 1 + random.below(3)
   const name = MODEL_COLUMNS[column] as string
-  const present = (rows: readonly ModelRow[]): Cell[] =>
+  const present = (rows: readonly QueryModelRow[]): Cell[] =>
     rows.map((row) => row[column] ?? null).filter((cell) => cell !== null)
-  const sum = (rows: readonly ModelRow[]): Cell => {
+  const sum = (rows: readonly QueryModelRow[]): Cell => {
     const numbers = rows.map((row) => row[2] ?? null).filter((cell) => cell !== null) as number[]
     return numbers.length === 0 ? null : numbers.reduce((total, number) => total + number, 0)
   }
@@ -126,9 +126,9 @@ function randomAggregate(random: Random): Item {
 }
 
 /** Without keys there is one group, even of no rows. */
-function groupRows(rows: readonly ModelRow[], keys: readonly number[]): ModelRow[][] {
+function groupRows(rows: readonly QueryModelRow[], keys: readonly number[]): QueryModelRow[][] {
   if (keys.length === 0) return [[...rows]]
-  const groups = new Map<string, ModelRow[]>()
+  const groups = new Map<string, QueryModelRow[]>()
   for (const row of rows) {
     const name = JSON.stringify(keys.map((key) => row[key]))
     groups.set(name, [...(groups.get(name) ?? []), row])
@@ -141,18 +141,18 @@ function unique(rows: readonly Cell[][]): Cell[][] {
   return rows.filter((row) => seen.get(JSON.stringify(row)) === row)
 }
 
-function randomOrder(random: Random, items: number): Order {
+function randomOrder(random: Random, items: number): SortKey {
   const isDescending = random.below(2) === 0
   const nullsFirst = random.below(3) === 0 ? !isDescending : isDescending
   return { item: random.below(items), isDescending, nullsFirst }
 }
 
-function orderText({ item, isDescending, nullsFirst }: Order): string {
+function orderText({ item, isDescending, nullsFirst }: SortKey): string {
   const nulls = nullsFirst === isDescending ? '' : ` NULLS ${nullsFirst ? 'FIRST' : 'LAST'}`
   return `${item + 1}${isDescending ? ' DESC' : ''}${nulls}`
 }
 
-function compareRows(x: readonly Cell[], y: readonly Cell[], order: readonly Order[]): number {
+function compareRows(x: readonly Cell[], y: readonly Cell[], order: readonly SortKey[]): number {
   for (const { item, isDescending, nullsFirst } of order) {
     const [left, right] = [x[item] ?? null, y[item] ?? null]
     if (left === right) continue

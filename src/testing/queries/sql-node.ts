@@ -1,7 +1,7 @@
 /** SQL fixture for query tests: one node without a cluster, with results as plain rows. */
 
 import { type ExecuteOptions, type Principal, ROOT } from '../../api/execute.ts'
-import type { ParameterValue, ResultColumn, SqlAnswer, SqlRequest, StatementError } from '../../api/sql.ts'
+import type { ParameterValue, ResultColumn, SqlRequest, SqlRunResult, StatementError } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
@@ -48,7 +48,7 @@ export class SqlNode {
     parameters: readonly ParameterValue[] = [],
     options: Partial<ExecuteOptions> = {},
     request: Partial<SqlRequest> = {},
-  ): Promise<SqlAnswer> {
+  ): Promise<SqlRunResult> {
     const rows = (columns: readonly ResultColumn[]): RowList => new RowList(columns)
     return new Promise((resolve) =>
       this.executor.sql.run(

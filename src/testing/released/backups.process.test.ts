@@ -11,9 +11,9 @@ import { LEASES_LEVEL } from '../../engine/level.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { runProgram } from '../processes/kvorum.ts'
 import { WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
-import { BACKUP_LEVEL, heldBy } from './backups.ts'
-import { madeMs, withoutFooters } from './contents.ts'
-import { LAST_STORED_LEVEL, readMade, unpack } from './files.ts'
+import { BACKUP_LEVEL, readNodeContents } from './backups.ts'
+import { lastWriteMs, withoutFooters } from './contents.ts'
+import { LAST_STORED_LEVEL, readFixture, unpack } from './fixtures.ts'
 import { renewAndRevoke } from './leases.ts'
 
 const HOUR_MS = 3_600_000
@@ -25,7 +25,7 @@ for (let level = BACKUP_LEVEL; level <= LAST_STORED_LEVEL; level++) {
 }
 
 async function restored(kind: 'backup' | 'encrypted', level: number): Promise<void> {
-  const { writtenBy, key, files, contents, tables, orders = {}, leases = {} } = await readMade(kind, level)
+  const { writtenBy, key, files, contents, tables, orders = {}, leases = {} } = await readFixture(kind, level)
   const folder = await mkdtemp(join(tmpdir(), 'kvorum-backup-'))
   const [place, data, keyFile] = ['place', 'data', 'key'].map((name) => join(folder, name)) as [
     string,
@@ -35,14 +35,14 @@ async function restored(kind: 'backup' | 'encrypted', level: number): Promise<vo
   try {
     await unpack(files, place)
     await writeFile(keyFile, key)
-    const clock = `CLOCK_AHEAD_MS=${madeMs(contents) + HOUR_MS - Date.now()}`
+    const clock = `CLOCK_AHEAD_MS=${lastWriteMs(contents) + HOUR_MS - Date.now()}`
     const words = ['restore', place, '--data', data, ...(key === '' ? [] : ['--key-file', keyFile])]
     const { status, stderr } = await runProgram('env', [clock, process.execPath, WRONG_CLOCK_ENTRY, ...words])
     assert.equal(status, 0, stderr)
     const where = { host: '127.0.0.1', prefix: ['env', clock] }
     const options = { size: 1, dataFolders: [data], places: [where], entry: WRONG_CLOCK_ENTRY }
     await withCluster(options, async (cluster) => {
-      const found = await heldBy(cluster.node(0), level)
+      const found = await readNodeContents(cluster.node(0), level)
       assert.deepEqual(withoutFooters(found.contents), withoutFooters(contents), `made by ${writtenBy}`)
       assert.deepEqual(found.tables, tables, `made by ${writtenBy}`)
       assert.deepEqual(found.orders, orders, `made by ${writtenBy}`)

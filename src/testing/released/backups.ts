@@ -6,14 +6,14 @@ import { LEASES_LEVEL, ORDERS_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
 import { withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
-import { type Contents, contentsOf, fill, fillPart, SMALL_FILES } from './contents.ts'
-import { pack, writeMade } from './files.ts'
+import { contentsOf, type FixtureContents, fill, fillPart, SMALL_FILES } from './contents.ts'
+import { pack, writeFixture } from './fixtures.ts'
 import { fillLeases, leasesOf } from './leases.ts'
-import { fillOrders, ordersOf } from './orders.ts'
+import { fillOrderedCollections, orderedCollectionsOf } from './ordered-collections.ts'
 import { fillTables, tablesOf } from './tables.ts'
 
 const KEY = 'a key that everybody may know: it encrypts nothing of value'
-const LOG_PIECE = /^\d{16}-(\d{16})\.log$/
+const LOG_FILE = /^\d{16}-(\d{16})\.log$/
 
 /** The first cluster version with backups. */
 export const BACKUP_LEVEL = 6
@@ -24,7 +24,7 @@ export async function makeBackup(
   { entry, level, writtenBy }: { readonly entry: string; readonly level: number; readonly writtenBy: string },
 ): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'kvorum-backups-'))
-  const [data, place, keyFile] = ['data', 'place', 'key'].map((name) => join(folder, name)) as [
+  const [data, destination, keyFile] = ['data', 'place', 'key'].map((name) => join(folder, name)) as [
     string,
     string,
     string,
@@ -32,61 +32,65 @@ export async function makeBackup(
   const node = { size: 1, entry, dataFolders: [data] }
   const key = kind === 'encrypted' ? KEY : ''
   const backups = {
-    'backup-to': place,
+    'backup-to': destination,
     'backup-every': '1d',
     'backup-log': 'true',
     ...(key === '' ? {} : { 'backup-key-file': keyFile }),
   }
   try {
     await writeFile(keyFile, key)
-    await mkdir(place)
+    await mkdir(destination)
     await withCluster({ ...node, flags: SMALL_FILES }, async (cluster) => {
-      if (level >= ORDERS_LEVEL) await fillOrders(cluster.node(0), 'table')
+      if (level >= ORDERS_LEVEL) await fillOrderedCollections(cluster.node(0), 'table')
       if (level >= LEASES_LEVEL) await fillLeases(cluster.node(0), 'table')
       await fill(cluster.node(0), level)
       if (level >= SQL_LEVEL) await fillTables(cluster.node(0), level)
     })
     const held = await withCluster({ ...node, flags: { ...SMALL_FILES, ...backups } }, (cluster) =>
-      madeBy(cluster.node(0), level, place),
+      awaitBackupAndLog(cluster.node(0), level, destination),
     )
     // Pack only after the node has stopped, because a running node merges small log files.
-    await writeMade(kind, level, { writtenBy, key, files: await pack(place), ...held })
+    await writeFixture(kind, level, { writtenBy, key, files: await pack(destination), ...held })
   } finally {
     await rm(folder, { recursive: true, force: true })
   }
 }
 
-interface Held {
-  readonly contents: Contents
-  readonly tables: Contents
-  readonly orders: Contents
-  readonly leases: Contents
+interface NodeContents {
+  readonly contents: FixtureContents
+  readonly tables: FixtureContents
+  readonly orders: FixtureContents
+  readonly leases: FixtureContents
 }
 
-async function madeBy(node: NodeProcess, level: number, place: string): Promise<Held> {
-  await until('a backup', async () => (await filesIn(place)).some((name) => name.endsWith('.backup')))
+async function awaitBackupAndLog(
+  node: NodeProcess,
+  level: number,
+  destination: string,
+): Promise<NodeContents> {
+  await until('a backup', async () => (await filesIn(destination)).some((name) => name.endsWith('.backup')))
   await fillPart(node, level, 'later')
-  if (level >= ORDERS_LEVEL) await fillOrders(node, 'later', 'table')
+  if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, 'later', 'table')
   if (level >= LEASES_LEVEL) await fillLeases(node, 'later')
   const { commitIndex } = await node.status()
   await until('the log to be there', async (saw) => {
-    const names = await filesIn(place)
+    const names = await filesIn(destination)
     saw(names)
-    return names.some((name) => Number(LOG_PIECE.exec(name)?.[1]) >= commitIndex)
+    return names.some((name) => Number(LOG_FILE.exec(name)?.[1]) >= commitIndex)
   })
-  return heldBy(node, level)
+  return readNodeContents(node, level)
 }
 
-async function filesIn(place: string): Promise<string[]> {
-  const entries = await readdir(place, { recursive: true, withFileTypes: true }).catch(() => [])
+async function filesIn(destination: string): Promise<string[]> {
+  const entries = await readdir(destination, { recursive: true, withFileTypes: true }).catch(() => [])
   return entries.filter((entry) => entry.isFile()).map(({ name }) => name)
 }
 
-export async function heldBy(node: NodeProcess, level: number): Promise<Held> {
+export async function readNodeContents(node: NodeProcess, level: number): Promise<NodeContents> {
   return {
     contents: await contentsOf(node),
     tables: level >= SQL_LEVEL ? await tablesOf(node, level) : {},
-    orders: level >= ORDERS_LEVEL ? await ordersOf(node) : {},
+    orders: level >= ORDERS_LEVEL ? await orderedCollectionsOf(node) : {},
     leases: await leasesOf(node),
   }
 }

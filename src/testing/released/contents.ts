@@ -25,7 +25,7 @@ const FOOTER = 10
 const SCRIPT = "return redis.call('incrby', KEYS[1], ARGV[1])"
 
 /** A node's contents as JSON, by database and then by key. */
-export type Contents = Readonly<Record<string, unknown>>
+export type FixtureContents = Readonly<Record<string, unknown>>
 
 /** Writes everything that cluster version `level` supports: one part into SSTables and one into the log. */
 export async function fill(node: NodeProcess, level: number): Promise<void> {
@@ -76,7 +76,7 @@ export async function fillPart(node: NodeProcess, level: number, part: string): 
 }
 
 /** Reads everything through the client protocols. */
-export async function contentsOf(node: NodeProcess): Promise<Contents> {
+export async function contentsOf(node: NodeProcess): Promise<FixtureContents> {
   const connection = await node.connect()
   const contents: Record<string, unknown> = {
     setting: plain(await connection.command('CONFIG', 'GET', 'notify-keyspace-events')),
@@ -97,7 +97,7 @@ export async function contentsOf(node: NodeProcess): Promise<Contents> {
 }
 
 /** Strips the version and checksum from each DUMP, because another binary may write another version. */
-export function withoutFooters(contents: Contents): unknown {
+export function withoutFooters(contents: FixtureContents): unknown {
   const { setting, ...databases } = contents
   const stripped = JSON.parse(JSON.stringify(databases), (_key, value) =>
     Array.isArray(value) && typeof value[0] === 'string'
@@ -108,7 +108,7 @@ export function withoutFooters(contents: Contents): unknown {
 }
 
 /** The time of the last write, by the clock of the node that wrote it. */
-export function madeMs(contents: Contents): number {
+export function lastWriteMs(contents: FixtureContents): number {
   const times = JSON.stringify(contents).matchAll(/"updated_at":"([^"]+)"/g)
   return Math.max(...Array.from(times, ([, time]) => Date.parse(time ?? '')))
 }

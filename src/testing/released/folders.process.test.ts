@@ -12,33 +12,33 @@ import { httpRequest } from '../clients/http-client.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { type NodeProcess, WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
-import { heldBy } from './backups.ts'
-import { FAR_MS, madeMs, plain, withoutFooters } from './contents.ts'
-import { LAST_STORED_LEVEL, readMade, unpack } from './files.ts'
+import { readNodeContents } from './backups.ts'
+import { FAR_MS, lastWriteMs, plain, withoutFooters } from './contents.ts'
+import { LAST_STORED_LEVEL, readFixture, unpack } from './fixtures.ts'
 import { leasedKeys, leasesOf, renewAndRevoke } from './leases.ts'
-import { RELEASED } from './program.ts'
-import { comeBack } from './users.ts'
+import { RELEASED } from './released-build.ts'
+import { verifyReturningUser } from './users.ts'
 
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
 
 for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
   test(`R7: a data folder of engine level ${level} opens whole, twice`, async () => {
-    const { contents, tables = {}, orders = {}, leases = {}, writtenBy } = await readMade('folder', level)
-    const judge = async (node: NodeProcess): Promise<void> => {
-      const found = await heldBy(node, level)
+    const { contents, tables = {}, orders = {}, leases = {}, writtenBy } = await readFixture('folder', level)
+    const verify = async (node: NodeProcess): Promise<void> => {
+      const found = await readNodeContents(node, level)
       assert.deepEqual(withoutFooters(found.contents), withoutFooters(contents), `written by ${writtenBy}`)
       assert.deepEqual(found.tables, tables, `written by ${writtenBy}`)
       assert.deepEqual(found.orders, orders, `written by ${writtenBy}`)
       assert.deepEqual(found.leases, leases, `written by ${writtenBy}`)
-      if (level >= ACCOUNTS_LEVEL) await comeBack(node)
+      if (level >= ACCOUNTS_LEVEL) await verifyReturningUser(node)
     }
-    await withFolder(level, HOUR_MS, async (node) => {
-      await judge(node)
+    await withDirectory(level, HOUR_MS, async (node) => {
+      await verify(node)
       // Reopen what this version has made of it, with its own state and SSTables.
       await node.kill()
       await node.restart()
-      await judge(node)
+      await verify(node)
       if (level >= LEASES_LEVEL) await renewAndRevoke(node, leases)
     })
   })
@@ -46,7 +46,7 @@ for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
   // The clock has had two stored formats. The current one is used from WALL_TIME_LEVEL on.
   if (level !== FIRST_LEVEL && level !== RELEASED.engineLevel) continue
   test(`R12: what is written to one of engine level ${level} at once, days later, has the day's date`, async () => {
-    await withFolder(level, 5 * DAY_MS, async (node, aheadMs) => {
+    await withDirectory(level, 5 * DAY_MS, async (node, aheadMs) => {
       const path = '/v1/kv/new'
       await httpRequest(node.options.httpPort, path, { method: 'PUT', body: 'value' })
       if (level < ENGINE_LEVEL)
@@ -72,21 +72,21 @@ for (const [days, flags] of [
       await until('the end of the leased keys', async () => (await leasedKeys(node)).length === 0)
       assert.equal(plain(await node.command('PEXPIRETIME', 'table:to')), FAR_MS)
     }
-    await withFolder(LEASES_LEVEL, days * DAY_MS, check, flags)
+    await withDirectory(LEASES_LEVEL, days * DAY_MS, check, flags)
   })
 }
 
 /** Runs a node on a released version's data, with the clock set to `laterMs` after it was written. */
-async function withFolder(
+async function withDirectory(
   level: number,
   laterMs: number,
   use: (node: NodeProcess, aheadMs: number) => Promise<void>,
   flags: Readonly<Record<string, string>> = {},
 ): Promise<void> {
-  const { files, contents } = await readMade('folder', level)
+  const { files, contents } = await readFixture('folder', level)
   const folder = await mkdtemp(join(tmpdir(), 'kvorum-data-folder-'))
   await unpack(files, folder)
-  const aheadMs = madeMs(contents) + laterMs - Date.now()
+  const aheadMs = lastWriteMs(contents) + laterMs - Date.now()
   const place = { host: '127.0.0.1', prefix: ['env', `CLOCK_AHEAD_MS=${aheadMs}`] }
   const options = { size: 1, dataFolders: [folder], places: [place], entry: WRONG_CLOCK_ENTRY, flags }
   try {

@@ -8,10 +8,10 @@ import { kvCommand } from '../../engine/kv/kv-command.ts'
 import { toByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { httpRequest } from '../clients/http-client.ts'
-import { EngineClient, type Word } from '../engine/engine-client.ts'
+import { EngineClient, type TestArgument } from '../engine/engine-client.ts'
 import { kvPut, kvRequest } from '../engine/kv-requests.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import type { Contents } from './contents.ts'
+import type { FixtureContents } from './contents.ts'
 
 const { grantLease, renewLease, revokeLease, readLease, endLeases } = internalCommands
 
@@ -37,7 +37,7 @@ export async function fillLeases(node: NodeProcess, part: string): Promise<void>
 }
 
 /** The live leases of fillLeases() by id, without the remaining time. */
-export async function leasesOf(node: NodeProcess): Promise<Contents> {
+export async function leasesOf(node: NodeProcess): Promise<FixtureContents> {
   const leases: Record<string, unknown> = {}
   for (const key of await keysLike(node, 'lease:*:id')) {
     const { text: id } = await httpRequest(node.options.httpPort, `/v1/kv/${key}`)
@@ -54,7 +54,7 @@ export function leasedKeys(node: NodeProcess): Promise<string[]> {
 }
 
 /** Checks that stored leases still work: each can be renewed, and revoking it deletes exactly its keys. */
-export async function renewAndRevoke(node: NodeProcess, leases: Contents): Promise<void> {
+export async function renewAndRevoke(node: NodeProcess, leases: FixtureContents): Promise<void> {
   const ids = Object.keys(leases)
   assert.ok(ids.length > 0, 'there are stored leases')
   for (const [i, id] of ids.entries()) {
@@ -76,10 +76,10 @@ async function keysLike(node: NodeProcess, pattern: string): Promise<string[]> {
 }
 
 /** Every lease command, accepted and refused. It must run first on a new engine, because ids are revisions. */
-export function leaseSession(): Word[][] {
+export function leaseSession(): TestArgument[][] {
   const client = new EngineClient()
-  const commands: Word[][] = []
-  const send = ({ name, code }: { name: string; code: number }, ...words: Word[]): Buffer => {
+  const commands: TestArgument[][] = []
+  const send = ({ name, code }: { name: string; code: number }, ...words: TestArgument[]): Buffer => {
     commands.push([name, ...words])
     return client.write({ code, database: 0, args: words.map((word) => Buffer.from(`${word}`, 'latin1')) })
   }

@@ -1,4 +1,4 @@
-/** User fixtures for programs.ts: users and their rows, from the first account to the purge of a dropped user. */
+/** User fixtures for write-plans.ts: users and their rows, from the first account to the purge of a dropped user. */
 import {
   type Account,
   accountKey,
@@ -7,9 +7,9 @@ import {
   ownerOf,
 } from '../../engine/accounts/account.ts'
 import { accountChange, tokenKeyChange } from '../../engine/accounts/commands.ts'
-import { erasuresDue, RESTORABLE_MS } from '../../engine/accounts/erasure.ts'
+import { duePurgesRange, RESTORABLE_MS } from '../../engine/accounts/user-purge.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
-import { dueRange } from '../../engine/owners/due.ts'
+import { dueRange } from '../../engine/owners/retention-queue.ts'
 import { fromByteString } from '../../lib/bytes.ts'
 import type { SqlEngine } from '../engine/sql-engine.ts'
 
@@ -59,7 +59,7 @@ function change(sql: SqlEngine, name: string, edit: (before: Account | null) => 
 function removeDue(sql: SqlEngine): void {
   for (const [{ code }, dueAt] of [
     [sweep, dueRange],
-    [eraseOwner, erasuresDue],
+    [eraseOwner, duePurgesRange],
   ] as const) {
     for (;;) {
       const { from, to } = dueAt(sql.nowMs)

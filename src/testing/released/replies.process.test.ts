@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { FIRST_LEVEL, ORDERS_LEVEL } from '../../engine/level.ts'
 import { EngineClient } from '../engine/engine-client.ts'
-import { LAST_STORED_LEVEL, readMade } from './files.ts'
+import { LAST_STORED_LEVEL, readFixture } from './fixtures.ts'
 import { run } from './replies.ts'
 
 const HINT =
@@ -15,7 +15,7 @@ const HINT =
 
 for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
   test(`R7: commands do at engine level ${level} what they did when it was released`, async () => {
-    const { commands, replies, digests } = await readMade('replies', level)
+    const { commands, replies, digests } = await readFixture('replies', level)
     const now = run(new EngineClient(undefined, undefined, level), commands)
     for (const [i, reply] of replies.entries()) {
       assert.equal(now.replies[i], reply, `${JSON.stringify(commands[i])}: ${HINT}`)
@@ -25,7 +25,7 @@ for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
 }
 
 test(`R7: each command of engine level ${ORDERS_LEVEL} is among those, and not only refused`, async () => {
-  const { commands, replies } = await readMade('replies', ORDERS_LEVEL)
+  const { commands, replies } = await readFixture('replies', ORDERS_LEVEL)
   const done = commands.filter((_, i) => !replies[i]?.startsWith('-'))
   const names = new Set(
     done.flatMap(([name, sub]) => [`${name}`, `${name}|${sub}`]).map((name) => name.toLowerCase()),

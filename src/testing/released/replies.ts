@@ -8,18 +8,18 @@ import { createHash } from 'node:crypto'
 import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
 import { ACCOUNTS_LEVEL, FIRST_LEVEL, LEASES_LEVEL, ORDERS_LEVEL } from '../../engine/level.ts'
 import { toByteString } from '../../lib/bytes.ts'
-import { CommandScript } from '../engine/command-script.ts'
-import type { EngineClient, Word } from '../engine/engine-client.ts'
-import { HashScript } from '../engine/hash-script.ts'
-import { ScriptScript } from '../engine/script-script.ts'
-import { SetScript } from '../engine/set-script.ts'
-import { StringScript } from '../engine/string-script.ts'
+import { CommandGenerator } from '../engine/command-generator.ts'
+import type { EngineClient, TestArgument } from '../engine/engine-client.ts'
+import { HashGenerator } from '../engine/hash-generator.ts'
+import { LuaGenerator } from '../engine/lua-generator.ts'
+import { SetGenerator } from '../engine/set-generator.ts'
+import { StringGenerator } from '../engine/string-generator.ts'
 import { leaseSession } from './leases.ts'
-import { ORDER_OPTIONS, orderSession } from './order-replies.ts'
+import { ORDER_OPTIONS, orderedSession } from './ordered-replies.ts'
 
-export interface Session {
+export interface RecordedSession {
   readonly level: number
-  readonly commands: readonly (readonly Word[])[]
+  readonly commands: readonly (readonly TestArgument[])[]
   /** In latin1, one per command. */
   readonly replies: readonly string[]
   /** Digests of the engine's saved state and all rows, after every DIGEST_EACH commands. */
@@ -28,7 +28,7 @@ export interface Session {
 
 const RANDOM_COMMANDS = 3_000
 const DIGEST_EACH = 100
-const INTERNAL_CODES = new Map<Word | undefined, number>(
+const INTERNAL_CODES = new Map<TestArgument | undefined, number>(
   Object.values(internalCommands).map(({ name, code }) => [name, code]),
 )
 /** Options of the key and string commands of Redis and its forks, including those that Kvorum does not support. */
@@ -42,8 +42,8 @@ const OPTIONS = `
   .split(/\s+/)
 
 /** Records a new session. `client` may come from another build. */
-export function play(client: EngineClient, level: number): Session {
-  const orders = level >= ORDERS_LEVEL ? orderSession(level).map((words) => words.map(textOf)) : []
+export function play(client: EngineClient, level: number): RecordedSession {
+  const orders = level >= ORDERS_LEVEL ? orderedSession(level).map((words) => words.map(textOf)) : []
   const leases = level >= LEASES_LEVEL ? leaseSession() : []
   const commands = [...leases, ...orders, ...optionCommands(level), ...randomCommands(level)]
   return { level, commands, ...run(client, commands) }
@@ -51,8 +51,8 @@ export function play(client: EngineClient, level: number): Session {
 
 export function run(
   client: EngineClient,
-  commands: readonly (readonly Word[])[],
-): Pick<Session, 'replies' | 'digests'> {
+  commands: readonly (readonly TestArgument[])[],
+): Pick<RecordedSession, 'replies' | 'digests'> {
   const digests: string[] = []
   const replies = commands.map((words, i) => {
     // Each command gets its own timestamp, so TTLs expire during the session.
@@ -65,7 +65,7 @@ export function run(
 }
 
 /** Runs a command by name, including the internal writes that only nodes send. */
-function runOne(client: EngineClient, words: readonly Word[]): string {
+function runOne(client: EngineClient, words: readonly TestArgument[]): string {
   const code = INTERNAL_CODES.get(words[0])
   if (code === undefined) return client.run(...words)
   const args = words.slice(1).map((word) => Buffer.from(String(word), 'latin1'))
@@ -80,7 +80,7 @@ export function digestOf({ engine, store }: Pick<EngineClient, 'engine' | 'store
   return hash.digest('base64').slice(0, 12)
 }
 
-function optionCommands(level: number): Word[][] {
+function optionCommands(level: number): TestArgument[][] {
   const rows = [...commandTable.values()].filter((row) => row.level <= level && row.group !== 'scripting')
   return rows.flatMap(({ name, arity, level: since }) => {
     const words = name.split('|')
@@ -96,18 +96,18 @@ function optionCommands(level: number): Word[][] {
   })
 }
 
-function randomCommands(level: number): Word[][] {
-  const sources: { command(): Word[] }[] = [new CommandScript(level), new StringScript(level)]
+function randomCommands(level: number): TestArgument[][] {
+  const sources: { command(): TestArgument[] }[] = [new CommandGenerator(level), new StringGenerator(level)]
   // The commands of released cluster versions are already fixed in their files.
-  if (level >= ACCOUNTS_LEVEL) sources.push(new HashScript(level), new SetScript(level))
-  const scripts = new ScriptScript(level)
+  if (level >= ACCOUNTS_LEVEL) sources.push(new HashGenerator(level), new SetGenerator(level))
+  const scripts = new LuaGenerator(level)
   return Array.from({ length: RANDOM_COMMANDS }, (_, i) => {
     if (level > FIRST_LEVEL && i % 5 === 0) return scripts.command()
-    return (sources[i % sources.length] as { command(): Word[] }).command().map(textOf)
+    return (sources[i % sources.length] as { command(): TestArgument[] }).command().map(textOf)
   })
 }
 
 /** Converts a word for JSON. run() reads text as latin1. */
-function textOf(word: Word): Word {
+function textOf(word: TestArgument): TestArgument {
   return Buffer.isBuffer(word) ? toByteString(word) : word
 }

@@ -91,7 +91,7 @@ export async function usersOf(node: NodeProcess): Promise<Readonly<Record<string
  * Checks state that no other cluster has, not even a restored one: a user can return with an earlier token and is
  * notified of rows deleted since then, and the exported files are still valid.
  */
-export async function comeBack(node: NodeProcess): Promise<void> {
+export async function verifyReturningUser(node: NodeProcess): Promise<void> {
   const connection = await node.connect()
   const token = replyText(await connection.command('GET', 'cart:token'))
   connection.close()
@@ -100,11 +100,13 @@ export async function comeBack(node: NodeProcess): Promise<void> {
   const { status, text, json } = await httpRequest(httpPort, `${AUTH}/refresh`, { method: 'POST', headers })
   assert.equal(status, 200, text)
   // All three rows existed at this sequence number.
-  const [[place] = []] = await rowsOf(node, 'SELECT _seq + 2 FROM shop.notes WHERE id = 1', { login: ANN })
+  const [[resumeSeq] = []] = await rowsOf(node, 'SELECT _seq + 2 FROM shop.notes WHERE id = 1', {
+    login: ANN,
+  })
   const client = await LinesClient.connect(httpPort)
   const query = new URLSearchParams({
     format: 'ndjson',
-    from: String(place),
+    from: String(resumeSeq),
     sql: 'SELECT id FROM shop.notes',
   })
   const authorization = `Bearer ${json().access_token}`

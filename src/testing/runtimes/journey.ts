@@ -5,29 +5,29 @@
  */
 import { type Client, connect, sql } from '../../client/web.ts'
 
-export interface Plan {
+export interface JourneyPlan {
   readonly name: string
   readonly addresses: readonly string[]
   readonly password: string
 }
 
 /** No test waits for this timeout. It only has to be long enough for a busy machine. */
-const PATIENCE_MS = 100_000
+const TIMEOUT_MS = 100_000
 
-function expect(what: string, got: unknown, wanted: unknown): void {
-  const [a, b] = [JSON.stringify(got), JSON.stringify(wanted)]
+function expect(what: string, got: unknown, expected: unknown): void {
+  const [a, b] = [JSON.stringify(got), JSON.stringify(expected)]
   if (a !== b) throw new Error(`${what}: got ${a}, wanted ${b}`)
 }
 
 /** Resolves to the number of rounds completed. */
-export async function journey({ name, addresses, password }: Plan): Promise<number> {
-  const client = await connect(addresses, { password, timeoutMs: PATIENCE_MS })
+export async function journey({ name, addresses, password }: JourneyPlan): Promise<number> {
+  const client = await connect(addresses, { password, timeoutMs: TIMEOUT_MS })
   try {
-    const lease = await client.lease({ ttlMs: PATIENCE_MS })
+    const lease = await client.lease({ ttlMs: TIMEOUT_MS })
     await client.set(`alive/${name}`, true, { lease })
     const followed = Promise.all([followKeys(client, name), followRows(client, name)])
-    const [rounds, told] = await Promise.all([work(client, name), followed])
-    expect('changes that were told', told, [rounds, rounds])
+    const [rounds, notified] = await Promise.all([work(client, name), followed])
+    expect('changes that were told', notified, [rounds, rounds])
     expect('the lease', [lease.signal.aborted, await client.get(`alive/${name}`)], [false, true])
     // Left open on purpose: the application must still exit once its client is closed.
     await client.live('SELECT round FROM default.rounds', { lastRows: 0 }).next()
@@ -50,7 +50,7 @@ async function work(client: Client, name: string): Promise<number> {
 
 /** Two concurrent holders would lose an increment, and a stale holder would find a higher token. */
 async function fenced(client: Client): Promise<void> {
-  const lock = await client.lock('shared', { ttlMs: PATIENCE_MS })
+  const lock = await client.lock('shared', { ttlMs: TIMEOUT_MS })
   const { turns = 0, token = 0 } = (await client.get<{ turns: number; token: number }>('fence')) ?? {}
   expect('the token is higher', lock.token > token, true)
   const value = { turns: turns + 1, token: lock.token }

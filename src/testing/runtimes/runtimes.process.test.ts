@@ -11,10 +11,10 @@ import { gzipSync } from 'node:zlib'
 import { type Client, connect } from '../../client/web.ts'
 import { BrowserPage } from '../processes/browser.ts'
 import { NO_REFUSALS, type TestCluster, withCluster } from '../processes/cluster.ts'
-import { lacksPrograms } from '../processes/programs.ts'
+import { lacksExecutables } from '../processes/executables.ts'
 import { until } from '../processes/wait.ts'
 import { bundled } from './bundled.ts'
-import type { Plan } from './journey.ts'
+import type { JourneyPlan } from './journey.ts'
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
 const INSTALLED = here('../../../.tmp/runtimes/node_modules')
@@ -46,7 +46,7 @@ for (const [entry, most] of Object.entries(SIZES)) {
 }
 
 test('in every runtime nothing is lost, doubled or held twice through two kills and a frozen node', {
-  skip: lacksPrograms('chromium') ?? lacksRuntimes ?? false,
+  skip: lacksExecutables('chromium') ?? lacksRuntimes ?? false,
 }, async (t) => {
   const page = await BrowserPage.serve()
   const over = new AbortController()
@@ -59,13 +59,13 @@ test('in every runtime nothing is lost, doubled or held twice through two kills 
     const addresses = cluster.nodes.map(({ options }) => `127.0.0.1:${options.httpPort}`)
     const client = await connect(addresses, { password: PASSWORD, timeoutMs: 100_000 })
     await client.sql`CREATE TABLE rounds (id BIGINT AUTO_INCREMENT PRIMARY KEY, who TEXT, round INT, is_last BOOLEAN)`
-    const plan = (name: string): Plan => ({ name, addresses, password: PASSWORD })
+    const plan = (name: string): JourneyPlan => ({ name, addresses, password: PASSWORD })
     const journeys = Promise.all(
       NAMES.map((name) => (name in PROGRAMS ? inProgram(plan(name), over.signal) : inPage(plan(name), page))),
     )
     const failed = journeys.then(() => assert.fail('they have ended by themselves'))
     failed.catch(() => {})
-    await Promise.race([makeTrouble(cluster, client, over.signal), failed])
+    await Promise.race([injectFaults(cluster, client, over.signal), failed])
     await client.set('stop', true)
     const rounds = await journeys
     assert.deepEqual(await counts(client), rounds)
@@ -82,7 +82,7 @@ async function counts(client: Client): Promise<number[]> {
 }
 
 /** Clients start at the first node and fail over to the next, so each fault hits the node that they use. */
-async function makeTrouble(cluster: TestCluster, client: Client, signal: AbortSignal): Promise<void> {
+async function injectFaults(cluster: TestCluster, client: Client, signal: AbortSignal): Promise<void> {
   const allGoOn = async (): Promise<void> => {
     const before = await counts(client)
     await until('two more rounds of each', async (saw) => {
@@ -105,7 +105,7 @@ async function makeTrouble(cluster: TestCluster, client: Client, signal: AbortSi
   cluster.node(2).signal('SIGCONT')
 }
 
-async function inProgram(plan: Plan, signal: AbortSignal): Promise<number> {
+async function inProgram(plan: JourneyPlan, signal: AbortSignal): Promise<number> {
   const [program = '', ...flags] = PROGRAMS[plan.name] ?? []
   const env = { DENO_NO_UPDATE_CHECK: '1', DENO_DIR: `${INSTALLED}/.cache`, DO_NOT_TRACK: '1', NO_COLOR: '1' }
   const args = [...flags, here('./journey-main.js'), JSON.stringify(plan)]
@@ -114,7 +114,7 @@ async function inProgram(plan: Plan, signal: AbortSignal): Promise<number> {
   return Number(/^rounds (\d+)$/m.exec(stdout)?.[1])
 }
 
-async function inPage(plan: Plan, page: BrowserPage): Promise<number> {
+async function inPage(plan: JourneyPlan, page: BrowserPage): Promise<number> {
   const module = `data:text/javascript;base64,${Buffer.from(await bundled(here('./journey.js'))).toString('base64')}`
   page.html = `<!doctype html><meta charset="utf-8"><script type="module">
     const tell = (kind) => (data) => fetch('/', { method: 'POST', body: JSON.stringify({ kind, data: String(data) }) })

@@ -7,10 +7,10 @@ import type { NodeProcess } from '../processes/node-process.ts'
 import { contentsOf, DATABASES, fill } from '../released/contents.ts'
 import { fillTables, tablesOf } from '../released/tables.ts'
 
-const LIFETIME_MS = 2_000
+const TTL_TOLERANCE_MS = 2_000
 
 /** Results keyed by query. */
-export type Everything = Readonly<Record<string, unknown>>
+export type ExpectedContents = Readonly<Record<string, unknown>>
 
 export async function fillAll(node: NodeProcess): Promise<void> {
   await fill(node, ENGINE_LEVEL)
@@ -18,7 +18,7 @@ export async function fillAll(node: NodeProcess): Promise<void> {
 }
 
 /** Reads this node's local state through the client protocols. */
-export async function readAll(node: NodeProcess): Promise<Everything> {
+export async function readAll(node: NodeProcess): Promise<ExpectedContents> {
   return { ...(await contentsOf(node)), ...(await tablesOf(node)) }
 }
 
@@ -53,18 +53,21 @@ async function readValue(connection: Connection, key: string): Promise<unknown> 
 }
 
 /** Expiry times are recomputed from clocks that are only accurate to a second. */
-export function holdsPlainKeys(found: PlainKeys, wanted: PlainKeys): void {
-  assert.deepEqual([...found.keys()], [...wanted.keys()])
-  for (const [key, { value, endMs }] of wanted) {
+export function assertPlainKeys(found: PlainKeys, expected: PlainKeys): void {
+  assert.deepEqual([...found.keys()], [...expected.keys()])
+  for (const [key, { value, endMs }] of expected) {
     assert.deepEqual(found.get(key)?.value, value, key)
-    assert.ok(Math.abs((found.get(key)?.endMs ?? 0) - endMs) < LIFETIME_MS, `${key} ends at another time`)
+    assert.ok(
+      Math.abs((found.get(key)?.endMs ?? 0) - endMs) < TTL_TOLERANCE_MS,
+      `${key} ends at another time`,
+    )
   }
 }
 
 /** Compares key by key and row by row. */
-export async function holdsAll(node: NodeProcess, wanted: Everything): Promise<void> {
+export async function assertContents(node: NodeProcess, expected: ExpectedContents): Promise<void> {
   const found = await readAll(node)
-  for (const [what, value] of Object.entries(wanted))
+  for (const [what, value] of Object.entries(expected))
     assert.deepEqual(found[what], value, `${node.name}: ${what}`)
-  assert.deepEqual(Object.keys(found), Object.keys(wanted))
+  assert.deepEqual(Object.keys(found), Object.keys(expected))
 }

@@ -9,35 +9,35 @@ import { join } from 'node:path'
 import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
 import { backupName } from '../../storage/backup/names.ts'
-import type { BackupHead } from '../../storage/backup/types.ts'
+import type { BackupHeader } from '../../storage/backup/types.ts'
 import type { TestCluster } from '../processes/cluster.ts'
 import { runKvorum } from '../processes/kvorum.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { pause } from '../processes/wait.ts'
-import { type Everything, fillAll, holdsAll, readAll } from './backup-contents.ts'
-import { Ledger, type Turns } from './backup-ledger.ts'
-import type { Part, Step } from './backup-steps.ts'
+import { assertContents, type ExpectedContents, fillAll, readAll } from './backup-contents.ts'
+import { Ledger, type LedgerRounds } from './backup-ledger.ts'
+import type { DrillPart, DrillStep } from './backup-steps.ts'
 
 /** The test data leaves this database and the following ones empty. */
 const FIRST_DATABASE = 3
 /** Rounds that each writer completes after the newest backup. */
-const TURNS = 2
+const ROUNDS = 2
 const ATTEMPTS = 20
 const RETRY_MS = 100
 
 /** Throws if the named node should hold different rounds of the writers. */
-type Judge = (turns: Turns, name: string) => void
+type RoundsOracle = (rounds: LedgerRounds, name: string) => void
 
-export class Drill {
+export class RestoreDrill {
   readonly cluster: TestCluster
   /** The backup destination. */
-  readonly place: string
+  readonly destination: string
   ledger: Ledger
-  #everything: Everything
-  readonly #founders: readonly NodeProcess[]
+  #everything: ExpectedContents
+  readonly #initialMembers: readonly NodeProcess[]
   /** How long each step takes when it is not interrupted. */
-  readonly #usualMs = new Map<Step, number>()
-  #returns = 0
+  readonly #usualMs = new Map<DrillStep, number>()
+  #recoveries = 0
   /** The newest backup that a command took, and its revision. */
   file = ''
   #revision = 0
@@ -49,41 +49,46 @@ export class Drill {
   /** The node most recently added to it. */
   joining: NodeProcess | null = null
 
-  private constructor(cluster: TestCluster, place: string, ledger: Ledger, everything: Everything) {
+  private constructor(
+    cluster: TestCluster,
+    destination: string,
+    ledger: Ledger,
+    everything: ExpectedContents,
+  ) {
     this.cluster = cluster
-    this.place = place
+    this.destination = destination
     this.ledger = ledger
     this.#everything = everything
-    this.#founders = [...cluster.nodes]
+    this.#initialMembers = [...cluster.nodes]
   }
 
   /** Fills the cluster and starts writers that keep writing through all nodes. */
   static async open(
     cluster: TestCluster,
     writers: number,
-    place = join(cluster.folder, 'backups'),
-  ): Promise<Drill> {
+    destination = join(cluster.folder, 'backups'),
+  ): Promise<RestoreDrill> {
     const node = cluster.node(0)
     await fillAll(node)
     const everything = await readAll(node)
     const ledger = await Ledger.start([...cluster.nodes], FIRST_DATABASE, writers)
-    return new Drill(cluster, place, ledger, everything)
+    return new RestoreDrill(cluster, destination, ledger, everything)
   }
 
-  taken(id: string, { revision, node }: BackupHead): void {
-    this.file = join(this.place, backupName(id))
+  taken(id: string, { revision, node }: BackupHeader): void {
+    this.file = join(this.destination, backupName(id))
     this.#revision = revision
     this.name = node
   }
 
   /** The directory that the current recovery restores into. */
   get folder(): string {
-    return join(this.cluster.folder, `restored-${this.#returns}`)
+    return join(this.cluster.folder, `restored-${this.#recoveries}`)
   }
 
-  founder(name: string): NodeProcess {
+  initialMember(name: string): NodeProcess {
     return must(
-      this.#founders.find((node) => node.name === name),
+      this.#initialMembers.find((node) => node.name === name),
       name,
     )
   }
@@ -92,15 +97,15 @@ export class Drill {
   missingName(): string {
     const names = this.cluster.running.map((node) => node.name)
     return must(
-      this.#founders.map((node) => node.name).find((name) => !names.includes(name)),
+      this.#initialMembers.map((node) => node.name).find((name) => !names.includes(name)),
       'a name',
     )
   }
 
   /** `random` picks the times at which victims are killed. Without it, nothing is killed. */
-  async run(parts: readonly Part[], moments: Random | null = null): Promise<void> {
+  async run(parts: readonly DrillPart[], random: Random | null = null): Promise<void> {
     for (const part of parts) {
-      if (moments !== null && part.victim !== undefined) await this.#break(part, moments)
+      if (random !== null && part.victim !== undefined) await this.#interrupt(part, random)
       const startMs = performance.now()
       await this.#complete(part.step, part.victim !== undefined)
       if (part.victim === undefined) this.#usualMs.set(part.step, performance.now() - startMs)
@@ -108,14 +113,14 @@ export class Drill {
   }
 
   /** Checks that all running nodes hold the state at the newest backup's revision, or what `oracle` accepts. */
-  compare(judge?: Judge): Promise<void> {
-    return this.compareAt(this.cluster.running, judge)
+  compare(oracle?: RoundsOracle): Promise<void> {
+    return this.compareAt(this.cluster.running, oracle)
   }
 
-  async compareAt(nodes: readonly NodeProcess[], judge: Judge = this.#isOfBackup): Promise<void> {
+  async compareAt(nodes: readonly NodeProcess[], oracle: RoundsOracle = this.#isOfBackup): Promise<void> {
     for (const node of nodes) {
-      await holdsAll(node, this.#everything)
-      judge(await this.ledger.read(node), node.name)
+      await assertContents(node, this.#everything)
+      oracle(await this.ledger.read(node), node.name)
     }
   }
 
@@ -126,38 +131,38 @@ export class Drill {
 
   /** Checks that every byte of all backups is intact. */
   async verify(): Promise<void> {
-    const { status, stdout, stderr } = await runKvorum(['backup', 'verify', this.place])
+    const { status, stdout, stderr } = await runKvorum(['backup', 'verify', this.destination])
     assert.equal(status, 0, `${stdout}${stderr}`)
   }
 
   /** Kills all processes while clients are writing, and removes all data directories. */
   async destroy(): Promise<void> {
-    if (this.#returns === 0) await this.ledger.goesOn(TURNS)
+    if (this.#recoveries === 0) await this.ledger.waitForRounds(ROUNDS)
     const nodes = this.cluster.nodes.splice(0)
     await Promise.all(nodes.map((node) => node.kill()))
     await this.ledger.stop()
     for (const { options } of nodes) await rm(options.data, { recursive: true, force: true })
     this.restored = null
     this.joining = null
-    this.#returns++
+    this.#recoveries++
   }
 
-  readonly #isOfBackup: Judge = (turns, name) => {
-    assert.deepEqual(turns, this.ledger.at(this.#revision), `${name} is at another revision`)
+  readonly #isOfBackup: RoundsOracle = (rounds, name) => {
+    assert.deepEqual(rounds, this.ledger.at(this.#revision), `${name} is at another revision`)
   }
 
-  async #break({ step, victim }: Part, moments: Random): Promise<void> {
+  async #interrupt({ step, victim }: DrillPart, random: Random): Promise<void> {
     const attempt = await step.begin(this, false)
     const one = await must(victim, 'victim')(this, attempt)
     const usualMs = must(this.#usualMs.get(step), `time of ${step.name}`)
-    await Promise.race([attempt.done, pause(moments.float() * usualMs)])
+    await Promise.race([attempt.done, pause(random.float() * usualMs)])
     attempt.isDisturbed = true
     await one.kill()
     for (const node of this.cluster.nodes) if (!node.isRunning) node.start()
     await attempt.done
   }
 
-  async #complete(step: Step, isRepeated: boolean): Promise<void> {
+  async #complete(step: DrillStep, isRepeated: boolean): Promise<void> {
     for (let attempts = 0; attempts < ATTEMPTS; attempts++) {
       const attempt = await step.begin(this, isRepeated || attempts > 0)
       if (await attempt.done) return

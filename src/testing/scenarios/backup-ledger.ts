@@ -23,11 +23,11 @@ const RETRY_MS = 20
 /** The size of one writer's row id range. */
 const ROWS = 10_000_000
 /** Errors after which a write is retried. All writes are idempotent. */
-const AGAIN = /^(UNKNOWN|MASTERDOWN|LOADING|TRYAGAIN) /
+const RETRYABLE = /^(UNKNOWN|MASTERDOWN|LOADING|TRYAGAIN) /
 const BUSY = new Set([429, 503, 504])
 
 /** The database and namespace that belong to one ledger alone. */
-interface Place {
+interface LedgerScope {
   readonly database: number
   readonly namespace: string
 }
@@ -41,20 +41,20 @@ function tablesIn(space: string): string {
 
 class LedgerWriter {
   readonly #nodes: readonly NodeProcess[]
-  readonly #place: Place
+  readonly #scope: LedgerScope
   readonly #id: number
   /** The revision of the n-th HTTP write, at index n - 1. */
   readonly revisions: number[] = []
   /** The round in progress. */
-  turn = 1
+  round = 1
   #isStopped = false
   #at: number
   #connection: Connection | null = null
   readonly #done: Promise<void>
 
-  constructor(nodes: readonly NodeProcess[], place: Place, id: number) {
+  constructor(nodes: readonly NodeProcess[], scope: LedgerScope, id: number) {
     this.#nodes = nodes
-    this.#place = place
+    this.#scope = scope
     this.#id = id
     this.#at = id
     this.#done = this.#run()
@@ -68,17 +68,17 @@ class LedgerWriter {
   }
 
   async #run(): Promise<void> {
-    for (; !this.#isStopped; this.turn++) {
-      const { turn } = this
-      await this.#insist((node) => this.#writeKeys(node, turn))
-      await this.#insist((node) => this.#put(node, turn))
-      await this.#insist((node) => this.#writeRows(node, turn))
+    for (; !this.#isStopped; this.round++) {
+      const { round } = this
+      await this.#retry((node) => this.#writeKeys(node, round))
+      await this.#retry((node) => this.#put(node, round))
+      await this.#retry((node) => this.#writeRows(node, round))
     }
     this.#connection?.close()
   }
 
   /** Tries one node after another until the write succeeds. */
-  async #insist(write: (node: NodeProcess) => Promise<boolean>): Promise<void> {
+  async #retry(write: (node: NodeProcess) => Promise<boolean>): Promise<void> {
     while (!this.#isStopped) {
       const node = this.#nodes[this.#at % this.#nodes.length] as NodeProcess
       if (node.isRunning && (await write(node).catch(brokenOnly))) return
@@ -92,7 +92,7 @@ class LedgerWriter {
   async #writeKeys(node: NodeProcess, n: number): Promise<boolean> {
     if (this.#connection === null) {
       this.#connection = await node.connect()
-      await this.#connection.command('SELECT', this.#place.database)
+      await this.#connection.command('SELECT', this.#scope.database)
     }
     const key = (name: string): string => `${this.#id}:${name}`
     const commands: Argument[][] = [
@@ -110,14 +110,14 @@ class LedgerWriter {
     const error = replies.find((reply) => reply.kind === 'error')
     if (error === undefined) return true
     assert.ok(
-      error.kind === 'error' && replies.some(isPassing),
+      error.kind === 'error' && replies.some(isTransient),
       `writer ${this.#id}: ${JSON.stringify(error)}`,
     )
     return false
   }
 
   async #put({ options, name }: NodeProcess, n: number): Promise<boolean> {
-    const path = pathOf(this.#place, this.#id)
+    const path = pathOf(this.#scope, this.#id)
     const headers = { 'idempotency-key': `${path} ${n}` }
     const answer = await httpRequest(options.httpPort, path, { method: 'PUT', headers, body: `${n}` })
     if (BUSY.has(answer.status)) return false
@@ -128,7 +128,7 @@ class LedgerWriter {
 
   async #writeRows(node: NodeProcess, n: number): Promise<boolean> {
     const id = this.#id * ROWS + n
-    const { namespace } = this.#place
+    const { namespace } = this.#scope
     const sql = `BEGIN; UPDATE ${namespace}.heads SET n = ${n} WHERE id = ${this.#id};
       DELETE FROM ${namespace}.lines WHERE id = ${id - KEPT_ROWS};
       INSERT INTO ${namespace}.lines (id, writer, text) VALUES (${id}, ${this.#id}, '${textOf(n)}'); COMMIT`
@@ -139,7 +139,7 @@ class LedgerWriter {
   }
 }
 
-function pathOf({ database }: Place, id: number): string {
+function pathOf({ database }: LedgerScope, id: number): string {
   return `/v1/kv/${id}:http?db=${database}`
 }
 
@@ -147,8 +147,8 @@ function textOf(n: number): string {
   return `${n}.`.padEnd(PADDING, 'x')
 }
 
-function isPassing(reply: Reply): boolean {
-  return reply.kind === 'error' && AGAIN.test(reply.text)
+function isTransient(reply: Reply): boolean {
+  return reply.kind === 'error' && RETRYABLE.test(reply.text)
 }
 
 /** A killed node breaks connections, and the write is then sent to another node. */
@@ -156,19 +156,19 @@ function brokenOnly(error: Error & { readonly code?: string }): false {
   if (error instanceof assert.AssertionError) throw error
   const isBroken =
     error instanceof ConnectionError || error.code !== undefined || /nothing for/.test(error.message)
-  if (!isBroken && !AGAIN.test(error.message)) throw error
+  if (!isBroken && !RETRYABLE.test(error.message)) throw error
   return false
 }
 
 /** The number of rounds of each writer in a state, according to the keys written over HTTP. */
-export type Turns = readonly number[]
+export type LedgerRounds = readonly number[]
 
 export class Ledger {
-  readonly #place: Place
+  readonly #scope: LedgerScope
   readonly #writers: readonly LedgerWriter[]
 
-  private constructor(place: Place, writers: readonly LedgerWriter[]) {
-    this.#place = place
+  private constructor(scope: LedgerScope, writers: readonly LedgerWriter[]) {
+    this.#scope = scope
     this.#writers = writers
   }
 
@@ -176,13 +176,13 @@ export class Ledger {
    * Creates the tables and starts writers that use all nodes until stop(). They must have the database to themselves.
    */
   static async start(nodes: readonly NodeProcess[], database: number, count: number): Promise<Ledger> {
-    const place = { database, namespace: `ledger${database}` }
+    const scope = { database, namespace: `ledger${database}` }
     const heads = Array.from({ length: count }, (_, id) => `(${id}, 0)`)
-    const sql = `${tablesIn(place.namespace)}; INSERT INTO ${place.namespace}.heads VALUES ${heads.join()}`
+    const sql = `${tablesIn(scope.namespace)}; INSERT INTO ${scope.namespace}.heads VALUES ${heads.join()}`
     await runSql(nodes[0] as NodeProcess, sql)
     return new Ledger(
-      place,
-      heads.map((_, id) => new LedgerWriter(nodes, place, id)),
+      scope,
+      heads.map((_, id) => new LedgerWriter(nodes, scope, id)),
     )
   }
 
@@ -192,52 +192,52 @@ export class Ledger {
   }
 
   /** The rounds acknowledged so far. */
-  get acknowledged(): Turns {
+  get acknowledged(): LedgerRounds {
     return this.#writers.map(({ revisions }) => revisions.length)
   }
 
   /** The rounds started so far. */
-  get begun(): Turns {
-    return this.#writers.map(({ turn }) => turn)
+  get begun(): LedgerRounds {
+    return this.#writers.map(({ round }) => round)
   }
 
   /** Waits until each writer has completed `count` more rounds. */
-  async goesOn(count: number): Promise<void> {
-    const wanted = this.acknowledged.map((turns) => turns + count)
+  async waitForRounds(count: number): Promise<void> {
+    const expected = this.acknowledged.map((rounds) => rounds + count)
     await until(`${count} more turns of each writer`, async (saw) => {
       saw(this.acknowledged)
-      return this.acknowledged.every((turns, id) => turns >= (wanted[id] as number))
+      return this.acknowledged.every((rounds, id) => rounds >= (expected[id] as number))
     })
   }
 
   /** The rounds contained in the state at `revision`, which the cluster must have had while the writers ran. */
-  at(revision: number): Turns {
+  at(revision: number): LedgerRounds {
     return this.#writers.map(({ revisions }) => revisions.filter((one) => one <= revision).length)
   }
 
   /** The rounds that a node has applied locally, with or without a quorum. */
-  async appliedBy({ options }: NodeProcess): Promise<Turns> {
+  async appliedBy({ options }: NodeProcess): Promise<LedgerRounds> {
     const answers = this.#writers.map((_, id) =>
-      httpRequest(options.httpPort, `${pathOf(this.#place, id)}&consistency=stale`),
+      httpRequest(options.httpPort, `${pathOf(this.#scope, id)}&consistency=stale`),
     )
     return (await Promise.all(answers)).map(({ status, text }) => (status === 404 ? 0 : Number(text)))
   }
 
   /** Reads a node's data and returns each writer's rounds. Throws if the data is not exactly the result of those. */
-  async read(node: NodeProcess): Promise<Turns> {
+  async read(node: NodeProcess): Promise<LedgerRounds> {
     const connection = await node.connect()
     try {
-      await connection.command('SELECT', this.#place.database)
+      await connection.command('SELECT', this.#scope.database)
       let keys = 0
-      const turns: number[] = []
+      const rounds: number[] = []
       for (const id of this.#writers.keys()) {
-        const { turn, count } = await readWriter(node, connection, this.#place.namespace, id)
-        turns.push(turn)
+        const { round, count } = await readWriter(node, connection, this.#scope.namespace, id)
+        rounds.push(round)
         keys += count
       }
       const size = await connection.command('DBSIZE')
       assert.equal(size.kind === 'integer' && Number(size.value), keys, `${node.name} has other keys`)
-      return turns
+      return rounds
     } finally {
       connection.close()
     }
@@ -245,7 +245,7 @@ export class Ledger {
 }
 
 interface Found {
-  readonly turn: number
+  readonly round: number
   /** The number of its keys. */
   readonly count: number
 }
@@ -260,9 +260,12 @@ async function readWriter(
     return replyText(await connection.command('GET', `${id}:${key}`))
   }
   const what = `writer ${id} at ${node.name}`
-  const [keyTurn, turn] = [Number(await text('turn')), Number(await text('http'))]
-  assert.ok(keyTurn === turn || keyTurn === turn + 1, `${what}: turn ${keyTurn} of keys, ${turn} over HTTP`)
-  const texts = lastOf(keyTurn, KEPT)
+  const [keyRound, round] = [Number(await text('turn')), Number(await text('http'))]
+  assert.ok(
+    keyRound === round || keyRound === round + 1,
+    `${what}: turn ${keyRound} of keys, ${round} over HTTP`,
+  )
+  const texts = lastOf(keyRound, KEPT)
   for (const n of texts) {
     assert.equal(await text(`text:${n}`), textOf(n), `${what}: text ${n}`)
     const time = await connection.command('PEXPIRETIME', `${id}:text:${n}`)
@@ -273,21 +276,24 @@ async function readWriter(
   assert.deepEqual(numbers(pairs.map(([, value]) => value)), texts, `${what}: hash`)
   const members = await connection.command('SMEMBERS', `${id}:set`)
   const items = members.kind === 'set' ? members.items.map(replyText) : []
-  assert.deepEqual(numbers(items), lastOf(keyTurn, KEPT_MEMBERS), `${what}: set`)
-  await judgeRows(node, namespace, id, turn)
-  const present = [keyTurn, turn, keyTurn, keyTurn].filter((n) => n > 0).length
-  return { turn, count: texts.length + present }
+  assert.deepEqual(numbers(items), lastOf(keyRound, KEPT_MEMBERS), `${what}: set`)
+  await verifyRows(node, namespace, id, round)
+  const present = [keyRound, round, keyRound, keyRound].filter((n) => n > 0).length
+  return { round, count: texts.length + present }
 }
 
-async function judgeRows(node: NodeProcess, namespace: string, id: number, turn: number): Promise<void> {
+async function verifyRows(node: NodeProcess, namespace: string, id: number, round: number): Promise<void> {
   const what = `writer ${id} at ${node.name}`
   const own = { isStale: true }
   const [[head] = []] = await rowsOf(node, `SELECT n FROM ${namespace}.heads WHERE id = ${id}`, own)
-  const rowTurn = Number(head)
-  assert.ok(rowTurn === turn || rowTurn === turn - 1, `${what}: turn ${rowTurn} of rows, ${turn} over HTTP`)
+  const rowRound = Number(head)
+  assert.ok(
+    rowRound === round || rowRound === round - 1,
+    `${what}: turn ${rowRound} of rows, ${round} over HTTP`,
+  )
   const sql = `SELECT id, text FROM ${namespace}.lines WHERE writer = ${id} ORDER BY id`
-  const wanted = lastOf(rowTurn, KEPT_ROWS).map((n) => [`${id * ROWS + n}`, textOf(n)])
-  assert.deepEqual(await rowsOf(node, sql, own), wanted, `${what}: rows`)
+  const expected = lastOf(rowRound, KEPT_ROWS).map((n) => [`${id * ROWS + n}`, textOf(n)])
+  assert.deepEqual(await rowsOf(node, sql, own), expected, `${what}: rows`)
 }
 
 /** The last `count` numbers up to `n`, from 1 on. */

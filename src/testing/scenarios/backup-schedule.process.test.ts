@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Connection } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
-import { compareIds, idOfBackup, isCleaningMark, parseBackupId } from '../../storage/backup/names.ts'
-import { CLEANING_MS } from '../../storage/backup/take-backup.ts'
+import { compareIds, idOfBackup, isCleanupMarker, parseBackupId } from '../../storage/backup/names.ts'
+import { CLEANUP_TTL_MS } from '../../storage/backup/take-backup.ts'
 import { SMALL_STORAGE, withCluster } from '../processes/cluster.ts'
 import { until } from '../processes/wait.ts'
 
@@ -24,23 +24,23 @@ async function isBusy(client: Connection): Promise<boolean> {
 }
 
 test('a backup is made in every period and none twice, while the leader is killed again and again', async () => {
-  const place = await mkdtemp(join(tmpdir(), 'kvorum-place-'))
+  const destination = await mkdtemp(join(tmpdir(), 'kvorum-place-'))
   const flags = {
-    'backup-to': place,
+    'backup-to': destination,
     'backup-every': `${EVERY_MS / 1000}s`,
     'backup-keep': KEEP,
     'backup-log': 'true',
   }
   /** Every backup that was ever seen, oldest first. */
   const seen = new Set<string>()
-  const look = (): string[] => {
-    const ids = readdirSync(place).flatMap((name) => idOfBackup(name) ?? [])
+  const poll = (): string[] => {
+    const ids = readdirSync(destination).flatMap((name) => idOfBackup(name) ?? [])
     for (const id of ids) seen.add(id)
     return ids
   }
   // Keep polling, so that no backup is missed while a node is slow to start.
-  const looking = setInterval(look, 200)
-  const begun = (): string[] => readdirSync(place).filter((name) => name.endsWith('.begun'))
+  const polling = setInterval(poll, 200)
+  const begun = (): string[] => readdirSync(destination).filter((name) => name.endsWith('.begun'))
   try {
     await withCluster({ flags: { ...SMALL_STORAGE, ...flags } }, async (cluster) => {
       /** The periods in which no node could take a backup. */
@@ -49,7 +49,7 @@ test('a backup is made in every period and none twice, while the leader is kille
         const leader = await cluster.leader()
         const client = await leader.connect()
         for (let i = 0; i < 50; i++) await client.command('SET', `k${i}`, `${round}`.repeat(5_000))
-        look()
+        poll()
         const known = seen.size
         const dead = begun()
         if (round % 2 === 0)
@@ -57,19 +57,19 @@ test('a backup is made in every period and none twice, while the leader is kille
         else
           await until(
             'a backup',
-            async () => look().length > 0 && seen.size > known && !(await isBusy(client)),
+            async () => poll().length > 0 && seen.size > known && !(await isBusy(client)),
           )
         client.close()
         const killedMs = performance.now()
         await leader.kill()
         // It had begun to remove old backups, and for all the others know it might still be doing so.
-        const heldUpMs = readdirSync(place).some(isCleaningMark) ? CLEANING_MS : 0
+        const heldUpMs = readdirSync(destination).some(isCleanupMarker) ? CLEANUP_TTL_MS : 0
         await cluster.leader(cluster.others(leader), leader)
         outages.push(performance.now() - killedMs + heldUpMs)
         await leader.restart()
       }
       const count = seen.size
-      await until('one more backup', () => look().length > 0 && seen.size > count)
+      await until('one more backup', () => poll().length > 0 && seen.size > count)
       const times = [...seen].sort(compareIds).map((id) => parseBackupId(id)?.timeMs ?? 0)
       const gaps = times.slice(1).map((time, at) => time - (times[at] as number))
       const longestMs = outages.reduce((sum, ms) => sum + ms, 2 * EVERY_MS)
@@ -82,10 +82,10 @@ test('a backup is made in every period and none twice, while the leader is kille
         gaps.every((gap) => gap <= longestMs),
         `none in a period: ${told}`,
       )
-      await until('the old ones to go', () => look().length <= KEEP)
+      await until('the old ones to go', () => poll().length <= KEEP)
     })
   } finally {
-    clearInterval(looking)
-    await rm(place, { recursive: true, force: true })
+    clearInterval(polling)
+    await rm(destination, { recursive: true, force: true })
   }
 })

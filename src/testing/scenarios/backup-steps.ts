@@ -4,68 +4,69 @@
  */
 import assert from 'node:assert/strict'
 import { must } from '../../lib/assert.ts'
-import type { BackupHead } from '../../storage/backup/types.ts'
+import type { BackupHeader } from '../../storage/backup/types.ts'
 import { TestCluster } from '../processes/cluster.ts'
 import { type KvorumResult, peerAddress, startKvorum, urlOf } from '../processes/kvorum.ts'
 import { NodeProcess } from '../processes/node-process.ts'
-import type { Drill } from './backup-drill.ts'
+import type { RestoreDrill } from './backup-drill.ts'
 
 /** Something that can be killed immediately. kill() resolves once it has exited. */
 export interface Killable {
   kill(): Promise<void>
 }
 
-export interface Attempt extends Killable {
+export interface StepAttempt extends Killable {
   /** Resolves to false if it was interrupted and must be repeated. Rejects on an unexplained failure. */
   readonly done: Promise<boolean>
   /** A victim is being killed, so no outcome counts as a failure. */
   isDisturbed: boolean
 }
 
-export interface Step {
+export interface DrillStep {
   readonly name: string
   /** `isRepeated` means that an earlier attempt was interrupted, possibly after it had finished its work. */
-  readonly begin: (drill: Drill, isRepeated: boolean) => Promise<Attempt>
+  readonly begin: (drill: RestoreDrill, isRepeated: boolean) => Promise<StepAttempt>
 }
 
 /** A step, and optionally the victim that is killed during it. */
-export interface Part {
-  readonly step: Step
-  readonly victim?: (drill: Drill, attempt: Attempt) => Promise<Killable> | Killable
+export interface DrillPart {
+  readonly step: DrillStep
+  readonly victim?: (drill: RestoreDrill, attempt: StepAttempt) => Promise<Killable> | Killable
 }
 
 /** Exit statuses of kvorum for no node, no leader or quorum, and a timeout. */
-const PASSING = new Set([6, 7, 8])
+const TRANSIENT_STATUSES = new Set([6, 7, 8])
 
 /** A command that is rerun if it was killed or asks for a retry. `isDone` may accept other signs of success. */
 function command(
   words: readonly string[],
   isDone: (result: KvorumResult) => boolean = ({ status }) => status === 0,
-): Attempt {
+): StepAttempt {
   const running = startKvorum(words)
   const end = async (): Promise<boolean> => {
     const result = await running.result
     if (isDone(result)) return true
     const { status, stderr } = result
-    const isPassing = attempt.isDisturbed || PASSING.has(status) || /(try|ask) again/.test(stderr)
-    assert.ok(isPassing, `kvorum ${words.join(' ')} ended with status ${status}: ${stderr}`)
+    const isTransient =
+      attempt.isDisturbed || TRANSIENT_STATUSES.has(status) || /(try|ask) again/.test(stderr)
+    assert.ok(isTransient, `kvorum ${words.join(' ')} ended with status ${status}: ${stderr}`)
     return false
   }
-  const attempt: Attempt = { kill: () => running.kill(), done: end(), isDisturbed: false }
+  const attempt: StepAttempt = { kill: () => running.kill(), done: end(), isDisturbed: false }
   return attempt
 }
 
 /** The other nodes are listed too, so that they serve the backup if the first one dies. */
-const backup: Step = {
+const backup: DrillStep = {
   name: 'backup',
   async begin(drill) {
-    const { cluster, place } = drill
+    const { cluster, destination } = drill
     const source = must(cluster.others(await cluster.leader())[0], 'follower')
     drill.source = source
     const nodes = [source, ...cluster.others(source)].flatMap((node) => ['-u', urlOf(node)])
-    return command([...nodes, 'backup', '--to', place, '--json'], ({ status, stdout }) => {
+    return command([...nodes, 'backup', '--to', destination, '--json'], ({ status, stdout }) => {
       if (status !== 0) return false
-      const { id, head } = JSON.parse(stdout) as { id: string; head: BackupHead }
+      const { id, head } = JSON.parse(stdout) as { id: string; head: BackupHeader }
       drill.taken(id, head)
       return true
     })
@@ -73,7 +74,7 @@ const backup: Step = {
 }
 
 /** Destroys all processes and all data directories. */
-const destroy: Step = {
+const destroy: DrillStep = {
   name: 'destroy everything',
   async begin(drill) {
     await drill.destroy()
@@ -81,7 +82,7 @@ const destroy: Step = {
   },
 }
 
-function restoreWith(wordsOf: (drill: Drill) => readonly string[]): Step {
+function restoreWith(wordsOf: (drill: RestoreDrill) => readonly string[]): DrillStep {
   return {
     name: 'restore',
     async begin(drill, isRepeated) {
@@ -94,21 +95,21 @@ function restoreWith(wordsOf: (drill: Drill) => readonly string[]): Step {
 }
 
 /** The restored node takes the name of the node that the backup was read from. */
-const restore = restoreWith(({ place }) => [place])
+const restore = restoreWith(({ destination }) => [destination])
 
 /** Uses the node's old flags, because an operator's unit file still names the members that are gone. */
-const firstStart: Step = {
+const firstStart: DrillStep = {
   name: 'first start',
   async begin(drill) {
     const node =
-      drill.restored ?? new NodeProcess({ ...drill.founder(drill.name).options, data: drill.folder })
+      drill.restored ?? new NodeProcess({ ...drill.initialMember(drill.name).options, data: drill.folder })
     if (drill.restored === null) drill.cluster.nodes.push(node)
     drill.restored = node
     return start(node)
   },
 }
 
-const addNode: Step = {
+const addNode: DrillStep = {
   name: 'node add',
   async begin(drill, isRepeated) {
     const { cluster } = drill
@@ -126,27 +127,27 @@ const addNode: Step = {
   },
 }
 
-function start(node: NodeProcess): Attempt {
+function start(node: NodeProcess): StepAttempt {
   if (!node.isRunning) node.start()
   const failed = (error: Error): false => {
     if (attempt.isDisturbed) return false
     throw error
   }
   const done = node.ready().then(() => true, failed)
-  const attempt: Attempt = { kill: () => node.kill(), done, isDisturbed: false }
+  const attempt: StepAttempt = { kill: () => node.kill(), done, isDisturbed: false }
   return attempt
 }
 
-const itself = (_drill: Drill, attempt: Attempt): Killable => attempt
-const theRestored = ({ restored }: Drill): Killable => must(restored, 'restored node')
+const itself = (_drill: RestoreDrill, attempt: StepAttempt): Killable => attempt
+const theRestored = ({ restored }: RestoreDrill): Killable => must(restored, 'restored node')
 
-export const BACKUP: readonly Part[] = [{ step: backup }]
+export const BACKUP: readonly DrillPart[] = [{ step: backup }]
 
 /** Grows the cluster from one node to three. */
-export const JOIN: readonly Part[] = [{ step: addNode }, { step: addNode }]
+export const JOIN: readonly DrillPart[] = [{ step: addNode }, { step: addNode }]
 
 /** Destroys the cluster and recovers it, without interruptions. */
-export const RETURN: readonly Part[] = [
+export const RECOVERY: readonly DrillPart[] = [
   { step: destroy },
   { step: restore },
   { step: firstStart },
@@ -154,22 +155,22 @@ export const RETURN: readonly Part[] = [
 ]
 
 /** Recovers a single node to a point in time after the backup in `file`. */
-export function returnTo(moment: Date, file: string): readonly Part[] {
+export function pointInTimeRecovery(timestamp: Date, file: string): readonly DrillPart[] {
   return [
     { step: destroy },
-    { step: restoreWith(({ name }) => [file, '--until', moment.toISOString(), '--node-id', name]) },
+    { step: restoreWith(({ name }) => [file, '--until', timestamp.toISOString(), '--node-id', name]) },
     { step: firstStart },
   ]
 }
 
-export const BROKEN_BACKUP: readonly Part[] = [
+export const INTERRUPTED_BACKUP: readonly DrillPart[] = [
   { step: backup, victim: ({ source }) => must(source, 'source') },
   { step: backup, victim: ({ cluster }) => cluster.leader() },
   { step: backup, victim: itself },
 ]
 
 /** Recovers three nodes, with a kill in every step. */
-export const BROKEN_RETURN: readonly Part[] = [
+export const INTERRUPTED_RECOVERY: readonly DrillPart[] = [
   { step: destroy },
   { step: restore, victim: itself },
   { step: firstStart, victim: itself },

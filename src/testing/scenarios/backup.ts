@@ -7,20 +7,20 @@ import { join } from 'node:path'
 import { SeededRandom } from '../../lib/random.ts'
 import { freePorts } from '../free-ports.ts'
 import { NO_REFUSALS, SMALL_STORAGE, withCluster } from '../processes/cluster.ts'
-import { machine } from '../processes/figures.ts'
 import { runKvorum } from '../processes/kvorum.ts'
 import { NodeProcess } from '../processes/node-process.ts'
-import { Drill } from './backup-drill.ts'
-import { BACKUP, BROKEN_BACKUP, BROKEN_RETURN, RETURN } from './backup-steps.ts'
+import { machineInfo } from '../processes/statistics.ts'
+import { RestoreDrill } from './backup-drill.ts'
+import { BACKUP, INTERRUPTED_BACKUP, INTERRUPTED_RECOVERY, RECOVERY } from './backup-steps.ts'
 
-export interface BackupOptions {
+export interface BackupDrillOptions {
   /** Each round picks different times for the kills. */
   readonly rounds: number
   readonly writers: number
   readonly seed: number
 }
 
-export interface BackupReport extends BackupOptions {
+export interface BackupDrillReport extends BackupDrillOptions {
   /** Acknowledged rounds of all writers. */
   readonly turns: number
   readonly machine: { readonly cores: number; readonly load1: number }
@@ -28,33 +28,33 @@ export interface BackupReport extends BackupOptions {
 
 const LOCAL_NODES = 2
 
-export function backupDrill(options: BackupOptions): Promise<BackupReport> {
+export function backupDrill(options: BackupDrillOptions): Promise<BackupDrillReport> {
   return withCluster({ flags: { ...SMALL_STORAGE, ...NO_REFUSALS } }, async (cluster) => {
-    const moments = new SeededRandom(options.seed)
-    const drill = await Drill.open(cluster, options.writers)
+    const random = new SeededRandom(options.seed)
+    const drill = await RestoreDrill.open(cluster, options.writers)
     await drill.run(BACKUP)
-    for (let round = 0; round < options.rounds; round++) await drill.run(BROKEN_BACKUP, moments)
+    for (let round = 0; round < options.rounds; round++) await drill.run(INTERRUPTED_BACKUP, random)
     await drill.verify()
-    await drill.run(RETURN)
+    await drill.run(RECOVERY)
     await drill.compare()
     for (let round = 0; round < options.rounds; round++) {
-      await drill.run(BROKEN_RETURN, moments)
+      await drill.run(INTERRUPTED_RECOVERY, random)
       await drill.compare()
     }
     await drill.destroy()
     await toOneMachine(drill)
     const turns = drill.ledger.acknowledged.reduce((sum, one) => sum + one, 0)
-    return { ...options, turns, machine: machine() }
+    return { ...options, turns, machine: machineInfo() }
   })
 }
 
 /** `restore --cluster`, then `cluster start`. */
-async function toOneMachine(drill: Drill): Promise<void> {
+async function toOneMachine(drill: RestoreDrill): Promise<void> {
   const port = await freePorts(3 * LOCAL_NODES)
   const cluster = ['--cluster', '--nodes', `${LOCAL_NODES}`, '--peer-port', `${port + 2 * LOCAL_NODES}`]
   const ports = ['--redis-port', `${port}`, '--http-port', `${port + LOCAL_NODES}`]
   const folder = join(drill.cluster.folder, 'local')
-  const restored = await runKvorum(['restore', drill.place, '--data', folder, ...cluster])
+  const restored = await runKvorum(['restore', drill.destination, '--data', folder, ...cluster])
   assert.equal(restored.status, 0, restored.stderr)
   try {
     const started = await runKvorum(['cluster', 'start', '--data', folder, ...ports])

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
-import { machine } from '../processes/figures.ts'
+import { clientKinds, LONG_COMMAND_TIMEOUT } from '../processes/counter-load.ts'
 import { runProgram } from '../processes/kvorum.ts'
-import { clientKinds, PATIENT } from '../processes/load.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import { steady } from '../processes/steady.ts'
+import { withStableLeader } from '../processes/stable-leader.ts'
+import { machineInfo } from '../processes/statistics.ts'
 
 export interface BasicsReport {
   /** redis-benchmark's own lines, by node. */
@@ -24,7 +24,7 @@ export function hasRedisTools(): boolean {
 export function basics(requests: number): Promise<BasicsReport> {
   return withCluster({}, async (cluster) => {
     const nothing = async (): Promise<void> => {}
-    await steady(cluster, () => redisCli(cluster), nothing)
+    await withStableLeader(cluster, () => redisCli(cluster), nothing)
     for (const [i, kind] of clientKinds.entries()) await clientAtWork(kind, cluster, i)
     const benchmark: string[] = []
     const leader = await cluster.leader()
@@ -32,7 +32,7 @@ export function basics(requests: number): Promise<BasicsReport> {
     for (const node of [leader, follower]) {
       benchmark.push(node === leader ? 'leader:' : 'follower:', ...(await redisBenchmark(node, requests)))
     }
-    return { benchmark, machine: machine() }
+    return { benchmark, machine: machineInfo() }
   })
 }
 
@@ -118,7 +118,7 @@ async function openIoredis(kind: 'ioredis5' | 'ioredis6', node: NodeProcess): Pr
 async function openNodeRedis(kind: 'redis5' | 'redis6', node: NodeProcess): Promise<Tool> {
   const { createClient } = await import(kind)
   const socket = { port: node.options.redisPort, reconnectStrategy: () => 50 }
-  const client = createClient({ socket, commandOptions: PATIENT })
+  const client = createClient({ socket, commandOptions: LONG_COMMAND_TIMEOUT })
   client.on('error', () => {})
   await client.connect()
   return {

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict'
 import { NO_REFUSALS, SMALL_STORAGE, withCluster } from '../processes/cluster.ts'
-import { machine } from '../processes/figures.ts'
-import { Load } from '../processes/load.ts'
+import { CounterLoad } from '../processes/counter-load.ts'
+import { machineInfo } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
 import { writeAll } from '../processes/writer.ts'
 
@@ -37,7 +37,7 @@ export function catchUp(options: CatchUpOptions): Promise<CatchUpReport> {
     if (late === undefined || other === undefined) throw new Error('The cluster has three nodes')
     await late.kill()
     const writer = await writeAll(other, { prefix: 'missed', count: options.writes, valueBytes: VALUE_BYTES })
-    const load = await Load.start([leader, other], options.clients)
+    const load = await CounterLoad.start([leader, other], options.clients)
     await load.answers([leader, other], ANSWERS)
     const target = (await leader.status()).commitIndex
     const startMs = performance.now()
@@ -57,11 +57,11 @@ export function catchUp(options: CatchUpOptions): Promise<CatchUpReport> {
     // Each node reads its own state.
     for (const node of cluster.nodes) {
       await writer.verify(node)
-      await load.judge(node, () => 0)
+      await load.verify(node, () => 0)
     }
     const snapshots = (await late.status()).counters.snapshots_received ?? 0
     if (options.by === 'log') assert.equal(snapshots, 0, 'the log reached back far enough')
     else assert.ok(snapshots > 0, 'the log did not reach back far enough')
-    return { ...options, catchUpMs, snapshots, machine: machine() }
+    return { ...options, catchUpMs, snapshots, machine: machineInfo() }
   })
 }

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { httpRequest } from '../clients/http-client.ts'
-import { blocksOfPage } from '../docs/blocks.ts'
+import { blocksOfPage } from '../docs/code-blocks.ts'
 import { BrowserPage } from '../processes/browser.ts'
 import { withCluster } from '../processes/cluster.ts'
-import { lacksPrograms } from '../processes/programs.ts'
+import { lacksExecutables } from '../processes/executables.ts'
 import { until } from '../processes/wait.ts'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
@@ -27,7 +27,7 @@ write()
 </script>`
 
 test('the chat of the documents goes on through a killed leader', {
-  skip: lacksPrograms('chromium') ?? false,
+  skip: lacksExecutables('chromium') ?? false,
 }, async () => {
   const html = blocksOfPage(ROOT, 'docs/live.md').find(({ language }) => language === 'html')?.text ?? ''
   const page = await BrowserPage.serve()

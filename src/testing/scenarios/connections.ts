@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict'
 import { connect, type Socket } from 'node:net'
 import { limits } from '../../protocol/limits.ts'
-import { RespClient } from '../clients/resp-client.ts'
-import { encodeWords } from '../frontends/door-fixture.ts'
+import { RespTestClient } from '../clients/resp-client.ts'
+import { encodeWords } from '../frontends/frontend-fixture.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { pause, until } from '../processes/wait.ts'
 
@@ -40,18 +40,18 @@ export function connections(options: ConnectionsOptions): Promise<ConnectionsRep
   const room = options.idle + options.deaf + options.slow + 10
   return withCluster({ size: 1, flags: { 'max-clients': room } }, async ({ nodes: [node] }) => {
     const port = node?.options.redisPort as number
-    const witness = await RespClient.connect(port)
+    const witness = await RespTestClient.connect(port)
     const sockets: Socket[] = []
     try {
       await witness.command('SET', 'big', Buffer.alloc(VALUE_BYTES, 'x'))
       const baseMiB = await rssMiB(witness)
       await openIdle(port, options.idle, sockets)
       const idleMiB = await rssMiB(witness)
-      for (let i = 0; i < options.deaf; i++) sockets.push(await openDeaf(port))
+      for (let i = 0; i < options.deaf; i++) sockets.push(await openNonReading(port))
       const slow = await Promise.all(
         Array.from({ length: options.slow }, (_, i) => openSlow(port, i, sockets)),
       )
-      await deafAreFull(witness, options)
+      await waitForFullQueues(witness, options)
       for (const socket of sockets.slice(options.idle, options.idle + options.deaf)) {
         socket.write('GET big\r\n'.repeat(DEAF_FLOOD))
       }
@@ -91,7 +91,7 @@ function open(port: number): Promise<Socket> {
 }
 
 /** Opens a connection that requests far more than it will ever read. */
-async function openDeaf(port: number): Promise<Socket> {
+async function openNonReading(port: number): Promise<Socket> {
   const socket = await open(port)
   socket.pause()
   socket.write('GET big\r\n'.repeat(DEAF_GETS))
@@ -128,7 +128,7 @@ function answerTo(socket: Socket, bytes: Buffer): Promise<string> {
 }
 
 /** Waits until the node has buffered enough for each non-reading client to stop reading from it. */
-async function deafAreFull(witness: RespClient, { deaf }: ConnectionsOptions): Promise<void> {
+async function waitForFullQueues(witness: RespTestClient, { deaf }: ConnectionsOptions): Promise<void> {
   await until('replies to pile up', async () => {
     const sizes = await heldBytes(witness)
     return sizes.filter((size) => size > limits.replyQueueBytes).length === deaf
@@ -136,11 +136,11 @@ async function deafAreFull(witness: RespClient, { deaf }: ConnectionsOptions): P
 }
 
 /** The bytes that the node buffers for each client. */
-async function heldBytes(witness: RespClient): Promise<number[]> {
+async function heldBytes(witness: RespTestClient): Promise<number[]> {
   return (await clientLines(witness)).map((line) => Number(/ omem=(\d+) /.exec(line)?.[1]))
 }
 
-async function slowestPing(witness: RespClient): Promise<number> {
+async function slowestPing(witness: RespTestClient): Promise<number> {
   let slowest = 0
   for (let i = 0; i < PINGS; i++) {
     const startMs = performance.now()
@@ -150,13 +150,13 @@ async function slowestPing(witness: RespClient): Promise<number> {
   return Math.round(slowest)
 }
 
-async function clientLines(witness: RespClient): Promise<string[]> {
+async function clientLines(witness: RespTestClient): Promise<string[]> {
   return (await witness.text('CLIENT', 'LIST'))
     .split('\n')
     .filter((line) => line.startsWith('id=') || line.includes(' addr='))
 }
 
-async function rssMiB(witness: RespClient): Promise<number> {
+async function rssMiB(witness: RespTestClient): Promise<number> {
   const info = await witness.text('INFO', 'memory')
   return Math.round(Number(/used_memory_rss:(\d+)/.exec(info)?.[1]) / MiB)
 }

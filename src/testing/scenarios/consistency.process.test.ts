@@ -1,7 +1,7 @@
 /** Tests of the named consistency levels on three real nodes: which reads a node without a quorum still serves. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { RespClient } from '../clients/resp-client.ts'
+import { RespTestClient } from '../clients/resp-client.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { until } from '../processes/wait.ts'
 
@@ -9,7 +9,7 @@ test('without a majority, linearizable reads are refused and stale ones answered
   await withCluster({}, async (cluster) => {
     const [one, two, three] = cluster.nodes
     const port = one?.options.redisPort as number
-    const [plain, stale] = await Promise.all([RespClient.connect(port), RespClient.connect(port)])
+    const [plain, stale] = await Promise.all([RespTestClient.connect(port), RespTestClient.connect(port)])
     assert.equal(await plain.text('SET', 'k', 'v'), '+OK\r\n')
     assert.equal(await stale.text('READONLY'), '+OK\r\n')
     await until('the write to be applied here', async () => (await stale.text('GET', 'k')) === '$1\r\nv\r\n')
@@ -36,7 +36,7 @@ test('without a majority, linearizable reads are refused and stale ones answered
 
 test('RANDOMKEY gives no key whose time is over, and nothing of an empty database', async () => {
   await withCluster({ size: 1 }, async ({ nodes: [node] }) => {
-    const client = await RespClient.connect(node?.options.redisPort as number)
+    const client = await RespTestClient.connect(node?.options.redisPort as number)
     await client.command('SET', 'brief', 'x', 'PX', '30')
     await client.command('SET', 'kept', 'x')
     await until('the key to be over', async () => (await client.text('EXISTS', 'brief')) === ':0\r\n')

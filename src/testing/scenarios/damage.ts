@@ -27,7 +27,7 @@ export function damage({ writes }: { readonly writes: number }): Promise<DamageR
     const leader = await cluster.leader()
     const data = await writeAll(leader, { prefix: 'key', count: writes, valueBytes: VALUE_BYTES })
     await cluster.settled()
-    const shortened = await shortenTables(leader)
+    const shortened = await truncateSSTables(leader)
     const startMs = performance.now()
     // Its clients get an error, never a wrong or missing value.
     await assert.rejects(data.verify(leader), /stored data is damaged and is not served/)
@@ -59,7 +59,7 @@ export function damage({ writes }: { readonly writes: number }): Promise<DamageR
 }
 
 /** Halves every SSTable, including those that compaction creates in the meantime. Returns their number. */
-async function shortenTables({ options }: NodeProcess): Promise<number> {
+async function truncateSSTables({ options }: NodeProcess): Promise<number> {
   const folder = join(options.data, 'store')
   const shortened = new Set<string>()
   for (;;) {

@@ -4,10 +4,10 @@
  * under the same load.
  */
 import { SeededRandom } from '../../lib/random.ts'
-import { RespClient } from '../clients/resp-client.ts'
-import { assertSameReply, CommandScript } from '../engine/command-script.ts'
-import type { Word } from '../engine/engine-client.ts'
-import { MixedScript } from '../engine/mixed-script.ts'
+import { RespTestClient } from '../clients/resp-client.ts'
+import { assertSameReply, CommandGenerator } from '../engine/command-generator.ts'
+import type { TestArgument } from '../engine/engine-client.ts'
+import { MixedGenerator } from '../engine/mixed-generator.ts'
 import {
   comparable,
   isQueueable,
@@ -34,7 +34,7 @@ const ELSEWHERE = new Set(['SWAPDB', 'MOVE', 'COPY', 'FLUSHALL'])
 
 /** A timeout in seconds that is never reached. */
 const LONG = 100
-const MEETINGS: readonly (readonly (readonly Word[])[])[] = [
+const BLOCKING_PAIRS: readonly (readonly (readonly TestArgument[])[])[] = [
   [
     ['BLPOP', 'never', 'key', LONG],
     ['RPUSH', 'key', 'a', 'b'],
@@ -74,14 +74,14 @@ export async function concurrentComparison(options: ConcurrentOptions): Promise<
 }
 
 /** The result of one step: its commands and their replies. */
-type Replies = readonly (readonly [words: readonly Word[], reply: string])[]
+type Replies = readonly (readonly [words: readonly TestArgument[], reply: string])[]
 
 class Actor {
   readonly #options: ConcurrentOptions
   readonly #database: number
   readonly #random: SeededRandom
-  readonly #script: CommandScript
-  readonly #mixed: MixedScript
+  readonly #script: CommandGenerator
+  readonly #mixed: MixedGenerator
   #compared = 0
 
   constructor(options: ConcurrentOptions, database: number) {
@@ -89,15 +89,20 @@ class Actor {
     this.#database = database
     const seed = options.seed * ACTORS + database
     this.#random = new SeededRandom(seed)
-    this.#script = new CommandScript(seed)
-    this.#mixed = new MixedScript(seed)
+    this.#script = new CommandGenerator(seed)
+    this.#mixed = new MixedGenerator(seed)
   }
 
   async run(count: number): Promise<number> {
     const { ports, redisPort } = this.#options
     const port = (offset: number) => ports[(this.#database + offset) % ports.length] as number
     const clients = await Promise.all([port(0), port(1), redisPort, redisPort].map((one) => this.#open(one)))
-    const [own, rival, theirs, theirRival] = clients as [RespClient, RespClient, RespClient, RespClient]
+    const [own, rival, theirs, theirRival] = clients as [
+      RespTestClient,
+      RespTestClient,
+      RespTestClient,
+      RespTestClient,
+    ]
     try {
       while (this.#compared < count) {
         const run = this.#step()
@@ -109,33 +114,33 @@ class Actor {
     }
   }
 
-  async #open(port: number): Promise<RespClient> {
-    const client = await RespClient.connect(port)
+  async #open(port: number): Promise<RespTestClient> {
+    const client = await RespTestClient.connect(port)
     if (this.#options.protocol === 3) await client.command('HELLO', '3')
     await client.command('SELECT', this.#database)
     await client.command('FLUSHDB')
     return client
   }
 
-  #command(): Word[] {
+  #command(): TestArgument[] {
     for (;;) {
       const words = comparable(this.#mixed.command())
       if (!ELSEWHERE.has(String(words[0]).toUpperCase())) return words
     }
   }
 
-  #step(): (own: RespClient, rival: RespClient) => Promise<Replies> {
+  #step(): (own: RespTestClient, rival: RespTestClient) => Promise<Replies> {
     const number = this.#random.below(9)
-    if (number === 0) return this.#waiting()
+    if (number === 0) return this.#blocking()
     return number < 4 ? this.#transaction() : this.#batch()
   }
 
   /** One client blocks on data that the other writes. The replies are the same whichever comes first. */
-  #waiting(): (own: RespClient, rival: RespClient) => Promise<Replies> {
+  #blocking(): (own: RespTestClient, rival: RespTestClient) => Promise<Replies> {
     const [key = 'a'] = this.#script.keys(1)
-    const [waiting, ...bringing] = this.#script.pick(MEETINGS).map((words) => {
+    const [waiting, ...bringing] = this.#script.pick(BLOCKING_PAIRS).map((words) => {
       return words.map((word) => (word === 'key' ? key : word))
-    }) as [Word[], ...Word[][]]
+    }) as [TestArgument[], ...TestArgument[][]]
     return async (own, rival) => {
       const emptied = await pipeline(own, [['DEL', key]])
       const met = await Promise.all([pipeline(own, [waiting]), pipeline(rival, bringing)])
@@ -143,14 +148,14 @@ class Actor {
     }
   }
 
-  #batch(): (own: RespClient) => Promise<Replies> {
+  #batch(): (own: RespTestClient) => Promise<Replies> {
     const commands = Array.from({ length: 1 + this.#random.below(PIPELINE_MAX) }, () => this.#command())
     return (own) => pipeline(own, commands)
   }
 
   /** WATCH, perhaps a change by the rival, MULTI, commands, EXEC. */
-  #transaction(): (own: RespClient, rival: RespClient) => Promise<Replies> {
-    const watch: Word[] = ['WATCH', ...this.#script.keys(2)]
+  #transaction(): (own: RespTestClient, rival: RespTestClient) => Promise<Replies> {
+    const watch: TestArgument[] = ['WATCH', ...this.#script.keys(2)]
     const change = [this.#command()].filter((words) => isWatchable(words) && this.#random.below(2) === 0)
     const queued = this.#script.times(5, () => this.#command()).filter(isQueueable)
     return async (own, rival) => [
@@ -172,7 +177,7 @@ class Actor {
   }
 }
 
-async function pipeline(client: RespClient, commands: readonly Word[][]): Promise<Replies> {
+async function pipeline(client: RespTestClient, commands: readonly TestArgument[][]): Promise<Replies> {
   const replies = await Promise.all(commands.map((words) => client.text(...words)))
   return commands.map((words, i) => [words, replies[i] as string] as const)
 }

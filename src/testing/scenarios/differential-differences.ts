@@ -2,9 +2,9 @@
  * The complete list of intentional differences between Kvorum and the redis-server of the differential tests.
  * Everything else must match byte for byte. docs/compatibility.md documents them for users.
  */
-import type { Word } from '../engine/engine-client.ts'
+import type { TestArgument } from '../engine/engine-client.ts'
 import { sortedReply } from '../engine/sent-reply.ts'
-import { comparable as withoutClock } from '../engine/stream-script.ts'
+import { comparable as withoutClock } from '../engine/stream-generator.ts'
 
 /** Milliseconds differ by the offset between the two servers' clocks, so seconds are compared instead. */
 const IN_SECONDS: Readonly<Record<string, string>> = {
@@ -27,36 +27,42 @@ const ENCODINGS: Readonly<Record<string, RegExp>> = {
   '$8\r\nskiplist\r\n': /listpack\r/,
 }
 
-const WAITING = /^(B[LRZ]|XREAD)/
+const BLOCKING = /^(B[LRZ]|XREAD)/
 const NO_NUMBER = /^-ERR One or more scores can't be converted into double/
 
 /** These commands return a collection's contents, in a different order for large collections. */
 const WITHOUT_ORDER = new Set(['HGETALL', 'HKEYS', 'HVALS', 'SMEMBERS', 'SINTER', 'SUNION', 'SDIFF'])
 
 /** Replaces a command whose reply depends on the clock's milliseconds. */
-export function comparable(words: readonly Word[]): Word[] {
+export function comparable(words: readonly TestArgument[]): TestArgument[] {
   const [name, ...args] = words
-  return [IN_SECONDS[String(name)] ?? (name as Word), ...args]
+  return [IN_SECONDS[String(name)] ?? (name as TestArgument), ...args]
 }
 
 /** Whether the reply contains times, which may differ by a few seconds. */
-export function isTimed(words: readonly Word[]): boolean {
+export function isTimed(words: readonly TestArgument[]): boolean {
   return TIMED.has(nameOf(words))
 }
 
 /** Normalizes what depends on the server: clock-based ids, the sign of 0, and some orderings. */
-export function ordered(words: readonly Word[], reply: string): string {
-  const told = withoutClock(reply).replaceAll('$2\r\n-0\r\n', '$1\r\n0\r\n').replaceAll(',-0\r\n', ',0\r\n')
+export function ordered(words: readonly TestArgument[], reply: string): string {
+  const normalized = withoutClock(reply)
+    .replaceAll('$2\r\n-0\r\n', '$1\r\n0\r\n')
+    .replaceAll(',-0\r\n', ',0\r\n')
   const name = nameOf(words)
-  if (!WITHOUT_ORDER.has(name) || reply.startsWith('-')) return told
-  return sortedReply(told, name === 'HGETALL' ? 2 : 1)
+  if (!WITHOUT_ORDER.has(name) || reply.startsWith('-')) return normalized
+  return sortedReply(normalized, name === 'HGETALL' ? 2 : 1)
 }
 
-export function isReasonedDifference(words: readonly Word[], actual: string, expected: string): boolean {
+export function isReasonedDifference(
+  words: readonly TestArgument[],
+  actual: string,
+  expected: string,
+): boolean {
   // A key that is already expired when it is set counts until it is removed. redis-server never stores it.
   if (words[0] === 'DBSIZE') return Number(actual.slice(1)) >= Number(expected.slice(1))
   // This node may learn of another node's recent write only after the client has blocked.
-  if (WAITING.test(String(words[0])) && actual === '*-1\r\n') return expected.startsWith('-WRONGTYPE')
+  if (BLOCKING.test(String(words[0])) && actual === '*-1\r\n') return expected.startsWith('-WRONGTYPE')
   // In C, a string ends at a zero byte.
   if (words[0] === 'EVAL' && actual.includes('\0')) return String(words[1]).includes('string.format')
   // After redis-server has met a number that is too large, it rejects the next sort key as not a number.
@@ -65,16 +71,16 @@ export function isReasonedDifference(words: readonly Word[], actual: string, exp
 }
 
 /** The replies of the excluded commands would have to be normalized inside the reply of EXEC. */
-export function isQueueable(words: readonly Word[]): boolean {
+export function isQueueable(words: readonly TestArgument[]): boolean {
   const name = nameOf(words)
   return !WITHOUT_ORDER.has(name) && name !== 'OBJECT' && name !== 'DBSIZE'
 }
 
 /** When databases are swapped under a watched key, EXEC compares revisions here and existence in Redis. */
-export function isWatchable(words: readonly Word[]): boolean {
+export function isWatchable(words: readonly TestArgument[]): boolean {
   return nameOf(words) !== 'SWAPDB'
 }
 
-function nameOf(words: readonly Word[]): string {
+function nameOf(words: readonly TestArgument[]): string {
   return String(words[0]).toUpperCase()
 }

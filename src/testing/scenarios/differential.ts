@@ -5,14 +5,14 @@
  */
 import { SeededRandom } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
-import { RespClient } from '../clients/resp-client.ts'
-import { assertSameReply, CommandScript } from '../engine/command-script.ts'
-import type { Word } from '../engine/engine-client.ts'
-import { MixedScript } from '../engine/mixed-script.ts'
-import { ScriptScript } from '../engine/script-script.ts'
-import { WaitingScript } from '../engine/waiting-script.ts'
+import { RespTestClient } from '../clients/resp-client.ts'
+import { BlockingGenerator } from '../engine/blocking-generator.ts'
+import { assertSameReply, CommandGenerator } from '../engine/command-generator.ts'
+import type { TestArgument } from '../engine/engine-client.ts'
+import { LuaGenerator } from '../engine/lua-generator.ts'
+import { MixedGenerator } from '../engine/mixed-generator.ts'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
-import { machine } from '../processes/figures.ts'
+import { machineInfo } from '../processes/statistics.ts'
 import { type RedisServer, startRedisServer } from '../redis-server.ts'
 import { concurrentComparison } from './differential-concurrent.ts'
 import {
@@ -40,7 +40,7 @@ export interface DifferentialReport extends DifferentialOptions {
 }
 
 /** Commands that the connection or the node answers locally, and unknown commands. */
-const OTHERS: readonly (readonly Word[])[] = [
+const OTHERS: readonly (readonly TestArgument[])[] = [
   ['PING'],
   ['PING', 'hello'],
   ['PING', 'too', 'many'],
@@ -90,7 +90,7 @@ const BATCH_MAX = 40
 /** One in this many commands is a script. */
 const SCRIPT_SHARE = 16
 /** One in this many commands may block briefly. */
-const WAITING_SHARE = 100
+const BLOCKING_SHARE = 100
 
 export function differential(options: DifferentialOptions): Promise<DifferentialReport> {
   return withCluster({}, async (cluster) => {
@@ -102,7 +102,7 @@ export function differential(options: DifferentialOptions): Promise<Differential
         const ports = cluster.nodes.map((node) => node.options.redisPort)
         compared += await concurrentComparison({ ...options, ports, redisPort: redis.port, protocol })
       }
-      return { ...options, compared, machine: machine() }
+      return { ...options, compared, machine: machineInfo() }
     } finally {
       await redis.stop()
     }
@@ -128,8 +128,8 @@ async function compare(
   }
 }
 
-async function open(port: number, protocol: 2 | 3): Promise<RespClient> {
-  const client = await RespClient.connect(port)
+async function open(port: number, protocol: 2 | 3): Promise<RespTestClient> {
+  const client = await RespTestClient.connect(port)
   if (protocol === 3) await client.command('HELLO', '3')
   return client
 }
@@ -138,24 +138,29 @@ class Comparison {
   readonly #seed: number
   readonly #protocol: number
   readonly #random: SeededRandom
-  readonly #script: CommandScript
-  readonly #mixed: MixedScript
-  readonly #scripts: ScriptScript
-  readonly #waiting: WaitingScript
+  readonly #script: CommandGenerator
+  readonly #mixed: MixedGenerator
+  readonly #scripts: LuaGenerator
+  readonly #blocking: BlockingGenerator
   /** One connection per node. */
-  readonly #ours: readonly RespClient[]
+  readonly #ours: readonly RespTestClient[]
   /** The same number of connections to redis-server, each in the same state as its counterpart. */
-  readonly #theirs: readonly RespClient[]
+  readonly #theirs: readonly RespTestClient[]
   compared = 0
 
-  constructor(seed: number, protocol: number, ours: readonly RespClient[], theirs: readonly RespClient[]) {
+  constructor(
+    seed: number,
+    protocol: number,
+    ours: readonly RespTestClient[],
+    theirs: readonly RespTestClient[],
+  ) {
     this.#seed = seed
     this.#protocol = protocol
     this.#random = new SeededRandom(seed)
-    this.#script = new CommandScript(seed)
-    this.#mixed = new MixedScript(seed)
-    this.#scripts = new ScriptScript(seed)
-    this.#waiting = new WaitingScript(seed)
+    this.#script = new CommandGenerator(seed)
+    this.#mixed = new MixedGenerator(seed)
+    this.#scripts = new LuaGenerator(seed)
+    this.#blocking = new BlockingGenerator(seed)
     this.#ours = ours
     this.#theirs = theirs
   }
@@ -166,14 +171,14 @@ class Comparison {
     await this.same(Array.from({ length: count }, () => this.#command()))
   }
 
-  #command(): Word[] {
+  #command(): TestArgument[] {
     if (this.#random.below(SCRIPT_SHARE) === 0) return this.#scripts.command()
-    if (this.#random.below(WAITING_SHARE) === 0) return this.#waiting.command()
+    if (this.#random.below(BLOCKING_SHARE) === 0) return this.#blocking.command()
     if (this.#random.below(12) > 0) return this.#data()
     return [...this.#script.pick(OTHERS)]
   }
 
-  #data(): Word[] {
+  #data(): TestArgument[] {
     return comparable(this.#mixed.command())
   }
 
@@ -192,8 +197,11 @@ class Comparison {
   }
 
   /** Sends to both and compares. */
-  async same(commands: readonly Word[][], node = this.#random.below(this.#ours.length)): Promise<void> {
-    const [ours, theirs] = [this.#ours[node] as RespClient, this.#theirs[node] as RespClient]
+  async same(
+    commands: readonly TestArgument[][],
+    node = this.#random.below(this.#ours.length),
+  ): Promise<void> {
+    const [ours, theirs] = [this.#ours[node] as RespTestClient, this.#theirs[node] as RespTestClient]
     const [actual, expected] = await Promise.all([
       Promise.all(commands.map((words) => ours.text(...words))),
       Promise.all(commands.map((words) => theirs.text(...words))),

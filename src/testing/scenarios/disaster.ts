@@ -12,14 +12,14 @@ import { backupName, compareIds, idOfBackup, parseBackupId } from '../../storage
 import { httpRequest } from '../clients/http-client.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
 import { NO_REFUSALS, SMALL_STORAGE, type TestCluster, withCluster } from '../processes/cluster.ts'
-import { machine } from '../processes/figures.ts'
 import { runKvorum, urlOf } from '../processes/kvorum.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { machineInfo } from '../processes/statistics.ts'
 import { pause, until } from '../processes/wait.ts'
-import { holdsPlainKeys, plainKeys } from './backup-contents.ts'
-import { Drill } from './backup-drill.ts'
+import { assertPlainKeys, plainKeys } from './backup-contents.ts'
+import { RestoreDrill } from './backup-drill.ts'
 import { Ledger } from './backup-ledger.ts'
-import { BACKUP, JOIN, returnTo } from './backup-steps.ts'
+import { BACKUP, JOIN, pointInTimeRecovery } from './backup-steps.ts'
 
 export interface DisasterOptions {
   readonly writers: number
@@ -32,34 +32,38 @@ export interface DisasterReport extends DisasterOptions {
 }
 
 /** Rounds that each writer completes before an incident. */
-const TURNS = 3
+const ROUNDS = 3
 /** The precision of a recovery point: the clocks and the log agree within this margin. */
-const EXACT_MS = 250
+const PRECISION_MS = 250
 /** This database is empty until the last disaster. */
 const NEXT_DATABASE = 4
 
 export async function disasters(options: DisasterOptions): Promise<DisasterReport> {
-  const place = await mkdtemp(join(tmpdir(), 'kvorum-place-'))
-  const backups = { 'backup-to': place, 'backup-every': `${options.everySeconds}s`, 'backup-log': 'true' }
+  const destination = await mkdtemp(join(tmpdir(), 'kvorum-place-'))
+  const backups = {
+    'backup-to': destination,
+    'backup-every': `${options.everySeconds}s`,
+    'backup-log': 'true',
+  }
   try {
     return await withCluster({ flags: { ...SMALL_STORAGE, ...NO_REFUSALS, ...backups } }, async (cluster) => {
-      const drill = await Drill.open(cluster, options.writers, place)
+      const drill = await RestoreDrill.open(cluster, options.writers, destination)
       await majorityLost(drill)
       await removedByMistake(drill)
-      await momentWanted(drill, options.writers)
-      return { ...options, machine: machine() }
+      await recoverToPointInTime(drill, options.writers)
+      return { ...options, machine: machineInfo() }
     })
   } finally {
-    await rm(place, { recursive: true, force: true })
+    await rm(destination, { recursive: true, force: true })
   }
 }
 
 /** Two of three nodes are lost, one with its disk. The survivor's applied data is kept, and the other stays out. */
-async function majorityLost(drill: Drill): Promise<void> {
+async function majorityLost(drill: RestoreDrill): Promise<void> {
   const { cluster, ledger } = drill
   const survivor = cluster.others(await cluster.leader())[0] as NodeProcess
   const [former, gone] = cluster.others(survivor) as [NodeProcess, NodeProcess]
-  await ledger.goesOn(TURNS)
+  await ledger.waitForRounds(ROUNDS)
   await Promise.all([former.kill(), gone.kill()])
   const applied = await ledger.appliedBy(survivor)
   await survivor.kill()
@@ -71,9 +75,9 @@ async function majorityLost(drill: Drill): Promise<void> {
   cluster.nodes.splice(0, cluster.nodes.length, survivor)
   drill.restored = survivor
   await survivor.restart()
-  const holds = (turns: readonly number[], name: string): void => {
-    const isWhole = turns.every((turn, id) => turn >= (applied[id] as number))
-    assert.ok(isWhole, `${name} holds ${turns}, and the survivor had applied ${applied}`)
+  const holds = (rounds: readonly number[], name: string): void => {
+    const isWhole = rounds.every((round, id) => round >= (applied[id] as number))
+    assert.ok(isWhole, `${name} holds ${rounds}, and the survivor had applied ${applied}`)
   }
   await drill.compare(holds)
   await drill.run(JOIN)
@@ -100,11 +104,11 @@ async function staysOut(cluster: TestCluster, former: NodeProcess): Promise<void
  * After FLUSHALL, a dropped table and deleted rows, a restore brings back everything without overwriting newer data.
  * Newer backups lack the deleted data.
  */
-async function removedByMistake(drill: Drill): Promise<void> {
+async function removedByMistake(drill: RestoreDrill): Promise<void> {
   const { cluster } = drill
   const node = cluster.node(0)
   await drill.run(BACKUP)
-  const turns = await drill.ledger.read(node)
+  const rounds = await drill.ledger.read(node)
   const before = new Map(await plainKeys(node))
   before.delete('0 table:string')
   await node.command('FLUSHALL')
@@ -124,8 +128,8 @@ async function removedByMistake(drill: Drill): Promise<void> {
     const reply = await node.command('GETDEL', name)
     assert.equal(reply.kind === 'bulk' && reply.bytes.toString(), value)
   }
-  holdsPlainKeys(await plainKeys(node), before)
-  assert.deepEqual(await drill.ledger.read(node), turns)
+  assertPlainKeys(await plainKeys(node), before)
+  assert.deepEqual(await drill.ledger.read(node), rounds)
   const pairs = await rowsOf(node, 'SELECT a, "order", v FROM shop.pairs ORDER BY a, "order"')
   assert.deepEqual(pairs, [
     [1, 'x', 100],
@@ -137,27 +141,29 @@ async function removedByMistake(drill: Drill): Promise<void> {
 }
 
 /** Everything is lost except the backup destination, to which the leader has written backups and the log. */
-async function momentWanted(drill: Drill, writers: number): Promise<void> {
-  const { cluster, place } = drill
+async function recoverToPointInTime(drill: RestoreDrill, writers: number): Promise<void> {
+  const { cluster, destination } = drill
   const ledger = await Ledger.start([...cluster.running], NEXT_DATABASE, writers)
   drill.ledger = ledger
   // The destination also holds backups of the former cluster, so one must be named explicitly.
-  const file = await madeSince(place, Date.now())
-  await ledger.goesOn(TURNS)
+  const file = await waitForBackupSince(destination, Date.now())
+  await ledger.waitForRounds(ROUNDS)
   const least = ledger.acknowledged
-  await pause(EXACT_MS)
-  const moment = new Date()
-  await pause(EXACT_MS)
+  await pause(PRECISION_MS)
+  const timestamp = new Date()
+  await pause(PRECISION_MS)
   const most = ledger.begun
-  await madeSince(place, moment.getTime())
+  await waitForBackupSince(destination, timestamp.getTime())
   await until('the log to be archived', async () => {
     const times = await Promise.all(cluster.running.map(archivedSeconds))
-    return Math.max(...times) * 1_000 > moment.getTime()
+    return Math.max(...times) * 1_000 > timestamp.getTime()
   })
-  await drill.run(returnTo(moment, file))
-  await drill.compare((turns, name) => {
-    const isThen = turns.every((turn, id) => turn >= (least[id] as number) && turn <= (most[id] as number))
-    assert.ok(isThen, `${name} holds ${turns}, wanted between ${least} and ${most}`)
+  await drill.run(pointInTimeRecovery(timestamp, file))
+  await drill.compare((rounds, name) => {
+    const isThen = rounds.every(
+      (round, id) => round >= (least[id] as number) && round <= (most[id] as number),
+    )
+    assert.ok(isThen, `${name} holds ${rounds}, wanted between ${least} and ${most}`)
   })
 }
 
@@ -168,10 +174,10 @@ async function archivedSeconds({ options }: NodeProcess): Promise<number> {
 }
 
 /** Waits for a backup taken after `ms` and returns its path. Backup ids have a resolution of one second. */
-function madeSince(place: string, ms: number): Promise<string> {
+function waitForBackupSince(destination: string, ms: number): Promise<string> {
   return until(`a backup since ${new Date(ms).toISOString()}`, () => {
-    const ids = readdirSync(place).flatMap((name) => idOfBackup(name) ?? [])
+    const ids = readdirSync(destination).flatMap((name) => idOfBackup(name) ?? [])
     const newest = ids.sort(compareIds).at(-1) ?? ''
-    return (parseBackupId(newest)?.timeMs ?? 0) > ms && join(place, backupName(newest))
+    return (parseBackupId(newest)?.timeMs ?? 0) > ms && join(destination, backupName(newest))
   })
 }

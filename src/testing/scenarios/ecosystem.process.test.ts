@@ -18,7 +18,7 @@ import { createClient as createClient6 } from 'redis6'
 import { createStorage } from 'unstorage'
 import redisDriver from 'unstorage/drivers/redis'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
-import { PATIENT } from '../processes/load.ts'
+import { LONG_COMMAND_TIMEOUT } from '../processes/counter-load.ts'
 import { until } from '../processes/wait.ts'
 
 /** Packages without types. */
@@ -291,7 +291,10 @@ describe('reconnecting', () => {
       new Redis6({ port, retryStrategy: () => 50 }),
     ]
     const socket = { port, reconnectStrategy: () => 50 }
-    const [five, six] = [createClient5({ socket }), createClient6({ socket, commandOptions: PATIENT })]
+    const [five, six] = [
+      createClient5({ socket }),
+      createClient6({ socket, commandOptions: LONG_COMMAND_TIMEOUT }),
+    ]
     io5.on('error', () => {})
     io6.on('error', () => {})
     five.on('error', () => {})

@@ -6,8 +6,8 @@
 import type { Connection } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
 import { withCluster } from '../processes/cluster.ts'
-import { cpuUs, machine, type Summary, summarize } from '../processes/figures.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { cpuUs, machineInfo, type Summary, summarize } from '../processes/statistics.ts'
 import { pause, until } from '../processes/wait.ts'
 
 export interface ExpiryOptions {
@@ -40,8 +40,8 @@ export interface ExpiryReport {
   readonly machine: { readonly cores: number; readonly load1: number }
 }
 
-const LIFETIME_MS = 6_000
-const STREAM_LIFETIME_MS = 1_000
+const TTL_MS = 6_000
+const STREAM_TTL_MS = 1_000
 const IDLE_MS = 5_000
 const SLICE_MS = 50
 /** Commands in flight. */
@@ -58,7 +58,7 @@ export function expiry(options: ExpiryOptions): Promise<ExpiryReport> {
       const idleAfter = await idleShare(node)
       const stream = await streamOf(node, connection, options)
       connection.close()
-      return { ...removal, idleBefore, idleAfter, stream, machine: machine() }
+      return { ...removal, idleBefore, idleAfter, stream, machine: machineInfo() }
     },
   )
 }
@@ -68,8 +68,8 @@ async function removeAll(
   connection: Connection,
   keys: number,
 ): Promise<Pick<ExpiryReport, 'removalMs' | 'removalCpuMs' | 'latencyMs'>> {
-  await writeKeys(connection, 'due', keys, LIFETIME_MS)
-  const lastMs = performance.now() + LIFETIME_MS
+  await writeKeys(connection, 'due', keys, TTL_MS)
+  const lastMs = performance.now() + TTL_MS
   const cpuBefore = cpuUs([node.pid])
   const probe = new Probe(node)
   await until('all keys to be removed', async (saw) => {
@@ -90,13 +90,13 @@ async function streamOf(
   const startMs = performance.now()
   const cpuBefore = cpuUs([node.pid])
   const probe = new Probe(node)
-  const living = (keysPerSecond * STREAM_LIFETIME_MS) / 1_000
+  const living = (keysPerSecond * STREAM_TTL_MS) / 1_000
   let written = 0
   let overdue = 0
   for (let at = startMs; at < startMs + seconds * 1_000; at = performance.now()) {
-    const wanted = Math.floor(((at - startMs) * keysPerSecond) / 1_000) - written
-    await writeKeys(connection, `stream:${written}`, wanted, STREAM_LIFETIME_MS)
-    written += wanted
+    const batchSize = Math.floor(((at - startMs) * keysPerSecond) / 1_000) - written
+    await writeKeys(connection, `stream:${written}`, batchSize, STREAM_TTL_MS)
+    written += batchSize
     overdue = Math.max(overdue, (await countKeys(connection)) - living)
     await pause(SLICE_MS)
   }
@@ -108,11 +108,11 @@ async function writeKeys(
   connection: Connection,
   prefix: string,
   count: number,
-  lifetimeMs: number,
+  ttlMs: number,
 ): Promise<void> {
   let flights: Promise<unknown>[] = []
   for (let i = 0; i < count; i++) {
-    flights.push(connection.command('SET', `${prefix}:${i}`, 'value', 'PX', lifetimeMs))
+    flights.push(connection.command('SET', `${prefix}:${i}`, 'value', 'PX', ttlMs))
     if (flights.length < DEPTH && i + 1 < count) continue
     await Promise.all(flights)
     flights = []

@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict'
 import type { Connection } from '../../client/connection.ts'
 import { RULE_TIMES, type TestCluster, withCluster } from '../processes/cluster.ts'
-import { machine, type Summary, summarize } from '../processes/figures.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { machineInfo, type Summary, summarize } from '../processes/statistics.ts'
 
 export interface FarApartOptions {
   readonly rttMs: number
@@ -53,7 +53,7 @@ export function farApart(options: FarApartOptions): Promise<FarApartReport> {
       readElsewhere,
       killed: summarize(gaps.SIGKILL),
       frozen: summarize(gaps.SIGSTOP),
-      machine: machine(),
+      machine: machineInfo(),
     }
   })
 }

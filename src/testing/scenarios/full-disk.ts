@@ -9,11 +9,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ReplyError, replyText } from '../../client/reply.ts'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
-import { machine } from '../processes/figures.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { SmallDisk } from '../processes/small-disk.ts'
+import { machineInfo } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
-import { Writer, writeAll } from '../processes/writer.ts'
+import { KeyWriter, writeAll } from '../processes/writer.ts'
 
 const MiB = 1024 * 1024
 const DISK_BYTES = 80 * MiB
@@ -84,7 +84,7 @@ async function fillAndFree(cluster: TestCluster, disks: readonly SmallDisk[]): P
   await second.verify(cluster.node(1))
   return {
     keysBeforeRefusal: total(first),
-    machine: machine(),
+    machine: machineInfo(),
   }
 }
 
@@ -92,8 +92,8 @@ async function fillAndFree(cluster: TestCluster, disks: readonly SmallDisk[]): P
  * Writes until every node refuses. Compactions that are running at the first refusal may free enough space for growth
  * to be rightly accepted again, in which case it keeps writing.
  */
-async function writeUntilFull(cluster: TestCluster, prefix: string): Promise<Writer[]> {
-  const writers: Writer[] = []
+async function writeUntilFull(cluster: TestCluster, prefix: string): Promise<KeyWriter[]> {
+  const writers: KeyWriter[] = []
   await until('growth to be refused everywhere', async () => {
     writers.push(await writeUntilRefused(cluster, `${prefix}-${writers.length}`))
     return await isGrowthRefused(cluster)
@@ -101,8 +101,8 @@ async function writeUntilFull(cluster: TestCluster, prefix: string): Promise<Wri
   return writers
 }
 
-async function writeUntilRefused(cluster: TestCluster, prefix: string): Promise<Writer> {
-  const writer = new Writer({ prefix, count: Infinity, valueBytes: VALUE_BYTES })
+async function writeUntilRefused(cluster: TestCluster, prefix: string): Promise<KeyWriter> {
+  const writer = new KeyWriter({ prefix, count: Infinity, valueBytes: VALUE_BYTES })
   writer.start(await cluster.node(0).connect())
   await writer.done()
   assert.ok(writer.failure instanceof ReplyError, String(writer.failure))
@@ -114,7 +114,7 @@ async function writeUntilRefused(cluster: TestCluster, prefix: string): Promise<
 async function deleteUntilAccepted(
   cluster: TestCluster,
   disks: readonly SmallDisk[],
-  first: readonly Writer[],
+  first: readonly KeyWriter[],
 ): Promise<void> {
   await Promise.all(disks.map((disk) => disk.fill(DISK_BYTES / 2)))
   const third = await writeUntilFull(cluster, 'third')
@@ -145,10 +145,10 @@ async function growthAccepted(cluster: TestCluster): Promise<void> {
   })
 }
 
-async function verifyAll(writers: readonly Writer[], node: NodeProcess): Promise<void> {
+async function verifyAll(writers: readonly KeyWriter[], node: NodeProcess): Promise<void> {
   for (const writer of writers) await writer.verify(node)
 }
 
-function total(writers: readonly Writer[]): number {
+function total(writers: readonly KeyWriter[]): number {
   return writers.reduce((sum, writer) => sum + writer.acknowledged, 0)
 }

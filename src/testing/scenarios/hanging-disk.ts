@@ -8,9 +8,9 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
-import { machine, type Summary, summarize } from '../processes/figures.ts'
+import { CounterLoad } from '../processes/counter-load.ts'
 import { FreezableDisk } from '../processes/frozen-disk.ts'
-import { Load } from '../processes/load.ts'
+import { machineInfo, type Summary, summarize } from '../processes/statistics.ts'
 
 export interface HangingDiskOptions {
   readonly rounds: number
@@ -52,7 +52,7 @@ async function runRounds(
   disks: readonly FreezableDisk[],
   options: HangingDiskOptions,
 ): Promise<HangingDiskReport> {
-  const load = await Load.start(cluster.nodes, options.clients)
+  const load = await CounterLoad.start(cluster.nodes, options.clients)
   const gaps: number[] = []
   try {
     for (let round = 0; round < options.rounds; round++) gaps.push(await hang(cluster, disks, load))
@@ -62,11 +62,15 @@ async function runRounds(
   }
   await load.stop()
   await cluster.settled()
-  for (const node of cluster.nodes) await load.judge(node, (counter) => counter.mayAdd)
-  return { ...options, acknowledged: load.acknowledged, gapMs: summarize(gaps), machine: machine() }
+  for (const node of cluster.nodes) await load.verify(node, (counter) => counter.mayAdd)
+  return { ...options, acknowledged: load.acknowledged, gapMs: summarize(gaps), machine: machineInfo() }
 }
 
-async function hang(cluster: TestCluster, disks: readonly FreezableDisk[], load: Load): Promise<number> {
+async function hang(
+  cluster: TestCluster,
+  disks: readonly FreezableDisk[],
+  load: CounterLoad,
+): Promise<number> {
   const leader = await cluster.leader()
   const disk = disks[cluster.nodes.indexOf(leader)]
   assert(disk !== undefined)

@@ -11,8 +11,8 @@ import { History } from '../checkers/history.ts'
 import { checkLinearizability } from '../checkers/linearizability.ts'
 import { type KeyInput, type KeyOutput, keyModel } from '../checkers/linearizability-models.ts'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
-import { machine } from '../processes/figures.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { machineInfo } from '../processes/statistics.ts'
 import { pause, until } from '../processes/wait.ts'
 
 export interface HistoriesOptions {
@@ -57,7 +57,7 @@ export function histories(options: HistoriesOptions): Promise<HistoriesReport> {
       try {
         record.start(options.clients)
         await record.more(OPERATIONS_BEFORE)
-        await strike(cluster, fault, record)
+        await injectFault(cluster, fault, record)
         await record.more(OPERATIONS_AFTER)
       } finally {
         record.halt()
@@ -74,11 +74,11 @@ export function histories(options: HistoriesOptions): Promise<HistoriesReport> {
         verdict.kind === 'illegal' ? `${what}: ${verdict.explanation}` : what,
       )
     }
-    return { ...options, operations, unknown, machine: machine() }
+    return { ...options, operations, unknown, machine: machineInfo() }
   })
 }
 
-async function strike(cluster: TestCluster, fault: Fault, record: Recorder): Promise<void> {
+async function injectFault(cluster: TestCluster, fault: Fault, record: Recorder): Promise<void> {
   const leader = await cluster.leader()
   const follower = cluster.others(leader)[0] as NodeProcess
   const victim = fault.endsWith('follower') ? follower : leader

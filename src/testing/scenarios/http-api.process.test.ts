@@ -7,7 +7,7 @@ import { EventSource } from 'undici'
 import { httpRequest } from '../clients/http-client.ts'
 import { BrowserPage } from '../processes/browser.ts'
 import { withCluster } from '../processes/cluster.ts'
-import { lacksPrograms } from '../processes/programs.ts'
+import { lacksExecutables } from '../processes/executables.ts'
 import { until } from '../processes/wait.ts'
 import { watches } from './watches.ts'
 
@@ -129,7 +129,7 @@ test('the native HTTP API', async (t) => {
       }
     })
 
-    const skip = lacksPrograms('chromium') ?? false
+    const skip = lacksExecutables('chromium') ?? false
     await t.test(
       "a browser's EventSource reads a watch from a page of a named origin",
       { skip },

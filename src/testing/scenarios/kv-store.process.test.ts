@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { type HttpAnswer, type HttpOptions, httpRequest } from '../clients/http-client.ts'
+import { httpRequest, type TestHttpOptions, type TestHttpResponse } from '../clients/http-client.ts'
 import type { TestCluster } from '../processes/cluster.ts'
 import { storeCluster } from '../processes/compat-cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
@@ -40,11 +40,11 @@ before(async () => {
 
 after(() => cluster.close())
 
-function at(node: NodeProcess, path: string, options: HttpOptions = {}): Promise<HttpAnswer> {
+function at(node: NodeProcess, path: string, options: TestHttpOptions = {}): Promise<TestHttpResponse> {
   return httpRequest(node.options.httpPort, path, options)
 }
 
-function put(node: NodeProcess, key: string, value: string): Promise<HttpAnswer> {
+function put(node: NodeProcess, key: string, value: string): Promise<TestHttpResponse> {
   return at(node, `${BASE}/kv/${encodeURIComponent(key)}/`, {
     method: 'PUT',
     headers: JSON_TYPE,
@@ -52,7 +52,7 @@ function put(node: NodeProcess, key: string, value: string): Promise<HttpAnswer>
   })
 }
 
-function batch(node: NodeProcess, items: unknown): Promise<HttpAnswer> {
+function batch(node: NodeProcess, items: unknown): Promise<TestHttpResponse> {
   const body = JSON.stringify({ items })
   return at(node, `${BASE}/kv/batch/`, { method: 'POST', headers: JSON_TYPE, body })
 }
@@ -64,7 +64,7 @@ async function range(node: NodeProcess, query: string): Promise<Page> {
 }
 
 /** Asserts the status and the whole body. */
-async function expect(answer: Promise<HttpAnswer>, status: number, body: string): Promise<void> {
+async function expect(answer: Promise<TestHttpResponse>, status: number, body: string): Promise<void> {
   const got = await answer
   assert.deepEqual([got.status, got.text], [status, body])
   if (body !== '') assert.equal(got.headers['content-type'], 'application/json')

@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict'
 import type { ClientLoad } from '../processes/client-load.ts'
 import { NO_REFUSALS, type TestCluster, withCluster } from '../processes/cluster.ts'
-import { machine, type Summary, summarize } from '../processes/figures.ts'
+import { CounterLoad } from '../processes/counter-load.ts'
 import { LiveCopy } from '../processes/live-copy.ts'
-import { Load } from '../processes/load.ts'
 import { SqlLoad } from '../processes/sql-load.ts'
+import { machineInfo, type Summary, summarize } from '../processes/statistics.ts'
 
 export interface LeaderLossOptions {
   readonly signal: 'SIGKILL' | 'SIGSTOP' | 'SIGTERM'
@@ -39,9 +39,9 @@ const ANSWERS_AFTER = 20
 
 export function leaderLoss(options: LeaderLossOptions): Promise<LeaderLossReport> {
   return withCluster({ flags: NO_REFUSALS }, async (cluster) => {
-    const load = await Load.start(cluster.nodes, options.clients)
+    const load = await CounterLoad.start(cluster.nodes, options.clients)
     const report = await loseLeaders(cluster, load, options)
-    return { ...report, signal: options.signal, resent: await judge(cluster, load, options.signal) }
+    return { ...report, signal: options.signal, resent: await verify(cluster, load, options.signal) }
   })
 }
 
@@ -57,7 +57,7 @@ export function sqlLeaderLoss(options: Omit<LeaderLossOptions, 'signal'>): Promi
     )
     const report = await loseLeaders(cluster, load, { ...options, signal: 'SIGKILL' })
     await cluster.settled()
-    await load.judge(cluster.nodes)
+    await load.verify(cluster.nodes)
     for (const copy of copies) for (const node of cluster.nodes) await copy.equals(node)
     for (const copy of copies) copy.close()
     assert(
@@ -75,11 +75,11 @@ async function loseLeaders(
   { rounds, clients, signal }: LeaderLossOptions,
 ): Promise<LossReport> {
   const gaps: number[] = []
-  const { load1 } = machine()
+  const { load1 } = machineInfo()
   for (let round = 0; round < rounds; round++) gaps.push(await loseLeader(cluster, load, signal))
   await load.stop()
   const { acknowledged } = load
-  return { rounds, clients, acknowledged, gapMs: summarize(gaps), machine: { ...machine(), load1 } }
+  return { rounds, clients, acknowledged, gapMs: summarize(gaps), machine: { ...machineInfo(), load1 } }
 }
 
 /** Runs one round and returns the longest pause that clients of the survivors saw. */
@@ -112,11 +112,11 @@ async function loseLeader(
 }
 
 /** Compares every counter with its acknowledged increments and returns the total excess. */
-function judge(cluster: TestCluster, load: Load, signal: NodeJS.Signals): Promise<number> {
+function verify(cluster: TestCluster, load: CounterLoad, signal: NodeJS.Signals): Promise<number> {
   for (const { key, kind, errors } of load.clients) {
     // Only the clients of a frozen node may get an unknown outcome.
     if (signal !== 'SIGSTOP') assert.deepEqual(errors, [], `${key} (${kind}) saw errors`)
   }
   // R17: a node that shuts down answers what it has read and does not execute what it has not read.
-  return load.judge(cluster.node(0), (counter) => (signal === 'SIGTERM' ? 0 : counter.mayAdd))
+  return load.verify(cluster.node(0), (counter) => (signal === 'SIGTERM' ? 0 : counter.mayAdd))
 }

@@ -1,7 +1,7 @@
 /** Tests of slow and cut links between real processes. Long version: npm run faults -- late-writes overload. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { hasNamespaces } from '../processes/namespaces.ts'
+import { hasNamespaces } from '../processes/network-namespaces.ts'
 import { lateWrites, overload } from './links.ts'
 
 test('a write through a follower that was cut off does not replace a newer one', async (t) => {

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { replyText } from '../../client/reply.ts'
 import { must } from '../../lib/assert.ts'
 import { RULE_TIMES, type TestCluster, withCluster } from '../processes/cluster.ts'
-import { Hosts } from '../processes/namespaces.ts'
+import { VirtualHosts } from '../processes/network-namespaces.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { pause, until } from '../processes/wait.ts'
 
@@ -18,8 +18,8 @@ export interface OverloadReport {
   readonly unknown: number
 }
 
-async function onHosts<T>(use: (cluster: TestCluster, hosts: Hosts) => Promise<T>): Promise<T> {
-  const hosts = await Hosts.open(3)
+async function onHosts<T>(use: (cluster: TestCluster, hosts: VirtualHosts) => Promise<T>): Promise<T> {
+  const hosts = await VirtualHosts.open(3)
   try {
     const flags = { insecure: 'true', ...RULE_TIMES }
     return await withCluster({ places: hosts.places, flags }, (cluster) => use(cluster, hosts))

@@ -6,10 +6,10 @@ import assert from 'node:assert/strict'
 import { ReplyError, replyText } from '../../client/reply.ts'
 import { errors } from '../../protocol/errors.ts'
 import { RULE_TIMES, withCluster } from '../processes/cluster.ts'
-import { machine, type Summary, summarize } from '../processes/figures.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { machineInfo, type Summary, summarize } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
-import { type Writer, writeAll } from '../processes/writer.ts'
+import { type KeyWriter, writeAll } from '../processes/writer.ts'
 
 export interface MajorityOptions {
   readonly rounds: number
@@ -31,7 +31,7 @@ export function majority(options: MajorityOptions): Promise<MajorityReport> {
   return withCluster({ flags: RULE_TIMES }, async (cluster) => {
     const first: number[] = []
     const later: number[] = []
-    const writers: Writer[] = []
+    const writers: KeyWriter[] = []
     for (let round = 0; round < options.rounds; round++) {
       const write = async (node: NodeProcess, stage: string): Promise<void> => {
         const prefix = `majority:${round}:${stage}:${node.name}`
@@ -65,7 +65,7 @@ export function majority(options: MajorityOptions): Promise<MajorityReport> {
       ...options,
       firstRefusalMs: summarize(first),
       refusalMs: summarize(later),
-      machine: machine(),
+      machine: machineInfo(),
     }
   })
 }
@@ -74,7 +74,7 @@ export function majority(options: MajorityOptions): Promise<MajorityReport> {
 async function refusalMs(
   node: NodeProcess,
   name: 'GET' | 'SET',
-  wanted: readonly string[] = [errors.NO_QUORUM.resp],
+  expected: readonly string[] = [errors.NO_QUORUM.resp],
 ): Promise<number> {
   const connection = await node.connect()
   const start = performance.now()
@@ -83,7 +83,7 @@ async function refusalMs(
     assert.fail(`${node.name} answered ${name} without a majority`)
   } catch (error) {
     assert.ok(error instanceof ReplyError, String(error))
-    assert.ok(wanted.includes(error.message), `${node.name} answered ${name}: ${error.message}`)
+    assert.ok(expected.includes(error.message), `${node.name} answered ${name}: ${error.message}`)
     return Math.round((performance.now() - start) * 10) / 10
   } finally {
     connection.close()

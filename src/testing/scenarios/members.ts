@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict'
 import { rm } from 'node:fs/promises'
 import { NO_REFUSALS, TestCluster, withCluster } from '../processes/cluster.ts'
-import { machine } from '../processes/figures.ts'
+import { CounterLoad } from '../processes/counter-load.ts'
 import { askKvorum, peerAddress } from '../processes/kvorum.ts'
-import { Load } from '../processes/load.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { machineInfo } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
 import { writeAll } from '../processes/writer.ts'
 
@@ -32,7 +32,7 @@ export function members(options: MembersOptions): Promise<MembersReport> {
   return withCluster({ size: 1, flags: NO_REFUSALS }, async (cluster) => {
     const one = cluster.node(0)
     const data = await writeAll(one, { prefix: 'before', count: options.writes, valueBytes: VALUE_BYTES })
-    const load = await Load.start([one], options.clients)
+    const load = await CounterLoad.start([one], options.clients)
     const addMs: number[] = []
     for (const name of ['n2', 'n3']) {
       const node = await cluster.addProcess(name, TestCluster.members(cluster.nodes))
@@ -59,8 +59,8 @@ export function members(options: MembersOptions): Promise<MembersReport> {
     await servesWhile(load, one)
     await load.stop()
     for (const { key, errors } of load.clients) assert.deepEqual(errors, [], `${key} saw errors`)
-    await load.judge(three, () => 0)
-    return { ...options, acknowledged: load.acknowledged, addMs, replaceMs, machine: machine() }
+    await load.verify(three, () => 0)
+    return { ...options, acknowledged: load.acknowledged, addMs, replaceMs, machine: machineInfo() }
   })
 }
 
@@ -72,7 +72,7 @@ async function voterNames(node: NodeProcess): Promise<string[]> {
     .sort()
 }
 
-async function servesWhile(load: Load, node: NodeProcess): Promise<void> {
+async function servesWhile(load: CounterLoad, node: NodeProcess): Promise<void> {
   load.mark()
   await load.answers([node], ANSWERS)
 }

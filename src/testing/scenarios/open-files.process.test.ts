@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { RespClient } from '../clients/resp-client.ts'
-import { RawClient } from '../frontends/door-fixture.ts'
+import { RespTestClient } from '../clients/resp-client.ts'
+import { RawClient } from '../frontends/frontend-fixture.ts'
 import { withCluster } from '../processes/cluster.ts'
 
 /** More than the number of the binary's modules, which are all open briefly at startup. */
@@ -15,7 +15,7 @@ const LOW_LIMIT = { host: '127.0.0.1', prefix: ['sh', '-c', `ulimit -n ${OPEN_FI
 test('R20: clients beyond the limit on open files are told so, counted and logged', () =>
   withCluster({ size: 1, places: [LOW_LIMIT] }, async ({ nodes: [node] }) => {
     const port = node?.options.redisPort as number
-    const witness = await RespClient.connect(port)
+    const witness = await RespTestClient.connect(port)
     const [, , , , shown = ''] = (await witness.text('CONFIG', 'GET', 'maxclients')).split('\r\n')
     assert.ok(Number(shown) > 0 && Number(shown) < OPEN_FILES, shown)
     const clients: RawClient[] = []

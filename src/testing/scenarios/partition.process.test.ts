@@ -1,6 +1,6 @@
 /** Tests of network partitions between nodes. npm run faults -- partition runs the long version. */
 import { test } from 'node:test'
-import { hasNamespaces } from '../processes/namespaces.ts'
+import { hasNamespaces } from '../processes/network-namespaces.ts'
 import { BOTH_WAYS, ONE_WAY, partition } from './partition.ts'
 
 test('a node that is cut off refuses, the majority serves, and healed it follows', async (t) => {

@@ -6,23 +6,23 @@
 import assert from 'node:assert/strict'
 import { must } from '../../lib/assert.ts'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
-import { machine, type Summary, summarize } from '../processes/figures.ts'
-import { Load } from '../processes/load.ts'
-import { type Direction, Hosts } from '../processes/namespaces.ts'
+import { CounterLoad } from '../processes/counter-load.ts'
+import { type TrafficDirection, VirtualHosts } from '../processes/network-namespaces.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { machineInfo, type Summary, summarize } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
 
 /** Which node is isolated in a round, and in which direction. */
-export interface Cut {
+export interface PartitionCut {
   readonly who: 'leader' | 'follower'
-  readonly direction: Direction
+  readonly direction: TrafficDirection
 }
 
-export const BOTH_WAYS: readonly Cut[] = [
+export const BOTH_WAYS: readonly PartitionCut[] = [
   { who: 'leader', direction: 'both' },
   { who: 'follower', direction: 'both' },
 ]
-export const ONE_WAY: readonly Cut[] = [
+export const ONE_WAY: readonly PartitionCut[] = [
   { who: 'leader', direction: 'out' },
   { who: 'leader', direction: 'in' },
   { who: 'follower', direction: 'out' },
@@ -31,7 +31,7 @@ export const ONE_WAY: readonly Cut[] = [
 
 export interface PartitionOptions {
   /** One per round, cycling through the list. */
-  readonly cuts: readonly Cut[]
+  readonly cuts: readonly PartitionCut[]
   readonly rounds: number
   readonly clients: number
 }
@@ -48,7 +48,7 @@ const ANSWERS_BEFORE = 5
 const ANSWERS_AFTER = 20
 
 export async function partition(options: PartitionOptions): Promise<PartitionReport> {
-  const hosts = await Hosts.open(3)
+  const hosts = await VirtualHosts.open(3)
   try {
     const cluster = { places: hosts.places, flags: { insecure: 'true' } }
     return await withCluster(cluster, (nodes) => runRounds(nodes, hosts, options))
@@ -59,10 +59,10 @@ export async function partition(options: PartitionOptions): Promise<PartitionRep
 
 async function runRounds(
   cluster: TestCluster,
-  hosts: Hosts,
+  hosts: VirtualHosts,
   options: PartitionOptions,
 ): Promise<PartitionReport> {
-  const load = await Load.start(cluster.nodes, options.clients)
+  const load = await CounterLoad.start(cluster.nodes, options.clients)
   const gaps: { leader: number[]; follower: number[] } = { leader: [], follower: [] }
   for (let round = 0; round < options.rounds; round++) {
     const leader = await cluster.leader()
@@ -75,20 +75,20 @@ async function runRounds(
   }
   await load.stop()
   await cluster.settled()
-  for (const node of cluster.nodes) await load.judge(node, (counter) => counter.mayAdd)
+  for (const node of cluster.nodes) await load.verify(node, (counter) => counter.mayAdd)
   return {
     ...options,
     acknowledged: load.acknowledged,
     leaderGapMs: summarize(gaps.leader),
     followerGapMs: summarize(gaps.follower),
-    machine: machine(),
+    machine: machineInfo(),
   }
 }
 
 /** Returns the longest pause that clients of the majority saw. */
 async function servesWithout(
   cluster: TestCluster,
-  load: Load,
+  load: CounterLoad,
   cut: NodeProcess,
   cutOff: () => Promise<void>,
 ): Promise<number> {
@@ -106,7 +106,12 @@ async function servesWithout(
   return gap
 }
 
-async function healed(cluster: TestCluster, hosts: Hosts, load: Load, cut: NodeProcess): Promise<void> {
+async function healed(
+  cluster: TestCluster,
+  hosts: VirtualHosts,
+  load: CounterLoad,
+  cut: NodeProcess,
+): Promise<void> {
   await hosts.heal(cluster.nodes.indexOf(cut))
   await cut.ready()
   load.mark()

@@ -2,9 +2,9 @@
  * Power-loss scenario: all nodes are killed at once under load, once per round. Every acknowledged write must survive.
  */
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
-import { machine } from '../processes/figures.ts'
-import { Load } from '../processes/load.ts'
-import { Writer } from '../processes/writer.ts'
+import { CounterLoad } from '../processes/counter-load.ts'
+import { machineInfo } from '../processes/statistics.ts'
+import { KeyWriter } from '../processes/writer.ts'
 
 export interface PowerLossOptions {
   readonly rounds: number
@@ -23,22 +23,22 @@ const VALUE_BYTES = 100
 
 export function powerLoss(options: PowerLossOptions): Promise<PowerLossReport> {
   return withCluster({}, async (cluster) => {
-    const load = await Load.start(cluster.nodes, options.clients)
-    const writers: Writer[] = []
+    const load = await CounterLoad.start(cluster.nodes, options.clients)
+    const writers: KeyWriter[] = []
     for (let round = 0; round < options.rounds; round++)
       writers.push(...(await losePower(cluster, load, round)))
     await load.stop()
     for (const writer of writers) await writer.verify(cluster.node(0))
-    await load.judge(cluster.node(1), (counter) => counter.mayAdd)
+    await load.verify(cluster.node(1), (counter) => counter.mayAdd)
     const keys = writers.reduce((sum, writer) => sum + writer.acknowledged, 0)
-    return { ...options, increments: load.acknowledged, keys, machine: machine() }
+    return { ...options, increments: load.acknowledged, keys, machine: machineInfo() }
   })
 }
 
-async function losePower(cluster: TestCluster, load: Load, round: number): Promise<Writer[]> {
-  const writers: Writer[] = []
+async function losePower(cluster: TestCluster, load: CounterLoad, round: number): Promise<KeyWriter[]> {
+  const writers: KeyWriter[] = []
   for (const node of cluster.nodes) {
-    const writer = new Writer({
+    const writer = new KeyWriter({
       prefix: `power:${round}:${node.name}`,
       count: Infinity,
       valueBytes: VALUE_BYTES,

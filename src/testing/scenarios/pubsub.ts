@@ -5,24 +5,24 @@
  */
 import assert from 'node:assert/strict'
 import { NO_REFUSALS, type TestCluster, withCluster } from '../processes/cluster.ts'
-import { type ClientKind, clientKinds } from '../processes/load.ts'
+import { type ClientKind, clientKinds } from '../processes/counter-load.ts'
 import {
   type Acknowledged,
   CHANNEL,
   openPublisher,
-  type Publisher,
-  Subscriber,
+  type PublisherClient,
+  SubscriberClient,
 } from '../processes/pubsub-clients.ts'
 import { until } from '../processes/wait.ts'
 
-export interface PubSubOptions {
+export interface PubSubFailoverOptions {
   /** How often the leader is killed. */
   readonly rounds: number
   /** Acknowledged messages per surviving publisher and round, both before and after the kill. */
   readonly messages: number
 }
 
-export interface PubSubReport {
+export interface PubSubFailoverReport {
   readonly rounds: number
   readonly subscribers: number
   readonly acknowledged: number
@@ -34,10 +34,10 @@ export interface PubSubReport {
 const PUBLISHER_KINDS: readonly ClientKind[] = ['ioredis5', 'redis6']
 const END = 'end'
 
-export function pubSubThroughKills(options: PubSubOptions): Promise<PubSubReport> {
+export function pubSubThroughKills(options: PubSubFailoverOptions): Promise<PubSubFailoverReport> {
   return withCluster({ flags: NO_REFUSALS }, async (cluster) => {
     const subscribers = await Promise.all(
-      cluster.nodes.flatMap((node) => clientKinds.map((kind) => Subscriber.open(kind, node))),
+      cluster.nodes.flatMap((node) => clientKinds.map((kind) => SubscriberClient.open(kind, node))),
     )
     const publishers = await Promise.all(
       cluster.nodes.flatMap((node) =>
@@ -51,7 +51,7 @@ export function pubSubThroughKills(options: PubSubOptions): Promise<PubSubReport
       }
       await Promise.all(publishers.map((publisher) => publisher.stop()))
       await publishEnd(cluster, subscribers)
-      return judge(options, publishers, subscribers)
+      return verify(options, publishers, subscribers)
     } finally {
       for (const subscriber of subscribers) subscriber.close()
     }
@@ -60,8 +60,8 @@ export function pubSubThroughKills(options: PubSubOptions): Promise<PubSubReport
 
 async function killLeader(
   cluster: TestCluster,
-  publishers: readonly Publisher[],
-  subscribers: readonly Subscriber[],
+  publishers: readonly PublisherClient[],
+  subscribers: readonly SubscriberClient[],
   messages: number,
 ): Promise<void> {
   const leader = await cluster.leader()
@@ -86,13 +86,13 @@ async function killLeader(
 }
 
 /** Failures of each publisher up to the last round. */
-const failures = new WeakMap<Publisher, number>()
+const failures = new WeakMap<PublisherClient, number>()
 
-function failedBefore(publisher: Publisher): number {
+function failedBefore(publisher: PublisherClient): number {
   return failures.get(publisher) ?? 0
 }
 
-async function moreAcknowledged(publishers: readonly Publisher[], count: number): Promise<void> {
+async function moreAcknowledged(publishers: readonly PublisherClient[], count: number): Promise<void> {
   const goals = publishers.map(({ acknowledged }) => acknowledged.length + count)
   await until(`${count} more messages of each publisher`, () =>
     publishers.every(({ acknowledged }, i) => acknowledged.length >= (goals[i] as number)),
@@ -100,7 +100,7 @@ async function moreAcknowledged(publishers: readonly Publisher[], count: number)
 }
 
 /** Publishes a final message, which every subscriber receives after all others. */
-async function publishEnd(cluster: TestCluster, subscribers: readonly Subscriber[]): Promise<void> {
+async function publishEnd(cluster: TestCluster, subscribers: readonly SubscriberClient[]): Promise<void> {
   const connection = await cluster.node(0).connect()
   try {
     await until('the last message at every subscriber', async () => {
@@ -112,11 +112,11 @@ async function publishEnd(cluster: TestCluster, subscribers: readonly Subscriber
   }
 }
 
-function judge(
-  { rounds }: PubSubOptions,
-  publishers: readonly Publisher[],
-  subscribers: readonly Subscriber[],
-): PubSubReport {
+function verify(
+  { rounds }: PubSubFailoverOptions,
+  publishers: readonly PublisherClient[],
+  subscribers: readonly SubscriberClient[],
+): PubSubFailoverReport {
   const acknowledged = publishers.flatMap((publisher) => publisher.acknowledged)
   const numbers = new Map(acknowledged.map(({ message, number }) => [message, number]))
   const byNumber = [...acknowledged].sort((a, b) => a.number - b.number)

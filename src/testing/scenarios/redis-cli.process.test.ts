@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { withCluster } from '../processes/cluster.ts'
 import { hasRedisTools } from './basics.ts'
-import { type CliOptions, type CliRun, runTool } from './redis-cli.ts'
+import { type RedisCliOptions, type RedisCliRun, runTool } from './redis-cli.ts'
 
-type Cli = (args: readonly string[], options?: CliOptions) => Promise<CliRun>
+type Cli = (args: readonly string[], options?: RedisCliOptions) => Promise<RedisCliRun>
 
 const PASSWORD = 'sesame'
 

@@ -6,13 +6,13 @@ import { spawn } from 'node:child_process'
 
 const LIMIT_MS = 120_000
 
-export interface CliRun {
+export interface RedisCliRun {
   readonly status: number | null
   /** Standard output, then standard error. */
   readonly text: string
 }
 
-export interface CliOptions {
+export interface RedisCliOptions {
   readonly input?: string | Buffer
   /** The input is typed once the output matches this, because a terminal drops earlier input. */
   readonly prompt?: RegExp
@@ -21,10 +21,15 @@ export interface CliOptions {
 }
 
 /** Runs an executable until it exits, matches `enough` or times out. */
-export function runTool(program: string, args: readonly string[], options: CliOptions = {}): Promise<CliRun> {
+export function runTool(
+  executable: string,
+  args: readonly string[],
+  options: RedisCliOptions = {},
+): Promise<RedisCliRun> {
   return new Promise((resolve, reject) => {
     // A process that never exits must not keep its output in a buffer.
-    const words = options.enough === undefined ? [program, ...args] : ['stdbuf', '-oL', program, ...args]
+    const words =
+      options.enough === undefined ? [executable, ...args] : ['stdbuf', '-oL', executable, ...args]
     const child = spawn(words[0] as string, words.slice(1), { stdio: ['pipe', 'pipe', 'pipe'] })
     const [out, err] = [collect(child.stdout), collect(child.stderr)]
     const limit = setTimeout(() => child.kill('SIGKILL'), LIMIT_MS)

@@ -15,7 +15,7 @@ import { Redis as Redis5 } from 'ioredis5'
 import { Redis as Redis6 } from 'ioredis6'
 import { createClient, defineScript } from 'redis6'
 import { NO_REFUSALS, type TestCluster, withCluster } from '../processes/cluster.ts'
-import { PATIENT } from '../processes/load.ts'
+import { LONG_COMMAND_TIMEOUT } from '../processes/counter-load.ts'
 import { until } from '../processes/wait.ts'
 
 /** Packages without types. */
@@ -248,7 +248,7 @@ describe('clients with scripts of their own', () => {
   test('node-redis: defineScript, scriptLoad and evalSha', async () => {
     const connection = createClient({
       socket: { port: cluster.node(1).options.redisPort },
-      commandOptions: PATIENT,
+      commandOptions: LONG_COMMAND_TIMEOUT,
       scripts: {
         compareAndDelete: defineScript({
           SCRIPT: COMPARE_AND_DELETE,

@@ -7,8 +7,8 @@ import { hostname } from 'node:os'
 import { must } from '../../lib/assert.ts'
 import { askSql, rowsOf, runSql } from '../clients/sql-request.ts'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
-import { machine, type Summary, summarize } from '../processes/figures.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { machineInfo, type Summary, summarize } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
 
 export interface SqlMajorityReport {
@@ -33,12 +33,12 @@ export function sqlMajority(rounds: number): Promise<SqlMajorityReport> {
       await withoutOne(cluster, round)
       refusals.push(...(await withoutTwo(cluster, round)))
     }
-    return { rounds, refusalMs: summarize(refusals), machine: machine() }
+    return { rounds, refusalMs: summarize(refusals), machine: machineInfo() }
   })
 }
 
 /** Asserts that a query returns `rows` on every node. */
-async function seen(nodes: readonly NodeProcess[], sql: string, rows: Rows): Promise<void> {
+async function assertRowsEverywhere(nodes: readonly NodeProcess[], sql: string, rows: Rows): Promise<void> {
   const answers = await Promise.all(nodes.map((node) => rowsOf(node, sql)))
   for (const [i, answer] of answers.entries()) assert.deepEqual(answer, rows, `${nodes[i]?.name}: ${sql}`)
 }
@@ -50,28 +50,32 @@ function valuesOf(count: number, row: (i: number) => string): string {
 export async function throughEveryNode({ nodes }: TestCluster): Promise<void> {
   const [n1, n2, n3] = nodes as [NodeProcess, NodeProcess, NodeProcess]
   await runSql(n1, 'CREATE NAMESPACE app')
-  await seen(nodes, "SELECT name FROM system.namespaces WHERE name = 'app'", [['app']])
+  await assertRowsEverywhere(nodes, "SELECT name FROM system.namespaces WHERE name = 'app'", [['app']])
   await runSql(n2, 'CREATE TABLE app.items (id BIGINT PRIMARY KEY, category TEXT)')
-  await seen(nodes, 'SELECT id FROM app.items', [])
+  await assertRowsEverywhere(nodes, 'SELECT id FROM app.items', [])
   await runSql(n3, 'ALTER TABLE app.items ADD COLUMN amount INT')
-  await seen(nodes, 'SELECT amount FROM app.items', [])
+  await assertRowsEverywhere(nodes, 'SELECT amount FROM app.items', [])
 
   const rows = valuesOf(ROWS, (i) => `${i}, '${i % 2 === 0 ? 'even' : 'odd'}', 1`)
   await runSql(n1, `INSERT INTO app.items (id, category, amount) VALUES ${rows}`)
   const ids = Array.from({ length: ROWS }, (_, i) => [String(i)])
-  await seen(nodes, 'SELECT id FROM app.items ORDER BY id', ids)
+  await assertRowsEverywhere(nodes, 'SELECT id FROM app.items ORDER BY id', ids)
   const inserts = nodes.flatMap((node, n) =>
     Array.from({ length: ROWS_EACH }, (_, i) =>
       runSql(node, `INSERT INTO app.items (id, category) VALUES (${1_000 * (n + 1) + i}, 'late')`),
     ),
   )
   await Promise.all(inserts)
-  await seen(nodes, "SELECT COUNT(*) FROM app.items WHERE category = 'late'", [[String(3 * ROWS_EACH)]])
+  await assertRowsEverywhere(nodes, "SELECT COUNT(*) FROM app.items WHERE category = 'late'", [
+    [String(3 * ROWS_EACH)],
+  ])
   await runSql(n2, "UPDATE app.items SET amount = amount + 1 WHERE category = 'odd'")
   await runSql(n3, "DELETE FROM app.items WHERE category <> 'odd'")
-  await seen(nodes, 'SELECT category, amount, COUNT(*) FROM app.items GROUP BY category, amount', [
-    ['odd', 2, String(ROWS / 2)],
-  ])
+  await assertRowsEverywhere(
+    nodes,
+    'SELECT category, amount, COUNT(*) FROM app.items GROUP BY category, amount',
+    [['odd', 2, String(ROWS / 2)]],
+  )
   await runSql(n2, 'DROP TABLE app.items')
   for (const node of nodes)
     assert.match((await askSql(node, 'TABLE app.items')).error?.message ?? '', /items/)
@@ -103,17 +107,17 @@ export async function clusterInTables({ nodes }: TestCluster): Promise<void> {
 /** The others make every kind of change while one node is down. It must have them all when it returns. */
 export async function withoutOne(cluster: TestCluster, round: number): Promise<void> {
   const leader = await cluster.leader()
-  const away = round % 2 === 0 ? leader : must(cluster.others(leader)[0], 'follower')
+  const downNode = round % 2 === 0 ? leader : must(cluster.others(leader)[0], 'follower')
   const space = `one${round}`
   const table = '(id BIGINT PRIMARY KEY, name TEXT)'
   const tables = ['kept', 'emptied', 'dropped'].map((name) => `CREATE TABLE ${space}.${name} ${table}`)
-  await runSql(away, `CREATE NAMESPACE IF NOT EXISTS ${space}; ${tables.join(';')}`)
+  await runSql(downNode, `CREATE NAMESPACE IF NOT EXISTS ${space}; ${tables.join(';')}`)
   for (const name of ['kept', 'emptied', 'dropped'])
     await runSql(
-      away,
+      downNode,
       `INSERT INTO ${space}.${name} (id, name) VALUES ${valuesOf(ROWS, (i) => `${i}, 'old'`)}`,
     )
-  await away.kill()
+  await downNode.kill()
   const [a, b] = cluster.running as [NodeProcess, NodeProcess]
   await runSql(a, `CREATE NAMESPACE IF NOT EXISTS ${space}_late; CREATE TABLE ${space}_late.made ${table}`)
   await runSql(b, `INSERT INTO ${space}_late.made (id, name) VALUES ${valuesOf(ROWS, (i) => `${i}, 'new'`)}`)
@@ -128,8 +132,8 @@ export async function withoutOne(cluster: TestCluster, round: number): Promise<v
     `BEGIN; INSERT INTO ${space}.emptied (id, name) VALUES (1, 'one'); DELETE FROM ${space}.kept WHERE id = 0; COMMIT`,
   )
   await flushed(cluster.running, `${space}.kept`)
-  await away.restart()
-  await seen(
+  await downNode.restart()
+  await assertRowsEverywhere(
     cluster.nodes,
     `SELECT name, amount, COUNT(*) FROM ${space}.kept GROUP BY name, amount ORDER BY name`,
     [
@@ -137,10 +141,10 @@ export async function withoutOne(cluster: TestCluster, round: number): Promise<v
       ['old', 7, '40'],
     ],
   )
-  await seen(cluster.nodes, `SELECT id, name FROM ${space}.emptied`, [['1', 'one']])
-  await seen(cluster.nodes, `SELECT COUNT(*) FROM ${space}_late.made`, [[String(ROWS)]])
+  await assertRowsEverywhere(cluster.nodes, `SELECT id, name FROM ${space}.emptied`, [['1', 'one']])
+  await assertRowsEverywhere(cluster.nodes, `SELECT COUNT(*) FROM ${space}_late.made`, [[String(ROWS)]])
   const names = `SELECT table_name FROM system.tables WHERE namespace_id = '${space}' ORDER BY table_name`
-  await seen(cluster.nodes, names, [['emptied'], ['kept']])
+  await assertRowsEverywhere(cluster.nodes, names, [['emptied'], ['kept']])
   await cluster.settled()
   const own = await Promise.all(
     cluster.nodes.map((node) => rowsOf(node, `SELECT * FROM ${space}.kept ORDER BY id`, { isStale: true })),
@@ -200,6 +204,6 @@ export async function withoutTwo(cluster: TestCluster, round: number): Promise<n
   }
   assert.deepEqual(await rowsOf(left, `SELECT n FROM ${space}.t`, { isStale: true }), [[1]])
   await Promise.all(others.map((node) => node.restart()))
-  await seen(cluster.nodes, `SELECT id, n FROM ${space}.t`, [[1, 1]])
+  await assertRowsEverywhere(cluster.nodes, `SELECT id, n FROM ${space}.t`, [[1, 1]])
   return times
 }

@@ -1,9 +1,9 @@
 /** Tests of CLIENT TRACKING across a cluster, and of how a node that skipped log entries treats its listeners. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { RespClient } from '../clients/resp-client.ts'
+import { RespTestClient } from '../clients/resp-client.ts'
 import { NO_REFUSALS, SMALL_STORAGE, type TestCluster, withCluster } from '../processes/cluster.ts'
-import { PATIENT } from '../processes/load.ts'
+import { LONG_COMMAND_TIMEOUT } from '../processes/counter-load.ts'
 import { until } from '../processes/wait.ts'
 import { writeAll } from '../processes/writer.ts'
 
@@ -25,7 +25,12 @@ async function cachesFollow(cluster: TestCluster, kind: 'redis5' | 'redis6'): Pr
     () => new BasicClientSideCache({ ttl: 0, maxEntries: 10, evictPolicy: 'LRU' }),
   )
   const clients = cluster.nodes.map(({ options: { host, redisPort: port } }, i) =>
-    createClient({ RESP: 3, socket: { host, port }, clientSideCache: caches[i], commandOptions: PATIENT }),
+    createClient({
+      RESP: 3,
+      socket: { host, port },
+      clientSideCache: caches[i],
+      commandOptions: LONG_COMMAND_TIMEOUT,
+    }),
   )
   const writers = await Promise.all(cluster.nodes.map((node) => node.connect()))
   try {
@@ -59,8 +64,8 @@ async function listenersLearnOfTheGap(cluster: TestCluster): Promise<void> {
   const [late, other] = cluster.others(leader)
   assert.ok(late !== undefined && other !== undefined)
   const { host, redisPort } = late.options
-  const subscriber = await RespClient.connect(redisPort, host)
-  const cache = await RespClient.connect(redisPort, host)
+  const subscriber = await RespTestClient.connect(redisPort, host)
+  const cache = await RespTestClient.connect(redisPort, host)
   let isCutOff = false
   void subscriber.closed.then(() => {
     isCutOff = true

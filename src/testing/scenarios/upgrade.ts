@@ -11,17 +11,17 @@ import { commandTable } from '../../engine/commands/command-table.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
-import type { Word } from '../engine/engine-client.ts'
-import { MixedScript } from '../engine/mixed-script.ts'
-import { ScriptScript } from '../engine/script-script.ts'
+import type { TestArgument } from '../engine/engine-client.ts'
+import { LuaGenerator } from '../engine/lua-generator.ts'
+import { MixedGenerator } from '../engine/mixed-generator.ts'
 import { NO_REFUSALS, type TestCluster, withCluster } from '../processes/cluster.ts'
-import { machine } from '../processes/figures.ts'
-import { Load } from '../processes/load.ts'
+import { CounterLoad } from '../processes/counter-load.ts'
 import { ENTRY, type NodeProcess } from '../processes/node-process.ts'
 import { SqlLoad } from '../processes/sql-load.ts'
+import { machineInfo } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
-import { type Writer, writeAll } from '../processes/writer.ts'
-import { RELEASED, releasedEntry } from '../released/program.ts'
+import { type KeyWriter, writeAll } from '../processes/writer.ts'
+import { RELEASED, releasedEntry } from '../released/released-build.ts'
 
 export interface UpgradeOptions {
   readonly clients: number
@@ -58,7 +58,7 @@ export async function upgrade(options: UpgradeOptions): Promise<UpgradeReport | 
   return withCluster({ flags: NO_REFUSALS, entry: released }, async (cluster) => {
     const [n1, n2, n3] = cluster.nodes as [NodeProcess, NodeProcess, NodeProcess]
     const data = await writeAll(n1, { prefix: 'before', count: options.writes, valueBytes: VALUE_BYTES })
-    const load = await Load.start(cluster.nodes, options.clients)
+    const load = await CounterLoad.start(cluster.nodes, options.clients)
     const tables = await SqlLoad.start(cluster.nodes, options.clients)
     const traffic = new Traffic(cluster, options.commands)
     const steps: readonly [NodeProcess, string][] = [
@@ -71,17 +71,17 @@ export async function upgrade(options: UpgradeOptions): Promise<UpgradeReport | 
       [n3, ENTRY],
     ]
     for (const [node, entry] of steps) {
-      await change(node, entry)
+      await switchBinary(node, entry)
       const isMixed = cluster.nodes.some((one) => one.entry !== ENTRY)
       load.mark()
       await load.answers(cluster.nodes, ANSWERS)
-      if (!isMixed) await raised(cluster)
+      if (!isMixed) await waitForClusterVersion(cluster)
       await traffic.run(isMixed)
       for (const one of cluster.nodes) assert.ok(one.isRunning, `${one.name} ended`)
     }
     await Promise.all([load.stop(), tables.stop()])
-    await judge(cluster, load, data)
-    await tables.judge(cluster.nodes)
+    await verify(cluster, load, data)
+    await tables.verify(cluster.nodes)
     const { refused } = traffic
     const from = RELEASED.commit
     return {
@@ -91,13 +91,13 @@ export async function upgrade(options: UpgradeOptions): Promise<UpgradeReport | 
       acknowledged: load.acknowledged,
       sqlAcknowledged: tables.acknowledged,
       refused,
-      machine: machine(),
+      machine: machineInfo(),
     }
   })
 }
 
 /** Follows the procedure in docs/upgrade.md. */
-async function change(node: NodeProcess, entry: string): Promise<void> {
+async function switchBinary(node: NodeProcess, entry: string): Promise<void> {
   node.signal('SIGTERM')
   await node.exited()
   node.entry = entry
@@ -105,20 +105,20 @@ async function change(node: NodeProcess, entry: string): Promise<void> {
 }
 
 /** Once the last older node is gone, every node must reach this build's cluster version. */
-async function raised(cluster: TestCluster): Promise<void> {
+async function waitForClusterVersion(cluster: TestCluster): Promise<void> {
   if (ENGINE_LEVEL === RELEASED.engineLevel) return
   await until(`engine level ${ENGINE_LEVEL} at every node`, () =>
     cluster.nodes.every((node) => node.output.includes(`"engineLevel":${ENGINE_LEVEL},`)),
   )
 }
 
-async function judge(cluster: TestCluster, load: Load, data: Writer): Promise<void> {
+async function verify(cluster: TestCluster, load: CounterLoad, data: KeyWriter): Promise<void> {
   for (const { key, kind, errors } of load.clients)
     assert.deepEqual(errors, [], `${key} (${kind}) saw errors`)
   await cluster.settled()
   for (const node of cluster.nodes) {
     await data.verify(node)
-    await load.judge(node, () => 0)
+    await load.verify(node, () => 0)
   }
 }
 
@@ -201,7 +201,7 @@ async function keysOf(connection: Connection, pattern: string): Promise<readonly
 }
 
 /** One call of every client command, with its minimum number of arguments. */
-function everyCommand(): Word[][] {
+function everyCommand(): TestArgument[][] {
   return [...commandTable.values()].map(({ name, arity }) => {
     const words = name.split('|')
     const missing = Math.abs(arity) - words.length
@@ -209,8 +209,8 @@ function everyCommand(): Word[][] {
   })
 }
 
-function randomCommands(seed: number, count: number): Word[][] {
-  const [data, scripts] = [new MixedScript(seed), new ScriptScript(seed)]
+function randomCommands(seed: number, count: number): TestArgument[][] {
+  const [data, scripts] = [new MixedGenerator(seed), new LuaGenerator(seed)]
   return Array.from({ length: count }, (_, i) => (i % 3 === 0 ? scripts : data).command())
 }
 

@@ -5,13 +5,13 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { replyText } from '../../client/reply.ts'
-import { type HttpAnswer, type HttpOptions, httpRequest } from '../clients/http-client.ts'
+import { httpRequest, type TestHttpOptions, type TestHttpResponse } from '../clients/http-client.ts'
 import type { TestCluster } from '../processes/cluster.ts'
 import { vikCluster } from '../processes/compat-cluster.ts'
 import { runProgram } from '../processes/kvorum.ts'
 import { listeningPorts } from '../processes/listening-ports.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import { steady } from '../processes/steady.ts'
+import { withStableLeader } from '../processes/stable-leader.ts'
 import { until } from '../processes/wait.ts'
 
 const REDIRECTING = '{"success":false,"error":"not the leader, redirecting to leader"}\n'
@@ -37,18 +37,18 @@ async function lookForLeader(): Promise<void> {
 }
 
 /** A test that requires the leader not to change. */
-function steadyTest(name: string, check: () => Promise<void>): void {
-  test(name, () => steady(cluster, check, lookForLeader))
+function stableLeaderTest(name: string, check: () => Promise<void>): void {
+  test(name, () => withStableLeader(cluster, check, lookForLeader))
 }
 
-function at(node: NodeProcess, path: string, options: HttpOptions = {}): Promise<HttpAnswer> {
+function at(node: NodeProcess, path: string, options: TestHttpOptions = {}): Promise<TestHttpResponse> {
   return httpRequest(node.options.httpPort, path, options)
 }
 
 const b64 = (text: string): string => Buffer.from(text).toString('base64')
 
 /** Waits until the node redirects. A node that was the leader in the last few seconds executes writes itself. */
-function redirectOf(node: NodeProcess, path: string, options: HttpOptions): Promise<HttpAnswer> {
+function redirectOf(node: NodeProcess, path: string, options: TestHttpOptions): Promise<TestHttpResponse> {
   return until(`${node.name} to redirect`, async () => {
     const answer = await at(node, path, options)
     return answer.status === 307 ? answer : null
@@ -59,7 +59,7 @@ function pathOf(key: string): string {
   return `/kv/${b64(key).replaceAll('+', '-').replaceAll('/', '_')}`
 }
 
-function put(node: NodeProcess, key: string, value: string): Promise<HttpAnswer> {
+function put(node: NodeProcess, key: string, value: string): Promise<TestHttpResponse> {
   return at(node, pathOf(key), { method: 'PUT', body: JSON.stringify({ value: b64(value) }) })
 }
 
@@ -79,7 +79,7 @@ async function expectRows(node: NodeProcess, rows: readonly Row[]): Promise<void
 }
 
 describe('requests and answers, to the byte', () => {
-  steadyTest('put, get and delete', async () => {
+  stableLeaderTest('put, get and delete', async () => {
     const rows: Row[] = [
       ['PUT', '/kv/azE=', '{"value":"djE="}', 200, '{"success":true,"message":"key stored successfully"}'],
       ['GET', '/kv/azE=', undefined, 200, '{"success":true,"value":"djE="}'],
@@ -104,7 +104,7 @@ describe('requests and answers, to the byte', () => {
     assert.equal(await keyNamed('my-key'), 'my-value')
   })
 
-  steadyTest('what is wrong with a request is said in its words', async () => {
+  stableLeaderTest('what is wrong with a request is said in its words', async () => {
     const illegal = (position: number): string =>
       `{"success":false,"error":"invalid base64 value: illegal base64 data at input byte ${position}"}`
     await expectRows(leader, [
@@ -142,7 +142,7 @@ describe('requests and answers, to the byte', () => {
     ])
   })
 
-  steadyTest('a batch is atomic, and wants as many keys as values', async () => {
+  stableLeaderTest('a batch is atomic, and wants as many keys as values', async () => {
     const batch = (keys: readonly string[], values: readonly string[]) => JSON.stringify({ keys, values })
     await expectRows(leader, [
       ['POST', '/kv/batch', batch([], []), 200, '{"success":true}'],
@@ -180,7 +180,7 @@ describe('requests and answers, to the byte', () => {
     ])
   })
 
-  steadyTest(
+  stableLeaderTest(
     'a range has its start and not its end, whether the bounds are base64 or plain text',
     async () => {
       for (let i = 1; i <= 5; i++) await put(leader, `key${i}`, `value${i}`)
@@ -203,7 +203,7 @@ describe('requests and answers, to the byte', () => {
     },
   )
 
-  steadyTest('a path is base64 only when it is exactly that: others are the key itself', async () => {
+  stableLeaderTest('a path is base64 only when it is exactly that: others are the key itself', async () => {
     const value = JSON.stringify({ value: b64('v') })
     const names: readonly (readonly [string, string | Buffer])[] = [
       ['nonexistent', 'nonexistent'],
@@ -222,7 +222,7 @@ describe('requests and answers, to the byte', () => {
     }
   })
 
-  steadyTest('writes that come at once are all taken', async () => {
+  stableLeaderTest('writes that come at once are all taken', async () => {
     const writes = Array.from({ length: 60 }, (_, i) => put(leader, `burst:${i}`, `${i}`))
     for (const answer of await Promise.all(writes)) assert.equal(answer.text, STORED)
     const { items } = JSON.parse((await at(follower, '/kv/range?start=burst:&end=burst;')).text) as {
@@ -231,7 +231,7 @@ describe('requests and answers, to the byte', () => {
     assert.equal(items.length, 60)
   })
 
-  steadyTest('a range larger than a page comes whole', async () => {
+  stableLeaderTest('a range larger than a page comes whole', async () => {
     const count = 600
     const value = b64('x'.repeat(20_000))
     for (let from = 0; from < count; from += 200) {
@@ -254,7 +254,7 @@ describe('requests and answers, to the byte', () => {
 })
 
 describe('hostile requests', () => {
-  steadyTest('are answered, and harm nobody', async () => {
+  stableLeaderTest('are answered, and harm nobody', async () => {
     const long = 'k'.repeat(12_000)
     await expectRows(leader, [
       [
@@ -309,7 +309,7 @@ describe('hostile requests', () => {
 describe('the cluster', () => {
   before(lookForLeader)
 
-  steadyTest('status and health tell the truth, for any method', async () => {
+  stableLeaderTest('status and health tell the truth, for any method', async () => {
     for (const node of cluster.nodes) {
       const isLeader = node === leader
       const { term } = await node.status()
@@ -345,7 +345,7 @@ describe('the cluster', () => {
     }
   })
 
-  steadyTest('a follower redirects writes to the leader, whatever the write', async () => {
+  stableLeaderTest('a follower redirects writes to the leader, whatever the write', async () => {
     const writes: readonly (readonly [string, string, string | undefined])[] = [
       ['PUT', '/kv/YzA=', '{"value":"djE="}'],
       ['DELETE', '/kv/YzA=', undefined],
@@ -358,7 +358,7 @@ describe('the cluster', () => {
     }
   })
 
-  steadyTest('curl -L follows it, with method and body', async () => {
+  stableLeaderTest('curl -L follows it, with method and body', async () => {
     const url = `http://127.0.0.1:${follower.options.httpPort}/kv/${b64('curled')}`
     const options = ['-sS', '--max-time', '10', '-L', '-w', '%{http_code} %{num_redirects}']
     const words = [...options, '-X', 'PUT', '-d', `{"value":"${b64('yes')}"}`, url]
@@ -431,7 +431,7 @@ describe('the cluster', () => {
     }
   })
 
-  steadyTest(
+  stableLeaderTest(
     'a node that led a moment ago executes what was redirected to it, instead of sending it on',
     async () => {
       await lookForLeader()
@@ -450,7 +450,7 @@ describe('the cluster', () => {
 })
 
 /** Retries a write on the current leader until it succeeds, and returns the response. */
-function changed(path: string, options: HttpOptions): Promise<HttpAnswer> {
+function changed(path: string, options: TestHttpOptions): Promise<TestHttpResponse> {
   return until(`${options.method} ${path} to be done`, async (saw) => {
     await lookForLeader()
     const answer = await at(leader, path, options)

@@ -57,7 +57,7 @@ export async function watches(cluster: TestCluster, options: WatchesOptions): Pr
       body: 'end',
     })
     await Promise.all(readers.map((reader) => reader.reached(Number(last.headers['x-kvorum-revision']))))
-    for (const reader of readers) judge(reader, writes, (readers[0] as WatchReader).events)
+    for (const reader of readers) verify(reader, writes, (readers[0] as WatchReader).events)
     await compareWithState(cluster, readers[0] as WatchReader)
     const resumed = readers.reduce((sum, reader) => sum + reader.resumed, 0)
     return { rounds: options.rounds, writes: writes.length, events: readers[0]?.events.length ?? 0, resumed }
@@ -97,7 +97,7 @@ async function written(writers: readonly Writer[], count: number): Promise<void>
 }
 
 /** Checks that each revision appears once, that all readers agree, and that no acknowledged write is missing. */
-function judge(reader: WatchReader, writes: readonly Acknowledged[], first: WatchReader['events']): void {
+function verify(reader: WatchReader, writes: readonly Acknowledged[], first: WatchReader['events']): void {
   const byRevision = new Map(reader.events.map((event) => [event.revision, event]))
   assert.equal(byRevision.size, reader.events.length, 'a revision came twice')
   for (const { key, value, revision } of writes) {

@@ -54,7 +54,7 @@ export class SimTime {
   }
 
   /** Wall clock minus true time. */
-  wrongMs(): number {
+  skewMs(): number {
     return this.wallMs() - WORLD_EPOCH_MS - this.#world.nowMs
   }
 

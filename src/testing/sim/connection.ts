@@ -10,7 +10,7 @@ import type { Connection } from '../../transport/network.ts'
 import type { Packet, SimStream } from './link.ts'
 import type { SimProcess } from './process.ts'
 
-export interface ConnectionOptions {
+export interface SimConnectionOptions {
   readonly process: SimProcess
   readonly remote: string
   readonly random: Random
@@ -26,7 +26,7 @@ export interface ConnectionOptions {
 /** As in real kernels, the window grows while the reader keeps up and the sender has more data. */
 const WINDOW_GROWTH = 16
 /** On links with a lower latency than this, acknowledgements are instant. */
-const NOTICED_MS = 1
+const INSTANT_ACK_BELOW_MS = 1
 
 interface Pending {
   readonly bytes: Buffer
@@ -35,7 +35,7 @@ interface Pending {
 
 export class SimConnection implements Connection {
   readonly remote: string
-  readonly #options: ConnectionOptions
+  readonly #options: SimConnectionOptions
   readonly #process: SimProcess
   #out: SimStream | null = null
   #peer: SimConnection | null = null
@@ -62,7 +62,7 @@ export class SimConnection implements Connection {
   #isBroken = false
   #closed = false
 
-  constructor(options: ConnectionOptions) {
+  constructor(options: SimConnectionOptions) {
     this.#options = options
     this.#process = options.process
     this.remote = options.remote
@@ -136,9 +136,9 @@ export class SimConnection implements Connection {
   }
 
   /** Closes for a killed process. Its kernel notifies the peer, unless the machine lost power. */
-  abandon(farewell: 'end' | 'reset' | 'silent'): void {
+  abandon(lastPacket: 'end' | 'reset' | 'silent'): void {
     if (this.#closed) return
-    if (farewell !== 'silent') this.#out?.send(farewell)
+    if (lastPacket !== 'silent') this.#out?.send(lastPacket)
     this.#close(null)
   }
 
@@ -248,7 +248,7 @@ export class SimConnection implements Connection {
     }
     const chunk = this.#nextChunk()
     this.#process.world.mix(crc32(chunk))
-    this.#confirm(chunk.length)
+    this.#sendAck(chunk.length)
     this.#dataHandler?.(chunk)
     if (this.#isBroken && this.#received.length === 0) this.fail('ECONNRESET')
     else this.#read()
@@ -269,7 +269,7 @@ export class SimConnection implements Connection {
   }
 
   /** Acknowledges read bytes to the peer's kernel, after the link's latency and once it is not blocked. */
-  #confirm(bytes: number): void {
+  #sendAck(bytes: number): void {
     const peer = must(this.#peer, 'peer')
     const out = must(this.#out, 'stream')
     const { world } = this.#process
@@ -277,7 +277,7 @@ export class SimConnection implements Connection {
       if (out.linkBlocked && !this.#closed) world.schedule(100, 'ack retry', confirm)
       else peer.#acknowledge(bytes)
     }
-    if (out.latencyMs < NOTICED_MS) confirm()
+    if (out.latencyMs < INSTANT_ACK_BELOW_MS) confirm()
     else world.schedule(out.latencyMs, 'ack', confirm)
   }
 

@@ -6,7 +6,7 @@ import { must } from '../../lib/assert.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import type { Callback, Disk, DiskFile } from '../../storage/disk.ts'
 import { SimDisk, type SimDiskOptions } from './disk.ts'
-import { type Keep, SECTOR_BYTES } from './file.ts'
+import { type CrashMode, SECTOR_BYTES } from './file.ts'
 import { SimWorld } from './world.ts'
 
 class Bench {
@@ -100,7 +100,7 @@ test('names are lost without syncFolder, and a rename is whole', () => {
 })
 
 test('crash modes: none and all are exact', () => {
-  for (const keep of ['none', 'all'] as Keep[]) {
+  for (const keep of ['none', 'all'] as CrashMode[]) {
     const bench = new Bench(1)
     const file = bench.open()
     bench.run((done) => file.writeSync(0, [bytes(5_000, 1)], done))

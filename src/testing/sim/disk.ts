@@ -6,16 +6,16 @@
 import { codedError } from '../../lib/coded-error.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Disk, JobDisk, ReadNow, SpaceReport } from '../../storage/disk.ts'
+import { SimDirectoryTree } from './directory-tree.ts'
 import { DISK_LATENCY, DiskFaults, type DiskLatency, type ScriptedFault } from './disk-faults.ts'
-import type { Keep, SimFile } from './file.ts'
-import { SimFolders } from './folders.ts'
+import type { CrashMode, SimFile } from './file.ts'
 import { SimJobDisk } from './job-disk.ts'
 import { SimMount } from './mount.ts'
 import type { SimProcess } from './process.ts'
 import type { SimWorld } from './world.ts'
 
 /** The fractions of readNow() calls served from the page cache and from the disk. The rest are declined. */
-export interface Warmth {
+export interface PageCacheRates {
   readonly warm: number
   readonly cold: number
 }
@@ -24,7 +24,7 @@ export interface SimDiskOptions {
   readonly latency?: Partial<DiskLatency>
   readonly capacityBytes?: number
   /** Default: readNow() always declines. */
-  readonly warmth?: Warmth
+  readonly warmth?: PageCacheRates
 }
 
 export interface DiskCounts {
@@ -41,7 +41,7 @@ export interface OpenHandle {
   readonly process: SimProcess | null
 }
 
-const CRASH_MODES: readonly Keep[] = ['none', 'all', 'prefix', 'subset']
+const CRASH_MODES: readonly CrashMode[] = ['none', 'all', 'prefix', 'subset']
 
 export class SimDisk {
   readonly world: SimWorld
@@ -50,8 +50,8 @@ export class SimDisk {
   readonly random: Random
   readonly counts: DiskCounts = { reads: 0, writes: 0, syncs: 0, bytesRead: 0, bytesWritten: 0 }
   /** The disk's files and directories, for mount.ts, job-disk.ts and tests that inspect them. */
-  readonly folders = new SimFolders()
-  warmth: Warmth
+  readonly folders = new SimDirectoryTree()
+  warmth: PageCacheRates
   /** The duration that a sync reports to jobs. */
   jobSyncMs = 0
   readonly #handles = new Set<OpenHandle>()
@@ -90,7 +90,7 @@ export class SimDisk {
    * Power loss: kills every process that uses the disk, then loses unsynced data. Without `keep`, the mode is drawn at
    * random for the directory entries and for each file.
    */
-  crash(keep?: Keep): void {
+  crash(keep?: CrashMode): void {
     for (const process of this.#mounted) process.kill()
     this.world.note(`disk ${this.name} crashed`)
     this.folders.crash(this.random, keep ?? this.#drawMode())
@@ -175,7 +175,7 @@ export class SimDisk {
   }
 
   /** Durably removes the second half of a file. */
-  cutShort(path: string): void {
+  truncateToHalf(path: string): void {
     const file = this.#existing(path)
     file.truncate(file.size >> 1)
     file.sync()
@@ -240,7 +240,7 @@ export class SimDisk {
     return file
   }
 
-  #drawMode(): Keep {
-    return CRASH_MODES[this.random.below(CRASH_MODES.length)] as Keep
+  #drawMode(): CrashMode {
+    return CRASH_MODES[this.random.below(CRASH_MODES.length)] as CrashMode
   }
 }

@@ -12,7 +12,7 @@ export const SECTOR_BYTES = 512
  * Which unsynced data survives a power loss: none, all, a prefix in write order, or any subset. Synced data survives in
  * every mode.
  */
-export type Keep = 'none' | 'all' | 'prefix' | 'subset'
+export type CrashMode = 'none' | 'all' | 'prefix' | 'subset'
 
 export class SimFile {
   /** Bytes from `#size` on are zero. */
@@ -86,7 +86,7 @@ export class SimFile {
   }
 
   /** Power failure: what was not synced survives as `keep` says; afterwards everything is durable. */
-  crash(random: Random, keep: Keep): void {
+  crash(random: Random, keep: CrashMode): void {
     for (const [sector, before] of this.#lost) if (random.below(2) === 0) this.#restore(sector, before)
     if (this.#cutSize < this.#durableSize) this.#crashCut(random, keep)
     this.#crashSectors(random, keep)
@@ -98,7 +98,7 @@ export class SimFile {
   /**
    * Decides whether a truncation reached the disk: then what was beyond it is zeros, else it is as before.
    */
-  #crashCut(random: Random, keep: Keep): void {
+  #crashCut(random: Random, keep: CrashMode): void {
     const cutSize = this.#cutSize
     const reached = keep === 'all' || (keep !== 'none' && random.below(2) === 0)
     for (const [sector, before] of this.#before) {
@@ -114,7 +114,7 @@ export class SimFile {
     else this.#size = this.#durableSize
   }
 
-  #crashSectors(random: Random, keep: Keep): void {
+  #crashSectors(random: Random, keep: CrashMode): void {
     if (keep === 'all') return
     let prefix = keep === 'prefix' ? random.below(this.#before.size + 1) : 0
     for (const [sector, before] of this.#before) {
@@ -124,7 +124,7 @@ export class SimFile {
   }
 
   /** A growth that was not synced may be lost, kept, or reach any size between. */
-  #crashSize(random: Random, keep: Keep): void {
+  #crashSize(random: Random, keep: CrashMode): void {
     const growth = this.#size - this.#durableSize
     if (growth <= 0 || keep === 'all') return
     const choice = keep === 'none' ? 0 : random.below(3)

@@ -5,10 +5,10 @@
  */
 import type {
   Callback,
+  DirectoryLock,
   Disk,
   DiskEntry,
   DiskFile,
-  FolderLock,
   OpenMode,
   SpaceReport,
 } from '../../storage/disk.ts'
@@ -164,8 +164,8 @@ export class SimMount implements Disk {
     this.#submit('space', folder, () => this.disk.space(), done)
   }
 
-  lock(folder: string, done: Callback<FolderLock>): void {
-    const lock = (): FolderLock => {
+  lock(folder: string, done: Callback<DirectoryLock>): void {
+    const lock = (): DirectoryLock => {
       failIf(this.disk, 'lock', folder)
       this.disk.lock(folder, this.#process)
       const release = (released: () => void): void =>

@@ -8,10 +8,10 @@ import type { Timer } from '../../lib/clock.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Callback } from '../../storage/disk.ts'
-import type { Address, Connection, Listener, Network } from '../../transport/network.ts'
+import type { Address, Connection, Network, NetworkListener } from '../../transport/network.ts'
 import { SimConnection } from './connection.ts'
+import { SimDns, type SimDnsRecords } from './dns.ts'
 import { type LinkOptions, SimLink, SimStream } from './link.ts'
-import { SimNames, type SimRecords } from './names.ts'
 import type { SimProcess } from './process.ts'
 import type { SimWorld } from './world.ts'
 
@@ -53,13 +53,13 @@ class SimHost {
   }
 }
 
-interface SimListener extends Listener {
+interface SimListener extends NetworkListener {
   readonly accept: (connection: Connection) => void
 }
 
 export class SimNetwork {
   readonly world: SimWorld
-  readonly names = new SimNames()
+  readonly names = new SimDns()
   /** Probability that a connection breaks when something arrives; for all connections. */
   resetRate = 0
   readonly #options: Required<SimNetworkOptions>
@@ -106,15 +106,15 @@ export class SimNetwork {
     }
   }
 
-  #find<Kind extends keyof SimRecords>(
+  #find<Kind extends keyof SimDnsRecords>(
     process: SimProcess,
     asker: string,
     name: string,
     kind: Kind,
-    done: Callback<NonNullable<SimRecords[Kind]>>,
+    done: Callback<NonNullable<SimDnsRecords[Kind]>>,
   ): void {
     process.schedule(this.#random.float() * ANSWER_MS, 'answer of DNS', () => {
-      let found: NonNullable<SimRecords[Kind]>
+      let found: NonNullable<SimDnsRecords[Kind]>
       try {
         found = this.names.ask(name, kind, asker)
       } catch (error) {
@@ -251,7 +251,7 @@ export class SimNetwork {
     request: {
       address: Address
       onConnection: (connection: Connection) => void
-      done: Callback<Listener>
+      done: Callback<NetworkListener>
     },
   ): void {
     const port = request.address.port === 0 ? host.nextPort++ : request.address.port

@@ -6,13 +6,13 @@
 import { assert, must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { Random } from '../../lib/random.ts'
-import type { PasswordWork } from '../../services/accounts/passwords.ts'
+import type { PasswordHasher } from '../../services/accounts/passwords.ts'
 import type { Disk } from '../../storage/disk.ts'
 import type { JobCatalog, Jobs } from '../../storage/jobs.ts'
 import type { Network } from '../../transport/network.ts'
 import { SimClock, SimTime, type SimTimeOptions } from './clock.ts'
 import { SimDisk, type SimDiskOptions } from './disk.ts'
-import type { Keep } from './file.ts'
+import type { CrashMode } from './file.ts'
 import { SimJobs, type SimJobsOptions } from './jobs.ts'
 import type { SimNetwork } from './network.ts'
 import { quickPasswords } from './password-work.ts'
@@ -34,7 +34,7 @@ export interface SimSeams {
   readonly disk: Disk
   readonly jobs: Jobs
   readonly network: Network
-  readonly passwordWork: PasswordWork
+  readonly passwordWork: PasswordHasher
 }
 
 export class SimNode {
@@ -48,7 +48,7 @@ export class SimNode {
   readonly #options: SimNodeOptions
   readonly #random: Random
   #process: SimProcess | null = null
-  #besides = 1
+  #processCount = 1
 
   constructor(network: SimNetwork, name: string, options: SimNodeOptions = {}) {
     this.world = network.world
@@ -81,8 +81,8 @@ export class SimNode {
   }
 
   /** Starts a second process on the same disk but with its own network, like another container. */
-  startBeside(): SimSeams {
-    const name = `${this.name}.${++this.#besides}`
+  startSecondProcess(): SimSeams {
+    const name = `${this.name}.${++this.#processCount}`
     const process = this.world.spawn(name)
     this.world.note('started beside another', process)
     return this.#seams(process, name)
@@ -107,7 +107,7 @@ export class SimNode {
   }
 
   /** Loss of power: unsynced data is lost as `keep` says (default: drawn), connections vanish silently. */
-  crash(keep?: Keep): void {
+  crash(keep?: CrashMode): void {
     this.network.powerOff(this.address)
     this.#process?.kill()
     this.disk.crash(keep)

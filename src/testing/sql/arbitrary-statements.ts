@@ -2,13 +2,13 @@
 
 import fc from 'fast-check'
 
-export interface Column {
+export interface GeneratedColumn {
   readonly name: string
-  readonly type: ColumnType
+  readonly type: GeneratedColumnType
 }
 
-export type ColumnType = (typeof COLUMN_TYPES)[number]
-export interface Case {
+export type GeneratedColumnType = (typeof COLUMN_TYPES)[number]
+export interface GeneratedCase {
   /** The statements that create the table and its indexes, and those that fill it. */
   readonly schema: readonly string[]
   readonly rows: readonly string[]
@@ -28,7 +28,7 @@ const COLUMN_TYPES = [
 ] as const
 
 /** There are few values, so that rows collide in groups and comparisons. */
-const LITERALS: Readonly<Record<ColumnType, readonly string[]>> = {
+const LITERALS: Readonly<Record<GeneratedColumnType, readonly string[]>> = {
   int: ['0', '1', '2', '3', '-1', '7', '100', '2147483647', 'NULL::int'],
   bigint: ['0::bigint', '1::bigint', '-5::bigint', '3000000000', '9223372036854775807', 'NULL::bigint'],
   'double precision': ['0::float8', '1.5::float8', '-2.25::float8', '1e10::float8', 'NULL::float8'],
@@ -39,7 +39,7 @@ const LITERALS: Readonly<Record<ColumnType, readonly string[]>> = {
   timestamp: ["TIMESTAMP '2024-02-29 12:30:00'", "TIMESTAMP '1969-12-31 23:59:59.5'", 'NULL::timestamp'],
 }
 /** Expression templates by result type. {type} is a placeholder for an expression of that type. */
-const FORMS: Readonly<Record<ColumnType, readonly string[]>> = {
+const FORMS: Readonly<Record<GeneratedColumnType, readonly string[]>> = {
   int: [
     '({int} + {int})',
     '({int} - {int})',
@@ -163,7 +163,11 @@ const AGGREGATES: readonly string[] = [
 ]
 
 /** An expression built from columns and literals of the type, with templates nested up to `depth`. */
-function expression(type: ColumnType, columns: readonly Column[], depth: number): fc.Arbitrary<string> {
+function expression(
+  type: GeneratedColumnType,
+  columns: readonly GeneratedColumn[],
+  depth: number,
+): fc.Arbitrary<string> {
   const names = columns.filter((column) => column.type === type).map(({ name }) => name)
   const leaf = fc.constantFrom(...names, ...names, ...names, ...LITERALS[type])
   if (depth === 0) return leaf
@@ -172,27 +176,27 @@ function expression(type: ColumnType, columns: readonly Column[], depth: number)
 }
 
 /** Replaces each {type} with an expression. */
-function filled(form: string, columns: readonly Column[], depth: number): fc.Arbitrary<string> {
+function filled(form: string, columns: readonly GeneratedColumn[], depth: number): fc.Arbitrary<string> {
   const parts = form.split(/\{([^}]*)\}/)
   const holes = parts.filter((_, index) => index % 2 === 1)
   return fc
-    .tuple(...holes.map((type) => expression(type as ColumnType, columns, depth)))
+    .tuple(...holes.map((type) => expression(type as GeneratedColumnType, columns, depth)))
     .map((values) =>
       parts.map((part, index) => (index % 2 === 0 ? part : (values[(index - 1) / 2] ?? ''))).join(''),
     )
 }
 
-function anyExpression(columns: readonly Column[], depth: number): fc.Arbitrary<string> {
+function anyExpression(columns: readonly GeneratedColumn[], depth: number): fc.Arbitrary<string> {
   return fc.constantFrom(...COLUMN_TYPES).chain((type) => expression(type, columns, depth))
 }
 
-function where(columns: readonly Column[]): fc.Arbitrary<string> {
+function where(columns: readonly GeneratedColumn[]): fc.Arbitrary<string> {
   return fc
     .option(expression('boolean', columns, 2), { nil: '' })
     .map((text) => (text === '' ? '' : ` WHERE ${text}`))
 }
 
-function rowQuery(columns: readonly Column[]): fc.Arbitrary<string> {
+function rowQuery(columns: readonly GeneratedColumn[]): fc.Arbitrary<string> {
   const items = fc.array(anyExpression(columns, 2), { minLength: 1, maxLength: 3 })
   const order = fc.constantFrom(
     '',
@@ -215,7 +219,7 @@ function rowQuery(columns: readonly Column[]): fc.Arbitrary<string> {
   return fc.oneof({ weight: 3, arbitrary: plain }, sorted, distinct)
 }
 
-function groupQuery(columns: readonly Column[]): fc.Arbitrary<string> {
+function groupQuery(columns: readonly GeneratedColumn[]): fc.Arbitrary<string> {
   const aggregate = fc.constantFrom(...AGGREGATES).chain((form) => filled(form, columns, 1))
   const aggregates = fc.array(aggregate, { minLength: 1, maxLength: 3 })
   const whole = fc
@@ -232,7 +236,7 @@ function groupQuery(columns: readonly Column[]): fc.Arbitrary<string> {
   return fc.oneof(whole, grouped)
 }
 
-function change(columns: readonly Column[], hasKey: boolean): fc.Arbitrary<string> {
+function change(columns: readonly GeneratedColumn[], hasKey: boolean): fc.Arbitrary<string> {
   const target = fc.constantFrom(...columns.filter(({ name }) => name !== 'id'))
   const update = fc
     .tuple(
@@ -263,12 +267,12 @@ function change(columns: readonly Column[], hasKey: boolean): fc.Arbitrary<strin
 }
 
 /** CREATE TABLE, and up to two indexes. */
-export function schemaOf({ columns, hasKey }: Shape): fc.Arbitrary<string[]> {
+export function schemaOf({ columns, hasKey }: GeneratedTableShape): fc.Arbitrary<string[]> {
   const names = fc.subarray(
     columns.map(({ name }) => name),
     { minLength: 1, maxLength: 2 },
   )
-  const rule = ({ name, type }: Column) => {
+  const rule = ({ name, type }: GeneratedColumn) => {
     const set = LITERALS[type][1] ?? 'NULL'
     return fc.constantFrom(
       '',
@@ -295,22 +299,22 @@ export function schemaOf({ columns, hasKey }: Shape): fc.Arbitrary<string[]> {
 }
 
 /** The table description from which statements are generated. */
-export interface Shape {
+export interface GeneratedTableShape {
   /** The first one is `id`. */
-  readonly columns: readonly Column[]
+  readonly columns: readonly GeneratedColumn[]
   /** Whether `id` is the primary key. */
   readonly hasKey: boolean
 }
 
 /** Up to six columns in addition to `id`. */
-export const shapes: fc.Arbitrary<Shape> = fc
+export const shapes: fc.Arbitrary<GeneratedTableShape> = fc
   .tuple(fc.array(fc.constantFrom(...COLUMN_TYPES), { minLength: 1, maxLength: 6 }), fc.boolean())
   .map(([types, hasKey]) => {
     const others = types.map((type, index) => ({ name: `c${index}`, type }))
     return { columns: [{ name: 'id', type: 'int' }, ...others], hasKey }
   })
 
-export function statementOn({ columns, hasKey }: Shape): fc.Arbitrary<string> {
+export function statementOn({ columns, hasKey }: GeneratedTableShape): fc.Arbitrary<string> {
   return fc.oneof(
     { weight: 4, arbitrary: rowQuery(columns) },
     { weight: 2, arbitrary: groupQuery(columns) },
@@ -318,7 +322,7 @@ export function statementOn({ columns, hasKey }: Shape): fc.Arbitrary<string> {
   )
 }
 
-function caseOf(shape: Shape): fc.Arbitrary<Case> {
+function caseOf(shape: GeneratedTableShape): fc.Arbitrary<GeneratedCase> {
   const { columns } = shape
   const row = fc.tuple(...columns.slice(1).map(({ type }) => fc.constantFrom(...LITERALS[type])))
   const rows = fc
@@ -329,4 +333,4 @@ function caseOf(shape: Shape): fc.Arbitrary<Case> {
 }
 
 /** A table `o.t`, its rows, and statements on it. */
-export const cases: fc.Arbitrary<Case> = shapes.chain(caseOf)
+export const cases: fc.Arbitrary<GeneratedCase> = shapes.chain(caseOf)

@@ -7,21 +7,21 @@ import { ByteWriter } from '../../lib/byte-writer.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { bind } from '../../sql/expression/bind.ts'
 import { readExpression, writeExpression } from '../../sql/expression/codec.ts'
-import { settle } from '../../sql/expression/coerce.ts'
+import { resolveUnknown } from '../../sql/expression/coerce.ts'
 import { compile, evaluateOnce } from '../../sql/expression/compile.ts'
-import type { Expression, Frame, Moment } from '../../sql/expression/expression.ts'
-import { type Inputs, inputsOf, type Parameter } from '../../sql/expression/inputs.ts'
-import { emptyScope, type Scope } from '../../sql/expression/scope.ts'
+import type { EvalFrame, Expression, StatementContext } from '../../sql/expression/expression.ts'
+import { inputsOf, type ParameterInput, type StatementInputs } from '../../sql/expression/inputs.ts'
+import { emptyScope, type NameScope } from '../../sql/expression/scope.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { ExpressionSyntax } from '../../sql/parser/query-syntax.ts'
-import { writeValue } from '../../sql/types/codec.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { Tuple } from '../../sql/types/value.ts'
+import { writeValue } from '../../sql/types/value-codec.ts'
 
 /** 2026-03-08 11:15:00.5 */
 export const NOW_MICROS = 1_772_968_500_500_000
 
-export function fixedMoment(): Moment {
+export function fixedStatementContext(): StatementContext {
   let ids = 0
   return {
     nowMicros: NOW_MICROS,
@@ -32,20 +32,20 @@ export function fixedMoment(): Moment {
   }
 }
 
-export interface Bound {
+export interface BoundTestExpression {
   readonly expression: Expression
-  readonly inputs: Inputs
+  readonly inputs: StatementInputs
 }
 
 /** Parses and binds `text`. `scopeOf` resolves its names. */
 export function boundExpression(
   text: string,
-  parameters: readonly Parameter[] = [],
-  scopeOf: (inputs: Inputs) => Scope = emptyScope,
-): Bound {
+  parameters: readonly ParameterInput[] = [],
+  scopeOf: (inputs: StatementInputs) => NameScope = emptyScope,
+): BoundTestExpression {
   const parsed = must(parse(`SELECT ${text}`)[0], 'statement')
   const inputs = inputsOf(parsed.literals, parameters)
-  return { expression: settle(bind(expressionOf(parsed.statement), scopeOf(inputs))), inputs }
+  return { expression: resolveUnknown(bind(expressionOf(parsed.statement), scopeOf(inputs))), inputs }
 }
 
 function expressionOf(statement: { readonly kind: string }): ExpressionSyntax {
@@ -57,12 +57,12 @@ function expressionOf(statement: { readonly kind: string }): ExpressionSyntax {
   return must(query?.body.items?.[0], 'select item').expression
 }
 
-export function frameOf(inputs: Inputs): Frame {
-  return { values: inputs.values, moment: fixedMoment() }
+export function frameOf(inputs: StatementInputs): EvalFrame {
+  return { values: inputs.values, context: fixedStatementContext() }
 }
 
 /** Evaluates an expression without columns and prints it as PostgreSQL would, or as NULL. */
-export function shown(text: string, parameters: readonly Parameter[] = []): string {
+export function shown(text: string, parameters: readonly ParameterInput[] = []): string {
   const { expression, inputs } = boundExpression(text, parameters)
   const value = evaluateOnce(expression, frameOf(inputs))
   return value === null ? 'NULL' : printValue(value, expression.type)
@@ -80,7 +80,7 @@ export function checkExpressions(lines: string): void {
 }
 
 /** The value or error of an expression, in a form that can be compared byte for byte. */
-export function outcomeOf(expression: Expression, row: Tuple, frame: Frame): string {
+export function outcomeOf(expression: Expression, row: Tuple, frame: EvalFrame): string {
   try {
     const writer = new ByteWriter()
     writeValue(writer, compile(expression)(row, frame))

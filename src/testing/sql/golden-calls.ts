@@ -3,10 +3,16 @@
 import { readFileSync } from 'node:fs'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
-import type { Frame } from '../../sql/expression/expression.ts'
-import { readValue, writeValue } from '../../sql/types/codec.ts'
+import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
-import { boundExpression, decodeExpression, encodeExpression, fixedMoment, outcomeOf } from './expressions.ts'
+import { readValue, writeValue } from '../../sql/types/value-codec.ts'
+import {
+  boundExpression,
+  decodeExpression,
+  encodeExpression,
+  fixedStatementContext,
+  outcomeOf,
+} from './expressions.ts'
 
 /** Each line has the expression as SQL (for readers), its encoding, the encoding of its values, and its result. */
 export const GOLDEN_CALLS = 'src/testing/sql/golden-calls.txt'
@@ -37,7 +43,7 @@ export function goldenLine(text: string): string {
   const values = new ByteWriter()
   values.u32(inputs.values.length)
   for (const value of inputs.values) writeValue(values, value)
-  const frame = { values: inputs.values, moment: fixedMoment() }
+  const frame = { values: inputs.values, context: fixedStatementContext() }
   const program = encodeExpression(expression).toString('hex')
   return [text, program, values.finish().toString('hex'), outcomeOf(expression, NO_ROW, frame)].join('\t')
 }
@@ -46,6 +52,6 @@ export function runGoldenCall({ program, values }: GoldenCall): string {
   const reader = new ByteReader(Buffer.from(values, 'hex'))
   const given: Value[] = []
   for (let left = reader.u32(); left > 0; left--) given.push(readValue(reader))
-  const frame: Frame = { values: given, moment: fixedMoment() }
+  const frame: EvalFrame = { values: given, context: fixedStatementContext() }
   return outcomeOf(decodeExpression(Buffer.from(program, 'hex')), NO_ROW, frame)
 }

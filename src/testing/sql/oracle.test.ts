@@ -6,8 +6,8 @@ import { SeededRandom } from '../../lib/random.ts'
 import { SmallCluster } from '../node-sim/small-cluster.ts'
 import { runSqlAtOnce } from '../node-sim/sql-client.ts'
 import { CREATE_TABLE, OBSERVATIONS, randomAlter, randomInsert } from './arbitrary-alters.ts'
-import { type Case, cases } from './arbitrary-statements.ts'
-import { disagreement, type Judgement, Oracle } from './oracle.ts'
+import { cases, type GeneratedCase } from './arbitrary-statements.ts'
+import { disagreement, type OracleResult, PostgresOracle } from './oracle.ts'
 
 const RUNS = 40
 const SEED = 20
@@ -15,7 +15,10 @@ const ALTERED_TABLES = 25
 const ALTERS_PER_TABLE = 10
 
 /** Cases in which Kvorum differs on purpose. */
-const WANTED: readonly { readonly why: string; is(theirs: Judgement, ours: Judgement): boolean }[] = [
+const INTENDED_DIFFERENCES: readonly {
+  readonly why: string
+  is(theirs: OracleResult, ours: OracleResult): boolean
+}[] = [
   {
     why: 'an expression part whose value does not matter (NULL * (1 / 0)) may fail in one and not in the other',
     is: (theirs, ours) =>
@@ -27,19 +30,19 @@ const WANTED: readonly { readonly why: string; is(theirs: Judgement, ours: Judge
   },
 ]
 /** As a fraction of all statements. More would suggest a bug that hides behind a listed reason. */
-const WANTED_SHARE = 0.02
+const INTENDED_SHARE = 0.02
 
 describe('PostgreSQL as judge', () => {
-  let oracle: Oracle
+  let oracle: PostgresOracle
   before(async () => {
-    oracle = await Oracle.open()
+    oracle = await PostgresOracle.open()
   })
   after(() => oracle.close())
 
   test('generated statements have the same answers, or the same kind of error', async () => {
     let statements = 0
-    let wanted = 0
-    const agree = async ({ schema, rows, statements: texts }: Case): Promise<void> => {
+    let intended = 0
+    const agree = async ({ schema, rows, statements: texts }: GeneratedCase): Promise<void> => {
       await oracle.reset()
       for (const text of [...schema, ...rows, ...texts]) {
         statements++
@@ -47,14 +50,14 @@ describe('PostgreSQL as judge', () => {
         const ours = await oracle.ours(text)
         const difference = disagreement(theirs, ours, / ORDER BY [^)]*$/.test(text))
         if (difference === '') continue
-        if (!WANTED.some(({ is }) => is(theirs, ours))) assert.fail(`${text}\n${difference}`)
-        wanted++
+        if (!INTENDED_DIFFERENCES.some(({ is }) => is(theirs, ours))) assert.fail(`${text}\n${difference}`)
+        intended++
         // From here on the tables differ.
         if (!text.startsWith('SELECT')) return
       }
     }
     await fc.assert(fc.asyncProperty(cases, agree), { numRuns: RUNS, seed: SEED })
-    assert.ok(wanted <= statements * WANTED_SHARE, `${wanted} of ${statements} differ on purpose`)
+    assert.ok(intended <= statements * INTENDED_SHARE, `${intended} of ${statements} differ on purpose`)
   })
 
   test('Q18: ALTER TABLE with several actions succeeds or fails alike, and leaves the same table', async () => {

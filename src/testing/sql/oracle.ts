@@ -7,7 +7,7 @@ import { printValue } from '../../sql/types/print.ts'
 import { RowList, SqlNode } from '../queries/sql-node.ts'
 
 /** Rows as text, or the SQLSTATE of an error. */
-export type Judgement =
+export type OracleResult =
   | { readonly kind: 'rows'; readonly rows: readonly (readonly (string | null)[])[] }
   | { readonly kind: 'error'; readonly state: string; readonly message: string }
 
@@ -19,7 +19,7 @@ const asText = (text: string) => text
 const parsers = Object.fromEntries(SHOWN_TYPES.map((type) => [type, asText]))
 const DOUBLES = [700, 701]
 
-export class Oracle {
+export class PostgresOracle {
   readonly #theirs: PGlite
   #ours = new SqlNode()
 
@@ -27,8 +27,8 @@ export class Oracle {
     this.#theirs = theirs
   }
 
-  static async open(): Promise<Oracle> {
-    return new Oracle(await PGlite.create())
+  static async open(): Promise<PostgresOracle> {
+    return new PostgresOracle(await PGlite.create())
   }
 
   close(): Promise<void> {
@@ -42,7 +42,7 @@ export class Oracle {
     await this.#ours.rows('CREATE SCHEMA o')
   }
 
-  async theirs(text: string): Promise<Judgement> {
+  async theirs(text: string): Promise<OracleResult> {
     try {
       const { rows, fields } = await this.#theirs.query<(string | null)[]>(text, [], {
         rowMode: 'array',
@@ -61,7 +61,7 @@ export class Oracle {
     }
   }
 
-  async ours(text: string): Promise<Judgement> {
+  async ours(text: string): Promise<OracleResult> {
     const { results, error } = await this.#ours.answer(text)
     if (error !== null) {
       const state = error.kind === 'sql' ? error.failure.form.state : error.code
@@ -87,15 +87,15 @@ export class Oracle {
 }
 
 /** Returns '' if both returned the same rows or failed with the same class of error. */
-export function disagreement(theirs: Judgement, ours: Judgement, isOrdered: boolean): string {
-  const shown = (judgement: Judgement): string => {
-    if (judgement.kind === 'error') return `error ${judgement.state.slice(0, 2)}`
-    const rows = judgement.rows.map((row) => JSON.stringify(row))
+export function disagreement(theirs: OracleResult, ours: OracleResult, isOrdered: boolean): string {
+  const shown = (result: OracleResult): string => {
+    if (result.kind === 'error') return `error ${result.state.slice(0, 2)}`
+    const rows = result.rows.map((row) => JSON.stringify(row))
     return (isOrdered ? rows : rows.sort()).join(' ')
   }
   const [expected, found] = [shown(theirs), shown(ours)]
   if (expected === found) return ''
-  const told = (judgement: Judgement, text: string) =>
-    judgement.kind === 'error' ? `${judgement.state} ${judgement.message}` : text
-  return `PostgreSQL: ${told(theirs, expected)}\n      here: ${told(ours, found)}`
+  const describe = (result: OracleResult, text: string) =>
+    result.kind === 'error' ? `${result.state} ${result.message}` : text
+  return `PostgreSQL: ${describe(theirs, expected)}\n      here: ${describe(ours, found)}`
 }

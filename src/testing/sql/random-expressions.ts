@@ -3,12 +3,17 @@
 import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { isWithin } from '../../sql/expression/coerce.ts'
+import { isBinaryCoercible } from '../../sql/expression/coerce.ts'
 import type { Expression } from '../../sql/expression/expression.ts'
-import { isWhole, type Parameter, type Signature, type SqlFunction } from '../../sql/functions/function.ts'
-import { FUNCTION } from '../../sql/functions/numbers.ts'
+import {
+  type FunctionSignature,
+  isIntegerType,
+  type ParameterType,
+  type SqlFunction,
+} from '../../sql/functions/function.ts'
+import { FUNCTION } from '../../sql/functions/function-numbers.ts'
+import { allFunctions } from '../../sql/functions/function-table.ts'
 import { parameterAt } from '../../sql/functions/resolve.ts'
-import { allFunctions } from '../../sql/functions/table.ts'
 import { isCastable } from '../../sql/types/cast.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
@@ -41,15 +46,15 @@ export function randomExpressions(random: Random, count: number): readonly Expre
 function callOf(
   random: Random,
   callee: SqlFunction,
-  signature: Signature,
+  signature: FunctionSignature,
   pool: readonly Expression[],
 ): Expression | null {
   const { required, isVariadic, parameters } = signature
   const most = isVariadic ? Math.max(ARGUMENTS_MAX, required) : parameters.length
-  const wanted = required + random.below(most - required + 1)
+  const argumentCount = required + random.below(most - required + 1)
   const same = pick(random, pool).type
   const args: Expression[] = []
-  for (let at = 0; at < wanted; at++) {
+  for (let at = 0; at < argumentCount; at++) {
     const fitting = pool.filter(({ type }) => fits(type, parameterAt(signature, at), same))
     if (fitting.length === 0) return null
     args.push(pick(random, fitting))
@@ -69,14 +74,14 @@ function callOf(
 function typeOf(
   random: Random,
   { number }: SqlFunction,
-  signature: Signature,
+  signature: FunctionSignature,
   args: readonly Expression[],
 ): SqlType | null {
   const types = args.map(({ type }) => type)
   if (number === FUNCTION.cast || number === FUNCTION.tryCast) {
     const to = pick(random, TYPES)
     const from = must(types[0], 'operand')
-    return isCastable(from, to, 'explicit') && !isWithin(from, to) ? to : null
+    return isCastable(from, to, 'explicit') && !isBinaryCoercible(from, to) ? to : null
   }
   // Their signatures do not say which arguments are conditions.
   if (number === FUNCTION.case || number === FUNCTION.switch) return null
@@ -88,9 +93,9 @@ function typeOf(
   }
 }
 
-function fits(type: SqlType, parameter: Parameter, same: SqlType): boolean {
+function fits(type: SqlType, parameter: ParameterType, same: SqlType): boolean {
   if (parameter === 'any') return true
   if (parameter === 'same') return JSON.stringify(type) === JSON.stringify(same)
-  if (parameter === 'whole') return isWhole(type)
+  if (parameter === 'whole') return isIntegerType(type)
   return type.kind === (parameter === 'shown' ? 'text' : parameter)
 }

@@ -97,8 +97,8 @@ function randomBigint(random: Random): Integer {
   return integerOf(random.below(2) === 0 && value > 0n ? -value : value)
 }
 
-function near(random: Random, places: readonly number[]): number {
-  return pick(random, places) + random.below(5) - 2
+function near(random: Random, anchors: readonly number[]): number {
+  return pick(random, anchors) + random.below(5) - 2
 }
 
 export function pick<T>(random: Random, items: readonly T[]): T {

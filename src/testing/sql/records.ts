@@ -3,7 +3,7 @@
  * values) and that of newer projects (.slt, with one expected row per line).
  */
 
-export type Sort = 'nosort' | 'rowsort' | 'valuesort'
+export type RecordSortMode = 'nosort' | 'rowsort' | 'valuesort'
 
 export interface SqlRecord {
   /** The number of its first line, starting at 1. */
@@ -14,7 +14,7 @@ export interface SqlRecord {
   readonly isError: boolean
   /** For queries: one type letter per column (I, R, T …), as in the file. */
   readonly types: string
-  readonly sort: Sort
+  readonly sort: RecordSortMode
   /** For queries: the lines after ----. */
   readonly expected: readonly string[]
 }
@@ -27,7 +27,7 @@ export interface RecordFile {
   readonly hasRows: boolean
 }
 
-const SORTS: readonly Sort[] = ['nosort', 'rowsort', 'valuesort']
+const SORTS: readonly RecordSortMode[] = ['nosort', 'rowsort', 'valuesort']
 
 /** `include` returns the text of an included file. `database` is this database's name in skipif and onlyif. */
 export function readRecords(

@@ -1,20 +1,20 @@
 /** sqllogictest runner: runs the records of one file in order and collects their outcomes. */
 
 import { must } from '../../lib/assert.ts'
-import { type AnswerRows, difference } from './answers.ts'
 import type { RecordFile, SqlRecord } from './records.ts'
-import { type Subject, Subjects, viewOf } from './subjects.ts'
+import { type AnswerRows, difference } from './result-comparison.ts'
+import { FeatureClassifier, type StatementFeature, viewOf } from './statement-features.ts'
 
 export type RecordAnswer =
   | ({ readonly kind: 'done' } & AnswerRows)
   | { readonly kind: 'error'; readonly message: string }
 
 /** Executes one statement. */
-export type Ask = (sql: string) => Promise<RecordAnswer>
+export type StatementRunner = (sql: string) => Promise<RecordAnswer>
 
 export interface RecordOutcome {
   readonly record: SqlRecord
-  readonly subject: Subject
+  readonly subject: StatementFeature
   /** '' when the record passed. */
   readonly problem: string
 }
@@ -24,8 +24,8 @@ const QUERIES_MAX = 16
 /** Up to this many consecutive statements are sent in one request. */
 const STATEMENTS_MAX = 50
 
-export async function runRecords(file: RecordFile, ask: Ask): Promise<RecordOutcome[]> {
-  const subjects = new Subjects()
+export async function runRecords(file: RecordFile, ask: StatementRunner): Promise<RecordOutcome[]> {
+  const subjects = new FeatureClassifier()
   const outcomes: RecordOutcome[] = []
   const { records, hasRows } = file
   while (outcomes.length < records.length) {
@@ -62,7 +62,10 @@ function alike(records: readonly SqlRecord[], from: number, most: number): reado
 }
 
 /** Returns the problems of the executed statements. A request stops at the first statement that fails. */
-async function runStatements(records: readonly SqlRecord[], ask: Ask): Promise<readonly string[]> {
+async function runStatements(
+  records: readonly SqlRecord[],
+  ask: StatementRunner,
+): Promise<readonly string[]> {
   const [first] = records
   if (first === undefined) return []
   const texts = records.map(({ sql }) => sql.replace(/;\s*$/, ''))

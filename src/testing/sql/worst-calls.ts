@@ -4,20 +4,20 @@ import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
 import type { Random } from '../../lib/random.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { Places } from '../../sql/executor/operator.ts'
+import { ComputedRow } from '../../sql/executor/operator.ts'
 import { callOf } from '../../sql/expression/call.ts'
 import { compile } from '../../sql/expression/compile.ts'
-import type { Expression, Moment } from '../../sql/expression/expression.ts'
+import type { Expression, StatementContext } from '../../sql/expression/expression.ts'
 import { inputsOf } from '../../sql/expression/inputs.ts'
 import { STEP_COST } from '../../sql/functions/costs.ts'
-import type { Parameter, Signature, SqlFunction } from '../../sql/functions/function.ts'
-import { FUNCTION } from '../../sql/functions/numbers.ts'
+import type { FunctionSignature, ParameterType, SqlFunction } from '../../sql/functions/function.ts'
+import { FUNCTION } from '../../sql/functions/function-numbers.ts'
 import { parameterAt } from '../../sql/functions/resolve.ts'
 import { isCastable } from '../../sql/types/cast.ts'
 import { typeText } from '../../sql/types/print.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { fixedMoment } from './expressions.ts'
+import { fixedStatementContext } from './expressions.ts'
 import { randomValue } from './random-values.ts'
 
 export interface WorstCall {
@@ -170,7 +170,11 @@ export class WorstCalls {
 }
 
 /** Calls whose arguments are columns. Generic parameters have the type `any`. */
-function expressionsOf(callee: SqlFunction, signature: Signature, any: SqlType): readonly Expression[] {
+function expressionsOf(
+  callee: SqlFunction,
+  signature: FunctionSignature,
+  any: SqlType,
+): readonly Expression[] {
   const argsOf = (length: number): Expression[] =>
     Array.from({ length }, (_none, column) => ({
       kind: 'column',
@@ -200,7 +204,7 @@ function expressionsOf(callee: SqlFunction, signature: Signature, any: SqlType):
   })
 }
 
-function typeOf(parameter: Parameter, any: SqlType): SqlType {
+function typeOf(parameter: ParameterType, any: SqlType): SqlType {
   if (parameter === 'any' || parameter === 'same') return any
   if (parameter === 'shown') return { kind: 'text' }
   if (parameter === 'whole') return { kind: 'int' }
@@ -238,9 +242,13 @@ const ERROR_COST = 50_000
 export function measureCall({ expression, rowOf }: WorstCall, length: number, units: number): CallCost {
   const evaluate = compile(expression)
   const meter = new PeakMeter()
-  const moment: Moment = { ...fixedMoment(), meter, spend: (steps) => meter.charge(STEP_COST * steps) }
-  const row = new Places(rowOf(length))
-  const frame = { values: [], moment }
+  const moment: StatementContext = {
+    ...fixedStatementContext(),
+    meter,
+    spend: (steps) => meter.charge(STEP_COST * steps),
+  }
+  const row = new ComputedRow(rowOf(length))
+  const frame = { values: [], context: moment }
   let calls = 0
   const [bytesBefore, oldBefore, cpuBefore] = [usedBytes(), usedBytes() - youngBytes(), process.cpuUsage()]
   for (; calls === 0 || (meter.cost < units && calls < units / 100); calls++) {

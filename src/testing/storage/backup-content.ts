@@ -7,7 +7,7 @@ import { commandTable } from '../../engine/commands/command-table.ts'
 import { KvEngine } from '../../engine/engine.ts'
 import { must } from '../../lib/assert.ts'
 import { decodeMeta } from '../../replica/durable/meta.ts'
-import { MISS } from '../../storage/store/types.ts'
+import { MISS } from '../../storage/lsm/types.ts'
 import { StoreFixture } from './store-fixture.ts'
 
 export class BackupContent {

@@ -4,8 +4,8 @@
  */
 import { assert, must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
-import { folderTarget } from '../../storage/backup/folder-target.ts'
-import type { BackupHead, BackupSource, BackupTarget } from '../../storage/backup/types.ts'
+import { directoryTarget } from '../../storage/backup/directory-target.ts'
+import type { BackupHeader, BackupSource, BackupTarget } from '../../storage/backup/types.ts'
 import type { Callback } from '../../storage/disk.ts'
 import { SimClock, SimTime } from '../sim/clock.ts'
 import { SimDisk } from '../sim/disk.ts'
@@ -13,16 +13,16 @@ import type { SimProcess } from '../sim/process.ts'
 import type { SimWorld } from '../sim/world.ts'
 import type { StoreFixture } from './store-fixture.ts'
 
-export const PLACE = '/backups'
+export const DESTINATION_PATH = '/backups'
 
 /** One process's view of the destination. */
-export interface PlaceUser {
+export interface DestinationUser {
   readonly process: SimProcess
   readonly clock: Clock
   readonly target: BackupTarget
 }
 
-export class PlaceFixture {
+export class DestinationFixture {
   readonly world: SimWorld
   readonly disk: SimDisk
 
@@ -32,14 +32,14 @@ export class PlaceFixture {
   }
 
   /** Starts a new process that uses the destination. */
-  user(name = 'taker'): PlaceUser {
+  user(name = 'taker'): DestinationUser {
     const process = this.world.spawn(name)
     const clock = new SimClock(process, new SimTime(this.world))
     const random = this.world.random.fork(name)
     return {
       process,
       clock,
-      target: folderTarget({ disk: this.disk.mount(process), folder: PLACE, clock, random }),
+      target: directoryTarget({ disk: this.disk.mount(process), folder: DESTINATION_PATH, clock, random }),
     }
   }
 
@@ -60,13 +60,13 @@ export class PlaceFixture {
   files(): string[] {
     return this.disk.folders
       .paths()
-      .filter((path) => path.startsWith(`${PLACE}/`))
-      .map((path) => path.slice(PLACE.length + 1))
+      .filter((path) => path.startsWith(`${DESTINATION_PATH}/`))
+      .map((path) => path.slice(DESTINATION_PATH.length + 1))
       .toSorted()
   }
 }
 
-export const TEST_HEAD: BackupHead = {
+export const TEST_HEAD: BackupHeader = {
   clusterId: '0123456789abcdef0123456789abcdef',
   node: 'node-1',
   revision: 7,
@@ -81,7 +81,7 @@ export const TEST_HEAD: BackupHead = {
 }
 
 /** The newest durable manifest of `from`, held until release(). */
-export function backupSource(from: StoreFixture, head: Partial<BackupHead> = {}): BackupSource {
+export function backupSource(from: StoreFixture, head: Partial<BackupHeader> = {}): BackupSource {
   const { store } = from
   const snapshot = store.snapshot()
   let isHeld = true

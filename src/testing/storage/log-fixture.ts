@@ -5,16 +5,16 @@
 import { assert, must } from '../../lib/assert.ts'
 import { type Entry, EntryKind, encodeEntry } from '../../protocol/entry.ts'
 import type { HardState } from '../../raft/types.ts'
-import { logJobs } from '../../storage/log/jobs.ts'
-import { openLog } from '../../storage/log/log.ts'
-import type { Log, LogGroup, LogOptions } from '../../storage/log/types.ts'
+import { logJobs } from '../../storage/wal/preallocate.ts'
+import type { Log, LogGroup, WalOptions } from '../../storage/wal/types.ts'
+import { openLog } from '../../storage/wal/write-ahead-log.ts'
 import { SimClock, SimTime } from '../sim/clock.ts'
 import { SimDisk, type SimDiskOptions } from '../sim/disk.ts'
 import { SimJobs } from '../sim/jobs.ts'
 import type { SimProcess } from '../sim/process.ts'
 import { SimWorld } from '../sim/world.ts'
 
-export const LOG_FOLDER = '/data/log'
+export const LOG_DIRECTORY = '/data/log'
 
 export interface LogFixtureOptions {
   readonly seed?: number
@@ -62,14 +62,14 @@ export class LogFixture {
   }
 
   /** Starts a process that opens the log. Throws if that fails. */
-  open(overrides: Partial<LogOptions> = {}): LogGroup {
+  open(overrides: Partial<WalOptions> = {}): LogGroup {
     const error = this.tryOpen(overrides)
     if (error !== null) throw error
     return this.group
   }
 
   /** Like open(), but returns the error, or null on success. */
-  tryOpen(overrides: Partial<LogOptions> = {}): Error | null {
+  tryOpen(overrides: Partial<WalOptions> = {}): Error | null {
     let answer: Error | null | undefined
     this.start((error) => {
       answer = error
@@ -79,16 +79,16 @@ export class LogFixture {
   }
 
   /** Starts a process that opens the log, without waiting for it. */
-  start(done: (error: Error | null) => void, overrides: Partial<LogOptions> = {}): void {
+  start(done: (error: Error | null) => void, overrides: Partial<WalOptions> = {}): void {
     assert(this.#process === null || !this.#process.alive, 'The process before is gone')
     const process = this.world.spawn('log')
     this.#process = process
     this.#log = null
     const { segmentBytes = 16 * 1024, ...rest } = this.options
-    const options: LogOptions = {
+    const options: WalOptions = {
       ...rest,
       segmentBytes,
-      folder: LOG_FOLDER,
+      folder: LOG_DIRECTORY,
       disk: this.disk.mount(process),
       jobs: new SimJobs(process, this.disk, logJobs),
       clock: new SimClock(process, new SimTime(this.world)),

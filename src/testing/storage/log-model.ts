@@ -4,7 +4,7 @@
  */
 import { assert, must } from '../../lib/assert.ts'
 import type { HardState } from '../../raft/types.ts'
-import type { Log, LogGroup } from '../../storage/log/types.ts'
+import type { Log, LogGroup } from '../../storage/wal/types.ts'
 
 export interface ModelEntry {
   readonly term: number
@@ -69,8 +69,8 @@ export class LogModel {
 
   /** Whether `found`, the state of the reopened log, is one that a crash may leave. If so, adopts it. */
   recovered(found: ModelState): boolean {
-    const wanted = JSON.stringify(found)
-    const at = this.#states.findIndex((state) => JSON.stringify(afterRestart(state)) === wanted)
+    const expected = JSON.stringify(found)
+    const at = this.#states.findIndex((state) => JSON.stringify(afterRestart(state)) === expected)
     if (at < 0) return false
     this.#firstOperation += this.#states.length
     this.#states = [found]

@@ -7,14 +7,14 @@ import { prefixOf, type ValuePrefix } from '../../engine/state/value-prefix.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { lowerBound } from '../../lib/lower-bound.ts'
 import type { Random } from '../../lib/random.ts'
-import { GoneError } from '../../storage/store/errors.ts'
-import { RowView } from '../../storage/store/row-view.ts'
-import { MISS, type PinnedState, type Row, type StateView, type Walk } from '../../storage/store/types.ts'
-import { spoilRecords } from '../engine/spoiled-records.ts'
+import { SnapshotGoneError } from '../../storage/lsm/errors.ts'
+import { RowView } from '../../storage/lsm/row-view.ts'
+import { MISS, type PinnedState, type Row, type SlicedRead, type StateView } from '../../storage/lsm/types.ts'
+import { poisonRecords } from '../engine/poison-records.ts'
 
 export { MISS }
 
-spoilRecords()
+poisonRecords()
 
 /** Without options nothing misses. */
 export interface MapStoreOptions {
@@ -101,13 +101,16 @@ export class MapStore implements EngineStore, StateView {
     let isGone = false
     const view = new RowView()
     /** Passes items to `visit` until it returns false. */
-    const reading = <Item>(items: readonly Item[], visit: (item: Item, index: number) => boolean): Walk => {
+    const reading = <Item>(
+      items: readonly Item[],
+      visit: (item: Item, index: number) => boolean,
+    ): SlicedRead => {
       let at = 0
       return {
         step: (slice) => {
-          if (isGone) return new GoneError()
+          if (isGone) return new SnapshotGoneError()
           for (; at < items.length; at++) {
-            if (!slice.goesOn()) return 'again'
+            if (!slice.shouldContinue()) return 'again'
             if (!visit(items[at] as Item, at)) return 'done'
           }
           return 'done'
@@ -121,14 +124,14 @@ export class MapStore implements EngineStore, StateView {
       },
       get: (keys, visit) => reading(keys, (key, index) => visit(values.get(key) ?? null, index)),
       scan({ from, to, reverse }, visit, done) {
-        if (isGone) return done(new GoneError())
+        if (isGone) return done(new SnapshotGoneError())
         const range = rows.filter(({ key }) => key >= from && (to === null || key < to))
         if (reverse) range.reverse()
         range.every(visit)
         done(null)
       },
       lookUp(keys, visit, done) {
-        if (isGone) return done(new GoneError())
+        if (isGone) return done(new SnapshotGoneError())
         keys.every((key, index) => visit(values.get(key) ?? null, index))
         done(null)
       },

@@ -5,16 +5,16 @@
 import { assert, must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Callback } from '../../storage/disk.ts'
-import { storeJobs } from '../../storage/store/jobs.ts'
-import { openStore } from '../../storage/store/store.ts'
-import { MISS, type Pin, type Row, type Store, type StoreOptions } from '../../storage/store/types.ts'
+import { storeJobs } from '../../storage/lsm/compaction.ts'
+import { openStore } from '../../storage/lsm/lsm-tree.ts'
+import { MISS, type Pin, type Row, type Store, type StoreOptions } from '../../storage/lsm/types.ts'
 import { SimClock, SimTime } from '../sim/clock.ts'
 import { SimDisk, type SimDiskOptions } from '../sim/disk.ts'
 import { SimJobs } from '../sim/jobs.ts'
 import type { SimProcess } from '../sim/process.ts'
 import { SimWorld } from '../sim/world.ts'
 
-export const STORE_FOLDER = '/data/store'
+export const STORE_DIRECTORY = '/data/store'
 
 export interface StoreFixtureOptions {
   readonly seed?: number
@@ -71,14 +71,14 @@ export class StoreFixture {
       memtableBytes,
       tableBytes,
       blockCacheBytes,
-      folder: STORE_FOLDER,
+      folder: STORE_DIRECTORY,
       disk: this.disk.mount(process),
       jobs: new SimJobs(process, this.disk, storeJobs),
       clock: new SimClock(process, new SimTime(this.world)),
       filePrefix: name ?? 'a1',
       pendingInstall: null,
       onFatal: (error) => this.fatals.push(error),
-      onDamage: (file, offset) => this.damage.push(`${file.slice(STORE_FOLDER.length + 1)} ${offset}`),
+      onDamage: (file, offset) => this.damage.push(`${file.slice(STORE_DIRECTORY.length + 1)} ${offset}`),
       log: (_level, message) => this.warnings.push(message),
       ...overrides,
     }
@@ -169,8 +169,8 @@ export class StoreFixture {
   files(): string[] {
     return this.disk.folders
       .paths()
-      .filter((path) => path.startsWith(`${STORE_FOLDER}/`))
-      .map((path) => path.slice(STORE_FOLDER.length + 1))
+      .filter((path) => path.startsWith(`${STORE_DIRECTORY}/`))
+      .map((path) => path.slice(STORE_DIRECTORY.length + 1))
       .toSorted()
   }
 }

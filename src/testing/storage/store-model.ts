@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
-import { MISS, type Pin, type PinnedState, type Row, type StoreOptions } from '../../storage/store/types.ts'
+import { MISS, type Pin, type PinnedState, type Row, type StoreOptions } from '../../storage/lsm/types.ts'
 import { CountedSlice } from '../counted-slice.ts'
 import { StoreFixture, type StoreFixtureOptions } from './store-fixture.ts'
 
@@ -46,9 +46,9 @@ export class StoreModel {
   #states: HeldState[] = []
   #scans = 0
   /** The number of restarts so far. */
-  #life = 0
+  #generation = 0
   /** The buffers that get() returned, each with a copy. */
-  readonly #given: (readonly [Buffer, Buffer])[] = []
+  readonly #returned: (readonly [Buffer, Buffer])[] = []
   /** Pages of pinned states that were compared. */
   pages = 0
   /** Lookups in pinned states that were compared. */
@@ -122,15 +122,15 @@ export class StoreModel {
     try {
       const value = this.fixture.store.get(key)
       assert.deepEqual(value, this.#map.get(key) ?? null)
-      if (value !== null) this.#given.push([value, Buffer.from(value)])
+      if (value !== null) this.#returned.push([value, Buffer.from(value)])
     } catch (error) {
       if (error !== MISS) throw error
     }
   }
 
   /** Checks that no buffer returned to checkGet() has changed since. */
-  checkGiven(): void {
-    for (const [value, copy] of this.#given) assert.deepEqual(value, copy)
+  checkReturnedValues(): void {
+    for (const [value, copy] of this.#returned) assert.deepEqual(value, copy)
   }
 
   /** Starts an asynchronous range read during which writes continue. It must match the map at completion. */
@@ -208,12 +208,12 @@ export class StoreModel {
     const state = this.#states[this.random.below(Math.max(1, this.#states.length))]
     if (state === undefined) return
     const { world } = this.fixture
-    const life = this.#life
+    const generation = this.#generation
     const keys = Array.from({ length: this.random.below(100) }, () => this.key())
     const stopAt = this.random.below(200)
     const found: (Buffer | null)[] = []
     const slice = (): void => {
-      if (life !== this.#life) return
+      if (generation !== this.#generation) return
       const outcome = walk.step(new CountedSlice(1 + this.random.below(30)))
       if (outcome === 'again') world.schedule(this.random.below(3), 'slice of a lookup', slice)
       if (outcome === 'again' || outcome === 'waiting') return
@@ -245,7 +245,7 @@ export class StoreModel {
 
   /** Reopens the store at its manifest after the process ended, and replays the rest of the log. */
   reopen(overrides: Partial<StoreOptions> = {}): void {
-    this.#life++
+    this.#generation++
     this.#pins = []
     this.#states = []
     this.#scans = 0

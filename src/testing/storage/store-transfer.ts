@@ -1,5 +1,5 @@
 /** Snapshot transfer for tests: copies a snapshot between two stores as nodes do, and can stop early or corrupt it. */
-import type { SnapshotFile, StoreSnapshot } from '../../storage/store/types.ts'
+import type { SnapshotFile, StoreSnapshot } from '../../storage/lsm/types.ts'
 import type { StoreFixture } from './store-fixture.ts'
 
 export interface TransferOptions {

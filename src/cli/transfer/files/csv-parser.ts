@@ -1,8 +1,8 @@
 /** A streaming CSV parser (RFC 4180). Each record carries the number of its first line. */
-import { BadInput, shown } from '../bad-input.ts'
+import { BadInput, quoteValue } from '../bad-input.ts'
 import { RECORD_LENGTH_MAX, TOO_LONG } from './text.ts'
 
-export interface Dialect {
+export interface CsvDialect {
   readonly delimiter: string
   /** '\r' only if the file has no other line ending. */
   readonly lineEnd: '\n' | '\r'
@@ -25,14 +25,14 @@ const SHORT_LENGTH = 256 * 1024
 const DOUBLE_IT = 'a quote within quotes is written twice: ""'
 
 export class CsvParser {
-  readonly #dialect: Dialect
+  readonly #dialect: CsvDialect
   #text = ''
   #at = 0
-  #wanted = 0
+  #reparseLength = 0
   /** The line number of the next record. */
   line: number
 
-  constructor(dialect: Dialect, firstLine: number) {
+  constructor(dialect: CsvDialect, firstLine: number) {
     this.#dialect = dialect
     this.line = firstLine
   }
@@ -40,13 +40,13 @@ export class CsvParser {
   /** Returns the records that `text` completes, skipping empty rows. Throws BadInput. */
   push(text: string): (CsvRecord | BadInput)[] {
     this.#text += text
-    if (this.#text.length < this.#wanted) return []
+    if (this.#text.length < this.#reparseLength) return []
     const records = this.#records()
     const { length } = this.#text
     if (length > RECORD_LENGTH_MAX && records.length === 0) {
       throw new BadInput(TOO_LONG, 'look for a quote that is not closed', this.line)
     }
-    this.#wanted = length < SHORT_LENGTH ? 0 : Math.min(2 * length, RECORD_LENGTH_MAX)
+    this.#reparseLength = length < SHORT_LENGTH ? 0 : Math.min(2 * length, RECORD_LENGTH_MAX)
     return records
   }
 
@@ -54,7 +54,7 @@ export class CsvParser {
     this.#text += this.#dialect.lineEnd
     const records = this.#records()
     if (this.#text === '') return records
-    const what = `a quote is not closed before the end of the file: ${shown(this.#text)}`
+    const what = `a quote is not closed before the end of the file: ${quoteValue(this.#text)}`
     return [...records, new BadInput(what, DOUBLE_IT, this.line)]
   }
 
@@ -72,7 +72,7 @@ export class CsvParser {
       }
       const cells = line.split(delimiter)
       if (cells.some((cell) => cell.trim() !== '')) {
-        records.push({ place: this.line, cells: cells.map((cell) => this.#bare(cell)) })
+        records.push({ place: this.line, cells: cells.map((cell) => this.#unquotedCell(cell)) })
       } else this.#dialect.onEmpty?.(this.line, cells.length)
       this.#at = end + 1
       this.line++
@@ -100,7 +100,7 @@ export class CsvParser {
       const next = text.indexOf(delimiter, from)
       const isLast = next < 0 || next > end
       const bare = isLast ? withoutReturn(text.slice(from, end)) : text.slice(from, next)
-      if (closing === null) cells.push(this.#bare(bare))
+      if (closing === null) cells.push(this.#unquotedCell(bare))
       else cells.push(text.slice(opening + 1, closing).replaceAll('""', QUOTE))
       if (closing !== null && bare.trim() !== '') stray ||= bare
       at = (isLast ? end : next) + 1
@@ -108,10 +108,10 @@ export class CsvParser {
     for (let from = this.#at; from < at; from = text.indexOf(lineEnd, from) + 1) this.line++
     this.#at = at
     if (stray === '') return { place, cells }
-    return new BadInput(`${shown(stray)} stands behind a closing quote`, DOUBLE_IT, place)
+    return new BadInput(`${quoteValue(stray)} stands behind a closing quote`, DOUBLE_IT, place)
   }
 
-  #bare(cell: string): string | null {
+  #unquotedCell(cell: string): string | null {
     const { isSpaced, nulls } = this.#dialect
     const text = isSpaced ? cell.trim() : cell
     return text === '' || nulls.includes(text) ? null : text

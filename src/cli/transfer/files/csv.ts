@@ -1,9 +1,9 @@
 /** The CSV reader and writer, with detection of the dialect and the column names. */
-import { BadInput, converted, placed, shown } from '../bad-input.ts'
+import { BadInput, mapRecords, quoteValue, withInputPosition } from '../bad-input.ts'
 import type { ImportOptions } from '../options.ts'
-import { CsvParser, type CsvRecord, type Dialect } from './csv-parser.ts'
-import { preceded } from './input.ts'
-import type { Row, RowFile } from './rows.ts'
+import { type CsvDialect, CsvParser, type CsvRecord } from './csv-parser.ts'
+import { prepend } from './input.ts'
+import type { FileRow, RowFile } from './rows.ts'
 
 /** The NULL marker for where an empty cell cannot express it, as in PostgreSQL and MySQL. */
 export const NULL_MARK = '\\N'
@@ -14,7 +14,7 @@ const HEAD_LENGTH_MAX = 1024 * 1024
 /** Excel's `sep=` directive on the first line. */
 const SEPARATOR_LINE = /^"?sep=(.)"?$/i
 
-export interface CsvWishes {
+export interface CsvReadOptions {
   readonly nulls: readonly string[]
   /** Supplies the column names for a file without a header. */
   readonly namesOf: (width: number) => readonly string[]
@@ -25,7 +25,7 @@ export interface CsvWishes {
 export async function openCsv(
   texts: AsyncGenerator<string>,
   options: ImportOptions,
-  { nulls, namesOf, onEmpty }: CsvWishes,
+  { nulls, namesOf, onEmpty }: CsvReadOptions,
 ): Promise<RowFile> {
   const { text, line, width, dialect } = await headOf(texts, options)
   const onAnyEmpty = (at: number, cells: number): void => {
@@ -33,19 +33,20 @@ export async function openCsv(
   }
   const records = recordsOf(
     new CsvParser({ ...dialect, nulls, onEmpty: onAnyEmpty }, line),
-    preceded(text, texts),
+    prepend(text, texts),
   )
   let batch: readonly (CsvRecord | BadInput)[] = []
   while (batch.length === 0) {
     const { done, value } = await records.next()
-    if (done === true) return { names: [], namesAt: 0, rows: converted<CsvRecord, Row>(records, () => null) }
+    if (done === true)
+      return { names: [], namesAt: 0, rows: mapRecords<CsvRecord, FileRow>(records, () => null) }
     batch = value
   }
   const first = batch[0] as CsvRecord | BadInput
   if (first instanceof BadInput) throw first
   const hasHeader = options.header !== false
   const names = hasHeader ? first.cells.map((name) => name?.trim() ?? '') : namesOf(first.cells.length)
-  const rows = converted(preceded(batch.slice(hasHeader ? 1 : 0), records), (record) => rowOf(record, names))
+  const rows = mapRecords(prepend(batch.slice(hasHeader ? 1 : 0), records), (record) => rowOf(record, names))
   return { names, namesAt: first.place, hasSemicolons: dialect.delimiter === ';', rows }
 }
 
@@ -55,7 +56,7 @@ interface Head {
   readonly line: number
   /** The number of cells in that line. */
   readonly width: number
-  readonly dialect: Omit<Dialect, 'nulls'>
+  readonly dialect: Omit<CsvDialect, 'nulls'>
 }
 
 async function headOf(texts: AsyncGenerator<string>, options: ImportOptions): Promise<Head> {
@@ -65,16 +66,18 @@ async function headOf(texts: AsyncGenerator<string>, options: ImportOptions): Pr
   for (let line = 1; ; ) {
     const found = /\r*\n|\r(?=[^\r\n])/.exec(text)
     if (found === null && !isEnded && text.length < HEAD_LENGTH_MAX) {
-      const { done, value } = await texts.next().catch((error) => Promise.reject(placed(error, line)))
+      const { done, value } = await texts
+        .next()
+        .catch((error) => Promise.reject(withInputPosition(error, line)))
       isEnded = done === true
       text += value ?? ''
       continue
     }
     const first = text.slice(0, found?.index)
-    const told = SEPARATOR_LINE.exec(first)?.[1]
-    const isPassed = line < (options.headerLine ?? 1) || told !== undefined || /^[\s,;]*$/.test(first)
-    if (found !== null && isPassed) {
-      delimiter ??= told
+    const declared = SEPARATOR_LINE.exec(first)?.[1]
+    const isSkipped = line < (options.headerLine ?? 1) || declared !== undefined || /^[\s,;]*$/.test(first)
+    if (found !== null && isSkipped) {
+      delimiter ??= declared
       text = text.slice(found.index + found[0].length)
       line++
       continue
@@ -98,7 +101,11 @@ function delimiterOf(line: string, isHeader: boolean, place: number): string {
   const countOf = (delimiter: string): number => line.split(delimiter).length
   const found = DELIMITERS.filter((one) => line.includes(one)).sort((a, b) => countOf(b) - countOf(a))
   if (found.length > 1 && !isHeader) {
-    throw new BadInput(`${found.map(shown).join(' or ')} may stand between the cells`, '--delimiter', place)
+    throw new BadInput(
+      `${found.map(quoteValue).join(' or ')} may stand between the cells`,
+      '--delimiter',
+      place,
+    )
   }
   return found[0] ?? ','
 }
@@ -110,15 +117,15 @@ async function* recordsOf(
   try {
     for await (const text of texts) yield parser.push(text)
   } catch (error) {
-    throw placed(error, parser.line)
+    throw withInputPosition(error, parser.line)
   }
   yield parser.end()
 }
 
 /** Spreadsheets leave empty cells after the last column and in unnamed columns, so those are accepted. */
-function rowOf({ place, cells }: CsvRecord, names: readonly string[]): Row {
+function rowOf({ place, cells }: CsvRecord, names: readonly string[]): FileRow {
   if (cells.length < names.length && names.slice(cells.length).some((name) => name !== '')) {
-    const what = `it has ${cells.length} of ${names.length} cells: ${shown(cells.join(','))}`
+    const what = `it has ${cells.length} of ${names.length} cells: ${quoteValue(cells.join(','))}`
     throw new BadInput(what, 'give empty cells their delimiters, and put line breaks in quotes')
   }
   for (let at = 0; at < cells.length; at++) {
@@ -126,7 +133,7 @@ function rowOf({ place, cells }: CsvRecord, names: readonly string[]): Row {
     if (cell === '' || (names[at] ?? '') !== '') continue
     const remedy =
       'put cells that hold the delimiter in quotes; --header-line N, if a title stands above the names'
-    throw new BadInput(`cell ${at + 1}, ${shown(cell)}, stands below no column's name`, remedy)
+    throw new BadInput(`cell ${at + 1}, ${quoteValue(cell)}, stands below no column's name`, remedy)
   }
   return { place, names, cells }
 }

@@ -11,14 +11,14 @@ const CHUNK_BYTES = 512 * 1024
 /** Enough to identify the file type. */
 const HEAD_BYTES = 6
 const GZIP = '1f8b'
-const OTHER_PACKINGS: readonly (readonly [RegExp, string, string])[] = [
+const UNSUPPORTED_CONTAINERS: readonly (readonly [RegExp, string, string])[] = [
   [/^504b0304/, 'a ZIP archive or a workbook', 'unpack it, or save the sheet as CSV'],
   [/^d0cf11e0/, 'a workbook', 'save the sheet as CSV'],
   [/^28b52ffd/, 'packed by zstd', 'zstd -dc FILE | kvorum import - --format FORMAT'],
   [/^fd377a585a00/, 'packed by xz', 'xz -dc FILE | kvorum import - --format FORMAT'],
 ]
 
-export class Input {
+export class ImportInput {
   readonly name: string
   /** The stored size in bytes, or 0 for a stream, which can only be read once. */
   readonly size: number
@@ -27,12 +27,12 @@ export class Input {
   readonly file: FileHandle | null
   #isRead = false
 
-  static async open(path: string): Promise<Input> {
-    if (path === '-') return new Input('stdin', 0, null)
+  static async open(path: string): Promise<ImportInput> {
+    if (path === '-') return new ImportInput('stdin', 0, null)
     try {
       const file = await open(path)
       const stats = await file.stat()
-      if (!stats.isDirectory()) return new Input(path, stats.isFile() ? stats.size : 0, file)
+      if (!stats.isDirectory()) return new ImportInput(path, stats.isFile() ? stats.size : 0, file)
       await file.close()
       throw new Error('it is a folder, and a file is wanted')
     } catch (error) {
@@ -56,10 +56,10 @@ export class Input {
       head = Buffer.concat([head, value])
     }
     const magic = head.toString('hex', 0, HEAD_BYTES)
-    const [, what, remedy] = OTHER_PACKINGS.find(([pattern]) => pattern.test(magic)) ?? []
+    const [, what, remedy] = UNSUPPORTED_CONTAINERS.find(([pattern]) => pattern.test(magic)) ?? []
     if (what !== undefined) throw new BadInput(`the file is ${what}`, remedy)
-    const all = preceded(head, stored)
-    yield* magic.startsWith(GZIP) ? unpacked(all) : all
+    const all = prepend(head, stored)
+    yield* magic.startsWith(GZIP) ? gunzipped(all) : all
   }
 
   async close(): Promise<void> {
@@ -89,14 +89,14 @@ export class Input {
 }
 
 /** Yields `first`, then `rest`: puts back an item that was read ahead. */
-export async function* preceded<T>(first: T, rest: AsyncIterable<T>): AsyncGenerator<T> {
+export async function* prepend<T>(first: T, rest: AsyncIterable<T>): AsyncGenerator<T> {
   yield first
   yield* rest
 }
 
-async function* unpacked(packed: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+async function* gunzipped(compressed: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const gunzip = createGunzip({ chunkSize: CHUNK_BYTES })
-  Readable.from(packed, { highWaterMark: 1 })
+  Readable.from(compressed, { highWaterMark: 1 })
     .on('error', (error) => gunzip.destroy(error))
     .pipe(gunzip)
   try {

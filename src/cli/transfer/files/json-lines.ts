@@ -1,19 +1,19 @@
 /** The JSON Lines reader: one object per line, with member values kept as source text. */
-import { BadInput, type Records, shown } from '../bad-input.ts'
-import type { Cell, Row, RowFile } from './rows.ts'
-import { type Line, linesOf } from './text.ts'
+import { BadInput, quoteValue, type RecordBatches } from '../bad-input.ts'
+import type { FileCell, FileRow, RowFile } from './rows.ts'
+import { type InputLine, linesOf } from './text.ts'
 
-const HALF_LETTER = /\p{Surrogate}/u
+const LONE_SURROGATE = /\p{Surrogate}/u
 
 export function openJsonLines(texts: AsyncIterable<string>): RowFile {
   return { names: null, namesAt: 0, rows: rowsOf(linesOf(texts)) }
 }
 
-async function* rowsOf(lines: Records<Line>): Records<Row> {
+async function* rowsOf(lines: RecordBatches<InputLine>): RecordBatches<FileRow> {
   let names: readonly string[] | null = null
   for await (const batch of lines) {
-    const rows: (Row | BadInput)[] = []
-    for (const { place, text } of batch as readonly Line[]) {
+    const rows: (FileRow | BadInput)[] = []
+    for (const { place, text } of batch as readonly InputLine[]) {
       // This also strips the byte order marks in concatenated files.
       const line = text.trim()
       if (line === '') continue
@@ -29,16 +29,17 @@ async function* rowsOf(lines: Records<Line>): Records<Row> {
   }
 }
 
-function rowOf(line: string, place: number, before: readonly string[]): Row | BadInput {
+function rowOf(line: string, place: number, before: readonly string[]): FileRow | BadInput {
   try {
     JSON.parse(line)
   } catch (error) {
     const remedy = 'one whole object on each line, with no comma behind it'
-    return new BadInput(`${shown(line)} is not JSON: ${(error as Error).message}`, remedy, place)
+    return new BadInput(`${quoteValue(line)} is not JSON: ${(error as Error).message}`, remedy, place)
   }
-  if (!line.startsWith('{')) return new BadInput(`${shown(line)} is no object`, '{"name": value, …}', place)
+  if (!line.startsWith('{'))
+    return new BadInput(`${quoteValue(line)} is no object`, '{"name": value, …}', place)
   const names: string[] = []
-  const cells: Cell[] = []
+  const cells: FileCell[] = []
   for (let at = line.indexOf('"'); at >= 0; ) {
     const nameEnd = endOfString(line, at)
     const from = line.indexOf(':', nameEnd) + 1
@@ -78,11 +79,11 @@ function stringIn(json: string): string {
 
 /** The contents of a JSON string, or the source text of any other value. Throws BadInput. */
 export function jsonText(json: string): string {
-  return json.startsWith('"') ? wholeText(stringIn(json)) : json
+  return json.startsWith('"') ? requireWellFormed(stringIn(json)) : json
 }
 
 /** JSON can escape a lone surrogate, which has no UTF-8 encoding. */
-export function wholeText(text: string): string {
-  if (!HALF_LETTER.test(text)) return text
-  throw new BadInput(`${shown(text)} has half of a letter (\\ud800 to \\udfff)`, 'write bytes in base64')
+export function requireWellFormed(text: string): string {
+  if (!LONE_SURROGATE.test(text)) return text
+  throw new BadInput(`${quoteValue(text)} has half of a letter (\\ud800 to \\udfff)`, 'write bytes in base64')
 }

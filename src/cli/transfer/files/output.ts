@@ -11,7 +11,7 @@ import { CliError, exitCodes, usageError } from '../../exit.ts'
 import { visibleLines } from '../../sql/text-width.ts'
 import { unlessStopped } from '../task.ts'
 
-export type Content = AsyncIterable<string | Buffer>
+export type ExportContent = AsyncIterable<string | Buffer>
 
 export interface OutputFile {
   readonly path: string
@@ -25,32 +25,36 @@ const OWNER_ONLY = 0o600
 /** Validates the output path before any data is read. */
 export async function checkOutput({ path, isForced }: OutputFile): Promise<void> {
   if (path === '-') return
-  const there = await stat(path).catch(() => null)
-  if (there !== null && !there.isFile()) {
+  const existing = await stat(path).catch(() => null)
+  if (existing !== null && !existing.isFile()) {
     throw usageError(
       `Cannot write ${path}: it is there, and no file`,
       'kvorum export - --format FORMAT, for a pipe',
     )
   }
-  if (there !== null && !isForced) throw takenError(path)
+  if (existing !== null && !isForced) throw existsError(path)
   const folder = await stat(dirname(path)).catch(() => null)
   if (folder?.isDirectory() !== true) throw usageError(`Cannot write ${path}: there is no such folder`)
 }
 
 /** Returns the number of bytes written. */
-export async function writeOutput(file: OutputFile, content: Content, stop: AbortSignal): Promise<number> {
-  const isPacked = /\.gz$/i.test(file.path)
+export async function writeOutput(
+  file: OutputFile,
+  content: ExportContent,
+  stop: AbortSignal,
+): Promise<number> {
+  const isGzipped = /\.gz$/i.test(file.path)
   if (file.isDryRun)
-    return pour(content, isPacked, new Writable({ write: (_chunk, _as, done) => done() }), stop)
+    return writeStream(content, isGzipped, new Writable({ write: (_chunk, _as, done) => done() }), stop)
   if (file.path === '-')
-    return pour(process.stdout.isTTY ? visible(content) : content, false, process.stdout, stop)
+    return writeStream(process.stdout.isTTY ? visible(content) : content, false, process.stdout, stop)
   const path = await realpath(file.path).catch(() => file.path)
   const unfinished = `${path}.${randomBytes(4).toString('hex')}.part`
   try {
     await (await open(unfinished, 'wx', OWNER_ONLY)).close()
-    const bytes = await pour(
+    const bytes = await writeStream(
       content,
-      isPacked,
+      isGzipped,
       createWriteStream(unfinished, { flags: 'r+', flush: true }),
       stop,
     )
@@ -65,7 +69,7 @@ export async function writeOutput(file: OutputFile, content: Content, stop: Abor
 }
 
 /** Escapes control characters, so that stored data cannot control the terminal. */
-async function* visible(content: Content): Content {
+async function* visible(content: ExportContent): ExportContent {
   for await (const piece of content) {
     if (typeof piece !== 'string')
       throw usageError('This format is no text for a terminal', 'a file, or a pipe')
@@ -73,9 +77,14 @@ async function* visible(content: Content): Content {
   }
 }
 
-async function pour(content: Content, isPacked: boolean, end: Writable, stop: AbortSignal): Promise<number> {
+async function writeStream(
+  content: ExportContent,
+  isGzipped: boolean,
+  end: Writable,
+  stop: AbortSignal,
+): Promise<number> {
   let bytes = 0
-  async function* counted(pieces: Content): Content {
+  async function* counted(pieces: ExportContent): ExportContent {
     for await (const piece of pieces) {
       bytes += Buffer.byteLength(piece)
       yield piece
@@ -83,10 +92,10 @@ async function pour(content: Content, isPacked: boolean, end: Writable, stop: Ab
   }
   const source = Readable.from(content, { highWaterMark: 1 })
   const options = { signal: stop, end: end !== process.stdout }
-  const poured = isPacked
+  const finished = isGzipped
     ? pipeline(source, createGzip(), counted, end, options)
     : pipeline(source, counted, end, options)
-  await unlessStopped(poured, stop)
+  await unlessStopped(finished, stop)
   return bytes
 }
 
@@ -95,11 +104,12 @@ async function publish(unfinished: string, path: string): Promise<void> {
   try {
     await link(unfinished, path)
   } catch (error) {
-    if (errorCode(error) === 'EEXIST' || (await stat(path).catch(() => null)) !== null) throw takenError(path)
+    if (errorCode(error) === 'EEXIST' || (await stat(path).catch(() => null)) !== null)
+      throw existsError(path)
     await rename(unfinished, path)
   }
 }
 
-function takenError(path: string): CliError {
+function existsError(path: string): CliError {
   return usageError(`${path} is there already`, '--force replaces it')
 }

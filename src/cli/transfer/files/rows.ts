@@ -1,19 +1,19 @@
 /** The row model shared by CSV, JSON Lines and Parquet: rows of named cells. */
 import type { SqlType } from '../../../sql/types/sql-type.ts'
-import type { Records } from '../bad-input.ts'
+import type { RecordBatches } from '../bad-input.ts'
 
 /** A JSON value as source text, so that numbers keep all their digits. */
 export interface JsonCell {
   readonly json: string
 }
 
-export type Cell = null | string | Buffer | JsonCell
+export type FileCell = null | string | Buffer | JsonCell
 
-export interface Row {
+export interface FileRow {
   readonly place: number
   /** The same array object as in the previous row if the names are equal. */
   readonly names: readonly string[]
-  readonly cells: readonly Cell[]
+  readonly cells: readonly FileCell[]
 }
 
 export interface RowFile {
@@ -26,16 +26,16 @@ export interface RowFile {
   readonly primaryKey?: readonly string[]
   /** In a file delimited by semicolons, a point may be a thousands separator. */
   readonly hasSemicolons?: boolean
-  readonly rows: Records<Row>
+  readonly rows: RecordBatches<FileRow>
   readonly close?: () => void
 }
 
-export function isJsonCell(cell: Cell): cell is JsonCell {
+export function isJsonCell(cell: FileCell): cell is JsonCell {
   return typeof cell === 'object' && cell !== null && 'json' in cell
 }
 
 /** Normalizes case, spaces and punctuation: "First Name" becomes first_name. */
-export function plainName(name: string): string {
+export function normalizeName(name: string): string {
   return name
     .normalize('NFKD')
     .replace(/\p{M}/gu, '')

@@ -3,8 +3,8 @@ import { isUtf8 } from 'node:buffer'
 import { TextDecoder } from 'node:util'
 import { markOf } from '../../../lib/text-file.ts'
 import { usageError } from '../../exit.ts'
-import { BadInput, placed, type Records, shown } from '../bad-input.ts'
-import { preceded } from './input.ts'
+import { BadInput, quoteValue, type RecordBatches, withInputPosition } from '../bad-input.ts'
+import { prepend } from './input.ts'
 
 /** The maximum length of a line or CSV record, in characters. The largest value fits in any notation. */
 export const RECORD_LENGTH_MAX = 48 * 1024 * 1024
@@ -26,7 +26,7 @@ export async function* textOf(
   const [, remedy] = BINARY.find(([pattern]) => pattern.test(head.toString('latin1', 0, 6))) ?? []
   if (remedy !== undefined) throw new BadInput('the file is no text', remedy)
   const decoder = decoderOf(markOf(head)?.encoding ?? encoding ?? unmarkedEncoding(head))
-  const all = preceded<Buffer>(head, chunks)
+  const all = prepend<Buffer>(head, chunks)
   let isFirst = true
   for await (const text of decoder.encoding === 'utf-8' ? fromUtf8(all) : fromOther(all, decoder)) {
     if (isFirst && text.startsWith('\0'))
@@ -46,7 +46,7 @@ function decoderOf(encoding: string): TextDecoder {
   try {
     return new TextDecoder(encoding, { fatal: true })
   } catch {
-    throw usageError(`There is no encoding ${shown(encoding)}`, '--encoding windows-1252')
+    throw usageError(`There is no encoding ${quoteValue(encoding)}`, '--encoding windows-1252')
   }
 }
 
@@ -66,7 +66,7 @@ async function* fromUtf8(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> 
   let rest: Buffer = Buffer.alloc(0)
   for await (const chunk of chunks) {
     const bytes = rest.length === 0 ? chunk : Buffer.concat([rest, chunk])
-    const end = endOfLetters(bytes)
+    const end = endOfCompleteCharacters(bytes)
     rest = bytes.subarray(end)
     yield* checked(bytes.subarray(0, end))
   }
@@ -74,7 +74,7 @@ async function* fromUtf8(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> 
 }
 
 /** The offset before a trailing multi-byte character, which may be incomplete. */
-function endOfLetters(bytes: Buffer): number {
+function endOfCompleteCharacters(bytes: Buffer): number {
   for (let at = bytes.length - 1; at >= Math.max(0, bytes.length - 3); at--) {
     const byte = bytes[at] as number
     if (byte < 0x80) break
@@ -89,20 +89,20 @@ function* checked(bytes: Buffer): Generator<string> {
     const end = bytes.indexOf(LINE_FEED, start) + 1 || bytes.length
     if (!isUtf8(bytes.subarray(start, end))) {
       yield bytes.toString('utf8', 0, start)
-      const what = `${shown(bytes.subarray(start, end))} is not UTF-8`
+      const what = `${quoteValue(bytes.subarray(start, end))} is not UTF-8`
       throw new BadInput(what, '--encoding windows-1252, if it was saved as "ANSI" or Latin-1')
     }
     start = end
   }
 }
 
-export interface Line {
+export interface InputLine {
   readonly place: number
   /** Excludes the line feed. */
   readonly text: string
 }
 
-export async function* linesOf(texts: AsyncIterable<string>): Records<Line> {
+export async function* linesOf(texts: AsyncIterable<string>): RecordBatches<InputLine> {
   let rest = ''
   let place = 1
   try {
@@ -115,7 +115,7 @@ export async function* linesOf(texts: AsyncIterable<string>): Records<Line> {
       yield lines.map((line) => ({ place: place++, text: line }))
     }
   } catch (error) {
-    throw placed(error, place)
+    throw withInputPosition(error, place)
   }
   if (rest !== '') yield [{ place, text: rest }]
 }

@@ -3,27 +3,27 @@ import type { Reply } from '../../../client/reply.ts'
 import { CliError, exitCodes } from '../../exit.ts'
 import {
   BEGINNING,
-  type Entry,
-  forms,
+  type CollectionCopier,
+  type CollectionCursor,
+  type CollectionEntry,
+  copiers,
   itemsOf,
-  type LargeForm,
-  type Place,
-} from '../../restore-missing/large-forms.ts'
-import { shown } from '../bad-input.ts'
-import type { Tally } from '../task.ts'
-import type { Words } from './key-commands.ts'
+} from '../../restore-missing/collection-copiers.ts'
+import { quoteValue } from '../bad-input.ts'
+import type { TransferStats } from '../task.ts'
+import { fieldEntry } from './dump-values.ts'
+import type { CommandArgs } from './key-commands.ts'
 import {
   bytesOf,
-  type CollectionType,
   type KeyHead,
   PART_ENTRIES,
   type PartRecord,
-  Parts,
-  type StreamFacts,
+  PartSplitter,
+  type StreamMetadata,
+  type TransferCollectionType,
 } from './key-record.ts'
-import { fieldEntry } from './wholes.ts'
 
-export type Ask = (words: Words) => Promise<Reply>
+export type RunCommand = (words: CommandArgs) => Promise<Reply>
 
 export const WITHOUT_GROUPS = 'Streams come without their consumer groups'
 /** The first page is small, because the size of the entries is not known yet. */
@@ -33,48 +33,55 @@ const PAGE_BYTES = 2 * 1024 * 1024
 const NO_FIELD = -2
 
 export async function* pagedCollection(
-  ask: Ask,
+  ask: RunCommand,
   head: KeyHead,
-  type: CollectionType,
-  tally: Tally,
+  type: TransferCollectionType,
+  tally: TransferStats,
 ): AsyncGenerator<PartRecord[]> {
-  const form = forms[type] as LargeForm
+  const form = copiers[type] as CollectionCopier
   const key = bytesOf(head.key)
-  const parts = new Parts(head, type)
-  let most = FIRST_PAGE_ENTRIES
+  const parts = new PartSplitter(head, type)
+  let limit = FIRST_PAGE_ENTRIES
   let count = 0
-  for (let place: Place | null = BEGINNING; place !== null; ) {
-    const page = await ask(form.read(key, place, most))
+  for (let place: CollectionCursor | null = BEGINNING; place !== null; ) {
+    const page = await ask(form.read(key, place, limit))
     if (page.kind === 'error') {
-      if (most === 1) throw new CliError(exitCodes.failed, `Cannot read key ${shown(key)}: ${page.text}`)
-      most = 1
+      if (limit === 1)
+        throw new CliError(exitCodes.failed, `Cannot read key ${quoteValue(key)}: ${page.text}`)
+      limit = 1
       continue
     }
     const entries = form.entriesIn(page)
     place = form.next(page, place, entries)
     count += entries.length
     const bytes = entries.flat().reduce((sum, { length }) => sum + length, 1)
-    most = Math.max(1, Math.min(PART_ENTRIES, 8 * most, Math.floor((most * PAGE_BYTES) / bytes)))
-    yield parts.add(type === 'hash' ? await withTimes(ask, key, entries) : entries)
+    limit = Math.max(1, Math.min(PART_ENTRIES, 8 * limit, Math.floor((limit * PAGE_BYTES) / bytes)))
+    yield parts.add(type === 'hash' ? await withFieldExpiries(ask, key, entries) : entries)
   }
-  const info = type === 'stream' ? allowed(key, await ask(['XINFO', 'STREAM', key])) : null
+  const info = type === 'stream' ? requirePermission(key, await ask(['XINFO', 'STREAM', key])) : null
   if (info?.kind === 'error' && count === 0) return
   const facts = info === null ? null : infoIn(info)
-  if (Number(facts?.get('groups')) > 0) tally.warn(WITHOUT_GROUPS, `key ${shown(key)}`)
-  yield parts.end(factsIn(facts, count))
+  if (Number(facts?.get('groups')) > 0) tally.warn(WITHOUT_GROUPS, `key ${quoteValue(key)}`)
+  yield parts.end(streamMetadataIn(facts, count))
 }
 
 /** Other errors mean that there is nothing to read, but a permission error hides existing data. */
-function allowed(key: Buffer, reply: Reply): Reply {
+function requirePermission(key: Buffer, reply: Reply): Reply {
   if (reply.kind !== 'error' || !/NOPERM|ACL failure/.test(reply.text)) return reply
-  throw new CliError(exitCodes.forbidden, `Cannot read key ${shown(key)}: ${reply.text}`)
+  throw new CliError(exitCodes.forbidden, `Cannot read key ${quoteValue(key)}: ${reply.text}`)
 }
 
 /** Redis before 7.4 rejects the command, and has no field expiry. */
-async function withTimes(ask: Ask, key: Buffer, fields: readonly Entry[]): Promise<readonly Entry[]> {
+async function withFieldExpiries(
+  ask: RunCommand,
+  key: Buffer,
+  fields: readonly CollectionEntry[],
+): Promise<readonly CollectionEntry[]> {
   if (fields.length === 0) return fields
   const names = fields.map(([name]) => name as Buffer)
-  const times = itemsOf(allowed(key, await ask(['HPEXPIRETIME', key, 'FIELDS', `${names.length}`, ...names])))
+  const times = itemsOf(
+    requirePermission(key, await ask(['HPEXPIRETIME', key, 'FIELDS', `${names.length}`, ...names])),
+  )
   return fields.flatMap(([name, value], at) => {
     const time = times[at]
     const expiresAt = time?.kind === 'integer' ? Number(time.value) : 0
@@ -90,7 +97,7 @@ function infoIn(reply: Reply): ReadonlyMap<string, string> {
   return new Map(texts.flatMap((name, at) => (at % 2 === 0 ? [[name, texts[at + 1] ?? '']] : [])))
 }
 
-function factsIn(info: ReadonlyMap<string, string> | null, entries: number): StreamFacts | null {
+function streamMetadataIn(info: ReadonlyMap<string, string> | null, entries: number): StreamMetadata | null {
   const lastId = info?.get('last-generated-id')
   if (info === null || lastId === undefined) return null
   const added = Math.max(entries, Number(info.get('entries-added') ?? 0))

@@ -1,47 +1,53 @@
 /** The CSV format for keys: text strings only, each with its expiry, database and media type. */
 import { isUtf8 } from 'node:buffer'
 import { CliError, exitCodes } from '../../exit.ts'
-import { converted, placed, type Records, shown } from '../bad-input.ts'
+import { mapRecords, quoteValue, type RecordBatches, withInputPosition } from '../bad-input.ts'
 import { csvLine } from '../files/csv.ts'
-import type { Content } from '../files/output.ts'
+import type { ExportContent } from '../files/output.ts'
 import type { RowFile } from '../files/rows.ts'
-import type { KeyWishes } from './import-keys.ts'
-import { KeyColumns, momentText } from './key-columns.ts'
-import type { KeyRecord, Word } from './key-record.ts'
+import type { KeyImportOptions } from './import-keys.ts'
+import { formatExpiry, KeyColumns } from './key-columns.ts'
+import type { TextOrBytes, TransferKey } from './key-record.ts'
 
 /** The columns of a file without a header. */
 export const POSITIONAL_NAMES = ['key', 'value', 'ttl']
 const WRITTEN_NAMES = ['key', 'value', 'expires_at', 'db', 'media_type']
 
-export async function* keysInCsv({ names, namesAt, rows }: RowFile, wishes: KeyWishes): Records<KeyRecord> {
+export async function* keysInCsv(
+  { names, namesAt, rows }: RowFile,
+  options: KeyImportOptions,
+): RecordBatches<TransferKey> {
   if (names === null || names.length === 0) return
   let columns: KeyColumns
   try {
-    columns = new KeyColumns(names, wishes)
+    columns = new KeyColumns(names, options)
   } catch (error) {
-    throw placed(error, namesAt)
+    throw withInputPosition(error, namesAt)
   }
-  yield* converted(rows, (row) => columns.record(row))
+  yield* mapRecords(rows, (row) => columns.record(row))
 }
 
-export async function* keysAsCsv(keys: AsyncIterable<readonly KeyRecord[]>, delimiter: string): Content {
+export async function* keysAsCsv(
+  keys: AsyncIterable<readonly TransferKey[]>,
+  delimiter: string,
+): ExportContent {
   yield csvLine(WRITTEN_NAMES, delimiter)
   for await (const batch of keys) yield batch.map((record) => csvLine(cellsOf(record), delimiter)).join('')
 }
 
-function cellsOf(record: KeyRecord): (string | null)[] {
+function cellsOf(record: TransferKey): (string | null)[] {
   const { key, expiresAt, database } = record
   const refusal = (what: string, remedy: string): CliError =>
     new CliError(
       exitCodes.failed,
-      `Key ${shown(key)} ${what}, which CSV cannot hold`,
+      `Key ${quoteValue(key)} ${what}, which CSV cannot hold`,
       `--format jsonl, or ${remedy}`,
     )
   if (record.type !== 'string') throw refusal(`is a ${record.type}`, '--type string')
-  const textOf = (word: Word): string => {
+  const textOf = (word: TextOrBytes): string => {
     if (typeof word === 'string' || isUtf8(word)) return word.toString()
     throw refusal('has bytes that are no text', '--match for other keys')
   }
-  const end = expiresAt === 0 ? null : momentText(expiresAt)
+  const end = expiresAt === 0 ? null : formatExpiry(expiresAt)
   return [textOf(key), textOf(record.value), end, `${database}`, record.mediaType]
 }

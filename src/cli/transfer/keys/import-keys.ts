@@ -1,58 +1,58 @@
 /** The key import pipeline for all sources: filters keys, adds the prefix and checks limits. */
 import { globMatches } from '../../../protocol/glob.ts'
-import { converted, type Records, shown } from '../bad-input.ts'
+import { mapRecords, quoteValue, type RecordBatches } from '../bad-input.ts'
 import { openCsv } from '../files/csv.ts'
-import type { Input } from '../files/input.ts'
+import type { ImportInput } from '../files/input.ts'
 import { openJsonLines } from '../files/json-lines.ts'
 import { textOf } from '../files/text.ts'
 import type { Loader } from '../loader.ts'
-import type { ImportOptions, Work } from '../options.ts'
+import type { ImportOptions, TransferKind } from '../options.ts'
 import { keysInRdbFile } from '../rdb/rdb-file.ts'
-import { type Task, unlessStopped } from '../task.ts'
+import { type TransferTask, unlessStopped } from '../task.ts'
 import { keysInCsv, POSITIONAL_NAMES } from './csv-keys.ts'
 import { keysInJson } from './json-keys.ts'
 import { KeyCommands } from './key-commands.ts'
-import { bytesOf, checkLimits, isLast, type KeyRecord } from './key-record.ts'
+import { bytesOf, checkLimits, isLast, type TransferKey } from './key-record.ts'
 import { KeySink } from './key-sink.ts'
 
 const HYPER_LOG_LOG = Buffer.from('HYLL')
 
 export async function importKeyFile(
-  task: Task,
+  task: TransferTask,
   loader: Loader,
-  input: Input,
-  work: Work,
+  input: ImportInput,
+  work: TransferKind,
   options: ImportOptions,
 ): Promise<void> {
   const nowMs = await new KeyCommands(task.link).clock()
-  const wishes = { ...options, nowMs }
-  let records: Records<KeyRecord>
+  const keyOptions = { ...options, nowMs }
+  let records: RecordBatches<TransferKey>
   if (work === 'rdb keys') records = keysInRdbFile(task, input)
   else {
     const texts = textOf(input.chunks(), options.encoding)
     const csv = { nulls: [], namesOf: (width: number) => POSITIONAL_NAMES.slice(0, Math.max(2, width)) }
     records =
       work === 'csv keys'
-        ? keysInCsv(await unlessStopped(openCsv(texts, options, csv), task.stop), wishes)
-        : keysInJson(openJsonLines(texts), wishes)
+        ? keysInCsv(await unlessStopped(openCsv(texts, options, csv), task.stop), keyOptions)
+        : keysInJson(openJsonLines(texts), keyOptions)
   }
-  await loadKeys(task, loader, records, wishes)
+  await loadKeys(task, loader, records, keyOptions)
 }
 
-export interface KeyWishes extends ImportOptions {
+export interface KeyImportOptions extends ImportOptions {
   /** The cluster's time. */
   readonly nowMs: () => number
 }
 
 export async function loadKeys(
-  task: Task,
+  task: TransferTask,
   loader: Loader,
-  records: Records<KeyRecord>,
-  { match, database, keyPrefix, onConflict = 'replace', resumeAt = 0, nowMs }: KeyWishes,
+  records: RecordBatches<TransferKey>,
+  { match, database, keyPrefix, onConflict = 'replace', resumeAt = 0, nowMs }: KeyImportOptions,
 ): Promise<void> {
   const { tally } = task
   const pattern = match === undefined ? null : Buffer.from(match)
-  const wanted = converted(records, (record) => {
+  const selected = mapRecords(records, (record) => {
     const { key, expiresAt } = record
     if (record.place < resumeAt) return null
     if (database !== undefined && record.database !== database) {
@@ -67,7 +67,7 @@ export async function loadKeys(
       return null
     }
     if (record.type === 'string' && isHyperLogLog(record.value)) {
-      tally.warn('HyperLogLogs come as strings, which no command counts here', `key ${shown(key)}`)
+      tally.warn('HyperLogLogs come as strings, which no command counts here', `key ${quoteValue(key)}`)
     }
     const named =
       keyPrefix === undefined ? record : { ...record, key: Buffer.concat([keyPrefix, key].map(bytesOf)) }
@@ -76,7 +76,7 @@ export async function loadKeys(
   })
   const sink = new KeySink(task, onConflict)
   try {
-    await loader.load(wanted, sink, task.stop)
+    await loader.load(selected, sink, task.stop)
   } finally {
     if (loader.unknownTo === null) await sink.close()
   }

@@ -1,15 +1,15 @@
 /** The JSON encoding of the entries of each collection type. Binary values are {"base64": …}. */
 import { isJsonObject, type Json, readJson, writeJson } from '../../../lib/exact-json.ts'
 import { parseDouble } from '../../../protocol/doubles.ts'
-import type { Entry } from '../../restore-missing/large-forms.ts'
-import { BadInput, shown } from '../bad-input.ts'
-import { wholeText } from '../files/json-lines.ts'
-import { fromBase64, momentOf, momentText } from './key-columns.ts'
+import type { CollectionEntry } from '../../restore-missing/collection-copiers.ts'
+import { BadInput, quoteValue } from '../bad-input.ts'
+import { requireWellFormed } from '../files/json-lines.ts'
+import { fieldEntry } from './dump-values.ts'
+import { formatExpiry, fromBase64, parseExpiry } from './key-columns.ts'
 import { jsonWord } from './key-commands.ts'
-import type { CollectionType, PartRecord } from './key-record.ts'
-import { fieldEntry } from './wholes.ts'
+import type { PartRecord, TransferCollectionType } from './key-record.ts'
 
-const FORMS: Readonly<Record<CollectionType, string>> = {
+const FORMS: Readonly<Record<TransferCollectionType, string>> = {
   list: '["a", "b"]',
   set: '["a", "b"]',
   hash: '{"field": "value"}, or [["field", "value"], …]',
@@ -17,12 +17,12 @@ const FORMS: Readonly<Record<CollectionType, string>> = {
   stream: '[["1-0", ["field", "value", …]], …]',
 }
 
-export function entriesInJson(type: CollectionType, json: string): Entry[] {
+export function entriesInJson(type: TransferCollectionType, json: string): CollectionEntry[] {
   const value = parsed(json)
   const isPairs = type === 'hash' || type === 'zset'
   const items = isPairs && isJsonObject(value) ? Object.entries(value) : value
   const wrong = (what: Json): never => {
-    throw new BadInput(`${shown(writeJson(what))} is not what a ${type} holds`, FORMS[type])
+    throw new BadInput(`${quoteValue(writeJson(what))} is not what a ${type} holds`, FORMS[type])
   }
   if (!Array.isArray(items)) return wrong(value)
   return items.map((item: Json) => {
@@ -39,14 +39,14 @@ function parsed(json: string): Json {
   }
 }
 
-function entryIn(type: CollectionType, item: readonly Json[]): Entry | null {
+function entryIn(type: TransferCollectionType, item: readonly Json[]): CollectionEntry | null {
   const [first, second, third] = item
   if (first === undefined || second === undefined || item.length > (type === 'hash' ? 3 : 2)) return null
   if (type === 'hash') {
     return fieldEntry(
       wordIn(first),
       wordIn(second),
-      third === undefined ? 0 : momentOf(wordIn(third).toString()),
+      third === undefined ? 0 : parseExpiry(wordIn(third).toString()),
     )
   }
   if (type === 'zset') return parseDouble(wordIn(second)) === null ? null : [wordIn(first), wordIn(second)]
@@ -57,7 +57,7 @@ function entryIn(type: CollectionType, item: readonly Json[]): Entry | null {
 
 /** A value that is not a string is stored as its JSON text. */
 function wordIn(json: Json): Buffer {
-  if (typeof json === 'string') return Buffer.from(wholeText(json))
+  if (typeof json === 'string') return Buffer.from(requireWellFormed(json))
   if (json === null) throw new BadInput('null stands in a collection', '"" is the empty value')
   const isEncoded = isJsonObject(json) && typeof json.base64 === 'string' && Object.keys(json).length === 1
   return isEncoded ? fromBase64(json.base64 as string) : Buffer.from(writeJson(json))
@@ -82,7 +82,7 @@ export function entriesJson({ type, entries }: PartRecord): string {
       const fields = entries.map(([name, value, end]) => [
         word(name),
         word(value),
-        ...(end === undefined ? [] : [`"${momentText(Number(end))}"`]),
+        ...(end === undefined ? [] : [`"${formatExpiry(Number(end))}"`]),
       ])
       const isPlain = fields.every((field) => field.length === 2 && field[0]?.startsWith('"'))
       return isPlain ? `{${fields.map((field) => field.join(':')).join(',')}}` : list(fields.map(list))

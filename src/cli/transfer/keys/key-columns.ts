@@ -2,15 +2,15 @@
 import { suggestion } from '../../../lib/suggest.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { readTimestamp } from '../../../sql/types/times.ts'
-import { BadInput, shown } from '../bad-input.ts'
+import { BadInput, quoteValue } from '../bad-input.ts'
 import { jsonText } from '../files/json-lines.ts'
-import { type Cell, isJsonCell, plainName, type Row } from '../files/rows.ts'
+import { type FileCell, type FileRow, isJsonCell, normalizeName } from '../files/rows.ts'
 import { DATABASES } from '../options.ts'
-import type { KeyWishes } from './import-keys.ts'
-import type { KeyHead, KeyRecord, Word } from './key-record.ts'
+import type { KeyImportOptions } from './import-keys.ts'
+import type { KeyHead, TextOrBytes, TransferKey } from './key-record.ts'
 
-const OF_HEADS = ['key', 'key_base64', 'ttl', 'expires_at', 'db']
-const OF_STRINGS = [...OF_HEADS, 'value', 'value_base64', 'media_type']
+const HEAD_COLUMNS = ['key', 'key_base64', 'ttl', 'expires_at', 'db']
+const STRING_COLUMNS = [...HEAD_COLUMNS, 'value', 'value_base64', 'media_type']
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5 }
 /** A time in 1973. A smaller number was probably meant as seconds. */
 const FIRST_MS = 1e11
@@ -21,62 +21,63 @@ const MEDIA_TYPE = /^[\x20-\x7e]{1,255}$/
 /** Locates the cells in rows that share the same column names. */
 export class KeyColumns {
   readonly names: readonly string[]
-  readonly #wishes: KeyWishes
-  readonly #places = new Map<string, number>()
+  readonly #options: KeyImportOptions
+  readonly #indexes = new Map<string, number>()
   /** If there is no value column, these columns become the fields of a hash. */
   readonly #fields: number[] = []
 
   /** `more` lists the format's columns beyond those for strings. Throws BadInput. */
-  constructor(names: readonly string[], wishes: KeyWishes, more: readonly string[] = []) {
+  constructor(names: readonly string[], options: KeyImportOptions, more: readonly string[] = []) {
     this.names = names
-    this.#wishes = wishes
-    const { keyColumn, valueColumn } = wishes
+    this.#options = options
+    const { keyColumn, valueColumn } = options
     const isChosen = keyColumn !== undefined || valueColumn !== undefined
-    const roles = new Map((isChosen ? ['ttl'] : [...OF_STRINGS, ...more]).map((role) => [role, role]))
+    const roles = new Map((isChosen ? ['ttl'] : [...STRING_COLUMNS, ...more]).map((role) => [role, role]))
     if (isChosen)
-      roles.set(plainName(keyColumn ?? 'key'), 'key').set(plainName(valueColumn ?? 'value'), 'value')
+      roles.set(normalizeName(keyColumn ?? 'key'), 'key').set(normalizeName(valueColumn ?? 'value'), 'value')
     for (const [at, name] of names.entries()) {
-      const role = roles.get(plainName(name))
-      if (role !== undefined && this.#places.has(role)) throw new BadInput(`${shown(name)} is there twice`)
-      if (role !== undefined) this.#places.set(role, at)
+      const role = roles.get(normalizeName(name))
+      if (role !== undefined && this.#indexes.has(role))
+        throw new BadInput(`${quoteValue(name)} is there twice`)
+      if (role !== undefined) this.#indexes.set(role, at)
       else if (name !== '') this.#fields.push(at)
     }
     this.#check(isChosen, [...roles.keys()])
   }
 
-  text({ cells }: Row, role: string): string | null {
-    return cellText(cells[this.#places.get(role) ?? -1] ?? null)
+  text({ cells }: FileRow, role: string): string | null {
+    return cellText(cells[this.#indexes.get(role) ?? -1] ?? null)
   }
 
-  cell({ cells }: Row, role: string): Cell {
-    return cells[this.#places.get(role) ?? -1] ?? null
+  cell({ cells }: FileRow, role: string): FileCell {
+    return cells[this.#indexes.get(role) ?? -1] ?? null
   }
 
-  head(row: Row): KeyHead {
+  head(row: FileRow): KeyHead {
     const key = this.#word(row, 'key')
     if (key === null) throw new BadInput('the key is missing', 'fill it in, or take the line out')
     const database = this.text(row, 'db')?.trim() ?? ''
     if (database !== '' && !(/^\d+$/.test(database) && Number(database) < DATABASES)) {
-      throw new BadInput(`db is ${shown(database)}`, `a number from 0 to ${DATABASES - 1}`)
+      throw new BadInput(`db is ${quoteValue(database)}`, `a number from 0 to ${DATABASES - 1}`)
     }
-    const number = database === '' ? (this.#wishes.database ?? 0) : Number(database)
+    const number = database === '' ? (this.#options.database ?? 0) : Number(database)
     return { place: row.place, database: number, key, expiresAt: this.#expiresAt(row) }
   }
 
   /** Returns a string, or a hash of all other columns. */
-  record(row: Row): KeyRecord {
+  record(row: FileRow): TransferKey {
     const { place, database, key, expiresAt } = this.head(row)
     if (!this.#has('value')) {
       const entries = this.#fields.flatMap((at) => {
         const text = cellText(row.cells[at] ?? null)
         return text === null ? [] : [[Buffer.from(this.names[at] ?? ''), Buffer.from(text)]]
       })
-      if (entries.length === 0) throw new BadInput(`key ${shown(key)} has no value in any column`)
+      if (entries.length === 0) throw new BadInput(`key ${quoteValue(key)} has no value in any column`)
       return { place, database, key, expiresAt, type: 'hash', entries, part: 1, isLast: true, facts: null }
     }
     const mediaType = this.text(row, 'media_type') || null
     if (mediaType !== null && !MEDIA_TYPE.test(mediaType)) {
-      throw new BadInput(`media_type is ${shown(mediaType)}`, 'one like text/plain')
+      throw new BadInput(`media_type is ${quoteValue(mediaType)}`, 'one like text/plain')
     }
     return {
       place,
@@ -90,13 +91,13 @@ export class KeyColumns {
   }
 
   #has(role: string): boolean {
-    return this.#places.has(role) || this.#places.has(`${role}_base64`)
+    return this.#indexes.has(role) || this.#indexes.has(`${role}_base64`)
   }
 
   #check(isChosen: boolean, known: readonly string[]): void {
-    const { keyColumn = 'key', valueColumn } = this.#wishes
+    const { keyColumn = 'key', valueColumn } = this.#options
     const missing = (name: string, remedy: string): BadInput =>
-      new BadInput(`there is no ${shown(name)} among ${shown(this.names.join(', '))}`, remedy)
+      new BadInput(`there is no ${quoteValue(name)} among ${quoteValue(this.names.join(', '))}`, remedy)
     if (!this.#has('key')) {
       throw missing(
         keyColumn,
@@ -111,46 +112,46 @@ export class KeyColumns {
     }
     if (!isChosen && other !== undefined) {
       const remedy = '--value-column NAME takes one column, --key-column key all of them as a hash'
-      throw new BadInput(`${shown(other)} says nothing of a key${suggestion(other, known)}`, remedy)
+      throw new BadInput(`${quoteValue(other)} says nothing of a key${suggestion(other, known)}`, remedy)
     }
     if (!this.#has('value') && (valueColumn !== undefined || other === undefined)) {
       throw missing(valueColumn ?? 'value', '--value-column NAME')
     }
   }
 
-  #word(row: Row, role: 'key' | 'value'): Word | null {
+  #word(row: FileRow, role: 'key' | 'value'): TextOrBytes | null {
     const encoded = this.text(row, role === 'key' ? 'key_base64' : 'value_base64')
     return encoded === null ? this.text(row, role) : fromBase64(encoded)
   }
 
-  #expiresAt(row: Row): number {
+  #expiresAt(row: FileRow): number {
     const ttl = this.text(row, 'ttl')?.trim() ?? ''
     const end = this.text(row, 'expires_at')?.trim() ?? ''
     // -1 is what Redis' TTL returns for a key without expiry.
-    if (ttl === '' || ttl === '-1') return end === '' ? 0 : momentOf(end)
+    if (ttl === '' || ttl === '-1') return end === '' ? 0 : parseExpiry(end)
     if (end !== '') throw new BadInput('it has both ttl and expires_at', 'keep one of them')
     const [, amount, unit = 's'] = /^(\d+)(?:\.0)?\s?(ms|[smhd])?$/.exec(ttl) ?? []
     const ms = Number(amount) * (UNIT_MS[unit] ?? 0)
-    if (ms > 0 && ms <= limits.ttlMs) return this.#wishes.nowMs() + ms
+    if (ms > 0 && ms <= limits.ttlMs) return this.#options.nowMs() + ms
     throw new BadInput(
-      `ttl is ${shown(ttl)}`,
+      `ttl is ${quoteValue(ttl)}`,
       'seconds above 0, or 1500ms, 5m, 2h, 1d; nothing for a key that stays',
     )
   }
 }
 
-function cellText(cell: Cell): string | null {
+function cellText(cell: FileCell): string | null {
   return isJsonCell(cell) ? jsonText(cell.json) : (cell as string | null)
 }
 
 export function fromBase64(text: string): Buffer {
   const bytes = Buffer.from(text, 'base64')
   if (bytes.toString('base64').replace(/=+$/, '') === text.replace(/=+$/, '')) return bytes
-  throw new BadInput(`${shown(text)} is not base64`)
+  throw new BadInput(`${quoteValue(text)} is not base64`)
 }
 
 /** Parses to Unix milliseconds. A time without a zone is ambiguous and is rejected. */
-export function momentOf(text: string): number {
+export function parseExpiry(text: string): number {
   if (/^\d{1,16}$/.test(text) && Number(text) >= FIRST_MS && Number.isSafeInteger(Number(text)))
     return Number(text)
   try {
@@ -160,12 +161,12 @@ export function momentOf(text: string): number {
     // An invalid date is reported below, like any other bad text.
   }
   throw new BadInput(
-    `expires_at is ${shown(text)}`,
+    `expires_at is ${quoteValue(text)}`,
     '2030-01-31T12:00:00Z with its zone, or milliseconds since 1970',
   )
 }
 
 /** The inverse of parseExpiry(). */
-export function momentText(ms: number): string {
+export function formatExpiry(ms: number): string {
   return ms <= LAST_DATE_MS ? new Date(ms).toISOString() : `${ms}`
 }

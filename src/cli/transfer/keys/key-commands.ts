@@ -2,13 +2,13 @@
 
 import { isUtf8 } from 'node:buffer'
 import { CliError, exitCodes } from '../../exit.ts'
-import { statesNoEffect } from '../../sql/answer.ts'
-import { type ClusterLink, type HttpAnswer, refusalIn, UnknownOutcome } from '../cluster-link.ts'
-import type { Sent } from '../loader.ts'
+import { statesNoEffect } from '../../sql/response.ts'
+import { type ClusterLink, refusalIn, type TransferResponse, UnknownOutcome } from '../cluster-link.ts'
+import type { SendResult } from '../loader.ts'
 import { type ConflictRule, DATABASES } from '../options.ts'
-import type { Word } from './key-record.ts'
+import type { TextOrBytes } from './key-record.ts'
 
-export type Words = readonly Word[]
+export type CommandArgs = readonly TextOrBytes[]
 
 /** The maximum number of arguments that a script can pass to a command. */
 export const SCRIPT_WORDS_MAX = 5_000
@@ -20,7 +20,7 @@ export const KEY_EXISTS = 'BUSYKEY'
  * Runs commands until one fails. ARGV holds the conflict rule, then each command preceded by its argument count.
  * Returns the number of commands run, the number that found their key existing, and the error.
  */
-const IN_TURN = `local rule, at, done, taken = ARGV[1], 2, 0, 0
+const BATCH_SCRIPT = `local rule, at, done, taken = ARGV[1], 2, 0, 0
 while at <= #ARGV do
   local name, last = ARGV[at + 1], at + tonumber(ARGV[at])
   local reply = redis.pcall(unpack(ARGV, at + 1, last))
@@ -39,7 +39,7 @@ return found`
 /** Bytes in JSON: a string if they are text, otherwise base64. */
 export type JsonWord = string | { readonly base64: string }
 
-export function jsonWord(word: Word): JsonWord {
+export function jsonWord(word: TextOrBytes): JsonWord {
   if (word.length <= TEXT_BYTES_MAX) {
     if (typeof word === 'string') return word
     if (isUtf8(word)) return word.toString()
@@ -48,7 +48,7 @@ export function jsonWord(word: Word): JsonWord {
 }
 
 /** `{name: text}` or `{name_base64: …}`, as the HTTP API encodes keys and values. */
-export function jsonMember(name: string, word: Word): Record<string, string> {
+export function jsonMember(name: string, word: TextOrBytes): Record<string, string> {
   const json = jsonWord(word)
   return typeof json === 'string' ? { [name]: json } : { [`${name}_base64`]: json.base64 }
 }
@@ -61,12 +61,12 @@ export class KeyCommands {
   }
 
   /** Returns the result, or the command's error. */
-  async tryRead(database: number, words: Words): Promise<unknown> {
+  async tryRead(database: number, words: CommandArgs): Promise<unknown> {
     const { status, text } = await this.#link.post(`/v1/command?db=${database}`, words.map(jsonWord), 'read')
     return status === 200 ? JSON.parse(text).result : { error: refusalIn(text).reason }
   }
 
-  async read<T>(database: number, words: Words): Promise<T> {
+  async read<T>(database: number, words: CommandArgs): Promise<T> {
     const result = await this.tryRead(database, words)
     if (isError(result))
       throw new CliError(exitCodes.failed, `The cluster refused ${words[0]}: ${result.error}`)
@@ -76,8 +76,8 @@ export class KeyCommands {
   /** Returns a clock that shows the cluster's time, which governs expiry. */
   async clock(): Promise<() => number> {
     const [seconds, micros] = await this.read<readonly string[]>(0, ['TIME'])
-    const aheadMs = Math.round(Number(seconds) * 1000 + Number(micros) / 1000) - Date.now()
-    return () => Date.now() + aheadMs
+    const offsetMs = Math.round(Number(seconds) * 1000 + Number(micros) / 1000) - Date.now()
+    return () => Date.now() + offsetMs
   }
 
   /** The key count of each non-empty database. INFO would report one node's view, which may be stale. */
@@ -90,7 +90,7 @@ export class KeyCommands {
     return sizes
   }
 
-  async existing(database: number, keys: Words): Promise<boolean[]> {
+  async existing(database: number, keys: CommandArgs): Promise<boolean[]> {
     const found = await this.read<readonly number[]>(database, [
       'EVAL_RO',
       EXISTING,
@@ -101,18 +101,21 @@ export class KeyCommands {
   }
 
   /** Sends one command that writes `records` records. */
-  async write(database: number, words: Words, records: number): Promise<Sent> {
-    return sentBy(await this.#link.post(`/v1/command?db=${database}`, words.map(jsonWord), 'once'), records)
+  async write(database: number, words: CommandArgs, records: number): Promise<SendResult> {
+    return sendResultOf(
+      await this.#link.post(`/v1/command?db=${database}`, words.map(jsonWord), 'once'),
+      records,
+    )
   }
 
   /** Runs the commands atomically. `keys` are prefetched. SELECT does not count towards `done`. */
-  async inTurn(
+  async runBatch(
     database: number,
-    commands: readonly Words[],
-    keys: Words,
+    commands: readonly CommandArgs[],
+    keys: CommandArgs,
     rule: ConflictRule,
-  ): Promise<Sent & { readonly taken: number }> {
-    const words = ['EVAL', IN_TURN, `${keys.length}`, ...keys.map(jsonWord), rule]
+  ): Promise<SendResult & { readonly taken: number }> {
+    const words = ['EVAL', BATCH_SCRIPT, `${keys.length}`, ...keys.map(jsonWord), rule]
     for (const command of commands) {
       words.push(`${command.length}`)
       for (const word of command) words.push(jsonWord(word))
@@ -123,7 +126,7 @@ export class KeyCommands {
       throw new UnknownOutcome(refusalIn(answer.text).reason)
     }
     // The script never started or exceeded its cost limit, so none of it was applied.
-    if (answer.status !== 200) return { ...sentBy(answer, commands.length), taken: 0 }
+    if (answer.status !== 200) return { ...sendResultOf(answer, commands.length), taken: 0 }
     const [done, taken, failure] = JSON.parse(answer.text).result as [number, number, JsonWord]
     if (failure === '') return { done, taken, refusal: null }
     const message = typeof failure === 'string' ? failure : Buffer.from(failure.base64, 'base64').toString()
@@ -132,7 +135,7 @@ export class KeyCommands {
 }
 
 /** The result of an all-or-nothing request. */
-export function sentBy({ status, text, isLost }: HttpAnswer, records: number): Sent {
+export function sendResultOf({ status, text, isLost }: TransferResponse, records: number): SendResult {
   if (status === 200 || isLost) return { done: records, refusal: null }
   return { done: 0, refusal: { message: refusalIn(text).reason }, of: 'any' }
 }

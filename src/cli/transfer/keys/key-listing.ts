@@ -1,23 +1,23 @@
 /** The key source of an export: strings come from the listing's snapshot, and collections are read just after. */
 import type { Reply } from '../../../client/reply.ts'
-import { decodeDump } from '../../../engine/values/any/rdb/dump-form.ts'
+import { decodeDump } from '../../../engine/values/any/rdb/dump-format.ts'
 import { globMatches } from '../../../protocol/glob.ts'
 import type { ExportOptions } from '../options.ts'
 import { amount } from '../summary.ts'
-import type { Task } from '../task.ts'
+import type { TransferTask } from '../task.ts'
 import { pagedCollection } from './collection-pages.ts'
-import { isError, type JsonWord, KeyCommands, type Words } from './key-commands.ts'
+import { entriesOf, streamMetadataOf, typeOf } from './dump-values.ts'
+import { type CommandArgs, isError, type JsonWord, KeyCommands } from './key-commands.ts'
 import {
   bytesOf,
-  type CollectionType,
   isLast,
   type KeyHead,
-  type KeyRecord,
   PART_ENTRIES,
-  Parts,
+  PartSplitter,
+  type TransferCollectionType,
+  type TransferKey,
 } from './key-record.ts'
-import { expiryOf, keyOf, type ListedItem, listingPages } from './listing-pages.ts'
-import { entriesOf, factsOf, typeOf } from './wholes.ts'
+import { expiryOf, keyOf, type ListedKeyJson, listingPages } from './listing-pages.ts'
 
 /** The number of collections fetched by one request. */
 const DUMPS_MAX = 500
@@ -31,23 +31,26 @@ end
 return dumps`
 /** XINFO needs a connection or a script. */
 const STREAM_INFO = "return redis.call('XINFO', 'STREAM', KEYS[1])"
-const LATER_MOMENT = 'A node lost the moment of the export; the keys behind that place are of a later one'
+const SNAPSHOT_LOST = 'A node lost the moment of the export; the keys behind that place are of a later one'
 
-export async function* listedKeys(task: Task, options: ExportOptions): AsyncGenerator<readonly KeyRecord[]> {
+export async function* listedKeys(
+  task: TransferTask,
+  options: ExportOptions,
+): AsyncGenerator<readonly TransferKey[]> {
   const { link, tally, listener } = task
   const commands = new KeyCommands(link)
   const { match = '*', type } = options
   const pattern = Buffer.from(match)
   const prefix = Buffer.from(/^[^*?[\\]*/.exec(match)?.[0] ?? '')
-  const isWanted = (item: ListedItem): boolean =>
+  const isWanted = (item: ListedKeyJson): boolean =>
     (type === undefined || type === (item.members === undefined ? 'string' : item.type)) &&
     (match === '*' || globMatches(pattern, bytesOf(keyOf(item))))
   const sizes = await commands.sizes(options.database)
   const total = prefix.length > 0 ? 0 : [...sizes.values()].reduce((sum, size) => sum + size, 0)
   let seen = 0
   for (const database of sizes.keys()) {
-    const wishes = { database, prefix, isKeysOnly: false, onBreak: () => tally.warn(LATER_MOMENT) }
-    for await (const items of listingPages(link, wishes)) {
+    const listing = { database, prefix, isKeysOnly: false, onBreak: () => tally.warn(SNAPSHOT_LOST) }
+    for await (const items of listingPages(link, listing)) {
       for await (const records of recordsOf(task, commands, database, items.filter(isWanted))) {
         tally.written += records.filter(isLast).length
         yield records
@@ -59,12 +62,12 @@ export async function* listedKeys(task: Task, options: ExportOptions): AsyncGene
 }
 
 async function* recordsOf(
-  task: Task,
+  task: TransferTask,
   commands: KeyCommands,
   database: number,
-  items: readonly ListedItem[],
-): AsyncGenerator<readonly KeyRecord[]> {
-  const headOf = (item: ListedItem): KeyHead => ({
+  items: readonly ListedKeyJson[],
+): AsyncGenerator<readonly TransferKey[]> {
+  const headOf = (item: ListedKeyJson): KeyHead => ({
     place: 0,
     database,
     key: keyOf(item),
@@ -83,29 +86,30 @@ async function* recordsOf(
     const result = await commands.tryRead(database, ['EVAL_RO', DUMPS, `${keys.length}`, ...keys])
     const dumps = (isError(result) ? [result] : result) as readonly (JsonWord | { error: string } | null)[]
     yield dumps.flatMap((dump) => {
-      const item = small[at++] as ListedItem
+      const item = small[at++] as ListedKeyJson
       const records = isError(dump) ? null : dumped(headOf(item), dump)
       if (records === null) large.push(item)
       return records ?? []
     })
   }
-  const ask = async (words: Words): Promise<Reply> => {
+  const ask = async (words: CommandArgs): Promise<Reply> => {
     const isInfo = words[0] === 'XINFO'
     return replyOf(
       await commands.tryRead(database, isInfo ? ['EVAL_RO', STREAM_INFO, '1', ...words.slice(2)] : words),
     )
   }
-  for (const item of large) yield* pagedCollection(ask, headOf(item), item.type as CollectionType, task.tally)
+  for (const item of large)
+    yield* pagedCollection(ask, headOf(item), item.type as TransferCollectionType, task.tally)
 }
 
 /** Returns null if the collection has grown too large to dump. */
-function dumped(head: KeyHead, dump: JsonWord | null): KeyRecord[] | null {
+function dumped(head: KeyHead, dump: JsonWord | null): TransferKey[] | null {
   if (dump === null) return []
   const whole = decodeDump(bytesIn(dump))
   if (Buffer.isBuffer(whole)) return null
   if (whole.type === 'string') return [{ ...head, type: 'string', value: whole.value, mediaType: null }]
-  const parts = new Parts(head, typeOf(whole))
-  return [...parts.add(entriesOf(whole)), ...parts.end(factsOf(whole))]
+  const parts = new PartSplitter(head, typeOf(whole))
+  return [...parts.add(entriesOf(whole)), ...parts.end(streamMetadataOf(whole))]
 }
 
 function bytesIn(word: JsonWord): Buffer {

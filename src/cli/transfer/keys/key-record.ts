@@ -3,14 +3,14 @@
  */
 import { parseServerUrl } from '../../../client/url.ts'
 import { limits } from '../../../protocol/limits.ts'
-import type { Entry } from '../../restore-missing/large-forms.ts'
+import type { CollectionEntry } from '../../restore-missing/collection-copiers.ts'
 import type { TargetOptions } from '../../target.ts'
-import { BadInput, shown } from '../bad-input.ts'
-import { DATABASES, type KeyType } from '../options.ts'
+import { BadInput, quoteValue } from '../bad-input.ts'
+import { DATABASES, type TransferKeyType } from '../options.ts'
 
 /** Bytes. A string stands for its UTF-8 encoding. */
-export type Word = string | Buffer
-export type CollectionType = Exclude<KeyType, 'string'>
+export type TextOrBytes = string | Buffer
+export type TransferCollectionType = Exclude<TransferKeyType, 'string'>
 
 /** The size of a part, which one command can add while staying well within the limits. */
 export const PART_ENTRIES = 1_000
@@ -19,52 +19,52 @@ const PART_BYTES = 1024 * 1024
 export interface KeyHead {
   readonly place: number
   readonly database: number
-  readonly key: Word
+  readonly key: TextOrBytes
   /** Unix milliseconds, or 0 for no expiry. */
   readonly expiresAt: number
 }
 
 export interface StringRecord extends KeyHead {
   readonly type: 'string'
-  readonly value: Word
+  readonly value: TextOrBytes
   readonly mediaType: string | null
 }
 
 /** A stream's state apart from its entries. */
-export interface StreamFacts {
+export interface StreamMetadata {
   readonly lastId: string
   readonly highestDeletedId: string
   readonly added: number
 }
 
 export interface PartRecord extends KeyHead {
-  readonly type: CollectionType
+  readonly type: TransferCollectionType
   /** [element], [member, score], [field, value], [field, value, expiry in ms] or [id, field, value, …]. */
-  readonly entries: readonly Entry[]
+  readonly entries: readonly CollectionEntry[]
   /** The 1-based part number. */
   readonly part: number
   readonly isLast: boolean
   /** Set in the last part of a stream. */
-  readonly facts: StreamFacts | null
+  readonly facts: StreamMetadata | null
 }
 
-export type KeyRecord = StringRecord | PartRecord
+export type TransferKey = StringRecord | PartRecord
 
 /** Splits the entries of one collection into parts. */
-export class Parts {
+export class PartSplitter {
   readonly head: KeyHead
-  readonly type: CollectionType
-  #entries: Entry[] = []
+  readonly type: TransferCollectionType
+  #entries: CollectionEntry[] = []
   #bytes = 0
   #part = 1
 
-  constructor(head: KeyHead, type: CollectionType) {
+  constructor(head: KeyHead, type: TransferCollectionType) {
     this.head = head
     this.type = type
   }
 
   /** Returns the parts that are full. */
-  add(entries: readonly Entry[]): PartRecord[] {
+  add(entries: readonly CollectionEntry[]): PartRecord[] {
     const full: PartRecord[] = []
     for (const entry of entries) {
       if (this.#entries.length === PART_ENTRIES || this.#bytes >= PART_BYTES)
@@ -76,11 +76,11 @@ export class Parts {
   }
 
   /** Returns the last part. Only a stream can be empty; any other empty collection yields no key. */
-  end(facts: StreamFacts | null): PartRecord[] {
+  end(facts: StreamMetadata | null): PartRecord[] {
     return this.#entries.length === 0 && this.type !== 'stream' ? [] : [this.#take(true, facts)]
   }
 
-  #take(isLast: boolean, facts: StreamFacts | null): PartRecord {
+  #take(isLast: boolean, facts: StreamMetadata | null): PartRecord {
     const entries = this.#entries
     this.#entries = []
     this.#bytes = 0
@@ -88,40 +88,40 @@ export class Parts {
   }
 }
 
-function entryBytes(entry: Entry): number {
+function entryBytes(entry: CollectionEntry): number {
   return entry.reduce((sum, { length }) => sum + length, 0)
 }
 
 /** The approximate size in bytes. */
-export function weightOf(record: KeyRecord): number {
+export function approximateSize(record: TransferKey): number {
   if (record.type === 'string') return record.key.length + record.value.length
   return record.entries.reduce((sum, entry) => sum + entryBytes(entry) + 32, record.key.length)
 }
 
-export function isWhole(record: KeyRecord): boolean {
+export function isWhole(record: TransferKey): boolean {
   return record.type === 'string' || (record.part === 1 && record.isLast)
 }
 
-export function isLast(record: KeyRecord): boolean {
+export function isLast(record: TransferKey): boolean {
   return record.type === 'string' || record.isLast
 }
 
-export function bytesOf(word: Word): Buffer {
+export function bytesOf(word: TextOrBytes): Buffer {
   return typeof word === 'string' ? Buffer.from(word) : word
 }
 
 /** Throws BadInput if the record exceeds a cluster limit. */
-export function checkLimits(record: KeyRecord): void {
+export function checkLimits(record: TransferKey): void {
   const { key, database } = record
-  const check = (what: string, word: Word, most: number): void => {
+  const check = (what: string, word: TextOrBytes, max: number): void => {
     // A UTF-16 code unit takes at most three bytes.
-    if (3 * word.length <= most || Buffer.byteLength(word) <= most) return
-    const problem = `key ${shown(key)}: ${what} has ${Buffer.byteLength(word)} bytes, and may have ${most}`
+    if (3 * word.length <= max || Buffer.byteLength(word) <= max) return
+    const problem = `key ${quoteValue(key)}: ${what} has ${Buffer.byteLength(word)} bytes, and may have ${max}`
     throw new BadInput(problem, 'split it, or leave it out')
   }
   if (database >= DATABASES) {
     throw new BadInput(
-      `key ${shown(key)} is in database ${database}`,
+      `key ${quoteValue(key)} is in database ${database}`,
       `move it to one of 0 to ${DATABASES - 1}`,
     )
   }

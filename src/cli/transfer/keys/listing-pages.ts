@@ -1,7 +1,7 @@
 /** A paged listing of one database. The pages come from one snapshot, for as long as the node keeps it. */
 import { CliError, exitCodes } from '../../exit.ts'
 import { type ClusterLink, refusalIn } from '../cluster-link.ts'
-import { bytesOf, type Word } from './key-record.ts'
+import { bytesOf, type TextOrBytes } from './key-record.ts'
 
 const PAGE_KEYS = 5_000
 /** The most key bytes put in a URL, where each byte may take three characters. */
@@ -9,7 +9,7 @@ const URL_KEY_BYTES = 4_000
 const GONE = 410
 
 /** An item of GET /v1/kv. */
-export interface ListedItem {
+export interface ListedKeyJson {
   readonly key?: string
   readonly key_base64?: string
   readonly value?: string
@@ -20,7 +20,7 @@ export interface ListedItem {
   readonly expires_at: string | null
 }
 
-export interface ListingWishes {
+export interface KeyListingOptions {
   readonly database: number
   /** Only keys with this prefix are listed. */
   readonly prefix: Buffer
@@ -29,14 +29,17 @@ export interface ListingWishes {
   readonly onBreak: () => void
 }
 
-export async function* listingPages(link: ClusterLink, wishes: ListingWishes): AsyncGenerator<ListedItem[]> {
-  const { database, isKeysOnly, onBreak } = wishes
-  const prefix = wishes.prefix.subarray(0, URL_KEY_BYTES)
-  const isWithin = (item: ListedItem): boolean =>
+export async function* listingPages(
+  link: ClusterLink,
+  options: KeyListingOptions,
+): AsyncGenerator<ListedKeyJson[]> {
+  const { database, isKeysOnly, onBreak } = options
+  const prefix = options.prefix.subarray(0, URL_KEY_BYTES)
+  const isWithin = (item: ListedKeyJson): boolean =>
     prefix.equals(bytesOf(keyOf(item)).subarray(0, prefix.length))
   let last: Buffer | null = null
   let cursor: string | null = null
-  for (let isAgain = false; ; ) {
+  for (let isRestarted = false; ; ) {
     const start = (last ?? prefix).toString('hex', 0, URL_KEY_BYTES).replace(/../g, '%$&')
     const range = last === null ? `prefix=${start}` : `start=${start}`
     const first = `db=${database}&${range}${isKeysOnly ? '&keys_only' : ''}`
@@ -45,16 +48,16 @@ export async function* listingPages(link: ClusterLink, wishes: ListingWishes): A
     if (status === GONE) {
       onBreak()
       cursor = null
-      isAgain = last !== null
+      isRestarted = last !== null
       continue
     }
     if (status !== 200) throw new CliError(exitCodes.failed, `Cannot list keys: ${refusalIn(text).reason}`)
-    const page = JSON.parse(text) as { items: ListedItem[]; next_cursor: string | null }
-    const behind = last ?? prefix
-    const fresh: ListedItem[] = isAgain
-      ? page.items.filter((item) => behind.compare(bytesOf(keyOf(item))) < 0)
+    const page = JSON.parse(text) as { items: ListedKeyJson[]; next_cursor: string | null }
+    const after = last ?? prefix
+    const fresh: ListedKeyJson[] = isRestarted
+      ? page.items.filter((item) => after.compare(bytesOf(keyOf(item))) < 0)
       : page.items
-    const items = isAgain ? fresh.filter(isWithin) : fresh
+    const items = isRestarted ? fresh.filter(isWithin) : fresh
     const newest = items.at(-1)
     if (newest !== undefined) last = bytesOf(keyOf(newest))
     yield items
@@ -63,10 +66,10 @@ export async function* listingPages(link: ClusterLink, wishes: ListingWishes): A
   }
 }
 
-export function keyOf({ key, key_base64 = '' }: ListedItem): Word {
+export function keyOf({ key, key_base64 = '' }: ListedKeyJson): TextOrBytes {
   return key ?? Buffer.from(key_base64, 'base64')
 }
 
-export function expiryOf({ expires_at }: ListedItem): number {
+export function expiryOf({ expires_at }: ListedKeyJson): number {
   return expires_at === null ? 0 : Date.parse(expires_at)
 }

@@ -4,7 +4,7 @@ import { Checksum } from './checksum.ts'
 
 const LINE_FEED = 0x0a
 const LINE_BYTES_MAX = 64 * 1024
-const PASSED_BYTES = 1024 * 1024
+const SKIP_BYTES = 1024 * 1024
 
 export class ByteSource {
   readonly #chunks: AsyncIterator<Buffer> | Iterator<Buffer>
@@ -25,16 +25,16 @@ export class ByteSource {
   }
 
   /** The number of bytes available without waiting. */
-  get held(): number {
+  get buffered(): number {
     return this.#bytes.length - this.#at
   }
 
   /** Waits until `count` bytes are buffered. Returns false if the input ends first. */
   async has(count: number): Promise<boolean> {
-    if (this.held >= count) return true
+    if (this.buffered >= count) return true
     this.#sum()
     const pieces = [this.#bytes.subarray(this.#at)]
-    let size = this.held
+    let size = this.buffered
     while (size < count) {
       const { done, value } = await this.#chunks.next()
       if (done === true) break
@@ -50,18 +50,18 @@ export class ByteSource {
 
   /** Returns a view, not a copy. Throws BadInput if the input ends first. */
   async take(count: number): Promise<Buffer> {
-    if (this.held < count && !(await this.has(count))) throw cutOff()
+    if (this.buffered < count && !(await this.has(count))) throw truncatedError()
     this.#at += count
     return this.#bytes.subarray(this.#at - count, this.#at)
   }
 
   async byte(): Promise<number> {
-    if (this.held === 0 && !(await this.has(1))) throw cutOff()
+    if (this.buffered === 0 && !(await this.has(1))) throw truncatedError()
     return this.#bytes[this.#at++] as number
   }
 
-  async pass(count: number): Promise<void> {
-    for (let left = count; left > 0; left -= PASSED_BYTES) await this.take(Math.min(left, PASSED_BYTES))
+  async skip(count: number): Promise<void> {
+    for (let left = count; left > 0; left -= SKIP_BYTES) await this.take(Math.min(left, SKIP_BYTES))
   }
 
   /** Reads a line, without its terminator. */
@@ -69,8 +69,8 @@ export class ByteSource {
     for (;;) {
       const end = this.#bytes.indexOf(LINE_FEED, this.#at)
       if (end >= 0) return (await this.take(end + 1 - this.#at)).toString().trimEnd()
-      if (this.held > LINE_BYTES_MAX) throw new BadInput('it sends a line without an end')
-      if (!(await this.has(this.held + 1))) throw cutOff()
+      if (this.buffered > LINE_BYTES_MAX) throw new BadInput('it sends a line without an end')
+      if (!(await this.has(this.buffered + 1))) throw truncatedError()
     }
   }
 
@@ -93,6 +93,6 @@ export class ByteSource {
   }
 }
 
-function cutOff(): BadInput {
+function truncatedError(): BadInput {
   return new BadInput('it is cut off', 'copy it again')
 }

@@ -1,13 +1,13 @@
 /** The RDB file reader, for the format that Redis up to 7.4 saves and sends to replicas. */
-import { BadInput, placed, type Records } from '../bad-input.ts'
-import type { Input } from '../files/input.ts'
-import { type KeyRecord, weightOf } from '../keys/key-record.ts'
-import { interruptedError, Tally, type Task } from '../task.ts'
+import { BadInput, type RecordBatches, withInputPosition } from '../bad-input.ts'
+import type { ImportInput } from '../files/input.ts'
+import { approximateSize, type TransferKey } from '../keys/key-record.ts'
+import { interruptedError, TransferStats, type TransferTask } from '../task.ts'
 import { ByteSource } from './byte-source.ts'
 import { CHECKSUM_BYTES } from './checksum.ts'
 import { Opcode, RdbType } from './rdb-codes.ts'
+import { damaged, RdbPrimitives } from './rdb-primitives.ts'
 import { isKnownType, RdbValue } from './rdb-value.ts'
-import { damaged, RdbWords } from './rdb-words.ts'
 
 const NEWEST_VERSION = 12
 const FIRST_WITH_CHECKSUM = 5
@@ -17,9 +17,9 @@ const BATCH_BYTES = 1024 * 1024
 export const END_MARK_BYTES = 40
 
 /** The checksum is at the end, so a file that can be read twice is verified before any key is written. */
-export async function* keysInRdbFile(task: Task, input: Input): Records<KeyRecord> {
+export async function* keysInRdbFile(task: TransferTask, input: ImportInput): RecordBatches<TransferKey> {
   if (input.size > 0 && !task.isDryRun) {
-    for await (const _ of wholeFile(input, new Tally())) {
+    for await (const _ of wholeFile(input, new TransferStats())) {
       if (task.stop.aborted) throw interruptedError()
       task.listener.progress('Checking', input.position, input.size)
     }
@@ -27,36 +27,36 @@ export async function* keysInRdbFile(task: Task, input: Input): Records<KeyRecor
   yield* wholeFile(input, task.tally)
 }
 
-async function* wholeFile(input: Input, tally: Tally): Records<KeyRecord> {
+async function* wholeFile(input: ImportInput, tally: TransferStats): RecordBatches<TransferKey> {
   const source = new ByteSource(input.chunks())
   yield* keysInRdb(source, tally)
   const isLonger = await source.has(END_MARK_BYTES + 1)
   const { offset } = source
-  if (isLonger || !/^(?:[\da-f]{40})?$/.test((await source.take(source.held)).toString('latin1'))) {
+  if (isLonger || !/^(?:[\da-f]{40})?$/.test((await source.take(source.buffered)).toString('latin1'))) {
     const what = 'something follows the end of the data, as in an append-only file'
     throw new BadInput(what, 'SAVE in that Redis makes a file with all of it', offset)
   }
 }
 
 /** Receives the file's auxiliary fields. */
-type OnFact = (name: string, value: string) => void
+type OnAuxField = (name: string, value: string) => void
 
 /** Consumes `source` through the checksum. */
 export async function* keysInRdb(
   source: ByteSource,
-  tally: Tally,
-  onFact: OnFact = () => {},
-): Records<KeyRecord> {
-  let batch: (KeyRecord | BadInput)[] = []
+  tally: TransferStats,
+  onAuxField: OnAuxField = () => {},
+): RecordBatches<TransferKey> {
+  let batch: (TransferKey | BadInput)[] = []
   let bytes = 0
-  const reader = new FileReader(source, tally, onFact)
+  const reader = new FileReader(source, tally, onAuxField)
   try {
     await reader.begin()
     for (let key = await reader.nextKey(); key !== null; key = await reader.nextKey()) {
       const { value, code } = key
       for await (const record of code === RdbType.string ? [value.string()] : value.parts(tally)) {
         batch.push(record)
-        bytes += record instanceof BadInput ? 0 : weightOf(record)
+        bytes += record instanceof BadInput ? 0 : approximateSize(record)
         if (batch.length < BATCH_KEYS && bytes < BATCH_BYTES) continue
         yield batch
         batch = []
@@ -65,25 +65,25 @@ export async function* keysInRdb(
     }
     await reader.end()
   } catch (error) {
-    throw placed(error, reader.place)
+    throw withInputPosition(error, reader.place)
   }
   yield batch
 }
 
 class FileReader {
   readonly #source: ByteSource
-  readonly #words: RdbWords
-  readonly #tally: Tally
-  readonly #onFact: OnFact
+  readonly #primitives: RdbPrimitives
+  readonly #tally: TransferStats
+  readonly #onAuxField: OnAuxField
   #version = 0
   #database = 0
   /** The offset at which the current key began. */
   place = 0
 
-  constructor(source: ByteSource, tally: Tally, onFact: OnFact) {
-    this.#onFact = onFact
+  constructor(source: ByteSource, tally: TransferStats, onAuxField: OnAuxField) {
+    this.#onAuxField = onAuxField
     this.#source = source
-    this.#words = new RdbWords(source)
+    this.#primitives = new RdbPrimitives(source)
     this.#tally = tally
   }
 
@@ -111,10 +111,10 @@ class FileReader {
         const head = {
           place: this.place,
           database: this.#database,
-          key: await this.#words.string(),
+          key: await this.#primitives.string(),
           expiresAt,
         }
-        return { code, value: new RdbValue(this.#words, code, head) }
+        return { code, value: new RdbValue(this.#primitives, code, head) }
       }
       if (code === Opcode.expiryMs) expiresAt = expiryOf(Number((await source.take(8)).readBigInt64LE()))
       else if (code === Opcode.expirySeconds)
@@ -124,21 +124,21 @@ class FileReader {
   }
 
   async end(): Promise<void> {
-    const own = this.#source.endChecksum()
+    const computed = this.#source.endChecksum()
     if (this.#version < FIRST_WITH_CHECKSUM) return
-    const said = await this.#source.take(CHECKSUM_BYTES)
-    if (said.every((byte) => byte === 0)) this.#tally.warn('The data has no checksum (rdbchecksum no)')
-    else if (own?.equals(said) !== true) throw damaged('its checksum is not that of its content')
+    const stored = await this.#source.take(CHECKSUM_BYTES)
+    if (stored.every((byte) => byte === 0)) this.#tally.warn('The data has no checksum (rdbchecksum no)')
+    else if (computed?.equals(stored) !== true) throw damaged('its checksum is not that of its content')
   }
 
   async #other(code: number): Promise<void> {
-    const words = this.#words
+    const words = this.#primitives
     switch (code) {
       case Opcode.database:
         this.#database = await words.length()
         return
       case Opcode.auxiliary:
-        return this.#onFact(`${await words.string()}`, `${await words.string()}`)
+        return this.#onAuxField(`${await words.string()}`, `${await words.string()}`)
       case Opcode.functions: {
         const name = /name=(\S+)/.exec((await words.string()).toString('utf8', 0, 200))?.[1] ?? '?'
         return this.#tally.warn('Functions do not come along', `library ${name}`)
@@ -146,20 +146,20 @@ class FileReader {
       case Opcode.moduleData:
         return this.#tally.warn('Data of modules does not come along', await words.module())
       case Opcode.frequency:
-        return this.#source.pass(1)
+        return this.#source.skip(1)
       case Opcode.idleTime:
-        return this.#passLengths(1)
+        return this.#skipLengths(1)
       case Opcode.sizes:
-        return this.#passLengths(2)
+        return this.#skipLengths(2)
       case Opcode.slot:
-        return this.#passLengths(3)
+        return this.#skipLengths(3)
       default:
         throw damaged(`no type of value that is known here has the number ${code}`)
     }
   }
 
-  async #passLengths(count: number): Promise<void> {
-    for (let left = count; left > 0; left--) await this.#words.length()
+  async #skipLengths(count: number): Promise<void> {
+    for (let left = count; left > 0; left--) await this.#primitives.length()
   }
 }
 

@@ -1,5 +1,5 @@
 /** The RDB file writer. Redis 7.0 and later can load its output. */
-import { encodeDump } from '../../../engine/values/any/rdb/dump-form.ts'
+import { encodeDump } from '../../../engine/values/any/rdb/dump-format.ts'
 import { RdbReader } from '../../../engine/values/any/rdb/rdb-reader.ts'
 import {
   readLength,
@@ -8,22 +8,25 @@ import {
   writeString,
 } from '../../../engine/values/any/rdb/rdb-string.ts'
 import { ByteWriter } from '../../../lib/byte-writer.ts'
-import { shown } from '../bad-input.ts'
-import type { Content } from '../files/output.ts'
+import { quoteValue } from '../bad-input.ts'
+import type { ExportContent } from '../files/output.ts'
 import { Spool } from '../files/spool.ts'
-import { bytesOf, isWhole, type KeyHead, type KeyRecord, type PartRecord } from '../keys/key-record.ts'
-import { wholeOf } from '../keys/wholes.ts'
-import type { Tally } from '../task.ts'
+import { dumpCollectionOf } from '../keys/dump-values.ts'
+import { bytesOf, isWhole, type KeyHead, type PartRecord, type TransferKey } from '../keys/key-record.ts'
+import type { TransferStats } from '../task.ts'
 import { ByteSource } from './byte-source.ts'
 import { Checksum } from './checksum.ts'
 import { DUMP_FOOTER_BYTES, LENGTH_64, Opcode, RdbType } from './rdb-codes.ts'
-import { RdbWords } from './rdb-words.ts'
+import { RdbPrimitives } from './rdb-primitives.ts'
 
 /** The oldest version with this stream encoding. Field expiry is indicated by the type code. */
 const HEAD = 'REDIS0010'
 const FLUSH_FIELDS = 1_000
 
-export async function* keysAsRdb(keys: AsyncIterable<readonly KeyRecord[]>, tally: Tally): Content {
+export async function* keysAsRdb(
+  keys: AsyncIterable<readonly TransferKey[]>,
+  tally: TransferStats,
+): ExportContent {
   const checksum = new Checksum()
   for await (const bytes of body(keys, tally)) {
     checksum.add(bytes)
@@ -32,7 +35,10 @@ export async function* keysAsRdb(keys: AsyncIterable<readonly KeyRecord[]>, tall
   yield checksum.value
 }
 
-async function* body(keys: AsyncIterable<readonly KeyRecord[]>, tally: Tally): AsyncGenerator<Buffer> {
+async function* body(
+  keys: AsyncIterable<readonly TransferKey[]>,
+  tally: TransferStats,
+): AsyncGenerator<Buffer> {
   yield Buffer.from(HEAD)
   let database = -1
   let large: LargeValue | null = null
@@ -65,21 +71,21 @@ async function* body(keys: AsyncIterable<readonly KeyRecord[]>, tally: Tally): A
   yield Buffer.of(Opcode.end)
 }
 
-function warnOfLosses(record: KeyRecord, tally: Tally): void {
+function warnOfLosses(record: TransferKey, tally: TransferStats): void {
   if (record.type === 'string' && record.mediaType !== null) {
-    tally.warn('RDB files have no media types (JSON lines do)', `key ${shown(record.key)}`)
+    tally.warn('RDB files have no media types (JSON lines do)', `key ${quoteValue(record.key)}`)
   }
   if (record.type === 'hash' && record.entries.some(({ length }) => length > 2)) {
     tally.warn('Fields of hashes expire: only Redis 7.4 and newer load this file')
   }
 }
 
-function writeWhole(writer: ByteWriter, record: KeyRecord): void {
+function writeWhole(writer: ByteWriter, record: TransferKey): void {
   if (record.type === 'string') {
     writeHead(writer, record, RdbType.string)
     return writeString(writer, bytesOf(record.value))
   }
-  const dump = encodeDump(wholeOf(record))
+  const dump = encodeDump(dumpCollectionOf(record))
   writeHead(writer, record, dump[0] as number)
   writer.raw(dump.subarray(1, -DUMP_FOOTER_BYTES))
 }
@@ -107,7 +113,7 @@ class LargeValue {
   add(part: PartRecord): void {
     if (this.#entries === 0) this.#firstId = `${part.entries[0]?.[0]}`
     this.#entries += part.entries.length
-    const whole = wholeOf(part)
+    const whole = dumpCollectionOf(part)
     if (whole.type === 'hash') {
       const writer = new ByteWriter()
       for (const { name, value, expiresAt } of whole.fields) {
@@ -147,7 +153,7 @@ class LargeValue {
 
   /** Expiry times are written as the offset from the earliest, plus one. 0 means none. */
   async *#fields(): AsyncGenerator<Buffer> {
-    const words = new RdbWords(new ByteSource(this.#spool.chunks()))
+    const words = new RdbPrimitives(new ByteSource(this.#spool.chunks()))
     let writer = new ByteWriter()
     for (let left = this.#count - 1; left >= 0; left--) {
       const time = await words.length()

@@ -2,32 +2,32 @@
 import type { ServerUrl } from '../../../client/url.ts'
 import { CliError, exitCodes, usageError } from '../../exit.ts'
 import { bytesText } from '../../progress.ts'
-import { converted, type Records } from '../bad-input.ts'
-import { type KeyWishes, loadKeys } from '../keys/import-keys.ts'
+import { mapRecords, type RecordBatches } from '../bad-input.ts'
+import { type KeyImportOptions, loadKeys } from '../keys/import-keys.ts'
 import { KeyCommands } from '../keys/key-commands.ts'
 import type { Loader } from '../loader.ts'
 import { flagText, type ImportOptions } from '../options.ts'
 import { amount } from '../summary.ts'
-import { type Task, unlessStopped } from '../task.ts'
+import { type TransferTask, unlessStopped } from '../task.ts'
 import { ChangeSink } from './change-sink.ts'
-import { held, releaseLifetimes } from './held-lifetimes.ts'
+import { RedisReplica } from './redis-replica.ts'
 import { RedisSource, sourceUrl } from './redis-source.ts'
-import { Replica } from './replica.ts'
 import { databasesIn, scannedKeys } from './scanned-keys.ts'
+import { resumeTtls, suspendedExpiry } from './suspended-ttls.ts'
 
 /** The replication stream covers all keys, under their original names. */
 const NOT_WITH_FOLLOW = ['scan', 'dryRun', 'match', 'database', 'keyPrefix'] as const
 const KEY_BY_KEY = 'Read key by key, which is no single moment: what was written meanwhile may be missing'
 
-interface Move {
-  readonly task: Task
+interface Migration {
+  readonly task: TransferTask
   readonly loader: Loader
   readonly url: ServerUrl
-  readonly wishes: KeyWishes
+  readonly keyOptions: KeyImportOptions
 }
 
 export async function importRedis(
-  task: Task,
+  task: TransferTask,
   loader: Loader,
   text: string,
   options: ImportOptions,
@@ -38,11 +38,11 @@ export async function importRedis(
   if (only !== false && (options.database ?? url.database) !== url.database) {
     throw usageError('Keys keep their database, and the source names another one than the target')
   }
-  const wishes = { ...options, ...only, nowMs: await commands.clock() }
-  if (options.follow === true) await checkFollowing(wishes, commands)
-  const move = { task, loader, url, wishes }
+  const keyOptions = { ...options, ...only, nowMs: await commands.clock() }
+  if (options.follow === true) await checkFollowing(keyOptions, commands)
+  const migration = { task, loader, url, keyOptions }
   if (options.scan !== true) {
-    const refusal = await withSource(move, true, (source) => replicate(move, source))
+    const refusal = await withSource(migration, true, (source) => replicate(migration, source))
     if (refusal === null) return
     if (options.follow === true) {
       const remedy = 'a user who may run PSYNC and REPLCONF; or stop its writers, and import without --follow'
@@ -50,7 +50,7 @@ export async function importRedis(
     }
     task.listener.note(`The source gives no snapshot: ${refusal}`)
   }
-  await withSource(move, false, (source) => scan(move, source))
+  await withSource(migration, false, (source) => scan(migration, source))
 }
 
 async function checkFollowing(options: ImportOptions, commands: KeyCommands): Promise<void> {
@@ -67,11 +67,11 @@ async function checkFollowing(options: ImportOptions, commands: KeyCommands): Pr
 }
 
 async function withSource<T>(
-  { task, url, wishes }: Move,
+  { task, url, keyOptions }: Migration,
   isReplica: boolean,
   use: (source: RedisSource) => Promise<T>,
 ): Promise<T> {
-  const source = await RedisSource.open(url, wishes, isReplica, task.stop)
+  const source = await RedisSource.open(url, keyOptions, isReplica, task.stop)
   try {
     return await use(source)
   } finally {
@@ -80,7 +80,10 @@ async function withSource<T>(
 }
 
 /** Fetches the source's keyspace statistics. */
-async function survey({ task }: Move, source: RedisSource): Promise<{ keyspace: string; total: number }> {
+async function survey(
+  { task }: Migration,
+  source: RedisSource,
+): Promise<{ keyspace: string; total: number }> {
   if (/^cluster_enabled:1/m.test(await unlessStopped(source.info('cluster'), task.stop))) {
     task.tally.warn('The source is one shard of a Redis Cluster: import each of its masters')
   }
@@ -89,10 +92,10 @@ async function survey({ task }: Move, source: RedisSource): Promise<{ keyspace: 
   return { keyspace, total }
 }
 
-async function scan(move: Move, source: RedisSource): Promise<void> {
-  const { task, loader, wishes } = move
-  const { keyspace, total } = await survey(move, source)
-  const { database, match = '*', nowMs } = wishes
+async function scan(migration: Migration, source: RedisSource): Promise<void> {
+  const { task, loader, keyOptions } = migration
+  const { keyspace, total } = await survey(migration, source)
+  const { database, match = '*', nowMs } = keyOptions
   task.tally.warn(KEY_BY_KEY)
   if (/^# Raft/im.test(await source.info('raft')))
     task.tally.warn('Media types come along only by export and import')
@@ -100,15 +103,15 @@ async function scan(move: Move, source: RedisSource): Promise<void> {
   if (libraries.kind === 'array' && libraries.items.length > 0) task.tally.warn('Functions do not come along')
   const databases = database === undefined ? databasesIn(keyspace) : [database]
   const keys = scannedKeys(source, task.tally, { databases, match, nowMs })
-  await loadKeys(task, loader, withProgress(task, keys, total), wishes)
+  await loadKeys(task, loader, withProgress(task, keys, total), keyOptions)
 }
 
 /** Returns the source's error if it refuses replication, or null on success. */
-async function replicate(move: Move, source: RedisSource): Promise<string | null> {
-  const { task, loader, wishes } = move
-  const { total } = await survey(move, source)
+async function replicate(migration: Migration, source: RedisSource): Promise<string | null> {
+  const { task, loader, keyOptions } = migration
+  const { total } = await survey(migration, source)
   task.listener.progress('Waiting for the snapshot of', total, 0, (count) => amount(count, 'key'))
-  const replica = await unlessStopped(Replica.begin(source), task.stop).catch((error: Error) => {
+  const replica = await unlessStopped(RedisReplica.begin(source), task.stop).catch((error: Error) => {
     // Proxies close the connection on an unknown command.
     if (error instanceof CliError && error.exitCode === exitCodes.unreachable) return error.message
     throw error
@@ -116,12 +119,15 @@ async function replicate(move: Move, source: RedisSource): Promise<string | null
   if (typeof replica === 'string') return replica
   try {
     const keys = withProgress(task, replica.snapshot(task.tally), total)
-    if (wishes.follow !== true) await loadKeys(task, loader, keys, wishes)
+    if (keyOptions.follow !== true) await loadKeys(task, loader, keys, keyOptions)
     else {
-      await withHeldLifetimes(task, async () => {
-        const heldKeys = converted(keys, (record) => ({ ...record, expiresAt: held(record.expiresAt) }))
-        await loadKeys(task, loader, heldKeys, wishes)
-        await follow(move, replica)
+      await withSuspendedTtls(task, async () => {
+        const suspendedKeys = mapRecords(keys, (record) => ({
+          ...record,
+          expiresAt: suspendedExpiry(record.expiresAt),
+        }))
+        await loadKeys(task, loader, suspendedKeys, keyOptions)
+        await follow(migration, replica)
       }).finally(() => source.close())
     }
     return null
@@ -130,9 +136,9 @@ async function replicate(move: Move, source: RedisSource): Promise<string | null
   }
 }
 
-async function withHeldLifetimes(task: Task, run: () => Promise<void>): Promise<void> {
+async function withSuspendedTtls(task: TransferTask, run: () => Promise<void>): Promise<void> {
   const release = (): Promise<void> =>
-    releaseLifetimes(task).catch((error) => {
+    resumeTtls(task).catch((error) => {
       task.tally.warn('Keys that should expire do not: FLUSHALL, and import again')
       throw error
     })
@@ -146,10 +152,10 @@ async function withHeldLifetimes(task: Task, run: () => Promise<void>): Promise<
 }
 
 /** Applies changes until Ctrl-C, then catches up to the source's offset at that time. */
-async function follow({ task, loader, url, wishes }: Move, replica: Replica): Promise<void> {
+async function follow({ task, loader, url, keyOptions }: Migration, replica: RedisReplica): Promise<void> {
   const { listener, tally, stop, abort } = task
   const finish = async (): Promise<void> => {
-    const source = await RedisSource.open(url, wishes, false, abort).catch(() => null)
+    const source = await RedisSource.open(url, keyOptions, false, abort).catch(() => null)
     const info = (await source?.info('replication').catch(() => '')) ?? ''
     source?.close()
     const offset = /^master_repl_offset:(\d+)/m.exec(info)?.[1]
@@ -163,14 +169,18 @@ async function follow({ task, loader, url, wishes }: Move, replica: Replica): Pr
   if (stop.aborted) void finish()
   else stop.addEventListener('abort', finish)
   try {
-    await loader.load(replica.changes(), new ChangeSink(task, replica, wishes.nowMs), abort)
+    await loader.load(replica.changes(), new ChangeSink(task, replica, keyOptions.nowMs), abort)
   } finally {
     clearInterval(timer)
     stop.removeEventListener('abort', finish)
   }
 }
 
-async function* withProgress<T>({ tally, listener }: Task, records: Records<T>, total: number): Records<T> {
+async function* withProgress<T>(
+  { tally, listener }: TransferTask,
+  records: RecordBatches<T>,
+  total: number,
+): RecordBatches<T> {
   for await (const batch of records) {
     yield batch
     listener.progress('Importing', tally.written + tally.skipped, total, (count) => amount(count, 'key'))

@@ -3,13 +3,13 @@ import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { encodeWords } from '../../../client/connection.ts'
 import type { Reply } from '../../../client/reply.ts'
-import { beginConnection, whyNot } from '../../../client/socket.ts'
+import { beginConnection, describeSocketError } from '../../../client/socket.ts'
 import { formatServerUrl, parseServerUrl, type ServerUrl } from '../../../client/url.ts'
 import { CliError, exitCodes, usageError } from '../../exit.ts'
 import { tlsOptions } from '../../target.ts'
-import { shown } from '../bad-input.ts'
+import { quoteValue } from '../bad-input.ts'
 import { Spool } from '../files/spool.ts'
-import type { Words } from '../keys/key-commands.ts'
+import type { CommandArgs } from '../keys/key-commands.ts'
 import type { ImportOptions } from '../options.ts'
 import { ByteSource } from '../rdb/byte-source.ts'
 import { unlessStopped } from '../task.ts'
@@ -61,7 +61,7 @@ export class RedisSource {
     const timer = setTimeout(() => socket.destroy(new Error(`no answer within ${CONNECT_MS} ms`)), CONNECT_MS)
     try {
       const ready = once(socket, readyEvent).catch((error) => {
-        const why = whyNot(error).replace('--cacert', '--source-cacert')
+        const why = describeSocketError(error).replace('--cacert', '--source-cacert')
         throw new CliError(exitCodes.unreachable, `Cannot connect to ${source.name}: ${why}`)
       })
       await unlessStopped(
@@ -97,16 +97,16 @@ export class RedisSource {
     this.bytes = new ByteSource({ next: () => this.#next(chunks) })
   }
 
-  send(commands: readonly Words[]): void {
+  send(commands: readonly CommandArgs[]): void {
     if (this.#socket.writable) this.#socket.write(Buffer.concat(commands.map(encodeWords)))
   }
 
-  ask(words: Words): Promise<Reply> {
+  ask(words: CommandArgs): Promise<Reply> {
     this.send([words])
     return this.reply()
   }
 
-  async askAll(commands: readonly Words[]): Promise<Reply[]> {
+  async askAll(commands: readonly CommandArgs[]): Promise<Reply[]> {
     this.send(commands)
     const replies: Reply[] = []
     for (const _ of commands) replies.push(await this.reply())
@@ -138,7 +138,7 @@ export class RedisSource {
       return { kind: 'bulk', bytes: (await this.bytes.take(number + 2)).subarray(0, number) }
     }
     if (kind !== '*' || !(number >= 0) || depth > DEPTH_MAX) {
-      throw new CliError(exitCodes.failed, `${this.name} does not answer as Redis does: ${shown(line)}`)
+      throw new CliError(exitCodes.failed, `${this.name} does not answer as Redis does: ${quoteValue(line)}`)
     }
     const items: Reply[] = []
     while (items.length < number) items.push(await this.reply(depth + 1))

@@ -2,16 +2,21 @@
 import type { Reply } from '../../../client/reply.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { CliError, exitCodes } from '../../exit.ts'
-import { itemsOf } from '../../restore-missing/large-forms.ts'
-import { BadInput, type Records, shown } from '../bad-input.ts'
+import { itemsOf } from '../../restore-missing/collection-copiers.ts'
+import { BadInput, quoteValue, type RecordBatches } from '../bad-input.ts'
 import { pagedCollection } from '../keys/collection-pages.ts'
-import { type CollectionType, type KeyHead, type KeyRecord, PART_ENTRIES } from '../keys/key-record.ts'
+import {
+  type KeyHead,
+  PART_ENTRIES,
+  type TransferCollectionType,
+  type TransferKey,
+} from '../keys/key-record.ts'
 import { DATABASES } from '../options.ts'
 import { ByteSource } from '../rdb/byte-source.ts'
 import { RdbType } from '../rdb/rdb-codes.ts'
+import { RdbPrimitives } from '../rdb/rdb-primitives.ts'
 import { isKnownType, RdbValue } from '../rdb/rdb-value.ts'
-import { RdbWords } from '../rdb/rdb-words.ts'
-import type { Tally } from '../task.ts'
+import type { TransferStats } from '../task.ts'
 import type { RedisSource } from './redis-source.ts'
 
 const SCAN_COUNT = '500'
@@ -28,13 +33,13 @@ const SIZES: ReadonlyMap<string, string> = new Map(
   }),
 )
 
-interface Found {
+interface ScannedKey {
   readonly head: KeyHead
   readonly type: string
   readonly size: number
 }
 
-export interface ScanWishes {
+export interface RedisScanOptions {
   readonly databases: readonly number[]
   readonly match: string
   readonly nowMs: () => number
@@ -48,10 +53,10 @@ export function databasesIn(keyspace: string): number[] {
 
 export async function* scannedKeys(
   source: RedisSource,
-  tally: Tally,
-  wishes: ScanWishes,
-): Records<KeyRecord> {
-  for (const database of wishes.databases) {
+  tally: TransferStats,
+  options: RedisScanOptions,
+): RecordBatches<TransferKey> {
+  for (const database of options.databases) {
     // Some servers have a single database and no SELECT.
     const selected = await source.ask(['SELECT', `${database}`])
     if (selected.kind === 'error' && database !== 0) {
@@ -61,22 +66,22 @@ export async function* scannedKeys(
     let cursor = '0'
     do {
       const [next, keys] = itemsOf(
-        checked(await source.ask(['SCAN', cursor, 'MATCH', wishes.match, 'COUNT', SCAN_COUNT])),
+        checked(await source.ask(['SCAN', cursor, 'MATCH', options.match, 'COUNT', SCAN_COUNT])),
       )
       cursor = bytesIn(next).toString()
-      const found = await factsOf(source, database, itemsOf(keys).map(bytesIn), wishes.nowMs)
+      const found = await describeKeys(source, database, itemsOf(keys).map(bytesIn), options.nowMs)
       yield* recordsOf(source, found, tally)
     } while (cursor !== '0')
   }
 }
 
 /** Fetches the type, expiry and size of the keys that still exist. */
-async function factsOf(
+async function describeKeys(
   source: RedisSource,
   database: number,
   keys: Buffer[],
   nowMs: () => number,
-): Promise<Found[]> {
+): Promise<ScannedKey[]> {
   const types = (await source.askAll(keys.map((key) => ['TYPE', key]))).map((reply) =>
     checked(reply).kind === 'status' ? (reply as Reply & { kind: 'status' }).text : '',
   )
@@ -95,13 +100,17 @@ async function factsOf(
   })
 }
 
-async function* recordsOf(source: RedisSource, found: readonly Found[], tally: Tally): Records<KeyRecord> {
-  const isSmall = ({ type, size }: Found): boolean =>
+async function* recordsOf(
+  source: RedisSource,
+  found: readonly ScannedKey[],
+  tally: TransferStats,
+): RecordBatches<TransferKey> {
+  const isSmall = ({ type, size }: ScannedKey): boolean =>
     SIZES.has(type) && size <= (type === 'string' ? limits.valueBytes : PART_ENTRIES)
   const small = found.filter(isSmall)
   const others = found.filter((one) => !isSmall(one))
   source.send(small.map(({ head, type }) => [type === 'string' ? 'GET' : 'DUMP', head.key]))
-  let batch: (KeyRecord | BadInput)[] = []
+  let batch: (TransferKey | BadInput)[] = []
   let bytes = 0
   for (const one of small) {
     const reply = await source.reply()
@@ -123,22 +132,26 @@ async function* recordsOf(source: RedisSource, found: readonly Found[], tally: T
     if (type === 'string')
       yield [leftOut(head, `its value has ${size} bytes, and may have ${limits.valueBytes}`)]
     else if (!SIZES.has(type)) yield [leftOut(head, `there is no type ${type} here`)]
-    else yield* pagedCollection((words) => source.ask(words), head, type as CollectionType, tally)
+    else yield* pagedCollection((words) => source.ask(words), head, type as TransferCollectionType, tally)
   }
 }
 
-async function dumped(head: KeyHead, dump: Buffer, tally: Tally): Promise<(KeyRecord | BadInput)[]> {
+async function dumped(
+  head: KeyHead,
+  dump: Buffer,
+  tally: TransferStats,
+): Promise<(TransferKey | BadInput)[]> {
   const bytes = new ByteSource([dump].values())
   const code = await bytes.byte()
-  const value = new RdbValue(new RdbWords(bytes), code, head)
-  const records: (KeyRecord | BadInput)[] = []
+  const value = new RdbValue(new RdbPrimitives(bytes), code, head)
+  const records: (TransferKey | BadInput)[] = []
   for await (const record of code === RdbType.string ? [value.string()] : value.parts(tally))
     records.push(record)
   return records
 }
 
 function leftOut({ key }: KeyHead, why: string): BadInput {
-  return new BadInput(`key ${shown(key)}: ${why}`, '--max-errors N leaves it out')
+  return new BadInput(`key ${quoteValue(key)}: ${why}`, '--max-errors N leaves it out')
 }
 
 function checked(reply: Reply): Reply {

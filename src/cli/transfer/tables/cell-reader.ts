@@ -4,16 +4,16 @@ import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { castValue } from '../../../sql/types/cast.ts'
 import { typeText } from '../../../sql/types/print.ts'
 import type { SqlType, TypeKind } from '../../../sql/types/sql-type.ts'
-import { BadInput, shown } from '../bad-input.ts'
+import { BadInput, quoteValue } from '../bad-input.ts'
 import { jsonText } from '../files/json-lines.ts'
-import { type Cell, isJsonCell } from '../files/rows.ts'
+import { type FileCell, isJsonCell } from '../files/rows.ts'
 import type { ImportOptions } from '../options.ts'
-import type { Text } from './sql-requests.ts'
-import type { Column } from './table.ts'
+import type { SqlText } from './sql-requests.ts'
+import type { TransferColumn } from './table.ts'
 
 export const TEXT_TYPE: SqlType = { kind: 'text' }
-export const WHOLE_KINDS: ReadonlySet<TypeKind> = new Set(['smallint', 'int', 'bigint'])
-export const NUMBER_KINDS: ReadonlySet<TypeKind> = new Set([...WHOLE_KINDS, 'float', 'double', 'decimal'])
+export const INTEGER_KINDS: ReadonlySet<TypeKind> = new Set(['smallint', 'int', 'bigint'])
+export const NUMBER_KINDS: ReadonlySet<TypeKind> = new Set([...INTEGER_KINDS, 'float', 'double', 'decimal'])
 export const JSON_KINDS: ReadonlySet<TypeKind> = new Set(['json', 'file'])
 const DATE_KINDS: ReadonlySet<TypeKind> = new Set(['date', 'timestamp', 'datetime'])
 
@@ -24,29 +24,32 @@ const YEAR_LAST = /^(\d{1,2})([-/.])(\d{1,2})\2(\d{4})(?!\d)/
 const NULL_WORD = /^(?:null|nil|none|na|n\/a|nan|#n\/a|-)$/i
 
 /** How a file writes numbers and dates. */
-export interface Spelling extends Pick<ImportOptions, 'decimal' | 'dateOrder'> {
+export interface CellLocale extends Pick<ImportOptions, 'decimal' | 'dateOrder'> {
   readonly hasSemicolons?: boolean
 }
 
 /** Throws BadInput. */
 export function readCell(
-  cell: Cell,
-  column: Pick<Column, 'name' | 'type' | 'maxLength'>,
-  spelling: Spelling,
-): Text {
+  cell: FileCell,
+  column: Pick<TransferColumn, 'name' | 'type' | 'maxLength'>,
+  locale: CellLocale,
+): SqlText {
   const { name, type, maxLength } = column
   if (cell === null) return null
   const given = givenText(cell, column)
   if (type.kind === 'text') {
     if (maxLength === 0 || given.length <= maxLength || [...given].length <= maxLength) return given
-    throw new BadInput(`column ${name}: ${shown(given)} is longer than ${maxLength} characters`, 'shorten it')
+    throw new BadInput(
+      `column ${name}: ${quoteValue(given)} is longer than ${maxLength} characters`,
+      'shorten it',
+    )
   }
   // Tools that quote every cell have no other way to write NULL.
   if (type.kind !== 'bytes' && given.trim() === '') return null
   try {
     // A JSON number does not depend on the locale.
-    const isSpelled = typeof cell === 'string' || (isJsonCell(cell) && cell.json.startsWith('"'))
-    const text = respelled(given, type, isSpelled ? spelling : {})
+    const isLocalized = typeof cell === 'string' || (isJsonCell(cell) && cell.json.startsWith('"'))
+    const text = normalizeLiteral(given, type, isLocalized ? locale : {})
     castValue(text, TEXT_TYPE, type)
     return text
   } catch (error) {
@@ -54,25 +57,28 @@ export function readCell(
     if (!(error instanceof SqlFailure)) throw error
     const why = error.code === 'INVALID_TEXT' ? '' : `: ${error.message}`
     throw new BadInput(
-      `column ${name}: ${shown(given)} is no ${typeText(type)}${why}`,
+      `column ${name}: ${quoteValue(given)} is no ${typeText(type)}${why}`,
       remedyFor(given.trim(), type),
     )
   }
 }
 
-function givenText(cell: NonNullable<Cell>, { name, type }: Pick<Column, 'name' | 'type'>): string {
+function givenText(
+  cell: NonNullable<FileCell>,
+  { name, type }: Pick<TransferColumn, 'name' | 'type'>,
+): string {
   if (typeof cell === 'string') return cell
   if (isJsonCell(cell)) return JSON_KINDS.has(type.kind) ? cell.json : jsonText(cell.json)
   if (type.kind === 'bytes') return `\\x${cell.toString('hex')}`
   if (isUtf8(cell)) return cell.toString()
-  throw new BadInput(`column ${name}: ${shown(cell)} is no text`, 'a column of type BYTES')
+  throw new BadInput(`column ${name}: ${quoteValue(cell)} is no text`, 'a column of type BYTES')
 }
 
 /** Rewrites a value in the form that SQL parses. Throws BadInput if it is ambiguous. */
-export function respelled(
+export function normalizeLiteral(
   given: string,
   { kind }: SqlType,
-  { decimal, dateOrder, hasSemicolons }: Spelling,
+  { decimal, dateOrder, hasSemicolons }: CellLocale,
 ): string {
   if (kind === 'uuid') return given.trim()
   if (DATE_KINDS.has(kind) && dateOrder !== undefined) {
@@ -83,15 +89,15 @@ export function respelled(
   if (decimal === 'comma') {
     if (WITH_COMMA.test(text)) text = text.replace(/[.'\s]/g, '').replace(',', '.')
     else if (text.includes('.'))
-      throw new BadInput(`${shown(given)} has a point, and no thousands`, '--decimal point')
+      throw new BadInput(`${quoteValue(given)} has a point, and no thousands`, '--decimal point')
   } else if (decimal === 'point') {
     if (WITH_POINT.test(text)) text = text.replace(/[,'\s]/g, '')
-  } else if (POINT_OR_THOUSANDS.test(text) && (hasSemicolons === true || WHOLE_KINDS.has(kind))) {
+  } else if (POINT_OR_THOUSANDS.test(text) && (hasSemicolons === true || INTEGER_KINDS.has(kind))) {
     const both = `${Number(text)} or ${text.replace('.', '')}`
-    throw new BadInput(`${shown(given)} may be ${both}`, '--decimal point, or --decimal comma')
+    throw new BadInput(`${quoteValue(given)} may be ${both}`, '--decimal point, or --decimal comma')
   }
   // Data frames write integers like 1.0 once a column has missing values.
-  return WHOLE_KINDS.has(kind) ? text.replace(/(?<=\d)\.0+$/, '') : text
+  return INTEGER_KINDS.has(kind) ? text.replace(/(?<=\d)\.0+$/, '') : text
 }
 
 const EXAMPLES: Readonly<Partial<Record<TypeKind, string>>> = {
@@ -111,6 +117,6 @@ function remedyFor(text: string, { kind }: SqlType): string {
   if (DATE_KINDS.has(kind) && YEAR_LAST.test(text)) return '--date-order dmy, or --date-order mdy'
   if (NUMBER_KINDS.has(kind) && /\d[,'\s]\d/.test(text))
     return '--decimal comma for 1.234,5; --decimal point for 1,234.5'
-  const number = WHOLE_KINDS.has(kind) ? 'a whole number within its range' : 'a plain number like 1234.5'
+  const number = INTEGER_KINDS.has(kind) ? 'a whole number within its range' : 'a plain number like 1234.5'
   return `write it as ${EXAMPLES[kind] ?? number}`
 }

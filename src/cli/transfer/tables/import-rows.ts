@@ -1,45 +1,50 @@
 /** The row import pipeline: loads CSV, JSON Lines or Parquet into a table. */
 import { usageError } from '../../exit.ts'
-import { BadInput, converted, placed, shown } from '../bad-input.ts'
+import { BadInput, mapRecords, quoteValue, withInputPosition } from '../bad-input.ts'
 import { NULL_MARK, openCsv } from '../files/csv.ts'
-import type { Input } from '../files/input.ts'
+import type { ImportInput } from '../files/input.ts'
 import { openJsonLines } from '../files/json-lines.ts'
-import { plainName, type RowFile } from '../files/rows.ts'
+import { normalizeName, type RowFile } from '../files/rows.ts'
 import { textOf } from '../files/text.ts'
 import type { Loader } from '../loader.ts'
-import type { ImportOptions, Work } from '../options.ts'
-import { type Task, unlessStopped } from '../task.ts'
-import { createTable, planTable } from './new-table.ts'
-import { RowReader } from './row-reader.ts'
-import { RowSink } from './row-sink.ts'
-import { describeTable, findTable, type Table, tableNamed } from './table.ts'
+import type { ImportOptions, TransferKind } from '../options.ts'
+import { type TransferTask, unlessStopped } from '../task.ts'
+import { RowMapper } from './row-reader.ts'
+import { InsertSink } from './row-sink.ts'
+import { createTable, inferTable } from './schema-inference.ts'
+import { describeTable, findTable, type TransferTable, tableNamed } from './table.ts'
 
 export async function importRows(
-  task: Task,
+  task: TransferTask,
   loader: Loader,
-  input: Input,
-  work: Work,
+  input: ImportInput,
+  work: TransferKind,
   options: ImportOptions,
 ): Promise<void> {
   const { link, tally, stop } = task
   const name = tableNamed(options.table ?? '')
   if (options.primaryKey !== undefined && options.create !== true)
     throw usageError('--primary-key belongs to --create')
-  const there = await (options.create === true
+  const existing = await (options.create === true
     ? findTable(link, name)
     : describeTable(link, name, '--create makes it from the file'))
-  const file = await unlessStopped(openRows(task, input, work, options, there), stop)
+  const file = await unlessStopped(openRows(task, input, work, options, existing), stop)
   try {
     const { table, rows } =
-      there === null
-        ? await unlessStopped(planTable(name, file, options), stop)
-        : { table: there, rows: file.rows }
-    const reader = new RowReader(table, options.columns, { ...file, ...options }, tally)
+      existing === null
+        ? await unlessStopped(inferTable(name, file, options), stop)
+        : { table: existing, rows: file.rows }
+    const reader = new RowMapper(table, options.columns, { ...file, ...options }, tally)
     checkNames(file, reader, options)
-    const sink = new RowSink(task, table, options.onConflict ?? 'error', there !== null || !task.isDryRun)
-    if (there === null) await createTable(task, table)
+    const sink = new InsertSink(
+      task,
+      table,
+      options.onConflict ?? 'error',
+      existing !== null || !task.isDryRun,
+    )
+    if (existing === null) await createTable(task, table)
     await loader.load(
-      converted(rows, (row) => reader.read(row)),
+      mapRecords(rows, (row) => reader.read(row)),
       sink,
       stop,
     )
@@ -49,11 +54,11 @@ export async function importRows(
 }
 
 async function openRows(
-  { tally }: Task,
-  input: Input,
-  work: Work,
+  { tally }: TransferTask,
+  input: ImportInput,
+  work: TransferKind,
   options: ImportOptions,
-  table: Table | null,
+  table: TransferTable | null,
 ): Promise<RowFile> {
   if (work === 'parquet rows')
     return (await import('./parquet-reader.ts')).openParquet(input, options.columns)
@@ -71,13 +76,15 @@ async function openRows(
 }
 
 /** Validates the header, so that a problem is reported once instead of for every row. */
-function checkNames({ names, namesAt }: RowFile, reader: RowReader, { columns = [] }: ImportOptions): void {
+function checkNames({ names, namesAt }: RowFile, reader: RowMapper, { columns = [] }: ImportOptions): void {
   if (names === null || names.length === 0) return
-  const missing = columns.find((wanted) => !names.some((name) => plainName(name) === plainName(wanted)))
-  if (missing !== undefined) throw new BadInput(`there is no column ${shown(missing)}`, '', namesAt)
+  const missing = columns.find(
+    (wanted) => !names.some((name) => normalizeName(name) === normalizeName(wanted)),
+  )
+  if (missing !== undefined) throw new BadInput(`there is no column ${quoteValue(missing)}`, '', namesAt)
   try {
     reader.layoutOf(names)
   } catch (error) {
-    throw placed(error, namesAt)
+    throw withInputPosition(error, namesAt)
   }
 }

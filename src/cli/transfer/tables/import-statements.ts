@@ -1,23 +1,23 @@
 /** The import of a SQL file. Each statement is applied once, and consecutive INSERTs share a commit. */
 import { limits } from '../../../protocol/limits.ts'
-import type { Input } from '../files/input.ts'
+import type { ImportInput } from '../files/input.ts'
 import { linesOf, textOf } from '../files/text.ts'
-import type { Loader, Sent, Sink } from '../loader.ts'
+import type { ImportSink, Loader, SendResult } from '../loader.ts'
 import type { ImportOptions } from '../options.ts'
 import { amount } from '../summary.ts'
-import type { Task } from '../task.ts'
+import type { TransferTask } from '../task.ts'
 import { runSql, type SqlRefusal } from './sql-requests.ts'
-import { type Statement, statementsIn, withLine } from './statement-file.ts'
-import { StatementTrial, valueRows } from './statement-trial.ts'
+import { StatementDryRun, valueRows } from './statement-dry-run.ts'
+import { type FileStatement, statementsIn, withLine } from './statement-file.ts'
 
 const SHARED_STATEMENTS = 200
 const SHARED_ROWS = 1_000
 const SHARED_LENGTH = 128 * 1024
 
 export async function importStatements(
-  task: Task,
+  task: TransferTask,
   loader: Loader,
-  input: Input,
+  input: ImportInput,
   options: ImportOptions,
 ): Promise<void> {
   const statements = statementsIn(linesOf(textOf(input.chunks(), options.encoding)))
@@ -35,19 +35,19 @@ export async function importStatements(
   }
 }
 
-class StatementSink implements Sink<Statement> {
+class StatementSink implements ImportSink<FileStatement> {
   readonly recordsMax = SHARED_STATEMENTS
-  readonly #task: Task
-  readonly #trial: StatementTrial
+  readonly #task: TransferTask
+  readonly #dryRun: StatementDryRun
   /** The last line on which statements ran, and how many did. */
   last = { line: -1, count: 0 }
 
-  constructor(task: Task) {
+  constructor(task: TransferTask) {
     this.#task = task
-    this.#trial = new StatementTrial(task.link)
+    this.#dryRun = new StatementDryRun(task.link)
   }
 
-  fitting(statements: readonly Statement[]): number {
+  fitting(statements: readonly FileStatement[]): number {
     if (this.#task.isDryRun) return 1
     let [rows, length] = [0, 0]
     const end = statements.findIndex(({ parsed, params, text }) => {
@@ -58,9 +58,9 @@ class StatementSink implements Sink<Statement> {
     return end < 0 ? statements.length : Math.max(1, end)
   }
 
-  async send(statements: readonly Statement[]): Promise<Sent> {
-    const first = statements[0] as Statement
-    const refusal = await (this.#task.isDryRun ? this.#trial.refusalOf(first) : this.#run(statements))
+  async send(statements: readonly FileStatement[]): Promise<SendResult> {
+    const first = statements[0] as FileStatement
+    const refusal = await (this.#task.isDryRun ? this.#dryRun.refusalOf(first) : this.#run(statements))
     if (refusal === null) {
       this.#task.tally.written += statements.length
       for (const { place } of statements) {
@@ -72,15 +72,15 @@ class StatementSink implements Sink<Statement> {
     return { done: 0, refusal: { message, remedy: refusal.hint }, of: 'any' }
   }
 
-  async #run(statements: readonly Statement[]): Promise<SqlRefusal | null> {
+  async #run(statements: readonly FileStatement[]): Promise<SqlRefusal | null> {
     const { link, tally } = this.#task
-    const { text, params, namespace, parsed, place } = statements[0] as Statement
+    const { text, params, namespace, parsed, place } = statements[0] as FileStatement
     if (parsed[0]?.statement.kind === 'set') {
       tally.warn('SET does not hold for the statements behind it', `line ${place}`)
     }
     const sql =
       statements.length === 1 ? text : `BEGIN; ${statements.map((one) => one.text).join('\n')}\n;COMMIT`
-    const repetition = valueRows(parsed[0]) === null ? 'once, slowly' : 'once'
-    return (await runSql(link, { sql, params, namespace_id: namespace }, repetition)).refusal
+    const retryMode = valueRows(parsed[0]) === null ? 'once, slowly' : 'once'
+    return (await runSql(link, { sql, params, namespace_id: namespace }, retryMode)).refusal
   }
 }

@@ -12,11 +12,11 @@ import {
 import { typeText } from '../../../sql/types/print.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import { bytesText } from '../../progress.ts'
-import { BadInput, type Records } from '../bad-input.ts'
-import type { Input } from '../files/input.ts'
-import type { Row, RowFile } from '../files/rows.ts'
+import { BadInput, type RecordBatches } from '../bad-input.ts'
+import type { ImportInput } from '../files/input.ts'
+import type { FileRow, RowFile } from '../files/rows.ts'
 import { TemporaryFile } from '../files/spool.ts'
-import { asStored, type ColumnForm, formOf, TABLE_FACTS } from './parquet-types.ts'
+import { asStored, decoderOf, type ParquetColumnDecoder, TABLE_METADATA_KEY } from './parquet-types.ts'
 import { columnName } from './row-reader.ts'
 
 /** A row group is read into memory whole. */
@@ -30,14 +30,14 @@ const compressors: Compressors = {
   BROTLI: (bytes, size) => brotliDecompressSync(bytes, { maxOutputLength: size + 1 }),
   ZSTD: (bytes, size) => decompress(bytes, new Uint8Array(size)),
 }
-const letters = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+const utf8Decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const parsers = {
-  stringFromBytes: (bytes: Uint8Array) => bytes && letters.decode(bytes),
+  stringFromBytes: (bytes: Uint8Array) => bytes && utf8Decoder.decode(bytes),
   timestampFromNanoseconds: (nanos: bigint) => nanos,
 }
 
 /** `only` lists the columns to read. */
-export async function openParquet(input: Input, only: readonly string[] | undefined): Promise<RowFile> {
+export async function openParquet(input: ImportInput, only: readonly string[] | undefined): Promise<RowFile> {
   const { file, close } = await seekable(input)
   try {
     const metadata = await parquetMetadataAsync(file, { geoparquet: false }).catch((error: Error) => {
@@ -47,8 +47,8 @@ export async function openParquet(input: Input, only: readonly string[] | undefi
       return columnName(name, only) !== null || columnName(name, undefined) === null
     })
     const names = trees.map(({ element }) => element.name)
-    const forms = trees.map(formOf)
-    const facts = factsIn(metadata)
+    const forms = trees.map(decoderOf)
+    const facts = tableMetadataIn(metadata)
     const types = forms.map(({ type }, at) => facts.types.get(names[at] ?? '') ?? type)
     const stored = { ...metadata, schema: metadata.schema.map(asStored) }
     const rows = rowsOf({ input, file, metadata: stored, names, forms })
@@ -67,7 +67,9 @@ export async function openParquet(input: Input, only: readonly string[] | undefi
 }
 
 /** Parquet metadata is at the end of the file, so a stream is first copied to disk. */
-async function seekable(input: Input): Promise<{ readonly file: AsyncBuffer; readonly close: () => void }> {
+async function seekable(
+  input: ImportInput,
+): Promise<{ readonly file: AsyncBuffer; readonly close: () => void }> {
   const { file: handle, size } = input
   if (
     handle !== null &&
@@ -96,12 +98,12 @@ async function seekable(input: Input): Promise<{ readonly file: AsyncBuffer; rea
 }
 
 /** Reads the types that Parquet cannot express from our metadata. Any other type there is not trusted. */
-function factsIn({ key_value_metadata }: FileMetaData): {
+function tableMetadataIn({ key_value_metadata }: FileMetaData): {
   types: Map<string, SqlType>
   primaryKey?: string[]
 } {
   try {
-    const facts = JSON.parse(key_value_metadata?.find(({ key }) => key === TABLE_FACTS)?.value ?? '')
+    const facts = JSON.parse(key_value_metadata?.find(({ key }) => key === TABLE_METADATA_KEY)?.value ?? '')
     const types = Object.entries<SqlType>(facts.types).filter(([, type]) =>
       /^(?:FLOAT|JSON|FILE|EMBEDDING\(\d+\))$/.test(typeText(type)),
     )
@@ -112,14 +114,14 @@ function factsIn({ key_value_metadata }: FileMetaData): {
 }
 
 interface Opened {
-  readonly input: Input
+  readonly input: ImportInput
   readonly file: AsyncBuffer
   readonly metadata: FileMetaData
   readonly names: string[]
-  readonly forms: readonly ColumnForm[]
+  readonly forms: readonly ParquetColumnDecoder[]
 }
 
-async function* rowsOf(opened: Opened): Records<Row> {
+async function* rowsOf(opened: Opened): RecordBatches<FileRow> {
   const { input, metadata, names, forms } = opened
   let rowStart = 0
   for (const group of metadata.row_groups) {

@@ -8,20 +8,20 @@ import { singleText } from '../../../sql/types/double.ts'
 import { integerOf } from '../../../sql/types/integer.ts'
 import { printValue } from '../../../sql/types/print.ts'
 import type { PlainKind, SqlType } from '../../../sql/types/sql-type.ts'
-import { BadInput, shown } from '../bad-input.ts'
-import type { Cell } from '../files/rows.ts'
+import { BadInput, quoteValue } from '../bad-input.ts'
+import type { FileCell } from '../files/rows.ts'
 import { NUMBER_KINDS } from './cell-reader.ts'
 
 /** The metadata key under which an exported file records its table's types and primary key. */
-export const TABLE_FACTS = 'kvorum.table'
+export const TABLE_METADATA_KEY = 'kvorum.table'
 
-export interface ColumnForm {
+export interface ParquetColumnDecoder {
   readonly type: SqlType
   /** Converts a non-null value. */
-  readonly cell: (value: unknown) => NonNullable<Cell>
+  readonly cell: (value: unknown) => NonNullable<FileCell>
 }
 
-interface LeafForm {
+interface LeafDecoder {
   readonly type: SqlType
   readonly text: (value: unknown) => string | Buffer
 }
@@ -47,26 +47,26 @@ function annotationOf({ converted_type, logical_type }: SchemaElement): string {
 }
 
 /** Nested types become JSON. Throws BadInput for an unsupported type. */
-export function formOf(tree: SchemaTree): ColumnForm {
+export function decoderOf(tree: SchemaTree): ParquetColumnDecoder {
   if (tree.children.length === 0 && tree.element.repetition_type !== 'REPEATED') {
-    const { type, text } = leafForm(tree.element)
+    const { type, text } = leafDecoder(tree.element)
     const isJson = NUMBER_KINDS.has(type.kind)
     return { type, cell: isJson ? (value) => ({ json: `${text(value)}` }) : text }
   }
-  const json = jsonForm(tree)
+  const json = jsonDecoder(tree)
   return { type: { kind: 'json' }, cell: (value) => ({ json: json(value) }) }
 }
 
-function jsonForm(tree: SchemaTree): (value: unknown) => string {
+function jsonDecoder(tree: SchemaTree): (value: unknown) => string {
   const { children, element } = tree
   const isWrapper = children.length === 1 && /^(?:LIST|MAP)/.test(annotationOf(element))
   const inner = isWrapper ? (children[0] as SchemaTree) : tree
   if (element.logical_type?.type === 'VARIANT') throw unreadable(element)
-  const leaf = children.length === 0 ? leafForm(element) : null
+  const leaf = children.length === 0 ? leafDecoder(element) : null
   const isPassed = isWrapper && inner.children.length === (element.converted_type === 'LIST' ? 1 : 2)
-  const all = isPassed ? jsonForm(inner.children.at(-1) as SchemaTree) : null
-  const members = new Map(children.map((child) => [child.element.name, all ?? jsonForm(child)]))
-  const only = all ?? (isWrapper ? jsonForm(inner) : null)
+  const all = isPassed ? jsonDecoder(inner.children.at(-1) as SchemaTree) : null
+  const members = new Map(children.map((child) => [child.element.name, all ?? jsonDecoder(child)]))
+  const only = all ?? (isWrapper ? jsonDecoder(inner) : null)
   const json = (value: unknown): string => {
     if (value === null || value === undefined) return 'null'
     if (Array.isArray(value)) return `[${value.map(only ?? json).join(',')}]`
@@ -79,22 +79,22 @@ function jsonForm(tree: SchemaTree): (value: unknown) => string {
   return json
 }
 
-function leafJson({ type: { kind }, text }: LeafForm, value: unknown): string {
+function leafJson({ type: { kind }, text }: LeafDecoder, value: unknown): string {
   const given = text(value)
   if (typeof given !== 'string') return JSON.stringify(printValue(given, { kind: 'bytes' }))
   const isBare = kind === 'boolean' || kind === 'json' || (NUMBER_KINDS.has(kind) && /\d$/.test(given))
   return isBare ? given : JSON.stringify(given)
 }
 
-function leafForm(element: SchemaElement): LeafForm {
+function leafDecoder(element: SchemaElement): LeafDecoder {
   const { type = '', logical_type: logical } = element
   const annotation = annotationOf(element)
-  const plain = (kind: PlainKind): LeafForm => ({
+  const plain = (kind: PlainKind): LeafDecoder => ({
     type: { kind },
     text: (value) => (Object.is(value, -0) ? '-0' : `${value}`),
   })
-  if (annotation === 'DECIMAL') return decimalForm(element)
-  if (type === 'INT96' || /^(?:DATE|TIME)/.test(annotation)) return momentForm(element)
+  if (annotation === 'DECIMAL') return decimalDecoder(element)
+  if (type === 'INT96' || /^(?:DATE|TIME)/.test(annotation)) return temporalDecoder(element)
   if (annotation === 'UUID') return plain('uuid')
   if (annotation === 'UTF8' || annotation === 'STRING') return plain('text')
   if (annotation === 'JSON' || annotation === 'ENUM') {
@@ -115,7 +115,7 @@ function leafForm(element: SchemaElement): LeafForm {
   return plain(needed <= 16 ? 'smallint' : needed > 32 ? 'bigint' : (PLAIN[type] ?? 'text'))
 }
 
-function decimalForm({ logical_type, ...element }: SchemaElement): LeafForm {
+function decimalDecoder({ logical_type, ...element }: SchemaElement): LeafDecoder {
   const { precision = MAX_PRECISION, scale = 0 } = logical_type?.type === 'DECIMAL' ? logical_type : element
   return {
     type: precision > MAX_PRECISION ? { kind: 'text' } : { kind: 'decimal', precision, scale },
@@ -128,7 +128,7 @@ function decimalForm({ logical_type, ...element }: SchemaElement): LeafForm {
 }
 
 /** Nanoseconds are truncated. */
-function momentForm(element: SchemaElement): LeafForm {
+function temporalDecoder(element: SchemaElement): LeafDecoder {
   const { logical_type: logical } = element
   const [name, unit = 'NANOS'] = (annotationOf(element) || 'TIMESTAMP').split('_')
   if (name === 'DATE')
@@ -146,6 +146,6 @@ function bytesOf(value: unknown): Buffer {
 }
 
 function unreadable(element: SchemaElement): BadInput {
-  const what = `column ${shown(element.name)} is of type ${annotationOf(element)}, which is not read`
+  const what = `column ${quoteValue(element.name)} is of type ${annotationOf(element)}, which is not read`
   return new BadInput(what, 'cast it to text where the file is made, or leave it out by --columns')
 }

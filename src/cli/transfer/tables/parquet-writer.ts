@@ -5,12 +5,12 @@ import { columnsOf, type FileColumn, schemaOf } from '../../../query/parquet/wri
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import { castValue } from '../../../sql/types/cast.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
-import type { Content } from '../files/output.ts'
+import type { ExportContent } from '../files/output.ts'
 import { TEXT_TYPE } from './cell-reader.ts'
-import { TABLE_FACTS } from './parquet-types.ts'
-import type { Rows } from './table-rows.ts'
+import { TABLE_METADATA_KEY } from './parquet-types.ts'
+import type { ExportRows } from './table-rows.ts'
 
-export async function* rowsAsParquet({ columns, primaryKey, pages }: Rows): Content {
+export async function* rowsAsParquet({ columns, primaryKey, pages }: ExportRows): ExportContent {
   // A FLOAT is stored with the precision of a DOUBLE.
   const types = columns.map(({ type }): SqlType => (type.kind === 'float' ? { kind: 'double' } : type))
   const fileColumns = fileColumnsOf(columns.map(({ name }, at) => ({ name, type: types[at] as SqlType })))
@@ -19,7 +19,7 @@ export async function* rowsAsParquet({ columns, primaryKey, pages }: Rows): Cont
     ...(primaryKey.length > 0 && { primaryKey }),
   }
   const writer = new ByteWriter()
-  const kvMetadata = [{ key: TABLE_FACTS, value: JSON.stringify(facts) }]
+  const kvMetadata = [{ key: TABLE_METADATA_KEY, value: JSON.stringify(facts) }]
   const parquet = new ParquetWriter({
     writer,
     schema: schemaOf(fileColumns),

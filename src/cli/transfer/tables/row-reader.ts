@@ -1,32 +1,32 @@
 /** Row mapping: assigns each cell of a file row to a table column and validates it. */
 import { nearestWord } from '../../../lib/suggest.ts'
-import { BadInput, shown } from '../bad-input.ts'
+import { BadInput, quoteValue } from '../bad-input.ts'
 import { jsonText } from '../files/json-lines.ts'
-import { isJsonCell, plainName, type Row } from '../files/rows.ts'
-import type { Tally } from '../task.ts'
-import { readCell, type Spelling } from './cell-reader.ts'
-import type { Text } from './sql-requests.ts'
-import type { Column, Table } from './table.ts'
+import { type FileRow, isJsonCell, normalizeName } from '../files/rows.ts'
+import type { TransferStats } from '../task.ts'
+import { type CellLocale, readCell } from './cell-reader.ts'
+import type { SqlText } from './sql-requests.ts'
+import type { TransferColumn, TransferTable } from './table.ts'
 
 /** A suffix for JSON Lines member names: the string is the value's text form, whatever the column type. */
 export const AS_TEXT = ':text'
 /** System columns in the files of FLUSH TABLE and in KalamDB-style `SELECT *` results. */
 const DELETED = '_deleted'
-const BOOKKEEPING = new Set(['_seq', DELETED, '_row_id'])
+const SYSTEM_COLUMNS = new Set(['_seq', DELETED, '_row_id'])
 
 export interface TableRow {
   readonly place: number
   /** Indexed by table column. Undefined means the column's default. */
-  readonly values: readonly (Text | undefined)[]
+  readonly values: readonly (SqlText | undefined)[]
   /** The indexes of the columns that the file provides for this row. */
   readonly given: readonly number[]
 }
 
 /** Converts a name in the file to a valid column name. Returns null if the column is ignored. */
 export function columnName(name: string, only: readonly string[] | undefined): string | null {
-  const plain = plainName(name.endsWith(AS_TEXT) ? name.slice(0, -AS_TEXT.length) : name)
-  const isWanted = only === undefined || only.some((one) => plainName(one) === plain)
-  if (name === '' || BOOKKEEPING.has(plain) || !isWanted) return null
+  const plain = normalizeName(name.endsWith(AS_TEXT) ? name.slice(0, -AS_TEXT.length) : name)
+  const isWanted = only === undefined || only.some((one) => normalizeName(one) === plain)
+  if (name === '' || SYSTEM_COLUMNS.has(plain) || !isWanted) return null
   return plain.replace(/^_+/, '').replace(/^\d/, 'c_$&')
 }
 
@@ -38,17 +38,22 @@ interface Layout {
   readonly deletedAt: number
 }
 
-export class RowReader {
-  readonly #table: Table
+export class RowMapper {
+  readonly #table: TransferTable
   readonly #only: readonly string[] | undefined
-  readonly #spelling: Spelling
-  readonly #tally: Tally
+  readonly #locale: CellLocale
+  readonly #tally: TransferStats
   #layout: Layout | null = null
 
-  constructor(table: Table, only: readonly string[] | undefined, spelling: Spelling, tally: Tally) {
+  constructor(
+    table: TransferTable,
+    only: readonly string[] | undefined,
+    locale: CellLocale,
+    tally: TransferStats,
+  ) {
     this.#table = table
     this.#only = only
-    this.#spelling = spelling
+    this.#locale = locale
     this.#tally = tally
   }
 
@@ -56,20 +61,20 @@ export class RowReader {
   layoutOf(names: readonly string[]): Layout {
     if (this.#layout?.names === names) return this.#layout
     const { columns } = this.#table
-    const places = names.map((name) => this.#placeOf(name, names))
+    const places = names.map((name) => this.#columnIndexOf(name, names))
     const given = places.filter((place) => place >= 0)
     const twice = columns[given.find((place, at) => given.indexOf(place) < at) ?? -1]
     if (twice !== undefined) throw new BadInput(`column ${twice.name} is there twice`, 'rename or remove one')
-    const needed = columns.find((column, place) => !given.includes(place) && isNeeded(column))
-    if (needed !== undefined)
-      throw new BadInput(`column ${needed.name} is missing`, 'it is NOT NULL and has no default')
+    const required = columns.find((column, place) => !given.includes(place) && isRequired(column))
+    if (required !== undefined)
+      throw new BadInput(`column ${required.name} is missing`, 'it is NOT NULL and has no default')
     if (given.length === 0) throw new BadInput('it has no column of the table')
     this.#layout = { names, places, given, deletedAt: names.indexOf(DELETED) }
     return this.#layout
   }
 
   /** Returns null for the tombstone of a deleted row. Throws BadInput. */
-  read({ place, names, cells }: Row): TableRow | null {
+  read({ place, names, cells }: FileRow): TableRow | null {
     const { places, given, deletedAt } = this.layoutOf(names)
     const { columns } = this.#table
     const deleted = cells[deletedAt] ?? null
@@ -80,14 +85,14 @@ export class RowReader {
       )
       return null
     }
-    const values = new Array<Text | undefined>(columns.length)
+    const values = new Array<SqlText | undefined>(columns.length)
     for (const [at, index] of places.entries()) {
       const column = columns[index]
       if (column === undefined) continue
       const cell = cells[at] ?? null
       const isText = isJsonCell(cell) && names[at]?.endsWith(AS_TEXT) === true
-      const value = readCell(isText ? jsonText(cell.json) : cell, column, this.#spelling)
-      if (value === null && isNeeded(column)) {
+      const value = readCell(isText ? jsonText(cell.json) : cell, column, this.#locale)
+      if (value === null && isRequired(column)) {
         throw new BadInput(
           `column ${column.name} is NOT NULL, and has no value`,
           'give it one; "" is the empty text',
@@ -98,7 +103,7 @@ export class RowReader {
     return { place, values, given }
   }
 
-  #placeOf(name: string, names: readonly string[]): number {
+  #columnIndexOf(name: string, names: readonly string[]): number {
     const { columns, namespace, name: table } = this.#table
     const known = columns.map((column) => column.name.toLowerCase())
     const wanted = columnName(name, this.#only)
@@ -109,10 +114,10 @@ export class RowReader {
     const remedy = isNone
       ? 'in CSV: --no-header if this is data, --header-line N if it is a title, --delimiter if it is all names'
       : `${near === null ? '' : `call it ${near}, or `}--columns to take only some of: ${known.join(', ')}`
-    throw new BadInput(`${namespace}.${table} has no column ${shown(name)}`, remedy)
+    throw new BadInput(`${namespace}.${table} has no column ${quoteValue(name)}`, remedy)
   }
 }
 
-function isNeeded(column: Column): boolean {
+function isRequired(column: TransferColumn): boolean {
   return !column.isNullable && column.default === null
 }

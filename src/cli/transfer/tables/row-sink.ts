@@ -2,27 +2,27 @@
 import { limits } from '../../../protocol/limits.ts'
 import { printName, printText } from '../../../sql/expression/print.ts'
 import { usageError } from '../../exit.ts'
-import type { Sent, Sink } from '../loader.ts'
+import type { ImportSink, SendResult } from '../loader.ts'
 import type { ConflictRule } from '../options.ts'
-import type { Task } from '../task.ts'
+import type { TransferTask } from '../task.ts'
 import type { TableRow } from './row-reader.ts'
-import { runSql, type SqlOutcome, SqlState, type Text } from './sql-requests.ts'
-import { namesText, type Table, tableText } from './table.ts'
+import { runSql, SqlState, type SqlText, type TransferSqlResult } from './sql-requests.ts'
+import { namesText, type TransferTable, tableText } from './table.ts'
 
 /** Statements are bounded, because a node does nothing else while it applies one. */
 const STATEMENT_ROWS = 1_000
 const STATEMENT_VALUES = 20_000
 const STATEMENT_LENGTH = 256 * 1024
 
-export class RowSink implements Sink<TableRow> {
+export class InsertSink implements ImportSink<TableRow> {
   readonly recordsMax: number
-  readonly #task: Task
-  readonly #table: Table
+  readonly #task: TransferTask
+  readonly #table: TransferTable
   readonly #rule: ConflictRule
   /** False in the dry run of --create. */
-  readonly #isThere: boolean
+  readonly #tableExists: boolean
 
-  constructor(task: Task, table: Table, rule: ConflictRule, isThere: boolean) {
+  constructor(task: TransferTask, table: TransferTable, rule: ConflictRule, tableExists: boolean) {
     if (rule === 'replace' && table.primaryKey.length === 0) {
       throw usageError('--on-conflict replace finds rows by their primary key, and the table has none')
     }
@@ -30,65 +30,65 @@ export class RowSink implements Sink<TableRow> {
     this.#task = task
     this.#table = table
     this.#rule = rule
-    this.#isThere = isThere
+    this.#tableExists = tableExists
   }
 
   /** An upsert must set the same columns in all its rows, and may not change a row twice. */
   fitting(rows: readonly TableRow[]): number {
     const { columns, primaryKey } = this.#table
-    const keyPlaces = primaryKey.map((name) => columns.findIndex((column) => column.name === name))
+    const keyIndexes = primaryKey.map((name) => columns.findIndex((column) => column.name === name))
     const first = rows[0] as TableRow
     const keys = new Set<string>()
     let length = 0
     for (const [at, { values, given }] of rows.entries()) {
-      for (const place of given) length += values[place]?.length ?? 0
+      for (const index of given) length += values[index]?.length ?? 0
       if (length > STATEMENT_LENGTH) return Math.max(1, at)
       if (this.#rule !== 'replace') continue
-      const key = keyPlaces.map((place) => values[place] ?? `default ${at}`).join('\0')
+      const key = keyIndexes.map((index) => values[index] ?? `default ${at}`).join('\0')
       if (keys.add(key).size <= at || (given !== first.given && `${given}` !== `${first.given}`)) return at
     }
     return rows.length
   }
 
-  async send(rows: readonly TableRow[]): Promise<Sent> {
+  async send(rows: readonly TableRow[]): Promise<SendResult> {
     const { tally, isDryRun } = this.#task
     const outcome = await (isDryRun ? this.#try(rows) : this.#write(rows))
     if (outcome?.refusal != null) {
       const { message, hint, state } = outcome.refusal
-      const isTaken = state === SqlState.duplicate && this.#rule === 'error'
+      const isDuplicate = state === SqlState.duplicate && this.#rule === 'error'
       return {
         done: 0,
-        refusal: { message, remedy: isTaken ? '--on-conflict skip, or replace' : hint },
+        refusal: { message, remedy: isDuplicate ? '--on-conflict skip, or replace' : hint },
         of: 'any',
       }
     }
-    const told =
+    const reported =
       this.#rule === 'skip' ? /(\d+) row/.exec(outcome?.results[isDryRun ? 1 : 0]?.message ?? '') : null
-    const written = Number(told?.[1] ?? rows.length)
+    const written = Number(reported?.[1] ?? rows.length)
     tally.written += written
     tally.skipped += rows.length - written
     return { done: rows.length, refusal: null }
   }
 
-  #write(rows: readonly TableRow[]): Promise<SqlOutcome> {
-    const params: Text[] = []
+  #write(rows: readonly TableRow[]): Promise<TransferSqlResult> {
+    const params: SqlText[] = []
     const sql = this.#insert(rows, (value) => `$${params.push(value)}`)
     return runSql(this.#task.link, { sql, params }, 'once')
   }
 
   /** Returns null if the rows cannot be tried. Uses literals, since only single statements take parameters. */
-  async #try(rows: readonly TableRow[]): Promise<SqlOutcome | null> {
-    if (!this.#isThere) return null
+  async #try(rows: readonly TableRow[]): Promise<TransferSqlResult | null> {
+    if (!this.#tableExists) return null
     const sql = `BEGIN; ${this.#insert(rows, (value) => (value === null ? 'NULL' : printText(value)))}; ROLLBACK`
     return Buffer.byteLength(sql) > limits.sqlBytes ? null : runSql(this.#task.link, { sql }, 'read')
   }
 
-  #insert(rows: readonly TableRow[], textOf: (value: Text) => string): string {
+  #insert(rows: readonly TableRow[], textOf: (value: SqlText) => string): string {
     const table = this.#table
-    const places = [...new Set([...new Set(rows.map(({ given }) => given))].flat())]
-    const names = places.map((place) => table.columns[place]?.name ?? '')
+    const indexes = [...new Set([...new Set(rows.map(({ given }) => given))].flat())]
+    const names = indexes.map((index) => table.columns[index]?.name ?? '')
     const tuples = rows.map(({ values }) => {
-      const texts = places.map((place) => (values[place] === undefined ? 'DEFAULT' : textOf(values[place])))
+      const texts = indexes.map((index) => (values[index] === undefined ? 'DEFAULT' : textOf(values[index])))
       return `(${texts.join(',')})`
     })
     const head = `INSERT INTO ${tableText(table)} (${namesText(names)}) OVERRIDING SYSTEM VALUE`

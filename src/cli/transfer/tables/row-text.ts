@@ -1,16 +1,16 @@
 /** The CSV and JSON Lines writers for rows. Importing their output yields the same rows. */
 import { csvLine } from '../files/csv.ts'
-import type { Content } from '../files/output.ts'
+import type { ExportContent } from '../files/output.ts'
 import { JSON_KINDS, NUMBER_KINDS } from './cell-reader.ts'
 import { AS_TEXT } from './row-reader.ts'
-import type { Text } from './sql-requests.ts'
-import type { Column } from './table.ts'
-import type { Rows } from './table-rows.ts'
+import type { SqlText } from './sql-requests.ts'
+import type { TransferColumn } from './table.ts'
+import type { ExportRows } from './table-rows.ts'
 
 /** JSON text that would not round-trip if it were embedded in the line. */
 const NOT_EMBEDDED = /[\r\n]|^\s|\s$|^null$/
 
-export async function* rowsAsCsv({ columns, pages }: Rows, delimiter: string): Content {
+export async function* rowsAsCsv({ columns, pages }: ExportRows, delimiter: string): ExportContent {
   yield csvLine(
     columns.map(({ name }) => name),
     delimiter,
@@ -18,14 +18,14 @@ export async function* rowsAsCsv({ columns, pages }: Rows, delimiter: string): C
   for await (const rows of pages) yield rows.map((row) => csvLine(row, delimiter)).join('')
 }
 
-export async function* rowsAsJson({ columns, pages }: Rows): Content {
+export async function* rowsAsJson({ columns, pages }: ExportRows): ExportContent {
   const members = columns.map(memberOf)
   for await (const rows of pages) {
     yield rows.map((row) => `{${members.map((member, at) => member(row[at] ?? null)).join(',')}}\n`).join('')
   }
 }
 
-function memberOf({ name, type: { kind } }: Column): (text: Text) => string {
+function memberOf({ name, type: { kind } }: TransferColumn): (text: SqlText) => string {
   const head = `${JSON.stringify(name)}:`
   return (text) => {
     if (text === null) return `${head}null`

@@ -1,39 +1,39 @@
 /** The SQL dump: namespaces, table definitions, indexes, and INSERTs that each fit in one request. */
 import { printName, printText } from '../../../sql/expression/print.ts'
-import { SIGN, Tokens } from '../../../sql/parser/tokens.ts'
+import { SqlTokens, SYMBOL } from '../../../sql/parser/lexer.ts'
 import { columnTypeText } from '../../../sql/schema/describe.ts'
 import { usageError } from '../../exit.ts'
 import type { ClusterLink } from '../cluster-link.ts'
-import type { Content } from '../files/output.ts'
+import type { ExportContent } from '../files/output.ts'
 import type { ExportOptions } from '../options.ts'
-import type { Task } from '../task.ts'
-import { WHOLE_KINDS } from './cell-reader.ts'
-import { resultOf, runSql, SqlState, type Text, textsOf } from './sql-requests.ts'
+import type { TransferTask } from '../task.ts'
+import { INTEGER_KINDS } from './cell-reader.ts'
+import { resultOf, runSql, SqlState, type SqlText, textsOf } from './sql-requests.ts'
 import {
   allTables,
-  type Column,
   describeTable,
   namesText,
-  type Table,
-  type TableName,
+  type TransferColumn,
+  type TransferTable,
+  type TransferTableName,
   tableNamed,
   tableText,
 } from './table.ts'
-import { queryRows, type Rows, tableRows } from './table-rows.ts'
+import { type ExportRows, queryRows, tableRows } from './table-rows.ts'
 
 const INSERT_ROWS = 500
 const INSERT_VALUES = 20_000
 /** In characters, each of which takes at most three bytes. */
 const INSERT_LENGTH = 256 * 1024
 
-export async function* tablesAsSql(task: Task, { table, query }: ExportOptions): Content {
+export async function* tablesAsSql(task: TransferTask, { table, query }: ExportOptions): ExportContent {
   const { link } = task
   if (query !== undefined) {
     if (table === undefined)
       throw usageError('INSERTs need the name of their table', '--table beside --query')
     return yield* insertsOf(tableNamed(table), await queryRows(task, query), false)
   }
-  const tables: Table[] = []
+  const tables: TransferTable[] = []
   for (const name of table === undefined ? await allTables(link) : [tableNamed(table)]) {
     tables.push(await describeTable(link, name))
   }
@@ -56,7 +56,7 @@ export async function* tablesAsSql(task: Task, { table, query }: ExportOptions):
 }
 
 /** `options` is a JSON object, or absent. */
-function withText(options: Text | undefined, nameOf: (name: string) => string): string {
+function withText(options: SqlText | undefined, nameOf: (name: string) => string): string {
   const all = Object.entries<string | number>(JSON.parse(options ?? '{}'))
   if (all.length === 0) return ''
   return ` WITH (${all.map(([name, value]) => `${nameOf(name)} = ${printText(`${value}`)}`).join(', ')})`
@@ -64,14 +64,14 @@ function withText(options: Text | undefined, nameOf: (name: string) => string): 
 
 /** Indexes are created before the rows, because a backfill could exceed the request timeout. */
 async function definitionOf(
-  { link, tally }: Task,
-  table: Table,
-  generated: readonly Column[],
+  { link, tally }: TransferTask,
+  table: TransferTable,
+  generated: readonly TransferColumn[],
 ): Promise<string> {
   const name = tableText(table)
-  const question =
+  const query =
     'SELECT table_type, storage_id, options FROM system.tables WHERE namespace_id = $1 AND table_name = $2'
-  const [kind, storage, options] = (await textsOf(link, question, table.namespace, table.name))[0] ?? []
+  const [kind, storage, options] = (await textsOf(link, query, table.namespace, table.name))[0] ?? []
   if (kind !== 'shared')
     tally.warn("Where each user has rows of his own, only this user's are exported", name)
   if (storage !== 'local') tally.warn('Storages are not exported; an import needs that of', name)
@@ -97,15 +97,15 @@ async function definitionOf(
   ].join('')
 }
 
-function columnText(column: Column, isGenerated: boolean): string {
+function columnText(column: TransferColumn, isGenerated: boolean): string {
   const own = `${printName(column.name)} ${columnTypeText(column)}${column.isNullable ? '' : ' NOT NULL'}`
   if (isGenerated) return `${own} GENERATED ALWAYS AS IDENTITY`
   return column.default === null ? own : `${own} DEFAULT (${column.default})`
 }
 
 /** No system table lists GENERATED ALWAYS columns, but EXPLAIN INSERT fails for them. */
-async function alwaysGenerated(link: ClusterLink, table: Table): Promise<Column[]> {
-  const found: Column[] = []
+async function alwaysGenerated(link: ClusterLink, table: TransferTable): Promise<TransferColumn[]> {
+  const found: TransferColumn[] = []
   for (const column of table.columns.filter((one) => one.type.kind === 'bigint' && one.default !== null)) {
     const sql = `EXPLAIN INSERT INTO ${tableText(table)} (${printName(column.name)}) VALUES (1)`
     if ((await runSql(link, { sql }, 'read')).refusal?.state === SqlState.alwaysGenerated) found.push(column)
@@ -114,16 +114,16 @@ async function alwaysGenerated(link: ClusterLink, table: Table): Promise<Column[
 }
 
 /** CHECK conditions only appear in the plan of an INSERT, as a list: `…, name CHECK condition, …`. */
-async function checksOf(link: ClusterLink, table: Table): Promise<string[]> {
+async function checksOf(link: ClusterLink, table: TransferTable): Promise<string[]> {
   const plan = await textsOf(link, `EXPLAIN INSERT INTO ${tableText(table)} DEFAULT VALUES`)
   const list = plan
     .map(([line]) => /^Constraints: (.*)/s.exec(line ?? '')?.[1])
     .find((text) => text !== undefined)
-  const tokens = new Tokens()
+  const tokens = new SqlTokens()
   tokens.read(`${list ?? ''},`)
   const checks: string[] = []
   for (let at = 0, first = 0, depth = 0; at < tokens.count; at++) {
-    const sign = tokens.kinds[at] === SIGN ? tokens.slice(at) : ''
+    const sign = tokens.kinds[at] === SYMBOL ? tokens.slice(at) : ''
     if (sign === '(' || sign === '[') depth++
     else if (sign === ')' || sign === ']') depth--
     if (sign !== ',' || depth > 0) continue
@@ -136,11 +136,15 @@ async function checksOf(link: ClusterLink, table: Table): Promise<string[]> {
   return checks
 }
 
-async function* insertsOf(table: TableName, { columns, pages }: Rows, isOverriding: boolean): Content {
+async function* insertsOf(
+  table: TransferTableName,
+  { columns, pages }: ExportRows,
+  isOverriding: boolean,
+): ExportContent {
   const names = namesText(columns.map(({ name }) => name))
   const head = `INSERT INTO ${tableText(table)} (${names})${isOverriding ? ' OVERRIDING SYSTEM VALUE' : ''} VALUES`
-  const most = Math.min(INSERT_ROWS, Math.floor(INSERT_VALUES / columns.length))
-  const areBare = columns.map(({ type: { kind } }) => WHOLE_KINDS.has(kind) || kind === 'boolean')
+  const maxRows = Math.min(INSERT_ROWS, Math.floor(INSERT_VALUES / columns.length))
+  const areBare = columns.map(({ type: { kind } }) => INTEGER_KINDS.has(kind) || kind === 'boolean')
   let tuples: string[] = []
   let length = 0
   const statement = (): string => `${head}\n${tuples.join(',\n')};\n`
@@ -148,7 +152,7 @@ async function* insertsOf(table: TableName, { columns, pages }: Rows, isOverridi
     for (const row of rows) {
       const literals = row.map((text, at) => (text === null ? 'NULL' : areBare[at] ? text : printText(text)))
       const tuple = `(${literals.join(', ')})`
-      if (tuples.length === most || (tuples.length > 0 && length + tuple.length > INSERT_LENGTH)) {
+      if (tuples.length === maxRows || (tuples.length > 0 && length + tuple.length > INSERT_LENGTH)) {
         yield statement()
         tuples = []
         length = 0

@@ -3,11 +3,11 @@ import { type Json, readJson } from '../../../lib/exact-json.ts'
 import { namedType } from '../../../sql/types/named-type.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import { CliError, exitCodes } from '../../exit.ts'
-import type { Answer, AnswerResult } from '../../sql/answer.ts'
-import type { ClusterLink, Repetition } from '../cluster-link.ts'
+import type { SqlApiResponse, SqlApiResult } from '../../sql/response.ts'
+import type { ClusterLink, RetryMode } from '../cluster-link.ts'
 
 /** A value in the text form that SQL prints and parses. */
-export type Text = string | null
+export type SqlText = string | null
 
 export interface SqlRefusal {
   readonly message: string
@@ -18,16 +18,16 @@ export interface SqlRefusal {
   readonly line: number
 }
 
-export interface SqlOutcome {
-  readonly results: readonly AnswerResult[]
+export interface TransferSqlResult {
+  readonly results: readonly SqlApiResult[]
   readonly refusal: SqlRefusal | null
   /** The size of the response. */
   readonly bytes: number
 }
 
-export interface SqlRequest {
+export interface TransferSqlRequest {
   readonly sql: string
-  readonly params?: readonly Text[]
+  readonly params?: readonly SqlText[]
   readonly namespace_id?: string
 }
 
@@ -35,11 +35,11 @@ export const SqlState = { duplicate: '23505', alwaysGenerated: '428C9' } as cons
 
 export async function runSql(
   link: ClusterLink,
-  request: SqlRequest,
-  repetition: Repetition,
-): Promise<SqlOutcome> {
-  const { text, isLost } = await link.post('/v1/api/sql', request, repetition)
-  const { results = [], error } = readJson(text) as unknown as Answer
+  request: TransferSqlRequest,
+  retryMode: RetryMode,
+): Promise<TransferSqlResult> {
+  const { text, isLost } = await link.post('/v1/api/sql', request, retryMode)
+  const { results = [], error } = readJson(text) as unknown as SqlApiResponse
   if (error == null || isLost) return { results, refusal: null, bytes: text.length }
   const { hint = '', line = 0, sqlstate = '' } = error as typeof error & { sqlstate?: string }
   const message = error.message.replace(/^Statement \d+ failed: /, '').replace(/ \(row 1\)$/, '')
@@ -47,7 +47,7 @@ export async function runSql(
 }
 
 /** Returns the single result of a statement, and throws if it fails. */
-export async function resultOf(link: ClusterLink, request: SqlRequest): Promise<AnswerResult> {
+export async function resultOf(link: ClusterLink, request: TransferSqlRequest): Promise<SqlApiResult> {
   const { results, refusal } = await runSql(link, request, 'read')
   if (refusal !== null) throw new CliError(exitCodes.failed, refusal.message, refusal.hint)
   return results[0] ?? { row_count: 0 }
@@ -58,15 +58,18 @@ export async function textsOf(
   link: ClusterLink,
   sql: string,
   ...params: string[]
-): Promise<readonly (readonly Text[])[]> {
-  return ((await resultOf(link, { sql, params })).rows ?? []) as readonly (readonly Text[])[]
+): Promise<readonly (readonly SqlText[])[]> {
+  return ((await resultOf(link, { sql, params })).rows ?? []) as readonly (readonly SqlText[])[]
 }
 
 /** Parses the column type in a response. */
-export function typeIn(said: Json): SqlType {
-  if (typeof said === 'string')
-    return namedType({ name: said.toLowerCase(), parameters: [], isArray: false, at: -1 })
-  const { Decimal, Embedding } = said as { Decimal?: { precision: number; scale: number }; Embedding: number }
+export function typeIn(reported: Json): SqlType {
+  if (typeof reported === 'string')
+    return namedType({ name: reported.toLowerCase(), parameters: [], isArray: false, at: -1 })
+  const { Decimal, Embedding } = reported as {
+    Decimal?: { precision: number; scale: number }
+    Embedding: number
+  }
   return Decimal === undefined
     ? { kind: 'embedding', dimensions: Embedding }
     : { kind: 'decimal', ...Decimal }

@@ -1,22 +1,22 @@
 /** The SQL file reader. Each statement is parsed before it is sent, so a syntax error is reported with its line. */
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { SqlTokens, TEXT } from '../../../sql/parser/lexer.ts'
 import { unquote } from '../../../sql/parser/literals.ts'
 import { parse } from '../../../sql/parser/parse.ts'
-import { placeOf } from '../../../sql/parser/place.ts'
+import { sourcePositionOf } from '../../../sql/parser/source-position.ts'
 import type { ParsedStatement } from '../../../sql/parser/syntax.ts'
-import { TEXT, Tokens } from '../../../sql/parser/tokens.ts'
-import { type Piece, StatementReader } from '../../sql/statements.ts'
-import { BadInput, type Records } from '../bad-input.ts'
-import type { Line } from '../files/text.ts'
+import { type SqlChunk, StatementReader } from '../../sql/statements.ts'
+import { BadInput, type RecordBatches } from '../bad-input.ts'
+import type { InputLine } from '../files/text.ts'
 
 /** In an oversized statement, string literals of at least this length become parameters. */
 const LIFTED_LENGTH = 100
 const SMALLER = 'fewer rows in one statement or transaction; look for a quote that is not closed'
 /** Comments, and pg_dump's commands for psql. */
-const PASSED_LINES = /^(?:\s*(?:--|\\(?:un)?restrict )[^\n]*(?:\n|$))+/
+const SKIPPED_LINES = /^(?:\s*(?:--|\\(?:un)?restrict )[^\n]*(?:\n|$))+/
 /** pg_dump's PostgreSQL-only statements. It qualifies all table names, and generated IDs here use no sequence. */
-const PASSED_STATEMENTS = [
+const SKIPPED_STATEMENTS = [
   /^SELECT pg_catalog\.(?:set_config\('search_path', '',|setval\()/,
   /^SET (?:\w+_timeout = 0|client_encoding = 'UTF8'|standard_conforming_strings = on);$/,
   /^SET (?:check_function_bodies|xmloption|client_min_messages|row_security|default_table\w+) = /,
@@ -29,7 +29,7 @@ const OTHER_DUMPS: readonly (readonly [RegExp, string, string])[] = [
 ]
 
 /** A statement, or a transaction with all of its statements. */
-export interface Statement {
+export interface FileStatement {
   readonly place: number
   readonly text: string
   readonly params: readonly string[]
@@ -38,15 +38,15 @@ export interface Statement {
   readonly namespace: string
 }
 
-export async function* statementsIn(lines: Records<Line>): Records<Statement> {
+export async function* statementsIn(lines: RecordBatches<InputLine>): RecordBatches<FileStatement> {
   const reader = new StatementReader()
   let namespace = 'default'
   let open = { place: 1, length: 0 }
-  const statements: (Statement | BadInput)[] = []
-  const take = (piece: Piece): void => {
-    const passed = PASSED_LINES.exec(piece.text)?.[0] ?? ''
-    const text = piece.text.slice(passed.length).trimStart()
-    const place = piece.line + piece.text.slice(0, piece.text.length - text.length).split('\n').length - 1
+  const statements: (FileStatement | BadInput)[] = []
+  const take = (chunk: SqlChunk): void => {
+    const skipped = SKIPPED_LINES.exec(chunk.text)?.[0] ?? ''
+    const text = chunk.text.slice(skipped.length).trimStart()
+    const place = chunk.line + chunk.text.slice(0, chunk.text.length - text.length).split('\n').length - 1
     // The lines that follow are data, not SQL.
     if (/^COPY\b[^;]*\bFROM stdin\b/i.test(text)) {
       throw new BadInput(
@@ -55,7 +55,7 @@ export async function* statementsIn(lines: Records<Line>): Records<Statement> {
         place,
       )
     }
-    if (text === '' || PASSED_STATEMENTS.some((pattern) => pattern.test(text))) return
+    if (text === '' || SKIPPED_STATEMENTS.some((pattern) => pattern.test(text))) return
     const statement = read(text, place, namespace)
     const first = statement instanceof BadInput ? undefined : statement.parsed[0]?.statement
     if (first?.kind === 'use namespace') namespace = first.name.text
@@ -63,7 +63,7 @@ export async function* statementsIn(lines: Records<Line>): Records<Statement> {
   }
   try {
     for await (const batch of lines) {
-      for (const { place, text } of batch as readonly Line[]) {
+      for (const { place, text } of batch as readonly InputLine[]) {
         if (place === 1) checkDialect(text)
         if (reader.isEmpty) open = { place, length: 0 }
         if (open.length > limits.sqlBytes) throw tooLong(open.place)
@@ -92,12 +92,12 @@ function tooLong(place: number): BadInput {
   return new BadInput(`the statement has more than ${limits.sqlBytes} bytes`, SMALLER, place)
 }
 
-function read(given: string, place: number, namespace: string): Statement | BadInput {
+function read(given: string, place: number, namespace: string): FileStatement | BadInput {
   let text = given
   const params: string[] = []
   try {
     if (Buffer.byteLength(text) > limits.sqlBytes && /^insert\b/i.test(text))
-      text = withoutTexts(text, params)
+      text = extractLiterals(text, params)
     if (Buffer.byteLength(text) > limits.sqlBytes) return tooLong(place)
     const parsed = parse(text)
     for (const { statement } of parsed) {
@@ -111,7 +111,7 @@ function read(given: string, place: number, namespace: string): Statement | BadI
     return { place, text, params, parsed, namespace }
   } catch (error) {
     if (!(error instanceof SqlFailure)) throw error
-    const line = error.at < 0 ? 1 : placeOf(text, error.at).line
+    const line = error.at < 0 ? 1 : sourcePositionOf(text, error.at).line
     return new BadInput(withLine(error.message, place, line), error.hint, place)
   }
 }
@@ -122,8 +122,8 @@ export function withLine(message: string, place: number, line: number): string {
 }
 
 /** Moves long strings into parameters, which, like a row, may exceed the limit for SQL text. */
-function withoutTexts(sql: string, params: string[]): string {
-  const tokens = new Tokens()
+function extractLiterals(sql: string, params: string[]): string {
+  const tokens = new SqlTokens()
   tokens.read(sql)
   let text = ''
   let from = 0

@@ -7,9 +7,9 @@ import { printValue } from '../../../sql/types/print.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import { CliError, exitCodes, usageError } from '../../exit.ts'
 import { amount } from '../summary.ts'
-import type { Task } from '../task.ts'
-import { resultOf, runSql, type Text, textsOf, typeIn } from './sql-requests.ts'
-import { type Column, plainColumn, type Table, tableText } from './table.ts'
+import type { TransferTask } from '../task.ts'
+import { resultOf, runSql, type SqlText, textsOf, typeIn } from './sql-requests.ts'
+import { plainColumn, type TransferColumn, type TransferTable, tableText } from './table.ts'
 
 /** The first page is small, because the size of the rows is not known yet. */
 const FIRST_PAGE_ROWS = 100
@@ -18,13 +18,13 @@ const PAGES = { keyed: { rows: 20_000, bytes: 2e6 }, keyless: { rows: 100_000, b
 const READS = new Set(['select', 'show', 'describe'])
 const TIME_KINDS = new Set(['timestamp', 'datetime', 'date', 'time'])
 
-export interface Rows {
-  readonly columns: readonly Column[]
+export interface ExportRows {
+  readonly columns: readonly TransferColumn[]
   readonly primaryKey: readonly string[]
-  readonly pages: AsyncIterable<readonly (readonly Text[])[]>
+  readonly pages: AsyncIterable<readonly (readonly SqlText[])[]>
 }
 
-export function tableRows(task: Task, table: Table): Rows {
+export function tableRows(task: TransferTask, table: TransferTable): ExportRows {
   return { ...table, pages: pagesOf(task, table) }
 }
 
@@ -32,7 +32,7 @@ export function tableRows(task: Task, table: Table): Rows {
  * Keyset pagination. With a key (a, b), it reads `a = last AND b > last` until exhausted, then `a > last`. These
  * conditions can use the primary key, unlike `(a, b) > (…)`.
  */
-async function* pagesOf({ link, tally, listener }: Task, table: Table): Rows['pages'] {
+async function* pagesOf({ link, tally, listener }: TransferTask, table: TransferTable): ExportRows['pages'] {
   const { columns, primaryKey } = table
   const keys = primaryKey.length > 0 ? primaryKey.map(printName) : ['_seq']
   const size = primaryKey.length > 0 ? PAGES.keyed : PAGES.keyless
@@ -40,34 +40,34 @@ async function* pagesOf({ link, tally, listener }: Task, table: Table): Rows['pa
   const from = `FROM ${tableText(table)}`
   const select = `SELECT ${items.map((item, at) => `CAST(${item} AS TEXT) AS "${at}"`).join(', ')} ${from}`
   const total = Number((await textsOf(link, `SELECT COUNT(*) ${from}`))[0]?.[0])
-  let last: readonly Text[] = []
+  let last: readonly SqlText[] = []
   let seen = 0
-  for (let most = FIRST_PAGE_ROWS; ; ) {
+  for (let limit = FIRST_PAGE_ROWS; ; ) {
     const conditions = last.map((_, at) => `${keys[at]} ${at === last.length - 1 ? '>' : '='} $${at + 1}`)
     const where = last.length === 0 ? '' : `WHERE ${conditions.join(' AND ')}`
-    const sql = `${select} ${where} ORDER BY ${keys.join(', ')} LIMIT ${most}`
+    const sql = `${select} ${where} ORDER BY ${keys.join(', ')} LIMIT ${limit}`
     const { results, refusal, bytes } = await runSql(link, { sql, params: last }, 'read')
     if (refusal !== null) {
-      if (most === 1)
+      if (limit === 1)
         throw new CliError(exitCodes.failed, `Cannot read ${tableText(table)}: ${refusal.message}`)
-      most = Math.ceil(most / 16)
+      limit = Math.ceil(limit / 16)
       continue
     }
-    const rows = (results[0]?.rows ?? []) as readonly (readonly Text[])[]
+    const rows = (results[0]?.rows ?? []) as readonly (readonly SqlText[])[]
     tally.written += rows.length
     seen += rows.length
     listener.progress(`Exporting ${table.name}`, seen, total, (count) => amount(count, 'row'))
     yield items.length > columns.length ? rows.map((row) => row.slice(0, -1)) : rows
-    if (rows.length < most && last.length <= 1) return
-    if (rows.length < most) last = last.slice(0, -1)
+    if (rows.length < limit && last.length <= 1) return
+    if (rows.length < limit) last = last.slice(0, -1)
     else {
       last = keys.map((key) => rows.at(-1)?.[items.indexOf(key)] ?? null)
-      most = Math.max(1, Math.min(size.rows, 16 * most, Math.floor((most * size.bytes) / bytes)))
+      limit = Math.max(1, Math.min(size.rows, 16 * limit, Math.floor((limit * size.bytes) / bytes)))
     }
   }
 }
 
-export async function queryRows({ link, tally }: Task, sql: string): Promise<Rows> {
+export async function queryRows({ link, tally }: TransferTask, sql: string): Promise<ExportRows> {
   checkQuery(sql)
   const { schema = [], rows = [] } = await resultOf(link, { sql })
   const columns = schema.map(({ name, data_type }, at) => {
@@ -75,10 +75,10 @@ export async function queryRows({ link, tally }: Task, sql: string): Promise<Row
     return plainColumn(isRepeated ? `${name}_${at + 1}` : name, typeIn(data_type))
   })
   tally.written += rows.length
-  async function* pages(): Rows['pages'] {
+  async function* pages(): ExportRows['pages'] {
     for (let at = 0; at < rows.length; at += PAGES.keyed.rows) {
       const page = rows.slice(at, at + PAGES.keyed.rows)
-      yield page.map((row) => columns.map(({ type }, place) => textIn(row[place] ?? null, type)))
+      yield page.map((row) => columns.map(({ type }, index) => textIn(row[index] ?? null, type)))
     }
   }
   return { columns, primaryKey: [], pages: pages() }
@@ -95,7 +95,7 @@ function checkQuery(sql: string): void {
   if (kinds.length !== 1 || !READS.has(kinds[0] ?? '')) throw usageError('--query takes one SELECT')
 }
 
-function textIn(cell: Json, type: SqlType): Text {
+function textIn(cell: Json, type: SqlType): SqlText {
   if (cell === null || typeof cell === 'string') return cell
   if (type.kind === 'bytes') return printValue(Buffer.from(cell as readonly number[]), type)
   if (!TIME_KINDS.has(type.kind)) return writeJson(cell)

@@ -3,16 +3,16 @@ import { suggestion } from '../../../lib/suggest.ts'
 import { printName } from '../../../sql/expression/print.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import { CliError, exitCodes, usageError } from '../../exit.ts'
-import { shown } from '../bad-input.ts'
+import { quoteValue } from '../bad-input.ts'
 import type { ClusterLink } from '../cluster-link.ts'
 import { resultOf, textsOf, typeIn } from './sql-requests.ts'
 
-export interface TableName {
+export interface TransferTableName {
   readonly namespace: string
   readonly name: string
 }
 
-export interface Column {
+export interface TransferColumn {
   readonly name: string
   readonly type: SqlType
   readonly isNullable: boolean
@@ -22,21 +22,21 @@ export interface Column {
   readonly maxLength: number
 }
 
-export interface Table extends TableName {
-  readonly columns: readonly Column[]
+export interface TransferTable extends TransferTableName {
+  readonly columns: readonly TransferColumn[]
   readonly primaryKey: readonly string[]
 }
 
 /** Names are case-insensitive. */
 const OF_TABLE = 'lower(table_schema) = lower($1) AND lower(table_name) = lower($2)'
 
-export function tableNamed(text: string): TableName {
+export function tableNamed(text: string): TransferTableName {
   const [, namespace = 'default', name] = /^(?:(\w+)\.)?(\w+)$/.exec(text.replaceAll('"', '')) ?? []
-  if (name === undefined) throw usageError(`${shown(text)} is no name of a table`, '--table shop.items')
+  if (name === undefined) throw usageError(`${quoteValue(text)} is no name of a table`, '--table shop.items')
   return { namespace, name }
 }
 
-export function tableText({ namespace, name }: TableName): string {
+export function tableText({ namespace, name }: TransferTableName): string {
   return `${printName(namespace)}.${printName(name)}`
 }
 
@@ -44,12 +44,12 @@ export function namesText(names: readonly string[]): string {
   return names.map(printName).join(', ')
 }
 
-export function plainColumn(name: string, type: SqlType): Column {
+export function plainColumn(name: string, type: SqlType): TransferColumn {
   return { name, type, isNullable: true, default: null, maxLength: 0 }
 }
 
 /** Returns null if the table does not exist or is not visible to this user. */
-export async function findTable(link: ClusterLink, wanted: TableName): Promise<Table | null> {
+export async function findTable(link: ClusterLink, wanted: TransferTableName): Promise<TransferTable | null> {
   const facts = await textsOf(
     link,
     `SELECT column_name, is_nullable, column_default, CAST(character_maximum_length AS TEXT), table_schema, table_name
@@ -80,15 +80,19 @@ export async function findTable(link: ClusterLink, wanted: TableName): Promise<T
   return { namespace, name, columns, primaryKey: keys.map(([column]) => column ?? '') }
 }
 
-export async function describeTable(link: ClusterLink, wanted: TableName, remedy = ''): Promise<Table> {
+export async function describeTable(
+  link: ClusterLink,
+  wanted: TransferTableName,
+  remedy = '',
+): Promise<TransferTable> {
   const table = await findTable(link, wanted)
   if (table !== null) return table
-  const named = ({ namespace, name }: TableName): string => `${namespace}.${name}`
+  const named = ({ namespace, name }: TransferTableName): string => `${namespace}.${name}`
   const near = suggestion(named(wanted), (await allTables(link)).map(named))
   throw new CliError(exitCodes.notFound, `There is no table ${named(wanted)}${near}`, remedy)
 }
 
-export async function allTables(link: ClusterLink): Promise<TableName[]> {
+export async function allTables(link: ClusterLink): Promise<TransferTableName[]> {
   const rows = await textsOf(
     link,
     "SELECT table_schema, table_name FROM information_schema.tables WHERE table_type = 'BASE TABLE' ORDER BY 1, 2",

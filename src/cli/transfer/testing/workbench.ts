@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Connection } from '../../../client/connection.ts'
 import type { Reply } from '../../../client/reply.ts'
-import { itemsOf } from '../../restore-missing/large-forms.ts'
+import { itemsOf } from '../../restore-missing/collection-copiers.ts'
 import type { TargetOptions } from '../../target.ts'
 import { ClusterLink } from '../cluster-link.ts'
 import { runExport } from '../export.ts'
@@ -11,10 +11,10 @@ import { runImport } from '../import.ts'
 import type { ExportOptions, ImportOptions } from '../options.ts'
 import type { ExportSummary, ImportSummary } from '../summary.ts'
 import { textsOf } from '../tables/sql-requests.ts'
-import type { Listener, Surroundings } from '../task.ts'
+import type { TransferContext, TransferReporter } from '../task.ts'
 
 /** A context that is silent and never interrupted, apart from the given overrides. */
-export function surroundingsOf(listener: Partial<Listener> = {}, stop?: AbortSignal): Surroundings {
+export function testContext(listener: Partial<TransferReporter> = {}, stop?: AbortSignal): TransferContext {
   const never = new AbortController().signal
   const silent = { progress: () => {}, note: () => {}, error: () => {} }
   return { stop: stop ?? never, abort: never, listener: { ...silent, ...listener } }
@@ -30,7 +30,7 @@ export async function follow(
   const isFollowing = new Promise<void>((resolve) => {
     note = (text) => text.includes('following') && resolve()
   })
-  const summary = runImport(url, { follow: true }, target, surroundingsOf({ note }, interruption.signal))
+  const summary = runImport(url, { follow: true }, target, testContext({ note }, interruption.signal))
   await Promise.race([isFollowing, summary])
   return {
     stop: () => {
@@ -63,21 +63,17 @@ export class Workbench {
     return readFileSync(this.path(name), 'utf8')
   }
 
-  import(
-    source: string,
-    options: ImportOptions = {},
-    surroundings = surroundingsOf(),
-  ): Promise<ImportSummary> {
+  import(source: string, options: ImportOptions = {}, surroundings = testContext()): Promise<ImportSummary> {
     return runImport(source, options, this.target, surroundings)
   }
 
-  export(name: string, options: ExportOptions = {}, surroundings = surroundingsOf()): Promise<ExportSummary> {
+  export(name: string, options: ExportOptions = {}, surroundings = testContext()): Promise<ExportSummary> {
     return runExport(this.path(name), options, this.target, surroundings)
   }
 
   /** Returns the rows of the first result. */
   async sql(text: string, ...params: string[]): Promise<readonly (readonly unknown[])[]> {
-    const link = await ClusterLink.open(this.target, surroundingsOf())
+    const link = await ClusterLink.open(this.target, testContext())
     try {
       return await textsOf(link, text, ...params)
     } finally {
@@ -87,9 +83,11 @@ export class Workbench {
 }
 
 /** The failures in a summary, one string each. */
-export function troubleOf({ errors, stopped }: ImportSummary): string[] {
-  const told = errors.map(({ line, row, offset, message }) => `${line ?? row ?? offset ?? '-'}: ${message}`)
-  return stopped === null || errors.length > 0 ? told : [stopped.reason]
+export function errorsOf({ errors, stopped }: ImportSummary): string[] {
+  const messages = errors.map(
+    ({ line, row, offset, message }) => `${line ?? row ?? offset ?? '-'}: ${message}`,
+  )
+  return stopped === null || errors.length > 0 ? messages : [stopped.reason]
 }
 
 /** The full state of the keys in `databases`, by `database:key`, read without any export code. */

@@ -4,7 +4,7 @@
  */
 import { randomId } from '../../../client/link/bytes.ts'
 import type { Key, Word } from '../../../client/web.ts'
-import { bytesOf, glimpse, written } from '../../text/bytes.ts'
+import { bytesOf, editableText, previewText } from '../../text/bytes.ts'
 
 const PAGE = 50
 export const SHOWN_CHARACTERS = 500
@@ -19,21 +19,21 @@ export interface Element {
 }
 
 /** An element as read. Its value may be large, so it is decoded only as far as needed. */
-export interface Row {
+export interface ElementRow {
   readonly name: string
   readonly value: Key
 }
 
-export interface Page {
-  readonly rows: readonly Row[]
+export interface ElementPage {
+  readonly rows: readonly ElementRow[]
   /** null on the last page. */
   readonly next: string | null
 }
 
-type Ask = <T>(words: readonly Word[]) => Promise<T>
+type RunCommand = <T>(words: readonly Word[]) => Promise<T>
 
 /** The commands for one collection type. A write command returns 0 if it changed nothing. */
-export interface Collection {
+export interface CollectionEditor {
   readonly noun: string
   /** Column titles; null if the column does not exist. */
   readonly titles: readonly [name: string, value: string | null]
@@ -42,7 +42,7 @@ export interface Collection {
   /** The label of the search box for `sought`. */
   readonly finder: string
   /** `cursor`: '' for the first page; `sought`: '' for all. */
-  readonly page: (ask: Ask, key: Key, cursor: string, sought: string) => Promise<Page>
+  readonly page: (ask: RunCommand, key: Key, cursor: string, sought: string) => Promise<ElementPage>
   readonly add: (key: Key, element: Element) => Word[]
   readonly change?: (key: Key, old: Element, value: string) => Word[]
   readonly remove: (key: Key, element: Element) => Word[]
@@ -81,7 +81,7 @@ const script =
     ...[name, value, next].map(bytesOf),
   ]
 
-export const COLLECTIONS: Readonly<Record<string, Collection>> = {
+export const COLLECTIONS: Readonly<Record<string, CollectionEditor>> = {
   hash: {
     noun: 'field',
     titles: ['Field', 'Value'],
@@ -152,7 +152,7 @@ export const COLLECTIONS: Readonly<Record<string, Collection>> = {
         PAGE + 1,
       ])
       const lines = (words: Key[]): string[] =>
-        pairsOf(words).map(({ name, value }) => `${name}: ${glimpse(value, SHOWN_CHARACTERS)}`)
+        pairsOf(words).map(({ name, value }) => `${name}: ${previewText(value, SHOWN_CHARACTERS)}`)
       return paged(
         entries.map(([name, words]) => ({ name, value: lines(words).join('\n') })),
         ({ name }) => name,
@@ -163,15 +163,15 @@ export const COLLECTIONS: Readonly<Record<string, Collection>> = {
   },
 }
 
-function rowOf(name: Key, value: Key): Row {
-  return { name: written(name), value }
+function rowOf(name: Key, value: Key): ElementRow {
+  return { name: editableText(name), value }
 }
 
-function pairsOf(words: readonly Key[]): Row[] {
+function pairsOf(words: readonly Key[]): ElementRow[] {
   return words.flatMap((name, at) => (at % 2 === 0 ? [rowOf(name, words[at + 1] ?? '')] : []))
 }
 
-function scan(command: string, rowsOf: (words: Key[]) => Row[]): Collection['page'] {
+function scan(command: string, rowsOf: (words: Key[]) => ElementRow[]): CollectionEditor['page'] {
   return async (ask, key, cursor, sought) => {
     const options = sought === '' ? ['COUNT', PAGE] : ['MATCH', containing(sought), 'COUNT', SCANNED]
     let next = cursor || '0'
@@ -192,7 +192,7 @@ function containing(part: string): Uint8Array {
 }
 
 /** One extra row was fetched; it is the first row of the next page. */
-function paged(rows: readonly Row[], cursorAt: (first: Row) => string): Page {
+function paged(rows: readonly ElementRow[], cursorAt: (first: ElementRow) => string): ElementPage {
   const beyond = rows[PAGE]
   return { rows: rows.slice(0, PAGE), next: beyond === undefined ? null : cursorAt(beyond) }
 }

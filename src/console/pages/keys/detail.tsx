@@ -2,28 +2,28 @@
 import { useEffect, useState } from 'preact/hooks'
 import { clientOf } from '../../cluster/api.ts'
 import { bytesOf } from '../../text/bytes.ts'
-import { count, counted, moment, parseLifetime, size, span } from '../../text/format.ts'
+import { count, counted, dateTime, parseTtl, size, span } from '../../text/format.ts'
 import { ConfirmDialog, Field, FormDialog } from '../../ui/dialog.tsx'
 import { useLoad, useNow } from '../../ui/hooks.ts'
 import { Button, Empty, Shown, Text } from '../../ui/parts.tsx'
 import { hrefWith, setParams } from '../../ui/route.ts'
 import { COLLECTIONS } from './collections.ts'
 import { Elements } from './elements.tsx'
-import { type Item, type Place, readItem, typeOf } from './item.ts'
+import { type KeyRef, type LoadedKey, readItem, typeOf } from './item.ts'
 import type { KeyRow } from './key-list.ts'
 import { StrandedEdit, Value } from './value.tsx'
 
 interface DetailProps {
-  readonly place: Place
+  readonly keyRef: KeyRef
   /** A counter that changes whenever the key may have changed. */
   readonly changes: number
   /** Called with null if the key no longer exists. */
   readonly onRead: (row: KeyRow | null) => void
 }
 
-export function Detail({ place, changes, onRead }: DetailProps) {
-  const { name } = place
-  const loaded = useLoad('item', (signal) => readItem(place, signal))
+export function Detail({ keyRef, changes, onRead }: DetailProps) {
+  const { name } = keyRef
+  const loaded = useLoad('item', (signal) => readItem(keyRef, signal))
   const [asked, setAsked] = useState<'lifetime' | 'delete' | null>(null)
   const [seenChanges] = useState(changes)
   const { value: item, reload } = loaded
@@ -33,7 +33,7 @@ export function Detail({ place, changes, onRead }: DetailProps) {
     if (item !== undefined) onRead(item && { name, type: typeOf(item), endsAtMs: item.endsAtMs })
   }, [item])
   const remove = async (): Promise<void> => {
-    await clientOf(place.database).delete(bytesOf(name))
+    await clientOf(keyRef.database).delete(bytesOf(name))
     onRead(null)
     setParams({ key: undefined })
   }
@@ -55,9 +55,11 @@ export function Detail({ place, changes, onRead }: DetailProps) {
           </Button>
         </div>
       </header>
-      {item !== undefined && (item === null || typeOf(item) !== 'string') && <StrandedEdit place={place} />}
-      <Shown of={loaded}>{(found) => <Content place={place} item={found} reload={reload} />}</Shown>
-      {asked === 'lifetime' && item && <Lifetime place={place} item={item} onClose={close} onDone={reload} />}
+      {item !== undefined && (item === null || typeOf(item) !== 'string') && <StrandedEdit keyRef={keyRef} />}
+      <Shown of={loaded}>{(found) => <Content keyRef={keyRef} item={found} reload={reload} />}</Shown>
+      {asked === 'lifetime' && item && (
+        <TtlDialog keyRef={keyRef} item={item} onClose={close} onDone={reload} />
+      )}
       {asked === 'delete' && (
         <ConfirmDialog title="Delete a key" name={name} verb="Delete" onClose={close} onSubmit={remove}>
           It is gone with all that it holds. Only a backup brings it back.
@@ -67,7 +69,7 @@ export function Detail({ place, changes, onRead }: DetailProps) {
   )
 }
 
-function Content({ place, item, reload }: { place: Place; item: Item | null; reload: () => void }) {
+function Content({ keyRef, item, reload }: { keyRef: KeyRef; item: LoadedKey | null; reload: () => void }) {
   if (item === null)
     return (
       <Empty title="There is no such key">It was deleted, its lifetime has ended, or it never was.</Empty>
@@ -78,11 +80,11 @@ function Content({ place, item, reload }: { place: Place; item: Item | null; rel
     <>
       <Facts item={item} />
       {collection === undefined ? (
-        <Value place={place} item={item} reload={reload} />
+        <Value keyRef={keyRef} item={item} reload={reload} />
       ) : (
         <Elements
           key={type}
-          place={place}
+          keyRef={keyRef}
           type={type}
           collection={collection}
           revision={item.revision}
@@ -93,7 +95,7 @@ function Content({ place, item, reload }: { place: Place; item: Item | null; rel
   )
 }
 
-function Facts({ item }: { item: Item }) {
+function Facts({ item }: { item: LoadedKey }) {
   const leftMs = (item.endsAtMs ?? Number.POSITIVE_INFINITY) - useNow()
   const noun = COLLECTIONS[typeOf(item)]?.noun ?? ''
   const facts = {
@@ -104,7 +106,7 @@ function Facts({ item }: { item: Item }) {
         : counted(item.members, noun, `${noun.replace(/y$/, 'ie')}s`),
     Lifetime: item.endsAtMs === null ? 'for ever' : leftMs > 0 ? `${span(leftMs)} left` : 'ended',
     Revision: count(item.revision),
-    Changed: moment(Date.parse(item.updated_at)),
+    Changed: dateTime(Date.parse(item.updated_at)),
   }
   return (
     <dl class="meta">
@@ -120,14 +122,14 @@ function Facts({ item }: { item: Item }) {
   )
 }
 
-function Lifetime({
-  place,
+function TtlDialog({
+  keyRef,
   item,
   onClose,
   onDone,
 }: {
-  place: Place
-  item: Item
+  keyRef: KeyRef
+  item: LoadedKey
   onClose: () => void
   onDone: () => void
 }) {
@@ -136,8 +138,8 @@ function Lifetime({
   const save = async (): Promise<void> => {
     // The displayed TTL is rounded down, so saving it would expire the key early.
     if (text === left) return
-    const ttlMs = parseLifetime(text)
-    const isChanged = await clientOf(place.database).expire(bytesOf(place.name), ttlMs)
+    const ttlMs = parseTtl(text)
+    const isChanged = await clientOf(keyRef.database).expire(bytesOf(keyRef.name), ttlMs)
     if (!isChanged && ttlMs !== null) throw new Error('Nothing was done: the key is gone')
     onDone()
   }

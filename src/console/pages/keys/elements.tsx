@@ -2,14 +2,14 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { Word } from '../../../client/web.ts'
 import { clientOf } from '../../cluster/api.ts'
-import { bytesOf, glimpse, written } from '../../text/bytes.ts'
+import { bytesOf, editableText, previewText } from '../../text/bytes.ts'
 import { ConfirmDialog, Field, FormDialog } from '../../ui/dialog.tsx'
 import { useDraft } from '../../ui/drafts.ts'
 import { useLoad } from '../../ui/hooks.ts'
 import { Button, Empty, Shown, Text } from '../../ui/parts.tsx'
 import { Table, type TableColumn } from '../../ui/table.tsx'
-import { type Collection, type Element, type Row, SHOWN_CHARACTERS } from './collections.ts'
-import { EDITED_BYTES, type Place } from './item.ts'
+import { type CollectionEditor, type Element, type ElementRow, SHOWN_CHARACTERS } from './collections.ts'
+import { EDITED_BYTES, type KeyRef } from './item.ts'
 
 interface Task extends Element {
   readonly kind: 'add' | 'change' | 'remove'
@@ -18,23 +18,23 @@ interface Task extends Element {
 }
 
 interface ElementsProps {
-  readonly place: Place
+  readonly keyRef: KeyRef
   readonly type: string
-  readonly collection: Collection
+  readonly collection: CollectionEditor
   readonly revision: number
   readonly onChanged: () => void
 }
 
-export function Elements({ place, type, collection, revision, onChanged }: ElementsProps) {
+export function Elements({ keyRef, type, collection, revision, onChanged }: ElementsProps) {
   /** The cursors of all pages up to and including the current one. */
   const [cursors, setCursors] = useState<readonly string[]>([''])
-  const [task, setTask] = useDraft<Task>(`${type} ${place.database} ${place.name}`)
+  const [task, setTask] = useDraft<Task>(`${type} ${keyRef.database} ${keyRef.name}`)
   const [sought, setSought] = useState('')
   const [firstRevision] = useState(revision)
   const cursor = cursors.at(-1) ?? ''
-  const client = clientOf(place.database)
+  const client = clientOf(keyRef.database)
   const page = useLoad(`${cursor} ${sought}`, (signal) =>
-    collection.page((words) => client.command(words, { signal }), bytesOf(place.name), cursor, sought),
+    collection.page((words) => client.command(words, { signal }), bytesOf(keyRef.name), cursor, sought),
   )
   const next = page.value?.next ?? null
   useEffect(() => void (revision !== firstRevision && page.reload()), [revision])
@@ -79,7 +79,7 @@ export function Elements({ place, type, collection, revision, onChanged }: Eleme
       )}
       {task && (
         <TaskDialog
-          place={place}
+          keyRef={keyRef}
           collection={collection}
           task={task}
           onTask={setTask}
@@ -91,14 +91,14 @@ export function Elements({ place, type, collection, revision, onChanged }: Eleme
 }
 
 function columnsOf(
-  { titles: [name, value], change }: Collection,
+  { titles: [name, value], change }: CollectionEditor,
   begin: (task: Task) => void,
-): TableColumn<Row>[] {
-  const taskOf = (kind: Task['kind'], row: Row): Task => {
-    const old = written(row.value, true)
+): TableColumn<ElementRow>[] {
+  const taskOf = (kind: Task['kind'], row: ElementRow): Task => {
+    const old = editableText(row.value, true)
     return { kind, name: row.name, value: kind === 'change' ? old : '', old }
   }
-  const button = (title: string, kind: Task['kind'], element: Row) => (
+  const button = (title: string, kind: Task['kind'], element: ElementRow) => (
     <Button
       kind="quiet"
       label={`${title} ${element.name.slice(0, 100)}`}
@@ -107,7 +107,7 @@ function columnsOf(
       {title}
     </Button>
   )
-  const actions = (element: Row) => (
+  const actions = (element: ElementRow) => (
     <>
       {change && element.value.length <= EDITED_BYTES && button('Edit', 'change', element)}
       {button('Remove', 'remove', element)}
@@ -125,8 +125,8 @@ function columnsOf(
           {
             title: value,
             kind: 'wide',
-            cell: (one: Row) => (
-              <Text of={glimpse(one.value, SHOWN_CHARACTERS, true)} max={SHOWN_CHARACTERS} hasLines />
+            cell: (one: ElementRow) => (
+              <Text of={previewText(one.value, SHOWN_CHARACTERS, true)} max={SHOWN_CHARACTERS} hasLines />
             ),
           } as const,
         ]),
@@ -139,9 +139,9 @@ interface TaskProps extends Omit<ElementsProps, 'revision' | 'type'> {
   readonly onTask: (task: Task | null) => void
 }
 
-function TaskDialog({ place, collection, task, onTask, onChanged }: TaskProps) {
+function TaskDialog({ keyRef, collection, task, onTask, onChanged }: TaskProps) {
   const { noun, asked, add, change, remove } = collection
-  const key = bytesOf(place.name)
+  const key = bytesOf(keyRef.name)
   const seen = { name: task.name, value: task.old }
   // Reload the key only on close: if it is gone, the dialog would vanish with its input and its error.
   const onClose = (): void => {
@@ -149,7 +149,7 @@ function TaskDialog({ place, collection, task, onTask, onChanged }: TaskProps) {
     onChanged()
   }
   const give = (words: readonly Word[], refusal: string) => async (): Promise<void> => {
-    const reply = await clientOf(place.database).command(words)
+    const reply = await clientOf(keyRef.database).command(words)
     if (reply === 0) throw new Error(refusal)
   }
   const stale = `Nothing was done: the ${noun} has changed or gone since it was shown`
@@ -162,7 +162,7 @@ function TaskDialog({ place, collection, task, onTask, onChanged }: TaskProps) {
         onClose={onClose}
         onSubmit={give(remove(key, seen), stale)}
       >
-        It is taken out of <Text of={place.name} max={100} />
+        It is taken out of <Text of={keyRef.name} max={100} />
         {task.old === '' ? '.' : ': '}
         <code>
           <Text of={task.old} max={200} />
@@ -191,7 +191,7 @@ function TaskDialog({ place, collection, task, onTask, onChanged }: TaskProps) {
 }
 
 interface FieldsProps {
-  readonly asked: Collection['asked']
+  readonly asked: CollectionEditor['asked']
   readonly element: Element
   readonly onInput: (part: Partial<Element>) => void
 }

@@ -3,18 +3,18 @@ import { count, counted, span } from '../../text/format.ts'
 import { useNow } from '../../ui/hooks.ts'
 import { Button, Empty, isForbidden, Loading, Problem, Text } from '../../ui/parts.tsx'
 import { hrefWith, setParams } from '../../ui/route.ts'
-import { useStore } from '../../ui/store.ts'
-import { type KeyList, ROWS_MAX, type Search } from './key-list.ts'
+import { useObservable } from '../../ui/store.ts'
+import { type KeyList, type KeySearch, ROWS_MAX } from './key-list.ts'
 
 interface FoundProps {
   readonly list: KeyList
-  readonly search: Search
+  readonly search: KeySearch
   readonly chosen: string | undefined
   readonly onRetry: () => void
 }
 
 export function FoundKeys({ list, search, chosen, onRetry }: FoundProps) {
-  const { rows, looked, isEnd, isBusy, error } = useStore(list.found)
+  const { rows, looked, isEnd, isBusy, error } = useObservable(list.found)
   const nowMs = useNow()
   if (isForbidden(error)) {
     return (
@@ -67,7 +67,7 @@ export function FoundKeys({ list, search, chosen, onRetry }: FoundProps) {
   )
 }
 
-function NoneFound({ search: { text, type } }: { search: Search }) {
+function NoneFound({ search: { text, type } }: { search: KeySearch }) {
   if (text === '' && type === '')
     return <Empty title="This database has no keys">Make one with New key.</Empty>
   return (

@@ -9,12 +9,12 @@ import { bytesOf } from '../../text/bytes.ts'
 /** Larger values cannot be edited in the console. */
 export const EDITED_BYTES = 256 * 1024
 
-export interface Place {
+export interface KeyRef {
   readonly database: number
   readonly name: string
 }
 
-export interface Item extends ItemJson {
+export interface LoadedKey extends ItemJson {
   readonly bytes: Uint8Array
   /** When the key expires, by this browser's clock. */
   readonly endsAtMs: number | null
@@ -34,7 +34,7 @@ interface Reply {
   readonly results: readonly { readonly item?: ItemJson | null }[]
 }
 
-export async function readItem({ database, name }: Place, signal?: AbortSignal): Promise<Item | null> {
+export async function readItem({ database, name }: KeyRef, signal?: AbortSignal): Promise<LoadedKey | null> {
   const body = JSON.stringify({ then: [{ op: 'get', ...keyJson(bytesOf(name)) }] })
   const { results } = await linkTo(database).ask<Reply>(
     { path: `/v1/txn?db=${database}`, body, kind: 'read' },
@@ -46,12 +46,12 @@ export async function readItem({ database, name }: Place, signal?: AbortSignal):
 
 /** Returns false, and writes nothing, if the key has a different revision. */
 export async function putItem(
-  { database, name }: Place,
+  { database, name }: KeyRef,
   { bytes, type, revision, ttlMs }: Put,
 ): Promise<boolean> {
   const key = keyJson(bytesOf(name))
-  const lifetime = ttlMs === null ? { keep_ttl: true } : { ttl: `${wholeMs(ttlMs)}ms` }
-  const set = { op: 'set', ...key, value_base64: toBase64(bytes), type: type ?? undefined, ...lifetime }
+  const expiry = ttlMs === null ? { keep_ttl: true } : { ttl: `${wholeMs(ttlMs)}ms` }
+  const set = { op: 'set', ...key, value_base64: toBase64(bytes), type: type ?? undefined, ...expiry }
   const body = JSON.stringify({ compare: [{ ...key, revision }], then: [set] })
   return (await linkTo(database).ask<Reply>({ path: `/v1/txn?db=${database}`, body, kind: 'once' })).succeeded
 }

@@ -1,8 +1,8 @@
 /** The result of a key search: sorted, loaded in steps on demand, and kept current by a watch. */
 import type { Entry } from '../../../client/web.ts'
 import { clientOf } from '../../cluster/api.ts'
-import { bytesOf, written } from '../../text/bytes.ts'
-import { Store } from '../../ui/store.ts'
+import { bytesOf, editableText } from '../../text/bytes.ts'
+import { Observable } from '../../ui/store.ts'
 import { endOf, typeOf } from './item.ts'
 
 /** A step ends after STEP_ROWS matches or STEP_KEYS scanned keys. */
@@ -10,7 +10,7 @@ const STEP_ROWS = 100
 const STEP_KEYS = 50_000
 export const ROWS_MAX = 2_000
 
-export interface Search {
+export interface KeySearch {
   readonly database: number
   /** A name prefix; `*` is a wildcard. */
   readonly text: string
@@ -24,7 +24,7 @@ export interface KeyRow {
   readonly endsAtMs: number | null
 }
 
-export interface Found {
+export interface KeySearchState {
   readonly rows: readonly KeyRow[]
   readonly looked: number
   readonly isEnd: boolean
@@ -33,7 +33,7 @@ export interface Found {
 }
 
 /** The prefix that is sent to the node. The rest of the pattern is matched in the browser. */
-export function prefixOf({ text }: Search): Uint8Array {
+export function prefixOf({ text }: KeySearch): Uint8Array {
   return bytesOf(text.split('*')[0] ?? '')
 }
 
@@ -48,13 +48,19 @@ export function matches(text: string, name: string): boolean {
 }
 
 export class KeyList {
-  readonly found = new Store<Found>({ rows: [], looked: 0, isEnd: false, isBusy: true, error: null })
-  readonly #search: Search
+  readonly found = new Observable<KeySearchState>({
+    rows: [],
+    looked: 0,
+    isEnd: false,
+    isBusy: true,
+    error: null,
+  })
+  readonly #search: KeySearch
   /** Changes to keys beyond the loaded part. The listing reads an older snapshot, which lacks them. */
   readonly #ahead = new Map<string, KeyRow | null>()
   #entries: AsyncGenerator<Entry<unknown>> | null = null
 
-  constructor(search: Search) {
+  constructor(search: KeySearch) {
     this.#search = search
   }
 
@@ -76,8 +82,8 @@ export class KeyList {
         isEnd = entry === undefined
         if (entry === undefined) break
         looked++
-        const row = { name: written(entry.key), type: typeOf(entry), endsAtMs: endOf(entry.ttlMs) }
-        if (this.#wants(row)) rows.push(row)
+        const row = { name: editableText(entry.key), type: typeOf(entry), endsAtMs: endOf(entry.ttlMs) }
+        if (this.#isMatch(row)) rows.push(row)
       }
     } catch (thrown) {
       error = thrown
@@ -95,18 +101,18 @@ export class KeyList {
   note(name: string, row: KeyRow | null): void {
     const found = this.found.value
     const { rows, isEnd } = found
-    const wanted = row !== null && this.#wants(row) ? [row] : []
+    const matching = row !== null && this.#isMatch(row) ? [row] : []
     const known = rows.findIndex((one) => one.name === name)
     const at = known >= 0 ? known : rows.findIndex((one) => one.name > name)
     if (at < 0 && !isEnd) {
       if (this.#ahead.size < ROWS_MAX || this.#ahead.has(name)) this.#ahead.set(name, row)
     } else if (known >= 0 || rows.length < ROWS_MAX) {
-      const changed = rows.toSpliced(at < 0 ? rows.length : at, known < 0 ? 0 : 1, ...wanted)
+      const changed = rows.toSpliced(at < 0 ? rows.length : at, known < 0 ? 0 : 1, ...matching)
       this.found.set({ ...found, rows: changed })
     }
   }
 
-  #wants({ name, type }: KeyRow): boolean {
+  #isMatch({ name, type }: KeyRow): boolean {
     return matches(this.#search.text, name) && [type, ''].includes(this.#search.type)
   }
 }

@@ -2,29 +2,29 @@
 import { useMemo, useState } from 'preact/hooks'
 import { sleep } from '../../../client/link/scope.ts'
 import { view } from '../../cluster/monitor.ts'
-import { bestFigures } from '../../cluster/view.ts'
-import { bytesOf, written } from '../../text/bytes.ts'
+import { bestMetrics } from '../../cluster/view.ts'
+import { bytesOf, editableText } from '../../text/bytes.ts'
 import { compact } from '../../text/format.ts'
 import { useDraft } from '../../ui/drafts.ts'
 import { useTask } from '../../ui/hooks.ts'
 import { Button, Empty, PageHead } from '../../ui/parts.tsx'
 import { hrefWith, route, setParams } from '../../ui/route.ts'
-import { useStore } from '../../ui/store.ts'
+import { useObservable } from '../../ui/store.ts'
 import { Detail } from './detail.tsx'
 import { FoundKeys } from './found-keys.tsx'
-import { KeyList, type Search } from './key-list.ts'
+import { KeyList, type KeySearch } from './key-list.ts'
 import { BLANK_KEY, type KeyDraft, NewKey, TYPES } from './new-key.tsx'
-import { type Change, Watch } from './watch.tsx'
+import { Watch, type WatchedChange } from './watch.tsx'
 
 const DATABASES = Array.from({ length: 16 }, (_, database) => database)
 /** Debounces the search, because each listing pins a snapshot on the node. */
 const TYPING_MS = 250
 
 export function Keys() {
-  const { db, q: text = '', type = '', key, watch } = useStore(route).params
-  const name = key && written(bytesOf(key))
+  const { db, q: text = '', type = '', key, watch } = useObservable(route).params
+  const name = key && editableText(bytesOf(key))
   const database = DATABASES.find((one) => String(one) === db) ?? 0
-  const search: Search = { database, text, type }
+  const search: KeySearch = { database, text, type }
   const [round, setRound] = useState(0)
   const [changes, setChanges] = useState(0)
   const [draft, setDraft] = useDraft<KeyDraft>('new key')
@@ -38,7 +38,7 @@ export function Keys() {
     setRound((last) => last + 1)
     setChanges((last) => last + 1)
   }
-  const heard = (all: readonly Change[]): void => {
+  const applyChanges = (all: readonly WatchedChange[]): void => {
     if (all.some((change) => change.name === null)) return refresh()
     for (const change of all) list.note(change.name ?? '', change.row)
     if (all.some((change) => change.name === name)) setChanges((last) => last + 1)
@@ -66,13 +66,13 @@ export function Keys() {
           {name !== undefined && (
             <Detail
               key={`${database} ${name}`}
-              place={{ database, name }}
+              keyRef={{ database, name }}
               changes={changes}
               onRead={(row) => list.note(name, row)}
             />
           )}
           {watch !== undefined && (
-            <Watch key={`${database} ${text}`} search={search} onReady={refresh} onChanges={heard} />
+            <Watch key={`${database} ${text}`} search={search} onReady={refresh} onChanges={applyChanges} />
           )}
           {name === undefined && watch === undefined && <Unchosen />}
         </div>
@@ -99,8 +99,8 @@ function Unchosen() {
   )
 }
 
-function SearchBar({ search }: { search: Search }) {
-  const keyspace = bestFigures(useStore(view))?.keyspace ?? []
+function SearchBar({ search }: { search: KeySearch }) {
+  const keyspace = bestMetrics(useObservable(view))?.keyspace ?? []
   const titleOf = (database: number): string => {
     const keys = keyspace.find((one) => one.database === database)?.keys
     return `Database ${database}${keys ? ` · ${compact(keys)}` : ''}`

@@ -1,8 +1,8 @@
 /** The dialog that creates a key of any type with its first value or element. It never overwrites. */
 import { wholeMs } from '../../../client/keys/operations.ts'
 import { clientOf } from '../../cluster/api.ts'
-import { bytesOf, written } from '../../text/bytes.ts'
-import { parseLifetime } from '../../text/format.ts'
+import { bytesOf, editableText } from '../../text/bytes.ts'
+import { parseTtl } from '../../text/format.ts'
 import { requireJson } from '../../text/json.ts'
 import { Field, FormDialog } from '../../ui/dialog.tsx'
 import { COLLECTIONS, type Element } from './collections.ts'
@@ -13,7 +13,7 @@ export const TYPES = ['string', ...Object.keys(COLLECTIONS)]
 const JSON_TYPE = 'JSON'
 const TAKEN = 'There is a key of this name already'
 /** Atomic, so that the TTL is never set on another client's key. The first PEXPIRE checks the privilege. */
-const MAKE_WITH_LIFETIME = `if redis.call('EXISTS', KEYS[1]) == 1 then return 0 end
+const CREATE_WITH_TTL = `if redis.call('EXISTS', KEYS[1]) == 1 then return 0 end
 redis.call('PEXPIRE', KEYS[1], ARGV[1])
 redis.call(unpack(ARGV, 2))
 return redis.call('PEXPIRE', KEYS[1], ARGV[1])`
@@ -35,7 +35,7 @@ interface NewKeyProps {
 
 export function NewKey({ database, draft, onDraft, onMade }: NewKeyProps) {
   const set = (part: Partial<KeyDraft>): void => onDraft({ ...draft, ...part })
-  const submit = () => make(database, draft).then(() => onMade(written(bytesOf(draft.key))))
+  const submit = () => make(database, draft).then(() => onMade(editableText(bytesOf(draft.key))))
   return (
     <FormDialog title="New key" verb="Create" onClose={() => onDraft(null)} onSubmit={submit}>
       <Field label="Name" value={draft.key} onInput={(key) => set({ key })} isRequired />
@@ -61,19 +61,19 @@ export function NewKey({ database, draft, onDraft, onMade }: NewKeyProps) {
 }
 
 async function make(database: number, draft: KeyDraft): Promise<void> {
-  const place = { database, name: draft.key }
-  const ttlMs = parseLifetime(draft.lifetime)
+  const keyRef = { database, name: draft.key }
+  const ttlMs = parseTtl(draft.lifetime)
   const collection = COLLECTIONS[draft.type]
   if (collection === undefined) {
     const bytes = bytesOf(draft.value)
     if (draft.type === JSON_TYPE) requireJson(bytes)
     const type = draft.type === JSON_TYPE ? 'application/json' : null
-    if (!(await putItem(place, { bytes, type, revision: 0, ttlMs }))) throw new Error(TAKEN)
+    if (!(await putItem(keyRef, { bytes, type, revision: 0, ttlMs }))) throw new Error(TAKEN)
     return
   }
-  if ((await readItem(place)) !== null) throw new Error(TAKEN)
+  if ((await readItem(keyRef)) !== null) throw new Error(TAKEN)
   const key = bytesOf(draft.key)
   const add = collection.add(key, draft)
-  const words = ttlMs === null ? add : ['EVAL', MAKE_WITH_LIFETIME, 1, key, wholeMs(ttlMs), ...add]
+  const words = ttlMs === null ? add : ['EVAL', CREATE_WITH_TTL, 1, key, wholeMs(ttlMs), ...add]
   if ((await clientOf(database).command(words)) === 0) throw new Error(TAKEN)
 }

@@ -3,27 +3,27 @@
  * TTL and media type. Unchanged parts are written back byte for byte.
  */
 import { useMemo } from 'preact/hooks'
-import { changing } from '../../cluster/api.ts'
-import { beginning, bytesOf, ESCAPES, written } from '../../text/bytes.ts'
+import { trackChange } from '../../cluster/api.ts'
+import { bytesOf, ESCAPES, editableText, truncateUtf8 } from '../../text/bytes.ts'
 import { size } from '../../text/format.ts'
 import { indented, isJson, isJsonMedia, requireJson } from '../../text/json.ts'
 import { useDraft } from '../../ui/drafts.ts'
 import { useAction } from '../../ui/hooks.ts'
 import { Button, Problem } from '../../ui/parts.tsx'
-import { EDITED_BYTES, type Item, type Place, putItem } from './item.ts'
+import { EDITED_BYTES, type KeyRef, type LoadedKey, putItem } from './item.ts'
 
 interface Edit {
   readonly text: string
   readonly revision: number
 }
 
-function useEdit({ database, name }: Place) {
+function useEdit({ database, name }: KeyRef) {
   return useDraft<Edit>(`value ${database} ${name}`)
 }
 
 /** Keeps an edit visible after its string is gone, so that it can be copied. */
-export function StrandedEdit({ place }: { place: Place }) {
-  const [edit, setEdit] = useEdit(place)
+export function StrandedEdit({ keyRef }: { keyRef: KeyRef }) {
+  const [edit, setEdit] = useEdit(keyRef)
   if (edit === null) return null
   return (
     <div class="value">
@@ -36,12 +36,12 @@ export function StrandedEdit({ place }: { place: Place }) {
   )
 }
 
-export function Value({ place, item, reload }: { place: Place; item: Item; reload: () => void }) {
-  const [draft, setEdit] = useEdit(place)
+export function Value({ keyRef, item, reload }: { keyRef: KeyRef; item: LoadedKey; reload: () => void }) {
+  const [draft, setEdit] = useEdit(keyRef)
   const action = useAction()
   const isLarge = item.bytes.length > EDITED_BYTES
   const stored = useMemo(
-    () => written(isLarge ? beginning(item.bytes, EDITED_BYTES) : item.bytes, true),
+    () => editableText(isLarge ? truncateUtf8(item.bytes, EDITED_BYTES) : item.bytes, true),
     [item],
   )
   const edit = draft?.text === stored ? null : draft
@@ -52,7 +52,7 @@ export function Value({ place, item, reload }: { place: Place; item: Item; reloa
     action.run(async () => {
       const bytes = bytesOf(text)
       if (isJsonMedia(item.type)) requireJson(bytes)
-      if (await changing(() => putItem(place, { bytes, type: item.type, revision: over, ttlMs: null })))
+      if (await trackChange(() => putItem(keyRef, { bytes, type: item.type, revision: over, ttlMs: null })))
         setEdit(null)
       reload()
     })

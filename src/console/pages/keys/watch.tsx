@@ -4,14 +4,14 @@ import type { ItemJson } from '../../../client/keys/entry.ts'
 import { type KeyJson, keyIn, keyJson } from '../../../client/keys/key.ts'
 import { queryOf } from '../../../client/link/bytes.ts'
 import { follow, linkTo } from '../../cluster/api.ts'
-import { glimpse, written } from '../../text/bytes.ts'
+import { editableText, previewText } from '../../text/bytes.ts'
 import { count, counted, timeOfDay } from '../../text/format.ts'
 import { useTask } from '../../ui/hooks.ts'
 import { Badge, Button, Card, Empty, isForbidden, Loading, Problem, Text } from '../../ui/parts.tsx'
 import { hrefWith } from '../../ui/route.ts'
 import { Table, type TableColumn } from '../../ui/table.tsx'
 import { bytesIn, endOf, typeOf } from './item.ts'
-import { type KeyRow, matches, prefixOf, type Search } from './key-list.ts'
+import { type KeyRow, type KeySearch, matches, prefixOf } from './key-list.ts'
 
 const KEPT = 200
 const SHOWN_CHARACTERS = 120
@@ -20,7 +20,7 @@ const DRAW_MS = 250
 /** If more changes arrive between two redraws, only the newest are applied to the key list. */
 const PENDING_MAX = 1_000
 
-export interface Change {
+export interface WatchedChange {
   readonly id: string
   readonly atMs: number
   readonly event: string
@@ -39,7 +39,7 @@ interface EventJson extends KeyJson {
   readonly item?: ItemJson
 }
 
-const COLUMNS: readonly TableColumn<Change>[] = [
+const COLUMNS: readonly TableColumn<WatchedChange>[] = [
   { title: 'Seen', cell: ({ atMs }) => timeOfDay(atMs) },
   { title: 'Change', cell: ({ event }) => <Badge tone={event === 'put' ? 'good' : 'warn'}>{event}</Badge> },
   {
@@ -57,22 +57,22 @@ const COLUMNS: readonly TableColumn<Change>[] = [
 ]
 
 interface WatchProps {
-  readonly search: Search
+  readonly search: KeySearch
   /** Called once no further change can be missed. Anything read earlier must be read again. */
   readonly onReady: () => void
-  readonly onChanges: (changes: readonly Change[]) => void
+  readonly onChanges: (changes: readonly WatchedChange[]) => void
 }
 
 export function Watch({ search, onReady, onChanges }: WatchProps) {
   const [round, setRound] = useState(0)
-  const [feed, setFeed] = useState<{ changes: readonly Change[]; total: number } | null>(null)
+  const [feed, setFeed] = useState<{ changes: readonly WatchedChange[]; total: number } | null>(null)
   const [error, setError] = useState<unknown>(null)
-  const tell = useRef(onChanges)
-  tell.current = onChanges
+  const notify = useRef(onChanges)
+  notify.current = onChanges
   useTask(String(round), async (signal) => {
     setError(null)
     setFeed(null)
-    let pending: Change[] = []
+    let pending: WatchedChange[] = []
     let total = 0
     const timer = setInterval(() => {
       const fresh = pending
@@ -82,7 +82,7 @@ export function Watch({ search, onReady, onChanges }: WatchProps) {
         changes: [...fresh.toReversed(), ...(last?.changes ?? [])].slice(0, KEPT),
         total,
       }))
-      tell.current(fresh)
+      notify.current(fresh)
     }, DRAW_MS)
     const ready = (): void => {
       setFeed({ changes: [], total })
@@ -124,7 +124,11 @@ export function Watch({ search, onReady, onChanges }: WatchProps) {
 }
 
 /** Bypasses the library's watch, which would parse JSON values and round their numbers. */
-async function* changesOf(search: Search, signal: AbortSignal, onReady: () => void): AsyncGenerator<Change> {
+async function* changesOf(
+  search: KeySearch,
+  signal: AbortSignal,
+  onReady: () => void,
+): AsyncGenerator<WatchedChange> {
   const { database: db, text } = search
   const prefix = prefixOf(search)
   const body = JSON.stringify({ compare: [{ ...keyJson(prefix), exists: true }] })
@@ -142,15 +146,15 @@ async function* changesOf(search: Search, signal: AbortSignal, onReady: () => vo
   }
 }
 
-function changeOf(json: EventJson): Change {
+function changeOf(json: EventJson): WatchedChange {
   const { id, event, revision, item } = json
-  const name = event === 'flush' || event === 'swap' ? null : written(keyIn(json))
-  const said = { id, event, revision, name, atMs: Date.now() }
-  if (name === null || !item) return { ...said, row: null, value: '' }
+  const name = event === 'flush' || event === 'swap' ? null : editableText(keyIn(json))
+  const common = { id, event, revision, name, atMs: Date.now() }
+  if (name === null || !item) return { ...common, row: null, value: '' }
   const type = typeOf(item)
   const value =
     item.members === undefined
-      ? glimpse(bytesIn(item), SHOWN_CHARACTERS)
+      ? previewText(bytesIn(item), SHOWN_CHARACTERS)
       : `${type} of ${count(item.members)}`
-  return { ...said, row: { name, type, endsAtMs: endOf(item.ttl_ms) }, value }
+  return { ...common, row: { name, type, endsAtMs: endOf(item.ttl_ms) }, value }
 }

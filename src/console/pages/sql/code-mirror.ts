@@ -26,19 +26,19 @@ import {
 } from '@codemirror/view'
 import { tags } from '@lezer/highlight'
 import { quoted } from '../../text/statements.ts'
-import type { Chosen } from './place.ts'
+import type { SelectedSql } from './error-position.ts'
 
 /** Column names, by namespace and then by table. */
-export type Catalog = ReadonlyMap<string, ReadonlyMap<string, readonly string[]>>
+export type CompletionCatalog = ReadonlyMap<string, ReadonlyMap<string, readonly string[]>>
 
 export interface Editor {
   /** Returns the selection, or the whole text if nothing is selected. */
-  chosen(): Chosen
+  chosen(): SelectedSql
   /** Underlines the word at an offset until the next edit; null clears the mark. Keeps the selection. */
   markFault(offset: number | null): void
   /** Appends a statement and selects it. */
   append(text: string): void
-  setCatalog(catalog: Catalog): void
+  setCatalog(catalog: CompletionCatalog): void
   destroy(): void
 }
 
@@ -157,7 +157,7 @@ function typeOverSelection({ inputType, data }: InputEvent, view: EditorView): b
   return true
 }
 
-function languageOf(catalog: Catalog) {
+function languageOf(catalog: CompletionCatalog) {
   // CodeMirror does not escape quotes in a name, and treats a dot in a key as a path separator.
   const entry = (label: string) => ({ label, apply: quoted(label) })
   const level = <T, Children>(named: ReadonlyMap<string, T>, childrenOf: (one: T) => Children) =>
@@ -173,7 +173,7 @@ function languageOf(catalog: Catalog) {
 }
 
 /** CodeMirror completes columns only after a table name, but people usually write them unqualified. */
-function columnsOfNamedTables(catalog: Catalog): CompletionSource {
+function columnsOfNamedTables(catalog: CompletionCatalog): CompletionSource {
   return (context) => {
     const word = context.matchBefore(/[\w.]*/)
     if (word === null || word.text.includes('.') || (word.text === '' && !context.explicit)) return null

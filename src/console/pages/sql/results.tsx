@@ -1,8 +1,8 @@
 /** Statement results: rows as a grid, a plan as a tree, and anything else as its message. */
 import { useState } from 'preact/hooks'
 import type { Column } from '../../../client/web.ts'
-import { type Answer, cellText, type Result } from '../../cluster/sql.ts'
-import { shown } from '../../text/bytes.ts'
+import { type ConsoleSqlResponse, type ConsoleSqlResult, cellText } from '../../cluster/sql.ts'
+import { displayText } from '../../text/bytes.ts'
 import { counted, latency } from '../../text/format.ts'
 import { Button, Card, Empty, Text } from '../../ui/parts.tsx'
 import { Table, type TableColumn } from '../../ui/table.tsx'
@@ -11,7 +11,7 @@ const NUMBERS = /^(SmallInt|Int|BigInt|Float|Double|Decimal)$/
 /** Longer cells are truncated until the user expands them. */
 const CELL_CHARACTERS = 500
 
-export function Results({ answer }: { answer: Answer }) {
+export function Results({ answer }: { answer: ConsoleSqlResponse }) {
   const { results, tookMs } = answer
   const messages = results.filter(({ columns }) => columns.length === 0)
   return (
@@ -34,7 +34,15 @@ export function Results({ answer }: { answer: Answer }) {
   )
 }
 
-function Rows({ answer, result, number }: { answer: Answer; result: Result; number: number }) {
+function Rows({
+  answer,
+  result,
+  number,
+}: {
+  answer: ConsoleSqlResponse
+  result: ConsoleSqlResult
+  number: number
+}) {
   const { hasPlan, tookMs } = answer
   const { columns, rows } = result
   const isPlan = hasPlan && columns.length === 1 && columns[0]?.name === 'plan'
@@ -47,7 +55,7 @@ function Rows({ answer, result, number }: { answer: Answer; result: Result; numb
       ) : (
         <Table
           label={`Result ${number}`}
-          columns={gridOf(columns, (row: Result['rows'][number], _name, at) => row[at])}
+          columns={gridOf(columns, (row: ConsoleSqlResult['rows'][number], _name, at) => row[at])}
           rows={rows}
           isGrid
         />
@@ -74,7 +82,7 @@ export function gridOf<Row>(
   cellOf: (row: Row, name: string, at: number) => unknown,
 ): TableColumn<Row>[] {
   return columns.map((column, at) => ({
-    title: shown(column.name),
+    title: displayText(column.name),
     note: column.type.toLowerCase(),
     kind: NUMBERS.test(column.type) ? 'number' : 'code',
     cell: (row) => {

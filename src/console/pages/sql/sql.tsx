@@ -1,15 +1,15 @@
 /** The SQL page: an editor above results, a plan or a live query. Destructive statements need confirmation. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { hasCode, KvorumError } from '../../../client/link/error.ts'
-import { type Answer, runSql } from '../../cluster/sql.ts'
+import { type ConsoleSqlResponse, runSql } from '../../cluster/sql.ts'
 import { destroyedBy, liveQueryOf, onlyReads, statementsOf, withoutPasswords } from '../../text/statements.ts'
 import { ConfirmDialog } from '../../ui/dialog.tsx'
 import { drafts, useDraft } from '../../ui/drafts.ts'
 import { useAction, useLoad } from '../../ui/hooks.ts'
 import { Button, Empty, Loading, PageHead, Problem, Shown } from '../../ui/parts.tsx'
-import type { Catalog, Editor } from './code-mirror.ts'
+import type { CompletionCatalog, Editor } from './code-mirror.ts'
+import { locateError, type SelectedSql } from './error-position.ts'
 import { Live } from './live.tsx'
-import { type Chosen, placed } from './place.ts'
 import { Results } from './results.tsx'
 import { loadCatalog, Tables } from './tables.tsx'
 
@@ -17,11 +17,11 @@ const TEXT = 'sql'
 const ONE_ONLY = 'This is for one statement: select it first'
 const SELECT_ONLY = 'Live is for a SELECT'
 
-type Way = 'run' | 'explain' | 'live'
+type RunMode = 'run' | 'explain' | 'live'
 
-interface Order {
+interface Submission {
   readonly sql: string
-  readonly chosen: Chosen
+  readonly chosen: SelectedSql
 }
 
 export function Sql() {
@@ -77,9 +77,9 @@ export function Sql() {
 
 function useRunner(editor: EditorProps['editor'], onChanged: () => void) {
   const { isBusy, error, run } = useAction()
-  const [answer, setAnswer] = useState<Answer | null>(null)
+  const [answer, setAnswer] = useState<ConsoleSqlResponse | null>(null)
   const [live, setLive] = useDraft<string>('live query')
-  const [unconfirmed, setUnconfirmed] = useState<Order | null>(null)
+  const [unconfirmed, setUnconfirmed] = useState<Submission | null>(null)
   const [round, setRound] = useState(0)
   const running = useRef<AbortController | null>(null)
   const begin = (work: () => unknown): void =>
@@ -90,14 +90,14 @@ function useRunner(editor: EditorProps['editor'], onChanged: () => void) {
       editor.current?.markFault(null)
       await work()
     })
-  const send = ({ sql, chosen }: Order): void =>
+  const send = ({ sql, chosen }: Submission): void =>
     begin(async () => {
       running.current = new AbortController()
       try {
         setAnswer(await runSql(sql, running.current.signal))
       } catch (thrown) {
         if (hasCode(thrown, 'ABORTED')) throw new KvorumError('ABORTED', 'Stopped', thrown as KvorumError)
-        const [error, offset] = placed(thrown, sql, chosen)
+        const [error, offset] = locateError(thrown, sql, chosen)
         editor.current?.markFault(offset)
         throw error
       } finally {
@@ -105,17 +105,17 @@ function useRunner(editor: EditorProps['editor'], onChanged: () => void) {
       }
     })
   const refuse = (why: string): void => begin(() => Promise.reject(new Error(why)))
-  const give = (way: Way): void => {
+  const give = (mode: RunMode): void => {
     const chosen = editor.current?.chosen() ?? { before: '', text: '' }
     const [first, second] = statementsOf(chosen.text)
     if (first === undefined || isBusy) return
     // EXPLAIN covers only the first statement: the others would run.
-    if (way !== 'run' && second !== undefined) return refuse(ONE_ONLY)
+    if (mode !== 'run' && second !== undefined) return refuse(ONE_ONLY)
     // A live query is sent in a URL, which must never contain a password, even in a comment.
-    if (way === 'live' && first[0] !== 'select') return refuse(SELECT_ONLY)
-    if (way === 'live') return begin(() => setLive(liveQueryOf(chosen.text)))
-    const order = { sql: way === 'explain' ? `EXPLAIN ${chosen.text}` : chosen.text, chosen }
-    return destroyedBy(order.sql).length > 0 ? setUnconfirmed(order) : send(order)
+    if (mode === 'live' && first[0] !== 'select') return refuse(SELECT_ONLY)
+    if (mode === 'live') return begin(() => setLive(liveQueryOf(chosen.text)))
+    const submission = { sql: mode === 'explain' ? `EXPLAIN ${chosen.text}` : chosen.text, chosen }
+    return destroyedBy(submission.sql).length > 0 ? setUnconfirmed(submission) : send(submission)
   }
   const stop = (): void => {
     running.current?.abort()
@@ -136,7 +136,7 @@ function useRunner(editor: EditorProps['editor'], onChanged: () => void) {
 }
 
 interface EditorProps {
-  readonly catalog: Catalog | undefined
+  readonly catalog: CompletionCatalog | undefined
   readonly editor: { current: Editor | null }
   readonly onRun: () => void
 }

@@ -3,13 +3,13 @@ import { runSql } from '../../cluster/sql.ts'
 import { quoted } from '../../text/statements.ts'
 import type { Loaded } from '../../ui/hooks.ts'
 import { Button, Card, Shown, Text } from '../../ui/parts.tsx'
-import type { Catalog } from './code-mirror.ts'
+import type { CompletionCatalog } from './code-mirror.ts'
 
 const COLUMNS = `SELECT table_schema, table_name, column_name FROM information_schema.columns
   ORDER BY table_schema, table_name, ordinal_position`
 const BUILT_IN = ['system', 'information_schema']
 
-export async function loadCatalog(signal: AbortSignal): Promise<Catalog> {
+export async function loadCatalog(signal: AbortSignal): Promise<CompletionCatalog> {
   const catalog = new Map<string, Map<string, string[]>>()
   const { results } = await runSql(COLUMNS, signal)
   for (const [namespace, table, column] of (results[0]?.rows ?? []) as [string, string, string][]) {
@@ -23,11 +23,11 @@ export function Tables({
   catalog,
   onChoose,
 }: {
-  catalog: Loaded<Catalog>
+  catalog: Loaded<CompletionCatalog>
   onChoose: (statement: string) => void
 }) {
   const isBuiltIn = (namespace: string): boolean => BUILT_IN.includes(namespace)
-  const tree = (found: Catalog) =>
+  const tree = (found: CompletionCatalog) =>
     [...found]
       .sort(([a], [b]) => Number(isBuiltIn(a)) - Number(isBuiltIn(b)))
       .map(([namespace, tables]) => (

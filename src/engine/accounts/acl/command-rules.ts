@@ -6,9 +6,9 @@
 import type { CommandSpec } from '../../../protocol/commands.ts'
 
 /** What a name in a rule refers to. 'absent' is a Redis command that Kvorum does not implement. */
-export type CommandKind = 'command' | 'container' | 'absent'
+export type AclCommandKind = 'command' | 'container' | 'absent'
 /** Looks up a name such as 'get' or 'config|get'. Null if there is no such command. */
-export type FindKind = (name: string) => CommandKind | null
+export type FindKind = (name: string) => AclCommandKind | null
 
 /** Redis' categories, without '@'. */
 export const CATEGORIES: ReadonlySet<string> = new Set(
@@ -27,13 +27,13 @@ type Verdict = boolean | ReadonlySet<string>
 
 export class CommandRules {
   /** Whether a command that matches no rule is allowed. */
-  readonly #isOpen: boolean
+  readonly #allowsByDefault: boolean
   /** In order of evaluation. Each name occurs once. */
   readonly #rules: readonly string[]
   readonly #verdicts = new Map<CommandSpec, Verdict>()
 
   private constructor(isOpen: boolean, rules: readonly string[]) {
-    this.#isOpen = isOpen
+    this.#allowsByDefault = isOpen
     this.#rules = rules
   }
 
@@ -49,13 +49,13 @@ export class CommandRules {
 
   /** The rules as ACL GETUSER reports them. */
   get text(): string {
-    return [this.#isOpen ? '+@all' : '-@all', ...this.#rules].join(' ')
+    return [this.#allowsByDefault ? '+@all' : '-@all', ...this.#rules].join(' ')
   }
 
   allow(spec: CommandSpec, args: readonly Buffer[]): boolean {
     let verdict = this.#verdicts.get(spec)
     if (verdict === undefined) {
-      verdict = this.#judge(spec)
+      verdict = this.#evaluate(spec)
       this.#verdicts.set(spec, verdict)
     }
     if (typeof verdict === 'boolean') return verdict
@@ -71,12 +71,12 @@ export class CommandRules {
     if (error !== null) return error
     // The new rule supersedes older rules for the same name and its subcommands.
     const others = this.#rules.filter((known) => !isOrIsIn(known.slice(1), name))
-    return new CommandRules(this.#isOpen, [...others, `${sign}${name}`])
+    return new CommandRules(this.#allowsByDefault, [...others, `${sign}${name}`])
   }
 
-  #judge(spec: CommandSpec): Verdict {
+  #evaluate(spec: CommandSpec): Verdict {
     if (spec.flags.includes('no_auth')) return true
-    let isAllowed = this.#isOpen
+    let isAllowed = this.#allowsByDefault
     let first = new Set<string>()
     for (const rule of this.#rules) {
       const name = rule.slice(1)

@@ -6,7 +6,7 @@ export interface Denial {
   /** The name of the command, key or channel. */
   readonly name: ByteString
   /** Zero-based; -1 for the command itself. */
-  readonly place: number
+  readonly argumentIndex: number
 }
 
 /** The text for the denied client. `user` is omitted in a script, where the name is not known. */

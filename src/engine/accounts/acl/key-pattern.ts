@@ -37,12 +37,12 @@ export class KeyPattern {
   }
 
   /** Whether `key` may be used as `flags` describe. The flags come from keysWithFlags(). */
-  opens(key: Buffer, flags: readonly string[], meter: MatchMeter | null = null): boolean {
+  allows(key: Buffer, flags: readonly string[], meter: MatchMeter | null = null): boolean {
     return this.#isFor(flags) && globMatches(this.#bytes, key, meter)
   }
 
   /** The same for every key that begins with `prefix`. A pattern with a character class never qualifies. */
-  opensAll(prefix: Buffer, flags: readonly string[]): boolean {
+  allowsPrefix(prefix: Buffer, flags: readonly string[]): boolean {
     if (!this.#isFor(flags)) return false
     if (/^\*+$/.test(this.pattern)) return true
     return (

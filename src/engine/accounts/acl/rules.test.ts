@@ -5,7 +5,7 @@ import { toByteString } from '../../../lib/bytes.ts'
 import { SeededRandom } from '../../../lib/random.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { commandTable } from '../../commands/command-table.ts'
-import type { CommandKind } from './command-rules.ts'
+import type { AclCommandKind } from './command-rules.ts'
 import { AclRules } from './rules.ts'
 
 const get = commandTable.get('get') as NonNullable<ReturnType<typeof commandTable.get>>
@@ -45,7 +45,7 @@ test('whatever pattern covers a range opens every key in it', () => {
 })
 
 test('names may have any letters, and no rule hides behind a space', () => {
-  const findAll = (): CommandKind => 'command'
+  const findAll = (): AclCommandKind => 'command'
   const name = toByteString(Buffer.from('à:Р'))
   let rules = AclRules.of('')
   for (const word of [`~${name}`, `&${name}`, '+get']) {

@@ -12,14 +12,14 @@ import type { Denial } from './denial.ts'
 import { Selector } from './selector.ts'
 
 /** Allows every key, channel and command. */
-export const ALL_RIGHTS = '~* &* +@all'
+export const ALL_PRIVILEGES = '~* &* +@all'
 /** Parsed rules are cached by their text: many accounts share one, and scripts check on every call. */
-const KEPT = 1_000
-const kept = new Map<ByteString, AclRules>()
+const CACHE_SIZE = 1_000
+const cache = new Map<ByteString, AclRules>()
 /** Separates selectors. No word can contain it. */
-const BETWEEN = '\n'
+const SEPARATOR = '\n'
 /** The text length of a selector that allows nothing, including its separator. */
-const EMPTY_SIZE = Selector.none().text.length + BETWEEN.length
+const EMPTY_SIZE = Selector.none().text.length + SEPARATOR.length
 
 export class AclRules {
   /** The first is the root selector, which ACL SETUSER changes. */
@@ -35,7 +35,7 @@ export class AclRules {
 
   /** The stored form, which of() parses back into the same rules. */
   get text(): ByteString {
-    this.#text ??= this.selectors.map(({ text }) => text).join(BETWEEN)
+    this.#text ??= this.selectors.map(({ text }) => text).join(SEPARATOR)
     return this.#text
   }
 
@@ -47,13 +47,13 @@ export class AclRules {
 
   /** Parses the stored form. '' allows only commands that need no privilege. */
   static of(text: ByteString): AclRules {
-    const known = kept.get(text)
+    const known = cache.get(text)
     if (known !== undefined) return known
-    const [first = Selector.none(), ...others] = text.split(BETWEEN).map((part) => Selector.of(part))
+    const [first = Selector.none(), ...others] = text.split(SEPARATOR).map((part) => Selector.of(part))
     const rules = new AclRules([first, ...others], text.length + EMPTY_SIZE)
-    const [oldest] = kept.size < KEPT ? [] : kept.keys()
-    if (oldest !== undefined) kept.delete(oldest)
-    kept.set(text, rules)
+    const [oldest] = cache.size < CACHE_SIZE ? [] : cache.keys()
+    if (oldest !== undefined) cache.delete(oldest)
+    cache.set(text, rules)
     return rules
   }
 
@@ -118,7 +118,7 @@ function selectorOf(words: ByteString, find: FindKind): Selector | string {
 /** Redis reports the last key or channel that was denied, and the command only if no selector allows it. */
 function isWorse(one: Denial, other: Denial): boolean {
   const rank = RANKS[one.what] - RANKS[other.what]
-  return rank > 0 || (rank === 0 && one.place > other.place)
+  return rank > 0 || (rank === 0 && one.argumentIndex > other.argumentIndex)
 }
 
 const RANKS = { command: 0, key: 1, channel: 2 } as const

@@ -106,16 +106,16 @@ export class Selector {
   refusal(spec: CommandSpec, args: readonly Buffer[], meter: MatchMeter | null = null): Denial | null {
     const { commands, keys, channels } = this.#parts
     meter?.charge(SELECTOR_COST + args.length * (ARGUMENT_COST + (keys?.length ?? 0) * PATTERN_COST))
-    if (!commands.allow(spec, args)) return { what: 'command', name: spec.name, place: -1 }
+    if (!commands.allow(spec, args)) return { what: 'command', name: spec.name, argumentIndex: -1 }
     if (keys !== null) {
       for (const { key, flags } of keysWithFlags(spec, args)) {
-        if (!keys.some((pattern) => pattern.opens(key, flags, meter))) return denial('key', key, args)
+        if (!keys.some((pattern) => pattern.allows(key, flags, meter))) return denial('key', key, args)
       }
     }
     if (channels !== null) {
       const isPattern = spec.name === 'psubscribe'
       for (const channel of channelsOf(spec, args)) {
-        if (!channels.some((allowed) => isHeard(allowed, channel, isPattern, meter))) {
+        if (!channels.some((allowed) => allowsChannel(allowed, channel, isPattern, meter))) {
           return denial('channel', channel, args)
         }
       }
@@ -130,21 +130,21 @@ export class Selector {
     if (!commands.allow(spec, [])) return false
     if (keys === null) return true
     return keysWithFlags(spec, [prefix]).every(({ flags }) =>
-      keys.some((pattern) => pattern.opensAll(prefix, flags)),
+      keys.some((pattern) => pattern.allowsPrefix(prefix, flags)),
     )
   }
 
   /** Whether the key patterns allow reading the key, regardless of the command. */
   mayRead(key: Buffer): boolean {
     const { keys } = this.#parts
-    return keys === null || keys.some((pattern) => pattern.opens(key, READ))
+    return keys === null || keys.some((pattern) => pattern.allows(key, READ))
   }
 
   /** Whether the command is authorized and may also read any key that it does not name. */
   mayReadAll(spec: CommandSpec, args: readonly Buffer[]): boolean {
     const { keys } = this.#parts
     if (this.refusal(spec, args) !== null) return false
-    return keys === null || keys.some((pattern) => pattern.opensAll(NO_PREFIX, READ))
+    return keys === null || keys.some((pattern) => pattern.allowsPrefix(NO_PREFIX, READ))
   }
 
   #withRule(rule: string, find: FindKind): Selector | string {
@@ -180,7 +180,7 @@ function afterAll(flag: string, reset: string, what: string): string {
 }
 
 function denial(what: 'key' | 'channel', name: Buffer, args: readonly Buffer[]): Denial {
-  return { what, name: toByteString(name), place: args.indexOf(name) }
+  return { what, name: toByteString(name), argumentIndex: args.indexOf(name) }
 }
 
 /** The channels that the command publishes or subscribes to. Unsubscribing needs no privilege. */
@@ -190,7 +190,7 @@ function channelsOf({ name }: CommandSpec, args: readonly Buffer[]): readonly Bu
 }
 
 /** A subscription pattern must be allowed literally, since a different pattern could match more. */
-function isHeard(
+function allowsChannel(
   allowed: ByteString,
   channel: Buffer,
   isPattern: boolean,

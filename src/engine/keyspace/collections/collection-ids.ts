@@ -9,7 +9,7 @@ import { HalfSipHash } from '../../../lib/half-sip-hash.ts'
 const SALT_SIZE = 8
 
 /** C3: the size thresholds of collections, in bytes. Tests use smaller ones (C19); readers accept any valid shape. */
-export interface Shape {
+export interface CollectionShape {
   /** Entries stay in the record up to this size. */
   readonly smallBytes: number
   /** The load per bucket above which a bucket is added, and below which the last one is removed. */
@@ -17,23 +17,23 @@ export interface Shape {
   readonly joinBytes: number
   /** The most that one entry contributes to the load. */
   readonly entryBytes: number
-  /** The size of an ordered collection's ends, and the split, fill and merge sizes of its nodes (order-tree.ts). */
+  /** The size of an ordered collection's ends, and the split, fill and merge sizes of its nodes (counted-btree.ts). */
   readonly endBytes: number
   readonly nodeBytes: number
   readonly fullBytes: number
   readonly smallNodeBytes: number
   /** Fewer entries than this are deleted from their leaves. For more, the rest may be rebuilt instead. */
-  readonly anewFrom: number
+  readonly rebuildFrom: number
   /** A rebuild never rewrites more bytes of long values than this. */
-  readonly anewBytes: number
+  readonly rebuildBytes: number
   /** Longer list elements and stream entries are stored in their own rows. */
   readonly elementBytes: number
   readonly streamEntryBytes: number
   /** The most buckets or entries that a read visits at once, if its caller allows slicing. */
-  readonly turnRows: number
+  readonly sliceRows: number
 }
 
-const SHAPE: Shape = {
+const SHAPE: CollectionShape = {
   smallBytes: 4_096,
   splitBytes: 384,
   joinBytes: 128,
@@ -42,22 +42,22 @@ const SHAPE: Shape = {
   nodeBytes: 512,
   fullBytes: 384,
   smallNodeBytes: 128,
-  anewFrom: 1_000,
-  anewBytes: 256 * 1024,
+  rebuildFrom: 1_000,
+  rebuildBytes: 256 * 1024,
   elementBytes: 96,
   streamEntryBytes: 256,
-  turnRows: 16_384,
+  sliceRows: 16_384,
 }
 
 export class CollectionIds {
-  readonly shape: Shape
+  readonly shape: CollectionShape
   #next = 1
   #committedNext = 1
   #salt: Buffer = Buffer.alloc(SALT_SIZE)
   /** Hashes names with the salt, so that an attacker cannot choose names that share a bucket. */
   hash = new HalfSipHash(this.#salt)
 
-  constructor(shape: Partial<Shape> = SHAPE) {
+  constructor(shape: Partial<CollectionShape> = SHAPE) {
     this.shape = { ...SHAPE, ...shape }
   }
 

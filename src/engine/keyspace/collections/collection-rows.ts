@@ -6,8 +6,8 @@ import type { Rows } from '../../state/rows.ts'
 import type { Work } from '../../state/work.ts'
 import type { KeyRange } from '../keys.ts'
 import type { CollectionIds } from './collection-ids.ts'
-import type { Head } from './head.ts'
-import { leaveAll } from './removal-mark.ts'
+import type { CollectionHead } from './head.ts'
+import { scheduleRemoval } from './removal-mark.ts'
 import { collectionPrefix, RowKind, rowKey } from './row-keys.ts'
 
 /** What collections need from the engine. */
@@ -20,14 +20,14 @@ export interface CollectionHost {
 export class CollectionRows {
   readonly #host: CollectionHost
   readonly #physicalDatabase: number
-  readonly #head: Head
+  readonly #head: CollectionHead
   /** Longer texts are stored in their own rows (entries.ts, longText()). */
   readonly inlineBytes: number
   /** The id in the stored record; 0 if it has none. */
   readonly #storedId: number
   #prefix: ByteString = ''
 
-  constructor(host: CollectionHost, physicalDatabase: number, head: Head, inlineBytes = 0) {
+  constructor(host: CollectionHost, physicalDatabase: number, head: CollectionHead, inlineBytes = 0) {
     this.inlineBytes = inlineBytes
     this.#host = host
     this.#physicalDatabase = physicalDatabase
@@ -85,7 +85,8 @@ export class CollectionRows {
    */
   renew(): void {
     const { id, rows } = this.#head
-    if (id !== this.#storedId && rows > 0) leaveAll(this.#host.rows, this.#physicalDatabase, this.#head)
+    if (id !== this.#storedId && rows > 0)
+      scheduleRemoval(this.#host.rows, this.#physicalDatabase, this.#head)
     this.#head.id = 0
     this.#head.rows = 0
     this.#head.nextRow = 1

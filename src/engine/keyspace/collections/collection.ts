@@ -4,16 +4,16 @@
  */
 import { assert, must } from '../../../lib/assert.ts'
 import { WRONG_TYPE } from '../../../protocol/arguments.ts'
-import type { NoticeClass } from '../../../protocol/notice-classes.ts'
+import type { NotificationClass } from '../../../protocol/notification-classes.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Work } from '../../state/work.ts'
 import { type KeyRecord, RecordType } from '../records.ts'
 import { CollectionRows } from './collection-rows.ts'
 import { Dictionary } from './dictionary.ts'
 import { type EntryForm, HASH_ENTRY, SCORED_ENTRY, SET_ENTRY } from './entries.ts'
-import { decodeHead, encodeHead, type Head, idOf, newHead } from './head.ts'
-import { Order } from './order.ts'
-import { LIST_ORDER, type OrderForm, SORTED_SET_ORDER, STREAM_ORDER } from './order-form.ts'
+import { type CollectionHead, decodeHead, encodeHead, idOf, newHead } from './head.ts'
+import { OrderedCollection } from './ordered-collection.ts'
+import { LIST_ORDER, type OrderedForm, SORTED_SET_ORDER, STREAM_ORDER } from './ordered-entries.ts'
 import { RowKind } from './row-keys.ts'
 
 export type CollectionType = Exclude<RecordType, typeof RecordType.string>
@@ -24,13 +24,13 @@ const NAMES: Readonly<Partial<Record<CollectionType, EntryForm>>> = {
   [RecordType.sortedSet]: SCORED_ENTRY,
 }
 
-const ORDERS: Readonly<Partial<Record<CollectionType, OrderForm>>> = {
+const ORDERS: Readonly<Partial<Record<CollectionType, OrderedForm>>> = {
   [RecordType.list]: LIST_ORDER,
   [RecordType.sortedSet]: SORTED_SET_ORDER,
   [RecordType.stream]: STREAM_ORDER,
 }
 
-const NOTICES: Readonly<Record<CollectionType, NoticeClass>> = {
+const NOTIFICATION_CLASSES: Readonly<Record<CollectionType, NotificationClass>> = {
   [RecordType.hash]: 'h',
   [RecordType.list]: 'l',
   [RecordType.set]: 's',
@@ -45,12 +45,12 @@ const NOTHING = Buffer.alloc(0)
 export class Collection {
   readonly key: Buffer
   readonly type: CollectionType
-  readonly head: Head
+  readonly head: CollectionHead
   readonly rows: CollectionRows
   readonly #context: CommandContext
   readonly #record: KeyRecord | null
   #names: Dictionary | null = null
-  #order: Order | null = null
+  #order: OrderedCollection | null = null
 
   /** Opens a collection in the current database. `record` is the key's record, or null for a new collection. */
   constructor(context: CommandContext, key: Buffer, type: CollectionType, record: KeyRecord | null) {
@@ -76,7 +76,7 @@ export class Collection {
   }
 
   /** For lists, streams and sorted sets. */
-  get order(): Order {
+  get order(): OrderedCollection {
     this.#order ??= this.#openOrder()
     return this.#order
   }
@@ -106,10 +106,10 @@ export class Collection {
   }
 
   /** Saves after members were removed. Emits the notification `event`, and 'del' if no member is left. */
-  saveFewer(event: string): void {
-    const isLeft = this.save()
-    this.#context.notify(NOTICES[this.type], event, this.key)
-    if (!isLeft) this.#context.notify('g', 'del', this.key)
+  saveAfterRemoval(event: string): void {
+    const exists = this.save()
+    this.#context.notify(NOTIFICATION_CLASSES[this.type], event, this.key)
+    if (!exists) this.#context.notify('g', 'del', this.key)
   }
 
   #openNames(): Dictionary {
@@ -117,9 +117,9 @@ export class Collection {
     return new Dictionary(this.head, this.rows, must(NAMES[this.type], 'names'), collections, work)
   }
 
-  #openOrder(): Order {
+  #openOrder(): OrderedCollection {
     const { collections, work } = this.#context
-    return new Order(this.head, this.rows, must(ORDERS[this.type], 'order'), collections, work)
+    return new OrderedCollection(this.head, this.rows, must(ORDERS[this.type], 'order'), collections, work)
   }
 }
 

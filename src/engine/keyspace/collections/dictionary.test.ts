@@ -22,7 +22,7 @@ import { decodeHead, encodeHead, newHead } from './head.ts'
 import { bucketOf, endOfInterval, partnerOf, reverseBits } from './linear-hashing.ts'
 
 /** So small that a hundred names go through every form. */
-const SHAPE = { smallBytes: 60, splitBytes: 48, joinBytes: 16, entryBytes: 32, turnRows: 8 }
+const SHAPE = { smallBytes: 60, splitBytes: 48, joinBytes: 16, entryBytes: 32, sliceRows: 8 }
 
 /** One collection. Each command starts from what the previous one wrote. */
 class Fixture {

@@ -23,9 +23,9 @@ import {
   textSize,
   type VisitEntry,
   visitEntry,
-  visitPlace,
+  visitNth,
 } from './entries.ts'
-import type { Head } from './head.ts'
+import type { CollectionHead } from './head.ts'
 import { bucketOf, endOfInterval, partnerOf, reverseBits } from './linear-hashing.ts'
 import { RowKind } from './row-keys.ts'
 
@@ -35,12 +35,12 @@ interface Bucket {
   isChanged: boolean
 }
 
-export type IsBehind = (entries: Buffer, nameAt: number, nameEnd: number) => boolean
+export type SortsAfter = (entries: Buffer, nameAt: number, nameEnd: number) => boolean
 
 /** How many buckets a scan page may visit per requested name. Most may be empty after many deletions. */
 const BUCKETS_PER_NAME = 10
 /** How many random names have their buckets read in one batch. */
-const DRAWN_TOGETHER = 4_096
+const DRAW_BATCH = 4_096
 /** From this many lookups on, a small dictionary is indexed instead of searched linearly. */
 const INDEXED_FROM = 32
 /** The typical size of a bucket of short names. */
@@ -48,7 +48,7 @@ const BUCKET_BYTES = 384
 const NOTHING = Buffer.alloc(0)
 
 export class Dictionary {
-  readonly #head: Head
+  readonly #head: CollectionHead
   readonly #rows: CollectionRows
   readonly #form: EntryForm
   readonly #ids: CollectionIds
@@ -58,7 +58,7 @@ export class Dictionary {
   #indexed: Buffer | null = null
   #places = new Map<ByteString, number>()
 
-  constructor(head: Head, rows: CollectionRows, form: EntryForm, ids: CollectionIds, work: Work) {
+  constructor(head: CollectionHead, rows: CollectionRows, form: EntryForm, ids: CollectionIds, work: Work) {
     this.#head = head
     this.#rows = rows
     this.#form = form
@@ -118,7 +118,7 @@ export class Dictionary {
    * Like set(), but a small dictionary inserts the name before the first entry for which `sortsAfter` is true, or else
    * at the end.
    */
-  place(name: Buffer, rest: Buffer, isBehind: IsBehind): void {
+  place(name: Buffer, rest: Buffer, sortsAfter: SortsAfter): void {
     if (this.#head.entries !== null) this.delete(name)
     const { entries } = this.#head
     if (entries === null) {
@@ -129,7 +129,7 @@ export class Dictionary {
     let place = 0
     while (place < entries.length) {
       const { nameAt, nameEnd } = nameIn(entries, place)
-      if (isBehind(entries, nameAt, nameEnd)) break
+      if (sortsAfter(entries, nameAt, nameEnd)) break
       place = this.#form.end(entries, nameEnd)
     }
     this.#head.members++
@@ -185,7 +185,7 @@ export class Dictionary {
       eachEntry(entries, this.#form, visit)
       return 0
     }
-    this.#needBuckets(this.#ahead(cursor, Math.ceil((count * buckets) / members) + 1))
+    this.#needBuckets(this.#nextBuckets(cursor, Math.ceil((count * buckets) / members) + 1))
     let at = cursor
     let found = 0
     for (let looked = 0; looked < count * BUCKETS_PER_NAME && found < count; looked++) {
@@ -209,16 +209,16 @@ export class Dictionary {
     const { entries, buckets, members } = this.#head
     if (entries !== null) return this.#drawSmall(entries, count, next, visit)
     // Draw a slot below three times the average bucket size. Entries beyond it in a crowded bucket are undersampled.
-    const places = 3 * Math.ceil(members / buckets) + 3
+    const slots = 3 * Math.ceil(members / buckets) + 3
     for (let left = count; left > 0; ) {
       // One draw in three or four hits a name, so most names are found with a single miss.
-      this.#work.charge(3 * Math.min(left, DRAWN_TOGETHER) * PRICE.draw)
-      const drawn = Array.from({ length: 3 * Math.min(left, DRAWN_TOGETHER) }, () => {
-        return { number: next() % buckets, place: next() % places }
+      this.#work.charge(3 * Math.min(left, DRAW_BATCH) * PRICE.draw)
+      const drawn = Array.from({ length: 3 * Math.min(left, DRAW_BATCH) }, () => {
+        return { number: next() % buckets, place: next() % slots }
       })
       this.#needBuckets(drawn.map(({ number }) => number))
       for (const { number, place } of drawn) {
-        if (left > 0 && visitPlace(this.#bucket(number).entries, place, this.#form, visit)) left--
+        if (left > 0 && visitNth(this.#bucket(number).entries, place, this.#form, visit)) left--
       }
     }
   }
@@ -371,7 +371,7 @@ export class Dictionary {
   }
 
   /** The next `count` buckets of a scan. */
-  #ahead(cursor: number, count: number): number[] {
+  #nextBuckets(cursor: number, count: number): number[] {
     const { buckets } = this.#head
     const numbers: number[] = []
     let at = cursor

@@ -28,7 +28,7 @@ export interface EntryForm {
 }
 
 /** The location of an entry: its name is bytes [nameAt, nameEnd) of `entries`, and its payload [nameEnd, end). */
-export interface EntryPlace {
+export interface EntrySpan {
   readonly entries: Buffer
   readonly nameAt: number
   readonly nameEnd: number
@@ -56,13 +56,13 @@ export function valueAt(entries: Buffer, at: number): number {
 }
 
 /** A decoded text: either inline `bytes`, or the number of the `row` that holds them. */
-export interface Text {
+export interface EntryText {
   readonly length: number
   readonly bytes: Buffer | null
   readonly row: number
 }
 
-export function readText(entries: Buffer, at: number): Text {
+export function readText(entries: Buffer, at: number): EntryText {
   const tag = readVarint(entries, at)
   const start = at + varintSize(tag)
   const length = Math.floor(tag / 2)
@@ -102,7 +102,7 @@ export function writeText(out: Buffer, at: number, text: Buffer): number {
 export interface FieldRest {
   /** 0 = never. */
   readonly expiresAt: number
-  readonly value: Text
+  readonly value: EntryText
 }
 
 /** `rest` begins after the name. */
@@ -110,7 +110,7 @@ export function readFieldRest(rest: Buffer): FieldRest {
   return { expiresAt: expiryOf(rest, 0), value: readText(rest, valueAt(rest, 0)) }
 }
 
-export function encodeFieldRest(expiresAt: number, { length, bytes, row }: Text): Buffer {
+export function encodeFieldRest(expiresAt: number, { length, bytes, row }: EntryText): Buffer {
   const start = expiresAt === 0 ? 1 : 1 + TIME_SIZE
   const tag = bytes === null ? 2 * length + 1 : 2 * length
   const out = Buffer.allocUnsafe(start + varintSize(tag) + (bytes === null ? ROW_NUMBER_SIZE : length))
@@ -200,9 +200,9 @@ export function replaced(
 }
 
 /** Visits the entry at the zero-based `index`. False if there are too few entries. */
-export function visitPlace(entries: Buffer, place: number, form: EntryForm, visit: VisitEntry): boolean {
+export function visitNth(entries: Buffer, index: number, form: EntryForm, visit: VisitEntry): boolean {
   let at = 0
-  for (let left = place; left > 0 && at < entries.length; left--) at = visitEntry(entries, at, form, null)
+  for (let left = index; left > 0 && at < entries.length; left--) at = visitEntry(entries, at, form, null)
   if (at >= entries.length) return false
   visitEntry(entries, at, form, visit)
   return true

@@ -15,7 +15,8 @@
  *        -    -  form 1: the entries
  *        -    4  form 2 of hashes, sets and sorted sets: buckets
  *        -    6  load of all buckets (dictionary.ts)
- *        -    6  form 2 of sorted sets, lists and streams: number of the root, 0 = there is no tree (order.ts)
+ *        -    6  form 2 of sorted sets, lists and streams: number of the root, 0 = there is no tree
+ * (ordered-collection.ts)
  *        -    4  size of the front end, which follows; then the back end
  */
 import { assert } from '../../../lib/assert.ts'
@@ -46,7 +47,7 @@ const STREAM_SIZE = 2 * STREAM_ID_SIZE + 8
 const NO_ENTRIES = Buffer.alloc(0)
 const NO_ID = Buffer.alloc(STREAM_ID_SIZE)
 
-export interface Head {
+export interface CollectionHead {
   encoding: Encoding
   id: number
   members: number
@@ -70,7 +71,7 @@ export interface Head {
 }
 
 /** Lists and streams are ordered collections from the start. */
-export function newHead(type: RecordType): Head {
+export function newHead(type: RecordType): CollectionHead {
   const isOrder = type === RecordType.list || type === RecordType.stream
   return {
     encoding: type === RecordType.stream ? Encoding.stream : Encoding.listpack,
@@ -93,7 +94,7 @@ export function newHead(type: RecordType): Head {
 }
 
 /** Decodes a record's value. Entries and ids are views of it. */
-export function decodeHead(type: RecordType, value: Buffer): Head {
+export function decodeHead(type: RecordType, value: Buffer): CollectionHead {
   const form = value[0]
   assert(form === SMALL || form === ROWS, () => `Collection has unknown form ${form}`)
   const head = newHead(type)
@@ -129,7 +130,7 @@ export function decodeHead(type: RecordType, value: Buffer): Head {
   return head
 }
 
-export function encodeHead(type: RecordType, head: Head): Buffer {
+export function encodeHead(type: RecordType, head: CollectionHead): Buffer {
   const out = Buffer.allocUnsafe(sizeOf(type, head))
   out[0] = head.entries === null ? ROWS : SMALL
   out[1] = head.encoding
@@ -170,7 +171,7 @@ export function encodeHead(type: RecordType, head: Head): Buffer {
   return out
 }
 
-function sizeOf(type: RecordType, { entries, front, back }: Head): number {
+function sizeOf(type: RecordType, { entries, front, back }: CollectionHead): number {
   let size = COMMON_SIZE
   if (type === RecordType.hash) size += EXPIRING_SIZE
   if (type === RecordType.stream) size += STREAM_SIZE

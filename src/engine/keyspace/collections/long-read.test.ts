@@ -6,10 +6,10 @@ import { EngineClient } from '../../../testing/engine/engine-client.ts'
 import { LEASES_LEVEL } from '../../level.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 import { CollectionIds } from './collection-ids.ts'
-import type { LongOrderRead } from './long-order-read.ts'
+import type { LongRangeRead } from './long-range-read.ts'
 import { LongRead } from './long-read.ts'
 
-const SHAPE = { smallBytes: 60, splitBytes: 48, joinBytes: 16, entryBytes: 32, turnRows: 8 }
+const SHAPE = { smallBytes: 60, splitBytes: 48, joinBytes: 16, entryBytes: 32, sliceRows: 8 }
 const ORDER_SHAPE = {
   ...SHAPE,
   endBytes: 60,
@@ -20,11 +20,11 @@ const ORDER_SHAPE = {
   streamEntryBytes: 80,
 }
 
-function tell({ store }: EngineClient, read: LongRead | LongOrderRead): Buffer {
+function tell({ store }: EngineClient, read: LongRead | LongRangeRead): Buffer {
   if (read instanceof LongRead) {
     for (const row of store.range(read.range.from, read.range.to, Infinity)) read.visit(row)
   } else {
-    for (let keys = read.wanted(); keys.length > 0; keys = read.wanted()) {
+    for (let keys = read.nextKeys(); keys.length > 0; keys = read.nextKeys()) {
       read.take(keys.map((key) => store.get(key)))
     }
   }

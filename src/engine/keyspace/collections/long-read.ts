@@ -11,10 +11,10 @@ import type { KeyRange } from '../keys.ts'
 import { RecordType } from '../records.ts'
 import type { Collection } from './collection.ts'
 import { eachEntry, HASH_ENTRY, readFieldRest, SET_ENTRY } from './entries.ts'
-import { placeOfRow, RowKind } from './row-keys.ts'
+import { parseRowKey, RowKind } from './row-keys.ts'
 
 /** Which parts of each entry the reply contains, and its type: map, set or array. */
-export interface Telling {
+export interface ReplyFormat {
   readonly type: '%' | '~' | '*'
   readonly names: boolean
   readonly values: boolean
@@ -23,71 +23,71 @@ export interface Telling {
 const NOTHING = Buffer.alloc(0)
 
 /** Throws a LongRead if the collection is too large for one time slice and the caller allows slicing. */
-export function unlessLong(context: CommandContext, collection: Collection, telling: Telling): void {
-  if (!context.takesTurns || collection.head.buckets <= context.collections.shape.turnRows) return
-  throw new LongRead(collection, telling, context)
+export function throwIfLongRead(context: CommandContext, collection: Collection, format: ReplyFormat): void {
+  if (!context.allowsSlicing || collection.head.buckets <= context.collections.shape.sliceRows) return
+  throw new LongRead(collection, format, context)
 }
 
 export class LongRead {
   readonly range: KeyRange
   /** The approximate size of the reply. */
   readonly bytes: number
-  readonly #telling: Telling
+  readonly #format: ReplyFormat
   readonly #isHash: boolean
   readonly #nowMs: number
   readonly #stampMs: number
   /** R12, as CommandContext.needsTick: an omitted field has expired by the read's time, but not by the stamp. */
   needsTick = false
-  readonly #pieces: Buffer[] = []
+  readonly #chunks: Buffer[] = []
   /** Maps a value row to the chunk reserved for it. Value rows sort after all buckets. */
   readonly #late = new Map<number, number>()
   #count = 0
 
   constructor(
     { type, rows, head }: Collection,
-    telling: Telling,
+    format: ReplyFormat,
     { nowMs, stampMs }: Pick<CommandContext, 'nowMs' | 'stampMs'>,
   ) {
     this.range = rows.range
     this.bytes = head.bytes + FRAME_BYTES * head.members
     this.#isHash = type === RecordType.hash
-    this.#telling = telling
+    this.#format = format
     this.#nowMs = nowMs
     this.#stampMs = stampMs
   }
 
   visit({ key, value }: Row): void {
-    const { kind, number } = placeOfRow(key)
+    const { kind, number } = parseRowKey(key)
     if (kind === RowKind.bucket) return this.#visitBucket(value)
-    const place = kind === RowKind.value ? this.#late.get(number) : undefined
-    if (place !== undefined) this.#pieces[place] = bulkReply(value)
+    const index = kind === RowKind.value ? this.#late.get(number) : undefined
+    if (index !== undefined) this.#chunks[index] = bulkReply(value)
   }
 
   reply(): Buffer {
     const header = new ReplyWriter(0)
-    header.header(this.#telling.type, this.#count)
-    return Buffer.concat([header.finish(), ...this.#pieces])
+    header.header(this.#format.type, this.#count)
+    return Buffer.concat([header.finish(), ...this.#chunks])
   }
 
   #visitBucket(entries: Buffer): void {
-    const { names, values } = this.#telling
+    const { names, values } = this.#format
     const form = this.#isHash ? HASH_ENTRY : SET_ENTRY
-    let piece = new ReplyWriter(2 * entries.length)
+    let chunk = new ReplyWriter(2 * entries.length)
     eachEntry(entries, form, (_entries, nameAt, nameEnd, end) => {
       const field = this.#isHash ? readFieldRest(entries.subarray(nameEnd, end)) : null
       if (field !== null && this.#hides(field.expiresAt)) return
       this.#count++
-      if (names) piece.bulk(entries, nameAt, nameEnd)
+      if (names) chunk.bulk(entries, nameAt, nameEnd)
       if (field === null || !values) return
       if (field.value.bytes !== null) {
-        piece.bulk(field.value.bytes)
+        chunk.bulk(field.value.bytes)
       } else {
-        this.#pieces.push(piece.finish(), NOTHING)
-        this.#late.set(field.value.row, this.#pieces.length - 1)
-        piece = new ReplyWriter(entries.length)
+        this.#chunks.push(chunk.finish(), NOTHING)
+        this.#late.set(field.value.row, this.#chunks.length - 1)
+        chunk = new ReplyWriter(entries.length)
       }
     })
-    this.#pieces.push(piece.finish())
+    this.#chunks.push(chunk.finish())
   }
 
   #hides(expiresAt: number): boolean {

@@ -2,16 +2,16 @@
 
 import type { Rows } from '../../state/rows.ts'
 import { readU48, writeU48 } from '../records.ts'
-import type { Head } from './head.ts'
+import type { CollectionHead } from './head.ts'
 import { removalKey } from './row-keys.ts'
 
 const MARK_SIZE = 14
 
 /** Marks for removal all rows of a collection id that no record refers to any more. */
-export function leaveAll(
+export function scheduleRemoval(
   rows: Rows,
   physicalDatabase: number,
-  head: Pick<Head, 'id' | 'rows'>,
+  head: Pick<CollectionHead, 'id' | 'rows'>,
   isExpiring = false,
 ): void {
   const mark = encodeMark({ rows: head.rows, kind: 0, number: 0, isExpiring })
@@ -19,7 +19,7 @@ export function leaveAll(
 }
 
 /** The progress of a removal: all rows before `kind` and `number` are gone. */
-export interface Mark {
+export interface RemovalMark {
   readonly rows: number
   readonly kind: number
   readonly number: number
@@ -27,7 +27,7 @@ export interface Mark {
   readonly isExpiring: boolean
 }
 
-export function encodeMark({ rows, kind, number, isExpiring }: Mark): Buffer {
+export function encodeMark({ rows, kind, number, isExpiring }: RemovalMark): Buffer {
   const out = Buffer.allocUnsafe(MARK_SIZE)
   writeU48(out, 0, rows)
   out[6] = kind
@@ -36,7 +36,7 @@ export function encodeMark({ rows, kind, number, isExpiring }: Mark): Buffer {
   return out
 }
 
-export function decodeMark(value: Buffer): Mark {
+export function decodeMark(value: Buffer): RemovalMark {
   return {
     rows: readU48(value, 0),
     kind: value[6] as number,

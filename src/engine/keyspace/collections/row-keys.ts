@@ -2,7 +2,7 @@
  * Storage keys of collection rows (keys.ts has those of records). The layout is final.
  *
  *   rows of a collection   database u32 BE | 0x02 | id u56 BE | kind u8 | number u48 BE
- *   removal marks          0 u32 | 0x40 | id u56 BE | database u32 BE                             removal.ts
+ *   removal marks          0 u32 | 0x40 | id u56 BE | database u32 BE                             collection-gc.ts
  *   field expiry index     0 u32 | 0x41 | time u64 BE | database u32 BE | id u56 BE | field       no value
  */
 
@@ -32,7 +32,7 @@ export function rowKey(prefix: ByteString, kind: number, number: number): ByteSt
 }
 
 /** The inverse of rowKey(). */
-export function placeOfRow(key: ByteString): { kind: number; number: number } {
+export function parseRowKey(key: ByteString): { kind: number; number: number } {
   const at = COLLECTION_SIZE
   const high = key.charCodeAt(at + 1) * 2 ** 8 + key.charCodeAt(at + 2)
   return { kind: key.charCodeAt(at), number: high * 2 ** 32 + readBigEndian32(key, at + 3) }

@@ -13,10 +13,10 @@ import { Databases } from '../databases.ts'
 import { RecordType } from '../records.ts'
 import { Collection } from './collection.ts'
 import { CollectionIds } from './collection-ids.ts'
-import type { EntryPlace } from './entries.ts'
-import { drawAny, drawDifferent } from './sampling.ts'
+import type { EntrySpan } from './entries.ts'
+import { drawAny, drawDistinct } from './sampling.ts'
 
-const SHAPE = { smallBytes: 60, splitBytes: 48, joinBytes: 16, entryBytes: 32, turnRows: 8 }
+const SHAPE = { smallBytes: 60, splitBytes: 48, joinBytes: 16, entryBytes: 32, sliceRows: 8 }
 
 /** A set of the numbers below `count`, and a minimal context for sampling. */
 function setOf(count: number): { context: CommandContext; set: Collection } {
@@ -37,11 +37,11 @@ function setOf(count: number): { context: CommandContext; set: Collection } {
   return { context, set }
 }
 
-function numberOf({ entries, nameAt, nameEnd }: EntryPlace): number {
+function numberOf({ entries, nameAt, nameEnd }: EntrySpan): number {
   return Number(entries.toString('latin1', nameAt, nameEnd))
 }
 
-const isEven = (one: EntryPlace): boolean => numberOf(one) % 2 === 0
+const isEven = (one: EntrySpan): boolean => numberOf(one) % 2 === 0
 
 test('different members are as many as wanted, each about as often', () => {
   for (const count of [5, 200]) {
@@ -50,7 +50,7 @@ test('different members are as many as wanted, each about as often', () => {
     const times = new Array<number>(count).fill(0)
     for (const wanted of [1, 3, 4, count - 1]) {
       for (let round = 0; round < 200; round++) {
-        const drawn = drawDifferent(context, set, wanted).map(numberOf)
+        const drawn = drawDistinct(context, set, wanted).map(numberOf)
         assert.equal(new Set(drawn).size, wanted)
         for (const number of drawn) times[number] = (times[number] as number) + 1
       }
@@ -62,8 +62,8 @@ test('different members are as many as wanted, each about as often', () => {
 
 test('when more are wanted than there are, all come in their order', () => {
   const { context, set } = setOf(5)
-  assert.deepEqual(drawDifferent(context, set, 9).map(numberOf), [0, 1, 2, 3, 4])
-  assert.deepEqual(drawDifferent(context, set, 9, isEven).map(numberOf), [0, 2, 4])
+  assert.deepEqual(drawDistinct(context, set, 9).map(numberOf), [0, 1, 2, 3, 4])
+  assert.deepEqual(drawDistinct(context, set, 9, isEven).map(numberOf), [0, 2, 4])
 })
 
 test('what is passed over does not come, and where nothing is left there is an end', () => {
@@ -73,16 +73,16 @@ test('what is passed over does not come, and where nothing is left there is an e
       const some = drawAny(context, set, wanted, isEven)
       assert.equal(some.length, wanted)
       assert.ok(some.every(isEven))
-      assert.ok(drawDifferent(context, set, wanted, isEven).every(isEven))
-      const isLast = (one: EntryPlace): boolean => numberOf(one) === count - 1
+      assert.ok(drawDistinct(context, set, wanted, isEven).every(isEven))
+      const isLast = (one: EntrySpan): boolean => numberOf(one) === count - 1
       assert.deepEqual(new Set(drawAny(context, set, wanted, isLast).map(numberOf)), new Set([count - 1]))
-      assert.deepEqual(drawDifferent(context, set, wanted, isLast).map(numberOf), [count - 1])
+      assert.deepEqual(drawDistinct(context, set, wanted, isLast).map(numberOf), [count - 1])
       assert.deepEqual(
         drawAny(context, set, wanted, () => false),
         [],
       )
       assert.deepEqual(
-        drawDifferent(context, set, wanted, () => false),
+        drawDistinct(context, set, wanted, () => false),
         [],
       )
     }

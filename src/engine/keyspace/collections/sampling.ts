@@ -8,14 +8,14 @@ import type { CommandContext } from '../../context.ts'
 import { CommandAborted } from '../../state/abort.ts'
 import { PRICE } from '../../state/work.ts'
 import type { Collection } from './collection.ts'
-import type { EntryPlace } from './entries.ts'
+import type { EntrySpan } from './entries.ts'
 
 /** With more members than this per requested one, they are drawn singly. Otherwise all members are scanned. */
 const MEMBERS_PER_DRAWN = 32
 /** After this many consecutive rounds without a hit, most members must be hidden, so all are scanned instead. */
-const VAIN_ROUNDS = 16
+const EMPTY_ROUNDS_MAX = 16
 /** The heap that an EntrySpan takes. */
-const PLACE_BYTES = 64
+const SPAN_BYTES = 64
 
 /** The lowest valid count. */
 export const COUNT_MIN = 1n - 2n ** 63n
@@ -35,7 +35,7 @@ export function countDraws({ work }: CommandContext, count: number): void {
   work.entries(count)
 }
 
-type IsThere = (one: EntryPlace) => boolean
+type IsThere = (one: EntrySpan) => boolean
 
 /**
  * Draws `count` members with replacement, in random order. Members that `isThere` rejects are skipped, and the result
@@ -46,24 +46,24 @@ export function drawAny(
   collection: Collection,
   count: number,
   isThere: IsThere = () => true,
-): EntryPlace[] {
+): EntrySpan[] {
   countDraws(context, count)
   const found = drawWhile(context, collection, count, isThere)
   if (found.length === count) return found
   const all = allOf(collection, isThere)
   while (all.length > 0 && found.length < count) {
-    found.push(all[context.draw() % all.length] as EntryPlace)
+    found.push(all[context.draw() % all.length] as EntrySpan)
   }
   return found
 }
 
 /** Draws `count` distinct members. If there are no more than that, returns all of them in their stored order. */
-export function drawDifferent(
+export function drawDistinct(
   context: CommandContext,
   collection: Collection,
   count: number,
   isThere: IsThere = () => true,
-): EntryPlace[] {
+): EntrySpan[] {
   if (MEMBERS_PER_DRAWN * count < collection.head.members) {
     const seen = new Set<string>()
     const found = drawWhile(context, collection, count, (one) => {
@@ -73,10 +73,10 @@ export function drawDifferent(
     if (found.length === count) return found
   }
   const all = allOf(collection, isThere)
-  let wanted = Math.min(count, all.length)
+  let remaining = Math.min(count, all.length)
   return all.filter((_, i) => {
-    const isTaken = (context.draw() / 2 ** 32) * (all.length - i) < wanted
-    if (isTaken) wanted--
+    const isTaken = (context.draw() / 2 ** 32) * (all.length - i) < remaining
+    if (isTaken) remaining--
     return isTaken
   })
 }
@@ -87,23 +87,23 @@ function drawWhile(
   { names }: Collection,
   count: number,
   takes: IsThere,
-): EntryPlace[] {
-  const found: EntryPlace[] = []
-  for (let vain = 0; found.length < count && vain < VAIN_ROUNDS; vain++) {
+): EntrySpan[] {
+  const found: EntrySpan[] = []
+  for (let emptyRounds = 0; found.length < count && emptyRounds < EMPTY_ROUNDS_MAX; emptyRounds++) {
     names.draw(count - found.length, context.draw, (entries, nameAt, nameEnd, end) => {
       const one = { entries, nameAt, nameEnd, end }
       if (!takes(one)) return
       found.push(one)
-      vain = -1
+      emptyRounds = -1
     })
   }
   return found
 }
 
-function allOf({ head, names, work }: Collection, isThere: IsThere): EntryPlace[] {
-  work.gather(head.members, PLACE_BYTES)
+function allOf({ head, names, work }: Collection, isThere: IsThere): EntrySpan[] {
+  work.gather(head.members, SPAN_BYTES)
   work.charge(head.members * PRICE.object)
-  const all: EntryPlace[] = []
+  const all: EntrySpan[] = []
   names.each((entries, nameAt, nameEnd, end) => {
     const one = { entries, nameAt, nameEnd, end }
     if (isThere(one)) all.push(one)

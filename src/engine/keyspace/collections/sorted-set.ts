@@ -9,8 +9,8 @@ import { PRICE } from '../../state/work.ts'
 import { RecordType } from '../records.ts'
 import { Collection, openCollection } from './collection.ts'
 import { encodeEntry, findScored, nameIn, scoreBytes, scoreOf, textSize, writeText } from './entries.ts'
-import type { Head } from './head.ts'
-import type { Order } from './order.ts'
+import type { CollectionHead } from './head.ts'
+import type { OrderedCollection } from './ordered-collection.ts'
 
 /** Returning false stops the iteration. */
 export type VisitMember = (member: Buffer, score: number) => unknown
@@ -20,7 +20,7 @@ const SCORE_SIZE = 8
 const INDEXED_FROM = 32
 /** Fewer members may miss one by one, which costs less than a second tree descent for each. */
 const LEAVES_FROM = 8
-const BEHIND = Buffer.from([0])
+const ZERO_BYTE = Buffer.from([0])
 
 /** The sorted set at `key`, null when there is none, or the error reply for a key of another type. */
 export function openSortedSet(context: CommandContext, key: Buffer): SortedSet | null | Buffer {
@@ -36,8 +36,8 @@ export function newSortedSet(context: CommandContext, key: Buffer): SortedSet {
 export class SortedSet {
   readonly collection: Collection
   readonly #context: CommandContext
-  readonly #head: Head
-  readonly #order: Order
+  readonly #head: CollectionHead
+  readonly #order: OrderedCollection
   /** The scores of a small set, indexed once there are many lookups. */
   #known: Map<ByteString, number> | null = null
 
@@ -69,13 +69,13 @@ export class SortedSet {
    */
   needLeaves(
     members: readonly Buffer[],
-    scoreAfter: (before: number | null, place: number) => number | null,
+    scoreAfter: (before: number | null, index: number) => number | null,
   ): void {
     if (this.#head.root === 0 || members.length < LEAVES_FROM) return
     this.#context.work.objects(members.length)
-    const keys = members.flatMap((member, place) => {
+    const keys = members.flatMap((member, index) => {
       const before = this.scoreOf(member)
-      const after = scoreAfter(before, place)
+      const after = scoreAfter(before, index)
       return before === after
         ? []
         : [before, after].flatMap((one) => (one === null ? [] : keyOf(member, one)))
@@ -106,7 +106,7 @@ export class SortedSet {
     else this.#context.work.entries(1)
     this.#known?.set(toByteString(member), scoreOf(bytes, 0))
     this.#order.add(entryOf(member, bytes))
-    this.#growOut()
+    this.#spillToRows()
     return before
   }
 
@@ -116,7 +116,7 @@ export class SortedSet {
     this.#context.work.allocate(2 * members.reduce((sum, { member }) => sum + member.length, 0))
     const entries = members.map(({ member, score }) => entryOf(member, scoreBytes(score)))
     this.#order.fill(Buffer.concat(entries), members.length)
-    this.#growOut()
+    this.#spillToRows()
   }
 
   /** Returns the member's score, or null if it was absent. */
@@ -153,7 +153,7 @@ export class SortedSet {
   countBelowMember(member: Buffer, isInclusive: boolean): number {
     if (this.length === 0) return 0
     const score = this.#order.entryAt(0).subarray(0, SCORE_SIZE)
-    return this.#order.countBelow(Buffer.concat([score, member, ...(isInclusive ? [BEHIND] : [])]))
+    return this.#order.countBelow(Buffer.concat([score, member, ...(isInclusive ? [ZERO_BYTE] : [])]))
   }
 
   /** Visits at most `count` members forwards from `rank`. Nothing may change meanwhile. */
@@ -169,8 +169,8 @@ export class SortedSet {
     const to = Math.min(rank + count, this.length)
     if (to <= rank) return
     this.#known = null
-    const { anewFrom } = this.#context.collections.shape
-    if (to - rank >= anewFrom && to - rank >= this.length / 2) return this.#keepAnew(rank, to)
+    const { rebuildFrom } = this.#context.collections.shape
+    if (to - rank >= rebuildFrom && to - rank >= this.length / 2) return this.#rebuildWithout(rank, to)
     if (this.#head.entries === null) {
       this.#context.work.objects(to - rank)
       const members: Buffer[] = []
@@ -187,12 +187,12 @@ export class SortedSet {
     return this.collection.save(expiresAt)
   }
 
-  saveFewer(event: string): void {
-    this.collection.saveFewer(event)
+  saveAfterRemoval(event: string): void {
+    this.collection.saveAfterRemoval(event)
   }
 
   /** Deletes ranks [from, to) by rebuilding the rest under a new id. */
-  #keepAnew(from: number, to: number): void {
+  #rebuildWithout(from: number, to: number): void {
     this.#context.work.objects(this.length - (to - from))
     const stays: Buffer[] = []
     const keep = (entries: Buffer, at: number, end: number) => stays.push(entries.subarray(at, end))
@@ -200,11 +200,11 @@ export class SortedSet {
     this.#order.each(to, this.length - to, keep)
     this.collection.clear()
     this.#order.fill(Buffer.concat(stays), stays.length)
-    this.#growOut()
+    this.#spillToRows()
   }
 
   /** Moves a set that has outgrown its record into rows. */
-  #growOut(): void {
+  #spillToRows(): void {
     const { small } = this.#order
     if (this.#head.entries === null || small.length <= this.#context.collections.shape.smallBytes) return
     this.#context.work.charge(this.length * 3 * PRICE.object)

@@ -3,15 +3,15 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { readU64 } from '../../../lib/bytes.ts'
-import { TablePlaces } from '../../../sql/rows/places.ts'
+import { TableKeyspace } from '../../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import { encodeSchemaChange, type SchemaChange } from '../../../sql/schema/schema-change.ts'
 import { EngineClient } from '../../../testing/engine/engine-client.ts'
 import { tableOf } from '../../../testing/sql/tables.ts'
 import { internalCommands } from '../../commands/command-table.ts'
 import { encodeStorageChange, type StorageChange } from './commands.ts'
-import { type Archive, type Job, OUTDATED } from './definitions.ts'
-import { ALL_LEFT, decodeFile, encodeStep, type FileFacts, type JobStep } from './job-steps.ts'
+import { type ExportDirectory, OUTDATED, type TableJob } from './definitions.ts'
+import { ALL_REMAIN, decodeFile, type ExportFileInfo, encodeStep, type JobStep } from './job-steps.ts'
 
 const STATS = {
   bytes: 9,
@@ -41,12 +41,12 @@ class Flushes {
     return this.client.engine.tables
   }
 
-  get job(): Job {
-    return this.tables.cold.jobs.at(-1) as Job
+  get job(): TableJob {
+    return this.tables.parquet.jobs.at(-1) as TableJob
   }
 
-  get archive(): Archive {
-    return this.tables.cold.archiveOf(this.id) as Archive
+  get archive(): ExportDirectory {
+    return this.tables.parquet.directoryOf(this.id) as ExportDirectory
   }
 
   writeRows(): void {
@@ -81,7 +81,7 @@ class Flushes {
   }
 
   enter(number: number, changes = -1): number {
-    const file: FileFacts = { ...STATS, number }
+    const file: ExportFileInfo = { ...STATS, number }
     return this.step({
       kind: 'enter',
       job: this.job.number,
@@ -89,7 +89,7 @@ class Flushes {
       seq: 6,
       changes,
       holders: ['a', 'b'],
-      left: ALL_LEFT,
+      left: ALL_REMAIN,
     })
   }
 
@@ -129,18 +129,18 @@ describe('flushes in the log', () => {
     assert.ok(second > first)
     flushes.writeRows()
     assert.equal(flushes.begin(), second)
-    const { cold } = flushes.tables
-    assert.deepEqual([cold.flushOf(flushes.id)?.number, cold.nextFlush?.number], [first, first])
+    const { parquet } = flushes.tables
+    assert.deepEqual([parquet.flushOf(flushes.id)?.number, parquet.nextFlush?.number], [first, first])
     const end = { kind: 'end', job: first, file: -1, state: 'cancelled', message: '' } as const
     assert.equal(flushes.step(end), 1)
     assert.deepEqual(
-      [cold.flushOf(flushes.id)?.number, cold.lastFlushOf(flushes.id)?.number],
+      [parquet.flushOf(flushes.id)?.number, parquet.lastFlushOf(flushes.id)?.number],
       [second, second],
     )
     flushes.take('a')
     assert.equal(flushes.enter(1, 4), 1)
     assert.equal(flushes.end(), 1)
-    assert.deepEqual([cold.nextFlush, flushes.begin()], [null, 0])
+    assert.deepEqual([parquet.nextFlush, flushes.begin()], [null, 0])
   })
 
   test('are wanted again when the columns of the table change, also under a flush', () => {
@@ -178,7 +178,7 @@ describe('flushes in the log', () => {
       seq: 6,
       changes: 1,
       holders: [],
-      left: ALL_LEFT,
+      left: ALL_REMAIN,
     } as const
     assert.equal(flushes.step(entry), 1)
     assert.equal(flushes.step({ kind: 'end', job: second, file: -1, state: 'completed', message: '' }), 1)
@@ -202,7 +202,7 @@ describe('flushes in the log', () => {
     assert.equal(flushes.enter(2, 1), 1)
     assert.equal(flushes.enter(2, 1), 0)
     const { store } = flushes.client
-    const rows = [0, 1, 2].map((number) => store.get(TablePlaces.ofRecord(flushes.id, '').file(number)))
+    const rows = [0, 1, 2].map((number) => store.get(TableKeyspace.ofRecord(flushes.id, '').file(number)))
     assert.deepEqual(
       rows.map((row) => (row === null ? -1 : decodeFile(row).number)),
       [-1, 1, 2],
@@ -218,7 +218,7 @@ describe('flushes in the log', () => {
       tables: [{ id: flushes.id, before: 1, after: before, isEmptied: true, isEmpty: false }],
     })
     assert.deepEqual([flushes.job.kind, flushes.job.state], ['cleanup', 'running'])
-    const [flush] = flushes.tables.cold.jobs
+    const [flush] = flushes.tables.parquet.jobs
     assert.equal(flush?.state, 'cancelled')
     const { id } = flushes.tables.catalogue.table('app', 't') ?? { id: 0 }
     Object.assign(flushes, { id })
@@ -241,7 +241,7 @@ describe('flushes in the log', () => {
       files: 1,
       rows: 1,
     }
-    flushes.tables.cold.putArchive({ ...archive, changes: 0, createdMs: 0, updatedMs: 0 })
+    flushes.tables.parquet.putDirectory({ ...archive, changes: 0, createdMs: 0, updatedMs: 0 })
     flushes.begin()
     flushes.take('a')
     assert.equal(flushes.archive.folder, 'app/t-2')
@@ -250,15 +250,15 @@ describe('flushes in the log', () => {
 
 test('a storage changes when it is what the change was made from, and stays while a table names it', () => {
   const flushes = new Flushes()
-  const { cold } = flushes.tables
+  const { parquet } = flushes.tables
   const apply = (change: StorageChange): number => flushes.write('changeStorage', encodeStorageChange(change))
-  const local = cold.storage('local')
+  const local = parquet.storage('local')
   assert.ok(local !== null)
   const storage = { ...local, name: 'cold' }
   assert.equal(apply({ storage, isRemoved: false, replacedMs: 0 }), 1)
   assert.equal(apply({ storage, isRemoved: false, replacedMs: 0 }), 0)
-  const { updatedMs } = cold.storage('COLD') ?? { updatedMs: 0 }
+  const { updatedMs } = parquet.storage('COLD') ?? { updatedMs: 0 }
   assert.equal(apply({ storage, isRemoved: true, replacedMs: updatedMs }), 1)
-  assert.equal(cold.storage('cold'), null)
+  assert.equal(parquet.storage('cold'), null)
   assert.equal(apply({ storage: local, isRemoved: true, replacedMs: local.updatedMs }), 0)
 })

@@ -9,8 +9,8 @@ import { internalCommand } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { SQL_LEVEL } from '../../level.ts'
 import { applyStep } from './apply-step.ts'
-import { readStorage, writeStorage } from './cold-codec.ts'
 import { ONLY_DUE, OUTDATED, type StorageDefinition } from './definitions.ts'
+import { readStorage, writeStorage } from './export-codec.ts'
 import { decodeStep } from './job-steps.ts'
 import { OwnerRecords } from './owner-records.ts'
 
@@ -37,18 +37,18 @@ const changeStorage = internalCommand(36, 'internal|storage', {
   level: SQL_LEVEL,
   summary: 'Makes, changes or removes a storage.',
   execute: (context, args) => {
-    const { cold, catalogue } = context.tables
+    const { parquet, catalogue } = context.tables
     const reader = new ByteReader(args[0] as Buffer)
     const isRemoved = reader.u8() === 1
     const replacedMs = reader.u64()
     const storage = readStorage(reader)
-    const before = cold.storage(storage.name)
+    const before = parquet.storage(storage.name)
     if ((before?.updatedMs ?? 0) !== replacedMs) return integerReply(0)
     if (isRemoved && tablesIn(catalogue, storage.name) > 0) return integerReply(0)
     // The time serves as a version, so it must increase even within one millisecond.
     const updatedMs = Math.max(context.stampMs, replacedMs + 1)
-    if (isRemoved) cold.removeStorage(storage.name)
-    else cold.putStorage({ ...storage, createdMs: before?.createdMs ?? updatedMs, updatedMs })
+    if (isRemoved) parquet.removeStorage(storage.name)
+    else parquet.putStorage({ ...storage, createdMs: before?.createdMs ?? updatedMs, updatedMs })
     return integerReply(1)
   },
 })
@@ -83,38 +83,38 @@ const beginFlushes = internalCommand(37, 'internal|flush', {
 
 function beginFlush(context: CommandContext, tableId: number, isOnlyDue: boolean): number {
   const { tables, stampMs } = context
-  const { cold, catalogue } = tables
+  const { parquet, catalogue } = tables
   const table = catalogue.tableById(tableId)
   if (table === null) return 0
   const changes = tables.changesOf(tableId)
-  const last = cold.lastFlushOf(tableId)
+  const last = parquet.lastFlushOf(tableId)
   // A queued flush will export whatever exists when it starts.
   if (last !== null && (isOnlyDue || last.changes === changes)) return last.number
   if (last?.state === 'queued') {
-    if (last.changes === ONLY_DUE) cold.putJob({ ...last, changes: 0 }, stampMs)
+    if (last.changes === ONLY_DUE) parquet.putJob({ ...last, changes: 0 }, stampMs)
     return last.number
   }
   if (last === null && isWritten(context, table, changes)) return 0
   const { namespace, name } = table
   const job = { kind: 'flush', state: 'queued', tableId, namespace, table: name, folder: '' } as const
-  const { number } = cold.addJob(job, stampMs)
-  if (isOnlyDue) cold.putJob({ ...must(cold.job(number), 'new job'), changes: ONLY_DUE }, stampMs)
+  const { number } = parquet.addJob(job, stampMs)
+  if (isOnlyDue) parquet.putJob({ ...must(parquet.job(number), 'new job'), changes: ONLY_DUE }, stampMs)
   return number
 }
 
 function isWritten(
-  { tables: { cold }, rows }: CommandContext,
+  { tables: { parquet }, rows }: CommandContext,
   table: TableDefinition,
   changes: number,
 ): boolean {
   const { id } = table
-  if (cold.unwritten(id, changes) === 0) return true
-  const archive = cold.archiveOf(id)
-  if (table.kind !== 'user' || archive === null || archive.changes === OUTDATED) return false
+  if (parquet.unwritten(id, changes) === 0) return true
+  const directory = parquet.directoryOf(id)
+  if (table.kind !== 'user' || directory === null || directory.changes === OUTDATED) return false
   // Flushes by policy go owner by owner and do not update the table's count.
   const { from, to } = new OwnerRecords(id).range('unwritten')
   if (rows.range(from, to, 1, 0).length > 0) return false
-  cold.putArchive({ ...archive, changes })
+  parquet.putDirectory({ ...directory, changes })
   return true
 }
 
@@ -128,4 +128,4 @@ const stepJob = internalCommand(38, 'internal|job', {
   execute: (context, args) => integerReply(applyStep(context, decodeStep(args[0] as Buffer)) ? 1 : 0),
 })
 
-export const coldCommands = { changeStorage, beginFlushes, stepJob }
+export const exportCommands = { changeStorage, beginFlushes, stepJob }

@@ -17,14 +17,14 @@ export interface StorageDefinition {
   readonly updatedMs: number
 }
 
-export type JobState = 'queued' | 'running' | 'completed' | 'failed' | 'cancelled' | 'skipped'
+export type TableJobState = 'queued' | 'running' | 'completed' | 'failed' | 'cancelled' | 'skipped'
 
-export interface Job {
+export interface TableJob {
   /** Increases from job to job. jobId() derives the job's name from it. */
   readonly number: number
   /** schema: validates existing rows for the pending change of a table (Q18). */
   readonly kind: 'flush' | 'cleanup' | 'schema'
-  readonly state: JobState
+  readonly state: TableJobState
   readonly tableId: number
   /** The names when the job began. */
   readonly namespace: string
@@ -53,8 +53,10 @@ export interface Job {
 }
 
 /** The export directory of a table, and what its files hold. It outlives the table, so file numbers are not reused. */
-export interface Archive {
-  /** Relative to the storage root. For a USER table it contains {userId}, which stands for each owner (folders.ts). */
+export interface ExportDirectory {
+  /**
+   * Relative to the storage root. For a USER table it contains {userId}, which stands for each owner (directories.ts).
+   */
   readonly folder: string
   readonly storage: string
   /** 0 = the table is gone. */
@@ -87,7 +89,7 @@ export const ONLY_DUE = Number.MAX_SAFE_INTEGER - 1
 const PREFIXES = { flush: 'FL', cleanup: 'CL', schema: 'SC' } as const
 const ID = /^(FL|CL|SC)-([0-9a-f]{12})$/
 
-export function jobId({ kind, number }: Pick<Job, 'kind' | 'number'>): string {
+export function jobId({ kind, number }: Pick<TableJob, 'kind' | 'number'>): string {
   return `${PREFIXES[kind]}-${number.toString(16).padStart(12, '0')}`
 }
 
@@ -97,6 +99,6 @@ export function jobNumber(id: string): number {
   return match === null ? -1 : Number.parseInt(match[2] ?? '', 16)
 }
 
-export function isUnfinished({ state }: Pick<Job, 'state'>): boolean {
+export function isUnfinished({ state }: Pick<TableJob, 'state'>): boolean {
   return state === 'queued' || state === 'running'
 }

@@ -1,14 +1,14 @@
 /** Schema compatibility of Parquet files: whether those written before an ALTER TABLE are still right for readers. */
 import { isSameType } from '../../../sql/expression/coerce.ts'
-import { livingColumns, type TableDefinition } from '../../../sql/schema/definition.ts'
+import { liveColumns, type TableDefinition } from '../../../sql/schema/definition.ts'
 
 /**
  * A reader of old and new files matches columns by name, and reads NULL for a column that a file lacks. So a column may
  * be added if older rows have NULL in it. A dropped, renamed or retyped column would be read wrongly.
  */
-export function filesStillHold(before: TableDefinition, after: TableDefinition): boolean {
-  const known = new Map(livingColumns(before).map((column) => [column.id, column]))
-  for (const { id, name, type, initial } of livingColumns(after)) {
+export function filesStayValid(before: TableDefinition, after: TableDefinition): boolean {
+  const known = new Map(liveColumns(before).map((column) => [column.id, column]))
+  for (const { id, name, type, initial } of liveColumns(after)) {
     const column = known.get(id)
     if (column === undefined ? initial !== null : column.name !== name || !isSameType(column.type, type)) {
       return false

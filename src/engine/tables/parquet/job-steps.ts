@@ -4,10 +4,10 @@
  */
 import { ByteReader } from '../../../lib/byte-reader.ts'
 import { ByteWriter } from '../../../lib/byte-writer.ts'
-import type { JobState } from './definitions.ts'
+import type { TableJobState } from './definitions.ts'
 
 /** The metadata of a committed file. Its row in the store has the same encoding. */
-export interface FileFacts {
+export interface ExportFileInfo {
   readonly number: number
   readonly bytes: number
   /** CRC-32 of the whole file. */
@@ -22,7 +22,7 @@ export interface FileFacts {
 }
 
 /** Which of the previously committed files remain after a step. */
-export interface FilesLeft {
+export interface RemainingFiles {
   /** Files below this number are removed, since newer ones hold all live rows; 0 = none are removed. */
   readonly first: number
   /** The number of remaining files, and of their rows. */
@@ -30,7 +30,7 @@ export interface FilesLeft {
   readonly rows: number
 }
 
-export const ALL_LEFT: FilesLeft = { first: 0, files: 0, rows: 0 }
+export const ALL_REMAIN: RemainingFiles = { first: 0, files: 0, rows: 0 }
 
 /** The change to the files of one owner in a USER table. */
 export interface OwnerStep {
@@ -39,12 +39,12 @@ export interface OwnerStep {
   readonly before: number
   readonly unwritten: number
   /** Null: there was nothing to write. */
-  readonly file: FileFacts | null
+  readonly file: ExportFileInfo | null
   /** The `_seq` up to which the owner's changes are now exported. */
   readonly seq: number
   /** All of those unexported changes were written. */
   readonly isAll: boolean
-  readonly left: FilesLeft
+  readonly left: RemainingFiles
 }
 
 export type JobStep =
@@ -54,13 +54,13 @@ export type JobStep =
   | {
       readonly kind: 'enter'
       readonly job: number
-      readonly file: FileFacts
+      readonly file: ExportFileInfo
       /** The `_seq` up to which all changes are now exported. */
       readonly seq: number
       /** The table's change count if this file completes the flush; otherwise -1. */
       readonly changes: number
       readonly holders: readonly string[]
-      readonly left: FilesLeft
+      readonly left: RemainingFiles
     }
   /** Completes the flush without another file. */
   | {
@@ -69,7 +69,7 @@ export type JobStep =
       readonly file: number
       readonly seq: number
       readonly changes: number
-      readonly left: FilesLeft
+      readonly left: RemainingFiles
     }
   /** `file` is the file that the job was writing, or -1 for any. An empty `message` keeps the job's message. */
   | {
@@ -90,7 +90,7 @@ export type JobStep =
       readonly owners: readonly OwnerStep[]
     }
 
-export type EndState = Extract<JobState, 'completed' | 'failed' | 'cancelled' | 'skipped'>
+export type EndState = Extract<TableJobState, 'completed' | 'failed' | 'cancelled' | 'skipped'>
 
 /** The positions in these lists are part of the log format. */
 const KINDS = ['take', 'enter', 'none', 'end', 'owners'] as const
@@ -188,16 +188,16 @@ function readOwner(reader: ByteReader): OwnerStep {
   }
 }
 
-function writeLeft(writer: ByteWriter, { first, files, rows }: FilesLeft): void {
+function writeLeft(writer: ByteWriter, { first, files, rows }: RemainingFiles): void {
   for (const number of [first, files, rows]) writer.u64(number)
 }
 
-function readLeft(reader: ByteReader): FilesLeft {
+function readLeft(reader: ByteReader): RemainingFiles {
   return { first: reader.u64(), files: reader.u64(), rows: reader.u64() }
 }
 
 /** Format 1 of a file's row. */
-export function encodeFile(file: FileFacts): Buffer {
+export function encodeFile(file: ExportFileInfo): Buffer {
   const writer = new ByteWriter()
   writer.u8(1)
   const { number, bytes, checksum, rows, lowestSeq, highestSeq, schemaVersion, createdMs } = file
@@ -207,11 +207,11 @@ export function encodeFile(file: FileFacts): Buffer {
   return Buffer.from(writer.finish())
 }
 
-export function decodeFile(bytes: Buffer): FileFacts {
+export function decodeFile(bytes: Buffer): ExportFileInfo {
   return readFile(new ByteReader(bytes))
 }
 
-function readFile(reader: ByteReader): FileFacts {
+function readFile(reader: ByteReader): ExportFileInfo {
   reader.u8()
   return {
     number: reader.u64(),

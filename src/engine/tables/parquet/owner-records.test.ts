@@ -5,12 +5,12 @@ import { test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
 import { readU64 } from '../../../lib/bytes.ts'
 import { SeededRandom } from '../../../lib/random.ts'
-import { kinds, TablePlaces } from '../../../sql/rows/places.ts'
+import { kinds, TableKeyspace } from '../../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import { SqlEngine } from '../../../testing/engine/sql-engine.ts'
 import { internalCommands } from '../../commands/command-table.ts'
-import { ALL_LEFT, encodeStep, type FileFacts, type JobStep, type OwnerStep } from './job-steps.ts'
-import { OwnerRecords, ownerOfRecord, ownerPart, readCounts, readFolder } from './owner-records.ts'
+import { ALL_REMAIN, type ExportFileInfo, encodeStep, type JobStep, type OwnerStep } from './job-steps.ts'
+import { OwnerRecords, ownerOfRecord, ownerPart, readCounts, readOwnerDirectory } from './owner-records.ts'
 
 const USERS = ['ann', 'bob', 'ann2', 'a\0b']
 const FACTS = { bytes: 9, checksum: 8, lowestSeq: 1, schemaVersion: 1, createdMs: 5, stats: '{}' }
@@ -63,9 +63,9 @@ class Owners extends SqlEngine {
   stepOf(owner: string, number: number): OwnerStep {
     const { rows, unwritten } = this.countsOf(owner)
     const seq = this.engine.tables.lastSeq
-    const file: FileFacts = { ...FACTS, number, rows, highestSeq: seq }
-    const before = readFolder(this.get(this.records.folder(ownerPart(owner))))?.seq ?? 0
-    return { owner, before, unwritten, file, seq, isAll: true, left: ALL_LEFT }
+    const file: ExportFileInfo = { ...FACTS, number, rows, highestSeq: seq }
+    const before = readOwnerDirectory(this.get(this.records.folder(ownerPart(owner))))?.seq ?? 0
+    return { owner, before, unwritten, file, seq, isAll: true, left: ALL_REMAIN }
   }
 }
 
@@ -84,7 +84,7 @@ test('counts and lists follow the rows, also behind misses', () => {
     ]
     owners.as(user, texts[random.below(3)] as string)
     changes.set(user, (changes.get(user) ?? 0) + owners.engine.tables.changesOf(owners.table.id) - before)
-    const { from, to } = TablePlaces.of(owners.table, user).range(kinds.row)
+    const { from, to } = TableKeyspace.of(owners.table, user).range(kinds.row)
     const rows = owners.dump().filter(([key]) => key >= from && key < to).length
     assert.deepEqual(owners.countsOf(user), { rows, unwritten: changes.get(user) })
   }
@@ -109,19 +109,19 @@ test('a file counts only for who still has what it was made of', () => {
   assert.deepEqual(owners.countsOf('ann'), { rows: 3, unwritten: 1 })
   assert.deepEqual(owners.list('unwritten'), [...USERS].sort())
   // The owner's directory is ahead of the step, so nodes must delete the file.
-  const { changedFolders } = owners.engine.tables.cold
-  changedFolders.take()
+  const { changedDirectories } = owners.engine.tables.parquet
+  changedDirectories.take()
   assert.equal(enter(1, [{ ...first, unwritten: 0 }], -1), ':1\r\n')
   assert.deepEqual(
-    [...changedFolders.take().values()].flatMap((names) => [...names]),
+    [...changedDirectories.take().values()].flatMap((names) => [...names]),
     ['ann'],
   )
-  const later = others.map((step) => ({ ...step, file: { ...(step.file as FileFacts), number: 2 } }))
+  const later = others.map((step) => ({ ...step, file: { ...(step.file as ExportFileInfo), number: 2 } }))
   assert.equal(enter(2, later, owners.engine.tables.changesOf(owners.table.id)), ':1\r\n')
   assert.deepEqual(owners.list('unwritten'), ['ann'])
-  const { files, rows } = owners.engine.tables.cold.archiveOf(owners.table.id) ?? { files: 0, rows: 0 }
+  const { files, rows } = owners.engine.tables.parquet.directoryOf(owners.table.id) ?? { files: 0, rows: 0 }
   assert.deepEqual([files, rows], [USERS.length, 2 * USERS.length])
-  const last = owners.engine.tables.cold.job(job)
+  const last = owners.engine.tables.parquet.job(job)
   assert.deepEqual([last?.files, last?.rows, last?.file], [4, 8, -1])
 })
 

@@ -14,18 +14,18 @@ import { ByteReader } from '../../../lib/byte-reader.ts'
 import { ByteWriter } from '../../../lib/byte-writer.ts'
 import { type ByteString, readU64, writeU64 } from '../../../lib/bytes.ts'
 import {
+  keySuffix,
   kinds,
   ownerIn,
-  ownPart,
-  type PlaceRange,
-  placeInTable,
-  TablePlaces,
-} from '../../../sql/rows/places.ts'
+  type StorageKeyRange,
+  stripTablePrefix,
+  TableKeyspace,
+} from '../../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Row } from '../../state/store.ts'
 
-export interface OwnerFolder {
+export interface OwnerDirectory {
   /** The owner's files are numbered from `first` on, with gaps, because all owners of a table share one counter. */
   readonly first: number
   readonly files: number
@@ -52,14 +52,14 @@ export const FILES_MAX = 1_000_000
 
 /** The metadata keys of one table. `owner` parameters are in key encoding: ownerPart(). */
 export class OwnerRecords {
-  readonly #places: TablePlaces
+  readonly #places: TableKeyspace
 
   constructor(tableId: number) {
-    this.#places = TablePlaces.ofRecord(tableId, '')
+    this.#places = TableKeyspace.ofRecord(tableId, '')
   }
 
   /** All records of a kind, in the order of their owners. */
-  range(kind: 'file' | 'folder' | 'counts' | 'unwritten' | 'due'): PlaceRange {
+  range(kind: 'file' | 'folder' | 'counts' | 'unwritten' | 'due'): StorageKeyRange {
     return this.#places.range(kinds[kind])
   }
 
@@ -84,18 +84,18 @@ export class OwnerRecords {
   }
 
   /** The files with numbers below `end`, or all files by default. */
-  files(owner: ByteString, end = 2 ** 32 - 1): PlaceRange {
+  files(owner: ByteString, end = 2 ** 32 - 1): StorageKeyRange {
     return { from: this.file(owner, 0), to: this.file(owner, end) }
   }
 }
 
 export function ownerPart(owner: string): ByteString {
-  return placeInTable(TablePlaces.ofRecord(0, owner).prefix)
+  return stripTablePrefix(TableKeyspace.ofRecord(0, owner).prefix)
 }
 
 /** The owner that a metadata row describes. */
-export function ownerOfRecord(place: ByteString): string {
-  return ownerIn(ownPart(place))
+export function ownerOfRecord(storageKey: ByteString): string {
+  return ownerIn(keySuffix(storageKey))
 }
 
 /** Counts changes to an owner's rows. `rowsChange` is the net change in their number. */
@@ -151,38 +151,44 @@ export function allUnwritten(
 }
 
 /** Tombstones after this `_seq` must be kept, because existing files or a running flush may hold the deleted rows. */
-export function writtenSeqOf({ rows, tables }: CommandContext, tableId: number, places: TablePlaces): number {
-  const folder = readFolder(rows.get(new OwnerRecords(tableId).folder(placeInTable(places.prefix))))
+export function writtenSeqOf(
+  { rows, tables }: CommandContext,
+  tableId: number,
+  places: TableKeyspace,
+): number {
+  const folder = readOwnerDirectory(
+    rows.get(new OwnerRecords(tableId).folder(stripTablePrefix(places.prefix))),
+  )
   if (folder !== null) return folder.seq
-  return tables.cold.flushOf(tableId)?.state === 'running' ? 0 : Number.MAX_SAFE_INTEGER
+  return tables.parquet.flushOf(tableId)?.state === 'running' ? 0 : Number.MAX_SAFE_INTEGER
 }
 
 /**
  * Schedules the removal of an owner's files on every node, because the owner's rows in the table are being purged. Call
  * it in the command that removes the last of them, or later.
  */
-export function forgetOwner({ rows, tables }: CommandContext, tableId: number, owner: string): void {
-  const { cold } = tables
+export function dropOwnerExports({ rows, tables }: CommandContext, tableId: number, owner: string): void {
+  const { parquet } = tables
   const records = new OwnerRecords(tableId)
   const part = ownerPart(owner)
   rows.need([records.folder(part), records.counts(part)])
-  const folder = readFolder(rows.get(records.folder(part)))
+  const folder = readOwnerDirectory(rows.get(records.folder(part)))
   if (folder === null && rows.get(records.counts(part)) === null) return
   const { from, to } = records.files(part)
   for (const { key } of rows.range(from, to, FILES_MAX, 0)) rows.putIndex(key, null)
-  for (const place of [
+  for (const storageKey of [
     records.folder(part),
     records.counts(part),
     records.unwritten(part),
     records.due(part),
   ])
-    rows.putIndex(place, null)
-  const archive = cold.archiveOf(tableId)
-  if (archive === null) return
+    rows.putIndex(storageKey, null)
+  const directory = parquet.directoryOf(tableId)
+  if (directory === null) return
   const { files: count, rows: held } = folder ?? { files: 0, rows: 0 }
-  const left = { files: archive.files - count, rows: archive.rows - held, version: archive.version + 1 }
-  cold.putArchive({ ...archive, ...left })
-  cold.changedFolders.add(archive.folder, owner)
+  const left = { files: directory.files - count, rows: directory.rows - held, version: directory.version + 1 }
+  parquet.putDirectory({ ...directory, ...left })
+  parquet.changedDirectories.add(directory.folder, owner)
 }
 
 export function readCounts(bytes: Buffer | null): OwnerCounts {
@@ -198,7 +204,7 @@ export function encodeCounts({ rows, unwritten }: OwnerCounts): Buffer {
   return bytes
 }
 
-export function readFolder(bytes: Buffer | null): OwnerFolder | null {
+export function readOwnerDirectory(bytes: Buffer | null): OwnerDirectory | null {
   if (bytes === null) return null
   const reader = new ByteReader(bytes)
   reader.u8()
@@ -213,7 +219,7 @@ export function readFolder(bytes: Buffer | null): OwnerFolder | null {
   }
 }
 
-export function encodeFolder(folder: OwnerFolder): Buffer {
+export function encodeOwnerDirectory(folder: OwnerDirectory): Buffer {
   const { first, files, rows, seq, version, createdMs, updatedMs } = folder
   const writer = new ByteWriter()
   writer.u8(FORMAT)

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { EngineClient, type Word } from '../../../testing/engine/engine-client.ts'
+import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
 import { script } from '../../../testing/engine/engine-script.ts'
 import { kvDelete, kvGet, kvPut, runKv } from '../../../testing/engine/kv-requests.ts'
 import { bytesIn } from '../../../testing/engine/sent-reply.ts'
@@ -27,7 +27,7 @@ function putsOf({ store }: EngineClient, run: () => void): number {
 
 function removeAll(client: EngineClient, ...keys: string[]): void {
   client.run('DEL', ...keys)
-  client.removeLeft()
+  client.runCollectionGc()
   assert.equal(client.store.size, 0)
 }
 
@@ -160,7 +160,7 @@ test('the KV command tells type and members, replaces, changes the expiry, delet
 })
 
 /** A large value of each type, of at least 100 rows. */
-const LARGE: Readonly<Record<string, readonly (readonly Word[])[]>> = {
+const LARGE: Readonly<Record<string, readonly (readonly TestArgument[])[]>> = {
   list: [['RPUSH', 'k', ...FIELDS]],
   zset: [['ZADD', 'k', ...FIELDS.flatMap((text, i) => (i % 2 === 0 ? [i, text] : []))]],
   stream: FIELDS.slice(0, 800).map((text, i) => ['XADD', 'k', `${i + 1}-0`, 'field', text]),

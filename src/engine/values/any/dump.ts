@@ -10,11 +10,11 @@ import { decodeHead, hasOrder } from '../../keyspace/collections/head.ts'
 import { anyExpiry, MILLISECOND_MS } from '../../keyspace/expiry-time.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
 import { COLLECTIONS_LEVEL, DUMP_12_LEVEL } from '../../level.ts'
-import type { Field } from '../hash/fields.ts'
+import type { HashField } from '../hash/fields.ts'
 import { STRING_BYTES_MAX, STRING_TOO_LONG } from '../string/strings.ts'
-import { DumpVersion, decodeDump, encodeDump, isDump } from './rdb/dump-form.ts'
+import { type FullValue, putCollection, readFullValue } from './full-value.ts'
+import { DumpVersion, decodeDump, encodeDump, isDump } from './rdb/dump-format.ts'
 import { DUMP_BYTE_PRICE } from './rdb/rdb-reader.ts'
-import { putCollection, readWhole, type Whole } from './whole.ts'
 
 const FIRST_OPTION = 3
 const FREQ_MAX = 255
@@ -51,19 +51,20 @@ export function dump(context: CommandContext, args: readonly Buffer[]): Buffer {
   const key = args[0] as Buffer
   const record = context.read(key)
   if (record === null) return NULL_REPLY
-  const bytes = bytesToTell(record)
+  const bytes = estimatedDumpBytes(record)
   if (bytes > limits.requestBytes) return tooLarge(record)
   context.scannedBytes += bytes * CHECKSUM_WEIGHT
   context.work.hold(2 * bytes)
   context.work.charge(bytes * DUMP_BYTE_PRICE)
-  const whole = readWhole(context, key, record)
+  const fullValue = readFullValue(context, key, record)
   const toWall = (ms: number): number => context.wallTime.toWall(ms)
-  const told: Whole = whole.type === 'hash' ? { ...whole, fields: timed(whole.fields, toWall) } : whole
+  const dumped: FullValue =
+    fullValue.type === 'hash' ? { ...fullValue, fields: mapExpiryTimes(fullValue.fields, toWall) } : fullValue
   const stringVersion = context.engineLevel >= COLLECTIONS_LEVEL ? DumpVersion.plain : DumpVersion.strings
-  return bulkReply(encodeDump(told, stringVersion))
+  return bulkReply(encodeDump(dumped, stringVersion))
 }
 
-function bytesToTell({ type, value }: KeyRecord): number {
+function estimatedDumpBytes({ type, value }: KeyRecord): number {
   if (type === RecordType.string) return value.length
   const { bytes, members } = decodeHead(type, value)
   return bytes + ENTRY_BYTES * members
@@ -81,13 +82,13 @@ export function restore(context: CommandContext, args: readonly Buffer[]): Buffe
   if (ms < 0) return INVALID_TTL
   context.work.charge(payload.length * DUMP_BYTE_PRICE)
   if (!isDump(payload, context.engineLevel >= DUMP_12_LEVEL ? 12 : 11)) return WRONG_PAYLOAD
-  const whole = decodeDump(payload, context.engineLevel, context.work)
-  if (Buffer.isBuffer(whole)) return whole
-  if (whole.type === 'string' && whole.value.length > STRING_BYTES_MAX) return STRING_TOO_LONG
+  const fullValue = decodeDump(payload, context.engineLevel, context.work)
+  if (Buffer.isBuffer(fullValue)) return fullValue
+  if (fullValue.type === 'string' && fullValue.value.length > STRING_BYTES_MAX) return STRING_TOO_LONG
   const fromMs = options.absolute ? context.wallTime.offsetMs : context.nowMs
   const expiresAt = ms === 0 ? 0 : anyExpiry(ms, MILLISECOND_MS, fromMs)
   if (expiresAt === null) return invalidExpireTime(context.spec)
-  const left = withoutDue(context, whole)
+  const left = withoutExpiredFields(context, fullValue)
   if (left === null || (expiresAt !== 0 && expiresAt <= context.nowMs)) {
     if (context.remove(key)) context.notify('g', 'del', key)
     return OK_REPLY
@@ -100,14 +101,16 @@ export function restore(context: CommandContext, args: readonly Buffer[]): Buffe
 }
 
 /** Converts field expiry times to log time and drops expired fields. Returns null if none remain. */
-function withoutDue({ wallTime, nowMs }: CommandContext, whole: Whole): Whole | null {
-  if (whole.type !== 'hash') return whole
+function withoutExpiredFields({ wallTime, nowMs }: CommandContext, fullValue: FullValue): FullValue | null {
+  if (fullValue.type !== 'hash') return fullValue
   const toLog = (ms: number): number => Math.min(wallTime.toLog(ms), FIELD_TIME_MAX)
-  const fields = timed(whole.fields, toLog).filter(({ expiresAt }) => expiresAt === 0 || expiresAt > nowMs)
-  return fields.length === 0 ? null : { ...whole, fields }
+  const fields = mapExpiryTimes(fullValue.fields, toLog).filter(
+    ({ expiresAt }) => expiresAt === 0 || expiresAt > nowMs,
+  )
+  return fields.length === 0 ? null : { ...fullValue, fields }
 }
 
-function timed(fields: readonly Field[], change: (ms: number) => number): readonly Field[] {
+function mapExpiryTimes(fields: readonly HashField[], change: (ms: number) => number): readonly HashField[] {
   return fields.map((field) => {
     return field.expiresAt === 0 ? field : { ...field, expiresAt: change(field.expiresAt) }
   })

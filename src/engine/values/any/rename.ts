@@ -8,7 +8,7 @@ import { decodeHead, hasOrder, membersOf } from '../../keyspace/collections/head
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
 import { CommandAborted } from '../../state/abort.ts'
 import { LEGACY_ENTRY_BYTES } from '../../state/rows.ts'
-import { putCollection, readWhole } from './whole.ts'
+import { putCollection, readFullValue } from './full-value.ts'
 
 const FIRST_OPTION = 2
 const NO_SUCH_KEY = errorReply('ERR no such key')
@@ -107,12 +107,13 @@ function putInto(
   if (hasOrder(record.type) && decodeHead(record.type, record.value).bytes > LEGACY_ENTRY_BYTES) {
     throw new CommandAborted(TOO_LARGE)
   }
-  const whole = readWhole(context, source, record)
+  const fullValue = readFullValue(context, source, record)
   context.within(database, () => {
     if (isTaken) context.notify('n', 'new', key)
-    if (whole.type === 'string')
-      context.put(key, record.type, whole.value, record.expiresAt, record.contentType)
-    else putCollection(context, key, whole, record.expiresAt, decodeHead(record.type, record.value).encoding)
+    if (fullValue.type === 'string')
+      context.put(key, record.type, fullValue.value, record.expiresAt, record.contentType)
+    else
+      putCollection(context, key, fullValue, record.expiresAt, decodeHead(record.type, record.value).encoding)
   })
   return true
 }

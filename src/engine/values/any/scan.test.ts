@@ -3,14 +3,14 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { SeededRandom } from '../../../lib/random.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { EngineClient, type Word } from '../../../testing/engine/engine-client.ts'
+import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
 import { LEASES_LEVEL } from '../../level.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
-import { CURSOR_END, encodePlace } from './scan.ts'
+import { CURSOR_END, encodeRandomStart } from './scan.ts'
 
 /** Runs SCAN to completion and returns the keys of each page. */
-function scan(client: EngineClient, ...options: Word[]): string[][] {
+function scan(client: EngineClient, ...options: TestArgument[]): string[][] {
   const pages: string[][] = []
   for (let cursor = CURSOR_END; ; ) {
     const [next, ...keys] = page(client, cursor, options)
@@ -21,7 +21,7 @@ function scan(client: EngineClient, ...options: Word[]): string[][] {
 }
 
 /** The next cursor, then the keys. */
-function page(client: EngineClient, cursor: string, options: readonly Word[]): string[] {
+function page(client: EngineClient, cursor: string, options: readonly TestArgument[]): string[] {
   return strings(Buffer.from(client.run('SCAN', Buffer.from(cursor, 'latin1'), ...options), 'latin1'))
 }
 
@@ -193,7 +193,7 @@ describe('RANDOMKEY', () => {
     client.run('PEXPIRE', 'key:004', '10')
     client.nowMs += 10
     const at = (key: string, rows: number, draw: number) => {
-      return strings(Buffer.from(client.run('RANDOMKEY', encodePlace(Buffer.from(key), rows, draw))))[0]
+      return strings(Buffer.from(client.run('RANDOMKEY', encodeRandomStart(Buffer.from(key), rows, draw))))[0]
     }
     assert.deepEqual(
       [at('key:002', 1, 0), at('key:002', 2, 1), at('key:002', 2, 2), at('key:004', 3, 1), at('z', 1, 5)],

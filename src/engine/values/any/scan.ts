@@ -23,9 +23,9 @@ const CURSOR_KEY = 'k'
 const KEYS_PAGE = 1_000
 const RANDOM_ROWS = 64
 /** Layout of RANDOMKEY's argument: u32 random number, u32 number of candidate rows, then the start key. */
-const PLACE_KEY_AT = 8
+const START_KEY_OFFSET = 8
 
-type Wanted = Pick<Paging, 'count' | 'pattern' | 'type'>
+type PageOptions = Pick<Paging, 'count' | 'pattern' | 'type'>
 
 interface Page {
   /** The unexpired keys that match. */
@@ -41,7 +41,7 @@ function scan(context: CommandContext, [cursor, ...words]: readonly Buffer[]): B
   if (Buffer.isBuffer(paging)) return paging
   if (from === null) return INVALID_CURSOR
   const { keys, last } = readPage(context, from, paging)
-  const next = last === null ? textReply(CURSOR_END) : bulkReply(cursorBehind(last))
+  const next = last === null ? textReply(CURSOR_END) : bulkReply(cursorAfter(last))
   return arrayReply([next, arrayReply(keys.map(bulkReply))])
 }
 
@@ -64,17 +64,17 @@ function keys(context: CommandContext, [pattern]: readonly Buffer[]): Buffer {
  * RANDOMKEY, with a random start chosen by the frontend (encodeRandomStart). Returns one of the live keys there, or
  * else a later one, wrapping around the end once.
  */
-function randomKey(context: CommandContext, [place]: readonly Buffer[]): Buffer {
-  if (place === undefined || place.length < PLACE_KEY_AT) return NULL_REPLY
-  const start = toByteString(place.subarray(PLACE_KEY_AT))
-  const near = Math.min(readU32(place, 4), limits.scanRows)
+function randomKey(context: CommandContext, [randomStart]: readonly Buffer[]): Buffer {
+  if (randomStart === undefined || randomStart.length < START_KEY_OFFSET) return NULL_REPLY
+  const start = toByteString(randomStart.subarray(START_KEY_OFFSET))
+  const near = Math.min(readU32(randomStart, 4), limits.scanRows)
   const options = { count: Math.max(near, RANDOM_ROWS), pattern: null, type: null }
-  for (let from = start, isRound = false; ; ) {
+  for (let from = start, hasWrapped = false; ; ) {
     const { keys, last } = readPage(context, from, options)
-    const choice = keys[readU32(place, 0) % Math.min(Math.max(near, 1), keys.length)]
+    const choice = keys[readU32(randomStart, 0) % Math.min(Math.max(near, 1), keys.length)]
     if (choice !== undefined) return bulkReply(choice)
-    if (last === null && isRound) return NULL_REPLY
-    if (last === null) isRound = true
+    if (last === null && hasWrapped) return NULL_REPLY
+    if (last === null) hasWrapped = true
     from = last === null ? '' : `${toByteString(last)}\0`
   }
 }
@@ -83,15 +83,15 @@ function randomKey(context: CommandContext, [place]: readonly Buffer[]): Buffer 
  * Encodes the argument of RANDOMKEY. The candidates are about `rows` rows from `key` on, and `draw` (a u32) selects one
  * of them.
  */
-export function encodePlace(key: Buffer, rows: number, draw: number): Buffer {
-  const out = Buffer.allocUnsafe(PLACE_KEY_AT + key.length)
+export function encodeRandomStart(key: Buffer, rows: number, draw: number): Buffer {
+  const out = Buffer.allocUnsafe(START_KEY_OFFSET + key.length)
   writeU32(out, 0, draw)
   writeU32(out, 4, rows)
-  key.copy(out, PLACE_KEY_AT)
+  key.copy(out, START_KEY_OFFSET)
   return out
 }
 
-function readPage(context: CommandContext, from: ByteString, { count, pattern, type }: Wanted): Page {
+function readPage(context: CommandContext, from: ByteString, { count, pattern, type }: PageOptions): Page {
   const range = recordRange(context.databases.idOf(context.database), from)
   const rows = context.rows.range(range.from, range.to, count, RECORD_HEADER_SIZE)
   const found: Buffer[] = []
@@ -114,7 +114,7 @@ function keyOfCursor(cursor: Buffer): ByteString | null {
 }
 
 /** The smallest key above `last` is `last` followed by a zero byte. */
-function cursorBehind(last: Buffer): Buffer {
+function cursorAfter(last: Buffer): Buffer {
   return fromByteString(`${CURSOR_KEY}${toByteString(last)}\0`)
 }
 

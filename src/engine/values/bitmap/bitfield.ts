@@ -12,7 +12,7 @@ import {
   STRING_TOO_LONG,
 } from '../string/strings.ts'
 import { BIT_OFFSET_OUT_OF_RANGE, parseBitOffset } from './bits.ts'
-import { type Field, fit, type Overflow, parseFieldType, readField, writeField } from './fields.ts'
+import { type BitField, fit, type Overflow, parseFieldType, readField, writeField } from './fields.ts'
 
 const INVALID_TYPE = errorReply(
   'ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.',
@@ -27,7 +27,7 @@ const WORDS: Readonly<Record<string, number>> = { GET: 3, SET: 4, INCRBY: 4, OVE
 
 interface Operation {
   readonly name: 'GET' | 'SET' | 'INCRBY'
-  readonly field: Field
+  readonly field: BitField
   /** What to set or add; 0 for GET. */
   readonly amount: bigint
   readonly overflow: Overflow
@@ -50,7 +50,7 @@ export const bitfield = command(305, 'bitfield', {
     const record = readString(context, key)
     if (Buffer.isBuffer(record)) return record
     const before = bytesOf(record)
-    const size = sizeWanted(operations)
+    const size = requiredSize(operations)
     if (size === 0) return readAll(before, operations)
     if (size > STRING_BYTES_MAX) return STRING_TOO_LONG
     context.work.allocate(Math.max(size, before.length))
@@ -75,7 +75,7 @@ export const bitfieldRo = command(306, 'bitfield_ro', {
     const operations = parseOperations(args)
     if (Buffer.isBuffer(operations)) return operations
     context.work.charge(operations.length * OPERATION_PRICE)
-    if (sizeWanted(operations) > 0) return ONLY_GET
+    if (requiredSize(operations) > 0) return ONLY_GET
     const record = readString(context, args[0] as Buffer)
     return Buffer.isBuffer(record) ? record : readAll(bytesOf(record), operations)
   },
@@ -96,12 +96,12 @@ function run(bytes: Buffer, { name, field, amount, overflow }: Operation): Buffe
 }
 
 /** As in Redis, a negative number for an unsigned field wraps to 64 bits, so it overflows rather than underflows. */
-function amountFor({ signed }: Field, amount: bigint): bigint {
+function amountFor({ signed }: BitField, amount: bigint): bigint {
   return signed ? amount : BigInt.asUintN(64, amount)
 }
 
 /** Bytes that the string must have for all writes; 0 when there are none. */
-function sizeWanted(operations: readonly Operation[]): number {
+function requiredSize(operations: readonly Operation[]): number {
   let size = 0
   for (const { name, field } of operations) {
     if (name !== 'GET') size = Math.max(size, (field.offset + field.bits + 7) >>> 3)

@@ -31,8 +31,8 @@ export function countBits(bytes: Buffer, from: number, to: number): number {
   let count = 0
   for (let i = first; i <= last; i++) count += ONES[bytes[i] as number] as number
   const before = (bytes[first] as number) >>> (8 - (from & 7))
-  const behind = (bytes[last] as number) & (0xff >>> (((to - 1) & 7) + 1))
-  return count - (ONES[before] as number) - (ONES[behind] as number)
+  const after = (bytes[last] as number) & (0xff >>> (((to - 1) & 7) + 1))
+  return count - (ONES[before] as number) - (ONES[after] as number)
 }
 
 /** The first offset from `from` up to but not including `to` where the bit is `bit`, or -1. */

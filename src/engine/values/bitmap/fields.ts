@@ -5,7 +5,7 @@
 import { parseInteger } from '../../../protocol/integers.ts'
 
 /** An integer that is `bits` wide (1-64, unsigned up to 63) and starts at bit `offset`, highest bit first. */
-export interface Field {
+export interface BitField {
   readonly signed: boolean
   readonly bits: number
   readonly offset: number
@@ -21,7 +21,7 @@ const LOWER_U = 0x75
 const BYTE = 0xffn
 
 /** Parses a type such as 'i8' or 'u63'; null if invalid. As in Redis, the text ends at its first zero byte. */
-export function parseFieldType(text: Buffer): Omit<Field, 'offset'> | null {
+export function parseFieldType(text: Buffer): Omit<BitField, 'offset'> | null {
   const signed = text[0] === LOWER_I
   if (!signed && text[0] !== LOWER_U) return null
   const end = text.indexOf(0)
@@ -31,14 +31,14 @@ export function parseFieldType(text: Buffer): Omit<Field, 'offset'> | null {
 }
 
 /** Reads the integer at `field`. Bits past the end are 0. */
-export function readField(bytes: Buffer, field: Field): bigint {
+export function readField(bytes: Buffer, field: BitField): bigint {
   const { from, to, shift } = bytesUnder(field)
   const value = readSpan(bytes, from, to) >> shift
   return field.signed ? BigInt.asIntN(field.bits, value) : BigInt.asUintN(field.bits, value)
 }
 
 /** Writes a value that fits; the field must lie inside `bytes`. */
-export function writeField(bytes: Buffer, field: Field, value: bigint): void {
+export function writeField(bytes: Buffer, field: BitField, value: bigint): void {
   const { from, to, shift } = bytesUnder(field)
   const mask = ((1n << BigInt(field.bits)) - 1n) << shift
   let rest = (readSpan(bytes, from, to) & ~mask) | (BigInt.asUintN(field.bits, value) << shift)
@@ -49,7 +49,7 @@ export function writeField(bytes: Buffer, field: Field, value: bigint): void {
 }
 
 /** Fits `value` into the field according to `overflow`. Returns null if it overflows under FAIL. */
-export function fit({ signed, bits }: Field, value: bigint, overflow: Overflow): bigint | null {
+export function fit({ signed, bits }: BitField, value: bigint, overflow: Overflow): bigint | null {
   const width = BigInt(bits)
   const max = signed ? (1n << (width - 1n)) - 1n : (1n << width) - 1n
   const min = signed ? -max - 1n : 0n
@@ -60,7 +60,7 @@ export function fit({ signed, bits }: Field, value: bigint, overflow: Overflow):
 }
 
 /** The bytes that a field touches, and how many bits follow it in the last one. */
-function bytesUnder({ offset, bits }: Field): { from: number; to: number; shift: bigint } {
+function bytesUnder({ offset, bits }: BitField): { from: number; to: number; shift: bigint } {
   const to = (offset + bits + 7) >>> 3
   return { from: offset >>> 3, to, shift: BigInt(to * 8 - offset - bits) }
 }

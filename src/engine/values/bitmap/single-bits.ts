@@ -34,10 +34,10 @@ export const setbit = command(300, 'setbit', {
   since: '2.2.0',
   summary: 'Sets or clears one bit of a string.',
   execute: (context, args) => {
-    const [key, position, wanted] = args as [Buffer, Buffer, Buffer]
+    const [key, position, bitArg] = args as [Buffer, Buffer, Buffer]
     const offset = parseBitOffset(position)
     if (offset === null) return BIT_OFFSET_OUT_OF_RANGE
-    const bit = parseInteger(wanted)
+    const bit = parseInteger(bitArg)
     if (bit !== 0 && bit !== 1) return NO_BIT
     const record = readString(context, key)
     if (Buffer.isBuffer(record)) return record
@@ -100,8 +100,8 @@ export const bitpos = command(303, 'bitpos', {
   since: '2.8.7',
   summary: 'Finds the first bit that is 1, or 0.',
   execute: (context, args) => {
-    const [key, wanted] = args as [Buffer, Buffer]
-    const bit = parseInteger(wanted)
+    const [key, bitArg] = args as [Buffer, Buffer]
+    const bit = parseInteger(bitArg)
     if (bit === null) return NOT_AN_INTEGER
     if (bit !== 0 && bit !== 1) return NO_SEARCHED_BIT
     const range = parseRange(args, 2, true)
@@ -119,8 +119,8 @@ export const bitpos = command(303, 'bitpos', {
       found = findBit(bytes, bit, at, end)
     }
     context.scannedBytes += Math.max((found < 0 ? to : found) - from, 0) / 8
-    const isBehind = found < 0 && bit === 0 && range.end === null && from < to
-    return integerReply(isBehind ? to : found)
+    const isPastEnd = found < 0 && bit === 0 && range.end === null && from < to
+    return integerReply(isPastEnd ? to : found)
   },
 })
 

@@ -1,6 +1,6 @@
 /** The geospatial commands. */
 import type { CommandRow } from '../../commands/command.ts'
-import { placeCommands } from './places.ts'
+import { pointCommands } from './points.ts'
 import { searchCommands } from './search.ts'
 
-export const geoCommands: readonly CommandRow[] = [...placeCommands, ...searchCommands]
+export const geoCommands: readonly CommandRow[] = [...pointCommands, ...searchCommands]

@@ -7,14 +7,14 @@ import type { CommandContext } from '../../context.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
 import { PRICE } from '../../state/work.ts'
-import { bytesOf, inOrder, type Scored, storeMembers } from '../zset/members.ts'
-import { type Place, placeOfScore, scoresOf } from './cells.ts'
-import { parseRadius, parseSearch, placeOfMember, type Search } from './search-words.ts'
+import { bytesOf, inOrder, type ScoredMember, storeMembers } from '../zset/members.ts'
+import { type GeoPoint, pointOfScore, scoresOf } from './geohash.ts'
+import { type GeoSearch, parseRadius, parseSearch, pointOfMember } from './search-options.ts'
 import { cellsOf, distanceWithin } from './shapes.ts'
-import { distanceReply, parsePlace, placeReply } from './units.ts'
+import { distanceReply, parsePoint, pointReply } from './units.ts'
 
-interface Found extends Scored {
-  readonly place: Place
+interface Found extends ScoredMember {
+  readonly point: GeoPoint
   /** From the centre, in metres. */
   readonly distance: number
 }
@@ -36,7 +36,7 @@ function geosearchstore(context: CommandContext, [target, key, ...words]: readon
 }
 
 /** GEORADIUS key longitude latitude radius unit [options]. */
-function aroundPlace(takesTarget: boolean): (context: CommandContext, args: readonly Buffer[]) => Buffer {
+function aroundPoint(takesTarget: boolean): (context: CommandContext, args: readonly Buffer[]) => Buffer {
   return (context, args) => {
     const [key, longitude, latitude, radius, unit, ...words] = args as [
       Buffer,
@@ -47,7 +47,7 @@ function aroundPlace(takesTarget: boolean): (context: CommandContext, args: read
     ]
     const set = openSortedSet(context, key)
     if (Buffer.isBuffer(set)) return set
-    const centre = parsePlace(longitude, latitude)
+    const centre = parsePoint(longitude, latitude)
     if (Buffer.isBuffer(centre)) return centre
     const size = parseRadius(radius, unit)
     if (Buffer.isBuffer(size)) return size
@@ -62,7 +62,7 @@ function aroundMember(takesTarget: boolean): (context: CommandContext, args: rea
     const [key, member, radius, unit, ...words] = args as [Buffer, Buffer, Buffer, Buffer]
     const set = openSortedSet(context, key)
     if (Buffer.isBuffer(set)) return set
-    const centre = placeOfMember(set, member)
+    const centre = pointOfMember(set, member)
     if (Buffer.isBuffer(centre)) return centre
     // As in Redis, the radius is not validated if the key does not exist.
     const size = set === null ? { unit: 1, radius: 0 } : parseRadius(radius, unit)
@@ -73,14 +73,14 @@ function aroundMember(takesTarget: boolean): (context: CommandContext, args: rea
 }
 
 /** Replies with the matches, or stores them and replies with their count. */
-function answer(context: CommandContext, set: SortedSet | null, search: Search): Buffer {
+function answer(context: CommandContext, set: SortedSet | null, search: GeoSearch): Buffer {
   const { target, storesDistance, shape } = search
   const found = set === null ? [] : searchIn(set, search)
   if (target === null) {
     if (bytesOf(found) > limits.multipleReplyBytes) return REPLY_TOO_LARGE
     context.work.allocate(3 * bytesOf(found))
     context.work.charge(
-      found.length * (search.withPlace || search.withDistance ? PRICE.printedPlace : PRICE.place),
+      found.length * (search.withCoordinates || search.withDistance ? PRICE.printedPlace : PRICE.place),
     )
     return found.length === 0 ? EMPTY_ARRAY_REPLY : arrayReply(found.map((one) => foundReply(one, search)))
   }
@@ -94,7 +94,7 @@ function answer(context: CommandContext, set: SortedSet | null, search: Search):
   return integerReply(storeMembers(context, target, inOrder(context.work, members), event))
 }
 
-function searchIn(set: SortedSet, { shape, count, order, takesAny }: Search): Found[] {
+function searchIn(set: SortedSet, { shape, count, order, takesAny }: GeoSearch): Found[] {
   const { work } = set.collection
   const found: Found[] = []
   const enough = takesAny ? count : Number.POSITIVE_INFINITY
@@ -104,9 +104,9 @@ function searchIn(set: SortedSet, { shape, count, order, takesAny }: Search): Fo
     const start = set.countBelow(min, false)
     set.each(start, set.countBelow(max, false) - start, (member, score) => {
       work.charge(PRICE.place)
-      const place = placeOfScore(score)
-      const distance = distanceWithin(shape, place)
-      if (distance !== null) found.push({ member, score, place, distance })
+      const point = pointOfScore(score)
+      const distance = distanceWithin(shape, point)
+      if (distance !== null) found.push({ member, score, point, distance })
       work.assureRoomFor(found.length)
       return found.length < enough
     })
@@ -117,11 +117,11 @@ function searchIn(set: SortedSet, { shape, count, order, takesAny }: Search): Fo
   return found.slice(0, count)
 }
 
-function foundReply({ member, score, place, distance }: Found, search: Search): Buffer {
+function foundReply({ member, score, point, distance }: Found, search: GeoSearch): Buffer {
   const parts = [bulkReply(member)]
   if (search.withDistance) parts.push(distanceReply(distance / search.shape.unit))
   if (search.withHash) parts.push(integerReply(Math.trunc(score)))
-  if (search.withPlace) parts.push(placeReply(place))
+  if (search.withCoordinates) parts.push(pointReply(point))
   return parts.length === 1 ? (parts[0] as Buffer) : arrayReply(parts)
 }
 
@@ -129,7 +129,7 @@ const FROM = '( FROMMEMBER member:string | FROMLONLAT longitude:double latitude:
 const UNIT = '( M | KM | FT | MI )'
 const BY = `( BYRADIUS radius:double ${UNIT} | BYBOX width:double height:double ${UNIT} )`
 const ORDER = '[( ASC | DESC )] [COUNT count:integer [ANY]]'
-const TOLD = '[WITHCOORD] [WITHDIST] [WITHHASH]'
+const WITH_OPTIONS = '[WITHCOORD] [WITHDIST] [WITHHASH]'
 const TARGET = '[STORE key:key] [STOREDIST key:key]'
 const row = {
   group: 'geo',
@@ -147,7 +147,7 @@ const storing = {
 export const searchCommands = [
   command(904, 'geosearch', {
     ...row,
-    syntax: `key:key ${FROM} ${BY} ${ORDER} ${TOLD}`,
+    syntax: `key:key ${FROM} ${BY} ${ORDER} ${WITH_OPTIONS}`,
     does: 'read',
     summary: 'Gives the members within a circle or a box.',
     execute: geosearch,
@@ -162,29 +162,29 @@ export const searchCommands = [
   }),
   command(906, 'georadius', {
     ...older,
-    syntax: `key:key longitude:double latitude:double radius:double ${UNIT} ${TOLD} ${ORDER} ${TARGET}`,
+    syntax: `key:key longitude:double latitude:double radius:double ${UNIT} ${WITH_OPTIONS} ${ORDER} ${TARGET}`,
     ...storing,
     summary: 'Gives or stores the members around a place.',
-    execute: aroundPlace(true),
+    execute: aroundPoint(true),
   }),
   command(907, 'georadius_ro', {
     ...older,
-    syntax: `key:key longitude:double latitude:double radius:double ${UNIT} ${TOLD} ${ORDER}`,
+    syntax: `key:key longitude:double latitude:double radius:double ${UNIT} ${WITH_OPTIONS} ${ORDER}`,
     does: 'read',
     since: '3.2.10',
     summary: 'Gives the members around a place.',
-    execute: aroundPlace(false),
+    execute: aroundPoint(false),
   }),
   command(908, 'georadiusbymember', {
     ...older,
-    syntax: `key:key member:string radius:double ${UNIT} ${TOLD} ${ORDER} ${TARGET}`,
+    syntax: `key:key member:string radius:double ${UNIT} ${WITH_OPTIONS} ${ORDER} ${TARGET}`,
     ...storing,
     summary: 'Gives or stores the members around another one.',
     execute: aroundMember(true),
   }),
   command(909, 'georadiusbymember_ro', {
     ...older,
-    syntax: `key:key member:string radius:double ${UNIT} ${TOLD} ${ORDER}`,
+    syntax: `key:key member:string radius:double ${UNIT} ${WITH_OPTIONS} ${ORDER}`,
     does: 'read',
     since: '3.2.10',
     summary: 'Gives the members around another one.',

@@ -3,7 +3,7 @@
  * by step, using math functions that give the same results on every node.
  */
 import { arcSine, cosine, sine } from '../../../lib/mathematics.ts'
-import { areaOf, type Cell, cellOf, neighbourOf, type Place, STEP_MAX } from './cells.ts'
+import { areaOf, cellOf, type GeoCell, type GeoPoint, neighbourOf, STEP_MAX } from './geohash.ts'
 
 const RADIANS = Math.PI / 180
 const EARTH_RADIUS = 6372797.560856
@@ -25,13 +25,13 @@ const AROUND = [
 ] as const
 
 /** Lengths are in units of `unit` metres. */
-export type Shape = {
-  readonly centre: Place
+export type GeoShape = {
+  readonly centre: GeoPoint
   readonly unit: number
 } & ({ readonly radius: number } | { readonly width: number; readonly height: number })
 
 /** In metres. */
-export function distanceOf(a: Place, b: Place): number {
+export function distanceOf(a: GeoPoint, b: GeoPoint): number {
   const v = sine((b.longitude * RADIANS - a.longitude * RADIANS) / 2)
   if (v === 0) return latitudeDistance(a, b)
   const [from, to] = [a.latitude * RADIANS, b.latitude * RADIANS]
@@ -41,26 +41,26 @@ export function distanceOf(a: Place, b: Place): number {
 }
 
 /** The point's distance from the centre in metres, or null if it lies outside the shape. */
-export function distanceWithin(shape: Shape, place: Place): number | null {
+export function distanceWithin(shape: GeoShape, point: GeoPoint): number | null {
   const { centre, unit } = shape
   if ('radius' in shape) {
-    const distance = distanceOf(centre, place)
+    const distance = distanceOf(centre, point)
     return distance > shape.radius * unit ? null : distance
   }
-  if (latitudeDistance(place, centre) > (shape.height * unit) / 2) return null
-  const beside = { longitude: centre.longitude, latitude: place.latitude }
-  return distanceOf(place, beside) > (shape.width * unit) / 2 ? null : distanceOf(centre, place)
+  if (latitudeDistance(point, centre) > (shape.height * unit) / 2) return null
+  const sameLatitude = { longitude: centre.longitude, latitude: point.latitude }
+  return distanceOf(point, sameLatitude) > (shape.width * unit) / 2 ? null : distanceOf(centre, point)
 }
 
 /** The cells that cover the shape, in Redis' order. */
-export function cellsOf(shape: Shape): Cell[] {
+export function cellsOf(shape: GeoShape): GeoCell[] {
   const bounds = boundsOf(shape)
   const step = stepOf(shape)
   const first = cellOf(shape.centre, step)
   const centre = step > 1 && isTooNarrow(first, bounds) ? cellOf(shape.centre, step - 1) : first
   const area = areaOf(centre)
   const found = [centre]
-  let last: Cell | null = null
+  let last: GeoCell | null = null
   for (const [east, north] of AROUND) {
     const isUseless =
       (north < 0 && area.south < bounds.south) ||
@@ -84,7 +84,7 @@ interface Bounds {
   readonly north: number
 }
 
-function boundsOf(shape: Shape): Bounds {
+function boundsOf(shape: GeoShape): Bounds {
   const { longitude, latitude } = shape.centre
   const height = shape.unit * ('radius' in shape ? shape.radius : shape.height / 2)
   const width = shape.unit * ('radius' in shape ? shape.radius : shape.width / 2)
@@ -94,7 +94,7 @@ function boundsOf(shape: Shape): Bounds {
   return { west: longitude - aside, east: longitude + aside, south: latitude - up, north: latitude + up }
 }
 
-function stepOf(shape: Shape): number {
+function stepOf(shape: GeoShape): number {
   const half = 'radius' in shape ? shape.radius : Math.sqrt((shape.width / 2) ** 2 + (shape.height / 2) ** 2)
   let range = half * shape.unit
   if (range === 0) return STEP_MAX
@@ -107,7 +107,7 @@ function stepOf(shape: Shape): number {
 }
 
 /** Whether the cell and its neighbours fail to cover the bounds. */
-function isTooNarrow(cell: Cell, bounds: Bounds): boolean {
+function isTooNarrow(cell: GeoCell, bounds: Bounds): boolean {
   return (
     areaOf(neighbourOf(cell, 0, 1)).north < bounds.north ||
     areaOf(neighbourOf(cell, 0, -1)).south > bounds.south ||
@@ -116,6 +116,6 @@ function isTooNarrow(cell: Cell, bounds: Bounds): boolean {
   )
 }
 
-function latitudeDistance(a: Place, b: Place): number {
+function latitudeDistance(a: GeoPoint, b: GeoPoint): number {
   return EARTH_RADIUS * Math.abs(b.latitude * RADIANS - a.latitude * RADIANS)
 }

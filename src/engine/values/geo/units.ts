@@ -5,7 +5,7 @@ import { parseDouble } from '../../../protocol/doubles.ts'
 import { arrayReply, errorReply, textReply } from '../../../protocol/reply.ts'
 import { NOT_A_FLOAT } from '../string/increment-float.ts'
 import { formatLongDouble } from '../string/long-double.ts'
-import { LATITUDE_MAX, LONGITUDE_MAX, type Place } from './cells.ts'
+import { type GeoPoint, LATITUDE_MAX, LONGITUDE_MAX } from './geohash.ts'
 
 const UNKNOWN_UNIT = errorReply('ERR unsupported unit provided. please use M, KM, FT, MI')
 /** In metres. */
@@ -23,7 +23,7 @@ export function parseUnit(word: Buffer): number | Buffer {
   return UNITS.get(optionWord(word)) ?? UNKNOWN_UNIT
 }
 
-export function parsePlace(longitude: Buffer, latitude: Buffer): Place | Buffer {
+export function parsePoint(longitude: Buffer, latitude: Buffer): GeoPoint | Buffer {
   const [x, y] = [parseDouble(longitude), parseDouble(latitude)]
   if (x === null || y === null) return NOT_A_FLOAT
   if (Math.abs(x) <= LONGITUDE_MAX && Math.abs(y) <= LATITUDE_MAX) return { longitude: x, latitude: y }
@@ -32,11 +32,11 @@ export function parsePlace(longitude: Buffer, latitude: Buffer): Place | Buffer 
 
 export function distanceReply(distance: number): Buffer {
   const parts = roundedToEven(distance * DISTANCE_PARTS)
-  const behind = String(parts % DISTANCE_PARTS).padStart(4, '0')
-  return textReply(`${Math.floor(parts / DISTANCE_PARTS)}.${behind}`)
+  const decimals = String(parts % DISTANCE_PARTS).padStart(4, '0')
+  return textReply(`${Math.floor(parts / DISTANCE_PARTS)}.${decimals}`)
 }
 
-export function placeReply({ longitude, latitude }: Place): Buffer {
+export function pointReply({ longitude, latitude }: GeoPoint): Buffer {
   return arrayReply([degreesReply(longitude), degreesReply(latitude)])
 }
 

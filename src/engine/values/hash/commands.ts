@@ -4,14 +4,14 @@ import { expireCommands } from './expire.ts'
 import { incrementCommands } from './increment.ts'
 import { randomCommands } from './random.ts'
 import { readCommands } from './read.ts'
+import { readAllCommands } from './read-all.ts'
 import { ttlCommands } from './ttl.ts'
-import { wholeCommands } from './whole.ts'
 import { writeCommands } from './write.ts'
 
 export const hashCommands: readonly CommandRow[] = [
   ...writeCommands,
   ...readCommands,
-  ...wholeCommands,
+  ...readAllCommands,
   ...randomCommands,
   ...incrementCommands,
   ...expireCommands,

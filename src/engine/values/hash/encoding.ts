@@ -1,6 +1,6 @@
 /** The encoding that OBJECT ENCODING reports for a hash. It follows Redis' rules and never shrinks (C5). */
 import type { CommandContext } from '../../context.ts'
-import { Encoding, type Head } from '../../keyspace/collections/head.ts'
+import { type CollectionHead, Encoding } from '../../keyspace/collections/head.ts'
 
 /** The listpack limits: the number of fields, and the length of any name or value. */
 export function listpackLimits({ settings }: CommandContext): {
@@ -14,7 +14,11 @@ export function listpackLimits({ settings }: CommandContext): {
 }
 
 /** Updates the encoding before a command sets fields. `words` alternates names and values. */
-export function fitWords(context: CommandContext, head: Head, words: readonly Buffer[]): void {
+export function convertBeforeSet(
+  context: CommandContext,
+  head: CollectionHead,
+  words: readonly Buffer[],
+): void {
   if (head.encoding === Encoding.hashtable) return
   const { entries, value } = listpackLimits(context)
   if (words.length > 2 * entries || words.some(({ length }) => length > value)) {
@@ -23,6 +27,6 @@ export function fitWords(context: CommandContext, head: Head, words: readonly Bu
 }
 
 /** Updates the encoding after the fields are set. */
-export function fitMembers(context: CommandContext, head: Head): void {
+export function convertAfterSet(context: CommandContext, head: CollectionHead): void {
   if (head.members > listpackLimits(context).entries) head.encoding = Encoding.hashtable
 }

@@ -55,7 +55,7 @@ function expireIn(context: CommandContext, hash: Collection, fields: readonly Du
       removed++
     }
   }
-  if (removed > 0) hash.saveFewer('hexpired')
+  if (removed > 0) hash.saveAfterRemoval('hexpired')
   return removed
 }
 

@@ -8,7 +8,7 @@ import { Encoding } from '../../keyspace/collections/head.ts'
 import { MILLISECOND_MS, SECOND_MS } from '../../keyspace/expiry-time.ts'
 import { COLLECTIONS_LEVEL } from '../../level.ts'
 import { findField, openHash, removeField, setFieldTime } from './fields.ts'
-import { FIELDS, parseFields, tellEach } from './named-fields.ts'
+import { FIELDS, parseFields, replyPerField } from './named-fields.ts'
 
 const NO_COUNT = errorReply('ERR Parameter `numFields` should be greater than 0')
 const NEGATIVE_TIME = errorReply('ERR invalid expire time, must be >= 0')
@@ -60,7 +60,7 @@ function setTimes(context: CommandContext, args: readonly Buffer[], unitMs: numb
   hash?.names.need(names)
   let updated = 0
   let deleted = 0
-  const reply = tellEach(names, (name) => {
+  const reply = replyPerField(names, (name) => {
     const field = hash === null ? null : findField(context, hash, name)
     if (hash === null || field === null) return null
     if (allows !== undefined && !allows(field.expiresAt, expiresAt)) return NOT_MET
@@ -74,7 +74,7 @@ function setTimes(context: CommandContext, args: readonly Buffer[], unitMs: numb
     updated++
     return SET
   })
-  if (hash !== null && updated + deleted > 0) hash.saveFewer(deleted > 0 ? 'hdel' : 'hexpire')
+  if (hash !== null && updated + deleted > 0) hash.saveAfterRemoval(deleted > 0 ? 'hdel' : 'hexpire')
   return reply
 }
 
@@ -95,7 +95,7 @@ function hpersist(context: CommandContext, [key, ...words]: readonly Buffer[]): 
   if (Buffer.isBuffer(names)) return names
   hash?.names.need(names)
   let updated = 0
-  const reply = tellEach(names, (name) => {
+  const reply = replyPerField(names, (name) => {
     const field = hash === null ? null : findField(context, hash, name)
     if (hash === null || field === null) return null
     if (field.expiresAt === 0) return NEVER_EXPIRES

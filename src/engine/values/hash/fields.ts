@@ -10,19 +10,19 @@ import { toByteString } from '../../../lib/bytes.ts'
 import type { CommandContext } from '../../context.ts'
 import { Collection, openCollection } from '../../keyspace/collections/collection.ts'
 import {
+  type EntryText,
   encodeEntry,
   encodeFieldRest,
   expiryOf,
   type FieldRest,
   readFieldRest,
-  type Text,
 } from '../../keyspace/collections/entries.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
 import { fieldExpiryKey, RowKind } from '../../keyspace/collections/row-keys.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import { listpackLimits } from './encoding.ts'
 
-export interface Field {
+export interface HashField {
   readonly name: Buffer
   readonly value: Buffer
   readonly expiresAt: number
@@ -51,12 +51,12 @@ export function findField(context: CommandContext, hash: Collection, name: Buffe
 }
 
 /** The bytes of a value, whether inline or out of line. */
-export function bytesOfValue(hash: Collection, { bytes, row }: Text): Buffer {
+export function bytesOfValue(hash: Collection, { bytes, row }: EntryText): Buffer {
   return bytes ?? must(hash.rows.get(RowKind.value, row), 'long value')
 }
 
 /** All fields in the order of the hash, including expired ones. */
-export function fieldsOf(hash: Collection): Field[] {
+export function fieldsOf(hash: Collection): HashField[] {
   hash.work.objects(3 * hash.head.members)
   const found: (FieldRest & { name: Buffer })[] = []
   hash.names.each((entries, nameAt, nameEnd, end) => {
@@ -83,7 +83,7 @@ export function fieldsOf(hash: Collection): Field[] {
 export function makeHash(
   context: CommandContext,
   key: Buffer,
-  fields: readonly Field[],
+  fields: readonly HashField[],
   encoding: Encoding | null,
 ): Collection {
   const hash = new Collection(context, key, RecordType.hash, null)
@@ -160,7 +160,7 @@ function changeRest(
 }
 
 /** `row` holds the previous value (0 = none). A replaced out-of-line value keeps its row number. */
-function keepValue({ rows }: Collection, row: number, value: Buffer): Text {
+function keepValue({ rows }: Collection, row: number, value: Buffer): EntryText {
   const { length } = value
   if (length <= INLINE_BYTES) {
     if (row !== 0) rows.put(RowKind.value, row, null, true)
@@ -200,7 +200,7 @@ function moveExpiry(
   if (hasTimes !== hadTimes) rows.put(RowKind.userKey, 0, hasTimes ? key : null, hadTimes)
 }
 
-function encodingOf(context: CommandContext, fields: readonly Field[]): Encoding {
+function encodingOf(context: CommandContext, fields: readonly HashField[]): Encoding {
   const { entries, value: bytes } = listpackLimits(context)
   const isLarge = fields.some(({ name, value }) => name.length > bytes || value.length > bytes)
   if (isLarge || fields.length > entries) return Encoding.hashtable

@@ -12,13 +12,13 @@ import { asSent } from '../../../testing/engine/sent-reply.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
 import { CollectionIds } from '../../keyspace/collections/collection-ids.ts'
 import { HASH_ENTRY, nameIn, readFieldRest } from '../../keyspace/collections/entries.ts'
-import { decodeHead, type Head } from '../../keyspace/collections/head.ts'
+import { type CollectionHead, decodeHead } from '../../keyspace/collections/head.ts'
 import { collectionPrefix, fieldExpiryKey, RowKind, rowKey } from '../../keyspace/collections/row-keys.ts'
 import { recordPrefix } from '../../keyspace/keys.ts'
 import { KeyRecord, RecordType } from '../../keyspace/records.ts'
 import { ENGINE_LEVEL } from '../../level.ts'
 
-const SHAPE = { smallBytes: 200, splitBytes: 64, joinBytes: 24, entryBytes: 40, turnRows: 8 }
+const SHAPE = { smallBytes: 200, splitBytes: 64, joinBytes: 24, entryBytes: 40, sliceRows: 8 }
 const KEYS = ['h', 'i']
 const STEPS = 1_500
 
@@ -112,7 +112,7 @@ class Fixture {
       const told = texts.flatMap((name, i) => (i % 2 === 0 ? [[name, texts[i + 1]]] : []))
       assert.deepEqual(told.sort(), shown.map(([name, { value }]) => [name, value]).sort())
     }
-    this.client.removeLeft(7)
+    this.client.runCollectionGc(7)
     assert.equal(this.client.store.size, rows, 'rows that no hash names')
   }
 
@@ -144,7 +144,7 @@ class Fixture {
 }
 
 /** Name and time of each field, from the record or the buckets. */
-function entriesOf(head: Head, bucket: (number: number) => Buffer | null): string[] {
+function entriesOf(head: CollectionHead, bucket: (number: number) => Buffer | null): string[] {
   const parts =
     head.entries === null ? Array.from({ length: head.buckets }, (_, i) => bucket(i)) : [head.entries]
   return parts.flatMap((part) => {

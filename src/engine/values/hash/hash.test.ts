@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'
-import { parseNoticeClasses } from '../../../protocol/notice-classes.ts'
+import { parseNotificationClasses } from '../../../protocol/notification-classes.ts'
 import { EngineClient } from '../../../testing/engine/engine-client.ts'
 import { type ScriptStep, script } from '../../../testing/engine/engine-script.ts'
 import { asSent } from '../../../testing/engine/sent-reply.ts'
@@ -213,7 +213,7 @@ describe('fields that expire', () => {
     client.engine.onEffects(({ notices }) => {
       for (const { event } of notices) told.push(event)
     })
-    client.engine.wantNotices(parseNoticeClasses('KEA') ?? 0)
+    client.engine.wantNotifications(parseNotificationClasses('KEA') ?? 0)
     script(
       [
         ['HSET h a 1 b 2', ':2'],

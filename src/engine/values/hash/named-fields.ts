@@ -22,6 +22,6 @@ export function parseFields(words: readonly Buffer[], notPositive = NOT_POSITIVE
 }
 
 /** `resultOf` returns the integer for a field, or null if the field is missing. */
-export function tellEach(names: readonly Buffer[], tell: (name: Buffer) => number | null): Buffer {
-  return arrayReply(names.map((name) => integerReply(tell(name) ?? ABSENT)))
+export function replyPerField(names: readonly Buffer[], resultOf: (name: Buffer) => number | null): Buffer {
+  return arrayReply(names.map((name) => integerReply(resultOf(name) ?? ABSENT)))
 }

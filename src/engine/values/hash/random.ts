@@ -7,10 +7,10 @@ import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
-import { COUNT_MIN, COUNT_OUT_OF_RANGE, drawAny, drawDifferent } from '../../keyspace/collections/sampling.ts'
+import { COUNT_MIN, COUNT_OUT_OF_RANGE, drawAny, drawDistinct } from '../../keyspace/collections/sampling.ts'
 import { COLLECTIONS_LEVEL } from '../../level.ts'
 import { openHash } from './fields.ts'
-import { isShown, type Shown, writeFields } from './shown.ts'
+import { type FieldParts, isVisible, writeFields } from './reply.ts'
 
 const OUT_OF_RANGE = errorReply('ERR value is out of range')
 
@@ -26,19 +26,19 @@ function hrandfield(context: CommandContext, [key, word, ...options]: readonly B
 }
 
 function one(context: CommandContext, hash: Collection): Buffer {
-  const fields = drawAny(context, hash, 1, (field) => isShown(context, field))
+  const fields = drawAny(context, hash, 1, (field) => isVisible(context, field))
   if (fields.length === 0) return NULL_REPLY
   const reply = context.work.replyWriter(0)
   writeFields(reply, hash, fields, 'names')
   return reply.finish()
 }
 
-function several(context: CommandContext, hash: Collection, count: Integer, shown: Shown): Buffer {
+function several(context: CommandContext, hash: Collection, count: Integer, shown: FieldParts): Buffer {
   const { bytes, members } = hash.head
   const most = count < 0 ? -Number(count) : Math.min(Number(count), members)
   if ((bytes / members) * most > limits.multipleReplyBytes) return REPLY_TOO_LARGE
-  const draw = count < 0 ? drawAny : drawDifferent
-  const fields = draw(context, hash, most, (field) => isShown(context, field))
+  const draw = count < 0 ? drawAny : drawDistinct
+  const fields = draw(context, hash, most, (field) => isVisible(context, field))
   const reply = context.work.replyWriter(2 * FRAME_BYTES * fields.length)
   reply.header(shown === 'both' ? '&' : '*', fields.length)
   writeFields(reply, hash, fields, shown)

@@ -65,12 +65,12 @@ function hlen(context: CommandContext, [key]: readonly Buffer[]): Buffer {
 function aboutField(
   context: CommandContext,
   [key, name]: readonly Buffer[],
-  tell: (field: FieldRest) => number,
+  resultOf: (field: FieldRest) => number,
 ): Buffer {
   const hash = openHash(context, key as Buffer)
   if (Buffer.isBuffer(hash)) return hash
   const field = hash === null ? null : findField(context, hash, name as Buffer)
-  return integerReply(field === null ? 0 : tell(field))
+  return integerReply(field === null ? 0 : resultOf(field))
 }
 
 const row = { group: 'hash', does: 'read', isFast: true, level: COLLECTIONS_LEVEL } as const

@@ -3,44 +3,44 @@ import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { COLLECTIONS_LEVEL } from '../../level.ts'
 import { findField, openHash } from './fields.ts'
-import { FIELDS, parseFields, tellEach } from './named-fields.ts'
+import { FIELDS, parseFields, replyPerField } from './named-fields.ts'
 
 const NEVER_EXPIRES = -1
 
 /** Seconds, rounded up. */
 function httl(context: CommandContext, args: readonly Buffer[]): Buffer {
-  return tellTimes(context, args, (expiresAt) => toSeconds(expiresAt - context.nowMs))
+  return expiryReply(context, args, (expiresAt) => toSeconds(expiresAt - context.nowMs))
 }
 
 /** Milliseconds. */
 function hpttl(context: CommandContext, args: readonly Buffer[]): Buffer {
-  return tellTimes(context, args, (expiresAt) => expiresAt - context.nowMs)
+  return expiryReply(context, args, (expiresAt) => expiresAt - context.nowMs)
 }
 
 /** Seconds since 1970, rounded up. */
 function hexpiretime(context: CommandContext, args: readonly Buffer[]): Buffer {
-  return tellTimes(context, args, (expiresAt) => toSeconds(context.wallTime.toWall(expiresAt)))
+  return expiryReply(context, args, (expiresAt) => toSeconds(context.wallTime.toWall(expiresAt)))
 }
 
 /** Milliseconds since 1970. */
 function hpexpiretime(context: CommandContext, args: readonly Buffer[]): Buffer {
-  return tellTimes(context, args, (expiresAt) => context.wallTime.toWall(expiresAt))
+  return expiryReply(context, args, (expiresAt) => context.wallTime.toWall(expiresAt))
 }
 
-function tellTimes(
+function expiryReply(
   context: CommandContext,
   [key, ...words]: readonly Buffer[],
-  tell: (expiresAt: number) => number,
+  convert: (expiresAt: number) => number,
 ): Buffer {
   const hash = openHash(context, key as Buffer)
   if (Buffer.isBuffer(hash)) return hash
   const names = parseFields(words)
   if (Buffer.isBuffer(names)) return names
   hash?.names.need(names)
-  return tellEach(names, (name) => {
+  return replyPerField(names, (name) => {
     const field = hash === null ? null : findField(context, hash, name)
     if (field === null) return null
-    return field.expiresAt === 0 ? NEVER_EXPIRES : tell(field.expiresAt)
+    return field.expiresAt === 0 ? NEVER_EXPIRES : convert(field.expiresAt)
   })
 }
 

@@ -5,7 +5,7 @@ import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { COLLECTIONS_LEVEL } from '../../level.ts'
-import { fitMembers, fitWords } from './encoding.ts'
+import { convertAfterSet, convertBeforeSet } from './encoding.ts'
 import { findField, makeHash, openHash, openOrNewHash, removeField, setField } from './fields.ts'
 
 /**
@@ -18,12 +18,12 @@ export function storeFields(
   words: readonly Buffer[],
   expiresAt = 0,
 ): number {
-  fitWords(context, hash.head, words)
+  convertBeforeSet(context, hash.head, words)
   let added = 0
   for (let i = 0; i < words.length; i += 2) {
     if (setField(context, hash, words[i] as Buffer, words[i + 1] as Buffer, expiresAt)) added++
   }
-  fitMembers(context, hash.head)
+  convertAfterSet(context, hash.head)
   hash.save()
   return added
 }
@@ -65,7 +65,7 @@ function hdel(context: CommandContext, [key, ...names]: readonly Buffer[]): Buff
     removeField(context, hash, name)
     removed++
   }
-  if (removed > 0) hash.saveFewer('hdel')
+  if (removed > 0) hash.saveAfterRemoval('hdel')
   return integerReply(removed)
 }
 

@@ -5,31 +5,36 @@
 import { REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
 import { arrayReply, bulkReply, NULL_ARRAY_REPLY, NULL_REPLY } from '../../../protocol/reply.ts'
 import { parseTimeout } from '../../../protocol/timeouts.ts'
-import type { TakenFrom, Wish, WishOf } from '../../blocking/wish.ts'
+import type { BlockingRequest, ParseBlockingRequest, TakenFrom } from '../../blocking/blocking-request.ts'
 import { command } from '../../commands/command.ts'
 import { parseEnd, parseMultiplePop } from '../../commands/multiple-pop.ts'
 import type { CommandContext } from '../../context.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
-import { ENDS, type End, openList } from './elements.ts'
+import { ENDS, type ListEnd, openList } from './elements.ts'
 import { moveElement } from './move.ts'
 import { popElements, popFirst } from './pop.ts'
 
 type Execute = (context: CommandContext, args: readonly Buffer[]) => Buffer
 
-function wishFor(keys: readonly Buffer[], timeout: Buffer, takenFrom: TakenFrom): Wish | Buffer {
+function blockingRequestFor(
+  keys: readonly Buffer[],
+  timeout: Buffer,
+  takenFrom: TakenFrom,
+): BlockingRequest | Buffer {
   const timeoutMs = parseTimeout(timeout)
   if (Buffer.isBuffer(timeoutMs)) return timeoutMs
   return { keys, type: RecordType.list, isTaking: true, takenFrom, timeoutMs }
 }
 
 /** BLPOP or BRPOP key... timeout. */
-function popping(end: End): { execute: Execute; waitsFor: WishOf } {
-  const waitsFor = (args: readonly Buffer[]) => wishFor(args.slice(0, -1), args.at(-1) as Buffer, end)
+function popping(end: ListEnd): { execute: Execute; waitsFor: ParseBlockingRequest } {
+  const waitsFor = (args: readonly Buffer[]) =>
+    blockingRequestFor(args.slice(0, -1), args.at(-1) as Buffer, end)
   const execute: Execute = (context, args) => {
-    const wish = waitsFor(args)
-    if (Buffer.isBuffer(wish)) return wish
-    for (const key of wish.keys) {
+    const request = waitsFor(args)
+    if (Buffer.isBuffer(request)) return request
+    for (const key of request.keys) {
       const list = openList(context, key)
       if (Buffer.isBuffer(list)) return list
       if (list === null) continue
@@ -43,19 +48,22 @@ function popping(end: End): { execute: Execute; waitsFor: WishOf } {
 }
 
 interface Move {
-  readonly ends: { readonly from: End; readonly to: End } | null
+  readonly ends: { readonly from: ListEnd; readonly to: ListEnd } | null
   readonly timeout: Buffer
 }
 
 /** BLMOVE source destination LEFT|RIGHT LEFT|RIGHT timeout, and BRPOPLPUSH source destination timeout. */
-function moving(parse: (words: readonly Buffer[]) => Move): { execute: Execute; waitsFor: WishOf } {
-  const waitsFor = ([source, _destination, ...words]: readonly Buffer[]): Wish | Buffer => {
+function moving(parse: (words: readonly Buffer[]) => Move): {
+  execute: Execute
+  waitsFor: ParseBlockingRequest
+} {
+  const waitsFor = ([source, _destination, ...words]: readonly Buffer[]): BlockingRequest | Buffer => {
     const { ends, timeout } = parse(words)
-    return ends === null ? SYNTAX_ERROR : wishFor([source as Buffer], timeout, 'nowhere')
+    return ends === null ? SYNTAX_ERROR : blockingRequestFor([source as Buffer], timeout, 'nowhere')
   }
   const execute: Execute = (context, args) => {
-    const wish = waitsFor(args)
-    if (Buffer.isBuffer(wish)) return wish
+    const request = waitsFor(args)
+    if (Buffer.isBuffer(request)) return request
     const [source, destination, ...words] = args as [Buffer, Buffer, ...Buffer[]]
     const { ends } = parse(words)
     if (ends === null) return SYNTAX_ERROR
@@ -75,16 +83,16 @@ function parseBrpoplpush([timeout]: readonly Buffer[]): Move {
 }
 
 /** BLMPOP timeout numkeys key... LEFT|RIGHT [COUNT count]. */
-function waitsForMany([timeout, ...words]: readonly Buffer[]): Wish | Buffer {
-  const wanted = parseMultiplePop(words, ENDS)
-  return Buffer.isBuffer(wanted) ? wanted : wishFor(wanted.keys, timeout as Buffer, wanted.end)
+function waitsForMany([timeout, ...words]: readonly Buffer[]): BlockingRequest | Buffer {
+  const pop = parseMultiplePop(words, ENDS)
+  return Buffer.isBuffer(pop) ? pop : blockingRequestFor(pop.keys, timeout as Buffer, pop.end)
 }
 
 function blmpop(context: CommandContext, args: readonly Buffer[]): Buffer {
-  const wish = waitsForMany(args)
-  if (Buffer.isBuffer(wish)) return wish
-  const wanted = parseMultiplePop(args.slice(1), ENDS)
-  return Buffer.isBuffer(wanted) ? wanted : (popFirst(context, wanted) ?? NULL_ARRAY_REPLY)
+  const request = waitsForMany(args)
+  if (Buffer.isBuffer(request)) return request
+  const pop = parseMultiplePop(args.slice(1), ENDS)
+  return Buffer.isBuffer(pop) ? pop : (popFirst(context, pop) ?? NULL_ARRAY_REPLY)
 }
 
 const row = {

@@ -14,7 +14,7 @@ import { encodingOfNew, growEncoding } from './encoding.ts'
 
 /** The ends of a list. The head is on the left. */
 export const ENDS = ['LEFT', 'RIGHT'] as const
-export type End = (typeof ENDS)[number]
+export type ListEnd = (typeof ENDS)[number]
 
 /**
  * A search examines elements in batches of this size, or a quarter of those already passed if that is more. Batches
@@ -24,9 +24,9 @@ export type End = (typeof ENDS)[number]
 const FIRST_PART = 128
 const PASSED_PER_PART = 4
 /** The bytes of long elements that are compared in one batch. */
-const BYTES_TOGETHER = 4 * 1024 * 1024
+const COMPARE_BATCH_BYTES = 4 * 1024 * 1024
 /** Every row that a command has read stays in memory until it ends. */
-const TOO_MUCH_ALIKE = errorCodeReply(
+const TOO_MANY_CANDIDATES = errorCodeReply(
   'TOO_LARGE',
   `the command would compare more than ${limits.multipleReplyBytes} bytes of list elements; keep long values in keys of their own`,
 )
@@ -83,16 +83,16 @@ export function eachEqual(
 ): void {
   const { order } = list
   const { length } = element
-  let alike: Alike[] = []
+  let candidates: Candidate[] = []
   let passed = 0
   let partEnd = FIRST_PART
   let compared = 0
-  const tell = (): boolean => {
-    const part = alike
-    alike = []
+  const flush = (): boolean => {
+    const part = candidates
+    candidates = []
     const bytes = part.length * length
     compared += bytes
-    if (compared > limits.multipleReplyBytes) throw new CommandAborted(TOO_MUCH_ALIKE)
+    if (compared > limits.multipleReplyBytes) throw new CommandAborted(TOO_MANY_CANDIDATES)
     context.scannedBytes += bytes
     context.work.charge(part.length * PRICE.object + bytes * PRICE.copiedByte)
     return equalAmong(list, element, part).every(({ rank }) => visit(rank))
@@ -103,33 +103,37 @@ export function eachEqual(
     if (Math.floor(readVarint(entries, at) / 2) === length) {
       const row = rowOfText(entries, at)
       context.work.charge(PRICE.skippedEntry + (row === 0 ? length : 0))
-      if (row !== 0 || isSame(entries, end - length, element)) alike.push({ rank, row })
+      if (row !== 0 || isSame(entries, end - length, element)) candidates.push({ rank, row })
     }
-    if (passed < partEnd && alike.length * length < BYTES_TOGETHER) return true
+    if (passed < partEnd && candidates.length * length < COMPARE_BATCH_BYTES) return true
     partEnd = passed + Math.max(FIRST_PART, passed / PASSED_PER_PART)
-    return tell()
+    return flush()
   }
   if (isBackwards) order.eachBack(order.length - 1, most, look)
   else order.each(0, most, look)
-  tell()
+  flush()
 }
 
 /** An inline element that matches (row 0), or an out-of-line element of the right length in that row. */
-interface Alike {
+interface Candidate {
   readonly rank: number
   readonly row: number
 }
 
 /** Keeps the candidates that match, reading the out-of-line ones in one batch. */
-function equalAmong({ rows }: Collection, element: Buffer, alike: readonly Alike[]): readonly Alike[] {
-  const long = alike.filter(({ row }) => row !== 0)
-  if (long.length === 0) return alike
+function equalAmong(
+  { rows }: Collection,
+  element: Buffer,
+  candidates: readonly Candidate[],
+): readonly Candidate[] {
+  const long = candidates.filter(({ row }) => row !== 0)
+  if (long.length === 0) return candidates
   const values = rows.getAll(
     RowKind.value,
     long.map(({ row }) => row),
   )
   let next = 0
-  return alike.filter(({ row }) => row === 0 || values[next++]?.equals(element) === true)
+  return candidates.filter(({ row }) => row === 0 || values[next++]?.equals(element) === true)
 }
 
 /** Pushes the elements one by one, so the last one pushed on the left becomes the head. */
@@ -137,7 +141,7 @@ export function pushElements(
   context: CommandContext,
   list: Collection,
   elements: readonly Buffer[],
-  end: End,
+  end: ListEnd,
 ): void {
   const { head, order, rows } = list
   growEncoding(context, head, elements)

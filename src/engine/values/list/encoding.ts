@@ -1,7 +1,7 @@
 /** The encoding that OBJECT ENCODING reports for a list. It follows Redis' rules, which count listpack bytes (C5). */
 import type { CommandContext } from '../../context.ts'
-import { Encoding, type Head } from '../../keyspace/collections/head.ts'
-import { PACKED_FRAME_SIZE, packedSizeOf } from '../../keyspace/collections/packed-size.ts'
+import { type CollectionHead, Encoding } from '../../keyspace/collections/head.ts'
+import { PACKED_FRAME_SIZE, packedSizeOf } from '../../keyspace/collections/listpack-size.ts'
 
 const KiB = 1024
 /** What -1 to -5 stand for in `list-max-listpack-size`. */
@@ -28,7 +28,11 @@ function exceeds(limit: Limit, bytes: number, elements: number): boolean {
 }
 
 /** Updates the encoding before `elements` are added. */
-export function growEncoding(context: CommandContext, head: Head, elements: readonly Buffer[]): void {
+export function growEncoding(
+  context: CommandContext,
+  head: CollectionHead,
+  elements: readonly Buffer[],
+): void {
   if (head.encoding === Encoding.quicklist) return
   let bytes = PACKED_FRAME_SIZE + head.bytes
   for (const { length } of elements) bytes += length
@@ -36,7 +40,7 @@ export function growEncoding(context: CommandContext, head: Head, elements: read
 }
 
 /** Updates the encoding after a removal. As in Redis, it reverts only below half the limit, to avoid flapping. */
-export function shrinkEncoding(context: CommandContext, head: Head): void {
+export function shrinkEncoding(context: CommandContext, head: CollectionHead): void {
   if (head.encoding !== Encoding.quicklist) return
   const { bytes, elements } = limitOf(context)
   const half = {

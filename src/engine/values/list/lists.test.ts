@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { parseNoticeClasses } from '../../../protocol/notice-classes.ts'
-import { EngineClient, type Word } from '../../../testing/engine/engine-client.ts'
-import { judgeCollections } from '../../../testing/engine/stored-collections.ts'
+import { parseNotificationClasses } from '../../../protocol/notification-classes.ts'
+import { checkCollections } from '../../../testing/engine/collection-invariants.ts'
+import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
 import { internalCommands } from '../../commands/command-table.ts'
 import { LEASES_LEVEL } from '../../level.ts'
 
@@ -68,7 +68,7 @@ test('notices are those of Redis, in their order', () => {
   client.engine.onEffects(({ notices }) => {
     told.push(...notices.map(({ event, key }) => `${event} ${key}`))
   })
-  client.engine.wantNotices(must(parseNoticeClasses('EAn'), 'classes'))
+  client.engine.wantNotifications(must(parseNotificationClasses('EAn'), 'classes'))
   const cases: [string, string[]][] = [
     ['LPUSHX a 1', []],
     ['RPUSH a 1 2 3 1', ['new a', 'rpush a']],
@@ -131,7 +131,7 @@ test('R20, before the cost meter: more than one reply may tell is neither told, 
   const value = Buffer.alloc(limits.valueBytes, 'x')
   const many = Math.ceil(limits.multipleReplyBytes / limits.valueBytes) + 1
   for (let i = 0; i < many; i++) client.run('RPUSH', 'a', value)
-  const commands: Word[][] = [
+  const commands: TestArgument[][] = [
     ['LRANGE', 'a', 0, -1],
     ['LPOP', 'a', many],
     ['LMPOP', 1, 'a', 'RIGHT', 'COUNT', many],
@@ -159,7 +159,7 @@ test('what was removed leaves no row behind', () => {
   ]) {
     client.run(...line)
   }
-  client.removeLeft()
+  client.runCollectionGc()
   assert.equal(client.store.size, 0)
 })
 
@@ -171,9 +171,9 @@ test('C10: a list that is cut on both sides leaves no row behind, however long i
   }
   client.run('LTRIM', 'a', 1_100, 1_250)
   assert.equal(client.run('LINDEX', 'a', -1), `$200\r\n${long(1_250)}\r\n`)
-  client.removeLeft()
+  client.runCollectionGc()
   const found = client.store.range('', null, Infinity)
-  assert.deepEqual(judgeCollections(found), { faults: [], waiting: 0 })
+  assert.deepEqual(checkCollections(found), { faults: [], waiting: 0 })
 })
 
 test('C13: what is found early is found, however long the list is behind it', () => {

@@ -6,7 +6,7 @@ import { command } from '../../commands/command.ts'
 import { parseEnd } from '../../commands/multiple-pop.ts'
 import type { CommandContext } from '../../context.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
-import { ENDS, type End, newList, openList, pushElements, readElements } from './elements.ts'
+import { ENDS, type ListEnd, newList, openList, pushElements, readElements } from './elements.ts'
 import { popEvent } from './pop.ts'
 import { pushEvent } from './push.ts'
 import { removeRange } from './remove.ts'
@@ -29,8 +29,8 @@ export function moveElement(
   context: CommandContext,
   source: Buffer,
   destination: Buffer,
-  from: End,
-  to: End,
+  from: ListEnd,
+  to: ListEnd,
 ): Buffer | null {
   const list = openList(context, source)
   if (list === null || Buffer.isBuffer(list)) return list

@@ -15,13 +15,13 @@ import { type MultiplePop, parseMultiplePop } from '../../commands/multiple-pop.
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
-import { ENDS, type End, openList, readElements } from './elements.ts'
+import { ENDS, type ListEnd, openList, readElements } from './elements.ts'
 import { removeRange } from './remove.ts'
 
 const NOT_POSITIVE = errorReply('ERR value is out of range, must be positive')
 
 /** LPOP or RPOP key [count]: with a count, the reply is always an array. */
-function pop(end: End) {
+function pop(end: ListEnd) {
   return (context: CommandContext, args: readonly Buffer[]): Buffer => {
     const [key, word] = args as [Buffer, Buffer?]
     if (args.length > 2) return wrongArity(context.spec)
@@ -39,12 +39,12 @@ function pop(end: End) {
 
 /** LMPOP numkeys key... LEFT|RIGHT [COUNT count]: pops from the first list that exists. */
 function lmpop(context: CommandContext, args: readonly Buffer[]): Buffer {
-  const wanted = parseMultiplePop(args, ENDS)
-  return Buffer.isBuffer(wanted) ? wanted : (popFirst(context, wanted) ?? NULL_ARRAY_REPLY)
+  const request = parseMultiplePop(args, ENDS)
+  return Buffer.isBuffer(request) ? request : (popFirst(context, request) ?? NULL_ARRAY_REPLY)
 }
 
 /** The key and its elements, an error reply, or null when no key has a list. */
-export function popFirst(context: CommandContext, { keys, end, count }: MultiplePop<End>): Buffer | null {
+export function popFirst(context: CommandContext, { keys, end, count }: MultiplePop<ListEnd>): Buffer | null {
   for (const key of keys) {
     const list = openList(context, key)
     if (Buffer.isBuffer(list)) return list
@@ -64,7 +64,7 @@ export function popFirst(context: CommandContext, { keys, end, count }: Multiple
 export function popElements(
   context: CommandContext,
   list: Collection,
-  end: End,
+  end: ListEnd,
   count: number,
 ): Buffer[] | null {
   const { length } = list.order
@@ -75,7 +75,7 @@ export function popElements(
   return elements
 }
 
-export function popEvent(end: End): string {
+export function popEvent(end: ListEnd): string {
   return end === 'LEFT' ? 'lpop' : 'rpop'
 }
 

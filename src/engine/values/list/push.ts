@@ -3,14 +3,14 @@ import { integerReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
-import { type End, newList, openList, pushElements } from './elements.ts'
+import { type ListEnd, newList, openList, pushElements } from './elements.ts'
 
 /** The command replies with the new length. `mayCreate` allows it to create a missing list. */
-function push(end: End, isNew: boolean) {
+function push(end: ListEnd, mayCreate: boolean) {
   return (context: CommandContext, [key, ...elements]: readonly Buffer[]): Buffer => {
     const found = openList(context, key as Buffer)
     if (Buffer.isBuffer(found)) return found
-    if (found === null && !isNew) return integerReply(0)
+    if (found === null && !mayCreate) return integerReply(0)
     const list = found ?? newList(context, key as Buffer)
     pushElements(context, list, elements, end)
     list.save()
@@ -19,7 +19,7 @@ function push(end: End, isNew: boolean) {
   }
 }
 
-export function pushEvent(end: End): string {
+export function pushEvent(end: ListEnd): string {
   return end === 'LEFT' ? 'lpush' : 'rpush'
 }
 

@@ -2,13 +2,13 @@
 import { parseInteger } from '../../../protocol/integers.ts'
 
 /** The part of a list that a range covers. */
-export interface Part {
+export interface ListRange {
   readonly rank: number
   readonly count: number
 }
 
 /** Returns a function that resolves the range for a given list length, or null if an index is not an integer. */
-export function rangeOf(start: Buffer, stop: Buffer): ((length: number) => Part) | null {
+export function rangeOf(start: Buffer, stop: Buffer): ((length: number) => ListRange) | null {
   const first = parseInteger(start)
   const last = parseInteger(stop)
   if (first === null || last === null) return null

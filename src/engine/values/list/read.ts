@@ -13,9 +13,9 @@ import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { nameIn, textOf } from '../../keyspace/collections/entries.ts'
-import { ranksReply } from '../../keyspace/collections/long-order-read.ts'
-import { LIST_ORDER } from '../../keyspace/collections/order-form.ts'
-import type { EntryTelling } from '../../keyspace/collections/order-reply.ts'
+import { ranksReply } from '../../keyspace/collections/long-range-read.ts'
+import { LIST_ORDER } from '../../keyspace/collections/ordered-entries.ts'
+import type { EntryReplyFormat } from '../../keyspace/collections/range-reply.ts'
 import { COUNT_MIN, COUNT_OUT_OF_RANGE } from '../../keyspace/collections/sampling.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
 import { eachEqual, openList } from './elements.ts'
@@ -42,10 +42,10 @@ function lrange(context: CommandContext, [key, start, stop]: readonly Buffer[]):
   if (Buffer.isBuffer(list)) return list
   if (list === null) return EMPTY_ARRAY_REPLY
   const { rank, count } = range(list.order.length)
-  return ranksReply(context, list, { start: rank, count, isBackwards: false }, TELLING)
+  return ranksReply(context, list, { start: rank, count, isBackwards: false }, REPLY_FORMAT)
 }
 
-const TELLING: EntryTelling = {
+const REPLY_FORMAT: EntryReplyFormat = {
   form: LIST_ORDER,
   write: (reply, entries, at, isLong) => {
     if (isLong) return
@@ -90,9 +90,9 @@ function lpos(context: CommandContext, [key, element, ...options]: readonly Buff
   const found: Buffer[] = []
   let left = Math.abs(rank)
   if (list !== null) {
-    eachEqual(context, list, element as Buffer, { isBackwards: rank < 0, most }, (place) => {
+    eachEqual(context, list, element as Buffer, { isBackwards: rank < 0, most }, (position) => {
       context.work.objects(1)
-      if (--left <= 0) found.push(integerReply(place))
+      if (--left <= 0) found.push(integerReply(position))
       return found.length < (count ?? 1)
     })
   }

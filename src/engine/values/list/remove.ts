@@ -32,9 +32,9 @@ function lrem(context: CommandContext, args: readonly Buffer[]): Buffer {
 function ranksOf(context: CommandContext, list: Collection, element: Buffer, count: Integer): number[] {
   const ranks: number[] = []
   const isBackwards = count < 0
-  const wanted = count === 0 ? Number.POSITIVE_INFINITY : Math.abs(Number(count))
+  const limit = count === 0 ? Number.POSITIVE_INFINITY : Math.abs(Number(count))
   const most = list.order.length
-  eachEqual(context, list, element, { isBackwards, most }, (rank) => ranks.push(rank) < wanted)
+  eachEqual(context, list, element, { isBackwards, most }, (rank) => ranks.push(rank) < limit)
   return isBackwards ? ranks.reverse() : ranks
 }
 
@@ -42,7 +42,7 @@ function removeEach(context: CommandContext, list: Collection, ranks: readonly n
   if (ranks.length === list.order.length) return removeRange(context, list, 0, ranks.length, 'lrem')
   list.order.deleteEach(ranks)
   shrinkEncoding(context, list.head)
-  list.saveFewer('lrem')
+  list.saveAfterRemoval('lrem')
 }
 
 /** LTRIM key start stop: keeps only this range. */
@@ -62,7 +62,7 @@ function ltrim(context: CommandContext, [key, start, stop]: readonly Buffer[]): 
 function keepRange(context: CommandContext, list: Collection, rank: number, count: number): void {
   list.order.keep(rank, count)
   shrinkEncoding(context, list.head)
-  list.saveFewer('ltrim')
+  list.saveAfterRemoval('ltrim')
 }
 
 /** Removes `count` elements from `rank` on, saves the list or deletes it if empty, and notifies `event`. */
@@ -76,7 +76,7 @@ export function removeRange(
   if (count < MANY || count < list.order.length) {
     if (count > 0) list.order.delete(rank, count)
     shrinkEncoding(context, list.head)
-    return list.saveFewer(event)
+    return list.saveAfterRemoval(event)
   }
   context.remove(list.key)
   context.notify('l', event, list.key)

@@ -26,7 +26,7 @@ function srem(context: CommandContext, [key, ...members]: readonly Buffer[]): Bu
   set.names.need(members)
   let removed = 0
   for (const member of members) if (removeMember(set, member)) removed++
-  if (removed > 0) set.saveFewer('srem')
+  if (removed > 0) set.saveAfterRemoval('srem')
   return integerReply(removed)
 }
 
@@ -40,7 +40,7 @@ function smove(context: CommandContext, args: readonly Buffer[]): Buffer {
   if (Buffer.isBuffer(target)) return target
   if (from.equals(to)) return integerReply(source.names.has(member) ? 1 : 0)
   if (!removeMember(source, member)) return integerReply(0)
-  source.saveFewer('srem')
+  source.saveAfterRemoval('srem')
   addAll(context, to, target, [member])
   return integerReply(1)
 }

@@ -11,8 +11,8 @@ import type { Collection } from '../../keyspace/collections/collection.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
 import { COLLECTIONS_LEVEL } from '../../level.ts'
 import { PRICE, VIEW_BYTES } from '../../state/work.ts'
-import { GatheredSet } from './gathered-set.ts'
 import { makeSet, membersOf, openSet } from './members.ts'
+import { SetBuilder } from './set-builder.ts'
 
 const EMPTY_SET = setReply([])
 const NO_KEYS = errorReply('ERR numkeys should be greater than 0')
@@ -38,7 +38,7 @@ function sinterstore(context: CommandContext, [key, ...keys]: readonly Buffer[])
   if (Buffer.isBuffer(sets)) return sets
   const [smallest, ...others] = bySize(sets)
   const isIntset = smallest?.head.encoding === Encoding.intset
-  const found = new GatheredSet(context, isIntset ? Encoding.intset : Encoding.listpack)
+  const found = new SetBuilder(context, isIntset ? Encoding.intset : Encoding.listpack)
   if (smallest !== undefined) for (const member of inAll(others, membersOf(smallest))) found.add(member)
   found.preferIntset()
   return store(context, key as Buffer, found, 'sinterstore')
@@ -132,8 +132,8 @@ function countInAll(smallest: Collection, others: readonly Collection[], limit: 
 }
 
 /** Returns null if the union exceeds the reply size limit. */
-function union(context: CommandContext, sets: Sets): GatheredSet | null {
-  const found = new GatheredSet(context)
+function union(context: CommandContext, sets: Sets): SetBuilder | null {
+  const found = new SetBuilder(context)
   for (const set of new Set(sets)) {
     if (set === null) continue
     if (Math.max(set.head.bytes, found.bytes) > limits.multipleReplyBytes) return null
@@ -142,8 +142,8 @@ function union(context: CommandContext, sets: Sets): GatheredSet | null {
   return found
 }
 
-function difference(context: CommandContext, [first, ...others]: Sets): GatheredSet {
-  const found = new GatheredSet(context)
+function difference(context: CommandContext, [first, ...others]: Sets): SetBuilder {
+  const found = new SetBuilder(context)
   if (first == null || others.includes(first)) return found
   const sets = others.filter((set) => set !== null)
   const size = first.head.members
@@ -169,7 +169,7 @@ function inNone(sets: Iterable<Collection>, members: Buffer[]): Buffer[] {
 }
 
 /** Replaces the value of `key` with the result, and replies with its size. */
-function store(context: CommandContext, key: Buffer, found: GatheredSet, event: string): Buffer {
+function store(context: CommandContext, key: Buffer, found: SetBuilder, event: string): Buffer {
   if (found.size > 0) {
     makeSet(context, key, found.members, found.encoding).save()
     context.notify('s', event, key)

@@ -7,11 +7,11 @@ import { Collection, openCollection } from '../../keyspace/collections/collectio
 import type { Dictionary } from '../../keyspace/collections/dictionary.ts'
 import { textSize, type VisitEntry, writeText } from '../../keyspace/collections/entries.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
-import { unlessLong } from '../../keyspace/collections/long-read.ts'
+import { throwIfLongRead } from '../../keyspace/collections/long-read.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import { PRICE, VIEW_BYTES } from '../../state/work.ts'
 import { compareIntegers, encodingWith, isInteger, sortIntegers } from './encoding.ts'
-import { GatheredSet } from './gathered-set.ts'
+import { SetBuilder } from './set-builder.ts'
 
 /** A member's entry has no value. */
 const NOTHING = Buffer.alloc(0)
@@ -41,10 +41,10 @@ export function membersOf(set: Collection): Buffer[] {
 }
 
 /** A reply with all members. */
-export function wholeReply(context: CommandContext, set: Collection): Buffer {
+export function allMembersReply(context: CommandContext, set: Collection): Buffer {
   const { bytes, members } = set.head
   if (bytes > limits.multipleReplyBytes) return REPLY_TOO_LARGE
-  unlessLong(context, set, { type: '~', names: true, values: false })
+  throwIfLongRead(context, set, { type: '~', names: true, values: false })
   const reply = context.work.replyWriter(bytes + FRAME_BYTES * members)
   reply.header('~', members)
   eachMember(set, (entries, nameAt, nameEnd) => reply.bulk(entries, nameAt, nameEnd))
@@ -81,8 +81,8 @@ export function makeSet(
   encoding: Encoding | null,
 ): Collection {
   if (encoding === null) {
-    const gathered = GatheredSet.restored(context, members)
-    return makeSet(context, key, gathered.members, gathered.encoding)
+    const builder = SetBuilder.restored(context, members)
+    return makeSet(context, key, builder.members, builder.encoding)
   }
   const set = new Collection(context, key, RecordType.set, null)
   set.head.encoding = encoding

@@ -13,12 +13,12 @@ import { command } from '../../commands/command.ts'
 import { membersReply } from '../../commands/members-reply.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
-import type { EntryPlace } from '../../keyspace/collections/entries.ts'
+import type { EntrySpan } from '../../keyspace/collections/entries.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
-import { COUNT_MIN, COUNT_OUT_OF_RANGE, drawAny, drawDifferent } from '../../keyspace/collections/sampling.ts'
+import { COUNT_MIN, COUNT_OUT_OF_RANGE, drawAny, drawDistinct } from '../../keyspace/collections/sampling.ts'
 import { COLLECTIONS_LEVEL } from '../../level.ts'
-import { GatheredSet } from './gathered-set.ts'
-import { makeSet, membersOf, openSet, removeMember, wholeReply } from './members.ts'
+import { allMembersReply, makeSet, membersOf, openSet, removeMember } from './members.ts'
+import { SetBuilder } from './set-builder.ts'
 
 const NOT_POSITIVE = errorReply('ERR value is out of range, must be positive')
 const EMPTY_SET = setReply([])
@@ -36,20 +36,20 @@ function spop(context: CommandContext, args: readonly Buffer[]): Buffer {
   if (set === null) return word === undefined ? NULL_REPLY : EMPTY_SET
   if (count === 0) return EMPTY_SET
   if (count >= set.head.members) return popAll(context, set, word === undefined)
-  const popped = drawDifferent(context, set, Number(count)).map(nameOf)
+  const popped = drawDistinct(context, set, Number(count)).map(nameOf)
   const reply = word === undefined ? bulkReply(popped[0] as Buffer) : membersReply(context.work, '~', popped)
   if (isErrorReply(reply)) return reply
   if (GONE_PER_STAYING * (set.head.members - popped.length) <= popped.length) {
     keepOthers(context, set, popped)
   } else {
     for (const member of popped) removeMember(set, member)
-    set.saveFewer('spop')
+    set.saveAfterRemoval('spop')
   }
   return reply
 }
 
 function popAll(context: CommandContext, set: Collection, isSingle: boolean): Buffer {
-  const reply = isSingle ? bulkReply(membersOf(set)[0] as Buffer) : wholeReply(context, set)
+  const reply = isSingle ? bulkReply(membersOf(set)[0] as Buffer) : allMembersReply(context, set)
   if (isErrorReply(reply)) return reply
   context.remove(set.key)
   context.notify('s', 'spop', set.key)
@@ -61,7 +61,7 @@ function popAll(context: CommandContext, set: Collection, isSingle: boolean): Bu
 function keepOthers(context: CommandContext, set: Collection, popped: readonly Buffer[]): void {
   const gone = new Set(popped.map((member) => context.work.keyOf(member)))
   const isIntset = set.head.encoding === Encoding.intset
-  const others = new GatheredSet(context, isIntset ? Encoding.intset : Encoding.listpack)
+  const others = new SetBuilder(context, isIntset ? Encoding.intset : Encoding.listpack)
   for (const member of membersOf(set)) if (!gone.has(context.work.keyOf(member))) others.add(member)
   const expiresAt = context.read(set.key)?.expiresAt ?? 0
   makeSet(context, set.key, others.members, others.encoding).save(expiresAt)
@@ -78,12 +78,12 @@ function srandmember(context: CommandContext, args: readonly Buffer[]): Buffer {
   const set = openSet(context, key)
   if (Buffer.isBuffer(set)) return set
   if (set === null || count === 0) return word === undefined ? NULL_REPLY : EMPTY_ARRAY_REPLY
-  const draw = count < 0 ? drawAny : drawDifferent
+  const draw = count < 0 ? drawAny : drawDistinct
   const drawn = draw(context, set, Math.abs(Number(count))).map(nameOf)
   return word === undefined ? bulkReply(drawn[0] as Buffer) : membersReply(context.work, '*', drawn)
 }
 
-function nameOf({ entries, nameAt, nameEnd }: EntryPlace): Buffer {
+function nameOf({ entries, nameAt, nameEnd }: EntrySpan): Buffer {
   return entries.subarray(nameAt, nameEnd)
 }
 

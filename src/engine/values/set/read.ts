@@ -10,7 +10,7 @@ import type { Collection } from '../../keyspace/collections/collection.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
 import { INVALID_CURSOR, NO_PAGE, parseCursor, parsePaging } from '../../keyspace/collections/paging.ts'
 import { COLLECTIONS_LEVEL } from '../../level.ts'
-import { membersOf, openSet, wholeReply } from './members.ts'
+import { allMembersReply, membersOf, openSet } from './members.ts'
 
 const EMPTY_SET = setReply([])
 
@@ -42,7 +42,7 @@ function isMember(set: Collection | null, member: Buffer): Buffer {
 function smembers(context: CommandContext, [key]: readonly Buffer[]): Buffer {
   const set = openSet(context, key as Buffer)
   if (set === null) return EMPTY_SET
-  return Buffer.isBuffer(set) ? set : wholeReply(context, set)
+  return Buffer.isBuffer(set) ? set : allMembersReply(context, set)
 }
 
 /** SSCAN key cursor [MATCH pattern] [COUNT count]. */

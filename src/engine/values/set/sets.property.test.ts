@@ -7,7 +7,7 @@ import { MapStore } from '../../../testing/storage/map-store.ts'
 import { CollectionIds } from '../../keyspace/collections/collection-ids.ts'
 import { ENGINE_LEVEL } from '../../level.ts'
 
-const SHAPE = { smallBytes: 40, splitBytes: 48, joinBytes: 16, entryBytes: 32, turnRows: 8 }
+const SHAPE = { smallBytes: 40, splitBytes: 48, joinBytes: 16, entryBytes: 32, sliceRows: 8 }
 const KEYS = ['a', 'b', 'c']
 const STEPS = 1_500
 
@@ -52,7 +52,7 @@ test('C8, C19: every command finds what plain sets hold, and nothing is left beh
     }
     client.run('DEL', ...KEYS)
     store.missShare = 0
-    client.removeLeft()
+    client.runCollectionGc()
     assert.equal(store.size, 0)
   }
 })

@@ -4,8 +4,8 @@ import { describe, test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
 import { SeededRandom } from '../../../lib/random.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { parseNoticeClasses } from '../../../protocol/notice-classes.ts'
-import { EngineClient, type Word } from '../../../testing/engine/engine-client.ts'
+import { parseNotificationClasses } from '../../../protocol/notification-classes.ts'
+import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
 import { internalCommands } from '../../commands/command-table.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
@@ -24,7 +24,7 @@ function numbers(from: number, count: number): number[] {
   return Array.from({ length: count }, (_, i) => from + i)
 }
 
-function setLimits(client: EngineClient, ...args: Word[]): void {
+function setLimits(client: EngineClient, ...args: TestArgument[]): void {
   const { code } = internalCommands.settings
   const reply = client.write({ code, database: 0, args: args.map((arg) => Buffer.from(String(arg))) })
   assert.equal(String(reply), '+OK\r\n')
@@ -41,7 +41,7 @@ function listed(reply: string): string[] {
 describe('C5: the encoding that is told', () => {
   test('follows what comes in, and does not go back', () => {
     const client = new EngineClient()
-    const steps: [Word[], string][] = [
+    const steps: [TestArgument[], string][] = [
       [['SADD', 'a', ...numbers(0, 512)], 'intset'],
       [['SADD', 'a', 512], 'hashtable'],
       [['SREM', 'a', ...numbers(3, 510)], 'hashtable'],
@@ -122,7 +122,7 @@ test('notices are those of Redis, in their order', () => {
   client.engine.onEffects(({ notices }) => {
     told.push(...notices.map(({ event, key }) => `${event} ${key}`))
   })
-  client.engine.wantNotices(must(parseNoticeClasses('EAn'), 'classes'))
+  client.engine.wantNotifications(must(parseNotificationClasses('EAn'), 'classes'))
   for (const [words, expected] of [
     [
       ['SADD', 'a', 1, 2],

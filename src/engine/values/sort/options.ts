@@ -4,7 +4,7 @@ import { type Integer, parseInteger } from '../../../protocol/integers.ts'
 import { errorReply } from '../../../protocol/reply.ts'
 import { SortPattern } from './pattern.ts'
 
-export interface SortOptions {
+export interface SortCommandOptions {
   /** The pattern of the weights to sort by; null = sort by the elements themselves. */
   readonly by: SortPattern | null
   /** The elements keep their existing order. */
@@ -29,7 +29,7 @@ export function parseSortOptions(
   words: readonly Buffer[],
   mayStore: boolean,
   mayReadAll: () => boolean,
-): SortOptions | Buffer {
+): SortCommandOptions | Buffer {
   const options = { ...NONE, gets: [] as SortPattern[] }
   for (let i = 0; i < words.length; i++) {
     const name = optionWord(words[i] as Buffer)

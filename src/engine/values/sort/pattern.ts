@@ -15,9 +15,9 @@ const ARROW = '->'
 
 export class SortPattern {
   readonly #isElement: boolean
-  readonly #before: Buffer
+  readonly #prefix: Buffer
   /** The text between the star and the field, or null if there is no star. */
-  readonly #behind: Buffer | null
+  readonly #suffix: Buffer | null
   readonly #field: Buffer | null
 
   constructor(pattern: Buffer) {
@@ -25,22 +25,22 @@ export class SortPattern {
     const searched = zero < 0 ? pattern : pattern.subarray(0, zero)
     const star = searched.indexOf('*')
     this.#isElement = searched.length === 1 && searched[0] === HASH
-    this.#before = pattern.subarray(0, Math.max(0, star))
+    this.#prefix = pattern.subarray(0, Math.max(0, star))
     const arrow = star < 0 ? -1 : searched.indexOf(ARROW, star + 1)
     const hasField = arrow >= 0 && arrow + ARROW.length < searched.length
-    this.#behind = star < 0 ? null : pattern.subarray(star + 1, hasField ? arrow : pattern.length)
+    this.#suffix = star < 0 ? null : pattern.subarray(star + 1, hasField ? arrow : pattern.length)
     this.#field = hasField ? pattern.subarray(arrow + ARROW.length) : null
   }
 
   /** A pattern without a star gives the same result for every element. */
   get isFixed(): boolean {
-    return this.#behind === null
+    return this.#suffix === null
   }
 
   /** The total length of the key and field names that the pattern produces for these elements. */
   nameBytes(elements: readonly Buffer[]): number {
-    if (this.#behind === null) return 0
-    const own = this.#before.length + this.#behind.length + (this.#field?.length ?? 0)
+    if (this.#suffix === null) return 0
+    const own = this.#prefix.length + this.#suffix.length + (this.#field?.length ?? 0)
     return elements.reduce((sum, { length }) => sum + own + length, 0)
   }
 
@@ -50,7 +50,7 @@ export class SortPattern {
    */
   valuesOf(context: CommandContext, elements: readonly Buffer[]): (Buffer | null)[] | null {
     if (this.#isElement) return [...elements]
-    if (this.#behind === null) return elements.map(() => null)
+    if (this.#suffix === null) return elements.map(() => null)
     const values: (Buffer | null)[] = []
     let bytes = 0
     context.work.legacy?.rows(elements.length)
@@ -65,7 +65,7 @@ export class SortPattern {
   }
 
   #valueOf(context: CommandContext, element: Buffer): Buffer | null {
-    const key = Buffer.concat([this.#before, element, this.#behind as Buffer])
+    const key = Buffer.concat([this.#prefix, element, this.#suffix as Buffer])
     if (key.length > limits.keyBytes) return null
     if (this.#field === null) {
       const record = context.read(key)

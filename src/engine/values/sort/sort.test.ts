@@ -5,7 +5,7 @@ import { must } from '../../../lib/assert.ts'
 import { toByteString } from '../../../lib/bytes.ts'
 import { commandKeys } from '../../../protocol/command-keys.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { parseNoticeClasses } from '../../../protocol/notice-classes.ts'
+import { parseNotificationClasses } from '../../../protocol/notification-classes.ts'
 import { EngineClient } from '../../../testing/engine/engine-client.ts'
 import { AclRules } from '../../accounts/acl/rules.ts'
 import { commandTable } from '../../commands/command-table.ts'
@@ -73,7 +73,7 @@ test('what is stored replaces the key, whatever it was, and is told', () => {
   client.engine.onEffects(({ notices }) => {
     told.push(...notices.map(({ event, key }) => `${event} ${key}`))
   })
-  client.engine.wantNotices(must(parseNoticeClasses('EA'), 'classes'))
+  client.engine.wantNotifications(must(parseNotificationClasses('EA'), 'classes'))
   client.run('SET', 'b', 'x', 'EX', 100)
   assert.equal(client.run('SORT', 'a', 'STORE', 'b'), ':3\r\n')
   assert.equal(client.run('TTL', 'b'), ':-1\r\n')

@@ -16,7 +16,7 @@ import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 import { makeList, openList, readElements } from '../list/elements.ts'
 import { membersOf, openSet } from '../set/members.ts'
 import { sorted } from './compare.ts'
-import { parseSortOptions, type SortOptions } from './options.ts'
+import { parseSortOptions, type SortCommandOptions } from './options.ts'
 import type { SortPattern } from './pattern.ts'
 
 const NO_NUMBERS = errorReply("ERR One or more scores can't be converted into double")
@@ -112,7 +112,7 @@ function membersIn(set: SortedSet, rank: number, count: number, isBackwards: boo
 }
 
 /** The elements of the result, after sorting and LIMIT. */
-function inOrder(context: CommandContext, source: Source, options: SortOptions): Buffer[] | Buffer {
+function inOrder(context: CommandContext, source: Source, options: SortCommandOptions): Buffer[] | Buffer {
   const { length, isSet } = source
   const { offset, count, isDescending } = options
   const start = Math.max(0, Number(offset))

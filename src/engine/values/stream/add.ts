@@ -30,19 +30,19 @@ function xadd(context: CommandContext, args: readonly Buffer[]): Buffer {
   const key = args[0] as Buffer
   const found = openStream(context, key)
   if (Buffer.isBuffer(found)) return found
-  if (found === null && options.makesNone) return NULL_REPLY
+  if (found === null && options.noMkStream) return NULL_REPLY
   const stream = found ?? new Collection(context, key, RecordType.stream, null)
   const { lastId } = stream.head
   if (lastId.equals(LAST_ID)) return EXHAUSTED
   const id = newId(context, lastId, options.id)
   if (id === null) return TOO_SMALL
-  const going = options.trim === null ? 0 : countToTrim(context, stream, options.trim, id)
+  const trimCount = options.trim === null ? 0 : countToTrim(context, stream, options.trim, id)
   const { length } = stream.order
-  stream.order.delete(0, Math.min(going, length))
-  appendEntry(stream, id, going > length ? null : packed)
+  stream.order.delete(0, Math.min(trimCount, length))
+  appendEntry(stream, id, trimCount > length ? null : packed)
   stream.save()
   context.notify('t', 'xadd', key)
-  if (going > 0) context.notify('t', 'xtrim', key)
+  if (trimCount > 0) context.notify('t', 'xtrim', key)
   return textReply(idText(id))
 }
 

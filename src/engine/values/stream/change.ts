@@ -40,7 +40,7 @@ function xdel(context: CommandContext, [key, ...words]: readonly Buffer[]): Buff
   })
   if (found.size === 0) return integerReply(0)
   order.deleteEach([...found].sort((a, b) => a - b))
-  stream.saveFewer('xdel')
+  stream.saveAfterRemoval('xdel')
   return integerReply(found.size)
 }
 

@@ -9,7 +9,7 @@ import { errorCodeReply } from '../../../protocol/reply.ts'
 import type { CommandContext } from '../../context.ts'
 import { type Collection, openCollection } from '../../keyspace/collections/collection.ts'
 import { longText, nameIn, textSize, writeText } from '../../keyspace/collections/entries.ts'
-import type { Order } from '../../keyspace/collections/order.ts'
+import type { OrderedCollection } from '../../keyspace/collections/ordered-collection.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import { FIRST_ID, ID_SIZE, idAfter } from './ids.ts'
 
@@ -53,23 +53,27 @@ export function appendEntry({ head, order, rows }: Collection, id: Buffer, packe
 }
 
 /** The id of the first or last entry; null when there is none. */
-export function outerId(order: Order, end: 'first' | 'last'): Buffer | null {
+export function outerId(order: OrderedCollection, end: 'first' | 'last'): Buffer | null {
   if (order.length === 0) return null
   return order.entryAt(end === 'first' ? 0 : order.length - 1).subarray(0, ID_SIZE)
 }
 
 /** Null when no entry has that id. */
-export function rankOf(order: Order, id: Buffer): number | null {
+export function rankOf(order: OrderedCollection, id: Buffer): number | null {
   const rank = order.countBelow(id)
   if (rank === order.length || order.entryAt(rank).compare(id, 0, ID_SIZE, 0, ID_SIZE) !== 0) return null
   return rank
 }
 
 /** The ranks [start, end) of the entries between two ids, inclusive. */
-export function ranksBetween(order: Order, from: Buffer, to: Buffer): { start: number; end: number } {
-  const behind = idAfter(to)
+export function ranksBetween(
+  order: OrderedCollection,
+  from: Buffer,
+  to: Buffer,
+): { start: number; end: number } {
+  const after = idAfter(to)
   const start = from.equals(FIRST_ID) ? 0 : order.countBelow(from)
-  return { start, end: behind === null ? order.length : order.countBelow(behind) }
+  return { start, end: after === null ? order.length : order.countBelow(after) }
 }
 
 /** A stream entry in memory: its id and its packed fields. */

@@ -111,9 +111,9 @@ function writeHalf(out: Buffer, at: number, id: Buffer, half: number): number {
   let rest = high * 2 ** 32 + id.readUInt32BE(half + 4)
   let end = at + 1
   for (let more = rest; more >= 10; more = Math.floor(more / 10)) end++
-  for (let place = end - 1; place >= at; place--) {
+  for (let position = end - 1; position >= at; position--) {
     const next = Math.floor(rest / 10)
-    out[place] = ZERO + rest - next * 10
+    out[position] = ZERO + rest - next * 10
     rest = next
   }
   return end

@@ -17,7 +17,7 @@ import { ORDERS_LEVEL } from '../../level.ts'
 import { NO_SUCH_KEY } from './change.ts'
 import { openStream, outerId } from './entries.ts'
 import { FIRST_ID, idText } from './ids.ts'
-import { EVERY_ENTRY, entriesReply, outerReply } from './telling.ts'
+import { EVERY_ENTRY, entriesReply, outerReply } from './reply.ts'
 import { entriesOfGroup } from './trim.ts'
 
 const UNKNOWN = errorReply(

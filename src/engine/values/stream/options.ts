@@ -20,19 +20,19 @@ const NO_ID = Buffer.alloc(0)
 export const TRIM_SYNTAX = '( MAXLEN | MINID ) [( = | ~ )] threshold:string [LIMIT count:integer]'
 
 /** Which entries to remove from the start of a stream. */
-export interface Trim {
+export interface StreamTrim {
   /** The maximum number of entries to keep; null = remove all entries before `minId`. */
   readonly maxLength: number | null
   readonly minId: Buffer
   /** '~': remove only whole groups of entries that lie entirely beyond the threshold. */
-  readonly isRough: boolean
+  readonly isApproximate: boolean
   /** The most entries that an approximate trim removes; 0 = no limit, null = not given. */
   readonly limit: number | null
 }
 
 export interface AddOptions {
-  readonly trim: Trim | null
-  readonly makesNone: boolean
+  readonly trim: StreamTrim | null
+  readonly noMkStream: boolean
   /** Null = '*'. */
   readonly id: GivenId | null
   /** The argument index of the first field. */
@@ -44,10 +44,10 @@ export function parseAdd(args: readonly Buffer[]): AddOptions | Buffer {
   const parser = new OptionParser(args, true)
   const refused = parser.parse()
   if (refused !== null) return refused
-  return { trim: parser.trim, makesNone: parser.makesNone, id: parser.id, fieldsAt: parser.at + 1 }
+  return { trim: parser.trim, noMkStream: parser.noMkStream, id: parser.id, fieldsAt: parser.at + 1 }
 }
 
-export function parseTrim(args: readonly Buffer[]): Trim | Buffer {
+export function parseTrim(args: readonly Buffer[]): StreamTrim | Buffer {
   const parser = new OptionParser(args, false)
   return parser.parse() ?? parser.trim ?? NO_STRATEGY
 }
@@ -55,9 +55,9 @@ export function parseTrim(args: readonly Buffer[]): Trim | Buffer {
 class OptionParser {
   readonly #args: readonly Buffer[]
   readonly #isAdd: boolean
-  #strategy: Pick<Trim, 'maxLength' | 'minId' | 'isRough'> | null = null
+  #strategy: Pick<StreamTrim, 'maxLength' | 'minId' | 'isApproximate'> | null = null
   #limit: number | null = null
-  makesNone = false
+  noMkStream = false
   id: GivenId | null = null
   /** The current argument index. After parsing, it is the index of XADD's id. */
   at = 1
@@ -67,10 +67,10 @@ class OptionParser {
     this.#isAdd = isAdd
   }
 
-  get trim(): Trim | null {
+  get trim(): StreamTrim | null {
     if (this.#strategy === null) return null
-    const { maxLength, minId, isRough } = this.#strategy
-    return { maxLength, minId, isRough, limit: this.#limit }
+    const { maxLength, minId, isApproximate } = this.#strategy
+    return { maxLength, minId, isApproximate, limit: this.#limit }
   }
 
   /** Returns an error reply, or null on success. */
@@ -83,7 +83,7 @@ class OptionParser {
       let refused: Buffer | null = null
       if ((word === 'MAXLEN' || word === 'MINID') && hasMore) refused = this.#readStrategy(word)
       else if (word === 'LIMIT' && hasMore) refused = this.#readLimit()
-      else if (this.#isAdd && word === 'NOMKSTREAM') this.makesNone = true
+      else if (this.#isAdd && word === 'NOMKSTREAM') this.noMkStream = true
       else if (!this.#isAdd) refused = SYNTAX_ERROR
       else {
         this.id = parseGivenId(arg)
@@ -100,26 +100,26 @@ class OptionParser {
       if (this.#limit !== null && this.#limit > 0) return LIMIT_ALONE
       if (!this.#isAdd) return NO_STRATEGY
     }
-    return this.#limit !== null && this.#strategy?.isRough !== true ? LIMIT_OF_EXACT : null
+    return this.#limit !== null && this.#strategy?.isApproximate !== true ? LIMIT_OF_EXACT : null
   }
 
   #readStrategy(word: 'MAXLEN' | 'MINID'): Buffer | null {
     if (this.#strategy !== null) return ONE_STRATEGY
     const next = this.#args[this.at + 1] as Buffer
     const sign = next.length === 1 && this.at + 2 < this.#args.length ? next.toString('latin1') : ''
-    const isRough = sign === '~'
-    this.at += isRough || sign === '=' ? 2 : 1
+    const isApproximate = sign === '~'
+    this.at += isApproximate || sign === '=' ? 2 : 1
     const value = this.#args[this.at] as Buffer
     if (word === 'MINID') {
       const minId = parseId(value)
       if (minId === null) return INVALID_ID
-      this.#strategy = { maxLength: null, minId, isRough }
+      this.#strategy = { maxLength: null, minId, isApproximate }
       return null
     }
     const length = parseInteger(value)
     if (length === null) return NOT_AN_INTEGER
     if (length < 0) return NEGATIVE_LENGTH
-    this.#strategy = { maxLength: small(length), minId: NO_ID, isRough }
+    this.#strategy = { maxLength: small(length), minId: NO_ID, isApproximate }
     return null
   }
 

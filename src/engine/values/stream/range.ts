@@ -7,7 +7,7 @@ import type { CommandContext } from '../../context.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
 import { openStream } from './entries.ts'
 import { INVALID_ID, idAfter, idBefore, parseEnd, parseId } from './ids.ts'
-import { entriesReply } from './telling.ts'
+import { entriesReply } from './reply.ts'
 
 const INVALID_START = errorReply('ERR invalid start ID for the interval')
 const INVALID_END = errorReply('ERR invalid end ID for the interval')

@@ -2,7 +2,7 @@
 import { REPLY_TOO_LARGE } from '../../../protocol/arguments.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { bulkReply, errorCodeReply, isErrorReply, NULL_ARRAY_REPLY } from '../../../protocol/reply.ts'
-import type { Wish } from '../../blocking/wish.ts'
+import type { BlockingRequest } from '../../blocking/blocking-request.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
@@ -10,8 +10,8 @@ import { RecordType } from '../../keyspace/records.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
 import { outerId } from './entries.ts'
 import { idAfter } from './ids.ts'
-import { parseStreamRead, type StartedRead, startRead } from './read-words.ts'
-import { EVERY_ENTRY, entriesReply } from './telling.ts'
+import { parseStreamRead, type StartedRead, startRead } from './read-options.ts'
+import { EVERY_ENTRY, entriesReply } from './reply.ts'
 
 /** A reply for several streams is built in one event-loop iteration, so its size is limited. */
 const TOGETHER_MAX = limits.commandEntries
@@ -65,7 +65,7 @@ function newEntries({ key, stream, after }: StartedRead): NewEntries[] {
 }
 
 /** With BLOCK, the client waits for a change to one of the streams. */
-function waitsFor(args: readonly Buffer[]): Wish | Buffer | null {
+function waitsFor(args: readonly Buffer[]): BlockingRequest | Buffer | null {
   const read = parseStreamRead(args)
   if (Buffer.isBuffer(read)) return read
   if (read.blockMs === null) return null

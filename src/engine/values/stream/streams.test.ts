@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'
-import { EngineClient, type Word } from '../../../testing/engine/engine-client.ts'
+import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
 import { script } from '../../../testing/engine/engine-script.ts'
 import { internalCommands } from '../../commands/command-table.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
 
 const NOW_MS = 1_700_000_000_000
 
-function setLimits(client: EngineClient, ...args: Word[]): string {
+function setLimits(client: EngineClient, ...args: TestArgument[]): string {
   const { code } = internalCommands.settings
   return String(client.write({ code, database: 0, args: args.map((arg) => Buffer.from(String(arg))) }))
 }
@@ -57,7 +57,7 @@ describe('trimming', () => {
   test('with ~ takes groups as Redis would hold them together', () => {
     const client = new EngineClient()
     fill(client, 'a', 1, 250)
-    const trimmed = (...words: Word[]): number => Number(client.run('XTRIM', 'a', ...words).slice(1))
+    const trimmed = (...words: TestArgument[]): number => Number(client.run('XTRIM', 'a', ...words).slice(1))
     assert.equal(trimmed('MAXLEN', '~', 151), 0)
     assert.equal(trimmed('MAXLEN', '~', 150), 100)
     assert.equal(trimmed('MINID', '~', 200), 0)
@@ -85,14 +85,14 @@ describe('trimming', () => {
     assert.match(info, /last-generated-id\r\n\$6\r\n1500-1\r\n.*max-deleted-entry-id\r\n\$3\r\n7-1\r\n/s)
     assert.match(info, /entries-added\r\n:1500\r\n.*recorded-first-entry-id\r\n\$6\r\n1496-1\r\n/s)
     client.run('DEL', 'a')
-    client.removeLeft()
+    client.runCollectionGc()
     assert.equal(client.store.size, 0)
   })
 
   test('C13: with ~ takes what one command may, and the rest when it is asked again', () => {
     const client = new EngineClient()
     fill(client, 'a', 1, 23_000)
-    const trim = (...words: Word[]): string => client.run('XTRIM', 'a', ...words)
+    const trim = (...words: TestArgument[]): string => client.run('XTRIM', 'a', ...words)
     assert.equal(trim('MAXLEN', '~', 12_000, 'LIMIT', 0), ':10000\r\n')
     assert.equal(trim('MAXLEN', '~', 12_000, 'LIMIT', 0), ':1000\r\n')
     assert.equal(trim('MAXLEN', '~', 0, 'LIMIT', 0), ':12000\r\n')

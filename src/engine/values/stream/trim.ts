@@ -9,12 +9,12 @@ import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
 import { openStream } from './entries.ts'
-import { parseTrim, TRIM_SYNTAX, type Trim } from './options.ts'
+import { parseTrim, type StreamTrim, TRIM_SYNTAX } from './options.ts'
 
 /** An approximate trim removes at most this many entries per command, unless it empties the stream. */
 const STEP_ENTRIES = 10_000
 /** The number of groups that an approximate trim may remove if no LIMIT is given. */
-const USUAL_GROUPS = 100
+const DEFAULT_GROUPS = 100
 
 /** XTRIM key (MAXLEN | MINID) [= | ~] threshold [LIMIT count]: replies with the number of entries removed. */
 function xtrim(context: CommandContext, args: readonly Buffer[]): Buffer {
@@ -24,35 +24,35 @@ function xtrim(context: CommandContext, args: readonly Buffer[]): Buffer {
   const stream = openStream(context, key)
   if (stream === null) return integerReply(0)
   if (Buffer.isBuffer(stream)) return stream
-  const going = countToTrim(context, stream, trim, null)
-  if (going === 0) return integerReply(0)
-  stream.order.delete(0, going)
-  stream.saveFewer('xtrim')
-  return integerReply(going)
+  const trimCount = countToTrim(context, stream, trim, null)
+  if (trimCount === 0) return integerReply(0)
+  stream.order.delete(0, trimCount)
+  stream.saveAfterRemoval('xtrim')
+  return integerReply(trimCount)
 }
 
 /** The number of leading entries to remove. `appendedId` is that of an entry being added, which may be trimmed too. */
 export function countToTrim(
   context: CommandContext,
   { head, order }: Collection,
-  { maxLength, minId, isRough, limit }: Trim,
-  coming: Buffer | null,
+  { maxLength, minId, isApproximate, limit }: StreamTrim,
+  appendedId: Buffer | null,
 ): number {
-  const length = order.length + (coming === null ? 0 : 1)
+  const length = order.length + (appendedId === null ? 0 : 1)
   let outside: number
   if (maxLength !== null) {
     outside = Math.max(0, length - maxLength)
   } else {
     outside = order.countBelow(minId)
-    if (coming !== null && outside === order.length && coming.compare(minId) < 0) outside++
+    if (appendedId !== null && outside === order.length && appendedId.compare(minId) < 0) outside++
   }
-  if (!isRough || outside === 0) return outside
+  if (!isApproximate || outside === 0) return outside
   const group = entriesOfGroup(context, head)
-  const most = limit ?? usualLimit(context)
+  const most = limit ?? defaultLimit(context)
   // The last group may be incomplete.
   const whole = outside === length ? length : outside - (outside % group)
-  const going = most === 0 || whole <= most ? whole : most - (most % group)
-  return going === length ? going : Math.min(going, STEP_ENTRIES)
+  const trimCount = most === 0 || whole <= most ? whole : most - (most % group)
+  return trimCount === length ? trimCount : Math.min(trimCount, STEP_ENTRIES)
 }
 
 /** The number of entries that a Redis stream node would hold. */
@@ -63,8 +63,8 @@ export function entriesOfGroup({ settings }: CommandContext, { bytes, members }:
   return Math.max(1, Math.min(most, fitting, STEP_ENTRIES))
 }
 
-function usualLimit({ settings }: CommandContext): number {
-  return USUAL_GROUPS * settings.limit('stream-node-max-entries') || STEP_ENTRIES
+function defaultLimit({ settings }: CommandContext): number {
+  return DEFAULT_GROUPS * settings.limit('stream-node-max-entries') || STEP_ENTRIES
 }
 
 export const xtrimCommand = command(801, 'xtrim', {

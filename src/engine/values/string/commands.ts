@@ -1,14 +1,14 @@
 /** The string commands. */
 import type { CommandRow } from '../../commands/command.ts'
 import { get } from './get.ts'
-import { getdel, getex } from './get-forms.ts'
+import { getdel, getex } from './get-variants.ts'
 import { decr, decrby, incr, incrby } from './increment.ts'
 import { incrbyfloat } from './increment-float.ts'
 import { lcs } from './lcs.ts'
 import { mget, mset, msetnx } from './multiple.ts'
 import { append, getrangeCommands, setrange, strlen } from './ranges.ts'
 import { set } from './set.ts'
-import { getset, psetex, setex, setnx } from './set-forms.ts'
+import { getset, psetex, setex, setnx } from './set-variants.ts'
 
 export const stringCommands: readonly CommandRow[] = [
   get,

@@ -132,11 +132,11 @@ function runsOf(a: Buffer, b: Buffer, lengths: Uint16Array): Run[] {
 }
 
 function runReply({ a, b, length }: Run, withLength: boolean): Buffer {
-  const items = [placeReply(a, length), placeReply(b, length)]
+  const items = [rangeReply(a, length), rangeReply(b, length)]
   if (withLength) items.push(integerReply(length))
   return arrayReply(items)
 }
 
-function placeReply(start: number, length: number): Buffer {
+function rangeReply(start: number, length: number): Buffer {
   return arrayReply([integerReply(start), integerReply(start + length - 1)])
 }

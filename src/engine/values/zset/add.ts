@@ -8,7 +8,7 @@ import { newSortedSet, openSortedSet, type SortedSet } from '../../keyspace/coll
 import { ORDERS_LEVEL } from '../../level.ts'
 import { NOT_A_FLOAT } from '../string/increment-float.ts'
 import { encodingWith } from './encoding.ts'
-import type { Scored } from './members.ts'
+import type { ScoredMember } from './members.ts'
 
 const NX_AND_XX = errorReply('ERR XX and NX options at the same time are not compatible')
 const TOO_MANY_CONDITIONS = errorReply('ERR GT, LT, and/or NX options at the same time are not compatible')
@@ -40,7 +40,7 @@ function add(context: CommandContext, [key, ...words]: readonly Buffer[], given:
   if (Buffer.isBuffer(members)) return members
   const set = openSortedSet(context, key as Buffer)
   if (Buffer.isBuffer(set)) return set
-  if (options.has('INCR')) return increment(context, key as Buffer, set, members[0] as Scored, options)
+  if (options.has('INCR')) return increment(context, key as Buffer, set, members[0] as ScoredMember, options)
   if (set === null && options.has('XX')) return integerReply(0)
   return integerReply(addAll(context, key as Buffer, set, members, options))
 }
@@ -54,8 +54,8 @@ function refuse(options: Options, pairWords: number): Buffer | null {
   return options.has('INCR') && pairWords > 2 ? ONE_INCREMENT : null
 }
 
-function parsePairs(words: readonly Buffer[]): Scored[] | Buffer {
-  const members: Scored[] = []
+function parsePairs(words: readonly Buffer[]): ScoredMember[] | Buffer {
+  const members: ScoredMember[] = []
   for (let i = 0; i < words.length; i += 2) {
     const score = parseDouble(words[i] as Buffer)
     if (score === null) return NOT_A_FLOAT
@@ -69,25 +69,25 @@ function addAll(
   context: CommandContext,
   key: Buffer,
   found: SortedSet | null,
-  members: readonly Scored[],
+  members: readonly ScoredMember[],
   options: Options,
 ): number {
   const set = found ?? newSortedSet(context, key)
   const { head } = set.collection
-  const first = found === null ? (members[0] as Scored).member.length : 0
+  const first = found === null ? (members[0] as ScoredMember).member.length : 0
   head.encoding = encodingWith(context, head.encoding, members.length, first)
   context.work.legacy?.expectChanges(members.length)
   const names = members.map(({ member }) => member)
   set.need(names)
-  set.needLeaves(names, (before, place) => {
-    const { score } = members[place] as Scored
-    return isWanted(options, before, score) ? score : before
+  set.needLeaves(names, (before, index) => {
+    const { score } = members[index] as ScoredMember
+    return meetsConditions(options, before, score) ? score : before
   })
   let added = 0
   let moved = 0
   for (const one of members) {
     const before = set.scoreOf(one.member)
-    if (before === one.score || !isWanted(options, before, one.score)) continue
+    if (before === one.score || !meetsConditions(options, before, one.score)) continue
     put(context, set, one, before === null)
     if (before === null) added++
     else moved++
@@ -103,13 +103,13 @@ function increment(
   context: CommandContext,
   key: Buffer,
   found: SortedSet | null,
-  { member, score }: Scored,
+  { member, score }: ScoredMember,
   options: Options,
 ): Buffer {
   const before = found?.scoreOf(member) ?? null
   const next = before === null ? score : before + score
   if (Number.isNaN(next) && !options.has('NX')) return NOT_A_NUMBER
-  if (!isWanted(options, before, next)) return NULL_REPLY
+  if (!meetsConditions(options, before, next)) return NULL_REPLY
   if (before !== next) {
     const set = found ?? newSortedSet(context, key)
     put(context, set, { member, score: next }, before === null)
@@ -120,13 +120,13 @@ function increment(
 }
 
 /** Whether the conditions allow a member to get this score. `before` is null for a new member. */
-function isWanted(options: Options, before: number | null, score: number): boolean {
+function meetsConditions(options: Options, before: number | null, score: number): boolean {
   if (before === null) return !options.has('XX')
   if (options.has('NX')) return false
   return !(options.has('GT') && score <= before) && !(options.has('LT') && score >= before)
 }
 
-function put(context: CommandContext, set: SortedSet, { member, score }: Scored, isNew: boolean): void {
+function put(context: CommandContext, set: SortedSet, { member, score }: ScoredMember, isNew: boolean): void {
   set.set(member, score)
   const { head } = set.collection
   if (isNew) head.encoding = encodingWith(context, head.encoding, set.length, member.length)

@@ -5,37 +5,37 @@
 import { doubleReply } from '../../../protocol/doubles.ts'
 import { arrayReply, bulkReply, NULL_ARRAY_REPLY } from '../../../protocol/reply.ts'
 import { parseTimeout } from '../../../protocol/timeouts.ts'
-import type { Wish, WishOf } from '../../blocking/wish.ts'
+import type { BlockingRequest, ParseBlockingRequest } from '../../blocking/blocking-request.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { openSortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
-import type { Scored } from './members.ts'
-import { type End, keyedReply, parseMultiplePop, popMembers } from './pop.ts'
+import type { ScoredMember } from './members.ts'
+import { keyedReply, parseMultiplePop, popMembers, type SortedSetEnd } from './pop.ts'
 
-function wishFor(keys: readonly Buffer[], timeout: Buffer): Wish | Buffer {
+function blockingRequestFor(keys: readonly Buffer[], timeout: Buffer): BlockingRequest | Buffer {
   const timeoutMs = parseTimeout(timeout)
   if (Buffer.isBuffer(timeoutMs)) return timeoutMs
   return { keys, type: RecordType.sortedSet, isTaking: true, takenFrom: 'set', timeoutMs }
 }
 
 /** BZPOPMIN or BZPOPMAX key... timeout. */
-function popping(end: End): {
+function popping(end: SortedSetEnd): {
   execute: (context: CommandContext, args: readonly Buffer[]) => Buffer
-  waitsFor: WishOf
+  waitsFor: ParseBlockingRequest
 } {
-  const waitsFor = (args: readonly Buffer[]) => wishFor(args.slice(0, -1), args.at(-1) as Buffer)
+  const waitsFor = (args: readonly Buffer[]) => blockingRequestFor(args.slice(0, -1), args.at(-1) as Buffer)
   const execute = (context: CommandContext, args: readonly Buffer[]): Buffer => {
-    const wish = waitsFor(args)
-    if (Buffer.isBuffer(wish)) return wish
-    for (const key of wish.keys) {
+    const request = waitsFor(args)
+    if (Buffer.isBuffer(request)) return request
+    for (const key of request.keys) {
       const set = openSortedSet(context, key)
       if (Buffer.isBuffer(set)) return set
       if (set === null) continue
       const members = popMembers(set, { end, count: 1 })
       if (Buffer.isBuffer(members)) return members
-      const [{ member, score }] = members as [Scored]
+      const [{ member, score }] = members as [ScoredMember]
       return arrayReply([bulkReply(key), bulkReply(member), doubleReply(score)])
     }
     return NULL_ARRAY_REPLY
@@ -44,21 +44,21 @@ function popping(end: End): {
 }
 
 /** BZMPOP timeout numkeys key... MIN|MAX [COUNT count]. */
-function waitsForMany([timeout, ...words]: readonly Buffer[]): Wish | Buffer {
-  const wanted = parseMultiplePop(words)
-  return Buffer.isBuffer(wanted) ? wanted : wishFor(wanted.keys, timeout as Buffer)
+function waitsForMany([timeout, ...words]: readonly Buffer[]): BlockingRequest | Buffer {
+  const pop = parseMultiplePop(words)
+  return Buffer.isBuffer(pop) ? pop : blockingRequestFor(pop.keys, timeout as Buffer)
 }
 
 function bzmpop(context: CommandContext, args: readonly Buffer[]): Buffer {
-  const wish = waitsForMany(args)
-  if (Buffer.isBuffer(wish)) return wish
-  const wanted = parseMultiplePop(args.slice(1))
-  if (Buffer.isBuffer(wanted)) return wanted
-  for (const key of wanted.keys) {
+  const request = waitsForMany(args)
+  if (Buffer.isBuffer(request)) return request
+  const pop = parseMultiplePop(args.slice(1))
+  if (Buffer.isBuffer(pop)) return pop
+  for (const key of pop.keys) {
     const set = openSortedSet(context, key)
     if (Buffer.isBuffer(set)) return set
     if (set === null) continue
-    const members = popMembers(set, wanted)
+    const members = popMembers(set, pop)
     return Buffer.isBuffer(members) ? members : keyedReply(key, members)
   }
   return NULL_ARRAY_REPLY

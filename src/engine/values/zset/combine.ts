@@ -9,8 +9,8 @@ import type { CommandContext } from '../../context.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 import { PRICE, type Work } from '../../state/work.ts'
-import { inOrder, membersReply, type Scored, storeMembers } from './members.ts'
-import { allOf, openSources, type Source } from './sources.ts'
+import { inOrder, membersReply, type ScoredMember, storeMembers } from './members.ts'
+import { allOf, type CombineSource, openSources } from './sources.ts'
 
 const NOT_A_WEIGHT = errorReply('ERR weight value is not a float')
 const NEGATIVE_LIMIT = errorReply("ERR LIMIT can't be negative")
@@ -25,14 +25,14 @@ const AGGREGATES: ReadonlyMap<string, Aggregate> = new Map([
 ])
 
 interface Weighted {
-  readonly source: Source
+  readonly source: CombineSource
   readonly weight: number
 }
 
-interface Wanted {
+interface Query {
   readonly work: Work
   /** Null for a missing key. */
-  readonly sources: readonly (Source | null)[]
+  readonly sources: readonly (CombineSource | null)[]
   weights: readonly number[]
   aggregate: Aggregate
   withScores: boolean
@@ -41,27 +41,27 @@ interface Wanted {
 }
 
 /** The options that may follow the keys. */
-interface Words {
+interface AllowedOptions {
   readonly withWeights?: boolean
   readonly withScores?: boolean
   readonly withLimit?: boolean
 }
 
 /** Returns null if the result exceeds the reply size limit. */
-type Combine = (wanted: Wanted) => Scored[] | null
+type Combine = (query: Query) => ScoredMember[] | null
 
 /** ZUNION numkeys key... [WEIGHTS weight...] [AGGREGATE <SUM | MIN | MAX>] [WITHSCORES]. */
-function tell(
+function respond(
   combine: Combine,
   withWeights: boolean,
 ): (context: CommandContext, args: readonly Buffer[]) => Buffer {
   return (context, args) => {
-    const wanted = parseWanted(context, args, { withWeights, withScores: true })
-    if (Buffer.isBuffer(wanted)) return wanted
-    const found = combine(wanted)
+    const query = parseQuery(context, args, { withWeights, withScores: true })
+    if (Buffer.isBuffer(query)) return query
+    const found = combine(query)
     return found === null
       ? REPLY_TOO_LARGE
-      : membersReply(context.work, inOrder(context.work, found), wanted.withScores)
+      : membersReply(context.work, inOrder(context.work, found), query.withScores)
   }
 }
 
@@ -71,15 +71,15 @@ function store(
   withWeights: boolean,
 ): (context: CommandContext, args: readonly Buffer[]) => Buffer {
   return (context, [destination, ...args]) => {
-    const wanted = parseWanted(context, args, { withWeights })
-    if (Buffer.isBuffer(wanted)) return wanted
+    const query = parseQuery(context, args, { withWeights })
+    if (Buffer.isBuffer(query)) return query
     // A union is at least as large as its largest source, so an oversized one is rejected before it is built.
     if (combine === union) {
       context.work.legacy?.expectChanges(
-        wanted.sources.reduce((most, source) => Math.max(most, source?.length ?? 0), 0),
+        query.sources.reduce((most, source) => Math.max(most, source?.length ?? 0), 0),
       )
     }
-    const found = combine(wanted)
+    const found = combine(query)
     if (found === null) return REPLY_TOO_LARGE
     return integerReply(
       storeMembers(context, destination as Buffer, inOrder(context.work, found), context.spec.name),
@@ -89,15 +89,15 @@ function store(
 
 /** ZINTERCARD numkeys key... [LIMIT limit]: 0 = no limit. */
 function zintercard(context: CommandContext, args: readonly Buffer[]): Buffer {
-  const wanted = parseWanted(context, args, { withLimit: true })
-  if (Buffer.isBuffer(wanted)) return wanted
-  const [smallest, ...others] = bySize(wanted)
-  if (smallest === undefined || wanted.sources.includes(null)) return integerReply(0)
-  return integerReply(countInAll(wanted, smallest.source, others))
+  const query = parseQuery(context, args, { withLimit: true })
+  if (Buffer.isBuffer(query)) return query
+  const [smallest, ...others] = bySize(query)
+  if (smallest === undefined || query.sources.includes(null)) return integerReply(0)
+  return integerReply(countInAll(query, smallest.source, others))
 }
 
 /** Counts the intersection in pages of doubling size, stopping at `limit`. */
-function countInAll({ work, limit }: Wanted, smallest: Source, others: readonly Weighted[]): number {
+function countInAll({ work, limit }: Query, smallest: CombineSource, others: readonly Weighted[]): number {
   let found = 0
   let cursor = 0
   for (let size = Math.min(limit, smallest.length); ; size *= 2) {
@@ -109,42 +109,42 @@ function countInAll({ work, limit }: Wanted, smallest: Source, others: readonly 
   }
 }
 
-function union(wanted: Wanted): Scored[] | null {
-  const found = new Map<string, Scored>()
+function union(query: Query): ScoredMember[] | null {
+  const found = new Map<string, ScoredMember>()
   let bytes = 0
-  for (const { source, weight } of bySize(wanted)) {
+  for (const { source, weight } of bySize(query)) {
     if (Math.max(source.bytes, bytes) > limits.multipleReplyBytes) return null
-    for (const { member, score } of allOf(wanted.work, source)) {
-      const name = wanted.work.keyOf(member)
+    for (const { member, score } of allOf(query.work, source)) {
+      const name = query.work.keyOf(member)
       const value = orZero(weight * score)
       const before = found.get(name)
       if (before === undefined) {
         bytes += member.length
-        wanted.work.hold(member.length)
+        query.work.hold(member.length)
       }
-      found.set(name, { member, score: before === undefined ? value : wanted.aggregate(before.score, value) })
+      found.set(name, { member, score: before === undefined ? value : query.aggregate(before.score, value) })
     }
-    wanted.work.assureRoomFor(found.size)
+    query.work.assureRoomFor(found.size)
   }
   return [...found.values()]
 }
 
-function intersection(wanted: Wanted): Scored[] {
-  const [smallest, ...others] = bySize(wanted)
-  if (smallest === undefined || wanted.sources.includes(null)) return []
-  const common = inAll(others, allOf(wanted.work, smallest.source)).map(({ member, score }) => {
+function intersection(query: Query): ScoredMember[] {
+  const [smallest, ...others] = bySize(query)
+  if (smallest === undefined || query.sources.includes(null)) return []
+  const common = inAll(others, allOf(query.work, smallest.source)).map(({ member, score }) => {
     return { member, score: orZero(smallest.weight * score) }
   })
   return others.reduce((found, { source, weight }) => {
-    wanted.work.charge(found.length * PRICE.object)
+    query.work.charge(found.length * PRICE.object)
     source.need(found.map(({ member }) => member))
     return found.map(({ member, score }) => {
-      return { member, score: wanted.aggregate(score, (source.scoreOf(member) as number) * weight) }
+      return { member, score: query.aggregate(score, (source.scoreOf(member) as number) * weight) }
     })
   }, common)
 }
 
-function difference({ work, sources: [first, ...others] }: Wanted): Scored[] {
+function difference({ work, sources: [first, ...others] }: Query): ScoredMember[] {
   if (first == null || others.includes(first)) return []
   const sources = [...new Set(others)].filter((source) => source !== null)
   const sizes = sources.reduce((sum, { length }) => sum + length, 0)
@@ -158,13 +158,13 @@ function difference({ work, sources: [first, ...others] }: Wanted): Scored[] {
       allOf(work, first),
     )
   }
-  const nameOf = ({ member }: Scored): string => work.keyOf(member)
+  const nameOf = ({ member }: ScoredMember): string => work.keyOf(member)
   const gone = new Set(sources.flatMap((source) => allOf(work, source)).map(nameOf))
   return allOf(work, first).filter((one) => !gone.has(nameOf(one)))
 }
 
 /** Those of `members` that all of the others have. */
-function inAll(others: readonly Weighted[], members: Scored[]): Scored[] {
+function inAll(others: readonly Weighted[], members: ScoredMember[]): ScoredMember[] {
   return [...new Set(others.map(({ source }) => source))].reduce((found, source) => {
     source.need(found.map(({ member }) => member))
     return found.filter(({ member }) => source.scoreOf(member) !== null)
@@ -172,7 +172,7 @@ function inAll(others: readonly Weighted[], members: Scored[]): Scored[] {
 }
 
 /** The sources that exist, smallest first. Scores are summed in this order. */
-function bySize({ sources, weights }: Wanted): Weighted[] {
+function bySize({ sources, weights }: Query): Weighted[] {
   const found = sources.flatMap((source, i) => (source === null ? [] : { source, weight: weights[i] ?? 1 }))
   return found.sort((a, b) => a.source.length - b.source.length)
 }
@@ -181,18 +181,18 @@ function orZero(score: number): number {
   return Number.isNaN(score) ? 0 : score
 }
 
-function parseWanted(
+function parseQuery(
   context: CommandContext,
   [word, ...args]: readonly Buffer[],
-  words: Words,
-): Wanted | Buffer {
+  words: AllowedOptions,
+): Query | Buffer {
   const count = parseInteger(word as Buffer)
   if (count === null) return NOT_AN_INTEGER
   if (count < 1) return errorReply(`ERR at least 1 input key is needed for '${context.spec.name}' command`)
   if (count > args.length) return SYNTAX_ERROR
   const sources = openSources(context, args.slice(0, Number(count)))
   if (Buffer.isBuffer(sources)) return sources
-  const wanted: Wanted = {
+  const query: Query = {
     work: context.work,
     sources,
     weights: [],
@@ -200,32 +200,32 @@ function parseWanted(
     withScores: false,
     limit: Number.POSITIVE_INFINITY,
   }
-  const wrong = readWords(wanted, args.slice(Number(count)), words)
-  return wrong ?? wanted
+  const wrong = readOptions(query, args.slice(Number(count)), words)
+  return wrong ?? query
 }
 
 /** Parses the options into `query` and returns an error reply or null. The last of a repeated option wins. */
-function readWords(wanted: Wanted, args: readonly Buffer[], words: Words): Buffer | null {
+function readOptions(query: Query, args: readonly Buffer[], words: AllowedOptions): Buffer | null {
   const { withWeights = false, withScores = false, withLimit = false } = words
-  const count = wanted.sources.length
+  const count = query.sources.length
   for (let i = 0; i < args.length; i++) {
     const word = optionWord(args[i] as Buffer)
     const left = args.length - i - 1
     if (word === 'WEIGHTS' && withWeights && left >= count) {
       const weights = args.slice(i + 1, i + 1 + count).map(parseDouble)
       if (!weights.every((weight) => weight !== null)) return NOT_A_WEIGHT
-      wanted.weights = weights
+      query.weights = weights
       i += count
     } else if (word === 'AGGREGATE' && withWeights && left >= 1) {
       const aggregate = AGGREGATES.get(optionWord(args[++i] as Buffer))
       if (aggregate === undefined) return SYNTAX_ERROR
-      wanted.aggregate = aggregate
+      query.aggregate = aggregate
     } else if (word === 'WITHSCORES' && withScores) {
-      wanted.withScores = true
+      query.withScores = true
     } else if (word === 'LIMIT' && withLimit && left >= 1) {
       const limit = parseInteger(args[++i] as Buffer)
       if (limit === null || limit < 0) return NEGATIVE_LIMIT
-      wanted.limit = limit === 0 ? Number.POSITIVE_INFINITY : Number(limit)
+      query.limit = limit === 0 ? Number.POSITIVE_INFINITY : Number(limit)
     } else {
       return SYNTAX_ERROR
     }
@@ -248,21 +248,21 @@ export const combineCommands = [
     does: 'read',
     syntax: `${KEYS} ${SCORING} [WITHSCORES]`,
     summary: 'Gives what any sorted set has.',
-    execute: tell(union, true),
+    execute: respond(union, true),
   }),
   command(726, 'zinter', {
     ...row,
     does: 'read',
     syntax: `${KEYS} ${SCORING} [WITHSCORES]`,
     summary: 'Gives what all sorted sets have.',
-    execute: tell(intersection, true),
+    execute: respond(intersection, true),
   }),
   command(727, 'zdiff', {
     ...row,
     does: 'read',
     syntax: `${KEYS} [WITHSCORES]`,
     summary: 'Gives what the first sorted set has and no other.',
-    execute: tell(difference, false),
+    execute: respond(difference, false),
   }),
   command(728, 'zunionstore', {
     ...storing,

@@ -7,25 +7,25 @@ import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
 import type { CommandContext } from '../../context.ts'
 import { nameIn, scoreOf } from '../../keyspace/collections/entries.ts'
 import type { Encoding } from '../../keyspace/collections/head.ts'
-import { ranksReply as tellRanks } from '../../keyspace/collections/long-order-read.ts'
-import { SORTED_SET_ORDER } from '../../keyspace/collections/order-form.ts'
-import { type EntryTelling, NO_FRAME } from '../../keyspace/collections/order-reply.ts'
+import { ranksReply as tellRanks } from '../../keyspace/collections/long-range-read.ts'
+import { SORTED_SET_ORDER } from '../../keyspace/collections/ordered-entries.ts'
+import { type EntryReplyFormat, NO_FRAME } from '../../keyspace/collections/range-reply.ts'
 import { newSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { PRICE, type Work } from '../../state/work.ts'
 import { encodingOf } from './encoding.ts'
 
-export interface Scored {
+export interface ScoredMember {
   readonly member: Buffer
   readonly score: number
 }
 
 /** Ranks from `start` on, counted from the lowest score. */
-export interface Ranks {
+export interface SortedSetRanks {
   readonly start: number
   readonly count: number
 }
 
-export interface Telling {
+export interface RangeReplyOptions {
   /** Start from the highest score. */
   readonly isReversed: boolean
   readonly withScores: boolean
@@ -37,10 +37,10 @@ const SCORED_BYTES = 160
 /** Reads all members, or a range of ranks, in ascending or descending order. */
 export function membersOf(
   set: SortedSet,
-  { start, count }: Ranks = { start: 0, count: set.length },
+  { start, count }: SortedSetRanks = { start: 0, count: set.length },
   isReversed = false,
-): Scored[] {
-  const found: Scored[] = []
+): ScoredMember[] {
+  const found: ScoredMember[] = []
   if (count === 0) return found
   set.collection.work.gather(count, SCORED_BYTES)
   set.collection.work.charge(count * PRICE.object)
@@ -53,7 +53,7 @@ export function membersOf(
 }
 
 /** Sorts by score, then by the bytes of the member. */
-export function inOrder(work: Work, members: Scored[]): Scored[] {
+export function inOrder(work: Work, members: ScoredMember[]): ScoredMember[] {
   work.sort(members.length, bytesOf(members))
   return members.sort((a, b) => {
     if (a.score !== b.score) return a.score < b.score ? -1 : 1
@@ -62,12 +62,12 @@ export function inOrder(work: Work, members: Scored[]): Scored[] {
 }
 
 /** The total length of the members. */
-export function bytesOf(members: readonly Scored[]): number {
+export function bytesOf(members: readonly ScoredMember[]): number {
   return members.reduce((sum, { member }) => sum + member.length, 0)
 }
 
 /** A list of members, or of pairs of member and score. */
-export function membersReply(work: Work, members: readonly Scored[], withScores: boolean): Buffer {
+export function membersReply(work: Work, members: readonly ScoredMember[], withScores: boolean): Buffer {
   const bytes = bytesOf(members)
   if (bytes > limits.multipleReplyBytes) return REPLY_TOO_LARGE
   if (withScores)
@@ -81,16 +81,16 @@ export function membersReply(work: Work, members: readonly Scored[], withScores:
   return reply.finish()
 }
 
-const tellMember: EntryTelling['write'] = (reply, entries, at) => {
+const writeMember: EntryReplyFormat['write'] = (reply, entries, at) => {
   const { nameAt, nameEnd } = nameIn(entries, at + SORTED_SET_ORDER.prefix)
   reply.bulk(entries, nameAt, nameEnd)
 }
-const MEMBERS: EntryTelling = { form: SORTED_SET_ORDER, write: tellMember, longText: bulkReply }
-const PAIRS: EntryTelling = {
+const MEMBERS: EntryReplyFormat = { form: SORTED_SET_ORDER, write: writeMember, longText: bulkReply }
+const PAIRS: EntryReplyFormat = {
   ...MEMBERS,
   price: PRICE.double,
   write: (reply, entries, at, isLong) => {
-    tellMember(reply, entries, at, isLong)
+    writeMember(reply, entries, at, isLong)
     reply.double(doubleText(scoreOf(entries, at)))
   },
 }
@@ -99,8 +99,8 @@ const PAIRS: EntryTelling = {
 export function ranksReply(
   context: CommandContext,
   { collection }: SortedSet,
-  { start, count }: Ranks,
-  { isReversed, withScores }: Telling,
+  { start, count }: SortedSetRanks,
+  { isReversed, withScores }: RangeReplyOptions,
 ): Buffer {
   const ranks = { start, count, isBackwards: isReversed }
   if (!withScores || count === 0) return tellRanks(context, collection, ranks, MEMBERS)
@@ -111,7 +111,7 @@ export function ranksReply(
 export function makeSortedSet(
   context: CommandContext,
   key: Buffer,
-  members: readonly Scored[],
+  members: readonly ScoredMember[],
   encoding: Encoding | null = null,
 ): SortedSet {
   const longest = members.reduce((most, { member }) => Math.max(most, member.length), 0)
@@ -125,7 +125,7 @@ export function makeSortedSet(
 export function storeMembers(
   context: CommandContext,
   key: Buffer,
-  members: readonly Scored[],
+  members: readonly ScoredMember[],
   event: string,
 ): number {
   if (members.length > 0) {

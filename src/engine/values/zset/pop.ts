@@ -16,20 +16,20 @@ import type { CommandContext } from '../../context.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
 import { PRICE } from '../../state/work.ts'
-import { bytesOf, membersOf, membersReply, type Scored } from './members.ts'
+import { bytesOf, membersOf, membersReply, type ScoredMember } from './members.ts'
 import { removeRanks } from './remove.ts'
 
 const NOT_POSITIVE = errorReply('ERR value is out of range, must be positive')
 
 /** The end to pop from: the lowest or the highest score. */
-export type End = 'MIN' | 'MAX'
-const ENDS: readonly End[] = ['MIN', 'MAX']
+export type SortedSetEnd = 'MIN' | 'MAX'
+const ENDS: readonly SortedSetEnd[] = ['MIN', 'MAX']
 
 /** Removes up to `count` members and returns them in the order of removal, or returns an error reply. */
 export function popMembers(
   set: SortedSet,
-  { end, count }: { readonly end: End; readonly count: Integer },
-): Scored[] | Buffer {
+  { end, count }: { readonly end: SortedSetEnd; readonly count: Integer },
+): ScoredMember[] | Buffer {
   const taken = Math.min(Number(count), set.length)
   const ranks = { start: end === 'MIN' ? 0 : set.length - taken, count: taken }
   // Each member becomes a part of the reply, with its score.
@@ -41,7 +41,7 @@ export function popMembers(
 }
 
 /** ZPOPMIN key [count]: with a count, the reply is a list of pairs, which RESP3 nests. */
-function pop(end: End): (context: CommandContext, args: readonly Buffer[]) => Buffer {
+function pop(end: SortedSetEnd): (context: CommandContext, args: readonly Buffer[]) => Buffer {
   return (context, args) => {
     const [key, word] = args as [Buffer, Buffer?]
     if (args.length > 2) return SYNTAX_ERROR
@@ -52,35 +52,37 @@ function pop(end: End): (context: CommandContext, args: readonly Buffer[]) => Bu
     if (set === null || count === 0) return EMPTY_ARRAY_REPLY
     const members = popMembers(set, { end, count })
     if (Buffer.isBuffer(members)) return members
-    return word === undefined ? pairReply(members[0] as Scored) : membersReply(context.work, members, true)
+    return word === undefined
+      ? pairReply(members[0] as ScoredMember)
+      : membersReply(context.work, members, true)
   }
 }
 
 /** ZMPOP numkeys key... <MIN | MAX> [COUNT count]: pops from the first key that exists. */
 function zmpop(context: CommandContext, args: readonly Buffer[]): Buffer {
-  const wanted = parseMultiplePop(args)
-  if (Buffer.isBuffer(wanted)) return wanted
-  for (const key of wanted.keys) {
+  const request = parseMultiplePop(args)
+  if (Buffer.isBuffer(request)) return request
+  for (const key of request.keys) {
     const set = openSortedSet(context, key)
     if (Buffer.isBuffer(set)) return set
     if (set === null) continue
-    const members = popMembers(set, wanted)
+    const members = popMembers(set, request)
     return Buffer.isBuffer(members) ? members : keyedReply(key, members)
   }
   return NULL_ARRAY_REPLY
 }
 
 /** Parses numkeys key... <MIN | MAX> [COUNT count], or returns an error reply. */
-export function parseMultiplePop(args: readonly Buffer[]): MultiplePop<End> | Buffer {
+export function parseMultiplePop(args: readonly Buffer[]): MultiplePop<SortedSetEnd> | Buffer {
   return parsePop(args, ENDS)
 }
 
 /** The reply of ZMPOP and BZMPOP: the key, then its pairs, which are nested even in RESP2. */
-export function keyedReply(key: Buffer, members: readonly Scored[]): Buffer {
+export function keyedReply(key: Buffer, members: readonly ScoredMember[]): Buffer {
   return arrayReply([bulkReply(key), arrayReply(members.map(pairReply))])
 }
 
-function pairReply({ member, score }: Scored): Buffer {
+function pairReply({ member, score }: ScoredMember): Buffer {
   return arrayReply([bulkReply(member), doubleReply(score)])
 }
 

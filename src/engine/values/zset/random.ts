@@ -5,17 +5,17 @@ import { limits } from '../../../protocol/limits.ts'
 import { bulkReply, EMPTY_ARRAY_REPLY, errorReply, NULL_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
-import { type EntryPlace, scoreOf } from '../../keyspace/collections/entries.ts'
+import { type EntrySpan, scoreOf } from '../../keyspace/collections/entries.ts'
 import {
   COUNT_MIN,
   COUNT_OUT_OF_RANGE,
   countDraws,
   drawAny,
-  drawDifferent,
+  drawDistinct,
 } from '../../keyspace/collections/sampling.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
-import { membersOf, membersReply, ranksReply, type Scored } from './members.ts'
+import { membersOf, membersReply, ranksReply, type ScoredMember } from './members.ts'
 
 const OUT_OF_RANGE = errorReply('ERR value is out of range')
 
@@ -35,7 +35,7 @@ function zrandmember(context: CommandContext, [key, word, ...options]: readonly 
   if ((bytes / set.length) * Math.abs(count) > limits.multipleReplyBytes) return REPLY_TOO_LARGE
   const drawn = draw(context, set, count)
   return word === undefined
-    ? bulkReply((drawn[0] as Scored).member)
+    ? bulkReply((drawn[0] as ScoredMember).member)
     : membersReply(context.work, drawn, withScores)
 }
 
@@ -50,20 +50,20 @@ function parseCount(word: Buffer, options: readonly Buffer[]): number | Buffer {
 }
 
 /** A negative `count` allows repeats. */
-function draw(context: CommandContext, set: SortedSet, count: number): Scored[] {
+function draw(context: CommandContext, set: SortedSet, count: number): ScoredMember[] {
   if (set.collection.head.entries === null) {
-    const drawSome = count < 0 ? drawAny : drawDifferent
+    const drawSome = count < 0 ? drawAny : drawDistinct
     return drawSome(context, set.collection, Math.abs(count)).map(scoredOf)
   }
   const all = membersOf(set)
   if (count < 0) {
     countDraws(context, -count)
-    return Array.from({ length: -count }, () => all[context.draw() % all.length] as Scored)
+    return Array.from({ length: -count }, () => all[context.draw() % all.length] as ScoredMember)
   }
-  return Array.from({ length: count }, () => all.splice(context.draw() % all.length, 1)[0] as Scored)
+  return Array.from({ length: count }, () => all.splice(context.draw() % all.length, 1)[0] as ScoredMember)
 }
 
-function scoredOf({ entries, nameAt, nameEnd }: EntryPlace): Scored {
+function scoredOf({ entries, nameAt, nameEnd }: EntrySpan): ScoredMember {
   return { member: entries.subarray(nameAt, nameEnd), score: scoreOf(entries, nameEnd) }
 }
 

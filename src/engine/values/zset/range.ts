@@ -6,8 +6,8 @@ import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
-import { membersOf, type Ranks, ranksReply, storeMembers } from './members.ts'
-import { type FindRanks, parseRange, type RangeKind } from './ranges.ts'
+import { type FindRanks, parseRange, type RangeKind } from './bounds.ts'
+import { membersOf, ranksReply, type SortedSetRanks, storeMembers } from './members.ts'
 
 const LIMIT_OF_RANKS = errorReply(
   'ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX',
@@ -15,7 +15,7 @@ const LIMIT_OF_RANKS = errorReply(
 const SCORES_OF_LEX = errorReply('ERR syntax error, WITHSCORES not supported in combination with BYLEX')
 
 /** The options that a command's name implies. Its arguments may not repeat them. */
-interface Form {
+interface ImpliedOptions {
   readonly kind?: RangeKind
   readonly isReversed?: boolean
   readonly isStored?: boolean
@@ -35,7 +35,7 @@ interface Query extends Readonly<Selection> {
 }
 
 /** Z[REV]RANGE[BYSCORE | BYLEX] key min max [options]. */
-function range(form: Form): (context: CommandContext, args: readonly Buffer[]) => Buffer {
+function range(form: ImpliedOptions): (context: CommandContext, args: readonly Buffer[]) => Buffer {
   return (context, args) => {
     const query = parseQuery(form, args)
     if (Buffer.isBuffer(query)) return query
@@ -57,8 +57,8 @@ function zrangestore(context: CommandContext, [destination, ...args]: readonly B
   return integerReply(storeMembers(context, destination as Buffer, found, 'zrangestore'))
 }
 
-function parseQuery(form: Form, [, from, to, ...words]: readonly Buffer[]): Query | Buffer {
-  const selection = parseWords(form, words)
+function parseQuery(form: ImpliedOptions, [, from, to, ...words]: readonly Buffer[]): Query | Buffer {
+  const selection = parseOptions(form, words)
   if (Buffer.isBuffer(selection)) return selection
   const { kind, isReversed, limit, withScores } = selection
   if (limit !== -1 && kind === 'rank') return LIMIT_OF_RANKS
@@ -68,7 +68,7 @@ function parseQuery(form: Form, [, from, to, ...words]: readonly Buffer[]): Quer
   return Buffer.isBuffer(found) ? found : { ...selection, range: found }
 }
 
-function parseWords(form: Form, words: readonly Buffer[]): Selection | Buffer {
+function parseOptions(form: ImpliedOptions, words: readonly Buffer[]): Selection | Buffer {
   const { kind, isReversed, isStored = false } = form
   const selection: Selection = {
     kind: kind ?? 'rank',
@@ -101,7 +101,7 @@ function parseWords(form: Form, words: readonly Buffer[]): Selection | Buffer {
 }
 
 /** Applies the offset and limit to the range. */
-function ranksOf(set: SortedSet, { kind, range, isReversed, offset, limit }: Query): Ranks {
+function ranksOf(set: SortedSet, { kind, range, isReversed, offset, limit }: Query): SortedSetRanks {
   const { start, count } = range(set)
   // A rank range accepts LIMIT with a count of -1, and ignores it.
   if (kind === 'rank') return { start, count }

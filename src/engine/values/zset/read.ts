@@ -6,7 +6,7 @@ import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
-import { parseRange, type RangeKind } from './ranges.ts'
+import { parseRange, type RangeKind } from './bounds.ts'
 
 /** ZCARD key. */
 function zcard(context: CommandContext, [key]: readonly Buffer[]): Buffer {
@@ -43,8 +43,8 @@ function rank(isReversed: boolean): (context: CommandContext, args: readonly Buf
     if (Buffer.isBuffer(set)) return set
     const found = set?.rankOf(member) ?? -1
     if (set === null || found < 0) return option === undefined ? NULL_REPLY : NULL_ARRAY_REPLY
-    const place = integerReply(isReversed ? set.length - 1 - found : found)
-    return option === undefined ? place : arrayReply([place, scoreReply(set, member)])
+    const position = integerReply(isReversed ? set.length - 1 - found : found)
+    return option === undefined ? position : arrayReply([position, scoreReply(set, member)])
   }
 }
 

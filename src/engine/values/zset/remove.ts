@@ -4,8 +4,8 @@ import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
-import type { Ranks } from './members.ts'
-import { parseRange, type RangeKind } from './ranges.ts'
+import { parseRange, type RangeKind } from './bounds.ts'
+import type { SortedSetRanks } from './members.ts'
 
 /** ZREM key member...: replies with the number of members removed. */
 function zrem(context: CommandContext, [key, ...members]: readonly Buffer[]): Buffer {
@@ -17,7 +17,7 @@ function zrem(context: CommandContext, [key, ...members]: readonly Buffer[]): Bu
   set.needLeaves(members, () => null)
   let removed = 0
   for (const member of members) if (set.delete(member) !== null) removed++
-  if (removed > 0) set.saveFewer('zrem')
+  if (removed > 0) set.saveAfterRemoval('zrem')
   return integerReply(removed)
 }
 
@@ -40,10 +40,10 @@ function removeRange(
 }
 
 /** Removes the ranks, deletes the key if the set becomes empty, and notifies `event`. */
-export function removeRanks(set: SortedSet, { start, count }: Ranks, event: string): void {
+export function removeRanks(set: SortedSet, { start, count }: SortedSetRanks, event: string): void {
   if (count === 0) return
   set.deleteRanks(start, count)
-  set.saveFewer(event)
+  set.saveAfterRemoval(event)
 }
 
 const row = { group: 'sorted-set', does: 'write', uses: 'RW delete', level: ORDERS_LEVEL } as const

@@ -13,7 +13,7 @@ import { INVALID_CURSOR, NO_PAGE, parseCursor, parsePaging } from '../../keyspac
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
 import { PRICE } from '../../state/work.ts'
-import { membersOf, type Scored } from './members.ts'
+import { membersOf, type ScoredMember } from './members.ts'
 
 /** Redis prints the scores of large sets with this many digits, but only in ZSCAN. */
 const LONG_DIGITS = 17
@@ -40,18 +40,18 @@ function readPage(
   set: SortedSet,
   cursor: number,
   count: number,
-): { readonly next: number; readonly members: Scored[] } {
+): { readonly next: number; readonly members: ScoredMember[] } {
   const { head, names } = set.collection
   const isWhole = cursor === 0 && head.encoding === Encoding.listpack && set.length <= limits.scanRows
   if (isWhole || head.entries !== null) return { next: 0, members: membersOf(set) }
-  const members: Scored[] = []
+  const members: ScoredMember[] = []
   const next = names.page(cursor, count, (entries, nameAt, nameEnd) => {
     members.push({ member: entries.subarray(nameAt, nameEnd), score: scoreOf(entries, nameEnd) })
   })
   return { next, members }
 }
 
-function pageReply({ work }: CommandContext, members: readonly Scored[], isLarge: boolean): Buffer {
+function pageReply({ work }: CommandContext, members: readonly ScoredMember[], isLarge: boolean): Buffer {
   work.charge(members.length * PRICE.double)
   const reply = work.replyWriter(4 * FRAME_BYTES * members.length)
   reply.header('*', 2 * members.length)

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../../lib/random.ts'
+import { checkCollections } from '../../../testing/engine/collection-invariants.ts'
 import { EngineClient } from '../../../testing/engine/engine-client.ts'
-import { judgeCollections } from '../../../testing/engine/stored-collections.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
 import { CollectionIds } from '../../keyspace/collections/collection-ids.ts'
 import { ENGINE_LEVEL } from '../../level.ts'
@@ -13,12 +13,12 @@ const SHAPE = {
   splitBytes: 48,
   joinBytes: 16,
   entryBytes: 32,
-  turnRows: 8,
+  sliceRows: 8,
   endBytes: 60,
   nodeBytes: 100,
   fullBytes: 75,
   smallNodeBytes: 30,
-  anewFrom: 15,
+  rebuildFrom: 15,
 }
 const KEYS = ['a', 'b']
 const STEPS = 600
@@ -71,13 +71,13 @@ test('C8, C19: every command finds what plain sorted sets hold, and nothing is l
     }
     client.run('DEL', ...KEYS)
     store.missShare = 0
-    client.removeLeft()
+    client.runCollectionGc()
     assert.equal(store.size, 0)
   }
 })
 
 function faultsOf(store: MapStore): readonly string[] {
-  return judgeCollections(store.range('', null, Number.POSITIVE_INFINITY)).faults
+  return checkCollections(store.range('', null, Number.POSITIVE_INFINITY)).faults
 }
 
 function check(client: EngineClient, key: string, set: Plain, random: SeededRandom): void {

@@ -7,8 +7,8 @@ import { test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
 import { SeededRandom } from '../../../lib/random.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { parseNoticeClasses } from '../../../protocol/notice-classes.ts'
-import { EngineClient, type Word } from '../../../testing/engine/engine-client.ts'
+import { parseNotificationClasses } from '../../../protocol/notification-classes.ts'
+import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
 import { script } from '../../../testing/engine/engine-script.ts'
 import { patch } from '../../../testing/patch.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
@@ -17,7 +17,7 @@ import { LEASES_LEVEL } from '../../level.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 
 /** Alternating scores and members. */
-function pairs(from: number, count: number): Word[] {
+function pairs(from: number, count: number): TestArgument[] {
   return Array.from({ length: count }, (_, i) => [from + i, `m${from + i}`]).flat()
 }
 
@@ -28,7 +28,7 @@ function listed(reply: string): string[] {
 
 test('C5: the encoding follows what comes in, and does not go back', () => {
   const client = new EngineClient()
-  const steps: [Word[], string][] = [
+  const steps: [TestArgument[], string][] = [
     [['ZADD', 'a', ...pairs(0, 128)], 'listpack'],
     [['ZADD', 'a', 'CH', 5, 'm1'], 'listpack'],
     [['ZADD', 'a', 1, 'x'], 'skiplist'],
@@ -43,7 +43,7 @@ test('C5: the encoding follows what comes in, and does not go back', () => {
   ]
   for (const [words, encoding] of steps) {
     client.run(...words)
-    const told = client.run('OBJECT', 'ENCODING', words[1] as Word)
+    const told = client.run('OBJECT', 'ENCODING', words[1] as TestArgument)
     assert.deepEqual(listed(told), [encoding], JSON.stringify(words).slice(0, 60))
   }
 })
@@ -54,7 +54,7 @@ test('notices are those of Redis, in their order', () => {
   client.engine.onEffects(({ notices }) => {
     told.push(...notices.map(({ event, key }) => `${event} ${key}`))
   })
-  client.engine.wantNotices(must(parseNoticeClasses('EAn'), 'classes'))
+  client.engine.wantNotifications(must(parseNotificationClasses('EAn'), 'classes'))
   for (const [line, ...expected] of [
     ['ZADD a 1 x 2 y 3 z 4 w', 'new a', 'zadd a'],
     ['ZADD a 1 x'],
@@ -258,7 +258,7 @@ test('C2: many members that come, move or go in a cold set run their command a f
     }
   })
   const spread = Array.from({ length: 100 }, (_, i) => 100 * i)
-  const commands: Word[][] = [
+  const commands: TestArgument[][] = [
     ['ZADD', 'z', ...spread.flatMap((i) => [i + 0.5, `new${i}`])],
     ['ZADD', 'z', 'CH', ...spread.flatMap((i) => [10_050 - i, `m${i}`])],
     ['ZREM', 'z', ...spread.map((i) => `m${i + 1}`)],

@@ -8,7 +8,7 @@ import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 import { PRICE, type Work } from '../../state/work.ts'
-import { membersOf, type Scored } from './members.ts'
+import { membersOf, type ScoredMember } from './members.ts'
 
 const SCORE_IN_SETS = 1
 /**
@@ -20,7 +20,7 @@ const TOO_OFTEN = errorCodeReply(
   `keys that are named again have more than ${LEGACY_LIMITS.visitedEntries} entries or ${limits.requestBytes} bytes`,
 )
 
-export interface Source {
+export interface CombineSource {
   readonly length: number
   /** The total length of all members. */
   readonly bytes: number
@@ -29,16 +29,16 @@ export interface Source {
   /** Returns null for a missing member. */
   scoreOf(member: Buffer): number | null
   /** Reads about `count` members from `cursor` (0 = the start). `next` is the next cursor, or 0 at the end. */
-  page(cursor: number, count: number): { readonly next: number; readonly members: Scored[] }
+  page(cursor: number, count: number): { readonly next: number; readonly members: ScoredMember[] }
 }
 
 /** Opens each key: null if it is missing, the same object if it repeats. A wrong type gives an error reply. */
 export function openSources(
   context: CommandContext,
   keys: readonly Buffer[],
-): readonly (Source | null)[] | Buffer {
-  const known = new Map<string, Source | null>()
-  const sources: (Source | null)[] = []
+): readonly (CombineSource | null)[] | Buffer {
+  const known = new Map<string, CombineSource | null>()
+  const sources: (CombineSource | null)[] = []
   let repeated = 0
   let repeatedBytes = 0
   for (const key of keys) {
@@ -57,12 +57,12 @@ export function openSources(
 }
 
 /** All members. */
-export function allOf(work: Work, source: Source): Scored[] {
+export function allOf(work: Work, source: CombineSource): ScoredMember[] {
   work.assureRoomFor(source.length)
   return source.page(0, source.length).members
 }
 
-function openSource(context: CommandContext, key: Buffer): Source | null | Buffer {
+function openSource(context: CommandContext, key: Buffer): CombineSource | null | Buffer {
   const record = context.read(key)
   if (record === null) return null
   if (record.type === RecordType.set) return ofSet(context, key, record)
@@ -71,7 +71,7 @@ function openSource(context: CommandContext, key: Buffer): Source | null | Buffe
   return ofSortedSet(set)
 }
 
-function ofSet(context: CommandContext, key: Buffer, record: KeyRecord): Source {
+function ofSet(context: CommandContext, key: Buffer, record: KeyRecord): CombineSource {
   const { head, names } = new Collection(context, key, RecordType.set, record)
   return {
     length: head.members,
@@ -80,7 +80,7 @@ function ofSet(context: CommandContext, key: Buffer, record: KeyRecord): Source 
     scoreOf: (member) => (names.has(member) ? SCORE_IN_SETS : null),
     page: (cursor, count) => {
       context.work.charge(count * PRICE.object)
-      const members: Scored[] = []
+      const members: ScoredMember[] = []
       const next = names.page(cursor, count, (entries, nameAt, nameEnd) => {
         members.push({ member: entries.subarray(nameAt, nameEnd), score: SCORE_IN_SETS })
       })
@@ -89,7 +89,7 @@ function ofSet(context: CommandContext, key: Buffer, record: KeyRecord): Source 
   }
 }
 
-function ofSortedSet(set: SortedSet): Source {
+function ofSortedSet(set: SortedSet): CombineSource {
   return {
     length: set.length,
     bytes: set.collection.head.bytes,

@@ -5,8 +5,8 @@ import type { EditAccount } from '../../../api/accounts.ts'
 import { ROOT } from '../../../api/execute.ts'
 import { newAccount } from '../../../engine/accounts/account.ts'
 import { SeededRandom } from '../../../lib/random.ts'
-import { RespClient } from '../../../testing/clients/resp-client.ts'
-import { type DoorFixture, openFixture } from '../../../testing/frontends/door-fixture.ts'
+import { RespTestClient } from '../../../testing/clients/resp-client.ts'
+import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
 import { findRedisServer, skipWithout, startRedisServer } from '../../../testing/redis-server.ts'
 
 const path = findRedisServer('7.4')
@@ -52,11 +52,11 @@ const WORDS = [
 ] as const
 
 describe('ACL', () => {
-  let fixture: DoorFixture
-  let client: RespClient
+  let fixture: FrontendFixture
+  let client: RespTestClient
   before(async () => {
     fixture = await openFixture()
-    client = await RespClient.connect(fixture.doors.redisPort)
+    client = await RespTestClient.connect(fixture.doors.redisPort)
   })
   after(async () => {
     client.close()
@@ -99,7 +99,7 @@ describe('ACL', () => {
   test('a password opens the connection, the rules hold, and LOG tells what was refused', async () => {
     const text = (...words: string[]): Promise<string> => client.text(...words)
     assert.equal(await text('ACL', 'SETUSER', 'cat', 'on', '>pw', '~cat:*', '+@all', '-flushall'), '+OK\r\n')
-    const cat = await RespClient.connect(fixture.doors.redisPort)
+    const cat = await RespTestClient.connect(fixture.doors.redisPort)
     assert.equal(await cat.text('AUTH', 'cat', 'pw'), '+OK\r\n')
     assert.equal(await cat.text('SET', 'cat:1', 'x'), '+OK\r\n')
     await text('ACL', 'LOG', 'RESET')
@@ -115,7 +115,7 @@ describe('ACL', () => {
 
   test('who is in MULTI when rights change, and who stands below', async () => {
     await client.text('ACL', 'SETUSER', 'kit', 'on', '>pw', '~*', '+@all')
-    const kit = await RespClient.connect(fixture.doors.redisPort)
+    const kit = await RespTestClient.connect(fixture.doors.redisPort)
     for (const words of [['AUTH', 'kit', 'pw'], ['MULTI'], ['SET', 'k', '1']]) await kit.text(...words)
     await client.text('ACL', 'SETUSER', 'kit', '-set')
     const why = "NOPERM User kit has no permissions to run the 'set' command"

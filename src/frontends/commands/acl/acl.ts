@@ -3,13 +3,13 @@ import { randomBytes } from 'node:crypto'
 import { NOT_AN_INTEGER } from '../../../protocol/arguments.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import { arrayReply, errorReply, textReply } from '../../../protocol/reply.ts'
-import { localCommand } from '../../client.ts'
-import type { Door } from '../../door.ts'
+import type { FrontendContext } from '../../context.ts'
+import { localCommand } from '../../local-command.ts'
 import { supportedSubcommands } from '../../registry/commands.ts'
 import { helpOf } from '../help.ts'
-import { refusedSubcommands } from '../refusals.ts'
+import { unsupportedSubcommands } from '../unsupported.ts'
 import { log } from './log.ts'
-import { row } from './row.ts'
+import { row } from './options.ts'
 import { userCommands } from './users.ts'
 
 /** As in Redis, GENPASS returns 256 bits by default and at most 4096. */
@@ -27,11 +27,11 @@ const cat = localCommand('acl|cat', {
   syntax: '[category:string]',
   summary: 'The categories of commands, or the commands of one.',
   note: 'categories of the commands that exist here',
-  run: (_client, args, door) => {
+  run: (_client, args, frontend) => {
     const [category] = args
-    if (category === undefined) return arrayReply([...categoriesOf(door).keys()].sort().map(textReply))
+    if (category === undefined) return arrayReply([...categoriesOf(frontend).keys()].sort().map(textReply))
     const name = category.toString('latin1').toLowerCase()
-    const names = categoriesOf(door).get(name)
+    const names = categoriesOf(frontend).get(name)
     if (names === undefined) return errorReply(`ERR Unknown category '${name}'`)
     return arrayReply(names.map(textReply))
   },
@@ -68,15 +68,15 @@ export const acl = localCommand('acl', {
     log,
     cat,
     genpass,
-    ...refusedSubcommands('acl'),
+    ...unsupportedSubcommands('acl'),
     helpOf('acl', '6.0.0'),
   ],
 })
 
 /** Command names by category, without '@'. */
-function categoriesOf(door: Door): Map<string, string[]> {
+function categoriesOf(frontend: FrontendContext): Map<string, string[]> {
   const found = new Map<string, string[]>()
-  for (const { spec } of door.commands.supported.flatMap((entry) => [
+  for (const { spec } of frontend.commands.supported.flatMap((entry) => [
     entry,
     ...supportedSubcommands(entry),
   ])) {

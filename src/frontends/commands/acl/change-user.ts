@@ -25,7 +25,7 @@ export function changedUser(
 ): AccountDraft | string {
   const state: State = { account, rules: AclRules.of(account.acl), added: [], removed: [] }
   for (const word of words) {
-    const error = take(state, word, find)
+    const error = applyRule(state, word, find)
     // Never echo a password.
     const shown = /^[<>]/.test(word) ? `${word.charAt(0)}…` : word
     if (error !== null) return `Error in ACL SETUSER modifier '${shown}': ${error}`
@@ -51,7 +51,7 @@ export function joinSelectors(words: readonly ByteString[]): ByteString[] | stri
 }
 
 /** Returns the error text, or null on success. */
-function take(state: State, word: ByteString, find: FindKind): string | null {
+function applyRule(state: State, word: ByteString, find: FindKind): string | null {
   switch (word.toLowerCase()) {
     case 'on':
     case 'off':

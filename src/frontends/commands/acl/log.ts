@@ -9,9 +9,9 @@ import {
   OK_REPLY,
   textReply,
 } from '../../../protocol/reply.ts'
-import { localCommand } from '../../client.ts'
-import type { DenialEntry } from '../../stats/denials.ts'
-import { adminRow } from './row.ts'
+import { localCommand } from '../../local-command.ts'
+import type { AclLogEntry } from '../../stats/acl-log.ts'
+import { adminRow } from './options.ts'
 
 const DEFAULT_COUNT = 10
 const BAD_COUNT = errorReply('ERR value is not an integer or out of range')
@@ -21,19 +21,19 @@ export const log = localCommand('acl|log', {
   syntax: '[( count:integer | RESET )]',
   summary: 'What users were refused at this node, the newest first: 10 entries, or as many as are asked for.',
   note: 'what scripts were refused is not in it; `client-info` names address and user',
-  run: (_client, [word], { gate: { denials }, clock }) => {
+  run: (_client, [word], { gate: { aclLog }, clock }) => {
     if (word?.toString('latin1').toLowerCase() === 'reset') {
-      denials.clear()
+      aclLog.clear()
       return OK_REPLY
     }
     const count = word === undefined ? DEFAULT_COUNT : parseInteger(word)
     if (count === null || count < 0) return BAD_COUNT
     const nowMs = clock.wallMs()
-    return arrayReply(denials.entries.slice(0, Number(count)).map((entry) => entryReply(entry, nowMs)))
+    return arrayReply(aclLog.entries.slice(0, Number(count)).map((entry) => entryReply(entry, nowMs)))
   },
 })
 
-function entryReply(entry: DenialEntry, nowMs: number): Buffer {
+function entryReply(entry: AclLogEntry, nowMs: number): Buffer {
   const { count, reason, context, object, user, peer, id, createdMs, updatedMs } = entry
   return mapReply([
     ...[textReply('count'), integerReply(count)],

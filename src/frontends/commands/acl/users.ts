@@ -2,11 +2,11 @@
  * ACL SETUSER, DELUSER, GETUSER, LIST, USERS and DRYRUN. They cover the cluster's accounts and root, which Redis calls
  * default.
  */
-import { type ChangeDone, type EditAccount, nameProblem } from '../../../api/accounts.ts'
+import { type AccountChangeDone, type EditAccount, nameProblem } from '../../../api/accounts.ts'
 import { type ExecuteOptions, ROOT } from '../../../api/execute.ts'
 import { type Account, isAtLeast, newAccount } from '../../../engine/accounts/account.ts'
 import { dryRunText } from '../../../engine/accounts/acl/denial.ts'
-import { AclRules, ALL_RIGHTS } from '../../../engine/accounts/acl/rules.ts'
+import { AclRules, ALL_PRIVILEGES } from '../../../engine/accounts/acl/rules.ts'
 import { encodeNote } from '../../../engine/accounts/audit.ts'
 import { toByteString } from '../../../lib/bytes.ts'
 import { wrongArity } from '../../../protocol/arguments.ts'
@@ -26,14 +26,14 @@ import {
   textReply,
 } from '../../../protocol/reply.ts'
 import { hostOf } from '../../../transport/address.ts'
-import { type Client, type LocalCommand, localCommand } from '../../client.ts'
-import type { Door } from '../../door.ts'
+import type { FrontendContext } from '../../context.ts'
+import { type LocalCommand, localCommand, type RedisClient } from '../../local-command.ts'
 import { changedUser, joinSelectors } from './change-user.ts'
-import { adminRow } from './row.ts'
+import { adminRow } from './options.ts'
 
 /** Placeholder for a password. Password hashes are never shown. */
 const HIDDEN = '(hidden)'
-const EVERYTHING = AclRules.of(ALL_RIGHTS)
+const EVERYTHING = AclRules.of(ALL_PRIVILEGES)
 const NOT_THERE = 'there is no such user'
 
 const setUser = localCommand('acl|setuser', {
@@ -41,15 +41,15 @@ const setUser = localCommand('acl|setuser', {
   syntax: 'username:string [rule:string]...',
   summary: 'Makes a user, or changes what he may do and how he logs in.',
   note: 'takes no hashes of passwords; `default` is changed where the nodes are configured',
-  run: (client, [nameBytes, ...rules], door) => {
+  run: (client, [nameBytes, ...rules], frontend) => {
     const words = joinSelectors(rules.map(toByteString))
     if (typeof words === 'string') return errorReply(`ERR ${words}`)
     const name = String(nameBytes)
     const what = { name, action: 'ACL_SETUSER', details: words.map(withoutPassword).join(' ') }
-    change(client, door, what, (before) => {
+    change(client, frontend, what, (before) => {
       const isNew = before === null || before.droppedMs > 0
       const account = isNew ? { ...newAccount(name, before), isOn: false } : before
-      return changedUser(account, words, door.commands.kindOf)
+      return changedUser(account, words, frontend.commands.kindOf)
     })
     return null
   },
@@ -59,18 +59,18 @@ const delUser = localCommand('acl|deluser', {
   ...adminRow,
   syntax: 'username:string...',
   summary: 'Drops users; their connections are closed.',
-  run: (client, names, door) => {
+  run: (client, names, frontend) => {
     if (names.some((name) => String(name) === ROOT.name)) {
       return errorReply("ERR The 'default' user cannot be removed")
     }
-    const answer = later(client)
+    const answer = deferReply(client)
     let dropped = 0
     const next = (at: number): void => {
       if (at === names.length) return answer(integerReply(dropped))
       const name = String(names[at])
       const edit: EditAccount = (before) =>
         before === null || before.droppedMs > 0 ? NOT_THERE : { account: { ...before, droppedMs: 1 } }
-      changeAs(client, door, { name, action: 'ACL_DELUSER', details: '' }, edit, (failure) => {
+      changeAs(client, frontend, { name, action: 'ACL_DELUSER', details: '' }, edit, (failure) => {
         // An invalid name counts as a user that does not exist.
         const isThere =
           failure !== null && 'text' in failure && failure.text !== NOT_THERE && nameProblem(name) === null
@@ -89,11 +89,11 @@ const getUser = localCommand('acl|getuser', {
   syntax: 'username:string',
   summary: 'What a user may do; null when there is no such user.',
   note: 'a password is never shown, not even its hash',
-  run: (client, args, door) => {
+  run: (client, args, frontend) => {
     const name = String(args[0])
-    if (name === ROOT.name) return userReply(EVERYTHING, rootFlags(door), door.hasPassword ? 1 : 0)
-    const answer = later(client)
-    door.executor.accounts.find(name, optionsOf(client, door), (account, error) => {
+    if (name === ROOT.name) return userReply(EVERYTHING, rootFlags(frontend), frontend.hasPassword ? 1 : 0)
+    const answer = deferReply(client)
+    frontend.executor.accounts.find(name, optionsOf(client, frontend), (account, error) => {
       const now = account?.now ?? null
       if (error !== null) answer(errorCodeReply(error))
       else if (now === null) answer(NULL_REPLY)
@@ -107,9 +107,9 @@ const list = localCommand('acl|list', {
   ...adminRow,
   summary: 'What each user may do, one line for each.',
   note: 'wants a majority; a password is never shown, not even its hash',
-  run: (client, _args, door) => {
-    const root = lineOf(ROOT.name, rootFlags(door), door.hasPassword ? 1 : 0, EVERYTHING)
-    return listed(client, door, root, (account) => {
+  run: (client, _args, frontend) => {
+    const root = lineOf(ROOT.name, rootFlags(frontend), frontend.hasPassword ? 1 : 0, EVERYTHING)
+    return listed(client, frontend, root, (account) => {
       return lineOf(account.name, flagsOf(account), account.verifiers.length, AclRules.of(account.acl))
     })
   },
@@ -119,7 +119,7 @@ const users = localCommand('acl|users', {
   ...adminRow,
   summary: 'The names of all users.',
   note: 'wants a majority',
-  run: (client, _args, door) => listed(client, door, ROOT.name, ({ name }) => name),
+  run: (client, _args, frontend) => listed(client, frontend, ROOT.name, ({ name }) => name),
 })
 
 const dryRun = localCommand('acl|dryrun', {
@@ -127,16 +127,16 @@ const dryRun = localCommand('acl|dryrun', {
   syntax: 'username:string command:string [arg:string]...',
   since: '7.0.0',
   summary: 'Whether a user may run a command, without running it.',
-  run: (client, [nameBytes, ...words], door) => {
+  run: (client, [nameBytes, ...words], frontend) => {
     const name = String(nameBytes)
-    const judge = (rules: AclRules): Buffer => dryRunReply(door, name, rules, words)
-    if (name === ROOT.name) return judge(EVERYTHING)
-    const answer = later(client)
-    door.executor.accounts.find(name, optionsOf(client, door), (account, error) => {
+    const authorize = (rules: AclRules): Buffer => dryRunReply(frontend, name, rules, words)
+    if (name === ROOT.name) return authorize(EVERYTHING)
+    const answer = deferReply(client)
+    frontend.executor.accounts.find(name, optionsOf(client, frontend), (account, error) => {
       const now = account?.now ?? null
       if (error !== null) answer(errorCodeReply(error))
       else if (now === null) answer(errorReply(`ERR User '${name}' not found`))
-      else answer(judge(AclRules.of(now.acl)))
+      else answer(authorize(AclRules.of(now.acl)))
     })
     return null
   },
@@ -145,8 +145,8 @@ const dryRun = localCommand('acl|dryrun', {
 export const userCommands: readonly LocalCommand[] = [setUser, delUser, getUser, list, users, dryRun]
 
 /** Reserves a reply slot and blocks later commands on the connection until it is filled. */
-function later(client: Client): (reply: Buffer) => void {
-  const answer = client.promise()
+function deferReply(client: RedisClient): (reply: Buffer) => void {
+  const answer = client.deferReply()
   client.block()
   return (reply) => {
     answer.answer(reply)
@@ -154,8 +154,8 @@ function later(client: Client): (reply: Buffer) => void {
   }
 }
 
-function optionsOf({ session, principal }: Client, door: Door): ExecuteOptions {
-  return door.gate.executeOptions(session, principal, door.clock.monotonicMs())
+function optionsOf({ session, principal }: RedisClient, frontend: FrontendContext): ExecuteOptions {
+  return frontend.gate.executeOptions(session, principal, frontend.clock.monotonicMs())
 }
 
 /** For the audit log. */
@@ -171,11 +171,11 @@ function withoutPassword(word: string): string {
   return /^[<>]/.test(word) ? '[REDACTED]' : word
 }
 
-function change(client: Client, door: Door, what: Change, edit: EditAccount): void {
-  const answer = later(client)
-  changeAs(client, door, what, edit, (failure) => {
-    if (failure === null && !door.hasPassword) {
-      door.log('warn', 'There are users, and root has no password: set --password', { user: what.name })
+function change(client: RedisClient, frontend: FrontendContext, what: Change, edit: EditAccount): void {
+  const answer = deferReply(client)
+  changeAs(client, frontend, what, edit, (failure) => {
+    if (failure === null && !frontend.hasPassword) {
+      frontend.log('warn', 'There are users, and root has no password: set --password', { user: what.name })
     }
     answer(failure === null ? OK_REPLY : failureReply(failure))
   })
@@ -183,11 +183,11 @@ function change(client: Client, door: Door, what: Change, edit: EditAccount): vo
 
 /** Changes an account on behalf of the client, which may not change a user with a higher role. */
 function changeAs(
-  client: Client,
-  door: Door,
+  client: RedisClient,
+  frontend: FrontendContext,
   { name, action, details }: Change,
   edit: EditAccount,
-  done: ChangeDone,
+  done: AccountChangeDone,
 ): void {
   const { principal, peer } = client
   const role = principal.account === null ? 'system' : (principal.account.now?.role ?? 'user')
@@ -198,7 +198,7 @@ function changeAs(
   const actor = principal.account === null ? 'root' : principal.name
   const about = { subject: name, target: name, address: hostOf(peer) }
   const note = encodeNote({ action, actor, details: details.slice(0, DETAILS_LENGTH), ...about })
-  door.executor.accounts.change(name, within, { ...optionsOf(client, door), note }, done)
+  frontend.executor.accounts.change(name, within, { ...optionsOf(client, frontend), note }, done)
 }
 
 function failureReply(failure: { readonly text: string } | { readonly code: ErrorCode }): Buffer {
@@ -206,8 +206,13 @@ function failureReply(failure: { readonly text: string } | { readonly code: Erro
 }
 
 /** Replies with one line for root and one for each account, sorted by name. */
-function listed(client: Client, door: Door, root: string, textOf: (account: Account) => string): null {
-  const answer = later(client)
+function listed(
+  client: RedisClient,
+  frontend: FrontendContext,
+  root: string,
+  textOf: (account: Account) => string,
+): null {
+  const answer = deferReply(client)
   const lines = [bulkReply(Buffer.from(root, 'latin1'))]
   let bytes = 0
   const visit = (account: Account): boolean => {
@@ -216,7 +221,7 @@ function listed(client: Client, door: Door, root: string, textOf: (account: Acco
     bytes += line.length
     return bytes <= limits.replyQueueBytesMax
   }
-  door.executor.accounts.list(visit, optionsOf(client, door), (error) => {
+  frontend.executor.accounts.list(visit, optionsOf(client, frontend), (error) => {
     if (error !== null) answer(errorCodeReply(error))
     else if (bytes > limits.replyQueueBytesMax) answer(errorCodeReply('TOO_LARGE', 'ask for single users'))
     else answer(arrayReply(lines))
@@ -228,7 +233,7 @@ function flagsOf({ isOn, needsNoPassword }: Account): string[] {
   return [isOn ? 'on' : 'off', ...(needsNoPassword ? ['nopass'] : [])]
 }
 
-function rootFlags({ hasPassword }: Door): string[] {
+function rootFlags({ hasPassword }: FrontendContext): string[] {
   return hasPassword ? ['on'] : ['on', 'nopass']
 }
 
@@ -255,7 +260,12 @@ function userReply(rules: AclRules, flags: readonly string[], passwords: number)
   ])
 }
 
-function dryRunReply({ commands }: Door, user: string, rules: AclRules, words: readonly Buffer[]): Buffer {
+function dryRunReply(
+  { commands }: FrontendContext,
+  user: string,
+  rules: AclRules,
+  words: readonly Buffer[],
+): Buffer {
   const name = String(words[0])
   const entry = commands.kindOf(name) === 'absent' ? null : commands.find(name)
   const sub = entry?.subcommands?.get(String(words[1]).toLowerCase()) ?? null

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { type Json, JsonNumber, writeJson } from '../../../lib/exact-json.ts'
-import { type DoorFixture, openFixture } from '../../../testing/frontends/door-fixture.ts'
+import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
 
 type Step = readonly [sql: string, wanted: RegExp, params?: readonly unknown[]]
 
@@ -14,8 +14,8 @@ const ERROR = /^400 .*"status":"error"/
 const ITEMS = 'CREATE TABLE n.items (id BIGINT PRIMARY KEY, name TEXT, amount INT)'
 
 /** A pattern for these rows in a response. */
-function rows(...wanted: readonly (readonly unknown[])[]): RegExp {
-  return new RegExp(`"rows":${JSON.stringify(wanted).replace(/[[\]{}()*+?.\\^$|]/g, '\\$&')},`)
+function rows(...expected: readonly (readonly unknown[])[]): RegExp {
+  return new RegExp(`"rows":${JSON.stringify(expected).replace(/[[\]{}()*+?.\\^$|]/g, '\\$&')},`)
 }
 
 const NAMES: readonly Step[] = [
@@ -276,7 +276,7 @@ const cases: Readonly<Record<string, readonly Step[]>> = {
 }
 
 describe('as KalamDB', () => {
-  let fixture: DoorFixture
+  let fixture: FrontendFixture
 
   before(async () => {
     fixture = await openFixture()
@@ -300,9 +300,9 @@ describe('as KalamDB', () => {
   for (const [title, steps] of Object.entries(cases)) {
     test(title, async () => {
       assert.match(await ask('DROP NAMESPACE IF EXISTS n CASCADE; CREATE NAMESPACE n'), OK)
-      for (const [sql, wanted, params] of steps) {
+      for (const [sql, expected, params] of steps) {
         const answer = await ask(sql, params)
-        assert.ok(wanted.test(answer), `${sql.slice(0, 200)}\n${answer.slice(0, 1000)}\nwanted ${wanted}`)
+        assert.ok(expected.test(answer), `${sql.slice(0, 200)}\n${answer.slice(0, 1000)}\nwanted ${expected}`)
       }
     })
   }

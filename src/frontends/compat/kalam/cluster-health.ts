@@ -2,25 +2,25 @@
 import type { FastifyInstance } from 'fastify'
 import type { NodeStatus, PeerStatus } from '../../../api/execute.ts'
 import { machineFields } from '../../../api/machine-metrics.ts'
-import { peerFacts } from '../../../api/peer-status.ts'
-import type { Door } from '../../door.ts'
+import { peerSummary } from '../../../api/peer-status.ts'
+import type { FrontendContext } from '../../context.ts'
 import { httpAddressOf, sendJson } from '../http.ts'
 
-export function clusterHealthRoutes(app: FastifyInstance, door: Door): void {
+export function clusterHealthRoutes(app: FastifyInstance, frontend: FrontendContext): void {
   app.get('/v1/api/cluster/health', { config: { isOpen: true } }, ({ protocol }, reply) =>
-    sendJson(reply, 200, JSON.stringify(clusterHealth(door, protocol))),
+    sendJson(reply, 200, JSON.stringify(clusterHealth(frontend, protocol))),
   )
 }
 
-function clusterHealth(door: Door, protocol: string): Record<string, unknown> {
-  const status = door.executor.status()
+function clusterHealth(frontend: FrontendContext, protocol: string): Record<string, unknown> {
+  const status = frontend.executor.status()
   const isLeader = status.role === 'leader'
   const voters = status.peers.filter(({ voter }) => voter)
-  const isWhole = voters.every((peer) => peerFacts(status, peer).isActive)
+  const isWhole = voters.every((peer) => peerSummary(status, peer).isActive)
   return {
     status: !status.ready ? 'unhealthy' : isWhole ? 'healthy' : 'degraded',
     version: status.version,
-    build_date: door.config.buildDate,
+    build_date: frontend.config.buildDate,
     is_cluster_mode: status.peers.length > 1,
     cluster_id: status.clusterId,
     node_id: status.name,
@@ -37,7 +37,7 @@ function clusterHealth(door: Door, protocol: string): Record<string, unknown> {
 /** Milliseconds since a majority was last heard from; null if it never was. */
 function quorumSilence(status: NodeStatus, voters: readonly PeerStatus[]): number | null {
   const silences = voters
-    .map((peer) => (peerFacts(status, peer).isSelf ? 0 : peer.lastHeardMs))
+    .map((peer) => (peerSummary(status, peer).isSelf ? 0 : peer.lastHeardMs))
     .sort((a, b) => a - b)
   const silence = silences[Math.floor(silences.length / 2)] ?? 0
   return Number.isFinite(silence) ? Math.round(silence) : null
@@ -45,7 +45,7 @@ function quorumSilence(status: NodeStatus, voters: readonly PeerStatus[]): numbe
 
 function nodeHealth(status: NodeStatus, peer: PeerStatus, protocol: string): Record<string, unknown> {
   const { member, httpAddress } = peer
-  const { isSelf, isLeader, isActive, role, lag } = peerFacts(status, peer)
+  const { isSelf, isLeader, isActive, role, lag } = peerSummary(status, peer)
   const address = httpAddressOf(httpAddress, member.peerAddress)
   return {
     node_id: member.name,

@@ -1,10 +1,10 @@
 /** Tests of the errors for KalamDB's file, export and topic routes. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { type DoorFixture, openFixture } from '../../../testing/frontends/door-fixture.ts'
+import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
 
 describe('routes of KalamDB that nothing serves', () => {
-  let fixture: DoorFixture
+  let fixture: FrontendFixture
   before(async () => {
     fixture = await openFixture({ password: 'secret' })
   })

@@ -1,8 +1,8 @@
 /** Request bodies of the Django store's API, with the validation and messages of its serializers. */
-import { isByteValue } from '../../../lib/well-formed.ts'
+import { isWellFormed } from '../../../lib/well-formed.ts'
 import { limits } from '../../../protocol/limits.ts'
-import type { Call } from '../../http/call.ts'
-import { detail, Refusal } from './replies.ts'
+import type { HttpCall } from '../../http/call.ts'
+import { detail, KvStoreError } from './replies.ts'
 
 /** The limit of the store's tables, in characters. */
 export const KEY_LENGTH_MAX = 255
@@ -22,15 +22,15 @@ export interface BatchItem {
 type Fields = Readonly<Record<string, unknown>>
 
 /** The value of PUT's body. */
-export function putValue(call: Call): string {
+export function putValue(call: HttpCall): string {
   const { value } = fieldsOf(call)
   const problem = problemOf(value)
-  if (problem !== null) throw new Refusal(400, { value: [problem] })
+  if (problem !== null) throw new KvStoreError(400, { value: [problem] })
   return value as string
 }
 
 /** The items of a batch: at least one, each key once. */
-export function batchItems(call: Call): readonly BatchItem[] {
+export function batchItems(call: HttpCall): readonly BatchItem[] {
   const { items } = fieldsOf(call)
   if (items === undefined) throw itemsRefusal(REQUIRED)
   if (items === null) throw itemsRefusal(NULL)
@@ -38,7 +38,7 @@ export function batchItems(call: Call): readonly BatchItem[] {
   if (items.length === 0) throw itemsRefusal('At least one item is required')
   if (items.length > BATCH_ITEMS_MAX) throw itemsRefusal(`At most ${BATCH_ITEMS_MAX} items are allowed`)
   const problems = items.map(itemProblems)
-  if (problems.some((one) => Object.keys(one).length > 0)) throw new Refusal(400, { items: problems })
+  if (problems.some((one) => Object.keys(one).length > 0)) throw new KvStoreError(400, { items: problems })
   const keys = new Set((items as BatchItem[]).map(({ key }) => key))
   if (keys.size < items.length) throw itemsRefusal('Duplicate keys detected in batch request')
   return items as BatchItem[]
@@ -50,8 +50,8 @@ export function keyProblem(key: string): string | null {
   return key.length > KEY_LENGTH_MAX && [...key].length > KEY_LENGTH_MAX ? TOO_LONG : null
 }
 
-function itemsRefusal(text: string): Refusal {
-  return new Refusal(400, { items: [text] })
+function itemsRefusal(text: string): KvStoreError {
+  return new KvStoreError(400, { items: [text] })
 }
 
 function itemProblems(item: unknown): Record<string, unknown> {
@@ -67,14 +67,14 @@ function itemProblems(item: unknown): Record<string, unknown> {
 function problemOf(value: unknown): string | null {
   if (value === undefined) return REQUIRED
   if (value === null) return NULL
-  if (typeof value !== 'string' || !isByteValue(value)) return NOT_A_STRING
+  if (typeof value !== 'string' || !isWellFormed(value)) return NOT_A_STRING
   return Buffer.byteLength(value) > limits.valueBytes
     ? `Ensure this field has no more than ${limits.valueBytes} bytes.`
     : null
 }
 
 /** Parses a JSON object or a form. `curl -d` without a content type labels JSON as a form. */
-function fieldsOf(call: Call): Fields {
+function fieldsOf(call: HttpCall): Fields {
   const { body } = call
   const type = (call.header('content-type') ?? '').split(';', 1)[0]?.trim().toLowerCase() ?? ''
   const isForm = type === 'application/x-www-form-urlencoded' && body[0] !== 0x7b
@@ -85,7 +85,7 @@ function fieldsOf(call: Call): Fields {
   const value = parse(body)
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields
   const text = `Invalid data. Expected a dictionary, but got ${typeName(value)}.`
-  throw new Refusal(400, { non_field_errors: [text] })
+  throw new KvStoreError(400, { non_field_errors: [text] })
 }
 
 function parse(body: Buffer): unknown {

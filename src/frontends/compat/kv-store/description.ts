@@ -1,16 +1,16 @@
 /** OpenAPI description of the Django store's API. Operations and schemas keep the names that generated clients use. */
-import type { Content, Parameter, RouteText, Schema } from '../../http/v1/api.ts'
+import type { ApiContent, ApiParameter, JsonSchema, RouteDoc } from '../../http/v1/api.ts'
 import { BATCH_ITEMS_MAX, KEY_LENGTH_MAX } from './bodies.ts'
 import { PAGE_MAX } from './range.ts'
 
 const JSON_TYPE = 'application/json'
 const KEYS_TAG = 'Key-Value Operations'
 
-const text: Schema = { type: 'string' }
-const key: Schema = { type: 'string', maxLength: KEY_LENGTH_MAX }
-const value: Schema = { type: 'string', description: 'May be empty.' }
-const count: Schema = { type: 'integer', minimum: 0 }
-const time: Schema = { type: 'string', format: 'date-time' }
+const text: JsonSchema = { type: 'string' }
+const key: JsonSchema = { type: 'string', maxLength: KEY_LENGTH_MAX }
+const value: JsonSchema = { type: 'string', description: 'May be empty.' }
+const count: JsonSchema = { type: 'integer', minimum: 0 }
+const time: JsonSchema = { type: 'string', format: 'date-time' }
 
 export const schemas = {
   KeyValue: object({
@@ -38,22 +38,22 @@ export const schemas = {
 } as const
 
 function object(
-  properties: Readonly<Record<string, Schema>>,
+  properties: Readonly<Record<string, JsonSchema>>,
   required: readonly string[] = Object.keys(properties),
-): Schema {
+): JsonSchema {
   return { type: 'object', properties, required }
 }
 
-function reference(name: string): Schema {
+function reference(name: string): JsonSchema {
   return { $ref: `#/components/schemas/${name}` }
 }
 
-function json(description: string, schema: Schema, example?: unknown): Content {
+function json(description: string, schema: JsonSchema, example?: unknown): ApiContent {
   return { description, media: { [JSON_TYPE]: schema }, ...(example === undefined ? {} : { example }) }
 }
 
-const detail = (description: string): Content => json(description, reference('Detail'))
-const entry = (description: string): Content => json(description, reference('KeyValue'))
+const detail = (description: string): ApiContent => json(description, reference('Detail'))
+const entry = (description: string): ApiContent => json(description, reference('KeyValue'))
 /** Validation messages, by field. */
 const invalid = json('What is wrong, by field.', { type: 'object' })
 
@@ -66,20 +66,20 @@ const written = {
   507: detail('A disk is full: not applied.'),
 }
 
-const keyInPath: Parameter = {
+const keyInPath: ApiParameter = {
   name: 'key',
   in: 'path',
   description: 'Text without a slash, percent-encoded.',
   schema: key,
 }
 
-function inQuery(name: string, description: string, schema: Schema): Parameter {
+function inQuery(name: string, description: string, schema: JsonSchema): ApiParameter {
   return { name, in: 'query', description, schema }
 }
 
 const noDescription = { description: '', parameters: [], body: null } as const
 
-export const operations: readonly RouteText[] = [
+export const operations: readonly RouteDoc[] = [
   {
     ...noDescription,
     method: 'GET',

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { Validator } from '@seriousme/openapi-schema-validator'
 import { httpRequest } from '../../../testing/clients/http-client.ts'
-import { type DoorFixture, openFixture } from '../../../testing/frontends/door-fixture.ts'
+import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
 import { operations } from './description.ts'
 
 const SCHEMA = '/kv-store/schema/'
 
-let fixture: DoorFixture
+let fixture: FrontendFixture
 
 before(async () => {
   fixture = await openFixture()

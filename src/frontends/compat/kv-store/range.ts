@@ -3,11 +3,11 @@
  * previous page, so concurrent writes cannot make a row between two pages get lost.
  */
 import { isUtf8 } from 'node:buffer'
-import type { ListingEntry, ListingPage, PinnedSnapshot } from '../../../api/listing.ts'
+import type { Listing, ListingEntry, ListingPage } from '../../../api/listing.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { JsonList } from '../../http/answers/json-pieces.ts'
-import { type PageSize, sizeOf } from '../../http/answers/page-room.ts'
 import { readPage } from '../../http/call.ts'
+import { JsonList } from '../../http/responses/json-chunks.ts'
+import { type PageSize, sizeOf } from '../../http/responses/page-memory.ts'
 import { detail, listedJson } from './replies.ts'
 
 export const PAGE_MAX = 10_000
@@ -65,14 +65,14 @@ export function pageSize({ limit }: RangeQuery): PageSize {
 
 /** Returns the body of one page and its size in bytes. Throws on failure, and leaves the snapshot open. */
 export async function rangePage(
-  snapshot: PinnedSnapshot,
+  snapshot: Listing,
   query: RangeQuery,
   { limit, maxBytes }: PageSize,
 ): Promise<RangePage> {
   const { start, end, after } = query
-  const behind = after === null ? start : justBehind(after)
-  let from: Buffer | null = behind.compare(start) < 0 ? start : behind
-  const to = justBehind(end)
+  const resumeAt = after === null ? start : keyAfter(after)
+  let from: Buffer | null = resumeAt.compare(start) < 0 ? start : resumeAt
+  const to = keyAfter(end)
   const results: ListingEntry[] = []
   let last: Buffer | null = null
   let bytes = 0
@@ -104,12 +104,12 @@ function* listed(entries: readonly ListingEntry[]): Generator<unknown> {
 }
 
 /** The smallest key greater than `key`. */
-export function justBehind(key: Buffer): Buffer {
+export function keyAfter(key: Buffer): Buffer {
   return Buffer.concat([key, NEXT_BYTE])
 }
 
 async function pageOf(
-  snapshot: PinnedSnapshot,
+  snapshot: Listing,
   from: Buffer,
   to: Buffer,
   size: PageSize,

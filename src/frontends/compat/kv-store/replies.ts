@@ -3,11 +3,11 @@ import { isUtf8 } from 'node:buffer'
 import type { FastifyReply } from 'fastify'
 import type { ListingEntry } from '../../../api/listing.ts'
 import type { KvItem } from '../../../protocol/kv-reply.ts'
-import { jsonText, type LongText } from '../../http/answers/json-pieces.ts'
+import { jsonText, type LongText } from '../../http/responses/json-chunks.ts'
 import { sendJson } from '../http.ts'
 
 /** Thrown by a route; `body` goes to the client as JSON. */
-export class Refusal extends Error {
+export class KvStoreError extends Error {
   override readonly name = 'Refusal'
   readonly status: number
   readonly body: unknown
@@ -19,11 +19,11 @@ export class Refusal extends Error {
   }
 }
 
-export function detail(status: number, text: string): Refusal {
-  return new Refusal(status, { detail: text })
+export function detail(status: number, text: string): KvStoreError {
+  return new KvStoreError(status, { detail: text })
 }
 
-export function notFound(): Refusal {
+export function notFound(): KvStoreError {
   return detail(404, 'Not found.')
 }
 

@@ -11,17 +11,17 @@ import { type ErrorCode, errors } from '../../../protocol/errors.ts'
 import type { KvOperation } from '../../../protocol/kv.ts'
 import { decodeKvReply, isKvFailure, type KvFailure, type KvReply } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
-import type { Door } from '../../door.ts'
-import { type Call, type HttpCalls, takeRawBodies } from '../../http/call.ts'
+import type { FrontendContext } from '../../context.ts'
+import { type HttpCall, type HttpCalls, takeRawBodies } from '../../http/call.ts'
 import { logFailure, ProblemError } from '../../http/problem.ts'
 import { decodePercent } from '../../http/v1/percent.ts'
 import { readFreshest } from '../freshness.ts'
-import { DATABASE, sendJsonPieces } from '../http.ts'
+import { DATABASE, sendJsonChunks } from '../http.ts'
 import { batchItems, keyProblem, putValue } from './bodies.ts'
 import { documentRoutes } from './documents.ts'
 import { reachedNodes, storeHealth } from './health.ts'
-import { justBehind, pageSize, rangePage, rangeQuery } from './range.ts'
-import { detail, entryJson, notFound, Refusal, send, valueText } from './replies.ts'
+import { keyAfter, pageSize, rangePage, rangeQuery } from './range.ts'
+import { detail, entryJson, KvStoreError, notFound, send, valueText } from './replies.ts'
 
 const BASE = '/kv-store/v1/'
 const KEYS = `${BASE}kv/`
@@ -29,9 +29,9 @@ const RANGE = KEYS
 const BATCH = `${KEYS}batch/`
 const HEALTH = `${BASE}health/`
 
-export function kvStoreRoutes(app: FastifyInstance, door: Door, calls: HttpCalls): void {
+export function kvStoreRoutes(app: FastifyInstance, frontend: FrontendContext, calls: HttpCalls): void {
   takeRawBodies(app)
-  const fail = (reply: FastifyReply, error: Error): void => answerError(door, reply, error)
+  const fail = (reply: FastifyReply, error: Error): void => answerError(frontend, reply, error)
   app.setErrorHandler((error, _request, reply) => fail(reply, error as Error))
   const handler = calls.handler(dispatch, ({ reply }, error) => fail(reply, error))
   const config = { right: 'own' }
@@ -40,31 +40,35 @@ export function kvStoreRoutes(app: FastifyInstance, door: Door, calls: HttpCalls
   app.all(KEYS, options, handler)
   app.all(`${KEYS}*`, options, handler)
   app.all(`${BASE}*`, { config }, handler)
-  documentRoutes(app, door.executor.status().version)
+  documentRoutes(app, frontend.executor.status().version)
 }
 
-function answerError(door: Door, reply: FastifyReply, error: Error & { statusCode?: number }): void {
+function answerError(
+  frontend: FrontendContext,
+  reply: FastifyReply,
+  error: Error & { statusCode?: number },
+): void {
   if (error instanceof ProblemError) {
     const { http, resp } = errors[error.code]
-    return answerError(door, reply, detail(http, resp))
+    return answerError(frontend, reply, detail(http, resp))
   }
-  if (error instanceof Refusal) {
+  if (error instanceof KvStoreError) {
     if (error.status === 503 || error.status === 429) reply.header('retry-after', 1)
     return send(reply, error.status, error.body)
   }
   const status = error.statusCode ?? 500
-  if (status >= 500) logFailure(door, error)
+  if (status >= 500) logFailure(frontend, error)
   send(reply, status, { detail: status < 500 ? error.message : 'Internal server error' })
 }
 
-type Methods = Readonly<Record<string, (call: Call) => Promise<void>>>
+type Methods = Readonly<Record<string, (call: HttpCall) => Promise<void>>>
 
 const RANGE_METHODS: Methods = { GET: getRange }
 const BATCH_METHODS: Methods = { POST: putBatch }
 const HEALTH_METHODS: Methods = { GET: getHealth }
 const KEY_METHODS: Methods = { GET: getKey, PUT: putKey, DELETE: deleteKey }
 
-async function dispatch(call: Call): Promise<void> {
+async function dispatch(call: HttpCall): Promise<void> {
   const { request, reply } = call
   const path = pathOf(call)
   const methods = methodsAt(path)
@@ -89,7 +93,7 @@ function methodsAt(path: string): Methods | null {
   return path.startsWith(KEYS) && keyIn(path) !== null ? KEY_METHODS : null
 }
 
-async function getKey(call: Call): Promise<void> {
+async function getKey(call: HttpCall): Promise<void> {
   const key = keyOf(call)
   const command = commandOf([{ kind: 'get', key: Buffer.from(key), metadataOnly: false }])
   const { reply } = await readFreshest(call, (reading) => call.execute(command, reading))
@@ -98,20 +102,20 @@ async function getKey(call: Call): Promise<void> {
   const item = decoded.results[0]?.item ?? null
   if (item === null) throw notFound()
   if (item.collection !== null) throw detail(409, `This key holds a ${item.collection.type}, not text.`)
-  sendJsonPieces(call, entryJson(key, valueText(item), item))
+  sendJsonChunks(call, entryJson(key, valueText(item), item))
 }
 
-async function putKey(call: Call): Promise<void> {
+async function putKey(call: HttpCall): Promise<void> {
   const key = keyOf(call)
   const problem = keyProblem(key)
-  if (problem !== null) throw new Refusal(400, { key: [problem] })
+  if (problem !== null) throw new KvStoreError(400, { key: [problem] })
   const value = putValue(call)
   const [result] = (await write(call, 'to quorum', [putOf(key, value)])).results
   if (result === undefined || result.item === null) throw detail(500, 'Internal server error')
   send(call.reply, result.found ? 200 : 201, entryJson(key, value, result.item))
 }
 
-async function deleteKey(call: Call): Promise<void> {
+async function deleteKey(call: HttpCall): Promise<void> {
   const key = Buffer.from(keyOf(call))
   const { results } = await write(call, 'delete to quorum', [{ kind: 'delete', key, previous: false }])
   if (results[0]?.found !== true) throw notFound()
@@ -119,7 +123,7 @@ async function deleteKey(call: Call): Promise<void> {
 }
 
 /** The batch is one command, so it is atomic. */
-async function putBatch(call: Call): Promise<void> {
+async function putBatch(call: HttpCall): Promise<void> {
   const items = batchItems(call)
   const operations = items.map(({ key, value }) => putOf(key, value))
   const { results } = await write(call, 'batch to quorum', operations)
@@ -131,34 +135,34 @@ async function putBatch(call: Call): Promise<void> {
   send(call.reply, 200, entries)
 }
 
-async function getRange(call: Call): Promise<void> {
+async function getRange(call: HttpCall): Promise<void> {
   const query = rangeQuery(new URLSearchParams(call.request.originalUrl.slice(pathOf(call).length)))
   const room = await call.reservePage(pageSize(query))
-  const range = { from: query.start, to: justBehind(query.end) }
+  const range = { from: query.start, to: keyAfter(query.end) }
   const { snapshot, error } = await readFreshest(call, (reading) => call.snapshot(DATABASE, range, reading))
   if (snapshot === null) throw new ProblemError(error, '')
   try {
-    sendJsonPieces(call, (await call.fit(room, () => rangePage(snapshot, query, room.size))).body)
+    sendJsonChunks(call, (await call.fit(room, () => rangePage(snapshot, query, room.size))).body)
   } finally {
     snapshot.release()
   }
 }
 
-async function getHealth({ door, request, reply }: Call): Promise<void> {
-  send(reply, 200, storeHealth(door.executor.status(), request.protocol))
+async function getHealth({ frontend, request, reply }: HttpCall): Promise<void> {
+  send(reply, 200, storeHealth(frontend.executor.status(), request.protocol))
 }
 
 /** `what` completes the sentence of the documented error. */
-async function write(call: Call, what: string, operations: readonly KvOperation[]): Promise<KvReply> {
+async function write(call: HttpCall, what: string, operations: readonly KvOperation[]): Promise<KvReply> {
   const { reply, error } = await call.execute(commandOf(operations))
   const decoded = decodeKvReply(reply)
   if (isKvFailure(decoded)) throw failureOf(call, what, error ?? decoded.error, decoded)
   return decoded
 }
 
-function failureOf({ door }: Call, what: string, code: ErrorCode, { text }: KvFailure): Refusal {
+function failureOf({ frontend }: HttpCall, what: string, code: ErrorCode, { text }: KvFailure): KvStoreError {
   if (code !== 'NO_LEADER' && code !== 'NO_QUORUM') return detail(errors[code].http, text)
-  const count = reachedNodes(door.executor.status())
+  const count = reachedNodes(frontend.executor.status())
   return detail(500, `Replication failed: Failed to replicate ${what} of nodes. Successful: ${count} nodes`)
 }
 
@@ -171,11 +175,11 @@ function putOf(key: string, value: string): KvOperation {
   return { kind: 'put', ...bytes, contentType: null, expiry: { kind: 'none' }, previous: false }
 }
 
-function pathOf({ request }: Call): string {
+function pathOf({ request }: HttpCall): string {
   return request.originalUrl.split('?', 1)[0] as string
 }
 
-function keyOf(call: Call): string {
+function keyOf(call: HttpCall): string {
   const key = keyIn(pathOf(call))
   if (key === null) throw notFound()
   return key

@@ -4,15 +4,15 @@ import { describe, test } from 'node:test'
 import type { PeerStatus } from '../../../api/execute.ts'
 import type { Clock } from '../../../lib/clock.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { eventually, openFixture, type RawClient } from '../../../testing/frontends/door-fixture.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
-import { HandClock } from '../../../testing/frontends/hand-clock.ts'
-import type { DoorsConfig } from '../../settings/config.ts'
+import { eventually, openFixture, type RawClient } from '../../../testing/frontends/frontend-fixture.ts'
+import { ManualClock } from '../../../testing/frontends/manual-clock.ts'
+import type { FrontendConfig } from '../../settings/config.ts'
 
 const MiB = 1024 * 1024
 
 async function withClient(
-  config: Partial<DoorsConfig>,
+  config: Partial<FrontendConfig>,
   run: (client: RawClient, executor: FakeExecutor) => Promise<void>,
   executor = new FakeExecutor(),
   clock?: Clock,
@@ -47,7 +47,7 @@ describe('framing', () => {
       }
     }))
 
-  for (const [inline, wanted] of [
+  for (const [inline, expected] of [
     ['plain', /^Error: .* more than one line.*\nKey not found\n$/],
     ['json', /^\{"status": "OK", "value": "a\\nb"\}\n\{"status": "ERROR", .*\}\n$/],
   ] as const) {
@@ -59,7 +59,7 @@ describe('framing', () => {
       const client = await fixture.client()
       client.send('GET lines\nGET none\n')
       await client.until(() => client.received.split('\n').length > 2)
-      assert.match(client.received, wanted)
+      assert.match(client.received, expected)
       await fixture.close()
     })
   }
@@ -87,7 +87,7 @@ describe('R19: passwords', () => {
   }
 
   test('one who guesses is slowed down like on the other doors', () => {
-    const clock = new HandClock()
+    const clock = new ManualClock()
     const guess = async (client: RawClient): Promise<void> => {
       for (let looked = 0; looked < 200; looked++) {
         if (/too many/i.test(await ask(client, `AUTH guess${looked}`))) return assert.ok(looked >= 10)
@@ -111,7 +111,7 @@ describe('R20: limits', () => {
     const witness = await fixture.client()
     assert.equal(await ask(witness, 'SET w 1'), 'OK\n')
     for (const sender of senders) sender.destroy()
-    await eventually(() => fixture.doors.door.gate.lines.bytes === 0)
+    await eventually(() => fixture.doors.frontend.gate.lines.bytes === 0)
     assert.equal(await ask(witness, `SET w ${'y'.repeat(100_000)}`), 'OK\n')
     await fixture.close()
   })
@@ -119,21 +119,21 @@ describe('R20: limits', () => {
   test('a client that takes no replies is not read any further', async () => {
     const executor = new FakeExecutor()
     const fixture = await openFixture({ inline: 'plain' }, executor)
-    const deaf = await fixture.client()
-    assert.equal(await ask(deaf, `SET large ${'x'.repeat(MiB)}`), 'OK\n')
-    deaf.socket.pause()
+    const stalled = await fixture.client()
+    assert.equal(await ask(stalled, `SET large ${'x'.repeat(MiB)}`), 'OK\n')
+    stalled.socket.pause()
     executor.isRecording = true
-    const wanted = 400
-    for (let i = 0; i < wanted; i++) deaf.send('GET large\n')
+    const expected = 400
+    for (let i = 0; i < expected; i++) stalled.send('GET large\n')
     await eventually(() => executor.seen.length > 0)
     const witness = await fixture.client()
     for (let i = 0; i < 50; i++) await ask(witness, 'GET none')
     const taken = executor.seen.length - 50
     // Only the queued replies and the kernel's buffers were produced, not all that was requested.
     assert.ok(taken * MiB < limits.replyQueueBytesMax + 32 * MiB, `${taken} replies were made`)
-    deaf.socket.resume()
-    await deaf.until(() => deaf.received.length === wanted * (MiB + 1) || deaf.isClosed)
-    assert.ok(deaf.isClosed || deaf.received.length === wanted * (MiB + 1))
+    stalled.socket.resume()
+    await stalled.until(() => stalled.received.length === expected * (MiB + 1) || stalled.isClosed)
+    assert.ok(stalled.isClosed || stalled.received.length === expected * (MiB + 1))
     await fixture.close()
   })
 })
@@ -145,7 +145,7 @@ describe('R17: closing', () => {
     const client = await fixture.client()
     client.send('SET a 1\nGET a\n')
     await eventually(() => executor.held === 2)
-    assert.equal(fixture.doors.door.stats.textConnections, 1)
+    assert.equal(fixture.doors.frontend.stats.textConnections, 1)
     const closed = new Promise<void>((resolve) => fixture.doors.close(resolve))
     client.send('SET a 2\n')
     executor.release()
@@ -153,7 +153,7 @@ describe('R17: closing', () => {
     client.socket.end()
     await closed
     assert.deepEqual(
-      [executor.held, executor.openSessions, fixture.doors.door.stats.textConnections],
+      [executor.held, executor.openSessions, fixture.doors.frontend.stats.textConnections],
       [0, 0, 0],
     )
   })
@@ -163,7 +163,7 @@ describe('threads that share a connection', () => {
   const PONG = '{"status": "OK", "message": "PONG"}\n'
 
   test('get one reply of the JSON form in a packet, and the next when there was time to take it', async () => {
-    const clock = new HandClock()
+    const clock = new ManualClock()
     const ask = async (client: RawClient): Promise<void> => {
       client.send('PING\n'.repeat(3))
       for (let i = 0; i < 3; i++) {
@@ -178,7 +178,7 @@ describe('threads that share a connection', () => {
   })
 
   test('get the next reply at once when all of them wait again', async () => {
-    const clock = new HandClock()
+    const clock = new ManualClock()
     const threads = async (client: RawClient): Promise<void> => {
       client.send('PING\n'.repeat(3))
       for (let i = 0; i < 100; i++) {
@@ -195,12 +195,12 @@ describe('threads that share a connection', () => {
       client.send('PING\n'.repeat(100))
       assert.equal(await client.take(100 * PONG.length), PONG.repeat(100))
     }
-    await withClient({ inline: 'json' }, many, new FakeExecutor(), new HandClock())
+    await withClient({ inline: 'json' }, many, new FakeExecutor(), new ManualClock())
     const few = async (client: RawClient): Promise<void> => {
       client.send('GET a\nGET b\n')
       assert.equal(await client.take(28), 'Key not found\nKey not found\n')
     }
-    await withClient({ inline: 'plain' }, few, new FakeExecutor(), new HandClock())
+    await withClient({ inline: 'plain' }, few, new FakeExecutor(), new ManualClock())
   })
 })
 

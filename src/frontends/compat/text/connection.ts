@@ -7,19 +7,25 @@ import type { NodeStatus, Principal, Session } from '../../../api/execute.ts'
 import { checkCommand } from '../../../protocol/check-command.ts'
 import type { ErrorCode } from '../../../protocol/errors.ts'
 import { limits } from '../../../protocol/limits.ts'
-import type { ConnectedClient, Speech } from '../../connection/client.ts'
-import { localOf, peerOf } from '../../connection/ends.ts'
-import { Farewell } from '../../connection/farewell.ts'
+import { localOf, peerOf } from '../../connection/addresses.ts'
+import { Backpressure } from '../../connection/backpressure.ts'
+import type { ConnectedClient, WireProtocol } from '../../connection/client.ts'
 import { HTTP_AMONG_COMMANDS } from '../../connection/http-line.ts'
-import { Intake } from '../../connection/intake.ts'
+import { LingeringClose } from '../../connection/lingering-close.ts'
 import { OutputWatch } from '../../connection/output-limits.ts'
-import type { Door } from '../../door.ts'
-import type { Holder } from '../../gate/byte-budget.ts'
+import type { FrontendContext } from '../../context.ts'
+import type { BudgetHolder } from '../../gate/byte-budget.ts'
 import { asSeenFrom } from '../../replication.ts'
-import { type Identity, watchStanding } from '../../security/identity.ts'
-import { errorText, type Language, type TextClient, type TextRequest, type TextStream } from './language.ts'
+import { type Identity, watchIdentity } from '../../security/identity.ts'
 import { LineReader } from './line-reader.ts'
-import { type Slot, TextReplies } from './replies.ts'
+import {
+  errorText,
+  type TextClient,
+  type TextProtocol,
+  type TextRequest,
+  type TextStream,
+} from './protocol.ts'
+import { TextReplies, type TextReplySlot } from './replies.ts'
 
 /** Shorter lines are not counted: the number of connections bounds them. */
 const FREE_BYTES = 64 * 1024
@@ -28,14 +34,14 @@ const FREE_BYTES = 64 * 1024
 type Stage = 'open' | 'finishing' | 'closed'
 
 export interface TextService {
-  readonly door: Door
-  readonly language: Language
+  readonly frontend: FrontendContext
+  readonly language: TextProtocol
 }
 
-export class TextConnection implements TextClient, ConnectedClient, Holder {
-  readonly door: Door
+export class TextConnection implements TextClient, ConnectedClient, BudgetHolder {
+  readonly frontend: FrontendContext
   readonly id: number
-  readonly speaks: Speech
+  readonly speaks: WireProtocol
   readonly peer: string
   readonly local: string
   readonly connectedAtMs: number
@@ -45,17 +51,17 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
   /** Bytes of the unfinished line that are charged to the budget. */
   held = 0
 
-  readonly #language: Language
+  readonly #protocol: TextProtocol
   readonly #socket: Socket
   readonly #session: Session
   readonly #lines = new LineReader()
   readonly #replies: TextReplies
-  readonly #intake: Intake
-  readonly #farewell: Farewell
+  readonly #backpressure: Backpressure
+  readonly #close: LingeringClose
   readonly #output: OutputWatch
   readonly #onClosed: () => void
   /** Stops watching the client's account. */
-  #letGo: () => void = () => {}
+  #unwatch: () => void = () => {}
   #stage: Stage = 'open'
   #status: NodeStatus | null = null
   /** A streamed reply. It starts after all earlier replies, and blocks later lines. */
@@ -68,24 +74,24 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
   /** The client's last line, which may lack its terminator, is still to be processed. */
   #isRestDue = false
 
-  constructor({ door, language }: TextService, socket: Socket, onClosed: () => void) {
-    this.door = door
-    this.#language = language
+  constructor({ frontend, language }: TextService, socket: Socket, onClosed: () => void) {
+    this.frontend = frontend
+    this.#protocol = language
     this.#socket = socket
     this.#onClosed = onClosed
-    this.id = door.clients.nextId()
+    this.id = frontend.clients.nextId()
     this.speaks = language.name
     this.peer = peerOf(socket)
     this.local = localOf(socket)
-    this.connectedAtMs = door.clock.monotonicMs()
+    this.connectedAtMs = frontend.clock.monotonicMs()
     this.lastActiveMs = this.connectedAtMs
-    this.principal = door.newcomer.principal
-    this.#session = door.executor.openSession()
-    this.#replies = new TextReplies(socket, door, this, language.repliesApart ? door.clock : null)
-    this.#intake = new Intake(socket, door, this.#replies, this)
-    this.#farewell = new Farewell(socket, door.clock, () => this.destroy())
-    this.#output = new OutputWatch(door.clock)
-    door.clients.add(this)
+    this.principal = frontend.defaultIdentity.principal
+    this.#session = frontend.executor.openSession()
+    this.#replies = new TextReplies(socket, frontend, this, language.repliesApart ? frontend.clock : null)
+    this.#backpressure = new Backpressure(socket, frontend, this.#replies, this)
+    this.#close = new LingeringClose(socket, frontend.clock, () => this.destroy())
+    this.#output = new OutputWatch(frontend.clock)
+    frontend.clients.add(this)
     socket.on('data', (chunk: Buffer) => this.push(chunk))
     socket.on('end', () => this.clientEnded())
     socket.on('drain', () => this.#flushed())
@@ -103,8 +109,8 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
 
   authenticate(who: Identity): void {
     if (this.#stage === 'closed') return
-    this.#letGo()
-    this.#letGo = watchStanding(
+    this.#unwatch()
+    this.#unwatch = watchIdentity(
       who,
       () => {},
       () => this.destroy(),
@@ -113,40 +119,40 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
   }
 
   push(chunk: Buffer): void {
-    this.door.stats.bytesIn += chunk.length
+    this.frontend.stats.bytesIn += chunk.length
     // As in RESP, input is discarded once the connection is closing.
-    if (this.#stage !== 'open' || this.#intake.hasEnded) return
+    if (this.#stage !== 'open' || this.#backpressure.hasEnded) return
     this.#lines.push(chunk)
     this.#pump()
-    this.#intake.came(chunk.length)
+    this.#backpressure.onBytes(chunk.length)
   }
 
   /** FIN: everything sent before it is answered, then the connection half-closes (R15). */
   clientEnded(): void {
-    this.#isRestDue = !this.#intake.hasEnded
+    this.#isRestDue = !this.#backpressure.hasEnded
     this.finish()
   }
 
   /** R17: stops reading, and answers what was already read. */
   finish(): void {
-    if (this.#intake.hasEnded) return
-    this.#intake.end()
+    if (this.#backpressure.hasEnded) return
+    this.#backpressure.end()
     this.#pump()
   }
 
   destroy(): void {
     if (this.#stage === 'closed') return
     this.#stage = 'closed'
-    this.#farewell.over()
+    this.#close.onClosed()
     this.#session.closed = true
-    this.#letGo()
+    this.#unwatch()
     this.#onGone?.()
     this.#replies.abandon()
-    this.door.gate.lines.hold(this, 0)
-    this.door.gate.inFlight.forget(this)
-    this.door.clients.delete(this)
+    this.frontend.gate.lines.hold(this, 0)
+    this.frontend.gate.inFlight.forget(this)
+    this.frontend.clients.delete(this)
     this.#socket.destroy()
-    this.door.executor.closeSession(this.#session)
+    this.frontend.executor.closeSession(this.#session)
     this.#onClosed()
   }
 
@@ -163,7 +169,7 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
   }
 
   status(): NodeStatus {
-    this.#status ??= asSeenFrom(this.#socket.localAddress, this.door.executor.status())
+    this.#status ??= asSeenFrom(this.#socket.localAddress, this.frontend.executor.status())
     return this.#status
   }
 
@@ -179,14 +185,14 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
     this.#flushed()
   }
 
-  #run(request: TextRequest, slot: Slot): void {
-    const { door } = this
+  #run(request: TextRequest, slot: TextReplySlot): void {
+    const { frontend } = this
     this.lastCommand = request.command.spec.name
     const refusal = checkCommand(request.command)
-    if (refusal !== null) return this.#fill(slot, this.#language.failure('TOO_LARGE', errorText(refusal)))
-    const nowMs = door.clock.monotonicMs()
-    const options = door.gate.executeOptions(this.#session, this.principal, nowMs, request.consistency)
-    door.gate.execute(request.command, options, this.peer, (result) => {
+    if (refusal !== null) return this.#fill(slot, this.#protocol.failure('TOO_LARGE', errorText(refusal)))
+    const nowMs = frontend.clock.monotonicMs()
+    const options = frontend.gate.executeOptions(this.#session, this.principal, nowMs, request.consistency)
+    frontend.gate.execute(request.command, options, this.peer, (result) => {
       if (this.#stage === 'closed') return
       const answer = request.answer(result)
       if (typeof answer === 'string' || Buffer.isBuffer(answer)) this.#fill(slot, answer)
@@ -194,18 +200,18 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
     })
   }
 
-  #fill(slot: Slot, answer: string | Buffer): void {
+  #fill(slot: TextReplySlot, answer: string | Buffer): void {
     this.#replies.fill(slot, answer)
     if (this.#isPumping || this.#isDirty) return
     this.#isDirty = true
-    this.door.flushes.add(this)
+    this.frontend.flushes.add(this)
   }
 
   /** Passes lines to the protocol for as long as allowed, then sends the available replies. */
   readonly #pump = (): void => {
     if (this.#isPumping) return
     this.#isPumping = true
-    this.lastActiveMs = this.door.turn.nowMs()
+    this.lastActiveMs = this.frontend.loopClock.nowMs()
     this.#status = null
     while (this.#canTake && this.#takeLine()) this.#beginStream()
     this.#isPumping = false
@@ -213,7 +219,9 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
   }
 
   get #canTake(): boolean {
-    return this.#stage === 'open' && this.#source === null && !this.#isStreaming && !this.#intake.isCongested
+    return (
+      this.#stage === 'open' && this.#source === null && !this.#isStreaming && !this.#backpressure.isCongested
+    )
   }
 
   /** Returns false when no more lines can be processed for now. */
@@ -225,7 +233,7 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
       this.#line(line, true)
       return true
     }
-    if (!this.#intake.hasEnded) return false
+    if (!this.#backpressure.hasEnded) return false
     const rest = this.#isRestDue ? this.#lines.takeRest() : null
     this.#charge(0)
     if (this.#lines.hasHttp) return this.#refuseHttp()
@@ -235,21 +243,21 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
   }
 
   #line(line: Buffer, isWhole: boolean): void {
-    this.door.stats.commands++
-    this.#language.line(this, line, isWhole)
+    this.frontend.stats.commands++
+    this.#protocol.line(this, line, isWhole)
   }
 
   /** Cross-protocol request: an application was tricked into sending HTTP here. Closes the connection. */
   #refuseHttp(): boolean {
-    this.door.refused(this.peer, HTTP_AMONG_COMMANDS)
-    this.reply(this.#language.failure('PROTOCOL', HTTP_AMONG_COMMANDS))
+    this.frontend.refused(this.peer, HTTP_AMONG_COMMANDS)
+    this.reply(this.#protocol.failure('PROTOCOL', HTTP_AMONG_COMMANDS))
     this.#stage = 'finishing'
     return false
   }
 
   /** Charges the current line to the budget. A line that is too long or does not fit ends the connection (R20). */
   #charge(bytes: number): boolean {
-    const { lines } = this.door.gate
+    const { lines } = this.frontend.gate
     const isTooLong = bytes > limits.textLineBytes
     const counted = bytes > FREE_BYTES ? bytes : 0
     const added = counted - this.held
@@ -261,7 +269,7 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
     this.#lines.takeRest()
     lines.hold(this, 0)
     const limit = `a line may have ${limits.textLineBytes} bytes`
-    this.reply(isTooLong ? this.#language.failure('TOO_LARGE', limit) : this.#language.failure('OVERLOADED'))
+    this.reply(isTooLong ? this.#protocol.failure('TOO_LARGE', limit) : this.#protocol.failure('OVERLOADED'))
     this.#stage = 'finishing'
     return false
   }
@@ -269,15 +277,15 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
   /** After each flush and drain: continues a streamed reply, closes, resumes reading or pauses it. */
   #flushed(): void {
     if (this.#stage === 'closed' || this.#isPumping) return
-    if (!this.#output.allows(this.#replies.bytes, this.door.tuning.output.normal)) {
-      this.door.log('warn', 'A client does not take its replies: closed', { client: this.peer })
+    if (!this.#output.allows(this.#replies.bytes, this.frontend.tuning.output.normal)) {
+      this.frontend.log('warn', 'A client does not take its replies: closed', { client: this.peer })
       this.destroy()
       return
     }
     this.#beginStream()
     if (this.#isStreaming) this.#streamOn()
-    else if (this.#stage !== 'finishing') this.#intake.regulate(this.#source !== null, this.#pump)
-    else if (this.#replies.isIdle) this.#farewell.begin()
+    else if (this.#stage !== 'finishing') this.#backpressure.regulate(this.#source !== null, this.#pump)
+    else if (this.#replies.isIdle) this.#close.begin()
   }
 
   #beginStream(): void {
@@ -300,11 +308,11 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
     this.#replies.write(Buffer.from(bytes))
     this.#onRoom = then
     this.#replies.flush()
-    this.door.clock.defer(() => this.#flushed())
+    this.frontend.clock.defer(() => this.#flushed())
   }
 
   #streamOn(): void {
-    this.#intake.stop()
+    this.#backpressure.stop()
     if (this.#replies.bytes > limits.replyQueueBytes) return
     const then = this.#onRoom
     this.#onRoom = null
@@ -318,7 +326,7 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
 
   #failStream(code: ErrorCode): void {
     if (this.#stage === 'closed') return
-    this.reply(this.#language.failure(code))
+    this.reply(this.#protocol.failure(code))
     this.#endStream()
   }
 
@@ -326,6 +334,6 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
     this.#isStreaming = false
     this.#onGone = null
     if (this.#stage === 'closed') return
-    this.door.clock.defer(() => this.#flushed())
+    this.frontend.clock.defer(() => this.#flushed())
   }
 }

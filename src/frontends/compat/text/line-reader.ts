@@ -32,7 +32,7 @@ export class LineReader {
   next(): Buffer | null {
     for (let chunk = this.#chunks[0]; chunk !== undefined; chunk = this.#chunks[0]) {
       const end = chunk.indexOf(LF, this.#at)
-      if (this.#at === 0) this.#look(chunk, end)
+      if (this.#at === 0) this.#scanForHttp(chunk, end)
       const part = chunk.subarray(this.#at, end < 0 ? chunk.length : end)
       this.#at = end < 0 ? chunk.length : end + 1
       if (this.#at === chunk.length) {
@@ -51,7 +51,7 @@ export class LineReader {
   }
 
   /** Scans the complete lines of a new chunk, whose first line ends at `end`, for HTTP. */
-  #look(chunk: Buffer, end: number): void {
+  #scanForHttp(chunk: Buffer, end: number): void {
     const from = this.#length === 0 ? 0 : end + 1
     if (end >= 0 && passLines(chunk, from, false) < 0) this.hasHttp = true
   }
@@ -67,13 +67,13 @@ export class LineReader {
   }
 
   #append(part: Buffer): void {
-    const wanted = this.#length + part.length
-    if (wanted > this.#line.length) {
-      const larger = Buffer.allocUnsafeSlow(Math.max(wanted, 2 * this.#line.length, FIRST_BYTES))
+    const needed = this.#length + part.length
+    if (needed > this.#line.length) {
+      const larger = Buffer.allocUnsafeSlow(Math.max(needed, 2 * this.#line.length, FIRST_BYTES))
       this.#line.copy(larger, 0, 0, this.#length)
       this.#line = larger
     }
     part.copy(this.#line, this.#length)
-    this.#length = wanted
+    this.#length = needed
   }
 }

@@ -6,12 +6,12 @@ import { limits } from '../../../protocol/limits.ts'
 import { FlushList } from '../../connection/flush-list.ts'
 import { ByteBudget } from '../../gate/byte-budget.ts'
 import { ReplyBudget } from '../../gate/reply-budget.ts'
-import { DoorStats } from '../../stats/stats.ts'
+import { FrontendStats } from '../../stats/stats.ts'
 import { TextReplies } from './replies.ts'
 
 test('R20: replies are given up when those of all clients are too much, and the connection finds out', async () => {
   const gate = { replies: new ReplyBudget(new ByteBudget()) }
-  const share = { flushes: new FlushList(), stats: new DoorStats(), gate }
+  const share = { flushes: new FlushList(), stats: new FrontendStats(), gate }
   const large = Buffer.alloc(limits.valueBytes, 'x')
   const found = await new Promise<number>((resolve) => {
     const replies = new TextReplies(new Socket(), share, { flush: () => resolve(replies.bytes) })

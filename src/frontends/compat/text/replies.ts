@@ -5,8 +5,8 @@
  */
 import type { Socket } from 'node:net'
 import type { Clock, Timer } from '../../../lib/clock.ts'
-import type { Flushable, ReplyShare } from '../../connection/flush-list.ts'
-import type { Unsent } from '../../gate/reply-budget.ts'
+import type { Flushable, ReplyContext } from '../../connection/flush-list.ts'
+import type { UnsentOutput } from '../../gate/reply-budget.ts'
 
 const LINE_END = Buffer.from('\n')
 const NOTHING = Buffer.alloc(0)
@@ -18,17 +18,17 @@ const APART_MS = 20
 const THREADS_MAX = 8
 
 /** The queue position of a pending reply. */
-export interface Slot {
+export interface TextReplySlot {
   bytes: Buffer | null
-  next: Slot | null
+  next: TextReplySlot | null
 }
 
-export class TextReplies implements Unsent {
+export class TextReplies implements UnsentOutput {
   readonly #socket: Socket
-  readonly #share: ReplyShare
+  readonly #share: ReplyContext
   readonly #owner: Flushable
-  #head: Slot | null = null
-  #tail: Slot | null = null
+  #head: TextReplySlot | null = null
+  #tail: TextReplySlot | null = null
   #out: Buffer[] = []
   #outBytes = 0
   #waitingBytes = 0
@@ -45,7 +45,7 @@ export class TextReplies implements Unsent {
   #threads = 1
 
   /** `owner` is flushed when there is more to send, or to drop. With a `clock`, replies are sent separately. */
-  constructor(socket: Socket, share: ReplyShare, owner: Flushable, clock: Clock | null = null) {
+  constructor(socket: Socket, share: ReplyContext, owner: Flushable, clock: Clock | null = null) {
     this.#clock = clock
     this.#socket = socket
     this.#share = share
@@ -63,8 +63,8 @@ export class TextReplies implements Unsent {
     return this.#head === null && this.#outBytes === 0
   }
 
-  open(): Slot {
-    const slot: Slot = { bytes: null, next: null }
+  open(): TextReplySlot {
+    const slot: TextReplySlot = { bytes: null, next: null }
     if (this.#tail === null) this.#head = slot
     else this.#tail.next = slot
     this.#tail = slot
@@ -73,7 +73,7 @@ export class TextReplies implements Unsent {
     return slot
   }
 
-  fill(slot: Slot, reply: string | Buffer): void {
+  fill(slot: TextReplySlot, reply: string | Buffer): void {
     if (this.#isGivenUp) return
     slot.bytes = typeof reply === 'string' ? Buffer.from(reply) : reply
     this.#waitingBytes += slot.bytes.length + 1
@@ -130,7 +130,7 @@ export class TextReplies implements Unsent {
   }
 
   #account(): void {
-    if (!this.#isGivenUp) this.#share.gate.replies.look(this, this.bytes, this.#socket)
+    if (!this.#isGivenUp) this.#share.gate.replies.update(this, this.bytes, this.#socket)
   }
 
   /** The number of unsent replies. It is exact only when they are sent separately, one buffer each. */
@@ -148,10 +148,10 @@ export class TextReplies implements Unsent {
     this.#outBytes -= bytes.length
     this.#socket.write(bytes)
     this.#pause?.cancel()
-    this.#pause = this.#threads > 1 ? (this.#clock?.setTimer(APART_MS, () => this.#goOn()) ?? null) : null
+    this.#pause = this.#threads > 1 ? (this.#clock?.setTimer(APART_MS, () => this.#resume()) ?? null) : null
   }
 
-  #goOn(): void {
+  #resume(): void {
     this.#pause = null
     this.#threads = Math.max(1, this.#awaited, this.#threads - 1)
     this.#owner.flush()

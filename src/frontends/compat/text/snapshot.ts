@@ -4,10 +4,10 @@
  */
 
 import type { Consistency } from '../../../api/execute.ts'
-import type { ListingEntry, ListingPage, PinnedSnapshot } from '../../../api/listing.ts'
+import type { Listing, ListingEntry, ListingPage } from '../../../api/listing.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { bestConsistency, isUnconfirmed } from '../freshness.ts'
-import type { TextStream } from './language.ts'
+import type { TextStream } from './protocol.ts'
 
 const PAGE_BYTES = 256 * 1024
 const FIRST_KEY = Buffer.alloc(0)
@@ -16,31 +16,35 @@ const ID_PREFIX = '00000000-0000-0000-0000-'
 
 /** Writes 'SNAPSHOT:' and the line. If it cannot finish, it destroys the connection to show the truncation. */
 export function sendSnapshot(out: TextStream): void {
-  openSnapshot(out, bestConsistency(out.client.door.executor))
+  openSnapshot(out, bestConsistency(out.client.frontend.executor))
 }
 
 /** Falls back to a stale snapshot if the read cannot be confirmed. */
 function openSnapshot(out: TextStream, consistency: Consistency): void {
-  const { door, principal } = out.client
-  const session = door.executor.openSession()
-  const options = door.gate.executeOptions(session, principal, door.clock.monotonicMs(), consistency)
-  door.gate.openSnapshot({ ...options, database: 0 }, { from: FIRST_KEY, to: null }, (snapshot, error) => {
-    door.executor.closeSession(session)
-    if (snapshot !== null) {
-      out.whenGone(() => snapshot.release())
-      out.write('SNAPSHOT:\n{"data":{', () => sendPage(out, { snapshot, from: FIRST_KEY, isFirst: true }))
-    } else if (consistency !== 'stale' && isUnconfirmed(error)) openSnapshot(out, 'stale')
-    else out.fail(error ?? 'NOT_READY')
-  })
+  const { frontend, principal } = out.client
+  const session = frontend.executor.openSession()
+  const options = frontend.gate.executeOptions(session, principal, frontend.clock.monotonicMs(), consistency)
+  frontend.gate.openSnapshot(
+    { ...options, database: 0 },
+    { from: FIRST_KEY, to: null },
+    (snapshot, error) => {
+      frontend.executor.closeSession(session)
+      if (snapshot !== null) {
+        out.whenGone(() => snapshot.release())
+        out.write('SNAPSHOT:\n{"data":{', () => sendPage(out, { snapshot, from: FIRST_KEY, isFirst: true }))
+      } else if (consistency !== 'stale' && isUnconfirmed(error)) openSnapshot(out, 'stale')
+      else out.fail(error ?? 'NOT_READY')
+    },
+  )
 }
 
-interface Place {
-  readonly snapshot: PinnedSnapshot
+interface Cursor {
+  readonly snapshot: Listing
   readonly from: Buffer
   readonly isFirst: boolean
 }
 
-function sendPage(out: TextStream, { snapshot, from, isFirst }: Place): void {
+function sendPage(out: TextStream, { snapshot, from, isFirst }: Cursor): void {
   const page = {
     from,
     to: null,

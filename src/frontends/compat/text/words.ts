@@ -30,13 +30,13 @@ export function splitWords(line: Buffer, most: number): Buffer[] {
 const SHOWN_BYTES = 128
 
 /** Formats a command name for an error: upper case, truncated, with '?' for control characters. */
-export function shownVerb(word: Buffer): string {
+export function shownCommandName(word: Buffer): string {
   const text = word.toString('utf8', 0, SHOWN_BYTES).toUpperCase()
   // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
   return text.replace(/[\x00-\x1f\x7f]/g, '?') + (word.length > SHOWN_BYTES ? '...' : '')
 }
 
 /** The command name for lookup, or '' if the word is too long to be one. */
-export function verbOf(word: Buffer | undefined): string {
+export function commandNameOf(word: Buffer | undefined): string {
   return word === undefined || word.length > 16 ? '' : word.toString('latin1').toUpperCase()
 }

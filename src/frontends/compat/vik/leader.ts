@@ -3,7 +3,7 @@
  * recently forwards the write instead of redirecting again, so a leader change cannot cause a redirect loop.
  */
 import type { NodeStatus } from '../../../api/execute.ts'
-import type { Door } from '../../door.ts'
+import type { FrontendContext } from '../../context.ts'
 import { httpAddressOf } from '../http.ts'
 
 /** How long a write waits for a leader, in milliseconds. */
@@ -13,26 +13,27 @@ const POLL_MS = 20
 const LED_LATELY_MS = 10_000
 
 /** `redirect`: the leader is at this address. `here`: this node executes it. `none`: there is no leader. */
-export type Place =
+export type WriteRoute =
   | { readonly kind: 'here' }
   | { readonly kind: 'redirect'; readonly address: string }
   | { readonly kind: 'none' }
 
 /** Waits at most a second for a leader, and not at all while no majority is there to elect one. */
-export async function placeOfWrite(door: Door): Promise<Place> {
-  const endMs = door.clock.monotonicMs() + HOLD_MS
+export async function routeWrite(frontend: FrontendContext): Promise<WriteRoute> {
+  const endMs = frontend.clock.monotonicMs() + HOLD_MS
   for (;;) {
-    const { leader, node } = door.executor.position()
+    const { leader, node } = frontend.executor.position()
     if (leader === node && leader !== '') return { kind: 'here' }
-    if (leader !== '') return placeOf(door)
-    if (door.executor.status().quorumLost || door.clock.monotonicMs() >= endMs) return { kind: 'none' }
-    await new Promise<void>((resolve) => door.clock.setTimer(POLL_MS, resolve))
+    if (leader !== '') return routeToLeader(frontend)
+    if (frontend.executor.status().quorumLost || frontend.clock.monotonicMs() >= endMs)
+      return { kind: 'none' }
+    await new Promise<void>((resolve) => frontend.clock.setTimer(POLL_MS, resolve))
   }
 }
 
-function placeOf(door: Door): Place {
-  if (door.executor.position().sinceLedMs <= LED_LATELY_MS) return { kind: 'here' }
-  const address = leaderAddress(door.executor.status())
+function routeToLeader(frontend: FrontendContext): WriteRoute {
+  if (frontend.executor.position().sinceLedMs <= LED_LATELY_MS) return { kind: 'here' }
+  const address = leaderAddress(frontend.executor.status())
   // The leader's address is not known yet, so forward the write rather than fail it.
   return address === null ? { kind: 'here' } : { kind: 'redirect', address }
 }

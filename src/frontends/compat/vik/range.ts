@@ -3,15 +3,15 @@
  * streamed page by page, so no range is too large for memory.
  */
 import { Readable } from 'node:stream'
-import type { ListingEntry, PinnedSnapshot } from '../../../api/listing.ts'
+import type { Listing, ListingEntry } from '../../../api/listing.ts'
 import type { Timer } from '../../../lib/clock.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { elementPieces, jsonText } from '../../http/answers/json-pieces.ts'
-import { roomOf, sizeOf } from '../../http/answers/page-room.ts'
-import { sendPieces } from '../../http/answers/send-pieces.ts'
-import { whenOver } from '../../http/answers/when-over.ts'
-import { type Call, type ReservedPage, readPage } from '../../http/call.ts'
+import { type HttpCall, type ReservedPage, readPage } from '../../http/call.ts'
 import { ProblemError } from '../../http/problem.ts'
+import { elementChunks, jsonText } from '../../http/responses/json-chunks.ts'
+import { pageMemoryOf, sizeOf } from '../../http/responses/page-memory.ts'
+import { onResponseEnd } from '../../http/responses/response-end.ts'
+import { sendChunks } from '../../http/responses/send-chunks.ts'
 import { readFreshest } from '../freshness.ts'
 import { DATABASE } from '../http.ts'
 
@@ -30,8 +30,8 @@ export interface Bounds {
 }
 
 /** `streams` holds this node's streamed responses in progress. */
-export async function sendRange(call: Call, bounds: Bounds, streams: Set<Readable>): Promise<void> {
-  const { door, reply } = call
+export async function sendRange(call: HttpCall, bounds: Bounds, streams: Set<Readable>): Promise<void> {
+  const { frontend, reply } = call
   const room = await call.reservePage(PAGE)
   const range = { from: bounds.start, to: bounds.end }
   const { snapshot, error } = await readFreshest(call, (reading) => call.snapshot(DATABASE, range, reading))
@@ -42,7 +42,7 @@ export async function sendRange(call: Call, bounds: Bounds, streams: Set<Readabl
   if (page?.isLast !== false) {
     await pages.return(undefined)
     reply.code(200).header('content-type', 'application/json')
-    return void sendPieces(door.httpReplies, reply, elementPieces(HEAD, itemsOf(page), TAIL))
+    return void sendChunks(frontend.responseBudget, reply, elementChunks(HEAD, itemsOf(page), TAIL))
   }
   if (streams.size >= STREAMS_MAX) {
     await pages.return(undefined)
@@ -55,18 +55,18 @@ export async function sendRange(call: Call, bounds: Bounds, streams: Set<Readabl
     streams.delete(stream)
     void pages.return(undefined)
   })
-  whenOver(reply.raw, () => stream.destroy())
+  onResponseEnd(reply.raw, () => stream.destroy())
   reply.code(200).header('content-type', 'application/json').send(stream)
 }
 
 type Pages = AsyncGenerator<Page, undefined>
 
 /** A snapshot holds memory and files, so a client that reads nothing for a lease period is disconnected. */
-function streamOf({ door, reply }: Call, first: Page, pages: Pages): Readable {
-  const { clock, httpReplies } = door
+function streamOf({ frontend, reply }: HttpCall, first: Page, pages: Pages): Readable {
+  const { clock, responseBudget } = frontend
   const begin = (): Timer => clock.setTimer(limits.cursorLeaseMs, () => stream.destroy())
   const stream: Readable = Readable.from(
-    body(first, pages, { begin, sent: () => httpReplies.sent(reply.raw) }),
+    body(first, pages, { begin, sent: () => responseBudget.sent(reply.raw) }),
   )
   return stream
 }
@@ -80,16 +80,16 @@ interface Lease {
 /** An error here destroys the connection, so the client sees that the response is incomplete. */
 async function* body(first: Page, pages: Pages, lease: Lease): AsyncGenerator<Buffer> {
   let timer = lease.begin()
-  const renewed = (piece: Buffer): Buffer => {
+  const renewed = (chunk: Buffer): Buffer => {
     lease.sent()
     timer.cancel()
     timer = lease.begin()
-    return piece
+    return chunk
   }
   try {
-    for (const piece of elementPieces(HEAD, itemsOf(first), '')) yield renewed(piece)
+    for (const chunk of elementChunks(HEAD, itemsOf(first), '')) yield renewed(chunk)
     for await (const page of pages) {
-      for (const piece of elementPieces(',', itemsOf(page), '')) yield renewed(piece)
+      for (const chunk of elementChunks(',', itemsOf(page), '')) yield renewed(chunk)
     }
     yield renewed(Buffer.from(TAIL))
   } finally {
@@ -104,8 +104,8 @@ interface Page {
 
 /** Yields the non-empty pages, and always releases the snapshot at the end. */
 async function* pagesOf(
-  call: Call,
-  snapshot: PinnedSnapshot,
+  call: HttpCall,
+  snapshot: Listing,
   { start, end }: Bounds,
   room: ReservedPage,
 ): Pages {
@@ -117,7 +117,7 @@ async function* pagesOf(
         const page = await readPage(snapshot, options)
         if (typeof page === 'string') throw new ProblemError('CORRUPT', '')
         // Keep the reservation for the next page.
-        return { ...page, bytes: Math.max(roomOf(size).bytes, sizeOf(page.entries)) }
+        return { ...page, bytes: Math.max(pageMemoryOf(size).bytes, sizeOf(page.entries)) }
       })
       from = next === null ? null : Buffer.from(next)
       if (entries.length > 0) yield { entries, isLast: from === null }

@@ -4,22 +4,22 @@
  */
 import type { Readable } from 'node:stream'
 import type { FastifyInstance, FastifyReply } from 'fastify'
-import type { Result } from '../../../api/execute.ts'
+import type { ExecuteResult } from '../../../api/execute.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { errorCodeOf } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { isErrorReply } from '../../../protocol/reply.ts'
-import type { Door } from '../../door.ts'
-import { jsonText } from '../../http/answers/json-pieces.ts'
-import { type Call, errorText, type HttpCalls, takeRawBodies } from '../../http/call.ts'
+import type { FrontendContext } from '../../context.ts'
+import { errorText, type HttpCall, type HttpCalls, takeRawBodies } from '../../http/call.ts'
 import { logFailure, ProblemError } from '../../http/problem.ts'
+import { jsonText } from '../../http/responses/json-chunks.ts'
 import { decodePercent } from '../../http/v1/percent.ts'
 import { readFreshest } from '../freshness.ts'
-import { sendJson, sendJsonPieces } from '../http.ts'
+import { sendJson, sendJsonChunks } from '../http.ts'
 import { commandOf } from '../text/commands.ts'
 import { boundOf, decodeStandard, illegalAt, keyOf } from './base64.ts'
 import { decodeBatch, decodeBody, FormError, rangeFields, textField } from './bodies.ts'
-import { placeOfWrite } from './leader.ts'
+import { routeWrite } from './leader.ts'
 import { type Bounds, sendRange } from './range.ts'
 
 const PREFIX = '/kv/'
@@ -34,9 +34,9 @@ interface Success {
   readonly count?: number
 }
 
-export function vikRoutes(app: FastifyInstance, door: Door, calls: HttpCalls): void {
+export function vikRoutes(app: FastifyInstance, frontend: FrontendContext, calls: HttpCalls): void {
   takeRawBodies(app)
-  const fail = (reply: FastifyReply, error: Error): void => answerError(door, reply, error)
+  const fail = (reply: FastifyReply, error: Error): void => answerError(frontend, reply, error)
   app.setErrorHandler((error, _request, reply) => fail(reply, error as Error))
   const streams = new Set<Readable>()
   const handler = calls.handler(
@@ -49,7 +49,11 @@ export function vikRoutes(app: FastifyInstance, door: Door, calls: HttpCalls): v
 }
 
 /** Handles errors thrown by a route, or by fastify for a body that is too large or truncated. */
-function answerError(door: Door, reply: FastifyReply, error: Error & { statusCode?: number }): void {
+function answerError(
+  frontend: FrontendContext,
+  reply: FastifyReply,
+  error: Error & { statusCode?: number },
+): void {
   if (error instanceof FormError) return failed(reply, error.status, error.message)
   if (error instanceof ProblemError) {
     const { http, resp } = errors[error.code]
@@ -57,7 +61,7 @@ function answerError(door: Door, reply: FastifyReply, error: Error & { statusCod
   }
   const status = error.statusCode ?? 500
   if (status < 500) return failed(reply, status, `invalid request body: ${error.message}`)
-  logFailure(door, error)
+  logFailure(frontend, error)
   failed(reply, 500, 'internal error')
 }
 
@@ -72,7 +76,7 @@ function pathOf(url: string): string {
   return url.split('?', 1)[0] as string
 }
 
-async function dispatch(call: Call, streams: Set<Readable>): Promise<void> {
+async function dispatch(call: HttpCall, streams: Set<Readable>): Promise<void> {
   const { method, originalUrl } = call.request
   const path = pathOf(originalUrl)
   if (path === PREFIX) return failed(call.reply, 400, 'key is required')
@@ -89,8 +93,8 @@ async function dispatch(call: Call, streams: Set<Readable>): Promise<void> {
   failed(call.reply, 405, `method ${method} not allowed`)
 }
 
-async function getKey(call: Call, key: Buffer): Promise<void> {
-  const command = commandOf(call.door, 'get', [key])
+async function getKey(call: HttpCall, key: Buffer): Promise<void> {
+  const command = commandOf(call.frontend, 'get', [key])
   const { reply, error } = await readFreshest(call, (reading) => call.execute(command, reading))
   if (isErrorReply(reply)) return refused(call, { reply, error })
   // '$-1' is null; otherwise '$<length>', the bytes and a line end.
@@ -98,7 +102,7 @@ async function getKey(call: Call, key: Buffer): Promise<void> {
   sendValue(call, reply.subarray(reply.indexOf(0x0a) + 1, reply.length - 2))
 }
 
-async function putKey(call: Call, key: Buffer): Promise<void> {
+async function putKey(call: HttpCall, key: Buffer): Promise<void> {
   const value = decodeStandard(textField(decodeBody(call.body), 'value'))
   if (typeof value === 'number') throw new FormError(400, `invalid base64 value: ${illegalAt(value)}`)
   checkSizes([key], [value])
@@ -106,7 +110,7 @@ async function putKey(call: Call, key: Buffer): Promise<void> {
 }
 
 /** The batch is one command, so it is atomic. For a duplicate key, the last value wins. */
-async function putBatch(call: Call): Promise<void> {
+async function putBatch(call: HttpCall): Promise<void> {
   const { keys, values } = decodeBatch(call.body)
   if (keys.length === 0) return succeeded(call)
   checkSizes(keys, values)
@@ -114,7 +118,7 @@ async function putBatch(call: Call): Promise<void> {
   return write(call, 'mset', args, { count: keys.length })
 }
 
-function boundsOf({ request: { method, originalUrl }, body }: Call): Bounds {
+function boundsOf({ request: { method, originalUrl }, body }: HttpCall): Bounds {
   if (method === 'POST') return rangeFields(body)
   const query = originalUrl.split('?').slice(1).join('?')
   const start = parameter(query, 'start')
@@ -124,15 +128,15 @@ function boundsOf({ request: { method, originalUrl }, body }: Call): Bounds {
 }
 
 /** Executes a write here, or redirects it to the leader. */
-async function write(call: Call, name: string, args: readonly Buffer[], success: Success): Promise<void> {
+async function write(call: HttpCall, name: string, args: readonly Buffer[], success: Success): Promise<void> {
   const { request, reply } = call
-  const place = await placeOfWrite(call.door)
-  if (place.kind === 'none') return failed(reply, 503, NO_LEADER)
-  if (place.kind === 'redirect') {
-    reply.header('location', `${request.protocol}://${place.address}${pathOf(request.originalUrl)}`)
+  const route = await routeWrite(call.frontend)
+  if (route.kind === 'none') return failed(reply, 503, NO_LEADER)
+  if (route.kind === 'redirect') {
+    reply.header('location', `${request.protocol}://${route.address}${pathOf(request.originalUrl)}`)
     return failed(reply, 307, REDIRECTING)
   }
-  const result = await call.execute(commandOf(call.door, name, args))
+  const result = await call.execute(commandOf(call.frontend, name, args))
   if (isErrorReply(result.reply)) return refused(call, result)
   succeeded(call, success)
 }
@@ -165,7 +169,7 @@ function checkSizes(keys: readonly Buffer[], values: readonly Buffer[]): void {
 }
 
 /** This API reports a lost majority as "no leader". An unknown outcome is never reported as a rejection. */
-function refused({ reply }: Call, { reply: answer, error }: Result): void {
+function refused({ reply }: HttpCall, { reply: answer, error }: ExecuteResult): void {
   if (error === 'NO_LEADER' || error === 'NO_QUORUM') return failed(reply, 503, NO_LEADER)
   const code = error ?? errorCodeOf(answer.toString('latin1', 1))
   const status = code === null ? 500 : errors[code].http
@@ -173,7 +177,7 @@ function refused({ reply }: Call, { reply: answer, error }: Result): void {
 }
 
 /** VikDB's responses are compact JSON with a trailing newline. Empty fields are omitted. */
-function succeeded({ reply }: Call, { message, count }: Success = {}): void {
+function succeeded({ reply }: HttpCall, { message, count }: Success = {}): void {
   const body = {
     success: true,
     message,
@@ -183,9 +187,9 @@ function succeeded({ reply }: Call, { message, count }: Success = {}): void {
 }
 
 /** Sends the value in base64. An empty value is omitted. */
-function sendValue(call: Call, value: Buffer): void {
+function sendValue(call: HttpCall, value: Buffer): void {
   const body = { success: true, value: value.length === 0 ? undefined : jsonText(value, 'base64') }
-  sendJsonPieces(call, body, '\n')
+  sendJsonChunks(call, body, '\n')
 }
 
 function failed(reply: FastifyReply, status: number, error: string): void {

@@ -1,12 +1,12 @@
 /** GET /cluster/status in VikDB's format, and the role names that it shares with /health. */
 import type { FastifyInstance } from 'fastify'
 import type { NodeStatus } from '../../../api/execute.ts'
-import type { Door } from '../../door.ts'
+import type { FrontendContext } from '../../context.ts'
 import { sendJson } from '../http.ts'
 
-export function clusterStatusRoutes(app: FastifyInstance, door: Door): void {
+export function clusterStatusRoutes(app: FastifyInstance, frontend: FrontendContext): void {
   app.all('/cluster/status', { config: { isOpen: true } }, (_request, reply) =>
-    sendJson(reply, 200, `${JSON.stringify(clusterStatus(door.executor.status()))}\n`),
+    sendJson(reply, 200, `${JSON.stringify(clusterStatus(frontend.executor.status()))}\n`),
   )
 }
 

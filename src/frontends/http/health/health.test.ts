@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { HealthCheck } from '../../../api/execute.ts'
-import { type DoorFixture, openFixture } from '../../../testing/frontends/door-fixture.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
+import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
 
 const OK: readonly HealthCheck[] = [
   { name: 'node', failure: null },
@@ -18,7 +18,7 @@ const NO_LEADER: readonly HealthCheck[] = [
 
 describe('health', () => {
   const executor = new FakeExecutor()
-  let fixture: DoorFixture
+  let fixture: FrontendFixture
 
   before(async () => {
     fixture = await openFixture({ password: 'secret' }, executor)

@@ -7,9 +7,9 @@ import type { NodeStatus } from '../../../api/execute.ts'
 import { sendJson } from '../../compat/http.ts'
 import { storeHealth } from '../../compat/kv-store/health.ts'
 import { roleOf } from '../../compat/vik/status.ts'
-import type { Door } from '../../door.ts'
+import type { FrontendContext } from '../../context.ts'
 import { REDIS_VERSION } from '../../version.ts'
-import { livenessReport, type Report, readinessReport } from './readiness.ts'
+import { type HealthReport, livenessReport, readinessReport } from './readiness.ts'
 
 /** ?verbose has a value or none; ?exclude may come more than once. */
 interface Query {
@@ -17,37 +17,37 @@ interface Query {
   readonly exclude?: string | string[]
 }
 
-export function healthRoutes(app: FastifyInstance, door: Door): void {
+export function healthRoutes(app: FastifyInstance, frontend: FrontendContext): void {
   const config = { isOpen: true }
   app.get<{ Querystring: Query }>('/livez', { config }, (request, reply) =>
     sendReport(reply, livenessReport(), request.query),
   )
   app.get<{ Querystring: Query }>('/readyz', { config }, (request, reply) =>
-    sendReport(reply, readinessReport(door, listOf(request.query.exclude)), request.query),
+    sendReport(reply, readinessReport(frontend, listOf(request.query.exclude)), request.query),
   )
-  app.get('/readyz/leader', { config }, (_request, reply) => sendLeadership(reply, door))
+  app.get('/readyz/leader', { config }, (_request, reply) => sendLeadership(reply, frontend))
   // Always 200, as in VikDB, because reads continue when writes cannot. Load balancers should use /readyz.
   for (const path of ['/health', '/v1/api/healthcheck']) {
     app.all(path, { config }, ({ protocol }, reply) =>
-      sendJson(reply, 200, `${JSON.stringify(health(door, protocol))}\n`),
+      sendJson(reply, 200, `${JSON.stringify(health(frontend, protocol))}\n`),
     )
   }
-  app.get('/version', { config }, (_request, reply) => reply.send(version(door)))
+  app.get('/version', { config }, (_request, reply) => reply.send(version(frontend)))
 }
 
 /** The report is for people. A successful check returns just 'ok' unless ?verbose is given. */
-function sendReport(reply: FastifyReply, { isOk, text }: Report, { verbose }: Query): FastifyReply {
+function sendReport(reply: FastifyReply, { isOk, text }: HealthReport, { verbose }: Query): FastifyReply {
   return sendText(reply, isOk ? 200 : 503, isOk && verbose === undefined ? 'ok\n' : text)
 }
 
 /** Answers 200 only on a ready leader, so that a load balancer can route writes to it. */
-function sendLeadership(reply: FastifyReply, door: Door): FastifyReply {
-  const { role, leader, leaderHttpAddress } = door.executor.status()
+function sendLeadership(reply: FastifyReply, frontend: FrontendContext): FastifyReply {
+  const { role, leader, leaderHttpAddress } = frontend.executor.status()
   if (role !== 'leader') {
     const known = leader === '' ? 'no leader is known' : `${leader} leads, at ${leaderHttpAddress}`
     return sendText(reply, 503, `not the leader: ${known}\n`)
   }
-  const report = readinessReport(door)
+  const report = readinessReport(frontend)
   return sendText(reply, report.isOk ? 200 : 503, report.isOk ? 'leader\n' : report.text)
 }
 
@@ -56,10 +56,10 @@ function listOf(value: string | string[] | undefined): string[] {
 }
 
 /** One response with the fields of all the earlier systems. */
-function health(door: Door, protocol: string): Record<string, unknown> {
-  const status = door.executor.status()
+function health(frontend: FrontendContext, protocol: string): Record<string, unknown> {
+  const status = frontend.executor.status()
   return {
-    status: readinessReport(door).isOk ? 'healthy' : 'unhealthy',
+    status: readinessReport(frontend).isOk ? 'healthy' : 'unhealthy',
     memtable_size: status.counters.memtable_bytes ?? 0,
     wal_size: status.counters.log_bytes ?? 0,
     sstable_count: status.counters.tables ?? 0,
@@ -68,7 +68,7 @@ function health(door: Door, protocol: string): Record<string, unknown> {
     leader: status.leader,
     is_leader: status.role === 'leader',
     term: status.term,
-    is_leaving: door.isLeaving,
+    is_leaving: frontend.isDraining,
     reasons: status.reasons,
     commit_index: status.commitIndex,
     applied_index: status.appliedIndex,
@@ -76,7 +76,7 @@ function health(door: Door, protocol: string): Record<string, unknown> {
     cluster: storeHealth(status, protocol).cluster,
     api_version: 'v1',
     version: status.version,
-    build_date: door.config.buildDate,
+    build_date: frontend.config.buildDate,
   }
 }
 
@@ -88,10 +88,10 @@ function memberHealth(status: NodeStatus, peer: NodeStatus['peers'][number]): Re
   }
 }
 
-function version(door: Door): Record<string, unknown> {
+function version(frontend: FrontendContext): Record<string, unknown> {
   return {
     name: 'kvorum',
-    version: door.executor.status().version,
+    version: frontend.executor.status().version,
     redis_version: REDIS_VERSION,
     node: process.version,
   }

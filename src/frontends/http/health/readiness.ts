@@ -3,13 +3,13 @@
  * failed: why', and a summary line. A condition that only limits writes is a warning, '[!]'.
  */
 import type { HealthCheck } from '../../../api/execute.ts'
-import type { Door } from '../../door.ts'
+import type { FrontendContext } from '../../context.ts'
 
 const NODE = 'node'
 /** Clock skew above this is reported. */
 const CLOCK_SECONDS = 1
 
-export interface Report {
+export interface HealthReport {
   readonly isOk: boolean
   readonly text: string
 }
@@ -18,20 +18,20 @@ export interface Report {
  * Whether the node can serve its default consistency level. `excluded` checks are shown but do not count. Low disk
  * space is not a failure: reads and deletes continue, and removing such nodes from a load balancer would make it worse.
  */
-export function readinessReport(door: Door, excluded: readonly string[] = []): Report {
-  const status = door.executor.status()
+export function readinessReport(frontend: FrontendContext, excluded: readonly string[] = []): HealthReport {
+  const status = frontend.executor.status()
   const isLeaving =
-    door.isLeaving || status.checks.some(({ name, failure }) => name === NODE && failure !== null)
+    frontend.isDraining || status.checks.some(({ name, failure }) => name === NODE && failure !== null)
   const node: HealthCheck = { name: NODE, failure: isLeaving ? 'it is shutting down' : null }
   const checks = [node, ...status.checks.filter(({ name }) => name !== NODE)]
   const space = status.space === 'ok' ? null : `disk ${status.space}: writes that grow data are refused`
-  const notes = [space === null ? '[+]disk ok' : `[!]${space}`, ...clockNotes(door)]
+  const notes = [space === null ? '[+]disk ok' : `[!]${space}`, ...clockNotes(frontend)]
   return report('readyz', checks, excluded, notes)
 }
 
 /** R12: clock skew is only a warning. */
-function clockNotes(door: Door): string[] {
-  const seconds = door.executor.measurements().clockSkewMs / 1000
+function clockNotes(frontend: FrontendContext): string[] {
+  const seconds = frontend.executor.measurements().clockSkewMs / 1000
   if (Math.abs(seconds) <= CLOCK_SECONDS) return []
   const direction = seconds > 0 ? 'ahead of' : 'behind'
   return [
@@ -40,7 +40,7 @@ function clockNotes(door: Door): string[] {
 }
 
 /** Liveness only means that the node answers. If it needed a majority, a partitioned node would be restarted. */
-export function livenessReport(): Report {
+export function livenessReport(): HealthReport {
   return report('livez', [{ name: 'ping', failure: null }], [], [])
 }
 
@@ -49,7 +49,7 @@ function report(
   checks: readonly HealthCheck[],
   excluded: readonly string[],
   notes: readonly string[],
-): Report {
+): HealthReport {
   const isExcluded = ({ name }: HealthCheck): boolean => excluded.includes(name)
   const lines = checks.map((check) => (isExcluded(check) ? `[+]${check.name} excluded: ok` : lineOf(check)))
   lines.push(...notes)

@@ -5,13 +5,13 @@ import type { ExecuteDone, ExecuteOptions } from '../../../api/execute.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { httpRequest } from '../../../testing/clients/http-client.ts'
 import {
-  type DoorFixture,
   eventually,
+  type FrontendFixture,
   openFixture,
   type RawClient,
-} from '../../../testing/frontends/door-fixture.ts'
+} from '../../../testing/frontends/frontend-fixture.ts'
 
-let fixture: DoorFixture
+let fixture: FrontendFixture
 before(async () => {
   fixture = await openFixture()
   await sql('CREATE NAMESPACE app; CREATE TABLE app.t (id INT PRIMARY KEY, name TEXT)')
@@ -50,8 +50,8 @@ test('events carry the place to go on from, and a browser that comes back goes o
   await sql("UPDATE app.t SET name = 'b'")
   const back = await follow(`${ALL}&from=0`, 'Last-Event-ID: 1\r\n')
   const change = '"change_type":"update","rows":[{"id":1,"name":"b","_seq":"2"}],"old_values":[]}'
-  const wanted = `id: 2\ndata: {"type":"change","subscription_id":"live",${change}\n\n`
-  await back.until(() => back.received.includes(wanted))
+  const expected = `id: 2\ndata: {"type":"change","subscription_id":"live",${change}\n\n`
+  await back.until(() => back.received.includes(expected))
   assert(!back.received.includes('initial_data_batch'))
   back.destroy()
   await eventually(() => fixture.executor.live.list().length === 0)
@@ -66,11 +66,11 @@ test('what cannot be is refused with its status: a browser asks no more', async 
 })
 
 test('without a majority an EventSource is told to reconnect; other clients get 503', async (t) => {
-  const { executor, doors } = fixture
+  const { executor, doors: frontends } = fixture
   t.mock.method(executor, 'execute', (_command: Command, _options: ExecuteOptions, done: ExecuteDone) =>
     done({ reply: Buffer.from('-NO_QUORUM\r\n'), error: 'NO_QUORUM' }),
   )
-  const ask = (path: string, accept: string) => httpRequest(doors.httpPort, path, { headers: { accept } })
+  const ask = (path: string, accept: string) => httpRequest(frontends.httpPort, path, { headers: { accept } })
   const { status, headers, text } = await ask(`/v1/live?${ALL}`, 'text/event-stream')
   assert.deepEqual([status, headers['content-type']], [200, 'text/event-stream; charset=utf-8'])
   assert.match(text, /^retry: 1000\n: \{.*NO_QUORUM.*\}\n$/)

@@ -5,15 +5,15 @@
 import type { LiveError, LiveRequest, LiveSubscription } from '../../../api/live.ts'
 import { readJson } from '../../../lib/exact-json.ts'
 import type { ErrorCode } from '../../../protocol/errors.ts'
-import { peerOf } from '../../connection/ends.ts'
-import { watchStanding } from '../../security/identity.ts'
-import { whenOver } from '../answers/when-over.ts'
-import type { Call } from '../call.ts'
-import { EventStream, formOf, type StreamForm, type StreamSource } from '../event-stream.ts'
+import { peerOf } from '../../connection/addresses.ts'
+import { watchIdentity } from '../../security/identity.ts'
+import type { HttpCall } from '../call.ts'
+import { EventStream, type StreamFormat, type StreamSource, streamFormatOf } from '../event-stream.ts'
 import { badRequest, ProblemError } from '../problem.ts'
-import { stamp } from '../v1/answer.ts'
-import { readingOf } from '../v1/ask.ts'
-import type { Native } from '../v1/native.ts'
+import { onResponseEnd } from '../responses/response-end.ts'
+import type { NativeApiState } from '../v1/native.ts'
+import { readConsistencyOf } from '../v1/request.ts'
+import { setNodeHeaders } from '../v1/response.ts'
 import { LiveFeed, type LiveOutput } from './feed.ts'
 import { liveParameters } from './parameters.ts'
 
@@ -34,8 +34,8 @@ const PROBLEMS: Readonly<Partial<Record<LiveError, ErrorCode>>> = {
   SUBSCRIPTION_FAILED: 'NOT_READY',
 }
 
-export async function live(call: Call, { streams }: Native): Promise<void> {
-  const { query, door } = call
+export async function live(call: HttpCall, { streams }: NativeApiState): Promise<void> {
+  const { query, frontend } = call
   const sql = query.text('sql')
   if (sql === null) throw badRequest('?sql', '', 'SELECT … FROM namespace.table [WHERE …]')
   const count = (name: string, least: number): number | null =>
@@ -45,27 +45,27 @@ export async function live(call: Call, { streams }: Native): Promise<void> {
     connection: peerOf(call.request.raw.socket),
     sql,
     parameters: parametersOf(call),
-    from: goesOnFrom(call) ?? count('from', 0),
+    from: resumePosition(call) ?? count('from', 0),
     lastRows: count('last_rows', 0),
     batchRows: query.integer('batch_size', 1, BATCH_ROWS, BATCH_ROWS),
   }
-  const options = call.options(readingOf(call))
-  const form = formOf(call)
+  const options = call.options(readConsistencyOf(call))
+  const form = streamFormatOf(call)
   await new Promise<void>((resolve, reject) => {
     const stream = new LiveStream(call, streams, form, { begun: resolve, refused: reject })
-    const letGo = watchStanding(call.request.identity, NOTHING, () => stream.finish())
-    whenOver(call.reply.raw, () => {
-      letGo()
+    const unwatch = watchIdentity(call.request.identity, NOTHING, () => stream.finish())
+    onResponseEnd(call.reply.raw, () => {
+      unwatch()
       stream.ended()
       resolve()
     })
-    door.gate.openLive(request, options, new LiveFeed(stream, ID, door.stats.live), (opened) =>
+    frontend.gate.openLive(request, options, new LiveFeed(stream, ID, frontend.stats.live), (opened) =>
       stream.opened(opened),
     )
   })
 }
 
-function parametersOf({ query }: Call): LiveRequest['parameters'] {
+function parametersOf({ query }: HttpCall): LiveRequest['parameters'] {
   const text = query.text('params')
   if (text === null) return undefined
   try {
@@ -78,7 +78,7 @@ function parametersOf({ query }: Call): LiveRequest['parameters'] {
 }
 
 /** The resume position of a reconnecting browser. */
-function goesOnFrom(call: Call): number | null {
+function resumePosition(call: HttpCall): number | null {
   const id = call.header('last-event-id') ?? ''
   if (id === '') return null
   if (!POSITION.test(id)) throw badRequest('Last-Event-ID', id, 'the id of an event')
@@ -92,15 +92,15 @@ interface Begin {
 
 /** The response starts with the first message, so an invalid query gets an error status and browsers do not retry. */
 class LiveStream implements LiveOutput, StreamSource {
-  readonly #call: Call
-  readonly #streams: Native['streams']
-  readonly #form: StreamForm
+  readonly #call: HttpCall
+  readonly #streams: NativeApiState['streams']
+  readonly #form: StreamFormat
   readonly #begin: Begin
   #stream: EventStream | null = null
   #live: LiveSubscription | null = null
   #isOver = false
 
-  constructor(call: Call, streams: Native['streams'], form: StreamForm, begin: Begin) {
+  constructor(call: HttpCall, streams: NativeApiState['streams'], form: StreamFormat, begin: Begin) {
     this.#call = call
     this.#streams = streams
     this.#form = form
@@ -121,7 +121,7 @@ class LiveStream implements LiveOutput, StreamSource {
   // --- For the stream ---
 
   hasRoomAgain(): void {
-    this.#live?.hasRoomAgain()
+    this.#live?.onDrain()
   }
 
   beat(): string {
@@ -163,13 +163,13 @@ class LiveStream implements LiveOutput, StreamSource {
   }
 
   #answer(): EventStream {
-    stamp(this.#call)
+    setNodeHeaders(this.#call)
     const parts = { form: this.#form, source: this, streams: this.#streams, firstId: null }
     const stream = new EventStream(this.#call, parts)
     this.#stream = stream
     this.#begin.begun()
     // Shutdown began during the wait. End the stream normally: after an error a browser would never retry.
-    if (this.#call.door.isClosing) stream.finish()
+    if (this.#call.frontend.isClosing) stream.finish()
     return stream
   }
 }

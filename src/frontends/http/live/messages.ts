@@ -94,8 +94,8 @@ function changesJson(shape: LiveShape, before: LiveRow, after: LiveRow): string 
   const { columns, keyAt, seqAt } = shape
   const cells = columns.flatMap(({ type }, at) => {
     const cell = jsonCell(before[at] as Value, type)
-    const isTold = at === seqAt || keyAt.includes(at) || cell !== jsonCell(after[at] as Value, type)
-    return isTold ? [`${namesOf(shape)[at]}${cell}`] : []
+    const isIncluded = at === seqAt || keyAt.includes(at) || cell !== jsonCell(after[at] as Value, type)
+    return isIncluded ? [`${namesOf(shape)[at]}${cell}`] : []
   })
   return `{${cells.join(',')}}`
 }
@@ -106,8 +106,8 @@ function changesJson(shape: LiveShape, before: LiveRow, after: LiveRow): string 
  */
 function goneJson(shape: LiveShape, row: LiveRow, seq: number): string {
   const cells = shape.columns.flatMap(({ name, type }, at) => {
-    const isTold = row[at] !== undefined && at !== shape.seqAt && name !== DELETED
-    return isTold ? [`${namesOf(shape)[at]}${jsonCell(row[at] as Value, type)}`] : []
+    const isIncluded = row[at] !== undefined && at !== shape.seqAt && name !== DELETED
+    return isIncluded ? [`${namesOf(shape)[at]}${jsonCell(row[at] as Value, type)}`] : []
   })
   if (shape.keyAt.includes(shape.seqAt)) cells.push(`"${ROW_ID}":"${row[shape.seqAt]}"`)
   return `{${[...cells, `"${SEQ}":"${seq}"`, `"${DELETED}":true`].join(',')}}`

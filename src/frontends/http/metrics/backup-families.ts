@@ -1,7 +1,7 @@
 /** Metrics of the leader's scheduled backups. A node that was never leader has seen none. */
-import { counter, type Family, gauge } from './family.ts'
+import { counter, gauge, type MetricFamily } from './family.ts'
 
-export const backupFamilies: readonly Family[] = [
+export const backupFamilies: readonly MetricFamily[] = [
   gauge(
     'kvorum_backup_interval_seconds',
     'How often the leader makes a backup by itself (--backup-every); 0: none are made.',

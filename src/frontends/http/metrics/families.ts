@@ -1,8 +1,8 @@
 /** The table of all metrics, in the order in which they are served and documented. */
 
 import { backupFamilies } from './backup-families.ts'
-import { doorFamilies } from './door-families.ts'
-import type { Family } from './family.ts'
+import type { MetricFamily } from './family.ts'
+import { frontendFamilies } from './frontend-families.ts'
 import { jobFamilies } from './job-families.ts'
 import { raftFamilies } from './raft-families.ts'
 import { redisFamilies } from './redis-families.ts'
@@ -11,7 +11,7 @@ import { storageFamilies } from './storage-families.ts'
 
 export interface FamilyGroup {
   readonly title: string
-  readonly families: readonly Family[]
+  readonly families: readonly MetricFamily[]
 }
 
 export const familyGroups: readonly FamilyGroup[] = [
@@ -19,9 +19,9 @@ export const familyGroups: readonly FamilyGroup[] = [
   { title: 'Log, store, disk, keyspace', families: storageFamilies },
   { title: 'Leader jobs', families: jobFamilies },
   { title: 'Backups', families: backupFamilies },
-  { title: 'Front doors', families: doorFamilies },
+  { title: 'Front doors', families: frontendFamilies },
   { title: 'Process', families: runtimeFamilies },
   { title: 'The names of redis_exporter', families: redisFamilies },
 ]
 
-export const families: readonly Family[] = familyGroups.flatMap((group) => group.families)
+export const families: readonly MetricFamily[] = familyGroups.flatMap((group) => group.families)

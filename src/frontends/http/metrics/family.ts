@@ -2,21 +2,21 @@
  * Metric families: each is a row of the metrics table, with a function that reads its values on a scrape. No values are
  * stored here; each lives where it is counted.
  */
-import type { Measurements, NodeStatus } from '../../../api/execute.ts'
+import type { NodeMetrics, NodeStatus } from '../../../api/execute.ts'
 import type { Histogram } from '../../../lib/histogram.ts'
-import type { Door } from '../../door.ts'
+import type { FrontendContext } from '../../context.ts'
 
 /** The inputs of one scrape, each collected once. */
 export interface Scrape {
-  readonly door: Door
+  readonly frontend: FrontendContext
   readonly status: NodeStatus
-  readonly measured: Measurements
+  readonly measured: NodeMetrics
   /** The process's open file descriptors, or null if the system does not report them. */
   readonly openFiles: number | null
 }
 
 /** Label values in the order of the family's label names, and the value. NaN means that it is absent. */
-export type Sample = readonly [labels: readonly string[], value: number]
+export type MetricSample = readonly [labels: readonly string[], value: number]
 export type HistogramSample = readonly [labels: readonly string[], histogram: Histogram]
 
 interface FamilyBase {
@@ -28,7 +28,7 @@ interface FamilyBase {
 
 export interface ValueFamily extends FamilyBase {
   readonly type: 'counter' | 'gauge'
-  readonly samples: (scrape: Scrape) => Iterable<Sample>
+  readonly samples: (scrape: Scrape) => Iterable<MetricSample>
 }
 
 export interface HistogramFamily extends FamilyBase {
@@ -36,24 +36,34 @@ export interface HistogramFamily extends FamilyBase {
   readonly samples: (scrape: Scrape) => Iterable<HistogramSample>
 }
 
-export type Family = ValueFamily | HistogramFamily
+export type MetricFamily = ValueFamily | HistogramFamily
 
 type Read = (scrape: Scrape) => number
-type ReadAll = (scrape: Scrape) => Iterable<Sample>
+type ReadAll = (scrape: Scrape) => Iterable<MetricSample>
 
-export function counter(name: string, help: string, read: Read): Family {
+export function counter(name: string, help: string, read: Read): MetricFamily {
   return { type: 'counter', name, help, labels: [], samples: (scrape) => [[[], read(scrape)]] }
 }
 
-export function gauge(name: string, help: string, read: Read): Family {
+export function gauge(name: string, help: string, read: Read): MetricFamily {
   return { type: 'gauge', name, help, labels: [], samples: (scrape) => [[[], read(scrape)]] }
 }
 
-export function counters(name: string, help: string, labels: readonly string[], samples: ReadAll): Family {
+export function counters(
+  name: string,
+  help: string,
+  labels: readonly string[],
+  samples: ReadAll,
+): MetricFamily {
   return { type: 'counter', name, help, labels, samples }
 }
 
-export function gauges(name: string, help: string, labels: readonly string[], samples: ReadAll): Family {
+export function gauges(
+  name: string,
+  help: string,
+  labels: readonly string[],
+  samples: ReadAll,
+): MetricFamily {
   return { type: 'gauge', name, help, labels, samples }
 }
 
@@ -62,7 +72,7 @@ export function histograms(
   help: string,
   labels: readonly string[],
   samples: (scrape: Scrape) => Iterable<HistogramSample>,
-): Family {
+): MetricFamily {
   return { type: 'histogram', name, help, labels, samples }
 }
 

@@ -1,8 +1,8 @@
 /** Metrics of the leader jobs. They count only while this node leads. */
 import type { JobMetrics } from '../../../api/execute.ts'
-import { counters, type Family } from './family.ts'
+import { counters, type MetricFamily } from './family.ts'
 
-export const jobFamilies: readonly Family[] = [
+export const jobFamilies: readonly MetricFamily[] = [
   perJob('kvorum_leader_job_rows_read_total', 'Stored rows that the background job has read.', 'rowsRead'),
   perJob('kvorum_leader_job_commands_total', 'Commands that the background job has proposed.', 'commands'),
   perJob(
@@ -12,7 +12,7 @@ export const jobFamilies: readonly Family[] = [
   ),
 ]
 
-function perJob(name: string, help: string, field: Exclude<keyof JobMetrics, 'name'>): Family {
+function perJob(name: string, help: string, field: Exclude<keyof JobMetrics, 'name'>): MetricFamily {
   return counters(name, help, ['name'], ({ measured }) =>
     measured.jobs.map((job) => [[job.name], job[field]]),
   )

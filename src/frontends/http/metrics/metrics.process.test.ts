@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { NodeStatus, PeerStatus } from '../../../api/execute.ts'
 import { parseMetrics } from '../../../testing/clients/metrics-text.ts'
-import { type DoorFixture, openFixture } from '../../../testing/frontends/door-fixture.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
-import { lacksPrograms, runWithInput } from '../../../testing/processes/programs.ts'
+import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
+import { lacksExecutables, runWithInput } from '../../../testing/processes/executables.ts'
 import { families } from './families.ts'
 
 /** The series that dashboards and alerts for redis_exporter use. */
@@ -73,9 +73,9 @@ function peer(name: string, peerId: number, lastHeardMs: number): PeerStatus {
 
 const PEERS = [peer('node1', 1, 0), peer('node2', 2, 12), peer('node3', 3, Number.POSITIVE_INFINITY)]
 
-async function withDoors(
+async function withFrontends(
   overrides: Partial<NodeStatus>,
-  use: (fixture: DoorFixture, metrics: (name: string) => Promise<string[]>) => Promise<void>,
+  use: (fixture: FrontendFixture, metrics: (name: string) => Promise<string[]>) => Promise<void>,
 ): Promise<void> {
   const executor = new FakeExecutor()
   executor.overrides = overrides
@@ -93,11 +93,11 @@ async function withDoors(
 
 describe('the text of /metrics', () => {
   test('passes promtool check metrics', async (t) => {
-    const reason = lacksPrograms('promtool')
+    const reason = lacksExecutables('promtool')
     if (reason !== null) return t.skip(reason)
-    await withDoors({ peers: PEERS }, async ({ doors }) => {
-      await scrape(doors.httpPort)
-      const { text } = await scrape(doors.httpPort)
+    await withFrontends({ peers: PEERS }, async ({ doors: frontends }) => {
+      await scrape(frontends.httpPort)
+      const { text } = await scrape(frontends.httpPort)
       const { status, output } = await runWithInput('promtool', ['check', 'metrics'], text)
       assert.equal(output, '')
       assert.equal(status, 0)
@@ -109,7 +109,7 @@ describe('the text of /metrics', () => {
     const seen = new Set<string>()
     for (const leader of ['node1', 'node2']) {
       const role = leader === 'node1' ? 'leader' : 'follower'
-      await withDoors({ peers: PEERS, role, leader }, async (fixture) => {
+      await withFrontends({ peers: PEERS, role, leader }, async (fixture) => {
         const client = await fixture.client()
         client.command('NOTHING')
         await client.takeUntil('\r\n')
@@ -145,20 +145,20 @@ describe('the text of /metrics', () => {
   })
 
   test('is OpenMetrics when asked for', async () => {
-    await withDoors({}, async ({ doors }) => {
+    await withFrontends({}, async ({ doors: frontends }) => {
       const accept = 'application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5'
-      const { type, text } = await scrape(doors.httpPort, { accept })
+      const { type, text } = await scrape(frontends.httpPort, { accept })
       assert.equal(type, 'application/openmetrics-text; version=1.0.0; charset=utf-8')
       assert.ok(text.endsWith('\n# EOF\n'))
       assert.match(text, /^# TYPE kvorum_raft_elections counter\nkvorum_raft_elections_total 0$/m)
-      assert.equal((await scrape(doors.httpPort)).type, 'text/plain; version=0.0.4; charset=utf-8')
+      assert.equal((await scrape(frontends.httpPort)).type, 'text/plain; version=0.0.4; charset=utf-8')
     })
   })
 })
 
 describe('what /metrics counts', () => {
   test('are commands by name and outcome, and errors by code, none of them by what clients invent', async () => {
-    await withDoors({}, async (fixture, metrics) => {
+    await withFrontends({}, async (fixture, metrics) => {
       const client = await fixture.client()
       for (const words of [
         ['SET', 'a', 'x'],
@@ -195,9 +195,9 @@ describe('what /metrics counts', () => {
   })
 
   test('are HTTP requests by route, never by path', async () => {
-    await withDoors({}, async ({ doors }, metrics) => {
-      for (let i = 0; i < 20; i++) await fetch(`http://127.0.0.1:${doors.httpPort}/nothing/${i}`)
-      await fetch(`http://127.0.0.1:${doors.httpPort}/livez`)
+    await withFrontends({}, async ({ doors: frontends }, metrics) => {
+      for (let i = 0; i < 20; i++) await fetch(`http://127.0.0.1:${frontends.httpPort}/nothing/${i}`)
+      await fetch(`http://127.0.0.1:${frontends.httpPort}/livez`)
       const lines = await metrics('kvorum_http_requests_total')
       assert.ok(lines.includes('kvorum_http_requests_total{method="GET",route="none",status="404"} 20'))
       assert.ok(lines.includes('kvorum_http_requests_total{method="GET",route="/livez",status="200"} 1'))
@@ -207,7 +207,7 @@ describe('what /metrics counts', () => {
 
   test('is the memory of the process by what it is used for', async () => {
     const counters = { memtable_bytes: 5_000, cache_bytes: 400 }
-    await withDoors({ counters }, async (_fixture, metrics) => {
+    await withFrontends({ counters }, async (_fixture, metrics) => {
       const lines = await metrics('kvorum_memory_bytes')
       assert.deepEqual(lines.slice(1, 3), [
         'kvorum_memory_bytes{part="memtables"} 5000',
@@ -218,7 +218,7 @@ describe('what /metrics counts', () => {
   })
 
   test('are the peers of a leader by name, the one that was never heard without a time', async () => {
-    await withDoors({ peers: PEERS, lastIndex: 42 }, async (_fixture, metrics) => {
+    await withFrontends({ peers: PEERS, lastIndex: 42 }, async (_fixture, metrics) => {
       assert.deepEqual(await metrics('kvorum_peer_reachable'), [
         'kvorum_peer_reachable{peer="node2"} 1',
         'kvorum_peer_reachable{peer="node3"} 0',

@@ -4,19 +4,19 @@ import {
   counted,
   counter,
   counters,
-  type Family,
   flag,
   gauge,
   gauges,
   histograms,
-  type Sample,
+  type MetricFamily,
+  type MetricSample,
   type Scrape,
 } from './family.ts'
 
 const ROLES = ['forming', 'learner', 'follower', 'preCandidate', 'candidate', 'leader'] as const
 const PEER = ['peer']
 
-export const raftFamilies: readonly Family[] = [
+export const raftFamilies: readonly MetricFamily[] = [
   gauge('kvorum_raft_has_leader', '1 while this node knows a leader.', ({ status }) =>
     flag(status.leader !== ''),
   ),
@@ -33,8 +33,8 @@ export const raftFamilies: readonly Family[] = [
     ['role'],
     roles,
   ),
-  gauge('kvorum_ready', '1 while /readyz answers 200.', ({ door, status }) =>
-    flag(status.ready && !door.isLeaving),
+  gauge('kvorum_ready', '1 while /readyz answers 200.', ({ frontend, status }) =>
+    flag(status.ready && !frontend.isDraining),
   ),
   gauge('kvorum_raft_term', 'The current term.', ({ status }) => status.term),
   gauge('kvorum_raft_first_index', 'The oldest entry in the log.', ({ status }) => status.firstIndex),
@@ -131,12 +131,12 @@ export const raftFamilies: readonly Family[] = [
   ...peerFamilies(),
 ]
 
-function roles({ status }: Scrape): Sample[] {
+function roles({ status }: Scrape): MetricSample[] {
   return ROLES.map((role) => [[role], flag(status.role === role)])
 }
 
 /** One series per other member. */
-function peerFamilies(): Family[] {
+function peerFamilies(): MetricFamily[] {
   return [
     gauges(
       'kvorum_peer_reachable',
@@ -173,7 +173,7 @@ function peerFamilies(): Family[] {
   ]
 }
 
-function trafficFamilies(): Family[] {
+function trafficFamilies(): MetricFamily[] {
   return [
     gauges('kvorum_peer_rtt_seconds', 'Smoothed round trip to the node.', PEER, ({ measured }) =>
       measured.peers.map((peer) => [[peer.name], peer.rttMs / 1000]),

@@ -8,19 +8,19 @@ import { lastSaveSeconds } from '../../last-save.ts'
 import { followersOf, redisRole } from '../../replication.ts'
 import { blockedClients } from '../../stats/blocked-clients.ts'
 import { REDIS_VERSION } from '../../version.ts'
-import { calledCommands } from './door-families.ts'
 import {
   counted,
   counter,
   counters,
   databases,
-  type Family,
   flag,
   gauge,
   gauges,
-  type Sample,
+  type MetricFamily,
+  type MetricSample,
   type Scrape,
 } from './family.ts'
+import { calledCommands } from './frontend-families.ts'
 
 const INSTANCE = [
   'role',
@@ -33,37 +33,41 @@ const INSTANCE = [
   'process_id',
 ]
 
-const server: readonly Family[] = [
+const server: readonly MetricFamily[] = [
   gauge('redis_up', '1: the node answers.', () => 1),
   gauges('redis_instance_info', 'What INFO says of the server.', INSTANCE, instanceInfo),
   gauge(
     'redis_uptime_in_seconds',
     'Time since the doors opened.',
-    ({ door }) => (door.clock.monotonicMs() - door.startedAtMs) / 1000,
+    ({ frontend }) => (frontend.clock.monotonicMs() - frontend.startedAtMs) / 1000,
   ),
   gauge(
     'redis_connected_clients',
     'Connected clients, whatever they speak.',
-    ({ door }) => door.clients.all.size,
+    ({ frontend }) => frontend.clients.all.size,
   ),
-  gauge('redis_blocked_clients', 'Clients that wait in a blocking command.', ({ door }) =>
-    blockedClients(door),
+  gauge('redis_blocked_clients', 'Clients that wait in a blocking command.', ({ frontend }) =>
+    blockedClients(frontend),
   ),
-  gauge('redis_config_maxclients', 'The setting max-clients.', ({ door }) => door.tuning.maxClients),
+  gauge('redis_config_maxclients', 'The setting max-clients.', ({ frontend }) => frontend.tuning.maxClients),
   counter(
     'redis_connections_received_total',
     'Connections accepted.',
-    ({ door }) => door.stats.connectionsReceived,
+    ({ frontend }) => frontend.stats.connectionsReceived,
   ),
   counter(
     'redis_rejected_connections_total',
     'Connections refused.',
-    ({ door }) => door.stats.connectionsRejected,
+    ({ frontend }) => frontend.stats.connectionsRejected,
   ),
-  gauge('redis_slowlog_length', 'Entries in the slow log.', ({ door }) => door.slow.log.entries.length),
+  gauge(
+    'redis_slowlog_length',
+    'Entries in the slow log.',
+    ({ frontend }) => frontend.slow.log.entries.length,
+  ),
 ]
 
-const memory: readonly Family[] = [
+const memory: readonly MetricFamily[] = [
   gauge('redis_memory_used_bytes', 'Heap and buffers in use.', () => usedMemory()),
   gauge('redis_memory_used_rss_bytes', 'Resident memory of the process.', () => process.memoryUsage.rss()),
   gauge('redis_memory_max_bytes', 'The limit of memory; 0: data lives on disk, none is set.', () => 0),
@@ -73,8 +77,12 @@ const memory: readonly Family[] = [
   gauge('redis_total_system_memory_bytes', 'Memory of the machine.', () => totalmem()),
 ]
 
-const traffic: readonly Family[] = [
-  counter('redis_commands_processed_total', 'Commands of Redis clients.', ({ door }) => door.stats.commands),
+const traffic: readonly MetricFamily[] = [
+  counter(
+    'redis_commands_processed_total',
+    'Commands of Redis clients.',
+    ({ frontend }) => frontend.stats.commands,
+  ),
   counters('redis_commands_total', 'Executed commands by name.', ['cmd'], callsByCommand),
   counters('redis_command_calls_total', 'Executed commands by name.', ['cmd'], callsByCommand),
   counters(
@@ -86,12 +94,16 @@ const traffic: readonly Family[] = [
   counter(
     'redis_net_input_bytes_total',
     'Bytes received from Redis clients.',
-    ({ door }) => door.stats.bytesIn,
+    ({ frontend }) => frontend.stats.bytesIn,
   ),
-  counter('redis_net_output_bytes_total', 'Bytes sent to Redis clients.', ({ door }) => door.stats.bytesOut),
+  counter(
+    'redis_net_output_bytes_total',
+    'Bytes sent to Redis clients.',
+    ({ frontend }) => frontend.stats.bytesOut,
+  ),
 ]
 
-const keyspace: readonly Family[] = [
+const keyspace: readonly MetricFamily[] = [
   counter('redis_keyspace_hits_total', 'Lookups of reads that found their key.', counted('keyspace_hits')),
   counter('redis_keyspace_misses_total', 'Lookups of reads that found no key.', counted('keyspace_misses')),
   gauges('redis_db_keys', 'Keys by database.', ['db'], ({ status }) =>
@@ -104,7 +116,7 @@ const keyspace: readonly Family[] = [
   counter('redis_evicted_keys_total', 'Keys evicted; none ever is.', () => 0),
 ]
 
-const replication: readonly Family[] = [
+const replication: readonly MetricFamily[] = [
   gauge('redis_connected_slaves', 'Followers that the leader reaches; 0 elsewhere.', ({ status }) =>
     redisRole(status) === 'master' ? followersOf(status).length : 0,
   ),
@@ -116,7 +128,7 @@ const replication: readonly Family[] = [
   gauge(
     'redis_rdb_last_save_timestamp_seconds',
     'The newest backup that this node knows of; without one it is now: every acknowledged write is on disk.',
-    ({ door }) => lastSaveSeconds(door),
+    ({ frontend }) => lastSaveSeconds(frontend),
   ),
   gauge('redis_cluster_state', '1 while a leader and a majority are known.', ({ status }) =>
     flag(status.quorum && status.leader !== ''),
@@ -125,7 +137,7 @@ const replication: readonly Family[] = [
   gauge('redis_cluster_slots_pfail', 'Always 0: there are no slots.', () => 0),
 ]
 
-export const redisFamilies: readonly Family[] = [
+export const redisFamilies: readonly MetricFamily[] = [
   ...server,
   ...memory,
   ...traffic,
@@ -133,14 +145,14 @@ export const redisFamilies: readonly Family[] = [
   ...replication,
 ]
 
-function instanceInfo({ door, status }: Scrape): Sample[] {
+function instanceInfo({ frontend, status }: Scrape): MetricSample[] {
   const role = redisRole(status)
   const os = `${platform()} ${release()} ${process.arch}`
-  const labels = [role, REDIS_VERSION, 'standalone', os, 'noeviction', String(door.redisPort)]
+  const labels = [role, REDIS_VERSION, 'standalone', os, 'noeviction', String(frontend.redisPort)]
   return [[[...labels, runId(status.bootId), String(process.pid)], 1]]
 }
 
-function callsByCommand(scrape: Scrape): Sample[] {
+function callsByCommand(scrape: Scrape): MetricSample[] {
   return calledCommands(scrape).map(({ spec, stats }) => [[spec.name], stats.calls])
 }
 

@@ -3,17 +3,17 @@
  * metrics-open is set (R19).
  */
 import type { FastifyInstance } from 'fastify'
-import type { Door } from '../../door.ts'
+import type { FrontendContext } from '../../context.ts'
 import { countOpenFiles } from '../../stats/runtime-monitor.ts'
 import { families } from './families.ts'
 import { contentType, formatFor, renderFamilies } from './text.ts'
 
-export function metricsRoutes(app: FastifyInstance, door: Door): void {
-  const config = { isOnEveryPort: true, isOpen: door.config.metricsOpen, right: 'info' }
+export function metricsRoutes(app: FastifyInstance, frontend: FrontendContext): void {
+  const config = { isOnEveryPort: true, isOpen: frontend.config.metricsOpen, right: 'info' }
   app.get('/metrics', { config }, async (request, reply) => {
     const openFiles = await countOpenFiles()
-    const { executor } = door
-    const scrape = { door, status: executor.status(), measured: executor.measurements(), openFiles }
+    const { executor } = frontend
+    const scrape = { frontend, status: executor.status(), measured: executor.measurements(), openFiles }
     const format = formatFor(request.headers.accept)
     return reply.type(contentType(format)).send(renderFamilies(families, scrape, format))
   })

@@ -2,11 +2,11 @@
 
 import { memoryParts } from '../../commands/memory-parts.ts'
 import { openFilesLimit } from '../../stats/runtime-monitor.ts'
-import { counter, type Family, gauge, gauges, histograms } from './family.ts'
+import { counter, gauge, gauges, histograms, type MetricFamily } from './family.ts'
 
 const fileLimit = openFilesLimit()
 
-export const runtimeFamilies: readonly Family[] = [
+export const runtimeFamilies: readonly MetricFamily[] = [
   gauges(
     'kvorum_build_info',
     'The versions of the program and of Node.js.',
@@ -19,7 +19,7 @@ export const runtimeFamilies: readonly Family[] = [
   gauge(
     'kvorum_tls_certificate_expiry_timestamp_seconds',
     'When the TLS certificate of this node ends, in seconds since 1970; absent without TLS.',
-    ({ door }) => door.certificateEndsMs() / 1000,
+    ({ frontend }) => frontend.certificateEndsMs() / 1000,
   ),
   counter('process_cpu_seconds_total', 'CPU time, user and system.', () => {
     const { user, system } = process.cpuUsage()
@@ -36,13 +36,13 @@ export const runtimeFamilies: readonly Family[] = [
     'kvorum_memory_bytes',
     'Resident memory by what it is used for (docs/sizing.md).',
     ['part'],
-    ({ door, status, measured }) =>
-      memoryParts(door, status, measured, process.memoryUsage.rss()).map(
+    ({ frontend, status, measured }) =>
+      memoryParts(frontend, status, measured, process.memoryUsage.rss()).map(
         ([part, bytes]) => [[part], bytes] as const,
       ),
   ),
-  gauge('process_start_time_seconds', 'When the process started, in seconds since 1970.', ({ door }) => {
-    return Math.round(door.clock.wallMs() / 1000 - process.uptime())
+  gauge('process_start_time_seconds', 'When the process started, in seconds since 1970.', ({ frontend }) => {
+    return Math.round(frontend.clock.wallMs() / 1000 - process.uptime())
   }),
   gauge(
     'process_open_fds',
@@ -62,20 +62,21 @@ export const runtimeFamilies: readonly Family[] = [
   gauge(
     'nodejs_eventloop_lag_seconds',
     'By how much the newest timer of the event loop was late.',
-    ({ door }) => {
-      return door.runtime.lastDelaySeconds
+    ({ frontend }) => {
+      return frontend.runtime.lastDelaySeconds
     },
   ),
   histograms(
     'kvorum_event_loop_delay_seconds',
     'By how much timers of the event loop were late, one measured every 100 ms.',
     [],
-    ({ door }) => [[[], door.runtime.loopDelay]],
+    ({ frontend }) => [[[], frontend.runtime.loopDelay]],
   ),
   histograms(
     'nodejs_gc_duration_seconds',
     'How long garbage collections took, by kind.',
     ['kind'],
-    ({ door }) => [...door.runtime.collections].map(([kind, histogram]) => [[kind], histogram] as const),
+    ({ frontend }) =>
+      [...frontend.runtime.collections].map(([kind, histogram]) => [[kind], histogram] as const),
   ),
 ]

@@ -1,9 +1,9 @@
 /** Metrics of the log, the LSM tree, the disk and the keyspace. */
-import { counted, counter, databases, type Family, flag, gauge, gauges, histograms } from './family.ts'
+import { counted, counter, databases, flag, gauge, gauges, histograms, type MetricFamily } from './family.ts'
 
 const SPACE_STATES = ['ok', 'low', 'full'] as const
 
-const log: readonly Family[] = [
+const log: readonly MetricFamily[] = [
   gauge('kvorum_log_segments', 'Segment files of the log, prepared ones included.', counted('log_segments')),
   gauge('kvorum_log_bytes', 'Bytes of entries in the log.', counted('log_bytes')),
   counter('kvorum_log_written_bytes_total', 'Bytes written to the log.', counted('log_bytes_written')),
@@ -25,7 +25,7 @@ const log: readonly Family[] = [
   ),
 ]
 
-const store: readonly Family[] = [
+const store: readonly MetricFamily[] = [
   gauge('kvorum_store_memtable_bytes', 'Bytes in memtables.', counted('memtable_bytes')),
   gauge('kvorum_store_tables', 'Table files.', counted('tables')),
   gauge('kvorum_store_table_bytes', 'Bytes in table files.', counted('table_bytes')),
@@ -71,7 +71,7 @@ const store: readonly Family[] = [
   ),
 ]
 
-const keyspace: readonly Family[] = [
+const keyspace: readonly MetricFamily[] = [
   gauge(
     'kvorum_revision',
     'The revision of the keyspace: one per write that changed something.',
@@ -95,7 +95,7 @@ const keyspace: readonly Family[] = [
   ),
 ]
 
-export const storageFamilies: readonly Family[] = [
+export const storageFamilies: readonly MetricFamily[] = [
   ...log,
   ...store,
   ...keyspace,

@@ -4,25 +4,29 @@
  */
 import type { Histogram } from '../../../lib/histogram.ts'
 import { isPreferred } from '../accept.ts'
-import type { Family, Scrape } from './family.ts'
+import type { MetricFamily, Scrape } from './family.ts'
 
-export type Format = 'prometheus' | 'openmetrics'
+export type ExpositionFormat = 'prometheus' | 'openmetrics'
 
-const CONTENT_TYPES: Readonly<Record<Format, string>> = {
+const CONTENT_TYPES: Readonly<Record<ExpositionFormat, string>> = {
   prometheus: 'text/plain; version=0.0.4; charset=utf-8',
   openmetrics: 'application/openmetrics-text; version=1.0.0; charset=utf-8',
 }
 
 /** The format that an Accept header requests. The default is Prometheus. */
-export function formatFor(accept: string | undefined): Format {
+export function formatFor(accept: string | undefined): ExpositionFormat {
   return isPreferred(accept, 'application/openmetrics-text', 'text/plain') ? 'openmetrics' : 'prometheus'
 }
 
-export function contentType(format: Format): string {
+export function contentType(format: ExpositionFormat): string {
   return CONTENT_TYPES[format]
 }
 
-export function renderFamilies(families: readonly Family[], scrape: Scrape, format: Format): string {
+export function renderFamilies(
+  families: readonly MetricFamily[],
+  scrape: Scrape,
+  format: ExpositionFormat,
+): string {
   const lines: string[] = []
   for (const family of families) renderFamily(lines, family, scrape, format)
   if (format === 'openmetrics') lines.push('# EOF')
@@ -30,7 +34,7 @@ export function renderFamilies(families: readonly Family[], scrape: Scrape, form
 }
 
 /** A family without samples is left out. */
-function renderFamily(lines: string[], family: Family, scrape: Scrape, format: Format): void {
+function renderFamily(lines: string[], family: MetricFamily, scrape: Scrape, format: ExpositionFormat): void {
   const samples: string[] = []
   if (family.type === 'histogram') {
     for (const [labels, histogram] of family.samples(scrape)) {
@@ -48,7 +52,7 @@ function renderFamily(lines: string[], family: Family, scrape: Scrape, format: F
 }
 
 /** In OpenMetrics, a counter family is named without the _total suffix of its samples. */
-function openMetricsName({ type, name }: Family): string {
+function openMetricsName({ type, name }: MetricFamily): string {
   return type === 'counter' ? name.replace(/_total$/, '') : name
 }
 

@@ -1,11 +1,11 @@
 /** OpenAPI description of /v1/api/sql, for /openapi.json and /docs. */
-import type { Content, RouteText, Schema } from '../v1/api.ts'
+import type { ApiContent, JsonSchema, RouteDoc } from '../v1/api.ts'
 import { consistency, idempotencyKey, minRevision } from '../v1/parameters.ts'
 
-const text: Schema = { type: 'string' }
-const count: Schema = { type: 'integer', minimum: 0 }
+const text: JsonSchema = { type: 'string' }
+const count: JsonSchema = { type: 'integer', minimum: 0 }
 
-function object(properties: Readonly<Record<string, Schema>>, required: readonly string[]): Schema {
+function object(properties: Readonly<Record<string, JsonSchema>>, required: readonly string[]): JsonSchema {
   return { type: 'object', properties, required }
 }
 
@@ -24,7 +24,7 @@ const result = object(
   },
   ['row_count', 'as_user'],
 )
-const problem: Schema = {
+const problem: JsonSchema = {
   ...object(
     {
       code: text,
@@ -59,13 +59,13 @@ export const sqlSchemas = {
     },
     ['status', 'results', 'took'],
   ),
-} as const satisfies Readonly<Record<string, Schema>>
+} as const satisfies Readonly<Record<string, JsonSchema>>
 
-function answer(description: string): Content {
+function answer(description: string): ApiContent {
   return { description, media: { 'application/json': { $ref: '#/components/schemas/SqlAnswer' } } }
 }
 
-export const sqlOperations: readonly RouteText[] = [
+export const sqlOperations: readonly RouteDoc[] = [
   {
     method: 'POST',
     path: '/v1/api/sql',

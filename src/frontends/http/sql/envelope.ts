@@ -2,7 +2,7 @@
  * KalamDB's response envelope for POST /v1/api/sql, field for field. It is compact JSON, because scripts search for
  * '"status":"success"'. The rows are already encoded; this file adds the text around them.
  */
-import type { Effect, SqlAnswer, StatementResult } from '../../../api/sql.ts'
+import type { RequestEffect, SqlRunResult, StatementResult } from '../../../api/sql.ts'
 import type { JsonRows } from './json-rows.ts'
 
 type Verb = Extract<StatementResult, { kind: 'changed' }>['verb']
@@ -23,7 +23,7 @@ export interface EnvelopeError {
   readonly line?: number | undefined
   readonly column?: number | undefined
   /** The effect of the request as a whole. */
-  readonly effect: Effect
+  readonly effect: RequestEffect
 }
 
 /** Milliseconds to three decimals. */
@@ -39,8 +39,8 @@ export function errorEnvelope(error: EnvelopeError, tookMs: number): string {
  * Yields one entry per statement. The counts of INSERTs, UPDATEs and DELETEs are summed into one entry per kind at the
  * end, except that a statement with RETURNING keeps its own entry in order.
  */
-export function* successPieces(
-  { results, users }: Pick<SqlAnswer, 'results' | 'users'>,
+export function* successChunks(
+  { results, users }: Pick<SqlRunResult, 'results' | 'users'>,
   tookMs: number,
 ): Generator<string | Buffer> {
   /** Keyed by the user who owns the rows. */
@@ -82,6 +82,6 @@ function* rowsEntry(
 ): Generator<string | Buffer> {
   const sink = (rows as { readonly sink: JsonRows }).sink
   yield `{"schema":${sink.schema},"rows":[`
-  yield* sink.pieces()
+  yield* sink.chunks()
   yield `],"row_count":${count},"as_user":${JSON.stringify(user)}}`
 }

@@ -2,14 +2,14 @@
  * Error mapping to the codes and statuses of KalamDB. Errors without a KalamDB code keep their own. An unknown outcome
  * is never reported as a retryable rejection (R16).
  */
-import type { Effect, StatementError } from '../../../api/sql.ts'
+import type { RequestEffect, StatementError } from '../../../api/sql.ts'
 import { type ErrorCode, errorMeaning, errors } from '../../../protocol/errors.ts'
 import type { SqlErrorName, SqlFailure } from '../../../sql/errors/failure.ts'
-import { placeOf } from '../../../sql/parser/place.ts'
-import type { Refusal } from '../../security/auth-failures.ts'
+import { sourcePositionOf } from '../../../sql/parser/source-position.ts'
+import type { RequestRejection } from '../../security/auth-failures.ts'
 import type { EnvelopeError } from './envelope.ts'
 
-export interface Failure {
+export interface SqlHttpFailure {
   readonly status: number
   /** A retry may help and cannot apply anything twice. */
   readonly isRetryable: boolean
@@ -49,7 +49,7 @@ const DENIED_STATE = '42501'
 const INVALID_STATES: ReadonlySet<string> = new Set(['42601', '0A000', '54000', '54001'])
 
 /** Maps an error of this node or the cluster. */
-export function failureOf(code: ErrorCode, detail = ''): Failure {
+export function failureOf(code: ErrorCode, detail = ''): SqlHttpFailure {
   const { http, retryable, effect } = errors[code]
   const meaning = errorMeaning(code)
   // The detail of a cluster error may already contain the message.
@@ -63,7 +63,7 @@ export function failureOf(code: ErrorCode, detail = ''): Failure {
 }
 
 /** Maps a rejection from before the route. KalamDB's authentication codes are finer than ours. */
-export function refusalFailure({ code, detail, auth }: Refusal): Failure {
+export function refusalFailure({ code, detail, auth }: RequestRejection): SqlHttpFailure {
   const failure = failureOf(code, detail)
   if (auth === undefined) return failure
   const status = auth === 'MALFORMED_AUTHORIZATION' ? 400 : failure.status
@@ -75,8 +75,8 @@ export function statementFailure(
   error: StatementError,
   failed: number,
   text: string,
-  effect: Effect,
-): Failure {
+  effect: RequestEffect,
+): SqlHttpFailure {
   const prefix = `Statement ${failed + 1} failed: `
   if (error.kind === 'sql') return sqlFailure(error.failure, prefix, text, effect)
   const { status, isRetryable, error: own } = failureOf(error.code, error.detail)
@@ -89,15 +89,20 @@ export function statementFailure(
 }
 
 /** Maps an error from before the first statement started. */
-export function requestFailure(failure: SqlFailure, text: string): Failure {
+export function requestFailure(failure: SqlFailure, text: string): SqlHttpFailure {
   const isBroken = failure.code === 'UNTERMINATED'
   return sqlFailure(failure, isBroken ? 'Failed to parse SQL batch: ' : '', text, 'none')
 }
 
-function sqlFailure(failure: SqlFailure, prefix: string, text: string, effect: Effect): Failure {
+function sqlFailure(
+  failure: SqlFailure,
+  prefix: string,
+  text: string,
+  effect: RequestEffect,
+): SqlHttpFailure {
   const { message, hint, form, at } = failure
   const isDenied = form.state === DENIED_STATE
-  const place = at < 0 ? null : placeOf(text, at)
+  const position = at < 0 ? null : sourcePositionOf(text, at)
   return {
     status: isDenied ? 403 : 400,
     isRetryable: false,
@@ -107,8 +112,8 @@ function sqlFailure(failure: SqlFailure, prefix: string, text: string, effect: E
       details: text,
       hint: hint === '' ? undefined : hint,
       sqlstate: form.state,
-      line: place?.line,
-      column: place?.column,
+      line: position?.line,
+      column: position?.column,
       effect,
     },
   }

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict'
 import type { ServerResponse } from 'node:http'
 import { test } from 'node:test'
-import type { SqlAnswer } from '../../../api/sql.ts'
+import type { SqlRunResult } from '../../../api/sql.ts'
 import { limits } from '../../../protocol/limits.ts'
-import type { Answers } from '../answers/answers.ts'
-import { AnswerRoom } from './answer-room.ts'
+import type { ResponseBudget } from '../responses/response-budget.ts'
 import { JsonRows } from './json-rows.ts'
+import { ResultBudget } from './result-budget.ts'
 
 const COLUMN = {
   name: 's',
@@ -30,14 +30,18 @@ test('R20: many small results count together', () => {
     rows = rows.next([COLUMN])
   }
   assert.ok(count > 90 && count <= 100, `${count} results`)
-  assert.equal([...first.pieces()].join(''), `["${'x'.repeat(1_000)}"]`)
+  assert.equal([...first.chunks()].join(''), `["${'x'.repeat(1_000)}"]`)
 })
 
 test('R20: the results of one request have a limit even on an idle node, and a retry is not advised', () => {
-  const room = new AnswerRoom({ admit: () => true } as unknown as Answers, {} as ServerResponse, 'SELECT 1')
+  const room = new ResultBudget(
+    { admit: () => true } as unknown as ResponseBudget,
+    {} as ServerResponse,
+    'SELECT 1',
+  )
   assert.equal(room.grow(limits.queriesBytes), true)
   assert.equal(room.grow(1), false)
-  const failure = room.failure({ effect: 'none', failed: 0 } as SqlAnswer)
+  const failure = room.failure({ effect: 'none', failed: 0 } as SqlRunResult)
   assert.equal(failure?.isRetryable, false)
   assert.match(failure.error.message, /limit queriesBytes/)
 })

@@ -7,7 +7,7 @@ import { jsonCell, kalamType } from '../../../sql/types/kalam-json.ts'
 import type { Value } from '../../../sql/types/value.ts'
 
 /** The amount of text that is sealed into one buffer. */
-const PIECE_CHARACTERS = 64 * 1024
+const CHUNK_CHARACTERS = 64 * 1024
 /** The approximate size of a column in the response's schema. */
 const COLUMN_BYTES = 48
 
@@ -15,9 +15,9 @@ export class JsonRows implements RowSink {
   readonly #columns: readonly ResultColumn[]
   /** Charges additional bytes. Returns false if they do not fit. */
   readonly #grow: (bytes: number) => boolean
-  #pieces: Buffer[] = []
+  #chunks: Buffer[] = []
   #text = ''
-  #pieceBytes = 0
+  #chunkBytes = 0
   /** The response did not fit, so nothing more is kept. */
   #isOver = false
 
@@ -32,7 +32,7 @@ export class JsonRows implements RowSink {
   }
 
   add(row: readonly Value[]): number {
-    let before = this.#text === '' && this.#pieceBytes === 0 ? '[' : ',['
+    let before = this.#text === '' && this.#chunkBytes === 0 ? '[' : ',['
     let bytes = 0
     for (const [at, { type }] of this.#columns.entries()) {
       if (this.#isOver) break
@@ -58,21 +58,21 @@ export class JsonRows implements RowSink {
 
   #append(text: string): number {
     this.#text += text
-    if (this.#text.length >= PIECE_CHARACTERS) this.#seal()
+    if (this.#text.length >= CHUNK_CHARACTERS) this.#seal()
     return text.length
   }
 
   /** Yields the chunks once, releasing each one. */
-  *pieces(): Generator<string | Buffer> {
-    for (let piece = this.#pieces.shift(); piece !== undefined; piece = this.#pieces.shift()) yield piece
+  *chunks(): Generator<string | Buffer> {
+    for (let chunk = this.#chunks.shift(); chunk !== undefined; chunk = this.#chunks.shift()) yield chunk
     yield this.#text
   }
 
   #seal(): void {
-    const piece = Buffer.from(this.#text)
+    const chunk = Buffer.from(this.#text)
     this.#text = ''
-    this.#pieceBytes += piece.length
-    if (!this.#isOver && this.#grow(piece.length)) this.#pieces.push(piece)
+    this.#chunkBytes += chunk.length
+    if (!this.#isOver && this.#grow(chunk.length)) this.#chunks.push(chunk)
     else this.#isOver = true
   }
 }

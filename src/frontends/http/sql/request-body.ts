@@ -2,9 +2,9 @@
 
 import type { ParameterValue } from '../../../api/sql.ts'
 import { type Json, JsonNumber, writeJson } from '../../../lib/exact-json.ts'
-import type { Call } from '../call.ts'
+import type { HttpCall } from '../call.ts'
 import { ProblemError } from '../problem.ts'
-import { Fields } from '../v1/fields.ts'
+import { JsonFields } from '../v1/fields.ts'
 import { jsonBody } from '../v1/txn.ts'
 
 const DEFAULT_NAMESPACE = 'default'
@@ -17,14 +17,14 @@ export interface SqlBody {
 }
 
 /** Throws ProblemError. */
-export function sqlBodyOf(call: Call): SqlBody {
+export function sqlBodyOf(call: HttpCall): SqlBody {
   if (/^\s*multipart\//i.test(call.header('content-type') ?? '')) {
     throw new ProblemError(
       'UNSUPPORTED_TYPE',
       'multipart/form-data, which uploads files, is not supported: send application/json',
     )
   }
-  const fields = new Fields('the body', jsonBody(call), MEMBERS)
+  const fields = new JsonFields('the body', jsonBody(call), MEMBERS)
   const text = fields.text('sql')
   if (text === null) throw new ProblemError('BAD_REQUEST', 'the body wants sql, a string')
   const parameters = fields.list('params', Number.POSITIVE_INFINITY)

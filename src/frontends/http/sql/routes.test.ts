@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import { JsonNumber } from '../../../lib/exact-json.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
-import { type DoorFixture, eventually, openFixture } from '../../../testing/frontends/door-fixture.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
 import { column, FakeSql, found, type Respond } from '../../../testing/frontends/fake-sql.ts'
+import { eventually, type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
 
 const ID = column('id', { kind: 'bigint' }, { isKey: true, isRequired: true })
 const NAME = column('name', { kind: 'text' })
@@ -17,7 +17,7 @@ const POSTED =
 
 describe('POST /v1/api/sql', () => {
   const sql = new FakeSql()
-  let fixture: DoorFixture
+  let fixture: FrontendFixture
 
   before(async () => {
     fixture = await openFixture({}, Object.assign(new FakeExecutor(), { sql }))
@@ -110,7 +110,7 @@ describe('POST /v1/api/sql', () => {
     const answer = (await (await post({ sql: 'x' })).json()) as { results: [{ rows: string[][] }] }
     assert.equal(answer.results[0].rows.length, 2_000)
     assert.deepEqual(answer.results[0].rows[1_999], ['1999', name])
-    const { large } = fixture.doors.door.httpReplies
+    const { large } = fixture.doors.frontend.responseBudget
     await eventually(() => large.bytes === 0)
   })
 
@@ -183,7 +183,7 @@ describe('POST /v1/api/sql', () => {
     await post({ sql: "INSERT INTO t VALUES (1, 'a'), (2, 'b'), (3, 'c')" })
     sql.respond = () => ({ workMs: 1 })
     await post({ sql: 'SELECT fast' })
-    const shown = fixture.doors.door.slow.log.entries.map(({ words }) => words.join(''))
+    const shown = fixture.doors.frontend.slow.log.entries.map(({ words }) => words.join(''))
     assert.deepEqual(shown, [
       'sqlINSERT INTO t VALUES (?, ?), …',
       'sqlINSERT INTO t VALUES (?, …',

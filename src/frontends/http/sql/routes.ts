@@ -1,64 +1,67 @@
 /** POST /v1/api/sql: the route for all SQL statements, in KalamDB's protocol. */
 import type { FastifyInstance, FastifyReply } from 'fastify'
-import type { ResultColumn, SqlAnswer } from '../../../api/sql.ts'
+import type { ResultColumn, SqlRunResult } from '../../../api/sql.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { peerOf } from '../../connection/ends.ts'
-import type { Door } from '../../door.ts'
-import { sendPieces } from '../answers/send-pieces.ts'
-import { type Call, type HttpCalls, takeRawBodies } from '../call.ts'
+import { peerOf } from '../../connection/addresses.ts'
+import type { FrontendContext } from '../../context.ts'
+import { type HttpCall, type HttpCalls, takeRawBodies } from '../call.ts'
 import { beginLongRequest } from '../long-request.ts'
 import { logFailure, ProblemError } from '../problem.ts'
-import { idempotencyOf, readingOf } from '../v1/ask.ts'
+import { sendChunks } from '../responses/send-chunks.ts'
 import { parseQuery } from '../v1/query.ts'
-import { AnswerRoom } from './answer-room.ts'
-import { successPieces } from './envelope.ts'
-import { type Failure, failureOf, requestFailure, statementFailure } from './failures.ts'
+import { idempotencyOf, readConsistencyOf } from '../v1/request.ts'
+import { successChunks } from './envelope.ts'
+import { failureOf, requestFailure, type SqlHttpFailure, statementFailure } from './failures.ts'
 import { JsonRows } from './json-rows.ts'
 import { sqlBodyOf } from './request-body.ts'
+import { ResultBudget } from './result-budget.ts'
 import { refuse, sendFailure } from './send-failure.ts'
 
 const PATH = '/v1/api/sql'
 const PARAMETERS = new Set(['consistency'])
 /** Only request ids of this form are echoed. */
 const REQUEST_ID = /^[\x21-\x7e]{1,128}$/
-const PIECE_BYTES = 64 * 1024
+const CHUNK_BYTES = 64 * 1024
 
-export function sqlRoutes(app: FastifyInstance, door: Door, calls: HttpCalls): void {
+export function sqlRoutes(app: FastifyInstance, frontend: FrontendContext, calls: HttpCalls): void {
   takeRawBodies(app)
-  app.setErrorHandler((error, _request, reply) => fail(door, reply, error as Error))
-  const handler = calls.handler(query, ({ reply }, error) => fail(door, reply, error))
+  app.setErrorHandler((error, _request, reply) => fail(frontend, reply, error as Error))
+  const handler = calls.handler(query, ({ reply }, error) => fail(frontend, reply, error))
   app.post(PATH, { bodyLimit: limits.jsonBodyBytes, config: { refuse, right: 'own' }, handler })
 }
 
-async function query(call: Call): Promise<void> {
-  const { door, reply } = call
-  const sinceMs = door.clock.monotonicMs()
-  const tookMs = (): number => door.clock.monotonicMs() - sinceMs
+async function query(call: HttpCall): Promise<void> {
+  const { frontend, reply } = call
+  const sinceMs = frontend.clock.monotonicMs()
+  const tookMs = (): number => frontend.clock.monotonicMs() - sinceMs
   keepRequestId(call)
   call.query = parseQuery(call.request.originalUrl, PARAMETERS)
   const { text, parameters, namespace } = sqlBodyOf(call)
-  const room = new AnswerRoom(door.httpReplies, reply.raw, text)
+  const budget = new ResultBudget(frontend.responseBudget, reply.raw, text)
   let last: JsonRows | null = null
   const rows = (columns: readonly ResultColumn[]): JsonRows => {
-    last = last?.next(columns) ?? new JsonRows(columns, (bytes) => room.grow(bytes))
+    last = last?.next(columns) ?? new JsonRows(columns, (bytes) => budget.grow(bytes))
     return last
   }
   const answered = beginLongRequest(call)
   const answer = await call
-    .runSql({ text, parameters, namespace, idempotency: idempotencyOf(call), rows }, readingOf(call))
+    .runSql({ text, parameters, namespace, idempotency: idempotencyOf(call), rows }, readConsistencyOf(call))
     .finally(answered)
   const user = call.principal.name
-  door.slow.noteSql(text, { peer: peerOf(call.request.raw.socket), user }, answer.workMs)
+  frontend.slow.noteSql(text, { peer: peerOf(call.request.raw.socket), user }, answer.workMs)
   // The request's writes are applied here, so any node that has reached this revision sees them.
-  reply.header('x-kvorum-revision', door.executor.position().revision)
+  reply.header('x-kvorum-revision', frontend.executor.position().revision)
   if (answer.isReplay) reply.header('idempotency-replayed', 'true')
-  const failure = room.failure(answer) ?? failureIn(answer, text)
+  const failure = budget.failure(answer) ?? failureIn(answer, text)
   if (failure !== null) return sendFailure(reply, failure, tookMs())
   reply.code(200).header('content-type', 'application/json')
-  sendPieces(door.httpReplies, reply, gathered(successPieces(answer, tookMs())))
+  sendChunks(frontend.responseBudget, reply, gathered(successChunks(answer, tookMs())))
 }
 
-export function failureIn({ error, effect, failed, statements }: SqlAnswer, text: string): Failure | null {
+export function failureIn(
+  { error, effect, failed, statements }: SqlRunResult,
+  text: string,
+): SqlHttpFailure | null {
   if (error !== null) {
     const isUnread = error.kind === 'sql' && statements === 0
     return isUnread ? requestFailure(error.failure, text) : statementFailure(error, failed, text, effect)
@@ -68,19 +71,19 @@ export function failureIn({ error, effect, failed, statements }: SqlAnswer, text
   return { status: 400, isRetryable: false, error: { code: 'EMPTY_SQL', message, effect } }
 }
 
-function keepRequestId(call: Call): void {
+function keepRequestId(call: HttpCall): void {
   const id = call.header('x-request-id')
   if (id !== null && REQUEST_ID.test(id)) call.reply.header('x-request-id', id)
 }
 
 /** Handles errors thrown by the route, or by fastify for a body that is too large or truncated. */
-function fail(door: Door, reply: FastifyReply, error: Error & { statusCode?: number }): void {
+function fail(frontend: FrontendContext, reply: FastifyReply, error: Error & { statusCode?: number }): void {
   if (error instanceof ProblemError) return sendFailure(reply, failureOf(error.code, error.message), 0)
   const status = error.statusCode ?? 500
   if (status < 500) {
     return sendFailure(reply, { ...failureOf('BAD_REQUEST', error.message), status }, 0)
   }
-  logFailure(door, error)
+  logFailure(frontend, error)
   if (!reply.sent) sendFailure(reply, failureOf('INTERNAL'), 0)
 }
 
@@ -94,7 +97,7 @@ function* gathered(parts: Iterable<string | Buffer>): Generator<Buffer> {
       text = ''
       yield part
     }
-    if (text.length < PIECE_BYTES) continue
+    if (text.length < CHUNK_BYTES) continue
     yield Buffer.from(text)
     text = ''
   }

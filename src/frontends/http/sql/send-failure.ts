@@ -1,14 +1,14 @@
 /** Sends an error response in KalamDB's envelope. */
 import type { FastifyReply } from 'fastify'
-import type { Refusal } from '../../security/auth-failures.ts'
+import type { RequestRejection } from '../../security/auth-failures.ts'
 import { errorEnvelope } from './envelope.ts'
-import { type Failure, refusalFailure } from './failures.ts'
+import { refusalFailure, type SqlHttpFailure } from './failures.ts'
 
 const RETRY_AFTER_SECONDS = 1
 
 export function sendFailure(
   reply: FastifyReply,
-  { status, isRetryable, error }: Failure,
+  { status, isRetryable, error }: SqlHttpFailure,
   tookMs: number,
 ): void {
   if (isRetryable) reply.header('retry-after', RETRY_AFTER_SECONDS)
@@ -17,6 +17,6 @@ export function sendFailure(
 }
 
 /** Sends a rejection from before the route, usually an authentication failure. */
-export function refuse(reply: FastifyReply, refusal: Refusal): void {
+export function refuse(reply: FastifyReply, refusal: RequestRejection): void {
   sendFailure(reply, refusalFailure(refusal), 0)
 }

@@ -3,35 +3,35 @@
  * /openapi.json. There is no other list of routes.
  */
 import type { ErrorCode } from '../../../protocol/errors.ts'
-import type { Call } from '../call.ts'
-import type { Native } from './native.ts'
+import type { HttpCall } from '../call.ts'
+import type { NativeApiState } from './native.ts'
 
 /** A JSON Schema (2020-12), as OpenAPI 3.1 has it. */
-export type Schema = { readonly [keyword: string]: unknown }
+export type JsonSchema = { readonly [keyword: string]: unknown }
 
-export interface Parameter {
+export interface ApiParameter {
   readonly name: string
   readonly in: 'path' | 'query' | 'header'
   readonly description: string
-  readonly schema: Schema
+  readonly schema: JsonSchema
 }
 
 /** A body or a reply: schemas by media type. `example` is also run by the tests. */
-export interface Content {
+export interface ApiContent {
   readonly description: string
-  readonly media: Readonly<Record<string, Schema>>
+  readonly media: Readonly<Record<string, JsonSchema>>
   readonly example?: unknown
 }
 
-export function json(description: string, schema: Schema, example?: unknown): Content {
+export function json(description: string, schema: JsonSchema, example?: unknown): ApiContent {
   return { description, media: { 'application/json': schema }, ...(example === undefined ? {} : { example }) }
 }
 
-export type Method = 'GET' | 'PUT' | 'PATCH' | 'POST' | 'DELETE'
+export type HttpMethod = 'GET' | 'PUT' | 'PATCH' | 'POST' | 'DELETE'
 
 /** The documentation of a route of any API. */
-export interface RouteText {
-  readonly method: Method
+export interface RouteDoc {
+  readonly method: HttpMethod
   /** '{name}' is a parameter. A final '{key}' matches the rest of the path. */
   readonly path: string
   /** A unique id, from which client generators derive function names. */
@@ -39,13 +39,13 @@ export interface RouteText {
   readonly summary: string
   readonly description: string
   readonly tag: string
-  readonly parameters: readonly Parameter[]
-  readonly body: Content | null
+  readonly parameters: readonly ApiParameter[]
+  readonly body: ApiContent | null
   /** By status. */
-  readonly replies: Readonly<Record<number, Content>>
+  readonly replies: Readonly<Record<number, ApiContent>>
 }
 
-export interface ApiRoute extends RouteText {
+export interface ApiRoute extends RouteDoc {
   readonly tag: 'keys' | 'transactions' | 'leases' | 'watch' | 'cluster' | 'commands' | 'about'
   /** Its error codes, in addition to those of every route. */
   readonly problems: readonly ErrorCode[]
@@ -53,7 +53,7 @@ export interface ApiRoute extends RouteText {
   readonly bodyBytes: number
   /** The required privilege, as in the route config of http/server.ts. The default is 'own'. */
   readonly right?: string
-  readonly handle: (call: Call, native: Native) => Promise<void>
+  readonly handle: (call: HttpCall, native: NativeApiState) => Promise<void>
 }
 
 /** The names of a route's query parameters. */

@@ -1,12 +1,12 @@
 /** /v1/cluster: cluster status and membership changes. Any node accepts a change, and the leader performs it. */
 import type { AdminRequest, NodeStatus, PeerStatus } from '../../../api/execute.ts'
 import { asSeenFrom } from '../../replication.ts'
-import type { Call } from '../call.ts'
+import type { HttpCall } from '../call.ts'
 import { ProblemError } from '../problem.ts'
-import { sendEmpty, sendJson } from './answer.ts'
 import { type ApiRoute, json } from './api.ts'
-import { Fields } from './fields.ts'
+import { JsonFields } from './fields.ts'
 import { reference } from './openapi.ts'
+import { sendEmpty, sendJson } from './response.ts'
 import { jsonBody } from './txn.ts'
 
 /** The largest body here: two names. */
@@ -109,29 +109,29 @@ export const clusterRoutes: readonly ApiRoute[] = [
     bodyBytes: BODY_BYTES,
     right: 'kvorum|leader',
     handle: async (call) => {
-      const to = new Fields('the body', jsonBody(call), ['to']).text('to')
+      const to = new JsonFields('the body', jsonBody(call), ['to']).text('to')
       await administer(call, { kind: 'transferLeader', to })
     },
   },
 ]
 
-function nodeOf(call: Call): { name: string; peerAddress: string } {
-  const fields = new Fields('the body', jsonBody(call), ['name', 'peer_address'])
+function nodeOf(call: HttpCall): { name: string; peerAddress: string } {
+  const fields = new JsonFields('the body', jsonBody(call), ['name', 'peer_address'])
   return { name: required(fields, 'name'), peerAddress: required(fields, 'peer_address') }
 }
 
-function required(fields: Fields, name: string): string {
+function required(fields: JsonFields, name: string): string {
   const text = fields.text(name) ?? ''
   if (text === '') throw new ProblemError('BAD_REQUEST', `the body wants ${name}`)
   return text
 }
 
-function nameOf(call: Call): string {
+function nameOf(call: HttpCall): string {
   return (call.request.params as { readonly name: string }).name
 }
 
-async function administer(call: Call, request: AdminRequest): Promise<void> {
-  const { executor, log } = call.door
+async function administer(call: HttpCall, request: AdminRequest): Promise<void> {
+  const { executor, log } = call.frontend
   if (executor.position().leader === '') throw new ProblemError('NO_LEADER', '')
   log('info', 'A client asks for a change of the cluster', { client: call.request.ip, ...request })
   const error = await new Promise<string | null>((resolve) => executor.admin(request, resolve))
@@ -139,8 +139,8 @@ async function administer(call: Call, request: AdminRequest): Promise<void> {
   sendEmpty(call, 204)
 }
 
-function statusFor({ request, door }: Call): NodeStatus {
-  return asSeenFrom(request.raw.socket.localAddress, door.executor.status())
+function statusFor({ request, frontend }: HttpCall): NodeStatus {
+  return asSeenFrom(request.raw.socket.localAddress, frontend.executor.status())
 }
 
 function clusterJson(status: NodeStatus): Record<string, unknown> {

@@ -1,12 +1,16 @@
 /** Tests that the HTTP and compatibility frontends show the type of a hash or set, but never its contents. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { type HttpAnswer, type HttpOptions, httpRequest } from '../../../testing/clients/http-client.ts'
-import { type DoorFixture, openFixture } from '../../../testing/frontends/door-fixture.ts'
+import {
+  httpRequest,
+  type TestHttpOptions,
+  type TestHttpResponse,
+} from '../../../testing/clients/http-client.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
+import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
 
 const SECRET = 'what the hash holds'
-let fixture: DoorFixture
+let fixture: FrontendFixture
 
 before(async () => {
   fixture = await openFixture({ inline: 'plain' }, new FakeExecutor())
@@ -14,7 +18,7 @@ before(async () => {
 })
 after(() => fixture.close())
 
-async function http(method: string, path: string, options: HttpOptions = {}): Promise<HttpAnswer> {
+async function http(method: string, path: string, options: TestHttpOptions = {}): Promise<TestHttpResponse> {
   const answer = await httpRequest(fixture.doors.httpPort, path, { method, ...options })
   assert.ok(!answer.body.includes(SECRET), path)
   return answer
@@ -27,7 +31,7 @@ async function command(...words: string[]): Promise<unknown> {
     .result
 }
 
-async function post(path: string, body: unknown): Promise<HttpAnswer> {
+async function post(path: string, body: unknown): Promise<TestHttpResponse> {
   return http('POST', path, { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } })
 }
 

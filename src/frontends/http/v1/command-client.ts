@@ -4,10 +4,10 @@
  */
 import type { Consistency, ExecuteOptions, Principal, Session } from '../../../api/execute.ts'
 import type { Command } from '../../../protocol/commands.ts'
-import type { Answer, Client } from '../../connection/client.ts'
-import type { Door } from '../../door.ts'
+import type { DeferredReply, RedisClient } from '../../connection/client.ts'
+import type { FrontendContext } from '../../context.ts'
 
-export class CommandClient implements Client {
+export class CommandClient implements RedisClient {
   readonly id = 0
   readonly speaks = 'http'
   readonly session: Session
@@ -29,20 +29,20 @@ export class CommandClient implements Client {
   noTouch = false
   readonly isListening = false
   unblocker: ((withError: boolean) => void) | null = null
-  readonly hasHungUp = false
-  onHangUp: (() => void) | null = null
-  readonly #door: Door
+  readonly hasHalfClosed = false
+  onHalfClose: (() => void) | null = null
+  readonly #frontend: FrontendContext
   readonly #options: ExecuteOptions
   readonly #done: (reply: Buffer) => void
 
   constructor(
-    door: Door,
+    frontend: FrontendContext,
     options: ExecuteOptions,
     database: number,
     peer: string,
     done: (reply: Buffer) => void,
   ) {
-    this.#door = door
+    this.#frontend = frontend
     this.#options = options
     this.#done = done
     this.session = options.session
@@ -50,7 +50,7 @@ export class CommandClient implements Client {
     this.consistency = options.consistency
     this.database = database
     this.peer = peer
-    this.connectedAtMs = door.clock.monotonicMs()
+    this.connectedAtMs = frontend.clock.monotonicMs()
     this.lastActiveMs = this.connectedAtMs
   }
 
@@ -59,10 +59,10 @@ export class CommandClient implements Client {
   }
 
   ask(command: Command, then: (reply: Buffer) => void): void {
-    this.#door.gate.ask(command, this.#options, ({ reply }) => then(reply))
+    this.#frontend.gate.ask(command, this.#options, ({ reply }) => then(reply))
   }
 
-  promise(): Answer {
+  deferReply(): DeferredReply {
     return { answer: this.#done, drop: () => {} }
   }
 

@@ -9,20 +9,20 @@ import { limits } from '../../../protocol/limits.ts'
 import { decodeOnceReply } from '../../../protocol/once.ts'
 import { isErrorReply } from '../../../protocol/reply.ts'
 import { isUnrepeatable } from '../../../protocol/unrepeatable.ts'
-import type { LocalCommand } from '../../client.ts'
-import { peerOf } from '../../connection/ends.ts'
+import { peerOf } from '../../connection/addresses.ts'
+import type { LocalCommand } from '../../local-command.ts'
 import type { CommandEntry } from '../../registry/commands.ts'
-import { type Call, errorText } from '../call.ts'
+import { errorText, type HttpCall } from '../call.ts'
 import { badRequest, type Problem, ProblemError } from '../problem.ts'
-import { sendJson } from './answer.ts'
-import { databaseOf, idempotencyOf, readingOf } from './ask.ts'
 import { CommandClient } from './command-client.ts'
-import { Fields, shown } from './fields.ts'
+import { JsonFields, shown } from './fields.ts'
 import { replyJson } from './reply-json.ts'
+import { databaseOf, idempotencyOf, readConsistencyOf } from './request.ts'
+import { sendJson } from './response.ts'
 import { jsonBody } from './txn.ts'
 
 /** The local commands that need no connection. No executor command needs one either. */
-const ALONE: ReadonlySet<string> = new Set([
+const CONNECTIONLESS: ReadonlySet<string> = new Set([
   'acl',
   'client|kill',
   'client|list',
@@ -49,7 +49,7 @@ const ALONE: ReadonlySet<string> = new Set([
   'time',
 ])
 
-interface Wanted {
+interface ResolvedCommand {
   readonly entry: CommandEntry
   readonly args: readonly Buffer[]
 }
@@ -60,20 +60,20 @@ const ONCE = /^(?:(?:eval|evalsha)(?:_ro)?|kvorum)$/i
 const SCRIPT = /^eval(?:sha)?$/
 const NO_KEY = { key: Buffer.alloc(0), fingerprint: Buffer.alloc(0) }
 
-interface Ran {
+interface Outcome {
   readonly reply: Buffer
   /** For an error reply: the command's effect, if the error code does not imply it. */
   readonly effect?: Problem['effect']
 }
 
-export async function command(call: Call): Promise<void> {
+export async function command(call: HttpCall): Promise<void> {
   const { given, plain } = wordsOf(call)
   const isOnce = given === plain || ONCE.test(given[0]?.toString('latin1') ?? '')
-  let ran = await run(call, isOnce ? plain : given)
+  let outcome = await run(call, isOnce ? plain : given)
   // A command that rejected its arguments had no effect (except ONCE). Retry with integers as plain digits.
-  const isRefused = isErrorReply(ran.reply) && errorCodeOf(errorText(ran.reply)) === null
-  if (isRefused && !isOnce) ran = await run(call, plain)
-  const { reply, effect } = ran
+  const isRefused = isErrorReply(outcome.reply) && errorCodeOf(errorText(outcome.reply)) === null
+  if (isRefused && !isOnce) outcome = await run(call, plain)
+  const { reply, effect } = outcome
   if (!isErrorReply(reply)) return sendJson(call, replyJson(reply))
   const text = errorText(reply)
   const extra = effect === undefined ? {} : { effect, retryable: false }
@@ -81,7 +81,7 @@ export async function command(call: Call): Promise<void> {
 }
 
 /** The words as given, and with integers as plain digits. If nothing differs, both are the same array. */
-function wordsOf(call: Call): { readonly given: readonly Buffer[]; readonly plain: readonly Buffer[] } {
+function wordsOf(call: HttpCall): { readonly given: readonly Buffer[]; readonly plain: readonly Buffer[] } {
   const body = jsonBody(call)
   const given = words(body, (number) => number.text)
   const isPlain = !Array.isArray(body) || body.every((word) => wholeText(word) === null)
@@ -94,17 +94,17 @@ function wholeText(word: Json): string | null {
   return Number.isSafeInteger(value) ? String(value) : null
 }
 
-async function run(call: Call, given: readonly Buffer[]): Promise<Ran> {
+async function run(call: HttpCall, given: readonly Buffer[]): Promise<Outcome> {
   const { entry, args } = find(call, given)
-  const { door } = call
+  const { frontend } = call
   const command = { spec: entry.spec, database: databaseOf(call), args }
-  const asker = { principal: call.principal, peer: peerOf(call.request.raw.socket) }
-  const refusal = checkCommand(command) ?? door.gate.refusalOf(asker, entry.spec, args)
+  const requester = { principal: call.principal, peer: peerOf(call.request.raw.socket) }
+  const refusal = checkCommand(command) ?? frontend.gate.authorize(requester, entry.spec, args)
   if (refusal !== null) {
     entry.stats.rejected++
     return { reply: refusal }
   }
-  door.stats.commands++
+  frontend.stats.commands++
   const { local } = entry
   return local === null
     ? execute(call, command)
@@ -112,13 +112,13 @@ async function run(call: Call, given: readonly Buffer[]): Promise<Ran> {
 }
 
 /** With an Idempotency-Key, the command takes effect once, and retries get its reply. */
-async function execute(call: Call, command: Command): Promise<Ran> {
+async function execute(call: HttpCall, command: Command): Promise<Outcome> {
   const given = isForWrites(call) && command.spec.kind === 'read' ? null : idempotencyOf(call)
   // R16: a script's writes before an error persist, and `once` reports whether there were any.
   const isScript = SCRIPT.test(command.spec.name)
-  const canTell = isScript && call.door.executor.position().engineLevel >= RESULTS_LEVEL
-  const idempotency = given ?? (canTell ? NO_KEY : null)
-  const reading = readingOf(call)
+  const reportsEffect = isScript && call.frontend.executor.position().engineLevel >= RESULTS_LEVEL
+  const idempotency = given ?? (reportsEffect ? NO_KEY : null)
+  const reading = readConsistencyOf(call)
   if (idempotency === null) {
     const values = command.spec.kind === 'read' ? command.args.length : 0
     const { reply, error } = await call.execute(command, reading, values)
@@ -128,26 +128,26 @@ async function execute(call: Call, command: Command): Promise<Ran> {
   const { isReplay, reply } = decodeOnceReply(outer.reply)
   if (isReplay) call.reply.header('idempotency-replayed', 'true')
   if (isErrorReply(outer.reply)) return { reply }
-  return { reply, effect: canTell ? 'partial' : 'unknown' }
+  return { reply, effect: reportsEffect ? 'partial' : 'unknown' }
 }
 
 /** ?once */
-function isForWrites({ query }: Call): boolean {
+function isForWrites({ query }: HttpCall): boolean {
   return query.choice('once', ['all', 'writes'], 'all') === 'writes'
 }
 
 async function runHere(
-  call: Call,
+  call: HttpCall,
   { spec, local, stats }: CommandEntry & { local: LocalCommand },
   { database, args }: Command,
 ): Promise<Buffer> {
   if (call.header('idempotency-key') !== null && (!isForWrites(call) || isUnrepeatable(spec.name))) {
     throw new ProblemError('BAD_REQUEST', `${spec.name.toUpperCase()} takes no Idempotency-Key`)
   }
-  const { door } = call
-  const sinceMs = door.turn.nowMs()
+  const { frontend } = call
+  const sinceMs = frontend.loopClock.nowMs()
   const peer = peerOf(call.request.raw.socket)
-  const given = call.options(readingOf(call))
+  const given = call.options(readConsistencyOf(call))
   const { principal } = given
   const reply = await new Promise<Buffer>((resolve) => {
     const done = (answer: Buffer): void => {
@@ -155,17 +155,17 @@ async function runHere(
         peer,
         name: '',
         user: principal.name,
-        takeWorkMs: () => door.executor.takeExecutedMs(),
+        takeWorkMs: () => frontend.executor.takeExecutedMs(),
       }
       stats.answered(answer, sinceMs, author, args)
       resolve(answer)
     }
-    door.gate.whenAllowed(spec, given, (options) => {
+    frontend.gate.whenAllowed(spec, given, (options) => {
       // Privileges may have been revoked during CLIENT PAUSE.
-      const refusal = options === given ? null : door.gate.refusalOf({ principal, peer }, spec, args)
+      const refusal = options === given ? null : frontend.gate.authorize({ principal, peer }, spec, args)
       if (refusal !== null) return done(refusal)
       stats.calls++
-      const answer = local.run(new CommandClient(door, options, database, peer, done), args, door)
+      const answer = local.run(new CommandClient(frontend, options, database, peer, done), args, frontend)
       if (answer !== null) done(answer)
     })
   })
@@ -184,7 +184,7 @@ function words(body: Json, textOf: (number: JsonNumber) => string): Buffer[] {
     if (typeof word === 'string') return Buffer.from(word)
     if (typeof word === 'number') return Buffer.from(String(word))
     if (word instanceof JsonNumber) return Buffer.from(textOf(word))
-    return new Fields(`argument ${index}`, { word_base64: base64Of(index, word) }, ['word_base64']).bytes(
+    return new JsonFields(`argument ${index}`, { word_base64: base64Of(index, word) }, ['word_base64']).bytes(
       'word',
     )
   })
@@ -194,18 +194,18 @@ function base64Of(index: number, word: unknown): string {
   const what = `argument ${index}`
   if (typeof word !== 'object' || word === null)
     throw badRequest(what, String(word), 'a string, a number or {"base64": …}')
-  const text = new Fields(what, word, ['base64']).text('base64')
+  const text = new JsonFields(what, word, ['base64']).text('base64')
   if (text === null) throw badRequest(what, shown(word), 'a string, a number or {"base64": …}')
   return text
 }
 
-function find(call: Call, [name, ...rest]: readonly Buffer[]): Wanted {
+function find(call: HttpCall, [name, ...rest]: readonly Buffer[]): ResolvedCommand {
   const word = name?.toString('latin1').toLowerCase() ?? ''
-  const top = call.door.commands.byName.get(word)
+  const top = call.frontend.commands.byName.get(word)
   if (top === undefined) throw badRequest('the command', word, 'a command that COMMAND LIST names')
   const subName = rest[0]?.toString('latin1').toLowerCase()
-  const isAlone = ALONE.has(word) || ALONE.has(`${word}|${subName}`)
-  if (top.local !== null && top.local.refusal === null && !isAlone) {
+  const isConnectionless = CONNECTIONLESS.has(word) || CONNECTIONLESS.has(`${word}|${subName}`)
+  if (top.local !== null && top.local.refusal === null && !isConnectionless) {
     throw new ProblemError(
       'COMMAND_FAILED',
       `${word.toUpperCase()} belongs to a connection, and a request has none: use the Redis port`,

@@ -13,12 +13,12 @@ export interface TagList {
   readonly revisions: readonly number[]
 }
 
-export interface Conditions {
+export interface Preconditions {
   readonly ifMatch: TagList | null
   readonly ifNoneMatch: TagList | null
 }
 
-const NONE: Conditions = { ifMatch: null, ifNoneMatch: null }
+const NONE: Preconditions = { ifMatch: null, ifNoneMatch: null }
 const TAG = String.raw`(W/)?"([\x21\x23-\x7e\x80-\xff]*)"`
 /** One list element and its comma. Elements may be empty (RFC 9110, 5.6.1), and tags may contain commas. */
 const ELEMENT = new RegExp(String.raw`[ \t]*(?:${TAG}[ \t]*)?(?:,|$)`, 'y')
@@ -34,7 +34,7 @@ export function etagOf(revision: number): string {
 }
 
 /** Parses the preconditions of a write. */
-export function conditionsOf(headers: IncomingHttpHeaders): Conditions {
+export function conditionsOf(headers: IncomingHttpHeaders): Preconditions {
   const since = headers['if-unmodified-since']
   // Ignoring it could lose an update, and one second is too coarse to evaluate it (RFC 9110, 13.1.4).
   if (since !== undefined && headers['if-match'] === undefined) {
@@ -43,7 +43,7 @@ export function conditionsOf(headers: IncomingHttpHeaders): Conditions {
   return tagConditionsOf(headers)
 }
 
-function tagConditionsOf(headers: IncomingHttpHeaders): Conditions {
+function tagConditionsOf(headers: IncomingHttpHeaders): Preconditions {
   const match = headers['if-match']
   const noneMatch = headers['if-none-match']
   if (match === undefined && noneMatch === undefined) return NONE
@@ -72,12 +72,12 @@ function parseTags(header: string, text: string, isWeakEqual: boolean): TagList 
 }
 
 /** GET and HEAD also take dates, which apply only without the matching entity tag header (RFC 9110, 13.2.2). */
-export interface ReadConditions extends Conditions {
+export interface ReadPreconditions extends Preconditions {
   readonly unmodifiedSince: number | null
   readonly modifiedSince: number | null
 }
 
-export function readConditionsOf(headers: IncomingHttpHeaders, nowMs: number): ReadConditions {
+export function readConditionsOf(headers: IncomingHttpHeaders, nowMs: number): ReadPreconditions {
   const tags = tagConditionsOf(headers)
   const dateOf = (text: string | undefined, other: TagList | null): number | null =>
     text === undefined || other !== null ? null : parseHttpDate(text, nowMs)
@@ -89,7 +89,10 @@ export function readConditionsOf(headers: IncomingHttpHeaders, nowMs: number): R
 }
 
 /** Evaluates the preconditions against an existing key. */
-export function judgeRead(conditions: ReadConditions, item: KvItem): 'send' | 'not modified' | 'failed' {
+export function evaluateRead(
+  conditions: ReadPreconditions,
+  item: KvItem,
+): 'send' | 'not modified' | 'failed' {
   const { ifMatch, ifNoneMatch, unmodifiedSince, modifiedSince } = conditions
   const isSame = (sinceMs: number | null): boolean => sinceMs !== null && unchangedFrom(item) <= sinceMs
   if (!isMatch(ifMatch, item.modRevision)) return 'failed'

@@ -1,7 +1,7 @@
 /** /docs: a self-contained page of the routes and errors. It has no script, and its policy allows none. */
 import { type ErrorCode, errorMeaning, errors } from '../../../protocol/errors.ts'
 import { sqlOperations } from '../sql/description.ts'
-import type { ApiRoute, RouteText } from './api.ts'
+import type { ApiRoute, RouteDoc } from './api.ts'
 
 export const DOCS_POLICY =
   "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
@@ -35,7 +35,7 @@ ${body}
 }
 
 /** Renders the routes grouped by tag. `further` adds HTML to each route. */
-export function routeSections<R extends RouteText>(
+export function routeSections<R extends RouteDoc>(
   routes: readonly R[],
   further: (route: R) => string = () => '',
 ): string {
@@ -49,7 +49,7 @@ export function routeSections<R extends RouteText>(
     .join('\n')
 }
 
-function section(route: RouteText): string {
+function section(route: RouteDoc): string {
   const rows = route.parameters.map(
     (row) =>
       `<tr><td><code>${escaped(row.name)}</code></td><td>${row.in}</td><td>${escaped(row.description)}</td></tr>`,

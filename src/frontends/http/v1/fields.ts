@@ -18,7 +18,7 @@ export function shown(value: unknown): string {
   }
 }
 
-export class Fields {
+export class JsonFields {
   readonly #path: string
   readonly #members: ReadonlyMap<string, unknown>
 

@@ -1,22 +1,22 @@
 /** Registers the native API: every row of its route table, /openapi.json and /docs. */
 import type { FastifyInstance } from 'fastify'
-import type { Door } from '../../door.ts'
-import { type Call, type HttpCalls, takeRawBodies } from '../call.ts'
+import type { FrontendContext } from '../../context.ts'
+import { type HttpCall, type HttpCalls, takeRawBodies } from '../call.ts'
 import { ProblemError } from '../problem.ts'
-import { fail } from './answer.ts'
 import { type ApiRoute, queryNames } from './api.ts'
 import { DOCS_POLICY, docsPage } from './docs-page.ts'
-import { Native } from './native.ts'
+import { NativeApiState } from './native.ts'
 import { openApiOf } from './openapi.ts'
 import { idempotencyKey } from './parameters.ts'
 import { parseQuery } from './query.ts'
+import { fail } from './response.ts'
 import { routes } from './routes.ts'
 
-export function nativeRoutes(app: FastifyInstance, door: Door, calls: HttpCalls): void {
-  const native = new Native(door)
+export function nativeRoutes(app: FastifyInstance, frontend: FrontendContext, calls: HttpCalls): void {
+  const native = new NativeApiState(frontend)
   takeRawBodies(app)
   for (const route of routes) register(app, calls, native, route)
-  documents(app, door)
+  documents(app, frontend)
 }
 
 /** '{key}' -> '*', '{name}' -> ':name'. */
@@ -24,9 +24,9 @@ function routerPath(path: string): string {
   return path.replace(/\{key\}$/, '*').replace(/\{(\w+)\}/g, ':$1')
 }
 
-function register(app: FastifyInstance, calls: HttpCalls, native: Native, route: ApiRoute): void {
+function register(app: FastifyInstance, calls: HttpCalls, native: NativeApiState, route: ApiRoute): void {
   const known = queryNames(route)
-  const handle = async (call: Call): Promise<void> => {
+  const handle = async (call: HttpCall): Promise<void> => {
     call.query = parseQuery(call.request.originalUrl, known)
     if (!isTaken(call, route)) throw new ProblemError('BAD_REQUEST', 'this route takes no Idempotency-Key')
     await route.handle(call, native)
@@ -48,13 +48,13 @@ function register(app: FastifyInstance, calls: HttpCalls, native: Native, route:
 }
 
 /** An Idempotency-Key must not be silently ignored, except on reads, which need none. */
-function isTaken(call: Call, { method, parameters }: ApiRoute): boolean {
+function isTaken(call: HttpCall, { method, parameters }: ApiRoute): boolean {
   return method === 'GET' || call.header('idempotency-key') === null || parameters.includes(idempotencyKey)
 }
 
 /** The documents are generated once, since the route table is constant. */
-function documents(app: FastifyInstance, door: Door): void {
-  const openApi = JSON.stringify(openApiOf(routes, door.executor.status().version))
+function documents(app: FastifyInstance, frontend: FrontendContext): void {
+  const openApi = JSON.stringify(openApiOf(routes, frontend.executor.status().version))
   const page = docsPage(routes)
   const options = { config: { right: 'own' } }
   app.get('/openapi.json', options, (_request, reply) =>

@@ -6,22 +6,22 @@
 import type { KvCompare, KvExpiry, KvOperation } from '../../../protocol/kv.ts'
 import type { KvCollection, KvItem, KvReply } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { base64Pieces } from '../answers/json-pieces.ts'
-import { sendBytes, sendPieces } from '../answers/send-pieces.ts'
-import type { Call } from '../call.ts'
+import type { HttpCall } from '../call.ts'
 import { badRequest, ProblemError } from '../problem.ts'
-import { sendEmpty, sendJson, sendNotModified, stamp } from './answer.ts'
-import { idempotencyOf, kv, leaseOf, readingOf } from './ask.ts'
+import { base64Chunks } from '../responses/json-chunks.ts'
+import { sendBytes, sendChunks } from '../responses/send-chunks.ts'
 import {
-  type Conditions,
   conditionsOf,
   etagOf,
-  judgeRead,
+  evaluateRead,
   lastModified,
+  type Preconditions,
   readConditionsOf,
   type TagList,
 } from './conditions.ts'
 import { decodePercent } from './percent.ts'
+import { idempotencyOf, kv, leaseOf, readConsistencyOf } from './request.ts'
+import { sendEmpty, sendJson, sendNotModified, setNodeHeaders } from './response.ts'
 import { itemJson } from './values.ts'
 
 const KEY_PATH = '/v1/kv/'
@@ -30,7 +30,7 @@ const BYTES = 'application/octet-stream'
 const MEDIA_TYPE = /^[\x20-\x7e]{1,255}$/
 
 /** The key in the path: all bytes after /v1/kv/, including slashes. */
-export function keyOf(call: Call): Buffer {
+export function keyOf(call: HttpCall): Buffer {
   const url = call.request.originalUrl
   const end = url.indexOf('?')
   const text = url.slice(KEY_PATH.length, end < 0 ? undefined : end)
@@ -42,18 +42,18 @@ export function keyOf(call: Call): Buffer {
   return key
 }
 
-export async function getKey(call: Call): Promise<void> {
+export async function getKey(call: HttpCall): Promise<void> {
   const key = keyOf(call)
   const format = call.query.choice('format', ['raw', 'json', 'base64'], 'raw')
-  const conditions = readConditionsOf(call.request.headers, call.door.clock.wallMs())
+  const conditions = readConditionsOf(call.request.headers, call.frontend.clock.wallMs())
   const { results, timeMs } = await kv(call, { then: [{ kind: 'get', key, metadataOnly: false }] })
   const item = results[0]?.item ?? null
   if (item === null) throw noSuchKey()
   call.reply.header('etag', etagOf(item.modRevision))
-  const outcome = judgeRead(conditions, item)
+  const outcome = evaluateRead(conditions, item)
   if (outcome === 'failed') throw failedCondition(call, item.modRevision)
   if (outcome === 'not modified') return sendNotModified(call)
-  const isConfirmed = readingOf(call).consistency === 'linearizable'
+  const isConfirmed = readConsistencyOf(call).consistency === 'linearizable'
   call.reply.header('last-modified', lastModified(item, isConfirmed ? timeMs : null))
   if (format === 'json') return sendJson(call, itemJson(key, item, timeMs))
   if (item.collection !== null) throw noBytes(item.collection)
@@ -68,16 +68,16 @@ export function noBytes({ type, members }: KvCollection): ProblemError {
 }
 
 /** A stored value may be a page or a script, which a browser must not run under this node's origin. */
-function sendValue(call: Call, item: KvItem, nowMs: number, format: 'raw' | 'base64'): void {
+function sendValue(call: HttpCall, item: KvItem, nowMs: number, format: 'raw' | 'base64'): void {
   const value = item.value ?? Buffer.alloc(0)
   const { reply } = call
   reply.header('content-security-policy', "sandbox; default-src 'none'")
   reply.header('accept-ranges', 'none')
   if (item.expiresAt > 0) reply.header('x-kvorum-ttl-ms', Math.max(0, item.expiresAt - nowMs))
-  stamp(call)
-  const { httpReplies } = call.door
-  if (format === 'raw') sendBytes(httpReplies, reply.header('content-type', mediaTypeOf(item)), value)
-  else sendPieces(httpReplies, reply.type('text/plain; charset=utf-8'), base64Pieces(value))
+  setNodeHeaders(call)
+  const { responseBudget } = call.frontend
+  if (format === 'raw') sendBytes(responseBudget, reply.header('content-type', mediaTypeOf(item)), value)
+  else sendChunks(responseBudget, reply.type('text/plain; charset=utf-8'), base64Chunks(value))
 }
 
 /** A media type stored through /v1/txn may be any text. */
@@ -85,7 +85,7 @@ function mediaTypeOf({ contentType }: KvItem): string {
   return contentType !== null && MEDIA_TYPE.test(contentType) ? contentType : BYTES
 }
 
-export async function putKey(call: Call): Promise<void> {
+export async function putKey(call: HttpCall): Promise<void> {
   const key = keyOf(call)
   const value = call.body
   const contentType = call.header('content-type')
@@ -99,14 +99,14 @@ export async function putKey(call: Call): Promise<void> {
   sendEmpty(call, result?.found === true ? 204 : 201)
 }
 
-export async function deleteKey(call: Call): Promise<void> {
+export async function deleteKey(call: HttpCall): Promise<void> {
   const { results } = await change(call, { kind: 'delete', key: keyOf(call), previous: false })
   if (results[0]?.found !== true) throw noSuchKey()
   sendEmpty(call, 204)
 }
 
 /** Writes one key under the request's preconditions. Throws if they fail. */
-export async function change(call: Call, operation: KvOperation): Promise<KvReply> {
+export async function change(call: HttpCall, operation: KvOperation): Promise<KvReply> {
   const { key, kind } = operation
   const compares = comparesOf(call, key, conditionsOf(call.request.headers))
   // An unconditional write reads nothing, so it needs no read privilege.
@@ -124,7 +124,7 @@ export function noSuchKey(): ProblemError {
 }
 
 /** `revision` is the key's current revision, or 0 if it does not exist. */
-export function failedCondition(call: Call, revision: number): ProblemError {
+export function failedCondition(call: HttpCall, revision: number): ProblemError {
   if (revision > 0) call.reply.header('etag', etagOf(revision))
   const now = revision === 0 ? 'the key does not exist' : `the key is at revision ${revision}`
   return new ProblemError('PRECONDITION_FAILED', now, { revision })
@@ -136,7 +136,7 @@ export function neverHolds(key: Buffer): KvCompare[] {
 }
 
 /** The conditions of the headers and of ?cas as compares. */
-function comparesOf(call: Call, key: Buffer, conditions: Conditions): KvCompare[] {
+function comparesOf(call: HttpCall, key: Buffer, conditions: Preconditions): KvCompare[] {
   const { ifMatch, ifNoneMatch } = conditions
   const compares: KvCompare[] = []
   if (call.query.has('cas')) {
@@ -157,7 +157,7 @@ function compareOf({ any, revisions }: TagList, key: Buffer, isMatch: boolean): 
 }
 
 /** ?ttl and ?keep_ttl; `fallback` when there is neither. */
-export function expiryOf(call: Call, fallback: 'none' | 'keep'): KvExpiry {
+export function expiryOf(call: HttpCall, fallback: 'none' | 'keep'): KvExpiry {
   const ms = call.query.duration('ttl')
   const keeps = call.query.flag('keep_ttl')
   if (ms === null) return { kind: keeps ? 'keep' : fallback }

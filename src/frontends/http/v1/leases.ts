@@ -7,16 +7,16 @@ import type { CommandSpec } from '../../../protocol/commands.ts'
 import { errorCodeOf } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { isErrorReply } from '../../../protocol/reply.ts'
-import { type Call, errorText } from '../call.ts'
+import { errorText, type HttpCall } from '../call.ts'
 import { badRequest, ProblemError } from '../problem.ts'
-import { sendEmpty, sendJson } from './answer.ts'
 import { type ApiRoute, json } from './api.ts'
-import { askerOf, readingOf } from './ask.ts'
-import { Fields } from './fields.ts'
+import { JsonFields } from './fields.ts'
 import { reference } from './openapi.ts'
 import { consistency, minRevision } from './parameters.ts'
 import { parseInteger } from './query.ts'
 import { replyParts } from './reply-json.ts'
+import { leaseOwnerOf, readConsistencyOf } from './request.ts'
+import { sendEmpty, sendJson } from './response.ts'
 import { jsonBody } from './txn.ts'
 
 const BODY_BYTES = 1024
@@ -57,7 +57,7 @@ export const leaseRoutes: readonly ApiRoute[] = [
     summary: 'A lease and its keys',
     description: '',
     replies: { 200: json('The lease, with what is left of its time.', reference('Lease')) },
-    handle: tell,
+    handle: getLease,
   },
   {
     ...ofOne,
@@ -85,8 +85,8 @@ export const leaseRoutes: readonly ApiRoute[] = [
   },
 ]
 
-async function grant(call: Call): Promise<void> {
-  const ttlMs = new Fields('the body', jsonBody(call), ['ttl']).duration('ttl')
+async function grant(call: HttpCall): Promise<void> {
+  const ttlMs = new JsonFields('the body', jsonBody(call), ['ttl']).duration('ttl')
   if (ttlMs === null || ttlMs < limits.shortestLeaseMs || ttlMs > limits.longestLeaseMs) {
     throw badRequest(
       'ttl',
@@ -98,11 +98,11 @@ async function grant(call: Call): Promise<void> {
 }
 
 /** A key is a string, or an object with its base64. */
-type Told = [ttlMs: number, leftMs: number, keys: [database: number, key: string | object][]]
+type LeaseReply = [ttlMs: number, leftMs: number, keys: [database: number, key: string | object][]]
 
-async function tell(call: Call): Promise<void> {
+async function getLease(call: HttpCall): Promise<void> {
   const id = idOf(call)
-  const [ttl_ms, remaining_ms, pairs] = (await run(call, readLease, id)) as Told
+  const [ttl_ms, remaining_ms, pairs] = (await run(call, readLease, id)) as LeaseReply
   const keys = pairs.map(([db, key]) => ({
     db,
     ...(typeof key === 'object' && 'base64' in key ? { key_base64: key.base64 } : { key }),
@@ -110,14 +110,14 @@ async function tell(call: Call): Promise<void> {
   sendJson(call, { id, ttl_ms, remaining_ms, keys })
 }
 
-function idOf(call: Call): number {
+function idOf(call: HttpCall): number {
   const { id } = call.request.params as { id: string }
   return parseInteger('the id of the lease', id, 1, Number.MAX_SAFE_INTEGER)
 }
 
-async function run(call: Call, spec: CommandSpec, number: number): Promise<unknown> {
-  const args = [Buffer.from(String(number)), Buffer.from(askerOf(call.principal))]
-  const { reply } = await call.execute({ spec, database: 0, args }, readingOf(call))
+async function run(call: HttpCall, spec: CommandSpec, number: number): Promise<unknown> {
+  const args = [Buffer.from(String(number)), Buffer.from(leaseOwnerOf(call.principal))]
+  const { reply } = await call.execute({ spec, database: 0, args }, readConsistencyOf(call))
   if (!isErrorReply(reply)) return replyParts(reply)
   const text = errorText(reply)
   throw new ProblemError(errorCodeOf(text) ?? 'INTERNAL', text.slice(text.indexOf(' ') + 1))

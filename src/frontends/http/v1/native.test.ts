@@ -3,13 +3,17 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
-import { type HttpAnswer, type HttpOptions, httpRequest } from '../../../testing/clients/http-client.ts'
-import { type DoorFixture, openFixture } from '../../../testing/frontends/door-fixture.ts'
+import {
+  httpRequest,
+  type TestHttpOptions,
+  type TestHttpResponse,
+} from '../../../testing/clients/http-client.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
+import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
 import { openApiOf } from './openapi.ts'
 import { routes } from './routes.ts'
 
-let fixture: DoorFixture
+let fixture: FrontendFixture
 let executor: FakeExecutor
 
 before(async () => {
@@ -23,7 +27,7 @@ const { paths } = openApiOf(routes, 'test') as {
 }
 
 /** Every answer in this file must have a status that /openapi.json has for the route. */
-async function http(method: string, path: string, options: HttpOptions = {}): Promise<HttpAnswer> {
+async function http(method: string, path: string, options: TestHttpOptions = {}): Promise<TestHttpResponse> {
   const answer = await httpRequest(fixture.doors.httpPort, path, { method, ...options })
   const route = (path.split('?')[0] as string).replace(/^\/v1\/kv\/.*/, '/v1/kv/{key}')
   const documented = paths[route]?.[method === 'HEAD' ? 'get' : method.toLowerCase()]?.responses
@@ -39,12 +43,12 @@ interface Item {
 }
 
 /** Returns the status and the ETag. */
-async function brief(method: string, path: string, options: HttpOptions = {}): Promise<string> {
+async function brief(method: string, path: string, options: TestHttpOptions = {}): Promise<string> {
   const { status, headers } = await http(method, path, options)
   return `${status}${headers.etag === undefined ? '' : ` ${headers.etag}`}`
 }
 
-function problem(answer: HttpAnswer): { status: number; code: string; detail: string } {
+function problem(answer: TestHttpResponse): { status: number; code: string; detail: string } {
   assert.equal(answer.headers['content-type'], 'application/problem+json')
   const { status, code, detail = '', type } = answer.json<Record<string, string>>()
   assert.equal(Number(status), answer.status)
@@ -495,7 +499,7 @@ describe('/v1/command', () => {
   ]) {
     test(`${name} belongs to a connection`, async () => {
       const { code, detail } = problem(await http('POST', '/v1/command', { body: [name, 'x'] }))
-      if (fixture.doors.door.commands.find(name) === null) return assert.equal(code, 'BAD_REQUEST')
+      if (fixture.doors.frontend.commands.find(name) === null) return assert.equal(code, 'BAD_REQUEST')
       assert.equal(code, 'COMMAND_FAILED')
       return assert.match(detail, /belongs to a connection/)
     })

@@ -6,7 +6,7 @@ import type { ExecuteDone } from '../../../api/execute.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
 import { httpRequest } from '../../../testing/clients/http-client.ts'
-import { type DoorFixture, openFixture } from '../../../testing/frontends/door-fixture.ts'
+import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
 import { routes } from './routes.ts'
 
 type Document = {
@@ -15,7 +15,7 @@ type Document = {
   components: { schemas: Record<string, unknown> }
 }
 
-let fixture: DoorFixture
+let fixture: FrontendFixture
 let document: Document
 
 before(async () => {

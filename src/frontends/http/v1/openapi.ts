@@ -2,7 +2,7 @@
 import { type ErrorCode, errors } from '../../../protocol/errors.ts'
 import { PROBLEM_TYPE } from '../problem.ts'
 import { sqlOperations, sqlSchemas } from '../sql/description.ts'
-import type { ApiRoute, Content, Parameter, RouteText, Schema } from './api.ts'
+import type { ApiContent, ApiParameter, ApiRoute, JsonSchema, RouteDoc } from './api.ts'
 import { minRevision } from './parameters.ts'
 import { schemas } from './schemas.ts'
 
@@ -51,7 +51,7 @@ export const securitySchemes = {
 } as const
 
 /** Builds the `paths` object. `further` adds responses to those in a route's row. */
-export function pathsOf<R extends RouteText>(
+export function pathsOf<R extends RouteDoc>(
   routes: readonly R[],
   further: (route: R) => Record<string, unknown> = () => ({}),
 ): Record<string, unknown> {
@@ -64,7 +64,7 @@ export function pathsOf<R extends RouteText>(
   return paths
 }
 
-function operation(route: RouteText, further: Record<string, unknown>): Record<string, unknown> {
+function operation(route: RouteDoc, further: Record<string, unknown>): Record<string, unknown> {
   const { id, method, summary, description, tag, parameters, body } = route
   return {
     operationId: id,
@@ -83,11 +83,11 @@ function codesOf({ method, parameters, problems }: ApiRoute): readonly ErrorCode
   return [...EVERY, ...(isRead ? READ : []), ...(method === 'GET' ? [] : CHANGED), ...problems]
 }
 
-function parameter(row: Parameter): Record<string, unknown> {
+function parameter(row: ApiParameter): Record<string, unknown> {
   return { ...row, required: row.in === 'path' }
 }
 
-function content({ description, media, example }: Content): Record<string, unknown> {
+function content({ description, media, example }: ApiContent): Record<string, unknown> {
   const types = Object.entries(media).map(([type, schema]) => [
     type,
     example === undefined ? { schema } : { schema, example },
@@ -95,7 +95,7 @@ function content({ description, media, example }: Content): Record<string, unkno
   return types.length === 0 ? { description } : { description, content: Object.fromEntries(types) }
 }
 
-function replies(route: RouteText): Record<string, unknown> {
+function replies(route: RouteDoc): Record<string, unknown> {
   return Object.fromEntries(Object.entries(route.replies).map(([status, reply]) => [status, content(reply)]))
 }
 
@@ -114,6 +114,6 @@ function problems(codes: readonly ErrorCode[]): Record<string, unknown> {
   )
 }
 
-export function reference(name: keyof typeof schemas): Schema {
+export function reference(name: keyof typeof schemas): JsonSchema {
   return { $ref: `#/components/schemas/${name}` }
 }

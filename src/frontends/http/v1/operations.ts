@@ -1,11 +1,11 @@
 /** Operations and compares of /v1/batch and /v1/txn: converts JSON to the KV command, and its reply to JSON. */
 import type { KvCompare, KvExpiry, KvNumber, KvOperation } from '../../../protocol/kv.ts'
 import type { KvReply, KvResult } from '../../../protocol/kv-reply.ts'
-import { JsonList } from '../answers/json-pieces.ts'
-import type { Call } from '../call.ts'
+import type { HttpCall } from '../call.ts'
 import { ProblemError } from '../problem.ts'
-import { leaseOf } from './ask.ts'
-import { Fields } from './fields.ts'
+import { JsonList } from '../responses/json-chunks.ts'
+import { JsonFields } from './fields.ts'
+import { leaseOf } from './request.ts'
 import { bytesJson, detailsJson } from './values.ts'
 
 const KEY = ['key', 'key_base64'] as const
@@ -27,9 +27,9 @@ const TARGETS = ['exists', ...Object.keys(NUMBERS), 'value', 'value_base64'] as 
 const COMPARE = [...KEY, ...TARGETS, 'operator']
 
 /** Parses one element of `ops`, `then` or `else`. `path` locates it in errors. */
-export function parseOperation(call: Pick<Call, 'principal'>, path: string, value: unknown): KvOperation {
-  const kind = new Fields(path, value, ANY_OPERATION).choice('op', KINDS)
-  const fields = new Fields(path, value, KNOWN[kind])
+export function parseOperation(call: Pick<HttpCall, 'principal'>, path: string, value: unknown): KvOperation {
+  const kind = new JsonFields(path, value, ANY_OPERATION).choice('op', KINDS)
+  const fields = new JsonFields(path, value, KNOWN[kind])
   const key = fields.bytes('key')
   if (kind === 'get') return { kind, key, metadataOnly: fields.flag('metadata_only') }
   if (kind === 'delete') return { kind, key, previous: fields.flag('previous') }
@@ -44,7 +44,7 @@ export function parseOperation(call: Pick<Call, 'principal'>, path: string, valu
   }
 }
 
-function expiryOf(path: string, fields: Fields): KvExpiry {
+function expiryOf(path: string, fields: JsonFields): KvExpiry {
   const ms = fields.duration('ttl')
   if (!fields.flag('keep_ttl')) return ms === null ? { kind: 'none' } : { kind: 'ttl', ms }
   if (ms !== null) throw new ProblemError('BAD_REQUEST', `${path} has both ttl and keep_ttl`)
@@ -53,7 +53,7 @@ function expiryOf(path: string, fields: Fields): KvExpiry {
 
 /** One element of `compare`. */
 export function parseCompare(path: string, value: unknown): KvCompare {
-  const fields = new Fields(path, value, COMPARE)
+  const fields = new JsonFields(path, value, COMPARE)
   const key = fields.bytes('key')
   const targets = TARGETS.filter((name) => fields.has(name))
   const [target] = targets

@@ -1,21 +1,21 @@
 /** Parameters that several routes of the native API take. */
 import { limits } from '../../../protocol/limits.ts'
-import type { Parameter, Schema } from './api.ts'
-import { IDEMPOTENCY_KEY_BYTES } from './ask.ts'
+import type { ApiParameter, JsonSchema } from './api.ts'
+import { IDEMPOTENCY_KEY_BYTES } from './request.ts'
 
-const revision: Schema = { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER }
-const text: Schema = { type: 'string' }
-const flag: Schema = { type: 'boolean', default: false }
+const revision: JsonSchema = { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER }
+const text: JsonSchema = { type: 'string' }
+const flag: JsonSchema = { type: 'boolean', default: false }
 
-function query(name: string, description: string, schema: Schema): Parameter {
+function query(name: string, description: string, schema: JsonSchema): ApiParameter {
   return { name, in: 'query', description, schema }
 }
 
-function header(name: string, description: string, schema: Schema = text): Parameter {
+function header(name: string, description: string, schema: JsonSchema = text): ApiParameter {
   return { name, in: 'header', description, schema }
 }
 
-export const key: Parameter = {
+export const key: ApiParameter = {
   name: 'key',
   in: 'path',
   description: 'The rest of the path, in percent encoding: any bytes, slashes too.',
@@ -47,12 +47,12 @@ export const once = query(
   'writes: the Idempotency-Key is for commands that write; others ignore it, so that reads stay out of the log.',
   { enum: ['all', 'writes'], default: 'all' },
 )
-export const condition: readonly Parameter[] = [
+export const condition: readonly ApiParameter[] = [
   header('If-Match', '"<revision>", a list of them, or * for any key that exists.'),
   header('If-None-Match', '"<revision>", a list of them, or * for a key that does not exist.'),
 ]
 /** Date preconditions, for reads only. */
-export const since: readonly Parameter[] = [
+export const since: readonly ApiParameter[] = [
   header('If-Modified-Since', 'The Last-Modified of what the client has; counts without If-None-Match.'),
   header('If-Unmodified-Since', 'The same, for whom wants nothing newer; counts without If-Match.'),
 ]
@@ -79,7 +79,7 @@ export const lease = query('lease', 'The key ends with this lease, unless it is 
   minimum: 1,
 })
 export const persist = query('persist', 'The key never expires from now on.', flag)
-export const range: readonly Parameter[] = [
+export const range: readonly ApiParameter[] = [
   query('key', 'This key alone.', text),
   query('prefix', 'Keys that begin with it.', text),
   query('start', 'The first key, included.', text),
@@ -104,7 +104,7 @@ export const after = query(
   { type: 'string', pattern: '^\\d{1,16}(-\\d{1,10})?$' },
 )
 export const lastEventId = header('Last-Event-ID', 'As ?after; browsers send it when they connect again.')
-export const live: readonly Parameter[] = [
+export const live: readonly ApiParameter[] = [
   query('sql', 'SELECT … FROM namespace.table [WHERE …].', text),
   query('params', 'A JSON array with the values of $1, $2 and so on.', text),
   query('from', 'What has changed behind this `_seq`, and no rows before it.', {

@@ -10,7 +10,7 @@ import { isTooDeep, mergePatch } from './merge-patch.ts'
 import { parseCompare, parseOperation } from './operations.ts'
 import { decodePercent } from './percent.ts'
 import { parseDuration, parseQuery } from './query.ts'
-import { behindPrefix, rangeOf } from './range.ts'
+import { prefixEnd, rangeOf } from './range.ts'
 import { replyJson } from './reply-json.ts'
 import { fromBase64 } from './values.ts'
 
@@ -85,11 +85,11 @@ describe('queries', () => {
     ['a=x', (text) => parse(text).choice('a', ['raw', 'json'], 'raw'), /wanted raw, json/],
     ['ttl=-1', (text) => parse(text).duration('ttl'), /wanted a time above zero/],
   ]
-  for (const [text, run, wanted] of refused) {
+  for (const [text, run, expected] of refused) {
     test(`?${text} is refused, saying what was wanted`, () =>
       assert.match(
         refusal(() => run(text)),
-        wanted,
+        expected,
       ))
   }
 
@@ -117,10 +117,10 @@ describe('ranges', () => {
   const range = (query: string) => rangeOf(parseQuery(`/?${query}`, known))
 
   test('a prefix ends where the next one begins', () => {
-    assert.deepEqual(behindPrefix(Buffer.from('ab')), Buffer.from('ac'))
-    assert.deepEqual(behindPrefix(Buffer.from([1, 255, 255])), Buffer.from([2]))
-    assert.equal(behindPrefix(Buffer.from([255])), null)
-    assert.equal(behindPrefix(Buffer.alloc(0)), null)
+    assert.deepEqual(prefixEnd(Buffer.from('ab')), Buffer.from('ac'))
+    assert.deepEqual(prefixEnd(Buffer.from([1, 255, 255])), Buffer.from([2]))
+    assert.equal(prefixEnd(Buffer.from([255])), null)
+    assert.equal(prefixEnd(Buffer.alloc(0)), null)
   })
 
   test('one key is the range up to itself with a zero byte', () => {
@@ -195,9 +195,9 @@ describe('merge patches', () => {
     [[1, 2], { a: 'b', c: null }, { a: 'b' }],
     [{}, { a: { bb: { ccc: null } } }, { a: { bb: {} } }],
   ]
-  for (const [target, patch, wanted] of cases) {
+  for (const [target, patch, expected] of cases) {
     test(`${JSON.stringify(target)} + ${JSON.stringify(patch)}`, () => {
-      assert.deepEqual(mergePatch(target, patch), wanted)
+      assert.deepEqual(mergePatch(target, patch), expected)
     })
   }
 
@@ -271,11 +271,11 @@ describe('operations and compares', () => {
     [{ op: 'set', key: 'a', value: '', ttl: 0 }, /wanted a time above zero/],
     [{ op: 'set', key: 'a', value: '', ttl: 5, keep_ttl: true }, /both ttl and keep_ttl/],
   ]
-  for (const [value, wanted] of refused) {
+  for (const [value, expected] of refused) {
     test(`${JSON.stringify(value)} is refused`, () =>
       assert.match(
         refusal(() => parseOperation({ principal: ROOT }, 'ops[0]', value)),
-        wanted,
+        expected,
       ))
   }
 
@@ -335,8 +335,8 @@ describe('replies as JSON', () => {
     ['%1\r\n:1\r\n:2\r\n', { type: 'map', result: [[1, 2]] }],
     ['&1\r\n$1\r\na\r\n,1.5\r\n', { type: 'array', result: [['a', 1.5]] }],
   ]
-  for (const [reply, wanted] of cases) {
-    test(JSON.stringify(reply), () => assert.deepEqual(replyJson(Buffer.from(reply)), wanted))
+  for (const [reply, expected] of cases) {
+    test(JSON.stringify(reply), () => assert.deepEqual(replyJson(Buffer.from(reply)), expected))
   }
 
   test('bytes that are not UTF-8 come as base64', () => {

@@ -7,19 +7,19 @@ import { type Json, readJson, writeJson } from '../../../lib/exact-json.ts'
 import type { KvExpiry, KvIdempotency, KvRequest } from '../../../protocol/kv.ts'
 import type { KvCollection, KvItem } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
-import type { Call } from '../call.ts'
+import type { HttpCall } from '../call.ts'
 import { ProblemError } from '../problem.ts'
-import { sendEmpty } from './answer.ts'
-import { idempotencyOf, kv } from './ask.ts'
-import { type Conditions, conditionsOf, etagOf, isMatch, isNoneMatchHit } from './conditions.ts'
+import { conditionsOf, etagOf, isMatch, isNoneMatchHit, type Preconditions } from './conditions.ts'
 import { change, expiryOf, failedCondition, keyOf, neverHolds, noBytes, noSuchKey } from './key.ts'
 import { isTooDeep, mergePatch, PATCH_DEPTH } from './merge-patch.ts'
+import { idempotencyOf, kv } from './request.ts'
+import { sendEmpty } from './response.ts'
 
 export const PATCH_TYPES = ['application/merge-patch+json', 'application/json'] as const
 /** The retry limit for write conflicts. It normally exceeds the number of concurrent writers. */
 const ATTEMPTS = 256
 
-export async function patchKey(call: Call): Promise<void> {
+export async function patchKey(call: HttpCall): Promise<void> {
   const key = keyOf(call)
   const revision = call.body.length === 0 ? await changeExpiry(call, key) : await mergeInto(call, key)
   call.reply.header('etag', etagOf(revision))
@@ -27,7 +27,7 @@ export async function patchKey(call: Call): Promise<void> {
 }
 
 /** Without a body: ?ttl or ?persist. */
-async function changeExpiry(call: Call, key: Buffer): Promise<number> {
+async function changeExpiry(call: HttpCall, key: Buffer): Promise<number> {
   const expiry = newExpiryOf(call)
   if (expiry.kind === 'keep') throw new ProblemError('BAD_REQUEST', 'a patch wants a body, ?ttl or ?persist')
   const { results } = await change(call, { kind: 'update', key, contentType: 'keep', expiry })
@@ -36,7 +36,7 @@ async function changeExpiry(call: Call, key: Buffer): Promise<number> {
   return item.modRevision
 }
 
-function newExpiryOf(call: Call): KvExpiry {
+function newExpiryOf(call: HttpCall): KvExpiry {
   return call.query.flag('persist') ? { kind: 'none' } : expiryOf(call, 'keep')
 }
 
@@ -45,7 +45,7 @@ function newExpiryOf(call: Call): KvExpiry {
  * succeeded. With an idempotency key, it therefore submits a write that never applies, which returns the stored reply
  * or, if there is none, stores the failure.
  */
-async function mergeInto(call: Call, key: Buffer): Promise<number> {
+async function mergeInto(call: HttpCall, key: Buffer): Promise<number> {
   const patch = patchOf(call)
   const conditions = conditionsOf(call.request.headers)
   const idempotency = idempotencyOf(call)
@@ -68,7 +68,7 @@ async function mergeInto(call: Call, key: Buffer): Promise<number> {
   throw new ProblemError('CONTENDED', '')
 }
 
-function patchOf(call: Call): Json {
+function patchOf(call: HttpCall): Json {
   const type = (call.header('content-type') ?? '').split(';')[0]?.trim().toLowerCase()
   if (!PATCH_TYPES.some((known) => known === type)) {
     call.reply.header('accept-patch', PATCH_TYPES.join(', '))
@@ -92,15 +92,15 @@ function parseJson(bytes: Buffer): Json | undefined {
 }
 
 /** Whether the request's preconditions hold for a key at `revision`. */
-function holds({ query }: Call, { ifMatch, ifNoneMatch }: Conditions, revision: number): boolean {
+function holds({ query }: HttpCall, { ifMatch, ifNoneMatch }: Preconditions, revision: number): boolean {
   const cas = query.integer('cas', 0, Number.MAX_SAFE_INTEGER, revision)
   return cas === revision && isMatch(ifMatch, revision) && !isNoneMatchHit(ifNoneMatch, revision)
 }
 
 /** Why a key at `revision` (0: there is none) was not patched. */
 function refusalAt(
-  call: Call,
-  conditions: Conditions,
+  call: HttpCall,
+  conditions: Preconditions,
   revision: number,
   collection: KvCollection | null,
 ): ProblemError {
@@ -118,7 +118,7 @@ function patched(item: KvItem, patch: Json): Buffer | null {
   return value.length > limits.valueBytes ? null : value
 }
 
-function writeOf(call: Call, key: Buffer, item: KvItem, value: Buffer): Partial<KvRequest> {
+function writeOf(call: HttpCall, key: Buffer, item: KvItem, value: Buffer): Partial<KvRequest> {
   const { contentType, modRevision } = item
   return {
     compares: [{ target: 'modRevision', key, operator: '=', values: [modRevision] }],

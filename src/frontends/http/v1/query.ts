@@ -15,7 +15,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   d: 86_400_000,
 }
 
-export class Query {
+export class QueryParams {
   readonly #values: ReadonlyMap<string, Buffer>
 
   constructor(values: ReadonlyMap<string, Buffer>) {
@@ -67,10 +67,10 @@ export class Query {
   }
 }
 
-export const EMPTY_QUERY = new Query(new Map())
+export const EMPTY_QUERY = new QueryParams(new Map())
 
 /** `url` is the raw URL, and `known` holds the route's parameters. */
-export function parseQuery(url: string, known: ReadonlySet<string>): Query {
+export function parseQuery(url: string, known: ReadonlySet<string>): QueryParams {
   const mark = url.indexOf('?')
   if (mark < 0 || mark === url.length - 1) return EMPTY_QUERY
   const values = new Map<string, Buffer>()
@@ -82,7 +82,7 @@ export function parseQuery(url: string, known: ReadonlySet<string>): Query {
     if (values.has(name)) throw new ProblemError('BAD_REQUEST', `?${name} is given twice`)
     values.set(name, decoded(equals < 0 ? '' : pair.slice(equals + 1), `?${name}`))
   }
-  return new Query(values)
+  return new QueryParams(values)
 }
 
 function decoded(text: string, what: string): Buffer {
@@ -92,8 +92,8 @@ function decoded(text: string, what: string): Buffer {
 }
 
 function unknownParameter(name: string, known: ReadonlySet<string>): ProblemError {
-  const wanted = known.size === 0 ? 'no parameters' : [...known].sort().join(', ')
-  return badRequest('a parameter', name, wanted)
+  const expected = known.size === 0 ? 'no parameters' : [...known].sort().join(', ')
+  return badRequest('a parameter', name, expected)
 }
 
 export function parseInteger(what: string, text: string, low: number, high: number): number {

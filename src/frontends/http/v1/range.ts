@@ -1,13 +1,13 @@
 /** Parses ?key, ?prefix, or ?start and ?end into a key range. */
-import type { KeyRange } from '../../gate/judge.ts'
+import type { KeyBounds } from '../../gate/authorization.ts'
 import { ProblemError } from '../problem.ts'
-import type { Query } from './query.ts'
+import type { QueryParams } from './query.ts'
 
 const FIRST = Buffer.alloc(0)
 const ZERO = Buffer.alloc(1)
 
 /** Without any of them: every key. */
-export function rangeOf(query: Query): KeyRange {
+export function rangeOf(query: QueryParams): KeyBounds {
   const key = query.bytes('key')
   const prefix = query.bytes('prefix')
   const start = query.bytes('start')
@@ -17,12 +17,12 @@ export function rangeOf(query: Query): KeyRange {
     throw new ProblemError('BAD_REQUEST', 'wanted one of ?key, ?prefix, and ?start with ?end')
   }
   if (key !== null) return { from: key, to: Buffer.concat([key, ZERO]) }
-  if (prefix !== null) return { from: prefix, to: behindPrefix(prefix) }
+  if (prefix !== null) return { from: prefix, to: prefixEnd(prefix) }
   return { from: start ?? FIRST, to: end }
 }
 
 /** The first key after all keys with `prefix`, or null if there is none. */
-export function behindPrefix(prefix: Buffer): Buffer | null {
+export function prefixEnd(prefix: Buffer): Buffer | null {
   let length = prefix.length
   while (length > 0 && prefix[length - 1] === 0xff) length--
   if (length === 0) return null

@@ -1,7 +1,7 @@
 /** The route table of the native API: every route, what it takes and what it answers. */
 import { limits } from '../../../protocol/limits.ts'
 import { live } from '../live/live.ts'
-import { type ApiRoute, type Content, json, type Parameter, type Schema } from './api.ts'
+import { type ApiContent, type ApiParameter, type ApiRoute, type JsonSchema, json } from './api.ts'
 import { clusterRoutes } from './cluster.ts'
 import { command } from './command.ts'
 import { deleteKey, getKey, putKey } from './key.ts'
@@ -14,15 +14,15 @@ import { batch, transact } from './txn.ts'
 import { watch } from './watch.ts'
 
 const JSON_TYPE = 'application/json'
-const ANY_BYTES: Schema = {}
+const ANY_BYTES: JsonSchema = {}
 
-function empty(description: string): Content {
+function empty(description: string): ApiContent {
   return { description, media: {} }
 }
 
 const { condition, consistency, db, idempotencyKey, key, minRevision, range, since } = parameters
-const reading: readonly Parameter[] = [db, consistency, minRevision]
-const writing: readonly Parameter[] = [db, idempotencyKey]
+const reading: readonly ApiParameter[] = [db, consistency, minRevision]
+const writing: readonly ApiParameter[] = [db, idempotencyKey]
 /** The errors of an atomic list of operations. */
 const atomicProblems: ApiRoute['problems'] = [
   'TOO_LARGE',

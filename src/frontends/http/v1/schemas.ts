@@ -1,13 +1,13 @@
 /** JSON Schemas (2020-12) that several routes share, under components/schemas of the OpenAPI document. */
 import { errors } from '../../../protocol/errors.ts'
 import { limits } from '../../../protocol/limits.ts'
-import type { Schema } from './api.ts'
+import type { JsonSchema } from './api.ts'
 
-const text: Schema = { type: 'string' }
-const base64: Schema = { type: 'string', contentEncoding: 'base64' }
-const revision: Schema = { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER }
-const time: Schema = { type: 'string', format: 'date-time' }
-const ttl: Schema = {
+const text: JsonSchema = { type: 'string' }
+const base64: JsonSchema = { type: 'string', contentEncoding: 'base64' }
+const revision: JsonSchema = { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER }
+const time: JsonSchema = { type: 'string', format: 'date-time' }
+const ttl: JsonSchema = {
   description: 'Time to live: a number of seconds, or text such as 90s, 1500ms, 5m, 2h, 1d.',
   oneOf: [
     { type: 'number', exclusiveMinimum: 0 },
@@ -16,7 +16,7 @@ const ttl: Schema = {
 }
 
 /** Exactly one of `name` and `name_base64`. */
-function oneForm(name: string): Schema {
+function oneForm(name: string): JsonSchema {
   return { oneOf: [{ required: [name] }, { required: [`${name}_base64`] }] }
 }
 
@@ -24,19 +24,27 @@ const key = { key: text, key_base64: base64 }
 const value = { value: text, value_base64: base64 }
 
 function object(
-  properties: Readonly<Record<string, Schema>>,
+  properties: Readonly<Record<string, JsonSchema>>,
   required: readonly string[],
-  ...all: Schema[]
-): Schema {
+  ...all: JsonSchema[]
+): JsonSchema {
   const closed = { type: 'object', properties, required, additionalProperties: false }
   return all.length === 0 ? closed : { ...closed, allOf: all }
 }
 
-function operationOf(name: string, properties: Readonly<Record<string, Schema>>, ...all: Schema[]): Schema {
+function operationOf(
+  name: string,
+  properties: Readonly<Record<string, JsonSchema>>,
+  ...all: JsonSchema[]
+): JsonSchema {
   return object({ op: { const: name }, ...key, ...properties }, ['op'], oneForm('key'), ...all)
 }
 
-function compareOf(name: string, properties: Readonly<Record<string, Schema>>, ...all: Schema[]): Schema {
+function compareOf(
+  name: string,
+  properties: Readonly<Record<string, JsonSchema>>,
+  ...all: JsonSchema[]
+): JsonSchema {
   const required = name === 'value' ? [] : [name]
   return object({ ...key, ...properties }, required, oneForm('key'), ...all)
 }
@@ -256,4 +264,4 @@ export const schemas = {
   NewNode: object({ name: text, peer_address: text }, ['name', 'peer_address']),
   Replacement: object({ name: text, peer_address: text }, ['name', 'peer_address']),
   Transfer: object({ to: text }, []),
-} as const satisfies Record<string, Schema>
+} as const satisfies Record<string, JsonSchema>

@@ -6,14 +6,18 @@ import type { ExecuteDone, ExecuteOptions } from '../../../api/execute.ts'
 import { must } from '../../../lib/assert.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
-import { type HttpAnswer, type HttpOptions, httpRequest } from '../../../testing/clients/http-client.ts'
 import {
-  type DoorFixture,
+  httpRequest,
+  type TestHttpOptions,
+  type TestHttpResponse,
+} from '../../../testing/clients/http-client.ts'
+import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
+import {
   eventually,
+  type FrontendFixture,
   openFixture,
   type RawClient,
-} from '../../../testing/frontends/door-fixture.ts'
-import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
+} from '../../../testing/frontends/frontend-fixture.ts'
 
 interface Page {
   readonly items: { key: string; value?: string }[]
@@ -21,7 +25,7 @@ interface Page {
   readonly next_cursor: string | null
 }
 
-type Http = (path: string, options?: HttpOptions) => Promise<HttpAnswer>
+type Http = (path: string, options?: TestHttpOptions) => Promise<TestHttpResponse>
 
 const ANY_WRITE: Command = {
   spec: must(new FakeExecutor().commands.get('incr'), 'INCR'),
@@ -29,9 +33,9 @@ const ANY_WRITE: Command = {
   args: [Buffer.from('n')],
 }
 
-async function withDoors(
+async function withFrontends(
   executor: FakeExecutor,
-  use: (http: Http, fixture: DoorFixture) => Promise<void>,
+  use: (http: Http, fixture: FrontendFixture) => Promise<void>,
 ): Promise<void> {
   const fixture = await openFixture({}, executor)
   try {
@@ -49,7 +53,7 @@ async function put(http: Http, key: string, value: string | Buffer): Promise<num
 
 describe('GET /v1/kv', () => {
   test('every key once, of one moment, however the data changes in between', () =>
-    withDoors(new FakeExecutor(), async (http) => {
+    withFrontends(new FakeExecutor(), async (http) => {
       const keys = Array.from({ length: 25 }, (_, i) => `k${String(i).padStart(2, '0')}`)
       for (const key of keys) await put(http, key, `v${key}`)
       for (const reverse of [false, true]) {
@@ -84,7 +88,7 @@ describe('GET /v1/kv', () => {
     }))
 
   test('ranges, keys alone, and pages that values fill', () =>
-    withDoors(new FakeExecutor(), async (http) => {
+    withFrontends(new FakeExecutor(), async (http) => {
       for (const key of ['a', 'b', 'c', 'd']) await put(http, key, Buffer.alloc(3 * 1024 * 1024, key))
       const names = async (query: string) =>
         (await http(`/v1/kv?${query}`)).json<Page>().items.map(({ key }) => key)
@@ -107,7 +111,7 @@ interface WatchLine {
 }
 
 /** Opens a watch on a raw socket. `events` are those that have fully arrived. */
-async function openWatch(fixture: DoorFixture, query: string, headers = ''): Promise<RawClient> {
+async function openWatch(fixture: FrontendFixture, query: string, headers = ''): Promise<RawClient> {
   const client = await fixture.webClient()
   client.send(`GET /v1/watch?${query} HTTP/1.1\r\nHost: localhost\r\n${headers}\r\n`)
   await client.until(() => client.received.includes('\r\n\r\n'))
@@ -143,7 +147,7 @@ class LaggingExecutor extends FakeExecutor {
 
 describe('GET /v1/watch', () => {
   test('events as SSE and as NDJSON, in order, of the range alone', () =>
-    withDoors(new FakeExecutor(), async (http, fixture) => {
+    withFrontends(new FakeExecutor(), async (http, fixture) => {
       const sse = await openWatch(fixture, 'prefix=w')
       const ndjson = await openWatch(fixture, 'key=w2', 'Accept: application/x-ndjson\r\n')
       assert.match(sse.received, /content-type: text\/event-stream/)
@@ -160,12 +164,12 @@ describe('GET /v1/watch', () => {
     }))
 
   test('is resumed behind any event, within one revision too', () =>
-    withDoors(new FakeExecutor(), async (http, fixture) => {
+    withFrontends(new FakeExecutor(), async (http, fixture) => {
       await put(http, 'a', '1')
       const ops = ['a', 'b', 'c'].map((key) => ({ op: 'set', key, value: '2' }))
       await http('/v1/batch', { method: 'POST', body: { ops } })
       await put(http, 'a', '3')
-      for (const [query, header, wanted] of [
+      for (const [query, header, expected] of [
         ['after=0', '', '1-0 2-0 2-1 2-2 3-0'],
         ['after=1', '', '2-0 2-1 2-2 3-0'],
         ['after=2-0', '', '2-1 2-2 3-0'],
@@ -178,14 +182,14 @@ describe('GET /v1/watch', () => {
         const before = ids(client)
           .split(' ')
           .filter((id) => Number(id.split('-')[0]) <= 3)
-        assert.equal(before.join(' '), wanted, query + header)
+        assert.equal(before.join(' '), expected, query + header)
       }
     }))
 
   test('is resumed where it began when no event came', () =>
-    withDoors(new FakeExecutor(), async (http, fixture) => {
+    withFrontends(new FakeExecutor(), async (http, fixture) => {
       await put(http, 'a', '1')
-      for (const [query, header, wanted] of [
+      for (const [query, header, expected] of [
         ['', '', 'id: 1\nretry'],
         ['after=0', '', '\nretry'],
         ['', 'Last-Event-ID: 0-3\r\n', '\nretry'],
@@ -193,19 +197,19 @@ describe('GET /v1/watch', () => {
         const client = await openWatch(fixture, query, header)
         await client.until(() => client.received.includes('retry: 500\n\n'))
         const first = client.received.indexOf('retry')
-        assert.ok(client.received.slice(0, first + 5).endsWith(wanted), client.received)
+        assert.ok(client.received.slice(0, first + 5).endsWith(expected), client.received)
       }
     }))
 
   test('a revision of another history is 410, and one that this node has not reached is waited for', async () => {
-    await withDoors(new FakeExecutor(), async (http) => {
+    await withFrontends(new FakeExecutor(), async (http) => {
       await put(http, 'a', '1')
       const answer = await http('/v1/watch?after=2')
       assert.deepEqual([answer.status, answer.json<{ newest: number }>().newest], [410, 1])
     })
     for (const reached of [2, null]) {
       const behind = new LaggingExecutor(reached)
-      await withDoors(behind, async (_http, fixture) => {
+      await withFrontends(behind, async (_http, fixture) => {
         const client = await openWatch(fixture, 'after=2')
         assert.match(client.received, /^HTTP\/1\.1 200 /)
       })
@@ -213,11 +217,11 @@ describe('GET /v1/watch', () => {
   })
 
   test('is resumed by an EventSource that had seen nothing yet', () =>
-    withDoors(new FakeExecutor(), async (http, fixture) => {
+    withFrontends(new FakeExecutor(), async (http, fixture) => {
       const source = new EventSource(`http://127.0.0.1:${fixture.doors.httpPort}/v1/watch`)
       try {
         await new Promise((resolve) => source.addEventListener('open', resolve, { once: true }))
-        for (const client of fixture.doors.door.clients.all.values()) client.destroy()
+        for (const client of fixture.doors.frontend.clients.all.values()) client.destroy()
         await put(http, 'missed', '1')
         const event = await new Promise<MessageEvent>((resolve) => {
           source.onmessage = resolve
@@ -229,7 +233,7 @@ describe('GET /v1/watch', () => {
     }))
 
   test('a revision that is no longer kept is 410, with the oldest that is', () =>
-    withDoors(new FakeExecutor({ watchHistoryBytes: 256 * 1024 }), async (http) => {
+    withFrontends(new FakeExecutor({ watchHistoryBytes: 256 * 1024 }), async (http) => {
       for (let i = 0; i < 20; i++) await put(http, 'a', 'x'.repeat(100_000))
       const answer = await http('/v1/watch?after=1')
       assert.equal(answer.status, 410)
@@ -239,7 +243,7 @@ describe('GET /v1/watch', () => {
     }))
 
   test('R20: a client that does not read holds little, is told that it fell behind, and ends', () =>
-    withDoors(new FakeExecutor({ watchHistoryBytes: 4 * 1024 * 1024 }), async (http, fixture) => {
+    withFrontends(new FakeExecutor({ watchHistoryBytes: 4 * 1024 * 1024 }), async (http, fixture) => {
       const slow = await openWatch(fixture, 'prefix=a')
       slow.socket.pause()
       const value = Buffer.alloc(1024 * 1024, 'x')
@@ -289,7 +293,7 @@ describe('GET /v1/watch', () => {
   })
 
   test('one that is left is forgotten', () =>
-    withDoors(new FakeExecutor(), async (_http, fixture) => {
+    withFrontends(new FakeExecutor(), async (_http, fixture) => {
       const executor = fixture.executor
       const watch = await openWatch(fixture, 'prefix=a')
       assert.equal(executor.watches.size, 1)

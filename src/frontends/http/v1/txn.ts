@@ -3,15 +3,15 @@ import { isUtf8 } from 'node:buffer'
 import { type Json, readJson } from '../../../lib/exact-json.ts'
 import type { KvOperation, KvRequest } from '../../../protocol/kv.ts'
 import { limits } from '../../../protocol/limits.ts'
-import type { Call } from '../call.ts'
+import type { HttpCall } from '../call.ts'
 import { ProblemError } from '../problem.ts'
-import { sendJson } from './answer.ts'
-import { idempotencyOf, kv } from './ask.ts'
-import { Fields } from './fields.ts'
+import { JsonFields } from './fields.ts'
 import { parseCompare, parseOperation, resultsJson } from './operations.ts'
+import { idempotencyOf, kv } from './request.ts'
+import { sendJson } from './response.ts'
 
 /** Parses the body as JSON, preserving all digits of numbers. */
-export function jsonBody(call: Call): Json {
+export function jsonBody(call: HttpCall): Json {
   const type = (call.header('content-type') ?? '').split(';')[0]?.trim().toLowerCase()
   if (type !== 'application/json') throw new ProblemError('UNSUPPORTED_TYPE', 'wanted application/json')
   if (!isUtf8(call.body)) throw new ProblemError('BAD_REQUEST', 'the body is not UTF-8')
@@ -23,14 +23,14 @@ export function jsonBody(call: Call): Json {
 }
 
 /** Applies all operations at one revision, or none if one fails. */
-export async function batch(call: Call): Promise<void> {
+export async function batch(call: HttpCall): Promise<void> {
   const then = operationsOf(call)
   const reply = await kv(call, { then, idempotency: idempotencyOf(call) })
   sendJson(call, { revision: reply.revision, results: resultsJson(then, reply) })
 }
 
-function operationsOf(call: Call): KvOperation[] {
-  const fields = new Fields('the body', jsonBody(call), ['ops'])
+function operationsOf(call: HttpCall): KvOperation[] {
+  const fields = new JsonFields('the body', jsonBody(call), ['ops'])
   const then = fields
     .list('ops', limits.kvOperations)
     .map((value, i) => parseOperation(call, `ops[${i}]`, value))
@@ -38,7 +38,7 @@ function operationsOf(call: Call): KvOperation[] {
   return then
 }
 
-export async function transact(call: Call): Promise<void> {
+export async function transact(call: HttpCall): Promise<void> {
   const { compares, then, otherwise } = transactionOf(call)
   const reply = await kv(call, { compares, then, otherwise, idempotency: idempotencyOf(call) })
   sendJson(call, {
@@ -49,8 +49,8 @@ export async function transact(call: Call): Promise<void> {
   })
 }
 
-function transactionOf(call: Call): Omit<KvRequest, 'idempotency'> {
-  const fields = new Fields('the body', jsonBody(call), ['compare', 'then', 'else'])
+function transactionOf(call: HttpCall): Omit<KvRequest, 'idempotency'> {
+  const fields = new JsonFields('the body', jsonBody(call), ['compare', 'then', 'else'])
   const parse = <T>(name: string, one: (path: string, value: unknown) => T): T[] =>
     fields.list(name, limits.kvOperations).map((value, i) => one(`${name}[${i}]`, value))
   const compares = parse('compare', parseCompare)

@@ -4,23 +4,23 @@
  */
 import { isUtf8 } from 'node:buffer'
 import type { KvItem } from '../../../protocol/kv-reply.ts'
-import { jsonText } from '../answers/json-pieces.ts'
+import { jsonText } from '../responses/json-chunks.ts'
 
 /** A key's value and metadata, as the API shows them. */
-export type ItemJson = Record<string, unknown>
+export type ApiItemJson = Record<string, unknown>
 
 /** `{[name]: text}` or `{[name]_base64: …}`. */
-export function bytesJson(name: string, bytes: Buffer): ItemJson {
+export function bytesJson(name: string, bytes: Buffer): ApiItemJson {
   return withBytes({}, name, bytes)
 }
 
 /** `nowMs` is the log time at which the item was read. */
-export function itemJson(key: Buffer, item: KvItem, nowMs: number): ItemJson {
+export function itemJson(key: Buffer, item: KvItem, nowMs: number): ApiItemJson {
   return detailsJson(item, nowMs, withBytes({}, 'key', key))
 }
 
 /** The same without the key. It fills `json` in place, because spreading objects makes listings slow. */
-export function detailsJson(item: KvItem, nowMs: number, json: ItemJson = {}): ItemJson {
+export function detailsJson(item: KvItem, nowMs: number, json: ApiItemJson = {}): ApiItemJson {
   if (item.value !== null) withBytes(json, 'value', item.value)
   json.type = item.collection?.type ?? item.contentType
   if (item.collection !== null) json.members = item.collection.members
@@ -34,7 +34,7 @@ export function detailsJson(item: KvItem, nowMs: number, json: ItemJson = {}): I
   return json
 }
 
-function withBytes(json: ItemJson, name: string, bytes: Buffer): ItemJson {
+function withBytes(json: ApiItemJson, name: string, bytes: Buffer): ApiItemJson {
   if (isUtf8(bytes)) json[name] = jsonText(bytes, 'utf8')
   else json[`${name}_base64`] = jsonText(bytes, 'base64')
   return json

@@ -1,6 +1,6 @@
 /** JSON encoding of watch events, for every transport. */
-import type { Watch, WatchEvent } from '../../../api/watch.ts'
-import type { Door } from '../../door.ts'
+import type { HistoryEvent, WatchCursor } from '../../../api/watch.ts'
+import type { FrontendContext } from '../../context.ts'
 import { bytesJson, detailsJson } from './values.ts'
 
 /** Limits on one batch read from the history. */
@@ -9,11 +9,11 @@ const TAKE_BYTES = 64 * 1024
 
 type EventJson = Record<string, unknown>
 
-export function takeEvents(watch: Watch): ReturnType<Watch['take']> {
+export function takeEvents(watch: WatchCursor): ReturnType<WatchCursor['take']> {
   return watch.take(TAKE_EVENTS, TAKE_BYTES)
 }
 
-export function eventJson({ revision, sub, kind, key, item, database, other }: WatchEvent): EventJson {
+export function eventJson({ revision, sub, kind, key, item, database, other }: HistoryEvent): EventJson {
   const json: EventJson = { id: `${revision}-${sub}`, event: kind, revision }
   if (key !== null) Object.assign(json, bytesJson('key', key))
   if (item !== null) json.item = detailsJson(item, item.updatedAt)
@@ -23,11 +23,11 @@ export function eventJson({ revision, sub, kind, key, item, database, other }: W
 }
 
 /** Reports the known leader and the client's position: all earlier events were sent or do not concern it. */
-export function progressJson({ executor }: Door, { revision }: Watch): EventJson {
+export function progressJson({ executor }: FrontendContext, { revision }: WatchCursor): EventJson {
   const { leader } = executor.position()
   return { id: String(revision), event: 'progress', revision, leader: leader === '' ? null : leader }
 }
 
-export function compactedJson({ executor }: Door, { revision }: Watch): EventJson {
+export function compactedJson({ executor }: FrontendContext, { revision }: WatchCursor): EventJson {
   return { id: String(revision), event: 'compacted', revision, oldest: executor.oldestWatchRevision }
 }

@@ -2,95 +2,95 @@
  * GET /v1/watch: streams committed changes as server-sent events or NDJSON. Nothing is queued per client: while its
  * socket is full, no events are read from the node's history. A client that falls behind the history gets `compacted`.
  */
-import type { Watch } from '../../../api/watch.ts'
-import { type KeyRange, mayReadRange } from '../../gate/judge.ts'
-import { watchStanding } from '../../security/identity.ts'
-import { whenOver } from '../answers/when-over.ts'
-import type { Call } from '../call.ts'
-import { EventStream, formOf, type StreamForm, type StreamSource } from '../event-stream.ts'
-import { stamp } from './answer.ts'
-import { databaseOf, readingOf } from './ask.ts'
-import type { Native } from './native.ts'
-import { openWatch, type Position, parsePosition } from './open-watch.ts'
+import type { WatchCursor } from '../../../api/watch.ts'
+import { type KeyBounds, mayReadRange } from '../../gate/authorization.ts'
+import { watchIdentity } from '../../security/identity.ts'
+import type { HttpCall } from '../call.ts'
+import { EventStream, type StreamFormat, type StreamSource, streamFormatOf } from '../event-stream.ts'
+import { onResponseEnd } from '../responses/response-end.ts'
+import type { NativeApiState } from './native.ts'
+import { openWatch, parsePosition, type WatchPosition } from './open-watch.ts'
 import { rangeOf } from './range.ts'
+import { databaseOf, readConsistencyOf } from './request.ts'
+import { setNodeHeaders } from './response.ts'
 import { compactedJson, eventJson, progressJson, takeEvents } from './watch-events.ts'
 
-export async function watch(call: Call, native: Native): Promise<void> {
+export async function watch(call: HttpCall, native: NativeApiState): Promise<void> {
   const range = rangeOf(call.query)
-  const form = formOf(call)
-  const wish = { database: databaseOf(call), ...range, ...positionOf(call) }
+  const form = streamFormatOf(call)
+  const watchOptions = { database: databaseOf(call), ...range, ...positionOf(call) }
   let stream: WatchStream | null = null
-  const opened = await openWatch(call.door, wish, {
-    options: () => call.options(readingOf(call)),
+  const opened = await openWatch(call.frontend, watchOptions, {
+    options: () => call.options(readConsistencyOf(call)),
     read: (command) => call.execute(command),
     isGone: () => call.isGone,
     onReady: () => stream?.pump(),
   })
   if (opened === null) return
   stream = new WatchStream(call, native, opened, form)
-  endWithRights(call, range, stream)
+  endOnRevocation(call, range, stream)
   stream.pump()
   // Shutdown began during the wait. End the stream normally: after an error a browser would never retry.
-  if (call.door.isClosing) stream.finish()
+  if (call.frontend.isClosing) stream.finish()
 }
 
 /** Authorizes the watch again whenever the account changes. */
-function endWithRights({ request, reply }: Call, range: KeyRange, stream: WatchStream): void {
+function endOnRevocation({ request, reply }: HttpCall, range: KeyBounds, stream: WatchStream): void {
   const { identity } = request
   const end = (): void => stream.finish()
-  const judge = (): void => {
+  const reauthorize = (): void => {
     if (!mayReadRange(identity.principal, range)) end()
   }
-  whenOver(reply.raw, watchStanding(identity, judge, end))
+  onResponseEnd(reply.raw, watchIdentity(identity, reauthorize, end))
 }
 
 /** Last-Event-ID, which browsers send on reconnection, takes precedence over ?after. */
-function positionOf(call: Call): Position {
+function positionOf(call: HttpCall): WatchPosition {
   const lastEventId = call.header('last-event-id')
   const [what, text] =
     lastEventId === null || lastEventId === ''
       ? ['?after', call.query.text('after')]
       : ['Last-Event-ID', lastEventId]
-  return parsePosition(call.door, what, text)
+  return parsePosition(call.frontend, what, text)
 }
 
 /**
  * For a watch from now on: its start revision, so that a browser that loses the connection before the first event
  * resumes there. A client that gave a position repeats it.
  */
-function firstId(call: Call, { revision }: Watch): string | null {
+function firstId(call: HttpCall, { revision }: WatchCursor): string | null {
   const isFromNow = !call.query.has('after') && (call.header('last-event-id') ?? '') === ''
   return isFromNow ? `${revision}` : null
 }
 
 /** One watching client. It ends when its socket closes, at shutdown, or when it falls behind. */
 class WatchStream implements StreamSource {
-  readonly #call: Call
-  readonly #watch: Watch
-  readonly #form: StreamForm
+  readonly #call: HttpCall
+  readonly #watch: WatchCursor
+  readonly #form: StreamFormat
   readonly #stream: EventStream
   /** The next batch is scheduled. */
-  #goesOn = false
+  #isScheduled = false
 
-  constructor(call: Call, { streams }: Native, watch: Watch, form: StreamForm) {
+  constructor(call: HttpCall, { streams }: NativeApiState, watch: WatchCursor, form: StreamFormat) {
     this.#call = call
     this.#watch = watch
     this.#form = form
-    stamp(call)
+    setNodeHeaders(call)
     call.reply.header('x-kvorum-revision', watch.revision)
     this.#stream = new EventStream(call, { form, source: this, streams, firstId: firstId(call, watch) })
   }
 
   /** Sends events until none are left or the socket is full: one batch now, and the rest in later time slices. */
   pump(): void {
-    if (this.#goesOn || !this.#stream.hasRoom) return
+    if (this.#isScheduled || !this.#stream.hasRoom) return
     const events = takeEvents(this.#watch)
     if (events === 'compacted') return this.#compacted()
     if (events.length === 0) return
     this.#stream.write(events.map((event) => this.#message(eventJson(event))).join(''))
-    this.#goesOn = true
-    this.#call.door.executor.scheduler.enqueue(() => {
-      this.#goesOn = false
+    this.#isScheduled = true
+    this.#call.frontend.executor.scheduler.enqueue(() => {
+      this.#isScheduled = false
       this.pump()
     })
   }
@@ -100,7 +100,7 @@ class WatchStream implements StreamSource {
   }
 
   beat(): string {
-    return this.#message(progressJson(this.#call.door, this.#watch))
+    return this.#message(progressJson(this.#call.frontend, this.#watch))
   }
 
   ended(): void {
@@ -121,7 +121,7 @@ class WatchStream implements StreamSource {
   }
 
   #compacted(): void {
-    this.#stream.write(this.#message(compactedJson(this.#call.door, this.#watch)))
+    this.#stream.write(this.#message(compactedJson(this.#call.frontend, this.#watch)))
     this.finish()
   }
 }

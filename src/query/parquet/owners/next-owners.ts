@@ -3,19 +3,19 @@
  * writes maintain, so other owners are never visited.
  */
 
-import type { Archive } from '../../../engine/tables/parquet/definitions.ts'
+import type { ExportDirectory } from '../../../engine/tables/parquet/definitions.ts'
 import {
   type OwnerCounts,
-  type OwnerFolder,
+  type OwnerDirectory,
   OwnerRecords,
   ownerOfRecord,
   ownerPart,
   readCounts,
-  readFolder,
+  readOwnerDirectory,
 } from '../../../engine/tables/parquet/owner-records.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
 import type { Callback } from '../../../storage/disk.ts'
-import type { PinnedState } from '../../../storage/store/types.ts'
+import type { PinnedState } from '../../../storage/lsm/types.ts'
 import { lookUp } from '../changed-rows.ts'
 
 /** 'folder' lists the owners whose files have other columns than the table. */
@@ -24,8 +24,8 @@ export type OwnerList = 'folder' | 'unwritten' | 'due'
 export interface PendingOwner {
   readonly name: string
   /** The owner's key in the list. */
-  readonly place: ByteString
-  readonly folder: OwnerFolder | null
+  readonly cursor: ByteString
+  readonly folder: OwnerDirectory | null
   readonly counts: OwnerCounts
 }
 
@@ -37,31 +37,31 @@ export interface NextOwners {
 
 export interface OwnerSearch {
   readonly pin: PinnedState
-  readonly archive: Archive
+  readonly archive: ExportDirectory
   readonly list: OwnerList
   /** '' starts at the beginning. */
   readonly from: ByteString
-  readonly most: number
+  readonly limit: number
 }
 
 export function findOwners(search: OwnerSearch, done: Callback<NextOwners>): void {
-  const { pin, archive, list, from, most } = search
+  const { pin, archive, list, from, limit } = search
   const records = new OwnerRecords(archive.tableId)
   const range = records.range(list)
-  const places: ByteString[] = []
+  const listKeys: ByteString[] = []
   let next: ByteString | null = null
   pin.scan(
     { from: from === '' ? range.from : from, to: range.to, reverse: false },
     ({ key, value }) => {
-      if (list === 'folder' && (readFolder(value)?.first ?? 0) >= archive.first) return true
-      places.push(key)
-      if (places.length < most) return true
+      if (list === 'folder' && (readOwnerDirectory(value)?.first ?? 0) >= archive.first) return true
+      listKeys.push(key)
+      if (listKeys.length < limit) return true
       next = `${key}\0`
       return false
     },
     (error) => {
-      if (error !== null || places.length === 0) return done(error, { owners: [], next: null })
-      const names = places.map(ownerOfRecord)
+      if (error !== null || listKeys.length === 0) return done(error, { owners: [], next: null })
+      const names = listKeys.map(ownerOfRecord)
       const parts = names.map(ownerPart)
       const keys = [
         ...parts.map((part) => records.folder(part)),
@@ -69,10 +69,10 @@ export function findOwners(search: OwnerSearch, done: Callback<NextOwners>): voi
       ]
       lookUp(pin, keys, (failure, values) => {
         const owners = names.map((name, i) => {
-          const folder = readFolder(values[i] ?? null)
+          const folder = readOwnerDirectory(values[i] ?? null)
           return {
             name,
-            place: places[i] as ByteString,
+            cursor: listKeys[i] as ByteString,
             folder,
             counts: readCounts(values[names.length + i] ?? null),
           }

@@ -3,17 +3,21 @@
  * owner with more rows continues in the next batch.
  */
 
-import { ALL_LEFT, type FileFacts, type FilesLeft } from '../../../engine/tables/parquet/job-steps.ts'
-import { TablePlaces } from '../../../sql/rows/places.ts'
+import {
+  ALL_REMAIN,
+  type ExportFileInfo,
+  type RemainingFiles,
+} from '../../../engine/tables/parquet/job-steps.ts'
+import { TableKeyspace } from '../../../sql/rows/storage-keys.ts'
 import type { Callback } from '../../../storage/disk.ts'
-import type { PinnedState } from '../../../storage/store/types.ts'
-import { type FileLimits, readChangedRows } from '../changed-rows.ts'
+import type { PinnedState } from '../../../storage/lsm/types.ts'
+import { type ExportFileLimits, readChangedRows } from '../changed-rows.ts'
 import { type BatchChunk, RowBatch } from '../writer/row-batch.ts'
 import type { PendingOwner } from './next-owners.ts'
-import type { OwnersMoment } from './owners-flush.ts'
+import type { OwnersSnapshot } from './owners-flush.ts'
 
 /** A compaction: all of an owner's rows go into new files, and the old ones are removed afterward. */
-interface Rewriting extends FilesLeft {
+interface Rewrite extends RemainingFiles {
   /** The new files contain the rows up to this `_seq`. */
   readonly seq: number
   /** Deletions up to this `_seq` affect only the old files. */
@@ -31,7 +35,7 @@ export interface OwnerRead {
   readonly isAll: boolean
   /** The flush is finished with this owner. */
   readonly isDone: boolean
-  readonly rewriting: Rewriting | null
+  readonly rewriting: Rewrite | null
 }
 
 export interface OwnersRead {
@@ -40,25 +44,25 @@ export interface OwnersRead {
   readonly size: number
 }
 
-export interface OwnerReading {
+export interface OwnerReadRequest {
   readonly pin: PinnedState
-  readonly moment: OwnersMoment
+  readonly snapshot: OwnersSnapshot
   /** A flush need only write the changes that existed when it began. */
   readonly targetSeq: number
   readonly owners: readonly PendingOwner[]
 }
 
 export class OwnerReader {
-  readonly #limits: FileLimits
+  readonly #limits: ExportFileLimits
   /** The owner whose compaction is in progress. */
-  #unfinished: { readonly name: string; readonly rewriting: Rewriting } | null = null
+  #unfinished: { readonly name: string; readonly rewriting: Rewrite } | null = null
 
-  constructor({ fileLimits }: { readonly fileLimits: FileLimits }) {
+  constructor({ fileLimits }: { readonly fileLimits: ExportFileLimits }) {
     this.#limits = fileLimits
   }
 
   /** `done` gets a prefix of `owners`, with at least one of them. */
-  read({ pin, moment, targetSeq, owners }: OwnerReading, done: Callback<OwnersRead>): void {
+  read({ pin, snapshot, targetSeq, owners }: OwnerReadRequest, done: Callback<OwnersRead>): void {
     const { rows, bytes } = this.#limits
     const batch = new RowBatch()
     const found: OwnerRead[] = []
@@ -69,13 +73,13 @@ export class OwnerReader {
         if (owner === undefined || isFull) return done(null, { owners: found, size: batch.size })
         if (owner.counts.rows > 0) return readOne(owner)
         const nothing = { count: 0, chunks: [], isAll: true, isDone: true, rewriting: null }
-        found.push({ ...nothing, owner, seq: moment.seq })
+        found.push({ ...nothing, owner, seq: snapshot.seq })
       }
     }
     const readOne = (owner: PendingOwner): void => {
-      const rewriting = this.#rewritingOf(owner, moment)
+      const rewriting = this.#rewriteOf(owner, snapshot)
       const { seq: afterSeq, forgottenSeq } = rewriting ?? { seq: owner.folder?.seq ?? 0, forgottenSeq: 0 }
-      const places = TablePlaces.of(moment.table, owner.name)
+      const places = TableKeyspace.of(snapshot.table, owner.name)
       const { mark, count } = batch
       const options = { pin, places, batch, afterSeq, forgottenSeq, limits: this.#limits }
       readChangedRows(options, (error, { seq, isAll }) => {
@@ -84,7 +88,7 @@ export class OwnerReader {
           owner,
           count: batch.count - count,
           chunks: batch.since(mark),
-          seq: isAll ? moment.seq : seq,
+          seq: isAll ? snapshot.seq : seq,
           isAll,
           isDone: isAll || (rewriting === null && seq >= targetSeq),
           rewriting,
@@ -99,31 +103,31 @@ export class OwnerReader {
   /** Called when the owner's file is on a majority of the nodes. Returns the files that remain. */
   written(
     { owner, count, seq, isDone, rewriting }: OwnerRead,
-    file: FileFacts | null,
+    file: ExportFileInfo | null,
     number: number,
-  ): FilesLeft {
+  ): RemainingFiles {
     this.#unfinished = null
     if (owner.counts.rows === 0)
-      return owner.folder === null ? ALL_LEFT : { first: number, files: 0, rows: 0 }
-    if (rewriting === null) return ALL_LEFT
+      return owner.folder === null ? ALL_REMAIN : { first: number, files: 0, rows: 0 }
+    if (rewriting === null) return ALL_REMAIN
     const files = rewriting.files + (file === null ? 0 : 1)
     const now = { ...rewriting, files, rows: rewriting.rows + count, seq }
     if (isDone) return { first: now.first, files, rows: now.rows }
     this.#unfinished = { name: owner.name, rewriting: now }
-    return ALL_LEFT
+    return ALL_REMAIN
   }
 
   /**
    * Files are rewritten when their columns differ from the table's, when there are too many of them, or when they hold
    * too many superseded row versions.
    */
-  #rewritingOf({ name, folder, counts }: PendingOwner, { archive, file }: OwnersMoment): Rewriting | null {
+  #rewriteOf({ name, folder, counts }: PendingOwner, { archive, file }: OwnersSnapshot): Rewrite | null {
     if (this.#unfinished?.name === name) return this.#unfinished.rewriting
     if (folder === null) return null
     const { rows, files } = this.#limits
     const isSparse = folder.rows > 2 * counts.rows + rows
     const areMany = folder.files >= files + (2 * counts.rows) / rows
-    const isAnew = folder.first < archive.first || isSparse || areMany
-    return isAnew ? { first: file, files: 0, rows: 0, seq: 0, forgottenSeq: folder.seq } : null
+    const needsRewrite = folder.first < archive.first || isSparse || areMany
+    return needsRewrite ? { first: file, files: 0, rows: 0, seq: 0, forgottenSeq: folder.seq } : null
   }
 }

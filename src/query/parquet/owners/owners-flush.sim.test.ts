@@ -3,13 +3,18 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { parquetReadObjects } from 'hyparquet'
-import type { Job } from '../../../engine/tables/parquet/definitions.ts'
+import type { TableJob } from '../../../engine/tables/parquet/definitions.ts'
 import { must } from '../../../lib/assert.ts'
 import type { Value } from '../../../sql/types/value.ts'
+import {
+  exportFileBytes,
+  exportFilesIn,
+  STORAGE,
+  settleFlushes,
+} from '../../../testing/node-sim/export-files.ts'
 import type { Machine } from '../../../testing/node-sim/machine.ts'
 import { SmallCluster } from '../../../testing/node-sim/small-cluster.ts'
 import { runSql } from '../../../testing/node-sim/sql-client.ts'
-import { bytesIn, filesIn, STORAGE, settleFlushes } from '../../../testing/node-sim/table-folder.ts'
 
 const TABLE = 'app/notes'
 const USERS = ['Ann', 'bob', 'carla', 'dave', 'eve', 'root', 'x/../y']
@@ -47,8 +52,8 @@ class UserFiles {
     this.settle()
   }
 
-  get jobs(): readonly Job[] {
-    return must(this.cluster.leader.node, 'node').engine.tables.cold.jobs
+  get jobs(): readonly TableJob[] {
+    return must(this.cluster.leader.node, 'node').engine.tables.parquet.jobs
   }
 
   /** Waits until no job is running and every node has reconciled its directories. */
@@ -68,11 +73,11 @@ class UserFiles {
 }
 
 function pathsOf(machine: Machine, folder = TABLE): string[] {
-  return filesIn(machine, folder)
+  return exportFilesIn(machine, folder)
 }
 
 function bytesOf(machine: Machine, path: string): Buffer {
-  return bytesIn(machine, `${TABLE}/${path}`)
+  return exportFileBytes(machine, `${TABLE}/${path}`)
 }
 
 /** A machine's files and manifests, or the machine's name while a manifest does not match its files. */
@@ -308,7 +313,7 @@ describe('files of a USER table', () => {
     const { folders } = leader.sim.disk
     folders.makeFolder(`${STORAGE}${TABLE}/bob`)
     folders.create(`${STORAGE}${TABLE}/bob/batch-0.parquet`)
-    must(leader.node?.files, 'files').owners.lookAgain(`${TABLE}/bob`)
+    must(leader.node?.files, 'files').owners.markDirty(`${TABLE}/bob`)
     cluster.until('it to go', () => !folders.isFolder(`${STORAGE}${TABLE}/bob`))
     assert.deepEqual(pathsOf(leader), ['readme'])
   })

@@ -5,7 +5,12 @@
  * lists.
  */
 
-import { type Archive, type Job, ONLY_DUE, OUTDATED } from '../../../engine/tables/parquet/definitions.ts'
+import {
+  type ExportDirectory,
+  ONLY_DUE,
+  OUTDATED,
+  type TableJob,
+} from '../../../engine/tables/parquet/definitions.ts'
 import type { OwnerStep } from '../../../engine/tables/parquet/job-steps.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
 import { errorCode } from '../../../lib/coded-error.ts'
@@ -13,21 +18,21 @@ import type { PeerId } from '../../../protocol/members.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import type { JobHandle } from '../../../storage/jobs.ts'
 import type { FlushHost } from '../flush.ts'
-import { ownerFolder } from '../paths.ts'
+import { ownerDirectory } from '../paths.ts'
 import { findOwners, type NextOwners, type OwnerList } from './next-owners.ts'
 import { OwnerReader, type OwnersRead } from './owner-reader.ts'
 import { type WrittenOwner, writeOwners } from './write-owners.ts'
 
-const LOST_MAX = 5
+const LOST_PINS_MAX = 5
 /** After this many consecutive failures, including a whole batch, the cause is not specific to the owners. */
-const ALL_FAIL = 10
+const CONSECUTIVE_FAILURES_MAX = 10
 /** The most failures that one flush logs. The rest are only counted. */
-const TOLD_MAX = 5
+const LOGGED_MAX = 5
 
 /** The state of the table when a batch of owners is read. */
-export interface OwnersMoment {
+export interface OwnersSnapshot {
   readonly table: TableDefinition
-  readonly archive: Archive
+  readonly archive: ExportDirectory
   /** The file number that this batch uses. */
   readonly file: number
   readonly seq: number
@@ -43,7 +48,7 @@ export class OwnersFlush {
   /** The lists that remain to be read. The first one continues at `#cursor`. */
   #lists: readonly OwnerList[] = []
   #place: ByteString = ''
-  #lost = 0
+  #lostPins = 0
   #failures = 0
   /** The failures since the last file was written, and the latest reason. */
   #failuresInRow = 0
@@ -51,7 +56,7 @@ export class OwnersFlush {
   /** The nodes that have all files so far; null while there are no files. */
   #holders: readonly PeerId[] | null = null
   /** Directories with files that may never be committed. */
-  #open: readonly string[] = []
+  #uncommitted: readonly string[] = []
   #handle: JobHandle | null = null
   #isStopped = false
 
@@ -60,7 +65,7 @@ export class OwnersFlush {
     this.#host = host
     this.#number = number
     this.#done = () => {
-      this.#leave()
+      this.#markUncommitted()
       done()
     }
     this.#reader = new OwnerReader(host)
@@ -76,16 +81,16 @@ export class OwnersFlush {
     this.#isStopped = true
     this.#host.offers.withdraw()
     this.#handle?.cancel()
-    this.#leave()
+    this.#markUncommitted()
   }
 
-  #leave(): void {
-    for (const folder of this.#open) this.#host.lookAgain(folder)
+  #markUncommitted(): void {
+    for (const folder of this.#uncommitted) this.#host.markDirty(folder)
   }
 
   /** The job while this flush owns it; null once it was ended or taken over. */
-  get #job(): Job | null {
-    const job = this.#isStopped ? null : this.#host.tables.cold.job(this.#number)
+  get #job(): TableJob | null {
+    const job = this.#isStopped ? null : this.#host.tables.parquet.job(this.#number)
     return job?.state === 'running' && job.file >= 0 ? job : null
   }
 
@@ -96,59 +101,61 @@ export class OwnersFlush {
       if (typeof pin === 'string') return this.#done()
       const job = this.#job
       const table = tables.catalogue.tableById(job?.tableId ?? 0)
-      const archive = tables.cold.archiveOf(job?.tableId ?? 0)
+      const archive = tables.parquet.directoryOf(job?.tableId ?? 0)
       if (job === null || table === null || archive === null) {
         pin.release()
         return this.#done()
       }
-      const moment = { table, archive, file: job.file, seq: tables.lastSeq }
+      const snapshot = { table, archive, file: job.file, seq: tables.lastSeq }
       if (this.#target === null) {
-        this.#target = { seq: moment.seq, changes: tables.changesOf(table.id) }
+        this.#target = { seq: snapshot.seq, changes: tables.changesOf(table.id) }
         const list = job.changes === ONLY_DUE ? 'due' : 'unwritten'
         this.#lists = archive.changes === OUTDATED ? ['folder', list] : [list]
       }
       const { seq: targetSeq } = this.#target
       const [list = 'unwritten'] = this.#lists
       const most = fileLimits.owners
-      findOwners({ pin, archive, list, from: this.#place, most }, (error, found) => {
+      findOwners({ pin, archive, list, from: this.#place, limit: most }, (error, found) => {
         const end = (failure: Error | null, read: OwnersRead): void => {
           pin.release()
           // The pin may have been evicted because writes needed its memory.
-          if (errorCode(failure) === 'GONE' && ++this.#lost < LOST_MAX) this.#next()
-          else if (failure === null) this.#write(moment, found, read)
+          if (errorCode(failure) === 'GONE' && ++this.#lostPins < LOST_PINS_MAX) this.#next()
+          else if (failure === null) this.#write(snapshot, found, read)
           else this.#fail(failure.message)
         }
-        if (error === null) this.#reader.read({ pin, moment, targetSeq, owners: found.owners }, end)
+        if (error === null) this.#reader.read({ pin, snapshot, targetSeq, owners: found.owners }, end)
         else end(error, { owners: [], size: 0 })
       })
     })
   }
 
-  #write(moment: OwnersMoment, found: NextOwners, read: OwnersRead): void {
+  #write(snapshot: OwnersSnapshot, found: NextOwners, read: OwnersRead): void {
     const isCurrent = (): boolean => this.#job !== null
     const hold = (handle: JobHandle | null): void => {
       this.#handle = handle
     }
     const written = read.owners.filter(({ count }) => count > 0)
-    this.#open = written.map(({ owner }) => ownerFolder(moment.archive.folder, owner.name))
-    writeOwners(this.#host, { moment, read, isCurrent, hold }, (files, holders, error) => {
+    this.#uncommitted = written.map(({ owner }) => ownerDirectory(snapshot.archive.folder, owner.name))
+    writeOwners(this.#host, { snapshot, read, isCurrent, hold }, (files, holders, error) => {
       if (!isCurrent()) this.#done()
       else if (error !== null) this.#fail(error.message)
-      else this.#enter(moment, found, files, holders)
+      else this.#commit(snapshot, found, files, holders)
     })
   }
 
-  #enter(
-    moment: OwnersMoment,
+  #commit(
+    snapshot: OwnersSnapshot,
     found: NextOwners,
     written: readonly WrittenOwner[],
     holders: readonly PeerId[],
   ): void {
     const { submit, nameOf } = this.#host
-    const owners = written.filter((one) => this.#isWhole(moment, one)).map((one) => this.#stepOf(moment, one))
+    const owners = written
+      .filter((one) => this.#checkWritten(snapshot, one))
+      .map((one) => this.#stepOf(snapshot, one))
     if (holders.length > 0) this.#holders = holders.filter((peer) => this.#holders?.includes(peer) ?? true)
     const last = written.at(-1)
-    const isOver = this.#goOn(
+    const isOver = this.#advance(
       found,
       last?.read.isDone === false && last.failure === null ? written.length - 1 : written.length,
     )
@@ -157,35 +164,35 @@ export class OwnersFlush {
     const step = {
       kind: 'owners',
       job: this.#number,
-      file: moment.file,
+      file: snapshot.file,
       changes: isDone ? (this.#target?.changes ?? 0) : -1,
       holders: (this.#holders ?? []).map(nameOf).sort(),
       owners,
     } as const
-    submit(step, (isEntered) => {
-      if (isEntered) this.#open = []
-      if (!isEntered || isDone) this.#done()
+    submit(step, (isCommitted) => {
+      if (isCommitted) this.#uncommitted = []
+      if (!isCommitted || isDone) this.#done()
       else if (isOver) this.#fail('')
-      else if (this.#failuresInRow >= ALL_FAIL && hasNone) this.#fail(this.#lastFailure)
+      else if (this.#failuresInRow >= CONSECUTIVE_FAILURES_MAX && hasNone) this.#fail(this.#lastFailure)
       else this.#next()
     })
   }
 
   /** An owner whose file failed stays in the list, so the next flush tries again. */
-  #isWhole({ table, archive }: OwnersMoment, { read, file, failure }: WrittenOwner): boolean {
+  #checkWritten({ table, archive }: OwnersSnapshot, { read, file, failure }: WrittenOwner): boolean {
     if (file !== null) this.#failuresInRow = 0
     if (failure === null) return true
     this.#failuresInRow++
     this.#lastFailure = failure
-    this.#host.lookAgain(ownerFolder(archive.folder, read.owner.name))
-    if (++this.#failures <= TOLD_MAX) {
+    this.#host.markDirty(ownerDirectory(archive.folder, read.owner.name))
+    if (++this.#failures <= LOGGED_MAX) {
       const fields = { table: `${table.namespace}.${table.name}`, user: read.owner.name, error: failure }
       this.#host.logger.warn('Files of a user could not be written', fields)
     }
     return false
   }
 
-  #stepOf({ file: number }: OwnersMoment, { read, file }: WrittenOwner): OwnerStep {
+  #stepOf({ file: number }: OwnersSnapshot, { read, file }: WrittenOwner): OwnerStep {
     const { owner, seq, isAll } = read
     const { name, folder, counts } = owner
     const left = this.#reader.written(read, file, number)
@@ -193,9 +200,9 @@ export class OwnersFlush {
   }
 
   /** Moves the cursor past the first `count` owners. Returns true if none remain. */
-  #goOn({ owners, next }: NextOwners, count: number): boolean {
+  #advance({ owners, next }: NextOwners, count: number): boolean {
     const last = owners[count - 1]
-    if (last !== undefined) this.#place = `${last.place}\0`
+    if (last !== undefined) this.#place = `${last.cursor}\0`
     // The rest did not fit into the batch, or have more rows than one file holds.
     if (count < owners.length) return false
     if (next !== null) {

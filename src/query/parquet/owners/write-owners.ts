@@ -1,22 +1,22 @@
 /** Writes the files of a batch of owners and replicates them to a majority. Owners fail independently. */
 
-import type { FileFacts } from '../../../engine/tables/parquet/job-steps.ts'
+import type { ExportFileInfo } from '../../../engine/tables/parquet/job-steps.ts'
 import type { PeerId } from '../../../protocol/members.ts'
 import type { Callback } from '../../../storage/disk.ts'
 import type { JobHandle } from '../../../storage/jobs.ts'
-import { inTurn, steps } from '../../../storage/steps.ts'
-import { placeName } from '../file-frames.ts'
+import { eachInSeries, steps } from '../../../storage/steps.ts'
+import { fileKey } from '../file-frames.ts'
 import type { FlushHost } from '../flush.ts'
-import { fileName, ownerFolder } from '../paths.ts'
+import { fileName, ownerDirectory } from '../paths.ts'
 import { type EachWritten, WRITE_EACH_JOB, type WriteEachSpec } from '../writer/write-spec.ts'
 import type { OwnerRead, OwnersRead } from './owner-reader.ts'
-import type { OwnersMoment } from './owners-flush.ts'
+import type { OwnersSnapshot } from './owners-flush.ts'
 
 /** The disk overhead of a small file, in addition to its rows. */
 const FILE_BYTES = 4_096
 
-export interface OwnersWriting {
-  readonly moment: OwnersMoment
+export interface OwnersWriteRequest {
+  readonly snapshot: OwnersSnapshot
   readonly read: OwnersRead
   /** Returns false once the flush has been stopped. */
   readonly isCurrent: () => boolean
@@ -27,47 +27,54 @@ export interface OwnersWriting {
 export interface WrittenOwner {
   readonly read: OwnerRead
   /** Null if the owner had no rows to write, or writing failed. */
-  readonly file: FileFacts | null
+  readonly file: ExportFileInfo | null
   /** The reason why the file could not be written. */
   readonly failure: string | null
 }
 
-interface Target extends WrittenOwner {
+interface OwnerFile extends WrittenOwner {
   readonly folder: string
   /** The local path. */
   path: string
-  file: FileFacts | null
+  file: ExportFileInfo | null
   failure: string | null
 }
 
 /** `holders` have all files. An error affects the whole batch, such as a full disk. */
 export function writeOwners(
   host: FlushHost,
-  writing: OwnersWriting,
+  writing: OwnersWriteRequest,
   done: (written: readonly WrittenOwner[], holders: readonly PeerId[], error: Error | null) => void,
 ): void {
-  const { archive } = writing.moment
-  const targets = writing.read.owners.map((read): Target => {
-    const folder = ownerFolder(archive.folder, read.owner.name)
+  const { archive } = writing.snapshot
+  const targets = writing.read.owners.map((read): OwnerFile => {
+    const folder = ownerDirectory(archive.folder, read.owner.name)
     return { read, folder, path: '', file: null, failure: null }
   })
-  const wanted = targets.filter(({ read }) => read.count > 0)
+  const nonEmpty = targets.filter(({ read }) => read.count > 0)
   let holders: readonly PeerId[] = []
-  const spread = (next: Callback): void =>
-    offer(host, writing, wanted, (all) => {
+  const replicate = (next: Callback): void =>
+    offer(host, writing, nonEmpty, (all) => {
       holders = all
       next(null)
     })
-  const all = [makeFolders, writeFiles].map((step) => (next: Callback) => step(host, writing, wanted, next))
-  steps(wanted.length === 0 ? [] : [...all, spread], (error) => done(targets, holders, error))
+  const all = [makeDirectories, writeFiles].map(
+    (step) => (next: Callback) => step(host, writing, nonEmpty, next),
+  )
+  steps(nonEmpty.length === 0 ? [] : [...all, replicate], (error) => done(targets, holders, error))
 }
 
-function makeFolders({ root }: FlushHost, writing: OwnersWriting, targets: Target[], done: Callback): void {
-  const { moment, read, isCurrent } = writing
-  const make = (target: Target, next: Callback): void => {
+function makeDirectories(
+  { root }: FlushHost,
+  writing: OwnersWriteRequest,
+  targets: OwnerFile[],
+  done: Callback,
+): void {
+  const { snapshot, read, isCurrent } = writing
+  const make = (target: OwnerFile, next: Callback): void => {
     if (!isCurrent()) return next(null)
     root.folder(target.folder, (error, path) => {
-      target.path = `${path}/${fileName(moment.file)}`
+      target.path = `${path}/${fileName(snapshot.file)}`
       target.failure = error?.message ?? null
       next(null)
     })
@@ -75,25 +82,30 @@ function makeFolders({ root }: FlushHost, writing: OwnersWriting, targets: Targe
   steps(
     [
       (next) => root.folder('', (error) => next(error)),
-      (next) => root.room(read.size + targets.length * FILE_BYTES, next),
-      (next) => inTurn(targets, make, next),
+      (next) => root.checkFreeSpace(read.size + targets.length * FILE_BYTES, next),
+      (next) => eachInSeries(targets, make, next),
     ],
     done,
   )
 }
 
-function writeFiles(host: FlushHost, writing: OwnersWriting, targets: Target[], done: Callback): void {
-  const { table, file: number } = writing.moment
-  const whole = targets.filter(({ failure }) => failure === null)
-  if (!writing.isCurrent() || whole.length === 0) return done(null)
-  const files = whole.map(({ path, read: { chunks } }) => ({ path, chunks }))
+function writeFiles(
+  host: FlushHost,
+  writing: OwnersWriteRequest,
+  targets: OwnerFile[],
+  done: Callback,
+): void {
+  const { table, file: number } = writing.snapshot
+  const healthy = targets.filter(({ failure }) => failure === null)
+  if (!writing.isCurrent() || healthy.length === 0) return done(null)
+  const files = healthy.map(({ path, read: { chunks } }) => ({ path, chunks }))
   const spec: WriteEachSpec = { kind: WRITE_EACH_JOB, table, files }
   const handle = host.jobs.run(spec, (error, outcomes) => {
     writing.hold(null)
     if (error !== null) return done(error)
     const facts = { number, schemaVersion: table.version, createdMs: Math.floor(host.stampMs()) }
     for (const [i, outcome] of (outcomes as readonly EachWritten[]).entries()) {
-      const target = whole[i] as Target
+      const target = healthy[i] as OwnerFile
       if ('failure' in outcome) target.failure = outcome.failure
       else target.file = { ...outcome, ...facts }
     }
@@ -104,15 +116,15 @@ function writeFiles(host: FlushHost, writing: OwnersWriting, targets: Target[], 
 
 function offer(
   { offers, clock }: FlushHost,
-  { moment, isCurrent }: OwnersWriting,
-  targets: Target[],
+  { snapshot, isCurrent }: OwnersWriteRequest,
+  targets: OwnerFile[],
   done: (holders: readonly PeerId[]) => void,
 ): void {
   const offered = targets.flatMap(({ folder, file }) => (file === null ? [] : [{ folder, file }]))
   if (!isCurrent() || offered.length === 0) return done([])
   offers.offer(offered, clock.monotonicMs(), (holders, error, missing) => {
     for (const target of targets) {
-      if (!missing.has(placeName({ folder: target.folder, number: moment.file }))) continue
+      if (!missing.has(fileKey({ folder: target.folder, number: snapshot.file }))) continue
       target.file = null
       target.failure = error?.message ?? ''
     }

@@ -30,12 +30,12 @@ const COLUMNS: readonly ResultColumn[] = (
 }))
 
 export const checkStorage: SchemaRunner<'check storage'> = (host, call, { storage: name, at }, done) => {
-  const storage = host.group.state.tables.cold.storage(name)
+  const storage = host.group.state.tables.parquet.storage(name)
   if (storage === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name], at)
   const { root } = filesOf(host)
   const { clock } = host
   const startedMs = clock.monotonicMs()
-  root.tryFolder(storage.folder, ({ can, space, error }) => {
+  root.probeDirectory(storage.folder, ({ can, space, error }) => {
     const { written, read, listed, removed } = can
     const all = [written, read, listed, removed]
     const status = all.every(Boolean) ? 'healthy' : all.some(Boolean) ? 'degraded' : 'unreachable'

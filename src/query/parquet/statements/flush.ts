@@ -7,8 +7,8 @@ import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { StatementSyntax } from '../../../sql/parser/syntax.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import type { StatementCall } from '../../host.ts'
-import { errorOf, type SchemaRunner, submit, told } from '../../schema/runner.ts'
-import { flushCommand } from '../flusher.ts'
+import { errorOf, messageResult, type SchemaRunner, submit } from '../../schema/runner.ts'
+import { flushCommand } from '../export-job.ts'
 
 type FlushSyntax = Extract<StatementSyntax, { readonly kind: 'flush' }>
 
@@ -25,13 +25,13 @@ export const flush: SchemaRunner<'flush'> = (host, call, statement, done) => {
     const ids = jobs.map((number) => jobId({ kind: 'flush', number }))
     const [only] = tables
     const isOne = table !== null && only !== undefined
-    const place = isOne
+    const scope = isOne
       ? ` for table '${only.namespace}.${only.name}'`
       : namespace && ` in namespace '${namespace}'`
     const started = `${isOld ? 'Flush' : 'Storage flush'} started`
-    if (ids.length === 0) done(told(`Storage flush skipped: no pending writes${place}`))
-    else if (isOne) done(told(`${started}${place}. Job ID: ${ids[0]}`))
-    else done(told(`${started} for ${ids.length} table(s)${place}. Job IDs: [${ids.join(', ')}]`))
+    if (ids.length === 0) done(messageResult(`Storage flush skipped: no pending writes${scope}`))
+    else if (isOne) done(messageResult(`${started}${scope}. Job ID: ${ids[0]}`))
+    else done(messageResult(`${started} for ${ids.length} table(s)${scope}. Job IDs: [${ids.join(', ')}]`))
   })
 }
 
@@ -44,9 +44,9 @@ function tablesOf(call: StatementCall, { table, namespace, at }: FlushSyntax): r
     const all = namespace === '' ? catalogue.tables : catalogue.tablesOf(namespace)
     return all.filter(({ kind }) => kind !== 'stream')
   }
-  const wanted = table.namespace === '' ? call.namespace : table.namespace
-  const found = catalogue.table(wanted, table.name)
-  if (found === null) throw new SqlFailure('TABLE_NOT_FOUND', [wanted, table.name], at)
+  const tableNamespace = table.namespace === '' ? call.namespace : table.namespace
+  const found = catalogue.table(tableNamespace, table.name)
+  if (found === null) throw new SqlFailure('TABLE_NOT_FOUND', [tableNamespace, table.name], at)
   if (found.kind === 'system') throw new SqlFailure('CANNOT_FLUSH', [`${found.namespace}.${found.name}`], at)
   if (found.kind === 'stream') {
     throw new SqlFailure('NO_FILES', [`${found.namespace}.${found.name}`, found.kind.toUpperCase()], at)
@@ -56,7 +56,7 @@ function tablesOf(call: StatementCall, { table, namespace, at }: FlushSyntax): r
 
 /** KILL JOB 'id'. Files that the job has written but not committed are removed. */
 export const killJob: SchemaRunner<'kill job'> = (host, call, { job: id, at }, done) => {
-  const job = host.group.state.tables.cold.job(jobNumber(id))
+  const job = host.group.state.tables.parquet.job(jobNumber(id))
   if (job === null || jobId(job) !== id) throw new SqlFailure('JOB_NOT_FOUND', [id], at)
   if (!isUnfinished(job)) throw new SqlFailure('JOB_OVER', [id, job.state], at)
   if (job.kind === 'cleanup') throw new SqlFailure('CLEANUP_STAYS', [id], at)
@@ -68,7 +68,7 @@ export const killJob: SchemaRunner<'kill job'> = (host, call, { job: id, at }, d
     message: `Killed by ${call.actor.user}`,
   } as const
   const command = { spec: internalCommands.stepJob, database: 0, args: [encodeStep(step)] }
-  submit(host, call, command, told(`Job ${id} killed: cancelled`), done)
+  submit(host, call, command, messageResult(`Job ${id} killed: cancelled`), done)
 }
 
 /** Decodes the reply of `beginFlushes`, a string of u64. */

@@ -1,14 +1,14 @@
 /** CREATE, ALTER and DROP STORAGE. A storage is a directory under the storage root of each node. */
 import { internalCommands } from '../../../engine/commands/command-table.ts'
-import { LOCAL_STORAGE, SHARED_TEMPLATE, USER_TEMPLATE } from '../../../engine/tables/parquet/cold-files.ts'
 import { encodeStorageChange, type StorageChange, tablesIn } from '../../../engine/tables/parquet/commands.ts'
 import type { StorageDefinition } from '../../../engine/tables/parquet/definitions.ts'
+import { LOCAL_STORAGE, SHARED_TEMPLATE, USER_TEMPLATE } from '../../../engine/tables/parquet/export-state.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { OptionSyntax, StatementSyntax } from '../../../sql/parser/syntax.ts'
 import type { QueryHost, StatementCall, StatementOutcome } from '../../host.ts'
-import { confirm, type SchemaRunner, submit, told } from '../../schema/runner.ts'
-import { below, folderProblem, templateProblem } from '../paths.ts'
+import { confirmSchema, messageResult, type SchemaRunner, submit } from '../../schema/runner.ts'
+import { directoryProblem, relativeTo, templateProblem } from '../paths.ts'
 import { filesOf } from './node-files.ts'
 
 type Done = (outcome: StatementOutcome) => void
@@ -16,7 +16,8 @@ type StorageSyntax = Extract<StatementSyntax, { readonly kind: 'create storage' 
 
 const NAME = /^[A-Za-z0-9_-]{1,64}$/
 const TEXT_MAX = 1_000
-const FOLDERS_ONLY = 'a storage is a folder of the nodes: TYPE filesystem, with a PATH below --storage-root'
+const FILESYSTEM_ONLY =
+  'a storage is a folder of the nodes: TYPE filesystem, with a PATH below --storage-root'
 
 export function createStorage(
   host: QueryHost,
@@ -25,10 +26,10 @@ export function createStorage(
   done: Done,
 ): void {
   const { name, ifNotExists, options, at } = statement
-  const { cold } = host.group.state.tables
-  const created = told(`Storage '${name.text}' created successfully`)
-  if (cold.storage(name.text) !== null) {
-    if (ifNotExists) return confirm(host, call, () => cold.storage(name.text), created, done)
+  const { parquet } = host.group.state.tables
+  const created = messageResult(`Storage '${name.text}' created successfully`)
+  if (parquet.storage(name.text) !== null) {
+    if (ifNotExists) return confirmSchema(host, call, () => parquet.storage(name.text), created, done)
     throw new SqlFailure('STORAGE_EXISTS', [name.text], name.at)
   }
   if (!NAME.test(name.text)) {
@@ -38,14 +39,14 @@ export function createStorage(
       name.at,
     )
   }
-  if (cold.storages.length >= limits.storages)
+  if (parquet.storages.length >= limits.storages)
     throw new SqlFailure('TOO_MANY_STORAGES', [`${limits.storages}`], at)
-  const nothing = { title: name.text, description: '', folder: '', createdMs: 0, updatedMs: 0 }
+  const defaults = { title: name.text, description: '', folder: '', createdMs: 0, updatedMs: 0 }
   const templates = { sharedTemplate: SHARED_TEMPLATE, userTemplate: USER_TEMPLATE }
-  const first = { ...nothing, ...templates, name: name.text.toLowerCase() }
+  const first = { ...defaults, ...templates, name: name.text.toLowerCase() }
   const { root } = filesOf(host)
-  const storage = options.reduce((made, option) => changed(made, option, root.path), first)
-  if (!options.some((option) => isFolder(option.name))) {
+  const storage = options.reduce((made, option) => withOption(made, option, root.path), first)
+  if (!options.some((option) => isPathOption(option.name))) {
     throw new SqlFailure('INVALID_STORAGE', [name.text, "PATH '…' is missing"], at)
   }
   // The storage is accepted only if its directory can be created.
@@ -62,23 +63,29 @@ export function alterStorage(
   { name, options }: StorageSyntax,
   done: Done,
 ): void {
-  const before = host.group.state.tables.cold.storage(name.text)
+  const before = host.group.state.tables.parquet.storage(name.text)
   if (before === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
-  const moved = options.find((option) => isFolder(option.name))
+  const moved = options.find((option) => isPathOption(option.name))
   if (moved !== undefined) {
     throw new SqlFailure('INVALID_STORAGE', [name.text, 'its folder cannot be changed'], moved.at)
   }
-  const storage = options.reduce((made, option) => changed(made, option, ''), before)
-  const altered = told(`Storage '${name.text}' altered successfully`)
+  const storage = options.reduce((made, option) => withOption(made, option, ''), before)
+  const altered = messageResult(`Storage '${name.text}' altered successfully`)
   change(host, call, { storage, isRemoved: false, replacedMs: before.updatedMs }, altered, done)
 }
 
 export const dropStorage: SchemaRunner<'drop storage'> = (host, call, { name, ifExists }, done) => {
-  const storage = host.group.state.tables.cold.storage(name.text)
+  const storage = host.group.state.tables.parquet.storage(name.text)
   if (storage === null) {
-    const missing = told(`Storage '${name.text}' does not exist`)
+    const missing = messageResult(`Storage '${name.text}' does not exist`)
     if (ifExists)
-      return confirm(host, call, () => host.group.state.tables.cold.storage(name.text), missing, done)
+      return confirmSchema(
+        host,
+        call,
+        () => host.group.state.tables.parquet.storage(name.text),
+        missing,
+        done,
+      )
     throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
   }
   if (storage.name === LOCAL_STORAGE) {
@@ -86,7 +93,7 @@ export const dropStorage: SchemaRunner<'drop storage'> = (host, call, { name, if
   }
   const tables = tablesIn(host.group.state.tables.catalogue, storage.name)
   if (tables > 0) throw new SqlFailure('STORAGE_IN_USE', [storage.name, `${tables}`], name.at)
-  const dropped = told(`Storage '${name.text}' dropped successfully`)
+  const dropped = messageResult(`Storage '${name.text}' dropped successfully`)
   change(host, call, { storage, isRemoved: true, replacedMs: storage.updatedMs }, dropped, done)
 }
 
@@ -101,12 +108,12 @@ function change(
   submit(host, call, command, outcome, done)
 }
 
-function isFolder(option: string): boolean {
+function isPathOption(option: string): boolean {
   return option === 'path' || option === 'base_directory'
 }
 
 /** Absolute paths must begin with `root`. */
-function changed(
+function withOption(
   storage: StorageDefinition,
   { name, value, at }: OptionSyntax,
   root: string,
@@ -118,11 +125,12 @@ function changed(
   switch (name) {
     case 'type':
       if (value.toLowerCase() === 'filesystem') return storage
-      throw new SqlFailure('NOT_SUPPORTED', [`a storage of type '${value}'`, FOLDERS_ONLY], at)
+      throw new SqlFailure('NOT_SUPPORTED', [`a storage of type '${value}'`, FILESYSTEM_ONLY], at)
     case 'path':
     case 'base_directory': {
-      const folder = below(root, value) ?? fail(`'${value}' does not lie below the storage root, ${root}`)
-      const problem = folderProblem(folder)
+      const folder =
+        relativeTo(root, value) ?? fail(`'${value}' does not lie below the storage root, ${root}`)
+      const problem = directoryProblem(folder)
       return problem === null ? { ...storage, folder } : fail(`'${value}' is no path for it: ${problem}`)
     }
     case 'name':
@@ -143,7 +151,7 @@ function changed(
     case 'region':
     case 'credentials':
     case 'config':
-      throw new SqlFailure('NOT_SUPPORTED', [`${name.toUpperCase()} of a storage`, FOLDERS_ONLY], at)
+      throw new SqlFailure('NOT_SUPPORTED', [`${name.toUpperCase()} of a storage`, FILESYSTEM_ONLY], at)
     default:
       return fail(`there is no option ${name.toUpperCase()}`)
   }

@@ -28,7 +28,11 @@ export function columnStats(groups: readonly RowGroup[], columns: readonly FileC
       if (found?.max_value !== undefined && (max === undefined || isBelow(max, found.max_value)))
         max = found.max_value
     }
-    stats[id] = { min: isScaled ? null : shown(min), max: isScaled ? null : shown(max), null_count: nulls }
+    stats[id] = {
+      min: isScaled ? null : toJsonValue(min),
+      max: isScaled ? null : toJsonValue(max),
+      null_count: nulls,
+    }
   }
   return JSON.stringify(stats)
 }
@@ -40,7 +44,7 @@ function isBelow(a: unknown, b: unknown): boolean {
   return (a as number) < (b as number)
 }
 
-function shown(value: unknown): ColumnStats['min'] {
+function toJsonValue(value: unknown): ColumnStats['min'] {
   if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : String(value)
   if (typeof value === 'string') return value.length <= TEXT_MAX ? value : null
   return typeof value === 'number' || typeof value === 'boolean' ? value : null

@@ -7,7 +7,7 @@ import type { SchemaElement } from 'hyparquet'
 import {
   type ColumnDefinition,
   DELETED_COLUMN,
-  livingColumns,
+  liveColumns,
   SEQ_COLUMN,
   type TableDefinition,
 } from '../../../sql/schema/definition.ts'
@@ -44,7 +44,7 @@ export interface FileColumn {
 }
 
 export function columnsOf(table: TableDefinition): readonly FileColumn[] {
-  const own = livingColumns(table)
+  const own = liveColumns(table)
   const columns = table.primaryKey.length === 0 ? [KEY_ROW, ...own] : own
   return [
     ...columns.map((column) => columnOf(column, keyAt(table, column.id))),
@@ -62,21 +62,21 @@ function keyAt({ primaryKey }: TableDefinition, id: number): number {
   return id === ROW_COLUMN ? 0 : primaryKey.indexOf(id)
 }
 
-function columnOf({ id, name, type }: ColumnDefinition, place: number): FileColumn {
-  const { elements, physical } = formOf(type)
-  const repetition_type = place >= 0 ? 'REQUIRED' : 'OPTIONAL'
+function columnOf({ id, name, type }: ColumnDefinition, keyIndex: number): FileColumn {
+  const { elements, physical } = physicalTypeOf(type)
+  const repetition_type = keyIndex >= 0 ? 'REQUIRED' : 'OPTIONAL'
   const [first, ...others] = elements
   return {
     id,
     name,
-    keyAt: place,
+    keyAt: keyIndex,
     elements: [{ name, field_id: id, repetition_type, ...first }, ...others],
     physical: (value) => (value === null ? null : physical(value)),
   }
 }
 
 function system(id: number, name: string, type: SqlType): FileColumn {
-  const { elements, physical } = formOf(type)
+  const { elements, physical } = physicalTypeOf(type)
   return {
     id,
     name,
@@ -86,7 +86,7 @@ function system(id: number, name: string, type: SqlType): FileColumn {
   }
 }
 
-interface Form {
+interface PhysicalType {
   /** The first element lacks the column's name, id and repetition type. */
   readonly elements: readonly [Omit<SchemaElement, 'name'>, ...SchemaElement[]]
   readonly physical: (value: NonNullable<Value>) => PhysicalValue
@@ -94,9 +94,9 @@ interface Form {
 
 const same = (value: NonNullable<Value>): PhysicalValue => value as PhysicalValue
 const wide = (value: NonNullable<Value>): PhysicalValue => BigInt(value as Integer)
-const TEXT: Form = { elements: [{ type: 'BYTE_ARRAY', converted_type: 'UTF8' }], physical: same }
+const TEXT: PhysicalType = { elements: [{ type: 'BYTE_ARRAY', converted_type: 'UTF8' }], physical: same }
 
-function formOf(type: SqlType): Form {
+function physicalTypeOf(type: SqlType): PhysicalType {
   switch (type.kind) {
     case 'boolean':
       return { elements: [{ type: 'BOOLEAN' }], physical: same }
@@ -111,7 +111,7 @@ function formOf(type: SqlType): Form {
     case 'double':
       return { elements: [{ type: 'DOUBLE' }], physical: same }
     case 'decimal':
-      return decimalForm(type)
+      return decimalType(type)
     case 'bytes':
       return { elements: [{ type: 'BYTE_ARRAY' }], physical: same }
     case 'timestamp':
@@ -152,7 +152,7 @@ function formOf(type: SqlType): Form {
 }
 
 /** Uses the smallest physical type that holds the precision. */
-function decimalForm({ precision, scale }: SqlType & { kind: 'decimal' }): Form {
+function decimalType({ precision, scale }: SqlType & { kind: 'decimal' }): PhysicalType {
   const element = { converted_type: 'DECIMAL', precision, scale } as const
   const physical = (value: NonNullable<Value>): PhysicalValue => (value as Decimal).units
   if (precision <= 9) return { elements: [{ type: 'INT32', ...element }], physical }

@@ -31,8 +31,8 @@ export function checkGroup(
   const tree = parquetSchema({ schema })
   for (const [i, { name }] of columns.entries()) {
     const found = readValues(group, tree, name, bytes, offset)
-    const wanted = values[i] as readonly PhysicalValue[]
-    if (found.length !== wanted.length || wanted.some((value, row) => !isSame(value, found[row])))
+    const expected = values[i] as readonly PhysicalValue[]
+    if (found.length !== expected.length || expected.some((value, row) => !isSame(value, found[row])))
       throw damaged(path, `column ${name}`)
   }
 }
@@ -92,19 +92,20 @@ function valuesOf(page: DecodedArray): unknown[] {
 }
 
 /** The reader wraps an optional column's list in another list, which is empty for NULL. */
-function isSame(wanted: PhysicalValue, found: unknown): boolean {
-  if (wanted === null)
+function isSame(expected: PhysicalValue, found: unknown): boolean {
+  if (expected === null)
     return found === null || found === undefined || (Array.isArray(found) && found.length === 0)
-  if (typeof wanted === 'string') return isSame(Buffer.from(wanted), found)
-  if (wanted instanceof Uint8Array) return found instanceof Uint8Array && Buffer.compare(wanted, found) === 0
-  if (typeof wanted === 'object') {
+  if (typeof expected === 'string') return isSame(Buffer.from(expected), found)
+  if (expected instanceof Uint8Array)
+    return found instanceof Uint8Array && Buffer.compare(expected, found) === 0
+  if (typeof expected === 'object') {
     const lists = found as readonly unknown[]
     const list = Array.isArray(lists[0]) ? lists[0] : lists
-    return list.length === wanted.length && wanted.every((value, i) => isSame(value, list[i]))
+    return list.length === expected.length && expected.every((value, i) => isSame(value, list[i]))
   }
-  if (found instanceof Uint8Array) return typeof wanted === 'bigint' && wideInteger(found) === wanted
-  if (typeof wanted === 'bigint') return found === wanted || BigInt(found as number) === wanted
-  return Object.is(wanted, found)
+  if (found instanceof Uint8Array) return typeof expected === 'bigint' && wideInteger(found) === expected
+  if (typeof expected === 'bigint') return found === expected || BigInt(found as number) === expected
+  return Object.is(expected, found)
 }
 
 /** Big-endian, signed. */

@@ -63,8 +63,8 @@ export class RowBatch {
 
   #grow(size: number): void {
     if (this.#memory !== null) this.#full.push({ memory: this.#memory, from: 0, to: this.#used })
-    const wanted = Math.min(CHUNK_BYTES_MAX, Math.max(FIRST_BYTES, 2 * this.#bytes.length))
-    this.#memory = new SharedArrayBuffer(Math.max(size, wanted))
+    const capacity = Math.min(CHUNK_BYTES_MAX, Math.max(FIRST_BYTES, 2 * this.#bytes.length))
+    this.#memory = new SharedArrayBuffer(Math.max(size, capacity))
     this.#bytes = Buffer.from(this.#memory)
     this.#used = 0
   }

@@ -7,11 +7,11 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
 import { SeededRandom } from '../../../lib/random.ts'
-import { encodeDeletion } from '../../../sql/rows/changes.ts'
-import { encodeKey } from '../../../sql/rows/keys.ts'
+import { encodeTombstone } from '../../../sql/rows/changes.ts'
+import { encodeKey } from '../../../sql/rows/key-codec.ts'
 import { keyTypesOf } from '../../../sql/rows/layout.ts'
-import { TablePlaces } from '../../../sql/rows/places.ts'
 import { encodeRow } from '../../../sql/rows/row-codec.ts'
+import { TableKeyspace } from '../../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { Value } from '../../../sql/types/value.ts'
@@ -28,7 +28,7 @@ import { WRITE_EACH_JOB, WRITE_JOB, type WrittenFile } from './write-spec.ts'
 function addRow(batch: RowBatch, table: TableDefinition, values: readonly Value[], seq: number): void {
   const key = encodeKey(keyTypesOf(table), [values[0] as Value])
   const bytes = encodeRow(table, (id) => values[id - 1] as Value, seq, seq)
-  batch.add(TablePlaces.of(table, '').row(key), bytes)
+  batch.add(TableKeyspace.of(table, '').row(key), bytes)
 }
 
 function write(
@@ -175,7 +175,7 @@ describe('a Parquet file', () => {
       columns.map(([, , value]) => value),
       7,
     )
-    batch.add(TablePlaces.of(table, '').deleted(encodeKey(keyTypesOf(table), [2])), encodeDeletion(8, 3))
+    batch.add(TableKeyspace.of(table, '').deleted(encodeKey(keyTypesOf(table), [2])), encodeTombstone(8, 3))
     const disk = new SimDisk(new SimWorld(1), 'd')
     write(table, batch, disk)
     const folder = mkdtempSync(join(tmpdir(), 'kvorum-parquet-'))

@@ -7,14 +7,14 @@ import { ByteWriter, ParquetWriter } from 'hyparquet-writer'
 import type { ByteString } from '../../../lib/bytes.ts'
 import { errorCode, isBug } from '../../../lib/coded-error.ts'
 import { crc32 } from '../../../lib/crc32.ts'
-import { readDeletion } from '../../../sql/rows/changes.ts'
-import { decodeKey } from '../../../sql/rows/keys.ts'
+import { readTombstone } from '../../../sql/rows/changes.ts'
+import { decodeKey } from '../../../sql/rows/key-codec.ts'
 import { keyTypesOf } from '../../../sql/rows/layout.ts'
-import { kindAt, kinds, ownPart } from '../../../sql/rows/places.ts'
 import { StoredRow } from '../../../sql/rows/row-codec.ts'
+import { keySuffix, kindAt, kinds } from '../../../sql/rows/storage-keys.ts'
 import { DELETED_COLUMN, SEQ_COLUMN, type TableDefinition } from '../../../sql/schema/definition.ts'
 import { extentOf, type Value } from '../../../sql/types/value.ts'
-import { folderOf } from '../../../storage/atomic-file.ts'
+import { directoryOf } from '../../../storage/atomic-file.ts'
 import type { JobDisk, JobFile } from '../../../storage/disk.ts'
 import type { JobCatalog, JobGenerator } from '../../../storage/jobs.ts'
 import { columnStats } from './column-stats.ts'
@@ -23,7 +23,7 @@ import { checkFile, checkGroup } from './read-back.ts'
 import { type BatchChunk, rowsOf } from './row-batch.ts'
 import {
   type EachWritten,
-  UNFINISHED,
+  TEMP_SUFFIX,
   WRITE_EACH_JOB,
   WRITE_JOB,
   type WriteEachSpec,
@@ -39,11 +39,11 @@ const GROUP_BYTES = 4 * 1024 * 1024
 const STATS_LENGTH_MAX = 8 * 1024 * 1024
 
 /** Rows column by column, in the order of the file's columns. */
-export type Group = readonly PhysicalValue[][]
+export type RowGroupValues = readonly PhysicalValue[][]
 
 function* writeFile(spec: WriteSpec, disk: JobDisk): JobGenerator<WrittenFile> {
   const { path } = spec
-  const unfinished = `${path}${UNFINISHED}`
+  const unfinished = `${path}${TEMP_SUFFIX}`
   removeIfPresent(disk, unfinished)
   const file = disk.open(unfinished, 'create')
   let written: WrittenFile
@@ -53,7 +53,7 @@ function* writeFile(spec: WriteSpec, disk: JobDisk): JobGenerator<WrittenFile> {
     file.close()
   }
   disk.rename(unfinished, path)
-  disk.syncFolder(folderOf(path))
+  disk.syncFolder(directoryOf(path))
   return written
 }
 
@@ -134,7 +134,7 @@ function* groupsOf(
   table: TableDefinition,
   columns: readonly FileColumn[],
   chunks: readonly BatchChunk[],
-): Generator<Group> {
+): Generator<RowGroupValues> {
   const row = new StoredRow()
   let group: PhysicalValue[][] = columns.map(() => [])
   let count = 0
@@ -168,9 +168,9 @@ function cells(row: StoredRow): Cell {
 }
 
 /** Only the key and the `_seq` of a deleted row are known. */
-function deletedCells(table: TableDefinition, place: ByteString, bytes: Buffer): Cell {
-  const key = decodeKey(keyTypesOf(table), ownPart(place))
-  const { seq } = readDeletion(bytes)
+function deletedCells(table: TableDefinition, storageKey: ByteString, bytes: Buffer): Cell {
+  const key = decodeKey(keyTypesOf(table), keySuffix(storageKey))
+  const { seq } = readTombstone(bytes)
   return ({ id, keyAt }) => {
     if (keyAt >= 0) return key[keyAt] as Value
     return id === SEQ_COLUMN ? seq : id === DELETED_COLUMN || null

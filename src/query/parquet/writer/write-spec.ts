@@ -9,7 +9,7 @@ import type { BatchChunk } from './row-batch.ts'
 export const WRITE_JOB = 'files.write'
 export const WRITE_EACH_JOB = 'files.writeEach'
 /** The suffix of a file's name until the file is complete. */
-export const UNFINISHED = '.tmp'
+export const TEMP_SUFFIX = '.tmp'
 
 export interface WriteSpec extends JobSpec {
   readonly path: string

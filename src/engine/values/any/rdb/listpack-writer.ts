@@ -1,6 +1,6 @@
 /** Encoder for listpacks, Redis' compact encoding of small collections. The decoder is in listpack.ts. */
 import { assert } from '../../../../lib/assert.ts'
-import { sizeOfLength } from '../../../keyspace/collections/packed-size.ts'
+import { sizeOfLength } from '../../../keyspace/collections/listpack-size.ts'
 
 const HEAD_SIZE = 6
 const END = 0xff
@@ -49,15 +49,15 @@ export class ListpackWriter {
 
   #add(...parts: readonly Buffer[]): void {
     const size = parts.reduce((sum, { length }) => sum + length, 0)
-    const behind = lengthBehind(size)
-    this.#parts.push(...parts, behind)
-    this.#size += size + behind.length
+    const backlen = encodeBacklen(size)
+    this.#parts.push(...parts, backlen)
+    this.#size += size + backlen.length
     this.#count++
   }
 }
 
 /** The length that follows each element: 7 bits per byte, big-endian, top bit set in all bytes but the first. */
-function lengthBehind(length: number): Buffer {
+function encodeBacklen(length: number): Buffer {
   // Redis uses one byte more than necessary for 16 383 and 2 097 151, and its readers depend on that.
   const bytes = Buffer.allocUnsafe(sizeOfLength(length))
   for (let at = bytes.length - 1, rest = length; at >= 0; at--, rest >>>= 7) {

@@ -11,14 +11,14 @@ const ELEMENTS_MAX = 3 * (limits.commandEntries + 1)
 const LISTPACK_HEAD = 6
 const ZIPLIST_HEAD = 10
 /** Marker before an element: the length of the previous element follows as a u32. */
-const LONG_BEFORE = 0xfe
+const LONG_PREVLEN = 0xfe
 
 /** u32 bytes, u16 elements, the elements, 0xff. */
 export function readListpack(bytes: Buffer): Buffer[] {
   return readElements(bytes, LISTPACK_HEAD, (reader) => {
     const { left } = reader
     const element = readPacked(reader)
-    reader.raw(sizeOfLength(left - reader.left))
+    reader.raw(backlenSize(left - reader.left))
     return element
   })
 }
@@ -26,7 +26,7 @@ export function readListpack(bytes: Buffer): Buffer[] {
 /** u32 bytes, u32 offset of the last element, u16 elements, the elements, 0xff. */
 export function readZiplist(bytes: Buffer): Buffer[] {
   return readElements(bytes, ZIPLIST_HEAD, (reader) => {
-    if (reader.u8() === LONG_BEFORE) reader.raw(4)
+    if (reader.u8() === LONG_PREVLEN) reader.raw(4)
     return readZipped(reader)
   })
 }
@@ -84,7 +84,7 @@ function readZipped(reader: RdbReader): Buffer {
 }
 
 /** The size of the length that follows a listpack element, at 7 bits per byte. */
-function sizeOfLength(length: number): number {
+function backlenSize(length: number): number {
   if (length <= 127) return 1
   if (length < 16_383) return 2
   if (length < 2_097_151) return 3

@@ -78,7 +78,7 @@ export class RdbReader {
   }
 
   /** Accounts for the output of decompression, so that a short dump cannot exhaust memory. */
-  unpacks(bytes: number): void {
+  chargeDecompressed(bytes: number): void {
     this.#unpackedBytes += bytes
     if (this.#unpackedBytes > limits.requestBytes) throw new DumpError(TOO_LARGE)
     this.#work?.hold(bytes)

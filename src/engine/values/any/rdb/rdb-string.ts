@@ -88,7 +88,7 @@ export function readString(reader: RdbReader): Buffer {
       const packed = readLength(reader)
       const plain = readLength(reader)
       if (plain > STRING_BYTES_MAX) throw new DumpError()
-      reader.unpacks(plain)
+      reader.chargeDecompressed(plain)
       return decompress(reader.raw(packed), plain)
     }
     default:

@@ -1,0 +1,71 @@
+/** The retry state of a recurring task: exponential backoff while it fails, and one log line per kind of failure. */
+import { type Backoff, backoffMs } from '../lib/backoff.ts'
+import type { Clock } from '../lib/clock.ts'
+import { errorCode } from '../lib/coded-error.ts'
+import type { Logger } from '../lib/logger.ts'
+import { NOT_WANTED } from './leader-destination.ts'
+
+const BACKOFF: Backoff = { initialMs: 5_000, maxMs: 15 * 60_000 }
+
+export interface RetryStateOptions {
+  readonly logger: Logger
+  readonly clock: Pick<Clock, 'monotonicMs'>
+  /** The backup destination, for messages. */
+  readonly place: string
+  /** The upper bound of the backoff. */
+  readonly maxPauseMs: number
+  /** The log messages for a failure and for the recovery from it. */
+  readonly failed: string
+  readonly works: string
+}
+
+export class RetryState {
+  readonly #options: RetryStateOptions
+  #retries = 0
+  #nextMs = 0
+  /** The code of the last logged failure; null while the task works. */
+  #loggedCode: string | null = null
+  failures = 0
+
+  constructor(options: RetryStateOptions) {
+    this.#options = options
+  }
+
+  get isFailing(): boolean {
+    return this.#loggedCode !== null
+  }
+
+  get mayTry(): boolean {
+    return this.#options.clock.monotonicMs() >= this.#nextMs
+  }
+
+  /** Resets the backoff, so that the next attempt may start at once. */
+  restart(): void {
+    this.#nextMs = 0
+    this.#retries = 0
+  }
+
+  /** Records the outcome of an attempt; null is success. NOT_WANTED counts as neither success nor failure. */
+  ended(error: Error | null): void {
+    if (error === null) this.#succeeded()
+    else if (errorCode(error) !== NOT_WANTED) this.#failed(error)
+  }
+
+  #failed(error: Error): void {
+    const { logger, clock, place, maxPauseMs, failed } = this.#options
+    this.failures++
+    this.#nextMs = clock.monotonicMs() + Math.min(backoffMs(BACKOFF, this.#retries++), maxPauseMs)
+    const code = errorCode(error)
+    if (code === this.#loggedCode) return
+    this.#loggedCode = code
+    logger.error(failed, { place, error: error.message })
+  }
+
+  #succeeded(): void {
+    const { logger, place, works } = this.#options
+    this.restart()
+    if (this.#loggedCode === null) return
+    this.#loggedCode = null
+    logger.info(works, { place })
+  }
+}

@@ -1,0 +1,97 @@
+/**
+ * Tests of corrupt and truncated backups: each kind of file, plain or encrypted, is reported by name, and nothing is
+ * restored.
+ */
+import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import { must } from '../../lib/assert.ts'
+import { openDestination } from '../../server/backup-destination.ts'
+import { RealClock } from '../../server/seams/real-clock.ts'
+import { RealDisk } from '../../server/seams/real-disk.ts'
+import { RealRandom } from '../../server/seams/real-random.ts'
+import type { BackupTarget } from '../../storage/backup/types.ts'
+import { type BackupVerification, verifyBackups } from '../../storage/backup/verify-backups.ts'
+import { runKvorum } from '../../testing/processes/kvorum.ts'
+import { BACKUP_LEVEL } from '../../testing/released/backups.ts'
+import { readFixture, unpack } from '../../testing/released/fixtures.ts'
+import { fromCallback } from '../from-callback.ts'
+
+/** Ways to corrupt a file. */
+const DAMAGES: Readonly<Record<string, (bytes: Buffer) => Buffer>> = {
+  'its first byte is another one': (bytes) => changed(bytes, 0),
+  'a byte in the middle is another one': (bytes) => changed(bytes, bytes.length >> 1),
+  'its last byte is another one': (bytes) => changed(bytes, bytes.length - 1),
+  'it is empty': () => Buffer.alloc(0),
+  'it is cut in half': (bytes) => bytes.subarray(0, bytes.length >> 1),
+  'its last byte is missing': (bytes) => bytes.subarray(0, -1),
+}
+/** The corruption with which the commands are tested. */
+const CUT = 'it is cut in half'
+const KINDS = [/\.backup$/, /^tables\//, /^log\//]
+
+function changed(bytes: Buffer, at: number): Buffer {
+  const copy = Buffer.from(bytes)
+  copy[at] = (copy[at] ?? 0) ^ 0x10
+  return copy
+}
+
+const disk = new RealDisk()
+let folder: string
+before(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'kvorum-damage-'))
+})
+after(async () => {
+  disk.close()
+  await rm(folder, { recursive: true, force: true })
+})
+
+for (const kind of ['backup', 'encrypted'] as const) {
+  test(`damage to a place for backups is told by file: ${kind}`, async () => {
+    const { files, key } = await readFixture(kind, BACKUP_LEVEL)
+    const [place, data, keyPath] = ['place', 'data', 'key'].map((name) =>
+      join(folder, `${kind}-${name}`),
+    ) as [string, string, string]
+    await unpack(files, place)
+    await writeFile(keyPath, key)
+    const keyFile = key === '' ? null : keyPath
+    const seams = { disk, clock: new RealClock(), random: new RealRandom() }
+    const target = await fromCallback<BackupTarget>((done) =>
+      openDestination(place, { ...seams, keyFile }, done),
+    )
+    const damagesNow = async (): Promise<BackupVerification['damages']> =>
+      (await fromCallback<BackupVerification>((done) => verifyBackups({ target, id: null }, done))).damages
+    assert.deepEqual(await damagesNow(), [])
+
+    for (const pattern of KINDS) {
+      const [path, text] = must(
+        Object.entries(files).find(([name]) => pattern.test(name)),
+        `${pattern}`,
+      )
+      const bytes = Buffer.from(text, 'base64')
+      for (const [what, damage] of Object.entries(DAMAGES)) {
+        await writeFile(join(place, path), damage(bytes))
+        const names = (await damagesNow()).map(({ file }) => file)
+        assert.ok(
+          names.length > 0 && names.every((name) => name.endsWith(path)),
+          `${path}: ${what}: ${names}`,
+        )
+      }
+      await writeFile(join(place, path), must(DAMAGES[CUT], CUT)(bytes))
+      const given = keyFile === null ? [] : ['--key-file', keyFile]
+      for (const words of [
+        ['backup', 'verify', place],
+        ['restore', place, '--data', data],
+      ]) {
+        const { status, stdout, stderr } = await runKvorum([...words, ...given])
+        assert.notEqual(status, 0, `${words.join(' ')} found nothing`)
+        assert.ok(`${stdout}${stderr}`.includes(path), `${words.join(' ')}, ${path}: ${stdout}${stderr}`)
+      }
+      assert.equal(existsSync(data), false, `${path}: something is left`)
+      await writeFile(join(place, path), bytes)
+    }
+  })
+}

@@ -1,0 +1,19 @@
+/** Backup retention for the CLI: removes old backups from a destination and prints any warning. */
+import {
+  applyRetention,
+  type RetentionOptions,
+  type RetentionResult,
+} from '../../storage/backup/retention.ts'
+import { note } from '../exit.ts'
+import { fromCallback } from '../from-callback.ts'
+import { visibleText } from '../sql/text-width.ts'
+
+export async function pruneAndWarn(options: RetentionOptions): Promise<RetentionResult> {
+  const removed = await fromCallback<RetentionResult>((done) => applyRetention(options, done))
+  if (removed.unreadable !== null) {
+    const { name, error } = removed.unreadable
+    const what = `no table is removed while ${name} does not say which it needs: ${error.message}`
+    note(`warning: ${visibleText(what)}`)
+  }
+  return removed
+}

@@ -1,8 +1,0 @@
-/** Promise adapter for the callback-style functions of the lower layers. */
-import type { Callback } from '../storage/disk.ts'
-
-export function called<T = void>(start: (done: Callback<T>) => void): Promise<T> {
-  return new Promise((resolve, reject) => {
-    start((error, value) => (error === null ? resolve(value) : reject(error)))
-  })
-}

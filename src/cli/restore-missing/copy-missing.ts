@@ -1,0 +1,116 @@
+/**
+ * The copy phase of `restore --missing`: writes what a data directory has and the running cluster lacks, using public
+ * commands only.
+ */
+import type { Reply } from '../../client/reply.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { CliError, exitCodes } from '../exit.ts'
+import type { TargetOptions } from '../target.ts'
+import { ConcurrencyLimiter } from './concurrency-limiter.ts'
+import { RestoreCounts } from './counts.ts'
+import { HttpLink } from './http-link.ts'
+import { MissingKeys } from './missing-keys.ts'
+import { MissingTables } from './missing-tables.ts'
+import { MissingUsers } from './missing-users.ts'
+import type { OfflineNode } from './offline-node.ts'
+import { RedisLink } from './redis-link.ts'
+import { SqlLink } from './sql-link.ts'
+
+/** Selects what to restore. Without any filter, everything is restored. */
+export interface MissingFilter {
+  /** Only keys that match this glob pattern, as in KEYS. */
+  readonly match?: string
+  /** Keys of this database. */
+  readonly database?: number
+  /** Only rows of this table: `namespace.table`, or a bare name in the namespace `default`. */
+  readonly table?: string
+  readonly isDryRun: boolean
+}
+
+export interface MissingReport {
+  /** Null if no keys were requested. */
+  readonly keys: RestoreCounts | null
+  readonly rows: RestoreCounts | null
+  /** Descriptions of the users, tables, namespaces and storages that were recreated. */
+  readonly made: readonly string[]
+  /** Further notes for the operator. */
+  readonly notes: readonly string[]
+}
+
+/** `onProgress` receives the number of keys and rows examined so far, and the total. */
+export async function copyMissing(
+  node: OfflineNode,
+  target: TargetOptions,
+  filter: MissingFilter,
+  onProgress: (done: number, total: number) => void,
+): Promise<MissingReport> {
+  const { match, database, table, isDryRun } = filter
+  const wantsKeys = match !== undefined || database !== undefined || table === undefined
+  const wantsTables = table !== undefined || (match === undefined && database === undefined)
+  const tables = wantsTables ? tablesOf(node, table) : []
+  const databases = node.keyspace.filter((one) => wantsKeys && (database ?? one.database) === one.database)
+  const keys = new RestoreCounts()
+  const rows = new RestoreCounts()
+  const made: string[] = []
+  const notes: string[] = []
+  const total = sumOf(databases, (one) => one.keys) + sumOf(tables, (one) => node.rowsOf(one))
+  const reportProgress = (): void => onProgress(keys.total + rows.total, total)
+  const redis = new RedisLink(target)
+  const redisForLarge = new RedisLink(target)
+  const http = new HttpLink(target)
+  try {
+    if (databases.length > 0) {
+      const task = {
+        node,
+        redis,
+        redisForLarge,
+        http,
+        pace: new ConcurrencyLimiter(),
+        counts: keys,
+        pattern: match === undefined ? null : Buffer.from(match),
+        isDryRun,
+        aheadMs: await clockOffsetOf(redis),
+        onProgress: reportProgress,
+      }
+      for (const one of databases) await new MissingKeys(task, one.database).run()
+    }
+    if (wantsTables) {
+      const common = { node, sql: new SqlLink(http), counts: rows, made, notes, isDryRun }
+      const users = new MissingUsers({ ...common, redis })
+      if (table === undefined) await users.run()
+      const task = { ...common, users, onProgress: reportProgress }
+      await new MissingTables(task).run(tables, table !== undefined)
+    }
+  } finally {
+    await redis.close()
+    await redisForLarge.close()
+    http.close()
+  }
+  return { keys: wantsKeys ? keys : null, rows: wantsTables ? rows : null, made, notes }
+}
+
+function tablesOf(node: OfflineNode, name: string | undefined): readonly TableDefinition[] {
+  const { catalogue } = node
+  if (name === undefined) return catalogue.tables
+  const [first = '', ...rest] = name.split('.')
+  const table = rest.length === 0 ? catalogue.table('default', first) : catalogue.table(first, rest.join('.'))
+  if (table !== null) return [table]
+  const known = catalogue.tables.slice(0, 10).map((one) => `${one.namespace}.${one.name}`)
+  const remedy = known.length === 0 ? 'it has no tables' : known.join(', ')
+  throw new CliError(exitCodes.usage, `The backup has no table '${name}'`, remedy)
+}
+
+/** The cluster's clock minus this machine's. Expiry times refer to the cluster's clock. */
+async function clockOffsetOf(redis: RedisLink): Promise<number> {
+  const { value } = await redis.ask('TIME')
+  const [seconds = 0, micros = 0] = value.kind === 'array' ? value.items.map(numberOf) : []
+  return seconds === 0 ? 0 : seconds * 1000 + micros / 1000 - Date.now()
+}
+
+function numberOf(reply: Reply): number {
+  return reply.kind === 'bulk' ? Number(reply.bytes.toString()) : 0
+}
+
+function sumOf<T>(items: readonly T[], value: (item: T) => number): number {
+  return items.reduce((sum, item) => sum + value(item), 0)
+}

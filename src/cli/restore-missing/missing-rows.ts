@@ -1,0 +1,126 @@
+/** Restore of the rows of one table whose primary keys are absent from the running cluster. */
+import { randomUUID } from 'node:crypto'
+import { printName } from '../../sql/expression/print.ts'
+import type { RestoreTableName } from './current-tables.ts'
+import { tableName } from './ddl.ts'
+import type { MatchedColumn } from './matched-table.ts'
+import type { TableTask } from './missing-tables.ts'
+
+/** The limits for one statement. */
+const BATCH_ROWS = 500
+const BATCH_VALUES = 20_000
+const BATCH_LENGTH = 512 * 1024
+/** The most keys that the lookup for one batch may probe: the cross product of the key columns' values. */
+const BATCH_KEYS = 2_000
+
+/** Give up on a table that has accepted no row and refused this many, each sent on its own. */
+const REFUSED_MAX = 100
+
+/** Values in SQL text form, in column order. */
+export type RowTexts = readonly (string | null)[]
+
+export class MissingRows {
+  readonly #task: TableTask
+  readonly #table: string
+  readonly #columns: readonly string[]
+  /** The indexes of the primary key columns. */
+  readonly #keys: readonly number[]
+  #accepted = 0
+  #refused = 0
+
+  /** `primaryKey` holds column IDs. */
+  constructor(
+    task: TableTask,
+    table: RestoreTableName,
+    primaryKey: readonly number[],
+    columns: readonly MatchedColumn[],
+  ) {
+    this.#task = task
+    this.#table = tableName(table)
+    this.#columns = columns.map(({ name }) => printName(name))
+    this.#keys = columns.flatMap(({ column: { id } }, column) => (primaryKey.includes(id) ? [column] : []))
+  }
+
+  /** `rows` must be in key order. */
+  batchesOf(rows: readonly RowTexts[]): readonly (readonly RowTexts[])[] {
+    const batches: RowTexts[][] = []
+    let batch: RowTexts[] = []
+    let length = 0
+    let keys = this.#keys.map(() => new Set<string | null>())
+    for (const row of rows) {
+      length += row.reduce((sum, text) => sum + (text?.length ?? 0), 0)
+      for (const [i, column] of this.#keys.entries()) keys[i]?.add(row[column] ?? null)
+      const isFull =
+        batch.length === BATCH_ROWS ||
+        (batch.length + 1) * row.length > BATCH_VALUES ||
+        length > BATCH_LENGTH ||
+        keys.reduce((product, { size }) => product * size, 1) > BATCH_KEYS
+      if (isFull && batch.length > 0) {
+        batches.push(batch)
+        batch = []
+        length = row.reduce((sum, text) => sum + (text?.length ?? 0), 0)
+        keys = this.#keys.map((column) => new Set([row[column] ?? null]))
+      }
+      batch.push(row)
+    }
+    if (batch.length > 0) batches.push(batch)
+    return batches
+  }
+
+  async restore(rows: readonly RowTexts[]): Promise<void> {
+    const { counts, isDryRun } = this.#task
+    const absent = this.#keys.length === 0 ? rows : await this.#absentOf(rows)
+    counts.present += rows.length - absent.length
+    if (isDryRun) counts.brought += absent.length
+    else if (absent.length > 0) await this.#write(absent)
+  }
+
+  async #absentOf(rows: readonly RowTexts[]): Promise<readonly RowTexts[]> {
+    const params: string[] = []
+    const conditions = this.#keys.map((column) => {
+      const values = new Set(rows.map((row) => row[column] ?? ''))
+      const placeholders = Array.from(values, (value) => `$${params.push(value)}`)
+      return `${this.#columns[column]} IN (${placeholders.join(', ')})`
+    })
+    const names = this.#keys.map((column) => `CAST(${this.#columns[column]} AS TEXT)`)
+    const text = `SELECT ${names.join(', ')} FROM ${this.#table} WHERE ${conditions.join(' AND ')}`
+    const there = new Set((await this.#task.sql.rows(text, params)).map((key) => JSON.stringify(key)))
+    return rows.filter((row) => !there.has(JSON.stringify(this.#keys.map((column) => row[column]))))
+  }
+
+  async #write(rows: readonly RowTexts[]): Promise<void> {
+    const { sql, counts } = this.#task
+    if (this.#accepted === 0 && this.#refused >= REFUSED_MAX)
+      return counts.fail(
+        `the table has refused the first ${REFUSED_MAX} of them`,
+        `a row of ${this.#table}`,
+        rows.length,
+      )
+    const width = this.#columns.length
+    const tuples = rows.map((_, row) => {
+      const placeholders = this.#columns.map((__, i) => `$${row * width + i + 1}`)
+      return `(${placeholders.join(', ')})`
+    })
+    const head = `INSERT INTO ${this.#table} (${this.#columns.join(', ')}) OVERRIDING SYSTEM VALUE VALUES `
+    // The idempotency key keeps a retry from duplicating rows that have no primary key.
+    const outcome = await sql.run(
+      `${head}${tuples.join(', ')} ON CONFLICT DO NOTHING`,
+      rows.flat(),
+      randomUUID(),
+    )
+    if (outcome.kind === 'done') {
+      const inserted = outcome.results.find(({ message }) => message?.startsWith('Inserted'))?.row_count ?? 0
+      this.#accepted += rows.length
+      counts.brought += inserted
+      counts.present += rows.length - inserted
+    } else if (rows.length === 1) {
+      this.#refused++
+      counts.fail(outcome.reason, `a row of ${this.#table}`)
+    } else {
+      // One rejected row fails the whole statement, so bisect the batch.
+      const half = rows.length >> 1
+      await this.#write(rows.slice(0, half))
+      await this.#write(rows.slice(half))
+    }
+  }
+}

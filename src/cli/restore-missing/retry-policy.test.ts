@@ -1,0 +1,32 @@
+/** Tests of how long requests to an unresponsive cluster are retried. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { RestoreRetryPolicy, RetryableError } from './retry-policy.ts'
+
+const LONG_MS = 121_000
+
+test('a cluster that nobody has asked for long has not been silent', async () => {
+  let nowMs = 0
+  const persistence = new RestoreRetryPolicy(() => nowMs)
+  await persistence.retry(async () => 'first')
+  nowMs += LONG_MS
+  let attempts = 0
+  const { value, isRepeated } = await persistence.retry(async () => {
+    if (attempts++ === 0) throw new RetryableError('an election', true)
+    return 'second'
+  })
+  assert.deepEqual([value, isRepeated], ['second', true])
+})
+
+test('one that was asked all that time is given up, unless it has answered something else', async () => {
+  let nowMs = 0
+  const persistence = new RestoreRetryPolicy(() => nowMs)
+  let attempts = 0
+  const asked = persistence.retry(async () => {
+    nowMs += LONG_MS
+    if (attempts++ === 0) await persistence.retry(async () => 'something else')
+    throw new RetryableError('no leader', false)
+  })
+  await assert.rejects(asked, /^CliError: For 120 s the cluster has taken no request: no leader$/)
+  assert.equal(attempts, 2)
+})

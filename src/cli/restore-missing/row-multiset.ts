@@ -1,0 +1,58 @@
+/**
+ * A multiset of row digests, for tables without a primary key. Such rows are identified only by their values, so a row
+ * is missing if the running cluster has fewer copies of it than the backup.
+ */
+import { createHash } from 'node:crypto'
+import { CliError, exitCodes } from '../exit.ts'
+import type { SqlLink } from './sql-link.ts'
+
+/** The maximum number of rows held, at about 100 bytes each. */
+const ROWS_MAX = 5_000_000
+const PAGE_ROWS = 10_000
+const DIGEST_BYTES = 16
+
+export class RowMultiset {
+  readonly #counts = new Map<string, number>()
+
+  /** Loads the given columns of all rows of `table`. The names must be quoted for SQL already. */
+  async read(sql: SqlLink, table: string, columns: readonly string[]): Promise<void> {
+    const texts = columns.map((column) => `CAST(${column} AS TEXT)`).join(', ')
+    let after = '-1'
+    let rows = 0
+    for (let limit = PAGE_ROWS; ; ) {
+      const text = `SELECT CAST(_seq AS TEXT), ${texts} FROM ${table} WHERE _seq > $1 ORDER BY _seq LIMIT ${limit}`
+      const outcome = await sql.run(text, [after])
+      if (outcome.kind === 'refused') {
+        // The rows may be large, so retry with a smaller page.
+        limit = Math.floor(limit / 10)
+        if (limit > 0) continue
+        throw new CliError(exitCodes.failed, `Cannot read ${table}: ${outcome.reason}`)
+      }
+      const page = (outcome.results[0]?.rows ?? []) as readonly (readonly [string, ...(string | null)[]])[]
+      for (const [, ...row] of page) this.#add(row)
+      rows += page.length
+      if (page.length < limit) return
+      if (rows > ROWS_MAX)
+        throw new CliError(exitCodes.failed, `${table} has no primary key, and too many rows to compare`)
+      after = page.at(-1)?.[0] ?? after
+    }
+  }
+
+  /** Removes one copy of the row. Returns false if none is left. */
+  take(row: readonly (string | null)[]): boolean {
+    const digest = digestOf(row)
+    const count = this.#counts.get(digest) ?? 0
+    if (count > 1) this.#counts.set(digest, count - 1)
+    else this.#counts.delete(digest)
+    return count > 0
+  }
+
+  #add(row: readonly (string | null)[]): void {
+    const digest = digestOf(row)
+    this.#counts.set(digest, (this.#counts.get(digest) ?? 0) + 1)
+  }
+}
+
+function digestOf(row: readonly (string | null)[]): string {
+  return createHash('sha256').update(JSON.stringify(row)).digest().toString('latin1', 0, DIGEST_BYTES)
+}

@@ -1,0 +1,268 @@
+/**
+ * Backup selection for restore and point-in-time recovery: picks the backup and the archived log after it, for the
+ * latest state or for a given time. If that state is unavailable, the error lists what is available.
+ */
+
+import { ENGINE_LEVEL } from '../../engine/level.ts'
+import { errorCode } from '../../lib/coded-error.ts'
+import type { LogPosition } from '../../replica/apply-trace.ts'
+import { isS3Url } from '../../server/s3/s3-settings.ts'
+import { RealClock } from '../../server/seams/real-clock.ts'
+import { RealRandom } from '../../server/seams/real-random.ts'
+import type { ArchiveSummary } from '../../storage/backup/archive-format.ts'
+import { type ArchivedEntries, readArchive } from '../../storage/backup/archive-reader.ts'
+import {
+  type ArchiveSegment,
+  endOfLog,
+  listArchiveSegments,
+  readSummary,
+} from '../../storage/backup/archive-segments.ts'
+import { type BackupHold, holdBackup } from '../../storage/backup/hold-backup.ts'
+import { type BackupListing, listBackups, type StoredBackup } from '../../storage/backup/list-backups.ts'
+import { backupName, clusterDigits, compareIds } from '../../storage/backup/names.ts'
+import { type OpenedBackup, readBackup } from '../../storage/backup/read-backup.ts'
+import { type BackupTarget, pathIn } from '../../storage/backup/types.ts'
+import { CorruptError } from '../../storage/lsm/errors.ts'
+import { openForReading } from '../backup/open-destination.ts'
+import { CliError, exitCodes, note, usageError } from '../exit.ts'
+import { fromCallback } from '../from-callback.ts'
+import { onInterrupt } from '../interrupted.ts'
+import { shellQuote } from '../shell-quote.ts'
+import { visibleText } from '../sql/text-width.ts'
+import { exactTime } from '../timestamp.ts'
+import { otherOwner } from './directory-owner.ts'
+import { partitionByData } from './empty-clusters.ts'
+
+/** Retention may remove a backup while it is being selected, so the selection is retried. */
+const ATTEMPTS_MAX = 5
+
+export interface ChosenBackup {
+  readonly target: BackupTarget
+  readonly id: string
+  /** The path of the backup's file. */
+  readonly path: string
+  readonly source: OpenedBackup
+  /** Null if no log follows the backup, or if only the backup was requested. */
+  readonly entries: ArchivedEntries | null
+  /** The recovery target time. Infinity means the whole log. */
+  readonly untilMs: number
+  /** The end of the contiguous archived log after the backup, even if it is not used. Null if there is none. */
+  readonly logEnd: ArchiveSummary | null
+}
+
+export interface RestoreRequest {
+  /** 'PLACE', or 'PLACE/<id>.backup' for a specific backup. */
+  readonly backup: string
+  readonly keyFile: string | null
+  /** The recovery target time. Null means the destination's latest state, or just the named backup. */
+  readonly untilMs: number | null
+  /** Commands of the archived log to leave out. */
+  readonly skips?: readonly LogPosition[]
+  /** If the destination has backups of this cluster, those of other clusters are ignored. */
+  readonly clusterId?: string
+}
+
+/** Selects a backup and protects its files and the log after it from retention until `use` ends. */
+export async function withBackup<T>(
+  request: RestoreRequest,
+  use: (chosen: ChosenBackup) => Promise<T>,
+): Promise<T> {
+  const { chosen, hold } = await chooseHeld(request)
+  let isEnding = false
+  const unregister = onInterrupt((done) => {
+    isEnding = true
+    hold.release(done)
+  })
+  try {
+    return await use(chosen)
+  } finally {
+    unregister()
+    // The process is exiting after an interrupt and has already reported that.
+    if (isEnding) await new Promise<never>(() => {})
+    hold.release()
+  }
+}
+
+/** Selects a backup and holds it. If it is removed before the hold, selects again. */
+async function chooseHeld(request: RestoreRequest): Promise<{ chosen: ChosenBackup; hold: BackupHold }> {
+  const seams = { clock: new RealClock(), random: new RealRandom() }
+  for (let attempt = 1; ; attempt++) {
+    try {
+      const chosen = await chooseBackup(request)
+      const { target, id, source: backup } = chosen
+      if (isOwnedByOtherUser(target)) return { chosen, hold: { release: (done) => done?.() } }
+      const hold = await fromCallback<BackupHold>((done) =>
+        holdBackup({ ...seams, target, id, backup }, done),
+      )
+      return { chosen, hold }
+    } catch (error) {
+      if (errorCode(error) !== 'ENOENT' || attempt === ATTEMPTS_MAX) throw error
+    }
+  }
+}
+
+/** Retention run by the directory's owner must read every hold marker, and could not read one written by root. */
+function isOwnedByOtherUser({ place }: BackupTarget): boolean {
+  const owner = isS3Url(place) ? null : otherOwner(place)
+  if (owner === null) return false
+  const what = `${place} belongs to user ${owner.uid}, so root does not keep this backup from being removed`
+  note(`warning: ${visibleText(what)} while it is read; kvorum-admin does`)
+  return true
+}
+
+async function chooseBackup({
+  backup,
+  keyFile,
+  untilMs,
+  clusterId = '',
+}: RestoreRequest): Promise<ChosenBackup> {
+  const { target, id } = await openForReading(backup, keyFile)
+  const list = await fromCallback<BackupListing>((done) => listBackups(target, done))
+  const chosen =
+    id === null ? await newestOf(target, list, { untilMs, clusterId }) : namedOf(target, list, id)
+  const { head } = chosen
+  if (untilMs !== null && head.timeMs > untilMs)
+    throw usageError(
+      `${fileOf(target, chosen)} is of ${exactTime(head.timeMs)}, later than that`,
+      `--until with ${target.place}`,
+    )
+  const stored = await fromCallback<OpenedBackup>((done) => readBackup(target, chosen.id, done))
+  const isBackupOnly = id !== null && untilMs === null
+  const logEnd = isBackupOnly
+    ? await offeredLog(target, chosen)
+    : await logAfter(target, chosen, untilMs === null)
+  if (untilMs !== null && untilMs > (logEnd?.toMs ?? head.timeMs)) throw tooLate(target, list, chosen, logEnd)
+  if (logEnd === null && !isBackupOnly)
+    note('No archived log follows the backup, so later writes are not restored')
+  return {
+    target,
+    id: chosen.id,
+    path: fileOf(target, chosen),
+    source: stored,
+    entries: logEnd === null || isBackupOnly ? null : readArchive({ target, head, lastListed: logEnd.last }),
+    untilMs: untilMs ?? Number.POSITIVE_INFINITY,
+    logEnd,
+  }
+}
+
+async function newestOf(
+  target: BackupTarget,
+  list: BackupListing,
+  { untilMs, clusterId }: { readonly untilMs: number | null; readonly clusterId: string },
+): Promise<StoredBackup> {
+  const { backups, unreadable } = list
+  const shown = visibleText(target.place)
+  const inTime = backups.filter(({ head }) => untilMs === null || head.timeMs <= untilMs)
+  const own = inTime.filter(({ head }) => head.clusterId === clusterId)
+  const { meant, empty } =
+    own.length > 0 ? { meant: own, empty: [] } : await partitionByData(target, list, inTime)
+  const chosen = meant.at(-1)
+  await requireOneCluster(target, meant)
+  for (const id of empty) note(`left out: backups of cluster ${clusterDigits(id)}, which never had data`)
+  for (const { id, error } of unreadable)
+    if (chosen === undefined || compareIds(id, chosen.id) > 0) note(`warning: ${visibleText(error.message)}`)
+  if (chosen !== undefined) return chosen
+  const [first] = backups
+  if (first === undefined && unreadable.length > 0)
+    throw new CliError(exitCodes.failed, `No backup in ${shown} can be read`)
+  if (first === undefined) throw usageError(`There are no backups in ${shown}`)
+  throw usageError(
+    `The first backup in ${shown} is of ${exactTime(first.head.timeMs)}: nothing earlier can be restored`,
+  )
+}
+
+/** Never guess between clusters: the newest backup may belong to one that was meant to replace the lost one. */
+async function requireOneCluster(target: BackupTarget, backups: readonly StoredBackup[]): Promise<void> {
+  const newest = new Map(backups.map((backup) => [backup.head.clusterId, backup]))
+  if (newest.size < 2) return
+  const lines: string[] = []
+  for (const backup of newest.values()) {
+    const { timeMs, keys, rows } = backup.head
+    const logEnd = await offeredLog(target, backup)
+    const until = logEnd === null ? '' : ` --until ${exactTime(logEnd.toMs)}`
+    lines.push(
+      `${shellQuote(fileOf(target, backup))}${until}   ${keys} keys, ${rows} rows, of ${exactTime(timeMs)}`,
+    )
+  }
+  const what = `There are backups of ${newest.size} clusters in ${visibleText(target.place)}: say which`
+  throw usageError(what, lines.join('\n'))
+}
+
+function namedOf(target: BackupTarget, { backups, unreadable }: BackupListing, id: string): StoredBackup {
+  const chosen = backups.find((each) => each.id === id)
+  if (chosen !== undefined) return chosen
+  const damaged = unreadable.find((each) => each.id === id)
+  if (damaged !== undefined) throw new CliError(exitCodes.failed, visibleText(damaged.error.message))
+  throw usageError(`There is no ${fileOf(target, { id })}`, `kvorum backup list ${shellQuote(target.place)}`)
+}
+
+/**
+ * Returns the end of the contiguous log after the backup, or null. Segment names alone may match another history that
+ * ended before the backup was taken; the time returned is then that of the backup.
+ */
+async function logAfter(
+  target: BackupTarget,
+  backup: StoredBackup,
+  needsWholeLog: boolean,
+): Promise<ArchiveSummary | null> {
+  const { clusterId, index } = backup.head
+  const segments = await fromCallback<readonly ArchiveSegment[]>((done) =>
+    listArchiveSegments(target, clusterId, done),
+  )
+  const end = endOfLog(segments, index)
+  const lastIndex = end?.last ?? index
+  if (needsWholeLog && segments.some(({ first }) => first > lastIndex + 1))
+    note(`warning: the log has a gap behind entry ${lastIndex}; what follows cannot be restored`)
+  if (end === null) return null
+  let summary: ArchiveSummary
+  try {
+    summary = await fromCallback<ArchiveSummary>((done) => readSummary(target, end, done))
+  } catch (error) {
+    throw error instanceof CorruptError ? damagedLog(error, fileOf(target, backup)) : error
+  }
+  if (!needsWholeLog || summary.engineLevel <= ENGINE_LEVEL)
+    return { ...summary, toMs: Math.max(summary.toMs, backup.head.timeMs) }
+  throw usageError(
+    'A later version of kvorum has written the end of the log behind the backup: restore with that one',
+    `the backup without the log: ${shellQuote(fileOf(target, backup))}`,
+  )
+}
+
+/** Like logAfter(), for suggestions: null unless the log extends the backup. Errors surface when it is requested. */
+async function offeredLog(target: BackupTarget, backup: StoredBackup): Promise<ArchiveSummary | null> {
+  const end = await logAfter(target, backup, false).catch(() => null)
+  return end !== null && end.toMs > backup.head.timeMs ? end : null
+}
+
+/** The error for a corrupt archived log. The backup itself may be intact. */
+export function damagedLog(error: CorruptError, backup: string): CliError {
+  const remedy = `the backup without the log: ${shellQuote(backup)}\nor --until a time before the damage`
+  return new CliError(
+    exitCodes.failed,
+    `The log behind the backup is damaged. ${visibleText(error.message)}`,
+    remedy,
+  )
+}
+
+function tooLate(
+  target: BackupTarget,
+  { backups }: BackupListing,
+  chosen: StoredBackup,
+  last: ArchiveSummary | null,
+): Error {
+  const later = backups[backups.indexOf(chosen) + 1]
+  const file = fileOf(target, chosen)
+  const what =
+    last === null
+      ? `No log was kept behind ${file}, which is of ${exactTime(chosen.head.timeMs)}`
+      : `The log behind ${file} ends with an entry of ${exactTime(last.toMs)}`
+  const next =
+    later === undefined ? 'nothing later was saved' : `the next backup is of ${exactTime(later.head.timeMs)}`
+  const nearest = last === null ? `without --until: ${shellQuote(file)}` : `--until ${exactTime(last.toMs)}`
+  const others = later === undefined ? '' : `, or ${shellQuote(fileOf(target, later))}`
+  return usageError(`${what}, and ${next}`, nearest + others)
+}
+
+function fileOf(target: BackupTarget, { id }: Pick<StoredBackup, 'id'>): string {
+  return visibleText(pathIn(target, backupName(id)))
+}

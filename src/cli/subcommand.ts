@@ -1,0 +1,35 @@
+/** Helpers shared by all subcommand definitions. */
+import { type Command, InvalidArgumentError } from 'commander'
+import type { TargetOptions } from './target.ts'
+
+/** Adds examples at the top of a command's help. */
+export function withExamples(command: Command, examples: readonly string[]): Command {
+  return command.addHelpText('before', `Examples:\n${examples.map((line) => `  ${line}`).join('\n')}\n`)
+}
+
+/** Adds --json with a description of its output. The flag may also precede the subcommand. */
+export function withJson(command: Command, what: string): Command {
+  return command.option('--json', `Print JSON: ${what}.`)
+}
+
+/** Whether --timeout was given. Without it, commands that wait by design use their own limit or none. */
+export function isTimeoutGiven(command: Command): boolean {
+  return command.getOptionValueSourceWithGlobals('timeout') === 'cli'
+}
+
+/** The options that select the server, from any position on the command line. */
+export function targetOf(command: Command): TargetOptions {
+  return command.optsWithGlobals()
+}
+
+const NUMBER_MAX = 999_999_999
+export const PORT_MAX = 65_535
+
+/** A commander option parser for an integer from `least` to `most`, which have at most nine digits. */
+export function wholeNumber(least: number, most = NUMBER_MAX): (text: string) => number {
+  return (text) => {
+    const number = /^\d{1,9}$/.test(text) ? Number(text) : -1
+    if (number >= least && number <= most) return number
+    throw new InvalidArgumentError(`Wanted a whole number from ${least} to ${most}.`)
+  }
+}

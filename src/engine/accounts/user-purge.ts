@@ -1,0 +1,187 @@
+/**
+ * User purge. Once a dropped user can no longer be restored, a series of commands removes their rows and all related
+ * metadata in batches, and then their account. A queue ordered by time says who is next.
+ *
+ *   0 u32 | 0x0a | 'erase' | time u64 BE | owner   ─► u32 id: tables up to this one are purged; or
+ *                                                      u64 number of a flush: only the account is left
+ */
+
+import { bigEndian32, bigEndian64, readBigEndian32 } from '../../lib/big-endian.ts'
+import {
+  type ByteString,
+  fromByteString,
+  readU32,
+  readU64,
+  toByteString,
+  writeU32,
+  writeU64,
+} from '../../lib/bytes.ts'
+import { integerReply } from '../../protocol/reply.ts'
+import { kinds, ownerAt, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { isOwned } from '../../sql/schema/definition.ts'
+import { internalCommand } from '../commands/command.ts'
+import type { CommandContext } from '../context.ts'
+import type { KeyRange } from '../keyspace/keys.ts'
+import { ACCOUNTS_LEVEL } from '../level.ts'
+import { cancelSweep } from '../owners/retention-queue.ts'
+import type { Rows } from '../state/rows.ts'
+import { isUnfinished } from '../tables/parquet/definitions.ts'
+import { dropOwnerExports } from '../tables/parquet/owner-records.ts'
+import { type Account, accountKey, accountOf, decodeAccount, encodeAccount, ownerOf } from './account.ts'
+
+/** How long a dropped user can be restored. */
+export const RESTORABLE_MS = 30 * 24 * 60 * 60 * 1000
+/** The most rows that one command removes, and the most tables that it visits. */
+const ROWS_MAX = 250
+const TABLES_MAX = 100
+/** How often to check whether a flush has finished. */
+const FLUSH_POLL_MS = 60 * 1000
+
+const LIST = `${bigEndian32(0)}\x0aerase`
+const TIME_AT = LIST.length
+const OWNER_AT = TIME_AT + 8
+const FLUSH_SIZE = 8
+
+/** The queue entries that are due by `nowMs` (log time). */
+export function duePurgesRange(nowMs: number): KeyRange {
+  return { from: LIST, to: LIST + bigEndian64(Math.floor(nowMs) + 1) }
+}
+
+/** Queues the purge of an account that was just dropped, whether restorably or permanently. */
+export function schedulePurge(rows: Rows, account: Account): void {
+  const owner = toByteString(Buffer.from(ownerOf(account)))
+  rows.putIndex(LIST + bigEndian64(purgeAtMs(account)) + owner, encodeId(0))
+}
+
+function timeIn(entry: ByteString): number {
+  return readBigEndian32(entry, TIME_AT) * 2 ** 32 + readBigEndian32(entry, TIME_AT + 4)
+}
+
+function purgeAtMs({ droppedMs, updatedMs, isErased }: Account): number {
+  return isErased ? updatedMs : droppedMs + RESTORABLE_MS
+}
+
+/** Does one batch of the work for a queue entry, and replies with the number of rows removed. */
+function execute(context: CommandContext, [arg]: readonly Buffer[]): Buffer {
+  const { rows, stampMs } = context
+  const entry = toByteString(arg as Buffer)
+  const progress = rows.get(entry)
+  // Another leader may have finished the purge, or its clock may lag that of the proposer.
+  if (progress === null || timeIn(entry) > stampMs) return integerReply(0)
+  const owner = fromByteString(entry.slice(OWNER_AT)).toString()
+  const { name } = accountOf(owner)
+  const row = rows.get(accountKey(name))
+  const account = row === null ? null : decodeAccount(name, row)
+  const isNewest = account !== null && ownerOf(account) === owner
+  const isKept = isNewest && (account.droppedMs === 0 || purgeAtMs(account) > stampMs)
+  // Either the user was restored (a later drop has its own entry), or the data was purged with a later incarnation.
+  if (account === null || isKept) {
+    rows.putIndex(entry, null)
+    return integerReply(0)
+  }
+  context.touch()
+  if (isNewest && !account.isErased) {
+    const after = { ...account, isErased: true, revision: context.revision, updatedMs: stampMs }
+    rows.put(accountKey(name), encodeAccount(after))
+  }
+  const purge = new UserPurge(context, owner, isNewest)
+  const doneId = progress.length === FLUSH_SIZE ? null : purge.run(readU32(progress, 0))
+  rows.putIndex(entry, doneId === null ? null : encodeId(doneId))
+  if (doneId === null && isNewest && !waitsForFlush(context, entry, progress))
+    rows.put(accountKey(name), null)
+  return integerReply(ROWS_MAX - purge.left)
+}
+
+/**
+ * Once the account row is gone, the next user of the name gets the same owner string, and a running flush may have read
+ * rows of the old one. Returns true if the account must stay for now; a later check is then queued.
+ */
+function waitsForFlush(
+  { rows, tables, stampMs }: CommandContext,
+  entry: ByteString,
+  progress: Buffer,
+): boolean {
+  const { parquet } = tables
+  const flush = progress.length === FLUSH_SIZE ? parquet.job(readU64(progress, 0)) : parquet.nextFlush
+  if (flush === null || !isUnfinished(flush)) return false
+  const number = Buffer.allocUnsafe(FLUSH_SIZE)
+  writeU64(number, 0, flush.number)
+  rows.putIndex(LIST + bigEndian64(stampMs + FLUSH_POLL_MS) + entry.slice(OWNER_AT), number)
+  return true
+}
+
+export const eraseOwner = internalCommand(49, 'internal|erase', {
+  syntax: 'entry:string',
+  does: 'write',
+  isNeverRefused: true,
+  level: ACCOUNTS_LEVEL,
+  summary: 'Removes some of what a dropped user has left.',
+  execute,
+})
+
+class UserPurge {
+  readonly #context: CommandContext
+  readonly #owner: string
+  readonly #isNewest: boolean
+  left = ROWS_MAX
+
+  /** With `isNewest`, all earlier incarnations are purged too, because no record of them will remain. */
+  constructor(context: CommandContext, owner: string, isNewest: boolean) {
+    this.#context = context
+    this.#owner = owner
+    this.#isNewest = isNewest
+  }
+
+  /** Purges the tables after `doneId`. Returns the last one that is complete, or null if all are. */
+  run(doneId: number): number | null {
+    const { tables } = this.#context.tables.catalogue
+    const ids = tables.filter((table) => isOwned(table) && table.id > doneId).map(({ id }) => id)
+    ids.sort((a, b) => a - b)
+    let done = doneId
+    // C2: all rows that are not in memory cause a single miss, however many tables there are.
+    this.#context.rows.needEach(ids.slice(0, TABLES_MAX), (id) => {
+      if (this.left > 0 && this.#purgeTable(id)) done = id
+    })
+    return done === (ids.at(-1) ?? doneId) ? null : done
+  }
+
+  /** False if rows may remain after this command. */
+  #purgeTable(table: number): boolean {
+    const { rows } = this.#context
+    let { from, to } = TableKeyspace.ofRecord(table, accountOf(this.#owner).name).allNamed
+    const isInFiles = this.#context.tables.catalogue.tableById(table)?.kind === 'user'
+    let owner = this.#owner
+    for (;;) {
+      const places = TableKeyspace.ofRecord(table, owner)
+      // This comes first, because the command may reach its limit at the owner's last row.
+      if (isInFiles) dropOwnerExports(this.#context, table, owner)
+      cancelSweep(rows, places)
+      // Rows go last: a reader that follows the change log or an index must still find them.
+      const own = places.range(kinds.row)
+      if (!this.#remove({ from: own.to, to: places.all.to })) return false
+      const before = this.left
+      const isAll = this.#remove(own)
+      if (this.left < before) this.#context.tables.count(table, this.left - before)
+      if (!isAll) return false
+      const [next] = this.#isNewest ? rows.range(from, to, 1, 0) : []
+      if (next === undefined) return true
+      owner = ownerAt(next.key)
+      // C13: skip the rows that are already removed, since every scan over them is charged.
+      from = TableKeyspace.ofRecord(table, owner).all.to
+    }
+  }
+
+  #remove({ from, to }: KeyRange): boolean {
+    const { rows } = this.#context
+    const found = rows.range(from, to, this.left, 0)
+    for (const { key } of found) rows.putIndex(key, null)
+    this.left -= found.length
+    return this.left > 0
+  }
+}
+
+function encodeId(id: number): Buffer {
+  const bytes = Buffer.allocUnsafe(4)
+  writeU32(bytes, 0, id)
+  return bytes
+}

@@ -1,0 +1,112 @@
+/**
+ * Differential test of keyspace notifications: for each random command, the engine and a real redis-server must emit
+ * the same events for the same keys in the same order. 'expired' is left out, because Redis emits it when it finds the
+ * key, and Kvorum when the log deletes it.
+ */
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { must } from '../lib/assert.ts'
+import { limits } from '../protocol/limits.ts'
+import { parseNotificationClasses } from '../protocol/notification-classes.ts'
+import { RespTestClient } from '../testing/clients/resp-client.ts'
+import { CommandGenerator } from '../testing/engine/command-generator.ts'
+import { CrossTypeGenerator } from '../testing/engine/cross-type-generator.ts'
+import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
+import { HashGenerator } from '../testing/engine/hash-generator.ts'
+import { ListGenerator } from '../testing/engine/list-generator.ts'
+import { SetGenerator } from '../testing/engine/set-generator.ts'
+import { SortedSetGenerator } from '../testing/engine/sorted-set-generator.ts'
+import { StreamGenerator } from '../testing/engine/stream-generator.ts'
+import { StringGenerator } from '../testing/engine/string-generator.ts'
+import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
+
+const COMMANDS = 3_000
+const path = findRedisServer('7.4')
+const skip = skipWithout(path)
+
+describe('notices are those of redis-server', { skip }, () => {
+  let redis: RedisServer
+
+  before(async () => {
+    redis = await startRedisServer(path, [
+      '--notify-keyspace-events',
+      'EAn',
+      '--proto-max-bulk-len',
+      String(limits.valueBytes),
+    ])
+  })
+
+  after(() => redis?.stop())
+
+  for (const [name, script] of [
+    ['keys and counters', new CommandGenerator(21)],
+    ['strings, bits and databases', new StringGenerator(22)],
+    ['hashes', new HashGenerator(23)],
+    ['sets', new SetGenerator(24)],
+    ['streams', new StreamGenerator(25)],
+    ['lists', new ListGenerator(26)],
+    ['sorted sets', new SortedSetGenerator(27, true)],
+    ['keys of every type', new CrossTypeGenerator(28, true)],
+  ] as const) {
+    test(`for ${COMMANDS} random commands on ${name}`, async () => {
+      await redis.client.command('FLUSHALL')
+      const commands = Array.from({ length: COMMANDS }, () => script.command())
+      const expected = await notificationsOfRedis(redis, commands)
+      const actual = toldByEngine(commands)
+      for (const [i, words] of commands.entries()) {
+        assert.deepEqual(actual[i], expected[i], `command ${i}: ${JSON.stringify(words)}`)
+      }
+      assert.ok(actual.flat().length > COMMANDS / 4)
+    })
+  }
+})
+
+/** The notifications of each command, as 'database event key'. */
+async function notificationsOfRedis(
+  redis: RedisServer,
+  commands: readonly (readonly TestArgument[])[],
+): Promise<string[][]> {
+  const listener = await RespTestClient.connect(redis.port)
+  await listener.command('HELLO', 3)
+  // PSUBSCRIBE is answered only by a push, so do not wait for a reply. The reply to PING comes after it.
+  listener.send('PSUBSCRIBE', '*')
+  await listener.command('PING')
+  const replies = commands.flatMap((words, i) => [
+    redis.client.command(...words),
+    redis.client.command('PUBLISH', 'end', i),
+  ])
+  await Promise.all(replies)
+  await listener.command('PING')
+  listener.close()
+  const told: string[][] = []
+  let notices: string[] = []
+  for (const push of listener.pushes) {
+    const [, , channel, payload] = push
+      .toString('latin1')
+      .split(/\$\d+\r\n/)
+      .slice(1)
+      .map((part) => part.slice(0, -2))
+    const event = /^__keyevent@(\d+)__:(.*)$/.exec(channel ?? '')
+    if (event !== null && event[2] !== 'expired') notices.push(`${event[1]} ${event[2]} ${payload}`)
+    if (channel !== 'end') continue
+    told.push(notices)
+    notices = []
+  }
+  return told
+}
+
+function toldByEngine(commands: readonly (readonly TestArgument[])[]): string[][] {
+  const client = new EngineClient(undefined, Date.now())
+  let told: string[] = []
+  client.engine.onEffects(({ notices }) => {
+    for (const { event, database, key } of notices) {
+      if (event !== 'expired') told.push(`${database} ${event} ${key.toString('latin1')}`)
+    }
+  })
+  client.engine.wantNotifications(must(parseNotificationClasses('EAn'), 'classes'))
+  return commands.map((words) => {
+    told = []
+    client.run(...words)
+    return told
+  })
+}

@@ -1,0 +1,44 @@
+/**
+ * Dirty set of the owners whose export directories need updating on this node. It is not replicated state, and it may
+ * contain owners that need no work.
+ */
+
+/** Beyond this many owners, the set is dropped and all directories must be checked. */
+const OWNERS_MAX = 20_000
+
+export class ChangedDirectories {
+  #owners = new Map<string, Set<string>>()
+  #size = 0
+  #losses = 0
+
+  /** Increases whenever changes were not tracked: after loading a saved state, or when there were too many. */
+  get losses(): number {
+    return this.#losses
+  }
+
+  /** `folder` is the directory template shared by all owners of the table. */
+  add(folder: string, owner: string): void {
+    const owners = this.#owners.get(folder) ?? new Set()
+    this.#owners.set(folder, owners)
+    if (owners.has(owner)) return
+    owners.add(owner)
+    if (++this.#size > OWNERS_MAX) this.lose()
+  }
+
+  has(folder: string): boolean {
+    return this.#owners.has(folder)
+  }
+
+  /** Returns the owners by directory, and empties the set. */
+  take(): ReadonlyMap<string, ReadonlySet<string>> {
+    const owners = this.#owners
+    this.#owners = new Map()
+    this.#size = 0
+    return owners
+  }
+
+  lose(): void {
+    this.take()
+    this.#losses++
+  }
+}

@@ -1,0 +1,229 @@
+/**
+ * The RDB payload format of DUMP and RESTORE: a type byte, the value, a u16 LE version, and a CRC-64 of all preceding
+ * bytes. The encoder writes only the plain encodings, which any Redis that knows the type can read. The decoder also
+ * reads the compact encodings that Redis up to 7.4 writes for small collections.
+ */
+import { ByteWriter } from '../../../../lib/byte-writer.ts'
+import { toByteString } from '../../../../lib/bytes.ts'
+import { crc64 } from '../../../../lib/crc64.ts'
+import { COLLECTIONS_LEVEL, ENGINE_LEVEL, ORDERS_LEVEL } from '../../../level.ts'
+import type { Work } from '../../../state/work.ts'
+import type { HashField } from '../../hash/fields.ts'
+import type { ScoredMember } from '../../zset/members.ts'
+import type { FullValue } from '../full-value.ts'
+import { readIntset, readZipmap } from './intset-zipmap.ts'
+import {
+  elementsOf,
+  pairsOf,
+  readElements,
+  readQuicklist,
+  readScored,
+  writeElements,
+  writeScored,
+} from './list-zset-format.ts'
+import { readListpack, readZiplist } from './listpack.ts'
+import { checkCount, checkNames, DumpError, RdbReader } from './rdb-reader.ts'
+import { readLength, readLongLength, readString, writeLength, writeString } from './rdb-string.ts'
+import { readStream, writeStream } from './stream-format.ts'
+
+/** RDB versions. Redis 7.2 writes 11, which 7.0 rejects. Our stream encoding needs 10, and field TTLs need 12. */
+export const DumpVersion = { plain: 9, streams: 10, strings: 11, expiringFields: 12 } as const
+
+const FOOTER_SIZE = 10
+/** Redis stores field expiry times in 48 bits. */
+const FIELD_TIME_MAX = 2 ** 48 - 2
+const RdbType = {
+  string: 0,
+  list: 1,
+  set: 2,
+  sortedSetBefore5: 3,
+  hash: 4,
+  sortedSet: 5,
+  hashZipmap: 9,
+  listZiplist: 10,
+  setIntset: 11,
+  sortedSetZiplist: 12,
+  hashZiplist: 13,
+  listOfZiplists: 14,
+  streamBefore7: 15,
+  hashListpack: 16,
+  sortedSetListpack: 17,
+  listOfListpacks: 18,
+  stream: 19,
+  setListpack: 20,
+  streamFrom72: 21,
+  hashExpiring: 24,
+  hashListpackExpiring: 25,
+} as const
+
+/** Field expiry times must be wall-clock times here. `stringVersion` applies only to strings. */
+export function encodeDump(fullValue: FullValue, stringVersion: number = DumpVersion.plain): Buffer {
+  const writer = new ByteWriter()
+  let version: number = DumpVersion.plain
+  if (fullValue.type === 'string') {
+    version = stringVersion
+    writer.u8(RdbType.string)
+    writeString(writer, fullValue.value)
+  } else if (fullValue.type === 'set') {
+    writer.u8(RdbType.set)
+    writeLength(writer, fullValue.members.length)
+    for (const member of fullValue.members) writeString(writer, member)
+  } else if (fullValue.type === 'list') {
+    writer.u8(RdbType.list)
+    writeElements(writer, fullValue.elements)
+  } else if (fullValue.type === 'sortedSet') {
+    writer.u8(RdbType.sortedSet)
+    writeScored(writer, fullValue.members)
+  } else if (fullValue.type === 'stream') {
+    version = DumpVersion.streams
+    writer.u8(RdbType.stream)
+    writeStream(writer, fullValue)
+  } else {
+    const isExpiring = fullValue.fields.some(({ expiresAt }) => expiresAt !== 0)
+    if (isExpiring) version = DumpVersion.expiringFields
+    writeFields(writer, fullValue.fields, isExpiring)
+  }
+  writer.u8(version)
+  writer.u8(0)
+  const body = writer.finish()
+  return Buffer.concat([body, crc64(body)])
+}
+
+/** Each expiry time is written as its offset from the earliest one, plus one; 0 = no TTL. */
+function writeFields(writer: ByteWriter, fields: readonly HashField[], isExpiring: boolean): void {
+  writer.u8(isExpiring ? RdbType.hashExpiring : RdbType.hash)
+  const first = fields.reduce((least, { expiresAt }) => Math.min(least, expiresAt || least), Infinity)
+  if (isExpiring) writer.u64(first)
+  writeLength(writer, fields.length)
+  for (const { name, value, expiresAt } of fields) {
+    if (isExpiring) writeLength(writer, expiresAt === 0 ? 0 : expiresAt - first + 1)
+    writeString(writer, name)
+    writeString(writer, value)
+  }
+}
+
+/** Whether the footer has a version up to `newest` and a valid checksum. */
+export function isDump(bytes: Buffer, newest: number): boolean {
+  const end = bytes.length - FOOTER_SIZE
+  if (end < 0 || bytes.readUInt16LE(end) > newest) return false
+  return crc64(bytes.subarray(0, end + 2)).equals(bytes.subarray(end + 2))
+}
+
+/**
+ * Decodes a dump that passed isDump(). Returns an error reply if it is corrupt, too large, or of a type that the
+ * cluster version does not support.
+ */
+export function decodeDump(
+  bytes: Buffer,
+  level: number = ENGINE_LEVEL,
+  work: Work | null = null,
+): FullValue | Buffer {
+  try {
+    const reader = new RdbReader(bytes.subarray(0, bytes.length - FOOTER_SIZE), work)
+    if (level < COLLECTIONS_LEVEL && reader.peek() !== RdbType.string) throw new DumpError()
+    return readValue(reader, level)
+  } catch (error) {
+    if (error instanceof DumpError) return error.reply
+    throw error
+  }
+}
+
+function readValue(reader: RdbReader, level: number): FullValue {
+  const type = reader.u8()
+  switch (type) {
+    case RdbType.string:
+      return { type: 'string', value: readString(reader) }
+    case RdbType.set:
+      return setOf(readStrings(reader, 1))
+    case RdbType.setIntset:
+      return setOf(readIntset(readString(reader)))
+    case RdbType.setListpack:
+      return setOf(readListpack(readString(reader)))
+    case RdbType.hash:
+      return hashOf(readStrings(reader, 2), 2)
+    case RdbType.hashZipmap:
+      return hashOf(readZipmap(readString(reader)), 2)
+    case RdbType.hashZiplist:
+      return hashOf(readZiplist(readString(reader)), 2)
+    case RdbType.hashListpack:
+      return hashOf(readListpack(readString(reader)), 2)
+    case RdbType.hashListpackExpiring:
+      // Skip the earliest expiry time: each field carries its own.
+      reader.raw(8)
+      return hashOf(readListpack(readString(reader)), 3)
+    case RdbType.hashExpiring:
+      return { type: 'hash', fields: readExpiringFields(reader) }
+    case RdbType.list:
+    case RdbType.listZiplist:
+    case RdbType.listOfZiplists:
+    case RdbType.listOfListpacks:
+      if (level < ORDERS_LEVEL) throw new DumpError()
+      return { type: 'list', elements: readList(reader, type) }
+    case RdbType.sortedSetBefore5:
+    case RdbType.sortedSet:
+    case RdbType.sortedSetZiplist:
+    case RdbType.sortedSetListpack:
+      if (level < ORDERS_LEVEL) throw new DumpError()
+      return { type: 'sortedSet', members: readSortedSet(reader, type) }
+    case RdbType.streamBefore7:
+    case RdbType.stream:
+    case RdbType.streamFrom72:
+      if (level < ORDERS_LEVEL) throw new DumpError()
+      return readStream(reader, type === RdbType.streamBefore7)
+    default:
+      throw new DumpError()
+  }
+}
+
+function readList(reader: RdbReader, type: number): Buffer[] {
+  if (type === RdbType.list) return readElements(reader)
+  if (type === RdbType.listZiplist) return elementsOf(readZiplist(readString(reader)))
+  return readQuicklist(reader, type === RdbType.listOfListpacks)
+}
+
+function readSortedSet(reader: RdbReader, type: number): readonly ScoredMember[] {
+  if (type === RdbType.sortedSetZiplist) return pairsOf(readZiplist(readString(reader)))
+  if (type === RdbType.sortedSetListpack) return pairsOf(readListpack(readString(reader)))
+  return readScored(reader, type === RdbType.sortedSetBefore5)
+}
+
+/** Reads an entry count, followed by `each` strings per entry. */
+function readStrings(reader: RdbReader, each: number): Buffer[] {
+  const count = readLength(reader)
+  checkCount(count)
+  return Array.from({ length: count * each }, () => readString(reader))
+}
+
+function readExpiringFields(reader: RdbReader): HashField[] {
+  const first = reader.uint(6) + reader.uint(2) * 2 ** 48
+  const count = readLength(reader)
+  checkCount(count)
+  const fields = Array.from({ length: count }, () => {
+    const time = readLongLength(reader)
+    const expiresAt = time === 0 ? 0 : timeOf(first + time - 1)
+    return { name: readString(reader), value: readString(reader), expiresAt }
+  })
+  checkNames(fields.map(({ name }) => name))
+  return fields
+}
+
+function setOf(members: Buffer[]): FullValue {
+  checkNames(members)
+  return { type: 'set', members }
+}
+
+/** Each field has `words` strings: its name, its value and, if there are three, its expiry time. */
+function hashOf(texts: readonly Buffer[], words: 2 | 3): FullValue {
+  if (texts.length % words !== 0) throw new DumpError()
+  const fields = Array.from({ length: texts.length / words }, (_, number) => {
+    const [name, value, time] = texts.slice(number * words, (number + 1) * words) as [Buffer, Buffer, Buffer?]
+    return { name, value, expiresAt: time === undefined ? 0 : timeOf(Number(toByteString(time))) }
+  })
+  checkNames(fields.map(({ name }) => name))
+  return { type: 'hash', fields }
+}
+
+function timeOf(ms: number): number {
+  if (!(ms >= 0 && ms <= FIELD_TIME_MAX)) throw new DumpError()
+  return ms
+}

@@ -1,0 +1,42 @@
+/** The StatementContext of a write plan at apply time (Q7): one NOW() for the whole plan, and ids in log order. */
+
+import { uniqueBytes } from '../../lib/unique-bytes.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
+import type { StatementContext } from '../../sql/expression/expression.ts'
+import { STEP_COST } from '../../sql/functions/costs.ts'
+import type { Integer } from '../../sql/types/value.ts'
+import type { WritePlanHeader } from '../../sql/write-plan/codec.ts'
+import type { CommandContext } from '../context.ts'
+import type { WriteBudget } from './budget.ts'
+
+export class ApplyStatementContext implements StatementContext {
+  readonly #context: CommandContext
+  readonly #budget: WriteBudget
+  readonly meter: CostMeter
+  readonly nowMicros: number
+  readonly user: string
+  /** Evaluated during planning, so write plans never read it. */
+  readonly version = ''
+
+  constructor(context: CommandContext, { nowMs, user }: WritePlanHeader, budget: WriteBudget) {
+    this.#context = context
+    this.#budget = budget
+    this.meter = context.meter
+    this.nowMicros = (nowMs === 0 ? context.wallTime.toWall(context.stampMs) : nowMs) * 1000
+    this.user = user
+  }
+
+  snowflakeId(): Integer {
+    return this.#context.tables.takeIds(this.#context.stampMs, 1)
+  }
+
+  uniqueBytes(): Buffer {
+    const { tables, stampMs, draw } = this.#context
+    return uniqueBytes(tables.takeIds(stampMs, 1), draw)
+  }
+
+  spend(steps: number): void {
+    if (this.#context.isMetered) this.meter.charge(STEP_COST * steps)
+    else this.#budget.takeSteps(steps)
+  }
+}

@@ -1,0 +1,171 @@
+/**
+ * Index backfill and constraint validation at apply. The leader names a batch of existing rows; the command adds them
+ * to a new index, tests them against a new check, or removes entries of a dropped index. Writes maintain the rows that
+ * they change meanwhile. A batch that would read too much is refused, and the leader names fewer rows.
+ */
+
+import { ByteReader } from '../../lib/byte-reader.ts'
+import { ByteWriter } from '../../lib/byte-writer.ts'
+import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
+import { integerReply, OK_REPLY } from '../../protocol/reply.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import {
+  INDEX_SIZE,
+  keySuffix,
+  ownerAt,
+  TableKeyspace,
+  withTablePrefix,
+} from '../../sql/rows/storage-keys.ts'
+import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
+import { isUnvalidated } from '../../sql/schema/pending-change.ts'
+import { failedReply, PLAN_AGAIN } from '../../sql/write-plan/outcome.ts'
+import type { CommandContext } from '../context.ts'
+import { CommandAborted } from '../state/abort.ts'
+import { ApplyStatementContext } from './apply-statement-context.ts'
+import { WriteBudget } from './budget.ts'
+import { passesCheck } from './constraints.ts'
+import { TableRows } from './table-rows.ts'
+import { shapeOf } from './table-shape.ts'
+
+/** One pass over a table. `place` is the position of the index or check, in the pending definition if there is one. */
+export interface TableWork {
+  readonly kind: 'fill' | 'check' | 'drop'
+  readonly place: number
+}
+
+const KINDS = ['fill', 'check', 'drop'] as const
+/** The user and time that constraints see. */
+const HEAD = { isKept: true, rowsFor: 0, nowMs: 0, user: 'root', owner: '' }
+
+/** A batch ends early at this cost, about 50 ms, so that it does not delay other commands for long. */
+const BATCH_COST = 50_000_000
+/** It also ends after this many owners: the rows of each may have to be fetched, which restarts the command. */
+const BATCH_OWNERS = 64
+/** Meter charges for decoding a row, and for each column of its index entry. */
+const ROW_COST = 2_000
+const INDEX_COLUMN_COST = 1_000
+
+/** The passes that must succeed before the table's definition is next replaced; none if it is complete. */
+export function workOf(table: TableDefinition): readonly TableWork[] {
+  const { indexes, checks } = table.pending ?? table
+  const validations = [
+    ...indexes.flatMap((index, place) => (isUnvalidated(index) ? [{ kind: 'fill', place } as const] : [])),
+    ...checks.flatMap((check, place) => (isUnvalidated(check) ? [{ kind: 'check', place } as const] : [])),
+  ]
+  if (table.pending !== undefined) return validations
+  const dropped = indexes.findIndex(({ state }) => state === 'dropped')
+  return dropped < 0 ? validations.slice(0, 1) : [{ kind: 'drop', place: dropped }]
+}
+
+/**
+ * `keys` are primary keys or, for a dropped index, the keys of its entries after the index prefix. In a table with
+ * owners, they are what stripTablePrefix() returns for either.
+ */
+export function encodeBackfill(
+  { id, version }: TableDefinition,
+  { kind, place }: TableWork,
+  keys: readonly ByteString[],
+): Buffer[] {
+  const writer = new ByteWriter()
+  writer.u32(id)
+  writer.u32(version)
+  writer.u8(KINDS.indexOf(kind))
+  writer.u32(place)
+  return [writer.finish(), ...keys.map(fromByteString)]
+}
+
+/** Replies OK, or with the number of keys that were processed if the batch ended early. */
+export function backfillRows(context: CommandContext, [head, ...args]: readonly Buffer[]): Buffer {
+  const reader = new ByteReader(head as Buffer)
+  const [id, version] = [reader.u32(), reader.u32()]
+  const work = { kind: KINDS[reader.u8()] ?? 'fill', place: reader.u32() }
+  const table = context.tables.catalogue.tableById(id)
+  if (table?.version !== version) return PLAN_AGAIN
+  try {
+    const keys = args.map(toByteString)
+    const count = isOwned(table)
+      ? runForOwners(context, table, work, keys)
+      : run(context, table, TableKeyspace.of(table, ''), work, keys)
+    return count === keys.length ? OK_REPLY : integerReply(count)
+  } catch (error) {
+    if (error instanceof SqlFailure) throw new CommandAborted(failedReply(error, 0))
+    throw error
+  }
+}
+
+/** Errors are masked, so that they reveal nothing about another user's row. */
+function runForOwners(
+  context: CommandContext,
+  table: TableDefinition,
+  work: TableWork,
+  parts: readonly ByteString[],
+): number {
+  const owners = new Map<string, ByteString[]>()
+  for (const part of parts) {
+    const place = withTablePrefix(table.id, part)
+    const owner = ownerAt(place)
+    const own = keySuffix(place)
+    const keys = owners.get(owner) ?? []
+    owners.set(owner, keys)
+    keys.push(work.kind === 'drop' ? own.slice(INDEX_SIZE) : own)
+  }
+  try {
+    let count = 0
+    for (const [owner, keys] of [...owners].slice(0, context.isMetered ? BATCH_OWNERS : owners.size)) {
+      count += run(context, table, TableKeyspace.of(table, owner), work, keys)
+      if (isBatchFull(context)) break
+    }
+    return count
+  } catch (error) {
+    if (!(error instanceof SqlFailure) || error.form.isStatementLevel === true) throw error
+    throw new SqlFailure('ROW_OF_ONE_USER')
+  }
+}
+
+function isBatchFull({ isMetered, meter }: CommandContext): boolean {
+  return isMetered && meter.cost >= BATCH_COST
+}
+
+/** Returns how many of `keys` were processed: at least one, and all unless the batch is full. */
+function run(
+  context: CommandContext,
+  table: TableDefinition,
+  places: TableKeyspace,
+  { kind, place }: TableWork,
+  keys: readonly ByteString[],
+): number {
+  const { rows, meter } = context
+  const shape = shapeOf(table)
+  if (kind === 'drop') {
+    const index = places.index(table.indexes[place]?.id ?? 0)
+    for (const key of keys) rows.putIndex(index + key, null)
+    return keys.length
+  }
+  const budget = new WriteBudget()
+  const own = new TableRows(context, shape, places, budget)
+  own.needSome(keys)
+  meter.charge(keys.length * ROW_COST)
+  const { indexes, checks } = table.pending ?? table
+  const found = keys.flatMap((key) => {
+    const bytes = own.get(key)
+    return bytes === null ? [] : [{ key, row: new StoredRow(meter).set(table, places.row(key), bytes) }]
+  })
+  if (kind === 'fill') {
+    const index = shape.indexes.find(({ definition }) => definition === indexes[place])
+    if (index === undefined) return keys.length
+    meter.charge(found.length * index.types.length * INDEX_COLUMN_COST)
+    own.backfillIndex(index, found)
+    return keys.length
+  }
+  // The checks of a pending change come last, and one may have the name of a check that it replaces.
+  const check = shape.checks.findLast(({ name }) => name === checks[place]?.name)
+  for (const { key, row } of found) {
+    if (check !== undefined && !passesCheck(row, check, new ApplyStatementContext(context, HEAD, budget))) {
+      const code = shape.hasKey ? 'OLD_ROW_VIOLATION' : 'CHECK_VIOLATION'
+      throw new SqlFailure(code, [table.name, check.name, ...own.valuesIn(table.primaryKey, row)])
+    }
+    if (isBatchFull(context)) return keys.indexOf(key) + 1
+  }
+  return keys.length
+}

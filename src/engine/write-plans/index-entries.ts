@@ -1,0 +1,63 @@
+/** Index entries: the storage keys of a row in its table's indexes. */
+
+import { type ByteString, toByteString } from '../../lib/bytes.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
+import { encodeIndexColumns } from '../../sql/rows/key-codec.ts'
+import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { extentOf, type Tuple, type Value } from '../../sql/types/value.ts'
+import type { Rows } from '../state/rows.ts'
+import { COST } from './budget.ts'
+import type { IndexShape } from './table-shape.ts'
+
+/** `holder` is the row's key if the entry must be unique; otherwise null. */
+export interface IndexEntry {
+  readonly index: IndexShape
+  readonly key: ByteString
+  readonly holder: ByteString | null
+}
+
+/** Throws SqlFailure when the row is too long for the index. */
+export function indexEntryOf(
+  places: TableKeyspace,
+  index: IndexShape,
+  row: Tuple,
+  key: ByteString,
+  meter: Meter,
+): IndexEntry {
+  const { id, columns, isUnique } = index.definition
+  const values = keyValuesOf(index.pending?.view(row) ?? row, columns, meter)
+  const prefix = places.index(id) + encodeIndexColumns(index.types, values)
+  if (isUnique && !values.includes(null)) return { index, key: prefix, holder: key }
+  return { index, key: prefix + key, holder: null }
+}
+
+/** Reads the columns of a key, and charges for encoding them. */
+export function keyValuesOf(row: Tuple, columns: readonly number[], meter: Meter): Value[] {
+  const held = meter.heldBytes
+  const values = columns.map((column) => row.at(column))
+  let bytes = 0
+  let units = COST.key
+  for (const value of values) {
+    bytes += extentOf(value)
+    units += typeof value === 'object' && value !== null ? COST.keyObject : COST.keyColumn
+  }
+  meter.charge(units + COST.keyByte * bytes)
+  // A key is encoded before its length is checked.
+  meter.hold(ENCODING_BYTES * bytes)
+  meter.release(meter.heldBytes - held)
+  return values
+}
+
+/** The memory that encoding a key may take for each byte of its values. */
+const ENCODING_BYTES = 10
+
+/** Whether another row may hold this entry. */
+export function isShared({ index, holder }: IndexEntry): boolean {
+  return holder !== null && index.definition.state === 'filling'
+}
+
+/** Whether this row holds the entry. During backfill of a unique index, a row that is not indexed yet may collide. */
+export function isHeld(rows: Rows, { key, holder }: IndexEntry): boolean {
+  const bytes = rows.get(key)
+  return bytes !== null && toByteString(bytes) === holder
+}

@@ -1,0 +1,134 @@
+/**
+ * The line protocol of simple-kv (docs/migrate/simple-kv.md): OK, the value, DELETED, 'Key not found'. Any node accepts
+ * any command. Reads are linearizable while a majority is reachable, and otherwise served locally at once.
+ */
+import type { Consistency, ExecuteResult } from '../../../api/execute.ts'
+import type { Command } from '../../../protocol/commands.ts'
+import { type ErrorCode, errorMeaning } from '../../../protocol/errors.ts'
+import { isErrorReply } from '../../../protocol/reply.ts'
+import { UNAUTHENTICATED } from '../../security/unauthenticated.ts'
+import { bestConsistency, isUnconfirmed } from '../freshness.ts'
+import { authenticate } from './authentication.ts'
+import { commandOf } from './commands.ts'
+import { bulkBytes, errorText, type TextClient, type TextProtocol, type TextRequest } from './protocol.ts'
+import { sendSnapshot } from './snapshot.ts'
+import { commandNameOf, shownCommandName, splitWords, trim } from './words.ts'
+
+/** SET has three words. A fourth shows that there are too many. */
+const WORDS_MAX = 4
+/** The suffix that that system's nodes appended when replicating. Some applications sent it too. */
+const METADATA = /\|msg-id:[^|\s]*\|ts:\d+$/
+const METADATA_BYTES = 256
+const LF = 0x0a
+
+type Handler = (client: TextClient, words: readonly Buffer[]) => void
+
+export const plainProtocol: TextProtocol = { name: 'plain', repliesApart: false, line, failure }
+
+function line(client: TextClient, bytes: Buffer, isWhole: boolean): void {
+  const words = splitWords(trim(bytes), WORDS_MAX)
+  const [first] = words
+  if (first === undefined) return
+  const name = commandNameOf(first)
+  if (name === 'AUTH') return authenticate(client, words, authReply)
+  if (client.principal === UNAUTHENTICATED) return client.reply(failure('UNAUTHENTICATED'))
+  const handler = handlers[name]
+  if (handler === undefined) return client.reply(`Unknown command: ${shownCommandName(first)}`)
+  // A truncated line from a client that died must not be applied as if it were complete.
+  if (!isWhole && (handler === set || handler === remove))
+    return client.reply('Error: the line has no end: not applied')
+  handler(client, words)
+}
+
+const handlers: Readonly<Record<string, Handler>> = {
+  SET: set,
+  GET: get,
+  DEL: remove,
+  DELETE: remove,
+  STATS: stats,
+  SYNC: sync,
+}
+
+function set(client: TextClient, words: readonly Buffer[]): void {
+  const [, key, value] = words
+  if (key === undefined || value === undefined || words.length > 3)
+    return client.reply('Usage: SET key value')
+  write(client, commandOf(client.frontend, 'set', [key, withoutMetadata(value)]), 'OK')
+}
+
+function remove(client: TextClient, words: readonly Buffer[]): void {
+  const [, key] = words
+  if (key === undefined || words.length > 2) return client.reply('Usage: DEL key')
+  write(client, commandOf(client.frontend, 'del', [withoutMetadata(key)]), 'DELETED')
+}
+
+function write(client: TextClient, command: Command, done: string): void {
+  client.run({ command, consistency: 'linearizable', answer: (result) => refusal(result) ?? done })
+}
+
+function get(client: TextClient, words: readonly Buffer[]): void {
+  const [, key] = words
+  if (key === undefined || words.length > 2) return client.reply('Usage: GET key')
+  const command = commandOf(client.frontend, 'get', [key])
+  client.run(readRequest(command, bestConsistency(client.frontend.executor), valueReply))
+}
+
+/** A reply is one line. A multi-line value stored through another frontend would look like several replies. */
+function valueReply(reply: Buffer): string | Buffer {
+  const value = bulkBytes(reply)
+  if (value === null) return 'Key not found'
+  return value.includes(LF) ? 'Error: the value has more than one line: read it with Redis or HTTP' : value
+}
+
+/** A linearizable read that cannot be confirmed is retried as a stale read. */
+function readRequest(
+  command: Command,
+  consistency: Consistency,
+  show: (reply: Buffer) => string | Buffer,
+): TextRequest {
+  return {
+    command,
+    consistency,
+    answer: (result) => {
+      if (consistency !== 'stale' && isUnconfirmed(result.error)) return readRequest(command, 'stale', show)
+      return refusal(result) ?? show(result.reply)
+    },
+  }
+}
+
+/** Counts after earlier commands have completed, so that pipelined writes are included. */
+function stats(client: TextClient): void {
+  const { frontend } = client
+  client.run(
+    readRequest(commandOf(frontend, 'dbsize', []), bestConsistency(frontend.executor), (reply) => {
+      const keys = Number(reply.toString('latin1', 1, reply.length - 2))
+      return JSON.stringify({ processed_messages: frontend.executor.position().revision, total_keys: keys })
+    }),
+  )
+}
+
+function sync(client: TextClient, words: readonly Buffer[]): void {
+  if (commandNameOf(words[1]) === 'REQUEST') return client.reply('SYNC requested from all peers')
+  client.stream(sendSnapshot)
+}
+
+function authReply(refused: ErrorCode | null): string {
+  return refused === null ? 'OK' : failure(refused)
+}
+
+/** Returns the error reply of a failed command, or null. */
+function refusal({ error, reply }: ExecuteResult): string | null {
+  if (error !== null) return failure(error, errorText(reply))
+  return isErrorReply(reply) ? `Error: ${errorText(reply)}` : null
+}
+
+/** That system had no such errors. Here they all start with 'Error: '. */
+function failure(code: ErrorCode, text = errorMeaning(code)): string {
+  return `Error: ${text}`
+}
+
+function withoutMetadata(word: Buffer): Buffer {
+  const from = Math.max(0, word.length - METADATA_BYTES)
+  const found = METADATA.exec(word.toString('latin1', from))
+  return found === null ? word : word.subarray(0, from + found.index)
+}

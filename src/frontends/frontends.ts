@@ -1,0 +1,113 @@
+/**
+ * Startup and graceful shutdown (R17) of a node's listeners: the Redis port (RESP, inline text, HTTP health checks) and
+ * the HTTP port (everything).
+ */
+import type { Socket } from 'node:net'
+import { setPauseTolerantTimer } from '../lib/pause-tolerant-timer.ts'
+import { FrontendContext } from './context.ts'
+import { HttpFrontend } from './http/server.ts'
+import { Listener } from './listener.ts'
+import { localCommands } from './registry/local-commands.ts'
+import { NO_TLS } from './security/tls-port.ts'
+import type { FrontendOptions } from './settings/config.ts'
+import { findParameter } from './settings/config-parameters.ts'
+
+/** R17: connections still open after this long are destroyed. */
+const CLOSE_MS = 5_000
+
+export interface Frontends {
+  /** The ports as bound. */
+  readonly redisPort: number
+  readonly httpPort: number
+  /** The shared state, for metrics. */
+  readonly frontend: FrontendContext
+  /** Makes /readyz report the shutdown while the node still serves. */
+  drain(): void
+  /**
+   * R17: stops accepting and reading, answers everything read, half-closes, discards further input, and closes.
+   * Connections left after 5 s are destroyed. Calls `done` once, when none is left.
+   */
+  close(done: () => void): void
+}
+
+export async function openFrontends(options: FrontendOptions): Promise<Frontends> {
+  const { config, log } = options
+  const frontend = new FrontendContext(options, localCommands)
+  for (const [name, value] of Object.entries(config.parameters)) {
+    const change = findParameter(name)?.change
+    if (change?.kind === 'here') change.apply(frontend, value)
+  }
+  const sockets = new Set<Socket>()
+  frontend.sockets = sockets
+  await frontend.clientLimit.refresh(sockets)
+  const http = new HttpFrontend(frontend)
+  const tls = options.tls ?? NO_TLS
+  const web = new Listener(frontend, 'all', sockets, http.take, tls.http)
+  const redis = config.onePort ? web : new Listener(frontend, 'health', sockets, http.take, tls.redis)
+  try {
+    if (!config.onePort) frontend.redisPort = await redis.listen(config.host, config.redisPort)
+    frontend.httpPort = await web.listen(config.host, config.httpPort)
+    if (config.onePort) frontend.redisPort = frontend.httpPort
+    await http.open()
+  } catch (error) {
+    redis.stopAccepting()
+    web.stopAccepting()
+    http.close(() => {})
+    frontend.stop()
+    throw error
+  }
+  log('info', 'Doors are open', {
+    host: config.host,
+    redisPort: frontend.redisPort,
+    httpPort: frontend.httpPort,
+  })
+  const close = (done: () => void): void =>
+    closeFrontends({ frontend, listeners: [...new Set([redis, web])], http, sockets }, done)
+  return {
+    redisPort: frontend.redisPort,
+    httpPort: frontend.httpPort,
+    frontend,
+    drain: () => frontend.drain(),
+    close,
+  }
+}
+
+interface Parts {
+  readonly frontend: FrontendContext
+  readonly listeners: readonly Listener[]
+  readonly http: HttpFrontend
+  readonly sockets: ReadonlySet<Socket>
+}
+
+function closeFrontends({ frontend, listeners, http, sockets }: Parts, done: () => void): void {
+  frontend.drain()
+  frontend.isClosing = true
+  frontend.gate.pause.end()
+  for (const listener of listeners) listener.stopAccepting()
+  for (const listener of listeners) listener.finish()
+  http.finish()
+  // No reply would be true for blocked clients, so their connections are closed.
+  const { waiting } = frontend.executor
+  if (waiting.count > 0) frontend.log('info', 'Clients that wait are cut off', { clients: waiting.count })
+  waiting.close(() => {})
+  const cut = setPauseTolerantTimer(frontend.clock, CLOSE_MS, () => {
+    for (const socket of sockets) socket.destroy()
+  })
+  whenEmpty(sockets, () => {
+    cut.cancel()
+    frontend.stop()
+    http.close(done)
+  })
+}
+
+/** Each socket's owner removes it from the set when it closes. */
+function whenEmpty(sockets: ReadonlySet<Socket>, done: () => void): void {
+  let left = sockets.size
+  if (left === 0) done()
+  for (const socket of sockets) {
+    socket.once('close', () => {
+      left--
+      if (left === 0) done()
+    })
+  }
+}

@@ -1,0 +1,54 @@
+/**
+ * Admission queue: HTTP requests wait here while too much is in flight (R20), the equivalent of not reading a RESP
+ * connection. The limit is low enough that a slow disk finishes the admitted commands well before they time out.
+ */
+import type { Socket } from 'node:net'
+import type { ExecuteDone, ExecuteOptions } from '../../api/execute.ts'
+import { argumentBytes, type Command } from '../../protocol/commands.ts'
+import type { Flushable } from '../connection/flush-list.ts'
+import type { FrontendContext } from '../context.ts'
+import { WaitQueue } from './wait-queue.ts'
+
+/** Two log writes, which keep a disk busy. A single command may be larger. */
+const BYTES_MAX = 8 * 1024 * 1024
+
+export class AdmissionQueue implements Flushable {
+  readonly #frontend: FrontendContext
+  readonly #queue: WaitQueue
+  /** The bytes of the admitted commands. */
+  #bytes = 0
+  readonly #hasRoom = (): boolean => this.#bytes < BYTES_MAX && !this.#frontend.gate.inFlight.isFull
+
+  constructor(frontend: FrontendContext) {
+    this.#frontend = frontend
+    // The time that a request may take to arrive.
+    this.#queue = new WaitQueue(frontend.clock, 6 * frontend.config.httpHeadersMs)
+  }
+
+  /** Calls `go` once: with true when a command may be submitted, or with false on timeout. */
+  enter(socket: Socket, go: (mayRun: boolean) => void): void {
+    this.#queue.enter(socket, this.#hasRoom, go)
+    this.#await()
+  }
+
+  /** Calls Gate.execute() for an admitted command. */
+  execute(command: Command, options: ExecuteOptions, peer: string, done: ExecuteDone): void {
+    const bytes = argumentBytes(command)
+    this.#bytes += bytes
+    this.#frontend.gate.execute(command, options, peer, (result) => {
+      this.#bytes -= bytes
+      if (!this.#queue.isEmpty) this.#frontend.flushes.add(this)
+      done(result)
+    })
+  }
+
+  flush(): void {
+    this.#queue.advance()
+    this.#await()
+  }
+
+  #await(): void {
+    if (!this.#queue.isEmpty && this.#frontend.gate.inFlight.isFull)
+      this.#frontend.gate.inFlight.awaitRoom(this)
+  }
+}

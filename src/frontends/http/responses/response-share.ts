@@ -1,0 +1,235 @@
+/**
+ * Memory budget for one class of HTTP responses (R20). A response holds a claim from before it is built until the
+ * client has read it or disconnected, and releases it exactly once. Responses that find no room queue up, with a
+ * timeout. Meanwhile stalled clients are disconnected, so that they cannot starve the others.
+ */
+import type { ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
+import type { Clock, Timer } from '../../../lib/clock.ts'
+import { limits } from '../../../protocol/limits.ts'
+import type { BudgetHolder, BudgetShare } from '../../gate/byte-budget.ts'
+import { onResponseEnd } from './response-end.ts'
+
+/** How often clients are checked while memory is tight. */
+export const CHECK_MS = 250
+/** A client that reads nothing for this many checks is stalled. Time would be unfair: a busy node stalls clients. */
+export const STALLED_CHECKS = 16
+
+/** A response that waits for room. */
+export interface MemoryWaiter {
+  readonly bytes: number
+  /** Called once, when there is room. */
+  readonly go: () => void
+}
+
+/** The memory that one response holds. */
+export class MemoryClaim implements BudgetHolder {
+  readonly #share: ResponseShare
+  readonly #cut: () => void
+  /** Written by the share. */
+  held = 0
+  #isOver = false
+  /** The check count when something was last sent; NaN if nothing was. */
+  #lastSentCheck = Number.NaN
+
+  /** `cut` ends the connection. */
+  constructor(share: ResponseShare, cut: () => void) {
+    this.#share = share
+    this.#cut = cut
+  }
+
+  get bytes(): number {
+    return this.held
+  }
+
+  /** Sets the claim to `bytes`, whether there is room or not. Does nothing after release. */
+  resize(bytes: number): void {
+    if (!this.#isOver) this.#share.hold(this, bytes)
+  }
+
+  /** Records progress: the client has read the earlier output and is being sent more. */
+  sent(): void {
+    this.#lastSentCheck = this.#share.checks
+    this.#share.renew(this)
+  }
+
+  get isStalled(): boolean {
+    return this.held > 0 && this.#share.checks - this.#lastSentCheck >= STALLED_CHECKS
+  }
+
+  /** Ends the connection of a client that keeps others waiting. */
+  cut(): void {
+    this.release()
+    this.#cut()
+  }
+
+  /** Idempotent. */
+  release(): void {
+    if (this.#isOver) return
+    this.#isOver = true
+    this.#share.hold(this, 0)
+  }
+}
+
+export class ResponseShare {
+  readonly #clock: Clock
+  /** Claims are ordered by last progress, oldest first. */
+  readonly #share: BudgetShare<MemoryClaim>
+  readonly #waiting = new Set<MemoryWaiter>()
+  #checkTimer: Timer | null = null
+  #checks = 0
+  /** While true, freed memory goes to the caller of makeRoom() instead of the waiters. */
+  #isCutting = false
+
+  constructor(clock: Clock, share: BudgetShare<MemoryClaim>) {
+    this.#clock = clock
+    this.#share = share
+    share.onRoom = () => this.#serve()
+  }
+
+  /** The total of all claims. */
+  get bytes(): number {
+    return this.#share.bytes
+  }
+
+  /** The number of responses that wait for room. */
+  get waiting(): number {
+    return this.#waiting.size
+  }
+
+  /** The number of stall checks so far. */
+  get checks(): number {
+    return this.#checks
+  }
+
+  get isFull(): boolean {
+    return this.#share.room <= 0
+  }
+
+  /** Opens an empty claim, which is released when the response ends at the latest. */
+  open(response: ServerResponse): MemoryClaim {
+    // Destroy the socket, not the response: a pipelined response would stay queued and keep its memory.
+    const claim = new MemoryClaim(this, () => response.req.socket.destroy())
+    onResponseEnd(response, () => claim.release())
+    return claim
+  }
+
+  /** Opens a claim for a long-lived connection that receives messages. */
+  openFor(socket: Socket): MemoryClaim {
+    const claim = new MemoryClaim(this, () => socket.destroy())
+    socket.once('close', () => claim.release())
+    return claim
+  }
+
+  /** Claims `bytes` now, or returns null. The budget may be exceeded by `overdraft`. */
+  claim(response: ServerResponse, bytes: number, overdraft = 0): MemoryClaim | null {
+    if (!this.makeRoom(bytes - overdraft)) return null
+    const claim = this.open(response)
+    claim.resize(bytes)
+    return claim
+  }
+
+  /**
+   * Reserves `bytes` before they are produced, waiting up to `waitMs`. `done` gets null on timeout, and is not called
+   * at all if the response has ended.
+   */
+  reserve(
+    response: ServerResponse,
+    bytes: number,
+    waitMs: number,
+    done: (claim: MemoryClaim | null) => void,
+  ): void {
+    const claim = this.#waiting.size === 0 ? this.claim(response, bytes) : null
+    if (claim !== null) return done(claim)
+    if (this.#waiting.size >= limits.httpWaitingAnswers) return done(null)
+    this.#queue(response, bytes, waitMs, done)
+  }
+
+  #queue(
+    response: ServerResponse,
+    bytes: number,
+    waitMs: number,
+    done: (claim: MemoryClaim | null) => void,
+  ): void {
+    let isOver = false
+    const end = (): boolean => {
+      const isFirst = !isOver
+      isOver = true
+      timer.cancel()
+      this.leave(waiter)
+      return isFirst
+    }
+    const go = (): void => {
+      if (end()) done(this.claim(response, bytes))
+    }
+    const waiter: MemoryWaiter = { bytes, go }
+    const timer = this.#clock.setTimer(waitMs, () => {
+      if (end()) done(null)
+    })
+    this.wait(waiter)
+    onResponseEnd(response, end)
+  }
+
+  /** Calls the waiter's `go` when there is room, in FIFO order. */
+  wait(waiter: MemoryWaiter): void {
+    this.#waiting.add(waiter)
+    this.#scheduleCheck()
+  }
+
+  leave(waiter: MemoryWaiter): void {
+    this.#waiting.delete(waiter)
+  }
+
+  /** Whether `bytes` more fit, after disconnecting stalled clients if needed. A lone claim always fits. */
+  makeRoom(bytes: number): boolean {
+    if (this.#fits(bytes)) return true
+    this.#isCutting = true
+    for (const claim of this.#share.holders) {
+      if (claim.isStalled) claim.cut()
+      if (this.#fits(bytes)) break
+    }
+    this.#isCutting = false
+    return this.#fits(bytes)
+  }
+
+  /** Called only by claims. */
+  hold(claim: MemoryClaim, bytes: number): void {
+    this.#share.hold(claim, bytes)
+    this.#scheduleCheck()
+  }
+
+  /** Called only by claims. */
+  renew(claim: MemoryClaim): void {
+    this.#share.renew(claim)
+  }
+
+  #fits(bytes: number): boolean {
+    return this.#share.bytes === 0 || bytes <= this.#share.room
+  }
+
+  #serve(): void {
+    if (this.#isCutting) return
+    for (const waiter of this.#waiting) {
+      if (!this.#fits(waiter.bytes)) return
+      this.#waiting.delete(waiter)
+      waiter.go()
+    }
+  }
+
+  #scheduleCheck(): void {
+    const isNeeded = this.#waiting.size > 0 || this.#share.bytes > this.#share.room
+    if (isNeeded) this.#checkTimer ??= this.#clock.setTimer(CHECK_MS, () => this.#check())
+  }
+
+  /** Stalls raise no event, so they must be polled for. */
+  #check(): void {
+    this.#checkTimer = null
+    this.#checks++
+    const [first] = this.#waiting
+    if (first !== undefined) {
+      this.makeRoom(first.bytes)
+      this.#serve()
+    }
+    this.#scheduleCheck()
+  }
+}

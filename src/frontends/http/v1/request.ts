@@ -1,0 +1,92 @@
+/** Request options of the native API, parsed from the query and headers, and execution of the KV command. */
+import { createHash } from 'node:crypto'
+import type { Consistency, Principal } from '../../../api/execute.ts'
+import { ownerOf } from '../../../engine/accounts/account.ts'
+import { kvCommand } from '../../../engine/kv/kv-command.ts'
+import { DATABASE_COUNT } from '../../../protocol/commands.ts'
+import {
+  checkKv,
+  type KvExpiry,
+  type KvIdempotency,
+  type KvLease,
+  type KvOperation,
+  type KvRequest,
+} from '../../../protocol/kv.ts'
+import { decodeKvReply, isKvFailure, type KvReply } from '../../../protocol/kv-reply.ts'
+import { limits } from '../../../protocol/limits.ts'
+import type { HttpCall, ReadConsistency } from '../call.ts'
+import { badRequest, ProblemError } from '../problem.ts'
+import { parseInteger } from './query.ts'
+
+const CONSISTENCIES: readonly Consistency[] = ['linearizable', 'leader', 'stale']
+/** Leaves room for the attempt number that PATCH appends. */
+export const IDEMPOTENCY_KEY_BYTES = limits.idempotencyKeyBytes - 15
+
+/** Parses ?db. */
+export function databaseOf({ query }: Pick<HttpCall, 'query'>): number {
+  return query.integer('db', 0, DATABASE_COUNT - 1, 0)
+}
+
+/** Parses ?consistency and X-Kvorum-Min-Revision. */
+export function readConsistencyOf(call: HttpCall): ReadConsistency {
+  const consistency = call.query.choice('consistency', CONSISTENCIES, 'linearizable')
+  const text = call.header('x-kvorum-min-revision')
+  if (text === null) return { consistency }
+  const minRevision = parseInteger('X-Kvorum-Min-Revision', text, 0, Number.MAX_SAFE_INTEGER)
+  return { consistency, minRevision }
+}
+
+/** Parses Idempotency-Key, and binds it to a fingerprint of the request. */
+export function idempotencyOf(call: HttpCall): KvIdempotency | null {
+  const text = call.header('idempotency-key')
+  if (text === null) return null
+  const key = Buffer.from(text, 'latin1')
+  if (key.length === 0 || key.length > IDEMPOTENCY_KEY_BYTES) {
+    throw badRequest('Idempotency-Key', text, `1 to ${IDEMPOTENCY_KEY_BYTES} bytes`)
+  }
+  const { method, originalUrl, headers } = call.request
+  const conditions = [headers['if-match'], headers['if-none-match'], headers['content-type']]
+  const hash = createHash('sha256').update(JSON.stringify([method, originalUrl, ...conditions]))
+  return { key: ownKey(call.principal, key), fingerprint: hash.update(call.body).digest() }
+}
+
+/** The lease owner's name in the engine. A dropped account matches no owner, and never root. */
+export function leaseOwnerOf({ account }: Principal): string {
+  if (account === null) return ''
+  return account.now === null ? '\0' : ownerOf(account.now)
+}
+
+/** The lease of a put. `others` is the request's TTL option, which must not be set as well. */
+export function leaseOf({ principal }: Pick<HttpCall, 'principal'>, id: number, others: KvExpiry): KvLease {
+  if (others.kind !== 'none')
+    throw new ProblemError('BAD_REQUEST', 'lease cannot stand beside ttl or keep_ttl')
+  return { kind: 'lease', id, asker: leaseOwnerOf(principal) }
+}
+
+/** Scopes the key to the account, so that two accounts with the same key cannot get each other's reply. */
+function ownKey({ account }: Principal, key: Buffer): Buffer {
+  if (account === null) return key
+  const owner = account.now === null ? '' : ownerOf(account.now)
+  return createHash('sha256').update(`${owner}\0`).update(key).digest()
+}
+
+/** Runs a KV command whose omitted parts are empty. Throws on failure. */
+export async function kv(call: HttpCall, parts: Partial<KvRequest>): Promise<KvReply> {
+  const request = { compares: [], then: [], otherwise: [], idempotency: null, ...parts }
+  const problem = checkKv(request)
+  if (problem !== null) throw new ProblemError('BAD_REQUEST', problem)
+  const command = kvCommand(databaseOf(call), request)
+  const { reply } = await call.execute(command, readConsistencyOf(call), valuesOf(request))
+  const decoded = decodeKvReply(reply)
+  if (isKvFailure(decoded)) throw new ProblemError(decoded.error, decoded.text)
+  if (decoded.replayed) call.reply.header('idempotency-replayed', 'true')
+  call.reply.header('x-kvorum-revision', decoded.revision)
+  return decoded
+}
+
+/** The most values that the reply can contain. */
+function valuesOf({ then, otherwise }: KvRequest): number {
+  const brings = (operation: KvOperation): boolean =>
+    operation.kind === 'get' ? !operation.metadataOnly : operation.kind !== 'update' && operation.previous
+  return Math.max(then.filter(brings).length, otherwise.filter(brings).length)
+}

@@ -1,0 +1,128 @@
+/**
+ * Subscription registry of this node: channels, patterns and shard channels, indexed by name and by client. A
+ * connection has at most limits.subscriptions, and all together use at most limits.subscriptionBytes (R20).
+ */
+import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
+import { limits } from '../../../protocol/limits.ts'
+import type { RedisClient } from '../../connection/client.ts'
+
+/** Each kind of subscription has its own namespace. */
+export type SubscriptionKind = 'channel' | 'pattern' | 'shard'
+
+/** The approximate cost of a subscription besides its name. */
+const OVERHEAD_BYTES = 64
+
+/** The subscriptions of one client. */
+export class ClientSubscriptions {
+  readonly channel = new Set<ByteString>()
+  readonly pattern = new Set<ByteString>()
+  readonly shard = new Set<ByteString>()
+
+  get size(): number {
+    return this.channel.size + this.pattern.size + this.shard.size
+  }
+
+  /** The count in a confirmation. Shard channels are counted separately. */
+  countFor(kind: SubscriptionKind): number {
+    return kind === 'shard' ? this.shard.size : this.channel.size + this.pattern.size
+  }
+}
+
+/** The subscribers of one name. */
+export interface Audience {
+  readonly name: Buffer
+  readonly clients: Set<RedisClient>
+}
+
+export type Audiences = Map<ByteString, Audience>
+
+export class SubscriptionRegistry {
+  readonly channel: Audiences = new Map()
+  readonly pattern: Audiences = new Map()
+  readonly shard: Audiences = new Map()
+  readonly #clients = new Map<RedisClient, ClientSubscriptions>()
+  #bytes = 0
+
+  get isEmpty(): boolean {
+    return this.channel.size === 0 && this.pattern.size === 0 && this.shard.size === 0
+  }
+
+  /** How many clients have a subscription. */
+  get clientCount(): number {
+    return this.#clients.size
+  }
+
+  /** Every client with a subscription. */
+  clients(): RedisClient[] {
+    return [...this.#clients.keys()]
+  }
+
+  /** What `client` subscribed to; null = nothing. */
+  of(client: RedisClient): ClientSubscriptions | null {
+    return this.#clients.get(client) ?? null
+  }
+
+  /** Whether subscribing to `names` would exceed a limit. */
+  isTooMuch(client: RedisClient, names: readonly Buffer[]): boolean {
+    let bytes = this.#bytes
+    for (const name of names) bytes += name.length + OVERHEAD_BYTES
+    const own = (this.of(client)?.size ?? 0) + names.length
+    return own > limits.subscriptions || bytes > limits.subscriptionBytes
+  }
+
+  /** Returns the count for the confirmation. Subscribing to the same name again changes nothing. */
+  add(client: RedisClient, kind: SubscriptionKind, name: Buffer): number {
+    let own = this.of(client)
+    if (own === null) {
+      own = new ClientSubscriptions()
+      this.#clients.set(client, own)
+      client.review()
+    }
+    const text = toByteString(name)
+    if (!own[kind].has(text)) {
+      own[kind].add(text)
+      this.#bytes += text.length + OVERHEAD_BYTES
+      const audience = this[kind].get(text)
+      if (audience !== undefined) audience.clients.add(client)
+      else this[kind].set(text, { name: Buffer.from(name), clients: new Set([client]) })
+    }
+    return own.countFor(kind)
+  }
+
+  /** Returns the count for the confirmation. */
+  remove(client: RedisClient, kind: SubscriptionKind, name: Buffer): number {
+    const own = this.of(client)
+    if (own === null) return 0
+    const text = toByteString(name)
+    if (own[kind].delete(text)) this.#forget(client, kind, text)
+    if (own.size === 0) this.#drop(client)
+    return own.countFor(kind)
+  }
+
+  /** The client's subscriptions, in the order in which they were made. */
+  namesOf(client: RedisClient, kind: SubscriptionKind): Buffer[] {
+    return [...(this.of(client)?.[kind] ?? [])].map(fromByteString)
+  }
+
+  /** Call this on disconnect or RESET. */
+  removeAll(client: RedisClient): void {
+    const own = this.of(client)
+    if (own === null) return
+    for (const kind of ['channel', 'pattern', 'shard'] as const) {
+      for (const text of own[kind]) this.#forget(client, kind, text)
+    }
+    this.#drop(client)
+  }
+
+  #drop(client: RedisClient): void {
+    this.#clients.delete(client)
+    client.review()
+  }
+
+  #forget(client: RedisClient, kind: SubscriptionKind, text: ByteString): void {
+    this.#bytes -= text.length + OVERHEAD_BYTES
+    const clients = this[kind].get(text)?.clients
+    clients?.delete(client)
+    if (clients?.size === 0) this[kind].delete(text)
+  }
+}

@@ -1,0 +1,68 @@
+/** Redaction of commands and SQL for MONITOR and SLOWLOG. Passwords are removed, as in Redis (R19). */
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { INTEGER, SqlTokens } from '../../sql/parser/lexer.ts'
+
+const REDACTED = Buffer.from('(redacted)')
+const SECRET_SETTINGS = new Set([
+  'requirepass',
+  'masterauth',
+  'masteruser',
+  'tls-key-file-pass',
+  'tls-client-key-file-pass',
+])
+
+/** Returns the command's words without secrets. `name` may be 'container|sub', and `args` excludes it. */
+export function redactCommand(name: string, args: readonly Buffer[]): Buffer[] {
+  const words = name.split('|').map((word) => Buffer.from(word))
+  if (name === 'auth') return [...words, ...args.map(() => REDACTED)]
+  if (name === 'hello' || name === 'migrate') return [...words, ...fromAuth(args)]
+  if (name === 'acl|setuser') return [...words, ...args.map((arg, i) => (i === 0 ? arg : REDACTED))]
+  if (name === 'config|set') return [...words, ...configSet(args)]
+  return [...words, ...args]
+}
+
+/**
+ * For HELLO 3 AUTH user password and MIGRATE … AUTH password KEYS …: redacts everything after the first AUTH, because
+ * another option's value may also be the word AUTH.
+ */
+function fromAuth(args: readonly Buffer[]): Buffer[] {
+  const at = args.findIndex((arg) => /^auth2?$/i.test(arg.toString('latin1')))
+  return args.map((arg, i) => (at >= 0 && i > at ? REDACTED : arg))
+}
+
+function configSet(args: readonly Buffer[]): Buffer[] {
+  return args.map((arg, i) => {
+    const setting = i % 2 === 1 ? (args[i - 1] as Buffer).toString('latin1').toLowerCase() : ''
+    return SECRET_SETTINGS.has(setting) ? REDACTED : arg
+  })
+}
+
+/** Reduces the output of redactSql(), split into words, to the statement's verb and first table. */
+export function outlineOfSql([sql = Buffer.alloc(0), ...words]: readonly Buffer[]): Buffer[] {
+  const text = words.map(String).join('')
+  const verb = /^\w+/.exec(text)?.[0] ?? '…'
+  const [, table = ''] = /\b(?:from|into|update|table)\s+([\w.]+)/i.exec(text) ?? []
+  return [sql, Buffer.from(`${verb} ${table} …`.replace('  ', ' '))]
+}
+
+/** Longer SQL text is truncated. */
+const SQL_CHARACTERS = 4_000
+
+/** Returns the SQL text with '?' for every literal, and without comments. */
+export function redactSql(text: string): string {
+  const tokens = new SqlTokens()
+  try {
+    tokens.read(text.slice(0, SQL_CHARACTERS))
+  } catch (error) {
+    // Text that cannot be tokenized is omitted, since it may be the start of a literal.
+    if (!(error instanceof SqlFailure)) throw error
+  }
+  let shown = ''
+  for (let at = 0; at < tokens.count; at++) {
+    const isApart = at > 0 && (tokens.starts[at] as number) > (tokens.ends[at - 1] as number)
+    shown += `${isApart ? ' ' : ''}${(tokens.kinds[at] as number) >= INTEGER ? '?' : tokens.slice(at)}`
+  }
+  // Collapse the identical rows of an INSERT.
+  shown = shown.replace(/(\((?:\?, ?)*\?\))(?:, ?\1)+/g, '$1, …')
+  return text.length > SQL_CHARACTERS ? `${shown} …` : shown
+}

@@ -1,0 +1,94 @@
+/**
+ * TLS negotiation: runs the handshake on a new connection before anything is served. A plaintext client is served if
+ * the port allows that, and otherwise gets an error that asks for TLS.
+ */
+import type { Socket } from 'node:net'
+import { setPauseTolerantTimer } from '../../lib/pause-tolerant-timer.ts'
+import { isTls } from '../../lib/tls-record.ts'
+import { peerOf } from '../connection/addresses.ts'
+import type { FrontendContext } from '../context.ts'
+import { rawProblem } from '../http/problem.ts'
+import { sniff } from '../sniffer.ts'
+import type { TlsPort } from './tls-port.ts'
+
+/** How long a rejected client may take to close its side. */
+const REFUSED_MS = 1_000
+const REQUIRES_TLS = 'this port speaks TLS'
+
+export class TlsNegotiator {
+  readonly #frontend: FrontendContext
+  readonly #port: TlsPort | null
+
+  /** `port` is null for a plaintext port. */
+  constructor(frontend: FrontendContext, port: TlsPort | null) {
+    this.#frontend = frontend
+    this.#port = port
+  }
+
+  /** The port has no TLS, so connections are served directly. */
+  get isPlaintext(): boolean {
+    return this.#port === null
+  }
+
+  /** Calls `serve` with the socket to read: the TLS socket, or the original one if plaintext is allowed. */
+  enter(socket: Socket, serve: (socket: Socket) => void): void {
+    const port = this.#port
+    if (port === null) return serve(socket)
+    if (!port.takesPlain && socket.readableLength === 0) this.#awaitBytes(socket)
+    let seen: Buffer = Buffer.alloc(0)
+    const fail = (): void => void socket.destroy()
+    const data = (chunk: Buffer): void => {
+      seen = seen.length === 0 ? chunk : Buffer.concat([seen, chunk])
+      const isSecure = isTls(seen)
+      if (isSecure === null) return
+      socket.off('data', data)
+      socket.off('error', fail)
+      socket.off('end', fail)
+      socket.pause()
+      if (!isSecure && !port.takesPlain) return this.#refusePlain(socket, seen)
+      socket.unshift(seen)
+      if (isSecure) return port.secure(socket, serve)
+      serve(socket)
+      socket.resume()
+    }
+    socket.on('error', fail)
+    socket.on('end', fail)
+    socket.on('data', data)
+  }
+
+  /** Rejects a TLS handshake on a plaintext port, or inside a TLS connection. */
+  refuseTls(socket: Socket): void {
+    const reason = 'it speaks TLS, which is not spoken here: give the node --tls-cert and --tls-key'
+    this.#refuse(socket, reason, '')
+  }
+
+  #refusePlain(socket: Socket, bytes: Buffer): void {
+    const isHttp = sniff(bytes) === 'http'
+    const text = isHttp
+      ? rawProblem('PROTOCOL', 'Bad Request', `${REQUIRES_TLS}: use https://`)
+      : `-ERR ${REQUIRES_TLS}: connect with rediss:// (redis-cli --tls)\r\n`
+    this.#refuse(socket, 'it speaks plain text to a port with TLS', text)
+  }
+
+  #refuse(socket: Socket, reason: string, answer: string): void {
+    this.#frontend.refused(peerOf(socket), reason)
+    const cut = this.#frontend.clock.setTimer(REFUSED_MS, () => socket.destroy())
+    socket.on('error', () => socket.destroy())
+    socket.on('close', () => cut.cancel())
+    socket.end(answer)
+    socket.resume()
+  }
+
+  /** A silent connection gets the handshake timeout. */
+  #awaitBytes(socket: Socket): void {
+    const { clock, config } = this.#frontend
+    const cut = setPauseTolerantTimer(clock, config.tlsHandshakeMs, () => socket.destroy())
+    const cancel = (): void => {
+      cut.cancel()
+      socket.off('data', cancel)
+      socket.off('close', cancel)
+    }
+    socket.on('data', cancel)
+    socket.on('close', cancel)
+  }
+}

@@ -1,0 +1,67 @@
+/**
+ * Audit log entries for statements. They are built from the syntax tree, never from the text, so they contain no
+ * passwords.
+ */
+
+import { encodeNote } from '../../engine/accounts/audit.ts'
+import type { Name, QualifiedName } from '../../sql/parser/query-syntax.ts'
+import type { StatementSyntax } from '../../sql/parser/syntax.ts'
+
+const DETAILS_LENGTH = 1_000
+const HIDDEN = '[REDACTED]'
+
+type Kind = StatementSyntax['kind']
+type TargetsOf<K extends Kind> = (
+  statement: Extract<StatementSyntax, { readonly kind: K }>,
+) => readonly (Name | QualifiedName)[]
+
+/** The statements that are audited, and the objects that each one affects. */
+const TARGETS: { readonly [K in Kind]?: TargetsOf<K> } = {
+  'create namespace': ({ name }) => [name],
+  'alter namespace': ({ name }) => [name],
+  'drop namespace': ({ name }) => [name],
+  'create table': ({ table }) => [table],
+  'alter table': ({ table }) => [table],
+  'drop table': ({ tables }) => tables,
+  truncate: ({ tables }) => tables,
+  'create index': ({ table }) => [table],
+  'drop index': ({ index }) => [index],
+  'create storage': ({ name }) => [name],
+  'alter storage': ({ name }) => [name],
+  'drop storage': ({ name }) => [name],
+  'create user': ({ name }) => [name],
+  'alter user': ({ name }) => [name],
+  'drop user': ({ name }) => [name],
+}
+
+/** Returns null if the statement is not audited. `namespace` resolves unqualified names. */
+export function auditNoteOf(
+  statement: StatementSyntax,
+  {
+    actor,
+    namespace,
+    address,
+  }: { readonly actor: string; readonly namespace: string; readonly address: string },
+): Buffer | null {
+  const targets = TARGETS[statement.kind] as TargetsOf<Kind> | undefined
+  if (targets === undefined) return null
+  const names = targets(statement).map((target) => {
+    return 'name' in target ? `${target.namespace || namespace}.${target.name}` : target.text
+  })
+  return encodeNote({
+    action: statement.kind.toUpperCase().replace(' ', '_'),
+    actor,
+    subject: statement.kind.endsWith(' user') ? (names[0] ?? '') : '',
+    target: names.join(', ').slice(0, DETAILS_LENGTH),
+    details: detailsOf(statement).slice(0, DETAILS_LENGTH),
+    address,
+  })
+}
+
+function detailsOf(statement: StatementSyntax): string {
+  if (statement.kind === 'drop user') return statement.isPurged ? 'purge' : ''
+  if (statement.kind !== 'create user' && statement.kind !== 'alter user') return ''
+  return statement.changes
+    .map(({ kind, value }) => `${kind}${value === '' ? '' : ` ${kind === 'password' ? HIDDEN : value}`}`)
+    .join(', ')
+}

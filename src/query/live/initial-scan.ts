@@ -1,0 +1,144 @@
+/**
+ * Initial scan: reads a subscription's initial rows of a large table from a pinned state. It uses a primary key or
+ * index, or finds the newest rows by reading the change index backward.
+ */
+
+import type { LiveRow } from '../../api/live.ts'
+import type { ComputedRow, MemoryAccount, Operator } from '../../sql/executor/operator.ts'
+import { QueryPipeline } from '../../sql/executor/pipeline.ts'
+import { retainValue, sizeOfValues } from '../../sql/executor/retained-values.ts'
+import type { Expression } from '../../sql/expression/expression.ts'
+import type { TableSource } from '../../sql/planner/plan.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { isOwned, SEQ_COLUMN } from '../../sql/schema/definition.ts'
+import type { SqlType } from '../../sql/types/sql-type.ts'
+import type { PinnedState } from '../../storage/lsm/types.ts'
+import type { QueryExecution } from '../reads/query-task.ts'
+import { scanByAccess } from '../reads/table-scan.ts'
+import type { LivePlan } from './live-plan.ts'
+import type { LiveQuery } from './live-query.ts'
+import { NewestRows } from './newest-rows.ts'
+
+/** Smaller tables are read in full. */
+const SMALL_TABLE = 200
+/** An access path is used if it selects less than this fraction of the rows. */
+const MAX_SELECTIVITY = 0.1
+const OPERATOR = 'A live query'
+const BIGINT: SqlType = { kind: 'bigint' }
+const SEQ: Expression = { kind: 'column', type: BIGINT, column: SEQ_COLUMN }
+
+export interface InitialScan {
+  /** May be called again if the previous pinned state was lost. */
+  begin(state: PinnedState, ready: () => void): QueryExecution
+  /** The rows in `_seq` order, once the scan is done. */
+  readonly rows: readonly LiveRow[]
+}
+
+/** Returns null if the whole change index should be read instead. */
+export function initialScanOf(
+  query: LiveQuery,
+  tableRows: number,
+  lastRows: number | null,
+  memory: MemoryAccount,
+): InitialScan | null {
+  const { source, table } = query.plan.form
+  // An owner's row count is not known here, and most owners have few rows.
+  if (tableRows <= SMALL_TABLE || (isOwned(table) && lastRows === null)) return null
+  const scan = (): InitialScan => byAccess(query.plan, source, tableRows, lastRows, memory)
+  if (source.access.rows < MAX_SELECTIVITY * tableRows) return scan()
+  return lastRows === null
+    ? null
+    : byChanges(query, lastRows, memory, isOwned(table) ? SMALL_TABLE : tableRows, scan)
+}
+
+function byAccess(
+  { form, frame, places }: LivePlan,
+  { table, access }: TableSource,
+  tableRows: number,
+  lastRows: number | null,
+  memory: MemoryAccount,
+): InitialScan {
+  let rows: LiveRow[] = []
+  const isDescending = lastRows !== null
+  const pipeline = new QueryPipeline({
+    ...form.select,
+    order: [{ expression: SEQ, isDescending, nullsFirst: false }],
+    limit: lastRows === null ? null : { kind: 'constant', type: BIGINT, value: lastRows },
+    isInOrder: false,
+  })
+  const output: Operator<ComputedRow> = {
+    add: (row) => {
+      const values = form.shape.columns.map((_column, at) => retainValue(row.at(at)))
+      memory.take(sizeOfValues(values), OPERATOR)
+      rows.push(values)
+      return true
+    },
+    finish: () => true,
+  }
+  return {
+    begin: (state, ready) => {
+      rows = []
+      const operators = pipeline.open({ frame, memory }, output, true)
+      const stored = new StoredRow(frame.context.meter)
+      const visit = (record: Parameters<StoredRow['read']>[1]): boolean => {
+        frame.context.beginRow?.()
+        return operators.add(stored.read(table, record))
+      }
+      const source = scanByAccess({ table, places, access, tableRows, frame, memory, visit }, state, ready)
+      let isRead = false
+      return {
+        step: (slice) => {
+          frame.context.beginSlice?.(slice)
+          const outcome = isRead ? 'done' : source.step(slice)
+          isRead = outcome === 'done'
+          if (!isRead) return outcome
+          return operators.finish(slice) ? 'done' : 'again'
+        },
+      }
+    },
+    get rows() {
+      return isDescending ? rows.toReversed() : rows
+    },
+  }
+}
+
+/** After more than `tombstonesMax` tombstones, a `scan` of the rows is cheaper and takes over. */
+function byChanges(
+  query: LiveQuery,
+  count: number,
+  memory: MemoryAccount,
+  tombstonesMax: number,
+  scan: () => InitialScan,
+): InitialScan {
+  let rows: LiveRow[] = []
+  let scanned: InitialScan | null = null
+  return {
+    begin: (state, ready) => {
+      rows = []
+      scanned = null
+      const visit = (storageKey: string, value: Buffer): boolean => {
+        const row = rows.length < count ? query.project(storageKey, value) : null
+        if (row !== null) {
+          memory.take(sizeOfValues(row), OPERATOR)
+          rows.push(row)
+        }
+        return rows.length < count
+      }
+      const newest = new NewestRows(state, query.plan.places, ({ key, value }) => visit(key, value), ready)
+      let work: QueryExecution = newest
+      return {
+        step: (slice) => {
+          const outcome = work.step(slice)
+          if (outcome === 'again' && scanned === null && newest.tombstones > tombstonesMax) {
+            scanned = scan()
+            work = scanned.begin(state, ready)
+          }
+          return outcome
+        },
+      }
+    },
+    get rows() {
+      return scanned?.rows ?? rows.toReversed()
+    },
+  }
+}

@@ -1,0 +1,159 @@
+/**
+ * ParquetExport: one node's part in exporting tables to Parquet files. It owns the storage root, replicates files
+ * between peers, reconciles the local directories, and registers the leader job that runs flushes.
+ */
+
+import type { Group } from '../../api/group.ts'
+import { isPerOwner } from '../../engine/tables/parquet/directories.ts'
+import type { Clock } from '../../lib/clock.ts'
+import type { Logger } from '../../lib/logger.ts'
+import { limits } from '../../protocol/limits.ts'
+import type { Member, PeerId } from '../../protocol/members.ts'
+import type { Disk } from '../../storage/disk.ts'
+import type { Jobs } from '../../storage/jobs.ts'
+import { decodeJsonFrame, encodeJsonFrame } from '../../transport/json-frame.ts'
+import { FrameType, type Transport } from '../../transport/types.ts'
+import type { ExportFileLimits } from './changed-rows.ts'
+import { isStepDone, ParquetExportJob, stepCommand } from './export-job.ts'
+import { FetchLanes } from './fetch-lanes.ts'
+import { FileFetcher, readChunk } from './file-fetcher.ts'
+import type { FileMessage } from './file-frames.ts'
+import { FileOffers } from './file-offers.ts'
+import { OwnersReconciler } from './owners/owners-reconciler.ts'
+import { isInside } from './paths.ts'
+import { SharedReconciler } from './shared-reconciler.ts'
+import { StorageRoot } from './storage-root.ts'
+
+export interface ParquetExportOptions {
+  readonly group: Group
+  readonly self: Member
+  readonly clusterId: string
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly transport: Transport
+  readonly disk: Disk
+  readonly fileJobs: Jobs
+  readonly storageRoot: string
+  readonly reserveBytes: number
+  readonly fileLimits: ExportFileLimits | undefined
+}
+
+const FILE_LIMITS: ExportFileLimits = {
+  rows: limits.fileRows,
+  bytes: limits.fileBytes,
+  files: limits.tableFiles,
+  owners: limits.fileOwners,
+}
+
+export class ParquetExport {
+  readonly root: StorageRoot
+  readonly #options: ParquetExportOptions
+  readonly #fetcher: FetchLanes
+  readonly #offers: FileOffers
+  readonly shared: SharedReconciler
+  readonly owners: OwnersReconciler
+
+  constructor(options: ParquetExportOptions) {
+    const { group, self, clusterId, clock, logger, transport, disk, reserveBytes } = options
+    const { tables } = group.state
+    const root = new StorageRoot({
+      disk,
+      clusterId,
+      reserveBytes,
+      path: options.storageRoot,
+      node: self.name,
+    })
+    const send = (to: PeerId, message: FileMessage): void => this.#send(to, message)
+    const sources = (): readonly PeerId[] => this.#sources()
+    const fetcher = new FetchLanes(() => new FileFetcher({ clock, disk, transport, root, send, sources }))
+    const offers = new FileOffers({ self: self.peerId, voters: () => group.cluster.voters, send })
+    this.#options = options
+    this.root = root
+    this.#fetcher = fetcher
+    this.#offers = offers
+    this.shared = new SharedReconciler({ group, tables, disk, logger, root, fetcher })
+    this.owners = new OwnersReconciler({ group, tables, disk, logger, root, fetcher, clock })
+    const exportJob = new ParquetExportJob({
+      group,
+      tables,
+      clock,
+      logger,
+      root,
+      offers,
+      self: self.name,
+      jobs: options.fileJobs,
+      fileLimits: options.fileLimits ?? FILE_LIMITS,
+      stampMs: () => group.leaderTimeMs() ?? group.logTimeMs(),
+      nameOf: (peer) => group.cluster.members.find(({ peerId }) => peerId === peer)?.name ?? String(peer),
+      submit: (step, done) =>
+        group.submit(stepCommand(step), ({ error, reply }) => done(error === null && isStepDone(reply))),
+      isReconciled: (folder) => this.isReconciled(folder),
+      markDirty: (folder) => this.#markDirty(folder),
+    })
+    group.addLeaderJob(exportJob)
+  }
+
+  tick(nowMs: number): void {
+    this.#fetcher.tick(nowMs)
+    this.#offers.tick(nowMs)
+    this.shared.tick(nowMs)
+    this.owners.tick(nowMs)
+  }
+
+  receive(from: PeerId, payload: Buffer): void {
+    const frame = decodeJsonFrame<FileMessage>(payload)
+    if (frame === null) return
+    const { header: message, bytes } = frame
+    // Names from a peer become local paths, so they are validated.
+    if (!Number.isSafeInteger(message.number) || !isInside(message.folder)) return
+    const { clock } = this.#options
+    switch (message.kind) {
+      case 'offer': {
+        const { folder, number, file } = message
+        return this.#fetcher.fetch({ folder, number }, file, from, (error) => {
+          this.#markDirty(folder)
+          if (error === null) this.#send(from, { kind: 'held', folder, number, checksum: file.checksum })
+        })
+      }
+      case 'held':
+        return this.#offers.held(from, message, clock.monotonicMs())
+      case 'chunk':
+        return this.#fetcher.chunk(from, message, bytes)
+      case 'read': {
+        const { folder, number, offset, bytes: length } = message
+        if (!(offset >= 0 && length > 0)) return
+        const source = { disk: this.#options.disk, root: this.root }
+        readChunk(source, message, limits.snapshotChunkBytesMax, (chunk) =>
+          this.#send(from, { kind: 'chunk', folder, number, offset }, chunk),
+        )
+      }
+    }
+  }
+
+  /** Whether this node has reconciled the table's directory, or those of all its owners. */
+  isReconciled(folder: string): boolean {
+    return isPerOwner(folder) ? this.owners.isReconciled(folder) : this.shared.isReconciled(folder)
+  }
+
+  hasFailed(folder: string): boolean {
+    return isPerOwner(folder) ? this.owners.hasFailed(folder) : this.shared.hasFailed(folder)
+  }
+
+  #markDirty(folder: string): void {
+    if (this.#options.group.state.tables.parquet.directory(folder) === null) this.owners.markDirty(folder)
+    else this.shared.markDirty(folder)
+  }
+
+  /** The leader comes first, because it has the newest files. */
+  #sources(): readonly PeerId[] {
+    const { group, self } = this.#options
+    const { members, leader } = group.cluster
+    const others = members.map(({ peerId }) => peerId).filter((peer) => peer !== self.peerId)
+    return others.sort((a, b) => Number(b === leader) - Number(a === leader))
+  }
+
+  #send(to: PeerId, message: FileMessage, bytes?: Buffer): void {
+    const { transport, group } = this.#options
+    transport.send(to, 'bulk', FrameType.files, group.id, encodeJsonFrame(message, bytes))
+  }
+}

@@ -1,0 +1,183 @@
+/**
+ * Index scans: index entries yield primary keys, which are then looked up. Unless the query requires the index's order,
+ * all keys are collected and sorted first, so rows come in primary key order. If there are so many that a full table
+ * scan is faster, that is done instead.
+ */
+
+import { type ByteString, toByteString } from '../../lib/bytes.ts'
+import type { Slice } from '../../lib/slice.ts'
+import { StepSort } from '../../lib/step-sort.ts'
+import type { MemoryAccount } from '../../sql/executor/operator.ts'
+import { decodeIndexColumns } from '../../sql/rows/key-codec.ts'
+import { columnOf } from '../../sql/rows/layout.ts'
+import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import type { IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import type { Row, ScanRange, SlicedRead, VisitBorrowedRow, VisitValue } from '../../storage/lsm/types.ts'
+import type { ReadableState } from './keyspace-guard.ts'
+import type { QueryExecution } from './query-task.ts'
+import { RangeScan } from './range-scan.ts'
+
+/** The size of a batch of lookups in an ordered scan. It starts small, for LIMIT. */
+const BATCH_MIN = 16
+const BATCH_MAX = 1_024
+/** The memory overhead of one collected key. */
+const KEY_BYTES = 40
+
+interface IndexRead {
+  readonly state: ReadableState
+  readonly ready: () => void
+  readonly table: TableDefinition
+  readonly places: TableKeyspace
+  readonly index: IndexDefinition
+  /** Ranges of the index. */
+  readonly ranges: readonly ScanRange[]
+  /** Rows with lower storage keys are skipped. */
+  readonly lowest: ByteString
+  readonly memory: MemoryAccount
+  readonly visit: VisitBorrowedRow
+}
+
+/** Returns a function that extracts the primary key from an index entry. */
+function indexedKey({ table, places, index }: IndexRead): (row: Row) => ByteString {
+  const types = index.columns.map((column) => columnOf(table, column).type)
+  const start = places.index(index.id).length
+  // In a unique index, an entry without NULL columns stores the primary key as its value.
+  return ({ key, value }) =>
+    value.length > 0 ? toByteString(value) : key.slice(decodeIndexColumns(types, key, start).end)
+}
+
+/** Yields rows in index order. */
+export class OrderedIndexScan implements QueryExecution {
+  readonly #read: IndexRead
+  readonly #index: RangeScan
+  #keys: ByteString[] = []
+  #batch = BATCH_MIN
+  #rows: SlicedRead | null = null
+  #isEnded = false
+  #isRead = false
+
+  constructor(read: IndexRead) {
+    this.#read = read
+    const keyOf = indexedKey(read)
+    this.#index = new RangeScan(
+      read.state,
+      read.ranges,
+      (row) => {
+        const key = read.places.row(keyOf(row))
+        if (key >= read.lowest) this.#keys.push(key)
+        return true
+      },
+      read.ready,
+    )
+  }
+
+  step(slice: Slice): 'again' | 'waiting' | 'done' | Error {
+    for (;;) {
+      if (this.#rows !== null) {
+        const outcome = this.#rows.step(slice)
+        if (outcome !== 'done') return outcome
+        this.#rows = null
+        this.#batch = Math.min(2 * this.#batch, BATCH_MAX)
+      }
+      if (this.#isEnded || (this.#isRead && this.#keys.length === 0)) return 'done'
+      if (!this.#isRead && this.#keys.length < this.#batch) {
+        const left = this.#batch - this.#keys.length
+        const outcome = this.#index.step(new LimitedSlice(slice, left))
+        if (outcome === 'waiting' || outcome instanceof Error) return outcome
+        this.#isRead = outcome === 'done'
+        if (!this.#isRead && !slice.shouldContinue()) return 'again'
+      }
+      const keys = this.#keys
+      this.#keys = []
+      this.#rows = lookUp(this.#read, keys, (row) => {
+        this.#isEnded = !this.#read.visit(row)
+        return !this.#isEnded
+      })
+    }
+  }
+}
+
+/** Yields rows in primary key order. */
+export class SortedKeyIndexScan implements QueryExecution {
+  readonly #read: IndexRead
+  readonly #index: RangeScan
+  readonly #keys = new StepSort<ByteString>((a, b) => (a < b ? -1 : a > b ? 1 : 0))
+  #count = 0
+  readonly #maxKeys: number
+  readonly #fullScan: () => QueryExecution
+  /** Set once the index has been read. */
+  #rows: QueryExecution | null = null
+  #isRead = false
+
+  /** Falls back to `fullScan`, which visits every row of the table, if there are more than `maxKeys` keys. */
+  constructor(read: IndexRead, maxKeys: number, fullScan: () => QueryExecution) {
+    this.#read = read
+    this.#maxKeys = maxKeys
+    this.#fullScan = fullScan
+    const keyOf = indexedKey(read)
+    this.#index = new RangeScan(
+      read.state,
+      read.ranges,
+      (row) => {
+        if (++this.#count > maxKeys) return false
+        const key = read.places.row(keyOf(row))
+        if (key < read.lowest) return true
+        read.memory.take(KEY_BYTES + key.length, 'An index scan')
+        this.#keys.add(key)
+        return true
+      },
+      read.ready,
+    )
+  }
+
+  step(slice: Slice): 'again' | 'waiting' | 'done' | Error {
+    if (!this.#isRead) {
+      const outcome = this.#index.step(slice)
+      if (outcome !== 'done') return outcome
+      this.#isRead = true
+      if (this.#count > this.#maxKeys) this.#rows = this.#fullScan()
+    }
+    if (this.#rows === null) {
+      const keys = this.#keys.finish(slice)
+      if (keys === null) return 'again'
+      this.#rows = lookUp(this.#read, keys, this.#read.visit)
+    }
+    return this.#rows.step(slice)
+  }
+}
+
+/** Reads the rows at the given storage keys, in that order. */
+export function lookUp(
+  { state, ready }: Pick<IndexRead, 'state' | 'ready'>,
+  keys: readonly ByteString[],
+  visit: VisitBorrowedRow,
+): SlicedRead {
+  let slice: Slice | null = null
+  const found: VisitValue = (value, at) => {
+    if (value === null) return true
+    slice?.weigh?.(value.length)
+    return visit({ key: keys[at] as ByteString, value, bytes: value, start: 0, end: value.length })
+  }
+  const walk = state.get(keys, found, ready)
+  return {
+    step: (next) => {
+      slice = next
+      return walk.step(next)
+    },
+  }
+}
+
+/** A slice that is limited to a number of steps. */
+class LimitedSlice implements Slice {
+  readonly #slice: Slice
+  #left: number
+
+  constructor(slice: Slice, steps: number) {
+    this.#slice = slice
+    this.#left = steps
+  }
+
+  shouldContinue(): boolean {
+    return this.#left > 0 && this.#left-- > 0 && this.#slice.shouldContinue()
+  }
+}

@@ -1,0 +1,27 @@
+/**
+ * Keyspace guard (Q12): confines a statement's reads to one owner's rows in one table, whatever its plan. A range or
+ * key outside of them is a bug and fails an assertion.
+ */
+
+import { assert } from '../../lib/assert.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import type { PinnedState } from '../../storage/lsm/types.ts'
+
+export type ReadableState = Pick<PinnedState, 'walk' | 'get'>
+
+export function guardKeyspace({ prefix }: TableKeyspace, state: ReadableState): ReadableState {
+  const check = (key: ByteString | null): void =>
+    assert(key?.startsWith(prefix) === true, 'A query reads rows that are not its own')
+  return {
+    walk: (range, visit, ready) => {
+      check(range.from)
+      check(range.to)
+      return state.walk(range, visit, ready)
+    },
+    get: (keys, visit, ready) => {
+      keys.forEach(check)
+      return state.get(keys, visit, ready)
+    },
+  }
+}

@@ -1,0 +1,80 @@
+/**
+ * Point reads: the fast path for queries that are certain or likely to read few rows. Like GET, they run as one read
+ * command on the applied state, without a pin. If there turn out to be more rows, the query restarts on a pinned state.
+ */
+
+import type { ExecuteOptions } from '../../api/execute.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
+import type { Row } from '../../engine/state/store.ts'
+import { decodeRows, keysToRead, rangeToRead } from '../../engine/tables/read-rows.ts'
+import { isPointLookup, keyRanges } from '../../sql/executor/key-ranges.ts'
+import type { EvalFrame } from '../../sql/expression/expression.ts'
+import type { TableSource } from '../../sql/planner/plan.ts'
+import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { isOwned } from '../../sql/schema/definition.ts'
+import type { QueryHost } from '../host.ts'
+import { errorOf } from '../schema/runner.ts'
+import { isCurrent, type SqlReadOutcome } from './reads.ts'
+
+/** The most rows that one command reads. */
+const ROWS_MAX = 256
+
+/** The arguments of the command that reads `owner`'s rows; null if there may be too many. */
+export function pointReadArgs(
+  source: TableSource,
+  owner: string,
+  tableRows: number,
+  frame: EvalFrame,
+): Buffer[] | null {
+  const { table, access, isDeleted } = source
+  if (isDeleted || access.index !== null) return null
+  const isKeyLookup = isPointLookup(table, access)
+  // Most of the table's rows belong to other owners, and this owner's count is not known here.
+  const estimate = isOwned(table) ? 0 : Math.min(access.rows, tableRows, spanOf(source, frame))
+  if (!isKeyLookup && estimate > ROWS_MAX) return null
+  const ranges = keyRanges(table, access, frame)
+  const places = TableKeyspace.visibleTo(owner, table)
+  if (isKeyLookup)
+    return ranges.length > ROWS_MAX ? null : keysToRead(ranges.map(({ from }) => places.row(from)))
+  const [range] = ranges
+  if (range === undefined) return keysToRead([])
+  if (ranges.length > 1) return null
+  const { from, to } = places.range(kinds.row, range.from, range.to)
+  return rangeToRead(from, to, ROWS_MAX)
+}
+
+/** The number of values between the bounds on the last key column, if that column is an integer. */
+function spanOf({ table, access }: TableSource, frame: EvalFrame): number {
+  const { points, low, high } = access
+  const last = table.columns.find(({ id }) => id === table.primaryKey.at(-1))
+  const isLast = points.length === table.primaryKey.length - 1 && points.every(({ length }) => length === 1)
+  if (!isLast || low === null || high === null || last === undefined) return Number.POSITIVE_INFINITY
+  if (!['smallint', 'int', 'bigint'].includes(last.type.kind)) return Number.POSITIVE_INFINITY
+  const [from, to] = [low, high].map(({ value }) =>
+    value.kind === 'value' ? frame.values[value.index] : null,
+  )
+  return from === null || to === null ? Number.POSITIVE_INFINITY : Number(to) - Number(from) + 1
+}
+
+export type PointReadOutcome =
+  /** In key order. */
+  | { readonly kind: 'rows'; readonly rows: readonly Row[] }
+  | { readonly kind: 'many' }
+  | Exclude<SqlReadOutcome, { readonly kind: 'done' }>
+
+export function pointRead(
+  host: QueryHost,
+  { table }: TableSource,
+  args: readonly Buffer[],
+  options: ExecuteOptions,
+  done: (outcome: PointReadOutcome) => void,
+): void {
+  const command = { spec: internalCommands.readRows, database: 0, args }
+  host.group.execute(command, options, (result) => {
+    const error = errorOf(result)
+    if (error !== null) return done({ kind: 'error', error })
+    if (!isCurrent(table, host.group.state.tables.catalogue)) return done({ kind: 'again' })
+    const rows = decodeRows(result.reply)
+    done(rows === null ? { kind: 'many' } : { kind: 'rows', rows })
+  })
+}

@@ -1,0 +1,92 @@
+/** Table scans: read the rows that a plan's access path selects from a pinned state. */
+
+import type { ByteString } from '../../lib/bytes.ts'
+import { type AccessRange, isPointLookup, keyRanges } from '../../sql/executor/key-ranges.ts'
+import type { MemoryAccount } from '../../sql/executor/operator.ts'
+import type { EvalFrame } from '../../sql/expression/expression.ts'
+import { LOOKUP_COST } from '../../sql/planner/access-path.ts'
+import type { TableSource } from '../../sql/planner/plan.ts'
+import { kinds, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import type { PinnedState, ScanRange, VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import { lookUp, OrderedIndexScan, SortedKeyIndexScan } from './index-scan.ts'
+import { guardKeyspace } from './keyspace-guard.ts'
+import type { QueryExecution } from './query-task.ts'
+import { RangeScan } from './range-scan.ts'
+
+export interface AccessRead extends Pick<TableSource, 'table' | 'access'> {
+  readonly places: TableKeyspace
+  /** If given, rows with lower primary keys are skipped. The scan must then be ascending. */
+  readonly from?: ByteString
+  readonly tableRows: number
+  readonly frame: EvalFrame
+  readonly memory: MemoryAccount
+  readonly visit: VisitBorrowedRow
+}
+
+/** Scans the tombstones of deleted rows. */
+export function scanDeleted(
+  { table, places, access, frame, visit }: AccessRead,
+  state: PinnedState,
+  ready: () => void,
+): QueryExecution {
+  const ranges = keyRanges(table, access, frame)
+  return new RangeScan(state, storageRanges(places, kinds.deleted, ranges, access.isReverse), visit, ready)
+}
+
+export function scanByAccess(read: AccessRead, pinned: PinnedState, ready: () => void): QueryExecution {
+  const { table, places, access, frame, memory, visit } = read
+  const state = guardKeyspace(places, pinned)
+  const { index, isReverse } = access
+  const ranges = keyRanges(table, access, frame)
+  const lowest = places.row(read.from ?? '')
+  if (isPointLookup(table, access)) {
+    const keys = ranges.map(({ from }) => places.row(from)).filter((key) => key >= lowest)
+    return lookUp({ state, ready }, isReverse ? keys.reverse() : keys, visit)
+  }
+  if (index === null) {
+    const left = rangesFrom(lowest, storageRanges(places, kinds.row, ranges, isReverse))
+    return new RangeScan(state, left, visit, ready)
+  }
+  const indexRanges = indexed(places, index.id, ranges, isReverse)
+  const indexRead = { state, ready, table, places, index, ranges: indexRanges, lowest, memory, visit }
+  if (access.isOrdered) return new OrderedIndexScan(indexRead)
+  const all = rangesFrom(lowest, [{ ...places.range(kinds.row), reverse: false }])
+  return new SortedKeyIndexScan(
+    indexRead,
+    read.tableRows / LOOKUP_COST,
+    () => new RangeScan(state, all, visit, ready),
+  )
+}
+
+/** Clips `ranges` to the keys from `lowest` on. */
+function rangesFrom(lowest: ByteString, ranges: readonly ScanRange[]): readonly ScanRange[] {
+  return ranges
+    .filter(({ to }) => to === null || to > lowest)
+    .map((range) => (range.from < lowest ? { ...range, from: lowest } : range))
+}
+
+function storageRanges(
+  places: TableKeyspace,
+  kind: (typeof kinds)['row' | 'deleted'],
+  ranges: readonly AccessRange[],
+  reverse: boolean,
+): readonly ScanRange[] {
+  const all = ranges.map(({ from, to }) => ({ ...places.range(kind, from, to), reverse }))
+  return reverse ? all.reverse() : all
+}
+
+function indexed(
+  places: TableKeyspace,
+  index: number,
+  ranges: readonly AccessRange[],
+  reverse: boolean,
+): readonly ScanRange[] {
+  const prefix = places.index(index)
+  const end = places.index(index + 1)
+  const all = ranges.map(({ from, to }) => ({
+    from: prefix + from,
+    to: to === null ? end : prefix + to,
+    reverse,
+  }))
+  return reverse ? all.reverse() : all
+}

@@ -1,0 +1,132 @@
+/** The standard information_schema tables. They also describe the system tables. */
+
+import type { Role } from '../../engine/accounts/account.ts'
+import { CATALOG } from '../../sql/functions/context-functions.ts'
+import {
+  type Catalogue,
+  type IndexDefinition,
+  liveColumns,
+  type TableDefinition,
+} from '../../sql/schema/definition.ts'
+import { defaultText, standardTypeName } from '../../sql/schema/describe.ts'
+import { systemNamespaces } from '../../sql/schema/system-tables.ts'
+import type { TypeKind } from '../../sql/types/sql-type.ts'
+import { mayRead } from '../authorization.ts'
+import type { QueryHost } from '../host.ts'
+import type { SystemRow } from './system-row.ts'
+
+export const informationSchemaTables = {
+  schemata,
+  tables,
+  columns,
+  table_constraints: constraints,
+  key_column_usage: keyColumns,
+} as const
+
+/** Precision in bits, as PostgreSQL reports it. */
+const PRECISIONS: Readonly<Partial<Record<TypeKind, number>>> = {
+  smallint: 16,
+  int: 32,
+  bigint: 64,
+  float: 24,
+  double: 53,
+}
+const TIMES: readonly TypeKind[] = ['timestamp', 'datetime', 'time']
+const TIME_DIGITS = 6
+
+/** The tables that `role` may read, grouped by namespace. */
+function* readable(
+  catalogue: Catalogue,
+  role: Role,
+): Generator<readonly [namespace: string, tables: readonly TableDefinition[]]> {
+  const names = catalogue.namespaces.map(({ name }) => name)
+  for (const name of [...names, ...systemNamespaces.keys()]) {
+    yield [name, catalogue.tablesOf(name).filter((table) => mayRead(role, table))]
+  }
+}
+
+function* allTables(catalogue: Catalogue, role: Role): Generator<TableDefinition> {
+  for (const [, found] of readable(catalogue, role)) yield* found
+}
+
+function namesOf({ namespace, name }: TableDefinition): SystemRow {
+  return { table_catalog: CATALOG, table_schema: namespace, table_name: name }
+}
+
+/** Role `user` does not see namespaces without readable tables. */
+function* schemata(_host: QueryHost, catalogue: Catalogue, role: Role): Generator<SystemRow> {
+  for (const [schema_name, found] of readable(catalogue, role)) {
+    if (found.length > 0 || role !== 'user')
+      yield { catalog_name: CATALOG, schema_name, schema_owner: 'root' }
+  }
+}
+
+function* tables(_host: QueryHost, catalogue: Catalogue, role: Role): Generator<SystemRow> {
+  for (const table of allTables(catalogue, role)) {
+    const [table_type, is_insertable_into] =
+      table.kind === 'system' ? ['SYSTEM VIEW', 'NO'] : ['BASE TABLE', 'YES']
+    yield { ...namesOf(table), table_type, is_insertable_into }
+  }
+}
+
+function* columns(_host: QueryHost, catalogue: Catalogue, role: Role): Generator<SystemRow> {
+  for (const table of allTables(catalogue, role)) {
+    let position = 0
+    for (const column of liveColumns(table)) {
+      const { type, name, isNullable } = column
+      const isDecimal = type.kind === 'decimal'
+      yield {
+        ...namesOf(table),
+        column_name: name,
+        ordinal_position: ++position,
+        column_default: defaultText(column, table),
+        is_nullable: isNullable ? 'YES' : 'NO',
+        data_type: standardTypeName(type),
+        character_maximum_length: column.maxLength === 0 ? null : column.maxLength,
+        numeric_precision: isDecimal ? type.precision : (PRECISIONS[type.kind] ?? null),
+        numeric_scale: isDecimal ? type.scale : type.kind.endsWith('int') ? 0 : null,
+        datetime_precision: TIMES.includes(type.kind) ? TIME_DIGITS : null,
+      }
+    }
+  }
+}
+
+/** The primary key, named as in PostgreSQL, and all unique indexes. */
+function keysOf(table: TableDefinition): readonly Pick<IndexDefinition, 'name' | 'columns'>[] {
+  const unique = table.indexes.filter(({ isUnique, state }) => isUnique && state === 'ready')
+  const primary = { name: `${table.name}_pkey`, columns: table.primaryKey }
+  return table.primaryKey.length === 0 ? unique : [primary, ...unique]
+}
+
+function constraintOf(table: TableDefinition, name: string): SystemRow {
+  return {
+    constraint_catalog: CATALOG,
+    constraint_schema: table.namespace,
+    constraint_name: name,
+    ...namesOf(table),
+  }
+}
+
+function* constraints(_host: QueryHost, catalogue: Catalogue, role: Role): Generator<SystemRow> {
+  const always = { is_deferrable: 'NO', initially_deferred: 'NO' }
+  for (const table of allTables(catalogue, role)) {
+    for (const { name, columns: ids } of keysOf(table)) {
+      const constraint_type = ids === table.primaryKey ? 'PRIMARY KEY' : 'UNIQUE'
+      yield { ...constraintOf(table, name), constraint_type, ...always }
+    }
+    for (const { name } of table.checks.filter(({ state }) => state === 'ready'))
+      yield { ...constraintOf(table, name), constraint_type: 'CHECK', ...always }
+  }
+}
+
+function* keyColumns(_host: QueryHost, catalogue: Catalogue, role: Role): Generator<SystemRow> {
+  for (const table of allTables(catalogue, role)) {
+    for (const key of keysOf(table)) {
+      for (const [position, id] of key.columns.entries()) {
+        const column = table.columns.find((each) => each.id === id)
+        const column_name = column?.name ?? null
+        yield { ...constraintOf(table, key.name), column_name, ordinal_position: position + 1 }
+      }
+    }
+  }
+}

@@ -1,0 +1,114 @@
+/** Tests of SET wide_statements = 'batches', which splits an oversized write into several. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { writePlanCommands } from '../../engine/write-plans/commands.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
+
+const ROWS = 2 * limits.sqlChangedRows + 100
+const WIDE = "SET wide_statements = 'batches'; "
+
+async function numbers(columns: string): Promise<SqlNode> {
+  const node = new SqlNode()
+  await node.rows("CREATE NAMESPACE plain WITH (compatibility = 'postgresql')")
+  await node.rows(`CREATE TABLE plain.t (${columns})`)
+  for (let from = 0; from < ROWS; from += limits.sqlChangedRows) {
+    const count = Math.min(limits.sqlChangedRows, ROWS - from)
+    const values = Array.from({ length: count }, (_none, at) => `(${from + at}, 1)`)
+    await node.rows(`INSERT INTO plain.t VALUES ${values.join()}`)
+  }
+  return node
+}
+
+/** The number of rows that the last statement changed, or its error. */
+async function run(node: SqlNode, text: string): Promise<number | string> {
+  const { results, error } = await node.answer(text)
+  if (error !== null) return error.kind === 'sql' ? error.failure.message : error.code
+  const last = results.at(-1)
+  return last?.kind === 'changed' ? last.count : String(last?.kind)
+}
+
+test('Q8: each row of a wide UPDATE or DELETE is changed once, when the request allows several steps', async () => {
+  for (const columns of ['id INT PRIMARY KEY, n INT', 'id INT, n INT']) {
+    const node = await numbers(columns)
+    const update = 'UPDATE plain.t SET n = n + 1 WHERE n > 0'
+    assert.match(String(await run(node, update)), /^the statement would change \d+ rows/)
+    assert.equal(await run(node, WIDE + update), ROWS)
+    assert.deepEqual(await node.rows('SELECT MIN(n), MAX(n), COUNT(*) FROM plain.t'), [[2, 2, ROWS]])
+    // The setting does not carry over to the next request.
+    assert.match(String(await run(node, 'DELETE FROM plain.t')), /^the statement would change/)
+    assert.equal(await run(node, `${WIDE}DELETE FROM plain.t WHERE id >= 50`), ROWS - 50)
+    assert.deepEqual(await node.rows('SELECT COUNT(*), MAX(id) FROM plain.t'), [[50, 49]])
+  }
+})
+
+test('a wide statement that fails on its way tells what stays done', async () => {
+  const node = await numbers('id INT PRIMARY KEY, n INT')
+  const bad = ROWS - 10
+  assert.equal(
+    await run(node, `${WIDE}UPDATE plain.t SET n = 5 / (id - ${bad})`),
+    `${2 * limits.sqlChangedRows} row(s) were changed and committed in 2 batch(es) before this error: division by zero`,
+  )
+  assert.deepEqual(await node.rows('SELECT COUNT(*) FROM plain.t WHERE n = 1'), [[100]])
+})
+
+test('a step whose outcome is not known is told as such, with what is surely changed', async () => {
+  const node = await numbers('id INT PRIMARY KEY, n INT')
+  const { executor } = node
+  const execute = executor.execute.bind(executor)
+  let changes = 0
+  executor.execute = (command, options, done) => {
+    const isLost = command.spec === writePlanCommands.changeRows && ++changes === 2
+    execute(command, options, (result) => done(isLost ? { ...result, error: 'UNKNOWN_OUTCOME' } : result))
+  }
+  const { error } = await node.answer(`${WIDE}UPDATE plain.t SET n = 2`)
+  const detail = `${limits.sqlChangedRows} row(s) were changed in 1 step(s) before it, and stay so`
+  assert.deepEqual(error, { kind: 'cluster', code: 'UNKNOWN_OUTCOME', detail })
+  assert.deepEqual(await node.rows('SELECT COUNT(*) FROM plain.t WHERE n = 1'), [[100]])
+})
+
+test('each step goes on behind the last one, whatever leads to its rows', async () => {
+  const cases = [
+    ['k INT, n INT, PRIMARY KEY (n, k)', 'n = 1'],
+    ['k INT, n INT', 'k >= 50'],
+    ['k INT PRIMARY KEY, n INT', 'k >= 50'],
+    ['k INT PRIMARY KEY, n INT, m INT DEFAULT 0, UNIQUE (n, k)', 'n = 1 AND k >= 50'],
+  ] as const
+  for (const [columns, where] of cases) {
+    const node = await numbers(columns)
+    const { store } = node.executor
+    const pin = store.pin.bind(store)
+    let visited = 0
+    store.pin = () => {
+      const state = pin()
+      return {
+        ...state,
+        walk: (range, visit, ready) => state.walk(range, (row) => ++visited > 0 && visit(row), ready),
+      }
+    }
+    const left = where === 'n = 1' ? 0 : 50
+    assert.equal(await run(node, `${WIDE}DELETE FROM plain.t WHERE ${where}`), ROWS - left)
+    assert.deepEqual(await node.rows('SELECT COUNT(*) FROM plain.t'), [[left]])
+    // Rows are read once by the search that finds too many and once by the batches, plus some index entries.
+    assert.ok(visited < 2.5 * ROWS, `${visited} rows for ${columns}`)
+  }
+})
+
+test('what cannot be done in steps is refused by name', async () => {
+  const node = await numbers('id INT PRIMARY KEY, n INT')
+  assert.match(
+    String(await run(node, `${WIDE}DELETE FROM plain.t RETURNING id`)),
+    /^RETURNING in a statement of/,
+  )
+  assert.match(
+    String(await run(node, `${WIDE}UPDATE plain.t SET id = id + 1`)),
+    /^a change of the primary key in/,
+  )
+  assert.match(
+    String(await run(node, `${WIDE}BEGIN; DELETE FROM plain.t; COMMIT`)),
+    /^the statement would change/,
+  )
+  assert.match(String(await run(node, "SET wide_statements = 'yes'")), /is 'refuse' or 'batches'$/)
+  assert.deepEqual(await node.rows(`${WIDE}SHOW wide_statements`), [['batches']])
+  assert.deepEqual(await node.rows('SELECT COUNT(*) FROM plain.t'), [[ROWS]])
+})

@@ -1,0 +1,170 @@
+/**
+ * Batched writes (Q8): with SET wide_statements = 'batches', an UPDATE or DELETE that exceeds the limits of one write
+ * runs as several atomic batches in key order. Apply evaluates the condition again for each batch's rows. Each batch
+ * starts after the last key of the previous one, so no row is changed twice. A row before that key that starts to match
+ * meanwhile is missed.
+ */
+
+import type { StatementError } from '../../api/sql.ts'
+import { must } from '../../lib/assert.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { errors } from '../../protocol/errors.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { StoredRow } from '../../sql/rows/row-codec.ts'
+import { keySuffix } from '../../sql/rows/storage-keys.ts'
+import type { PreparedWrite, TargetAccess } from '../../sql/write-plan/prepared-write.ts'
+import type { StatementCall, StatementOutcome } from '../host.ts'
+import type { GatewayContext } from './gateway-context.ts'
+import { sendWritePlans } from './send.ts'
+import type { WriteDeps, WriteStep } from './statement-part.ts'
+
+/** Limits the current size of a batch's rows. The updated rows may be larger. */
+const BATCH_BYTES = limits.sqlChangedBytes / 2
+
+/**
+ * Handles a statement that failed with `error`. It is retried in batches if it was too large for one write and the
+ * request allows that. `step` is the statement as a single write.
+ */
+export function retryInBatches(
+  deps: WriteDeps,
+  call: StatementCall,
+  plan: PreparedWrite,
+  step: WriteStep,
+  context: GatewayContext,
+  error: StatementError,
+  done: (outcome: StatementOutcome) => void,
+): void {
+  const isAllowed = call.settings.wideStatements === 'batches' && plan.verb !== 'insert'
+  if (!isAllowed || !isTooLarge(error)) return done({ kind: 'error', error })
+  const refused = refusalOf(plan, call)
+  if (refused === '') return new BatchedWrite(deps, call, plan, step, context, done).next()
+  const hint = 'name fewer rows, as with AND key < value'
+  const failure = new SqlFailure('NOT_SUPPORTED', [`${refused} in a statement of several steps`, hint])
+  done({ kind: 'error', error: { kind: 'sql', failure } })
+}
+
+function isTooLarge(error: StatementError): boolean {
+  return error.kind === 'sql' && error.failure.form.isStatementLevel === true
+}
+
+function refusalOf({ template, table, returning }: PreparedWrite, { record }: StatementCall): string {
+  if (returning.length > 0) return 'RETURNING'
+  if (record !== null) return 'an idempotency key'
+  const movesKeys =
+    template.kind === 'update' && template.assignments.some(({ column }) => table.primaryKey.includes(column))
+  return movesKeys ? 'a change of the primary key' : ''
+}
+
+class BatchedWrite {
+  readonly #deps: WriteDeps
+  readonly #call: StatementCall
+  readonly #plan: PreparedWrite
+  readonly #access: TargetAccess
+  readonly #step: WriteStep
+  /** All batches share its NOW(). */
+  readonly #context: GatewayContext
+  readonly #done: (outcome: StatementOutcome) => void
+  /** The most rows in one batch. */
+  #maxRows: number = limits.sqlChangedRows
+  #batches = 0
+  #count = 0
+  /** The lowest primary key that remains: the successor of the previous batch's last key. */
+  #from: ByteString = ''
+
+  constructor(
+    deps: WriteDeps,
+    call: StatementCall,
+    plan: PreparedWrite,
+    step: WriteStep,
+    context: GatewayContext,
+    done: (outcome: StatementOutcome) => void,
+  ) {
+    this.#deps = deps
+    this.#call = call
+    this.#plan = plan
+    this.#access = must(plan.access, 'access of a change')
+    this.#step = step
+    this.#context = context
+    this.#done = done
+  }
+
+  /** Runs the next batch: as many of the remaining rows as fit. */
+  next(): void {
+    const { table, condition } = this.#access
+    let keys: ByteString[] = []
+    let bytes = 0
+    let isLast = true
+    const search = {
+      call: this.#call,
+      table,
+      condition,
+      from: this.#from,
+      frame: { values: this.#step.values, context: this.#context },
+      begin: () => {
+        keys = []
+        bytes = 0
+        isLast = true
+      },
+      visit: (storageKey: ByteString, row: StoredRow) => {
+        if (keys.length === this.#maxRows || (keys.length > 0 && bytes + row.size > BATCH_BYTES)) {
+          isLast = false
+          return false
+        }
+        keys.push(keySuffix(storageKey))
+        bytes += row.size
+        return true
+      },
+    }
+    this.#deps.reads.searchRows(search, (outcome) => {
+      if (outcome.kind === 'again') return this.#onSchemaChange()
+      if (outcome.kind === 'error') return this.#fail(outcome.error)
+      if (keys.length === 0) this.#end()
+      else this.#change(keys, isLast)
+    })
+  }
+
+  #change(keys: readonly ByteString[], isLast: boolean): void {
+    const { template, values } = this.#step
+    const plans = [{ template, inputs: { values, rows: [], keys, found: null } }]
+    const sent = { plans, wantsRows: false, results: undefined, nowMs: this.#context.nowMs, isKept: true }
+    sendWritePlans(this.#deps.host, this.#call, sent, (outcome) => {
+      if (outcome.kind === 'error') {
+        if (!isTooLarge(outcome.error) || keys.length === 1) return this.#fail(outcome.error, true)
+        this.#maxRows = keys.length >> 1
+        return this.next()
+      }
+      if (outcome.kind !== 'done') return this.#onSchemaChange()
+      this.#batches++
+      this.#count += outcome.counts[0] ?? 0
+      this.#from = `${keys.at(-1)}\0`
+      // Rows that are added meanwhile are not included.
+      if (isLast) this.#end()
+      else this.next()
+    })
+  }
+
+  #end(): void {
+    const result = { kind: 'changed', verb: this.#plan.verb, count: this.#count, returned: null } as const
+    this.#done({ kind: 'result', result })
+  }
+
+  /** The schema has changed. */
+  #onSchemaChange(): void {
+    if (this.#batches === 0) this.#done({ kind: 'again' })
+    else this.#fail({ kind: 'sql', failure: new SqlFailure('SCHEMA_CHANGES') })
+  }
+
+  /** `wasSent` means that the failed batch was sent to the log. */
+  #fail(error: StatementError, wasSent = false): void {
+    if (this.#batches === 0) return this.#done({ kind: 'error', error })
+    if (wasSent && error.kind === 'cluster' && errors[error.code].effect !== 'none') {
+      // The batch may have been applied, or may still be, so the error must not imply that the rest is unchanged.
+      const detail = `${this.#count} row(s) were changed in ${this.#batches} step(s) before it, and stay so`
+      return this.#done({ kind: 'error', error: { ...error, detail } })
+    }
+    const reason = error.kind === 'sql' ? error.failure.message : `${error.code} ${error.detail}`.trim()
+    const failure = new SqlFailure('STEPS_ENDED', [`${this.#count}`, `${this.#batches}`, reason])
+    this.#done({ kind: 'error', error: { kind: 'sql', failure, effect: 'partial' } })
+  }
+}

@@ -1,0 +1,133 @@
+/**
+ * TargetKeySearch (Q6): finds the keys of the rows that a statement matches when it does not name them. After a long
+ * scan it repeatedly reads what has changed meanwhile, until so few changes remain that apply can evaluate the rest.
+ */
+
+import { must } from '../../lib/assert.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { compile } from '../../sql/expression/compile.ts'
+import type { EvalFrame, Evaluate } from '../../sql/expression/expression.ts'
+import type { StoredRow } from '../../sql/rows/row-codec.ts'
+import { keySuffix, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { isOwned } from '../../sql/schema/definition.ts'
+import type { TargetAccess } from '../../sql/write-plan/prepared-write.ts'
+import type { SearchSnapshot } from '../../sql/write-plan/write-plan.ts'
+import type { StatementCall } from '../host.ts'
+import { metered } from '../reads/query-task.ts'
+import { ChangesSinceSearch } from './changes-since-search.ts'
+import {
+  type FinderDone,
+  type FinderOutcome,
+  failed,
+  type InputFinder,
+  type WriteDeps,
+} from './statement-part.ts'
+
+/** The most catch-up rounds. A table that needs more changes faster than it can be read. */
+const ROUNDS = 20
+
+export class TargetKeySearch implements InputFinder {
+  readonly #deps: WriteDeps
+  readonly #call: StatementCall
+  readonly #access: TargetAccess
+  readonly #frame: EvalFrame
+  readonly #matches: Evaluate
+  readonly #keys = new Set<ByteString>()
+  /** Matches beyond the limit of one statement are counted but not kept. */
+  #count = 0
+  #bytes = 0
+  #found: SearchSnapshot = { seq: 0, changes: 0 }
+  #rounds = 0
+  readonly #refusal: 'TOO_MANY_ROWS' | 'TOO_MANY_READ'
+
+  /** `frame` has the values of the plan. */
+  constructor(deps: WriteDeps, call: StatementCall, access: TargetAccess, frame: EvalFrame, isRead = false) {
+    this.#refusal = isRead ? 'TOO_MANY_READ' : 'TOO_MANY_ROWS'
+    this.#deps = deps
+    this.#call = call
+    this.#access = access
+    this.#frame = frame
+    this.#matches = access.condition === null ? () => true : compile(access.condition)
+  }
+
+  begin(done: FinderDone): void {
+    const { table, condition } = this.#access
+    const search = {
+      call: this.#call,
+      table,
+      condition,
+      from: '',
+      frame: this.#frame,
+      begin: () => {
+        this.#keys.clear()
+        this.#count = 0
+        this.#bytes = 0
+      },
+      visit: (storageKey: ByteString, { size }: StoredRow) => {
+        this.#count++
+        this.#bytes += size
+        if (this.#count <= limits.sqlChangedRows) this.#keys.add(keySuffix(storageKey))
+        return true
+      },
+    }
+    this.#deps.reads.searchRows(search, (outcome, state) => {
+      if (outcome.kind !== 'done') return done(outcome)
+      this.#found = state
+      if (this.#count > limits.sqlChangedRows) return done(this.#tooMany(this.#count))
+      if (this.#bytes > limits.sqlFoundBytes) {
+        // Every node holds all these rows in memory at once when it applies the write plan.
+        const values = [`${this.#bytes}`, `${limits.sqlFoundBytes}`]
+        return done(failed(new SqlFailure('TOO_MUCH_FOUND', values)))
+      }
+      this.follow(done)
+    })
+  }
+
+  /** Brings the keys up to date. Also called when too much had changed by the time the write plan was applied. */
+  follow(done: FinderDone): void {
+    const { tables } = this.#deps.host.group.state
+    this.#follow(tables.changesOf(this.#access.table.id) - this.#found.changes, done)
+  }
+
+  /** `changes` is the approximate number of changes since the last round. */
+  #follow(changes: number, done: FinderDone): void {
+    const { table } = this.#access
+    const { tables } = this.#deps.host.group.state
+    if (changes < limits.sqlChangesSince / 2) {
+      return done({ kind: 'found', inputs: { rows: [], keys: [...this.#keys].sort(), found: this.#found } })
+    }
+    if (++this.#rounds > ROUNDS) return done(failed(new SqlFailure('SEARCH_OVERTAKEN', [table.name])))
+    const places = TableKeyspace.visibleTo(this.#call.actor.owner, table)
+    const { context } = this.#frame
+    let state = this.#found
+    let rows: ChangesSinceSearch | null = null
+    this.#deps.reads.pinned(
+      this.#call,
+      table,
+      (pinned, ready) => {
+        state = { seq: tables.lastSeq, changes: tables.changesOf(table.id) }
+        const matches = (row: StoredRow): boolean => this.#matches(row, this.#frame) === true
+        rows = new ChangesSinceSearch(pinned, table, places, this.#found.seq, matches, context, ready)
+        return metered(rows, context)
+      },
+      (outcome) => {
+        if (outcome.kind !== 'done') return done(outcome)
+        const { changed, matching } = must(rows, 'changed rows')
+        for (const key of changed) this.#keys.delete(key)
+        for (const key of matching) this.#keys.add(key)
+        this.#found = state
+        const { size } = this.#keys
+        if (size > limits.sqlChangedRows) return done(this.#tooMany(size))
+        // The table's counter includes other owners, so this round's number of changes is the estimate.
+        if (isOwned(table)) this.#follow(changed.length, done)
+        else this.follow(done)
+      },
+    )
+  }
+
+  #tooMany(count: number): FinderOutcome {
+    return failed(new SqlFailure(this.#refusal, [`${count}`, `${limits.sqlChangedRows}`]))
+  }
+}

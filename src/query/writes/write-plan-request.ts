@@ -1,0 +1,143 @@
+/**
+ * WritePlanRequest: submits statements to the log as one command. It finds their missing inputs, sends the write plans,
+ * and finds the inputs again if too much had changed by the time they were applied.
+ */
+
+import type { StatementError } from '../../api/sql.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { extentOf, type Value } from '../../sql/types/value.ts'
+import type { ResultsSection } from '../../sql/write-plan/codec.ts'
+import type { WriteInputs, WritePlan } from '../../sql/write-plan/write-plan.ts'
+import type { StatementCall } from '../host.ts'
+import type { GatewayContext } from './gateway-context.ts'
+import { type AppliedWritePlans, type ReplayedWrite, sendWritePlans } from './send.ts'
+import {
+  type FinderDone,
+  failed,
+  type InputFinder,
+  isFinder,
+  type WriteDeps,
+  type WriteStep,
+} from './statement-part.ts'
+
+export type WritePlanRequestOutcome =
+  | AppliedWritePlans
+  | ReplayedWrite
+  /** The schema has changed. */
+  | { readonly kind: 'again' }
+  /** `statement` is the index of the failed step, if that is known. */
+  | { readonly kind: 'error'; readonly error: StatementError; readonly statement?: number }
+
+export interface WritePlanRequestOptions {
+  readonly deps: WriteDeps
+  readonly call: StatementCall
+  readonly context: GatewayContext
+  /** False for ROLLBACK: the statements run, but their changes are discarded. */
+  readonly isKept: boolean
+  readonly results: ResultsSection | undefined
+}
+
+type FindInputs = (finder: InputFinder, done: FinderDone) => void
+
+export class WritePlanRequest {
+  readonly #options: WritePlanRequestOptions
+  readonly #steps: readonly WriteStep[]
+  readonly #done: (outcome: WritePlanRequestOutcome) => void
+  /** An entry is null until it has been found. */
+  readonly #inputs: (Omit<WriteInputs, 'values'> | null)[]
+  /** The size of each step as far as it is known, and their sum. */
+  readonly #sizes: number[] = []
+  #size = 0
+
+  constructor(
+    options: WritePlanRequestOptions,
+    steps: readonly WriteStep[],
+    done: (outcome: WritePlanRequestOutcome) => void,
+  ) {
+    this.#options = options
+    this.#steps = steps
+    this.#done = done
+    this.#inputs = steps.map(({ inputs }) => (isFinder(inputs) ? null : inputs))
+  }
+
+  begin(): void {
+    if (!this.#steps.every((_step, at) => this.#fits(at))) return
+    this.#find(0, (finder, done) => finder.begin(done))
+  }
+
+  /** Finds the missing inputs of the steps from `at` on, in order, and then sends the write plans. */
+  #find(at: number, findInputs: FindInputs): void {
+    const next = this.#steps.findIndex(({ inputs }, i) => i >= at && isFinder(inputs))
+    if (next < 0) return this.#send()
+    let isAnswered = false
+    const onFound: FinderDone = (outcome) => {
+      isAnswered = true
+      if (outcome.kind === 'error') return this.#done({ ...outcome, statement: next })
+      if (outcome.kind === 'again') return this.#done(outcome)
+      this.#inputs[next] = outcome.inputs
+      if (this.#fits(next)) this.#find(next + 1, findInputs)
+    }
+    try {
+      findInputs((this.#steps[next] as WriteStep).inputs as InputFinder, onFound)
+    } catch (error) {
+      // The original caller may have returned long ago, so nothing else would catch this. An exception from after the
+      // search is not the search's error, and has been answered already.
+      if (isAnswered || !(error instanceof SqlFailure)) throw error
+      onFound(failed(error))
+    }
+  }
+
+  /** Counts step `at`, and ends the request if the log entry would be too large: a parameter can be used many times. */
+  #fits(at: number): boolean {
+    const size = sizeOf((this.#steps[at] as WriteStep).values, this.#inputs[at] ?? null)
+    this.#size += size - (this.#sizes[at] ?? 0)
+    this.#sizes[at] = size
+    if (this.#size <= limits.requestBytes) return true
+    const failure = new SqlFailure('WRITE_TOO_LARGE', [`${limits.requestBytes}`])
+    this.#done({ kind: 'error', error: { kind: 'sql', failure }, statement: at })
+    return false
+  }
+
+  #send(): void {
+    const { deps, call, context, isKept, results } = this.#options
+    const programs = this.#steps.map(
+      ({ template, values }, i): WritePlan => ({
+        template,
+        inputs: { values, ...(this.#inputs[i] as Omit<WriteInputs, 'values'>) },
+      }),
+    )
+    const sent = {
+      plans: programs,
+      wantsRows: this.#steps.some(({ output }) => output !== null),
+      results,
+      // Q7: a statement that searched for its rows keeps the time of that search.
+      nowMs: this.#steps.some(({ inputs }) => isFinder(inputs)) ? context.nowMs : 0,
+      isKept,
+    }
+    sendWritePlans(deps.host, call, sent, (outcome) => {
+      if (outcome.kind === 'plan') this.#done({ kind: 'again' })
+      else if (outcome.kind !== 'search') this.#done(outcome)
+      else this.#find(0, (finder, done) => finder.follow(done))
+    })
+  }
+}
+
+/** The memory overhead of a key and of a value. */
+const KEY_OVERHEAD = 64
+const VALUE_OVERHEAD = 8
+
+function sizeOf(values: readonly Value[], inputs: Omit<WriteInputs, 'values'> | null): number {
+  let size = sizeOfValues(values)
+  for (const row of inputs?.rows ?? []) size += sizeOfValues(row.values)
+  for (const key of inputs?.keys ?? []) size += KEY_OVERHEAD + key.length
+  return size
+}
+
+function sizeOfValues(values: readonly Value[]): number {
+  let size = 0
+  for (const value of values) {
+    size += VALUE_OVERHEAD + (typeof value === 'string' ? Buffer.byteLength(value) : extentOf(value))
+  }
+  return size
+}

@@ -1,0 +1,52 @@
+/** Tests that V8 honours the flags that gc-tuning.ts sets at run time, and of forced GC near the limit. */
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { test } from 'node:test'
+import { GcTrigger, waitMs } from './gc-tuning.ts'
+
+/** V8 adds the size of the young generation to the limit. */
+const YOUNG_KB = 16 * 1024
+
+test('the heap may grow to three times its size before the next full collection', () => {
+  const program = `
+    const { letHeapGrow } = await import(${JSON.stringify(new URL('./gc-tuning.js', import.meta.url).href)})
+    letHeapGrow()
+    const kept = Array.from({ length: 500_000 }, (_, i) => ({ i }))
+    gc()
+    console.log(kept.length)`
+  const flags = ['--expose-gc', '--trace-gc-verbose', '--input-type=module', '--eval', program]
+  const output = execFileSync(process.execPath, flags, { encoding: 'utf8' })
+  const [, size, limit] = [...output.matchAll(/old size: (\d+) KB, new limit: (\d+) KB/g)].at(-1) ?? []
+  const growth = (Number(limit) - YOUNG_KB) / Number(size)
+  assert.ok(Math.abs(growth - 3) < 0.05, `it may grow to ${growth} times its size`)
+})
+
+const MiB = 1024 * 1024
+const MEMORY = 1024 * MiB
+
+test('garbage is collected near the bound, where buffers came since the last time', () => {
+  const need = new GcTrigger(MEMORY)
+  assert.equal(need.isDue(900 * MiB, 400 * MiB), false, 'there is room')
+  assert.equal(need.isDue(930 * MiB, 420 * MiB), true)
+  need.collected(400 * MiB)
+  assert.equal(need.isDue(940 * MiB, 420 * MiB), false, 'too little may be garbage')
+  assert.equal(need.isDue(950 * MiB, 440 * MiB), true)
+  need.collected(100 * MiB)
+  assert.equal(need.isDue(950 * MiB, 300 * MiB), false, 'they lie where others were')
+  assert.equal(need.isDue(950 * MiB, 420 * MiB), true)
+})
+
+test('a process that has grown smaller may grow again', () => {
+  const need = new GcTrigger(MEMORY)
+  assert.equal(need.isDue(930 * MiB, 300 * MiB), true)
+  need.collected(100 * MiB)
+  assert.equal(need.isDue(500 * MiB, 100 * MiB), false)
+  assert.ok(need.headroom(500 * MiB) > 400 * MiB)
+  assert.equal(need.isDue(900 * MiB, 400 * MiB), false)
+  assert.equal(need.isDue(930 * MiB, 410 * MiB), true)
+})
+
+test('the next collection waits for as long as the last one took', () => {
+  assert.deepEqual([waitMs(300 * MiB, 0), waitMs(-MiB, 0)], [300, 10])
+  assert.deepEqual([waitMs(-MiB, 4), waitMs(-MiB, 250)], [10, 250])
+})

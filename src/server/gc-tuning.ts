@@ -1,0 +1,107 @@
+/**
+ * V8 garbage collection tuning. A full GC stalls all clients for tens of milliseconds, so without --memory the heap may
+ * grow further between two of them. In a process that was idle after starting, V8 allows only 30 % growth, and it
+ * counts buffers that outlive a few event-loop iterations; the newest log entries use that up within 1.5 s of writes.
+ *
+ * With --memory, an extra GC is forced when the process nears its limit. V8 starts collecting at 64 MiB of new buffers,
+ * and only in the time between commands, so under heavy load another 100 MiB can be allocated before it finishes. A
+ * large heap takes long to collect, and data that clients wait for is not garbage, so the next forced GC waits for as
+ * long as the last one took.
+ */
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+
+const MiB = 1024 * 1024
+
+/** Less than V8 allows an always-busy process. Above 64 MiB of new buffers it collects regardless. */
+const GROWTH_PERCENT = 200
+
+/** One command can fill the heap while no timer runs, so with little memory V8 itself must collect early. */
+const SMALL_MEMORY_BYTES = 1024 * MiB
+const SMALL_GROWTH_PERCENT = 15
+
+/** The process is near its limit when less than this remains. */
+const NEAR_BYTES = 96 * MiB
+/** A forced GC is only worthwhile if at least this much may be garbage. */
+const GARBAGE_BYTES = 32 * MiB
+/** No workload makes the process grow faster than this. */
+const GROWTH_PER_MS = MiB
+const POLL_MS_MIN = 10
+const POLL_MS_MAX = 1_000
+
+/** Applies to all threads. V8 reads the flag at the end of each full GC. */
+export function letHeapGrow(): void {
+  setFlagsFromString(`--heap-growing-percent=${GROWTH_PERCENT}`)
+}
+
+/** Forces a GC whenever the process nears its limit of `memory` bytes. */
+export function collectWithin(memory: number): void {
+  if (memory < SMALL_MEMORY_BYTES) setFlagsFromString(`--heap-growing-percent=${SMALL_GROWTH_PERCENT}`)
+  const need = new GcTrigger(memory)
+  let collect: (() => void) | null = null
+  const poll = (): void => {
+    const { rss, external } = process.memoryUsage()
+    let tookMs = 0
+    if (need.isDue(rss, external)) {
+      collect ??= exposeGc()
+      const beganMs = performance.now()
+      collect()
+      tookMs = performance.now() - beganMs
+      need.collected(process.memoryUsage().external)
+    }
+    setTimeout(poll, waitMs(need.headroom(rss), tookMs)).unref()
+  }
+  poll()
+}
+
+/** The delay until the next poll, given the headroom and the duration of the GC just run (0 if none). */
+export function waitMs(headroom: number, tookMs: number): number {
+  return Math.max(Math.min(Math.max(headroom / GROWTH_PER_MS, POLL_MS_MIN), POLL_MS_MAX), tookMs)
+}
+
+/** Returns a function that runs a full GC of the calling thread. */
+export function exposeGc(): () => void {
+  setFlagsFromString('--expose-gc')
+  return runInNewContext('gc') as () => void
+}
+
+/**
+ * Decides when to force a GC, from the resident size and the bytes in buffers, live or not. The system allocator keeps
+ * freed memory, so a process that once neared its limit stays there even if most of that memory is free.
+ */
+export class GcTrigger {
+  readonly #nearBytes: number
+  #peakResident = 0
+  /** The buffer size at which the process has no free memory left. */
+  #buffersWhenFull = Number.POSITIVE_INFINITY
+  /** The smallest buffer size since the last GC. */
+  #minBuffers = 0
+
+  constructor(memory: number) {
+    this.#nearBytes = memory - NEAR_BYTES
+  }
+
+  /** The bytes by which the process may grow before it is near its limit; negative if it already is. */
+  headroom(resident: number): number {
+    return this.#nearBytes - resident
+  }
+
+  isDue(resident: number, buffers: number): boolean {
+    this.#minBuffers = Math.min(this.#minBuffers, buffers)
+    if (this.headroom(resident) >= 0) {
+      this.#peakResident = 0
+      this.#buffersWhenFull = Number.POSITIVE_INFINITY
+      return false
+    }
+    if (resident > this.#peakResident) {
+      this.#peakResident = resident
+      this.#buffersWhenFull = Math.min(this.#buffersWhenFull, buffers)
+    }
+    return buffers >= this.#buffersWhenFull && buffers - this.#minBuffers >= GARBAGE_BYTES
+  }
+
+  /** Records a GC that left `buffers` bytes in buffers. */
+  collected(buffers: number): void {
+    this.#minBuffers = buffers
+  }
+}

@@ -1,0 +1,34 @@
+/** SQL errors of the lexer and parser: numbers 1 to 99. */
+
+import type { SqlErrorSpecs } from './error-spec.ts'
+
+export const syntaxErrors = {
+  SYNTAX: { number: 1, state: '42601', text: 'syntax error at or near "{0}"', hint: '{1}' },
+  NOT_SUPPORTED: { number: 2, state: '0A000', text: '{0} is not supported', hint: '{1}' },
+  TEXT_ENDS: { number: 3, state: '42601', text: 'syntax error at end of input', hint: '{0}' },
+  /** {0} names the construct, such as a quoted string or a comment. */
+  UNTERMINATED: {
+    number: 4,
+    state: '42601',
+    text: 'unterminated {0}',
+    hint: 'it starts here and is never closed',
+  },
+  MALFORMED: { number: 5, state: '42601', text: '{0}: "{1}"', hint: '{2}' },
+  TOO_MANY_TOKENS: {
+    number: 6,
+    state: '54001',
+    text: 'the request has more than {0} tokens (limit sqlTokens)',
+    hint: 'send the rows in several statements',
+  },
+  TOO_DEEP: {
+    number: 7,
+    state: '54001',
+    text: 'expressions are nested more than {0} levels deep (limit sqlNesting)',
+    hint: 'long chains of OR can be written as IN (…)',
+  },
+  TOO_MANY_STATEMENTS: {
+    number: 8,
+    state: '54001',
+    text: 'more than {0} statements in one request (limit sqlStatements)',
+  },
+} as const satisfies SqlErrorSpecs

@@ -1,0 +1,169 @@
+/** Grammar of INSERT, UPDATE and DELETE. */
+
+import { parseRestoredUser } from './accounts.ts'
+import { parseSources } from './from-clause.ts'
+import { parseItems } from './queries.ts'
+import type { Name, QuerySyntax, SelectItem } from './query-syntax.ts'
+import { parseActor } from './sessions.ts'
+import type {
+  Assignment,
+  ConflictSyntax,
+  DeleteSyntax,
+  InsertSyntax,
+  StatementSyntax,
+  UpdateSyntax,
+} from './syntax.ts'
+import type { TokenReader } from './token-reader.ts'
+
+export function parseInsert(reader: TokenReader): StatementSyntax {
+  const { at } = reader
+  reader.expect('insert')
+  reader.expect('into')
+  const table = reader.qualified()
+  const alias = reader.take('as') ? reader.name('an alias').text : ''
+  const columns = reader.word === '(' && !reader.isQueryNext() ? parseColumns(reader) : []
+  const isOverriding = reader.takeAll('overriding system value')
+  if (reader.word === 'overriding') reader.unsupported('OVERRIDING USER VALUE', 'leave the column out')
+  const source = reader.takeAll('default values') ? 'default' : parseSource(reader)
+  const user = parseUser(reader)
+  const conflict = reader.word === 'on' ? parseConflict(reader) : null
+  const returning = parseReturning(reader)
+  const parts = {
+    kind: 'insert',
+    table,
+    alias,
+    columns,
+    source,
+    isOverriding,
+    conflict,
+    returning,
+    at,
+  } as const
+  return actingAs(user ?? parseUser(reader), parts)
+}
+
+function parseColumns(reader: TokenReader): readonly Name[] {
+  reader.expect('(')
+  const found: Name[] = []
+  do found.push(parseTarget(reader))
+  while (reader.take(','))
+  reader.expect(')')
+  return found
+}
+
+function parseTarget(reader: TokenReader): Name {
+  const name = reader.name('the name of a column')
+  if (reader.word === '.' || reader.word === '[') {
+    reader.fail('columns that are written stand without their table')
+  }
+  return name
+}
+
+function parseSource(reader: TokenReader): QuerySyntax {
+  if (!reader.isQueryNext()) reader.fail('VALUES (…) or a query is expected')
+  return reader.grammar.query(reader)
+}
+
+/** AS USER 'alice', KalamDB's older form of EXECUTE AS USER. */
+function parseUser(reader: TokenReader): number | null {
+  return reader.takeAll('as user') ? parseActor(reader) : null
+}
+
+function actingAs(
+  user: number | null,
+  statement: InsertSyntax | UpdateSyntax | DeleteSyntax,
+): StatementSyntax {
+  return user === null ? statement : { kind: 'execute as', user, statement, at: statement.at }
+}
+
+function parseReturning(reader: TokenReader): SelectItem[] {
+  return reader.take('returning') ? parseItems(reader) : []
+}
+
+function parseConflict(reader: TokenReader): ConflictSyntax {
+  const { at } = reader
+  reader.expect('on')
+  reader.expect('conflict')
+  let constraint = ''
+  let columns: readonly Name[] = []
+  if (reader.takeAll('on constraint')) constraint = reader.name('the name of a constraint').text
+  else if (reader.word === '(') {
+    columns = reader.names()
+    if (reader.is('where')) reader.unsupported('ON CONFLICT (…) WHERE')
+  }
+  reader.expect('do')
+  if (reader.take('nothing')) return { columns, constraint, assignments: null, where: null, at }
+  reader.expect('update')
+  const assignments = parseAssignments(reader)
+  return { columns, constraint, assignments, where: reader.take('where') ? reader.expression() : null, at }
+}
+
+/** SET a = 1, (b, c) = (2, 3) */
+function parseAssignments(reader: TokenReader): Assignment[] {
+  reader.expect('set')
+  const found: Assignment[] = []
+  do {
+    if (reader.word === '(') found.push(...parseSeveral(reader))
+    else {
+      const column = parseTarget(reader)
+      reader.expect('=')
+      found.push({ column, value: reader.expression() })
+    }
+  } while (reader.take(','))
+  return found
+}
+
+function parseSeveral(reader: TokenReader): Assignment[] {
+  const columns = parseColumns(reader)
+  reader.expect('=')
+  const { at } = reader
+  const value = reader.expression()
+  if (value.kind === 'subquery') reader.unsupported('SET (…) = (SELECT …)', '', at)
+  const values = value.kind === 'row' ? value.items : [value]
+  if (values.length !== columns.length) {
+    reader.moveTo(at)
+    reader.fail(`${columns.length} columns take as many values`)
+  }
+  return columns.map((column, index) => ({ column, value: values[index] ?? value }))
+}
+
+export function parseUpdate(reader: TokenReader): StatementSyntax {
+  const { at } = reader
+  reader.expect('update')
+  reader.take('only')
+  const table = reader.qualified()
+  const isUsers = table.namespace === 'system' && table.name === 'users'
+  const restored = isUsers ? parseRestoredUser(reader, at) : null
+  if (restored !== null) return restored
+  const alias = parseAlias(reader, 'set')
+  const assignments = parseAssignments(reader)
+  const from = reader.take('from') ? parseSources(reader) : null
+  const where = parseWhere(reader)
+  const user = parseUser(reader)
+  const returning = parseReturning(reader)
+  return actingAs(user, { kind: 'update', table, alias, assignments, from, where, returning, at })
+}
+
+export function parseDelete(reader: TokenReader): StatementSyntax {
+  const { at } = reader
+  reader.expect('delete')
+  reader.expect('from')
+  reader.take('only')
+  const table = reader.qualified()
+  const alias = parseAlias(reader, 'using')
+  const using = reader.take('using') ? parseSources(reader) : null
+  const where = parseWhere(reader)
+  const user = parseUser(reader)
+  return actingAs(user, { kind: 'delete', table, alias, using, where, returning: parseReturning(reader), at })
+}
+
+function parseAlias(reader: TokenReader, next: string): string {
+  if (reader.peek() === 'user') return ''
+  return reader.take('as') || (reader.word !== next && reader.isName()) ? reader.name('an alias').text : ''
+}
+
+function parseWhere(reader: TokenReader): UpdateSyntax['where'] {
+  if (!reader.take('where')) return null
+  if (reader.takeAll('current of')) reader.unsupported('WHERE CURRENT OF')
+  return reader.expression()
+}

@@ -1,0 +1,78 @@
+/**
+ * Parse cache: statements that differ only in literals share one syntax tree and are parsed once. The key is the text
+ * without its literals. Two generations approximate LRU: the old one is dropped when the young one is full.
+ */
+
+import { limits } from '../../protocol/limits.ts'
+import { INTEGER, type SqlTokens } from './lexer.ts'
+import { literalOf } from './literals.ts'
+import type { Literal } from './query-syntax.ts'
+import type { ParsedStatement, StatementSyntax } from './syntax.ts'
+
+/** A statement as first parsed. It refers to tokens by number, which is the same in every text of this shape. */
+export interface ParsedShape {
+  readonly statement: StatementSyntax
+  readonly first: number
+  readonly last: number
+  readonly literals: readonly Literal[]
+  /** The token of each literal; -1 for a keyword, whose value is the same in every text. */
+  readonly literalTokens: readonly number[]
+  readonly parameters: number
+}
+
+/** The placeholder for each kind of literal in a key. These characters are invalid outside of quotes. */
+const MARKS = ['\x01', '\x02', '\x03', '\x04', '\x05']
+
+export class ParseCache {
+  #young = new Map<string, readonly ParsedShape[]>()
+  #old = new Map<string, readonly ParsedShape[]>()
+
+  static isCacheable(tokens: SqlTokens): boolean {
+    return tokens.text.length <= limits.sqlShapeLength
+  }
+
+  static keyOf(tokens: SqlTokens): string {
+    const { text, kinds, starts, ends, count } = tokens
+    let key = ''
+    let from = 0
+    for (let token = 0, left = tokens.literals; left > 0 && token < count; token++) {
+      const kind = kinds[token] ?? 0
+      if (kind < INTEGER) continue
+      left--
+      key += text.slice(from, starts[token]) + MARKS[kind - INTEGER]
+      from = ends[token] ?? 0
+    }
+    return from === 0 ? text : key + text.slice(from)
+  }
+
+  find(key: string): readonly ParsedShape[] | undefined {
+    const young = this.#young.get(key)
+    if (young !== undefined) return young
+    const old = this.#old.get(key)
+    if (old !== undefined) this.add(key, old)
+    return old
+  }
+
+  /** Only for texts whose literal tokens are all inputs. Any other literal is part of the statement's meaning. */
+  add(key: string, shapes: readonly ParsedShape[]): void {
+    if (this.#young.size >= limits.sqlShapes / 2) {
+      this.#old = this.#young
+      this.#young = new Map()
+    }
+    this.#young.set(key, shapes)
+  }
+}
+
+/** Instantiates a shape with the literals in `tokens`. `isFirst` says that it was parsed from those tokens. */
+export function statementOf(shape: ParsedShape, tokens: SqlTokens, isFirst: boolean): ParsedStatement {
+  const { statement, first, last, parameters } = shape
+  const text = tokens.text.slice(tokens.starts[first], tokens.ends[last])
+  return { statement, text, literals: isFirst ? shape.literals : literalsOf(shape, tokens), parameters }
+}
+
+function literalsOf({ literals, literalTokens }: ParsedShape, tokens: SqlTokens): readonly Literal[] {
+  return literals.map((literal, index) => {
+    const token = literalTokens[index] ?? -1
+    return token < 0 ? literal : literalOf(tokens, token)
+  })
+}

@@ -1,0 +1,194 @@
+/**
+ * Storage keys: the layout of a table's records in the store.
+ *
+ *   table u32 BE | owner | kind u8 | …       owner: a text as in key-codec.ts; empty in a shared table
+ *   10  row        primary key
+ *   11  change     seq u56 BE                 one for each live key and each tombstone
+ *   12  facts
+ *   13  deleted    primary key
+ *   14  file       number u32 BE
+ *   15  folder     of the owners in a USER table, as 16 to 18: engine/tables/parquet/owner-records.ts
+ *   16  counts
+ *   17  unwritten
+ *   18  due
+ *   20  index      index u16 BE, columns, primary key; unique and no column NULL: without the key
+ *
+ * Building a key requires naming the owner, so no condition can reach the rows of another owner.
+ */
+
+import { assert } from '../../lib/assert.ts'
+import { bigEndian32, bigEndian64, readBigEndian32 } from '../../lib/big-endian.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { isOwned, type TableDefinition } from '../schema/definition.ts'
+import { decodeKey, encodeKeyPrefix } from './key-codec.ts'
+
+export const kinds = {
+  row: 10,
+  change: 11,
+  facts: 12,
+  deleted: 13,
+  file: 14,
+  folder: 15,
+  counts: 16,
+  unwritten: 17,
+  due: 18,
+  index: 20,
+} as const
+export type TableRecordKind = (typeof kinds)[keyof typeof kinds]
+
+const TABLE_SIZE = 4
+const OWNER_END = '\0\x01'
+const OWNER = [{ kind: 'text' }] as const
+const OWNER_AND_REST = [...OWNER, { kind: 'bytes' }] as const
+
+/** The size of the index number that precedes the columns of an index entry. */
+export const INDEX_SIZE = 2
+
+/** A half-open range of storage keys. */
+export interface StorageKeyRange {
+  readonly from: ByteString
+  readonly to: ByteString
+}
+
+/** The storage keys of one owner in one table. */
+export class TableKeyspace {
+  /** The prefix of all of these keys. */
+  readonly prefix: ByteString
+
+  private constructor(table: number, owner: string) {
+    this.prefix = bigEndian32(table) + (owner === '' ? OWNER_END : encodeKeyPrefix(OWNER, [owner]))
+  }
+
+  /** Q12: `owner` must be '' for a table without row owners, and non-empty for any other. */
+  static of(table: Pick<TableDefinition, 'id' | 'kind'>, owner: string): TableKeyspace {
+    assert(
+      isOwned(table) === (owner !== ''),
+      () => `Rows of ${table.kind} table ${table.id} want another owner`,
+    )
+    return new TableKeyspace(table.id, owner)
+  }
+
+  /** The keyspace that `user` can access: the user's own rows, or the shared ones. */
+  static visibleTo(user: string, table: Pick<TableDefinition, 'id' | 'kind'>): TableKeyspace {
+    return TableKeyspace.of(table, isOwned(table) ? user : '')
+  }
+
+  /** For a record that names its own owner. The table's definition may no longer exist. */
+  static ofRecord(table: number, owner: string): TableKeyspace {
+    return new TableKeyspace(table, owner)
+  }
+
+  /** All keys of the owner. */
+  get all(): StorageKeyRange {
+    return { from: this.prefix, to: `${this.prefix.slice(0, -1)}\x02` }
+  }
+
+  /** Like `all`, but includes the owners whose names are this name, then \x01, then anything. */
+  get allNamed(): StorageKeyRange {
+    return { from: this.prefix, to: `${this.prefix.slice(0, -OWNER_END.length)}\x02` }
+  }
+
+  /** `key` must come from encodeKey(). */
+  row(key: ByteString): ByteString {
+    return this.#begin(kinds.row) + key
+  }
+
+  deleted(key: ByteString): ByteString {
+    return this.#begin(kinds.deleted) + key
+  }
+
+  change(seq: number): ByteString {
+    return this.#begin(kinds.change) + seqBytes(seq)
+  }
+
+  get facts(): ByteString {
+    return this.#begin(kinds.facts)
+  }
+
+  file(number: number): ByteString {
+    return this.#begin(kinds.file) + bigEndian32(number)
+  }
+
+  /** The prefix of an index's entries. The columns (encodeIndexColumns()) and the primary key follow. */
+  index(id: number): ByteString {
+    return this.#begin(kinds.index) + bigEndian32(id).slice(-INDEX_SIZE)
+  }
+
+  /** The records of a kind whose suffix is in [from, to). A null `to` means the end of the kind. */
+  range(kind: TableRecordKind, from: ByteString = '', to: ByteString | null = null): StorageKeyRange {
+    const storageKey = this.#begin(kind)
+    return { from: storageKey + from, to: to === null ? this.#begin(kind + 1) : storageKey + to }
+  }
+
+  /** The changes after `afterSeq`, up to and including `upToSeq`. */
+  changes(afterSeq: number, upToSeq = Number.MAX_SAFE_INTEGER): StorageKeyRange {
+    return this.range(kinds.change, seqBytes(afterSeq + 1), seqBytes(upToSeq + 1))
+  }
+
+  #begin(kind: number): ByteString {
+    return this.prefix + String.fromCharCode(kind)
+  }
+}
+
+/** All records of a table, of all owners. */
+export function tableRange(table: number): StorageKeyRange {
+  return { from: bigEndian32(table), to: bigEndian32(table + 1) }
+}
+
+export function tableAt(storageKey: ByteString): number {
+  return readBigEndian32(storageKey, 0)
+}
+
+/** The key without the table id: the owner, kind and suffix. */
+export function stripTablePrefix(storageKey: ByteString): ByteString {
+  return storageKey.slice(TABLE_SIZE)
+}
+
+/** The inverse of stripTablePrefix(). */
+export function withTablePrefix(table: number, part: ByteString): ByteString {
+  return bigEndian32(table) + part
+}
+
+/** The offset of the suffix, which follows the kind, in the keys of a shared table. */
+export const SHARED_START = TABLE_SIZE + OWNER_END.length + 1
+
+/** The offset of the suffix in a key of any table. */
+export function suffixStart(storageKey: ByteString): number {
+  return storageKey.indexOf(OWNER_END, TABLE_SIZE) + OWNER_END.length + 1
+}
+
+/** The part after the kind. For rows and tombstones it is the primary key. */
+export function keySuffix(storageKey: ByteString): ByteString {
+  return storageKey.slice(suffixStart(storageKey))
+}
+
+export function kindAt(storageKey: ByteString): number {
+  return storageKey.charCodeAt(suffixStart(storageKey) - 1)
+}
+
+/** The index that a key belongs to, or null if it is not an index entry. */
+export function indexAt(storageKey: ByteString): number | null {
+  const start = suffixStart(storageKey)
+  if (storageKey.charCodeAt(start - 1) !== kinds.index) return null
+  return storageKey.charCodeAt(start) * 256 + storageKey.charCodeAt(start + 1)
+}
+
+/** The owner in a key, for scans across all owners; '' for shared rows. */
+export function ownerAt(storageKey: ByteString): string {
+  return ownerIn(stripTablePrefix(storageKey))
+}
+
+/** Like ownerAt(), for the result of stripTablePrefix(). */
+export function ownerIn(part: ByteString): string {
+  return decodeKey(OWNER_AND_REST, part)[0] as string
+}
+
+/** Encodes a seq as 7 order-preserving bytes. */
+function seqBytes(seq: number): ByteString {
+  return bigEndian64(seq).slice(1)
+}
+
+export function seqOfChange(storageKey: ByteString): number {
+  const start = suffixStart(storageKey)
+  return (readBigEndian32(storageKey, start - 1) % 2 ** 24) * 2 ** 32 + readBigEndian32(storageKey, start + 3)
+}

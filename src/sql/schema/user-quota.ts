@@ -1,0 +1,43 @@
+/**
+ * Schema quota: how much role `user` may add to the schema. New columns use up the slots of a table in which others
+ * have rows, and their defaults are copied into every row that anyone writes.
+ */
+
+import { ByteWriter } from '../../lib/byte-writer.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { writeValue } from '../types/value-codec.ts'
+import { type Catalogue, liveColumns, type TableDefinition } from './definition.ts'
+import { encodeTable } from './definition-codec.ts'
+
+/** Throws SqlFailure when a new table would take the schema beyond the half that users may fill. */
+export function checkUserTable({ bytes }: Catalogue, table: TableDefinition, at: number): void {
+  const most = limits.sqlSchemaBytes / 2
+  if (bytes + encodeTable(table).length <= most) return
+  throw new SqlFailure(
+    'SCHEMA_LIMIT',
+    ['bytes of all definitions, for role user', `${most}`, 'sqlSchemaBytes / 2'],
+    at,
+  )
+}
+
+/** Throws SqlFailure when the columns that `after` adds exceed the quota. */
+export function checkUserQuota(before: TableDefinition, after: TableDefinition, at: number): void {
+  const refuse = (what: string, most: number, limit: string): never => {
+    throw new SqlFailure('SCHEMA_LIMIT', [`${what} of a table that role user extends`, `${most}`, limit], at)
+  }
+  const [columns, slots] = [limits.sqlColumns / 2, limits.sqlColumnSlots / 2]
+  if (liveColumns(after).length > columns) refuse('columns', columns, 'sqlColumns / 2')
+  if (after.columns.length > slots) refuse('current and dropped columns', slots, 'sqlColumnSlots / 2')
+  if (defaultBytes(after) > Math.max(defaultBytes(before), limits.sqlUserDefaultBytes)) {
+    refuse('bytes in the defaults', limits.sqlUserDefaultBytes, 'sqlUserDefaultBytes')
+  }
+}
+
+function defaultBytes(table: TableDefinition): number {
+  const writer = new ByteWriter()
+  for (const column of liveColumns(table)) {
+    for (const value of column.default?.values ?? []) writeValue(writer, value)
+  }
+  return writer.finish().length
+}

@@ -1,0 +1,25 @@
+/** Round-trip tests of the value codec. */
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { ByteReader } from '../../lib/byte-reader.ts'
+import { ByteWriter } from '../../lib/byte-writer.ts'
+import { SeededRandom } from '../../lib/random.ts'
+import { COLUMN_TYPES, randomValue } from '../../testing/sql/random-values.ts'
+import { readValue, writeValue } from './value-codec.ts'
+
+test('every value comes back from its bytes', () => {
+  const random = new SeededRandom(17)
+  const types = [...COLUMN_TYPES, { kind: 'interval' } as const]
+  for (let i = 0; i < 300; i++) {
+    const values = [null, ...types.map((type) => randomValue(random, type))]
+    const writer = new ByteWriter()
+    for (const value of values) writeValue(writer, value)
+    const reader = new ByteReader(writer.finish())
+    assert.deepEqual(
+      values.map(() => readValue(reader)),
+      values,
+    )
+    reader.end()
+  }
+})

@@ -1,0 +1,122 @@
+/**
+ * Value codec for write plans, definitions and saved states. Each value starts with a tag, which must never change.
+ *
+ *   0 NULL   1 false   2 true   3 i32   4 i64   5 double   6 text   7 bytes
+ *   8 decimal: scale u8, i128   9 interval: months i32, days i32, i64   10 embedding: u32, f32 each
+ */
+
+import { unreachable } from '../../lib/assert.ts'
+import type { ByteReader } from '../../lib/byte-reader.ts'
+import type { ByteWriter } from '../../lib/byte-writer.ts'
+import { readI128, writeI128 } from './int128-codec.ts'
+import type { Decimal, Integer, Interval, Value } from './value.ts'
+
+export function writeValue(writer: ByteWriter, value: Value): void {
+  if (value === null) writer.u8(0)
+  else if (typeof value === 'boolean') writer.u8(value ? 2 : 1)
+  else if (typeof value === 'number') writeNumber(writer, value)
+  else if (typeof value === 'string') {
+    writer.u8(6)
+    writer.text(value)
+  } else if (typeof value === 'bigint') {
+    writer.u8(4)
+    writeInteger(writer, value)
+  } else writeObject(writer, value)
+}
+
+function writeNumber(writer: ByteWriter, value: number): void {
+  if (value === (value | 0) && !Object.is(value, -0)) {
+    writer.u8(3)
+    writer.u32(value >>> 0)
+  } else if (Number.isSafeInteger(value) && value !== 0) {
+    writer.u8(4)
+    writeInteger(writer, value)
+  } else {
+    const bytes = Buffer.allocUnsafe(8)
+    bytes.writeDoubleLE(value)
+    writer.u8(5)
+    writer.raw(bytes)
+  }
+}
+
+function writeInteger(writer: ByteWriter, value: Integer): void {
+  const bytes = Buffer.allocUnsafe(8)
+  bytes.writeBigInt64LE(BigInt(value))
+  writer.raw(bytes)
+}
+
+function writeObject(writer: ByteWriter, value: Buffer | Float32Array | Decimal | Interval): void {
+  if (Buffer.isBuffer(value)) {
+    writer.u8(7)
+    writer.bytes(value)
+  } else if (value instanceof Float32Array) {
+    writer.u8(10)
+    writer.u32(value.length)
+    for (const each of value) {
+      const bytes = Buffer.allocUnsafe(4)
+      bytes.writeFloatLE(each)
+      writer.raw(bytes)
+    }
+  } else if ('units' in value) {
+    writer.u8(8)
+    writer.u8(value.scale)
+    const bytes = Buffer.allocUnsafe(16)
+    writeI128(bytes, 0, value.units)
+    writer.raw(bytes)
+  } else {
+    writer.u8(9)
+    writer.u32(value.months >>> 0)
+    writer.u32(value.days >>> 0)
+    writeInteger(writer, value.micros)
+  }
+}
+
+export function readValue(reader: ByteReader): Value {
+  const form = reader.u8()
+  switch (form) {
+    case 0:
+      return null
+    case 1:
+    case 2:
+      return form === 2
+    case 3:
+      return reader.u32() | 0
+    case 4:
+      return readInteger(reader)
+    case 5:
+      return reader.raw(8).readDoubleLE()
+    case 6:
+      return reader.text()
+    case 7:
+      return reader.bytes()
+    case 8: {
+      const scale = reader.u8()
+      return { units: readI128(reader.raw(16), 0), scale }
+    }
+    case 9:
+      return { months: reader.u32() | 0, days: reader.u32() | 0, micros: readInteger(reader) }
+    case 10: {
+      const size = reader.u32()
+      const bytes = reader.raw(4 * size)
+      const numbers = new Float32Array(size)
+      for (let i = 0; i < size; i++) numbers[i] = bytes.readFloatLE(4 * i)
+      return numbers
+    }
+    default:
+      return unreachable(form as never, 'form of a value')
+  }
+}
+
+function readInteger(reader: ByteReader): Integer {
+  const value = reader.raw(8).readBigInt64LE()
+  const number = Number(value)
+  return Number.isSafeInteger(number) ? number : value
+}
+
+/** The approximate memory of `value`. */
+export function sizeOfValue(value: Value): number {
+  if (typeof value === 'string') return 24 + 2 * value.length
+  if (typeof value !== 'object' || value === null) return 8
+  if (Buffer.isBuffer(value)) return 96 + value.length
+  return value instanceof Float32Array ? 96 + 4 * value.length : 64
+}

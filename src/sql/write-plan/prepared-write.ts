@@ -1,0 +1,95 @@
+/**
+ * Prepared writes: the planner's output for INSERT, UPDATE and DELETE. It is plain data that is cached and executed
+ * with different inputs.
+ */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { chargeKey } from '../executor/key-ranges.ts'
+import { compileOutput, evaluateOnce } from '../expression/compile.ts'
+import type { EvalFrame, Evaluate, Expression } from '../expression/expression.ts'
+import type { StatementInputs as PlanInputs } from '../expression/inputs.ts'
+import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
+import type { StatementSyntax } from '../parser/syntax.ts'
+import type { PlannedItem } from '../planner/select-list.ts'
+import { encodeKey } from '../rows/key-codec.ts'
+import { keyTypesOf } from '../rows/layout.ts'
+import type { TableDefinition } from '../schema/definition.ts'
+import type { Tuple, Value } from '../types/value.ts'
+import type { WriteInputs, WriteTemplate } from './write-plan.ts'
+
+/** How the target rows of a statement are found. */
+export interface TargetAccess {
+  readonly table: TableDefinition
+  /** Refers to the values of the plan. */
+  readonly condition: Expression | null
+  /** The possible values of each primary key column; null if the table must be searched. */
+  readonly keys: readonly (readonly Expression[])[] | null
+}
+
+export interface PlannedRow {
+  /** The source position of the row. */
+  readonly at: number
+  readonly form: number
+  readonly values: readonly Evaluate[]
+}
+
+export interface PreparedWrite {
+  readonly verb: 'insert' | 'update' | 'delete'
+  /** The table whose rows change. */
+  readonly table: TableDefinition
+  readonly template: WriteTemplate
+  readonly values: readonly Evaluate[]
+  readonly rows: readonly PlannedRow[]
+  /** Null for INSERT … VALUES, which targets no existing rows. */
+  readonly access: TargetAccess | null
+  /** For an INSERT whose query must be computed beforehand; otherwise null. */
+  readonly computed: ComputedRows | null
+  /** Empty without RETURNING. */
+  readonly returning: readonly PlannedItem[]
+}
+
+type SelectStatement = Extract<StatementSyntax, { readonly kind: 'select' }>
+
+export interface ComputedRows {
+  readonly select: SelectStatement
+  /** Converts a row of the query into the value of each target column. */
+  readonly columns: readonly Evaluate[]
+  /** Null if the query reads no table whose rows can change. */
+  readonly table: TableDefinition | null
+}
+
+export const NO_ROW: Tuple = { at: () => null }
+
+export function compileAll(expressions: readonly Expression[], inputs: PlanInputs): readonly Evaluate[] {
+  return expressions.map((expression) => {
+    // Each may repeat the conditions that guard it (hoist.ts).
+    if (expression.kind === 'call') chargeNodes(inputs, nodesOf(expression))
+    return compileOutput(expression)
+  })
+}
+
+/** Adds the source position of the offending row. Only rows that are written in the statement have numbers. */
+export function failureOfRow(failure: SqlFailure, rows: readonly PlannedRow[]): SqlFailure {
+  const { code, values, at, row } = failure
+  const position = rows[rows.length === 1 ? 0 : row]?.at ?? -1
+  return new SqlFailure(code, values, at === -1 ? position : at, rows.length > 1 ? row : -1)
+}
+
+export function evaluateAll(evaluates: readonly Evaluate[], frame: EvalFrame): Value[] {
+  return evaluates.map((evaluate) => evaluate(NO_ROW, frame))
+}
+
+/** All distinct keys that the values combine to, in order. NULL matches nothing. */
+export function keysOf({ table, keys }: TargetAccess, frame: EvalFrame): WriteInputs['keys'] {
+  let combined: Value[][] = [[]]
+  for (const column of keys ?? []) {
+    const values = column.map((one) => evaluateOnce(one, frame)).filter((value) => value !== null)
+    combined = combined.flatMap((before) => values.map((value) => [...before, value]))
+  }
+  const types = keyTypesOf(table)
+  const encoded = combined.map((values) => {
+    chargeKey(frame, values)
+    return encodeKey(types, values)
+  })
+  return encoded.length < 2 ? encoded : [...new Set(encoded)].sort()
+}

@@ -1,0 +1,74 @@
+/** Listing of the log archive's segments at a destination, and reading of their summaries. */
+import type { Callback } from '../disk.ts'
+import { CorruptError } from '../lsm/errors.ts'
+import {
+  type ArchiveSegmentName,
+  type ArchiveSummary,
+  decodeArchiveSummary,
+  parseArchiveSegmentName,
+  SUMMARY_SIZE,
+  shortClusterId,
+} from './archive-format.ts'
+import { checkedListing } from './checked-listing.ts'
+import { type BackupTarget, pathIn, type ReadableTarget, type StoredObject } from './types.ts'
+
+export interface ArchiveSegment extends StoredObject, ArchiveSegmentName {}
+
+/** Lists the segments of one cluster, or of all (null), in log order. They may overlap. */
+export function listArchiveSegments(
+  target: BackupTarget,
+  clusterId: string | null,
+  done: Callback<readonly ArchiveSegment[]>,
+): void {
+  const prefix = clusterId === null ? 'log/' : `log/${shortClusterId(clusterId)}/`
+  checkedListing(target, prefix, [], (error, objects) => {
+    if (error !== null) return done(error, [])
+    const segments = objects.flatMap((object) => {
+      const name = parseArchiveSegmentName(object.name)
+      return name === null ? [] : [{ ...object, ...name }]
+    })
+    done(
+      null,
+      segments.sort((a, b) => (a.name < b.name ? -1 : 1)),
+    )
+  })
+}
+
+/** The last segment of the gapless log after entry `index`, or null if there is none. */
+export function endOfLog(segments: readonly ArchiveSegment[], index: number): ArchiveSegment | null {
+  let end: ArchiveSegment | null = null
+  for (const segment of segments) {
+    const next = (end?.last ?? index) + 1
+    if (segment.first <= next && segment.last >= next) end = segment
+  }
+  return end
+}
+
+/** Reads a segment's summary, and the stored checksum of the bytes before it. */
+export function readCheckedSummary(
+  target: ReadableTarget,
+  segment: ArchiveSegment,
+  done: Callback<{ readonly summary: ArchiveSummary; readonly crc: number }>,
+): void {
+  const offset = Math.max(0, segment.size - SUMMARY_SIZE)
+  const fail = (error: Error): void => done(error, undefined as never)
+  target.read(segment.name, offset, SUMMARY_SIZE, (error, bytes) => {
+    if (error !== null) return fail(error)
+    const found = decodeArchiveSummary(bytes)
+    const file = pathIn(target, segment.name)
+    if (found === null) return fail(new CorruptError(file, offset, 'the piece is cut off or damaged here'))
+    const { first, last, clusterId } = found.summary
+    if (first !== segment.first || last !== segment.last || shortClusterId(clusterId) !== segment.cluster) {
+      return fail(new CorruptError(file, offset, `it holds entries ${first} to ${last} of ${clusterId}`))
+    }
+    done(null, found)
+  })
+}
+
+export function readSummary(
+  target: BackupTarget,
+  segment: ArchiveSegment,
+  done: Callback<ArchiveSummary>,
+): void {
+  readCheckedSummary(target, segment, (error, found) => done(error, found?.summary))
+}

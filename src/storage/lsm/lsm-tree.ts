@@ -1,0 +1,403 @@
+/**
+ * LSM tree (log-structured merge tree): the store, an ordered map from bytes to bytes for one shard. types.ts has its
+ * contract. LsmState is the read path, CompactionRunner flushes memtables to SSTables and compacts them, KeyPins and
+ * LiveScan read data that is not in memory, and SnapshotFileReceiver receives snapshots. The Raft log is the
+ * write-ahead log: after a crash the store is at its last durable manifest, and the replica replays the entries after
+ * it.
+ */
+
+import type { BlockingReads, FetchPlan } from '../../engine/state/store.ts'
+import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
+import { assert } from '../../lib/assert.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { Scheduler } from '../../lib/scheduler.ts'
+import { limits } from '../../protocol/limits.ts'
+import type { Callback } from '../disk.ts'
+import { CompactionRunner } from './compaction-runner.ts'
+import { CorruptError } from './errors.ts'
+import { Fetches } from './fetches.ts'
+import { hashKey } from './hash.ts'
+import { KeyPins } from './key-pins.ts'
+import { LiveScan } from './live-scan.ts'
+import { LiveScans } from './live-scans.ts'
+import { decodeManifest, encodeManifest, type Manifest } from './manifest.ts'
+import { Memtable } from './memtable.ts'
+import { type OpenedFiles, type OpenFilesOptions, openFiles } from './open.ts'
+import { StatePins } from './pinned-state.ts'
+import { RangeTombstoneSet } from './range-tombstones.ts'
+import { samplePoint } from './sample.ts'
+import { StoreScrubber } from './scrub.ts'
+import { SnapshotFileReceiver } from './snapshot-receiver.ts'
+import { LsmState } from './state.ts'
+import { storeStatus } from './status.ts'
+import { GarbageEstimator } from './tombstone-garbage.ts'
+import {
+  MISS,
+  type Pin,
+  type PinnedState,
+  type Row,
+  type RowRange,
+  type SamplePoint,
+  type SnapshotFile,
+  type Store,
+  type StoreOptions,
+  type StoreSnapshot,
+  type StoreStatus,
+} from './types.ts'
+import type { LsmVersion } from './version.ts'
+
+/**
+ * A compaction step writes two SSTables, as much as a flush. Sizing SSTables in proportion to memtables keeps the
+ * temporary space of a compaction within the reserve of a nearly full disk (R6).
+ */
+const SSTABLES_PER_MEMTABLE = 2
+const SSTABLE_BYTES_MIN = 1024 * 1024
+/** How many sealed memtables may wait for their flush. */
+const SEALED_MAX = 2
+const OVERSHOOT_BYTES = 32 * 1024 * 1024
+/** A range tombstone is charged as this many memtable bytes. That causes earlier seals, which keeps them few. */
+const DROP_CHARGE = 256 * 1024
+/** The row limit of the scan that discovers tombstone gaps for later listings. */
+const GAP_ROWS = 256
+/** Keys that a synchronous range examines before it gives up with MISS. */
+const RANGE_MAX = 20_000
+
+/** Opens or creates the store in `folder`. */
+export function openStore(options: StoreOptions, done: Callback<Store>): void {
+  const memtableBytes = options.memtableBytes ?? limits.memtableBytes
+  const full = {
+    ...options,
+    memtableBytes,
+    memtableLogBytes: options.memtableLogBytes ?? limits.memtableLogBytes,
+    blockCacheBytes: options.blockCacheBytes ?? limits.blockCacheBytes,
+    tableBytes: options.tableBytes ?? Math.max(SSTABLE_BYTES_MIN, memtableBytes / SSTABLES_PER_MEMTABLE),
+    pinnedBytes: options.pinnedBytes ?? limits.snapshotMemoryBytes,
+    warn: (message: string, fields: Record<string, unknown>): void => options.log?.('warn', message, fields),
+  }
+  openFiles(full, (error, files) => {
+    if (error === null) done(null, new LsmTree(full, files))
+    else done(error, null as unknown as Store)
+  })
+}
+
+interface FullOptions extends OpenFilesOptions {
+  readonly memtableBytes: number
+  readonly memtableLogBytes: number
+  readonly tableBytes: number
+  readonly pinnedBytes: number
+}
+
+class LsmTree implements Store {
+  readonly blockingReads: BlockingReads
+  readonly #options: FullOptions
+  readonly #files: Pick<OpenedFiles, 'tables' | 'cache' | 'warmBlocks'>
+  readonly #state: LsmState
+  readonly #pins: KeyPins
+  readonly #fetches: Fetches
+  readonly #statePins: StatePins
+  readonly #compactionRunner: CompactionRunner
+  readonly #transfer: SnapshotFileReceiver
+  readonly #scrubber: StoreScrubber
+  readonly #garbage: GarbageEstimator
+  readonly #scans: LiveScans
+  #onManifest: (index: number) => void = () => {}
+  /** The index of the last completed entry. */
+  #index: number
+  #term: number
+  /** Whether anything was written since that entry. */
+  #inEntry = false
+  #closed = false
+
+  constructor(options: FullOptions, files: OpenedFiles) {
+    this.#options = options
+    this.blockingReads = files.warmBlocks.blocking
+    this.#files = { tables: files.tables, cache: files.cache, warmBlocks: files.warmBlocks }
+    this.#state = new LsmState(files.version)
+    this.#pins = new KeyPins(this.#state)
+    this.#fetches = new Fetches(this.#state, this.#pins, options.clock)
+    this.#scans = new LiveScans(this.#state, options.clock)
+    const scheduler = options.scheduler ?? new Scheduler(options.clock)
+    this.#statePins = new StatePins(this.#state, scheduler, options.pinnedBytes, (from, to) =>
+      this.fetchRange(from, to, GAP_ROWS, () => {}),
+    )
+    this.#index = this.manifestIndex
+    this.#term = this.manifestTerm
+    this.#compactionRunner = new CompactionRunner({
+      ...options,
+      state: this.#state,
+      pins: this.#pins,
+      tables: this.#files.tables,
+      onManifest: (index) => this.#onManifest(index),
+    })
+    this.#transfer = new SnapshotFileReceiver({ ...options, tables: this.#files.tables })
+    this.#scrubber = new StoreScrubber(this.#state, options.clock)
+    this.#garbage = new GarbageEstimator(this.#state, options.tableBytes / 2)
+    this.#compactionRunner.kick()
+  }
+
+  get #manifest(): Manifest {
+    return this.#state.version.manifest
+  }
+
+  get manifestIndex(): number {
+    return this.#manifest.index
+  }
+
+  get manifestTerm(): number {
+    return this.#manifest.term
+  }
+
+  get manifestMeta(): Buffer {
+    return this.#manifest.meta
+  }
+
+  get(key: ByteString): Buffer | null {
+    return this.#state.get(key, this.#pins, true) as Buffer | null
+  }
+
+  getPrefix(key: ByteString): Buffer | ValuePrefix | null {
+    return this.#state.get(key, this.#pins, false)
+  }
+
+  range(
+    from: ByteString,
+    to: ByteString | null,
+    limit: number,
+    valueBytes = Number.POSITIVE_INFINITY,
+  ): Row[] {
+    const pinned = this.#scans.pinnedRows(from, to, limit, valueBytes)
+    if (pinned !== null) return pinned
+    const scan = new LiveScan(this.#state, from, to, limit, valueBytes)
+    if (scan.step(RANGE_MAX).kind !== 'done') throw MISS
+    return scan.rows
+  }
+
+  put(key: ByteString, value: Buffer | null): void {
+    this.#inEntry = true
+    const { active, gaps } = this.#state
+    const hash = hashKey(key)
+    const address = active.put(key, hash, this.#index + 1, value)
+    if (value === null) this.#garbage.onDelete(key, hash)
+    else gaps.onPut(key)
+    if (!this.#scans.areIdle) this.#scans.onPut(key, active.value(address))
+  }
+
+  dropRange(from: ByteString, to: ByteString): void {
+    assert(from < to, 'A dropped range must not be empty')
+    this.#inEntry = true
+    this.#state.drops = this.#state.drops.with({ from, to, version: this.#index + 1 })
+    this.#state.active.charge(DROP_CHARGE)
+    this.#pins.drop(from, to)
+    this.#scans.onDrop(from, to)
+  }
+
+  endEntry(index: number, term: number): void {
+    assert(index > this.#index, () => `Cannot end entry ${index}: the last one was ${this.#index}`)
+    this.#index = index
+    this.#term = term
+    this.#inEntry = false
+  }
+
+  get isCold(): boolean {
+    return this.#options.disk.isCold
+  }
+
+  expect(key: ByteString): boolean {
+    return this.#state.expect(key)
+  }
+
+  whenExpected(done: () => void): boolean {
+    return this.#options.disk.whenAhead(done)
+  }
+
+  fetch(
+    keys: readonly ByteString[],
+    ranges: readonly RowRange[],
+    done: Callback<Pin>,
+    plan?: FetchPlan,
+  ): void {
+    this.#fetches.fetch(
+      keys,
+      plan ?? { prefixes: 0, needed: keys.length, wantsPrefixes: false },
+      (error, pin) => {
+        if (error !== null || ranges.length === 0) done(error, pin)
+        else this.#scans.pin(ranges, pin, done)
+      },
+    )
+  }
+
+  fetchRange(
+    from: ByteString,
+    to: ByteString | null,
+    limit: number,
+    done: Callback<Row[]>,
+    valueBytes = Number.POSITIVE_INFINITY,
+  ): void {
+    this.#scans.read({ from, to, limit, valueBytes }, done)
+  }
+
+  seek(from: ByteString, to: ByteString, fraction: number): SamplePoint | null {
+    return samplePoint(this.#state, from, to, fraction)
+  }
+
+  get canPin(): boolean {
+    return !this.#inEntry
+  }
+
+  get hasPinRoom(): boolean {
+    return this.#statePins.hasRoom(this.#options.memtableBytes)
+  }
+
+  pin(): PinnedState {
+    assert(!this.#inEntry, 'Cannot pin inside an entry')
+    return this.#statePins.pin(this.#index)
+  }
+
+  shouldSeal(logBytes: number, appliedMs = 0): boolean {
+    const { active, sealed } = this.#state
+    if (active.bytes >= this.#options.memtableBytes || this.#isOverfull) return true
+    const isLong = logBytes >= this.#options.memtableLogBytes || appliedMs >= limits.memtableApplyMs
+    return isLong && sealed.length === 0 && this.#index > this.manifestIndex
+  }
+
+  get stalled(): boolean {
+    return this.#state.sealed.length >= SEALED_MAX || this.#isOverfull
+  }
+
+  /** One entry made a memtable far larger than planned, so nothing more is applied until it is flushed. */
+  get #isOverfull(): boolean {
+    const most = this.#options.memtableBytes + OVERSHOOT_BYTES
+    return this.#state.sealed.some(({ memtable }) => memtable.bytes > most)
+  }
+
+  seal(meta: Buffer): void {
+    assert(!this.#inEntry, 'Cannot seal inside an entry')
+    assert(!this.stalled, 'Cannot seal: sealed memtables wait for their flush')
+    const { active, sealed, drops } = this.#state
+    this.#state.sealed = [
+      ...sealed,
+      {
+        memtable: active,
+        index: this.#index,
+        term: this.#term,
+        meta: Buffer.from(meta),
+        drops,
+        standIn: new ArrayBuffer(active.bytes),
+      },
+    ]
+    this.#state.active = new Memtable()
+    this.#statePins.trim()
+    this.#compactionRunner.kick()
+  }
+
+  reclaim(on: boolean): void {
+    if (on) this.#statePins.clear()
+    this.#compactionRunner.reclaim(on)
+  }
+
+  reviewGarbage(): boolean {
+    const action = this.#garbage.review()
+    if (action === 'compact') this.#compactionRunner.compactAll()
+    return action === 'flush'
+  }
+
+  onManifest(handler: (index: number) => void): void {
+    this.#onManifest = handler
+  }
+
+  snapshot(): StoreSnapshot {
+    const version = this.#state.version.retain()
+    let held = true
+    return {
+      index: version.manifest.index,
+      term: version.manifest.term,
+      manifest: encodeManifest(version.manifest),
+      files: version.tables.map(({ info }) => ({ name: info.name, size: info.size })),
+      release: () => {
+        assert(held, 'Snapshot is released twice')
+        held = false
+        if (!this.#closed) version.release()
+      },
+    }
+  }
+
+  readFile(name: string, offset: number, length: number, done: Callback<Buffer>): void {
+    const table = this.#files.tables.byName.get(name)
+    if (table !== undefined) return table.read(offset, length, done)
+    const error = new Error(`Cannot read ${name}: no snapshot holds it`)
+    this.#options.clock.defer(() => done(error, Buffer.alloc(0)))
+  }
+
+  filesPresent(manifest: Buffer, done: Callback<readonly SnapshotFile[]>): void {
+    this.#transfer.filesPresent(manifest, done)
+  }
+
+  receivedBytes(name: string): number {
+    return this.#transfer.receivedBytes(name)
+  }
+
+  receive(name: string, offset: number, bytes: Buffer, done: Callback): void {
+    this.#transfer.receive(name, offset, bytes, done)
+  }
+
+  receiveComplete(manifest: Buffer, done: Callback): void {
+    this.#transfer.receiveComplete(manifest, done)
+  }
+
+  discardReceived(): void {
+    this.#transfer.discard()
+  }
+
+  install(bytes: Buffer, done: Callback): void {
+    this.#compactionRunner.pause(() => {
+      let manifest: Manifest
+      try {
+        manifest = decodeManifest(bytes, 'received manifest')
+      } catch (error) {
+        if (!(error instanceof CorruptError)) throw error
+        this.#compactionRunner.resume()
+        return done(error)
+      }
+      this.#compactionRunner.install(manifest, (error, version) => {
+        if (version !== null) this.#replace(version)
+        this.#compactionRunner.resume()
+        done(error)
+      })
+    })
+  }
+
+  status(): StoreStatus {
+    return storeStatus(this.#state, this.#files, this.#compactionRunner, this.#statePins, this.#transfer)
+  }
+
+  close(done: () => void): void {
+    this.#closed = true
+    this.#statePins.clear()
+    this.#fetches.close()
+    this.#scans.close()
+    this.#scrubber.close()
+    this.#compactionRunner.pause(() => {
+      this.#compactionRunner.close()
+      this.#transfer.close(() => this.#files.tables.close(done))
+    })
+  }
+
+  /** Replaces the whole state with an installed version. */
+  #replace(version: LsmVersion): void {
+    const state = this.#state
+    const old = state.version
+    this.#statePins.clear()
+    state.version = version.retain()
+    state.active = new Memtable()
+    state.sealed = []
+    state.drops = new RangeTombstoneSet(version.manifest.drops)
+    state.gaps.clear()
+    this.#index = version.manifest.index
+    this.#term = version.manifest.term
+    this.#inEntry = false
+    this.#pins.clear()
+    this.#scans.restart()
+    old.release()
+    this.#transfer.installed()
+  }
+}

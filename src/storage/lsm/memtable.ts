@@ -1,0 +1,115 @@
+/**
+ * Memtable: the newest records of the LSM tree, in memory. A hash index maps each key to the address of its newest
+ * record in the arena, and sorted key lists serve range reads. An overwritten record stays in the arena until the
+ * memtable is freed; the flush omits it.
+ */
+import type { ByteString } from '../../lib/bytes.ts'
+import { Arena, type ArenaChunk } from './arena.ts'
+import { hashKey } from './hash.ts'
+import { KeyIndex } from './key-index.ts'
+import { type KeyRun, OrderedKeys } from './ordered-keys.ts'
+
+/** The memory charged per key besides its record: its index and order slots, and its cost during the flush. */
+const KEY_OVERHEAD = 96
+/**
+ * Keys below this one are sorted separately. Background jobs scan them many times a second (for expired keys and
+ * pending removals), and should not pay for merging the clients' keys.
+ */
+const LOW_END = '\0\0\0\x01'
+
+export class Memtable {
+  readonly #arena = new Arena()
+  readonly #index = new KeyIndex(this.#arena)
+  readonly #low = new OrderedKeys(this.#arena)
+  readonly #high = new OrderedKeys(this.#arena)
+  #keys = 0
+  #charged = 0
+  /** The number of tombstones that may hide a record in an older memtable or an SSTable. */
+  deletions = 0
+  /** While pinned: the addresses of overwritten records with versions up to #pinnedIndex, oldest first. */
+  #older: Map<ByteString, number[]> | null = null
+  #pinnedIndex = -1
+  #pins = 0
+
+  /** Memory held, in bytes, key overhead included. */
+  get bytes(): number {
+    return this.#arena.bytes + this.#keys * KEY_OVERHEAD + this.#charged
+  }
+
+  /** Charges memory, or another cost, that the flush of this memtable will free. */
+  charge(bytes: number): void {
+    this.#charged += bytes
+  }
+
+  get keys(): number {
+    return this.#keys
+  }
+
+  /** `hash` is hashKey(key). Returns the address of the new record. */
+  put(key: ByteString, hash: number, version: number, value: Buffer | null): number {
+    const address = this.#arena.append(version, key, value)
+    const before = this.#index.set(key, hash, address)
+    if (before === -1) {
+      this.#keys++
+      if (value === null) this.deletions++
+      const ordered = key < LOW_END ? this.#low : this.#high
+      ordered.add(address)
+    } else if (this.#older !== null) {
+      this.#keepOlder(key, before)
+    }
+    return address
+  }
+
+  /** The address of the newest record of `key`, or undefined. */
+  find(key: ByteString, hash: number): number | undefined {
+    const address = this.#index.find(key, hash)
+    return address === -1 ? undefined : address
+  }
+
+  /** Keeps the records as of entry `index`, the newest entry, available to findAt() until unpin(). */
+  pin(index: number): void {
+    this.#pins++
+    this.#pinnedIndex = index
+    this.#older ??= new Map()
+  }
+
+  unpin(): void {
+    if (--this.#pins === 0) this.#older = null
+  }
+
+  /** The address of the record of `key` as of a pinned entry, or undefined. */
+  findAt(key: ByteString, index: number): number | undefined {
+    const newest = this.find(key, hashKey(key))
+    if (newest === undefined || this.#arena.version(newest) <= index) return newest
+    return this.#older?.get(key)?.findLast((address) => this.#arena.version(address) <= index)
+  }
+
+  version(address: number): number {
+    return this.#arena.version(address)
+  }
+
+  /** A view of the value, or null for a tombstone. */
+  value(address: number): Buffer | null {
+    return this.#arena.value(address)
+  }
+
+  /** Sorted, disjoint runs that hold every key in [from, to), and maybe others. Each call does bounded work. */
+  orderedRuns(from: ByteString, to: ByteString | null): readonly KeyRun[] {
+    if (from >= LOW_END) return this.#high.runs()
+    const low = this.#low.runs()
+    return to !== null && to <= LOW_END ? low : [...low, ...this.#high.runs()]
+  }
+
+  /** Remembers an overwritten record if a pin may see it. */
+  #keepOlder(key: ByteString, address: number): void {
+    if (this.#arena.version(address) > this.#pinnedIndex) return
+    const addresses = this.#older?.get(key)
+    if (addresses === undefined) this.#older?.set(key, [address])
+    else addresses.push(address)
+  }
+
+  /** All records in write order, for the flush job. Nothing may be put afterwards. */
+  chunks(): ArenaChunk[] {
+    return this.#arena.chunks()
+  }
+}

@@ -1,0 +1,142 @@
+/**
+ * Sorted key lists of one memtable, for range reads. They hold arena addresses, so a key needs no string. New keys
+ * accumulate unsorted, and every RUN_KEYS of them are sorted into a run. Each range read does a bounded part of a
+ * pairwise merge of runs, so a write-only workload pays only for small sorts and no call takes long. A run never
+ * changes once it has been returned.
+ */
+import type { ByteString } from '../../lib/bytes.ts'
+import { type Arena, keyStart } from './arena.ts'
+import { compareBytes } from './block.ts'
+import { sortKeys } from './key-sort.ts'
+
+/** The keys sorted at a time, which takes well below a millisecond. */
+const RUN_KEYS = 2048
+/** Runs are merged while there are more than this many. */
+const RUNS_TARGET = 4
+/** Keys moved by merging per call of runs(). */
+const MERGE_SLICE = 8192
+
+/** Keys in order. */
+export class KeyRun {
+  readonly #arena: Arena
+  readonly addresses: Int32Array
+
+  constructor(arena: Arena, addresses: Int32Array) {
+    this.#arena = arena
+    this.addresses = addresses
+  }
+
+  get length(): number {
+    return this.addresses.length
+  }
+
+  /** The key at an index below `length`. */
+  key(at: number): ByteString {
+    return this.#arena.key(this.addresses[at] as number)
+  }
+
+  /** Index of the first key >= `key`. */
+  seek(key: ByteString): number {
+    let low = 0
+    let high = this.addresses.length
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (this.#compare(this.addresses[middle] as number, key) < 0) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+
+  #compare(address: number, key: ByteString): number {
+    return compareBytes(this.#arena.chunkOf(address), keyStart(address), this.#arena.keyEnd(address), key)
+  }
+}
+
+interface Merge {
+  readonly left: KeyRun
+  readonly right: KeyRun
+  readonly merged: Int32Array
+  leftAt: number
+  rightAt: number
+}
+
+export class OrderedKeys {
+  readonly #arena: Arena
+  /** The keys added since the last sort. */
+  #fresh: number[] = []
+  /** The already sorted part of the newest run. */
+  #sorted: KeyRun | null = null
+  #runs: KeyRun[] = []
+  #merge: Merge | null = null
+
+  constructor(arena: Arena) {
+    this.#arena = arena
+  }
+
+  /** Adds the key of the record at `address`. The key must be new. */
+  add(address: number): void {
+    this.#fresh.push(address)
+    if (this.#fresh.length + (this.#sorted?.length ?? 0) < RUN_KEYS) return
+    this.#runs.push(this.#sortFresh() as KeyRun)
+    this.#sorted = null
+  }
+
+  /** Sorted, disjoint runs that together hold every key. */
+  runs(): readonly KeyRun[] {
+    const sorted = this.#sortFresh()
+    this.#mergeSlice()
+    return sorted === null ? this.#runs : [...this.#runs, sorted]
+  }
+
+  #sortFresh(): KeyRun | null {
+    if (this.#fresh.length === 0) return this.#sorted
+    const fresh = new KeyRun(this.#arena, sortKeys(this.#arena, this.#fresh))
+    this.#fresh = []
+    if (this.#sorted === null) {
+      this.#sorted = fresh
+    } else {
+      const merge = startMerge(this.#sorted, fresh)
+      this.#advance(merge, Number.POSITIVE_INFINITY)
+      this.#sorted = new KeyRun(this.#arena, merge.merged)
+    }
+    return this.#sorted
+  }
+
+  #mergeSlice(): void {
+    if (this.#merge === null) {
+      if (this.#runs.length <= RUNS_TARGET) return
+      const [left, right] = [...this.#runs].sort((a, b) => a.length - b.length)
+      if (left === undefined || right === undefined) return
+      this.#merge = startMerge(left, right)
+    }
+    const merge = this.#merge
+    if (!this.#advance(merge, MERGE_SLICE)) return
+    this.#runs = this.#runs.filter((run) => run !== merge.left && run !== merge.right)
+    this.#runs.push(new KeyRun(this.#arena, merge.merged))
+    this.#merge = null
+  }
+
+  /** Moves up to `count` keys; true when the merge is complete. */
+  #advance(merge: Merge, count: number): boolean {
+    const { merged } = merge
+    const left = merge.left.addresses
+    const right = merge.right.addresses
+    let l = merge.leftAt
+    let r = merge.rightAt
+    const end = Math.min(merged.length, l + r + count)
+    while (l + r < end) {
+      const fromLeft =
+        r === right.length ||
+        (l < left.length && this.#arena.order(left[l] as number, right[r] as number) < 0)
+      const at = l + r
+      merged[at] = (fromLeft ? left[l++] : right[r++]) as number
+    }
+    merge.leftAt = l
+    merge.rightAt = r
+    return end === merged.length
+  }
+}
+
+function startMerge(left: KeyRun, right: KeyRun): Merge {
+  return { left, right, merged: new Int32Array(left.length + right.length), leftAt: 0, rightAt: 0 }
+}

@@ -1,0 +1,257 @@
+/**
+ * Range scan over a pinned state, forward or in reverse, in time slices. A block that is not in memory ends the slice.
+ * The next slice resumes after the last visited row, so each row is visited once.
+ */
+import type { ByteString } from '../../lib/bytes.ts'
+import type { Slice } from '../../lib/slice.ts'
+import type { SSTableBlock } from './block.ts'
+import { TRANSIENT_BYTES_MAX } from './page-cache-reader.ts'
+import { PinnedMemtableSource } from './pinned-memtable-source.ts'
+import { ReverseRunSource } from './reverse-run-source.ts'
+import { RowView } from './row-view.ts'
+import { RunSource } from './run-source.ts'
+import type { SSTable } from './sstable.ts'
+import type { BlockReader, PinnedSources } from './state.ts'
+import { MISS, type ScanRange, type VisitBorrowedRow } from './types.ts'
+import { type MissingBlock, runParts } from './version.ts'
+
+/** The blocks read ahead of a missing one, in the direction of the scan. */
+const READ_AHEAD = 3
+/** A scan with more loads than this is long. */
+const SHORT_LOADS = 8
+/** The blocks that a long scan reads in one request: 256 KiB. */
+const LONG_READ_AHEAD = 64
+
+type SSTableSource = RunSource | ReverseRunSource
+type AnySource = PinnedMemtableSource | SSTableSource
+
+interface HeldBlock extends MissingBlock {
+  readonly content: SSTableBlock
+}
+
+export class PinnedScan {
+  readonly #pin: PinnedSources
+  readonly #visit: VisitBorrowedRow
+  readonly #from: ByteString
+  readonly #to: ByteString | null
+  readonly #isReverse: boolean
+  /** Forward: the lowest unvisited key. Reverse: the lowest visited key, initially `to` (null if unbounded). */
+  #cursor: ByteString | null
+  /** Loaded blocks, held until the scan has passed them. */
+  #held: HeldBlock[] = []
+  #missing: MissingBlock[] = []
+  /** The limit on held blocks. It allows one bulk read in progress for each run. */
+  #heldMax = 0
+  #loads = 0
+  readonly #view = new RowView()
+  readonly #hasDrops: boolean
+  /** The number of deleted keys that were skipped. */
+  deleted = 0
+
+  constructor(pin: PinnedSources, { from, to, reverse }: ScanRange, visit: VisitBorrowedRow) {
+    this.#pin = pin
+    this.#visit = visit
+    this.#from = from
+    this.#to = to
+    this.#isReverse = reverse
+    this.#cursor = reverse ? to : from
+    this.#hasDrops = pin.drops.touches(from, to)
+  }
+
+  /** Runs one time slice. Returns 'done', 'again' if the slice ran out, or the blocks to load first. */
+  step(slice: Slice): 'done' | 'again' | readonly MissingBlock[] {
+    this.#missing = []
+    const before = this.#cursor
+    if (before !== null) this.#cursor = this.#pin.gaps[this.#isReverse ? 'ahead' : 'behind'](before)
+    try {
+      const sources = this.#sources()
+      if (this.#missing.length === 0) return this.#walk(sources, slice) ? 'done' : 'again'
+    } catch (error) {
+      if (error !== MISS) throw error
+    } finally {
+      // A long scan keeps its blocks, because it holds more than one slice consumes.
+      if (this.#cursor !== before && this.#loads <= SHORT_LOADS) this.#held = []
+    }
+    return this.#withAhead()
+  }
+
+  hold(table: SSTable, block: number, content: SSTableBlock): void {
+    if (content.bytes.length > TRANSIENT_BYTES_MAX)
+      this.#held = this.#held.filter((one) => !this.#isPassed(one))
+    this.#held.push({ table, block, content })
+    if (this.#held.length > this.#heldMax) this.#held.shift()
+  }
+
+  /** Whether the scan has passed this block, so that the next seek will not read it. */
+  #isPassed({ table, block }: HeldBlock): boolean {
+    if (this.#cursor === null) return false
+    if (this.#isReverse ? this.#cursor < table.info.smallest : this.#cursor > table.info.largest) return true
+    const current = table.findBlock(this.#cursor)
+    return this.#isReverse ? block > current : block < current
+  }
+
+  /** Returns true at the end of the scan. Throws MISS after visiting every row before the missing block. */
+  #walk(sources: AnySource[], slice: Slice): boolean {
+    let mustFinishKey = false
+    while (mustFinishKey || slice.shouldContinue()) {
+      mustFinishKey = false
+      const top = this.#top(sources)
+      if (top === null || this.#isBeyond(top.key)) return true
+      const { key } = top
+      if (!this.#isReverse && !this.#hasDrops) {
+        const outcome = this.#walkAlone(top, sources, slice)
+        if (outcome === 'ended') return true
+        if (outcome === 'walked') continue
+      }
+      const address = top instanceof PinnedMemtableSource ? top.address() : 0
+      if (address === undefined) {
+        // The key was put after the pin. If older sources have it too, it must be finished in this slice.
+        mustFinishKey = sources.some((source) => source !== top && source.key === key)
+        if (!mustFinishKey) this.#cursor = this.#isReverse ? key : `${key}\0`
+        advance(sources, [top])
+        continue
+      }
+      const isDropped = this.#hasDrops && this.#pin.drops.covers(key, top.version(address))
+      const value = isDropped ? null : top.value(address)
+      this.#cursor = this.#isReverse ? key : `${key}\0`
+      if (value === null) this.deleted++
+      else if (!this.#visit(this.#view.set(key, value))) return true
+      advance(
+        sources,
+        sources.filter((source) => source.key === key),
+      )
+    }
+    return false
+  }
+
+  /**
+   * Fast path: scans `top` forward, without comparing sources, until another source's key is reached. Throws MISS after
+   * visiting every row before the missing block.
+   */
+  #walkAlone(top: AnySource, sources: AnySource[], slice: Slice): 'ended' | 'walked' | 'shared' {
+    let limit = this.#to
+    for (const source of sources) {
+      if (source !== top && (limit === null || source.key < limit)) limit = source.key
+    }
+    if (limit !== null && top.key >= limit) return 'shared'
+    if (top instanceof PinnedMemtableSource) return this.#walkKeys(top, limit, sources, slice)
+    return top instanceof RunSource ? this.#walkBlock(top, limit, sources, slice) : 'shared'
+  }
+
+  #walkKeys(
+    source: PinnedMemtableSource,
+    limit: ByteString | null,
+    sources: AnySource[],
+    slice: Slice,
+  ): 'ended' | 'walked' {
+    let { key } = source
+    let hasMore = true
+    do {
+      key = source.key
+      const address = source.address()
+      const value = address === undefined ? undefined : source.value(address)
+      if (value === null) this.deleted++
+      else if (value !== undefined && !this.#visit(this.#view.set(key, value))) return 'ended'
+      hasMore = source.next()
+    } while (hasMore && (limit === null || source.key < limit) && slice.shouldContinue())
+    this.#cursor = `${key}\0`
+    if (!hasMore) sources.splice(sources.indexOf(source), 1)
+    return 'walked'
+  }
+
+  #walkBlock(
+    source: RunSource,
+    limit: ByteString | null,
+    sources: AnySource[],
+    slice: Slice,
+  ): 'ended' | 'walked' {
+    const { block } = source
+    const end = limit === null || block.key(block.count - 1) < limit ? block.count : block.seek(limit)
+    const view = this.#view
+    let at = source.position
+    do {
+      if (!block.view(at++, view)) this.deleted++
+      else if (!this.#visit(view)) return 'ended'
+    } while (at < end && slice.shouldContinue())
+    this.#cursor = `${block.key(at - 1)}\0`
+    if (!source.moveTo(at)) sources.splice(sources.indexOf(source), 1)
+    return 'walked'
+  }
+
+  /** The source with the next key; the newest source if several have that key. */
+  #top(sources: readonly AnySource[]): AnySource | null {
+    let top: AnySource | null = null
+    for (const source of sources) {
+      if (top === null) top = source
+      else if (source.key === top.key) top = source.age < top.age ? source : top
+      else if (source.key < top.key !== this.#isReverse) top = source
+    }
+    return top
+  }
+
+  #isBeyond(key: ByteString): boolean {
+    if (this.#isReverse) return key < this.#from
+    return this.#to !== null && key >= this.#to
+  }
+
+  #sources(): AnySource[] {
+    const { memtables, index, version } = this.#pin
+    this.#heldMax = LONG_READ_AHEAD * (version.runs.length + 1)
+    const step = this.#isReverse ? -1 : 1
+    const sources: AnySource[] = []
+    memtables.forEach((memtable, i) => {
+      for (const keys of memtable.orderedRuns(this.#from, this.#to)) {
+        const source = new PinnedMemtableSource(-1 - i, memtable, keys, index, step)
+        if (source.seek(this.#cursor)) sources.push(source)
+      }
+    })
+    version.runs.forEach((run, age) => {
+      try {
+        if (this.#isReverse) {
+          const source = new ReverseRunSource(age, run, this.#block)
+          if (source.seek(this.#cursor)) sources.push(source)
+        } else {
+          const from = this.#cursor ?? ''
+          const source = new RunSource(age, runParts(run, from, this.#to, this.#block))
+          if (source.seek(from)) sources.push(source)
+        }
+      } catch (error) {
+        if (error !== MISS) throw error
+      }
+    })
+    return sources
+  }
+
+  readonly #block: BlockReader = (table, block) => {
+    const held = this.#held.find((one) => one.table === table && one.block === block)
+    const content = held?.content ?? table.cachedBlock(block)
+    if (content !== null) return content
+    this.#missing.push({ table, block })
+    throw MISS
+  }
+
+  /** The missing blocks plus read-ahead. After SHORT_LOADS loads, the scan is long and reads in bulk. */
+  #withAhead(): MissingBlock[] {
+    if (++this.#loads > SHORT_LOADS) return this.#missing.map((missing) => this.#inBulk(missing))
+    const blocks: MissingBlock[] = []
+    const step = this.#isReverse ? -1 : 1
+    for (const { table, block } of this.#missing) {
+      blocks.push({ table, block })
+      const last = table.lastAhead(block, READ_AHEAD, step)
+      for (let ahead = block + step; ahead !== last + step; ahead += step) {
+        if (table.cachedBlock(ahead) === null) blocks.push({ table, block: ahead, isAhead: true })
+      }
+    }
+    return blocks
+  }
+
+  #inBulk({ table, block }: MissingBlock): MissingBlock {
+    const last = table.lastAhead(block, LONG_READ_AHEAD - 1, this.#isReverse ? -1 : 1)
+    return { table, block, from: Math.min(block, last), to: Math.max(block, last) + 1 }
+  }
+}
+
+/** Advances the sources in `moving`, and removes exhausted ones from `sources`. */
+function advance(sources: AnySource[], moving: readonly AnySource[]): void {
+  for (const source of moving) if (!source.next()) sources.splice(sources.indexOf(source), 1)
+}

@@ -1,0 +1,200 @@
+/**
+ * Pinned state: a read snapshot of the store as of one log entry, for long reads such as paged listings. It holds that
+ * entry's memtables (which keep the addresses of records overwritten later), its version (whose files are kept) and its
+ * range tombstones. No data is copied. Retained memory is counted, and the oldest pins are evicted when it exceeds the
+ * limit.
+ */
+import { must } from '../../lib/assert.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import type { Priority, Scheduler, Task } from '../../lib/scheduler.ts'
+import type { Slice } from '../../lib/slice.ts'
+import type { Callback } from '../disk.ts'
+import { SnapshotGoneError } from './errors.ts'
+import type { Memtable } from './memtable.ts'
+import { PinnedLookup } from './pinned-lookup.ts'
+import { PinnedScan } from './pinned-scan.ts'
+import type { RangeTombstoneSet } from './range-tombstones.ts'
+import type { LsmState } from './state.ts'
+import type { TombstoneGaps } from './tombstone-gaps.ts'
+import type { PinnedState, ScanRange, SlicedRead, VisitBorrowedRow, VisitRow, VisitValue } from './types.ts'
+import { type BlockHolder, type LsmVersion, loadMissing, type MissingBlock } from './version.ts'
+
+/** A scan that skips this many tombstones triggers a scan of the newest state, so later pins know its gaps. */
+const DELETED_MANY = 8_000
+
+/** A reader that works in time slices and returns the blocks that it needs for the next one. */
+interface PinnedReader extends BlockHolder {
+  step(slice: Slice): 'done' | 'again' | readonly MissingBlock[]
+}
+
+/** Scans a range of the newest state to discover its tombstone gaps. */
+export type FindGaps = (from: ByteString, to: ByteString | null) => void
+
+export class StatePin implements PinnedState {
+  readonly index: number
+  readonly drops: RangeTombstoneSet
+  readonly gaps: TombstoneGaps
+  #memtables: readonly Memtable[]
+  #version: LsmVersion | null
+  readonly #scheduler: Scheduler
+  readonly #findGaps: FindGaps
+  readonly #onEnd: (pin: StatePin) => void
+  #hasEnded = false
+
+  /** Pins the state at `index`, which must be an entry boundary. */
+  constructor(
+    state: LsmState,
+    index: number,
+    scheduler: Scheduler,
+    findGaps: FindGaps,
+    onEnd: (pin: StatePin) => void,
+  ) {
+    this.index = index
+    this.#memtables = [...state.sealed.map(({ memtable }) => memtable), state.active]
+    this.#version = state.version.retain()
+    this.drops = state.drops
+    this.gaps = state.gaps.copy()
+    this.#scheduler = scheduler
+    this.#findGaps = findGaps
+    this.#onEnd = onEnd
+    state.active.pin(index)
+  }
+
+  /** Oldest first; empty once the pin has ended. */
+  get memtables(): readonly Memtable[] {
+    return this.#memtables
+  }
+
+  /** Valid only until the pin ends. */
+  get version(): LsmVersion {
+    return must(this.#version, 'version of a pinned state that has ended')
+  }
+
+  scan(range: ScanRange, visit: VisitRow, done: Callback, priority?: Priority): void {
+    const visitRow: VisitBorrowedRow = ({ key, value }) => visit({ key, value })
+    this.#schedule((ready) => this.walk(range, visitRow, ready), done, priority)
+  }
+
+  lookUp(keys: readonly ByteString[], visit: VisitValue, done: Callback, priority?: Priority): void {
+    this.#schedule((ready) => this.get(keys, visit, ready), done, priority)
+  }
+
+  #schedule(begin: (ready: () => void) => SlicedRead, done: Callback, priority?: Priority): void {
+    const task: Task = {
+      step: (slice) => {
+        const outcome = walk.step(slice)
+        if (outcome === 'again' || outcome === 'waiting') return outcome
+        done(outcome === 'done' ? null : outcome)
+        return 'done'
+      },
+    }
+    const wake = (): void => this.#scheduler.wake(task, priority)
+    const walk = begin(wake)
+    wake()
+  }
+
+  walk(range: ScanRange, visit: VisitBorrowedRow, ready: () => void): SlicedRead {
+    const scan = new PinnedScan(this, range, visit)
+    return this.#reading(scan, ready, () => {
+      if (scan.deleted >= DELETED_MANY) this.#findGaps(range.from, range.to)
+    })
+  }
+
+  get(keys: readonly ByteString[], visit: VisitValue, ready: () => void): SlicedRead {
+    return this.#reading(new PinnedLookup(this, keys, visit), ready, () => {})
+  }
+
+  /** Runs `reader` in slices, and loads the blocks that it needs between them. */
+  #reading(reader: PinnedReader, ready: () => void, ended: () => void): SlicedRead {
+    let failure: Error | null = null
+    return {
+      step: (slice) => {
+        if (this.#hasEnded) return new SnapshotGoneError()
+        if (failure !== null) return failure
+        const step = reader.step(slice)
+        if (step === 'done') ended()
+        if (step === 'done' || step === 'again') return step
+        loadMissing(reader, step, (error) => {
+          failure = error
+          ready()
+        })
+        return 'waiting'
+      },
+    }
+  }
+
+  release(): void {
+    if (this.#hasEnded) return
+    this.#hasEnded = true
+    this.#memtables.at(-1)?.unpin()
+    this.#version?.release()
+    // The caller may keep this object for a long time, so an ended pin must not retain memory.
+    this.#memtables = []
+    this.#version = null
+    this.#onEnd(this)
+  }
+}
+
+/** The pins of one store. */
+export class StatePins {
+  readonly #state: LsmState
+  readonly #scheduler: Scheduler
+  readonly #memoryLimit: number
+  readonly #findGaps: FindGaps
+  /** Oldest first. */
+  readonly #open = new Set<StatePin>()
+
+  constructor(state: LsmState, scheduler: Scheduler, memoryLimit: number, findGaps: FindGaps) {
+    this.#state = state
+    this.#scheduler = scheduler
+    this.#memoryLimit = memoryLimit
+    this.#findGaps = findGaps
+  }
+
+  get size(): number {
+    return this.#open.size
+  }
+
+  /** Memory of memtables that only pins still hold, in bytes. */
+  get bytes(): number {
+    const held = new Set<Memtable>()
+    for (const { memtables } of this.#open) for (const memtable of memtables) held.add(memtable)
+    held.delete(this.#state.active)
+    for (const { memtable } of this.#state.sealed) held.delete(memtable)
+    let bytes = 0
+    for (const memtable of held) bytes += memtable.bytes
+    return bytes
+  }
+
+  /**
+   * Whether another pin fits without evicting one. All pins must stay within the limit even when the active memtable
+   * has grown to `memtableBytes` and every memtable has been flushed.
+   */
+  hasRoom(memtableBytes: number): boolean {
+    const { active, sealed } = this.#state
+    let bytes = this.bytes + Math.max(active.bytes, memtableBytes)
+    for (const { memtable } of sealed) bytes += memtable.bytes
+    return this.#open.size === 0 || bytes <= this.#memoryLimit
+  }
+
+  pin(index: number): StatePin {
+    const pin = new StatePin(this.#state, index, this.#scheduler, this.#findGaps, (ended) =>
+      this.#open.delete(ended),
+    )
+    this.#open.add(pin)
+    return pin
+  }
+
+  /** Ends the oldest pins until what they hold is within the limit. */
+  trim(): void {
+    for (const pin of this.#open) {
+      if (this.bytes <= this.#memoryLimit) return
+      pin.release()
+    }
+  }
+
+  /** Ends all pins. */
+  clear(): void {
+    for (const pin of this.#open) pin.release()
+  }
+}

@@ -1,0 +1,44 @@
+/** Zero-copy view of a scan's current row. One object is reused for all rows, so a long scan allocates little. */
+import type { ByteString } from '../../lib/bytes.ts'
+import type { BorrowedRow } from './types.ts'
+
+const NOTHING: Buffer = Buffer.alloc(0)
+
+export class RowView implements BorrowedRow {
+  /** The buffer that holds the value from `start` to `end`. Its contents never change. */
+  bytes = NOTHING
+  start = 0
+  end = 0
+  #key: ByteString | null = ''
+  #keyStart = 0
+  #keyEnd = 0
+
+  set(key: ByteString, value: Buffer): this {
+    this.#key = key
+    this.bytes = value
+    this.start = 0
+    this.end = value.length
+    return this
+  }
+
+  /** Points the view at a key and a value within a block. */
+  setInBlock(bytes: Buffer, keyStart: number, keyEnd: number, start: number, end: number): this {
+    this.#key = null
+    this.#keyStart = keyStart
+    this.#keyEnd = keyEnd
+    this.bytes = bytes
+    this.start = start
+    this.end = end
+    return this
+  }
+
+  get key(): ByteString {
+    this.#key ??= this.bytes.toString('latin1', this.#keyStart, this.#keyEnd)
+    return this.#key
+  }
+
+  /** Stays valid and unchanged. */
+  get value(): Buffer {
+    return this.bytes.subarray(this.start, this.end)
+  }
+}

@@ -1,0 +1,263 @@
+/**
+ * Write-ahead log (WAL), shared by all Raft groups of a node. After recovery (recovery.ts), one writer (writer.ts)
+ * appends to segments from a pool (segment-pool.ts), and each group has its own view (group-log.ts).
+ * docs/internals/log.md describes the formats and the design.
+ */
+import { assert, must } from '../../lib/assert.ts'
+import type { Histogram } from '../../lib/histogram.ts'
+import { limits } from '../../protocol/limits.ts'
+import type { Index } from '../../raft/types.ts'
+import type { Callback } from '../disk.ts'
+import { type CallbackStep, steps } from '../steps.ts'
+import type { LogBatch } from './batch.ts'
+import { CacheMeter } from './entry-cache.ts'
+import { LogError } from './errors.ts'
+import type { GroupLogHost } from './group-log.ts'
+import { GroupLog } from './group-log.ts'
+import { LogGroupState } from './group-state.ts'
+import { LogRecovery, type RecoveredLog } from './recovery.ts'
+import type { Segment } from './segment.ts'
+import { SegmentPool } from './segment-pool.ts'
+import type { FoundGroup, Log, LogGroup, LogStatus, RecoveredGroup, WalOptions } from './types.ts'
+import { WalWriter } from './writer.ts'
+
+const REMEDY = 'start the node with the version that wrote its data folder, or a later one'
+
+/** Opens the log, creating its directory if needed. Errors: CORRUPT, UNSUPPORTED (LogError), system errors. */
+export function openLog(options: WalOptions, done: Callback<Log>): void {
+  new LogRecovery(options.disk, options.folder).run((error, recovered) => {
+    if (error !== null) {
+      done(error, undefined as never)
+      return
+    }
+    const refusal = tooNew(options, recovered) ?? options.validate?.(foundGroup(recovered)) ?? null
+    if (refusal === null) done(null, new WriteAheadLog(options, recovered))
+    else closeFiles([...recovered.used, ...recovered.unused], () => done(refusal, undefined as never))
+  })
+}
+
+function tooNew({ engineLevelMax, folder }: WalOptions, { engineLevel }: RecoveredLog): Error | null {
+  if (engineLevel <= (engineLevelMax ?? Number.POSITIVE_INFINITY)) return null
+  const what = `engine level ${engineLevel} is newer than this program, which knows up to ${engineLevelMax}`
+  return new LogError('UNSUPPORTED', folder, 0, `${what}: ${REMEDY}`)
+}
+
+function foundGroup({ groups, used }: RecoveredLog): FoundGroup {
+  const { hardState, install, compactIndex, lastIndex, lastTerm } = groups.get(0) ?? new LogGroupState(0)
+  return { hasBegun: used.length > 0, hardState, install, firstIndex: compactIndex + 1, lastIndex, lastTerm }
+}
+
+class WriteAheadLog implements Log, GroupLogHost {
+  readonly cacheMeter = new CacheMeter()
+  readonly #options: WalOptions
+  readonly #pool: SegmentPool
+  readonly #writer: WalWriter
+  readonly #groups = new Map<number, GroupLog>()
+  readonly #recovered = new Map<number, RecoveredGroup>()
+  readonly #cacheBytesMax: number
+  #engineLevel: number
+  #hasFailed = false
+
+  constructor(options: WalOptions, recovered: RecoveredLog) {
+    const { disk, jobs, clock, folder } = options
+    const segmentBytes = options.segmentBytes ?? limits.segmentBytes
+    const batchBytes = options.batchBytes ?? limits.logBatchBytes
+    this.#options = options
+    this.#cacheBytesMax = options.entryCacheBytes ?? limits.entryCacheBytes
+    this.#engineLevel = recovered.engineLevel
+    const onFatal = (error: Error): void => this.fatal(error)
+    this.#pool = new SegmentPool({
+      folder,
+      disk,
+      jobs,
+      clock,
+      segmentBytes,
+      nextBytes: nextSegmentBytes(recovered, segmentBytes),
+      onFatal,
+      random: options.random.fork('log'),
+      nextNumber: recovered.highestNumber + 1,
+      engineLevel: () => this.#engineLevel,
+      lastSequence: () => this.#writer.durableSequence,
+      onReady: () => this.#writer.segmentReady(),
+    })
+    const onDurable = (batch: LogBatch): void => this.#durable(batch)
+    this.#writer = new WalWriter({
+      pool: this.#pool,
+      clock,
+      segmentBytes,
+      batchBytes,
+      recovered,
+      onDurable,
+      onFatal,
+    })
+    this.#adopt(recovered)
+  }
+
+  get folder(): string {
+    return this.#options.folder
+  }
+
+  get engineLevel(): number {
+    return this.#engineLevel
+  }
+
+  get busy(): boolean {
+    return this.#writer.busy
+  }
+
+  get syncDurations(): Histogram {
+    return this.#writer.syncDurations
+  }
+
+  group(id: number): LogGroup {
+    return this.#group(id)
+  }
+
+  recovered(id: number): RecoveredGroup {
+    const { hardState, install } = new LogGroupState(id)
+    return this.#recovered.get(id) ?? { hardState, install }
+  }
+
+  flush(): void {
+    this.#writer.start()
+  }
+
+  status(): LogStatus {
+    const { syncAgeMs, syncBytes, pendingBytes, syncs, bytesWritten, used } = this.#writer
+    let logBytes = 0
+    let cacheBytes = 0
+    for (const group of this.#groups.values()) {
+      logBytes += group.state.entries.bytes
+      cacheBytes += group.cacheBytes
+    }
+    const { readyBytes: preparedBytes, spaceShort } = this.#pool
+    const segments = used.length + this.#pool.count
+    return {
+      syncAgeMs,
+      syncBytes,
+      pendingBytes,
+      logBytes,
+      segments,
+      syncs,
+      bytesWritten,
+      preparedBytes,
+      spaceShort,
+      cacheBytes,
+    }
+  }
+
+  bytesSince(group: number, index: Index): number {
+    return this.#groups.get(group)?.state.entries.bytesSince(index) ?? 0
+  }
+
+  raiseEngineLevel(level: number): void {
+    assert(level >= this.#engineLevel, () => `Engine level falls from ${this.#engineLevel} to ${level}`)
+    if (level === this.#engineLevel) return
+    this.#engineLevel = level
+    const batch = this.#writer.batchFor(0)
+    batch.records.engineLevel(level)
+    batch.engineLevel = level
+  }
+
+  close(done: () => void): void {
+    this.#writer.drain(() => {
+      this.#pool.close(() => closeFiles(this.#writer.used, done))
+    })
+  }
+
+  batchFor(bytes: number): LogBatch {
+    return this.#writer.batchFor(bytes)
+  }
+
+  /** Entries that have no location yet will be in the current segment or a later one. */
+  oldestNeeded(): number {
+    let oldest = this.#writer.used.at(-1)?.number ?? 0
+    for (const { state } of this.#groups.values()) {
+      const { entries } = state
+      const segment = entries.first <= entries.last ? entries.segment(entries.first) : -1
+      if (segment >= 0 && segment < oldest) oldest = segment
+    }
+    return oldest
+  }
+
+  cacheGrew(): void {
+    if (this.cacheMeter.bytes > this.#cacheBytesMax) this.#evict()
+  }
+
+  defer(fn: () => void): void {
+    this.#options.clock.defer(fn)
+  }
+
+  segment(number: number): Segment {
+    const segment = this.#writer.used.find((used) => used.number === number)
+    return must(segment, `segment ${number}`)
+  }
+
+  readDone(segment: Segment): void {
+    if (segment.readers === 0) this.#pool.work()
+  }
+
+  damaged({ file, offset, message }: LogError): void {
+    this.#options.onDamage(file, offset, message)
+  }
+
+  fatal(error: Error): void {
+    if (this.#hasFailed) return
+    this.#hasFailed = true
+    this.#options.onFatal(error)
+  }
+
+  #adopt(recovered: RecoveredLog): void {
+    for (const state of recovered.groups.values()) {
+      const { hardState, install } = state
+      this.#recovered.set(state.id, { hardState, install })
+      this.#groups.set(state.id, new GroupLog(state, this))
+    }
+    for (const segment of recovered.unused) this.#pool.retire(segment)
+    this.#writer.retireBelow(this.oldestNeeded())
+    this.#pool.work()
+  }
+
+  #group(id: number): GroupLog {
+    let group = this.#groups.get(id)
+    if (group === undefined) {
+      group = new GroupLog(new LogGroupState(id), this)
+      this.#groups.set(id, group)
+    }
+    return group
+  }
+
+  #durable(batch: LogBatch): void {
+    for (const run of batch.runs) run.appender.appendDurable()
+    assert(batch.retireBelow <= batch.segment, 'A batch never gives up the segment it lies in')
+    this.#writer.retireBelow(batch.retireBelow)
+    this.cacheGrew()
+    for (const done of batch.dones) done()
+  }
+
+  /** Evicts the oldest durable entries, starting with the groups that cache the most. */
+  #evict(): void {
+    const groups = [...this.#groups.values()].sort((a, b) => b.cacheBytes - a.cacheBytes)
+    for (const group of groups) {
+      while (this.cacheMeter.bytes > this.#cacheBytesMax) if (!group.evict()) break
+    }
+  }
+}
+
+/** Segment sizes continue to grow from the largest existing one. */
+function nextSegmentBytes({ used, unused }: RecoveredLog, segmentBytes: number): number {
+  let bytes: number = limits.firstSegmentBytes
+  for (const { size } of [...used, ...unused]) bytes = Math.max(bytes, size)
+  return Math.min(bytes, segmentBytes)
+}
+
+function closeFiles(segments: readonly Segment[], done: () => void): void {
+  steps(
+    segments.map(
+      ({ file }): CallbackStep =>
+        (next) =>
+          file.close(() => next(null)),
+    ),
+    done,
+  )
+}

@@ -1,0 +1,206 @@
+/**
+ * Derived cluster: one that a restore or unsafe recovery made from another's state. It checks that the records match
+ * that state exactly, that revisions continue above all those of the old cluster, and that every node serves reads and
+ * writes.
+ */
+
+import { RECORD_PREFIX_SIZE, recordPrefix } from '../../engine/keyspace/keys.ts'
+import { KeyRecord, RecordType } from '../../engine/keyspace/records.ts'
+import { restoreFloorRow } from '../../engine/tables/changed-since.ts'
+import { must } from '../../lib/assert.ts'
+import type { Node } from '../../node/node.ts'
+import { checkCollections } from '../engine/collection-invariants.ts'
+import type { SimNetwork } from '../sim/network.ts'
+import { type Bank, readAccounts } from './bank-client.ts'
+import { command, type ParsedReply } from './commands.ts'
+import type { ExpectedState } from './expected-state.ts'
+import { Invariants } from './invariants.ts'
+import { Machine } from './machine.ts'
+import type { NodeSimParams } from './params.ts'
+import { QuorumChecker } from './quorum-checker.ts'
+import { HistoryRecorder } from './recorder.ts'
+import { retryUntilAnswered } from './retry-until-answered.ts'
+import { check } from './violation.ts'
+import { WriteOracle } from './write-oracle.ts'
+
+export interface DerivedClusterOptions {
+  readonly network: SimNetwork
+  readonly params: NodeSimParams
+  readonly names: readonly string[]
+  /** The initial members of the old cluster, which --cluster still lists on its machines. */
+  readonly founders: readonly string[]
+  /** The old cluster: its id, and what it wrote. */
+  readonly clusterId: string
+  readonly old: WriteOracle
+  /** Null if the state has no bank accounts. */
+  readonly bank: Bank | null
+  /** Called when all nodes are verified. */
+  readonly done: () => void
+}
+
+const POLL_MS = 50
+const ASK_AGAIN_MS = 1_000
+const ROWS = 1_000_000
+/** The number of keys that clients read on each node. */
+const READ_KEYS = 20
+
+export class DerivedCluster {
+  readonly machines: readonly Machine[]
+  readonly invariants: Invariants
+  readonly #options: DerivedClusterOptions
+  readonly #recorder: HistoryRecorder
+  #written = new WriteOracle(false)
+  /** The entry after which the cluster continues, and the state at that entry (null if unknown). */
+  #index = 0
+  #initialState: ExpectedState | null = null
+  /** Names of nodes that were opened before. */
+  readonly #opens = new Set<string>()
+
+  constructor(options: DerivedClusterOptions) {
+    const { network, params, names, founders } = options
+    const { world } = network
+    this.#options = options
+    const copies = new QuorumChecker(network)
+    this.#recorder = new HistoryRecorder(world, copies, params)
+    const isAtHome = names.some((name) => founders.includes(name))
+    const cluster = isAtHome ? [...new Set([...founders, ...names])] : names
+    const note = (text: string): void => world.note(text)
+    this.machines = names.map((name) => {
+      const onNode = (node: Node): void => this.#opened(node, name)
+      return new Machine({ network, name, params, cluster, onEnd() {}, onNode, note })
+    })
+    this.invariants = new Invariants(this.machines, copies)
+  }
+
+  /**
+   * Starts the nodes and verifies them once all are ready. `index` is the last entry of the old cluster that they must
+   * have, and `beginning` the state after it, or null if that is unknown.
+   */
+  begin(index: number, beginning: ExpectedState | null): void {
+    this.#index = index
+    this.#initialState = beginning
+    // The change of cluster identity counts as one more entry.
+    if (beginning !== null) this.#written = new WriteOracle(true, beginning.copy(index + 1))
+    this.#start()
+  }
+
+  /** Kills all its processes. */
+  end(): void {
+    for (const { sim } of this.machines) sim.kill()
+  }
+
+  #start(): void {
+    for (const machine of this.machines) machine.start()
+    const isReady = this.machines.every(({ node }) => node?.group.replica != null && node.status().ready)
+    if (isReady) this.#verify([...this.machines])
+    else this.#world.schedule(POLL_MS, 'start new nodes', () => this.#start())
+  }
+
+  get #world() {
+    return this.#options.network.world
+  }
+
+  #opened(node: Node, name: string): void {
+    const { manifestIndex } = node.storage.store
+    const isRight =
+      manifestIndex === this.#index + 1 || (manifestIndex > this.#index && this.#opens.has(name))
+    check(isRight, () => `${name} begins behind entry ${manifestIndex - 1}, not ${this.#index}`)
+    this.#opens.add(name)
+    this.#written.follow(node, name)
+  }
+
+  /** Verifies the machines one after another. */
+  #verify([machine, ...others]: readonly Machine[]): void {
+    if (machine === undefined) return void this.#world.schedule(0, 'judged', this.#options.done)
+    this.#compare(machine, () =>
+      this.#read(machine, () =>
+        this.#write(machine, () => this.#readAccounts(machine, () => this.#verify(others))),
+      ),
+    )
+  }
+
+  #compare(machine: Machine, done: () => void): void {
+    const { old, clusterId: oldId } = this.#options
+    const { name } = machine
+    const node = must(machine.node, 'node')
+    const { clusterId, revision } = node.status()
+    check(clusterId !== oldId, () => `${name} is of the old cluster`)
+    check(
+      revision > old.revision,
+      () => `${name} is at revision ${revision}, the old cluster at ${old.revision}`,
+    )
+    machine.sim.process.schedule(0, 'read all records', () =>
+      node.storage.store.fetchRange('', null, ROWS, (error, rows) => {
+        check(error === null, () => `${name} cannot read its records: ${error?.message}`)
+        const { index } = must(node.group.replica, 'replica').applier
+        // The restore or recovery itself writes this row.
+        const { key: beginning } = restoreFloorRow(0)
+        const difference =
+          this.#initialState === null
+            ? null
+            : this.#written.at(index).difference(rows.filter(({ key }) => key !== beginning))
+        check(difference === null, () => `${name}, which began behind entry ${this.#index}, ${difference}`)
+        const { faults } = checkCollections(rows)
+        check(faults.length === 0, () => `Collections of ${name}: ${faults.join('; ')}`)
+        done()
+      }),
+    )
+  }
+
+  /** Checks that clients see what the records hold. */
+  #read(machine: Machine, done: () => void): void {
+    const prefix = recordPrefix(1)
+    const known = [...(this.#initialState?.rows ?? [])]
+      .filter(([key]) => key.startsWith(prefix))
+      .map(([key, value]) => ({ key: key.slice(RECORD_PREFIX_SIZE), record: new KeyRecord(value) }))
+      .filter(({ record }) => record.type === RecordType.string && record.expiresAt === 0)
+      .slice(-READ_KEYS)
+    if (known.length === 0) return done()
+    const expected = known.map(({ record }) => record.value.toString('latin1'))
+    this.#ask(machine, ['mget', ...known.map(({ key }) => key)], (reply) => {
+      const found = reply as readonly ParsedReply[]
+      known.forEach(({ key }, i) => {
+        check(found[i] === expected[i], () => `${machine.name} answers ${key} with ${found[i]}`)
+      })
+      done()
+    })
+  }
+
+  /** Checks that a write through this node is visible on every node. */
+  #write(machine: Machine, done: () => void): void {
+    const key = markOf(machine.name)
+    this.#ask(machine, ['set', key, 'new'], () => {
+      let open = this.machines.length
+      for (const other of this.machines)
+        this.#ask(other, ['get', key], (reply) => {
+          check(reply === 'new', () => `${other.name} answers ${key} with ${reply}`)
+          if (--open === 0) done()
+        })
+    })
+  }
+
+  #readAccounts(machine: Machine, done: () => void): void {
+    const { bank } = this.#options
+    let isRead = false
+    if (bank === null) return done()
+    const ask = (): void => {
+      if (isRead) return
+      readAccounts(machine, bank, () => {
+        if (isRead) return
+        isRead = true
+        done()
+      })
+      this.#world.schedule(ASK_AGAIN_MS, 'again', ask)
+    }
+    ask()
+  }
+
+  #ask(machine: Machine, [name = '', ...words]: readonly string[], done: (reply: ParsedReply) => void): void {
+    retryUntilAnswered(machine, this.#recorder, { command: command(name, ...words), parts: [] }, done)
+  }
+}
+
+/** A key that only a restored cluster has. */
+export function markOf(name: string): string {
+  return `restored ${name}`
+}

@@ -1,0 +1,33 @@
+/** Parquet export helpers: read the exported files of simulated machines and wait for flushes to end. */
+import type { Machine } from './machine.ts'
+import type { SmallCluster } from './small-cluster.ts'
+
+/** The export root in a node's data directory. */
+export const STORAGE = '/data/storage/'
+
+/** The sorted file names under a directory of the export root. */
+export function exportFilesIn(machine: Machine, folder: string): string[] {
+  const prefix = `${STORAGE}${folder}/`
+  const paths = machine.sim.disk.folders.paths().filter((path) => path.startsWith(prefix))
+  return paths.map((path) => path.slice(prefix.length)).sort()
+}
+
+/** The contents of an exported file. */
+export function exportFileBytes(machine: Machine, path: string): Buffer {
+  const file = machine.sim.disk.jobDisk().open(`${STORAGE}${path}`, 'read')
+  const bytes = file.read(0, file.size())
+  file.close()
+  return bytes
+}
+
+/** Waits until no flush is in progress, and then until `stateOf` is equal for all machines. */
+export function settleFlushes(cluster: SmallCluster, stateOf: (machine: Machine) => string): void {
+  const { machines } = cluster
+  cluster.until('the flush to end everywhere', () =>
+    machines.every(({ node }) => {
+      const cold = node?.engine.tables.parquet
+      return cold !== undefined && cold.jobs.length > 0 && cold.nextFlush === null
+    }),
+  )
+  cluster.until('every node to have the same files', () => new Set(machines.map(stateOf)).size === 1)
+}

@@ -1,0 +1,216 @@
+/**
+ * The injected bugs that the simulations of whole nodes and of clocks must find, each with the workload that finds it.
+ * What a seed does changes with the product's timing, so `npm run sim:seeds` keeps the seeds in
+ * injected-bug-seeds.json.
+ */
+import { readFileSync } from 'node:fs'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
+import { runClockHistory } from '../clock-sim/simulation.ts'
+import { type RaftBug as CoreMistake, injectBug, isRaftBug } from '../core-sim/injected-bugs.ts'
+import { injectNodeBug, type NodeBug } from './injected-bugs.ts'
+import { BUSY_TELLERS, type NodeSimParams, WITHOUT_LEVELS, WITHOUT_WATCHERS } from './params.ts'
+import { runNodeSeed } from './simulation.ts'
+
+type Bug = NodeBug | CoreMistake
+
+export interface InjectedBugCase {
+  /** The key in injected-bug-seeds.json. */
+  readonly name: string
+  readonly bug: Bug
+  /** Runs one seed and returns its violation, if any. */
+  readonly simulate: (seed: number) => string | null
+  /** What the violation must say. */
+  readonly finding: RegExp
+}
+
+export const SEEDS_FILE = new URL('../../../src/testing/node-sim/injected-bug-seeds.json', import.meta.url)
+
+const LITTLE_MEMORY: Partial<NodeSimParams> = {
+  watchers: 0,
+  idempotentWriters: 0,
+  olderPrograms: 0,
+  otherProgramMs: 0,
+  scripters: 2,
+  tellers: 0,
+  workers: 0,
+  nodes: 3,
+  faultyMs: 1_000,
+  clients: 2,
+  thinkMs: 10,
+  valueBytes: 2_000,
+  killMs: 300,
+  memtableBytes: 8 * 1024,
+  cacheBytes: 16 * 1024,
+  ownMemory: false,
+}
+
+const BACKUPS: Partial<NodeSimParams> = {
+  ...WITHOUT_WATCHERS,
+  faultyMs: 1_200,
+  clients: 3,
+  backupMs: 150,
+  backupsKept: 2,
+  backupEveryMs: 400,
+}
+
+const WORKERS: Partial<NodeSimParams> = {
+  ...WITHOUT_WATCHERS,
+  engineLevel: ENGINE_LEVEL,
+  faultyMs: 1_200,
+  clients: 1,
+  workers: 5,
+}
+
+const LIVE: Partial<NodeSimParams> = {
+  ...WITHOUT_WATCHERS,
+  engineLevel: ENGINE_LEVEL,
+  mirrors: 6,
+  clients: 1,
+  liveTtlSeconds: 0,
+}
+
+const USERS: Partial<NodeSimParams> = {
+  ...WITHOUT_WATCHERS,
+  engineLevel: ENGINE_LEVEL,
+  people: 3,
+  clients: 1,
+}
+
+const LAGGING: Partial<NodeSimParams> = {
+  ...USERS,
+  nodes: 3,
+  faultyMs: 4_000,
+  clients: 3,
+  valueBytes: 2_000,
+  partitionMs: 500,
+  crashMs: 0,
+  killMs: 0,
+  memtableBytes: 8 * 1024,
+  memtableLogBytes: 16 * 1024,
+  trailingLogBytes: 0,
+}
+
+export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
+  ...inNodes(WITHOUT_WATCHERS, {
+    readWithoutRound: /without a majority|Order on a connection|Not linearizable|Stale reads/,
+    expiresUnconditionally: /Not linearizable/,
+    duplicatesExecuted: /Not linearizable|executed twice|Order on a connection/,
+    readsOvertaken: /Order on a connection/,
+    acknowledgedBeforeSync: /damaged|lost|missing|committed entry/,
+  }),
+  // Only the clients that copy the keyspace or repeat their writes can find these.
+  ...inNodes(WITHOUT_LEVELS, {
+    idempotencyKeysNotKept: /Write \d+ of once0 found revision|wrote different rows/,
+    pinsForgetOverwritten: /Two histories/,
+    watchSkipsRest: /Two histories|comes after/,
+  }),
+  ...inNodes(
+    { tellers: 0, workers: 0 },
+    {
+      levelNotAsked: /is at engine level \d+, n\d knows 1/,
+    },
+  ),
+  ...inNodes(
+    { workers: 0 },
+    {
+      scriptsNotInState: /does not know script|lacks a script|wrote different rows/,
+    },
+  ),
+  // This needs records that are not in memory.
+  ...inNodes(LITTLE_MEMORY, {
+    scriptsIgnoreMisses:
+      /Not linearizable|different engine states|wrote different rows|attempt to concatenate .* \(a boolean/,
+  }),
+  ...inNodes(
+    { collectors: 2, tellers: 0, workers: 0 },
+    {
+      countOffAfterSplit: /Not linearizable|Collections: /,
+      rankOffAfterSplit: /Not linearizable|Collections: /,
+      drawsDifferAfterMiss: /wrote different rows|Not linearizable/,
+      rowsLeftBehind: /belong to no key/,
+    },
+  ),
+  ...inNodes(
+    { collectors: 0, tellers: 0, people: 0, workers: 0 },
+    {
+      tornTailTaken: /[Dd]amaged|Cannot read/,
+      shorterAppendTruncates:
+        /which its leader n\d has|committed entry \d+: voters|acknowledged data was lost/,
+      learnersCommit: /committed entry \d+: voters/,
+      readAcksKept: /Answered without a majority/,
+    },
+  ),
+  // Bugs in backups and restores are cheap to look for without most other clients.
+  ...inNodes(BACKUPS, {
+    memtableLeftOut: /gave a backup of entry \d+; \d+ was committed before/,
+    tablesOfOthersRemoved: /gets no new cluster: .*the file is missing/,
+    revisionNotRaised: /is at revision \d+, the old cluster at/,
+    replayStopsShort: /which began behind entry \d+, (has|lacks)/,
+    unfinishedNotTold: /begins behind entry|ended itself without a reason/,
+  }),
+  ...inNodes(LIVE, {
+    memberTooLate: /A copy from|Row \d+ was/,
+    changesToldAgain: /is told behind/,
+    oldImageNotJudged: /A copy from|Row \d+ was/,
+    birthNotKept: /A copy from/,
+    floorNotAsked: /A copy from/,
+    oldestLost: /A copy from|Row \d+ was/,
+    schemaNotTold: /A copy from|copies are whole/,
+  }),
+  ...inNodes(USERS, {
+    warrantsNotCompared: /took effect in/,
+    namesOwnRows: /begins with the rows of another one/,
+    ownerKeptWithTable: /shows \w+ in own|wrote a row of/,
+    accountsNotFollowed: /although incarnation|live queries end/,
+    liveOutlivesAccount: /who may not hear of them any more|live queries end/,
+    toldOfOthers: /n\d tells \w+ of/,
+  }),
+  // This needs a node that installs a snapshot while users are logged in to it.
+  ...inNodes(LAGGING, {
+    accountsOutliveSnapshot: /although incarnation|live queries end|who may not hear/,
+  }),
+  ...inNodes(WORKERS, {
+    waitersServedTwice: /jobs were lost/,
+    popsGivenUp: /jobs were lost/,
+  }),
+  ...inNodes({ ...LIVE, liveTtlSeconds: 3 }, { birthNotKept: /A copy from/ }).map((one) => ({
+    ...one,
+    name: `${one.name} in a stream`,
+  })),
+  ...casesOf((seed) => runNodeSeed(seed, { params: BUSY_TELLERS }).violation, {
+    changedRowsTaken: /accounts with/,
+    changesNotValidated: /accounts with/,
+  }),
+  // R12
+  ...casesOf((seed) => runClockHistory(seed).violation, {
+    lastStampIgnored: /Early|Late/,
+    timeNotCarried: /Early|Late/,
+    sleepNotCounted: /Early|Late/,
+  }),
+]
+
+export function storedSeeds(): Record<string, number> {
+  return JSON.parse(readFileSync(SEEDS_FILE, 'utf8'))
+}
+
+/** Runs one seed with the bug injected, and returns its violation, if any. */
+export function simulateWithBug({ bug, simulate }: InjectedBugCase, seed: number): string | null {
+  const undo = isRaftBug(bug) ? injectBug(bug) : injectNodeBug(bug)
+  try {
+    return simulate(seed)
+  } finally {
+    undo()
+  }
+}
+
+function inNodes(params: Partial<NodeSimParams>, findings: Partial<Record<Bug, RegExp>>): InjectedBugCase[] {
+  const options = { params: { ...params, migrators: 0, leaseHolders: 0 } }
+  return casesOf((seed) => runNodeSeed(seed, options).violation, findings)
+}
+
+function casesOf(
+  simulate: InjectedBugCase['simulate'],
+  findings: Partial<Record<Bug, RegExp>>,
+): InjectedBugCase[] {
+  return Object.entries(findings).map(([name, finding]) => ({ name, bug: name as Bug, simulate, finding }))
+}

@@ -1,0 +1,376 @@
+/**
+ * Injected bugs of whole nodes, which prove that the simulation would find them. They patch prototypes from outside;
+ * the product has no switch for any of them. The bugs of the Raft core are in testing/core-sim/injected-bugs.ts.
+ */
+
+import { CommandContext } from '../../engine/context.ts'
+import { KvEngine } from '../../engine/engine.ts'
+import { IdempotencyTable } from '../../engine/kv/idempotency.ts'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
+import { NodeSession } from '../../engine/sessions/session.ts'
+import { Rows } from '../../engine/state/rows.ts'
+import { StoredRows } from '../../engine/state/stored-rows.ts'
+import { WritePlanTables } from '../../engine/write-plans/targets.ts'
+import { crc32 } from '../../lib/crc32.ts'
+import { errors } from '../../protocol/errors.ts'
+import { NULL_REPLY } from '../../protocol/reply.ts'
+import { WriteForwarder } from '../../replica/clients/write-forwarder.ts'
+import { Dispatcher } from '../../replica/dispatcher.ts'
+import { LeaderState } from '../../replica/leader/leader-state.ts'
+import { CarriedTime } from '../../replica/time/carried-time.ts'
+import { LogTime } from '../../replica/time/log-time.ts'
+import { WatchHistory } from '../../services/watches/watch-history.ts'
+import type { SearchSnapshot } from '../../sql/write-plan/write-plan.ts'
+import { hashKey } from '../../storage/lsm/hash.ts'
+import { Memtable } from '../../storage/lsm/memtable.ts'
+import {
+  COMMIT_MARK,
+  COMMIT_SIZE,
+  decodeSegmentHeader,
+  readCommit,
+  SEGMENT_HEADER_SIZE,
+  writeCommit,
+} from '../../storage/wal/format.ts'
+import { GroupLog } from '../../storage/wal/group-log.ts'
+import { nextBatch } from '../../storage/wal/scan.ts'
+import { patch, patchGetter } from '../patch.ts'
+import { SimClock } from '../sim/clock.ts'
+import { SimDisk } from '../sim/disk.ts'
+import { SimDiskFile } from '../sim/disk-file.ts'
+import type { SimFile } from '../sim/file.ts'
+import { SimMount } from '../sim/mount.ts'
+import { backupBugs } from './injected-backup-bugs.ts'
+import { blockingBugs } from './injected-blocking-bugs.ts'
+import { collectionBugs } from './injected-collection-bugs.ts'
+import { liveBugs } from './injected-live-bugs.ts'
+import { userBugs } from './injected-user-bugs.ts'
+
+/** Changes what a write plan believes about the time of its search for rows. */
+function patchFound(change: Partial<SearchSnapshot>): () => void {
+  return patch(
+    WritePlanTables.prototype,
+    'find',
+    (find) =>
+      function (this: WritePlanTables, target, inputs, frame) {
+        const found = inputs.found === null ? null : { ...inputs.found, ...change }
+        return find.call(this, target, { ...inputs, found }, frame)
+      },
+  )
+}
+
+const BUGS = {
+  /** Rows that a search found are used even if they have changed since. */
+  changedRowsTaken: () => patchFound({ seq: Number.MAX_SAFE_INTEGER - 1 }),
+  /** Changes to a table since the search are not validated. */
+  changesNotValidated: () => patchFound({ changes: Number.MAX_SAFE_INTEGER }),
+  /** R7: the cluster version is raised without checking what the members support. */
+  levelNotAsked: () =>
+    patch(
+      LeaderState.prototype,
+      'proposeLevel',
+      (propose) =>
+        function (this: LeaderState) {
+          propose.call(this, ENGINE_LEVEL)
+        },
+    ),
+  /** Log writes count as durable before they are synced. */
+  acknowledgedBeforeSync: () =>
+    patch(
+      SimDiskFile.prototype,
+      'writeSync',
+      () =>
+        function (this: SimDiskFile, offset, chunks, done) {
+          this.write(offset, chunks, done)
+        },
+    ),
+  /** R6: a failed log sync is treated as a success. */
+  syncErrorIgnored: () =>
+    patch(
+      SimDiskFile.prototype,
+      'writeSync',
+      (writeSync) =>
+        function (this: SimDiskFile, offset, chunks, done) {
+          writeSync.call(this, offset, chunks, () => done(null, undefined))
+        },
+    ),
+  /** Directories are not synced, so after a power loss a file may be missing or an old one may be back. */
+  foldersNotSynced: () =>
+    patch(
+      SimMount.prototype,
+      'syncFolder',
+      () =>
+        function (this: SimMount, folder, done) {
+          this.list(folder, (error) => done(error, undefined))
+        },
+    ),
+  /** R13: the dedupe table is not restored by a restart or a snapshot. */
+  dedupeTableNotKept: () =>
+    patch(NodeSession, 'load', (load) => (reader, rows) => {
+      const { id, peerId, bootId } = load(reader, rows)
+      return new NodeSession(id, peerId, bootId, rows)
+    }),
+  /** R13: a command that arrives twice is executed twice. */
+  duplicatesExecuted: () => patch(NodeSession.prototype, 'replyOf', () => () => null),
+  /** R12: the expire command deletes a key without checking that it is expired and unchanged. */
+  expiresUnconditionally: () =>
+    patch(
+      CommandContext.prototype,
+      'expire',
+      () =>
+        function (this: CommandContext, due) {
+          const database = this.databases.logicalOf(due.physicalDatabase)
+          if (database < 0) return false
+          this.database = database
+          return this.remove(due.key)
+        },
+    ),
+  /** R12: a new leader starts its log time without regard to the last timestamp. */
+  lastStampIgnored: () => {
+    const beginning = new WeakSet<LogTime>()
+    let isBlind = false
+    const blindly = (time: LogTime, run: () => void): void => {
+      isBlind = beginning.has(time)
+      run()
+      isBlind = false
+    }
+    const undos = [
+      patchGetter(
+        KvEngine.prototype,
+        'stampMs',
+        (original) =>
+          function (this: KvEngine) {
+            return isBlind ? 0 : original(this)
+          },
+      ),
+      patch(
+        LogTime.prototype,
+        'lead',
+        (lead) =>
+          function (this: LogTime, began) {
+            beginning.add(this)
+            blindly(this, () =>
+              lead.call(this, () => {
+                beginning.delete(this)
+                isBlind = false
+                began()
+              }),
+            )
+          },
+      ),
+      patch(
+        LogTime.prototype,
+        'tick',
+        (tick) =>
+          function (this: LogTime) {
+            blindly(this, () => tick.call(this))
+          },
+      ),
+      patch(
+        LogTime.prototype,
+        'receive',
+        (receive) =>
+          function (this: LogTime, from, frame) {
+            blindly(this, () => receive.call(this, from, frame))
+          },
+      ),
+    ]
+    return () => {
+      for (const undo of undos) undo()
+    }
+  },
+  /** R12: members forget the time that the leader sent them. */
+  timeNotCarried: () => patch(CarriedTime.prototype, 'update', () => () => {}),
+  /** R12: time during which the machine was suspended does not count. */
+  sleepNotCounted: () =>
+    patch(
+      SimClock.prototype,
+      'uptimeMs',
+      () =>
+        function (this: SimClock) {
+          return this.monotonicMs()
+        },
+    ),
+  /** R3: reads are served from local state, without a ReadIndex round. */
+  readWithoutRound: () =>
+    patch(
+      Dispatcher.prototype,
+      'execute',
+      (execute) =>
+        function (this: Dispatcher, command, options, done) {
+          execute.call(this, command, { ...options, consistency: 'stale' }, done)
+        },
+    ),
+  /** R3: a write overtakes the reads ahead of it on its connection. */
+  readsOvertaken: () => patch(WriteForwarder.prototype, 'readsBefore', () => () => null),
+  /** R10: a snapshot is installed without its record in the log. */
+  installRecordLost: () =>
+    patch(
+      GroupLog.prototype,
+      'install',
+      () =>
+        function (this: GroupLog, _record, _hardState, done) {
+          done()
+        },
+    ),
+  /** R5: a torn tail is accepted as data: after a power loss its checksum matches whatever is there. */
+  tornTailTaken: () =>
+    patch(
+      SimDisk.prototype,
+      'crash',
+      (crash) =>
+        function (this: SimDisk, keep) {
+          crash.call(this, keep)
+          for (const file of this.folders.files()) makeTornTailWhole(file)
+        },
+    ),
+  /** R13: idempotency keys are forgotten whenever a state is loaded. */
+  idempotencyKeysNotKept: () => {
+    let isForgetful = false
+    const undoLoad = patch(
+      IdempotencyTable.prototype,
+      'load',
+      (load) =>
+        function (this: IdempotencyTable, reader) {
+          isForgetful = true
+          load.call(this, reader)
+        },
+    )
+    const undoRecall = patch(
+      IdempotencyTable.prototype,
+      'recall',
+      (recall) =>
+        function (this: IdempotencyTable, context, request) {
+          return isForgetful ? { kind: 'fresh' } : recall.call(this, context, request)
+        },
+    )
+    return () => {
+      undoLoad()
+      undoRecall()
+    }
+  },
+  /** A watch that resumes inside a revision skips the rest of it. */
+  watchSkipsRest: () =>
+    patch(
+      WatchHistory.prototype,
+      'seek',
+      (seek) =>
+        function (this: WatchHistory, revision) {
+          return seek.call(this, revision + 1, -1)
+        },
+    ),
+  /** Overwritten records of a pinned memtable are forgotten. */
+  pinsForgetOverwritten: () =>
+    patch(
+      Memtable.prototype,
+      'findAt',
+      () =>
+        function (this: Memtable, key) {
+          return this.find(key, hashKey(key))
+        },
+    ),
+  /** The script cache of EVALSHA is kept in each process instead of the replicated state. */
+  scriptsNotInState: () => {
+    const kept = new WeakMap<Rows, Map<string, Buffer | null>>()
+    const rowsOf = (all: Rows): Map<string, Buffer | null> => {
+      const rows = kept.get(all) ?? new Map<string, Buffer | null>()
+      kept.set(all, rows)
+      return rows
+    }
+    const isScript = (key: string): boolean => key.startsWith('\0\0\0\0\x04')
+    const undoGet = patch(
+      Rows.prototype,
+      'get',
+      (get) =>
+        function (this: Rows, key) {
+          return isScript(key) ? (rowsOf(this).get(key) ?? null) : get.call(this, key)
+        },
+    )
+    const undoPut = patch(
+      Rows.prototype,
+      'put',
+      (put) =>
+        function (this: Rows, key, value) {
+          if (!isScript(key)) return put.call(this, key, value)
+          rowsOf(this).set(key, value)
+          return false
+        },
+    )
+    return () => {
+      undoGet()
+      undoPut()
+    }
+  },
+  /** R2: a script treats a record that is not in memory as absent. */
+  scriptsIgnoreMisses: () => {
+    let reads: StoredRows | null = null
+    const undoBegin = patch(
+      StoredRows.prototype,
+      'begin',
+      (begin) =>
+        function (this: StoredRows) {
+          reads = this
+          begin.call(this)
+        },
+    )
+    const undoRun = patch(
+      CommandContext.prototype,
+      'runInner',
+      (runInner) =>
+        function (this: CommandContext, command) {
+          const isScript = this.spec.group === 'scripting'
+          try {
+            return runInner.call(this, command)
+          } catch (error) {
+            if (!isScript || reads === null) throw error
+            reads.miss = null
+            return NULL_REPLY
+          }
+        },
+    )
+    return () => {
+      undoRun()
+      undoBegin()
+    }
+  },
+  ...collectionBugs,
+  ...liveBugs,
+  ...userBugs,
+  ...backupBugs,
+  ...blockingBugs,
+  /** R15, R16: a forwarded write with an unknown outcome is reported as not applied. */
+  unknownCalledNone: () => {
+    const table = errors as unknown as Record<'UNKNOWN_OUTCOME', { effect: string }>
+    const { effect } = table.UNKNOWN_OUTCOME
+    table.UNKNOWN_OUTCOME.effect = 'none'
+    return () => {
+      table.UNKNOWN_OUTCOME.effect = effect
+    }
+  },
+} satisfies Record<string, () => () => void>
+
+/** Gives the last, torn batch of a log segment the commit frame that its present bytes would have. */
+function makeTornTailWhole(file: SimFile): void {
+  const bytes = file.read(0, file.size)
+  const header = decodeSegmentHeader(bytes)
+  if (header === null) return
+  let end = SEGMENT_HEADER_SIZE
+  for (let commit = nextBatch(bytes, end, header); commit !== null; commit = nextBatch(bytes, end, header)) {
+    end = commit.offset + COMMIT_SIZE
+  }
+  for (let mark = bytes.indexOf(COMMIT_MARK, end); mark >= 0; mark = bytes.indexOf(COMMIT_MARK, mark + 1)) {
+    const torn = readCommit(bytes, mark - 8, header)
+    if (torn === null || torn.offset - torn.batchBytes !== end) continue
+    const batchCrc = crc32(bytes.subarray(end, torn.offset), header.salt)
+    writeCommit(bytes, torn.offset, { ...torn, batchCrc }, header.salt)
+    file.write(torn.offset, bytes.subarray(torn.offset, torn.offset + COMMIT_SIZE))
+    file.sync()
+    return
+  }
+}
+
+export type NodeBug = keyof typeof BUGS
+
+/** Injects the bug into the whole process. Returns a function that removes it. */
+export function injectNodeBug(name: NodeBug): () => void {
+  return BUGS[name]()
+}

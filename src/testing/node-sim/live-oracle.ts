@@ -1,0 +1,89 @@
+/**
+ * Live query oracle: the contents of the live table at each `_seq`, derived from the nodes' writes, which are the same
+ * on all nodes (write-oracle.ts). The state between two changes of one entry is unknown, because a row may have changed
+ * twice.
+ */
+
+import { readBigEndian32 } from '../../lib/big-endian.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import type { Node } from '../../node/node.ts'
+import { readTombstone } from '../../sql/rows/changes.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { keySuffix, kindAt, kinds } from '../../sql/rows/storage-keys.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
+import type { Value } from '../../sql/types/value.ts'
+
+const NAME = 'live'
+/** The number of compared columns: those that the table always has. */
+const SHOWN = 3
+
+interface Written {
+  readonly key: ByteString
+  /** Its first columns and `_seq`; null: it was deleted. */
+  readonly row: readonly Value[] | null
+}
+
+interface TableHistory {
+  readonly floorSeq: number
+  /** By `_seq`. */
+  readonly written: Map<number, Written>
+}
+
+export class LiveOracle {
+  /** All tables that have had the name, in order, by id. */
+  readonly #tables = new Map<number, TableHistory>()
+  /** The last `_seq` at the end of each entry. */
+  readonly #ends = new Set<number>()
+  readonly counts = { liveWritten: 0, liveCompared: 0, liveChanges: 0, liveResumes: 0, liveTooOld: 0 }
+
+  /** Records the writes of a process. Call it before the process applies anything. */
+  follow({ storage, engine }: Node): void {
+    const { store } = storage
+    const { tables } = engine
+    const put = store.put.bind(store)
+    const endEntry = store.endEntry.bind(store)
+    const stored = new StoredRow()
+    store.put = (storageKey, value) => {
+      put(storageKey, value)
+      const table = tables.catalogue.table('default', NAME)
+      if (table === null || value === null || readBigEndian32(storageKey, 0) !== table.id) return
+      const kind = kindAt(storageKey)
+      if (kind !== kinds.row && kind !== kinds.deleted) return
+      const { written } = this.#table(table)
+      const key = keySuffix(storageKey)
+      if (kind === kinds.deleted) written.set(readTombstone(value).seq, { key, row: null })
+      else {
+        const row = stored.set(table, storageKey, value)
+        const columns = table.columns.slice(0, SHOWN).map(({ id }) => row.at(id))
+        written.set(row.seq, { key, row: [...columns, row.seq] })
+      }
+    }
+    store.endEntry = (index, term) => {
+      const table = tables.catalogue.table('default', NAME)
+      if (table !== null) this.#table(table)
+      this.#ends.add(tables.lastSeq)
+      endEntry(index, term)
+    }
+  }
+
+  /** The rows after the change `seq` (by default the final rows), or null if unknown. */
+  at(seq = Number.POSITIVE_INFINITY): readonly (readonly Value[])[] | null {
+    const table = [...this.#tables.values()].filter(({ floorSeq }) => floorSeq <= seq).at(-1)
+    // The states before and after a truncation share one `_seq`.
+    if (table === undefined || table.floorSeq === seq) return null
+    if (seq < Number.POSITIVE_INFINITY && !this.#ends.has(seq)) return null
+    const rows = new Map<ByteString, readonly Value[]>()
+    const until = [...table.written].filter(([at]) => at <= seq).sort(([a], [b]) => a - b)
+    for (const [, { key, row }] of until) {
+      if (row === null) rows.delete(key)
+      else rows.set(key, row)
+    }
+    return [...rows.values()]
+  }
+
+  #table({ id, floorSeq }: TableDefinition): TableHistory {
+    const known = this.#tables.get(id) ?? { floorSeq, written: new Map() }
+    this.#tables.set(id, known)
+    return known
+  }
+}

@@ -1,0 +1,105 @@
+/**
+ * Write oracle (C3): checks that every node writes the same rows for an entry, byte for byte, also when it replays the
+ * entry. The writes up to an entry therefore give the cluster's state at that entry.
+ */
+
+import { fromByteString } from '../../lib/bytes.ts'
+import { crc32 } from '../../lib/crc32.ts'
+import type { Node } from '../../node/node.ts'
+import type { Store } from '../../storage/lsm/types.ts'
+import { ExpectedState, type StoreChange } from './expected-state.ts'
+import { check } from './violation.ts'
+
+interface Written {
+  readonly crc: number
+  readonly by: string
+  /** Null: not kept. */
+  readonly changes: readonly StoreChange[] | null
+  /** The engine's revision after the entry. */
+  readonly revision: number
+  /** The entry's timestamp as wall time. */
+  readonly wallMs: number
+}
+
+export class WriteOracle {
+  readonly #entries = new Map<number, Written>()
+  readonly #isKept: boolean
+  readonly #initialState: ExpectedState
+  /** The highest revision that any node assigned. */
+  revision = 0
+
+  /** With `isKept`, all writes are retained on top of the cluster's initial state. */
+  constructor(isKept: boolean, beginning = new ExpectedState(0)) {
+    this.#isKept = isKept
+    this.#initialState = beginning
+  }
+
+  /** The state of every node that has applied `index`. */
+  at(index: number): ExpectedState {
+    const state = this.#initialState.copy(index)
+    for (let entry = this.#initialState.index + 1; entry <= index; entry++) {
+      const written = this.#entries.get(entry)
+      check(written?.changes != null, () => `Nobody applied entry ${entry}, or it was not kept`)
+      for (const change of written?.changes ?? []) state.change(change)
+      state.revision = written?.revision ?? 0
+    }
+    return state
+  }
+
+  /** The wall time of entry `index`, and the last entry in `first`..`end` before one with a later time. */
+  restorePointOf(
+    index: number,
+    first: number,
+    end: number,
+  ): { readonly wallMs: number; readonly last: number } {
+    const wallMs = this.#entries.get(index)?.wallMs ?? 0
+    let last = first - 1
+    while (last < end && (this.#entries.get(last + 1)?.wallMs ?? Infinity) <= wallMs) last++
+    return { wallMs, last }
+  }
+
+  /** Records the writes of a process. Call it before the process applies anything. */
+  follow({ storage, engine }: Node, name: string): void {
+    const store: Store = storage.store
+    const put = store.put.bind(store)
+    const dropRange = store.dropRange.bind(store)
+    const endEntry = store.endEntry.bind(store)
+    const install = store.install.bind(store)
+    let crc = 0
+    let changes: StoreChange[] = []
+    const begin = (): void => {
+      crc = 0
+      changes = []
+    }
+    store.put = (key, value) => {
+      crc = crc32(value ?? fromByteString('deleted'), crc32(fromByteString(key), crc))
+      if (this.#isKept) changes.push({ key, value: value === null ? null : Buffer.from(value) })
+      put(key, value)
+    }
+    store.dropRange = (from, to) => {
+      if (this.#isKept) changes.push({ dropped: { from, to } })
+      dropRange(from, to)
+    }
+    store.endEntry = (index, term) => {
+      const { revision, wallTime, stampMs } = engine
+      const wallMs = wallTime.toWall(stampMs)
+      this.#compare(index, { crc, by: name, changes: this.#isKept ? changes : null, revision, wallMs })
+      begin()
+      endEntry(index, term)
+    }
+    store.install = (manifest, done) => {
+      begin()
+      install(manifest, done)
+    }
+  }
+
+  #compare(index: number, written: Written): void {
+    const known = this.#entries.get(index) ?? written
+    check(
+      known.crc === written.crc,
+      () => `${known.by} and ${written.by} wrote different rows for entry ${index}`,
+    )
+    this.#entries.set(index, known)
+    this.revision = Math.max(this.revision, written.revision)
+  }
+}

@@ -1,0 +1,97 @@
+/**
+ * Compatibility fixtures: what released versions wrote and replied, stored in the repository as small gzipped JSON
+ * files. There is one of each kind per cluster version; backups and SQL write plans exist from version 6 on.
+ * `released-main.ts` generates them.
+ */
+import { existsSync } from 'node:fs'
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { dirname, join, relative } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { gunzipSync, gzipSync } from 'node:zlib'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
+import type { FixtureContents } from './contents.ts'
+import { RELEASED } from './released-build.ts'
+import type { RecordedSession } from './replies.ts'
+import type { RecordedSqlSession } from './write-plans.ts'
+
+/** The source directory, because data files are not copied to dist/. */
+const FOLDER = fileURLToPath(new URL('../../../src/testing/released', import.meta.url))
+
+/** The newest cluster version with fixtures: the released one, or this build's once they are generated. */
+export const LAST_STORED_LEVEL = existsSync(pathOf('replies', ENGINE_LEVEL))
+  ? ENGINE_LEVEL
+  : RELEASED.engineLevel
+
+interface Kinds {
+  readonly folder: {
+    /** The node's name, to which a data directory belongs permanently. */
+    readonly node: string
+    /** File contents in base64, keyed by relative path. */
+    readonly files: Readonly<Record<string, string>>
+    readonly contents: FixtureContents
+    /** Present from the cluster version that introduced SQL tables. */
+    readonly tables?: FixtureContents
+    /** Sorted sets, lists and streams, likewise. */
+    readonly orders?: FixtureContents
+    readonly leases?: FixtureContents
+  }
+  readonly replies: RecordedSession
+  readonly programs: RecordedSqlSession
+  /** A backup destination with one backup and the log after it. */
+  readonly backup: StoredBackups
+  /** The same, encrypted. */
+  readonly encrypted: StoredBackups
+}
+
+interface StoredBackups {
+  /** '' means no encryption. */
+  readonly key: string
+  readonly files: Readonly<Record<string, string>>
+  /** The contents at the end of the log. */
+  readonly contents: FixtureContents
+  /** Present from the cluster version that introduced SQL tables. */
+  readonly tables: FixtureContents
+  /** Sorted sets, lists and streams, likewise. */
+  readonly orders?: FixtureContents
+  readonly leases?: FixtureContents
+}
+
+/** A fixture, and the build that wrote it. */
+type Fixture<Kind extends keyof Kinds> = Kinds[Kind] & { readonly writtenBy: string }
+
+export async function readFixture<Kind extends keyof Kinds>(
+  kind: Kind,
+  level: number,
+): Promise<Fixture<Kind>> {
+  return JSON.parse(gunzipSync(await readFile(pathOf(kind, level))).toString())
+}
+
+export async function writeFixture<Kind extends keyof Kinds>(
+  kind: Kind,
+  level: number,
+  fixture: Fixture<Kind>,
+): Promise<void> {
+  await writeFile(pathOf(kind, level), gzipSync(JSON.stringify(fixture), { level: 9 }))
+}
+
+function pathOf(kind: keyof Kinds, level: number): string {
+  return join(FOLDER, `${kind}-level-${level}.json.gz`)
+}
+
+/** Reads the files of a data directory, except lock files, which belong to the process. */
+export async function pack(folder: string): Promise<Record<string, string>> {
+  const files: Record<string, string> = {}
+  for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
+    if (!entry.isFile() || entry.name.startsWith('LOCK')) continue
+    const path = join(entry.parentPath, entry.name)
+    files[relative(folder, path)] = (await readFile(path)).toString('base64')
+  }
+  return files
+}
+
+export async function unpack(files: Readonly<Record<string, string>>, to: string): Promise<void> {
+  for (const [path, bytes] of Object.entries(files)) {
+    await mkdir(dirname(join(to, path)), { recursive: true })
+    await writeFile(join(to, path), Buffer.from(bytes, 'base64'))
+  }
+}
