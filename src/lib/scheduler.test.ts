@@ -63,7 +63,7 @@ test('Q11: queries take 3 ms of an iteration while the event loop is idle, and 0
     const loop = new Loop()
     const scheduler = new Scheduler(loop)
     const tasks = Array.from({ length: 3 }, () => new Steps(loop, 20_000, 0.001))
-    for (const task of tasks) scheduler.wake(task)
+    for (const task of tasks) scheduler.wake(task, 'low')
     loop.run(otherMs)
     assert(tasks.every(({ left }) => left === 0))
     const longest = Math.max(...loop.iterations.slice(1))
@@ -126,14 +126,14 @@ test('an iteration ends even if the clock does not advance', () => {
   assert.equal(task.left, 0)
 })
 
-test('Q11: callbacks and tasks of both priorities share one budget, and none of them starves', () => {
+test('Q11: callbacks and tasks of different priorities share one budget, and none of them starves', () => {
   for (const otherMs of [0.01, 1]) {
     const loop = new Loop()
     const scheduler = new Scheduler(loop)
     const high = Array.from({ length: 4 }, () => new Steps(loop, 100_000, 0.001))
     const low = Array.from({ length: 4 }, () => new Steps(loop, 100_000, 0.001))
     for (const task of high) scheduler.wake(task, 'high')
-    for (const task of low) scheduler.wake(task)
+    for (const task of low) scheduler.wake(task, 'low')
     for (let i = 0; i < 100; i++) scheduler.enqueue(() => (loop.nowMs += 0.5))
     loop.run(otherMs, 40)
     assert(Math.max(...loop.iterations) < 3.3, `${Math.max(...loop.iterations)} ms`)
@@ -147,6 +147,8 @@ test('Q11: steps that overrun the budget do not starve the other priority', () =
   for (const [slow, other] of [
     ['high', 'low'],
     ['low', 'high'],
+    ['normal', 'low'],
+    ['low', 'normal'],
   ] as const) {
     const loop = new Loop()
     const scheduler = new Scheduler(loop)
@@ -156,6 +158,18 @@ test('Q11: steps that overrun the budget do not starve the other priority', () =
     loop.run(1, 10)
     assert.equal(task.left, 0)
   }
+})
+
+test('Q11: the progress of a scan does not depend on the number of queries, and all stay within the budget', () => {
+  const loop = new Loop()
+  const scheduler = new Scheduler(loop)
+  for (let i = 0; i < 1_000; i++) scheduler.wake(new Steps(loop, 1_000_000, 0.001), 'low')
+  scheduler.wake(new Steps(loop, 1_000_000, 0.001), 'high')
+  const scan = new Steps(loop, 4_000, 0.001)
+  scheduler.wake(scan)
+  loop.run(1, 10)
+  assert.equal(scan.left, 0)
+  assert(Math.max(...loop.iterations) < 3.4, `${Math.max(...loop.iterations)} ms`)
 })
 
 test('callbacks run in order, one per iteration', () => {

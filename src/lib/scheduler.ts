@@ -2,7 +2,7 @@
  * Cooperative scheduler for the long work of one node (Q11). All of that work shares one time budget per event-loop
  * iteration, so no amount or mix of it delays commands and heartbeats by much more than BUDGET_MS.
  *
- * An iteration runs one enqueued callback, then the high-priority tasks, then the low-priority tasks. Tasks of one
+ * An iteration runs one enqueued callback, then the tasks of each priority, the highest first. Tasks of one
  * priority run round-robin, and each priority gets at least MIN_SLICE_MS, so nothing starves. A step cannot be
  * interrupted: the budget holds only if tasks keep their steps short.
  *
@@ -14,13 +14,13 @@ import type { Slice } from './slice.ts'
 
 /** Leaves room for a garbage collection in the same iteration: together they stay below 5 ms. */
 const BUDGET_MS = 3
-/** This is also all that low-priority tasks get while the event loop has other work. */
+/** This is also all that the two lower priorities get, each, while the event loop has other work. */
 const MIN_SLICE_MS = 0.5
 /** The longest that one task runs while others of its priority wait. */
 const QUANTUM_MS = 1
 /** An event loop with no other work takes less than this between two iterations. */
 const IDLE_GAP_MS = 0.05
-/** How often goesOn() aims to read the clock. */
+/** How often shouldContinue() aims to read the clock. */
 const CHECK_INTERVAL_MS = 0.1
 /**
  * Steps between two clock reads. The stride starts small and is capped, because the next steps may cost a thousand
@@ -34,13 +34,15 @@ const STEP_BYTES = 32
 const MAX_STEPS = 50_000
 
 /**
- * high: work that has to keep up with the log, such as delivering changes. It would fall further behind the busier the
- * node is if it gave way to commands. low: work that only takes longer when it gives way, such as a query.
+ * - high: work that has to keep up with the log, such as delivering changes. If it gave way to commands, it would fall
+ *   further behind the busier the node is.
+ * - normal: scans that only take longer when they give way, such as a listing.
+ * - low: SQL queries. Users can start any number of them, so they must not share a round-robin with other work.
  */
-export type Priority = 'high' | 'low'
+export type Priority = 'high' | 'normal' | 'low'
 
 export interface TaskSlice extends Slice {
-  /** Like goesOn(), but reads the clock on every call. Use it between steps whose cost is unknown. */
+  /** Like shouldContinue(), but reads the clock on every call. Use it between steps whose cost is unknown. */
   hasTime(): boolean
 }
 
@@ -56,7 +58,7 @@ export class Scheduler {
   readonly #clock: SchedulerClock
   readonly #slice: TimedSlice
   /** Runnable tasks, in the order in which they will run. */
-  readonly #tasks: Record<Priority, Set<Task>> = { high: new Set(), low: new Set() }
+  readonly #tasks: Record<Priority, Set<Task>> = { high: new Set(), normal: new Set(), low: new Set() }
   readonly #callbacks: (() => void)[] = []
   #isScheduled = false
   #endedMs = Number.NEGATIVE_INFINITY
@@ -67,7 +69,7 @@ export class Scheduler {
   }
 
   /** Makes a task runnable, unless it already is. The task never runs within this call. */
-  wake(task: Task, priority: Priority = 'low'): void {
+  wake(task: Task, priority: Priority = 'normal'): void {
     this.#tasks[priority].add(task)
     this.#schedule()
   }
@@ -88,15 +90,17 @@ export class Scheduler {
   }
 
   readonly #iterate = (): void => {
-    const { high, low } = this.#tasks
+    const { high, normal, low } = this.#tasks
     const startMs = this.#clock.monotonicMs()
     const isIdle = startMs - this.#endedMs < IDLE_GAP_MS
     this.#callbacks.shift()?.()
-    this.#run(high, startMs + BUDGET_MS - MIN_SLICE_MS)
-    this.#run(low, isIdle ? startMs + BUDGET_MS : startMs)
+    const endMs = startMs + BUDGET_MS
+    this.#run(high, endMs - reservedMs(normal) - reservedMs(low))
+    this.#run(normal, isIdle ? endMs - reservedMs(low) : startMs)
+    this.#run(low, isIdle ? endMs : startMs)
     this.#endedMs = this.#clock.monotonicMs()
     this.#isScheduled = false
-    if (this.#callbacks.length + high.size + low.size > 0) this.#schedule()
+    if (this.#callbacks.length + high.size + normal.size + low.size > 0) this.#schedule()
   }
 
   /** Runs `tasks` round-robin until `untilMs`, but for MIN_SLICE_MS at least. */
@@ -117,7 +121,13 @@ export class Scheduler {
   }
 }
 
-/** A slice that ends at a deadline. Reading the clock costs more than a cheap step, so goesOn() does it rarely. */
+function reservedMs(tasks: ReadonlySet<Task>): number {
+  return tasks.size === 0 ? 0 : MIN_SLICE_MS
+}
+
+/**
+ * A slice that ends at a deadline. Reading the clock costs more than a cheap step, so shouldContinue() does it rarely.
+ */
 class TimedSlice implements TaskSlice {
   readonly #clock: SchedulerClock
   #endMs = 0

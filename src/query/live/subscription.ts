@@ -323,7 +323,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     const { table, shape } = reader.plan.form
     let lastSeq = 0
     reads.pinned(
-      { options: this.#localReadOptions, worked: () => {}, actor: reader.plan },
+      { options: this.#localReadOptions, worked: () => {}, actor: reader.plan, priority: 'normal' },
       table,
       (state, ready) => {
         memory.release()

@@ -103,7 +103,7 @@ export class TombstoneSkipper {
       return true
     }
     reads.pinned(
-      { options, worked: () => {}, actor: plan },
+      { options, worked: () => {}, actor: plan, priority: 'normal' },
       plan.form.table,
       (state, ready) => {
         memory.release()

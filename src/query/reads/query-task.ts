@@ -4,14 +4,17 @@
  */
 
 import type { Clock } from '../../lib/clock.ts'
-import type { Scheduler, Task } from '../../lib/scheduler.ts'
+import type { Priority, Scheduler, Task } from '../../lib/scheduler.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { StatementCall } from '../host.ts'
 
 /** The statement's session and deadline, and the callback that receives its execution time. */
-export type QueryCaller = Pick<StatementCall, 'options' | 'worked'>
+export interface QueryCaller extends Pick<StatementCall, 'options' | 'worked'> {
+  /** Default: low. */
+  readonly priority?: Priority
+}
 
 /** A part of a statement that runs in time slices. step() may throw; a returned error is GONE or CORRUPT. */
 export interface QueryExecution {
@@ -50,7 +53,7 @@ export class QueryTask implements Task {
     } catch (error) {
       return this.#done(error as Error)
     }
-    this.#scheduler.wake(this)
+    this.#ready()
   }
 
   step(slice: Slice): 'again' | 'waiting' | 'done' {
@@ -75,6 +78,6 @@ export class QueryTask implements Task {
 
   /** A block may finish loading after the statement has ended. */
   readonly #ready = (): void => {
-    if (this.#execution !== null) this.#scheduler.wake(this)
+    if (this.#execution !== null) this.#scheduler.wake(this, this.#caller.priority ?? 'low')
   }
 }
