@@ -122,9 +122,12 @@ export class ParquetExportJob implements LeaderJob {
     for (const { id, kind, options } of all) {
       if (kind !== 'user' || options.flushRows === 0 || tables.changesOf(id) === this.#waiting.get(id))
         continue
+      // Set before the read: if that fails, the next pass skips this table and reaches the others.
+      this.#waiting.set(id, tables.changesOf(id))
       const owners = yield* pass.read(new OwnerRecords(id).range('due'), 1)
-      if (owners.length > 0 || tables.parquet.directoryOf(id)?.changes === OUTDATED) ids.push(id)
-      else this.#waiting.set(id, tables.changesOf(id))
+      if (owners.length === 0 && tables.parquet.directoryOf(id)?.changes !== OUTDATED) continue
+      this.#waiting.delete(id)
+      ids.push(id)
     }
     return ids
   }

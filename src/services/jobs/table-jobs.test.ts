@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { costLimitReply } from '../../engine/state/abort.ts'
 import { must } from '../../lib/assert.ts'
+import { LeaderJobRunner } from '../../replica/leader/job-runner.ts'
 import { inputsOf } from '../../sql/expression/inputs.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
@@ -14,6 +15,7 @@ import { moment, SqlEngine } from '../../testing/engine/sql-engine.ts'
 import { checkTable } from '../../testing/engine/table-invariants.ts'
 import { runLeaderJobs } from '../../testing/leader-jobs.ts'
 import { leaderJobs } from './leader-jobs.ts'
+import { TombstoneGc } from './tombstone-gc.ts'
 
 const ROWS = 2_500
 const HOUR_MS = 60 * 60 * 1000
@@ -260,4 +262,17 @@ test('a row that no command can validate fails the change instead of being retri
     code === internalCommands.fillIndexes.code ? costLimitReply('cpu').toString('latin1') : write(code, args)
   assert.deepEqual(finishChanges(leader), ['failed'])
   assert.deepEqual(currentTable(leader, table).checks, [])
+})
+
+test('tombstone GC tries each table once a minute, even if none can be read', () => {
+  const sql = new SqlEngine()
+  for (const name of ['a', 'b']) sql.create(`CREATE TABLE ${name} (id BIGINT PRIMARY KEY)`)
+  const runner = new LeaderJobRunner({
+    leaderTimeMs: () => sql.nowMs,
+    readRange: (_range, _limit, done) => done(new Error('damaged'), []),
+    submit: () => assert.fail('nothing is due'),
+  })
+  runner.add(new TombstoneGc(sql.engine))
+  for (let nowMs = 0; nowMs < 90_000; nowMs += 100) runner.tick(nowMs)
+  assert.equal(runner.metrics[0]?.failures, 4)
 })

@@ -22,7 +22,7 @@ export class TombstoneGc implements LeaderJob {
   readonly intervalMs = 60_000
   readonly #tables: AppliedState['tables']
   /** The tables that this round has not reached. If one table fails, the next pass continues with these. */
-  #queue: TableDefinition[] = []
+  #queue: TableDefinition[] | null = null
   /** For each table id, the `_seq` up to which it has been scanned. */
   readonly #cursors = new Map<number, number>()
 
@@ -32,16 +32,17 @@ export class TombstoneGc implements LeaderJob {
 
   *run(pass: JobPass): JobSteps {
     const { catalogue } = this.#tables
-    if (this.#queue.length === 0) this.#queue = catalogue.tables.filter((table) => !isOwned(table))
+    this.#queue ??= catalogue.tables.filter((table) => !isOwned(table))
     for (const id of this.#cursors.keys()) if (catalogue.tableById(id) === null) this.#cursors.delete(id)
     for (let table = this.#queue.shift(); table !== undefined; table = this.#queue.shift()) {
       yield* this.#collect(pass, table)
       yield* pass.sleep(0)
     }
+    this.#queue = null
   }
 
   stop(): void {
-    this.#queue = []
+    this.#queue = null
     this.#cursors.clear()
   }
 
