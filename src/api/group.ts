@@ -40,16 +40,10 @@ export interface Group {
   /** Waits until `state` is as recent as a read with these options requires; a linearizable one uses ReadIndex (R3). */
   readBarrier(options: ExecuteOptions, done: (error: ErrorCode | null) => void): void
   /**
-   * Pins a read snapshot of the stored state after a read barrier. During `done`, `state` is at the same entry as the
-   * snapshot, which the caller must release. The call waits while one more snapshot could evict an older one, and fails
-   * with OVERLOADED at the deadline. `barrier` is a read to use in place of the default, for data that expires by rules
-   * of its own.
+   * Opens a read snapshot: pins the stored state after a read barrier. During `done`, `state` is at the same entry as
+   * the snapshot, which the caller must release. Snapshots retain memtables, and are evicted when they retain too much.
    */
-  snapshot(
-    options: ExecuteOptions,
-    done: (snapshot: PinnedState | ErrorCode) => void,
-    barrier?: Command,
-  ): void
+  snapshot(options: SnapshotOptions, done: (snapshot: PinnedState | ErrorCode) => void): void
   /** Reads up to `limit` rows of the applied state, with no barrier. Values may be cut to `valueBytes`. */
   readRange(range: RowBounds, limit: number, done: Callback<Row[]>, valueBytes?: number): void
   /** Writes everything applied so far to SSTables and retains them; null if the disk does not take them in time. */
@@ -60,6 +54,16 @@ export interface Group {
   /** Sets the ids of the tables whose changed rows the effects include. */
   wantRows(tables: ReadonlySet<number>): void
   addLeaderJob(job: LeaderJob): void
+}
+
+export interface SnapshotOptions extends ExecuteOptions {
+  /**
+   * For a running query: no other snapshot may cause this one to be evicted. It waits until there is memory for it, and
+   * fails with OVERLOADED at the deadline. Others never wait, because an idle cursor can hold memory for a minute.
+   */
+  readonly isProtected?: boolean
+  /** A read to use as the barrier, for data that expires by rules of its own. */
+  readonly barrier?: Command | undefined
 }
 
 /** The part of the replicated state that is kept in memory, as far as this node has applied the log. */

@@ -161,7 +161,8 @@ export class BackupSchedule {
       disk.space(dataFolder, (failure, here) => {
         const isSame =
           failure === null && here.totalBytes === there.totalBytes && here.freeBytes < 2 * reserveBytes
-        const what = `${destination} is on the disk of the data folder, which needs the last ${reserveBytes} bytes itself`
+        const need = `which needs the last ${reserveBytes} bytes itself`
+        const what = `${destination} is on the disk of the data folder, ${need}`
         done(isSame ? codedError('ENOSPC', what) : null)
       })
     })

@@ -35,7 +35,6 @@ import { limits } from '../protocol/limits.ts'
 import type { Member } from '../protocol/members.ts'
 import { ParquetExport } from '../query/parquet/parquet-export.ts'
 import { RaftGroup } from '../replica/raft-group.ts'
-import { randomKeyPosition } from '../services/random-key.ts'
 import type { Connection } from '../transport/network.ts'
 import { FrameType, type PeerInfo, type Transport } from '../transport/types.ts'
 import type { BootstrapResult } from './bootstrap/bootstrap.ts'
@@ -246,7 +245,7 @@ export class Node implements Executor {
   }
 
   randomKeyRange(database: number, fraction: number): RandomKeyRange {
-    return randomKeyPosition({ engine: this.engine, store: this.storage.store }, database, fraction)
+    return this.group.randomKeyPosition(database, fraction)
   }
 
   get oldestWatchRevision(): number {

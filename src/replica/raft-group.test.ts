@@ -19,23 +19,25 @@ test('R3: after a read barrier a follower has every acknowledged write; without 
   assert.equal(barrier(), 'NO_QUORUM')
 })
 
-test('a listing waits while its snapshot could evict another one, and is refused at its deadline', (t) => {
+test('a protected snapshot waits for room until its deadline; others never wait', (t) => {
   const cluster = new SmallCluster()
   const { follower } = cluster
   const { store } = must(follower.node, 'node').storage
   let roomAtMs = cluster.world.nowMs + 1_000
   t.mock.getter(store, 'hasPinRoom', () => cluster.world.nowMs >= roomAtMs)
-  const list = () =>
-    cluster.ask<string>(follower, (node, answer) =>
-      node.openListing({ ...node.group.ownReadOptions('linearizable'), database: 0 }, (listing, error) => {
-        listing?.release()
-        answer(error ?? 'opened')
+  const open = (isProtected: boolean) =>
+    cluster.ask<string>(follower, ({ group }, answer) =>
+      group.snapshot({ ...group.ownReadOptions('linearizable'), isProtected }, (snapshot) => {
+        if (typeof snapshot === 'string') return answer(snapshot)
+        snapshot.release()
+        answer('opened')
       }),
     )
-  assert.equal(list(), 'opened')
+  assert.equal(open(true), 'opened')
   assert.ok(cluster.world.nowMs >= roomAtMs)
   roomAtMs = Number.POSITIVE_INFINITY
-  assert.equal(list(), 'OVERLOADED')
+  assert.equal(open(true), 'OVERLOADED')
+  assert.equal(open(false), 'opened')
   assert.equal(store.status().pins, 0)
 })
 

@@ -12,6 +12,7 @@ import type {
   GroupMetrics,
   NodePosition,
   NodeStatus,
+  RandomKeyRange,
   Session,
 } from '../api/execute.ts'
 import { ROOT } from '../api/execute.ts'
@@ -23,6 +24,7 @@ import type {
   LeaderJob,
   OwnCommand,
   RowBounds,
+  SnapshotOptions,
 } from '../api/group.ts'
 import { stateCommand } from '../engine/kv/kv-command.ts'
 import type { Row } from '../engine/state/store.ts'
@@ -45,6 +47,7 @@ import { EffectsHub } from './effects-hub.ts'
 import { LeaderJobRunner } from './leader/job-runner.ts'
 import { AdminService } from './members/admin-service.ts'
 import { peerRefusal } from './members/admission.ts'
+import { randomKeyPosition } from './random-key.ts'
 import type { Replica } from './replica.ts'
 import type { GroupOptions, GroupStart } from './replica-options.ts'
 import { bootstrappingStatus, type NodeIdentity, nodeStatus, positionOf } from './status.ts'
@@ -140,11 +143,8 @@ export class RaftGroup implements Group {
     this.execute(stateCommand(0), options, ({ error }) => done(error))
   }
 
-  snapshot(
-    options: ExecuteOptions,
-    done: (snapshot: PinnedState | ErrorCode) => void,
-    barrier = stateCommand(0),
-  ): void {
+  snapshot(options: SnapshotOptions, done: (snapshot: PinnedState | ErrorCode) => void): void {
+    const { isProtected = false, barrier = stateCommand(0) } = options
     const { clock, store } = this.#options
     const pinWhenRoom = (): void => {
       const { applier, clients } = this.#started.replica
@@ -154,7 +154,7 @@ export class RaftGroup implements Group {
         deadlineMs,
         (inTime) => {
           if (!inTime) done('BEHIND')
-          else if (store.hasPinRoom) done(store.pin())
+          else if (!isProtected || store.hasPinRoom) done(store.pin(isProtected))
           else if (options.session.closed || clock.monotonicMs() >= options.deadlineMs) done('OVERLOADED')
           else clock.setTimer(PIN_ROOM_MS, () => (this.#isStopped ? done('SHUTTING_DOWN') : pinWhenRoom()))
         },
@@ -319,6 +319,10 @@ export class RaftGroup implements Group {
       nowMs,
       leaving,
     })
+  }
+
+  randomKeyPosition(database: number, fraction: number): RandomKeyRange {
+    return randomKeyPosition(this.#options, database, fraction)
   }
 
   position(): NodePosition {

@@ -186,25 +186,21 @@ export class SqlReads {
     const { caller, table, begin, done } = read
     const { clock, group } = this.#host
     const barrier = table?.kind === 'stream' ? settledCommand(table, caller.actor.owner) : undefined
-    group.snapshot(
-      caller.options,
-      (snapshot) => {
-        if (typeof snapshot === 'string')
-          return done({ kind: 'error', error: { kind: 'cluster', code: snapshot, detail: '' } })
-        if (table !== null && !isCurrent(table, group.state.tables.catalogue)) {
-          snapshot.release()
-          return done({ kind: 'again' })
-        }
-        const state = this.#hideExpired(snapshot, table, caller.options)
-        new QueryTask(this.#host.scheduler, clock, caller, (failure) => {
-          state.release()
-          if (failure === null) done({ kind: 'done' })
-          else if (errorCode(failure) === 'GONE' && !wasEvicted) this.#attempt(read, true)
-          else done({ kind: 'error', error: this.#errorOf(failure) })
-        }).start((ready) => begin(state, ready))
-      },
-      barrier,
-    )
+    group.snapshot({ ...caller.options, isProtected: true, barrier }, (snapshot) => {
+      if (typeof snapshot === 'string')
+        return done({ kind: 'error', error: { kind: 'cluster', code: snapshot, detail: '' } })
+      if (table !== null && !isCurrent(table, group.state.tables.catalogue)) {
+        snapshot.release()
+        return done({ kind: 'again' })
+      }
+      const state = this.#hideExpired(snapshot, table, caller.options)
+      new QueryTask(this.#host.scheduler, clock, caller, (failure) => {
+        state.release()
+        if (failure === null) done({ kind: 'done' })
+        else if (errorCode(failure) === 'GONE' && !wasEvicted) this.#attempt(read, true)
+        else done({ kind: 'error', error: this.#errorOf(failure) })
+      }).start((ready) => begin(state, ready))
+    })
   }
 
   /** Q15: rows of a STREAM table expire by the applied log time, as they do for all other commands. */

@@ -248,9 +248,9 @@ class LsmTree implements Store {
     return this.#statePins.hasRoom(this.#options.memtableBytes)
   }
 
-  pin(): PinnedState {
+  pin(isProtected = false): PinnedState {
     assert(!this.#inEntry, 'Cannot pin inside an entry')
-    return this.#statePins.pin(this.#index)
+    return this.#statePins.pin(this.#index, isProtected)
   }
 
   shouldSeal(logBytes: number, appliedMs = 0): boolean {

@@ -160,6 +160,18 @@ test('Q11: a long walk, up or down, sees every row and pushes no block out of th
   assert(store.status().cacheBytes > 0)
 })
 
+test('later pins are evicted before a protected one', () => {
+  const world = new World({ pinnedBytes: 3 * 1024 * 1024 })
+  const pins: PinnedState[] = []
+  for (let i = 0; i < 6; i++) {
+    world.put(`k${i}`, 'v'.repeat(900_000))
+    pins.push(world.fixture.store.pin(i === 0))
+    world.flush()
+  }
+  const isEvicted = pins.map((pin) => world.rowsOf(pin) === 'GONE')
+  assert.deepEqual([isEvicted[0], isEvicted[1], isEvicted[5]], [false, true, false])
+})
+
 test('there is room for a pin until it could end an older one', () => {
   const world = new World({ pinnedBytes: 3 * 1024 * 1024 })
   const { store } = world.fixture

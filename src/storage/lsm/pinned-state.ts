@@ -143,6 +143,7 @@ export class StatePins {
   readonly #findGaps: FindGaps
   /** Oldest first. */
   readonly #open = new Set<StatePin>()
+  readonly #protected = new WeakSet<StatePin>()
 
   constructor(state: LsmState, scheduler: Scheduler, memoryLimit: number, findGaps: FindGaps) {
     this.#state = state
@@ -177,19 +178,22 @@ export class StatePins {
     return this.#open.size === 0 || bytes <= this.#memoryLimit
   }
 
-  pin(index: number): StatePin {
+  pin(index: number, isProtected: boolean): StatePin {
     const pin = new StatePin(this.#state, index, this.#scheduler, this.#findGaps, (ended) =>
       this.#open.delete(ended),
     )
     this.#open.add(pin)
+    if (isProtected) this.#protected.add(pin)
     return pin
   }
 
-  /** Ends the oldest pins until what they hold is within the limit. */
+  /** Evicts pins until what they hold is within the limit: the oldest first, but protected ones last. */
   trim(): void {
-    for (const pin of this.#open) {
-      if (this.bytes <= this.#memoryLimit) return
-      pin.release()
+    for (const isProtected of [false, true]) {
+      for (const pin of this.#open) {
+        if (this.bytes <= this.#memoryLimit) return
+        if (this.#protected.has(pin) === isProtected) pin.release()
+      }
     }
   }
 

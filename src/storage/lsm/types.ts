@@ -188,8 +188,11 @@ export interface Store extends StateView {
    */
   seek(from: ByteString, to: ByteString, fraction: number): SamplePoint | null
 
-  /** Pins the state as of the last completed entry. Must not be called inside an entry. */
-  pin(): PinnedState
+  /**
+   * Pins the state as of the last completed entry. Must not be called inside an entry. When pins hold too much memory,
+   * a protected one is evicted only after all others.
+   */
+  pin(isProtected?: boolean): PinnedState
   /** False inside an entry. */
   readonly canPin: boolean
   /** If false, another pin may cause an older one to be evicted. */

@@ -83,7 +83,8 @@ export class GrowthDirectory {
     const needed = NAMES.length * (KEY_BYTES * (2 * keys - this.loaded) + NODE_BYTES)
     if (needed <= free) return null
     const [neededText, freeText] = [needed, free].map((bytes) => `${withSpaces(bytes / MB)} MB`)
-    return `${withSpaces(keys)} keys are refused: they may want ${neededText} in ${this.#folder}, and ${freeText} are free`
+    const reason = `they may want ${neededText} in ${this.#folder}, and ${freeText} are free`
+    return `${withSpaces(keys)} keys are refused: ${reason}`
   }
 
   /** Starts all nodes and waits until they are ready. Returns the same cluster until close(). */

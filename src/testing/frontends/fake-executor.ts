@@ -37,10 +37,10 @@ import type { LiveHub } from '../../query/live/live-hub.ts'
 import type { QueryService } from '../../query/query-service.ts'
 import { encodeWrite, reportingAccountChange } from '../../replica/authorization-stamps.ts'
 import { EffectsHub } from '../../replica/effects-hub.ts'
+import { randomKeyPosition } from '../../replica/random-key.ts'
 import type { AccountService } from '../../services/accounts/account-service.ts'
 import type { BlockedClients } from '../../services/blocking/blocked-clients.ts'
 import type { Listings } from '../../services/listings.ts'
-import { randomKeyPosition } from '../../services/random-key.ts'
 import type { WatchHub } from '../../services/watches/watch-hub.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
 import { quickPasswords } from '../sim/password-work.ts'
@@ -147,8 +147,8 @@ export class FakeExecutor implements Executor {
       },
       hasPendingWrite: () => false,
       readBarrier: (options, done) => this.execute(stateCommand(0), options, ({ error }) => done(error)),
-      snapshot: (options, done, barrier = stateCommand(0)) =>
-        this.execute(barrier, options, ({ error }) => done(error ?? store.pin())),
+      snapshot: (options, done) =>
+        this.execute(options.barrier ?? stateCommand(0), options, ({ error }) => done(error ?? store.pin())),
       readRange: ({ from, to }, limit, done) => done(null, store.range(from, to, limit)),
       checkpoint: (done) => done(null),
       listen: (listener) => this.listen(listener),

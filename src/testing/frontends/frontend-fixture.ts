@@ -161,7 +161,8 @@ export class RawClient {
   #seen(): string {
     const state = this.isClosed ? 'closed' : this.hasEnded ? 'half-closed' : 'open'
     const { length } = this.#received
-    return `the connection is ${state}, ${length} bytes were not taken: ${JSON.stringify(this.#received.slice(-SHOWN_BYTES))}`
+    const tail = JSON.stringify(this.#received.slice(-SHOWN_BYTES))
+    return `the connection is ${state}, ${length} bytes were not taken: ${tail}`
   }
 
   destroy(): void {
