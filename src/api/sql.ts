@@ -75,6 +75,10 @@ export type StatementError = (
   readonly effect?: RequestEffect
 }
 
+export function clusterError(code: ErrorCode, detail = ''): StatementError {
+  return { kind: 'cluster', code, detail }
+}
+
 /** What a failed request left behind. `partial`: some changes are committed, and the rest took no effect. */
 export type RequestEffect = 'none' | 'unknown' | 'applied' | 'partial'
 

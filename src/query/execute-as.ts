@@ -7,6 +7,7 @@
 import { type Accounts, nameProblem } from '../api/accounts.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
 import type { StatementError } from '../api/sql.ts'
+import { clusterError } from '../api/sql.ts'
 import { type Account, isAtLeast, ownerOf, type Role } from '../engine/accounts/account.ts'
 import type { AuditNote } from '../engine/accounts/audit.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
@@ -46,7 +47,7 @@ export function findImpersonatedUsers(
     const problem = nameProblem(name)
     if (problem !== null) return fail(name, problem)
     accounts.read(name, options, (account, error) => {
-      if (error !== null) return done(targets, { kind: 'cluster', code: error, detail: '' })
+      if (error !== null) return done(targets, clusterError(error))
       // The next user with this name will have a different set of rows.
       if (account !== null && account.droppedMs > 0) return fail(name, 'was dropped')
       const owner = account === null ? name : ownerOf(account)

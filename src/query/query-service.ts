@@ -5,6 +5,7 @@
 
 import type { ExecuteOptions } from '../api/execute.ts'
 import type { SqlExecutor, SqlRequest, SqlRunResult, StatementError } from '../api/sql.ts'
+import { clusterError } from '../api/sql.ts'
 import { SQL_LEVEL } from '../engine/level.ts'
 import { limits } from '../protocol/limits.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
@@ -34,7 +35,7 @@ export class QueryService implements SqlExecutor {
       if (group.state.engineLevel >= SQL_LEVEL) return this.#begin(request, options, done)
       // R7: this node may lag. After the barrier, the cluster version that all members support follows shortly.
       group.readBarrier(options, (error) => {
-        if (error !== null) return done(refused({ kind: 'cluster', code: error, detail: '' }))
+        if (error !== null) return done(refused(clusterError(error)))
         this.#whenSupported(clock.monotonicMs() + VERSION_WAIT_MS, () => this.#begin(request, options, done))
       })
     })
@@ -48,8 +49,7 @@ export class QueryService implements SqlExecutor {
 
   #begin(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback): void {
     const { clock, group } = this.#host
-    if (group.state.engineLevel < SQL_LEVEL)
-      return done(refused({ kind: 'cluster', code: 'UPGRADING', detail: '' }))
+    if (group.state.engineLevel < SQL_LEVEL) return done(refused(clusterError('UPGRADING')))
     const beganMs = clock.monotonicMs()
     let statements: readonly ParsedStatement[]
     try {

@@ -6,6 +6,7 @@
 
 import type { ExecuteOptions } from '../api/execute.ts'
 import type { RequestEffect, SqlRequest, SqlRunResult, StatementError, StatementResult } from '../api/sql.ts'
+import { clusterError } from '../api/sql.ts'
 import { encodeNote } from '../engine/accounts/audit.ts'
 import { assert } from '../lib/assert.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
@@ -381,5 +382,5 @@ function failed(failure: SqlFailure): StepOutcome {
 }
 
 function refusedWith(code: ErrorCode): StepOutcome & { readonly kind: 'error' } {
-  return { kind: 'error', error: { kind: 'cluster', code, detail: '' } }
+  return { kind: 'error', error: clusterError(code) }
 }

@@ -5,18 +5,45 @@ import type { StatementSyntax } from '../sql/parser/syntax.ts'
 import { accountRunners } from './accounts/users.ts'
 import type { QueryHost, RunStatement, RunTransaction } from './host.ts'
 import { liveRunners } from './live/statements.ts'
-import { storageRunners } from './parquet/statements/runners.ts'
+import { checkStorage } from './parquet/statements/check-storage.ts'
+import { flush, killJob } from './parquet/statements/flush.ts'
+import { alterStorage, createStorage, dropStorage } from './parquet/statements/storages.ts'
 import { explainRunner } from './reads/explain.ts'
 import { SqlReads } from './reads/reads.ts'
 import { selectPlans, selectRunner } from './reads/select.ts'
-import { bindRunners } from './schema/runner.ts'
-import { schemaRunners } from './schema/runners.ts'
+import { alterTable, createIndex, dropIndex } from './schema/alter-table.ts'
+import { alterNamespace, createNamespace, dropNamespace } from './schema/namespaces.ts'
+import { bindRunners, type SchemaRunner, type StatementKind } from './schema/runner.ts'
+import { set } from './schema/session-settings.ts'
+import { describe, show } from './schema/show.ts'
+import { subscribe } from './schema/subscribe.ts'
+import { createTable, dropTable, truncate } from './schema/tables.ts'
 import { SqlWrites } from './writes/writes.ts'
 
-type Kind = StatementSyntax['kind']
+const schemaRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
+  'create namespace': createNamespace,
+  'alter namespace': alterNamespace,
+  'drop namespace': dropNamespace,
+  'create table': createTable,
+  'drop table': dropTable,
+  'alter table': alterTable,
+  truncate,
+  'create index': createIndex,
+  'drop index': dropIndex,
+  describe,
+  show,
+  set,
+  subscribe,
+  'create storage': createStorage,
+  'alter storage': alterStorage,
+  'drop storage': dropStorage,
+  'check storage': checkStorage,
+  flush,
+  'kill job': killJob,
+}
 
 export interface Runners {
-  readonly statements: ReadonlyMap<Kind, RunStatement>
+  readonly statements: ReadonlyMap<StatementKind, RunStatement>
   readonly transaction: RunTransaction
 }
 
@@ -36,9 +63,8 @@ export function makeRunners(host: QueryHost): Runners {
       ['update', writes.run],
       ['delete', writes.run],
       ['explain', writes.explain(explainRunner(host, reads, selects))],
-      ...schemaRunners(host),
+      ...bindRunners(host, schemaRunners),
       ...accountRunners(host),
-      ...storageRunners(host),
       ...bindRunners(host, liveRunners),
     ]),
     transaction: writes.transaction,

@@ -7,6 +7,7 @@
 
 import type { ExecuteOptions } from '../api/execute.ts'
 import type { StatementError } from '../api/sql.ts'
+import { clusterError } from '../api/sql.ts'
 import { internalCommands } from '../engine/commands/command-table.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import { encodeKv, type KvIdempotency } from '../protocol/kv.ts'
@@ -43,7 +44,7 @@ export class StatementMarks {
 
   /** `done` gets null when the statement is to run now, or the reply in the `done` mark of an earlier attempt. */
   begin(done: (stored: StoredReply) => void): void {
-    const refuse = (code: ErrorCode, detail = ''): void => done({ kind: 'cluster', code, detail })
+    const refuse = (code: ErrorCode, detail = ''): void => done(clusterError(code, detail))
     const whenFailed = (failed: StoredReply): void => {
       if (failed === null) refuse('UNKNOWN_OUTCOME', BEGUN)
       else if (!Buffer.isBuffer(failed)) done(failed)

@@ -1,6 +1,7 @@
 /** CREATE, ALTER and DROP USER. They are authorized here, against the account as it is when it is changed. */
 
 import type { AccountDraft } from '../../api/accounts.ts'
+import { clusterError } from '../../api/sql.ts'
 import { type Account, isAtLeast, newAccount, type Role } from '../../engine/accounts/account.ts'
 import { ALL_PRIVILEGES } from '../../engine/accounts/acl/rules.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -114,7 +115,7 @@ function change(
     }
     const { code } = refusal
     if (code === 'ACCOUNT_CHANGED') done({ kind: 'again' })
-    else done({ kind: 'error', error: { kind: 'cluster', code, detail: '' } })
+    else done({ kind: 'error', error: clusterError(code) })
   })
 }
 

@@ -52,7 +52,7 @@ export function initialScanOf(
 }
 
 function byAccess(
-  { form, frame, places }: LivePlan,
+  { form, frame, keyspace }: LivePlan,
   { table, access }: TableSource,
   tableRows: number,
   lastRows: number | null,
@@ -84,7 +84,7 @@ function byAccess(
         frame.context.beginRow?.()
         return operators.add(stored.read(table, record))
       }
-      const source = scanByAccess({ table, places, access, tableRows, frame, memory, visit }, state, ready)
+      const source = scanByAccess({ table, keyspace, access, tableRows, frame, memory, visit }, state, ready)
       let isRead = false
       return {
         step: (slice) => {
@@ -124,7 +124,7 @@ function byChanges(
         }
         return rows.length < count
       }
-      const newest = new NewestRows(state, query.plan.places, ({ key, value }) => visit(key, value), ready)
+      const newest = new NewestRows(state, query.plan.keyspace, ({ key, value }) => visit(key, value), ready)
       let work: QueryExecution = newest
       return {
         step: (slice) => {

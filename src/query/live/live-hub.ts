@@ -108,7 +108,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   /** Adds a member, which must have caught up. It is notified of every later change. */
   join(plan: LivePlan, member: LiveMember): LiveQuery {
     const { table } = plan.form
-    const { prefix } = plan.places
+    const { prefix } = plan.keyspace
     let live = this.#tables.get(prefix)
     if (live?.definition !== table) {
       if (live !== undefined) this.#detach([[prefix, live]], this.#deliveredSeq)
@@ -125,7 +125,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   leave(query: LiveQuery, member: LiveMember): void {
     query.members.delete(member)
     if (query.members.size > 0) return
-    const { prefix } = query.plan.places
+    const { prefix } = query.plan.keyspace
     const live = this.#tables.get(prefix)
     // The query may belong to a LiveTable that was detached.
     if (live?.forget(query) !== true || !live.isEmpty) return

@@ -52,7 +52,7 @@ export interface LivePlan {
   readonly form: LiveTemplate
   /** The owner of the rows, in USER and STREAM tables. */
   readonly owner: string
-  readonly places: TableKeyspace
+  readonly keyspace: TableKeyspace
   readonly frame: EvalFrame
   /** Equal for queries that have the same results. */
   readonly identity: string
@@ -126,8 +126,8 @@ export class LivePlans {
     const own = form.isOfMoment ? `${++this.#lastPrivateId} ` : ''
     const identity = `${form.number} ${own}${writer.finish().toString('latin1')}`
     const { owner } = actor
-    const places = TableKeyspace.visibleTo(owner, form.table)
-    return { form, owner, places, frame: { values, context: moment }, identity }
+    const keyspace = TableKeyspace.visibleTo(owner, form.table)
+    return { form, owner, keyspace, frame: { values, context: moment }, identity }
   }
 
   #bind({ parsed: { statement }, catalogue, namespace }: PlannedCall, inputs: StatementInputs): LiveTemplate {

@@ -28,8 +28,8 @@ export class NewestRows implements QueryExecution {
   tombstones = 0
 
   /** `visit` gets the rows from newest to oldest, and returns false to stop. */
-  constructor(state: ReadableState, places: TableKeyspace, visit: VisitBorrowedRow, ready: () => void) {
-    this.#state = guardKeyspace(places, state)
+  constructor(state: ReadableState, keyspace: TableKeyspace, visit: VisitBorrowedRow, ready: () => void) {
+    this.#state = guardKeyspace(keyspace, state)
     this.#ready = ready
     this.#visit = (row) => {
       this.#isEnded = !visit(row)
@@ -38,10 +38,10 @@ export class NewestRows implements QueryExecution {
     const take: VisitBorrowedRow = ({ value }) => {
       const { isDeletion, key } = readChange(value)
       if (isDeletion) this.tombstones++
-      else this.#found.push(places.row(key))
+      else this.#found.push(keyspace.row(key))
       return true
     }
-    this.#changes = new RangeScan(this.#state, [{ ...places.changes(0), reverse: true }], take, ready)
+    this.#changes = new RangeScan(this.#state, [{ ...keyspace.changes(0), reverse: true }], take, ready)
   }
 
   step(slice: Slice): 'again' | 'waiting' | 'done' | Error {

@@ -109,7 +109,7 @@ export class TombstoneSkipper {
         memory.release()
         window = new RowWindow(afterSeq, upToSeq)
         this.#scanRows = 0
-        return new RangeScan(state, [{ ...plan.places.range(kinds.row), reverse: false }], visit, ready)
+        return new RangeScan(state, [{ ...plan.keyspace.range(kinds.row), reverse: false }], visit, ready)
       },
       ({ kind }) => {
         memory.release()

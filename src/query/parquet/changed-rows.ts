@@ -36,7 +36,7 @@ export interface ChangedRowsResult {
 export interface ChangedRowsOptions {
   readonly pin: PinnedState
   /** The keyspace of the table or owner. */
-  readonly places: TableKeyspace
+  readonly keyspace: TableKeyspace
   /** Rows are appended to it, and its existing contents count toward the limits. */
   readonly batch: RowBatch
   readonly afterSeq: number
@@ -46,7 +46,7 @@ export interface ChangedRowsOptions {
 }
 
 export function readChangedRows(options: ChangedRowsOptions, done: Callback<ChangedRowsResult>): void {
-  const { pin, places, batch, afterSeq, forgottenSeq, limits } = options
+  const { pin, keyspace, batch, afterSeq, forgottenSeq, limits } = options
   let seq = afterSeq
   const finish = (error: Error | null, isAll: boolean): void => done(error, { seq, isAll })
 
@@ -55,7 +55,7 @@ export function readChangedRows(options: ChangedRowsOptions, done: Callback<Chan
     const seqs: number[] = []
     let last = seq
     let skipped = 0
-    const { from, to } = places.changes(seq)
+    const { from, to } = keyspace.changes(seq)
     pin.scan(
       { from, to, reverse: false },
       ({ key, value }) => {
@@ -63,7 +63,7 @@ export function readChangedRows(options: ChangedRowsOptions, done: Callback<Chan
         const changeSeq = seqOfChange(key)
         last = changeSeq
         if (change.isDeletion && changeSeq <= forgottenSeq) return ++skipped < SKIPPED_MAX
-        keys.push(change.isDeletion ? places.deleted(change.key) : places.row(change.key))
+        keys.push(change.isDeletion ? keyspace.deleted(change.key) : keyspace.row(change.key))
         seqs.push(changeSeq)
         return keys.length < BATCH_SIZE
       },

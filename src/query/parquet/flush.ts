@@ -164,8 +164,8 @@ export class SharedFlush {
     const { pin, table, archive } = snapshot
     const { seq: afterSeq, forgottenSeq } = this.#rewrite ?? { seq: archive.seq, forgottenSeq: 0 }
     const batch = new RowBatch()
-    const places = TableKeyspace.of(table, '')
-    const options = { pin, places, batch, afterSeq, forgottenSeq, limits: fileLimits }
+    const keyspace = TableKeyspace.of(table, '')
+    const options = { pin, keyspace, batch, afterSeq, forgottenSeq, limits: fileLimits }
     readChangedRows(options, (error, rows) => {
       pin.release()
       // The pin may have been evicted because writes needed its memory.

@@ -27,7 +27,7 @@ interface IndexRead {
   readonly state: ReadableState
   readonly ready: () => void
   readonly table: TableDefinition
-  readonly places: TableKeyspace
+  readonly keyspace: TableKeyspace
   readonly index: IndexDefinition
   /** Ranges of the index. */
   readonly ranges: readonly ScanRange[]
@@ -38,9 +38,9 @@ interface IndexRead {
 }
 
 /** Returns a function that extracts the primary key from an index entry. */
-function indexedKey({ table, places, index }: IndexRead): (row: Row) => ByteString {
+function indexedKey({ table, keyspace, index }: IndexRead): (row: Row) => ByteString {
   const types = index.columns.map((column) => columnOf(table, column).type)
-  const start = places.index(index.id).length
+  const start = keyspace.index(index.id).length
   // In a unique index, an entry without NULL columns stores the primary key as its value.
   return ({ key, value }) =>
     value.length > 0 ? toByteString(value) : key.slice(decodeIndexColumns(types, key, start).end)
@@ -63,7 +63,7 @@ export class OrderedIndexScan implements QueryExecution {
       read.state,
       read.ranges,
       (row) => {
-        const key = read.places.row(keyOf(row))
+        const key = read.keyspace.row(keyOf(row))
         if (key >= read.lowest) this.#keys.push(key)
         return true
       },
@@ -120,7 +120,7 @@ export class SortedKeyIndexScan implements QueryExecution {
       read.ranges,
       (row) => {
         if (++this.#count > maxKeys) return false
-        const key = read.places.row(keyOf(row))
+        const key = read.keyspace.row(keyOf(row))
         if (key < read.lowest) return true
         read.memory.take(KEY_BYTES + key.length, 'An index scan')
         this.#keys.add(key)

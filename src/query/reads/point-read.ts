@@ -33,13 +33,13 @@ export function pointReadArgs(
   const estimate = isOwned(table) ? 0 : Math.min(access.rows, tableRows, spanOf(source, frame))
   if (!isKeyLookup && estimate > ROWS_MAX) return null
   const ranges = keyRanges(table, access, frame)
-  const places = TableKeyspace.visibleTo(owner, table)
+  const keyspace = TableKeyspace.visibleTo(owner, table)
   if (isKeyLookup)
-    return ranges.length > ROWS_MAX ? null : keysToRead(ranges.map(({ from }) => places.row(from)))
+    return ranges.length > ROWS_MAX ? null : keysToRead(ranges.map(({ from }) => keyspace.row(from)))
   const [range] = ranges
   if (range === undefined) return keysToRead([])
   if (ranges.length > 1) return null
-  const { from, to } = places.range(kinds.row, range.from, range.to)
+  const { from, to } = keyspace.range(kinds.row, range.from, range.to)
   return rangeToRead(from, to, ROWS_MAX)
 }
 

@@ -5,6 +5,7 @@
 
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { StatementError } from '../../api/sql.ts'
+import { clusterError } from '../../api/sql.ts'
 import { settledCommand } from '../../engine/tables/changed-since.ts'
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -123,9 +124,7 @@ export class SqlReads {
 
   /** Read barrier: waits until this node's applied state is as fresh as `options` require. */
   confirm(options: ExecuteOptions, done: (error: StatementError | null) => void): void {
-    this.#host.group.readBarrier(options, (error) =>
-      done(error === null ? null : { kind: 'cluster', code: error, detail: '' }),
-    )
+    this.#host.group.readBarrier(options, (error) => done(error === null ? null : clusterError(error)))
   }
 
   /** Visits the matching rows of a table, all from one snapshot. */
@@ -161,8 +160,8 @@ export class SqlReads {
           hasBeginning,
         }
         const access = chooseAccessPath(table, request)
-        const places = TableKeyspace.visibleTo(call.actor.owner, table)
-        const read = { table, places, access, from, tableRows, frame, memory, visit: visitRecord }
+        const keyspace = TableKeyspace.visibleTo(call.actor.owner, table)
+        const read = { table, keyspace, access, from, tableRows, frame, memory, visit: visitRecord }
         return metered(scanByAccess(read, pinned, ready), frame.context)
       },
       (outcome) => {
@@ -176,10 +175,10 @@ export class SqlReads {
     if (error instanceof SqlFailure) return { kind: 'sql', failure: error }
     const code = errorCode(error)
     if (code === 'GONE') return { kind: 'sql', failure: new SqlFailure('STATE_GONE') }
-    if (code === 'CLOSED') return { kind: 'cluster', code: 'SHUTTING_DOWN', detail: '' }
-    if (code === 'CORRUPT') return { kind: 'cluster', code, detail: '' }
+    if (code === 'CLOSED') return clusterError('SHUTTING_DOWN')
+    if (code === 'CORRUPT') return clusterError(code)
     this.#host.onBug(error)
-    return { kind: 'cluster', code: 'INTERNAL', detail: '' }
+    return clusterError('INTERNAL')
   }
 
   #attempt(read: PinnedRead, wasEvicted: boolean): void {
@@ -187,8 +186,7 @@ export class SqlReads {
     const { clock, group } = this.#host
     const barrier = table?.kind === 'stream' ? settledCommand(table, caller.actor.owner) : undefined
     group.snapshot({ ...caller.options, isProtected: true, barrier }, (snapshot) => {
-      if (typeof snapshot === 'string')
-        return done({ kind: 'error', error: { kind: 'cluster', code: snapshot, detail: '' } })
+      if (typeof snapshot === 'string') return done({ kind: 'error', error: clusterError(snapshot) })
       if (table !== null && !isCurrent(table, group.state.tables.catalogue)) {
         snapshot.release()
         return done({ kind: 'again' })

@@ -107,8 +107,8 @@ export class SelectRun {
   overTable(source: TableSource, tableRows: number, state: PinnedState, ready: () => void): QueryExecution {
     const { table, access, isDeleted } = source
     const rows = this.#begin('by access')
-    const places = TableKeyspace.visibleTo(this.call.actor.owner, table)
-    const read = { table, places, access, tableRows, frame: this.frame, memory: this.#memory }
+    const keyspace = TableKeyspace.visibleTo(this.call.actor.owner, table)
+    const read = { table, keyspace, access, tableRows, frame: this.frame, memory: this.#memory }
     if (isDeleted) {
       const row = new DeletedRow()
       const visit: VisitBorrowedRow = ({ key, value }) => {

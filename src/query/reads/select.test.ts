@@ -139,7 +139,7 @@ test('LIKE with a fixed beginning reads a range of the key or of an index, and n
   }
 })
 
-const places: Readonly<Record<string, string>> = {
+const keyspace: Readonly<Record<string, string>> = {
   'SELECT id,\n  1 / (id - 3) FROM sales': '/',
   "SELECT CASE WHEN id < 0 THEN 1 / 0 ELSE kind::INT END FROM sales WHERE kind = 'gone' OR id = 1": '::',
   'SELECT SUM(10 / (amount - 10)) FROM sales': '/',
@@ -147,7 +147,7 @@ const places: Readonly<Record<string, string>> = {
   "SELECT id FROM sales WHERE id > 0 AND kind = UPPER('a') AND LN(id - 2) > 0": 'LN',
 }
 
-for (const [text, failing] of Object.entries(places)) {
+for (const [text, failing] of Object.entries(keyspace)) {
   test(`the place of what fails while rows are read: ${text}`, async () => {
     const { error } = await node.answer(text)
     assert(error?.kind === 'sql')

@@ -14,7 +14,7 @@ import type { QueryExecution } from './query-task.ts'
 import { RangeScan } from './range-scan.ts'
 
 export interface AccessRead extends Pick<TableSource, 'table' | 'access'> {
-  readonly places: TableKeyspace
+  readonly keyspace: TableKeyspace
   /** If given, rows with lower primary keys are skipped. The scan must then be ascending. */
   readonly from?: ByteString
   readonly tableRows: number
@@ -25,32 +25,32 @@ export interface AccessRead extends Pick<TableSource, 'table' | 'access'> {
 
 /** Scans the tombstones of deleted rows. */
 export function scanDeleted(
-  { table, places, access, frame, visit }: AccessRead,
+  { table, keyspace, access, frame, visit }: AccessRead,
   state: PinnedState,
   ready: () => void,
 ): QueryExecution {
   const ranges = keyRanges(table, access, frame)
-  return new RangeScan(state, storageRanges(places, kinds.deleted, ranges, access.isReverse), visit, ready)
+  return new RangeScan(state, storageRanges(keyspace, kinds.deleted, ranges, access.isReverse), visit, ready)
 }
 
 export function scanByAccess(read: AccessRead, pinned: PinnedState, ready: () => void): QueryExecution {
-  const { table, places, access, frame, memory, visit } = read
-  const state = guardKeyspace(places, pinned)
+  const { table, keyspace, access, frame, memory, visit } = read
+  const state = guardKeyspace(keyspace, pinned)
   const { index, isReverse } = access
   const ranges = keyRanges(table, access, frame)
-  const lowest = places.row(read.from ?? '')
+  const lowest = keyspace.row(read.from ?? '')
   if (isPointLookup(table, access)) {
-    const keys = ranges.map(({ from }) => places.row(from)).filter((key) => key >= lowest)
+    const keys = ranges.map(({ from }) => keyspace.row(from)).filter((key) => key >= lowest)
     return lookUp({ state, ready }, isReverse ? keys.reverse() : keys, visit)
   }
   if (index === null) {
-    const left = rangesFrom(lowest, storageRanges(places, kinds.row, ranges, isReverse))
+    const left = rangesFrom(lowest, storageRanges(keyspace, kinds.row, ranges, isReverse))
     return new RangeScan(state, left, visit, ready)
   }
-  const indexRanges = indexed(places, index.id, ranges, isReverse)
-  const indexRead = { state, ready, table, places, index, ranges: indexRanges, lowest, memory, visit }
+  const indexRanges = indexed(keyspace, index.id, ranges, isReverse)
+  const indexRead = { state, ready, table, keyspace, index, ranges: indexRanges, lowest, memory, visit }
   if (access.isOrdered) return new OrderedIndexScan(indexRead)
-  const all = rangesFrom(lowest, [{ ...places.range(kinds.row), reverse: false }])
+  const all = rangesFrom(lowest, [{ ...keyspace.range(kinds.row), reverse: false }])
   return new SortedKeyIndexScan(
     indexRead,
     read.tableRows / LOOKUP_COST,
@@ -66,23 +66,23 @@ function rangesFrom(lowest: ByteString, ranges: readonly ScanRange[]): readonly 
 }
 
 function storageRanges(
-  places: TableKeyspace,
+  keyspace: TableKeyspace,
   kind: (typeof kinds)['row' | 'deleted'],
   ranges: readonly AccessRange[],
   reverse: boolean,
 ): readonly ScanRange[] {
-  const all = ranges.map(({ from, to }) => ({ ...places.range(kind, from, to), reverse }))
+  const all = ranges.map(({ from, to }) => ({ ...keyspace.range(kind, from, to), reverse }))
   return reverse ? all.reverse() : all
 }
 
 function indexed(
-  places: TableKeyspace,
+  keyspace: TableKeyspace,
   index: number,
   ranges: readonly AccessRange[],
   reverse: boolean,
 ): readonly ScanRange[] {
-  const prefix = places.index(index)
-  const end = places.index(index + 1)
+  const prefix = keyspace.index(index)
+  const end = keyspace.index(index + 1)
   const all = ranges.map(({ from, to }) => ({
     from: prefix + from,
     to: to === null ? end : prefix + to,

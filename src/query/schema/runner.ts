@@ -2,6 +2,7 @@
 
 import type { ExecuteResult } from '../../api/execute.ts'
 import type { StatementError, StatementResult } from '../../api/sql.ts'
+import { clusterError } from '../../api/sql.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
@@ -126,7 +127,7 @@ export function confirmSchema(
 ): void {
   const planned = select(catalogue)
   host.group.readBarrier(options, (code) => {
-    if (code !== null) return done({ kind: 'error', error: { kind: 'cluster', code, detail: '' } })
+    if (code !== null) return done({ kind: 'error', error: clusterError(code) })
     done(select(host.group.state.tables.catalogue) === planned ? outcome : { kind: 'again' })
   })
 }
@@ -180,7 +181,7 @@ export function stillValidating(
 }
 
 export function unknownOutcome(detail: string): FailedOutcome {
-  return { kind: 'error', error: { kind: 'cluster', code: 'UNKNOWN_OUTCOME', detail } }
+  return { kind: 'error', error: clusterError('UNKNOWN_OUTCOME', detail) }
 }
 
 /** The outcome of a statement that returns a message and no rows. */
@@ -190,7 +191,7 @@ export function messageResult(message: string): StatementOutcome {
 
 /** The error that the cluster or the command returned, or null. */
 export function errorOf({ reply, error }: ExecuteResult): StatementError | null {
-  if (error !== null) return { kind: 'cluster', code: error, detail: '' }
+  if (error !== null) return clusterError(error)
   if (!isErrorReply(reply)) return null
   const text = reply.toString('utf8', 1, reply.length - 2)
   const refusal = { kind: 'cluster', code: errorCodeOf(text) ?? 'INTERNAL', detail: text } as const

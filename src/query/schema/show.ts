@@ -1,5 +1,6 @@
 /** DESCRIBE and SHOW. */
 
+import { clusterError } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
@@ -131,7 +132,7 @@ export function answerAfterBarrier(
   make: () => StatementOutcome,
 ): void {
   host.group.readBarrier(call.options, (code) => {
-    if (code !== null) return done({ kind: 'error', error: { kind: 'cluster', code, detail: '' } })
+    if (code !== null) return done({ kind: 'error', error: clusterError(code) })
     let outcome: StatementOutcome
     try {
       outcome = make()
@@ -139,7 +140,7 @@ export function answerAfterBarrier(
       if (failure instanceof SqlFailure) outcome = { kind: 'error', error: { kind: 'sql', failure } }
       else {
         host.onBug(failure as Error)
-        outcome = { kind: 'error', error: { kind: 'cluster', code: 'INTERNAL', detail: '' } }
+        outcome = { kind: 'error', error: clusterError('INTERNAL') }
       }
     }
     done(outcome)

@@ -1,5 +1,6 @@
 /** CREATE, DROP and TRUNCATE TABLE. */
 
+import { clusterError } from '../../api/sql.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { ACCOUNTS_LEVEL, ATOMIC_SCHEMA_LEVEL } from '../../engine/level.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -40,7 +41,7 @@ export const createTable: SchemaRunner<'create table'> = (host, call, statement,
   const kind = newTableKind(statement, call.actor, namespaceName)
   // R7: members of the previous cluster version do not support these kinds of tables.
   if (kind !== 'shared' && host.group.state.engineLevel < ACCOUNTS_LEVEL)
-    return done({ kind: 'error', error: { kind: 'cluster', code: 'UPGRADING', detail: '' } })
+    return done({ kind: 'error', error: clusterError('UPGRADING') })
   const after = newTable(statement, kind, namespace, ddlContext(host, call, false), known?.id ?? 0)
   checkStorage(host, after, at)
   if (known !== null) {

@@ -25,22 +25,22 @@ export class ChangesSinceSearch implements QueryExecution {
   constructor(
     pinned: PinnedState,
     table: TableDefinition,
-    places: TableKeyspace,
+    keyspace: TableKeyspace,
     seq: number,
     matches: (row: StoredRow) => boolean,
     context: StatementContext,
     ready: () => void,
   ) {
     const liveKeys: ByteString[] = []
-    const state = guardKeyspace(places, pinned)
-    const changes = { ...places.changes(seq), reverse: false }
+    const state = guardKeyspace(keyspace, pinned)
+    const changes = { ...keyspace.changes(seq), reverse: false }
     this.#changes = new RangeScan(
       state,
       [changes],
       ({ value }) => {
         const { isDeletion, key } = readChange(value)
         this.changed.push(key)
-        if (!isDeletion) liveKeys.push(places.row(key))
+        if (!isDeletion) liveKeys.push(keyspace.row(key))
         if (this.changed.length <= limits.sqlFollowedChanges) return true
         throw new SqlFailure('SEARCH_OVERTAKEN', [table.name])
       },

@@ -99,7 +99,7 @@ export class TargetKeySearch implements InputFinder {
       return done({ kind: 'found', inputs: { rows: [], keys: [...this.#keys].sort(), found: this.#found } })
     }
     if (++this.#rounds > ROUNDS) return done(failed(new SqlFailure('SEARCH_OVERTAKEN', [table.name])))
-    const places = TableKeyspace.visibleTo(this.#call.actor.owner, table)
+    const keyspace = TableKeyspace.visibleTo(this.#call.actor.owner, table)
     const { context } = this.#frame
     let state = this.#found
     let rows: ChangesSinceSearch | null = null
@@ -109,7 +109,7 @@ export class TargetKeySearch implements InputFinder {
       (pinned, ready) => {
         state = { seq: tables.lastSeq, changes: tables.changesOf(table.id) }
         const matches = (row: StoredRow): boolean => this.#matches(row, this.#frame) === true
-        rows = new ChangesSinceSearch(pinned, table, places, this.#found.seq, matches, context, ready)
+        rows = new ChangesSinceSearch(pinned, table, keyspace, this.#found.seq, matches, context, ready)
         return metered(rows, context)
       },
       (outcome) => {

@@ -6,6 +6,7 @@
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { Group } from '../../api/group.ts'
 import type { StatementError } from '../../api/sql.ts'
+import { clusterError } from '../../api/sql.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { RESERVED_IDS } from '../../engine/write-plans/reserve-ids.ts'
 import { SeededRandom } from '../../lib/random.ts'
@@ -27,7 +28,7 @@ export class NodeIds {
     if (this.#end - this.#next >= RESERVED_IDS / 2) return done(null)
     const command = { spec: writePlanCommands.reserveIds, database: 0, args: [] }
     this.#group.execute(command, options, ({ reply, error }) => {
-      if (error !== null) return done({ kind: 'cluster', code: error, detail: '' })
+      if (error !== null) return done(clusterError(error))
       const [first, entropy] = reply.toString('latin1').split('\r\n:').slice(1).map(Number.parseFloat) as [
         number,
         number,

@@ -24,7 +24,7 @@ export class Returning implements QueryExecution {
     readonly count: number
   }
   readonly #table: TableDefinition
-  readonly #places: TableKeyspace
+  readonly #keyspace: TableKeyspace
   readonly #evaluates: readonly Evaluate[]
   readonly #frame: EvalFrame
   readonly #rows: readonly ReturnedRow[]
@@ -41,7 +41,7 @@ export class Returning implements QueryExecution {
     const columns = returning.map(({ shown }) => shown)
     this.result = { columns, sink: call.rows(columns), count: rows.length }
     this.#table = table
-    this.#places = TableKeyspace.visibleTo(call.actor.owner, table)
+    this.#keyspace = TableKeyspace.visibleTo(call.actor.owner, table)
     this.#evaluates = returning.map(({ expression }) => compileOutput(expression))
     this.#frame = frame
     this.#row = new StoredRow(frame.context.meter)
@@ -54,7 +54,7 @@ export class Returning implements QueryExecution {
       const next = this.#rows[this.#at++]
       if (next === undefined) return 'done'
       this.#frame.context.beginRow?.()
-      this.#row.set(this.#table, this.#places.row(next.key), next.bytes)
+      this.#row.set(this.#table, this.#keyspace.row(next.key), next.bytes)
       this.#evaluates.forEach((evaluate, i) => {
         this.#cells[i] = evaluate(this.#row, this.#frame)
       })

@@ -72,6 +72,6 @@ function* storedRows(
   frame: EvalFrame,
 ): Iterable<Tuple> {
   const row = new StoredRow(frame.context.meter)
-  const places = TableKeyspace.visibleTo(owner, table)
-  for (const { key, bytes } of rows) yield row.set(table, places.row(key), bytes)
+  const keyspace = TableKeyspace.visibleTo(owner, table)
+  for (const { key, bytes } of rows) yield row.set(table, keyspace.row(key), bytes)
 }

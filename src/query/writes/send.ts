@@ -1,6 +1,7 @@
 /** Sends write plans through the log and decodes the replica's reply. */
 
 import type { StatementError } from '../../api/sql.ts'
+import { clusterError } from '../../api/sql.ts'
 import { onceCommand } from '../../engine/kv/once-command.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import type { Returned } from '../../engine/write-plans/returned-rows.ts'
@@ -95,7 +96,7 @@ export function sendWritePlans(
     ({ error, reply }) => {
       if (reply.equals(NOT_KEPT)) return done({ kind: 'error', error: REPLY_LOST, statement: 0 })
       if (error !== null) {
-        return done({ kind: 'error', error: { kind: 'cluster', code: error, detail: '' }, statement: 0 })
+        return done({ kind: 'error', error: clusterError(error), statement: 0 })
       }
       const returned = wantsRows ? group.returnedRows.take(rowsFor) : null
       if (once === null) return done(outcomeOf(reply, returned))

@@ -150,10 +150,10 @@ function scanOf(table: TableDefinition, work: TableWork): Scan {
       index === null ? kindAt(place) === kinds.row : indexAt(place) === index
     return { work, range: tableRange(table.id), includes, nameOf: stripTablePrefix }
   }
-  const places = TableKeyspace.of(table, '')
+  const keyspace = TableKeyspace.of(table, '')
   const includes = (): boolean => true
-  if (index === null) return { work, range: places.range(kinds.row), includes, nameOf: keySuffix }
-  const range = { from: places.index(index), to: places.index(index + 1) }
+  if (index === null) return { work, range: keyspace.range(kinds.row), includes, nameOf: keySuffix }
+  const range = { from: keyspace.index(index), to: keyspace.index(index + 1) }
   return { work, range, includes, nameOf: (place) => place.slice(range.from.length) }
 }
 

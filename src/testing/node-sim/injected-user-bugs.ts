@@ -68,7 +68,7 @@ export const userBugs = {
       'join',
       (join) =>
         function (this: LiveHub, plan, member) {
-          if (plan.owner !== '') listening.set(this, plan.places.prefix)
+          if (plan.owner !== '') listening.set(this, plan.keyspace.prefix)
           return join.call(this, plan, member)
         },
     )

@@ -79,9 +79,9 @@ export class OwnerReader {
     const readOne = (owner: PendingOwner): void => {
       const rewriting = this.#rewriteOf(owner, snapshot)
       const { seq: afterSeq, forgottenSeq } = rewriting ?? { seq: owner.folder?.seq ?? 0, forgottenSeq: 0 }
-      const places = TableKeyspace.of(snapshot.table, owner.name)
+      const keyspace = TableKeyspace.of(snapshot.table, owner.name)
       const { mark, count } = batch
-      const options = { pin, places, batch, afterSeq, forgottenSeq, limits: this.#limits }
+      const options = { pin, keyspace, batch, afterSeq, forgottenSeq, limits: this.#limits }
       readChangedRows(options, (error, { seq, isAll }) => {
         if (error !== null) return done(error, { owners: [], size: 0 })
         found.push({
