@@ -1,6 +1,6 @@
 /**
- * The rules of the house that the compiler and the linter do not hold: layers, purity, size, comments, nothing unused,
- * nothing undocumented. A failure lists every place that breaks the rule.
+ * Structural checks that the compiler and the linter cannot make: layers, purity, file sizes, comments, unused files
+ * and documentation. A failure lists every violation.
  */
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync } from 'node:fs'
@@ -50,8 +50,8 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
   testing: [...CORE, ...NODE, 'frontends', 'client', 'console'],
 }
 /**
- * Types may cross here: transport/network.ts and storage/disk.ts share the shape of a callback; console/wire.ts says
- * what the routes of the console answer.
+ * Imports of types that may cross layers: transport/network.ts uses the callback type of storage/disk.ts, and
+ * console/wire.ts describes the responses of the console's routes.
  */
 const TYPES_BESIDE: Readonly<Record<string, readonly string[]>> = {
   transport: ['storage'],
@@ -68,8 +68,8 @@ function layerOf(path: string): string {
   return path.split('/')[1] ?? ''
 }
 
-/** Programs of testing/ (simulation, benchmarks) compose what they like, as the server does. */
-function isProgram(path: string): boolean {
+/** The entry points of testing/, such as simulations and benchmarks, may import any layer. */
+function isEntryPoint(path: string): boolean {
   return path.startsWith('src/testing/') && path.endsWith('-main.ts')
 }
 
@@ -78,8 +78,8 @@ function none(findings: readonly string[]): void {
   assert.ok(findings.length === 0, `${findings.length} found:\n  ${findings.join('\n  ')}`)
 }
 
-/** Places where the pattern stands in the code of a file, comments and strings left out. */
-function places(file: SourceFile, pattern: RegExp): string[] {
+/** The matches of a pattern in a file's code, without its comments and strings. */
+function matches(file: SourceFile, pattern: RegExp): string[] {
   return codeOnly(file.text)
     .split('\n')
     .flatMap((line, index) => {
@@ -108,7 +108,7 @@ describe('layers', () => {
             .filter((entry) => {
               const target = layerOf(entry.path)
               const beside = entry.typeOnly && (file.isTest || (TYPES_BESIDE[layer] ?? []).includes(target))
-              return !allowed.includes(target) && !beside && !isProgram(file.path)
+              return !allowed.includes(target) && !beside && !isEntryPoint(file.path)
             })
             .map((entry) => `${file.path} imports ${entry.path}`)
         }),
@@ -126,7 +126,7 @@ describe('layers', () => {
           ...localImports(file)
             .filter(({ path }) => layerOf(path) === 'replica' && !entrances.includes(path))
             .map(({ path }) => `${file.path} imports ${path}`),
-          ...places(file, /\bgroup\.replica\b/),
+          ...matches(file, /\bgroup\.replica\b/),
         ]),
     )
   })
@@ -135,7 +135,7 @@ describe('layers', () => {
     none(
       program
         .filter(({ path }) => !['node', 'testing'].includes(layerOf(path)))
-        .flatMap((file) => places(file, /\bDEFAULT_GROUP\b|\.group\(\d/)),
+        .flatMap((file) => matches(file, /\bDEFAULT_GROUP\b|\.group\(\d/)),
     )
   })
 
@@ -168,7 +168,7 @@ describe('layers', () => {
     none(
       program
         .filter((file) => WITHOUT_PROMISES.includes(layerOf(file.path)))
-        .flatMap((file) => places(file, impure)),
+        .flatMap((file) => matches(file, impure)),
     )
   })
 
@@ -183,18 +183,18 @@ describe('layers', () => {
     )
   })
 
-  test('the core, storage, transport and cluster use callbacks, not promises', () => {
+  test('the layers below the frontends use callbacks, not promises', () => {
     const promise = /(?<![.\w])(Promise|async|await)\b/
     none(
       program
         .filter((file) => WITHOUT_PROMISES.includes(layerOf(file.path)))
-        .flatMap((file) => places(file, promise)),
+        .flatMap((file) => matches(file, promise)),
     )
   })
 })
 
 describe('files', () => {
-  test('every file opens with a comment that says what it owns', () => {
+  test('every file opens with a comment that says what it is', () => {
     none(sources.filter((file) => !file.text.startsWith('/**')).map((file) => file.path))
   })
 
@@ -215,7 +215,7 @@ describe('files', () => {
   })
 
   test('nothing is left to do, and nothing is switched off', () => {
-    // Put together, so that this file does not find itself.
+    // The words are split so that this file does not match itself.
     const marks = ['TO' + 'DO', 'FIX' + 'ME', 'XX' + 'X', 'HA' + 'CK'].join('|')
     const words = new RegExp(`\\b(${marks})\\b|@ts-${'(ignore|expect-error|nocheck)'}`)
     none(
@@ -227,11 +227,11 @@ describe('files', () => {
     )
   })
 
-  test('only programs for people use the console', () => {
+  test('only the command line and entry points use the console', () => {
     none(
       program
         .filter((file) => layerOf(file.path) !== 'cli' && !file.path.endsWith('-main.ts'))
-        .flatMap((file) => places(file, /\bconsole\.\w+/)),
+        .flatMap((file) => matches(file, /\bconsole\.\w+/)),
     )
   })
 
@@ -253,7 +253,7 @@ describe('files', () => {
   })
 
   test('classes inherit from nothing but Error', () => {
-    none(program.flatMap((file) => places(file, /\bclass \w+(<[^>]+>)? extends (?!Error\b)\w+/)))
+    none(program.flatMap((file) => matches(file, /\bclass \w+(<[^>]+>)? extends (?!Error\b)\w+/)))
   })
 })
 
@@ -372,7 +372,7 @@ describe('docs/SPEC.md', () => {
     )
   })
 
-  /** Files below src/, as a page names them. */
+  /** The source files that a page names. */
   function namedSources(text: string): string[] {
     return [...text.matchAll(/`([\w/.-]+\.ts)`/g)].map((match) => `src/${match[1]}`)
   }
@@ -412,7 +412,7 @@ describe('package', () => {
   })
 })
 
-/** A text that stands alone on its line cannot be broken by the formatter. */
+/** A string that is alone on its line is exempt, because the formatter cannot break it. */
 function isTooLong(line: string): boolean {
   return [...line].length > LINE_COLUMNS && !/^\s*(\w+: |\? |: )?(['"`]).*\2,?$/.test(line)
 }
@@ -432,7 +432,7 @@ function fitsNode20(entry: Record<string, unknown>): boolean {
   return !/^\s*>=\s*2[1-9]/.test(wanted)
 }
 
-/** Anchors that GitHub makes of the headings. */
+/** The anchors that GitHub generates for the headings. */
 function anchorsOf(markdown: string): string[] {
   return [...markdown.matchAll(/^#+ (.+)$/gm)].map((match) =>
     (match[1] ?? '')

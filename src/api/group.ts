@@ -133,7 +133,10 @@ export interface JobPass {
   read(range: RowBounds, limit: number, valueBytes?: number): JobSteps<Row[]>
   /** Proposes a command and waits for its reply. */
   submit(command: OwnCommand): JobSteps<Buffer>
-  /** Proposes a command without waiting. The next pass starts only when all commands have been answered. */
+  /**
+   * Proposes a command without waiting. Without `onReply`, an error reply fails the pass. The next pass starts only
+   * when all commands have been answered.
+   */
   propose(command: OwnCommand, onReply?: (reply: Buffer) => void): void
   /**
    * Waits for the first later tick at which `ms` have passed and at most `maxPending` commands (default: none) are

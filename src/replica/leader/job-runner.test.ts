@@ -73,6 +73,19 @@ test('a failed read or command ends the pass, is counted, and is retried after a
   assert.deepEqual(runner.metrics, [{ name: 'job', rowsRead: 2, commands: 2, failures: 2 }])
 })
 
+test('an error reply that the job does not read counts as a failure', () => {
+  const { group, runner } = start(function* (pass) {
+    for (;;) {
+      pass.propose(COMMAND)
+      yield* pass.sleep(0)
+    }
+  })
+  runner.tick(0)
+  group.pending.shift()?.({ reply: Buffer.from('-ERR no\r\n'), error: null })
+  runner.tick(10)
+  assert.deepEqual(runner.metrics, [{ name: 'job', rowsRead: 0, commands: 1, failures: 1 }])
+})
+
 test('a pass does not outlive leadership, and the next one waits for its commands', () => {
   const seen: string[] = []
   const { group, runner } = start(function* (pass) {

@@ -5,6 +5,7 @@
 import type { JobMetrics } from '../../api/execute.ts'
 import type { Group, JobPass, JobSteps, LeaderJob, OwnCommand, RowBounds } from '../../api/group.ts'
 import type { Row } from '../../engine/state/store.ts'
+import { isErrorReply } from '../../protocol/reply.ts'
 
 /** The pause after a pass that failed. */
 const RETRY_MS = 200
@@ -99,7 +100,7 @@ class RunningJob implements JobPass {
     this.#pending++
     this.#group.submit(command, ({ error, reply }) => {
       this.#pending--
-      if (error !== null) this.#fail(steps)
+      if (error !== null || (onReply === undefined && isErrorReply(reply))) this.#fail(steps)
       else if (steps === this.#steps) onReply?.(reply)
     })
   }
