@@ -20,7 +20,7 @@ test('COMMAND tells the facts of each command as redis-server does', async (t) =
   if (path === null && process.env.CI === undefined) return t.skip('redis-server is not installed')
   const redis = await startRedisServer(path ?? '')
   const fixture = await openFixture()
-  const ours = await RespTestClient.connect(fixture.doors.redisPort)
+  const ours = await RespTestClient.connect(fixture.frontends.redisPort)
   try {
     for (const client of [ours, redis.client]) await client.command('HELLO', '3')
     const names = parse(await ours.command('COMMAND', 'LIST')) as string[]

@@ -11,7 +11,7 @@ let fixture: FrontendFixture
 let url: string
 before(async () => {
   fixture = await openFixture()
-  url = `http://127.0.0.1:${fixture.doors.httpPort}`
+  url = `http://127.0.0.1:${fixture.frontends.httpPort}`
   await sql('CREATE TABLE t (id BIGINT AUTO_INCREMENT PRIMARY KEY, n INT)')
 })
 after(() => fixture.close())

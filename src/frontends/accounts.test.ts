@@ -57,13 +57,8 @@ describe('accounts', () => {
 
   async function clientOf(user: string, at = fixture): Promise<RawClient> {
     const client = await at.client()
-    await replies(client, [`AUTH ${user} pw`], '+OK\r\n')
+    await client.exchange([`AUTH ${user} pw`], '+OK\r\n')
     return client
-  }
-
-  async function replies(client: RawClient, lines: readonly string[], expected: string): Promise<void> {
-    client.send(lines.map((line) => `${line}\r\n`).join(''))
-    assert.equal(await client.take(expected.length), expected)
   }
 
   async function status(
@@ -76,7 +71,7 @@ describe('accounts', () => {
     }: { method?: string; body?: string | null; type?: string } = {},
   ): Promise<number> {
     const headers = { authorization: BASIC(user), ...(body === null ? {} : { 'content-type': type }) }
-    const url = `http://127.0.0.1:${fixture.doors.httpPort}${path}`
+    const url = `http://127.0.0.1:${fixture.frontends.httpPort}${path}`
     const response = await fetch(url, { method, body, headers })
     await response.body?.cancel()
     return response.status
@@ -146,13 +141,13 @@ describe('accounts', () => {
       const client = await own.client()
       client.send('AUTH nobody pw\n')
       await client.takeUntil('\n')
-      const verbs = {
+      const commands = {
         json: ['SET k v', 'GET k', 'DELETE k', 'STATUS', 'NODES', 'SHUTDOWN'],
         plain: ['SET k v', 'GET k', 'DEL k', 'DELETE k', 'STATS', 'SYNC'],
       }[inline]
-      for (const verb of verbs) {
-        client.send(`${verb}\n`)
-        assert.match(await client.takeUntil('\n'), /permission/, verb)
+      for (const command of commands) {
+        client.send(`${command}\n`)
+        assert.match(await client.takeUntil('\n'), /permission/, command)
       }
       await own.close()
     }
@@ -183,8 +178,7 @@ describe('accounts', () => {
 
   test('a transaction is judged as it is queued', async () => {
     const client = await clientOf('ann')
-    await replies(
-      client,
+    await client.exchange(
       ['MULTI', 'SET ann:1 x', 'SET bob:1 x', 'EXEC', 'GET ann:2', 'ACL WHOAMI'],
       '+OK\r\n+QUEUED\r\n-NOPERM No permissions to access a key\r\n' +
         '-EXECABORT Transaction discarded because of previous errors.\r\n$-1\r\n$3\r\nann\r\n',
@@ -194,11 +188,11 @@ describe('accounts', () => {
   test('other rights count for the next command, and end subscriptions that they do not allow', async () => {
     await set('eve', '~* &* +@all')
     const [client, listener] = [await clientOf('eve'), await clientOf('eve')]
-    await replies(client, ['SET e 1'], '+OK\r\n')
+    await client.exchange(['SET e 1'], '+OK\r\n')
     listener.send('SUBSCRIBE news\r\n')
     await listener.takeUntil(':1\r\n')
     await set('eve', '%R~* resetchannels +@all')
-    await replies(client, ['SET e 2', 'GET e'], '-NOPERM No permissions to access a key\r\n$1\r\n1\r\n')
+    await client.exchange(['SET e 2', 'GET e'], '-NOPERM No permissions to access a key\r\n$1\r\n1\r\n')
     await listener.rest()
   })
 
@@ -220,7 +214,7 @@ describe('accounts', () => {
     executor.isHolding = false
     executor.release()
     const denied = "-NOPERM User sue has no permissions to run the 'subscribe' command\r\n"
-    assert.equal(await listener.take(denied.length), denied)
+    await listener.expect(denied)
     await own.close()
   })
 
@@ -228,27 +222,26 @@ describe('accounts', () => {
     await set('pat', '~* &* +@all')
     const first = await clientOf('pat')
     await change('pat', (account) => ({ account, addedPasswords: [Buffer.from('new')] }))
-    await replies(first, ['PING'], '+PONG\r\n')
+    await first.exchange(['PING'], '+PONG\r\n')
     await change('pat', (account) => ({ account, removedPasswords: [Buffer.from('pw')] }))
     await first.rest()
     await set('pat', '~* &* +@all')
     const [second, other] = [await clientOf('pat'), await clientOf('pat')]
-    await replies(other, ['AUTH secret'], '+OK\r\n')
+    await other.exchange(['AUTH secret'], '+OK\r\n')
     await change('pat', (account) => ({ account: { ...account, droppedMs: 1 } }))
     await second.rest()
-    await replies(other, ['PING'], '+PONG\r\n')
+    await other.exchange(['PING'], '+PONG\r\n')
   })
 
   test('what was sent behind AUTH waits for it; a wrong password leaves everything as it was', async () => {
     const client = await fixture.client()
     const denied = '-WRONGPASS invalid username-password pair or user is disabled.\r\n'
-    await replies(client, ['AUTH ann no', 'PING'], `${denied}-NOAUTH Authentication required.\r\n`)
-    await replies(
-      client,
+    await client.exchange(['AUTH ann no', 'PING'], `${denied}-NOAUTH Authentication required.\r\n`)
+    await client.exchange(
       ['AUTH ann pw', 'ACL WHOAMI', 'AUTH ann no', 'ACL WHOAMI'],
       `+OK\r\n$3\r\nann\r\n${denied}$3\r\nann\r\n`,
     )
-    await replies(client, ['AUTH unknown pw'], denied)
+    await client.exchange(['AUTH unknown pw'], denied)
     client.send('HELLO 3 AUTH ann pw SETNAME x\r\nCLIENT GETNAME\r\n')
     assert.match(await client.takeUntil('$1\r\nx\r\n'), /^%7/)
   })
@@ -258,7 +251,7 @@ describe('accounts', () => {
     const guess = (user: string): Promise<string> =>
       new Promise((resolve) => {
         const done = (who: Identity | string): void => resolve(typeof who === 'string' ? who : 'in')
-        logIn(fixture.doors.frontend, '192.0.2.9:1', user, Buffer.from('pw'), 'linearizable', done)
+        logIn(fixture.frontends.frontend, '192.0.2.9:1', user, Buffer.from('pw'), 'linearizable', done)
       })
     const names = Array.from({ length: 30 }, (_none, i) => `guess${i}`)
     const answers = await Promise.all(['first', ...names, 'last'].map(guess))
@@ -270,7 +263,7 @@ describe('accounts', () => {
     await set('lou', '', own)
     const client = await own.client()
     const wrong = '-WRONGPASS invalid username-password pair or user is disabled.\r\n'
-    for (let i = 0; i < FAILURES_MAX; i++) await replies(client, ['AUTH lou no'], wrong)
+    for (let i = 0; i < FAILURES_MAX; i++) await client.exchange(['AUTH lou no'], wrong)
     client.send('AUTH lou pw\r\n')
     assert.match(await client.takeUntil('\r\n'), /^-WRONGPASS this user is locked/)
     own.executor.accounts.logIn = (_name, _password, _options, done) =>
@@ -283,12 +276,12 @@ describe('accounts', () => {
   test('what one account gives is seen by others only where they might give it', async () => {
     await set('mo', '~mo:* resetchannels -@all +@all')
     const [monitor, root, ann] = [await clientOf('mo'), await fixture.client(), await clientOf('ann')]
-    await replies(root, ['AUTH secret', 'CONFIG SET slowlog-log-slower-than 0'], '+OK\r\n+OK\r\n')
-    await replies(monitor, ['MONITOR'], '+OK\r\n')
-    await replies(ann, ['SET ann:1 secret', 'PING'], '+OK\r\n+PONG\r\n')
+    await root.exchange(['AUTH secret', 'CONFIG SET slowlog-log-slower-than 0'], '+OK\r\n+OK\r\n')
+    await monitor.exchange(['MONITOR'], '+OK\r\n')
+    await ann.exchange(['SET ann:1 secret', 'PING'], '+OK\r\n+PONG\r\n')
     ann.command('EVAL', "redis.call('set', 'ann:2', 'hidden')", '0')
     assert.equal(await ann.take(5), '$-1\r\n')
-    await replies(root, ['SET mo:1 shown'], '+OK\r\n')
+    await root.exchange(['SET mo:1 shown'], '+OK\r\n')
     const seen = await monitor.takeUntil('"shown"\r\n')
     assert.match(seen, /"ping"/)
     assert.doesNotMatch(seen, /secret|hidden/)
@@ -302,19 +295,19 @@ describe('accounts', () => {
   test('a watch that CLIENT PAUSE holds is judged when it begins', async () => {
     await set('ray', '~r:* resetchannels +@all')
     const root = await fixture.client()
-    await replies(root, ['AUTH secret', 'CLIENT PAUSE 60000 ALL'], '+OK\r\n+OK\r\n')
+    await root.exchange(['AUTH secret', 'CLIENT PAUSE 60000 ALL'], '+OK\r\n+OK\r\n')
     const watching = status('/v1/watch?prefix=r:', 'ray')
-    await eventually(() => fixture.doors.frontend.gate.pause.waitingCount > 0)
+    await eventually(() => fixture.frontends.frontend.gate.pause.waitingCount > 0)
     await set('ray', '')
-    await replies(root, ['CLIENT UNPAUSE'], '+OK\r\n')
+    await root.exchange(['CLIENT UNPAUSE'], '+OK\r\n')
     assert.equal(await watching, 403)
   })
 
   test('so is what it wrote, and a command of Redis over HTTP', async () => {
     await set('kim', '~* &* +@all')
     const root = await fixture.client()
-    await replies(root, ['AUTH secret', 'CLIENT PAUSE 60000 ALL'], '+OK\r\n+OK\r\n')
-    const { pause } = fixture.doors.frontend.gate
+    await root.exchange(['AUTH secret', 'CLIENT PAUSE 60000 ALL'], '+OK\r\n+OK\r\n')
+    const { pause } = fixture.frontends.frontend.gate
     const waiting = [
       status('/v1/kv/late', 'kim', { method: 'PUT', body: 'v' }),
       status('/v1/command', 'kim', { method: 'POST', body: '["SET", "late", "v"]' }),
@@ -322,7 +315,7 @@ describe('accounts', () => {
     ]
     await eventually(() => pause.waitingCount === waiting.length)
     await set('kim', '~kim:* resetchannels +@all -@dangerous')
-    await replies(root, ['CLIENT UNPAUSE', 'EXISTS late'], '+OK\r\n:0\r\n')
+    await root.exchange(['CLIENT UNPAUSE', 'EXISTS late'], '+OK\r\n:0\r\n')
     assert.deepEqual(await Promise.all(waiting), [403, 403, 403])
   })
 
@@ -330,7 +323,7 @@ describe('accounts', () => {
     for (const name of ['tom', 'tim']) await set(name, '~t:* resetchannels +@all')
     for (const key of ['t:1', 't:2', 't:3'])
       await status(`/v1/kv/${key}`, 'tom', { method: 'PUT', body: 'v' })
-    const url = `http://127.0.0.1:${fixture.doors.httpPort}/v1/kv`
+    const url = `http://127.0.0.1:${fixture.frontends.httpPort}/v1/kv`
     const page = await fetch(`${url}?prefix=t:&limit=1`, { headers: { authorization: BASIC('tom') } })
     const { next_cursor: cursor } = (await page.json()) as { next_cursor: string }
     assert.equal(await status(`/v1/kv?cursor=${cursor}&limit=1`, 'tim'), 410)
@@ -345,7 +338,7 @@ describe('accounts', () => {
   })
 
   test('logs in over HTTP, and its tokens end with the password that they stand for', async () => {
-    const base = `http://127.0.0.1:${fixture.doors.httpPort}`
+    const base = `http://127.0.0.1:${fixture.frontends.httpPort}`
     const post = (path: string, body: unknown, headers: Record<string, string> = {}): Promise<Response> =>
       fetch(`${base}${path}`, {
         method: 'POST',
@@ -373,7 +366,7 @@ describe('accounts', () => {
     await set('joe', '')
     assert.equal(await read(access), 403)
     const root = await fixture.client()
-    await replies(root, ['AUTH secret', 'KVORUM TOKENS ROTATE'], '+OK\r\n+OK\r\n')
+    await root.exchange(['AUTH secret', 'KVORUM TOKENS ROTATE'], '+OK\r\n+OK\r\n')
     assert.equal(await read(access), 401)
     const again = (await (await logIn('pw')).json()) as { access_token: string }
     assert.equal(await read(again.access_token), 403)
@@ -391,7 +384,7 @@ describe('accounts', () => {
       account: { ...account, role: 'dba' },
       addedPasswords: [Buffer.from('pw')],
     }))
-    const { executor, doors: frontends } = fixture
+    const { executor, frontends } = fixture
     const recorded: string[] = []
     executor.isRecording = true
     for (const [user, password] of [
@@ -414,7 +407,7 @@ describe('accounts', () => {
 
   test('without a password of root whoever says who he is is that, or nobody', async () => {
     const open = await openFixture()
-    const url = `http://127.0.0.1:${open.doors.httpPort}/v1/kv/k`
+    const url = `http://127.0.0.1:${open.frontends.httpPort}/v1/kv/k`
     const read = async (authorization?: string): Promise<number> => {
       const response = await fetch(url, authorization === undefined ? {} : { headers: { authorization } })
       await response.body?.cancel()

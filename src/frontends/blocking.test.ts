@@ -1,22 +1,11 @@
 /** Tests of blocking commands such as BLPOP: Redis 7.4 replies, wake-up order and disconnected clients. */
 import assert from 'node:assert/strict'
-import { after, before, beforeEach, describe, test } from 'node:test'
-import {
-  eventually,
-  type FrontendFixture,
-  openFixture,
-  type RawClient,
-} from '../testing/frontends/frontend-fixture.ts'
+import { after, beforeEach, describe, test } from 'node:test'
+import { eventually, openFixture, type RawClient } from '../testing/frontends/frontend-fixture.ts'
 
-let fixture: FrontendFixture
-let client: RawClient
-let other: RawClient
-
-before(async () => {
-  fixture = await openFixture()
-  client = await fixture.client()
-  other = await fixture.client()
-})
+const fixture = await openFixture()
+const client = await fixture.client()
+const other = await fixture.client()
 after(() => fixture.close())
 beforeEach(() => ask(other, 'FLUSHALL', '+OK\r\n'))
 
@@ -105,7 +94,7 @@ test('a key of another type is an error when it is met, not while something else
   await untilWaiting()
   await ask(other, 'SET k x', '+OK\r\n')
   await ask(other, 'RPUSH k2 y', ':1\r\n')
-  assert.equal(await client.take(wrong.length), wrong)
+  await client.expect(wrong)
   // The command sees the client's own earlier writes, even unanswered ones.
   client.send('SET p x\r\nBLPOP p 0\r\n')
   assert.equal(await client.take(5 + wrong.length), `+OK\r\n${wrong}`)
@@ -177,7 +166,7 @@ test('CLIENT LIST, INFO and UNBLOCK know who waits', async () => {
     other.send('INFO clients\r\n')
     assert.match(await other.takeUntil('\r\n\r\n'), /\nblocked_clients:1\r/)
     await ask(other, `CLIENT UNBLOCK ${id} ${how}`, ':1\r\n')
-    assert.equal(await client.take(reply.length), reply)
+    await client.expect(reply)
   }
   await ask(other, `CLIENT UNBLOCK ${id}`, ':0\r\n')
 })
@@ -237,7 +226,7 @@ test('C16: what was taken for somebody who is gone is where it was, and expires 
     await eventually(() => executor.held > 0)
     gone.destroy()
     await eventually(() =>
-      [...fixture.doors.frontend.clients.resp.values()].some(({ hasHalfClosed }) => hasHalfClosed),
+      [...fixture.frontends.frontend.clients.resp.values()].some(({ hasHalfClosed }) => hasHalfClosed),
     )
     executor.isHolding = false
     executor.release()
@@ -334,7 +323,7 @@ test('when the doors close, who waits is cut off without a word', async () => {
   const waiting = await own.client()
   waiting.send('BLPOP k 0\r\n')
   await eventually(() => own.executor.waiting.count > 0)
-  const closed = new Promise<void>((resolve) => own.doors.close(resolve))
+  const closed = new Promise<void>((resolve) => own.frontends.close(resolve))
   assert.equal(await waiting.rest(), '')
   waiting.destroy()
   await closed

@@ -1,19 +1,15 @@
 /** Tests with unmodified Redis clients: handshake, commands, pipelines, transactions, scans, reconnection. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { after, before, describe, test } from 'node:test'
-import { type FrontendFixture, openFixture } from '../testing/frontends/frontend-fixture.ts'
+import { after, describe, test } from 'node:test'
+import { openFixture } from '../testing/frontends/frontend-fixture.ts'
 
 /** The clients' default timeouts of 5 and 10 s are too short for a busy machine. */
 const connectTimeout = 120_000
 const commandOptions = { timeout: 120_000 }
 
-let fixture: FrontendFixture
-let locked: FrontendFixture
-before(async () => {
-  fixture = await openFixture()
-  locked = await openFixture({ password: 'secret' })
-})
+const fixture = await openFixture()
+const locked = await openFixture({ password: 'secret' })
 after(async () => {
   await fixture.close()
   await locked.close()
@@ -32,7 +28,7 @@ for (const [module, protocol] of [
     test('connects, names itself, chooses a database, reads and writes', async () => {
       const { Redis } = await import(module)
       const redis = new Redis({
-        port: fixture.doors.redisPort,
+        port: fixture.frontends.redisPort,
         connectionName: module,
         db: 2,
         connectTimeout,
@@ -52,7 +48,7 @@ for (const [module, protocol] of [
 
     test('pipelines, transactions with WATCH, binary values, scan streams', async () => {
       const { Redis } = await import(module)
-      const redis = new Redis({ port: fixture.doors.redisPort, connectTimeout, retryStrategy: null })
+      const redis = new Redis({ port: fixture.frontends.redisPort, connectTimeout, retryStrategy: null })
       const pipeline = redis.pipeline()
       for (let i = 0; i < 100; i++) pipeline.set(`scan:${i}`, String(i))
       assert.equal((await pipeline.exec())?.length, 100)
@@ -80,7 +76,7 @@ for (const [module, protocol] of [
     test('authenticates', async () => {
       const { Redis } = await import(module)
       const redis = new Redis({
-        port: locked.doors.redisPort,
+        port: locked.frontends.redisPort,
         password: 'secret',
         connectTimeout,
         retryStrategy: null,
@@ -88,7 +84,7 @@ for (const [module, protocol] of [
       assert.equal(await redis.ping(), 'PONG')
       redis.disconnect()
       const wrong = new Redis({
-        port: locked.doors.redisPort,
+        port: locked.frontends.redisPort,
         password: 'nope',
         connectTimeout,
         retryStrategy: null,
@@ -109,7 +105,11 @@ for (const module of ['redis5', 'redis6'] as const) {
     for (const RESP of [2, 3] as const) {
       test(`RESP${RESP}: connects, names itself, chooses a database, reads, writes, scans`, async () => {
         const { createClient } = await import(module)
-        const socket = { port: fixture.doors.redisPort, reconnectStrategy: false as const, connectTimeout }
+        const socket = {
+          port: fixture.frontends.redisPort,
+          reconnectStrategy: false as const,
+          connectTimeout,
+        }
         const client = createClient({ RESP, name: `${module}-${RESP}`, database: 3, socket, commandOptions })
         await client.connect()
         assert.equal(await client.set('k', 'v'), 'OK')
@@ -133,7 +133,7 @@ for (const module of ['redis5', 'redis6'] as const) {
 
     test('WATCH, and authentication', async () => {
       const { createClient } = await import(module)
-      const socket = { port: locked.doors.redisPort, reconnectStrategy: false as const, connectTimeout }
+      const socket = { port: locked.frontends.redisPort, reconnectStrategy: false as const, connectTimeout }
       const client = createClient({ password: 'secret', socket, commandOptions })
       const other = createClient({ password: 'secret', socket, commandOptions })
       await Promise.all([client.connect(), other.connect()])
@@ -171,7 +171,7 @@ async function hasRedisCli(): Promise<boolean> {
 describe('redis-cli', () => {
   test('one-shot commands, RESP3, scan, pipe', async (t) => {
     if (!(await hasRedisCli())) return t.skip('redis-cli is not installed')
-    const port = ['-p', String(fixture.doors.redisPort)]
+    const port = ['-p', String(fixture.frontends.redisPort)]
     assert.equal(await redisCli([...port, 'set', 'mykey', 'Hello, World!']), 'OK\n')
     assert.equal(await redisCli([...port, 'get', 'mykey']), 'Hello, World!\n')
     assert.match(await redisCli([...port, '-3', 'hello', '3']), /server redis\nversion \d/)
@@ -180,7 +180,7 @@ describe('redis-cli', () => {
     const lines = Array.from({ length: 1_000 }, (_, i) => `SET pipe${i} ${i}\r\n`).join('')
     assert.match(await redisCli([...port, '--pipe'], lines), /errors: 0, replies: 1000/)
     assert.equal(
-      await redisCli(['-u', `redis://default:secret@127.0.0.1:${locked.doors.redisPort}`, 'ping']),
+      await redisCli(['-u', `redis://default:secret@127.0.0.1:${locked.frontends.redisPort}`, 'ping']),
       'PONG\n',
     )
     return undefined
@@ -191,7 +191,7 @@ describe('redis-cli', () => {
     const output = await redisCli([
       '-3',
       '-p',
-      String(fixture.doors.redisPort),
+      String(fixture.frontends.redisPort),
       '--json',
       'command',
       'docs',

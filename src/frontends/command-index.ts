@@ -91,6 +91,13 @@ export class CommandIndex<D> {
     return [...this.byName.values()].filter((entry) => (entry.local?.refusal ?? null) === null)
   }
 
+  /** The commands and subcommands that have been called. */
+  get called(): CommandEntryOf<D>[] {
+    return [...this.byName.values()]
+      .flatMap((entry) => [entry, ...(entry.subcommands?.values() ?? [])])
+      .filter(({ stats }) => stats.calls + stats.rejected > 0)
+  }
+
   /** Looks up 'get' or 'config|get', ignoring case. Returns null for an unknown name. */
   find(name: string): CommandEntryOf<D> | null {
     const [container, sub, ...others] = name.toLowerCase().split('|') as [string, ...string[]]

@@ -1,38 +1,13 @@
 /** Tests of the frontends as a whole: access, connection limits, protocol detection and shutdown. */
 import assert from 'node:assert/strict'
-import { request } from 'node:http'
 import { networkInterfaces } from 'node:os'
 import { describe, test } from 'node:test'
+import { httpRequest } from '../testing/clients/http-client.ts'
 import { FakeExecutor } from '../testing/frontends/fake-executor.ts'
 import { eventually, openFixture, RawClient } from '../testing/frontends/frontend-fixture.ts'
 import { ManualClock } from '../testing/frontends/manual-clock.ts'
 import { isLoopback } from './listener.ts'
 import { sniff } from './sniffer.ts'
-
-interface Answer {
-  readonly status: number
-  readonly body: string
-  readonly headers: Record<string, string | string[] | undefined>
-}
-
-function http(
-  port: number,
-  path: string,
-  options: { method?: string; host?: string; headers?: Record<string, string> } = {},
-): Promise<Answer> {
-  return new Promise((resolve, reject) => {
-    const sent = request({ port, host: '127.0.0.1', path, agent: false, ...options }, (response) => {
-      let body = ''
-      response.setEncoding('utf8')
-      response.on('data', (chunk: string) => {
-        body += chunk
-      })
-      response.on('end', () => resolve({ status: response.statusCode ?? 0, body, headers: response.headers }))
-    })
-    sent.on('error', reject)
-    sent.end()
-  })
-}
 
 describe('sniff()', () => {
   const cases: [string, string | null][] = [
@@ -66,9 +41,9 @@ test('R19: loopback addresses in all spellings', () => {
 describe('both ports', () => {
   test('speak RESP, inline text and HTTP, told apart by the first line', async () => {
     const fixture = await openFixture()
-    for (const port of [fixture.doors.redisPort, fixture.doors.httpPort]) {
-      const { status, body } = await http(port, '/livez')
-      assert.deepEqual([status, body], [200, 'ok\n'])
+    for (const port of [fixture.frontends.redisPort, fixture.frontends.httpPort]) {
+      const { status, text } = await httpRequest(port, '/livez')
+      assert.deepEqual([status, text], [200, 'ok\n'])
     }
     for (const client of [await fixture.client(), await fixture.webClient()]) {
       client.send('SET manual_key manual_value\r\n')
@@ -97,13 +72,13 @@ describe('both ports', () => {
 
   test('the Redis port serves health only', async () => {
     const fixture = await openFixture()
-    const { redisPort, httpPort } = fixture.doors
+    const { redisPort, httpPort } = fixture.frontends
     for (const path of ['/livez', '/readyz', '/readyz/leader', '/health', '/version']) {
-      assert.equal((await http(redisPort, path)).status, 200, path)
-      assert.equal((await http(httpPort, path, { method: 'HEAD' })).status, 200, path)
+      assert.equal((await httpRequest(redisPort, path)).status, 200, path)
+      assert.equal((await httpRequest(httpPort, path, { method: 'HEAD' })).status, 200, path)
     }
-    assert.match((await http(redisPort, '/v1/kv/a')).body, /serves health and metrics only/)
-    assert.match((await http(httpPort, '/nothing')).body, /there is nothing at GET \/nothing/)
+    assert.match((await httpRequest(redisPort, '/v1/kv/a')).text, /serves health and metrics only/)
+    assert.match((await httpRequest(httpPort, '/nothing')).text, /there is nothing at GET \/nothing/)
     await fixture.close()
   })
 
@@ -115,7 +90,7 @@ describe('both ports', () => {
     const second = await fixture.client()
     assert.equal(await second.rest(), '-ERR max number of clients reached\r\n')
     first.destroy()
-    await eventually(() => fixture.doors.frontend.clients.resp.size === 0)
+    await eventually(() => fixture.frontends.frontend.clients.resp.size === 0)
     const third = await fixture.client()
     third.command('PING')
     assert.equal(await third.take(7), '+PONG\r\n')
@@ -128,7 +103,7 @@ describe('readiness', () => {
     const executor = new FakeExecutor()
     const fixture = await openFixture({}, executor)
     assert.deepEqual(
-      (await http(fixture.doors.httpPort, '/readyz?verbose')).body,
+      (await fixture.http('/readyz?verbose')).text,
       '[+]node ok\n[+]disk ok\nreadyz check passed\n',
     )
     executor.overrides = {
@@ -138,15 +113,15 @@ describe('readiness', () => {
       quorum: false,
       reasons: ['node2 is missing'],
     }
-    const answer = await http(fixture.doors.httpPort, '/readyz')
+    const answer = await fixture.http('/readyz')
     assert.equal(answer.status, 503)
     assert.equal(
-      answer.body,
+      answer.text,
       '[+]node ok\n[-]fake failed: node2 is missing\n[+]disk ok\nreadyz check failed\n',
     )
-    assert.equal((await http(fixture.doors.httpPort, '/livez')).status, 200)
-    assert.equal((await http(fixture.doors.httpPort, '/readyz/leader')).status, 503)
-    const health = JSON.parse((await http(fixture.doors.httpPort, '/health')).body) as Record<string, unknown>
+    assert.equal((await fixture.http('/livez')).status, 200)
+    assert.equal((await fixture.http('/readyz/leader')).status, 503)
+    const health = JSON.parse((await fixture.http('/health')).text) as Record<string, unknown>
     assert.equal(health.status, 'unhealthy')
     assert.equal(health.role, 'single-node')
     await fixture.close()
@@ -154,10 +129,10 @@ describe('readiness', () => {
 
   test('R17: is gone as soon as the node leaves, while it still serves', async () => {
     const fixture = await openFixture()
-    fixture.doors.drain()
-    const { status, body } = await http(fixture.doors.httpPort, '/readyz')
+    fixture.frontends.drain()
+    const { status, text } = await fixture.http('/readyz')
     assert.equal(status, 503)
-    assert.ok(body.startsWith('[-]node failed: it is shutting down\n'))
+    assert.ok(text.startsWith('[-]node failed: it is shutting down\n'))
     const client = await fixture.client()
     client.command('PING')
     assert.equal(await client.take(7), '+PONG\r\n')
@@ -168,7 +143,7 @@ describe('readiness', () => {
 describe('R18: web safety', () => {
   test('the Host header must name this node', async () => {
     const fixture = await openFixture({ allowedHosts: ['db.example.com'], advertiseHttp: 'node1.lan:8080' })
-    const port = fixture.doors.httpPort
+    const port = fixture.frontends.httpPort
     for (const host of [
       'localhost',
       'localhost:99',
@@ -179,20 +154,24 @@ describe('R18: web safety', () => {
       'node1.lan',
       'node1',
     ]) {
-      assert.equal((await http(port, '/livez', { headers: { host } })).status, 200, host)
+      assert.equal((await httpRequest(port, '/livez', { headers: { host } })).status, 200, host)
     }
     for (const host of ['evil.com', 'localhost.evil.com', 'node1.lan.evil.com']) {
-      assert.equal((await http(port, '/livez', { headers: { host } })).status, 421, host)
+      assert.equal((await httpRequest(port, '/livez', { headers: { host } })).status, 421, host)
     }
     await fixture.close()
   })
 
   test('pages of other sites may not send what can change state', async () => {
     const fixture = await openFixture()
-    const port = fixture.doors.httpPort
+    const port = fixture.frontends.httpPort
     const status = async (headers: Record<string, string>): Promise<number> =>
-      (await http(port, '/nothing', { method: 'POST', headers: { host: `localhost:${port}`, ...headers } }))
-        .status
+      (
+        await httpRequest(port, '/nothing', {
+          method: 'POST',
+          headers: { host: `localhost:${port}`, ...headers },
+        })
+      ).status
     assert.equal(await status({ origin: 'https://evil.com' }), 403)
     assert.equal(await status({ origin: 'null' }), 403)
     assert.equal(await status({ 'sec-fetch-site': 'cross-site' }), 403)
@@ -240,14 +219,14 @@ describe('R19: protected mode', () => {
     const host = outerAddress()
     if (host === null) return t.skip('this machine has no address but loopback')
     const fixture = await openFixture({ host: '0.0.0.0' })
-    const client = await RawClient.open(fixture.doors.redisPort, host)
+    const client = await RawClient.open(fixture.frontends.redisPort, host)
     client.command('PING')
     assert.match(await client.rest(), /^-DENIED .*--password.*--insecure.*\r\n$/)
     client.destroy()
-    const port = fixture.doors.httpPort
-    assert.equal((await http(port, '/readyz', { host })).status, 200)
-    assert.equal((await http(port, '/v1/kv/a', { host })).status, 403)
-    assert.equal((await http(port, '/v1/kv/a')).status, 404)
+    const port = fixture.frontends.httpPort
+    assert.equal((await httpRequest(port, '/readyz', { host })).status, 200)
+    assert.equal((await httpRequest(port, '/v1/kv/a', { host })).status, 403)
+    assert.equal((await httpRequest(port, '/v1/kv/a')).status, 404)
     await fixture.close()
     return undefined
   })
@@ -257,7 +236,7 @@ describe('R19: protected mode', () => {
     if (host === null) return t.skip('this machine has no address but loopback')
     for (const config of [{ password: 'secret' }, { insecure: true }]) {
       const fixture = await openFixture({ host: '0.0.0.0', ...config })
-      const client = await RawClient.open(fixture.doors.redisPort, host)
+      const client = await RawClient.open(fixture.frontends.redisPort, host)
       client.send('AUTH default secret\r\nPING\r\n')
       assert.equal(await client.takeUntil('PONG\r\n'), '+OK\r\n+PONG\r\n')
       client.destroy()
@@ -275,12 +254,12 @@ describe('R19: passwords', () => {
     const refused = '-NOAUTH Authentication required.\r\n'
     const wrong = '-WRONGPASS invalid username-password pair or user is disabled.\r\n'
     const expected = `${refused}${refused}${wrong}${wrong}+OK\r\n$-1\r\n`
-    assert.equal(await client.take(expected.length), expected)
-    const port = fixture.doors.httpPort
+    await client.expect(expected)
+    const port = fixture.frontends.httpPort
     const status = async (authorization: string): Promise<number> =>
-      (await http(port, '/v1/kv/a', { headers: { authorization } })).status
-    assert.equal((await http(port, '/readyz')).status, 200)
-    assert.equal((await http(port, '/v1/kv/a')).status, 401)
+      (await httpRequest(port, '/v1/kv/a', { headers: { authorization } })).status
+    assert.equal((await httpRequest(port, '/readyz')).status, 200)
+    assert.equal((await httpRequest(port, '/v1/kv/a')).status, 401)
     assert.equal(await status('Bearer nope'), 401)
     assert.equal(await status('Bearer secret'), 404)
     assert.equal(await status(`Basic ${Buffer.from('default:secret').toString('base64')}`), 404)
@@ -318,7 +297,7 @@ describe('R17: closing', () => {
     const client = await fixture.client()
     client.send('SET a 1\r\nGET a\r\n')
     await eventually(() => executor.held === 2)
-    const closed = new Promise<void>((resolve) => fixture.doors.close(resolve))
+    const closed = new Promise<void>((resolve) => fixture.frontends.close(resolve))
     client.send('SET a 2\r\n')
     await assert.rejects(fixture.client())
     executor.release()
@@ -339,6 +318,6 @@ describe('R17: closing', () => {
     web.send('GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n')
     await web.until(() => web.received.endsWith('ok\n'))
     for (const client of [idle, silent, web]) client.socket.on('end', () => client.socket.end())
-    await new Promise<void>((resolve) => fixture.doors.close(resolve))
+    await new Promise<void>((resolve) => fixture.frontends.close(resolve))
   })
 })

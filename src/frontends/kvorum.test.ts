@@ -1,10 +1,10 @@
 /** Tests of the KVORUM command: the admin requests that it makes, and its replies. */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { after, describe, test } from 'node:test'
 import type { AdminRequest } from '../api/execute.ts'
 import { learningText } from '../protocol/membership-answers.ts'
 import { FakeExecutor } from '../testing/frontends/fake-executor.ts'
-import { type FrontendFixture, openFixture } from '../testing/frontends/frontend-fixture.ts'
+import { openFixture } from '../testing/frontends/frontend-fixture.ts'
 
 const requests: AdminRequest[] = []
 const executor = new FakeExecutor()
@@ -13,17 +13,13 @@ executor.admin = (request, done) => {
   setImmediate(() => done(request.kind === 'removeNode' ? `${request.name} is not a member` : null))
 }
 
-let fixture: FrontendFixture
-before(async () => {
-  fixture = await openFixture({}, executor)
-})
+const fixture = await openFixture({}, executor)
 after(() => fixture.close())
 
 /** The replies to inline lines, as text. */
 async function ask(lines: readonly string[], expected: string): Promise<void> {
   const client = await fixture.client()
-  client.send(lines.map((line) => `${line}\r\n`).join(''))
-  assert.equal(await client.take(expected.length), expected)
+  await client.exchange(lines, expected)
 }
 
 describe('KVORUM', () => {

@@ -6,6 +6,7 @@ import { BlockList, createServer, isIPv6, type Server, type Socket } from 'node:
 import { setPauseTolerantTimer } from '../lib/pause-tolerant-timer.ts'
 import { TextClients, textProtocol } from './compat/text/clients.ts'
 import { peerOf } from './connection/addresses.ts'
+import { REFUSED_MS, refuseConnection } from './connection/lingering-close.ts'
 import type { FrontendContext } from './context.ts'
 import { takePeer } from './peer-upgrade.ts'
 import { RespConnection } from './resp/connection.ts'
@@ -18,8 +19,6 @@ export type HttpScope = 'all' | 'health'
 export type TakeHttp = (socket: Socket, scope: HttpScope, isTrusted: boolean) => void
 
 const KEEP_ALIVE_MS = 300_000
-/** How long a rejected client may take to close its side. */
-const REFUSED_MS = 1_000
 /** How many rejected connections may linger at once. */
 const REFUSED_MAX = 16
 const TOO_MANY = '-ERR max number of clients reached\r\n'
@@ -111,7 +110,7 @@ export class Listener {
 
   #refuseTooMany(socket: Socket): void {
     this.#frontend.refused(peerOf(socket), 'there are as many clients as may be (CONFIG GET maxclients)')
-    refuse(this.#frontend, socket, TOO_MANY)
+    refuseConnection(this.#frontend.clock, socket, TOO_MANY)
     this.#refused.add(socket)
     socket.on('close', () => this.#refused.delete(socket))
     // They use descriptors too, and the oldest has had time to read its error.
@@ -218,7 +217,7 @@ export class Listener {
 
   #refuseRemote(socket: Socket, text: string): void {
     this.#frontend.refused(peerOf(socket), 'no password is set and it is not on this machine')
-    refuse(this.#frontend, socket, text)
+    refuseConnection(this.#frontend.clock, socket, text)
   }
 
   /** R19: without a password, only loopback clients are accepted. */
@@ -231,13 +230,4 @@ export class Listener {
 export function isLoopback(address: string): boolean {
   const bare = address.split('%')[0] as string
   return bare !== '' && loopback.check(bare, isIPv6(bare) ? 'ipv6' : 'ipv4')
-}
-
-/** Sends the error and half-closes. The socket is destroyed if the client does not close in time. */
-function refuse(frontend: FrontendContext, socket: Socket, text: string): void {
-  const cut = frontend.clock.setTimer(REFUSED_MS, () => socket.destroy())
-  socket.on('error', () => socket.destroy())
-  socket.on('close', () => cut.cancel())
-  socket.end(text, 'latin1')
-  socket.resume()
 }

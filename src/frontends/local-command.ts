@@ -2,6 +2,7 @@
 import { AssertionError } from '../lib/assert.ts'
 import { shapeOf } from '../protocol/commands.ts'
 import type { LocalCommandOf, RemotePartOf } from './command-index.ts'
+import type { RedisClient } from './connection/client.ts'
 import type { FrontendContext } from './context.ts'
 
 export type { DeferredReply, RedisClient } from './connection/client.ts'
@@ -67,5 +68,15 @@ export function localCommand(name: string, options: LocalOptions): LocalCommand 
     isForConnections: options.isForConnections ?? false,
     remote: options.remote ?? null,
     runAtRead: options.runAtRead ?? null,
+  }
+}
+
+/** Reserves a reply slot and blocks later commands on the connection until the returned function fills it. */
+export function blockUntilReply(client: RedisClient): (reply: Buffer) => void {
+  const slot = client.deferReply()
+  client.block()
+  return (reply) => {
+    slot.answer(reply)
+    client.unblock()
   }
 }

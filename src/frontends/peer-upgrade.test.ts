@@ -16,7 +16,7 @@ async function withFrontends(
   use: (fixture: FrontendFixture, client: RawClient) => Promise<void>,
 ): Promise<void> {
   const fixture = await openFixture({ onePort: true }, undefined, acceptPeer, new ManualClock())
-  const client = await RawClient.open(fixture.doors.httpPort)
+  const client = await RawClient.open(fixture.frontends.httpPort)
   try {
     await use(fixture, client)
   } finally {
@@ -31,7 +31,7 @@ function takesNobody(): never {
 
 test('one port speaks RESP, inline text and HTTP with every route', () =>
   withFrontends(null, async (fixture, client) => {
-    assert.equal(fixture.doors.redisPort, fixture.doors.httpPort)
+    assert.equal(fixture.frontends.redisPort, fixture.frontends.httpPort)
     client.command('SET', 'a', '1')
     assert.equal(await client.take(5), '+OK\r\n')
     const inline = await fixture.webClient()
@@ -58,10 +58,10 @@ describe('another node', () => {
       client.send(request.slice(0, 70))
       client.send(`${request.slice(70)}frames`)
       const expected = `${upgradeAgreed}frames back`
-      assert.equal(await client.take(expected.length), expected)
+      await client.expect(expected)
       assert.equal(heard, 'frames')
       // Closing the frontends leaves it open, because the transport owns the connection.
-      await new Promise<void>((resolve) => fixture.doors.close(resolve))
+      await new Promise<void>((resolve) => fixture.frontends.close(resolve))
       assert.equal(taken[0]?.destroyed, false)
       taken[0]?.destroy()
     })

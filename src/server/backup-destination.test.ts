@@ -27,7 +27,7 @@ function call<T>(run: (done: Callback<T>) => void): Promise<T> {
   )
 }
 
-function place(keyFile: string | null, name = 'place'): Promise<BackupTarget> {
+function open(keyFile: string | null, name = 'place'): Promise<BackupTarget> {
   const options = { disk, clock: new RealClock(), random: new RealRandom(), keyFile }
   return call<BackupTarget>((done) => openDestination(join(folder, name), options, done))
 }
@@ -40,24 +40,24 @@ function keyFile(content: string | Buffer): string {
 
 test('a backup is named by its file, and a place by its folder', () => {
   const id = '20261224T011500Z-48211-0123abcd-9e2f41c7'
-  assert.deepEqual(parseBackupName('/backups'), { place: '/backups', id: null })
-  assert.deepEqual(parseBackupName('backups/'), { place: 'backups/', id: null })
-  assert.deepEqual(parseBackupName(`a/b/${id}.backup`), { place: 'a/b', id })
-  assert.deepEqual(parseBackupName(`${id}.backup`), { place: '.', id })
-  assert.deepEqual(parseBackupName(`/${id}.backup`), { place: '/', id })
-  assert.deepEqual(parseBackupName('a/my.backup'), { place: 'a/my.backup', id: null })
+  assert.deepEqual(parseBackupName('/backups'), { destination: '/backups', id: null })
+  assert.deepEqual(parseBackupName('backups/'), { destination: 'backups/', id: null })
+  assert.deepEqual(parseBackupName(`a/b/${id}.backup`), { destination: 'a/b', id })
+  assert.deepEqual(parseBackupName(`${id}.backup`), { destination: '.', id })
+  assert.deepEqual(parseBackupName(`/${id}.backup`), { destination: '/', id })
+  assert.deepEqual(parseBackupName('a/my.backup'), { destination: 'a/my.backup', id: null })
 })
 
 test('a key file means the same key however it was saved', async () => {
-  const target = await place(keyFile(`${KEY}\n`))
+  const target = await open(keyFile(`${KEY}\n`))
   await call<void>((done) => writeObject(target, 'a', Buffer.from('secret'), done))
   const utf16 = Buffer.from(`\uFEFF${KEY}\r\n`, 'utf16le')
   const broken = `${KEY.slice(0, 20)}\n${KEY.slice(20)}\n`
   for (const content of [KEY, `${KEY}\r\n`, `\uFEFF${KEY}`, `  ${KEY}\t\n\n`, utf16, broken]) {
-    const same = await place(keyFile(content))
+    const same = await open(keyFile(content))
     assert.equal(String(await call<Buffer>((done) => same.read('a', 0, 100, done))), 'secret')
   }
-  const other = await place(keyFile(KEY.toLowerCase()))
+  const other = await open(keyFile(KEY.toLowerCase()))
   await assert.rejects(
     call<Buffer>((done) => other.read('a', 0, 100, done)),
     { code: 'WRONG_KEY' },
@@ -72,7 +72,7 @@ test('what is no key file is refused with its name and a way to make one', async
     [join(folder, 'none'), /there is no such file/],
   ]
   for (const [path, message] of cases) {
-    await assert.rejects(place(path), (error: Error) => {
+    await assert.rejects(open(path), (error: Error) => {
       assert.match(error.message, message)
       assert.ok(error.message.startsWith(`Cannot use the key file ${path}: `), error.message)
       assert.match(error.message, /openssl rand -base64 32 > FILE/)
@@ -86,11 +86,11 @@ test('what is no key file is refused with its name and a way to make one', async
     [Buffer.alloc(40, 0xe4), /not UTF-8/],
     [Buffer.alloc(100_000, 'a'), /too large/],
   ]
-  for (const [content, message] of contents) await assert.rejects(place(keyFile(content)), message)
+  for (const [content, message] of contents) await assert.rejects(open(keyFile(content)), message)
 })
 
 test('a folder that does not exist is empty; something that is no folder is refused', async () => {
-  const target = await place(null, 'new/deep')
+  const target = await open(null, 'new/deep')
   assert.deepEqual(await call<readonly StoredObject[]>((done) => target.list('', done)), [])
   await call<void>((done) => writeObject(target, 'tables/a', Buffer.from('x'), done))
   const objects = await call<readonly StoredObject[]>((done) => target.list('tables/', done))

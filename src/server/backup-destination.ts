@@ -29,7 +29,7 @@ export interface DestinationOptions {
 }
 
 export interface BackupName {
-  readonly place: string
+  readonly destination: string
   /** The id of one backup in the destination, or null if none was named. */
   readonly id: string | null
 }
@@ -38,36 +38,36 @@ export interface BackupName {
 export function parseBackupName(text: string): BackupName {
   const slash = text.lastIndexOf('/')
   const id = idOfBackup(text.slice(slash + 1))
-  if (id === null) return { place: text, id: null }
-  return { place: slash < 0 ? '.' : text.slice(0, Math.max(1, slash)), id }
+  if (id === null) return { destination: text, id: null }
+  return { destination: slash < 0 ? '.' : text.slice(0, Math.max(1, slash)), id }
 }
 
 /** Opens 'DIR' (created on the first write) or 's3://BUCKET/PREFIX'. Errors are ready to show to users. */
 export function openDestination(
-  place: string,
+  destination: string,
   options: DestinationOptions,
   done: Callback<BackupTarget>,
 ): void {
-  toCallback(openTarget(place, options), done)
+  toCallback(openTarget(destination, options), done)
 }
 
-async function openTarget(place: string, options: DestinationOptions): Promise<BackupTarget> {
+async function openTarget(destination: string, options: DestinationOptions): Promise<BackupTarget> {
   const { random, keyFile } = options
   const key = keyFile === null ? null : await readKeyFile(keyFile)
-  const target = await plainTarget(place, options)
+  const target = await plainTarget(destination, options)
   return key === null ? target : encryptedTarget(target, key, random)
 }
 
-async function plainTarget(place: string, options: DestinationOptions): Promise<BackupTarget> {
+async function plainTarget(destination: string, options: DestinationOptions): Promise<BackupTarget> {
   const { disk, clock, random, mustExist = false } = options
-  if (isS3Url(place)) {
-    const settings = s3Settings(place, process.env)
+  if (isS3Url(destination)) {
+    const settings = s3Settings(destination, process.env)
     const { s3Target } = await import('./s3/s3-target.ts')
     return s3Target(settings, random)
   }
-  if (SCHEME.test(place))
-    throw new Error(`Cannot use ${place} for backups: wanted a folder, or s3://BUCKET/PREFIX`)
-  return directoryTarget({ disk, clock, random, mustExist, folder: resolve(place) })
+  if (SCHEME.test(destination))
+    throw new Error(`Cannot use ${destination} for backups: wanted a folder, or s3://BUCKET/PREFIX`)
+  return directoryTarget({ disk, clock, random, mustExist, folder: resolve(destination) })
 }
 
 /** Ignores white space, because editors and tools append it and wrap long lines. */

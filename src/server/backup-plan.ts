@@ -21,13 +21,13 @@ export function backupPlans(
     if (present === known) return plan
     known = present
     const folder = isS3Url(backupTo) ? null : resolve(backupTo)
-    const place = folder ?? backupTo
+    const destination = folder ?? backupTo
     const keyFile = backupKeyFile || null
     const next = {
-      destination: place,
+      destination,
       folder,
       open: (done: Callback<BackupTarget>) =>
-        openDestination(place, { ...seams, keyFile, mustExist: true }, done),
+        openDestination(destination, { ...seams, keyFile, mustExist: true }, done),
       everyMs: backupEvery,
       keep: backupKeep,
       log: backupLog,

@@ -28,22 +28,25 @@ function problem(given: Given): string {
 }
 
 test('one number fits the sizes of all parts, wherever it is given', () => {
-  const places = {
+  const sources = {
     '--memory': { flags: { memory: '768mb' } },
     KVORUM_MEMORY: { env: { KVORUM_MEMORY: '768mb' } },
     'k.toml:1': { file: 'memory = "768mb"' },
   }
-  for (const [place, given] of Object.entries(places)) {
+  for (const [source, given] of Object.entries(sources)) {
     const { config, origins, warnings } = resolve(given)
     const { memtableBytes, blockCacheBytes, watchHistoryBytes, entryCacheBytes } = config
     const sizes = [memtableBytes, blockCacheBytes, watchHistoryBytes, entryCacheBytes]
     assert.deepEqual(
       sizes.map((bytes) => bytes / MiB),
       [21, 75, 21, 13],
-      place,
+      source,
     )
     assert.deepEqual([config.snapshotMemoryBytes / MiB, config.clientBytes / MiB], [65, 84])
-    assert.deepEqual([origins.memory, origins.memtableBytes, origins.segmentBytes], [place, place, 'default'])
+    assert.deepEqual(
+      [origins.memory, origins.memtableBytes, origins.segmentBytes],
+      [source, source, 'default'],
+    )
     assert.deepEqual(warnings, [])
   }
 })

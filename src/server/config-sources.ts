@@ -112,9 +112,9 @@ function readConfigFile(
   }
   const isKalam = isKalamFile(values)
   if (isKalam) readKalam(values, path, found, warnings)
-  for (const { key, value, shown, place } of fileEntries(values, text)) {
+  for (const { key, value, shown, position } of fileEntries(values, text)) {
     if (isKalam && isOfKalam(key, value)) continue
-    const { line, written } = place
+    const { line, written } = position
     const from = line === 0 ? path : `${path}:${line}`
     const name = `${shown} (${from})`
     const twice = shown === key ? undefined : found.get(key)
@@ -245,18 +245,18 @@ function envText(setting: Setting<unknown>, sources: ConfigSources, warnings: st
   const path = setting.secret ? (sources.env[`${name}_FILE`] ?? '') : ''
   if (text !== '' && path !== '') throw new Error(`Both ${name} and ${name}_FILE are set: keep one`)
   if (path === '') return text === '' ? null : { text, name, from: name }
-  const place = `${path} (${name}_FILE)`
+  const source = `${path} (${name}_FILE)`
   try {
     const content = sources.readFile(path)
     const bytes = typeof content === 'string' ? new TextEncoder().encode(content) : content
     const secret = secretIn(bytes, (problem) => {
-      warnings.push(`${place}: ${problem}. ${NON_UTF8_NOTE}`)
+      warnings.push(`${source}: ${problem}. ${NON_UTF8_NOTE}`)
     })
     if (secret === '') throw new Error('it is empty')
     const isMarked = markOf(bytes)?.encoding === 'utf-8'
-    return { text: secret, name: place, from: path, isMarked, foreign: foreignSecretIn(bytes) ?? undefined }
+    return { text: secret, name: source, from: path, isMarked, foreign: foreignSecretIn(bytes) ?? undefined }
   } catch (error) {
-    throw new Error(`Cannot read ${place}: ${readFailure(error)}`)
+    throw new Error(`Cannot read ${source}: ${readFailure(error)}`)
   }
 }
 

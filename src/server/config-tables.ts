@@ -9,14 +9,14 @@ export interface FileEntry {
   readonly value: unknown
   /** The name as written in the file. */
   readonly shown: string
-  readonly place: KeyPosition
+  readonly position: KeyPosition
 }
 
 /** Returns the file's settings in order. */
 export function fileEntries(values: Readonly<Record<string, unknown>>, text: string): FileEntry[] {
   return Object.entries(values).flatMap(([key, value]) => {
-    const place = positionOfKey(text, key)
-    if (!TABLES.includes(key) || !isTable(value)) return [{ key, value, shown: key, place }]
+    const position = positionOfKey(text, key)
+    if (!TABLES.includes(key) || !isTable(value)) return [{ key, value, shown: key, position }]
     return Object.entries(value).map(([name, item]) => {
       const own = positionOfKey(text, name, key)
       return {
@@ -24,7 +24,7 @@ export function fileEntries(values: Readonly<Record<string, unknown>>, text: str
         value: item,
         shown: `[${key}] ${name}`,
         // It may be written inline, as backup = { to = ... }.
-        place: own.line === 0 ? place : own,
+        position: own.line === 0 ? position : own,
       }
     })
   })

@@ -8,13 +8,13 @@ import { GcTrigger, waitMs } from './gc-tuning.ts'
 const YOUNG_KB = 16 * 1024
 
 test('the heap may grow to three times its size before the next full collection', () => {
-  const program = `
+  const script = `
     const { letHeapGrow } = await import(${JSON.stringify(new URL('./gc-tuning.js', import.meta.url).href)})
     letHeapGrow()
     const kept = Array.from({ length: 500_000 }, (_, i) => ({ i }))
     gc()
     console.log(kept.length)`
-  const flags = ['--expose-gc', '--trace-gc-verbose', '--input-type=module', '--eval', program]
+  const flags = ['--expose-gc', '--trace-gc-verbose', '--input-type=module', '--eval', script]
   const output = execFileSync(process.execPath, flags, { encoding: 'utf8' })
   const [, size, limit] = [...output.matchAll(/old size: (\d+) KB, new limit: (\d+) KB/g)].at(-1) ?? []
   const growth = (Number(limit) - YOUNG_KB) / Number(size)

@@ -10,7 +10,7 @@ const IS_TOML = `this is TOML: put text in quotes, ${EXAMPLE}`
 const PROBLEMS_MAX = 10
 
 /** Syntax from other formats, matched against the line where the parser stopped. The first match is reported. */
-const COMMON_MISTAKES: readonly (readonly [RegExp, string])[] = [
+const COMMON_ERRORS: readonly (readonly [RegExp, string])[] = [
   [/^\s*\{/, `this is JSON, and TOML is wanted: ${EXAMPLE}`],
   [/[\u2018-\u201F\u00AB\u00BB]/, `these are typographic quotes: write " instead, ${EXAMPLE}`],
   [/^[^#]*[\u00A0\u2000-\u200D\u2060\u3000]/, 'there is a blank that only looks like one: type it again'],
@@ -91,7 +91,7 @@ export function positionOfKey(text: string, key: string, table = ''): KeyPositio
 
 function adviceFor(text: string, line: number): string | undefined {
   const written = text.split('\n')[line - 1] ?? ''
-  return COMMON_MISTAKES.find(([form]) => form.test(written))?.[1]
+  return COMMON_ERRORS.find(([form]) => form.test(written))?.[1]
 }
 
 function isAlone(line = ''): boolean {

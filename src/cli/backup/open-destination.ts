@@ -38,7 +38,7 @@ export async function openForWriting(
 
 /** `text` is 'PLACE' or 'PLACE/<id>.backup'. The destination must exist. */
 export async function openForReading(text: string, keyFile: string | null): Promise<OpenedDestination> {
-  const { place: destination, id } = parseBackupName(text)
+  const { destination, id } = parseBackupName(text)
   const target = await openForWriting(destination, keyFile, new RealClock())
   const path = target.place
   if (!isS3Url(destination) && !existsSync(path)) throw usageError(`There is no folder ${visibleText(path)}`)

@@ -48,7 +48,7 @@ let clusterId = TEST_HEAD.clusterId
 /** Reads of chunks block while this is true. */
 let isHanging = false
 const folder = mkdtempSync(join(tmpdir(), 'kvorum-backup-'))
-let doors: FrontendFixture
+let fixture: FrontendFixture
 
 before(async () => {
   const executor = new FakeExecutor()
@@ -62,10 +62,10 @@ before(async () => {
     open: (_options, done) =>
       done(null, { ...state, head: { ...state.head, clusterId }, read, release() {} }),
   }
-  doors = await openFixture({ password: 'secret' }, executor)
+  fixture = await openFixture({ password: 'secret' }, executor)
 })
 after(async () => {
-  await doors.close()
+  await fixture.close()
   rmSync(folder, { recursive: true, force: true })
 })
 
@@ -73,7 +73,7 @@ const env = { KVORUM_PASSWORD: 'secret' }
 const url = (port: number): string => `redis://127.0.0.1:${port}`
 
 function backup(...args: readonly string[]): Promise<CliResult> {
-  return runCli(['-u', url(doors.doors.redisPort), 'backup', ...args], { cwd: folder, env })
+  return runCli(['-u', url(fixture.frontends.redisPort), 'backup', ...args], { cwd: folder, env })
 }
 
 async function verified(place: string): Promise<BackupVerification> {
@@ -114,14 +114,14 @@ test('a backup is one line, files that nobody else reads, and copies only what i
 test('what a former cluster has goes when somebody says so, and nothing of the one that runs', async (t) => {
   t.after(() => {
     clusterId = TEST_HEAD.clusterId
-    doors.executor.overrides = {}
+    fixture.executor.overrides = {}
   })
   const log = join(folder, 'former', 'log', clusterId.slice(0, 16))
   await backup('--to', 'former')
   mkdirSync(log, { recursive: true })
   writeFileSync(join(log, '0000000000000041-0000000000000042.log'), 'log')
   clusterId = 'fedcba9876543210'
-  doors.executor.overrides = { clusterId }
+  fixture.executor.overrides = { clusterId }
   await backup('--to', 'former')
   const remove = (...args: readonly string[]): Promise<CliResult> => backup('remove', 'former', ...args)
   for (const [args, message] of [
@@ -145,7 +145,7 @@ test('a node that goes away in the middle is named, and another one gives the ba
   const sockets: Socket[] = []
   // A proxy to the node, whose connections will be cut.
   const port = await listen(t, (socket) => {
-    const there = connect(doors.doors.redisPort, '127.0.0.1')
+    const there = connect(fixture.frontends.redisPort, '127.0.0.1')
     sockets.push(socket, there)
     for (const one of [socket, there]) one.on('error', () => {})
     socket.pipe(there).pipe(socket)
@@ -154,7 +154,7 @@ test('a node that goes away in the middle is named, and another one gives the ba
   onRead = () => {
     if (++reads === 3) for (const socket of sockets) socket.destroy()
   }
-  const args = ['-u', url(port), '-u', url(doors.doors.redisPort), 'backup', '--to', 'broken']
+  const args = ['-u', url(port), '-u', url(fixture.frontends.redisPort), 'backup', '--to', 'broken']
   const result = await runCli(args, { cwd: folder, env })
   onRead = () => {}
   assert.equal(result.status, 0, result.stderr)
@@ -172,7 +172,10 @@ test('Ctrl-C leaves no backup, and nothing that is half written', async () => {
   onRead = () => {
     isReading = true
   }
-  const child = startCli(['-u', url(doors.doors.redisPort), 'backup', '--to', 'ended'], { cwd: folder, env })
+  const child = startCli(['-u', url(fixture.frontends.redisPort), 'backup', '--to', 'ended'], {
+    cwd: folder,
+    env,
+  })
   const ended = new Promise((resolve) => child.on('close', resolve))
   await until('the first read', () => isReading)
   child.kill('SIGINT')
@@ -204,7 +207,7 @@ test('what is wrong is named, and nothing is made there', async (t) => {
     assert.match(result.stderr, said)
     assert.deepEqual([result.status, result.stdout], [status, ''], args.join(' '))
   }
-  const server = ['-u', url(doors.doors.redisPort), 'backup', '--to', 'none']
+  const server = ['-u', url(fixture.frontends.redisPort), 'backup', '--to', 'none']
   const stranger = await runCli(server, { cwd: folder, env: { KVORUM_PASSWORD: 'wrong' } })
   assert.equal(stranger.status, 5, stranger.stderr)
   const port = await listen(t, (socket) => socket.destroy())

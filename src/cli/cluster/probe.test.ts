@@ -13,7 +13,10 @@ test('the leader of nodes with a password is known to those who do not know it',
   const fixture = await openFixture({ password: 'secret' }, executor)
   const node = (name: string, httpPort: number): LocalNode => ({ name, httpPort, redisPort: 1, peerPort: 1 })
   try {
-    const view = await viewCluster([node('node1', fixture.doors.httpPort), node('node2', await freePorts(1))])
+    const view = await viewCluster([
+      node('node1', fixture.frontends.httpPort),
+      node('node2', await freePorts(1)),
+    ])
     assert.deepEqual(view, {
       leader: 'node1',
       reports: [{ name: 'node1', role: 'leader', term: 7, leader: 'node1' }, null],

@@ -50,9 +50,9 @@ beforeEach(async () => {
   // Both nodes create the tables at the same timestamps, so they count as the same tables.
   for (const node of [backup, running]) for (const text of STATEMENTS) await node.rows(text)
   fixture = await openFixture({}, running.executor)
-  http = new HttpLink({ url: [`http://127.0.0.1:${fixture.doors.httpPort}`] })
+  http = new HttpLink({ url: [`http://127.0.0.1:${fixture.frontends.httpPort}`] })
   sql = new SqlLink(http)
-  redis = new RedisLink({ url: [`redis://127.0.0.1:${fixture.doors.redisPort}`] })
+  redis = new RedisLink({ url: [`redis://127.0.0.1:${fixture.frontends.redisPort}`] })
 })
 
 afterEach(async () => {

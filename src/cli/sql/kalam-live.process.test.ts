@@ -23,13 +23,13 @@ describe('kalam-cli and live queries', () => {
   })
 
   async function sql(text: string): Promise<void> {
-    const { httpPort } = fixture.doors
+    const { httpPort } = fixture.frontends
     const answer = await httpRequest(httpPort, '/v1/api/sql', { method: 'POST', body: { sql: text } })
     assert.equal(answer.status, 200, answer.text)
   }
   const args = (...more: string[]): string[] => [
     '-u',
-    `http://127.0.0.1:${fixture.doors.httpPort}`,
+    `http://127.0.0.1:${fixture.frontends.httpPort}`,
     '--no-spinner',
     ...more,
   ]

@@ -21,7 +21,7 @@ describe('kalam-cli', () => {
   before(async () => {
     mkdirSync(join(home, '.kalam'))
     fixture = await openFixture({ password: 'secret' }, Object.assign(new FakeExecutor(), { sql }))
-    url = `http://127.0.0.1:${fixture.doors.httpPort}`
+    url = `http://127.0.0.1:${fixture.frontends.httpPort}`
     sql.respond = (request) => ({ results: [found(request, [column('id', { kind: 'int' })], [[7]])] })
   })
   after(async () => {
@@ -77,7 +77,7 @@ describe('kalam-cli', () => {
   test('a token without a server in its file goes to none', async () => {
     writeFileSync(settings, '[auth]\njwt_token = "secret"\n')
     assert.equal((await run(['-u', url], {})).status, 5)
-    assert.equal((await run(['-H', '127.0.0.1', '-p', `${fixture.doors.httpPort}`], {})).status, 5)
+    assert.equal((await run(['-H', '127.0.0.1', '-p', `${fixture.frontends.httpPort}`], {})).status, 5)
     assert.equal((await run([], { KVORUM_URL: url })).status, 5)
   })
 

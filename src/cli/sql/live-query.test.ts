@@ -10,15 +10,15 @@ test('\\subscribe shows rows and changes until it is ended, and goes on at anoth
   const first = await openFixture()
   const second = await openFixture({}, first.executor)
   const sql = async (text: string): Promise<void> => {
-    const answer = await httpRequest(second.doors.httpPort, '/v1/api/sql', {
+    const answer = await httpRequest(second.frontends.httpPort, '/v1/api/sql', {
       method: 'POST',
       body: { sql: text },
     })
     assert.equal(answer.status, 200, answer.text)
   }
   await sql("CREATE TABLE t (id INT PRIMARY KEY, name TEXT); INSERT INTO t VALUES (1, 'a')")
-  const servers = [first, second].map(({ doors }) => {
-    return { url: new URL(`http://127.0.0.1:${doors.httpPort}`), tls: {}, authorization: '' }
+  const servers = [first, second].map(({ frontends }) => {
+    return { url: new URL(`http://127.0.0.1:${frontends.httpPort}`), tls: {}, authorization: '' }
   })
   // Response timeouts do not apply to an endless stream.
   const session = new SqlSession(servers, { answerMs: 1, connectMs: 0, silenceMs: 1 }, () => {})

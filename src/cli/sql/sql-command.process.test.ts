@@ -22,8 +22,8 @@ describe('SQL on the command line', () => {
 
   before(async () => {
     fixture = await openFixture({ password: 'secret' }, Object.assign(new FakeExecutor(), { sql }))
-    url = `http://127.0.0.1:${fixture.doors.httpPort}`
-    fixture.executor.overrides = { httpAddress: `127.0.0.1:${fixture.doors.httpPort}` }
+    url = `http://127.0.0.1:${fixture.frontends.httpPort}`
+    fixture.executor.overrides = { httpAddress: `127.0.0.1:${fixture.frontends.httpPort}` }
   })
   after(async () => {
     await fixture.close()
@@ -169,7 +169,7 @@ describe('SQL on the command line', () => {
   })
 
   test('a Redis URL leads to the HTTP port', async () => {
-    const redis = `redis://127.0.0.1:${fixture.doors.redisPort}`
+    const redis = `redis://127.0.0.1:${fixture.frontends.redisPort}`
     assert.equal((await runCli(['sql', '-u', redis, 'SELECT 1'], options())).status, 0)
     const stranger = options({ env: { KVORUM_PASSWORD: '' } })
     const named = redis.replace('//', '//:secret@')
@@ -200,7 +200,7 @@ describe('SQL on the command line', () => {
 
   test('kalam-cli takes the flags of KalamDB and tells what it did', async () => {
     sql.respond = () => ({ results: [{ kind: 'changed', verb: 'insert', count: 2, returned: null }] })
-    const place = ['-H', '127.0.0.1', '-p', `${fixture.doors.httpPort}`, '--username', 'root']
+    const place = ['-H', '127.0.0.1', '-p', `${fixture.frontends.httpPort}`, '--username', 'root']
     const args = [...place, '--password', 'secret', '--no-color', '--timeout', '30', '-c', 'INSERT']
     const { status, stdout } = await runCli(
       args,

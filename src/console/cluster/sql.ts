@@ -46,7 +46,7 @@ export async function runSql(sql: string, signal?: AbortSignal): Promise<Console
   const { took, results } = await (kind === 'read' ? ask() : trackChange(ask))
   return {
     tookMs: took,
-    hasPlan: statementsOf(sql).some(([verb]) => verb === 'explain'),
+    hasPlan: statementsOf(sql).some(([keyword]) => keyword === 'explain'),
     results: results.map(({ schema = [], rows = [], message = '' }) => ({
       columns: columnsOf(schema),
       rows,

@@ -53,7 +53,7 @@ function Create({ onClose, onDone }: DialogCallbacks) {
   const create = () =>
     runSql(`CREATE USER ${literal(name)} WITH PASSWORD ${literal(password)} ROLE ${role}`).then(onDone)
   return (
-    <FormDialog title="New account" verb="Create" onClose={onClose} onSubmit={create}>
+    <FormDialog title="New account" submitLabel="Create" onClose={onClose} onSubmit={create}>
       <Field label="Name" value={name} onInput={setName} isRequired />
       <Field label="Password" kind="new-password" value={password} onInput={setPassword} isRequired />
       <Field label="Role" choices={ROLES} value={role} onInput={setRole} hint={ROLE_HINT} />
@@ -66,7 +66,7 @@ function Role({ account, onClose, onDone }: DialogCallbacks & { account: Account
   const save = () => runSql(`ALTER USER ${literal(account.name)} SET ROLE ${role}`).then(onDone)
   const hint = `${ROLE_HINT} A role of the other pair ends the present rules.`
   return (
-    <FormDialog title={`Role of ${account.name}`} verb="Save" onClose={onClose} onSubmit={save}>
+    <FormDialog title={`Role of ${account.name}`} submitLabel="Save" onClose={onClose} onSubmit={save}>
       <Field label="Role" choices={ROLES} value={role} onInput={setRole} hint={hint} />
     </FormDialog>
   )
@@ -82,7 +82,7 @@ function Rules({ account, onClose, onDone }: DialogCallbacks & { account: Accoun
   const hint =
     'Those of Redis: ~cart:* opens keys, &news channels, +@read or +set commands. They replace the former ones.'
   return (
-    <FormDialog title={`Rules of ${account.name}`} verb="Save" onClose={onClose} onSubmit={save}>
+    <FormDialog title={`Rules of ${account.name}`} submitLabel="Save" onClose={onClose} onSubmit={save}>
       <Field label="Rules" kind="lines" value={rules} onInput={setRules} hint={hint} />
     </FormDialog>
   )
@@ -97,7 +97,7 @@ function Password({ name, onClose, onDone }: DialogCallbacks & { name: string })
   return (
     <FormDialog
       title={`Password of ${name}`}
-      verb="Save"
+      submitLabel="Save"
       isOff={password !== again}
       onClose={onClose}
       onSubmit={save}
@@ -111,7 +111,7 @@ function Password({ name, onClose, onDone }: DialogCallbacks & { name: string })
 function Drop({ name, onClose, onDone }: DialogCallbacks & { name: string }) {
   const drop = () => runSql(`DROP USER ${literal(name)}`).then(onDone)
   return (
-    <ConfirmDialog title="Drop an account" name={name} verb="Drop" onClose={onClose} onSubmit={drop}>
+    <ConfirmDialog title="Drop an account" name={name} submitLabel="Drop" onClose={onClose} onSubmit={drop}>
       It is cut off at once. For 30 days <code>ALTER USER … RESTORE</code> brings it back; then its own rows
       are erased.
     </ConfirmDialog>

@@ -25,7 +25,7 @@ const COLUMNS: readonly TableColumn<ListedBackup>[] = [
 ]
 
 export function Backups() {
-  const figures = bestMetrics(useObservable(view))?.backups
+  const metrics = bestMetrics(useObservable(view))?.backups
   const list = async (): Promise<BackupListReply | null> =>
     JSON.parse(await command('KVORUM', 'BACKUP', 'LIST'))
   const listing = useLoad('backups', list, EVERY_MS)
@@ -38,7 +38,7 @@ export function Backups() {
         <NodeChoice />
       </PageHead>
       <Shown of={listing}>
-        {(found) => (found === null ? <Unplanned /> : <Planned listing={found} figures={figures} />)}
+        {(found) => (found === null ? <Unplanned /> : <Planned listing={found} metrics={metrics} />)}
       </Shown>
     </>
   )
@@ -62,22 +62,22 @@ function Unplanned() {
 
 function Planned({
   listing,
-  figures,
+  metrics,
 }: {
   listing: BackupListReply
-  figures: ConsoleMetrics['backups'] | undefined
+  metrics: ConsoleMetrics['backups'] | undefined
 }) {
   const { place, everyMs, keep, log, backups, unreadable } = listing
   const newest = backups.find(isOwn)
   const state =
-    figures === undefined
+    metrics === undefined
       ? NONE
-      : figures.isFailing
+      : metrics.isFailing
         ? 'Failing'
-        : figures.isRunning
+        : metrics.isRunning
           ? 'Making one'
           : 'Waiting'
-  const logged = figures?.logMs ? `${span(Date.now() - figures.logMs)} behind` : 'Kept'
+  const logged = metrics?.logMs ? `${span(Date.now() - metrics.logMs)} behind` : 'Kept'
   return (
     <>
       <Tiles
@@ -89,7 +89,7 @@ function Planned({
           ['Schedule', state],
         ]}
       />
-      {figures?.isFailing && <Problem error="The last attempt failed. The log of the leader says why." />}
+      {metrics?.isFailing && <Problem error="The last attempt failed. The log of the leader says why." />}
       {unreadable.length > 0 && (
         <Problem error={`${counted(unreadable.length, 'backup')} cannot be read: ${unreadable.join(', ')}`} />
       )}

@@ -76,7 +76,7 @@ export function Clients() {
         <ConfirmDialog
           title="Disconnect a client"
           name={chosen.name || chosen.addr}
-          verb="Disconnect"
+          submitLabel="Disconnect"
           onClose={() => setChosen(null)}
           onSubmit={() => disconnect(chosen).then(list.reload)}
         >

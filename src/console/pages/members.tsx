@@ -63,7 +63,7 @@ function Member({ row }: { row: MemberRow }) {
       {asked === 'lead' && (
         <FormDialog
           title={`Let ${name} lead`}
-          verb="Hand over"
+          submitLabel="Hand over"
           onClose={close}
           onSubmit={() => command('KVORUM', 'LEADER', 'TRANSFER', name)}
         >
@@ -74,7 +74,7 @@ function Member({ row }: { row: MemberRow }) {
         <ConfirmDialog
           title="Remove a member"
           name={name}
-          verb="Remove"
+          submitLabel="Remove"
           onClose={close}
           onSubmit={() => command('KVORUM', 'NODE', 'REMOVE', name)}
         >
@@ -87,19 +87,19 @@ function Member({ row }: { row: MemberRow }) {
 }
 
 function factsOf(row: MemberRow): (readonly [string, ComponentChildren])[] {
-  const figures = row.seen?.figures
+  const metrics = row.seen?.figures
   return [
     ['Redis', <Text of={row.redisAddress || NONE} />],
     ['HTTP', <Text of={row.httpAddress || NONE} />],
-    ['Version', <Text of={figures?.version ?? NONE} />],
-    ['Up for', figures ? span(figures.uptimeMs) : NONE],
-    ['Applied entry', count(figures?.appliedIndex)],
+    ['Version', <Text of={metrics?.version ?? NONE} />],
+    ['Up for', metrics ? span(metrics.uptimeMs) : NONE],
+    ['Applied entry', count(metrics?.appliedIndex)],
     ['Lag', row.lag === null ? NONE : counted(row.lag, 'entry', 'entries')],
     ['Round trip', latency(row.rttMs)],
-    ['Clients', count(figures?.clients)],
-    ['Memory', size(figures?.memoryBytes)],
-    ['Tables', size(figures?.tableBytes)],
-    ['Log', size(figures?.logBytes)],
+    ['Clients', count(metrics?.clients)],
+    ['Memory', size(metrics?.memoryBytes)],
+    ['Tables', size(metrics?.tableBytes)],
+    ['Log', size(metrics?.logBytes)],
     ['Disk', <Disk row={row} />],
   ]
 }

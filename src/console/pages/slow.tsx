@@ -73,7 +73,7 @@ export function Slow() {
         <ConfirmDialog
           title="Clear the slow log"
           name={own}
-          verb="Clear"
+          submitLabel="Clear"
           onClose={() => setAsked(false)}
           onSubmit={() => command('SLOWLOG', 'RESET').then(log.reload)}
         >

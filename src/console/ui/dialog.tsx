@@ -35,7 +35,7 @@ export function Dialog({ title, onClose, children }: DialogProps) {
 }
 
 interface FormProps extends DialogProps {
-  readonly verb: string
+  readonly submitLabel: string
   /** The dialog closes if this succeeds, and shows the error otherwise. */
   readonly onSubmit: () => Promise<unknown>
   readonly isDanger?: boolean
@@ -43,7 +43,7 @@ interface FormProps extends DialogProps {
 }
 
 export function FormDialog({
-  verb,
+  submitLabel,
   onSubmit,
   isDanger = false,
   isOff = false,
@@ -68,7 +68,7 @@ export function FormDialog({
             disabled={isOff}
             aria-busy={action.isBusy}
           >
-            {verb}
+            {submitLabel}
           </button>
         </div>
       </form>

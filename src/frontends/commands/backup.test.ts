@@ -4,7 +4,6 @@ import { type TestContext, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
 import type { BackupHeader, BackupSource } from '../../storage/backup/types.ts'
 import { CorruptError } from '../../storage/lsm/errors.ts'
-import { httpRequest } from '../../testing/clients/http-client.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { until } from '../../testing/processes/wait.ts'
@@ -48,33 +47,33 @@ class Backups extends FakeExecutor {
 async function open(
   t: TestContext,
   config: Partial<FrontendConfig> = {},
-): Promise<{ node: Backups; frontends: FrontendFixture }> {
+): Promise<{ node: Backups; fixture: FrontendFixture }> {
   const node = new Backups()
-  const frontends = await openFixture(config, node)
-  t.after(frontends.close)
-  return { node, frontends }
+  const fixture = await openFixture(config, node)
+  t.after(fixture.close)
+  return { node, fixture }
 }
 
 test('a backup is begun, read and ended in the order of the commands', async (t) => {
-  const { node, frontends } = await open(t)
-  const client = await frontends.client()
+  const { node, fixture } = await open(t)
+  const client = await fixture.client()
   client.send('KVORUM BACKUP BEGIN\r\nKVORUM BACKUP READ 1 t 2 3\r\nkvorum backup read 1 t 8 100\r\nPING\r\n')
   const expected = `*3\r\n:1\r\n${BEGUN}$3\r\n234\r\n$2\r\n89\r\n+PONG\r\n`
-  assert.equal(await client.take(expected.length), expected)
+  await client.expect(expected)
   assert.equal(node.open, 1)
   client.send('KVORUM BACKUP END 1\r\nKVORUM BACKUP READ 1 t 0 1\r\n')
   assert.match(await client.takeUntil('ended\r\n'), /^\+OK\r\n-ERR there is no backup 1 on this connection/)
   assert.equal(node.open, 0)
-  const told = frontends.logs.map(({ message }) => message)
+  const messages = fixture.logs.map(({ message }) => message)
   assert.deepEqual(
-    told.filter((message) => message.includes('backup')),
+    messages.filter((message) => message.includes('backup')),
     ['A client takes a backup', 'A backup has ended'],
   )
 })
 
 test('a backup belongs to its connection, and ends with it', async (t) => {
-  const { node, frontends } = await open(t)
-  const [owner, other] = [await frontends.client(), await frontends.client()]
+  const { node, fixture } = await open(t)
+  const [owner, other] = [await fixture.client(), await fixture.client()]
   owner.send('KVORUM BACKUP BEGIN\r\n')
   await owner.takeUntil('manifest\r\n')
   other.send('KVORUM BACKUP READ 1 t 0 1\r\nKVORUM BACKUP END 1\r\nPING\r\n')
@@ -85,22 +84,22 @@ test('a backup belongs to its connection, and ends with it', async (t) => {
 })
 
 test('a client that is gone when its backup is open holds none', async (t) => {
-  const { node, frontends } = await open(t)
+  const { node, fixture } = await open(t)
   const opened: (() => void)[] = []
   const { open: openNow } = node.backups
   node.backups = { open: (options, done) => opened.push(() => openNow(options, done)) }
-  const client = await frontends.client()
+  const client = await fixture.client()
   client.send('KVORUM BACKUP BEGIN\r\n')
   await until('it is asked for', () => opened.length === 1)
   client.destroy()
   opened[0]?.()
-  await until('it ends', () => frontends.logs.some(({ message }) => message === 'A backup has ended'))
+  await until('it ends', () => fixture.logs.some(({ message }) => message === 'A backup has ended'))
   assert.equal(node.open, 0)
 })
 
 test('nobody gets a byte without the password, and none goes out in a transaction or script', async (t) => {
-  const { node, frontends } = await open(t, { password: 'secret' })
-  const client = await frontends.client()
+  const { node, fixture } = await open(t, { password: 'secret' })
+  const client = await fixture.client()
   client.send('KVORUM BACKUP BEGIN\r\nKVORUM BACKUP READ 1 t 0 1\r\n')
   const refused = '-NOAUTH Authentication required.\r\n'
   assert.equal(await client.take(2 * refused.length), refused + refused)
@@ -114,8 +113,8 @@ test('nobody gets a byte without the password, and none goes out in a transactio
 })
 
 test('what is not a read of a piece is refused, and damage is told without the path of the folder', async (t) => {
-  const { node, frontends } = await open(t)
-  const client = await frontends.client()
+  const { node, fixture } = await open(t)
+  const client = await fixture.client()
   const lines = ['BACKUP', 'BACKUP BEGIN now', 'BACKUP READ 1 t x 1', 'BACKUP READ 1 t -1 1', 'BACKUP END x']
   client.send(`${lines.map((line) => `KVORUM ${line}\r\n`).join('')}PING\r\n`)
   const refused = await client.takeUntil('PONG\r\n')
@@ -133,13 +132,13 @@ test('what is not a read of a piece is refused, and damage is told without the p
   node.isDamaged = true
   client.send('KVORUM BACKUP READ 1 t 4 1\r\n')
   const damage = '-ERR stored data is damaged and is not served: t at offset 4: block checksum\r\n'
-  assert.equal(await client.take(damage.length), damage)
+  await client.expect(damage)
 })
 
 test('a single request over HTTP begins none: nobody could read or end it', async (t) => {
-  const { node, frontends } = await open(t)
+  const { node, fixture } = await open(t)
   const body = ['KVORUM', 'BACKUP', 'BEGIN']
-  const { text } = await httpRequest(frontends.doors.httpPort, '/v1/command', { method: 'POST', body })
+  const { text } = await fixture.http('/v1/command', { method: 'POST', body })
   assert.match(text, /KVORUM BACKUP belongs to a connection/)
   assert.equal(node.open, 0)
 })

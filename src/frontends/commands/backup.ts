@@ -17,7 +17,7 @@ import {
 } from '../../protocol/reply.ts'
 import { CorruptError } from '../../storage/lsm/errors.ts'
 import type { FrontendContext } from '../context.ts'
-import { localCommand, type RedisClient } from '../local-command.ts'
+import { blockUntilReply, localCommand, type RedisClient } from '../local-command.ts'
 
 const HELP = errorReply('ERR wanted KVORUM BACKUP BEGIN | READ id table offset length | END id | LIST')
 const NO_CONNECTION = errorReply(
@@ -52,13 +52,13 @@ export const backup = localCommand('kvorum|backup', {
 
 /** Replies with the backup's id, its header as JSON, and the manifest that lists its SSTables. */
 function begin(client: RedisClient, frontend: FrontendContext): null {
-  return deferReply(client, (answer) =>
-    frontend.backups.begin(client, (error, begun) => {
-      if (error !== null) return answer(refusal(error))
-      const { id, head, manifest } = begun
-      answer(arrayReply([integerReply(id), textReply(JSON.stringify(head)), bulkReply(manifest)]))
-    }),
-  )
+  const answer = blockUntilReply(client)
+  frontend.backups.begin(client, (error, begun) => {
+    if (error !== null) return answer(refusal(error))
+    const { id, head, manifest } = begun
+    answer(arrayReply([integerReply(id), textReply(JSON.stringify(head)), bulkReply(manifest)]))
+  })
+  return null
 }
 
 function read(client: RedisClient, args: readonly Buffer[], frontend: FrontendContext): Buffer | null {
@@ -66,13 +66,13 @@ function read(client: RedisClient, args: readonly Buffer[], frontend: FrontendCo
   const [id, offset, length] = [args[0], args[2], args[3]].map(natural)
   if (id === undefined || offset === undefined || length === undefined) return HELP
   if (length < 1 || length > limits.backupReadBytes) return BAD_LENGTH
-  return deferReply(client, (answer) =>
-    frontend.backups.read(client, id, { table, offset, length }, (error, bytes) => {
-      if (error instanceof CorruptError) {
-        answer(errorCodeReply('CORRUPT', `${table} at offset ${error.offset}: ${error.what}`))
-      } else answer(error === null ? bulkReply(bytes) : refusal(error))
-    }),
-  )
+  const answer = blockUntilReply(client)
+  frontend.backups.read(client, id, { table, offset, length }, (error, bytes) => {
+    if (error instanceof CorruptError) {
+      answer(errorCodeReply('CORRUPT', `${table} at offset ${error.offset}: ${error.what}`))
+    } else answer(error === null ? bulkReply(bytes) : refusal(error))
+  })
+  return null
 }
 
 function end(client: RedisClient, [number]: readonly Buffer[], frontend: FrontendContext): Buffer {
@@ -83,27 +83,16 @@ function end(client: RedisClient, [number]: readonly Buffer[], frontend: Fronten
 }
 
 function list(client: RedisClient, frontend: FrontendContext): null {
-  return deferReply(client, (answer) =>
-    frontend.backupList.read((listed) =>
-      answer(listed instanceof Error ? refusal(listed) : textReply(JSON.stringify(listed))),
-    ),
+  const answer = blockUntilReply(client)
+  frontend.backupList.read((listed) =>
+    answer(listed instanceof Error ? refusal(listed) : textReply(JSON.stringify(listed))),
   )
+  return null
 }
 
 function natural(word: Buffer | undefined): number | undefined {
   const value = word === undefined ? null : parseInteger(word)
   return typeof value === 'number' && value >= 0 ? value : undefined
-}
-
-/** Blocks later commands on the connection until `work` has answered. */
-function deferReply(client: RedisClient, work: (answer: (reply: Buffer) => void) => void): null {
-  const promised = client.deferReply()
-  client.block()
-  work((reply) => {
-    promised.answer(reply)
-    client.unblock()
-  })
-  return null
 }
 
 /** Builds an error reply with the Redis prefix of the error's code. */

@@ -71,7 +71,7 @@ test("loglevel has Redis' words for the levels that there are", async () => {
     assert.equal(await ask(client, 'CONFIG', 'SET', 'loglevel', word), '+OK\r\n')
     const reply = `*2\r\n$8\r\nloglevel\r\n$${shown.length}\r\n${shown}\r\n`
     assert.equal(await ask(client, 'CONFIG', 'GET', 'loglevel'), reply)
-    assert.equal(fixture.doors.frontend.logLevel.level, level)
+    assert.equal(fixture.frontends.frontend.logLevel.level, level)
   }
   assert.match(
     await ask(client, 'CONFIG', 'SET', 'loglevel', 'constructor'),
@@ -104,7 +104,7 @@ test('REWRITE hands over what CONFIG SET changed at this node, by the keys of th
   client.command('CONFIG', 'REWRITE')
   client.command('CONFIG', 'SET', 'timeout', '0')
   assert.equal(await client.takeUntil('+OK\r\n+OK\r\n'), '+OK\r\n+OK\r\n')
-  const limits = String(fixture.doors.frontend.tuning.output)
+  const limits = String(fixture.frontends.frontend.tuning.output)
   assert.deepEqual(written, [
     [],
     [

@@ -8,7 +8,7 @@ import type { Command } from '../../protocol/commands.ts'
 import { globMatches } from '../../protocol/glob.ts'
 import { errorReply, isErrorReply, mapReply, OK_REPLY, textReply } from '../../protocol/reply.ts'
 import type { FrontendContext } from '../context.ts'
-import { localCommand, type RedisClient } from '../local-command.ts'
+import { blockUntilReply, localCommand, type RedisClient } from '../local-command.ts'
 import { type ConfigParameter, configParameters, findParameter } from '../settings/config-parameters.ts'
 import { helpOf } from './help.ts'
 import { metered } from './metered.ts'
@@ -57,12 +57,8 @@ const set = localCommand('config|set', {
     if (Buffer.isBuffer(changes)) return changes
     const command = clusterCommand(client, changes)
     if (command === null) return applyHere(changes, frontend)
-    const answer = client.deferReply()
-    client.block()
-    client.ask(command, (reply) => {
-      answer.answer(isErrorReply(reply) ? reply : applyHere(changes, frontend))
-      client.unblock()
-    })
+    const answer = blockUntilReply(client)
+    client.ask(command, (reply) => answer(isErrorReply(reply) ? reply : applyHere(changes, frontend)))
     return null
   },
 })
@@ -88,12 +84,7 @@ const rewrite = localCommand('config|rewrite', {
   note: 'changes only the keys that `CONFIG SET` changed at this node; comments stay',
   run: (client, _args, frontend) => {
     if (frontend.config.configFile === '') return NO_FILE
-    const answer = client.deferReply()
-    client.block()
-    const done = (reply: Buffer): void => {
-      answer.answer(reply)
-      client.unblock()
-    }
+    const done = blockUntilReply(client)
     frontend.rewriteConfig(changedValues(frontend)).then(
       () => done(OK_REPLY),
       (error: Error) => done(errorReply(`ERR Rewriting config file: ${error.message}`)),

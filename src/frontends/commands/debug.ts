@@ -1,6 +1,6 @@
 /** DEBUG: only SLEEP is supported. Redis stops the whole server; here, deliberately, only the connection waits. */
 import { errorReply, OK_REPLY } from '../../protocol/reply.ts'
-import { localCommand } from '../local-command.ts'
+import { blockUntilReply, localCommand } from '../local-command.ts'
 import { helpOf } from './help.ts'
 
 const row = {
@@ -19,12 +19,8 @@ const sleep = localCommand('debug|sleep', {
   run: (client, args, frontend) => {
     const seconds = Number((args[0] as Buffer).toString('latin1'))
     if (!(seconds >= 0 && seconds <= SECONDS_MAX)) return errorReply('ERR value is not a valid float')
-    const answer = client.deferReply()
-    client.block()
-    frontend.clock.setTimer(Math.ceil(seconds * 1000), () => {
-      answer.answer(OK_REPLY)
-      client.unblock()
-    })
+    const answer = blockUntilReply(client)
+    frontend.clock.setTimer(Math.ceil(seconds * 1000), () => answer(OK_REPLY))
     return null
   },
 })

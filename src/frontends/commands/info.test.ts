@@ -24,7 +24,7 @@ test('the parts of memory are as counted, and add up to the resident memory', as
   const fixture = await openFixture({}, executor)
   const client = await fixture.client()
   const held = { held: 0 }
-  fixture.doors.frontend.gate.lines.hold(held, 7_000)
+  fixture.frontends.frontend.gate.lines.hold(held, 7_000)
   const fields = await memoryOf(client)
   const parts = [...fields].filter(([name]) => name.startsWith('kvorum_memory_'))
   const { kvorum_memory_program: program = 0, ...counted } = Object.fromEntries(parts)

@@ -11,7 +11,6 @@ import { hostOf } from '../../transport/address.ts'
 import type { FrontendContext } from '../context.ts'
 import { lastSaveSeconds } from '../last-save.ts'
 import { localCommand } from '../local-command.ts'
-import type { CommandEntry } from '../registry/commands.ts'
 import { followersOf, portOf, redisRole } from '../replication.ts'
 import { multiOf } from '../resp/multi.ts'
 import { blockedClients } from '../stats/blocked-clients.ts'
@@ -236,7 +235,7 @@ function followerFields(status: NodeStatus): Fields {
 
 /** `calls` counts executions. `usec` runs from the event-loop iteration that read a command to that of its reply. */
 function commandStats(frontend: FrontendContext): Fields {
-  return usedCommands(frontend).map(({ spec, stats }) => {
+  return frontend.commands.called.map(({ spec, stats }) => {
     const micros = Math.round(stats.seconds * 1e6)
     const perCall = stats.calls === 0 ? '0.00' : (micros / stats.calls).toFixed(2)
     const ends = `rejected_calls=${stats.rejected},failed_calls=${stats.failed}`
@@ -249,7 +248,7 @@ function commandStats(frontend: FrontendContext): Fields {
 
 /** Percentiles are rounded up to powers of two. */
 function latencyStats(frontend: FrontendContext): Fields {
-  return usedCommands(frontend).flatMap(({ spec, stats }) => {
+  return frontend.commands.called.flatMap(({ spec, stats }) => {
     const { micros } = stats
     if (micros === null) return []
     const values = PERCENTILES.map((percentile) => `p${percentile}=${percentileOf(micros, percentile)}.000`)
@@ -271,13 +270,6 @@ function errorStats(frontend: FrontendContext): Fields {
   return [...frontend.stats.errors.counts].map(
     ([code, count]) => [`errorstat_${code}`, `count=${count}`] as const,
   )
-}
-
-/** The commands and subcommands that have been called. */
-function usedCommands(frontend: FrontendContext): CommandEntry[] {
-  return [...frontend.commands.byName.values()]
-    .flatMap((entry) => [entry, ...(entry.subcommands?.values() ?? [])])
-    .filter(({ stats }) => stats.calls > 0 || stats.rejected > 0)
 }
 
 function cpu(): Fields {

@@ -17,7 +17,7 @@ import {
 } from '../../protocol/reply.ts'
 import { hostOf } from '../../transport/address.ts'
 import type { FrontendContext } from '../context.ts'
-import { localCommand, type RedisClient } from '../local-command.ts'
+import { blockUntilReply, localCommand, type RedisClient } from '../local-command.ts'
 import { asSeenFrom } from '../replication.ts'
 import { backup } from './backup.ts'
 
@@ -78,13 +78,11 @@ const tokens = localCommand('kvorum|tokens', {
   run: (client, [subcommand], frontend) => {
     if (subcommand?.toString('latin1').toUpperCase() !== 'ROTATE') return TOKENS_HELP
     const { executor, gate, clock } = frontend
-    const answer = client.deferReply()
-    client.block()
+    const answer = blockUntilReply(client)
     const options = gate.executeOptions(client.session, client.principal, clock.monotonicMs())
-    executor.accounts.replaceTokenKeys(options, (error) => {
-      answer.answer(error === null ? OK_REPLY : errorCodeReply(error))
-      client.unblock()
-    })
+    executor.accounts.replaceTokenKeys(options, (error) =>
+      answer(error === null ? OK_REPLY : errorCodeReply(error)),
+    )
     return null
   },
 })
@@ -124,8 +122,7 @@ function waitIn(words: readonly string[]): Pick<JoinRequest, 'waitMs'> | null {
  * the catch-up progress of the joining node, and the client asks again.
  */
 function administer(client: RedisClient, frontend: FrontendContext, request: AdminRequest): null {
-  const answer = client.deferReply()
-  client.block()
+  const answer = blockUntilReply(client)
   const wantsProgress = isJoin(request) && request.waitMs !== undefined
   const text = JSON.stringify(request)
   if (lastAsked.get(client) !== text)
@@ -133,9 +130,8 @@ function administer(client: RedisClient, frontend: FrontendContext, request: Adm
   if (wantsProgress) lastAsked.set(client, text)
   frontend.executor.admin(request, (error) => {
     const learning = wantsProgress ? learningIn(error) : null
-    if (learning !== null) answer.answer(learningReply(learning))
-    else answer.answer(error === null ? OK_REPLY : errorReply(`ERR ${error}`))
-    client.unblock()
+    if (learning !== null) answer(learningReply(learning))
+    else answer(error === null ? OK_REPLY : errorReply(`ERR ${error}`))
   })
   return null
 }

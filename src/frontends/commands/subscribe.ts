@@ -8,7 +8,7 @@ import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorReply, isErrorReply } from '../../protocol/reply.ts'
 import type { FrontendContext } from '../context.ts'
-import { type LocalCommand, localCommand, type RedisClient } from '../local-command.ts'
+import { blockUntilReply, type LocalCommand, localCommand, type RedisClient } from '../local-command.ts'
 import type { SubscriptionKind } from '../push/pubsub/subscriptions.ts'
 
 const row = {
@@ -71,12 +71,10 @@ function subscribing(name: string, kind: SubscriptionKind, since: string, summar
     summary,
     runAtRead: atRead,
     run: (client, args, frontend) => {
-      const answer = client.deferReply()
-      client.block()
+      const answer = blockUntilReply(client)
       client.ask(BARRIER, (reply) => {
         const isOver = isErrorReply(reply) || client.session.closed
-        answer.answer(isOver ? reply : atRead(client, args, frontend))
-        client.unblock()
+        answer(isOver ? reply : atRead(client, args, frontend))
       })
       return null
     },

@@ -1,27 +1,12 @@
 /** Tests of local commands inside MULTI: they run at EXEC, in order, and may be slow. */
 import assert from 'node:assert/strict'
-import { after, before, test } from 'node:test'
+import { after, test } from 'node:test'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
-import {
-  eventually,
-  type FrontendFixture,
-  openFixture,
-  type RawClient,
-} from '../../testing/frontends/frontend-fixture.ts'
+import { eventually, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { ManualClock } from '../../testing/frontends/manual-clock.ts'
 
-let fixture: FrontendFixture
-before(async () => {
-  fixture = await openFixture()
-})
+const fixture = await openFixture()
 after(() => fixture.close())
-
-/** Sends the commands on one connection and returns their replies. */
-async function replies(client: RawClient, ...commands: string[]): Promise<string> {
-  client.send([...commands, 'ECHO end-of-replies', ''].join('\r\n'))
-  const all = await client.takeUntil('$14\r\nend-of-replies\r\n')
-  return all.slice(0, -'$14\r\nend-of-replies\r\n'.length)
-}
 
 test('CONFIG, CLIENT, INFO and others stand between commands on keys, and run when these took effect', async () => {
   const client = await fixture.client()
@@ -37,7 +22,7 @@ test('CONFIG, CLIENT, INFO and others stand between commands on keys, and run wh
     'CONFIG SET nosuch 1',
     'GET a',
   ]
-  const all = await replies(client, 'MULTI', ...inside, 'EXEC')
+  const all = await client.replies('MULTI', ...inside, 'EXEC')
   assert.equal(
     all.slice(all.indexOf('*')),
     '*10\r\n+OK\r\n+OK\r\n*2\r\n$15\r\nslowlog-max-len\r\n$2\r\n77\r\n+OK\r\n:2\r\n$2\r\nme\r\n:0\r\n$3\r\nint\r\n' +
@@ -47,8 +32,7 @@ test('CONFIG, CLIENT, INFO and others stand between commands on keys, and run wh
 
 test('what takes time is waited for, and nothing behind EXEC comes before its reply', async () => {
   const client = await fixture.client()
-  const all = await replies(
-    client,
+  const all = await client.replies(
     'MULTI',
     'DEBUG SLEEP 0.01',
     'CONFIG SET notify-keyspace-events Kx',
@@ -59,15 +43,14 @@ test('what takes time is waited for, and nothing behind EXEC comes before its re
   )
   assert.ok(all.endsWith('*4\r\n+OK\r\n+OK\r\n$1\r\nx\r\n+OK\r\n+PONG\r\n'), all)
   assert.equal(fixture.executor.setting('notify-keyspace-events'), 'xK')
-  await replies(client, 'CONFIG SET notify-keyspace-events ""')
+  await client.replies('CONFIG SET notify-keyspace-events ""')
 })
 
 test('nothing of a transaction runs when a watched key has changed', async () => {
   const [client, rival] = [await fixture.client(), await fixture.client()]
-  await replies(client, 'SET w 1', 'WATCH w')
-  await replies(rival, 'SET w 2')
-  const all = await replies(
-    client,
+  await client.replies('SET w 1', 'WATCH w')
+  await rival.replies('SET w 2')
+  const all = await client.replies(
     'MULTI',
     'CLIENT SETNAME never',
     'DEBUG SLEEP 60',
@@ -81,7 +64,7 @@ test('nothing of a transaction runs when a watched key has changed', async () =>
 test('a client that goes while its transaction sleeps leaves nothing behind', async () => {
   const clock = new ManualClock()
   const own = await openFixture({}, new FakeExecutor(), null, clock)
-  const { frontend } = own.doors
+  const { frontend } = own.frontends
   const client = await own.client()
   const before = clock.timers
   client.send('MULTI\r\nDEBUG SLEEP 0.05\r\nDEBUG SLEEP 0.05\r\nSET late 1\r\nEXEC\r\n')
@@ -97,7 +80,7 @@ test('a client that goes while its transaction sleeps leaves nothing behind', as
 test('a client that is gone when its transaction succeeds subscribes to nothing', async () => {
   const executor = new FakeExecutor({ isHolding: true })
   const own = await openFixture({}, executor)
-  const { frontend } = own.doors
+  const { frontend } = own.frontends
   const client = await own.client()
   client.send('MULTI\r\nSET a 1\r\nSUBSCRIBE news\r\nEXEC\r\n')
   await eventually(() => frontend.gate.inFlight.commands === 1)

@@ -18,7 +18,7 @@ import {
 } from '../../protocol/reply.ts'
 import { arrayElements, integerOf } from '../../protocol/reply-elements.ts'
 import type { FrontendContext } from '../context.ts'
-import { localCommand, type RedisClient } from '../local-command.ts'
+import { blockUntilReply, localCommand, type RedisClient } from '../local-command.ts'
 import type { ClientTracking } from '../push/tracking/client-tracking.ts'
 import { NESTED_MULTI } from '../resp/errors.ts'
 import { multiOf } from '../resp/multi.ts'
@@ -91,13 +91,11 @@ export const watch = localCommand('watch', {
     const command = watchCommand(database, keys)
     const refusal = checkCommand(command)
     if (refusal !== null) return refusal
-    const answer = client.deferReply()
     // EXEC must not start before the revisions that it compares are known.
-    client.block()
+    const answer = blockUntilReply(client)
     client.ask(command, (reply) => {
       if (!isErrorReply(reply)) remember(client, database, keys, reply)
-      answer.answer(isErrorReply(reply) ? reply : OK_REPLY)
-      client.unblock()
+      answer(isErrorReply(reply) ? reply : OK_REPLY)
     })
     return null
   },

@@ -37,7 +37,7 @@ async function withFixture(
   const executor = new RefusingExecutor()
   const clock = new ManualClock()
   const fixture = await openFixture({}, executor, null, clock)
-  const ask: Ask = (path, options) => httpRequest(fixture.doors.httpPort, path, options)
+  const ask: Ask = (path, options) => fixture.http(path, options)
   try {
     await use(fixture, executor, ask, clock)
   } finally {
@@ -273,7 +273,7 @@ describe('base64', () => {
 
 test('R20: while large answers lie untaken small ones are given, and ranges are short', async () => {
   const fixture = await openFixture()
-  const { httpPort, frontend } = fixture.doors
+  const { httpPort, frontend } = fixture.frontends
   const put = (key: string) =>
     httpRequest(httpPort, `/kv-store/v1/kv/${key}/`, { method: 'PUT', body: { value: 'x'.repeat(100_000) } })
   for (const key of ['a', 'b', 'c']) assert.equal((await put(key)).status, 201)

@@ -27,7 +27,7 @@ for (const [form, encode, replies] of [
       witness.command('PING')
       await witness.take('+PONG\r\n'.length)
     }
-    const { bytesIn } = fixture.doors.frontend.stats
+    const { bytesIn } = fixture.frontends.frontend.stats
     assert.ok(bytesIn < MiB, `${bytesIn} bytes were read`)
     executor.isHolding = false
     executor.release()

@@ -1,19 +1,10 @@
 /** Tests that CLIENT LIST, INFO and CLIENT KILL cover the clients of every protocol. */
 import assert from 'node:assert/strict'
-import { after, before, test } from 'node:test'
-import {
-  eventually,
-  type FrontendFixture,
-  openFixture,
-  type RawClient,
-} from '../../testing/frontends/frontend-fixture.ts'
+import { after, test } from 'node:test'
+import { eventually, openFixture, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
 
-let fixture: FrontendFixture
-let admin: RawClient
-before(async () => {
-  fixture = await openFixture({ inline: 'plain' })
-  admin = await fixture.client()
-})
+const fixture = await openFixture({ inline: 'plain' })
+const admin = await fixture.client()
 after(() => fixture.close())
 
 async function ask(...words: string[]): Promise<string> {
@@ -60,10 +51,10 @@ test('text and HTTP connections are listed with what is known of them, and count
   assert.match(await text('INFO', 'clients'), /connected_clients:3\r/)
   assert.deepEqual(
     list.split('\n').map((line) => Number(/^id=(\d+)/.exec(line)?.[1])),
-    [...fixture.doors.frontend.clients.all.keys()],
+    [...fixture.frontends.frontend.clients.all.keys()],
   )
   for (const client of [plain, web]) client.destroy()
-  await eventually(() => fixture.doors.frontend.clients.all.size === 1)
+  await eventually(() => fixture.frontends.frontend.clients.all.size === 1)
 })
 
 test('CLIENT KILL cuts them by number, by address and by type', async () => {
@@ -73,7 +64,7 @@ test('CLIENT KILL cuts them by number, by address and by type', async () => {
   await plain.until(() => plain.isClosed || plain.hasEnded)
   assert.equal(await ask('CLIENT', 'KILL', `127.0.0.1:${web.socket.localPort}`), '+OK\r\n')
   await web.until(() => web.isClosed || web.hasEnded)
-  await eventually(() => fixture.doors.frontend.clients.all.size === 1)
+  await eventually(() => fixture.frontends.frontend.clients.all.size === 1)
   const others = [await textClient(), await webClient()]
   assert.equal(await ask('CLIENT', 'KILL', 'TYPE', 'pubsub'), ':0\r\n')
   assert.equal(await ask('CLIENT', 'KILL', 'TYPE', 'normal'), ':2\r\n')
@@ -83,11 +74,11 @@ test('CLIENT KILL cuts them by number, by address and by type', async () => {
 
 test('timeout closes text connections that say nothing, and leaves HTTP to its own rules', async () => {
   const [plain, web] = [await textClient(), await webClient()]
-  for (const client of fixture.doors.frontend.clients.all.values()) {
+  for (const client of fixture.frontends.frontend.clients.all.values()) {
     if (client.speaks !== 'resp') Object.assign(client, { lastActiveMs: client.lastActiveMs - 10_000 })
   }
-  fixture.doors.frontend.tuning.idleSeconds = 5
+  fixture.frontends.frontend.tuning.idleSeconds = 5
   await plain.until(() => plain.isClosed || plain.hasEnded)
-  fixture.doors.frontend.tuning.idleSeconds = 0
+  fixture.frontends.frontend.tuning.idleSeconds = 0
   assert.equal(web.isClosed || web.hasEnded, false)
 })

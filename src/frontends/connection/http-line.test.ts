@@ -86,7 +86,7 @@ for (const inline of ['resp', 'plain', 'json'] as const) {
         }
         const names = fixture.executor.seen.map(({ command }) => command.spec.name)
         assert.ok(!names.includes('set'), String(names))
-        assert.equal(fixture.doors.frontend.stats.connectionsRejected, 2 * bodies.length)
+        assert.equal(fixture.frontends.frontend.stats.connectionsRejected, 2 * bodies.length)
         assert.equal(fixture.logs.filter(({ level }) => level === 'warn').length, 1)
       })
     }

@@ -7,6 +7,20 @@ import type { Clock, Timer } from '../../lib/clock.ts'
 
 /** How long the client may keep sending after the half-close. */
 const LINGER_MS = 5_000
+/** How long a rejected client may take to close its side. */
+export const REFUSED_MS = 1_000
+
+/**
+ * Sends a rejected client its error and half-closes. Input is discarded until the client closes or times out: closing
+ * with unread input would reset the connection and lose the error.
+ */
+export function refuseConnection(clock: Clock, socket: Socket, error: string): void {
+  const timeout = clock.setTimer(REFUSED_MS, () => socket.destroy())
+  socket.on('error', () => socket.destroy())
+  socket.on('close', () => timeout.cancel())
+  socket.end(error)
+  socket.resume()
+}
 
 export class LingeringClose {
   readonly #socket: Socket

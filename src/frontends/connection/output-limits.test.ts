@@ -67,7 +67,7 @@ test('a client that takes too little for too long is closed, though nothing more
   assert.equal(await stalled.takeUntil('\r\n'), '+OK\r\n')
   stalled.socket.pause()
   for (let i = 0; i < 8; i++) stalled.command('GET', 'large')
-  await eventually(() => fixture.doors.frontend.clients.all.size === 1)
+  await eventually(() => fixture.frontends.frontend.clients.all.size === 1)
   assert.ok(fixture.logs.some(({ message }) => message.includes('does not take its replies')))
   await fixture.close()
 })

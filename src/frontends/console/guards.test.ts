@@ -84,7 +84,7 @@ test('only the built files are served', async (t) => {
 })
 
 test('the port that serves only probes has nothing of it', async (t) => {
-  const { redisPort } = (await ConsoleFixture.open(t)).fixture.doors
+  const { redisPort } = (await ConsoleFixture.open(t)).fixture.frontends
   for (const path of ['/console', `/console/files/${SCRIPT}`]) {
     assert.equal((await httpRequest(redisPort, path)).status, 404, path)
   }
@@ -242,7 +242,7 @@ test("watches and live queries end when their cookie expires, and when root's pa
   node.clock.pass(10_000)
   await ended(expiring)
   assert.equal(node.fixture.executor.live.count, 1)
-  node.fixture.doors.frontend.credentials.change('another', '')
+  node.fixture.frontends.frontend.credentials.change('another', '')
   node.clock.pass(5_000)
   await ended(renewed)
 })
@@ -264,7 +264,7 @@ test('a logout also ends the streams at a member that the browser does not reach
 
 test('streams that were opened with a bearer token end with the token', async (t) => {
   const node = await ConsoleFixture.open(t)
-  const { executor, doors: frontends } = node.fixture
+  const { executor, frontends } = node.fixture
   await node.command('ACL', 'SETUSER', 'ann', 'on', '>ann-password', '~*', '+@all')
   const open = async (user: string, password: string): Promise<RawClient[]> => {
     const { text } = await node.ask('/v1/api/auth/login', { method: 'POST', body: { user, password } })
@@ -288,7 +288,7 @@ test('streams that were opened with a bearer token end with the token', async (t
 
 test('a WebSocket that authenticates again keeps its watches until the new token ends', async (t) => {
   const node = await ConsoleFixture.open(t)
-  const socket = await LiveSocket.in(node.fixture.doors.httpPort, PASSWORD)
+  const socket = await LiveSocket.in(node.fixture.frontends.httpPort, PASSWORD)
   const renew = async (): Promise<void> => {
     const body = { user: 'root', password: PASSWORD }
     const { text } = await node.ask('/v1/api/auth/login', { method: 'POST', body })
@@ -303,7 +303,7 @@ test('a WebSocket that authenticates again keeps its watches until the new token
   const passHours = (hours: number): void => {
     const nowMs = node.clock.wallMs() + hours * 60 * MINUTE_MS
     wallMs.mock.mockImplementation(() => nowMs)
-    node.fixture.doors.frontend.streamChecks.run()
+    node.fixture.frontends.frontend.streamChecks.run()
   }
   passHours(23)
   await renew()
@@ -353,7 +353,7 @@ test('tickets hold for 5 minutes, the cookie for 30, and nothing beyond 12 hours
 
 test("root's session ends with the password that he gave, though it was renewed during the rotation", async (t) => {
   const node = await ConsoleFixture.open(t)
-  const { credentials } = node.fixture.doors.frontend
+  const { credentials } = node.fixture.frontends.frontend
   const before = await node.logIn()
   credentials.change('new', PASSWORD)
   const [renewed, late, fresh] = [
@@ -402,11 +402,11 @@ test('an account has its rights and no more, as they are at each request', async
     )
     assert.deepEqual(await Promise.all(statuses), [403, 200], line)
   }
-  const figures = async (): Promise<PollResponse['figures']> =>
+  const metrics = async (): Promise<PollResponse['figures']> =>
     (await node.look(ann.lookTicket)).json<PollResponse>().figures
-  assert.equal(await figures(), null)
+  assert.equal(await metrics(), null)
   await node.command('ACL', 'SETUSER', 'ann', '+info')
-  assert.equal((await figures())?.role, 'leader')
+  assert.equal((await metrics())?.role, 'leader')
 })
 
 test('without a password everybody is root and has no cookie; other sites get nothing all the same', async (t) => {
@@ -425,7 +425,7 @@ test('without a password everybody is root and has no cookie; other sites get no
 test('no token does the work of another kind', async (t) => {
   const node = await ConsoleFixture.open(t)
   const login = await node.logIn()
-  const { tokens } = node.fixture.doors.frontend
+  const { tokens } = node.fixture.frontends.frontend
   const kinds = {
     ...{ cookie: login.token, look: login.lookTicket, handover: login.handoverTicket },
     ...{ access: tokens.issue('access').text, refresh: tokens.issue('refresh').text, password: PASSWORD },
@@ -453,7 +453,7 @@ test('none holds at another cluster with the same password, and no ticket from a
 
 test('nobody gets a ticket with which a site of his own could log its visitors in', async (t) => {
   const node = await ConsoleFixture.open(t, { allowedHosts: ['db.example'] })
-  const { httpPort } = node.fixture.doors
+  const { httpPort } = node.fixture.frontends
   // The hosts appear only in headers: every request goes to the fixture.
   const moves = async (host: string, origin = `http://${host}`): Promise<boolean> => {
     const { handoverTicket } = await node.logIn('root', PASSWORD, { host, origin })

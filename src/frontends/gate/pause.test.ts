@@ -1,7 +1,6 @@
 /** Tests that CLIENT PAUSE and command statistics cover every frontend. */
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, test } from 'node:test'
-import { httpRequest } from '../../testing/clients/http-client.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import {
   eventually,
@@ -36,7 +35,7 @@ function http(
   path: string,
   body?: string | object,
 ): Promise<{ status: number; text: string }> {
-  return httpRequest(fixture.doors.httpPort, path, { method, ...(body === undefined ? {} : { body }) })
+  return fixture.http(path, { method, ...(body === undefined ? {} : { body }) })
 }
 
 /** Sends a write through every frontend except RESP. */
@@ -61,7 +60,7 @@ describe('CLIENT PAUSE', () => {
       assert.equal((await http('GET', path)).status, 404)
     }
     assert.equal((await http('GET', '/v1/kv')).status, 200)
-    await eventually(() => fixture.doors.frontend.gate.inFlight.commands === waiting.length + 2)
+    await eventually(() => fixture.frontends.frontend.gate.inFlight.commands === waiting.length + 2)
     assert.equal(executor.engine.revision, revision)
     await resp('CLIENT', 'UNPAUSE')
     assert.deepEqual(
@@ -69,12 +68,12 @@ describe('CLIENT PAUSE', () => {
       [201, 200, 200, 201],
     )
     await lines.until(() => lines.received === 'Key not found\nOK\n1\n')
-    assert.equal(fixture.doors.frontend.gate.inFlight.commands, 0)
+    assert.equal(fixture.frontends.frontend.gate.inFlight.commands, 0)
   })
 
   test('ALL holds reads and listings too, and ends by itself; health goes on', async () => {
     await resp('CLIENT', 'PAUSE', '150', 'ALL')
-    const { stats } = fixture.doors.frontend
+    const { stats } = fixture.frontends.frontend
     const waiting = ['/v1/kv/a', '/v1/kv', '/kv/Yw==', '/kv-store/v1/kv/?start=a&end=b'].map((path) =>
       http('GET', path),
     )
@@ -99,10 +98,10 @@ test('R15: commands that a long pause held back have all their time when it is o
   executor.isRecording = true
   redis.command('SET', 'a', '1')
   redis.command('GET', 'a')
-  await eventually(() => fixture.doors.frontend.gate.pause.waitingCount === 1)
+  await eventually(() => fixture.frontends.frontend.gate.pause.waitingCount === 1)
   clock.pass(20_000)
   await redis.until(() => redis.received === '+OK\r\n$1\r\n1\r\n')
-  const { commandTimeoutMs } = fixture.doors.frontend.config
+  const { commandTimeoutMs } = fixture.frontends.frontend.config
   assert.deepEqual(
     executor.seen.map(({ options }) => options.deadlineMs - clock.monotonicMs()),
     [commandTimeoutMs, commandTimeoutMs],
@@ -113,7 +112,7 @@ test('a watch begins when the pause is over', async () => {
   await resp('CLIENT', 'PAUSE', '100000', 'ALL')
   const client = await fixture.webClient()
   client.send('GET /v1/watch HTTP/1.1\r\nHost: localhost\r\n\r\n')
-  await eventually(() => fixture.doors.frontend.gate.pause.waitingCount === 1)
+  await eventually(() => fixture.frontends.frontend.gate.pause.waitingCount === 1)
   assert.deepEqual([client.received, executor.watches.size], ['', 0])
   await resp('CLIENT', 'UNPAUSE')
   await client.until(() => client.received.startsWith('HTTP/1.1 200 '))
@@ -121,7 +120,7 @@ test('a watch begins when the pause is over', async () => {
 })
 
 test('what a local command asks of the cluster is counted as in execution, over HTTP too', async () => {
-  const { inFlight } = fixture.doors.frontend.gate
+  const { inFlight } = fixture.frontends.frontend.gate
   executor.isHolding = true
   const answer = http('POST', '/v1/command', ['PUBLISH', 'channel', 'message'])
   await eventually(() => inFlight.commands === 1)

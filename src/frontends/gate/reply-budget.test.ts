@@ -54,7 +54,7 @@ const SUBSCRIBERS = 26
 test('R20: deaf clients cannot fill the memory together: some are closed, and the others not read', async () => {
   // The clock is stopped, because the test is about the amount of unsent output and not its age.
   const fixture = await openFixture({}, undefined, null, new ManualClock())
-  const { frontend } = fixture.doors
+  const { frontend } = fixture.frontends
   const stalled: RawClient[] = []
   for (let i = 0; i < SUBSCRIBERS; i++) {
     const client = await fixture.client()

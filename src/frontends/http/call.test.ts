@@ -4,7 +4,6 @@ import { IncomingMessage, ServerResponse } from 'node:http'
 import { Socket } from 'node:net'
 import { after, before, describe, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
-import { httpRequest } from '../../testing/clients/http-client.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { eventually, type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { ManualClock } from '../../testing/frontends/manual-clock.ts'
@@ -18,7 +17,7 @@ describe('a listing whose first value is larger than a page', () => {
   before(async () => {
     fixture = await openFixture({}, new FakeExecutor(), null, clock)
     const body = Buffer.alloc(limits.valueBytes, 'x')
-    const { status } = await httpRequest(fixture.doors.httpPort, '/v1/kv/a', { method: 'PUT', body })
+    const { status } = await fixture.http('/v1/kv/a', { method: 'PUT', body })
     assert.equal(status, 201)
   })
   after(() => fixture.close())
@@ -28,7 +27,7 @@ describe('a listing whose first value is larger than a page', () => {
     path: string,
     use: (client: Awaited<ReturnType<FrontendFixture['webClient']>>) => Promise<void>,
   ) {
-    const { large } = fixture.doors.frontend.responseBudget
+    const { large } = fixture.frontends.frontend.responseBudget
     const others = large.open(new ServerResponse(new IncomingMessage(new Socket())))
     others.resize(limits.httpReplyBytes)
     const client = await fixture.webClient()
@@ -44,7 +43,7 @@ describe('a listing whose first value is larger than a page', () => {
   for (const path of LISTINGS) {
     test(`R20: is refused when no room comes in time, and keeps no snapshot: ${path}`, () =>
       whileWaiting(path, async (client) => {
-        clock.pass(fixture.doors.frontend.config.commandTimeoutMs)
+        clock.pass(fixture.frontends.frontend.config.commandTimeoutMs)
         await client.until(() => client.received.includes('\r\n\r\n'))
         assert.match(client.received, /^HTTP\/1\.1 429 /)
       }))

@@ -6,23 +6,15 @@ import assert from 'node:assert/strict'
 import type { Socket } from 'node:net'
 import { after, before, describe, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
-import { httpRequest } from '../../testing/clients/http-client.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
-import {
-  eventually,
-  type FrontendFixture,
-  openFixture,
-  type RawClient,
-} from '../../testing/frontends/frontend-fixture.ts'
+import { eventually, openFixture, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
 
 const executor = new FakeExecutor()
-let fixture: FrontendFixture
-/** A client that behaves, and stays connected while all others do not. */
-let witness: RawClient
 
+const fixture = await openFixture({}, executor)
+/** A client that behaves, and stays connected while all others do not. */
+const witness = await fixture.webClient()
 before(async () => {
-  fixture = await openFixture({}, executor)
-  witness = await fixture.webClient()
   witness.send('PUT /v1/kv/witness HTTP/1.1\r\nHost: localhost\r\nContent-Length: 5\r\n\r\nalive')
   await witness.until(() => witness.received.includes('\r\n\r\n'))
   await witness.takeUntil('')
@@ -578,7 +570,7 @@ describe('R20: clients that are slow, or leave', () => {
     const large = new FakeExecutor()
     const patient = await openFixture({}, large)
     const path = '/v1/kv/large'
-    await httpRequest(patient.doors.httpPort, path, {
+    await patient.http(path, {
       method: 'PUT',
       body: Buffer.alloc(limits.valueBytes, 'x'),
     })
@@ -589,7 +581,7 @@ describe('R20: clients that are slow, or leave', () => {
     // More than the kernel's buffers take.
     const count = 6
     client.send(get(path).repeat(count))
-    await eventually(() => impatient.doors.frontend.stats.httpRequests === count)
+    await eventually(() => impatient.frontends.frontend.stats.httpRequests === count)
     // The connection's session ends with its socket.
     await eventually(() => large.openSessions === 0)
     client.socket.resume()
@@ -612,10 +604,10 @@ describe('R20: clients that are slow, or leave', () => {
     hasty.send(send('PUT', '/v1/kv/h', `Content-Length: ${limits.valueBytes}\r\n`))
     hasty.send(Buffer.alloc(limits.valueBytes))
     for (let i = 0; i < 20; i++) {
-      const small = await httpRequest(impatient.doors.httpPort, '/v1/kv/h', { method: 'PUT', body: 'small' })
+      const small = await impatient.http('/v1/kv/h', { method: 'PUT', body: 'small' })
       assert.ok(small.status < 300)
     }
-    const read = [...impatient.doors.frontend.sockets].map((socket) => (socket as Socket).bytesRead)
+    const read = [...impatient.frontends.frontend.sockets].map((socket) => (socket as Socket).bytesRead)
     assert.ok(Math.max(...read) < 512 * 1024, String(Math.max(...read)))
     hasty.destroy()
     assert.equal(asked().length, count)

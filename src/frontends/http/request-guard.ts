@@ -106,10 +106,10 @@ export class RequestGuard {
   /** Root may use every route. Other accounts may use only routes that declare a privilege which they have. */
   #authorize(
     requester: Requester,
-    { right, isLogin = false }: FastifyContextConfig,
+    { privilege, isLogin = false }: FastifyContextConfig,
   ): RequestRejection | null {
-    if (requester.principal.account === null || isLogin || right === 'own') return null
-    const isAllowed = right !== undefined && this.#frontend.authorize(requester, right) === null
+    if (requester.principal.account === null || isLogin || privilege === 'own') return null
+    const isAllowed = privilege !== undefined && this.#frontend.authorize(requester, privilege) === null
     return isAllowed ? null : { code: 'FORBIDDEN', detail: '' }
   }
 

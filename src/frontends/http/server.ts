@@ -9,6 +9,7 @@ import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from
 import type { Clock } from '../../lib/clock.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { limits } from '../../protocol/limits.ts'
+import { refuseConnection } from '../connection/lingering-close.ts'
 import type { FrontendContext } from '../context.ts'
 import type { HttpScope } from '../listener.ts'
 import type { RequestRejection } from '../security/auth-failures.ts'
@@ -29,8 +30,6 @@ import { MethodTable, routedUrl, routePlugins } from './routes.ts'
 
 const HEADER_BYTES = 16 * 1024
 const KEEP_ALIVE_MS = 75_000
-/** How long a client may take to close its side after a malformed request. */
-const LINGER_MS = 1_000
 /** How often Node.js checks for slow clients. */
 const CHECK_MS = 1_000
 
@@ -52,7 +51,7 @@ declare module 'fastify' {
      * The privilege that an account needs: an equivalent Redis command, or 'own' if the gate authorizes the route's
      * requests. If omitted, only root may use the route.
      */
-    right?: string
+    privilege?: string
     /** Other sites may not even read it. The same-origin policy does not protect WebSockets. */
     isForOwnPages?: boolean
     /** Any origin may send it, because it needs a ticket in its body, which browsers do not add on their own. */
@@ -345,16 +344,13 @@ function codeOfStatus(status: number): ErrorCode {
   return status === 415 ? 'UNSUPPORTED_TYPE' : 'BAD_REQUEST'
 }
 
-/** Lingering close: closing with unread input would reset the connection and lose the response. */
+/** Takes the socket away from the HTTP parser and sends the last response. */
 function endWith(clock: Clock, socket: Socket, answer: string): void {
   if (socket.readableEnded) return void socket.end(answer, () => socket.destroy())
   socket.removeAllListeners('data')
   socket.on('data', () => {})
   socket.once('end', () => socket.destroySoon())
-  socket.end(answer)
-  socket.resume()
-  const cut = clock.setTimer(LINGER_MS, () => socket.destroy())
-  socket.once('close', () => cut.cancel())
+  refuseConnection(clock, socket, answer)
 }
 
 /**

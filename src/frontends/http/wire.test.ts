@@ -1,27 +1,19 @@
 /** Wire-level tests of HTTP: preconditions and lengths of GET and HEAD, pipelining, 100-continue, half-close. */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { after, describe, test } from 'node:test'
 import { Client } from 'undici'
-import { httpRequest, type TestHttpResponse } from '../../testing/clients/http-client.ts'
+import type { TestHttpResponse } from '../../testing/clients/http-client.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
-import {
-  eventually,
-  type FrontendFixture,
-  openFixture,
-  type RawClient,
-} from '../../testing/frontends/frontend-fixture.ts'
+import { eventually, openFixture, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
 
-let fixture: FrontendFixture
-before(async () => {
-  fixture = await openFixture()
-})
+const fixture = await openFixture()
 after(() => fixture.close())
 
 const ask = (path: string, method: string, headers: Record<string, string> = {}): Promise<TestHttpResponse> =>
-  httpRequest(fixture.doors.httpPort, path, { method, headers })
+  fixture.http(path, { method, headers })
 
 async function put(key: string, body: string | Buffer): Promise<string> {
-  const answer = await httpRequest(fixture.doors.httpPort, `/v1/kv/${key}`, { method: 'PUT', body })
+  const answer = await fixture.http(`/v1/kv/${key}`, { method: 'PUT', body })
   return answer.headers.etag ?? ''
 }
 
@@ -80,7 +72,7 @@ describe('HEAD and GET say the same', () => {
 
   test('to undici, which goes on with the connection behind a 304', async () => {
     const etag = await put('undici', 'hello')
-    const client = new Client(`http://127.0.0.1:${fixture.doors.httpPort}`)
+    const client = new Client(`http://127.0.0.1:${fixture.frontends.httpPort}`)
     try {
       for (const method of ['GET', 'HEAD', 'GET'] as const) {
         const headers = { 'if-none-match': etag }
@@ -136,7 +128,7 @@ describe('requests sent before their answers came', () => {
 
   test('are not read behind an answer without an end, however many come', async () => {
     const client = await fixture.webClient()
-    const { stats } = fixture.doors.frontend
+    const { stats } = fixture.frontends.frontend
     client.send(`GET /v1/watch HTTP/1.1\r\n${HOST}\r\n`)
     await client.until(() => client.received.includes('retry:'))
     const before = stats.httpRequests
@@ -163,7 +155,7 @@ describe('what cannot be read is refused in its place', () => {
     if (isHalfClosed) client.socket.end()
     await eventually(() => executor.held > 0)
     // After this later request is answered, all those bytes have been read.
-    assert.equal((await httpRequest(slow.doors.httpPort, '/livez')).status, 200)
+    assert.equal((await slow.http('/livez')).status, 200)
     executor.isHolding = false
     executor.release()
     const answer = await client.rest()
@@ -210,14 +202,14 @@ test('R20: more than may be in execution at once waits for its turn, at every do
   const answers = Promise.all(
     Array.from({ length: many }, (_, i) =>
       i % 2 === 0
-        ? httpRequest(busy.doors.httpPort, `/v1/kv/${i}`, { method: 'PUT', body })
-        : httpRequest(busy.doors.httpPort, `/kv/k:${i}`, { method: 'PUT', body: base64 }),
+        ? busy.http(`/v1/kv/${i}`, { method: 'PUT', body })
+        : busy.http(`/kv/k:${i}`, { method: 'PUT', body: base64 }),
     ),
   )
-  const { gate, stats } = busy.doors.frontend
+  const { gate, stats } = busy.frontends.frontend
   await eventually(() => gate.inFlight.bytes > body.length && stats.httpRequests === many)
-  const read = httpRequest(busy.doors.httpPort, '/v1/kv?limit=1')
-  assert.equal((await httpRequest(busy.doors.httpPort, '/livez')).status, 200)
+  const read = busy.http('/v1/kv?limit=1')
+  assert.equal((await busy.http('/livez')).status, 200)
   assert.ok(executor.held < many / 2)
   executor.isHolding = false
   executor.release()
@@ -237,7 +229,7 @@ describe('a client that sends no more is answered', () => {
       const client = await slow.webClient()
       client.socket.end(`${write}${read}${read.replace('/v1/kv/fin', path)}`)
       await eventually(() => executor.held > 0)
-      assert.equal((await httpRequest(slow.doors.httpPort, '/livez')).status, 200)
+      assert.equal((await slow.http('/livez')).status, 200)
       assert.equal(client.hasEnded, false)
       executor.isHolding = false
       executor.release()

@@ -1,24 +1,13 @@
 /** Tests of local commands: transactions, SCAN, INFO, COMMAND, CONFIG, WAIT and unsupported commands. */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { after, describe, test } from 'node:test'
 import type { NodeStatus, PeerStatus } from '../../api/execute.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { limits } from '../../protocol/limits.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
-import {
-  eventually,
-  type FrontendFixture,
-  openFixture,
-  type RawClient,
-} from '../../testing/frontends/frontend-fixture.ts'
+import { eventually, openFixture, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
 import { ScanCursors } from '../scan-cursors.ts'
 import { localCommands } from './local-commands.ts'
-
-/** Sends inline lines and compares all that comes back. */
-async function expectReplies(client: RawClient, lines: readonly string[], expected: string): Promise<void> {
-  client.send(lines.map((line) => `${line}\r\n`).join(''))
-  assert.equal(await client.take(expected.length), expected)
-}
 
 /** The text of a bulk string reply to one inline line. */
 async function bulkText(client: RawClient, line: string): Promise<string> {
@@ -27,17 +16,14 @@ async function bulkText(client: RawClient, line: string): Promise<string> {
   return reply.slice(reply.indexOf('\r\n') + 2, reply.lastIndexOf('\r\n$12'))
 }
 
-let fixture: FrontendFixture
-before(async () => {
-  fixture = await openFixture()
-})
+const fixture = await openFixture()
 after(() => fixture.close())
 
 describe('MULTI and EXEC', () => {
   test('queue, then execute as one', async () => {
     const client = await fixture.client()
     const lines = ['MULTI', 'SET m 1', 'INCR m', 'GET m', 'EXEC']
-    await expectReplies(client, lines, `+OK\r\n${'+QUEUED\r\n'.repeat(3)}*3\r\n+OK\r\n:2\r\n$1\r\n2\r\n`)
+    await client.exchange(lines, `+OK\r\n${'+QUEUED\r\n'.repeat(3)}*3\r\n+OK\r\n:2\r\n$1\r\n2\r\n`)
   })
 
   test('local commands inside keep their places, and SELECT counts for what follows', async () => {
@@ -55,39 +41,37 @@ describe('MULTI and EXEC', () => {
       'GET where',
     ]
     const replies = '*5\r\n+PONG\r\n+OK\r\n+OK\r\n+OK\r\n$1\r\nx\r\n$5\r\nthree\r\n+OK\r\n$4\r\nzero\r\n'
-    await expectReplies(client, lines, `+OK\r\n${'+QUEUED\r\n'.repeat(5)}${replies}`)
+    await client.exchange(lines, `+OK\r\n${'+QUEUED\r\n'.repeat(5)}${replies}`)
   })
 
   test('only local commands, or none', async () => {
     const client = await fixture.client()
-    await expectReplies(client, ['MULTI', 'PING', 'EXEC'], '+OK\r\n+QUEUED\r\n*1\r\n+PONG\r\n')
-    await expectReplies(client, ['MULTI', 'EXEC'], '+OK\r\n*0\r\n')
+    await client.exchange(['MULTI', 'PING', 'EXEC'], '+OK\r\n+QUEUED\r\n*1\r\n+PONG\r\n')
+    await client.exchange(['MULTI', 'EXEC'], '+OK\r\n*0\r\n')
   })
 
   test('a command refused while queueing discards all', async () => {
     const client = await fixture.client()
     const aborted = '-EXECABORT Transaction discarded because of previous errors.\r\n'
     const unknown = "-ERR unknown command 'nosuch', with args beginning with: \r\n"
-    await expectReplies(
-      client,
+    await client.exchange(
       ['MULTI', 'SET discarded 1', 'nosuch', 'EXEC'],
       `+OK\r\n+QUEUED\r\n${unknown}${aborted}`,
     )
     const arity = "-ERR wrong number of arguments for 'get' command\r\n"
-    await expectReplies(client, ['MULTI', 'GET', 'EXEC', 'GET discarded'], `+OK\r\n${arity}${aborted}$-1\r\n`)
+    await client.exchange(['MULTI', 'GET', 'EXEC', 'GET discarded'], `+OK\r\n${arity}${aborted}$-1\r\n`)
   })
 
   test('an error while executing stops nothing else', async () => {
     const client = await fixture.client()
     const lines = ['MULTI', 'SET text abc', 'INCR text', 'GET text', 'EXEC']
     const replies = '*3\r\n+OK\r\n-ERR value is not an integer or out of range\r\n$3\r\nabc\r\n'
-    await expectReplies(client, lines, `+OK\r\n${'+QUEUED\r\n'.repeat(3)}${replies}`)
+    await client.exchange(lines, `+OK\r\n${'+QUEUED\r\n'.repeat(3)}${replies}`)
   })
 
   test('WAIT within it does not wait', async () => {
     const client = await fixture.client()
-    await expectReplies(
-      client,
+    await client.exchange(
       ['MULTI', 'WAIT 5 0', 'WAITAOF 1 5 0', 'WAIT x 0', 'EXEC'],
       `+OK\r\n${'+QUEUED\r\n'.repeat(3)}*3\r\n:0\r\n*2\r\n:1\r\n:0\r\n-ERR value is not an integer or out of range\r\n`,
     )
@@ -95,16 +79,11 @@ describe('MULTI and EXEC', () => {
 
   test("misuse has Redis' texts", async () => {
     const client = await fixture.client()
-    await expectReplies(
-      client,
-      ['EXEC', 'DISCARD'],
-      '-ERR EXEC without MULTI\r\n-ERR DISCARD without MULTI\r\n',
-    )
+    await client.exchange(['EXEC', 'DISCARD'], '-ERR EXEC without MULTI\r\n-ERR DISCARD without MULTI\r\n')
     const nested = '-ERR MULTI calls can not be nested\r\n'
     const watch = '-ERR WATCH inside MULTI is not allowed\r\n'
-    await expectReplies(client, ['MULTI', 'MULTI', 'WATCH a', 'DISCARD'], `+OK\r\n${nested}${watch}+OK\r\n`)
-    await expectReplies(
-      client,
+    await client.exchange(['MULTI', 'MULTI', 'WATCH a', 'DISCARD'], `+OK\r\n${nested}${watch}+OK\r\n`)
+    await client.exchange(
       ['MULTI', 'CLIENT REPLY OFF', 'DISCARD'],
       '+OK\r\n-ERR CLIENT REPLY is not allowed inside a transaction here: send it before MULTI or after EXEC\r\n+OK\r\n',
     )
@@ -115,7 +94,7 @@ describe('MULTI and EXEC', () => {
     const own = await openFixture({}, executor)
     const client = await own.client()
     executor.isRecording = true
-    await expectReplies(client, ['MULTI', 'GET a', 'EXEC'], '+OK\r\n+QUEUED\r\n*1\r\n$-1\r\n')
+    await client.exchange(['MULTI', 'GET a', 'EXEC'], '+OK\r\n+QUEUED\r\n*1\r\n$-1\r\n')
     assert.deepEqual(
       executor.seen.map(({ command }) => command.spec.kind),
       ['read'],
@@ -127,11 +106,10 @@ describe('MULTI and EXEC', () => {
     const executor = new FakeExecutor()
     const own = await openFixture({}, executor)
     const client = await own.client()
-    await expectReplies(client, ['RPUSH l 2 1'], ':2\r\n')
+    await client.exchange(['RPUSH l 2 1'], ':2\r\n')
     executor.isRecording = true
     const sorted = '*2\r\n$1\r\n1\r\n$1\r\n2\r\n'
-    await expectReplies(
-      client,
+    await client.exchange(
       ['SORT l', 'SORT l STORE s', 'SORT_RO l STORE s'],
       `${sorted}:2\r\n-ERR syntax error\r\n`,
     )
@@ -162,50 +140,37 @@ describe('MULTI and EXEC', () => {
 describe('WATCH', () => {
   test('EXEC answers null when a watched key changed, and does nothing', async () => {
     const [mine, other] = [await fixture.client(), await fixture.client()]
-    await expectReplies(
-      mine,
+    await mine.exchange(
       ['SET w 1', 'WATCH w absent', 'MULTI', 'SET w mine'],
       '+OK\r\n+OK\r\n+OK\r\n+QUEUED\r\n',
     )
-    await expectReplies(other, ['SET w other'], '+OK\r\n')
-    await expectReplies(mine, ['EXEC', 'GET w'], '*-1\r\n$5\r\nother\r\n')
-    await expectReplies(mine, ['WATCH absent', 'MULTI', 'SET w mine'], '+OK\r\n+OK\r\n+QUEUED\r\n')
-    await expectReplies(other, ['SET absent now'], '+OK\r\n')
-    await expectReplies(mine, ['EXEC'], '*-1\r\n')
+    await other.exchange(['SET w other'], '+OK\r\n')
+    await mine.exchange(['EXEC', 'GET w'], '*-1\r\n$5\r\nother\r\n')
+    await mine.exchange(['WATCH absent', 'MULTI', 'SET w mine'], '+OK\r\n+OK\r\n+QUEUED\r\n')
+    await other.exchange(['SET absent now'], '+OK\r\n')
+    await mine.exchange(['EXEC'], '*-1\r\n')
   })
 
   test('an unchanged key lets EXEC pass; EXEC and UNWATCH forget', async () => {
     const [mine, other] = [await fixture.client(), await fixture.client()]
-    await expectReplies(
-      mine,
-      ['WATCH u', 'MULTI', 'SET u 1', 'EXEC'],
-      '+OK\r\n+OK\r\n+QUEUED\r\n*1\r\n+OK\r\n',
-    )
-    await expectReplies(mine, ['WATCH u', 'UNWATCH'], '+OK\r\n+OK\r\n')
-    await expectReplies(other, ['SET u 2'], '+OK\r\n')
-    await expectReplies(mine, ['MULTI', 'GET u', 'EXEC'], '+OK\r\n+QUEUED\r\n*1\r\n$1\r\n2\r\n')
+    await mine.exchange(['WATCH u', 'MULTI', 'SET u 1', 'EXEC'], '+OK\r\n+OK\r\n+QUEUED\r\n*1\r\n+OK\r\n')
+    await mine.exchange(['WATCH u', 'UNWATCH'], '+OK\r\n+OK\r\n')
+    await other.exchange(['SET u 2'], '+OK\r\n')
+    await mine.exchange(['MULTI', 'GET u', 'EXEC'], '+OK\r\n+QUEUED\r\n*1\r\n$1\r\n2\r\n')
   })
 
   test('a second WATCH of a key does not hide a change since the first', async () => {
     const [mine, other] = [await fixture.client(), await fixture.client()]
-    await expectReplies(mine, ['WATCH twice'], '+OK\r\n')
-    await expectReplies(other, ['SET twice 1'], '+OK\r\n')
-    await expectReplies(
-      mine,
-      ['WATCH twice', 'MULTI', 'GET twice', 'EXEC'],
-      '+OK\r\n+OK\r\n+QUEUED\r\n*-1\r\n',
-    )
+    await mine.exchange(['WATCH twice'], '+OK\r\n')
+    await other.exchange(['SET twice 1'], '+OK\r\n')
+    await mine.exchange(['WATCH twice', 'MULTI', 'GET twice', 'EXEC'], '+OK\r\n+OK\r\n+QUEUED\r\n*-1\r\n')
   })
 
   test('local commands alone are compared too, and their SELECT is not done on failure', async () => {
     const [mine, other] = [await fixture.client(), await fixture.client()]
-    await expectReplies(mine, ['WATCH local'], '+OK\r\n')
-    await expectReplies(other, ['SET local 1'], '+OK\r\n')
-    await expectReplies(
-      mine,
-      ['MULTI', 'SELECT 5', 'EXEC', 'GET local'],
-      '+OK\r\n+QUEUED\r\n*-1\r\n$1\r\n1\r\n',
-    )
+    await mine.exchange(['WATCH local'], '+OK\r\n')
+    await other.exchange(['SET local 1'], '+OK\r\n')
+    await mine.exchange(['MULTI', 'SELECT 5', 'EXEC', 'GET local'], '+OK\r\n+QUEUED\r\n*-1\r\n$1\r\n1\r\n')
   })
 
   test('EXEC in the same packet waits for the revisions', async () => {
@@ -224,15 +189,14 @@ describe('WATCH', () => {
   test('the number of watched keys is limited (R20)', async () => {
     const client = await fixture.client()
     const keys = Array.from({ length: limits.watchedKeys + 1 }, (_, i) => `k${i}`).join(' ')
-    await expectReplies(client, [`WATCH ${keys}`], `-ERR more than ${limits.watchedKeys} watched keys\r\n`)
+    await client.exchange([`WATCH ${keys}`], `-ERR more than ${limits.watchedKeys} watched keys\r\n`)
   })
 })
 
 describe('OBJECT and LCS', () => {
   test('subcommands of the engine and maps go over the wire in both protocols', async () => {
     const client = await fixture.client()
-    await expectReplies(
-      client,
+    await client.exchange(
       ['FLUSHALL', 'MSET a 12 b 2', 'object encoding a', 'OBJECT NOSUCH a', 'LCS a b IDX'],
       "+OK\r\n+OK\r\n$3\r\nint\r\n-ERR unknown subcommand 'NOSUCH'. Try OBJECT HELP.\r\n" +
         '*4\r\n$7\r\nmatches\r\n*1\r\n*2\r\n*2\r\n:1\r\n:1\r\n*2\r\n:0\r\n:0\r\n$3\r\nlen\r\n:1\r\n',
@@ -247,15 +211,14 @@ describe('OBJECT and LCS', () => {
 describe('KEYS', () => {
   test('lists what matches, over as many pages as it takes, before what follows it', async () => {
     const client = await fixture.client()
-    await expectReplies(client, ['FLUSHALL', 'KEYS *'], '+OK\r\n*0\r\n')
+    await client.exchange(['FLUSHALL', 'KEYS *'], '+OK\r\n*0\r\n')
     const names = Array.from({ length: 2 * limits.scanRows + 1 }, (_, i) => `k${String(i).padStart(5, '0')}`)
-    await expectReplies(
-      client,
+    await client.exchange(
       [`MSET ${names.map((name) => `${name} 1`).join(' ')}`, 'SET other 1'],
       '+OK\r\n+OK\r\n',
     )
     const list = names.map((name) => `$${name.length}\r\n${name}\r\n`).join('')
-    await expectReplies(client, ['KEYS k*', 'FLUSHALL', 'KEYS *'], `*${names.length}\r\n${list}+OK\r\n*0\r\n`)
+    await client.exchange(['KEYS k*', 'FLUSHALL', 'KEYS *'], `*${names.length}\r\n${list}+OK\r\n*0\r\n`)
   })
 
   test('takes its place in MULTI, as SCAN and RANDOMKEY do', async () => {
@@ -273,8 +236,7 @@ describe('KEYS', () => {
     ]
     const key = '$1\r\nk\r\n'
     const replies = `+OK\r\n*1\r\n${key}*2\r\n$1\r\n0\r\n*1\r\n${key}${key}+OK\r\n*0\r\n+OK\r\n:1\r\n*0\r\n`
-    await expectReplies(
-      client,
+    await client.exchange(
       ['FLUSHALL', 'WATCH k', 'MULTI', ...queued, 'EXEC'],
       `${'+OK\r\n'.repeat(3)}${'+QUEUED\r\n'.repeat(queued.length)}*${queued.length}\r\n${replies}`,
     )
@@ -304,14 +266,14 @@ describe('SCAN', () => {
   test('an unknown cursor is an error, never a restart', async () => {
     const client = await fixture.client()
     const error = '-ERR invalid cursor\r\n'
-    await expectReplies(client, ['SCAN 12345', 'SCAN x', 'SCAN -1'], error.repeat(3))
+    await client.exchange(['SCAN 12345', 'SCAN x', 'SCAN -1'], error.repeat(3))
     client.send('SET s1 1\r\nSET s2 2\r\nSCAN 0 COUNT 1\r\n')
-    await eventually(() => fixture.doors.frontend.cursors.size > 0)
+    await eventually(() => fixture.frontends.frontend.cursors.size > 0)
     await client.takeUntil('\r\n')
     client.send('SCAN 0 COUNT 1\r\n')
-    await eventually(() => fixture.doors.frontend.cursors.size > 1)
+    await eventually(() => fixture.frontends.frontend.cursors.size > 1)
     const cursor = /\$\d+\r\n(\d+)\r\n/.exec(await client.takeUntil('\r\n'))?.[1]
-    await expectReplies(client, ['SELECT 1', `SCAN ${cursor}`], `+OK\r\n${error}`)
+    await client.exchange(['SELECT 1', `SCAN ${cursor}`], `+OK\r\n${error}`)
   })
 
   test('remembers a bounded number of cursors, the oldest goes first', () => {
@@ -353,7 +315,7 @@ describe('INFO', () => {
     const changes = async () =>
       Number(/rdb_changes_since_last_save:(\d+)/.exec(await bulkText(client, 'INFO persistence'))?.[1])
     const before = await changes()
-    await expectReplies(client, ['SET dirty 1', 'INCR dirty', 'GET dirty'], '+OK\r\n:2\r\n$1\r\n2\r\n')
+    await client.exchange(['SET dirty 1', 'INCR dirty', 'GET dirty'], '+OK\r\n:2\r\n$1\r\n2\r\n')
     assert.equal(await changes(), before + 2)
   })
 
@@ -368,8 +330,7 @@ describe('INFO', () => {
   test('counts what goes through the doors', async () => {
     const own = await openFixture()
     const client = await own.client()
-    await expectReplies(
-      client,
+    await client.exchange(
       ['SET a 1', 'GET', 'SELECT 2', 'SET b 1'],
       "+OK\r\n-ERR wrong number of arguments for 'get' command\r\n+OK\r\n+OK\r\n",
     )
@@ -391,15 +352,14 @@ describe('INFO', () => {
       text,
       /^# Replication\r\nrole:slave\r\nmaster_host:10.0.0.2\r\nmaster_port:6380\r\nmaster_link_status:up\r\n/,
     )
-    await expectReplies(
-      client,
+    await client.exchange(
       ['ROLE'],
       '*5\r\n$5\r\nslave\r\n$8\r\n10.0.0.2\r\n:6380\r\n$9\r\nconnected\r\n:42\r\n',
     )
     const status = ['node_id', 'node1', 'role', 'secondary', 'election_term'].map(
       (word) => `$${word.length}\r\n${word}\r\n`,
     )
-    await expectReplies(client, ['STATUS'], `*8\r\n${status.join('')}:3\r\n$6\r\nleader\r\n$5\r\nnode2\r\n`)
+    await client.exchange(['STATUS'], `*8\r\n${status.join('')}:3\r\n$6\r\nleader\r\n$5\r\nnode2\r\n`)
     executor.overrides = { ...followerStatus(), leader: '', leaderRedisAddress: '' }
     assert.match(
       await bulkText(client, 'INFO replication'),
@@ -418,8 +378,7 @@ describe('INFO', () => {
       text,
       /\r\nconnected_slaves:1\r\nslave0:ip=10.0.0.2,port=6380,state=online,offset=40,lag=0\r\n/,
     )
-    await expectReplies(
-      client,
+    await client.exchange(
       ['ROLE'],
       '*3\r\n$6\r\nmaster\r\n:42\r\n*1\r\n*3\r\n$8\r\n10.0.0.2\r\n$4\r\n6380\r\n$2\r\n40\r\n',
     )
@@ -455,7 +414,7 @@ describe('COMMAND', () => {
     const served = localCommands.filter(({ refusal }) => refusal === null)
     const names = new Set([...commandTable.keys(), ...served.map(({ spec }) => spec.name)])
     const containers = new Set([...names].map((name) => name.replace(/\|.*/, '')))
-    await expectReplies(client, ['COMMAND COUNT'], `:${containers.size}\r\n`)
+    await client.exchange(['COMMAND COUNT'], `:${containers.size}\r\n`)
     client.send('HELLO 3\r\nCOMMAND\r\nCOMMAND DOCS\r\nCOMMAND LIST\r\nECHO end\r\n')
     const reply = await client.takeUntil('$3\r\nend\r\n')
     for (const name of names) assert.ok(reply.includes(`$${name.length}\r\n${name}\r\n`), name)
@@ -468,27 +427,26 @@ describe('COMMAND', () => {
     const row = await bulkText(client, 'COMMAND INFO get nosuch')
     assert.match(row, /^\*10\r\n\$3\r\nget\r\n:2\r\n\*2\r\n\+readonly\r\n\+fast\r\n:1\r\n:1\r\n:1\r\n/)
     assert.ok(row.endsWith('$-1'))
-    await expectReplies(client, ['COMMAND INFO config|get|key get|key'], '*2\r\n$-1\r\n$-1\r\n')
-    await expectReplies(client, ['COMMAND GETKEYS MSET a 1 b 2'], '*2\r\n$1\r\na\r\n$1\r\nb\r\n')
-    await expectReplies(client, ['COMMAND GETKEYS PING'], '-ERR The command has no key arguments\r\n')
+    await client.exchange(['COMMAND INFO config|get|key get|key'], '*2\r\n$-1\r\n$-1\r\n')
+    await client.exchange(['COMMAND GETKEYS MSET a 1 b 2'], '*2\r\n$1\r\na\r\n$1\r\nb\r\n')
+    await client.exchange(['COMMAND GETKEYS PING'], '-ERR The command has no key arguments\r\n')
   })
 })
 
 describe('other local commands', () => {
   test('CONFIG GET answers what redis-benchmark and tools ask for', async () => {
     const client = await fixture.client()
-    await expectReplies(client, ['CONFIG GET save'], '*2\r\n$4\r\nsave\r\n$0\r\n\r\n')
-    await expectReplies(client, ['CONFIG GET appendonly'], '*2\r\n$10\r\nappendonly\r\n$3\r\nyes\r\n')
-    await expectReplies(client, ['CONFIG GET DATA*'], '*2\r\n$9\r\ndatabases\r\n$2\r\n16\r\n')
-    await expectReplies(client, ['CONFIG GET nosuch'], '*0\r\n')
+    await client.exchange(['CONFIG GET save'], '*2\r\n$4\r\nsave\r\n$0\r\n\r\n')
+    await client.exchange(['CONFIG GET appendonly'], '*2\r\n$10\r\nappendonly\r\n$3\r\nyes\r\n')
+    await client.exchange(['CONFIG GET DATA*'], '*2\r\n$9\r\ndatabases\r\n$2\r\n16\r\n')
+    await client.exchange(['CONFIG GET nosuch'], '*0\r\n')
   })
 
   test('SELECT takes 0 to 15', async () => {
     const client = await fixture.client()
     const range = '-ERR DB index is out of range\r\n'
     const integer = '-ERR value is not an integer or out of range\r\n'
-    await expectReplies(
-      client,
+    await client.exchange(
       ['SELECT 15', 'SELECT 16', 'SELECT -1', 'SELECT x'],
       `+OK\r\n${range}${range}${integer}`,
     )
@@ -503,14 +461,12 @@ describe('other local commands', () => {
 
   test('CLIENT SETINFO, SETNAME, ID, INFO and LIST', async () => {
     const client = await fixture.client()
-    await expectReplies(
-      client,
+    await client.exchange(
       ['CLIENT SETINFO lib-name x', 'CLIENT SETNAME n', 'CLIENT GETNAME'],
       '+OK\r\n+OK\r\n$1\r\nn\r\n',
     )
     const spaces = '-ERR Client names cannot contain spaces, newlines or special characters.\r\n'
-    await expectReplies(
-      client,
+    await client.exchange(
       ['CLIENT SETNAME "a b"', 'CLIENT SETINFO x y'],
       `${spaces}-ERR Unrecognized option 'x'\r\n`,
     )
@@ -527,7 +483,7 @@ describe('other local commands', () => {
     assert.deepEqual(fields, [...ofRedis.split(' '), 'consistency', 'speaks'])
     assert.match(info, / multi=-1 watch=0 qbuf=26 qbuf-free=0 argv-mem=10 multi-mem=0 /)
     const own = await fixture.client()
-    await expectReplies(own, ['MULTI', 'SET key value'], '+OK\r\n+QUEUED\r\n')
+    await own.exchange(['MULTI', 'SET key value'], '+OK\r\n+QUEUED\r\n')
     assert.match(await bulkText(client, 'CLIENT LIST'), / multi=1 watch=0 .* multi-mem=8 /)
   })
 
@@ -536,16 +492,15 @@ describe('other local commands', () => {
     const counts = '$15\r\nlibraries_count\r\n:0\r\n$15\r\nfunctions_count\r\n:0\r\n'
     const stats = (map: string, half: string, none: string) =>
       `${map}\r\n$14\r\nrunning_script\r\n${none}\r\n$7\r\nengines\r\n${half}\r\n$3\r\nLUA\r\n${map}\r\n${counts}`
-    await expectReplies(client, ['FUNCTION STATS'], stats('*4', '*2', '$-1'))
+    await client.exchange(['FUNCTION STATS'], stats('*4', '*2', '$-1'))
     const lines = [
       'FUNCTION LIST',
       'FUNCTION LIST withcode LIBRARYNAME x',
       'FUNCTION FLUSH',
       'FUNCTION FLUSH async',
     ]
-    await expectReplies(client, lines, '*0\r\n*0\r\n+OK\r\n+OK\r\n')
-    await expectReplies(
-      client,
+    await client.exchange(lines, '*0\r\n*0\r\n+OK\r\n+OK\r\n')
+    await client.exchange(
       [
         'FUNCTION LIST x',
         'FUNCTION LIST LIBRARYNAME',
@@ -568,7 +523,7 @@ describe('other local commands', () => {
     )
     client.send('HELLO 3\r\n')
     await client.takeUntil('*0\r\n')
-    await expectReplies(client, ['FUNCTION STATS'], stats('%2', '%1', '_'))
+    await client.exchange(['FUNCTION STATS'], stats('%2', '%1', '_'))
   })
 
   test('WAIT validates, and answers how many hold what was written', async () => {
@@ -577,8 +532,7 @@ describe('other local commands', () => {
     const client = await own.client()
     const timeout = '-ERR timeout is not an integer or out of range\r\n'
     const lines = ['WAIT x 0', 'WAIT 0 x', 'WAIT 0 -1']
-    await expectReplies(
-      client,
+    await client.exchange(
       lines,
       `-ERR value is not an integer or out of range\r\n${timeout}-ERR timeout is negative\r\n`,
     )
@@ -588,7 +542,7 @@ describe('other local commands', () => {
     assert.equal(await client.take(5), '+OK\r\n')
     executor.replicas = 2
     assert.equal(await client.takeUntil('+PONG\r\n'), ':2\r\n+PONG\r\n')
-    await expectReplies(client, ['WAIT 5 10'], ':2\r\n')
+    await client.exchange(['WAIT 5 10'], ':2\r\n')
     await own.close()
   })
 
@@ -596,7 +550,7 @@ describe('other local commands', () => {
     const executor = new FakeExecutor()
     const own = await openFixture({}, executor)
     const client = await own.client()
-    await expectReplies(client, ['SHUTDOWN nonsense'], '-ERR syntax error\r\n')
+    await client.exchange(['SHUTDOWN nonsense'], '-ERR syntax error\r\n')
     client.send('SHUTDOWN NOSAVE NOW\r\n')
     assert.equal(await client.rest(), '+OK\r\n')
     assert.deepEqual(executor.shutdowns, [true])
@@ -605,7 +559,7 @@ describe('other local commands', () => {
 
   test("Redis' replication, cluster and Sentinel are refused with a reason", async () => {
     const client = await fixture.client()
-    await expectReplies(client, ['CLUSTER INFO'], '-ERR This instance has cluster support disabled\r\n')
+    await client.exchange(['CLUSTER INFO'], '-ERR This instance has cluster support disabled\r\n')
     for (const line of ['SENTINEL MASTERS', 'REPLICAOF NO ONE', 'PSYNC ? -1', 'REPLCONF x']) {
       client.send(`${line}\r\n`)
       const reply = await client.takeUntil('\r\n')

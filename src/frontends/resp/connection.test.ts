@@ -24,7 +24,7 @@ describe('a RESP connection', () => {
     client.command('GET', 'nothing')
     client.command('MGET', 'a', 'nothing')
     const expected = '+OK\r\n$5\r\nhello\r\n$-1\r\n*2\r\n$5\r\nhello\r\n$-1\r\n'
-    assert.equal(await client.take(expected.length), expected)
+    await client.expect(expected)
   })
 
   test('answers in RESP3 after HELLO 3, where the two nulls are one', async () => {
@@ -58,7 +58,7 @@ describe('a RESP connection', () => {
       "-ERR wrong number of arguments for 'get' command\r\n" +
       "-ERR unknown subcommand 'nope'. Try CLIENT HELP.\r\n" +
       "-ERR wrong number of arguments for 'client|setname' command\r\n"
-    assert.equal(await client.take(expected.length), expected)
+    await client.expect(expected)
   })
 
   test('a protocol error is answered, then the connection half-closes', async () => {
@@ -182,13 +182,13 @@ describe('limits of a connection (R20)', () => {
     const executor = new FakeExecutor({ isHolding: true })
     const fixture = await openFixture({}, executor)
     const [greedy, modest] = [await fixture.client(), await fixture.client()]
-    const { inFlight } = fixture.doors.frontend.gate
+    const { inFlight } = fixture.frontends.frontend.gate
     greedy.send(
       Buffer.concat([1, 2, 3, 4].map((n) => encodeWords(['SET', `k${n}`, Buffer.alloc(10_000_000)]))),
     )
     await eventually(() => inFlight.isFull)
     modest.command('SET', 'modest', 'v')
-    await eventually(() => fixture.doors.frontend.stats.bytesIn > 40_000_000)
+    await eventually(() => fixture.frontends.frontend.stats.bytesIn > 40_000_000)
     assert.equal(executor.held, 4)
     executor.release()
     await eventually(() => executor.held === 1)
@@ -207,7 +207,7 @@ describe('limits of a connection (R20)', () => {
     client.socket.pause()
     const reads = 60
     client.send(Buffer.concat(Array.from({ length: reads }, () => encodeWords(['GET', 'big']))))
-    const connection = [...fixture.doors.frontend.clients.resp.values()][0]
+    const connection = [...fixture.frontends.frontend.clients.resp.values()][0]
     await eventually(() => (connection?.replyBytes ?? 0) > limits.replyQueueBytes)
     assert.ok((connection?.replyBytes ?? 0) < limits.replyQueueBytes + 2_000_000)
     client.socket.resume()
@@ -228,7 +228,7 @@ describe('limits of a connection (R20)', () => {
     client.send(Buffer.concat(Array.from({ length: 20 }, () => encodeWords(['GET', 'huge']))))
     await eventually(() => executor.held === 20)
     executor.release()
-    await eventually(() => fixture.doors.frontend.clients.resp.size === 0)
+    await eventually(() => fixture.frontends.frontend.clients.resp.size === 0)
     assert.ok(fixture.logs.some(({ message }) => message.includes('does not take its replies')))
     await fixture.close()
   })

@@ -37,12 +37,12 @@ function configSet(args: readonly Buffer[]): Buffer[] {
   })
 }
 
-/** Reduces the output of redactSql(), split into words, to the statement's verb and first table. */
+/** Reduces the output of redactSql(), split into words, to the statement's first keyword and first table. */
 export function outlineOfSql([sql = Buffer.alloc(0), ...words]: readonly Buffer[]): Buffer[] {
   const text = words.map(String).join('')
-  const verb = /^\w+/.exec(text)?.[0] ?? '…'
+  const keyword = /^\w+/.exec(text)?.[0] ?? '…'
   const [, table = ''] = /\b(?:from|into|update|table)\s+([\w.]+)/i.exec(text) ?? []
-  return [sql, Buffer.from(`${verb} ${table} …`.replace('  ', ' '))]
+  return [sql, Buffer.from(`${keyword} ${table} …`.replace('  ', ' '))]
 }
 
 /** Longer SQL text is truncated. */

@@ -6,13 +6,12 @@ import type { Socket } from 'node:net'
 import { setPauseTolerantTimer } from '../../lib/pause-tolerant-timer.ts'
 import { isTls } from '../../lib/tls-record.ts'
 import { peerOf } from '../connection/addresses.ts'
+import { refuseConnection } from '../connection/lingering-close.ts'
 import type { FrontendContext } from '../context.ts'
 import { rawProblem } from '../http/problem.ts'
 import { sniff } from '../sniffer.ts'
 import type { TlsPort } from './tls-port.ts'
 
-/** How long a rejected client may take to close its side. */
-const REFUSED_MS = 1_000
 const REQUIRES_TLS = 'this port speaks TLS'
 
 export class TlsNegotiator {
@@ -72,11 +71,7 @@ export class TlsNegotiator {
 
   #refuse(socket: Socket, reason: string, answer: string): void {
     this.#frontend.refused(peerOf(socket), reason)
-    const cut = this.#frontend.clock.setTimer(REFUSED_MS, () => socket.destroy())
-    socket.on('error', () => socket.destroy())
-    socket.on('close', () => cut.cancel())
-    socket.end(answer)
-    socket.resume()
+    refuseConnection(this.#frontend.clock, socket, answer)
   }
 
   /** A silent connection gets the handshake timeout. */

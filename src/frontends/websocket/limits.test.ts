@@ -14,7 +14,7 @@ const UPGRADE =
   'Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n'
 
 async function sql(fixture: FrontendFixture, text: string): Promise<void> {
-  const { httpPort } = fixture.doors
+  const { httpPort } = fixture.frontends
   const answer = await httpRequest(httpPort, '/v1/api/sql', { method: 'POST', body: { sql: text } })
   assert.equal(answer.status, 200, answer.text)
 }
@@ -28,7 +28,7 @@ function frame(text: string): Buffer {
 
 test('any bytes, cut anywhere, end their own connection at most', async () => {
   const fixture = await openFixture()
-  const { frontend, httpPort } = fixture.doors
+  const { frontend, httpPort } = fixture.frontends
   const random = new SeededRandom(3)
   const inputs = [
     frame('{"type":"authenticate","method":"basic","username":"root","password":""}'),
@@ -70,15 +70,15 @@ test('what comes with a login waits until it is checked, but not any number of m
 
 test('a client that takes nothing is told no more than fits, and then what it missed', async () => {
   const fixture = await openFixture()
-  const { frontend, httpPort } = fixture.doors
+  const { frontend, httpPort } = fixture.frontends
   await sql(fixture, 'CREATE NAMESPACE app; CREATE TABLE app.t (id INT PRIMARY KEY, text TEXT)')
   const client = new WebSocket(`ws://127.0.0.1:${httpPort}/v1/ws`)
-  const told: { readonly change_type?: string; readonly rows?: readonly { readonly id: number }[] }[] = []
-  client.on('message', (data) => told.push(JSON.parse(`${data}`)))
+  const received: { readonly change_type?: string; readonly rows?: readonly { readonly id: number }[] }[] = []
+  client.on('message', (data) => received.push(JSON.parse(`${data}`)))
   await new Promise((resolve) => client.once('open', resolve))
   client.send('{"type":"authenticate","method":"basic","username":"root","password":""}')
   client.send('{"type":"subscribe","subscription":{"id":"s","sql":"SELECT * FROM app.t"}}')
-  await eventually(() => told.length === 2)
+  await eventually(() => received.length === 2)
   client.pause()
   const rows = 200
   const text = 'x'.repeat(200_000)
@@ -89,8 +89,8 @@ test('a client that takes nothing is told no more than fits, and then what it mi
   }
   assert(most > 0 && most < 1024 * 1024, `${most} bytes waited for it`)
   client.resume()
-  await eventually(() => told.length === rows + 2)
-  const ids = told.slice(2).map((message) => message.rows?.[0]?.id)
+  await eventually(() => received.length === rows + 2)
+  const ids = received.slice(2).map((message) => message.rows?.[0]?.id)
   assert.deepEqual(
     ids,
     Array.from({ length: rows }, (_none, id) => id),

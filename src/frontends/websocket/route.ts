@@ -6,7 +6,12 @@ import { refuse, sendFailure } from '../http/sql/send-failure.ts'
 const SOCKET_PATH = '/v1/ws'
 
 /** Clients log in later, by a message. */
-export const socketConfig: FastifyContextConfig = { isLogin: true, right: 'own', isForOwnPages: true, refuse }
+export const socketConfig: FastifyContextConfig = {
+  isLogin: true,
+  privilege: 'own',
+  isForOwnPages: true,
+  refuse,
+}
 
 export function socketRoute(app: FastifyInstance): void {
   app.get(SOCKET_PATH, { config: socketConfig }, (_request, reply) => {

@@ -9,7 +9,7 @@ const SQL = "SELECT id, name, n FROM app.t WHERE name <> 'hidden'"
 
 test('its rows are those of the SELECT, through lost connections and what happens meanwhile', async () => {
   const fixture = await openFixture({ password: 'kalamdb123' })
-  const { httpPort } = fixture.doors
+  const { httpPort } = fixture.frontends
   const post = { method: 'POST', body: { user: 'root', password: 'kalamdb123' } }
   const { access_token: token } = (await httpRequest(httpPort, '/v1/api/auth/login', post)).json()
   const headers = { authorization: `Bearer ${token}` }

@@ -8,7 +8,7 @@ import { LiveSocket } from '../../testing/clients/live-socket.ts'
 import { eventually, type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 
 async function sql(fixture: FrontendFixture, text: string): Promise<void> {
-  const { httpPort } = fixture.doors
+  const { httpPort } = fixture.frontends
   const answer = await httpRequest(httpPort, '/v1/api/sql', { method: 'POST', body: { sql: text } })
   assert.equal(answer.status, 200, answer.text)
 }
@@ -23,7 +23,7 @@ describe('a node without a password', () => {
 
   test('a subscription: its answer, its rows, and every change with old and new values', async () => {
     await sql(fixture, "INSERT INTO app.t VALUES (1, 'a', 1); INSERT INTO app.t VALUES (2, 'b', NULL)")
-    const client = await LiveSocket.in(fixture.doors.httpPort)
+    const client = await LiveSocket.in(fixture.frontends.httpPort)
     client.subscribe('s1', 'SELECT * FROM app.t', { batch_size: 1 })
     await eventually(() => client.texts.length === 4)
     await sql(fixture, "INSERT INTO app.t VALUES (3, 'c\"', 3)")
@@ -44,11 +44,11 @@ describe('a node without a password', () => {
       `{"type":"change",${name},"change_type":"update","rows":[{"id":"1","name":null,"n":2,"_seq":"4","_deleted":false}],"old_values":[{"id":"1","name":"a","n":1,"_seq":"1"}]}`,
       `{"type":"change",${name},"change_type":"delete","old_values":[{"id":"2","name":"b","n":null,"_seq":"5","_deleted":true}]}`,
     ])
-    const figures = async (): Promise<string[]> => {
-      const { text } = await httpRequest(fixture.doors.httpPort, '/metrics')
+    const metrics = async (): Promise<string[]> => {
+      const { text } = await fixture.http('/metrics')
       return text.split('\n').filter((line) => /^kvorum_(websockets|live_)/.test(line))
     }
-    assert.deepEqual(await figures(), [
+    assert.deepEqual(await metrics(), [
       'kvorum_websockets 1',
       'kvorum_live_queries 1',
       'kvorum_live_changes_total{kind="insert"} 1',
@@ -59,14 +59,14 @@ describe('a node without a password', () => {
     await eventually(() => client.texts.length === 8)
     client.close()
     await eventually(() => fixture.executor.live.list().length === 0)
-    const [sockets, queries, , , , refused] = await figures()
+    const [sockets, queries, , , , refused] = await metrics()
     assert.equal(sockets, 'kvorum_websockets 0')
     assert.equal(queries, 'kvorum_live_queries 0')
     assert.equal(refused, 'kvorum_live_errors_total{code="NOT_FOUND"} 1')
   })
 
   test('an empty answer is ready at once, and gives the place to resume from', async () => {
-    const client = await LiveSocket.in(fixture.doors.httpPort)
+    const client = await LiveSocket.in(fixture.frontends.httpPort)
     client.subscribe('e', "SELECT name FROM app.t WHERE name = 'nobody'")
     const { total_rows, batch_control, schema } = await client.nextMessage()
     const { last_seq_id, ...control } = batch_control as Record<string, unknown>
@@ -97,7 +97,7 @@ describe('a node without a password', () => {
   })
 
   test('requests that are refused end no connection', async () => {
-    const client = await LiveSocket.in(fixture.doors.httpPort)
+    const client = await LiveSocket.in(fixture.frontends.httpPort)
     const refused: readonly [string, string, object | undefined, string][] = [
       [' ', 'SELECT 1', undefined, 'INVALID_SUBSCRIPTION_ID'],
       ['a', 'SELECT * FROM app.missing', undefined, 'NOT_FOUND'],
@@ -116,16 +116,16 @@ describe('a node without a password', () => {
     assert.equal((await client.nextMessage()).code, 'RATE_LIMIT_EXCEEDED')
     assert(client.isOpen)
     client.close()
-    const rude = await LiveSocket.in(fixture.doors.httpPort)
+    const rude = await LiveSocket.in(fixture.frontends.httpPort)
     rude.send('{"type":')
     assert.equal(await rude.end(), '1011 Invalid message: it is no JSON')
-    const large = await LiveSocket.in(fixture.doors.httpPort)
+    const large = await LiveSocket.in(fixture.frontends.httpPort)
     large.send('x'.repeat(64 * 1024 + 1))
     assert.match(await large.end(), /^1009/)
   })
 
   test('nobody subscribes before he has logged in, and who does not is turned away', async () => {
-    const client = await LiveSocket.open(fixture.doors.httpPort)
+    const client = await LiveSocket.open(fixture.frontends.httpPort)
     client.subscribe('s', 'SELECT * FROM app.t')
     assert.equal((await client.nextMessage()).code, 'AUTH_REQUIRED')
     assert.equal(await client.next(), '{"type":"auth_error","message":"Authentication timeout"}')
@@ -133,7 +133,7 @@ describe('a node without a password', () => {
   })
 
   test('R18: pages of other sites get no socket, and are told why', async () => {
-    const { httpPort } = fixture.doors
+    const { httpPort } = fixture.frontends
     const headers = { connection: 'Upgrade', upgrade: 'websocket', origin: 'https://evil.example' }
     const answer = await httpRequest(httpPort, '/v1/ws', { headers })
     assert.deepEqual([answer.status, /Origin not allowed/.test(answer.text)], [403, true])
@@ -145,7 +145,7 @@ describe('a node without a password', () => {
   })
 
   test('a client that would like HTTP/2 gets its answers as before, on one connection', async () => {
-    const url = `http://127.0.0.1:${fixture.doors.httpPort}`
+    const url = `http://127.0.0.1:${fixture.frontends.httpPort}`
     const body = '{"sql":"SELECT 1 AS one"}'
     const ask = ['--http2', '-s', '-H', 'content-type: application/json', '-d', body, `${url}/v1/api/sql`]
     const { stdout } = await promisify(execFile)('curl', [
@@ -160,7 +160,7 @@ describe('a node without a password', () => {
 
 test('R19: with a password clients log in by it, by a token, or with the request itself', async () => {
   const fixture = await openFixture({ password: 'secret' })
-  const { httpPort } = fixture.doors
+  const { httpPort } = fixture.frontends
   const basic = `Basic ${Buffer.from('root:secret').toString('base64')}`
   const greeted = await LiveSocket.open(httpPort, { authorization: basic })
   assert.equal((await greeted.nextMessage()).type, 'auth_success')
@@ -188,7 +188,7 @@ test('R19: with a password clients log in by it, by a token, or with the request
 
 test('an account reads what it may, and is out once it is dropped', async () => {
   const fixture = await openFixture()
-  const { httpPort } = fixture.doors
+  const { httpPort } = fixture.frontends
   await sql(fixture, "CREATE USER 'ann' WITH PASSWORD 'Secret-word-1' ROLE 'user'; CREATE NAMESPACE app")
   await sql(
     fixture,

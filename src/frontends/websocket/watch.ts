@@ -14,7 +14,7 @@ import { openWatch, parsePosition } from '../http/v1/open-watch.ts'
 import { parseQuery } from '../http/v1/query.ts'
 import { rangeOf } from '../http/v1/range.ts'
 import { databaseOf } from '../http/v1/request.ts'
-import { compactedJson, eventJson, progressJson, takeEvents } from '../http/v1/watch-events.ts'
+import { progressJson, watchPump } from '../http/v1/watch-events.ts'
 import { type Identity, watchIdentity } from '../security/identity.ts'
 import type { SubscriptionSocket } from './live-subscription.ts'
 
@@ -35,8 +35,7 @@ export class SocketWatch {
   #beat: Timer | null = null
   /** Stops watching the client's account. */
   #unwatch = (): void => {}
-  /** The next batch is scheduled. */
-  #isScheduled = false
+  #pump = (): void => {}
   #isClosed = false
 
   constructor(frontend: FrontendContext, connection: SubscriptionSocket, id: string) {
@@ -82,29 +81,18 @@ export class SocketWatch {
       isGone: () => this.#isClosed,
       onReady: () => this.#pump(),
     })
-    if (this.#isClosed) return this.close()
+    if (this.#isClosed || this.#watch === null) return this.close()
+    this.#pump = watchPump(frontend, this.#watch, {
+      hasRoom: () => !this.#isClosed && this.#connection.hasRoom,
+      send: (events) => this.#send(events),
+      end: () => this.close(),
+    })
     const reauthorize = (): void => {
       if (!mayReadRange(who.principal, range)) this.#refuse(new ProblemError('FORBIDDEN', ''))
     }
     this.#unwatch = watchIdentity(who, reauthorize, () => this.close())
     this.#sendProgress()
     this.#pump()
-  }
-
-  #pump(): void {
-    if (this.#watch === null || this.#isScheduled || !this.#connection.hasRoom) return
-    const events = takeEvents(this.#watch)
-    if (events === 'compacted') {
-      this.#send([compactedJson(this.#frontend, this.#watch)])
-      return this.close()
-    }
-    if (events.length === 0) return
-    this.#send(events.map(eventJson))
-    this.#isScheduled = true
-    this.#frontend.executor.scheduler.enqueue(() => {
-      this.#isScheduled = false
-      this.#pump()
-    })
   }
 
   #sendProgress(): void {

@@ -272,8 +272,8 @@ test('what is missing or wrong in the settings is named', () => {
     ['s3://', { ...keys, AWS_REGION: 'x' }, /wanted s3:\/\/BUCKET\/PREFIX/],
     ['s3://bucket/a/../b', { ...keys, AWS_REGION: 'x' }, /wanted s3:\/\/BUCKET\/PREFIX/],
   ] as const
-  for (const [place, environment, message] of cases)
-    assert.throws(() => s3Settings(place, environment), message, place)
+  for (const [url, environment, message] of cases)
+    assert.throws(() => s3Settings(url, environment), message, url)
   const settings = s3Settings('s3://bucket/a/b/', { ...keys, AWS_REGION: 'eu-west-1' })
   assert.equal(settings.endpoint, 'https://s3.eu-west-1.amazonaws.com')
   assert.equal(settings.prefix, 'a/b/')

@@ -59,8 +59,8 @@ function heldSource(store: StoreFixture): BackupSource {
 
 describe('backups in a bucket', { skip: skipWithoutS3() }, () => {
   let server: S3Server
-  const open = (place: string, patience?: S3Timeouts, environment = server.environment): BackupTarget =>
-    s3Target(s3Settings(place, environment), random, patience)
+  const open = (url: string, timeouts?: S3Timeouts, environment = server.environment): BackupTarget =>
+    s3Target(s3Settings(url, environment), random, timeouts)
 
   before(async () => {
     server = await S3Server.open('backups')

@@ -32,7 +32,7 @@ class Rival {
   readonly answer: Promise<string>
 
   constructor(t: TestContext, folder: string, { uid = 0, title = 'rival', hasSockets = true } = {}) {
-    const program = `
+    const script = `
       import { lockDirectory } from ${JSON.stringify(MODULE)}
       process.title = ${JSON.stringify(title)}
       process.stdin.resume().on('end', () => process.exit())
@@ -42,7 +42,7 @@ class Rival {
         ({ gap }) => say('locked' + gap),
         ({ code, path, message }) => say(JSON.stringify({ code, path, message })),
       )`
-    const words = ['--input-type=module', '-e', program]
+    const words = ['--input-type=module', '-e', script]
     const own = uid === 0 ? {} : { uid, gid: uid }
     this.process = spawn(process.execPath, words, { stdio: ['pipe', 'pipe', 'inherit'], ...own })
     t.after(() => this.kill())
@@ -152,8 +152,8 @@ test('a node of a program without sockets is respected while it uses the folder'
   /** Imitates such a node, with `path` open and its PID file in `folder`. */
   const older = (path: string, title: string): ChildProcess => {
     const fd = openSync(path, 'r')
-    const program = `process.title = '${title}'; process.stdin.resume(); process.stdout.write('up')`
-    const child = spawn(process.execPath, ['-e', program], { stdio: ['pipe', 'pipe', 'inherit', fd] })
+    const script = `process.title = '${title}'; process.stdin.resume(); process.stdout.write('up')`
+    const child = spawn(process.execPath, ['-e', script], { stdio: ['pipe', 'pipe', 'inherit', fd] })
     closeSync(fd)
     t.after(() => child.kill('SIGKILL'))
     writeFileSync(join(folder, `LOCK-${child.pid}`), `${child.pid} ${bootId()}\n`)
@@ -210,15 +210,15 @@ test('a folder of another user is told as such', { skip: !isRoot }, async (t) =>
     hasPeerPort: true,
     data: folder,
   }
-  const told = async (): Promise<string> => {
+  const failure = async (): Promise<string> => {
     const error = JSON.parse(await new Rival(t, folder, { uid: NOBODY }).answer) as Error
     return startFailure(Object.assign(new Error(error.message), error), config)
   }
-  assert.match(await told(), /^Cannot use .* \(--data\): this user may not read and write there/)
+  assert.match(await failure(), /^Cannot use .* \(--data\): this user may not read and write there/)
   // The lock of another user's killed node: there is no way to ask whether it is alive.
   const holder = new Rival(t, folder)
   await holder.answer
   await holder.kill()
   chownSync(folder, NOBODY, NOBODY)
-  assert.match(await told(), /^Cannot use .* \(--data\): this user may not read and write there/)
+  assert.match(await failure(), /^Cannot use .* \(--data\): this user may not read and write there/)
 })

@@ -10,7 +10,7 @@ import { siblingModule } from './sibling-module.ts'
  * Returns Node arguments for a script that imports `name` from a module. It avoids --input-type, which threads inherit
  * and which makes them refuse to load a file.
  */
-function program(module: URL, name: string, text: string): string[] {
+function script(module: URL, name: string, text: string): string[] {
   return ['-e', `import(${JSON.stringify(module.href)}).then(({ ${name} }) => {${text}})`]
 }
 
@@ -29,7 +29,7 @@ test('R4: a read that does not end ends the process; those that end do not', () 
     watch.begin()
     wait(60_000)
     process.stdout.write(', went on')`
-  const { signal, stdout, stderr } = spawnSync(process.execPath, program(readWatch, 'ReadWatchdog', text))
+  const { signal, stdout, stderr } = spawnSync(process.execPath, script(readWatch, 'ReadWatchdog', text))
   assert.deepEqual([signal, String(stdout)], ['SIGKILL', 'true'])
   assert.match(String(stderr), /has not ended for 1 s: the process ends/)
 })
@@ -42,12 +42,12 @@ test('R4: a read that ends after all, when its process is being ended, ends it a
     watch.end()
     watch.end()
     process.stdout.write('went on')`
-  const { signal, stdout } = spawnSync(process.execPath, program(readWatch, 'ReadWatchdog', text))
+  const { signal, stdout } = spawnSync(process.execPath, script(readWatch, 'ReadWatchdog', text))
   assert.deepEqual([signal, String(stdout)], ['SIGKILL', ''])
 })
 
 test('R4: the watch does not keep a process from its end', () => {
-  const words = program(readWatch, 'ReadWatchdog', 'new ReadWatchdog().begin()')
+  const words = script(readWatch, 'ReadWatchdog', 'new ReadWatchdog().begin()')
   const { status } = spawnSync(process.execPath, words, { timeout: 20_000 })
   assert.equal(status, 0)
 })
@@ -62,7 +62,7 @@ test('R4: others see a process gone whose sockets a thread closed', { skip }, as
     })
     server.listen(0, '127.0.0.1', () => console.log(server.address().port))`
   const module = siblingModule('close-sockets', import.meta.url)
-  const child = spawn(process.execPath, program(module, 'closeSockets', text), {
+  const child = spawn(process.execPath, script(module, 'closeSockets', text), {
     stdio: ['ignore', 'pipe', 'inherit'],
   })
   try {

@@ -37,14 +37,10 @@ import type {
 } from '../../storage/disk.ts'
 import { lockDirectory } from './directory-lock.ts'
 import { LogWriter } from './log-writer.ts'
+import { OPEN_FLAGS } from './real-job-disk.ts'
 import { toCallback } from './to-callback.ts'
 import { WarmReads } from './warm-reads.ts'
 
-const FLAGS: Readonly<Record<OpenMode, number>> = {
-  read: constants.O_RDONLY,
-  write: constants.O_RDWR,
-  create: constants.O_RDWR | constants.O_CREAT,
-}
 /** The most chunks in one writev: the smallest limit among the supported systems. */
 const CHUNKS_MAX = 1_024
 
@@ -61,7 +57,7 @@ export class RealDisk implements Disk {
   }
 
   open(path: string, mode: OpenMode, done: Callback<DiskFile>): void {
-    open(path, FLAGS[mode], 0o600, (error, fd) => {
+    open(path, OPEN_FLAGS[mode], 0o600, (error, fd) => {
       if (error) done(error, undefined as never)
       else done(null, new RealFile(path, fd, this.#logWriter, this.#warmReads))
     })

@@ -14,7 +14,7 @@ import {
 import { codedError } from '../../lib/coded-error.ts'
 import type { JobDisk, JobFile, OpenMode } from '../../storage/disk.ts'
 
-const FLAGS: Readonly<Record<OpenMode, number>> = {
+export const OPEN_FLAGS: Readonly<Record<OpenMode, number>> = {
   read: constants.O_RDONLY,
   write: constants.O_RDWR,
   create: constants.O_RDWR | constants.O_CREAT,
@@ -25,7 +25,7 @@ export class RealJobDisk implements JobDisk {
   readonly #open = new Set<RealJobFile>()
 
   open(path: string, mode: OpenMode): JobFile {
-    const file = new RealJobFile(path, openSync(path, FLAGS[mode], 0o600), (closed) =>
+    const file = new RealJobFile(path, openSync(path, OPEN_FLAGS[mode], 0o600), (closed) =>
       this.#open.delete(closed),
     )
     this.#open.add(file)

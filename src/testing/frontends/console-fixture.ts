@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import type { BootData, ConsoleSession } from '../../console/wire.ts'
 import type { FrontendConfig } from '../../frontends/settings/config.ts'
-import { httpRequest, type TestHttpOptions, type TestHttpResponse } from '../clients/http-client.ts'
+import type { TestHttpOptions, TestHttpResponse } from '../clients/http-client.ts'
 import { FakeExecutor } from './fake-executor.ts'
 import { type FrontendFixture, openFixture } from './frontend-fixture.ts'
 import { ManualClock } from './manual-clock.ts'
@@ -36,7 +36,7 @@ export class ConsoleFixture {
   private constructor(fixture: FrontendFixture, clock: ManualClock) {
     this.fixture = fixture
     this.clock = clock
-    this.origin = `http://127.0.0.1:${fixture.doors.httpPort}`
+    this.origin = `http://127.0.0.1:${fixture.frontends.httpPort}`
   }
 
   /** Opens a fixture that is closed after the test. */
@@ -64,7 +64,7 @@ export class ConsoleFixture {
   }
 
   ask(path: string, options: TestHttpOptions = {}): Promise<TestHttpResponse> {
-    return httpRequest(this.fixture.doors.httpPort, path, options)
+    return this.fixture.http(path, options)
   }
 
   /** Posts with the headers that the page sends. */

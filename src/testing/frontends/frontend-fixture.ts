@@ -2,6 +2,7 @@
  * Frontend fixture: listeners on free loopback ports over a fake executor, and a client that sends and reads raw bytes,
  * for tests of the wire protocols.
  */
+import assert from 'node:assert/strict'
 import { connect, type Socket } from 'node:net'
 import { type Frontends, openFrontends } from '../../frontends/frontends.ts'
 import {
@@ -11,6 +12,7 @@ import {
   type LogLevel,
 } from '../../frontends/settings/config.ts'
 import type { Clock } from '../../lib/clock.ts'
+import { httpRequest, type TestHttpOptions, type TestHttpResponse } from '../clients/http-client.ts'
 import { FakeExecutor } from './fake-executor.ts'
 import { poisonReads } from './poison-reads.ts'
 import { realClock } from './real-clock.ts'
@@ -22,13 +24,15 @@ const LIMIT_MS = 120_000
 const SHOWN_BYTES = 500
 
 export interface FrontendFixture {
-  readonly doors: Frontends
+  readonly frontends: Frontends
   readonly executor: FakeExecutor
   readonly logs: { level: LogLevel; message: string }[]
   /** A connection to the Redis port. */
   client(): Promise<RawClient>
   /** A connection to the HTTP port. */
   webClient(): Promise<RawClient>
+  /** One request to the HTTP port. */
+  http(path: string, options?: TestHttpOptions): Promise<TestHttpResponse>
   close(): Promise<void>
 }
 
@@ -41,7 +45,7 @@ export async function openFixture(
 ): Promise<FrontendFixture> {
   const logs: { level: LogLevel; message: string }[] = []
   const clients: RawClient[] = []
-  const doors = await openFrontends({
+  const frontends = await openFrontends({
     executor,
     acceptPeer,
     clock,
@@ -55,14 +59,15 @@ export async function openFixture(
     return client
   }
   return {
-    doors,
+    frontends,
     executor,
     logs,
-    client: () => open(doors.redisPort),
-    webClient: () => open(doors.httpPort),
+    client: () => open(frontends.redisPort),
+    webClient: () => open(frontends.httpPort),
+    http: (path, options) => httpRequest(frontends.httpPort, path, options),
     close: () => {
       for (const client of clients) client.destroy()
-      return new Promise((resolve) => doors.close(resolve))
+      return new Promise((resolve) => frontends.close(resolve))
     },
   }
 }
@@ -129,6 +134,25 @@ export class RawClient {
     const taken = this.#received
     this.#received = ''
     return taken
+  }
+
+  /** Asserts that exactly these bytes arrive next. */
+  async expect(...parts: readonly string[]): Promise<void> {
+    const expected = parts.join('')
+    assert.equal(await this.take(expected.length), expected)
+  }
+
+  /** Sends inline commands and asserts their replies. */
+  exchange(lines: readonly string[], expected: string): Promise<void> {
+    this.send(lines.map((line) => `${line}\r\n`).join(''))
+    return this.expect(expected)
+  }
+
+  /** Sends inline commands and returns all their replies. */
+  async replies(...lines: readonly string[]): Promise<string> {
+    const end = '$14\r\nend-of-replies\r\n'
+    this.send([...lines, 'ECHO end-of-replies', ''].join('\r\n'))
+    return (await this.takeUntil(end)).slice(0, -end.length)
   }
 
   /** Waits until the server half-closes or closes the connection, and returns all remaining bytes. */

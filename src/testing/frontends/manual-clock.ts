@@ -48,4 +48,13 @@ export class ManualClock implements Clock {
       if (this.#waiting.delete(timer)) timer.fn()
     }
   }
+
+  /** Like pass(), but stops at each timer's due time, so that timers set on the way fire too. */
+  advance(ms: number): void {
+    const untilMs = this.#nowMs + ms
+    do {
+      const nextMs = Math.min(untilMs, ...[...this.#waiting].map(({ dueMs }) => dueMs))
+      this.pass(nextMs - this.#nowMs)
+    } while (this.#nowMs < untilMs)
+  }
 }

@@ -29,7 +29,7 @@ export class ListenerFuzz {
     const random = this.#random
     const bytes = mutate(random, this.#pick(), this.#pick())
     if (DISRUPTIVE.test(bytes.toString('latin1'))) return
-    const client = await RawClient.open(this.#fixture.doors.redisPort)
+    const client = await RawClient.open(this.#fixture.frontends.redisPort)
     for (const part of chunks(random, bytes).slice(0, 50)) client.send(part)
     const end = random.below(4)
     if (end === 0) client.destroy()
@@ -41,13 +41,13 @@ export class ListenerFuzz {
   /** Checks that nothing has leaked. */
   async finish(): Promise<void> {
     this.#witness?.destroy()
-    const { frontend } = this.#fixture.doors
+    const { frontend } = this.#fixture.frontends
     await eventually(() => frontend.clients.all.size === 0 && frontend.gate.inFlight.commands === 0)
     assert.equal(frontend.gate.inFlight.bytes, 0)
   }
 
   async #checkWitness(): Promise<void> {
-    this.#witness ??= await RawClient.open(this.#fixture.doors.redisPort)
+    this.#witness ??= await RawClient.open(this.#fixture.frontends.redisPort)
     this.#witness.send('*1\r\n$4\r\nPING\r\n')
     assert.equal(await this.#witness.take(7), '+PONG\r\n')
   }

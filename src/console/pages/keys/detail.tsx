@@ -61,7 +61,13 @@ export function Detail({ keyRef, changes, onRead }: DetailProps) {
         <TtlDialog keyRef={keyRef} item={item} onClose={close} onDone={reload} />
       )}
       {asked === 'delete' && (
-        <ConfirmDialog title="Delete a key" name={name} verb="Delete" onClose={close} onSubmit={remove}>
+        <ConfirmDialog
+          title="Delete a key"
+          name={name}
+          submitLabel="Delete"
+          onClose={close}
+          onSubmit={remove}
+        >
           It is gone with all that it holds. Only a backup brings it back.
         </ConfirmDialog>
       )}
@@ -144,7 +150,7 @@ function TtlDialog({
     onDone()
   }
   return (
-    <FormDialog title="Lifetime" verb="Set" onClose={onClose} onSubmit={save}>
+    <FormDialog title="Lifetime" submitLabel="Set" onClose={onClose} onSubmit={save}>
       <Field
         label="Ends in"
         value={text}

@@ -158,7 +158,7 @@ function TaskDialog({ keyRef, collection, task, onTask, onChanged }: TaskProps) 
       <ConfirmDialog
         title={`Remove ${noun}`}
         name={task.name}
-        verb="Remove"
+        submitLabel="Remove"
         onClose={onClose}
         onSubmit={give(remove(key, seen), stale)}
       >
@@ -177,7 +177,7 @@ function TaskDialog({ keyRef, collection, task, onTask, onChanged }: TaskProps) 
   return (
     <FormDialog
       title={isNew ? `Add ${noun}` : `Edit ${noun} ${task.name.slice(0, 100)}`}
-      verb="Save"
+      submitLabel="Save"
       onClose={onClose}
       onSubmit={submit}
     >

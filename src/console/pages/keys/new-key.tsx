@@ -37,7 +37,7 @@ export function NewKey({ database, draft, onDraft, onMade }: NewKeyProps) {
   const set = (part: Partial<KeyDraft>): void => onDraft({ ...draft, ...part })
   const submit = () => make(database, draft).then(() => onMade(editableText(bytesOf(draft.key))))
   return (
-    <FormDialog title="New key" verb="Create" onClose={() => onDraft(null)} onSubmit={submit}>
+    <FormDialog title="New key" submitLabel="Create" onClose={() => onDraft(null)} onSubmit={submit}>
       <Field label="Name" value={draft.key} onInput={(key) => set({ key })} isRequired />
       <Field
         label="Type"

@@ -64,7 +64,7 @@ export function Sql() {
         <ConfirmDialog
           title="This destroys data"
           name={destroyedBy(unconfirmed.sql).join(' ')}
-          verb="Run"
+          submitLabel="Run"
           onClose={runner.forget}
           onSubmit={async () => runner.send(unconfirmed)}
         >

@@ -56,7 +56,7 @@ describe('ACL', () => {
   let client: RespTestClient
   before(async () => {
     fixture = await openFixture()
-    client = await RespTestClient.connect(fixture.doors.redisPort)
+    client = await RespTestClient.connect(fixture.frontends.redisPort)
   })
   after(async () => {
     client.close()
@@ -99,7 +99,7 @@ describe('ACL', () => {
   test('a password opens the connection, the rules hold, and LOG tells what was refused', async () => {
     const text = (...words: string[]): Promise<string> => client.text(...words)
     assert.equal(await text('ACL', 'SETUSER', 'cat', 'on', '>pw', '~cat:*', '+@all', '-flushall'), '+OK\r\n')
-    const cat = await RespTestClient.connect(fixture.doors.redisPort)
+    const cat = await RespTestClient.connect(fixture.frontends.redisPort)
     assert.equal(await cat.text('AUTH', 'cat', 'pw'), '+OK\r\n')
     assert.equal(await cat.text('SET', 'cat:1', 'x'), '+OK\r\n')
     await text('ACL', 'LOG', 'RESET')
@@ -115,7 +115,7 @@ describe('ACL', () => {
 
   test('who is in MULTI when rights change, and who stands below', async () => {
     await client.text('ACL', 'SETUSER', 'kit', 'on', '>pw', '~*', '+@all')
-    const kit = await RespTestClient.connect(fixture.doors.redisPort)
+    const kit = await RespTestClient.connect(fixture.frontends.redisPort)
     for (const words of [['AUTH', 'kit', 'pw'], ['MULTI'], ['SET', 'k', '1']]) await kit.text(...words)
     await client.text('ACL', 'SETUSER', 'kit', '-set')
     const why = "NOPERM User kit has no permissions to run the 'set' command"

@@ -27,7 +27,7 @@ import {
 } from '../../../protocol/reply.ts'
 import { hostOf } from '../../../transport/address.ts'
 import type { FrontendContext } from '../../context.ts'
-import { type LocalCommand, localCommand, type RedisClient } from '../../local-command.ts'
+import { blockUntilReply, type LocalCommand, localCommand, type RedisClient } from '../../local-command.ts'
 import { changedUser, joinSelectors } from './change-user.ts'
 import { adminRow } from './options.ts'
 
@@ -63,7 +63,7 @@ const delUser = localCommand('acl|deluser', {
     if (names.some((name) => String(name) === ROOT.name)) {
       return errorReply("ERR The 'default' user cannot be removed")
     }
-    const answer = deferReply(client)
+    const answer = blockUntilReply(client)
     let dropped = 0
     const next = (at: number): void => {
       if (at === names.length) return answer(integerReply(dropped))
@@ -92,7 +92,7 @@ const getUser = localCommand('acl|getuser', {
   run: (client, args, frontend) => {
     const name = String(args[0])
     if (name === ROOT.name) return userReply(EVERYTHING, rootFlags(frontend), frontend.hasPassword ? 1 : 0)
-    const answer = deferReply(client)
+    const answer = blockUntilReply(client)
     frontend.executor.accounts.find(name, optionsOf(client, frontend), (account, error) => {
       const now = account?.now ?? null
       if (error !== null) answer(errorCodeReply(error))
@@ -131,7 +131,7 @@ const dryRun = localCommand('acl|dryrun', {
     const name = String(nameBytes)
     const authorize = (rules: AclRules): Buffer => dryRunReply(frontend, name, rules, words)
     if (name === ROOT.name) return authorize(EVERYTHING)
-    const answer = deferReply(client)
+    const answer = blockUntilReply(client)
     frontend.executor.accounts.find(name, optionsOf(client, frontend), (account, error) => {
       const now = account?.now ?? null
       if (error !== null) answer(errorCodeReply(error))
@@ -143,16 +143,6 @@ const dryRun = localCommand('acl|dryrun', {
 })
 
 export const userCommands: readonly LocalCommand[] = [setUser, delUser, getUser, list, users, dryRun]
-
-/** Reserves a reply slot and blocks later commands on the connection until it is filled. */
-function deferReply(client: RedisClient): (reply: Buffer) => void {
-  const answer = client.deferReply()
-  client.block()
-  return (reply) => {
-    answer.answer(reply)
-    client.unblock()
-  }
-}
 
 function optionsOf({ session, principal }: RedisClient, frontend: FrontendContext): ExecuteOptions {
   return frontend.gate.executeOptions(session, principal, frontend.clock.monotonicMs())
@@ -172,7 +162,7 @@ function withoutPassword(word: string): string {
 }
 
 function change(client: RedisClient, frontend: FrontendContext, what: Change, edit: EditAccount): void {
-  const answer = deferReply(client)
+  const answer = blockUntilReply(client)
   changeAs(client, frontend, what, edit, (failure) => {
     if (failure === null && !frontend.hasPassword) {
       frontend.log('warn', 'There are users, and root has no password: set --password', { user: what.name })
@@ -212,7 +202,7 @@ function listed(
   root: string,
   textOf: (account: Account) => string,
 ): null {
-  const answer = deferReply(client)
+  const answer = blockUntilReply(client)
   const lines = [bulkReply(Buffer.from(root, 'latin1'))]
   let bytes = 0
   const visit = (account: Account): boolean => {

@@ -37,7 +37,7 @@ describe('accounts of KalamDB', () => {
       headers = {},
     }: { at?: FrontendFixture; body?: unknown; headers?: Record<string, string> } = {},
   ): Promise<Response> {
-    const url = `http://127.0.0.1:${at.doors.httpPort}/v1/api/${path}`
+    const url = `http://127.0.0.1:${at.frontends.httpPort}/v1/api/${path}`
     if (body === undefined) return fetch(url, { headers })
     return fetch(url, { method: 'POST', headers: { ...JSON_TYPE, ...headers }, body: JSON.stringify(body) })
   }
@@ -169,7 +169,7 @@ describe('accounts of KalamDB', () => {
     assert.equal(await sqlWith(`Bearer ${access_token}`), '200 ok')
     assert.equal(await sqlWith(`Bearer ${access_token}`, other), '200 ok')
     const headers = { authorization: `Bearer ${access_token}` }
-    assert.equal((await fetch(`http://127.0.0.1:${other.doors.httpPort}/v1/kv`, { headers })).status, 200)
+    assert.equal((await fetch(`http://127.0.0.1:${other.frontends.httpPort}/v1/kv`, { headers })).status, 200)
     assert.equal(await sqlWith(`Bearer ${refresh_token}`), '401 INVALID_CREDENTIALS')
 
     const refresh = (token: string): Promise<Response> =>
@@ -200,7 +200,7 @@ describe('accounts of KalamDB', () => {
     )
     try {
       const { access_token } = await logIn(node)
-      const { credentials: present } = node.doors.frontend
+      const { credentials: present } = node.frontends.frontend
       present.change('new', 'secret')
       assert.equal(await sqlWith(`Bearer ${access_token}`, node), '200 ok')
       present.change('new', '')
@@ -239,7 +239,7 @@ describe('accounts of KalamDB', () => {
 
   test('health is for everyone, with the fields of all earlier systems', async () => {
     const paths = ['/health', '/v1/api/healthcheck']
-    const answers = paths.map((path) => fetch(`http://127.0.0.1:${fixture.doors.httpPort}${path}`))
+    const answers = paths.map((path) => fetch(`http://127.0.0.1:${fixture.frontends.httpPort}${path}`))
     for (const response of await Promise.all(answers)) {
       const answer = (await response.json()) as Record<string, unknown>
       const { status, api_version, is_leader, build_date, cluster } = answer

@@ -288,7 +288,7 @@ describe('as KalamDB', () => {
     params?: readonly unknown[],
     headers: Readonly<Record<string, string>> = {},
   ): Promise<string> {
-    const response = await fetch(`http://127.0.0.1:${fixture.doors.httpPort}/v1/api/sql`, {
+    const response = await fetch(`http://127.0.0.1:${fixture.frontends.httpPort}/v1/api/sql`, {
       method: 'POST',
       headers: { 'content-type': 'application/json', ...headers },
       body: writeJson({ sql, ...(params === undefined ? {} : { params: params as Json[] }) }),
@@ -323,10 +323,10 @@ describe('as KalamDB', () => {
   })
 
   test('root is as old everywhere', async () => {
-    const response = await fetch(`http://127.0.0.1:${fixture.doors.httpPort}/v1/api/auth/me`)
-    const { created_at: told } = (await response.json()) as { created_at: string }
+    const response = await fetch(`http://127.0.0.1:${fixture.frontends.httpPort}/v1/api/auth/me`)
+    const { created_at: createdAt } = (await response.json()) as { created_at: string }
     const micros = /"rows":\[\[(\d+)\]\]/.exec(await ask('SELECT created_at FROM system.users'))?.[1]
-    assert.equal(Date.parse(told), Math.floor(Number(micros) / 1_000))
+    assert.equal(Date.parse(createdAt), Math.floor(Number(micros) / 1_000))
   })
 
   test('of three inserts of one key at once one succeeds', async () => {

@@ -19,7 +19,7 @@ describe('routes of KalamDB that nothing serves', () => {
   test('say what is not there, and what serves instead', async () => {
     const ask = async (path: string, method = 'GET'): Promise<string> => {
       const options = method === 'GET' ? {} : { method, body: '{"topic":"a.t"}' }
-      const response = await fetch(`http://127.0.0.1:${fixture.doors.httpPort}${path}`, options)
+      const response = await fetch(`http://127.0.0.1:${fixture.frontends.httpPort}${path}`, options)
       return `${response.status} ${await response.text()}`
     }
     assert.match(await ask('/v1/files/app/docs/f0001/1-a.txt?user_id=u'), envelope('Files in tables are'))
@@ -30,14 +30,14 @@ describe('routes of KalamDB that nothing serves', () => {
 
   test('take no large bodies, since strangers may ask', async () => {
     const statusOf = async (bytes: number): Promise<number> => {
-      const url = `http://127.0.0.1:${fixture.doors.httpPort}/v1/api/topics/ack`
+      const url = `http://127.0.0.1:${fixture.frontends.httpPort}/v1/api/topics/ack`
       return (await fetch(url, { method: 'POST', body: 'x'.repeat(bytes) })).status
     }
     assert.deepEqual([await statusOf(16 * 1024), await statusOf(16 * 1024 + 1)], [404, 413])
   })
 
   test('R18: a page of another site is refused in the same envelope', async () => {
-    const response = await fetch(`http://127.0.0.1:${fixture.doors.httpPort}/v1/api/topics/ack`, {
+    const response = await fetch(`http://127.0.0.1:${fixture.frontends.httpPort}/v1/api/topics/ack`, {
       method: 'POST',
       headers: { origin: 'https://evil.example' },
     })

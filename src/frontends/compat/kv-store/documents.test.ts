@@ -1,21 +1,16 @@
 /** Tests that /kv-store/schema/ is valid and accurate, and that the documentation pages are self-contained. */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { after, describe, test } from 'node:test'
 import { Validator } from '@seriousme/openapi-schema-validator'
-import { httpRequest } from '../../../testing/clients/http-client.ts'
-import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
+import { openFixture } from '../../../testing/frontends/frontend-fixture.ts'
 import { operations } from './description.ts'
 
 const SCHEMA = '/kv-store/schema/'
 
-let fixture: FrontendFixture
-
-before(async () => {
-  fixture = await openFixture()
-})
+const fixture = await openFixture()
 after(() => fixture.close())
 
-const ask = (path: string, options = {}) => httpRequest(fixture.doors.httpPort, path, options)
+const ask = (path: string, options = {}) => fixture.http(path, options)
 
 describe('/kv-store/schema/', () => {
   test('is valid OpenAPI, by a validator of others, and every reference leads somewhere', async () => {
@@ -60,9 +55,9 @@ test('they are for who may call the API', async () => {
   const closed = await openFixture({ password: 'secret' })
   try {
     for (const path of [SCHEMA, '/kv-store/docs/', '/kv-store/redoc/']) {
-      assert.equal((await httpRequest(closed.doors.httpPort, path)).status, 401, path)
+      assert.equal((await closed.http(path)).status, 401, path)
       const headers = { authorization: 'Bearer secret' }
-      assert.equal((await httpRequest(closed.doors.httpPort, path, { headers })).status, 200, path)
+      assert.equal((await closed.http(path, { headers })).status, 200, path)
     }
   } finally {
     await closed.close()

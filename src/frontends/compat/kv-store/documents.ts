@@ -20,7 +20,7 @@ export function documentRoutes(app: FastifyInstance, version: string): void {
 Kvorum's own API is at <a href="/docs">/docs</a>.</p>
 ${routeSections(operations)}`,
   )
-  const options = { config: { right: 'own' } }
+  const options = { config: { privilege: 'own' } }
   app.get(SCHEMA, options, (_request, reply) => reply.type('application/json; charset=utf-8').send(schema))
   for (const path of PAGES) {
     app.get(path, options, (_request, reply) => {

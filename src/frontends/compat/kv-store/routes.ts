@@ -34,7 +34,7 @@ export function kvStoreRoutes(app: FastifyInstance, frontend: FrontendContext, c
   const fail = (reply: FastifyReply, error: Error): void => answerError(frontend, reply, error)
   app.setErrorHandler((error, _request, reply) => fail(reply, error as Error))
   const handler = calls.handler(dispatch, ({ reply }, error) => fail(reply, error))
-  const config = { right: 'own' }
+  const config = { privilege: 'own' }
   const options = { bodyLimit: limits.jsonBodyBytes, config }
   app.all(HEALTH, { config: { isOpen: true } }, handler)
   app.all(KEYS, options, handler)

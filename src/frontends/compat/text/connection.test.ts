@@ -111,7 +111,7 @@ describe('R20: limits', () => {
     const witness = await fixture.client()
     assert.equal(await ask(witness, 'SET w 1'), 'OK\n')
     for (const sender of senders) sender.destroy()
-    await eventually(() => fixture.doors.frontend.gate.lines.bytes === 0)
+    await eventually(() => fixture.frontends.frontend.gate.lines.bytes === 0)
     assert.equal(await ask(witness, `SET w ${'y'.repeat(100_000)}`), 'OK\n')
     await fixture.close()
   })
@@ -145,15 +145,15 @@ describe('R17: closing', () => {
     const client = await fixture.client()
     client.send('SET a 1\nGET a\n')
     await eventually(() => executor.held === 2)
-    assert.equal(fixture.doors.frontend.stats.textConnections, 1)
-    const closed = new Promise<void>((resolve) => fixture.doors.close(resolve))
+    assert.equal(fixture.frontends.frontend.stats.textConnections, 1)
+    const closed = new Promise<void>((resolve) => fixture.frontends.close(resolve))
     client.send('SET a 2\n')
     executor.release()
     assert.equal(await client.rest(), 'OK\n1\n')
     client.socket.end()
     await closed
     assert.deepEqual(
-      [executor.held, executor.openSessions, fixture.doors.frontend.stats.textConnections],
+      [executor.held, executor.openSessions, fixture.frontends.frontend.stats.textConnections],
       [0, 0, 0],
     )
   })
@@ -182,7 +182,7 @@ describe('threads that share a connection', () => {
     const threads = async (client: RawClient): Promise<void> => {
       client.send('PING\n'.repeat(3))
       for (let i = 0; i < 100; i++) {
-        assert.equal(await client.take(PONG.length), PONG)
+        await client.expect(PONG)
         if (i < 98) client.send('PING\n')
         else clock.pass(20)
       }

@@ -43,7 +43,7 @@ export function vikRoutes(app: FastifyInstance, frontend: FrontendContext, calls
     (call) => dispatch(call, streams),
     ({ reply }, error) => fail(reply, error),
   )
-  const options = { bodyLimit: limits.jsonBodyBytes, config: { right: 'own' } }
+  const options = { bodyLimit: limits.jsonBodyBytes, config: { privilege: 'own' } }
   app.all(PREFIX, options, handler)
   app.all(`${PREFIX}*`, options, handler)
 }

@@ -26,7 +26,7 @@ describe('health', () => {
   after(() => fixture.close())
 
   async function ask(path: string): Promise<string> {
-    const response = await fetch(`http://127.0.0.1:${fixture.doors.httpPort}${path}`)
+    const response = await fetch(`http://127.0.0.1:${fixture.frontends.httpPort}${path}`)
     return `${response.status} ${await response.text()}`
   }
 

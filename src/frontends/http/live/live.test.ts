@@ -4,23 +4,17 @@ import { after, before, test } from 'node:test'
 import type { ExecuteDone, ExecuteOptions } from '../../../api/execute.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { httpRequest } from '../../../testing/clients/http-client.ts'
-import {
-  eventually,
-  type FrontendFixture,
-  openFixture,
-  type RawClient,
-} from '../../../testing/frontends/frontend-fixture.ts'
+import { eventually, openFixture, type RawClient } from '../../../testing/frontends/frontend-fixture.ts'
 
-let fixture: FrontendFixture
+const fixture = await openFixture()
 before(async () => {
-  fixture = await openFixture()
   await sql('CREATE NAMESPACE app; CREATE TABLE app.t (id INT PRIMARY KEY, name TEXT)')
   await sql("INSERT INTO app.t VALUES (1, 'a')")
 })
 after(() => fixture.close())
 
 async function sql(text: string): Promise<void> {
-  const { httpPort } = fixture.doors
+  const { httpPort } = fixture.frontends
   const answer = await httpRequest(httpPort, '/v1/api/sql', { method: 'POST', body: { sql: text } })
   assert.equal(answer.status, 200, answer.text)
 }
@@ -59,14 +53,14 @@ test('events carry the place to go on from, and a browser that comes back goes o
 
 test('what cannot be is refused with its status: a browser asks no more', async () => {
   const statusOf = async (query: string, headers = {}): Promise<number> =>
-    (await httpRequest(fixture.doors.httpPort, `/v1/live?${query}`, { headers })).status
+    (await fixture.http(`/v1/live?${query}`, { headers })).status
   assert.equal(await statusOf(ALL, { 'last-event-id': '9000000000000000' }), 410)
   assert.equal(await statusOf('sql=nonsense'), 400)
   assert.equal(await statusOf('sql=SELECT+*+FROM+app.missing'), 404)
 })
 
 test('without a majority an EventSource is told to reconnect; other clients get 503', async (t) => {
-  const { executor, doors: frontends } = fixture
+  const { executor, frontends } = fixture
   t.mock.method(executor, 'execute', (_command: Command, _options: ExecuteOptions, done: ExecuteDone) =>
     done({ reply: Buffer.from('-NO_QUORUM\r\n'), error: 'NO_QUORUM' }),
   )
@@ -102,7 +96,7 @@ test('lines of JSON are the messages alone', async () => {
     .map((line) => JSON.parse(line).type)
   assert.deepEqual(types, ['subscription_ack', 'change'])
   client.destroy()
-  const { status, text } = await httpRequest(fixture.doors.httpPort, '/v1/live')
+  const { status, text } = await fixture.http('/v1/live')
   assert.deepEqual([status, /SELECT … FROM/.test(text)], [400, true])
 })
 

@@ -1,7 +1,6 @@
 /** Metrics of the frontends: connections, commands, errors and HTTP requests. */
 
 import type { FrontendContext } from '../../context.ts'
-import type { CommandEntry } from '../../registry/commands.ts'
 import {
   counter,
   counters,
@@ -130,19 +129,12 @@ export const frontendFamilies: readonly MetricFamily[] = [
   ),
 ]
 
-/** The commands and subcommands that have been called. */
-export function calledCommands({ frontend }: Scrape): CommandEntry[] {
-  return [...frontend.commands.byName.values()]
-    .flatMap((entry) => [entry, ...(entry.subcommands?.values() ?? [])])
-    .filter(({ stats }) => stats.calls + stats.rejected > 0)
-}
-
 function subscribers({ pushes }: FrontendContext): number {
   return pushes.pubsub.subscriptions.clientCount
 }
 
 function commandOutcomes(scrape: Scrape): MetricSample[] {
-  return calledCommands(scrape).flatMap(({ spec, stats }) => {
+  return scrape.frontend.commands.called.flatMap(({ spec, stats }) => {
     const { replies, failed, rejected } = stats
     return [
       [[spec.name, 'ok'], replies - failed],

@@ -81,7 +81,7 @@ async function withFrontends(
   executor.overrides = overrides
   const fixture = await openFixture({}, executor)
   const metrics = async (name: string): Promise<string[]> => {
-    const { text } = await scrape(fixture.doors.httpPort)
+    const { text } = await scrape(fixture.frontends.httpPort)
     return text.split('\n').filter((line) => line.startsWith(`${name} `) || line.startsWith(`${name}{`))
   }
   try {
@@ -95,7 +95,7 @@ describe('the text of /metrics', () => {
   test('passes promtool check metrics', async (t) => {
     const reason = lacksExecutables('promtool')
     if (reason !== null) return t.skip(reason)
-    await withFrontends({ peers: PEERS }, async ({ doors: frontends }) => {
+    await withFrontends({ peers: PEERS }, async ({ frontends }) => {
       await scrape(frontends.httpPort)
       const { text } = await scrape(frontends.httpPort)
       const { status, output } = await runWithInput('promtool', ['check', 'metrics'], text)
@@ -115,8 +115,8 @@ describe('the text of /metrics', () => {
         await client.takeUntil('\r\n')
         client.command('PING')
         await client.takeUntil('\r\n')
-        await scrape(fixture.doors.httpPort)
-        const parsed = parseMetrics((await scrape(fixture.doors.httpPort)).text)
+        await scrape(fixture.frontends.httpPort)
+        const parsed = parseMetrics((await scrape(fixture.frontends.httpPort)).text)
         for (const name of parsed.families) {
           assert.ok(
             families.some((family) => family.name === name),
@@ -145,7 +145,7 @@ describe('the text of /metrics', () => {
   })
 
   test('is OpenMetrics when asked for', async () => {
-    await withFrontends({}, async ({ doors: frontends }) => {
+    await withFrontends({}, async ({ frontends }) => {
       const accept = 'application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5'
       const { type, text } = await scrape(frontends.httpPort, { accept })
       assert.equal(type, 'application/openmetrics-text; version=1.0.0; charset=utf-8')
@@ -195,7 +195,7 @@ describe('what /metrics counts', () => {
   })
 
   test('are HTTP requests by route, never by path', async () => {
-    await withFrontends({}, async ({ doors: frontends }, metrics) => {
+    await withFrontends({}, async ({ frontends }, metrics) => {
       for (let i = 0; i < 20; i++) await fetch(`http://127.0.0.1:${frontends.httpPort}/nothing/${i}`)
       await fetch(`http://127.0.0.1:${frontends.httpPort}/livez`)
       const lines = await metrics('kvorum_http_requests_total')
@@ -238,7 +238,7 @@ describe('what /metrics counts', () => {
 describe('who may read /metrics', () => {
   test('everyone on this machine, on the HTTP port and on the Redis port, while no password is set', async () => {
     const fixture = await openFixture()
-    for (const port of [fixture.doors.httpPort, fixture.doors.redisPort]) {
+    for (const port of [fixture.frontends.httpPort, fixture.frontends.redisPort]) {
       const { status, text } = await scrape(port)
       assert.equal(status, 200)
       assert.match(text, /^redis_up 1$/m)
@@ -249,7 +249,7 @@ describe('who may read /metrics', () => {
   test('R19: who knows the password, on both ports', async () => {
     const fixture = await openFixture({ password: 'secret' })
     const basic = `Basic ${Buffer.from('default:secret').toString('base64')}`
-    for (const port of [fixture.doors.httpPort, fixture.doors.redisPort]) {
+    for (const port of [fixture.frontends.httpPort, fixture.frontends.redisPort]) {
       assert.equal((await scrape(port)).status, 401)
       assert.equal((await scrape(port, { authorization: 'Bearer wrong' })).status, 401)
       assert.equal((await scrape(port, { authorization: 'Bearer secret' })).status, 200)
@@ -260,7 +260,7 @@ describe('who may read /metrics', () => {
 
   test('R19: everyone, when the setting says so', async () => {
     const fixture = await openFixture({ password: 'secret', metricsOpen: true })
-    assert.equal((await scrape(fixture.doors.httpPort)).status, 200)
+    assert.equal((await scrape(fixture.frontends.httpPort)).status, 200)
     await fixture.close()
   })
 })

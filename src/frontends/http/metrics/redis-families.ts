@@ -20,7 +20,6 @@ import {
   type MetricSample,
   type Scrape,
 } from './family.ts'
-import { calledCommands } from './frontend-families.ts'
 
 const INSTANCE = [
   'role',
@@ -89,7 +88,7 @@ const traffic: readonly MetricFamily[] = [
     'redis_commands_duration_seconds_total',
     'Time from reading a command to knowing its reply, by name.',
     ['cmd'],
-    (scrape) => calledCommands(scrape).map(({ spec, stats }) => [[spec.name], stats.seconds]),
+    (scrape) => scrape.frontend.commands.called.map(({ spec, stats }) => [[spec.name], stats.seconds]),
   ),
   counter(
     'redis_net_input_bytes_total',
@@ -153,7 +152,7 @@ function instanceInfo({ frontend, status }: Scrape): MetricSample[] {
 }
 
 function callsByCommand(scrape: Scrape): MetricSample[] {
-  return calledCommands(scrape).map(({ spec, stats }) => [[spec.name], stats.calls])
+  return scrape.frontend.commands.called.map(({ spec, stats }) => [[spec.name], stats.calls])
 }
 
 function usedMemory(): number {

@@ -9,7 +9,7 @@ import { families } from './families.ts'
 import { contentType, formatFor, renderFamilies } from './text.ts'
 
 export function metricsRoutes(app: FastifyInstance, frontend: FrontendContext): void {
-  const config = { isOnEveryPort: true, isOpen: frontend.config.metricsOpen, right: 'info' }
+  const config = { isOnEveryPort: true, isOpen: frontend.config.metricsOpen, privilege: 'info' }
   app.get('/metrics', { config }, async (request, reply) => {
     const openFiles = await countOpenFiles()
     const { executor } = frontend

@@ -68,18 +68,24 @@ export class JsonList {
 
 /** Yields the output of JSON.stringify() and then `tail`, in chunks. `value` may contain LongText and JsonList. */
 export function* jsonChunks(value: unknown, tail = ''): Generator<Buffer> {
-  yield* gather(partsOf(value), tail)
+  yield* coalesce(partsOf(value), tail)
 }
 
 /** Elements of an array with commas between them, and the text around them. */
 export function* elementChunks(before: string, elements: Iterable<unknown>, tail: string): Generator<Buffer> {
-  yield* gather(elementParts(before, elements), tail)
+  yield* coalesce(elementParts(before, elements), tail)
 }
 
-function* gather(parts: Iterable<string>, tail: string): Generator<Buffer> {
+/** Coalesces small parts, so that a response that fits in one chunk is sent whole. Buffers pass through uncopied. */
+export function* coalesce(parts: Iterable<string | Buffer>, tail = ''): Generator<Buffer> {
   let text = ''
   for (const part of parts) {
-    text += part
+    if (typeof part === 'string') text += part
+    else {
+      if (text !== '') yield Buffer.from(text)
+      text = ''
+      yield part
+    }
     if (text.length < CHUNK_CHARACTERS) continue
     yield Buffer.from(text)
     text = ''

@@ -5,61 +5,16 @@ import { Socket } from 'node:net'
 import { test } from 'node:test'
 import type { Clock } from '../../../lib/clock.ts'
 import { limits } from '../../../protocol/limits.ts'
+import { ManualClock } from '../../../testing/frontends/manual-clock.ts'
 import { ByteBudget } from '../../gate/byte-budget.ts'
 import { CHECK_MS, type MemoryClaim, ResponseShare, STALLED_CHECKS } from './response-share.ts'
-
-/** Timers run when the test says so. */
-class TestClock implements Clock {
-  #nowMs = 0
-  readonly #timers = new Set<{ dueMs: number; fn: () => void }>()
-
-  monotonicMs(): number {
-    return this.#nowMs
-  }
-
-  wallMs(): number {
-    return this.#nowMs
-  }
-
-  uptimeMs(): number {
-    return this.#nowMs
-  }
-
-  setTimer(delayMs: number, fn: () => void): { cancel(): void } {
-    const timer = { dueMs: this.#nowMs + delayMs, fn }
-    this.#timers.add(timer)
-    return { cancel: () => this.#timers.delete(timer) }
-  }
-
-  defer(fn: () => void): void {
-    this.setTimer(0, fn)
-  }
-
-  advance(ms: number): void {
-    const untilMs = this.#nowMs + ms
-    for (;;) {
-      const [next] = [...this.#timers]
-        .filter(({ dueMs }) => dueMs <= untilMs)
-        .sort((a, b) => a.dueMs - b.dueMs)
-      if (next === undefined) break
-      this.#timers.delete(next)
-      this.#nowMs = Math.max(this.#nowMs, next.dueMs)
-      next.fn()
-    }
-    this.#nowMs = untilMs
-  }
-
-  get armed(): number {
-    return this.#timers.size
-  }
-}
 
 const shareOf = (clock: Clock): ResponseShare =>
   new ResponseShare(clock, new ByteBudget().open('answers', 100))
 const response = (): ServerResponse => new ServerResponse(new IncomingMessage(new Socket()))
 
 test('a claim is given back once, whoever ends the answer', () => {
-  const share = shareOf(new TestClock())
+  const share = shareOf(new ManualClock())
   const answer = response()
   const claim = share.claim(answer, 60)
   assert.equal(share.bytes, 60)
@@ -73,11 +28,11 @@ test('a claim is given back once, whoever ends the answer', () => {
 })
 
 test('there is room for what fits, for one alone, and for an overdraft where it is granted', () => {
-  const share = shareOf(new TestClock())
+  const share = shareOf(new ManualClock())
   assert.equal(share.claim(response(), 500)?.bytes, 500)
   assert.ok(share.isFull)
   assert.equal(share.claim(response(), 1), null)
-  const other = shareOf(new TestClock())
+  const other = shareOf(new ManualClock())
   assert.ok(other.claim(response(), 90) !== null)
   assert.equal(other.claim(response(), 20), null)
   assert.ok(other.claim(response(), 20, 10) !== null)
@@ -85,14 +40,14 @@ test('there is room for what fits, for one alone, and for an overdraft where it 
 })
 
 test('who finds no room waits in turn, and no longer than allowed', () => {
-  const clock = new TestClock()
+  const clock = new ManualClock()
   const share = shareOf(clock)
   const first = share.claim(response(), 100)
-  const told: string[] = []
+  const granted: string[] = []
   const claims: MemoryClaim[] = []
   const ask = (name: string, bytes: number, waitMs: number, answer = response()): void =>
     share.reserve(answer, bytes, waitMs, (claim: MemoryClaim | null) => {
-      told.push(`${name} ${claim?.bytes ?? 'none'}`)
+      granted.push(`${name} ${claim?.bytes ?? 'none'}`)
       if (claim !== null) claims.push(claim)
     })
   const gone = response()
@@ -103,21 +58,21 @@ test('who finds no room waits in turn, and no longer than allowed', () => {
   gone.emit('close')
   assert.equal(share.waiting, 3)
   first?.resize(50)
-  assert.deepEqual(told, [])
+  assert.deepEqual(granted, [])
   clock.advance(1_500)
-  assert.deepEqual(told, ['a none'])
+  assert.deepEqual(granted, ['a none'])
   first?.resize(40)
-  assert.deepEqual(told, ['a none', 'b 60'])
+  assert.deepEqual(granted, ['a none', 'b 60'])
   first?.release()
-  assert.deepEqual(told, ['a none', 'b 60', 'c 10'])
+  assert.deepEqual(granted, ['a none', 'b 60', 'c 10'])
   assert.deepEqual([share.bytes, share.waiting], [70, 0])
   for (const claim of claims) claim.release()
   clock.advance(10_000)
-  assert.equal(clock.armed, 0)
+  assert.equal(clock.timers, 0)
 })
 
 test('only so many wait', () => {
-  const share = shareOf(new TestClock())
+  const share = shareOf(new ManualClock())
   share.claim(response(), 100)
   let refused = 0
   for (let i = 0; i < limits.httpWaitingAnswers + 5; i++) {
@@ -127,7 +82,7 @@ test('only so many wait', () => {
 })
 
 test('clients that take nothing are cut off for others: the longest silent first, no more than needed', () => {
-  const clock = new TestClock()
+  const clock = new ManualClock()
   const share = shareOf(clock)
   const looks = (count: number): void => clock.advance(count * CHECK_MS)
   const answers = Array.from({ length: 4 }, response)
@@ -158,7 +113,7 @@ test('clients that take nothing are cut off for others: the longest silent first
 })
 
 test('clients are looked at only while there is little room', () => {
-  const clock = new TestClock()
+  const clock = new ManualClock()
   const share = shareOf(clock)
   const claim = share.claim(response(), 50)
   clock.advance(10 * CHECK_MS)
@@ -168,5 +123,5 @@ test('clients are looked at only while there is little room', () => {
   assert.equal(share.checks, 10)
   claim?.release()
   clock.advance(10 * CHECK_MS)
-  assert.deepEqual([share.checks, clock.armed], [11, 0])
+  assert.deepEqual([share.checks, clock.timers], [11, 0])
 })

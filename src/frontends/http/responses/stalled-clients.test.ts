@@ -7,13 +7,7 @@ import { IncomingMessage, ServerResponse } from 'node:http'
 import { Socket } from 'node:net'
 import { after, before, describe, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'
-import { httpRequest } from '../../../testing/clients/http-client.ts'
-import {
-  eventually,
-  type FrontendFixture,
-  openFixture,
-  type RawClient,
-} from '../../../testing/frontends/frontend-fixture.ts'
+import { eventually, openFixture, type RawClient } from '../../../testing/frontends/frontend-fixture.ts'
 
 const KiB = 1024
 const BYTES_MAX = 16 * 1024 * KiB
@@ -25,20 +19,19 @@ const VALUE_BYTES = 512 * KiB
 /** What one write may take beyond the rest, since it cannot be undone. */
 const OVERDRAFT = limits.kvReplyBytes
 
-let fixture: FrontendFixture
 const keyOf = (i: number): string => `k${String(i).padStart(2, '0')}`
 
+// The wait for room must not time out: stalled clients are detected by counting checks, not by time.
+const commandTimeoutMs = 600_000
+const bytes = { httpReplyBytes: BYTES_MAX, httpSmallReplyBytes: SMALL_BYTES_MAX }
+const fixture = await openFixture({ ...bytes, commandTimeoutMs })
 before(async () => {
-  // The wait for room must not time out: stalled clients are detected by counting checks, not by time.
-  const commandTimeoutMs = 600_000
-  const bytes = { httpReplyBytes: BYTES_MAX, httpSmallReplyBytes: SMALL_BYTES_MAX }
-  fixture = await openFixture({ ...bytes, commandTimeoutMs })
   for (let i = 0; i < KEYS; i++) await put(keyOf(i), Buffer.alloc(VALUE_BYTES, 'x'))
 })
 after(() => fixture.close())
 
 async function put(key: string, body: Buffer | string): Promise<void> {
-  const { status } = await httpRequest(fixture.doors.httpPort, `/v1/kv/${key}`, { method: 'PUT', body })
+  const { status } = await fixture.http(`/v1/kv/${key}`, { method: 'PUT', body })
   assert.ok(status === 201 || status === 204)
 }
 
@@ -79,12 +72,12 @@ const GREEDY: Readonly<Record<string, string>> = {
 describe('while clients that read nothing ask for', () => {
   for (const [name, bytes] of Object.entries(GREEDY)) {
     test(name, async () => {
-      const { large, small } = fixture.doors.frontend.responseBudget
+      const { large, small } = fixture.frontends.frontend.responseBudget
       const clients = await stalledClients(bytes)
       try {
         let most = 0
         const ask = async (path: string, options = {}): Promise<number> => {
-          const { status } = await httpRequest(fixture.doors.httpPort, path, options)
+          const { status } = await fixture.http(path, options)
           most = Math.max(most, large.bytes)
           return status
         }
@@ -107,7 +100,7 @@ describe('while clients that read nothing ask for', () => {
 })
 
 test('what they do get is right, whenever they read it', async () => {
-  const { large } = fixture.doors.frontend.responseBudget
+  const { large } = fixture.frontends.frontend.responseBudget
   const client = await fixture.webClient()
   client.socket.pause()
   client.send(get('/v1/kv?prefix=k&limit=10000').replace('\r\n\r\n', '\r\nConnection: close\r\n\r\n'))
@@ -124,11 +117,11 @@ test('what they do get is right, whenever they read it', async () => {
 })
 
 test('a large value waits for its turn', async () => {
-  const { large } = fixture.doors.frontend.responseBudget
+  const { large } = fixture.frontends.frontend.responseBudget
   const others = new ServerResponse(new IncomingMessage(new Socket()))
   const claim = large.claim(others, BYTES_MAX)
   const path = `/v1/kv/${keyOf(0)}`
-  const answers = ['GET', 'HEAD'].map((method) => httpRequest(fixture.doors.httpPort, path, { method }))
+  const answers = ['GET', 'HEAD'].map((method) => fixture.http(path, { method }))
   await eventually(() => large.waiting === 2)
   claim?.release()
   const sizes = (await Promise.all(answers)).map(({ status, body }) => [status, body.length])
@@ -142,7 +135,7 @@ test('a large value waits for its turn', async () => {
 describe('a client that leaves', () => {
   for (const path of ['/kv/range?start=a', '/kv-store/v1/kv/?start=a&end=z']) {
     test(`while ${path} waits for room leaves no snapshot behind`, async () => {
-      const { frontend } = fixture.doors
+      const { frontend } = fixture.frontends
       const { large } = frontend.responseBudget
       await put('larger', Buffer.alloc(2 * VALUE_BYTES, 'x'))
       const others = new ServerResponse(new IncomingMessage(new Socket()))
@@ -159,7 +152,7 @@ describe('a client that leaves', () => {
   }
 
   test('at any moment of a large answer is no failure of ours', async () => {
-    const { clients, responseBudget } = fixture.doors.frontend
+    const { clients, responseBudget } = fixture.frontends.frontend
     const ops4 = Array.from({ length: 4 }, () => ops.slice(0, 15)).flat()
     for (let i = 0; i < 5; i++) {
       const leaving = await Promise.all(Array.from({ length: STALLED }, () => fixture.webClient()))

@@ -29,7 +29,7 @@ describe('POST /v1/api/sql', () => {
   })
 
   function post(body: unknown, headers: Record<string, string> = {}): Promise<Response> {
-    return fetch(`http://127.0.0.1:${fixture.doors.httpPort}/v1/api/sql`, {
+    return fetch(`http://127.0.0.1:${fixture.frontends.httpPort}/v1/api/sql`, {
       method: 'POST',
       headers: { ...JSON_TYPE, ...headers },
       body: typeof body === 'string' ? body : JSON.stringify(body),
@@ -110,7 +110,7 @@ describe('POST /v1/api/sql', () => {
     const answer = (await (await post({ sql: 'x' })).json()) as { results: [{ rows: string[][] }] }
     assert.equal(answer.results[0].rows.length, 2_000)
     assert.deepEqual(answer.results[0].rows[1_999], ['1999', name])
-    const { large } = fixture.doors.frontend.responseBudget
+    const { large } = fixture.frontends.frontend.responseBudget
     await eventually(() => large.bytes === 0)
   })
 
@@ -136,7 +136,7 @@ describe('POST /v1/api/sql', () => {
       slow.socket.pause()
       slow.send(POSTED)
       await eventually(() => lastBytes.length === 1)
-      const url = `http://127.0.0.1:${node.doors.httpPort}/v1/api/sql`
+      const url = `http://127.0.0.1:${node.frontends.httpPort}/v1/api/sql`
       const answer = await fetch(url, { method: 'POST', headers: JSON_TYPE, body: '{"sql":"x"}' })
       assert.match(await answer.text(), /"code":"RATE_LIMIT_EXCEEDED"/)
       assert.equal(answer.status, 429)
@@ -183,7 +183,7 @@ describe('POST /v1/api/sql', () => {
     await post({ sql: "INSERT INTO t VALUES (1, 'a'), (2, 'b'), (3, 'c')" })
     sql.respond = () => ({ workMs: 1 })
     await post({ sql: 'SELECT fast' })
-    const shown = fixture.doors.frontend.slow.log.entries.map(({ words }) => words.join(''))
+    const shown = fixture.frontends.frontend.slow.log.entries.map(({ words }) => words.join(''))
     assert.deepEqual(shown, [
       'sqlINSERT INTO t VALUES (?, ?), …',
       'sqlINSERT INTO t VALUES (?, …',

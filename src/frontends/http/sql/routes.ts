@@ -7,6 +7,7 @@ import type { FrontendContext } from '../../context.ts'
 import { type HttpCall, type HttpCalls, takeRawBodies } from '../call.ts'
 import { beginLongRequest } from '../long-request.ts'
 import { logFailure, ProblemError } from '../problem.ts'
+import { coalesce } from '../responses/json-chunks.ts'
 import { sendChunks } from '../responses/send-chunks.ts'
 import { parseQuery } from '../v1/query.ts'
 import { idempotencyOf, readConsistencyOf } from '../v1/request.ts'
@@ -21,13 +22,12 @@ const PATH = '/v1/api/sql'
 const PARAMETERS = new Set(['consistency'])
 /** Only request ids of this form are echoed. */
 const REQUEST_ID = /^[\x21-\x7e]{1,128}$/
-const CHUNK_BYTES = 64 * 1024
 
 export function sqlRoutes(app: FastifyInstance, frontend: FrontendContext, calls: HttpCalls): void {
   takeRawBodies(app)
   app.setErrorHandler((error, _request, reply) => fail(frontend, reply, error as Error))
   const handler = calls.handler(query, ({ reply }, error) => fail(frontend, reply, error))
-  app.post(PATH, { bodyLimit: limits.jsonBodyBytes, config: { refuse, right: 'own' }, handler })
+  app.post(PATH, { bodyLimit: limits.jsonBodyBytes, config: { refuse, privilege: 'own' }, handler })
 }
 
 async function query(call: HttpCall): Promise<void> {
@@ -55,7 +55,7 @@ async function query(call: HttpCall): Promise<void> {
   const failure = budget.failure(answer) ?? failureIn(answer, text)
   if (failure !== null) return sendFailure(reply, failure, tookMs())
   reply.code(200).header('content-type', 'application/json')
-  sendChunks(frontend.responseBudget, reply, gathered(successChunks(answer, tookMs())))
+  sendChunks(frontend.responseBudget, reply, coalesce(successChunks(answer, tookMs())))
 }
 
 export function failureIn(
@@ -85,21 +85,4 @@ function fail(frontend: FrontendContext, reply: FastifyReply, error: Error & { s
   }
   logFailure(frontend, error)
   if (!reply.sent) sendFailure(reply, failureOf('INTERNAL'), 0)
-}
-
-/** Coalesces small parts, so that a response that fits in one chunk is sent whole. */
-function* gathered(parts: Iterable<string | Buffer>): Generator<Buffer> {
-  let text = ''
-  for (const part of parts) {
-    if (typeof part === 'string') text += part
-    else {
-      if (text !== '') yield Buffer.from(text)
-      text = ''
-      yield part
-    }
-    if (text.length < CHUNK_BYTES) continue
-    yield Buffer.from(text)
-    text = ''
-  }
-  if (text !== '') yield Buffer.from(text)
 }

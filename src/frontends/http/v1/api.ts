@@ -52,7 +52,7 @@ export interface ApiRoute extends RouteDoc {
   /** The body size limit, or 0 if it takes no body. */
   readonly bodyBytes: number
   /** The required privilege, as in the route config of http/server.ts. The default is 'own'. */
-  readonly right?: string
+  readonly privilege?: string
   readonly handle: (call: HttpCall, native: NativeApiState) => Promise<void>
 }
 

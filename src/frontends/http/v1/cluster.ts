@@ -32,7 +32,7 @@ export const clusterRoutes: readonly ApiRoute[] = [
     replies: { 200: json('The cluster and its members.', reference('Cluster')) },
     problems: [],
     bodyBytes: 0,
-    right: 'kvorum|status',
+    privilege: 'kvorum|status',
     handle: async (call) => sendJson(call, clusterJson(statusFor(call))),
   },
   {
@@ -47,7 +47,7 @@ export const clusterRoutes: readonly ApiRoute[] = [
     replies: { 200: json('The members.', { type: 'array', items: reference('Node') }) },
     problems: [],
     bodyBytes: 0,
-    right: 'kvorum|node',
+    privilege: 'kvorum|node',
     handle: async (call) => sendJson(call, nodesJson(statusFor(call))),
   },
   {
@@ -62,7 +62,7 @@ export const clusterRoutes: readonly ApiRoute[] = [
     replies: { 204: { description: 'It is a member.', media: {} } },
     problems: ['COMMAND_FAILED', 'UNSUPPORTED_TYPE'],
     bodyBytes: BODY_BYTES,
-    right: 'kvorum|node',
+    privilege: 'kvorum|node',
     handle: async (call) => administer(call, { kind: 'addNode', ...nodeOf(call) }),
   },
   {
@@ -77,7 +77,7 @@ export const clusterRoutes: readonly ApiRoute[] = [
     replies: { 204: { description: 'It is no member any more.', media: {} } },
     problems: ['COMMAND_FAILED'],
     bodyBytes: 0,
-    right: 'kvorum|node',
+    privilege: 'kvorum|node',
     handle: async (call) => administer(call, { kind: 'removeNode', name: nameOf(call) }),
   },
   {
@@ -92,7 +92,7 @@ export const clusterRoutes: readonly ApiRoute[] = [
     replies: { 204: { description: 'It has taken over.', media: {} } },
     problems: ['COMMAND_FAILED', 'UNSUPPORTED_TYPE'],
     bodyBytes: BODY_BYTES,
-    right: 'kvorum|node',
+    privilege: 'kvorum|node',
     handle: async (call) => administer(call, { kind: 'replaceNode', old: nameOf(call), ...nodeOf(call) }),
   },
   {
@@ -107,7 +107,7 @@ export const clusterRoutes: readonly ApiRoute[] = [
     replies: { 204: { description: 'It leads.', media: {} } },
     problems: ['COMMAND_FAILED', 'UNSUPPORTED_TYPE'],
     bodyBytes: BODY_BYTES,
-    right: 'kvorum|leader',
+    privilege: 'kvorum|leader',
     handle: async (call) => {
       const to = new JsonFields('the body', jsonBody(call), ['to']).text('to')
       await administer(call, { kind: 'transferLeader', to })

@@ -1,25 +1,20 @@
 /** Tests that the HTTP and compatibility frontends show the type of a hash or set, but never its contents. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import {
-  httpRequest,
-  type TestHttpOptions,
-  type TestHttpResponse,
-} from '../../../testing/clients/http-client.ts'
+import type { TestHttpOptions, TestHttpResponse } from '../../../testing/clients/http-client.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
-import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
+import { openFixture } from '../../../testing/frontends/frontend-fixture.ts'
 
 const SECRET = 'what the hash holds'
-let fixture: FrontendFixture
 
+const fixture = await openFixture({ inline: 'plain' }, new FakeExecutor())
 before(async () => {
-  fixture = await openFixture({ inline: 'plain' }, new FakeExecutor())
   await command('HSET', 'h', 'f', SECRET, 'g', '2')
 })
 after(() => fixture.close())
 
 async function http(method: string, path: string, options: TestHttpOptions = {}): Promise<TestHttpResponse> {
-  const answer = await httpRequest(fixture.doors.httpPort, path, { method, ...options })
+  const answer = await fixture.http(path, { method, ...options })
   assert.ok(!answer.body.includes(SECRET), path)
   return answer
 }
@@ -27,8 +22,7 @@ async function http(method: string, path: string, options: TestHttpOptions = {})
 async function command(...words: string[]): Promise<unknown> {
   const body = JSON.stringify(words)
   const headers = { 'content-type': 'application/json' }
-  return (await httpRequest(fixture.doors.httpPort, '/v1/command', { method: 'POST', body, headers })).json()
-    .result
+  return (await fixture.http('/v1/command', { method: 'POST', body, headers })).json().result
 }
 
 async function post(path: string, body: unknown): Promise<TestHttpResponse> {

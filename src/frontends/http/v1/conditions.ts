@@ -127,6 +127,5 @@ export function isMatch(list: TagList | null, revision: number): boolean {
 
 /** Whether the key matches If-None-Match, so that the precondition fails. */
 export function isNoneMatchHit(list: TagList | null, revision: number): boolean {
-  if (list === null) return false
-  return list.any ? revision > 0 : list.revisions.includes(revision)
+  return list !== null && isMatch(list, revision)
 }

@@ -2,50 +2,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Listing, PageOptions } from '../../../api/listing.ts'
-import type { Clock } from '../../../lib/clock.ts'
 import { limits } from '../../../protocol/limits.ts'
+import { ManualClock } from '../../../testing/frontends/manual-clock.ts'
 import { ListingCursors, type PagePosition } from './cursors.ts'
-
-/** A manually advanced clock. */
-class HandClock implements Clock {
-  #nowMs = 0
-  readonly #timers = new Set<{ atMs: number; fn: () => void }>()
-
-  monotonicMs(): number {
-    return this.#nowMs
-  }
-
-  wallMs(): number {
-    return this.#nowMs
-  }
-
-  uptimeMs(): number {
-    return this.#nowMs
-  }
-
-  setTimer(delayMs: number, fn: () => void): { cancel(): void } {
-    const timer = { atMs: this.#nowMs + delayMs, fn }
-    this.#timers.add(timer)
-    return { cancel: () => this.#timers.delete(timer) }
-  }
-
-  defer(fn: () => void): void {
-    fn()
-  }
-
-  advance(ms: number): void {
-    this.#nowMs += ms
-    for (const timer of [...this.#timers]) {
-      if (timer.atMs > this.#nowMs) continue
-      this.#timers.delete(timer)
-      timer.fn()
-    }
-  }
-
-  get timers(): number {
-    return this.#timers.size
-  }
-}
 
 const page: PageOptions = {
   from: Buffer.from('a'),
@@ -72,21 +31,21 @@ function firstPage(released: string[], name: string): PagePosition {
 }
 
 test('a lease lasts 60 s from its last use, then the snapshot is let go', () => {
-  const clock = new HandClock()
+  const clock = new ManualClock()
   const cursors = new ListingCursors(clock)
   const released: string[] = []
   const cursor = cursors.next('node1', firstPage(released, 'a'), page)
-  clock.advance(59_000)
+  clock.pass(59_000)
   assert.equal(cursors.find('node1', cursor).kind, 'found')
-  clock.advance(59_000)
+  clock.pass(59_000)
   assert.equal(cursors.find('node1', cursor).kind, 'found')
-  clock.advance(60_000)
+  clock.pass(60_000)
   assert.equal(cursors.find('node1', cursor).kind, 'gone')
   assert.deepEqual([released, cursors.size, clock.timers], [['a'], 0, 0])
 })
 
 test('a page can be asked for again, the one before it not', () => {
-  const cursors = new ListingCursors(new HandClock())
+  const cursors = new ListingCursors(new ManualClock())
   const first = firstPage([], 'a')
   const second = cursors.next('node1', first, page)
   const found = cursors.find('node1', second)
@@ -102,7 +61,7 @@ test('a page can be asked for again, the one before it not', () => {
 })
 
 test('R20: beyond the limit the listing that was unused for longest goes', () => {
-  const cursors = new ListingCursors(new HandClock())
+  const cursors = new ListingCursors(new ManualClock())
   const released: string[] = []
   const all = Array.from({ length: limits.listingCursors }, (_, i) =>
     cursors.next('node1', firstPage(released, String(i)), page),
@@ -114,7 +73,7 @@ test('R20: beyond the limit the listing that was unused for longest goes', () =>
 })
 
 test('a cursor says which node has it; another is told so', () => {
-  const cursors = new ListingCursors(new HandClock())
+  const cursors = new ListingCursors(new ManualClock())
   const cursor = cursors.next('node1', firstPage([], 'a'), page)
   assert.deepEqual(cursors.find('node2', cursor), { kind: 'elsewhere', node: 'node1' })
   for (const text of ['', 'x', cursor.slice(1), `${cursor}!`, cursor.replace('.', '')]) {
@@ -123,7 +82,7 @@ test('a cursor says which node has it; another is told so', () => {
 })
 
 test('a listing that ends, and the end of the node, let snapshots go', () => {
-  const clock = new HandClock()
+  const clock = new ManualClock()
   const cursors = new ListingCursors(clock)
   const released: string[] = []
   const first = firstPage(released, 'a')

@@ -39,7 +39,7 @@ function register(app: FastifyInstance, calls: HttpCalls, native: NativeApiState
     // HEAD makes no sense for an endless stream.
     exposeHeadRoute: !isEventStream,
     config: {
-      right: route.right ?? 'own',
+      privilege: route.privilege ?? 'own',
       isEventStream,
       ...(route.method === 'PATCH' ? { patchTypes: Object.keys(route.body?.media ?? {}).join(', ') } : {}),
     },
@@ -56,7 +56,7 @@ function isTaken(call: HttpCall, { method, parameters }: ApiRoute): boolean {
 function documents(app: FastifyInstance, frontend: FrontendContext): void {
   const openApi = JSON.stringify(openApiOf(routes, frontend.executor.status().version))
   const page = docsPage(routes)
-  const options = { config: { right: 'own' } }
+  const options = { config: { privilege: 'own' } }
   app.get('/openapi.json', options, (_request, reply) =>
     reply.type('application/json; charset=utf-8').send(openApi),
   )

@@ -1,25 +1,16 @@
 /** Tests of the native API over a fake executor: the status, headers and body of each route. */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { after, describe, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
-import {
-  httpRequest,
-  type TestHttpOptions,
-  type TestHttpResponse,
-} from '../../../testing/clients/http-client.ts'
+import type { TestHttpOptions, TestHttpResponse } from '../../../testing/clients/http-client.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
-import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
+import { openFixture } from '../../../testing/frontends/frontend-fixture.ts'
 import { openApiOf } from './openapi.ts'
 import { routes } from './routes.ts'
 
-let fixture: FrontendFixture
-let executor: FakeExecutor
-
-before(async () => {
-  executor = new FakeExecutor()
-  fixture = await openFixture({ corsOrigins: ['https://app.example.com'] }, executor)
-})
+const executor = new FakeExecutor()
+const fixture = await openFixture({ corsOrigins: ['https://app.example.com'] }, executor)
 after(() => fixture.close())
 
 const { paths } = openApiOf(routes, 'test') as {
@@ -28,7 +19,7 @@ const { paths } = openApiOf(routes, 'test') as {
 
 /** Every answer in this file must have a status that /openapi.json has for the route. */
 async function http(method: string, path: string, options: TestHttpOptions = {}): Promise<TestHttpResponse> {
-  const answer = await httpRequest(fixture.doors.httpPort, path, { method, ...options })
+  const answer = await fixture.http(path, { method, ...options })
   const route = (path.split('?')[0] as string).replace(/^\/v1\/kv\/.*/, '/v1/kv/{key}')
   const documented = paths[route]?.[method === 'HEAD' ? 'get' : method.toLowerCase()]?.responses
   if (documented === undefined) assert.ok([204, 404, 405].includes(answer.status), `${method} ${path}`)
@@ -499,7 +490,7 @@ describe('/v1/command', () => {
   ]) {
     test(`${name} belongs to a connection`, async () => {
       const { code, detail } = problem(await http('POST', '/v1/command', { body: [name, 'x'] }))
-      if (fixture.doors.frontend.commands.find(name) === null) return assert.equal(code, 'BAD_REQUEST')
+      if (fixture.frontends.frontend.commands.find(name) === null) return assert.equal(code, 'BAD_REQUEST')
       assert.equal(code, 'COMMAND_FAILED')
       return assert.match(detail, /belongs to a connection/)
     })
@@ -526,7 +517,7 @@ describe('refusals of the cluster', () => {
 })
 
 describe('cross-origin pages', () => {
-  const port = (): string => `localhost:${fixture.doors.httpPort}`
+  const port = (): string => `localhost:${fixture.frontends.httpPort}`
 
   test('one that is named may read and write; another may not', async () => {
     const mine = { host: port(), origin: 'https://app.example.com' }

@@ -1,12 +1,11 @@
 /** Tests that /openapi.json is valid, complete and accurate, and that /docs is self-contained. */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { after, describe, test } from 'node:test'
 import { Validator } from '@seriousme/openapi-schema-validator'
 import type { ExecuteDone } from '../../../api/execute.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
-import { httpRequest } from '../../../testing/clients/http-client.ts'
-import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
+import { openFixture } from '../../../testing/frontends/frontend-fixture.ts'
 import { routes } from './routes.ts'
 
 type Document = {
@@ -15,13 +14,8 @@ type Document = {
   components: { schemas: Record<string, unknown> }
 }
 
-let fixture: FrontendFixture
-let document: Document
-
-before(async () => {
-  fixture = await openFixture()
-  document = (await httpRequest(fixture.doors.httpPort, '/openapi.json')).json()
-})
+const fixture = await openFixture()
+const document: Document = (await fixture.http('/openapi.json')).json()
 after(() => fixture.close())
 
 /** An example path for the route. */
@@ -53,7 +47,7 @@ describe('/openapi.json', () => {
 
   test('every documented route exists, with exactly its methods', async () => {
     for (const [path, item] of Object.entries(document.paths)) {
-      const answer = await httpRequest(fixture.doors.httpPort, example(path), { method: 'OPTIONS' })
+      const answer = await fixture.http(example(path), { method: 'OPTIONS' })
       assert.equal(answer.status, 204, path)
       const allowed = (answer.headers.allow ?? '')
         .split(', ')
@@ -70,13 +64,13 @@ describe('/openapi.json', () => {
 
   test('what is not documented does not exist', async () => {
     for (const path of ['/v1', '/v1/', '/v1/sql', '/v1/kvx', '/v1/cluster/nodes/a/b', '/v2/kv/a']) {
-      assert.equal((await httpRequest(fixture.doors.httpPort, path, { method: 'OPTIONS' })).status, 404, path)
+      assert.equal((await fixture.http(path, { method: 'OPTIONS' })).status, 404, path)
     }
   })
 
   test('an unknown parameter is refused by every route that reads', async () => {
     for (const { method, path, parameters } of routes.filter((route) => route.method === 'GET')) {
-      const answer = await httpRequest(fixture.doors.httpPort, `${example(path)}?nonsense=1`, { method })
+      const answer = await fixture.http(`${example(path)}?nonsense=1`, { method })
       assert.equal(answer.status, 400, path)
       for (const row of parameters.filter((one) => one.in === 'query')) {
         assert.ok(answer.text.includes(row.name), `${path} says that it takes ${row.name}`)
@@ -104,7 +98,7 @@ describe('/openapi.json', () => {
         if (tag === 'watch' || path === '/v1/kv' || (code === 'BEHIND' && method !== 'GET')) continue
         if (method === 'GET' && code === 'UNKNOWN_OUTCOME') continue
         const sent = body?.example ?? (method === 'PATCH' ? {} : undefined)
-        const answer = await httpRequest(fixture.doors.httpPort, example(path), {
+        const answer = await fixture.http(example(path), {
           method,
           ...(sent === undefined ? {} : { body: sent as object }),
         })
@@ -121,7 +115,7 @@ describe('/openapi.json', () => {
   test('examples are taken', async () => {
     for (const { method, path, body } of routes) {
       if (body?.example === undefined) continue
-      const answer = await httpRequest(fixture.doors.httpPort, example(path), {
+      const answer = await fixture.http(example(path), {
         method,
         body: body.example as object,
       })
@@ -132,7 +126,7 @@ describe('/openapi.json', () => {
 
 describe('/docs', () => {
   test('names every route and every error, and needs nothing from elsewhere', async () => {
-    const page = await httpRequest(fixture.doors.httpPort, '/docs')
+    const page = await fixture.http('/docs')
     assert.match(page.headers['content-security-policy'] ?? '', /default-src 'none'/)
     for (const { id } of routes) assert.ok(page.text.includes(`id="${id}"`), id)
     for (const code of Object.keys(errors)) assert.ok(page.text.includes(`id="${code}"`), code)
@@ -140,12 +134,12 @@ describe('/docs', () => {
   })
 
   test('is where the address of a node alone leads to', async () => {
-    const { status, headers } = await httpRequest(fixture.doors.httpPort, '/')
+    const { status, headers } = await fixture.http('/')
     assert.deepEqual([status, headers.location], [302, '/docs'])
   })
 
   test('every problem leads to its place there', async () => {
-    const { type } = (await httpRequest(fixture.doors.httpPort, '/v1/kv/none')).json<{ type: string }>()
+    const { type } = (await fixture.http('/v1/kv/none')).json<{ type: string }>()
     assert.equal(type, '/docs#NOT_FOUND')
   })
 })

@@ -6,11 +6,7 @@ import type { ExecuteDone, ExecuteOptions } from '../../../api/execute.ts'
 import { must } from '../../../lib/assert.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
-import {
-  httpRequest,
-  type TestHttpOptions,
-  type TestHttpResponse,
-} from '../../../testing/clients/http-client.ts'
+import type { TestHttpOptions, TestHttpResponse } from '../../../testing/clients/http-client.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
 import {
   eventually,
@@ -39,7 +35,7 @@ async function withFrontends(
 ): Promise<void> {
   const fixture = await openFixture({}, executor)
   try {
-    await use((path, options) => httpRequest(fixture.doors.httpPort, path, options), fixture)
+    await use((path, options) => fixture.http(path, options), fixture)
   } finally {
     await fixture.close()
   }
@@ -218,10 +214,10 @@ describe('GET /v1/watch', () => {
 
   test('is resumed by an EventSource that had seen nothing yet', () =>
     withFrontends(new FakeExecutor(), async (http, fixture) => {
-      const source = new EventSource(`http://127.0.0.1:${fixture.doors.httpPort}/v1/watch`)
+      const source = new EventSource(`http://127.0.0.1:${fixture.frontends.httpPort}/v1/watch`)
       try {
         await new Promise((resolve) => source.addEventListener('open', resolve, { once: true }))
-        for (const client of fixture.doors.frontend.clients.all.values()) client.destroy()
+        for (const client of fixture.frontends.frontend.clients.all.values()) client.destroy()
         await put(http, 'missed', '1')
         const event = await new Promise<MessageEvent>((resolve) => {
           source.onmessage = resolve
@@ -268,7 +264,7 @@ describe('GET /v1/watch', () => {
     const fixture = await openFixture({}, new FakeExecutor())
     const watch = await openWatch(fixture, 'prefix=a')
     watch.socket.on('end', () => watch.socket.end())
-    await new Promise<void>((resolve) => fixture.doors.close(resolve))
+    await new Promise<void>((resolve) => fixture.frontends.close(resolve))
     assert.ok((await watch.rest()).endsWith('0\r\n\r\n'))
   })
 
@@ -283,7 +279,7 @@ describe('GET /v1/watch', () => {
     executor.isHolding = true
     watch.send('GET /v1/watch?after=1 HTTP/1.1\r\nHost: localhost\r\n\r\n')
     await eventually(() => executor.held === 1)
-    const closed = new Promise<void>((resolve) => fixture.doors.close(resolve))
+    const closed = new Promise<void>((resolve) => fixture.frontends.close(resolve))
     executor.isHolding = false
     executor.release()
     const answer = await watch.rest()

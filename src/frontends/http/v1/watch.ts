@@ -13,7 +13,7 @@ import { openWatch, parsePosition, type WatchPosition } from './open-watch.ts'
 import { rangeOf } from './range.ts'
 import { databaseOf, readConsistencyOf } from './request.ts'
 import { setNodeHeaders } from './response.ts'
-import { compactedJson, eventJson, progressJson, takeEvents } from './watch-events.ts'
+import { progressJson, watchPump } from './watch-events.ts'
 
 export async function watch(call: HttpCall, native: NativeApiState): Promise<void> {
   const range = rangeOf(call.query)
@@ -69,8 +69,7 @@ class WatchStream implements StreamSource {
   readonly #watch: WatchCursor
   readonly #form: StreamFormat
   readonly #stream: EventStream
-  /** The next batch is scheduled. */
-  #isScheduled = false
+  readonly pump: () => void
 
   constructor(call: HttpCall, { streams }: NativeApiState, watch: WatchCursor, form: StreamFormat) {
     this.#call = call
@@ -78,21 +77,12 @@ class WatchStream implements StreamSource {
     this.#form = form
     setNodeHeaders(call)
     call.reply.header('x-kvorum-revision', watch.revision)
-    this.#stream = new EventStream(call, { form, source: this, streams, firstId: firstId(call, watch) })
-  }
-
-  /** Sends events until none are left or the socket is full: one batch now, and the rest in later time slices. */
-  pump(): void {
-    if (this.#isScheduled || !this.#stream.hasRoom) return
-    const events = takeEvents(this.#watch)
-    if (events === 'compacted') return this.#compacted()
-    if (events.length === 0) return
-    this.#stream.write(events.map((event) => this.#message(eventJson(event))).join(''))
-    this.#isScheduled = true
-    this.#call.frontend.executor.scheduler.enqueue(() => {
-      this.#isScheduled = false
-      this.pump()
+    this.pump = watchPump(call.frontend, watch, {
+      hasRoom: () => this.#stream.hasRoom,
+      send: (events) => this.#stream.write(events.map((event) => this.#message(event)).join('')),
+      end: () => this.finish(),
     })
+    this.#stream = new EventStream(call, { form, source: this, streams, firstId: firstId(call, watch) })
   }
 
   hasRoomAgain(): void {
@@ -118,10 +108,5 @@ class WatchStream implements StreamSource {
     // Change events have no name, so that EventSource.onmessage receives them.
     const name = json.event === 'progress' || json.event === 'compacted' ? `event: ${json.event}\n` : ''
     return `id: ${json.id}\n${name}data: ${data}\n\n`
-  }
-
-  #compacted(): void {
-    this.#stream.write(this.#message(compactedJson(this.#call.frontend, this.#watch)))
-    this.finish()
   }
 }

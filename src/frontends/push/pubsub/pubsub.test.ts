@@ -29,16 +29,11 @@ function frame(type: '*' | '>', ...parts: (string | number)[]): string {
   return `${type}${parts.length}\r\n${shown.join('')}`
 }
 
-async function expect(client: RawClient, ...frames: string[]): Promise<void> {
-  const text = frames.join('')
-  assert.equal(await client.take(text.length), text)
-}
-
 async function subscriber(...words: string[]): Promise<RawClient> {
   const client = await fixture.client()
   client.command(...words)
   const kind = (words[0] as string).toLowerCase()
-  await expect(client, ...words.slice(1).map((name, i) => frame('*', kind, name, i + 1)))
+  await client.expect(...words.slice(1).map((name, i) => frame('*', kind, name, i + 1)))
   return client
 }
 
@@ -58,12 +53,12 @@ describe('scripts that publish', () => {
     client.command('EVALSHA', sha1Hex(Buffer.from(twice)), '0')
     client.command('PUBLISH', 'x', '3')
     client.send('EXEC\r\nGET n\r\n')
-    await expect(client, ':2\r\n:3\r\n$1\r\n1\r\n:0\r\n:3\r\n')
-    await expect(client, '+OK\r\n+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n*3\r\n:3\r\n:3\r\n:1\r\n$1\r\n4\r\n')
-    await expect(one, ...['m', '1', '1', '1'].map((text) => frame('*', 'message', 'news', text)))
+    await client.expect(':2\r\n:3\r\n$1\r\n1\r\n:0\r\n:3\r\n')
+    await client.expect('+OK\r\n+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n*3\r\n:3\r\n:3\r\n:1\r\n$1\r\n4\r\n')
+    await one.expect(...['m', '1', '1', '1'].map((text) => frame('*', 'message', 'news', text)))
     const [news, x] = [frame('*', 'pmessage', 'n*', 'news', '1'), frame('*', 'pmessage', 'x*', 'x', '2')]
-    await expect(two, frame('*', 'pmessage', 'n*', 'news', 'm'), news, x, news, x, news, x)
-    await expect(two, frame('*', 'pmessage', 'x*', 'x', '3'))
+    await two.expect(frame('*', 'pmessage', 'n*', 'news', 'm'), news, x, news, x, news, x)
+    await two.expect(frame('*', 'pmessage', 'x*', 'x', '3'))
   })
 
   test('of shard channels, too, and errors of scripts are as ever', async () => {
@@ -71,14 +66,14 @@ describe('scripts that publish', () => {
     const client = await fixture.client()
     client.command('EVAL', publish('spublish'), '0', 'sh')
     client.command('EVAL', publish('publish'), '0', 'sh')
-    await expect(client, ':1\r\n:0\r\n')
+    await client.expect(':1\r\n:0\r\n')
     client.command('EVAL', "redis.call('publish', 'sh', '') return redis.call('get')", '0')
     assert.match(
       await client.takeUntil('\r\n'),
       /^-ERR Wrong number of args calling Redis command from script script: /,
     )
     client.command('EVALSHA', 'f'.repeat(40), '0')
-    await expect(client, '-NOSCRIPT No matching script. Please use EVAL.\r\n')
+    await client.expect('-NOSCRIPT No matching script. Please use EVAL.\r\n')
   })
 
   test('run once and hold nobody up where few channels have subscribers', async () => {
@@ -86,7 +81,7 @@ describe('scripts that publish', () => {
     const own = await openFixture({}, executor)
     const [listener, client] = [await own.client(), await own.client()]
     listener.command('SUBSCRIBE', 'news')
-    await expect(listener, frame('*', 'subscribe', 'news', 1))
+    await listener.expect(frame('*', 'subscribe', 'news', 1))
     const runTwo = async (held: number, left: number): Promise<void> => {
       executor.isHolding = true
       client.command('EVAL', publish('publish'), '0', 'news')
@@ -96,17 +91,17 @@ describe('scripts that publish', () => {
       assert.equal(executor.held, left)
       executor.isHolding = false
       executor.release()
-      await expect(client, ':1\r\n:0\r\n')
+      await client.expect(':1\r\n:0\r\n')
     }
     await runTwo(2, 0)
     listener.command('PSUBSCRIBE', 'x*')
-    await expect(listener, frame('*', 'message', 'news', 'm'), frame('*', 'psubscribe', 'x*', 2))
+    await listener.expect(frame('*', 'message', 'news', 'm'), frame('*', 'psubscribe', 'x*', 2))
     // Now each script runs a second time, and later commands wait.
     await runTwo(1, 1)
     // Scripts that ignore the count still run once.
     executor.isRecording = true
     client.command('EVAL', "redis.call('publish', 'news', 'm') return 7", '0')
-    await expect(client, ':7\r\n')
+    await client.expect(':7\r\n')
     assert.equal(executor.seen.length, 1)
     await own.close()
   })
@@ -116,10 +111,10 @@ describe('scripts that publish', () => {
     const own = await openFixture({}, executor)
     const [listener, client] = [await own.client(), await own.client()]
     listener.command('PSUBSCRIBE', '*')
-    await expect(listener, frame('*', 'psubscribe', '*', 1))
+    await listener.expect(frame('*', 'psubscribe', '*', 1))
     executor.isRecording = true
     client.command('EVAL', "return redis.call('publish', math.random(), '')", '0')
-    await expect(client, ':0\r\n')
+    await client.expect(':0\r\n')
     assert.equal(executor.seen.length, 4)
     await own.close()
   })
@@ -134,10 +129,10 @@ describe('scripts that publish', () => {
     const own = await openFixture({}, executor)
     const [listener, client] = [await own.client(), await own.client()]
     listener.command('SUBSCRIBE', 'news')
-    await expect(listener, frame('*', 'subscribe', 'news', 1))
+    await listener.expect(frame('*', 'subscribe', 'news', 1))
     client.command('EVAL', publish('publish'), '0', 'news')
-    await expect(client, ':0\r\n')
-    await expect(listener, frame('*', 'message', 'news', 'm'))
+    await client.expect(':0\r\n')
+    await listener.expect(frame('*', 'message', 'news', 'm'))
     await own.close()
   })
 })
@@ -148,15 +143,14 @@ describe('messages', () => {
     const two = await subscriber('PSUBSCRIBE', 'n*', '?ews')
     const publisher = await fixture.client()
     publisher.command('PUBLISH', 'news', 'hello')
-    await expect(publisher, ':3\r\n')
-    await expect(one, frame('*', 'message', 'news', 'hello'))
-    await expect(
-      two,
+    await publisher.expect(':3\r\n')
+    await one.expect(frame('*', 'message', 'news', 'hello'))
+    await two.expect(
       frame('*', 'pmessage', 'n*', 'news', 'hello'),
       frame('*', 'pmessage', '?ews', 'news', 'hello'),
     )
     publisher.command('PUBLISH', 'else', 'hello')
-    await expect(publisher, ':0\r\n')
+    await publisher.expect(':0\r\n')
   })
 
   test('are pushes in RESP3, beside which other commands work', async () => {
@@ -164,10 +158,10 @@ describe('messages', () => {
     client.command('HELLO', '3')
     await client.takeUntil('*0\r\n')
     client.command('SUBSCRIBE', 'a')
-    await expect(client, frame('>', 'subscribe', 'a', 1))
+    await client.expect(frame('>', 'subscribe', 'a', 1))
     client.command('PUBLISH', 'a', 'x')
     client.command('PING')
-    await expect(client, ':1\r\n', frame('>', 'message', 'a', 'x'), '+PONG\r\n')
+    await client.expect(':1\r\n', frame('>', 'message', 'a', 'x'), '+PONG\r\n')
   })
 
   test('of shard channels go to their own subscribers', async () => {
@@ -176,9 +170,9 @@ describe('messages', () => {
     const publisher = await fixture.client()
     publisher.command('SPUBLISH', 'a', '1')
     publisher.command('PUBLISH', 'a', '2')
-    await expect(publisher, ':1\r\n:1\r\n')
-    await expect(shard, frame('*', 'smessage', 'a', '1'))
-    await expect(plain, frame('*', 'message', 'a', '2'))
+    await publisher.expect(':1\r\n:1\r\n')
+    await shard.expect(frame('*', 'smessage', 'a', '1'))
+    await plain.expect(frame('*', 'message', 'a', '2'))
   })
 
   test('of a transaction come with their places and counts', async () => {
@@ -191,9 +185,9 @@ describe('messages', () => {
     publisher.command('ECHO', 'local')
     publisher.command('PUBLISH', 'b', '3')
     publisher.command('EXEC')
-    await expect(publisher, '+OK\r\n', '+QUEUED\r\n'.repeat(5))
-    await expect(publisher, '*5\r\n:1\r\n+OK\r\n:0\r\n$5\r\nlocal\r\n:1\r\n')
-    await expect(client, frame('*', 'message', 'a', '1'), frame('*', 'message', 'b', '3'))
+    await publisher.expect('+OK\r\n', '+QUEUED\r\n'.repeat(5))
+    await publisher.expect('*5\r\n:1\r\n+OK\r\n:0\r\n$5\r\nlocal\r\n:1\r\n')
+    await client.expect(frame('*', 'message', 'a', '1'), frame('*', 'message', 'b', '3'))
   })
 
   test('a push takes its place behind the replies of commands that were read before', async () => {
@@ -204,17 +198,17 @@ describe('messages', () => {
     client.command('HELLO', '3')
     await client.takeUntil('*0\r\n')
     client.command('SUBSCRIBE', 'a')
-    await expect(client, frame('>', 'subscribe', 'a', 1))
+    await client.expect(frame('>', 'subscribe', 'a', 1))
     executor.isHolding = true
     client.command('GET', 'k')
     await eventually(() => executor.held === 1)
     executor.isHolding = false
     const publisher = await fixture.client()
     publisher.command('PUBLISH', 'a', 'x')
-    await expect(publisher, ':1\r\n')
+    await publisher.expect(':1\r\n')
     assert.equal(client.received, '')
     executor.release()
-    await expect(client, '_\r\n', frame('>', 'message', 'a', 'x'))
+    await client.expect('_\r\n', frame('>', 'message', 'a', 'x'))
   })
 })
 
@@ -228,23 +222,23 @@ describe('subscriptions', () => {
     executor.isHolding = false
     const publisher = await fixture.client()
     publisher.command('PUBLISH', 'a', 'before')
-    await expect(publisher, ':0\r\n')
+    await publisher.expect(':0\r\n')
     executor.release()
-    await expect(client, frame('*', 'subscribe', 'a', 1))
+    await client.expect(frame('*', 'subscribe', 'a', 1))
     publisher.command('PUBLISH', 'a', 'after')
-    await expect(client, frame('*', 'message', 'a', 'after'))
+    await client.expect(frame('*', 'message', 'a', 'after'))
   })
 
   test('are ended one by one, or all; the confirmation of none names none', async () => {
     const client = await subscriber('SUBSCRIBE', 'a', 'b', 'c')
     client.command('UNSUBSCRIBE', 'b', 'unknown')
-    await expect(client, frame('*', 'unsubscribe', 'b', 2), frame('*', 'unsubscribe', 'unknown', 2))
+    await client.expect(frame('*', 'unsubscribe', 'b', 2), frame('*', 'unsubscribe', 'unknown', 2))
     client.command('UNSUBSCRIBE')
-    await expect(client, frame('*', 'unsubscribe', 'a', 1), frame('*', 'unsubscribe', 'c', 0))
+    await client.expect(frame('*', 'unsubscribe', 'a', 1), frame('*', 'unsubscribe', 'c', 0))
     client.command('PUNSUBSCRIBE')
-    await expect(client, '*3\r\n$12\r\npunsubscribe\r\n$-1\r\n:0\r\n')
+    await client.expect('*3\r\n$12\r\npunsubscribe\r\n$-1\r\n:0\r\n')
     client.command('GET', 'k')
-    await expect(client, '$-1\r\n')
+    await client.expect('$-1\r\n')
   })
 
   test('confine a RESP2 connection to a few commands', async () => {
@@ -252,15 +246,15 @@ describe('subscriptions', () => {
     client.command('GET', 'k')
     const refusal =
       "-ERR Can't execute 'get': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context\r\n"
-    await expect(client, refusal)
+    await client.expect(refusal)
     client.command('PING')
     client.command('PING', 'x')
-    await expect(client, frame('*', 'pong', ''), frame('*', 'pong', 'x'))
+    await client.expect(frame('*', 'pong', ''), frame('*', 'pong', 'x'))
     client.command('RESET')
     client.command('GET', 'k')
-    await expect(client, '+RESET\r\n$-1\r\n')
+    await client.expect('+RESET\r\n$-1\r\n')
     client.command('PUBLISH', 'a', 'x')
-    await expect(client, ':0\r\n')
+    await client.expect(':0\r\n')
   })
 
   test('inside MULTI are made by EXEC', async () => {
@@ -268,10 +262,10 @@ describe('subscriptions', () => {
     client.command('MULTI')
     client.command('SUBSCRIBE', 'a')
     client.command('EXEC')
-    await expect(client, '+OK\r\n+QUEUED\r\n*1\r\n', frame('*', 'subscribe', 'a', 1))
+    await client.expect('+OK\r\n+QUEUED\r\n*1\r\n', frame('*', 'subscribe', 'a', 1))
     const publisher = await fixture.client()
     publisher.command('PUBLISH', 'a', 'x')
-    await expect(client, frame('*', 'message', 'a', 'x'))
+    await client.expect(frame('*', 'message', 'a', 'x'))
   })
 
   test('inside MULTI keep their places among its messages, notices and scripts', async () => {
@@ -280,7 +274,7 @@ describe('subscriptions', () => {
     await client.takeUntil('*0\r\n')
     client.command('CONFIG', 'SET', 'notify-keyspace-events', 'KA')
     client.send('SUBSCRIBE foo\r\n')
-    await expect(client, '+OK\r\n', frame('>', 'subscribe', 'foo', 1))
+    await client.expect('+OK\r\n', frame('>', 'subscribe', 'foo', 1))
     // The first PUBLISH precedes the transaction and is not part of it.
     client.send('PUBLISH foo ahead\r\nMULTI\r\n')
     const queued = [
@@ -297,8 +291,7 @@ describe('subscriptions', () => {
       'SET k 3',
     ]
     client.send(`${queued.join('\r\n')}\r\nEXEC\r\n`)
-    await expect(
-      client,
+    await client.expect(
       ':1\r\n',
       frame('>', 'message', 'foo', 'ahead'),
       '+OK\r\n',
@@ -318,8 +311,7 @@ describe('subscriptions', () => {
     )
     // Once the last subscriber is gone, its counts must not carry over to later messages.
     client.send('MULTI\r\nPUBLISH bar 4\r\nUNSUBSCRIBE bar\r\nPUBLISH bar 5\r\nEXEC\r\nPUBLISH bar 6\r\n')
-    await expect(
-      client,
+    await client.expect(
       `+OK\r\n${'+QUEUED\r\n'.repeat(3)}*3\r\n:1\r\n`,
       frame('>', 'unsubscribe', 'bar', 0),
       ':0\r\n',
@@ -331,13 +323,13 @@ describe('subscriptions', () => {
   test('inside MULTI come to nothing when a watched key changed', async () => {
     const [client, other] = [await fixture.client(), await fixture.client()]
     client.send('WATCH k\r\nMULTI\r\nSUBSCRIBE foo\r\nPUBLISH foo 1\r\n')
-    await expect(client, '+OK\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n')
+    await client.expect('+OK\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n')
     other.command('SET', 'k', '1')
-    await expect(other, '+OK\r\n')
+    await other.expect('+OK\r\n')
     client.command('EXEC')
     other.command('PUBLISH', 'foo', '1')
-    await expect(client, '*-1\r\n')
-    await expect(other, ':0\r\n')
+    await client.expect('*-1\r\n')
+    await other.expect(':0\r\n')
   })
 
   test('end behind the messages of the commands ahead', async () => {
@@ -350,29 +342,29 @@ describe('subscriptions', () => {
       client.command('HELLO', '3')
       await client.takeUntil('*0\r\n')
       client.send('SUBSCRIBE foo\r\n')
-      await expect(client, frame('>', 'subscribe', 'foo', 1))
+      await client.expect(frame('>', 'subscribe', 'foo', 1))
       fixture.executor.isHolding = true
       client.send(`PUBLISH foo 1\r\n${last}\r\nPUBLISH foo 2\r\n`)
       await eventually(() => fixture.executor.held === 2)
       fixture.executor.isHolding = false
       fixture.executor.release()
-      await expect(client, ':1\r\n', frame('>', 'message', 'foo', '1'), reply)
-      if (last !== 'QUIT') await expect(client, ':0\r\n')
+      await client.expect(':1\r\n', frame('>', 'message', 'foo', '1'), reply)
+      if (last !== 'QUIT') await client.expect(':0\r\n')
     }
   })
 
   test('end with QUIT, though the socket stays open', async () => {
     const [client, other] = [await subscriber('SUBSCRIBE', 'foo'), await fixture.client()]
     client.command('QUIT')
-    await expect(client, '+OK\r\n')
+    await client.expect('+OK\r\n')
     other.command('PUBLISH', 'foo', '1')
-    await expect(other, ':0\r\n')
+    await other.expect(':0\r\n')
   })
 
   test('are confirmed also where CLIENT REPLY silences replies', async () => {
     const client = await fixture.client()
     client.send('CLIENT REPLY OFF\r\nSUBSCRIBE a\r\nUNSUBSCRIBE a\r\nPING\r\nCLIENT REPLY ON\r\n')
-    await expect(client, frame('*', 'subscribe', 'a', 1), frame('*', 'unsubscribe', 'a', 0), '+OK\r\n')
+    await client.expect(frame('*', 'subscribe', 'a', 1), frame('*', 'unsubscribe', 'a', 0), '+OK\r\n')
   })
 
   test('are shown by PUBSUB', async () => {
@@ -388,8 +380,7 @@ describe('subscriptions', () => {
     client.command('PUBSUB', 'SHARDCHANNELS')
     client.command('PUBSUB', 'SHARDNUMSUB', 'sh')
     client.command('PUBSUB', 'CHANNELS', 'a', 'b')
-    await expect(
-      client,
+    await client.expect(
       frame('*', 'aa', 'ab'),
       frame('*', 'ab'),
       frame('*', 'aa', 2, 'none', 0),
@@ -407,7 +398,7 @@ describe('subscriptions', () => {
     assert.equal(effects.listenerCount, before + 1)
     client.destroy()
     await eventually(() => effects.listenerCount === before)
-    assert.equal(fixture.doors.frontend.pushes.pubsub.subscriptions.isEmpty, true)
+    assert.equal(fixture.frontends.frontend.pushes.pubsub.subscriptions.isEmpty, true)
   })
 
   test('R20: beyond the limit they are refused', async () => {
@@ -415,7 +406,7 @@ describe('subscriptions', () => {
     const names = Array.from({ length: limits.subscriptions + 1 }, (_, i) => String(i))
     client.command('SUBSCRIBE', ...names)
     assert.match(await client.takeUntil('\r\n'), /^-ERR too many subscriptions/)
-    assert.equal(fixture.doors.frontend.pushes.pubsub.subscriptions.isEmpty, true)
+    assert.equal(fixture.frontends.frontend.pushes.pubsub.subscriptions.isEmpty, true)
   })
 
   test('R20: a subscriber that does not read is closed', async () => {
@@ -428,7 +419,7 @@ describe('subscriptions', () => {
       publisher.command('PUBLISH', 'a', payload)
       await publisher.take(4)
     }
-    await eventually(() => fixture.doors.frontend.pushes.pubsub.subscriptions.isEmpty)
+    await eventually(() => fixture.frontends.frontend.pushes.pubsub.subscriptions.isEmpty)
   })
 
   test('C13: a pattern that takes too long to match disconnects its subscriber and no other', async () => {
@@ -489,14 +480,14 @@ describe('keyspace notices', () => {
     writer.command('PUBLISH', 'c', 'm')
     writer.command('DEL', 'k')
     writer.command('EXEC')
-    const told = (channel: string, payload: string): string => frame('*', 'pmessage', '*', channel, payload)
-    await expect(
-      client,
-      told('__keyspace@0__:k', 'set'),
-      told('__keyevent@0__:set', 'k'),
-      told('c', 'm'),
-      told('__keyspace@0__:k', 'del'),
-      told('__keyevent@0__:del', 'k'),
+    const pmessage = (channel: string, payload: string): string =>
+      frame('*', 'pmessage', '*', channel, payload)
+    await client.expect(
+      pmessage('__keyspace@0__:k', 'set'),
+      pmessage('__keyevent@0__:set', 'k'),
+      pmessage('c', 'm'),
+      pmessage('__keyspace@0__:k', 'del'),
+      pmessage('__keyevent@0__:del', 'k'),
     )
   })
 
@@ -507,30 +498,30 @@ describe('keyspace notices', () => {
     writer.command('CONFIG', 'SET', 'notify-keyspace-events', 'E$')
     writer.command('SET', 'k', '2')
     writer.command('CONFIG', 'GET', 'notify-keyspace-events')
-    await expect(writer, '+OK\r\n+OK\r\n+OK\r\n*2\r\n$22\r\nnotify-keyspace-events\r\n$2\r\n$E\r\n')
-    await expect(client, frame('*', 'message', '__keyevent@0__:set', 'k'))
+    await writer.expect('+OK\r\n+OK\r\n+OK\r\n*2\r\n$22\r\nnotify-keyspace-events\r\n$2\r\n$E\r\n')
+    await client.expect(frame('*', 'message', '__keyevent@0__:set', 'k'))
     writer.command('CONFIG', 'SET', 'notify-keyspace-events', '')
     writer.command('SET', 'k', '3')
     writer.command('PUBLISH', '__keyevent@0__:set', 'end')
-    await expect(client, frame('*', 'message', '__keyevent@0__:set', 'end'))
+    await client.expect(frame('*', 'message', '__keyevent@0__:set', 'end'))
     assert.equal(fixture.executor.setting('notify-keyspace-events'), '')
   })
 
   test('are built only while somebody hears them', async () => {
     await fixture.close()
     fixture = await openFixture({ notifyKeyspaceEvents: 'KEA' })
-    const told: number[] = []
-    fixture.executor.listen({ effects: ({ notices }) => told.push(notices.length), reset: () => {} })
+    const counts: number[] = []
+    fixture.executor.listen({ effects: ({ notices }) => counts.push(notices.length), reset: () => {} })
     const writer = await fixture.client()
     writer.command('SET', 'k', '1')
-    await expect(writer, '+OK\r\n')
+    await writer.expect('+OK\r\n')
     const client = await subscriber('SUBSCRIBE', 'a')
     writer.command('SET', 'k', '1')
-    await expect(writer, '+OK\r\n')
+    await writer.expect('+OK\r\n')
     client.command('UNSUBSCRIBE')
-    await expect(client, frame('*', 'unsubscribe', 'a', 0))
+    await client.expect(frame('*', 'unsubscribe', 'a', 0))
     writer.command('SET', 'k', '1')
-    await expect(writer, '+OK\r\n')
-    assert.deepEqual(told, [0, 1, 0])
+    await writer.expect('+OK\r\n')
+    assert.deepEqual(counts, [0, 1, 0])
   })
 })

@@ -17,7 +17,7 @@ import { confirmation, messageFrame, type PushFrame, patternFrame } from './fram
 import { type Audience, type SubscriptionKind, SubscriptionRegistry } from './subscriptions.ts'
 
 /** The names in subscribe and unsubscribe confirmations. */
-const VERBS = {
+const COMMAND_NAMES = {
   channel: ['subscribe', 'unsubscribe'],
   pattern: ['psubscribe', 'punsubscribe'],
   shard: ['ssubscribe', 'sunsubscribe'],
@@ -63,7 +63,7 @@ export class PubSub implements EffectsListener {
   /** Subscribes at once; the caller must have passed a read barrier. Returns the canonical confirmations. */
   subscribe(client: RedisClient, kind: SubscriptionKind, names: readonly Buffer[]): Buffer {
     const replies = names.map((name) =>
-      confirmation(VERBS[kind][0], name, this.subscriptions.add(client, kind, name)),
+      confirmation(COMMAND_NAMES[kind][0], name, this.subscriptions.add(client, kind, name)),
     )
     this.#listen()
     return Buffer.concat(replies)
@@ -73,10 +73,10 @@ export class PubSub implements EffectsListener {
   unsubscribe(client: RedisClient, kind: SubscriptionKind, names: readonly Buffer[]): Buffer {
     const ended = names.length > 0 ? names : this.subscriptions.namesOf(client, kind)
     if (ended.length === 0) {
-      return confirmation(VERBS[kind][1], null, this.subscriptions.of(client)?.countFor(kind) ?? 0)
+      return confirmation(COMMAND_NAMES[kind][1], null, this.subscriptions.of(client)?.countFor(kind) ?? 0)
     }
     const replies = ended.map((name) =>
-      confirmation(VERBS[kind][1], name, this.subscriptions.remove(client, kind, name)),
+      confirmation(COMMAND_NAMES[kind][1], name, this.subscriptions.remove(client, kind, name)),
     )
     this.#listen()
     return Buffer.concat(replies)

@@ -25,11 +25,6 @@ async function open3(): Promise<RawClient> {
   return client
 }
 
-async function expect(client: RawClient, ...frames: string[]): Promise<void> {
-  const text = frames.join('')
-  assert.equal(await client.take(text.length), text)
-}
-
 /** Sends the commands and takes their replies; one line each. */
 async function run(client: RawClient, ...commands: string[]): Promise<void> {
   for (const command of commands) {
@@ -52,7 +47,7 @@ const INVALIDATE_ALL = `>2\r\n${bulk('invalidate')}_\r\n`
 /** Nothing but the reply of a PING comes. */
 async function hearsNothing(client: RawClient): Promise<void> {
   client.command('PING')
-  await expect(client, '+PONG\r\n')
+  await client.expect('+PONG\r\n')
 }
 
 describe('a tracking connection', () => {
@@ -61,23 +56,23 @@ describe('a tracking connection', () => {
     const writer = await fixture.client()
     await run(reader, 'CLIENT TRACKING on', 'GET a', 'MGET b c')
     await run(writer, 'SET a 1', 'SET unread 1', 'SET a 2', 'DEL c', 'SET c 3')
-    await expect(reader, invalidate('a'), invalidate('c'))
+    await reader.expect(invalidate('a'), invalidate('c'))
     await hearsNothing(reader)
     await run(reader, 'GET a')
     await run(writer, 'INCR a')
-    await expect(reader, invalidate('a'))
+    await reader.expect(invalidate('a'))
   })
 
   test('is told of its own change behind the reply, and with NOLOOP not at all', async () => {
     const client = await open3()
     await run(client, 'CLIENT TRACKING on', 'GET a')
     client.command('SET', 'a', '1')
-    await expect(client, '+OK\r\n', invalidate('a'))
+    await client.expect('+OK\r\n', invalidate('a'))
     await run(client, 'CLIENT TRACKING on NOLOOP', 'GET a', 'SET a 2')
     await hearsNothing(client)
     const other = await fixture.client()
     await run(other, 'SET a 3')
-    await expect(client, invalidate('a'))
+    await client.expect(invalidate('a'))
   })
 
   test('is told that everything changed by flushes, swaps and snapshots', async () => {
@@ -85,11 +80,11 @@ describe('a tracking connection', () => {
     const writer = await fixture.client()
     await run(client, 'CLIENT TRACKING on', 'GET a')
     await run(writer, 'SET other 1', 'FLUSHALL')
-    await expect(client, INVALIDATE_ALL)
+    await client.expect(INVALIDATE_ALL)
     await run(writer, 'SET other 1', 'SWAPDB 0 1')
-    await expect(client, INVALIDATE_ALL)
+    await client.expect(INVALIDATE_ALL)
     fixture.executor.effects.reset()
-    await expect(client, INVALIDATE_ALL)
+    await client.expect(INVALIDATE_ALL)
     await hearsNothing(client)
   })
 
@@ -99,16 +94,16 @@ describe('a tracking connection', () => {
     await run(writer, 'SET a 1 PX 1')
     await run(client, 'CLIENT TRACKING on', 'GET a')
     fixture.executor.expireDue()
-    await expect(client, invalidate('a'))
+    await client.expect(invalidate('a'))
   })
 
   test('is told of what a transaction read and changed itself', async () => {
     const client = await open3()
     await run(client, 'CLIENT TRACKING on', 'MULTI', 'GET a', 'GET b', 'SET a 1')
     client.command('EXEC')
-    await expect(client, '*3\r\n_\r\n_\r\n+OK\r\n', invalidate('a'))
+    await client.expect('*3\r\n_\r\n_\r\n+OK\r\n', invalidate('a'))
     await run(await fixture.client(), 'SET b 1')
-    await expect(client, invalidate('b'))
+    await client.expect(invalidate('b'))
   })
 
   test('is told of nothing that it read before, or after it turned tracking off', async () => {
@@ -135,7 +130,7 @@ describe('a tracking connection', () => {
     await run(await fixture.client(), 'SET a 1')
     assert.equal(reader.received, '')
     executor.release()
-    await expect(reader, '_\r\n', '_\r\n', invalidate('a'))
+    await reader.expect('_\r\n', '_\r\n', invalidate('a'))
   })
 })
 
@@ -145,7 +140,7 @@ describe('OPTIN and OPTOUT', () => {
     const writer = await fixture.client()
     await run(client, 'CLIENT TRACKING on OPTIN', 'GET a', 'CLIENT CACHING yes', 'GET b', 'GET c')
     await run(writer, 'MSET a 1 b 1 c 1')
-    await expect(client, invalidate('b'))
+    await client.expect(invalidate('b'))
     await hearsNothing(client)
   })
 
@@ -163,7 +158,7 @@ describe('OPTIN and OPTOUT', () => {
     )
     await run(client, 'GET c')
     await run(writer, 'MSET a 1 b 1 c 1')
-    await expect(client, invalidate('a'), invalidate('c'))
+    await client.expect(invalidate('a'), invalidate('c'))
   })
 
   test('CLIENT CACHING inside a transaction holds for it, and not for what follows', async () => {
@@ -171,9 +166,9 @@ describe('OPTIN and OPTOUT', () => {
     const writer = await fixture.client()
     await run(client, 'CLIENT TRACKING on OPTIN')
     client.send('MULTI\r\nCLIENT CACHING yes\r\nGET a\r\nGET b\r\nEXEC\r\nGET c\r\n')
-    await expect(client, '+OK\r\n', '+QUEUED\r\n'.repeat(3), '*3\r\n+OK\r\n_\r\n_\r\n', '_\r\n')
+    await client.expect('+OK\r\n', '+QUEUED\r\n'.repeat(3), '*3\r\n+OK\r\n_\r\n_\r\n', '_\r\n')
     await run(writer, 'MSET a 1 b 1 c 1')
-    await expect(client, invalidate('a'), invalidate('b'))
+    await client.expect(invalidate('a'), invalidate('b'))
     await hearsNothing(client)
   })
 
@@ -191,7 +186,7 @@ describe('OPTIN and OPTOUT', () => {
       'GET c',
     )
     await run(writer, 'MSET a 1 b 1 c 1')
-    await expect(client, invalidate('a'), invalidate('b'))
+    await client.expect(invalidate('a'), invalidate('b'))
     await hearsNothing(client)
   })
 })
@@ -202,7 +197,7 @@ describe('BCAST', () => {
     await run(admin, 'ACL SETUSER ann on >pw %R~a* %W~b* +client|tracking +ping')
     await run(client, 'AUTH ann pw', 'CLIENT TRACKING on BCAST')
     await run(admin, 'MSET a1 x b1 x c1 x', 'SET c1 y', 'SET a2 x')
-    await expect(client, invalidate('a1'), invalidate('a2'))
+    await client.expect(invalidate('a1'), invalidate('a2'))
     await hearsNothing(client)
   })
 
@@ -211,7 +206,7 @@ describe('BCAST', () => {
     const writer = await fixture.client()
     await run(client, 'CLIENT TRACKING on BCAST PREFIX user: PREFIX x')
     await run(writer, 'MSET user:1 a y b user:2 c', 'DEL x', 'SET x 1')
-    await expect(client, invalidate('user:1', 'user:2'), invalidate('x'))
+    await client.expect(invalidate('user:1', 'user:2'), invalidate('x'))
     await hearsNothing(client)
   })
 
@@ -231,14 +226,14 @@ describe('BCAST', () => {
     const clients = [await open3(), await open3()]
     for (const client of clients) await run(client, 'CLIENT TRACKING on BCAST')
     await run(await fixture.client(), 'MSET a 1 b 1 c 1', 'MSET a 2 b 2')
-    for (const client of clients) await expect(client, INVALIDATE_ALL, invalidate('a', 'b'))
+    for (const client of clients) await client.expect(INVALIDATE_ALL, invalidate('a', 'b'))
   })
 
   test('without a prefix tells of every change', async () => {
     const client = await open3()
     await run(client, 'CLIENT TRACKING on BCAST NOLOOP', 'SET own 1')
     await run(await fixture.client(), 'SET a 1')
-    await expect(client, invalidate('a'))
+    await client.expect(invalidate('a'))
   })
 })
 
@@ -252,10 +247,10 @@ describe('REDIRECT', () => {
     const client = await fixture.client()
     await run(client, `CLIENT TRACKING on REDIRECT ${id}`, 'GET a')
     client.command('CLIENT', 'GETREDIR')
-    await expect(client, `:${id}\r\n`)
+    await client.expect(`:${id}\r\n`)
     await run(await fixture.client(), 'SET a 1', 'FLUSHALL')
     const head = `*3\r\n${bulk('message')}${bulk('__redis__:invalidate')}`
-    await expect(listener, `${head}*1\r\n${bulk('a')}`, `${head}$-1\r\n`)
+    await listener.expect(`${head}*1\r\n${bulk('a')}`, `${head}$-1\r\n`)
   })
 
   test('to a connection that sent QUIT says so at once, and once, though its socket stays open', async () => {
@@ -267,7 +262,7 @@ describe('REDIRECT', () => {
     await run(older, `CLIENT TRACKING on REDIRECT ${id}`, 'GET a')
     await run(listener, 'QUIT')
     const broken = `>2\r\n${bulk('tracking-redir-broken')}:${id}\r\n`
-    await expect(client, broken)
+    await client.expect(broken)
     await run(await fixture.client(), 'SET a 1')
     await hearsNothing(client)
     // A connection that switches to RESP3 later is notified with the next change.
@@ -275,7 +270,7 @@ describe('REDIRECT', () => {
     await older.takeUntil('*0\r\n')
     await run(older, 'GET a')
     await run(await fixture.client(), 'SET a 2')
-    await expect(older, broken)
+    await older.expect(broken)
   })
 
   test('to a connection that is gone says so', async () => {
@@ -285,12 +280,12 @@ describe('REDIRECT', () => {
     const client = await open3()
     await run(client, `CLIENT TRACKING on REDIRECT ${id}`, 'GET a')
     listener.destroy()
-    await eventually(() => !fixture.doors.frontend.clients.resp.has(Number(id)))
+    await eventually(() => !fixture.frontends.frontend.clients.resp.has(Number(id)))
     await run(await fixture.client(), 'SET a 1')
-    await expect(client, `>2\r\n${bulk('tracking-redir-broken')}:${id}\r\n`)
+    await client.expect(`>2\r\n${bulk('tracking-redir-broken')}:${id}\r\n`)
     client.command('CLIENT', 'TRACKINGINFO')
     const shown = `%3\r\n${bulk('flags')}~2\r\n${bulk('on')}${bulk('broken_redirect')}`
-    await expect(client, `${shown}${bulk('redirect')}:${id}\r\n${bulk('prefixes')}*0\r\n`)
+    await client.expect(`${shown}${bulk('redirect')}:${id}\r\n${bulk('prefixes')}*0\r\n`)
   })
 })
 
@@ -298,7 +293,7 @@ test('tracking-table-max-keys gives up the keys remembered first', async () => {
   const client = await open3()
   await run(client, 'CLIENT TRACKING on', 'GET a', 'GET b', 'GET c')
   await run(await fixture.client(), 'CONFIG SET tracking-table-max-keys 1')
-  await expect(client, invalidate('a'), invalidate('b'))
+  await client.expect(invalidate('a'), invalidate('b'))
 })
 
 test('what contradicts itself is refused as in Redis', async () => {
