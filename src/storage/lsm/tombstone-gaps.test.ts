@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ByteString } from '../../lib/bytes.ts'
 import { SeededRandom } from '../../lib/random.ts'
+import { CountedSlice } from '../../testing/counted-slice.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { receiveSnapshot } from '../../testing/storage/store-transfer.ts'
@@ -110,31 +111,34 @@ for (const isFlushed of [false, true]) {
 for (const reverse of [false, true]) {
   test(`listings too begin behind what one of them found deleted${reverse ? ', from the end' : ''}`, () => {
     const fixture = emptied(false)
-    const { store, world } = fixture
+    const { store } = fixture
     store.put('a', Buffer.from('first'))
     store.endEntry(3, 1)
-    const list = (): { keys: ByteString[]; events: number } => {
-      const before = world.eventCount
+    const list = (): { keys: ByteString[]; slices: number } => {
       const pin = store.pin()
       const keys: ByteString[] = []
-      fixture.wait<void>((done) =>
-        pin.scan(
-          { from: '', to: null, reverse },
-          ({ key }) => keys.push(key) > 0,
-          (error) => done(error, undefined),
-        ),
-      )
+      let slices = 0
+      fixture.wait<void>((done) => {
+        const step = (): void => {
+          slices++
+          const outcome = walk.step(new CountedSlice(2_000))
+          if (outcome === 'again') step()
+          else if (outcome !== 'waiting') done(outcome === 'done' ? null : outcome, undefined)
+        }
+        const walk = pin.walk({ from: '', to: null, reverse }, ({ key }) => keys.push(key) > 0, step)
+        step()
+      })
       pin.release()
-      return { keys, events: world.eventCount - before }
+      return { keys, slices }
     }
     const expected = reverse ? [KEY(KEYS), 'a'] : ['a', KEY(KEYS)]
     const first = list()
     assert.deepEqual(first.keys, expected)
-    assert.ok(first.events >= 15, 'one slice per turn')
+    assert.ok(first.slices >= 15, `${first.slices} slices`)
     fixture.settle()
     const later = list()
     assert.deepEqual(later.keys, expected)
-    assert.ok(later.events < 5, `${later.events} turns`)
+    assert.ok(later.slices < 5, `${later.slices} slices`)
     const kept = store.pin()
     fixture.entry(4, { [KEY(9)]: 'late' })
     assert.equal(list().keys.length, 3)
