@@ -36,6 +36,8 @@ const LONGEST = [
   'src/testing/scenarios/disaster.process.test.ts',
   'src/testing/node-sim/injected-bugs.sim.test.ts',
   'src/testing/cost/command-costs.timing.test.ts',
+  'src/testing/sql/oracle.test.ts',
+  'src/testing/isolation/isolation.test.ts',
 ]
 
 export const TIERS = ['fast', 'process', 'docs', 'sim', 'timing']
@@ -50,15 +52,14 @@ export function planJobs(files) {
   if (missing !== undefined)
     throw new Error(`LONGEST in scripts/test-jobs.mjs names ${missing}, which is gone`)
   const others = files.filter((file) => !LONGEST.includes(file))
-  const alone = [...LONGEST.filter((file) => files.includes(file)), ...others.filter(needsOwnProcess)]
+  const alone = others.filter(needsOwnProcess)
   const groups = ['sim', 'fast'].flatMap((tier) => {
     const all = others.filter((file) => tierOf(file) === tier && !alone.includes(file))
     const size = Math.min(GROUP_SIZE[tier], Math.ceil(all.length / CONCURRENCY))
     return all.flatMap((_, index) => (index % size === 0 ? [all.slice(index, index + size)] : []))
   })
-  const isShort = (file) => tierOf(file) === 'fast' && !LONGEST.includes(file)
-  const jobsOf = (some) => some.map((file) => [file])
-  return [...jobsOf(alone.filter((file) => !isShort(file))), ...groups, ...jobsOf(alone.filter(isShort))]
+  const longest = LONGEST.filter((file) => files.includes(file))
+  return [...longest.map((file) => [file]), ...groups, ...alone.map((file) => [file])]
 }
 
 function needsOwnProcess(file) {
