@@ -15,8 +15,8 @@ import { runCli } from './testing/run-cli.ts'
 let cluster: TestCluster
 
 before(async () => {
-  const places = ['127.0.0.11', '127.0.0.12', '127.0.0.13'].map((host) => ({ host, prefix: [] }))
-  cluster = await openCluster({ places })
+  const hosts = ['127.0.0.11', '127.0.0.12', '127.0.0.13'].map((host) => ({ host, prefix: [] }))
+  cluster = await openCluster({ hosts })
 })
 after(() => cluster.close())
 

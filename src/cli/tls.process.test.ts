@@ -11,7 +11,8 @@ import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'n
 import { replyText } from '../client/reply.ts'
 import { NO_REFUSALS, TestCluster, withCluster } from '../testing/processes/cluster.ts'
 import { LONG_COMMAND_TIMEOUT } from '../testing/processes/counter-load.ts'
-import { runKvorum, runProgram } from '../testing/processes/kvorum.ts'
+import { runExecutable } from '../testing/processes/executables.ts'
+import { runKvorum } from '../testing/processes/kvorum.ts'
 import type { NodeProcess } from '../testing/processes/node-process.ts'
 import { until } from '../testing/processes/wait.ts'
 import { TestCa } from './testing/certificates.ts'
@@ -123,9 +124,9 @@ describe('TLS on every port', () => {
     if (!existsSync(redisCli) && process.env.CI === undefined) return t.skip('redis-cli is not installed')
     const port = String(cluster.node(1).options.redisPort)
     const words = ['-p', port, '--tls', '--cacert', authority.caFile]
-    assert.equal((await runProgram(redisCli, [...words, 'set', 'cli', 'v'])).stdout, 'OK\n')
-    assert.equal((await runProgram(redisCli, [...words, 'get', 'cli'])).stdout, 'v\n')
-    const wrong = await runProgram(redisCli, ['-p', port, '--tls', '--cacert', foreign.caFile, 'ping'])
+    assert.equal((await runExecutable(redisCli, [...words, 'set', 'cli', 'v'])).stdout, 'OK\n')
+    assert.equal((await runExecutable(redisCli, [...words, 'get', 'cli'])).stdout, 'v\n')
+    const wrong = await runExecutable(redisCli, ['-p', port, '--tls', '--cacert', foreign.caFile, 'ping'])
     assert.notEqual(wrong.status, 0)
     return undefined
   })
@@ -137,10 +138,10 @@ describe('TLS on every port', () => {
     const verify = `-CAfile ${authority.caFile} -verify_return_error -verify_hostname n1`
     const dial = `openssl s_client -connect 127.0.0.1:${redisPort} ${verify} -quiet`
     const asked = `printf 'PING\\r\\nQUIT\\r\\n' | ${dial}`
-    assert.match((await runProgram('/bin/sh', ['-c', asked])).stdout, /PONG/)
+    assert.match((await runExecutable('/bin/sh', ['-c', asked])).stdout, /PONG/)
     if (!existsSync('/usr/bin/curl')) return undefined
     const words = ['-sS', '-m', '10', '--cacert', authority.caFile, `https://localhost:${httpPort}/readyz`]
-    const { stdout, stderr } = await runProgram('/usr/bin/curl', words)
+    const { stdout, stderr } = await runExecutable('/usr/bin/curl', words)
     assert.match(stdout, /ok|ready/, stderr)
     return undefined
   })

@@ -5,7 +5,7 @@
  * the bounds. Linux only.
  */
 import { once } from 'node:events'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { encodeRequest } from './clients/resp-client.ts'
 import { askSql } from './clients/sql-request.ts'
@@ -15,6 +15,7 @@ import { SQL_CASES } from './cost/sql-cases.ts'
 import type { TestArgument } from './engine/engine-client.ts'
 import { withCluster } from './processes/cluster.ts'
 import type { NodeProcess } from './processes/node-process.ts'
+import { mainThreadUs, memoryBytes } from './processes/statistics.ts'
 
 const MEMORY_MIB = 512
 /** The longest pause that a cluster survives. */
@@ -23,7 +24,6 @@ const SHRINK = 0.85
 const END = 'end of the requests'
 /** Enough for the replies to MULTI and to what it queues, and the beginning of the next one. */
 const KEPT_CHARACTERS = 200_000
-const TICKS_PER_SECOND = 100
 
 interface Case {
   readonly name: (size: number) => string
@@ -83,15 +83,8 @@ const cases: Case[] = [
   })),
 ]
 
-function loopSeconds({ pid }: NodeProcess): number {
-  const fields = readFileSync(`/proc/${pid}/task/${pid}/stat`, 'latin1').split(') ')[1]?.split(' ') ?? []
-  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND
-}
-
 function peakMiB({ pid }: NodeProcess): number {
-  return Math.round(
-    Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1]) / 1024,
-  )
+  return Math.round(memoryBytes(pid, 'VmHWM') / 2 ** 20)
 }
 
 async function measure(node: NodeProcess, { name, size, isBatched, setup, request }: Case): Promise<void> {
@@ -103,9 +96,9 @@ async function measure(node: NodeProcess, { name, size, isBatched, setup, reques
   writeFileSync(`/proc/${node.pid}/clear_refs`, '5')
   let seconds = 0
   for (let trialSize = size; ; trialSize = Math.floor(trialSize * SHRINK)) {
-    const since = loopSeconds(node)
+    const sinceUs = mainThreadUs(node.pid)
     const error = await request(node, trialSize)
-    seconds = Math.max(seconds, loopSeconds(node) - since)
+    seconds = Math.max(seconds, (mainThreadUs(node.pid) - sinceUs) / 1e6)
     if (error !== null) console.error(`  ${name(trialSize)}: ${error} (${peakMiB(node)} MiB)`)
     if (error !== null && trialSize > 1) continue
     const peak = peakMiB(node)

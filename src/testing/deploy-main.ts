@@ -13,7 +13,7 @@ import { installKubernetes } from './kubernetes/control-plane.ts'
 import { findExecutable } from './processes/executables.ts'
 import { hasNamespaces } from './processes/network-namespaces.ts'
 
-const PROGRAMS = ['prometheus', 'promtool', 'haproxy']
+const EXECUTABLES = ['prometheus', 'promtool', 'haproxy']
 const TESTS = ['prometheus-files', 'prometheus', 'haproxy', 'cluster-script', 'systemd'].map(
   (name) => `./deploy/${name}.process.test.js`,
 )
@@ -38,7 +38,7 @@ async function main(): Promise<number> {
     return 2
   }
   if (isKubernetesAlone) return runTests([KUBERNETES]) ? 0 : 1
-  const missing = PROGRAMS.filter((name) => findExecutable(name) === null)
+  const missing = EXECUTABLES.filter((name) => findExecutable(name) === null)
   if (missing.length > 0) {
     console.error(`Cannot run here: ${missing.join(', ')} missing; apt-get install prometheus haproxy`)
     return 2

@@ -6,6 +6,7 @@
 import { parseArgs } from 'node:util'
 import { withCluster } from './processes/cluster.ts'
 import { hasNamespaces } from './processes/network-namespaces.ts'
+import { machineInfo } from './processes/statistics.ts'
 import { findRedisServer } from './redis-server.ts'
 import { RELEASED } from './released/released-build.ts'
 import { backupDrill } from './scenarios/backup.ts'
@@ -29,7 +30,7 @@ import { powerLoss } from './scenarios/power-loss.ts'
 import { pubSubThroughKills } from './scenarios/pubsub.ts'
 import { leaving } from './scenarios/shutdown.ts'
 import { sqlMajority } from './scenarios/sql-cluster.ts'
-import { standstill } from './scenarios/stall.ts'
+import { stalls } from './scenarios/stall.ts'
 import { upgrade } from './scenarios/upgrade.ts'
 import { watches } from './scenarios/watches.ts'
 
@@ -49,30 +50,24 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
   'leader-frozen': (size) => leaderLoss({ signal: 'SIGSTOP', ...size }),
   'leader-leaves': (size) => leaderLoss({ signal: 'SIGTERM', ...size }),
   'sql-leader-killed': (size) => sqlLeaderLoss(size),
-  standstill: (size) => standstill(size),
+  standstill: stalls,
   histories: (size) => histories({ ...size, seed: Date.now() % 1e6 }),
   'power-loss': (size) => powerLoss(size),
   'catch-up-log': ({ clients }) => catchUp({ by: 'log', writes: WRITES_MISSED, clients }),
   'catch-up-snapshot': ({ clients }) => catchUp({ by: 'snapshot', writes: WRITES_MISSED, clients }),
   majority: ({ rounds }) => majority({ rounds: Math.ceil(rounds / 4), writes: 1_000 }),
   'sql-majority': ({ rounds }) => sqlMajority(Math.ceil(rounds / 4)),
-  partition: async (size) =>
-    (await hasNamespaces()) ? partition({ cuts: BOTH_WAYS, ...size }) : 'network namespaces need root',
-  'partition-one-way': async (size) =>
-    (await hasNamespaces()) ? partition({ cuts: ONE_WAY, ...size }) : 'network namespaces need root',
-  'late-writes': async ({ rounds }) =>
-    (await hasNamespaces())
-      ? lateWrites({ rounds, cutMs: 20_000 }).then(() => ({ rounds }))
-      : 'network namespaces need root',
-  overload: async ({ clients }) =>
-    (await hasNamespaces())
-      ? overload({ mbit: 20, clients, bytes: 100_000, ms: 60_000 })
-      : 'network namespaces need root',
+  partition: (size) => withNamespaces(() => partition({ cuts: BOTH_WAYS, ...size })),
+  'partition-one-way': (size) => withNamespaces(() => partition({ cuts: ONE_WAY, ...size })),
+  'late-writes': ({ rounds }) =>
+    withNamespaces(() => lateWrites({ rounds, cutMs: 20_000 }).then(() => ({ rounds }))),
+  overload: ({ clients }) =>
+    withNamespaces(() => overload({ mbit: 20, clients, bytes: 100_000, ms: 60_000 })),
   damage: () => damage({ writes: 100_000 }),
   'far-apart': async ({ rounds }) => {
-    const reports: object[] = []
+    const reports: Outcome[] = []
     for (const rttMs of [10, 50, 125, 300])
-      reports.push(await farApart({ rttMs, commands: 50, losses: rounds }))
+      reports.push(withMachine(await farApart({ rttMs, commands: 50, losses: rounds })))
     return reports
   },
   'full-disk': async () => (await fullDisk()) ?? 'mounting a filesystem needs root',
@@ -127,7 +122,7 @@ async function runOne(name: string, size: Size, json: boolean): Promise<boolean>
   }
   const start = performance.now()
   try {
-    const outcome = await scenario(size)
+    const outcome = withMachine(await scenario(size))
     const seconds = Math.round((performance.now() - start) / 100) / 10
     if (json) console.log(JSON.stringify({ scenario: name, seconds, outcome }))
     else console.log(`✓ ${name} (${seconds} s)`, outcome)
@@ -136,4 +131,14 @@ async function runOne(name: string, size: Size, json: boolean): Promise<boolean>
     console.error(`✗ ${name}`, error)
     return false
   }
+}
+
+async function withNamespaces(run: () => Promise<Outcome>): Promise<Outcome> {
+  return (await hasNamespaces()) ? run() : 'network namespaces need root'
+}
+
+/** Adds the state of the machine to measurements that do not have it yet. */
+function withMachine(outcome: Outcome): Outcome {
+  if (typeof outcome === 'string' || Array.isArray(outcome) || 'machine' in outcome) return outcome
+  return { ...outcome, machine: machineInfo() }
 }

@@ -20,9 +20,9 @@ import { pause } from './processes/wait.ts'
 const SAMPLES = 1_000
 const WRITTEN_LINES = 10_000
 const TABLE = 'bench.people'
-const PROGRAM = new URL('../program/main.js', import.meta.url).href
+const BUNDLE = new URL('../program/main.js', import.meta.url).href
 /** Runs the CLI and then prints its peak memory in KiB. */
-const ENTRY = `import { runCli } from '${PROGRAM}'; await runCli(process.argv)
+const ENTRY = `import { runCli } from '${BUNDLE}'; await runCli(process.argv)
   console.log(process.resourceUsage().maxRSS)`
 
 const { values: flags } = parseArgs({

@@ -18,14 +18,14 @@ const { values } = parseArgs({
 })
 const target = Number(values.statements)
 let seed = Number(values.seed)
-let [statements, refused, told] = [0, 0, 0]
+let [statements, refused, notified] = [0, 0, 0]
 let reportMs = performance.now() + REPORT_MS
 try {
   for (; statements < target; seed++) {
     const compared = await compareUsers(seed, ROUNDS)
     statements += compared.statements
     refused += compared.refused
-    told += compared.told
+    notified += compared.notified
     if (performance.now() < reportMs) continue
     reportMs += REPORT_MS
     report()
@@ -39,6 +39,6 @@ try {
 
 function report(): void {
   console.log(
-    `up to seed ${seed - 1}: ${statements} statements, ${refused} requests refused, live queries told ${told} times`,
+    `up to seed ${seed - 1}: ${statements} statements, ${refused} requests refused, live queries told ${notified} times`,
   )
 }

@@ -38,12 +38,12 @@ process.exitCode = await main()
 async function main(): Promise<number> {
   const names = positionals.filter((name) => name !== LARGE && name !== FAILOVER)
   const named = [...names.map(findApplication), ...(positionals.includes(LARGE) ? LARGE_APPLICATIONS : [])]
-  const programs = positionals.length === 0 ? APPLICATIONS : named
-  if (!areInstalled(positionals.includes(FAILOVER) ? [...programs, findApplication('bullmq')] : programs))
-    return 2
+  const applications = positionals.length === 0 ? APPLICATIONS : named
+  const needed = positionals.includes(FAILOVER) ? [...applications, findApplication('bullmq')] : applications
+  if (!areInstalled(needed)) return 2
   if (values.jobs !== undefined) process.env.JOBS = values.jobs
   const failed: string[] = []
-  for (const { name, command, args } of programs) {
+  for (const { name, command, args } of applications) {
     console.log(`--- ${name}`)
     if (!(await onServer((port) => runApplication({ command, args }, port, see)))) failed.push(name)
   }
@@ -52,10 +52,10 @@ async function main(): Promise<number> {
   return failed.length === 0 ? 0 : 1
 }
 
-function areInstalled(programs: readonly Application[]): boolean {
+function areInstalled(applications: readonly Application[]): boolean {
   const isMissing = ({ needs }: Application): boolean => !existsSync(needs)
-  if (programs.some(isMissing)) spawnSync(process.execPath, [INSTALLER, 'programs'], { stdio: 'inherit' })
-  const missing = programs.filter(isMissing).map(({ name }) => name)
+  if (applications.some(isMissing)) spawnSync(process.execPath, [INSTALLER, 'programs'], { stdio: 'inherit' })
+  const missing = applications.filter(isMissing).map(({ name }) => name)
   if (missing.length > 0) console.error(`Cannot run here: ${missing.join(', ')} not installed`)
   return missing.length === 0
 }

@@ -12,14 +12,14 @@
  * files of earlier versions never change.
  */
 import assert from 'node:assert/strict'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { rm } from 'node:fs/promises'
+import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { LEASES_LEVEL, ORDERS_LEVEL } from '../engine/level.ts'
 import type * as clients from './engine/engine-client.ts'
 import type * as engines from './engine/sql-engine.ts'
 import { withCluster } from './processes/cluster.ts'
+import { makeTemporaryFolder } from './processes/temporary-folder.ts'
 import { makeBackup, readNodeContents } from './released/backups.ts'
 import { fill, SMALL_FILES } from './released/contents.ts'
 import { pack, writeFixture } from './released/fixtures.ts'
@@ -51,7 +51,7 @@ const kinds: Readonly<Record<string, () => Promise<void>>> = {
     await writeFixture('programs', level, { writtenBy, ...playSql(() => new SqlEngine(undefined, level)) })
   },
   folder: async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'kvorum-data-folder-'))
+    const folder = await makeTemporaryFolder('data-folder')
     await withCluster({ size: 1, entry, flags: FOLDER_FLAGS, dataFolders: [folder] }, async (cluster) => {
       const node = cluster.node(0)
       if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, 'table')

@@ -23,7 +23,7 @@ import { emptyScope, type NameScope } from './scope.ts'
 const golden = goldenCalls()
 
 test('Q2: programs of the log mean what they meant when they were written', () => {
-  const open = golden.filter(({ program }) => program === '').map(({ text }) => goldenLine(text))
+  const open = golden.filter(({ encoded }) => encoded === '').map(({ text }) => goldenLine(text))
   assert.deepEqual(open, [], `Lines of ${GOLDEN_CALLS} are to be completed so:\n${open.join('\n')}`)
   for (const call of golden) assert.equal(runGoldenCall(call), call.outcome, call.text)
 })
@@ -35,7 +35,7 @@ test('Q2: every function that may stand in a program has a golden call', () => {
     seen.add(expression.function)
     expression.args.forEach(look)
   }
-  for (const { program } of golden) look(decodeExpression(Buffer.from(program, 'hex')))
+  for (const { encoded } of golden) look(decodeExpression(Buffer.from(encoded, 'hex')))
   const missing = allFunctions.filter(({ number, isFrozen }) => isFrozen && !seen.has(number))
   assert.deepEqual(
     missing.map(({ name, number }) => `${number} ${name}`),

@@ -6,9 +6,10 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
-import { runKvorum } from '../processes/kvorum.ts'
+import { runKvorumOrThrow, urlOf } from '../processes/kvorum.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { machineInfo } from '../processes/statistics.ts'
+import type { Print } from './markdown-table.ts'
 import { type BenchmarkStats, redisBenchmark } from './redis-benchmark.ts'
 
 const CONNECTIONS = 64
@@ -23,11 +24,7 @@ export interface BackupRow extends BenchmarkStats {
 }
 
 /** Loads `keys` values of one kilobyte, then runs `count` writes per round. */
-export async function backupBench(
-  keys: number,
-  count: number,
-  print: (line: string) => void,
-): Promise<BackupRow[]> {
+export async function backupBench(keys: number, count: number, print: Print): Promise<BackupRow[]> {
   return withCluster({}, async (cluster) => {
     const leader = await cluster.leader()
     const follower = cluster.others(leader)[0] ?? leader
@@ -43,8 +40,8 @@ export async function backupBench(
       ] as const) {
         const copying = node === null ? null : new BackupLoop(cluster, node)
         const shape = { operation: 'set', connections: CONNECTIONS, pipeline: 1, count } as const
-        const figures = await redisBenchmark(port, shape)
-        const row = { from, ...figures, copiedMb: (await copying?.stop()) ?? 0, load1: machineInfo().load1 }
+        const stats = await redisBenchmark(port, shape)
+        const row = { from, ...stats, copiedMb: (await copying?.stop()) ?? 0, load1: machineInfo().load1 }
         rows.push(row)
         print(line(row))
       }
@@ -59,8 +56,8 @@ class BackupLoop {
   readonly #done: Promise<number>
   #isStopped = false
 
-  constructor({ folder }: TestCluster, { options }: NodeProcess) {
-    this.#done = this.#run(join(folder, 'backups'), `redis://${options.host}:${options.redisPort}`)
+  constructor({ folder }: TestCluster, node: NodeProcess) {
+    this.#done = this.#run(join(folder, 'backups'), urlOf(node))
   }
 
   /** Waits for the current backup to finish and returns the throughput in MB/s. */
@@ -73,8 +70,7 @@ class BackupLoop {
   async #run(destination: string, url: string): Promise<number> {
     let bytes = 0
     while (!this.#isStopped) {
-      const { status, stdout, stderr } = await runKvorum(['-u', url, 'backup', '--to', destination, '--json'])
-      if (status !== 0) throw new Error(`The backup failed: ${stderr}`)
+      const stdout = await runKvorumOrThrow('-u', url, 'backup', '--to', destination, '--json')
       bytes += (JSON.parse(stdout) as { copiedBytes: number }).copiedBytes
       rmSync(destination, { recursive: true, force: true })
     }
@@ -84,6 +80,6 @@ class BackupLoop {
 
 function line({ from, perSecond, p50Ms, p99Ms, maxMs, copiedMb, load1 }: BackupRow): string {
   const copied = from === 'nobody' ? '' : `, copied at ${copiedMb} MB/s`
-  const figures = `p50 ${p50Ms} ms, p99 ${p99Ms} ms, longest ${maxMs} ms`
-  return `backup from ${from.padEnd(9)} ${String(perSecond).padStart(7)}/s  ${figures}${copied} (load ${load1})`
+  const stats = `p50 ${p50Ms} ms, p99 ${p99Ms} ms, longest ${maxMs} ms`
+  return `backup from ${from.padEnd(9)} ${String(perSecond).padStart(7)}/s  ${stats}${copied} (load ${load1})`
 }

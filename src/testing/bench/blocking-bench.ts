@@ -10,7 +10,7 @@ import { type TestCluster, withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { cpuUs, summarize } from '../processes/statistics.ts'
 import { nodeCounts } from './costs.ts'
-import { printTable } from './markdown-table.ts'
+import { type Print, printTable } from './markdown-table.ts'
 
 const WAIT_MS = 5_000
 const ROUNDS = 3
@@ -26,11 +26,7 @@ export interface BlockingRow {
 
 type Sample = Omit<BlockingRow, 'workers'>
 
-export function blockingBench(
-  workers: number,
-  ms: number,
-  print: (line: string) => void,
-): Promise<BlockingRow[]> {
+export function blockingBench(workers: number, ms: number, print: Print): Promise<BlockingRow[]> {
   return withCluster({}, async (cluster) => {
     const leader = await cluster.leader()
     const node = cluster.others(leader)[0] as NodeProcess

@@ -11,7 +11,7 @@ import { openCluster, type TestCluster } from '../processes/cluster.ts'
 import { summarize } from '../processes/statistics.ts'
 import { processesOf } from './costs.ts'
 import { loadKeys, waitForCompaction } from './loading.ts'
-import { printTable, withSpaces } from './markdown-table.ts'
+import { type Print, printTable, withSpaces } from './markdown-table.ts'
 import { type MeasuredStats, measuredLoad, medians } from './measured-load.ts'
 
 const MiB = 1024 * 1024
@@ -41,11 +41,7 @@ interface Filled {
 }
 
 /** `ms` is the length of one write run. It must span several flushes, which are part of the write cost. */
-export async function cachesBench(
-  rounds: number,
-  ms: number,
-  print: (line: string) => void,
-): Promise<CachesRow[]> {
+export async function cachesBench(rounds: number, ms: number, print: Print): Promise<CachesRow[]> {
   const all: Filled[] = []
   try {
     for (const share of SHARES) {
@@ -87,22 +83,22 @@ async function runInterleaved(
   rounds: number,
   ms: number,
 ): Promise<CachesRow[]> {
-  const runs = all.map((filled) => ({ ...filled, figures: [] as MeasuredStats[] }))
+  const runs = all.map((filled) => ({ ...filled, samples: [] as MeasuredStats[] }))
   for (let round = 1 - WARM_UPS; round <= rounds; round++) {
-    for (const { cluster, keys, figures } of runs) {
+    for (const { cluster, keys, samples } of runs) {
       readSSTables(cluster)
       const leader = await cluster.leader()
       const load = { operation, port: leader.options.redisPort, connections: CONNECTIONS, ms, keys }
       const found = await measuredLoad(processesOf([leader, ...cluster.others(leader)]), load)
-      if (round > 0) figures.push(found)
+      if (round > 0) samples.push(found)
       // Otherwise its compactions would overlap the other cluster's run.
       if (operation === 'set') await waitForCompaction(cluster)
     }
   }
-  const fitting = runs[0]?.figures ?? []
-  return runs.map(({ keys, figures }) => {
-    const ratios = figures.map(({ perSecond }, round) => perSecond / (fitting[round]?.perSecond ?? 0))
-    return { operation, keys, ...medians(figures), rateRatio: summarize(ratios).median }
+  const fitting = runs[0]?.samples ?? []
+  return runs.map(({ keys, samples }) => {
+    const ratios = samples.map(({ perSecond }, round) => perSecond / (fitting[round]?.perSecond ?? 0))
+    return { operation, keys, ...medians(samples), rateRatio: summarize(ratios).median }
   })
 }
 

@@ -5,7 +5,7 @@ import { RULE_TIMES, type TestCluster, withCluster } from '../processes/cluster.
 import type { NodeProcess } from '../processes/node-process.ts'
 import { summarize } from '../processes/statistics.ts'
 import { type LoopStats, loopStats } from './closed-loop.ts'
-import { printTable, withSpaces } from './markdown-table.ts'
+import { type Print, printTable, withSpaces } from './markdown-table.ts'
 
 const VALUE = 'v'.repeat(128)
 const FAULTS = 5
@@ -19,7 +19,7 @@ const CALLS: Readonly<Record<string, Call>> = {
   'lock and release, each his own': async (client, caller) => (await client.lock(`lock:${caller}`)).release(),
 }
 
-export function clientBench(ms: number, print: (line: string) => void): Promise<object[]> {
+export function clientBench(ms: number, print: Print): Promise<object[]> {
   return withCluster({ flags: RULE_TIMES }, async (cluster) => {
     const client = await atLeader(cluster)
     const rates: object[] = []

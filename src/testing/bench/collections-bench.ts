@@ -4,17 +4,14 @@
  * each. Small collections are numerous, so that the run itself does not grow any of them much.
  */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { SeededRandom } from '../../lib/random.ts'
-import { openCluster } from '../processes/cluster.ts'
-import { findRedisServer, startRedisServer } from '../redis-server.ts'
-import { processesOf, type ServerProcesses, withCosts } from './costs.ts'
-import { printTable, withSpaces } from './markdown-table.ts'
-import { type MeasuredStats, medians } from './measured-load.ts'
+import { withCluster } from '../processes/cluster.ts'
+import { processesOf, type ServerProcesses } from './costs.ts'
+import { type Print, printTable, withSpaces } from './markdown-table.ts'
+import { type MeasuredStats, measuredWork, medians } from './measured-load.ts'
+import { withDurableRedis } from './redis-replicas.ts'
 import { command, keyOf } from './requests.ts'
-import { RespLoad, type RespWork, times, within } from './resp-load.ts'
+import { respLoad, times, within } from './resp-load.ts'
 
 const CONNECTIONS = 64
 /** Minimum total number of members over all collections of one type. */
@@ -109,8 +106,6 @@ export interface CollectionsOptions {
   readonly ms: number
 }
 
-type Print = (line: string) => void
-
 export async function collectionsBench(options: CollectionsOptions, print: Print): Promise<CollectionsRow[]> {
   const { sizes, types, ms } = options
   const names = types.length === 0 ? Object.keys(TYPES) : types
@@ -125,7 +120,7 @@ export async function collectionsBench(options: CollectionsOptions, print: Print
           print(`${server}: ${name} of ${withSpaces(members)}, loaded in ${seconds.toFixed(1)} s`)
         }
         rows.push(...(await measure(servers, { type, name, members, ms })))
-        for (const { port } of servers) await one(port, 'FLUSHALL')
+        for (const { port } of servers) await respLoad(port, 1, { next: times(1, () => command('FLUSHALL')) })
       }
     }
     report(rows, print)
@@ -133,25 +128,15 @@ export async function collectionsBench(options: CollectionsOptions, print: Print
   })
 }
 
-async function withServers<T>(use: (servers: readonly Server[]) => Promise<T>): Promise<T> {
-  const folder = mkdtempSync(join(tmpdir(), 'kvorum-redis-'))
-  const always = ['--appendonly', 'yes', '--appendfsync', 'always', '--dir', folder]
-  const redis = await startRedisServer(findRedisServer(), always)
-  const cluster = await openCluster({})
-  try {
-    const leader = await cluster.leader()
-    const nodes = [leader, ...cluster.others(leader)]
-    const ours: Server = {
-      name: 'Kvorum',
-      port: leader.options.redisPort,
-      ...processesOf(nodes),
-    }
-    return await use([ours, { name: 'redis-server', port: redis.port, pids: [redis.pid], httpPorts: [] }])
-  } finally {
-    await cluster.close()
-    await redis.stop()
-    rmSync(folder, { recursive: true, force: true })
-  }
+function withServers<T>(use: (servers: readonly Server[]) => Promise<T>): Promise<T> {
+  return withDurableRedis((redis) =>
+    withCluster({}, async (cluster) => {
+      const leader = await cluster.leader()
+      const processes = processesOf([leader, ...cluster.others(leader)])
+      const ours: Server = { name: 'Kvorum', port: leader.options.redisPort, ...processes }
+      return use([ours, { name: 'redis-server', ...redis }])
+    }),
+  )
 }
 
 /** The number of collections needed to reach ALL_MEMBERS in total. */
@@ -163,13 +148,12 @@ async function load(port: number, name: string, members: number): Promise<number
   const type = TYPES[name] as Type
   const sinceMs = performance.now()
   const parts = Math.ceil(members / EACH)
-  const sockets = await RespLoad.open(port, LOADERS)
   const request = (n: number): Buffer => {
     const from = (n % parts) * EACH
     const numbers = Array.from({ length: Math.min(EACH, members - from) }, (_, i) => from + i)
     return command(type.load, `${name}:${Math.floor(n / parts)}`, ...numbers.flatMap(type.words))
   }
-  await sockets.run({ next: times(parts * countOf(members), request) }).finally(() => sockets.close())
+  await respLoad(port, LOADERS, { next: times(parts * countOf(members), request) })
   return (performance.now() - sinceMs) / 1_000
 }
 
@@ -185,7 +169,7 @@ async function measure(
   servers: readonly Server[],
   { type, name, members, ms }: Measured,
 ): Promise<CollectionsRow[]> {
-  const figures = new Map<string, MeasuredStats[]>()
+  const samples = new Map<string, MeasuredStats[]>()
   for (let round = 0; round <= ROUNDS; round++) {
     for (const server of servers) {
       // An operation may remove at most as many members as the previous one added.
@@ -195,10 +179,10 @@ async function measure(
         const timed = within(ms, next)
         let left = added
         const work = { next: () => (left-- > 0 ? timed() : null), replies, mayBeZero: true }
-        const found = await run(server, work)
+        const found = await measuredWork(server, server.port, CONNECTIONS, work)
         added = found.operations
         const id = `${server.name} ${operation}`
-        if (round > 0) figures.set(id, [...(figures.get(id) ?? []), found])
+        if (round > 0) samples.set(id, [...(samples.get(id) ?? []), found])
       }
     }
   }
@@ -207,23 +191,9 @@ async function measure(
       server,
       operation,
       members,
-      ...medians(figures.get(`${server} ${operation}`) ?? []),
+      ...medians(samples.get(`${server} ${operation}`) ?? []),
     })),
   )
-}
-
-async function run(server: Server, work: RespWork): Promise<MeasuredStats> {
-  const sockets = await RespLoad.open(server.port, CONNECTIONS)
-  try {
-    return await withCosts(server, () => sockets.run(work))
-  } finally {
-    sockets.close()
-  }
-}
-
-async function one(port: number, ...words: readonly string[]): Promise<void> {
-  const sockets = await RespLoad.open(port, 1)
-  await sockets.run({ next: times(1, () => command(...words)) }).finally(() => sockets.close())
 }
 
 function report(rows: readonly CollectionsRow[], print: Print): void {
@@ -233,14 +203,14 @@ function report(rows: readonly CollectionsRow[], print: Print): void {
       ({ server, operation, members }) =>
         server !== 'Kvorum' && operation === row.operation && members === row.members,
     )
-    const figures = [row, ...(redis === undefined ? [] : [redis])].flatMap(
+    const samples = [row, ...(redis === undefined ? [] : [redis])].flatMap(
       ({ perSecond, p50Ms, p99Ms, cpuUs }) => [
         `${withSpaces(perSecond)}/s`,
         `${p50Ms}, ${p99Ms}`,
         String(cpuUs),
       ],
     )
-    return [row.operation, withSpaces(row.members), ...figures]
+    return [row.operation, withSpaces(row.members), ...samples]
   })
   const head = ['p50, p99 ms', 'CPU us']
   printTable(['', 'members', 'Kvorum', ...head, 'redis-server', ...head], cells, print)

@@ -5,15 +5,13 @@
  * redis-server is installed, it gets the same load (one node, appendfsync always). Costs are per operation, summed over
  * all members.
  */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { withCluster } from '../processes/cluster.ts'
 import { machineInfo } from '../processes/statistics.ts'
-import { findRedisServer, startRedisServer } from '../redis-server.ts'
+import { findRedisServer } from '../redis-server.ts'
 import { costsLine, type OperationCosts, processesOf, type ServerProcesses, withCosts } from './costs.ts'
-import { printTable, withSpaces } from './markdown-table.ts'
+import { type Print, printTable, withSpaces } from './markdown-table.ts'
 import { type BenchmarkStats, redisBenchmark } from './redis-benchmark.ts'
+import { withDurableRedis } from './redis-replicas.ts'
 
 export interface CommandsRow extends BenchmarkStats, OperationCosts {
   readonly target: string
@@ -27,8 +25,6 @@ interface Target extends ServerProcesses {
   readonly target: string
   readonly port: number
 }
-
-type Print = (line: string) => void
 
 const OPERATIONS = ['set', 'get'] as const
 const SHAPES = [
@@ -66,9 +62,9 @@ async function measure(target: Target, share: number, print: Print): Promise<Com
     const count = Math.ceil(operations * share)
     for (const operation of OPERATIONS) {
       const shape = { operation, connections, pipeline, count }
-      const figures = await withCosts(target, () => redisBenchmark(target.port, shape))
+      const stats = await withCosts(target, () => redisBenchmark(target.port, shape))
       const about = { target: target.target, operation, connections, pipeline, load1: machineInfo().load1 }
-      const row: CommandsRow = { ...about, ...figures }
+      const row: CommandsRow = { ...about, ...stats }
       rows.push(row)
       print(line(row))
     }
@@ -99,19 +95,9 @@ function report(rows: readonly CommandsRow[], print: Print): void {
 }
 
 async function measureRedis(share: number, print: Print): Promise<CommandsRow[]> {
-  const path = findRedisServer()
-  if (path === null) {
+  if (findRedisServer() === null) {
     print('redis-server is not installed: no comparison')
     return []
   }
-  const folder = mkdtempSync(join(tmpdir(), 'kvorum-bench-'))
-  const options = ['--appendonly', 'yes', '--appendfsync', 'always', '--dir', folder]
-  const server = await startRedisServer(path, options)
-  try {
-    const { port, pid } = server
-    return await measure({ target: 'redis-server', port, pids: [pid], httpPorts: [] }, share, print)
-  } finally {
-    await server.stop()
-    rmSync(folder, { recursive: true, force: true })
-  }
+  return withDurableRedis((redis) => measure({ ...redis, target: 'redis-server' }, share, print))
 }

@@ -6,10 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { httpRequest } from '../clients/http-client.ts'
 import { parseMetrics } from '../clients/metrics-text.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import { cpuUs } from '../processes/statistics.ts'
-
-/** The clock tick in which Linux counts CPU time. */
-const TICK_US = 10_000
+import { cpuUs, mainThreadUs } from '../processes/statistics.ts'
 
 export interface ServerProcesses {
   /** All server processes, leader first. */
@@ -40,12 +37,7 @@ export interface OperationCosts {
   readonly applyMisses: number
 }
 
-interface KernelCounts {
-  readonly cpuUs: number
-  readonly mainUs: number
-  readonly wakeUps: number
-  readonly systemCalls: number
-}
+type KernelCounts = Pick<OperationCosts, 'cpuUs' | 'mainUs' | 'wakeUps' | 'systemCalls'>
 
 const COUNTERS = {
   entries: 'kvorum_raft_entries_proposed_total',
@@ -102,13 +94,6 @@ function kernelCounts(pids: readonly number[]): KernelCounts {
     wakeUps: sumOf(pids, wakeUps),
     systemCalls: sumOf(pids, systemCalls),
   }
-}
-
-/** User plus system time. The main thread has the same id as the process. */
-function mainThreadUs(pid: number): number {
-  const stat = readFileSync(`/proc/${pid}/task/${pid}/stat`, 'latin1')
-  const [, user, system] = /\) (?:\S+ ){11}(\d+) (\d+) /.exec(stat) ?? []
-  return (Number(user) + Number(system)) * TICK_US
 }
 
 function wakeUps(pid: number): number {

@@ -3,16 +3,15 @@
  * rate, random writes and reads, startup time, memory and disk usage. A step that might not fit on the disk is refused.
  * Given a directory, it keeps the nodes' data there, so a run that hits its time limit can be resumed.
  */
-import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
 import type { TestCluster } from '../processes/cluster.ts'
-import { runProgram } from '../processes/kvorum.ts'
+import { runOrThrow } from '../processes/executables.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { memoryBytes } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
 import { processesOf } from './costs.ts'
 import { type GrowthDirectory, openGrowthDirectory } from './growth-directory.ts'
 import { loadKeys, waitForCompaction } from './loading.ts'
-import { printTable, withSpaces } from './markdown-table.ts'
+import { type Print, printTable, withSpaces } from './markdown-table.ts'
 import { type MeasuredStats, measuredLoad } from './measured-load.ts'
 
 const MB = 1_000_000
@@ -44,8 +43,6 @@ export interface GrowthOptions {
   /** No long step starts after this time. */
   readonly minutes: number
 }
-
-type Print = (line: string) => void
 
 export async function growthBench(options: GrowthOptions, print: Print): Promise<readonly GrowthRow[]> {
   const { steps, ms, minutes } = options
@@ -106,7 +103,7 @@ async function measure(
   }
   const set = await run('set')
   const get = await run('get')
-  const memoryMb = Math.max(...nodes.map(memoryOf))
+  const memoryMb = Math.max(...nodes.map(({ pid }) => Math.round(memoryBytes(pid, 'VmRSS') / MB)))
   const diskMb = Math.max(...(await Promise.all(nodes.map(diskOf))))
   const startSeconds = await startOf(nodes[1] ?? leader)
   return { keys, loadedPerSecond: folder.loadedPerSecond, set, get, startSeconds, memoryMb, diskMb }
@@ -121,20 +118,14 @@ async function startOf(node: NodeProcess): Promise<number> {
   return Math.round((performance.now() - sinceMs) / 100) / 10
 }
 
-function memoryOf({ pid }: NodeProcess): number {
-  const [, kilobytes = 0] = /^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1')) ?? []
-  return Math.round((Number(kilobytes) * 1024) / MB)
-}
-
 async function diskOf({ options }: NodeProcess): Promise<number> {
-  const { status, stdout, stderr } = await runProgram('du', ['-sk', options.data])
-  assert.equal(status, 0, stderr)
+  const stdout = await runOrThrow('du', ['-sk', options.data])
   return Math.round((Number.parseInt(stdout, 10) * 1024) / MB)
 }
 
 function report(rows: readonly GrowthRow[], print: Print): void {
   if (rows.length === 0) return
-  const figures = ({ perSecond, p50Ms, p99Ms, cpuUs, cacheMisses }: MeasuredStats): string[] => [
+  const cellsOf = ({ perSecond, p50Ms, p99Ms, cpuUs, cacheMisses }: MeasuredStats): string[] => [
     `${withSpaces(perSecond)}/s`,
     `${p50Ms}, ${p99Ms}`,
     String(cpuUs),
@@ -143,9 +134,9 @@ function report(rows: readonly GrowthRow[], print: Print): void {
   const cells = rows.map((row) => [
     withSpaces(row.keys),
     `${withSpaces(row.loadedPerSecond)}/s`,
-    ...figures(row.set),
+    ...cellsOf(row.set),
     String(row.set.applyMisses),
-    ...figures(row.get),
+    ...cellsOf(row.get),
     `${row.startSeconds} s`,
     `${withSpaces(row.memoryMb)} MB`,
     `${withSpaces(row.diskMb)} MB`,

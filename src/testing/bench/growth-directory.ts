@@ -93,8 +93,7 @@ export class GrowthDirectory {
     const nodes = this.#state.nodes.map((options) => new NodeProcess(options))
     const cluster = new TestCluster(nodes, this.#folder, {})
     this.#cluster = cluster
-    for (const node of nodes) node.start()
-    await cluster.ready()
+    await cluster.start()
     return cluster
   }
 

@@ -6,8 +6,9 @@
 
 import { withCluster } from '../processes/cluster.ts'
 import { startEtcd } from '../processes/etcd.ts'
-import { cpuUs, machineInfo } from '../processes/statistics.ts'
-import { httpLoad } from './http-load.ts'
+import { machineInfo } from '../processes/statistics.ts'
+import { encodeHttp, encodeJsonPost, httpLoad, httpLoadWithCpu } from './http-load.ts'
+import type { Print } from './markdown-table.ts'
 
 const CONNECTIONS = 64
 const KEYS = 100_000
@@ -24,9 +25,10 @@ export interface HttpRow {
   readonly load1: number
 }
 
-interface Target {
-  readonly target: string
-  readonly port: number
+type Ports = Readonly<Record<'leader' | 'follower', number>>
+
+interface Server {
+  readonly name: string
   readonly pids: readonly number[]
   readonly requests: Requests
 }
@@ -34,23 +36,25 @@ interface Target {
 type Requests = Readonly<Record<HttpRow['operation'], (n: number) => Buffer>>
 
 /** `print` receives one line per result. */
-export async function httpBench(requests: number, print: (text: string) => void): Promise<HttpRow[]> {
-  const rows = await withCluster({}, async (cluster) => {
+export async function httpBench(count: number, print: Print): Promise<HttpRow[]> {
+  const rows: HttpRow[] = []
+  const measure = async ({ name, pids, requests }: Server, ports: Ports, times: number): Promise<void> => {
+    for (const [role, port] of Object.entries(ports)) {
+      for (const operation of ['put', 'get'] as const) {
+        const load = { port, connections: CONNECTIONS, request: requests[operation] }
+        await httpLoad({ ...load, requests: Math.ceil(times / 10) })
+        const stats = await httpLoadWithCpu(pids, { ...load, requests: times })
+        const row = { target: `${name} ${role}`, operation, ...stats, load1: machineInfo().load1 }
+        print(line(row))
+        rows.push(row)
+      }
+    }
+  }
+  await withCluster({}, async (cluster) => {
     const leader = await cluster.leader()
     const [follower = leader] = cluster.others(leader)
-    const pids = cluster.nodes.map((node) => node.pid)
-    return [
-      ...(await measure(
-        { target: 'kvorum leader', port: leader.options.httpPort, pids: pids, requests: ours },
-        requests,
-        print,
-      )),
-      ...(await measure(
-        { target: 'kvorum follower', port: follower.options.httpPort, pids: pids, requests: ours },
-        requests,
-        print,
-      )),
-    ]
+    const server = { name: 'kvorum', pids: cluster.nodes.map((node) => node.pid), requests: ours }
+    await measure(server, { leader: leader.options.httpPort, follower: follower.options.httpPort }, count)
   })
   const etcd = await startEtcd()
   if (etcd === null) {
@@ -58,43 +62,13 @@ export async function httpBench(requests: number, print: (text: string) => void)
     return rows
   }
   try {
-    const follower = etcd.ports.find((port) => port !== etcd.leader) ?? etcd.leader
-    const few = Math.ceil(requests / 4)
-    return [
-      ...rows,
-      ...(await measure(
-        { target: 'etcd leader', port: etcd.leader, pids: etcd.pids, requests: theirs },
-        few,
-        print,
-      )),
-      ...(await measure(
-        { target: 'etcd follower', port: follower, pids: etcd.pids, requests: theirs },
-        few,
-        print,
-      )),
-    ]
+    const { leader, ports, pids } = etcd
+    const follower = ports.find((port) => port !== leader) ?? leader
+    await measure({ name: 'etcd', pids, requests: theirs }, { leader, follower }, Math.ceil(count / 4))
+    return rows
   } finally {
     await etcd.close()
   }
-}
-
-async function measure(
-  { target, port, pids, requests }: Target,
-  count: number,
-  print: (text: string) => void,
-): Promise<HttpRow[]> {
-  const rows: HttpRow[] = []
-  for (const operation of ['put', 'get'] as const) {
-    const load = { port, connections: CONNECTIONS, request: requests[operation] }
-    await httpLoad({ ...load, requests: Math.ceil(count / 10) })
-    const before = cpuUs(pids)
-    const figures = await httpLoad({ ...load, requests: count })
-    const serverCpuUs = Math.round((cpuUs(pids) - before) / count)
-    const row = { target, operation, ...figures, serverCpuUs, load1: machineInfo().load1 }
-    print(line(row))
-    rows.push(row)
-  }
-  return rows
 }
 
 function keyOf(n: number): string {
@@ -102,27 +76,15 @@ function keyOf(n: number): string {
 }
 
 const ours: Requests = {
-  put: (n) => request('PUT', `/v1/kv/${keyOf(n)}`, VALUE, ''),
-  get: (n) => request('GET', `/v1/kv/${keyOf(n)}`, '', ''),
+  put: (n) => encodeHttp('PUT', `/v1/kv/${keyOf(n)}`, VALUE),
+  get: (n) => encodeHttp('GET', `/v1/kv/${keyOf(n)}`),
 }
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
-const JSON_HEADER = 'Content-Type: application/json\r\n'
 
 const theirs: Requests = {
-  put: (n) =>
-    request(
-      'POST',
-      '/v3/kv/put',
-      JSON.stringify({ key: base64(keyOf(n)), value: base64(VALUE) }),
-      JSON_HEADER,
-    ),
-  get: (n) => request('POST', '/v3/kv/range', JSON.stringify({ key: base64(keyOf(n)) }), JSON_HEADER),
-}
-
-function request(method: string, path: string, body: string, headers: string): Buffer {
-  const length = body === '' ? '' : `Content-Length: ${body.length}\r\n`
-  return Buffer.from(`${method} ${path} HTTP/1.1\r\nHost: localhost\r\n${headers}${length}\r\n${body}`)
+  put: (n) => encodeJsonPost('/v3/kv/put', { key: base64(keyOf(n)), value: base64(VALUE) }),
+  get: (n) => encodeJsonPost('/v3/kv/range', { key: base64(keyOf(n)) }),
 }
 
 function line(row: HttpRow): string {

@@ -2,8 +2,10 @@
  * HTTP/1.1 load generator: a closed loop on plain sockets with one request in flight on each, so that it takes little
  * CPU from the server. A response must have a length, or chunks that arrive with their terminator, or no body.
  */
-import type { Socket } from 'node:net'
-import { type LoopStats, loopStats, openSockets } from './closed-loop.ts'
+import { once } from 'node:events'
+import { connect, type Socket } from 'node:net'
+import { cpuUs } from '../processes/statistics.ts'
+import { type LoopStats, loopStats } from './closed-loop.ts'
 
 export interface HttpLoadOptions {
   readonly port: number
@@ -16,7 +18,11 @@ export interface HttpLoadOptions {
 const CHUNKS_END = '\r\n0\r\n\r\n'
 
 export async function httpLoad(options: HttpLoadOptions): Promise<LoopStats> {
-  const sockets = await openSockets(options.port, options.connections)
+  const { port, connections } = options
+  const sockets = Array.from({ length: connections }, () =>
+    connect({ port, host: '127.0.0.1', noDelay: true }),
+  )
+  await Promise.all(sockets.map((socket) => once(socket, 'connect')))
   const latencies: number[] = []
   let next = 0
   const start = performance.now()
@@ -63,4 +69,25 @@ function isComplete(text: string): boolean {
   const at = text.search(/content-length: /i)
   if (at >= 0 && at < head) return text.length >= head + 4 + Number.parseInt(text.slice(at + 16, at + 26), 10)
   return text.slice(0, head).toLowerCase().includes('chunked') ? text.endsWith(CHUNKS_END) : true
+}
+
+/** The bytes of a request. `body` must be ASCII, and `type` is its media type. */
+export function encodeHttp(method: string, path: string, body = '', type = ''): Buffer {
+  const typeLine = type === '' ? '' : `Content-Type: ${type}\r\n`
+  const length = body === '' ? '' : `Content-Length: ${body.length}\r\n`
+  return Buffer.from(`${method} ${path} HTTP/1.1\r\nHost: localhost\r\n${typeLine}${length}\r\n${body}`)
+}
+
+export function encodeJsonPost(path: string, body: object): Buffer {
+  return encodeHttp('POST', path, JSON.stringify(body), 'application/json')
+}
+
+/** Runs the load, and also returns the CPU time of the server's processes per request. */
+export async function httpLoadWithCpu(
+  pids: readonly number[],
+  options: HttpLoadOptions,
+): Promise<LoopStats & { readonly serverCpuUs: number }> {
+  const before = cpuUs(pids)
+  const stats = await httpLoad(options)
+  return { ...stats, serverCpuUs: Math.round((cpuUs(pids) - before) / options.requests) }
 }

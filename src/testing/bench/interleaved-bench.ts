@@ -12,7 +12,7 @@ import { ENTRY } from '../processes/node-process.ts'
 import { machineInfo, summarize } from '../processes/statistics.ts'
 import { findRedisServer } from '../redis-server.ts'
 import { processesOf, type ServerProcesses } from './costs.ts'
-import { printTable, withSpaces } from './markdown-table.ts'
+import { type Print, printTable, withSpaces } from './markdown-table.ts'
 import { type MeasuredStats, measuredLoad, medians } from './measured-load.ts'
 import { openRedisReplicas, WAIT_REQUEST } from './redis-replicas.ts'
 
@@ -71,25 +71,25 @@ export interface InterleavedOptions {
 
 export async function interleavedBench(
   { others, rounds, ms }: InterleavedOptions,
-  print: (line: string) => void,
+  print: Print,
 ): Promise<InterleavedRow[]> {
   const competitors: Competitor[] = []
   try {
     competitors.push(await kvorum(OURS, ENTRY))
     for (const other of others) competitors.push(await competitor(other))
     // Indexed by shape, competitor and round.
-    const figures = SHAPES.map(() => competitors.map((): MeasuredStats[] => []))
+    const samples = SHAPES.map(() => competitors.map((): MeasuredStats[] => []))
     for (let round = 1 - WARM_UPS; round <= rounds; round++) {
       for (const [s, shape] of SHAPES.entries()) {
         for (const [c, one] of competitors.entries()) {
           const found = await measure(one, shape, ms)
-          if (found !== null && round > 0) figures[s]?.[c]?.push(found)
+          if (found !== null && round > 0) samples[s]?.[c]?.push(found)
         }
       }
       if (round > 0) print(`round ${round} of ${rounds} (load ${machineInfo().load1})`)
     }
     const rows = SHAPES.flatMap((shape, s) =>
-      competitors.flatMap(({ name }, c) => rowOf(name, shape, figures[s]?.[c] ?? [], figures[s]?.[0] ?? [])),
+      competitors.flatMap(({ name }, c) => rowOf(name, shape, samples[s]?.[c] ?? [], samples[s]?.[0] ?? [])),
     )
     report(rows, print)
     return rows
@@ -151,27 +151,27 @@ async function measure(
 function rowOf(
   target: string,
   shape: Shape,
-  figures: readonly MeasuredStats[],
+  samples: readonly MeasuredStats[],
   ours: readonly MeasuredStats[],
 ): InterleavedRow[] {
-  if (figures.length === 0) return []
+  if (samples.length === 0) return []
   const ratio = (name: 'perSecond' | 'p99Ms' | 'cpuUs'): number =>
-    summarize(figures.map((figure, round) => (ours[round]?.[name] ?? 0) / figure[name])).median
+    summarize(samples.map((sample, round) => (ours[round]?.[name] ?? 0) / sample[name])).median
   return [
     {
       target,
       ...shape,
-      ...medians(figures),
+      ...medians(samples),
       rateRatio: ratio('perSecond'),
       p99Ratio: ratio('p99Ms'),
       cpuRatio: ratio('cpuUs'),
-      rounds: figures.map(({ perSecond }) => perSecond),
+      rounds: samples.map(({ perSecond }) => perSecond),
       load1: machineInfo().load1,
     },
   ]
 }
 
-function report(rows: readonly InterleavedRow[], print: (line: string) => void): void {
+function report(rows: readonly InterleavedRow[], print: Print): void {
   const head = [
     '',
     'connections',

@@ -4,10 +4,10 @@
  */
 
 import { withCluster } from '../processes/cluster.ts'
-import { cpuUs } from '../processes/statistics.ts'
-import { httpLoad } from './http-load.ts'
+import { httpLoad, httpLoadWithCpu } from './http-load.ts'
+import type { Print } from './markdown-table.ts'
 import { type PostgresServer, withPostgres } from './postgres.ts'
-import { type Print, report, runner, type SqlRow, statement } from './sql-helpers.ts'
+import { report, runner, type SqlRow, statement } from './sql-helpers.ts'
 
 const CONNECTIONS = 64
 const TEXT = 'v'.repeat(160)
@@ -52,9 +52,7 @@ function measureOurs(
       const request = (n: number): Buffer => statement(`${UPDATE}$1`, [(n * STEP) % among])
       const load = { port, connections: CONNECTIONS, requests: statements, request }
       await httpLoad(load)
-      const before = cpuUs([pid])
-      const { perSecond, p50Ms: ms } = await httpLoad(load)
-      const serverCpuUs = Math.round((cpuUs([pid]) - before) / statements)
+      const { perSecond, p50Ms: ms, serverCpuUs } = await httpLoadWithCpu([pid], load)
       found.push(
         report({ target: 'kvorum', operation, connections: CONNECTIONS, perSecond, ms, serverCpuUs }, print),
       )

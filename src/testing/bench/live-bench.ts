@@ -9,7 +9,7 @@ import { withCluster } from '../processes/cluster.ts'
 import { cpuUs, machineInfo } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
 import { SqlHttp } from '../sql/sql-http.ts'
-import type { Print } from './sql-helpers.ts'
+import type { Print } from './markdown-table.ts'
 
 export interface LiveBenchRow {
   readonly queries: number

@@ -1,5 +1,5 @@
 /** Markdown tables of benchmark results, in the format of docs/performance.md. */
-type Print = (line: string) => void
+export type Print = (line: string) => void
 
 export function printTable(
   head: readonly string[],

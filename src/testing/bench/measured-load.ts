@@ -4,7 +4,7 @@ import { summarize } from '../processes/statistics.ts'
 import type { LoopStats } from './closed-loop.ts'
 import { type OperationCosts, type ServerProcesses, withCosts } from './costs.ts'
 import { getRequest, RandomValues, scatteredKeyOf, setRequest } from './requests.ts'
-import { RespLoad, within } from './resp-load.ts'
+import { RespLoad, type RespWork, within } from './resp-load.ts'
 
 export interface MeasuredLoad {
   readonly operation: 'set' | 'get'
@@ -22,7 +22,7 @@ export type MeasuredStats = LoopStats & OperationCosts
 const values = new RandomValues()
 const random = new SeededRandom(1)
 
-export async function measuredLoad(members: ServerProcesses, load: MeasuredLoad): Promise<MeasuredStats> {
+export function measuredLoad(members: ServerProcesses, load: MeasuredLoad): Promise<MeasuredStats> {
   const { operation, port, connections, ms, keys, suffix = '' } = load
   const isSet = operation === 'set'
   const request = (): Buffer => {
@@ -30,10 +30,19 @@ export async function measuredLoad(members: ServerProcesses, load: MeasuredLoad)
     return isSet ? setRequest(scatteredKeyOf(n), values.of(n), suffix) : getRequest(scatteredKeyOf(n))
   }
   const replies = isSet && suffix !== '' ? 2 : 1
+  return measuredWork(members, port, connections, { next: within(ms, request), replies })
+}
+
+export async function measuredWork(
+  members: ServerProcesses,
+  port: number,
+  connections: number,
+  work: RespWork,
+): Promise<MeasuredStats> {
   // Opening the connections does not count toward the cost of a command.
   const sockets = await RespLoad.open(port, connections)
   try {
-    return await withCosts(members, () => sockets.run({ next: within(ms, request), replies }))
+    return await withCosts(members, () => sockets.run(work))
   } finally {
     sockets.close()
   }

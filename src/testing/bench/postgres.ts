@@ -9,9 +9,10 @@ import { chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePorts } from '../free-ports.ts'
+import { cpuUs, exitedChildrenUs } from '../processes/statistics.ts'
+import type { Print } from './markdown-table.ts'
 
 const VERSIONS = '/usr/lib/postgresql'
-const TICK_US = 10_000
 
 export interface PostgresServer {
   readonly port: number
@@ -27,7 +28,7 @@ export interface PostgresServer {
 
 /** Runs `measure` on a new server with `settings` (`name=value`). Returns [] if PostgreSQL is not installed. */
 export async function withPostgres<T>(
-  print: (text: string) => void,
+  print: Print,
   measure: (server: PostgresServer) => T[],
   settings: readonly string[] = [],
 ): Promise<T[]> {
@@ -100,11 +101,5 @@ function cpuOf(first: number): number {
     .trim()
     .split(' ')
     .filter(Boolean)
-  const ended = ticksOf(first, [11, 12, 13, 14])
-  return (ended + children.reduce((sum, pid) => sum + ticksOf(Number(pid), [11, 12]), 0)) * TICK_US
-}
-
-function ticksOf(pid: number, fields: readonly number[]): number {
-  const all = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? []
-  return fields.reduce((sum, field) => sum + Number(all[field]), 0)
+  return cpuUs([first, ...children.map(Number)]) + exitedChildrenUs(first)
 }

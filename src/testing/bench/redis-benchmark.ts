@@ -1,8 +1,6 @@
 /** Wrapper for redis-benchmark (Debian's redis-tools): a closed loop over random 16-byte keys on one port. */
-import { execFile } from 'node:child_process'
-import { promisify } from 'node:util'
-
-const run = promisify(execFile)
+import { runOrThrow } from '../processes/executables.ts'
+import type { LoopStats } from './closed-loop.ts'
 
 export interface BenchmarkShape {
   readonly operation: 'set' | 'get'
@@ -15,18 +13,14 @@ export interface BenchmarkShape {
   readonly keys?: number
 }
 
-export interface BenchmarkStats {
-  readonly operations: number
-  readonly perSecond: number
-  readonly p50Ms: number
-  readonly p99Ms: number
+export interface BenchmarkStats extends LoopStats {
   readonly maxMs: number
 }
 
 export async function redisBenchmark(port: number, shape: BenchmarkShape): Promise<BenchmarkStats> {
   const { operation, connections, pipeline, count, valueBytes = 128, keys = 100_000 } = shape
   const load = ['-p', port, '-t', operation, '-c', connections, '-P', pipeline, '-n', count]
-  const { stdout } = await run(
+  const stdout = await runOrThrow(
     'redis-benchmark',
     [...load, '-d', valueBytes, '-r', keys].map(String).concat('--csv'),
   )

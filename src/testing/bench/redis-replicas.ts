@@ -1,14 +1,17 @@
 /**
- * Replicated Redis for comparisons: a primary and two replicas, all syncing every write. A client that sends WAIT 1
- * after a write knows that two of the three have it.
+ * Redis for comparisons, syncing every write: a single server, or a primary and two replicas. A client that sends
+ * WAIT 1 after a write knows that two of the three have it.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { until } from '../processes/wait.ts'
 import { findRedisServer, type RedisServer, startRedisServer } from '../redis-server.ts'
+import type { ServerProcesses } from './costs.ts'
 
 const REPLICAS = 2
+const SYNC_ALWAYS = ['--appendonly', 'yes', '--appendfsync', 'always']
 /** Sent after each write. It returns once a replica has the write, or after one second. */
 export const WAIT_REQUEST = '*3\r\n$4\r\nWAIT\r\n$1\r\n1\r\n$4\r\n1000\r\n'
 
@@ -23,7 +26,7 @@ export async function openRedisReplicas(): Promise<RedisReplicas> {
   const folder = mkdtempSync(join(tmpdir(), 'kvorum-redis-'))
   const servers: RedisServer[] = []
   const start = async (name: string, ...extra: string[]): Promise<RedisServer> => {
-    const options = ['--appendonly', 'yes', '--appendfsync', 'always', '--repl-diskless-sync-delay', '0']
+    const options = [...SYNC_ALWAYS, '--repl-diskless-sync-delay', '0']
     const data = mkdtempSync(join(folder, name))
     const server = await startRedisServer(path, [...options, '--dir', data, ...extra])
     servers.push(server)
@@ -47,4 +50,14 @@ export async function openRedisReplicas(): Promise<RedisReplicas> {
     await close()
     throw error
   }
+}
+
+/** Runs `use` on a single server. Throws if redis-server is not installed. */
+export function withDurableRedis<T>(
+  use: (server: ServerProcesses & { port: number }) => Promise<T>,
+): Promise<T> {
+  return withTemporaryFolder('redis', async (folder) => {
+    const { port, pid, stop } = await startRedisServer(findRedisServer(), [...SYNC_ALWAYS, '--dir', folder])
+    return use({ port, pids: [pid], httpPorts: [] }).finally(stop)
+  })
 }

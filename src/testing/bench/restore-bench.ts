@@ -7,9 +7,10 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { replyText } from '../../client/reply.ts'
 import { TestCluster, withCluster } from '../processes/cluster.ts'
-import { askKvorum, peerAddress, runKvorum, urlOf } from '../processes/kvorum.ts'
+import { askKvorum, peerAddress, runKvorumOrThrow, urlOf } from '../processes/kvorum.ts'
 import { NodeProcess } from '../processes/node-process.ts'
 import { machineInfo } from '../processes/statistics.ts'
+import type { Print } from './markdown-table.ts'
 import { keyOf, RandomValues } from './requests.ts'
 
 export interface RestoreRow {
@@ -25,7 +26,7 @@ const DEPTH = 8
 const SAMPLES = 1_000
 
 /** `print` gets one line per step. */
-export function restoreBench(keys: number, print: (text: string) => void): Promise<RestoreRow[]> {
+export function restoreBench(keys: number, print: Print): Promise<RestoreRow[]> {
   const rows: RestoreRow[] = []
   const timed = async <T>(step: string, work: () => Promise<T>): Promise<T> => {
     const startMs = performance.now()
@@ -41,10 +42,10 @@ export function restoreBench(keys: number, print: (text: string) => void): Promi
     const node = cluster.node(0)
     const [destination, data] = [join(cluster.folder, 'backups'), join(cluster.folder, 'restored')]
     await timed('write', () => write(node, keys, values))
-    await timed('backup', () => kvorum('-u', urlOf(node), 'backup', '--to', destination))
+    await timed('backup', () => runKvorumOrThrow('-u', urlOf(node), 'backup', '--to', destination))
     await node.kill()
     await rm(node.options.data, { recursive: true })
-    await timed('restore', () => kvorum('restore', destination, '--data', data))
+    await timed('restore', () => runKvorumOrThrow('restore', destination, '--data', data))
     const restored = new NodeProcess({ ...node.options, data })
     cluster.nodes.push(restored)
     await timed('first start', () => restored.restart())
@@ -54,11 +55,6 @@ export function restoreBench(keys: number, print: (text: string) => void): Promi
     await timed('node add', () => askKvorum(restored, 'node', 'add', 'n2', peerAddress(second)))
     return rows
   })
-}
-
-async function kvorum(...words: string[]): Promise<void> {
-  const { status, stderr } = await runKvorum(words)
-  assert.equal(status, 0, stderr)
 }
 
 async function write(node: NodeProcess, keys: number, values: RandomValues): Promise<void> {

@@ -7,10 +7,11 @@
 
 import { withCluster } from '../processes/cluster.ts'
 import { cpuUs } from '../processes/statistics.ts'
-import { httpLoad } from './http-load.ts'
+import { encodeHttp, httpLoadWithCpu } from './http-load.ts'
 import { largeTable } from './large-table.ts'
+import type { Print } from './markdown-table.ts'
 import { type PostgresServer, withPostgres } from './postgres.ts'
-import { http, type Print, report, runner, type SqlRow, statement } from './sql-helpers.ts'
+import { report, runner, type SqlRow, statement } from './sql-helpers.ts'
 
 const KEYS = 100_000
 const TEXT = 'v'.repeat(128)
@@ -52,9 +53,12 @@ async function measureOurs(
     request: (n: number) => Buffer,
   ): Promise<void> => {
     const count = connections === 1 ? Math.ceil(statements / 10) : statements
-    const before = cpuUs([pid])
-    const { perSecond, p50Ms } = await httpLoad({ port, connections, requests: count, request })
-    const serverCpuUs = Math.round((cpuUs([pid]) - before) / count)
+    const { perSecond, p50Ms, serverCpuUs } = await httpLoadWithCpu([pid], {
+      port,
+      connections,
+      requests: count,
+      request,
+    })
     found.push(report({ target: 'kvorum', operation, connections, perSecond, ms: p50Ms, serverCpuUs }, print))
   }
   await sql("CREATE NAMESPACE bench WITH (compatibility = 'postgresql')")
@@ -64,8 +68,8 @@ async function measureOurs(
     await point('insert', connections, () => statement(POINTS.insert, [id++, TEXT]))
     await point('update', connections, (n) => statement(POINTS.update, [n % id]))
     await point('select', connections, (n) => statement(POINTS.select, [n % id]))
-    await point('put', connections, (n) => http('PUT', `/v1/kv/key:${n % KEYS}`, TEXT, ''))
-    await point('get', connections, (n) => http('GET', `/v1/kv/key:${n % KEYS}`, '', ''))
+    await point('put', connections, (n) => encodeHttp('PUT', `/v1/kv/key:${n % KEYS}`, TEXT))
+    await point('get', connections, (n) => encodeHttp('GET', `/v1/kv/key:${n % KEYS}`))
   }
   await sql('CREATE TABLE bench.facts (id BIGINT PRIMARY KEY, g INT, n INT, t TEXT)')
   for (let from = 0; from < rows; from += ROWS_EACH) {

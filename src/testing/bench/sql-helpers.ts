@@ -2,6 +2,8 @@
 
 import { httpRequest } from '../clients/http-client.ts'
 import { machineInfo } from '../processes/statistics.ts'
+import { encodeJsonPost } from './http-load.ts'
+import type { Print } from './markdown-table.ts'
 
 export interface SqlRow {
   readonly target: string
@@ -14,8 +16,6 @@ export interface SqlRow {
   readonly serverCpuUs: number
   readonly load1: number
 }
-
-export type Print = (text: string) => void
 
 /** Returns a function that runs statements on the node at this HTTP port and throws on an error. */
 export function runner(port: number): (text: string) => Promise<void> {
@@ -30,13 +30,7 @@ export function runner(port: number): (text: string) => Promise<void> {
 
 /** The bytes of a request with one statement in the namespace `bench`. */
 export function statement(sql: string, params: readonly unknown[]): Buffer {
-  const body = JSON.stringify({ sql, params, namespace_id: 'bench' })
-  return http('POST', '/v1/api/sql', body, 'Content-Type: application/json\r\n')
-}
-
-export function http(method: string, path: string, body: string, headers: string): Buffer {
-  const length = body === '' ? '' : `Content-Length: ${body.length}\r\n`
-  return Buffer.from(`${method} ${path} HTTP/1.1\r\nHost: localhost\r\n${headers}${length}\r\n${body}`)
+  return encodeJsonPost('/v1/api/sql', { sql, params, namespace_id: 'bench' })
 }
 
 export function report(stats: Omit<SqlRow, 'load1'>, print: Print): SqlRow {

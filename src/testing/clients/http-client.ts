@@ -1,5 +1,5 @@
-/** HTTP client for tests: one connection per request, with the whole response buffered as raw bytes. */
-import { request } from 'node:http'
+/** HTTP client for tests: one connection per request by default, with the whole response buffered as raw bytes. */
+import { type Agent, request } from 'node:http'
 
 export interface TestHttpResponse {
   readonly status: number
@@ -17,7 +17,9 @@ export interface TestHttpOptions {
   /** An object is sent as JSON. */
   readonly body?: string | Buffer | object
   readonly host?: string
-  /** Idle timeout in milliseconds. The default is two minutes. */
+  /** Keeps connections open between requests. */
+  readonly agent?: Agent
+  /** Idle timeout in milliseconds, or 0 for none. The default is two minutes. */
   readonly limitMs?: number
 }
 
@@ -37,7 +39,7 @@ export function httpRequest(
         host,
         path,
         method,
-        agent: false,
+        agent: options.agent ?? false,
         timeout: limitMs,
         headers: { ...type, ...headers, 'content-length': body.length },
       },

@@ -89,3 +89,9 @@ export async function exchangeLines(port: number, bytes: string | Buffer): Promi
   client.close()
   return answer
 }
+
+/** Sends one line on a new connection and returns the reply line. */
+export async function askLine(port: number, line: string): Promise<string> {
+  const client = await LinesClient.connect(port)
+  return client.ask(line).finally(() => client.close())
+}

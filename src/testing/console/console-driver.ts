@@ -82,6 +82,17 @@ export class ConsoleDriver {
     assert.deepEqual(found, [], page.url())
   }
 
+  /** Saves a narrow dark and a wide light screenshot if KVORUM_SCREENSHOTS names a directory. */
+  async screenshot(name: string): Promise<void> {
+    const folder = process.env.KVORUM_SCREENSHOTS
+    if (!folder) return
+    for (const width of [390, 1280]) {
+      await this.page.setViewportSize({ width, height: 800 })
+      await this.page.emulateMedia({ colorScheme: width === 390 ? 'dark' : 'light' })
+      await this.page.screenshot({ path: `${folder}/${name}-${width}.png` })
+    }
+  }
+
   /** Closes the page and fails if any fault was recorded. */
   async end(): Promise<void> {
     await this.page.context().close()

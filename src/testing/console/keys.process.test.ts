@@ -73,16 +73,6 @@ async function assertEnds(key: string): Promise<void> {
   assert.ok(seconds > 3_000 && seconds <= 3_600, `${key} ends in ${seconds} s`)
 }
 
-async function picture(name: string): Promise<void> {
-  const folder = process.env.KVORUM_SCREENSHOTS
-  if (!folder) return
-  for (const width of [390, 1280]) {
-    await page.setViewportSize({ width, height: 800 })
-    await page.emulateMedia({ colorScheme: width === 390 ? 'dark' : 'light' })
-    await page.screenshot({ path: `${folder}/keys-${name}-${width}.png` })
-  }
-}
-
 describe('the page of keys', { skip: skipWithoutBrowser }, () => {
   before(async () => {
     cluster = await openCluster({ size: 1, flags: { password: PASSWORD } })
@@ -172,7 +162,7 @@ function testStrings(): void {
     await save()
     await page.getByRole('alert').getByText('theirs').waitFor()
     assert.equal(await redis('GET', 'race'), 'theirs')
-    await picture('conflict')
+    await visit.screenshot('keys-conflict')
     await save('Overwrite')
     assert.equal(await redis('GET', 'race'), 'mine')
     await sees('4 B')
@@ -206,7 +196,7 @@ function testCollections(): void {
     await submit('Add field', { Field: 'city', Value: 'Rome' }, /already/)
     assert.equal(await redis('HGET', HOSTILE, 'city'), 'Paris')
     assert.equal(await page.locator('img').count(), 0)
-    await picture('hash')
+    await visit.screenshot('keys-hash')
     await visit.audit()
     await submit(`Remove ${HOSTILE_SHOWN}`, { Name: HOSTILE_SHOWN })
     assert.equal(await redis('HEXISTS', HOSTILE, HOSTILE), 0)
@@ -283,7 +273,7 @@ function testMaking(): void {
     await press('Delete')
     await field('Name').fill('doome')
     await page.keyboard.press('Enter')
-    await picture('delete')
+    await visit.screenshot('keys-delete')
     await visit.audit()
     assert.equal(await redis('EXISTS', 'doomed'), 1)
     await field('Name').fill('doomed')
@@ -302,7 +292,7 @@ function testWatchAndRights(): void {
     await sees(`${HOSTILE.length} B`)
     assert.equal(await field('Value').inputValue(), HOSTILE_SHOWN)
     await page.locator('.found').getByText('live').waitFor()
-    await picture('watch')
+    await visit.screenshot('keys-watch')
     await redis('PEXPIRE', 'live', 1)
     await sees('There is no such key')
     await redis('FLUSHDB')
@@ -321,7 +311,7 @@ function testWatchAndRights(): void {
     await sees('may not list')
     await sees('may not see this')
     await sees('may not watch')
-    await picture('refused')
+    await visit.screenshot('keys-refused')
     await field('Search keys').fill('app:')
     await sees('Nothing has changed yet')
     await page.getByRole('link', { name: 'app:list' }).click()

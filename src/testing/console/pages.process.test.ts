@@ -28,10 +28,10 @@ describe('the console', { skip: skipWithoutBrowser }, () => {
   const press = (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click()
 
   /** The button is disabled until the name is typed. */
-  async function confirm(name: string, verb: string): Promise<void> {
+  async function confirm(name: string, action: string): Promise<void> {
     const dialog = page.getByRole('dialog')
     await dialog.getByLabel('Name').fill(`${name}x`)
-    assert(await dialog.getByRole('button', { name: verb }).isDisabled())
+    assert(await dialog.getByRole('button', { name: action }).isDisabled())
     await dialog.getByLabel('Name').fill(name)
     await page.keyboard.press('Enter')
     await dialog.waitFor({ state: 'detached' })
@@ -40,8 +40,8 @@ describe('the console', { skip: skipWithoutBrowser }, () => {
   test('shows every page at 390 pixels, accessibly', async () => {
     await page.setViewportSize({ width: 390, height: 800 })
     await page.emulateMedia({ colorScheme: 'dark' })
-    for (const [place, text] of Object.entries(PAGES)) {
-      await visit.go(place)
+    for (const [route, text] of Object.entries(PAGES)) {
+      await visit.go(route)
       await page.getByText(text).first().waitFor()
       await visit.audit()
     }
@@ -97,9 +97,9 @@ describe('the console', { skip: skipWithoutBrowser }, () => {
     const hers = await ConsoleDriver.begin(browser, sample.cluster)
     await hers.logIn(PASSWORD, 'ann')
     await hers.page.getByText('are for accounts that may give INFO').waitFor()
-    for (const place of ['backups', 'slow', 'clients']) {
-      await hers.go(place)
-      await hers.page.getByRole('heading', { name: new RegExp(place, 'i') }).waitFor()
+    for (const route of ['backups', 'slow', 'clients']) {
+      await hers.go(route)
+      await hers.page.getByRole('heading', { name: new RegExp(route, 'i') }).waitFor()
       await hers.page.getByText('This account may not see this').waitFor()
     }
     await hers.end()

@@ -1,9 +1,8 @@
 /** Sample cluster with data for every page of the console, and the text that each page should show. */
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { rm } from 'node:fs/promises'
 import { type Client, connect } from '../../client/web.ts'
 import { NO_REFUSALS, openCluster, type TestCluster } from '../processes/cluster.ts'
+import { makeTemporaryFolder } from '../processes/temporary-folder.ts'
 import { originOf, PASSWORD } from './console-driver.ts'
 
 export const PAGES: Readonly<Record<string, RegExp>> = {
@@ -25,9 +24,9 @@ export interface SampleCluster {
 
 /** Each node has its own host, so they share no cookies. The accounts are root and `ann`, with role `user`. */
 export async function openSampleCluster(): Promise<SampleCluster> {
-  const backups = await mkdtemp(join(tmpdir(), 'kvorum-backups-'))
+  const backups = await makeTemporaryFolder('backups')
   const cluster = await openCluster({
-    places: [1, 2, 3].map((last) => ({ host: `127.0.0.${last}`, prefix: [] })),
+    hosts: [1, 2, 3].map((last) => ({ host: `127.0.0.${last}`, prefix: [] })),
     flags: { ...NO_REFUSALS, password: PASSWORD, 'backup-to': backups },
   })
   const client = await connect(cluster.nodes.map(originOf), { password: PASSWORD, timeoutMs: 100_000 })

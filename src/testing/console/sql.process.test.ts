@@ -66,16 +66,6 @@ async function submit(fields: Record<string, string>): Promise<void> {
   await dialog.waitFor({ state: 'detached' })
 }
 
-async function picture(name: string): Promise<void> {
-  const folder = process.env.KVORUM_SCREENSHOTS
-  if (!folder) return
-  for (const width of [390, 1280]) {
-    await page.setViewportSize({ width, height: 800 })
-    await page.emulateMedia({ colorScheme: width === 390 ? 'dark' : 'light' })
-    await page.screenshot({ path: `${folder}/${name}-${width}.png` })
-  }
-}
-
 describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
   before(async () => {
     cluster = await openCluster({ size: 1, flags: { password: PASSWORD } })
@@ -102,7 +92,7 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     ])
     assert.equal(await page.locator('td .null').count(), 5)
     await visit.audit()
-    await picture('sql')
+    await visit.screenshot('sql')
   })
 
   test('several statements have their results, and large ones come part by part', async () => {
@@ -143,7 +133,7 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     await press('Explain')
     assert.match(await alert(), /"pric" does not exist.*Line 2, column 8\./s)
     assert.equal(await page.locator('.fault').textContent(), 'pric')
-    await picture('error')
+    await visit.screenshot('error')
     assert.deepEqual(await ask('SELECT count(*) FROM shop.items'), [['2']])
   })
 
@@ -177,7 +167,7 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     await sees('2 rows')
     await ask("UPDATE notes SET note = 'c' WHERE id = 1; DELETE FROM notes WHERE id = 2")
     await sees('2 changes')
-    await picture('live')
+    await visit.screenshot('live')
     assert.match(String(await cells()), /^c,1,\d+$/)
     await ask('DROP TABLE notes')
     assert.match(await alert(), /notes|table/i)
@@ -224,7 +214,7 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     await visit.go('accounts')
     await press('New account')
     await visit.audit()
-    await picture('dialog')
+    await visit.screenshot('dialog')
     await submit({ Name: ANN, Password: SECRET })
     assert.deepEqual(await role(), [['user']])
     assert.deepEqual(await ask('SELECT CURRENT_USER()', `${ANN}:${SECRET}`), [[ANN]])
@@ -250,7 +240,7 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     await page.getByRole('combobox').selectOption('service')
     await submit({})
     assert.deepEqual(await role(), [['service']])
-    await picture('accounts')
+    await visit.screenshot('accounts')
     await press(`Drop: ${ANN}`)
     await submit({ Name: ANN })
     await sees('DROP_USER')
@@ -269,7 +259,7 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     await give('INSERT INTO own VALUES (8); SELECT * FROM system.users')
     assert.match(await alert(), /Insufficient privileges/)
     assert.doesNotMatch(await alert(), /committed|may or may not/)
-    await picture('user')
+    await visit.screenshot('user')
     await give('SELECT 1; SELECT * FROM shop.items')
     await sees('Requested table is not available')
     assert.doesNotMatch(await alert(), /committed/)

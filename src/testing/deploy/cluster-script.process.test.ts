@@ -1,12 +1,12 @@
 /** Tests of scripts/cluster.sh --local: every subcommand, on the test's own ports and directory. */
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { freePorts } from '../free-ports.ts'
 import { type ProcessResult, runWithInput } from '../processes/executables.ts'
+import { makeTemporaryFolder } from '../processes/temporary-folder.ts'
 import { DEPLOY_DIRECTORY } from './prometheus.ts'
 
 const SCRIPT = join(DEPLOY_DIRECTORY, '..', 'scripts', 'cluster.sh')
@@ -20,7 +20,7 @@ describe('scripts/cluster.sh --local', () => {
   }
 
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'kvorum-script-'))
+    folder = await makeTemporaryFolder('script')
     const port = await freePorts(9)
     settings = [
       // On a busy machine any node may stall, and that must not cause commands to be refused.

@@ -1,10 +1,10 @@
 /** Tests of which containers scripts/cluster.sh --docker and deploy/kalamdb/cluster.sh act on, with a fake docker. */
 import assert from 'node:assert/strict'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { runWithInput } from '../processes/executables.ts'
+import { makeTemporaryFolder } from '../processes/temporary-folder.ts'
 import { DEPLOY_DIRECTORY } from './prometheus.ts'
 
 /** Lists the containers and volumes that the test specifies, and prints any other command it receives. */
@@ -19,7 +19,7 @@ esac
 describe('scripts/cluster.sh --docker', () => {
   let folder = ''
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'kvorum-script-'))
+    folder = await makeTemporaryFolder('script')
     await writeFile(join(folder, 'docker'), DOCKER, { mode: 0o755 })
   })
   after(() => rm(folder, { recursive: true }))

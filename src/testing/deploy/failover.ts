@@ -3,6 +3,7 @@
  * while the leader is killed or frozen once per round.
  */
 import assert from 'node:assert/strict'
+import { Redis } from 'ioredis5'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { machineInfo, type Summary, summarize } from '../processes/statistics.ts'
@@ -38,10 +39,11 @@ export function failover(
   const run = async (cluster: TestCluster, haproxy: Haproxy): Promise<HaproxyFailoverReport> => {
     const gaps: number[] = []
     await haproxy.settled(() => cluster.leader(), cluster.nodes)
-    const clients = await Promise.all(
-      Array.from({ length: options.clients }, (_, i) =>
-        Incrementer.open(haproxy.ports[options.via], `counter${i}`),
-      ),
+    // The clients have the default options of ioredis.
+    const connect = (): Redis => new Redis(haproxy.ports[options.via], '127.0.0.1')
+    const clients = Array.from(
+      { length: options.clients },
+      (_, i) => new Incrementer(connect(), `counter${i}`),
     )
     const { load1 } = machineInfo()
     try {
@@ -100,25 +102,18 @@ class Incrementer {
   acknowledged = 0
   /** Longest time without success since mark(). */
   gapMs = 0
-  readonly #redis: IoRedis
+  readonly #redis: Redis
   #lastMs = performance.now()
   #breaks = 0
   #isStopped = false
   readonly #done: Promise<void>
 
-  constructor(redis: IoRedis, key: string) {
+  constructor(redis: Redis, key: string) {
     this.#redis = redis
     this.key = key
     redis.on('error', () => {})
     redis.on('close', () => this.#breaks++)
     this.#done = this.#run()
-  }
-
-  /** Uses the default options of ioredis. */
-  static async open(port: number, key: string): Promise<Incrementer> {
-    const { Redis } = await import('ioredis5')
-    const redis: IoRedis = new Redis(port, '127.0.0.1')
-    return new Incrementer(redis, key)
   }
 
   mark(): void {
@@ -137,9 +132,7 @@ class Incrementer {
    * commands after a broken connection, and a failed call may have been applied.
    */
   async verify(node: NodeProcess): Promise<void> {
-    const connection = await node.connect()
-    const reply = await connection.command('GET', this.key)
-    connection.close()
+    const reply = await node.command('GET', this.key)
     const counted = reply.kind === 'bulk' ? Number(reply.bytes.toString()) : Number.NaN
     assert.ok(
       counted >= this.acknowledged,
@@ -165,13 +158,6 @@ class Incrementer {
       await pause(PAUSE_MS)
     }
   }
-}
-
-/** The part of the ioredis API that is used here. */
-interface IoRedis {
-  incr(key: string): Promise<number>
-  on(event: string, listener: () => void): unknown
-  disconnect(): void
 }
 
 function tally(words: readonly string[]): Record<string, number> {

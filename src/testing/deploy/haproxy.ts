@@ -1,10 +1,10 @@
 /** HAProxy runner: Debian's HAProxy with deploy/haproxy's configuration, adapted to a test's ports and servers. */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { freePorts } from '../free-ports.ts'
 import { BackgroundProcess } from '../processes/executables.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { until } from '../processes/wait.ts'
 import { DEPLOY_DIRECTORY } from './prometheus.ts'
 
@@ -35,28 +35,21 @@ export class Haproxy {
   }
 
   /** Runs HAProxy in front of three nodes until `use` returns. `edit` changes the shipped configuration. */
-  static async with<T>(
+  static with<T>(
     nodes: readonly BackendNode[],
     use: (haproxy: Haproxy) => Promise<T>,
     edit: (config: string) => string = (config) => config,
   ): Promise<T> {
-    const folder = await mkdtemp(join(tmpdir(), 'kvorum-haproxy-'))
-    const first = await freePorts(Object.keys(SHIPPED).length)
-    const names = Object.keys(SHIPPED) as (keyof typeof SHIPPED)[]
-    const ports = Object.fromEntries(names.map((name, i) => [name, first + i])) as unknown as HaproxyPorts
-    const file = join(folder, 'haproxy.cfg')
-    const shipped = await readFile(join(DEPLOY_DIRECTORY, 'haproxy', 'haproxy.cfg'), 'utf8')
-    await writeFile(file, edit(configFor(shipped, ports, nodes)))
-    const program = new BackgroundProcess('haproxy', ['-f', file, '-db'])
-    try {
-      return await use(new Haproxy(ports))
-    } catch (error) {
-      process.stderr.write(`--- haproxy\n${program.output}\n`)
-      throw error
-    } finally {
-      await program.stop()
-      await rm(folder, { recursive: true, force: true })
-    }
+    return withTemporaryFolder('haproxy', async (folder) => {
+      const first = await freePorts(Object.keys(SHIPPED).length)
+      const names = Object.keys(SHIPPED) as (keyof typeof SHIPPED)[]
+      const ports = Object.fromEntries(names.map((name, i) => [name, first + i])) as unknown as HaproxyPorts
+      const file = join(folder, 'haproxy.cfg')
+      const shipped = await readFile(join(DEPLOY_DIRECTORY, 'haproxy', 'haproxy.cfg'), 'utf8')
+      await writeFile(file, edit(configFor(shipped, ports, nodes)))
+      const server = new BackgroundProcess('haproxy', ['-f', file, '-db'])
+      return server.during(() => use(new Haproxy(ports)))
+    })
   }
 
   async servers(): Promise<ServerState[]> {

@@ -40,8 +40,8 @@ describe('Kubernetes', () => {
   after(() => plane.close())
 
   const kubectl = async (...words: readonly string[]): Promise<string> => {
-    const [program = '', ...first] = plane.kubectl
-    const { status, output } = await runWithInput(program, [...first, ...words])
+    const [executable = '', ...first] = plane.kubectl
+    const { status, output } = await runWithInput(executable, [...first, ...words])
     assert.equal(status, 0, output)
     return output
   }

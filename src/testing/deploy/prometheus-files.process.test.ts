@@ -1,10 +1,10 @@
 /** Tests of deploy/prometheus: it is valid, uses existing metrics, and has a runbook per alert and a test per rule. */
 import assert from 'node:assert/strict'
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { lacksExecutables, type ProcessResult, runWithInput } from '../processes/executables.ts'
+import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { readSources } from '../source-tree.ts'
 import { unknownFamilies, unknownMetrics } from './metric-names.ts'
 import { DEPLOY_DIRECTORY } from './prometheus.ts'
@@ -120,12 +120,12 @@ describe('the alert rules', () => {
   test('pass promtool: config, rules and their unit tests', async (t) => {
     const reason = lacksExecutables('promtool')
     if (reason !== null) return t.skip(reason)
-    for (const [verb, kind, file] of [
+    for (const [subcommand, kind, file] of [
       ['check', 'config', 'prometheus.yml'],
       ['check', 'rules', 'alerts.yml'],
       ['test', 'rules', 'alerts.test.yml'],
     ] as const) {
-      const { status, output } = await runWithInput('promtool', [verb, kind, join(folder, file)])
+      const { status, output } = await runWithInput('promtool', [subcommand, kind, join(folder, file)])
       assert.equal(status, 0, output)
     }
     return undefined
@@ -220,12 +220,9 @@ function withValues(expression: string): string {
 
 /** promtool reads YAML, and JSON is a subset of it. */
 async function checkRules(rules: object): Promise<ProcessResult> {
-  const directory = mkdtempSync(join(tmpdir(), 'kvorum-rules-'))
-  try {
+  return withTemporaryFolder('rules', async (directory) => {
     const file = join(directory, 'rules.yml')
     writeFileSync(file, JSON.stringify(rules))
-    return await runWithInput('promtool', ['check', 'rules', file])
-  } finally {
-    rmSync(directory, { recursive: true })
-  }
+    return runWithInput('promtool', ['check', 'rules', file])
+  })
 }

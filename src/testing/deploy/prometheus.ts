@@ -2,12 +2,12 @@
  * Prometheus runner: Debian's Prometheus with the configuration of deploy/prometheus, its targets and intervals
  * replaced, in a temporary directory.
  */
-import { copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { copyFile, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { freePorts } from '../free-ports.ts'
 import { BackgroundProcess } from '../processes/executables.ts'
+import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { until } from '../processes/wait.ts'
 
 export const DEPLOY_DIRECTORY = fileURLToPath(new URL('../../../deploy/', import.meta.url))
@@ -39,28 +39,20 @@ export class Prometheus {
   }
 
   /** Scrapes `targets` ('host:port') as the job of the shipped configuration, five times a second. */
-  static async with<T>(targets: readonly string[], use: (prometheus: Prometheus) => Promise<T>): Promise<T> {
-    const folder = await mkdtemp(join(tmpdir(), 'kvorum-prometheus-'))
-    const port = await freePorts(1)
-    const shipped = await readFile(join(FOLDER, 'prometheus.yml'), 'utf8')
-    await copyFile(join(FOLDER, 'alerts.yml'), join(folder, 'alerts.yml'))
-    await writeFile(join(folder, 'prometheus.yml'), configFor(shipped, targets))
-    const program = new BackgroundProcess('prometheus', [
-      `--config.file=${join(folder, 'prometheus.yml')}`,
-      `--storage.tsdb.path=${join(folder, 'data')}`,
-      `--web.listen-address=127.0.0.1:${port}`,
-      '--log.level=warn',
-    ])
-    const prometheus = new Prometheus(`http://127.0.0.1:${port}`)
-    try {
-      return await use(prometheus)
-    } catch (error) {
-      process.stderr.write(`--- prometheus\n${program.output}\n`)
-      throw error
-    } finally {
-      await program.stop()
-      await rm(folder, { recursive: true, force: true })
-    }
+  static with<T>(targets: readonly string[], use: (prometheus: Prometheus) => Promise<T>): Promise<T> {
+    return withTemporaryFolder('prometheus', async (folder) => {
+      const port = await freePorts(1)
+      const shipped = await readFile(join(FOLDER, 'prometheus.yml'), 'utf8')
+      await copyFile(join(FOLDER, 'alerts.yml'), join(folder, 'alerts.yml'))
+      await writeFile(join(folder, 'prometheus.yml'), configFor(shipped, targets))
+      const server = new BackgroundProcess('prometheus', [
+        `--config.file=${join(folder, 'prometheus.yml')}`,
+        `--storage.tsdb.path=${join(folder, 'data')}`,
+        `--web.listen-address=127.0.0.1:${port}`,
+        '--log.level=warn',
+      ])
+      return server.during(() => use(new Prometheus(`http://127.0.0.1:${port}`)))
+    })
   }
 
   /** The error of the last scrape of each target, or '' if it succeeded. */

@@ -1,35 +1,15 @@
 /** Docker CLI wrapper for the container tests: commands have a timeout, and failures include their output. */
-import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { type RunOptions, runOrThrow } from '../processes/executables.ts'
 
 const LIMIT_MS = 600_000
-const OUTPUT_BYTES = 16 * 1024 * 1024
 
 /** The root of the repository, as the build context. */
 export const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 
-export interface RunOptions {
-  /** Milliseconds after which the process is killed. */
-  readonly limitMs?: number
-  readonly cwd?: string
-  readonly env?: Readonly<Record<string, string>>
-}
-
-/** Runs any executable and returns its stdout. On a nonzero exit status it throws with all of the output. */
-export function run(program: string, args: readonly string[], options: RunOptions = {}): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const settings = {
-      cwd: options.cwd ?? ROOT,
-      env: { ...process.env, ...options.env },
-      timeout: options.limitMs ?? LIMIT_MS,
-      maxBuffer: OUTPUT_BYTES,
-    }
-    execFile(program, args, settings, (error, stdout, stderr) => {
-      if (error === null) return resolve(stdout)
-      const line = [program, ...args].join(' ')
-      reject(new Error(`${line}\nfailed: ${error.message}\n${stdout}\n${stderr}`))
-    })
-  })
+/** Runs an executable in the repository's root by default, with enough time to build an image. */
+export function run(name: string, args: readonly string[], options: RunOptions = {}): Promise<string> {
+  return runOrThrow(name, args, { cwd: ROOT, limitMs: LIMIT_MS, ...options })
 }
 
 export function docker(...args: string[]): Promise<string> {

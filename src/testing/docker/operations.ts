@@ -3,11 +3,11 @@
  * everything that docs/docker.md shows.
  */
 import assert from 'node:assert/strict'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { blocksOfPage } from '../docs/code-blocks.ts'
 import { runPage } from '../docs/run-page.ts'
+import { makeTemporaryFolder, withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { until } from '../processes/wait.ts'
 import { compose, composeWith, container, containers, up } from './compose.ts'
 import { docker, ROOT, run } from './docker-cli.ts'
@@ -52,18 +52,15 @@ export async function upgrade(): Promise<ScenarioMetrics> {
 
 /** Builds the same binary under another name, so that Compose sees a different image. */
 async function relabel(name: string): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'kvorum-docker-'))
-  try {
+  await withTemporaryFolder('docker', async (folder) => {
     await writeFile(join(folder, 'Dockerfile'), 'FROM kvorum:test-docker-base\nLABEL test-docker=upgrade\n')
     await docker('build', '-t', name, folder)
-  } finally {
-    await rm(folder, { recursive: true })
-  }
+  })
 }
 
 /** Sets a custom password and cluster secret on existing data, then removes them again. */
 export async function secrets(): Promise<ScenarioMetrics> {
-  const folder = await mkdtemp(join(tmpdir(), 'kvorum-docker-'))
+  const folder = await makeTemporaryFolder('docker')
   const file = join(folder, 'cluster-secret')
   await writeFile(file, 'a secret of the test\n', { mode: 0o644 })
   await run('chmod', ['755', folder])
@@ -103,7 +100,7 @@ export async function documents(): Promise<ScenarioMetrics> {
 
 /** Runs the blocks of a page that need Docker, in order and verbatim. The other blocks are run elsewhere. */
 export async function runDockerBlocks(page: string): Promise<number> {
-  const scratch = await mkdtemp(join(tmpdir(), 'kvorum-docker-'))
+  const scratch = await makeTemporaryFolder('docker')
   const blocks = blocksOfPage(ROOT, page).filter(({ marks }) => marks.includes('docker'))
   try {
     await runPage({ prefix: [], folder: ROOT, scratch, path: [] }, blocks, { isRunnable: () => true })

@@ -54,17 +54,17 @@ ${serviceMachines(bucketVariables(`http://${address}`))}`,
 }
 
 function disasters(destination: string, before: string): PageRunOptions {
-  const { moment, former, formerRemoved, setUpAnew } = backupsIn(destination)
+  const { saveTimestamp, former, formerRemoved, setUpAgain } = backupsIn(destination)
   return {
     before,
     hasUsers: true,
     happens: {
       'One node is lost': destroyed('n3'),
-      'Keys or tables were removed by mistake': `${moment}
+      'Keys or tables were removed by mistake': `${saveTimestamp}
         REDISCLI_AUTH=$(cat /run/password) redis-cli -h 10.0.0.1 flushall`,
-      'Back to yesterday, 14:05': moment,
+      'Back to yesterday, 14:05': saveTimestamp,
       'Most nodes are lost': `${formerRemoved}\n${destroyed('n2', 'n3')}`,
-      'Everything is lost': `${formerRemoved}\n${destroyed('n1', 'n2', 'n3')}\n${setUpAnew}`,
+      'Everything is lost': `${formerRemoved}\n${destroyed('n1', 'n2', 'n3')}\n${setUpAgain}`,
       'Backups of a former cluster': former,
     },
     examples: {

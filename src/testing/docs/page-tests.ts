@@ -16,7 +16,7 @@ import { lacksSandbox, Sandbox } from './sandbox.ts'
 export type DocsPart = 'manual' | 'migration' | 'disasters'
 
 const DISASTERS = 'docs/backup.md'
-const PROGRAMS = [
+const EXECUTABLES = [
   'redis-cli',
   'redis-server',
   'curl',
@@ -54,7 +54,7 @@ export function pagesToRun(root: string): string[] {
 
 export async function testPages(root: string, part: DocsPart): Promise<void> {
   const dist = join(fileURLToPath(import.meta.url), '..', '..', '..')
-  const skip = lacksExecutables(...PROGRAMS) ?? (await lacksSandbox({ root, dist })) ?? false
+  const skip = lacksExecutables(...EXECUTABLES) ?? (await lacksSandbox({ root, dist })) ?? false
   const alone = pagesToRun(root).filter((page) => !TOGETHER.flat().includes(page))
   const groups = [...TOGETHER, ...alone.map((page) => [page])].filter(([page = '']) => partOf(page) === part)
   const run = async (group: readonly string[], readers = PAGE_SETUPS): Promise<void> => {

@@ -83,13 +83,13 @@ rm -r /run/${name}/lib/kvorum`,
 /** Shell scripts that stage incidents for a reader with backups at `destination`. */
 export interface BackupScripts {
   /** Saves the time of the newest backup in /run/moment. A restore can reach it before any log is archived. */
-  readonly moment: string
+  readonly saveTimestamp: string
   /** Saves the first digits of the oldest cluster's id in /run/former, once another cluster has backups. */
   readonly former: string
   /** Removes the former cluster's backups, as their chapter describes. */
   readonly formerRemoved: string
   /** Starts the service on each machine, forming an empty cluster that takes a backup immediately. */
-  readonly setUpAnew: string
+  readonly setUpAgain: string
 }
 
 export function backupsIn(destination: string): BackupScripts {
@@ -99,12 +99,12 @@ export function backupsIn(destination: string): BackupScripts {
   const former = `until [ $(${clusters} | wc -l) -gt 1 ]; do sleep 0.1; done
 ${clusters} | head -1 > /run/former`
   return {
-    moment: `${admin} list ${words} --json > /run/list.json
+    saveTimestamp: `${admin} list ${words} --json > /run/list.json
 date -u -d @$(jq '.backups[-1].head.timeMs / 1000 + 0.0005' /run/list.json) +%FT%T.%3NZ > /run/moment`,
     former,
     formerRemoved: `${former}
 ${admin} remove ${words} --cluster $(cat /run/former) --yes > /run/removed.log`,
-    setUpAnew: `for machine in ${MACHINES.join(' ')}; do ssh $machine systemctl enable --now kvorum; done
+    setUpAgain: `for machine in ${MACHINES.join(' ')}; do ssh $machine systemctl enable --now kvorum; done
 until [ $(${clusters} | wc -l) -gt 1 ]; do sleep 0.1; done`,
   }
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
-import { runProgram } from '../processes/kvorum.ts'
+import { runExecutable } from '../processes/executables.ts'
 
 const PROGRAM = fileURLToPath(new URL('./allocations-main.js', import.meta.url))
 /** Compile synchronously, not on a background thread. */
@@ -12,7 +12,7 @@ const FLAGS = ['--expose-gc', '--min-semi-space-size=128', '--max-semi-space-siz
 const MAX_BUFFERS = 10.8
 
 async function buffersOfSet(...words: string[]): Promise<number> {
-  const { status, stdout, stderr } = await runProgram(process.execPath, [...FLAGS, PROGRAM, ...words])
+  const { status, stdout, stderr } = await runExecutable(process.execPath, [...FLAGS, PROGRAM, ...words])
   assert.equal(status, 0, stderr)
   const buffers = Number(stdout)
   if (process.env.KVORUM_SHOW !== undefined) console.log(`a SET allocates as much as ${buffers} Buffers`)

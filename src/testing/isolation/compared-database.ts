@@ -18,7 +18,7 @@ import { SqlNode } from '../queries/sql-node.ts'
 /** Refers to a generated number that the user has seen, by its index modulo the count of such numbers. */
 export interface SeenNumber {
   readonly column: '_seq' | 'no'
-  readonly told: number
+  readonly index: number
 }
 
 export interface IsolationRequest {
@@ -46,9 +46,9 @@ class GeneratedNumbers {
     return position
   }
 
-  at({ column, told }: SeenNumber): string {
+  at({ column, index }: SeenNumber): string {
     const all = [...this.#ordinalsIn(column).keys()]
-    return all[told % all.length] ?? '0'
+    return all[index % all.length] ?? '0'
   }
 
   #ordinalsIn(column: string): Map<string, number> {
@@ -102,7 +102,7 @@ export class ComparedDatabase {
   async ask(user: string, owner: string, { text, parameters }: IsolationRequest): Promise<string> {
     const numbers = this.#numbersOf(owner)
     const values = parameters.map((value) =>
-      typeof value === 'object' && value !== null && 'told' in value ? numbers.at(value) : value,
+      typeof value === 'object' && value !== null && 'index' in value ? numbers.at(value) : value,
     )
     const rows = (columns: readonly ResultColumn[]): RowSink => new ComparedRows(columns, numbers)
     const principal = await this.#principal(user)
@@ -154,12 +154,12 @@ export class ComparedDatabase {
   /** Waits until live queries have delivered all pending messages. */
   async settle(): Promise<void> {
     if (this.#live.size === 0) return
-    const told = (): number => [...this.#messages.values()].reduce((sum, { length }) => sum + length, 0)
+    const received = (): number => [...this.#messages.values()].reduce((sum, { length }) => sum + length, 0)
     for (let quiet = 0; quiet < QUIET_ITERATIONS; quiet++) {
-      const before = told()
+      const before = received()
       await new Promise((resolve) => setImmediate(resolve))
       const isCurrent = this.#node.executor.live.list().every((facts) => facts.isCurrent)
-      if (told() > before || !isCurrent) quiet = -1
+      if (received() > before || !isCurrent) quiet = -1
     }
   }
 

@@ -36,7 +36,7 @@ export interface ComparisonStats {
   /** Requests that returned an error. */
   readonly refused: number
   /** Messages of live queries. */
-  readonly told: number
+  readonly notified: number
 }
 
 class Comparison {
@@ -52,7 +52,7 @@ class Comparison {
   #nowMs = BEGIN_MS
   #columns = 0
   refused = 0
-  told = 0
+  notified = 0
 
   constructor(seed: number) {
     const random = new SeededRandom(seed)
@@ -83,7 +83,7 @@ class Comparison {
     for (const side of this.#sides) await side.settle()
     for (const name of USERS) {
       const heard = this.#common.takeMessages(name)
-      if (heard !== '') this.told++
+      if (heard !== '') this.notified++
       this.#compare(`what ${name}'s live query tells`, heard, this.#aloneOf(name).takeMessages(name))
     }
   }
@@ -95,7 +95,7 @@ class Comparison {
   async #askBoth(owner: string): Promise<void> {
     const random = this.#random
     if (random.below(25) === 0) {
-      const from = random.below(3) === 0 ? ({ column: '_seq', told: random.below(1_000) } as const) : null
+      const from = random.below(3) === 0 ? ({ column: '_seq', index: random.below(1_000) } as const) : null
       const lastRows = random.below(3) === 0 ? random.below(4) : null
       const sql = this.#maker.live()
       for (const side of [this.#common, this.#aloneOf(owner)]) await side.listen(owner, sql, from, lastRows)
@@ -169,6 +169,6 @@ export async function compareUsers(seed: number, rounds: number): Promise<Compar
   const comparison = new Comparison(seed)
   await comparison.begin()
   for (let round = 0; round < rounds; round++) await comparison.round()
-  const { statements, refused, told } = comparison
-  return { statements, refused, told }
+  const { statements, refused, notified } = comparison
+  return { statements, refused, notified }
 }

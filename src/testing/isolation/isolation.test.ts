@@ -8,20 +8,20 @@ const SEEDS = 8
 const ROUNDS = 60
 
 test('Q12: what a user is answered does not depend on the rows of others', async () => {
-  let [answers, refused, told] = [0, 0, 0]
+  let [answers, refused, notified] = [0, 0, 0]
   for (let seed = 1; seed <= SEEDS; seed++) {
     const compared = await compareUsers(seed, ROUNDS)
     answers += compared.statements
     refused += compared.refused
-    told += compared.told
+    notified += compared.notified
   }
   assert.ok(refused < answers / 3, `${refused} of ${answers} were refused`)
-  assert.ok(told > 20, `live queries told ${told} times`)
+  assert.ok(notified > 20, `live queries told ${notified} times`)
 })
 
-for (const mistake of ['ownerKeptWithTable', 'namesOwnRows', 'toldOfOthers'] as const) {
-  test(`the planted mistake ${mistake} is found`, async () => {
-    const undo = injectNodeBug(mistake)
+for (const bug of ['ownerKeptWithTable', 'namesOwnRows', 'toldOfOthers'] as const) {
+  test(`the injected bug ${bug} is found`, async () => {
+    const undo = injectNodeBug(bug)
     try {
       await assert.rejects(async () => {
         for (let seed = 1; seed <= 100; seed++) await compareUsers(seed, ROUNDS)

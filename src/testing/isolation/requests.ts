@@ -73,8 +73,8 @@ export class RequestGenerator {
 
   #special(): IsolationRequest {
     const id = this.#random.below(30)
-    const told = this.#random.below(1_000)
-    const [seq, no] = [{ column: '_seq', told } as const, { column: 'no', told } as const]
+    const index = this.#random.below(1_000)
+    const [seq, no] = [{ column: '_seq', index } as const, { column: 'no', index } as const]
     const word = this.#pick(['x', 'y', "it's", ''])
     const column = this.#pick(this.#shape.columns).name
     const requests: readonly IsolationRequest[] = [

@@ -67,7 +67,7 @@ export class Container {
   constructor({ name, prefix, ip, root, user, volumes, env, dns, command = START }: ContainerOptions) {
     mkdirSync(root, { recursive: true })
     const environment = { ...env, PATH, HOME: '/tmp', HOSTNAME: name }
-    const [program = '', ...words] = [
+    const [executable = '', ...words] = [
       ...prefix,
       ...['bash', '-c', SETUP, name, root, CHECKOUT, process.execPath, dns.server, dns.search],
       ...[`${ip} ${name}`, String(user)],
@@ -76,7 +76,7 @@ export class Container {
       ...Object.entries(environment).map(([variable, value]) => `${variable}=${value}`),
       ...command,
     ]
-    this.#child = spawn(program, words, { stdio: ['ignore', 'pipe', 'pipe'] })
+    this.#child = spawn(executable, words, { stdio: ['ignore', 'pipe', 'pipe'] })
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.setEncoding('utf8')
       stream?.on('data', (text: string) => {

@@ -12,7 +12,7 @@ import { freePorts } from '../free-ports.ts'
 import { BackgroundProcess } from '../processes/executables.ts'
 import { until } from '../processes/wait.ts'
 
-const PROGRAMS = fileURLToPath(new URL('../../../.tmp/kubernetes/bin', import.meta.url))
+const BINARIES = fileURLToPath(new URL('../../../.tmp/kubernetes/bin', import.meta.url))
 const INSTALLER = fileURLToPath(new URL('../../../scripts/install-test-packages.mjs', import.meta.url))
 const TOKEN = 'test'
 const CONTROLLERS = ['statefulset', 'endpointslice', 'disruption', 'persistentvolumeclaim-protection'].map(
@@ -22,15 +22,15 @@ const LIMIT_MS = 60_000
 
 /** Installs the binaries if they are missing. Returns false if that is not possible here. */
 export function installKubernetes(): boolean {
-  const hasPrograms = (): boolean => existsSync(join(PROGRAMS, 'kube-apiserver'))
-  if (!hasPrograms()) spawnSync(process.execPath, [INSTALLER, 'kubernetes'], { stdio: 'inherit' })
-  return hasPrograms()
+  const hasBinaries = (): boolean => existsSync(join(BINARIES, 'kube-apiserver'))
+  if (!hasBinaries()) spawnSync(process.execPath, [INSTALLER, 'kubernetes'], { stdio: 'inherit' })
+  return hasBinaries()
 }
 
 export class ControlPlane {
   /** Holds the files of the control plane and of its users. */
   readonly folder = mkdtempSync(join(tmpdir(), 'kvorum-kubernetes-'))
-  readonly #programs: BackgroundProcess[] = []
+  readonly #servers: BackgroundProcess[] = []
   #port = 0
   #ca: Buffer = Buffer.alloc(0)
 
@@ -40,7 +40,7 @@ export class ControlPlane {
       await plane.#start()
       return plane
     } catch (error) {
-      process.stderr.write(plane.#programs.map(({ output }) => output).join('\n---\n'))
+      process.stderr.write(plane.#servers.map(({ output }) => output).join('\n---\n'))
       await plane.close()
       throw error
     }
@@ -48,7 +48,7 @@ export class ControlPlane {
 
   /** The command for the real kubectl, configured for this cluster. */
   get kubectl(): readonly string[] {
-    return [join(PROGRAMS, 'kubectl'), `--kubeconfig=${join(this.folder, 'kubeconfig')}`]
+    return [join(BINARIES, 'kubectl'), `--kubeconfig=${join(this.folder, 'kubeconfig')}`]
   }
 
   /** Returns an object or a list, or null on 404. A request with a body is a POST unless `method` is given. */
@@ -60,7 +60,7 @@ export class ControlPlane {
   }
 
   async close(): Promise<void> {
-    for (const program of [...this.#programs].reverse()) await program.stop()
+    for (const server of [...this.#servers].reverse()) await server.stop()
     rmSync(this.folder, { recursive: true, force: true })
   }
 
@@ -134,7 +134,7 @@ export class ControlPlane {
 
   #run(name: string, flags: Readonly<Record<string, string | number>>): void {
     const words = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)
-    this.#programs.push(new BackgroundProcess(join(PROGRAMS, name), words))
+    this.#servers.push(new BackgroundProcess(join(BINARIES, name), words))
   }
 
   #path(name: string): string {

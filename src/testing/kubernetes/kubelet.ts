@@ -25,11 +25,11 @@ const ADDRESSES = 8
 
 interface Running {
   readonly pod: Pod
-  readonly place: { readonly host: string; readonly prefix: readonly string[] }
+  readonly slot: { readonly host: string; readonly prefix: readonly string[] }
   container: Container
   restarts: number
   /** The status last reported to the API server. */
-  told: string
+  reported: string
   isEnding: boolean
 }
 
@@ -56,7 +56,7 @@ export class FakeKubelet {
   ) {
     this.#plane = plane
     this.#hosts = hosts
-    this.#freeHosts = [...hosts.places]
+    this.#freeHosts = [...hosts.all]
     this.#dns = dns
     this.#server = hosts.gateway
     this.#env = env
@@ -120,7 +120,7 @@ export class FakeKubelet {
     }
     if (running.container.hasEnded) {
       running.restarts++
-      running.container = await this.#startContainer(pod, running.place)
+      running.container = await this.#startContainer(pod, running.slot)
     }
     await this.#reportStatus(running, await isReady(running))
   }
@@ -129,25 +129,25 @@ export class FakeKubelet {
   async #start(pod: Pod): Promise<void> {
     const { name, uid } = pod.metadata
     const volumes = await this.#volumes(pod)
-    const place = volumes === null ? undefined : this.#freeHosts.shift()
-    if (place === undefined) return
+    const slot = volumes === null ? undefined : this.#freeHosts.shift()
+    if (slot === undefined) return
     await this.#plane.api(`${NAMESPACE}/pods/${name}/binding`, {
       metadata: { name },
       target: { kind: 'Node', name: NODE },
     })
-    const container = await this.#startContainer(pod, place)
-    const running = { pod, place, container, restarts: 0, told: '', isEnding: false }
+    const container = await this.#startContainer(pod, slot)
+    const running = { pod, slot, container, restarts: 0, reported: '', isEnding: false }
     this.#pods.set(uid, running)
     await this.#reportStatus(running, false)
   }
 
-  async #startContainer(pod: Pod, place: Running['place']): Promise<Container> {
+  async #startContainer(pod: Pod, slot: Running['slot']): Promise<Container> {
     const { name, uid } = pod.metadata
     const [container] = pod.spec.containers
     const made = new Container({
       name,
-      prefix: place.prefix,
-      ip: place.host,
+      prefix: slot.prefix,
+      ip: slot.host,
       root: join(this.#plane.folder, 'roots', uid),
       user: pod.spec.securityContext.runAsUser,
       volumes: (await this.#volumes(pod)) ?? [],
@@ -163,7 +163,7 @@ export class FakeKubelet {
   /** Sends SIGTERM after the preStop hook, and SIGKILL after the grace period. */
   async #end(running: Running): Promise<void> {
     running.isEnding = true
-    const { pod, container, place } = running
+    const { pod, container, slot } = running
     const { name, uid } = pod.metadata
     const [, seconds = 0] = pod.spec.containers[0].lifecycle?.preStop.exec.command ?? []
     await delay(1_000 * Number(seconds))
@@ -175,7 +175,7 @@ export class FakeKubelet {
     await container.ended
     clearTimeout(timer)
     this.#pods.delete(uid)
-    this.#freeHosts.push(place)
+    this.#freeHosts.push(slot)
     if (this.#isClosed) return
     await this.#plane.api(
       `${NAMESPACE}/pods/${name}`,
@@ -185,10 +185,10 @@ export class FakeKubelet {
   }
 
   async #reportStatus(running: Running, ready: boolean): Promise<void> {
-    const { pod, place, restarts } = running
-    const told = `${ready} ${restarts}`
-    if (told === running.told) return
-    running.told = told
+    const { pod, slot, restarts } = running
+    const reported = `${ready} ${restarts}`
+    if (reported === running.reported) return
+    running.reported = reported
     const startedAt = new Date().toISOString()
     const conditions = ['PodScheduled', 'Initialized', 'ContainersReady', 'Ready'].map((type) => {
       const isTrue = ready || type === 'PodScheduled' || type === 'Initialized'
@@ -199,8 +199,8 @@ export class FakeKubelet {
     const container = { name, image, imageID: image, ready, started: true, restartCount: restarts, state }
     const status = {
       phase: 'Running',
-      podIP: place.host,
-      podIPs: [{ ip: place.host }],
+      podIP: slot.host,
+      podIPs: [{ ip: slot.host }],
       startTime: startedAt,
       conditions,
       containerStatuses: [container],
@@ -276,12 +276,12 @@ export class FakeKubelet {
 }
 
 /** Runs the pod's readiness probe from outside the container, as Kubernetes does. */
-async function isReady({ pod, place }: Running): Promise<boolean> {
+async function isReady({ pod, slot }: Running): Promise<boolean> {
   const probe = pod.spec.containers[0].readinessProbe
   if (probe === undefined) return true
   try {
     return (
-      (await httpRequest(8080, probe.httpGet.path, { host: place.host, limitMs: PROBE_MS })).status === 200
+      (await httpRequest(8080, probe.httpGet.path, { host: slot.host, limitMs: PROBE_MS })).status === 200
     )
   } catch {
     return false

@@ -3,12 +3,12 @@
  * The default page reads a watch with EventSource.
  */
 import { spawn } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { createServer, type IncomingMessage, type Server } from 'node:http'
+import { rm } from 'node:fs/promises'
+import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { findExecutable } from './executables.ts'
+import { makeTemporaryFolder } from './temporary-folder.ts'
 
 /** A message from the page: 'open', an event's data, or an error with the reader's state (2 = it has given up). */
 export type PageMessage =
@@ -33,8 +33,8 @@ export class BrowserPage {
       response.setHeader('content-type', 'text/html')
       if (request.method !== 'POST') return response.end(page.html)
       // The page waits for the response before it posts again, so messages arrive in order.
-      return void bodyOf(request).then((text) => {
-        page.messages.push(JSON.parse(text))
+      return void text(request).then((body) => {
+        page.messages.push(JSON.parse(body))
         response.end()
       })
     })
@@ -52,7 +52,7 @@ export class BrowserPage {
 
   /** Starts the browser. `watch` is the URL for the page's EventSource. */
   async open(watch = ''): Promise<void> {
-    const folder = await mkdtemp(join(tmpdir(), 'kvorum-browser-'))
+    const folder = await makeTemporaryFolder('browser')
     const flags = [
       '--headless=new',
       '--no-sandbox',
@@ -85,18 +85,12 @@ export class BrowserPage {
   }
 }
 
-async function bodyOf(request: IncomingMessage): Promise<string> {
-  let text = ''
-  for await (const chunk of request) text += chunk
-  return text
-}
-
 const WATCHING = `<!doctype html><script>
-let told = Promise.resolve()
+let sent = Promise.resolve()
 const post = (message) => fetch('/', { method: 'POST', body: JSON.stringify(message) })
-const tell = (message) => { told = told.then(() => post(message)) }
+const report = (message) => { sent = sent.then(() => post(message)) }
 const source = new EventSource(new URLSearchParams(location.search).get('watch'))
-source.onopen = () => tell({ kind: 'open' })
-source.onmessage = ({ data }) => tell({ kind: 'event', data })
-source.onerror = () => tell({ kind: 'error', data: String(source.readyState) })
+source.onopen = () => report({ kind: 'open' })
+source.onmessage = ({ data }) => report({ kind: 'event', data })
+source.onerror = () => report({ kind: 'error', data: String(source.readyState) })
 </script>`

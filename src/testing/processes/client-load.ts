@@ -1,4 +1,5 @@
 /** Client load: clients spread evenly over nodes, each with one request in flight, and their reply times per node. */
+import assert from 'node:assert/strict'
 import type { NodeProcess } from './node-process.ts'
 import { until } from './wait.ts'
 
@@ -64,6 +65,16 @@ export class ClientLoad<Client extends LoadClient = LoadClient> {
       saw(this.of(nodes).flatMap(({ errors }) => errors))
       return nodes.every((node) => this.answersAt(node) >= count)
     })
+  }
+
+  /** Waits until each of `nodes` has sent `count` more replies than the busiest of them so far. */
+  moreAnswers(nodes: readonly NodeProcess[], count: number): Promise<void> {
+    return this.answers(nodes, Math.max(...nodes.map((node) => this.answersAt(node))) + count)
+  }
+
+  assertNoErrors(): void {
+    for (const { key, kind, errors } of this.clients)
+      assert.deepEqual(errors, [], `${key} (${kind}) saw errors`)
   }
 
   /** Stops all clients once their requests in flight are answered. */

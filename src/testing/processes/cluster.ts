@@ -2,8 +2,7 @@
  * Test cluster of real node processes on this machine. It has free ports and its own directory, cleans up at the end,
  * and prints the nodes' states and logs if a test fails.
  */
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { TlsOptions } from '../../client/socket.ts'
 import { formatHostPort } from '../../lib/host-port.ts'
@@ -12,6 +11,7 @@ import { freePorts } from '../free-ports.ts'
 import { closeDrivers } from './counter-load.ts'
 import { NodeProcess } from './node-process.ts'
 import { SlowLink, type SlowLinkOptions } from './slow-link.ts'
+import { makeTemporaryFolder, withTemporaryFolder } from './temporary-folder.ts'
 import { pause, until } from './wait.ts'
 
 const KiB = 1024
@@ -51,9 +51,9 @@ export interface ClusterOptions {
   /** How to reach the nodes over TLS. */
   readonly tls?: TlsOptions
   /** Indexed by node from 0. The default is this machine's loopback. */
-  readonly places?: readonly NodeHost[]
+  readonly hosts?: readonly NodeHost[]
   /** Simulated distance between nodes: peers reach each node through its own slow link. */
-  readonly way?: Pick<SlowLinkOptions, 'delayMs' | 'bytesPerMs'>
+  readonly link?: Pick<SlowLinkOptions, 'delayMs' | 'bytesPerMs'>
   /** The data directory of each node. The default is inside the test's directory. */
   readonly dataFolders?: readonly string[]
   /** The entry point that the nodes run initially (NodeProcess.entry). The default is this build's. */
@@ -64,7 +64,7 @@ export class TestCluster {
   readonly nodes: NodeProcess[]
   readonly folder: string
   /** Indexed by node. Empty if the nodes are connected directly. */
-  readonly ways: readonly SlowLink[]
+  readonly links: readonly SlowLink[]
   readonly #flags: Readonly<Record<string, string | number>>
   /** The test runner sets the exit code as soon as a test in this file fails. */
   readonly #exitCodeBefore = process.exitCode
@@ -74,10 +74,10 @@ export class TestCluster {
     nodes: NodeProcess[],
     folder: string,
     flags: Readonly<Record<string, string | number>>,
-    ways: readonly SlowLink[] = [],
+    links: readonly SlowLink[] = [],
   ) {
     this.nodes = nodes
-    this.ways = ways
+    this.links = links
     this.folder = folder
     this.#flags = flags
   }
@@ -90,6 +90,12 @@ export class TestCluster {
     const node = this.nodes[index]
     if (node === undefined) throw new Error(`There is no node ${index}`)
     return node
+  }
+
+  /** Starts all nodes and waits until they are ready. */
+  async start(): Promise<void> {
+    for (const node of this.nodes) node.start()
+    await this.ready()
   }
 
   async ready(nodes: readonly NodeProcess[] = this.running): Promise<void> {
@@ -155,7 +161,7 @@ export class TestCluster {
   async close(): Promise<void> {
     if (process.exitCode !== this.#exitCodeBefore) await this.show()
     await Promise.all(this.nodes.map((node) => node.kill()))
-    await Promise.all(this.ways.map((way) => way.close()))
+    await Promise.all(this.links.map((link) => link.close()))
     await rm(this.folder, { recursive: true, force: true })
   }
 
@@ -185,28 +191,9 @@ export async function withCluster<T>(
   options: ClusterOptions,
   use: (cluster: TestCluster) => Promise<T>,
 ): Promise<T> {
-  return useCluster(await prepareCluster(options), use)
-}
-
-/** Starts a cluster for all tests of a file and waits until it is ready. The caller must close it. */
-export async function openCluster(options: ClusterOptions): Promise<TestCluster> {
   const cluster = await prepareCluster(options)
-  for (const node of cluster.nodes) node.start()
   try {
-    await cluster.ready()
-  } catch (error) {
-    await cluster.show()
-    await cluster.close()
-    throw error
-  }
-  return cluster
-}
-
-/** Like withCluster(), for a cluster that is already prepared. */
-async function useCluster<T>(cluster: TestCluster, use: (cluster: TestCluster) => Promise<T>): Promise<T> {
-  try {
-    for (const node of cluster.nodes) node.start()
-    await cluster.ready()
+    await cluster.start()
     return await use(cluster)
   } catch (error) {
     await cluster.show()
@@ -217,19 +204,32 @@ async function useCluster<T>(cluster: TestCluster, use: (cluster: TestCluster) =
   }
 }
 
+/** Starts a cluster for all tests of a file and waits until it is ready. The caller must close it. */
+export async function openCluster(options: ClusterOptions): Promise<TestCluster> {
+  const cluster = await prepareCluster(options)
+  try {
+    await cluster.start()
+  } catch (error) {
+    await cluster.show()
+    await cluster.close()
+    throw error
+  }
+  return cluster
+}
+
 async function prepareCluster(options: ClusterOptions): Promise<TestCluster> {
   const size = options.size ?? 3
-  const folder = await mkdtemp(join(tmpdir(), 'kvorum-scenario-'))
+  const folder = await makeTemporaryFolder('scenario')
   const firstPort = await freePorts(3 * size)
-  const places = Array.from(
+  const hosts = Array.from(
     { length: size },
-    (_, i) => options.places?.[i] ?? { host: '127.0.0.1', prefix: [] },
+    (_, i) => options.hosts?.[i] ?? { host: '127.0.0.1', prefix: [] },
   )
-  const ways = await openLinks(options, size, firstPort)
-  const peerPort = (i: number): number => ways[i]?.port ?? firstPort + 3 * i + 2
-  const members = places.map(({ host }, i) => `n${i + 1}=${host}:${peerPort(i)}`).join(',')
+  const links = await openLinks(options, size, firstPort)
+  const peerPort = (i: number): number => links[i]?.port ?? firstPort + 3 * i + 2
+  const members = hosts.map(({ host }, i) => `n${i + 1}=${host}:${peerPort(i)}`).join(',')
   const flags = options.flags ?? {}
-  const nodes = places.map(({ host, prefix }, i) => {
+  const nodes = hosts.map(({ host, prefix }, i) => {
     const port = firstPort + 3 * i
     const node = new NodeProcess({
       name: `n${i + 1}`,
@@ -245,16 +245,38 @@ async function prepareCluster(options: ClusterOptions): Promise<TestCluster> {
     if (options.entry !== undefined) node.entry = options.entry
     return node
   })
-  return new TestCluster(nodes, folder, flags, ways)
+  return new TestCluster(nodes, folder, flags, links)
 }
 
-async function openLinks({ way }: ClusterOptions, size: number, firstPort: number): Promise<SlowLink[]> {
-  if (way === undefined) return []
+async function openLinks({ link }: ClusterOptions, size: number, firstPort: number): Promise<SlowLink[]> {
+  if (link === undefined) return []
   const port = await freePorts(size)
-  const ways = Array.from(
+  const links = Array.from(
     { length: size },
-    (_, i) => new SlowLink({ ...way, port: port + i, targetPort: firstPort + 3 * i + 2 }),
+    (_, i) => new SlowLink({ ...link, port: port + i, targetPort: firstPort + 3 * i + 2 }),
   )
-  for (const one of ways) await one.open()
-  return ways
+  for (const one of links) await one.open()
+  return links
+}
+
+/** Runs three nodes, each on a filesystem of its own. Returns null if `mount` does. */
+export function withClusterOnDisks<Disk extends { readonly folder: string; unmount(): Promise<void> }, T>(
+  options: ClusterOptions,
+  mount: (folder: string) => Promise<Disk | null>,
+  use: (cluster: TestCluster, disks: readonly Disk[]) => Promise<T>,
+): Promise<T | null> {
+  return withTemporaryFolder('disks', async (folder) => {
+    const disks: Disk[] = []
+    try {
+      for (const name of ['n1', 'n2', 'n3']) {
+        const disk = await mount(join(folder, name))
+        if (disk === null) return null
+        disks.push(disk)
+      }
+      const dataFolders = disks.map((disk) => join(disk.folder, 'data'))
+      return await withCluster({ ...options, dataFolders }, (cluster) => use(cluster, disks))
+    } finally {
+      for (const disk of disks) await disk.unmount()
+    }
+  })
 }

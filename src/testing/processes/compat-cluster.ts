@@ -1,16 +1,15 @@
 /** Compatibility clusters, started the way users of two earlier HTTP systems start theirs: one port per node. */
-import { mkdtemp } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePorts } from '../free-ports.ts'
 import { TestCluster } from './cluster.ts'
 import { NodeProcess } from './node-process.ts'
+import { makeTemporaryFolder } from './temporary-folder.ts'
 
 const SIZE = 3
 
 /** VikDB's command line: single dashes, addresses of replication ports, a path for the write-ahead log. */
 export async function vikCluster(): Promise<TestCluster> {
-  const folder = await mkdtemp(join(tmpdir(), 'kvorum-vik-'))
+  const folder = await makeTemporaryFolder('vik')
   const first = await freePorts(2 * SIZE)
   const peers = Array.from({ length: SIZE }, (_, i) => `localhost:${first + SIZE + i}`).join(',')
   const nodes = Array.from({ length: SIZE }, (_, i) => {
@@ -33,7 +32,7 @@ export async function vikCluster(): Promise<TestCluster> {
 
 /** The Django store's variable: each node gets the URLs of the others and has no name of its own. */
 export async function storeCluster(): Promise<TestCluster> {
-  const folder = await mkdtemp(join(tmpdir(), 'kvorum-store-'))
+  const folder = await makeTemporaryFolder('store')
   const first = await freePorts(SIZE)
   const urls = Array.from({ length: SIZE }, (_, i) => `http://127.0.0.1:${first + i}/kv-store/v1`)
   const nodes = urls.map((own, i) => {

@@ -5,6 +5,8 @@
  */
 
 import assert from 'node:assert/strict'
+import type { Redis, RedisOptions } from 'ioredis5'
+import type { RedisClientType } from 'redis5'
 import { replyText } from '../../client/reply.ts'
 import { ClientLoad, type LoadClient, replyTimesOf } from './client-load.ts'
 import type { NodeProcess } from './node-process.ts'
@@ -17,11 +19,9 @@ const RECONNECT_MS = 20
 /** node-redis 6 times out after 5 s by default, which would only test the speed of the machine. */
 export const LONG_COMMAND_TIMEOUT = { timeout: 120_000 }
 
-/** The common interface of the real client libraries. */
-export interface RedisDriver {
+/** What the counting clients need from a client library. */
+interface RedisDriver {
   increment(key: string): Promise<number>
-  get(key: string): Promise<string | null>
-  set(key: string, value: string): Promise<unknown>
   /** How often its connection broke. */
   readonly breaks: () => number
   close(): void
@@ -44,39 +44,49 @@ async function openDriver(kind: ClientKind, node: NodeProcess): Promise<RedisDri
   return driver
 }
 
-async function openIoredis(kind: 'ioredis5' | 'ioredis6', node: NodeProcess): Promise<RedisDriver> {
+/** An ioredis client that keeps reconnecting and emits no errors. */
+export async function createIoredis(
+  kind: ClientKind,
+  node: NodeProcess,
+  options: RedisOptions = {},
+): Promise<Redis> {
   const { Redis } = await import(kind)
   const { host, redisPort: port } = node.options
-  const redis = new Redis({ host, port, retryStrategy: () => RECONNECT_MS, maxRetriesPerRequest: null })
-  let breaks = 0
+  const redis = new Redis({
+    host,
+    port,
+    retryStrategy: () => RECONNECT_MS,
+    maxRetriesPerRequest: null,
+    ...options,
+  })
   redis.on('error', () => {})
-  redis.on('close', () => breaks++)
-  await redis.ping()
-  return {
-    increment: (key) => redis.incr(key),
-    get: (key) => redis.get(key),
-    set: (key, value) => redis.set(key, value),
-    breaks: () => breaks,
-    close: () => redis.disconnect(),
-  }
+  return redis
 }
 
-async function openNodeRedis(kind: 'redis5' | 'redis6', node: NodeProcess): Promise<RedisDriver> {
+/** A connected node-redis client that keeps reconnecting and emits no errors. */
+export async function connectNodeRedis(kind: ClientKind, node: NodeProcess): Promise<RedisClientType> {
   const { createClient } = await import(kind)
   const { host, redisPort: port } = node.options
   const socket = { host, port, reconnectStrategy: () => RECONNECT_MS }
   const client = createClient({ socket, commandOptions: LONG_COMMAND_TIMEOUT })
-  let breaks = 0
   client.on('error', () => {})
-  client.on('reconnecting', () => breaks++)
   await client.connect()
-  return {
-    increment: (key) => client.incr(key) as Promise<number>,
-    get: (key) => client.get(key) as Promise<string | null>,
-    set: (key, value) => client.set(key, value),
-    breaks: () => breaks,
-    close: () => client.destroy(),
-  }
+  return client
+}
+
+async function openIoredis(kind: ClientKind, node: NodeProcess): Promise<RedisDriver> {
+  const redis = await createIoredis(kind, node)
+  let breaks = 0
+  redis.on('close', () => breaks++)
+  await redis.ping()
+  return { increment: (key) => redis.incr(key), breaks: () => breaks, close: () => redis.disconnect() }
+}
+
+async function openNodeRedis(kind: ClientKind, node: NodeProcess): Promise<RedisDriver> {
+  const client = await connectNodeRedis(kind, node)
+  let breaks = 0
+  client.on('reconnecting', () => breaks++)
+  return { increment: (key) => client.incr(key), breaks: () => breaks, close: () => client.destroy() }
 }
 
 /** One counting client. */
@@ -197,17 +207,14 @@ export class CounterLoad extends ClientLoad<CounterClient> {
    * counter may show. Returns the total excess.
    */
   async verify(node: NodeProcess, beyond: (counter: CounterClient) => number): Promise<number> {
-    const connection = await node.connect()
     let sum = 0
-    try {
+    await node.withConnection(async (connection) => {
       for (const counter of this.clients) {
         const value = Number(replyText(await connection.command('GET', counter.key)))
         sum += value - counter.acknowledged
         assertCounted(counter, value, beyond(counter))
       }
-    } finally {
-      connection.close()
-    }
+    })
     return sum
   }
 }

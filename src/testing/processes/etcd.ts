@@ -1,11 +1,10 @@
 /** A local etcd cluster of three members (Debian's etcd-server), for benchmark comparisons. */
-import { type ChildProcess, spawn } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { httpRequest } from '../clients/http-client.ts'
 import { freePorts } from '../free-ports.ts'
-import { findExecutable } from './executables.ts'
+import { BackgroundProcess, findExecutable } from './executables.ts'
+import { makeTemporaryFolder } from './temporary-folder.ts'
 import { until } from './wait.ts'
 
 export interface Etcd {
@@ -21,7 +20,7 @@ export interface Etcd {
 export async function startEtcd(): Promise<Etcd | null> {
   const binary = findExecutable('etcd')
   if (binary === null) return null
-  const folder = await mkdtemp(join(tmpdir(), 'kvorum-etcd-'))
+  const folder = await makeTemporaryFolder('etcd')
   const first = await freePorts(6)
   const url = (port: number): string => `http://127.0.0.1:${port}`
   const names = ['e0', 'e1', 'e2']
@@ -38,29 +37,21 @@ export async function startEtcd(): Promise<Etcd | null> {
       'initial-cluster-state': 'new',
       'log-level': 'error',
     }
-    return spawn(
+    return new BackgroundProcess(
       binary,
       Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`),
-      { stdio: 'ignore' },
     )
   })
   const ports = names.map((_, i) => first + i)
   return {
     ports,
-    pids: children.map((child) => child.pid ?? 0),
+    pids: children.map((child) => child.pid),
     leader: await until('etcd to have a leader', () => leaderOf(ports)),
     close: async () => {
-      await Promise.all(children.map(ended))
+      await Promise.all(children.map((child) => child.stop()))
       await rm(folder, { recursive: true, force: true })
     },
   }
-}
-
-function ended(child: ChildProcess): Promise<void> {
-  return new Promise((resolve) => {
-    child.once('exit', () => resolve())
-    child.kill('SIGKILL')
-  })
 }
 
 async function leaderOf(ports: readonly number[]): Promise<number | null> {

@@ -2,11 +2,8 @@
  * A disk that can be made to hang: a loop-mounted filesystem that the kernel freezes. Until it is thawed, writes and
  * syncs block in the kernel and no signal interrupts them. Requires Linux and root.
  */
-import { execFile } from 'node:child_process'
 import { mkdir, rm, truncate, writeFile } from 'node:fs/promises'
-import { promisify } from 'node:util'
-
-const run = promisify(execFile)
+import { runOrThrow } from './executables.ts'
 
 export class FreezableDisk {
   readonly folder: string
@@ -25,8 +22,8 @@ export class FreezableDisk {
     await writeFile(disk.#image, '')
     await truncate(disk.#image, bytes)
     try {
-      await run('mkfs.ext4', ['-q', '-F', disk.#image])
-      await run('mount', ['-o', 'loop', disk.#image, folder])
+      await runOrThrow('mkfs.ext4', ['-q', '-F', disk.#image])
+      await runOrThrow('mount', ['-o', 'loop', disk.#image, folder])
       return disk
     } catch {
       await rm(disk.#image, { force: true })
@@ -35,20 +32,20 @@ export class FreezableDisk {
   }
 
   async freeze(): Promise<void> {
-    await run('fsfreeze', ['--freeze', this.folder])
+    await runOrThrow('fsfreeze', ['--freeze', this.folder])
     this.#isFrozen = true
   }
 
   async thaw(): Promise<void> {
     if (!this.#isFrozen) return
-    await run('fsfreeze', ['--unfreeze', this.folder])
+    await runOrThrow('fsfreeze', ['--unfreeze', this.folder])
     this.#isFrozen = false
   }
 
   /** All processes that use the disk must have exited. */
   async unmount(): Promise<void> {
     await this.thaw()
-    await run('umount', ['-l', this.folder])
+    await runOrThrow('umount', ['-l', this.folder])
     await rm(this.#image, { force: true })
   }
 }

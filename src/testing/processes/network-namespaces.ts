@@ -3,11 +3,9 @@
  * from each other, silently and even in one direction, by pointing their neighbor entries at a nonexistent address. The
  * test still reaches all of them. Requires Linux, iproute2 and root.
  */
-import { execFile } from 'node:child_process'
-import { promisify } from 'node:util'
-import type { NodeHost } from './cluster.ts'
+import { type ClusterOptions, type NodeHost, type TestCluster, withCluster } from './cluster.ts'
+import { runOrThrow } from './executables.ts'
 
-const run = promisify(execFile)
 /** The direction of traffic, as seen from the host. */
 export type TrafficDirection = 'both' | 'out' | 'in'
 
@@ -17,8 +15,8 @@ const NOWHERE = '02:00:00:00:00:01'
 export async function hasNamespaces(): Promise<boolean> {
   const name = `kvprobe${process.pid}`
   try {
-    await run('ip', ['netns', 'add', name])
-    await run('ip', ['netns', 'delete', name])
+    await runOrThrow('ip', ['netns', 'add', name])
+    await runOrThrow('ip', ['netns', 'delete', name])
     return true
   } catch {
     return false
@@ -26,24 +24,24 @@ export async function hasNamespaces(): Promise<boolean> {
 }
 
 export class VirtualHosts {
-  readonly places: readonly NodeHost[]
+  readonly all: readonly NodeHost[]
   readonly #tag: string
   readonly #subnet: string
 
-  private constructor(tag: string, subnet: string, places: readonly NodeHost[]) {
+  private constructor(tag: string, subnet: string, all: readonly NodeHost[]) {
     this.#tag = tag
     this.#subnet = subnet
-    this.places = places
+    this.all = all
   }
 
   /** Creates `count` hosts on a random subnet. */
   static async open(count: number): Promise<VirtualHosts> {
     const tag = `kv${process.pid}`
     const subnet = `10.${100 + Math.floor(Math.random() * 100)}.${Math.floor(Math.random() * 250)}`
-    const places = Array.from({ length: count }, (_, i) => {
+    const all = Array.from({ length: count }, (_, i) => {
       return { host: `${subnet}.${11 + i}`, prefix: ['ip', 'netns', 'exec', `${tag}n${i}`] }
     })
-    const hosts = new VirtualHosts(tag, subnet, places)
+    const hosts = new VirtualHosts(tag, subnet, all)
     try {
       await hosts.#make(count)
     } catch (error) {
@@ -60,20 +58,7 @@ export class VirtualHosts {
 
   /** Drops everything that host `from` sends to host `to`. */
   async cutOneWay(from: number, to: number): Promise<void> {
-    const address = `${this.#subnet}.${11 + to}`
-    await this.#ip(
-      '-n',
-      `${this.#tag}n${from}`,
-      'neigh',
-      'replace',
-      address,
-      'lladdr',
-      NOWHERE,
-      'nud',
-      'permanent',
-      'dev',
-      'eth0',
-    )
+    await this.#neighbor('replace', from, to, 'lladdr', NOWHERE, 'nud', 'permanent')
   }
 
   /**
@@ -89,35 +74,34 @@ export class VirtualHosts {
 
   async heal(host: number): Promise<void> {
     for (const other of this.#others(host)) {
-      for (const [from, to] of [
-        [host, other],
-        [other, host],
-      ] as const) {
-        const address = `${this.#subnet}.${11 + to}`
-        // A direction that was not cut may have no entry.
-        await this.#ip('-n', `${this.#tag}n${from}`, 'neigh', 'delete', address, 'dev', 'eth0').catch(
-          () => {},
-        )
-      }
+      // A direction that was not cut may have no entry.
+      await this.#neighbor('delete', host, other).catch(() => {})
+      await this.#neighbor('delete', other, host).catch(() => {})
     }
   }
 
   /** Limits the outgoing bandwidth of each host, including its responses to the test. */
   async limit(mbitPerSecond: number): Promise<void> {
     const shape = ['tbf', 'rate', `${mbitPerSecond}mbit`, 'burst', '64kb', 'latency', '300ms']
-    for (let i = 0; i < this.places.length; i++)
-      await run('tc', ['-n', `${this.#tag}n${i}`, 'qdisc', 'replace', 'dev', 'eth0', 'root', ...shape])
+    for (let i = 0; i < this.all.length; i++)
+      await runOrThrow('tc', ['-n', `${this.#tag}n${i}`, 'qdisc', 'replace', 'dev', 'eth0', 'root', ...shape])
   }
 
   /** Removes everything. All processes in the namespaces must have exited. */
   async close(): Promise<void> {
-    const names = [`${this.#tag}hub`, ...this.places.map((_, i) => `${this.#tag}n${i}`)]
+    const names = [`${this.#tag}hub`, ...this.all.map((_, i) => `${this.#tag}n${i}`)]
     for (const name of names) await this.#ip('netns', 'delete', name).catch(() => {})
     await this.#ip('link', 'delete', `${this.#tag}h`).catch(() => {})
   }
 
+  /** Changes the entry for host `to` in the neighbor table of host `from`. */
+  #neighbor(action: string, from: number, to: number, ...words: string[]): Promise<void> {
+    const address = `${this.#subnet}.${11 + to}`
+    return this.#ip('-n', `${this.#tag}n${from}`, 'neigh', action, address, ...words, 'dev', 'eth0')
+  }
+
   #others(host: number): number[] {
-    return this.places.map((_, i) => i).filter((i) => i !== host)
+    return this.all.map((_, i) => i).filter((i) => i !== host)
   }
 
   async #make(count: number): Promise<void> {
@@ -141,6 +125,20 @@ export class VirtualHosts {
   }
 
   async #ip(...words: string[]): Promise<void> {
-    await run('ip', words)
+    await runOrThrow('ip', words)
+  }
+}
+
+/** Runs three nodes, each on a virtual host of its own. */
+export async function withClusterOnHosts<T>(
+  flags: ClusterOptions['flags'],
+  use: (cluster: TestCluster, hosts: VirtualHosts) => Promise<T>,
+): Promise<T> {
+  const hosts = await VirtualHosts.open(3)
+  try {
+    const options = { hosts: hosts.all, flags: { insecure: 'true', ...flags } }
+    return await withCluster(options, (cluster) => use(cluster, hosts))
+  } finally {
+    await hosts.close()
   }
 }

@@ -167,14 +167,19 @@ export class NodeProcess {
     return Connection.open(server, { ...limits, tls })
   }
 
-  /** Runs one command on a new connection. Throws on an error reply. */
-  async command(name: string, ...args: Argument[]): Promise<Reply> {
+  /** Runs `use` on a new connection, and always closes it. */
+  async withConnection<T>(use: (connection: Connection) => Promise<T>): Promise<T> {
     const connection = await this.connect()
     try {
-      return await connection.command(name, ...args)
+      return await use(connection)
     } finally {
       connection.close()
     }
+  }
+
+  /** Runs one command on a new connection. Throws on an error reply. */
+  command(name: string, ...args: Argument[]): Promise<Reply> {
+    return this.withConnection((connection) => connection.command(name, ...args))
   }
 
   async status(): Promise<NodeStatus> {

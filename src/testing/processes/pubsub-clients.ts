@@ -3,7 +3,7 @@
  * every acknowledged message in log order. A subscriber records its messages, split where its connection broke.
  */
 
-import { type ClientKind, LONG_COMMAND_TIMEOUT } from './counter-load.ts'
+import { type ClientKind, connectNodeRedis, createIoredis } from './counter-load.ts'
 import type { NodeProcess } from './node-process.ts'
 import { pause } from './wait.ts'
 
@@ -74,16 +74,10 @@ export async function openPublisher(
 }
 
 async function publishByIoredis(kind: ClientKind, node: NodeProcess): Promise<PublishDriver> {
-  const { Redis } = await import(kind)
-  const { host, redisPort: port } = node.options
-  const redis = new Redis({
-    host,
-    port,
-    retryStrategy: () => RECONNECT_MS,
+  const redis = await createIoredis(kind, node, {
     autoResendUnfulfilledCommands: false,
     maxRetriesPerRequest: 0,
   })
-  redis.on('error', () => {})
   await redis.ping()
   return {
     publish: async (message) => {
@@ -95,12 +89,7 @@ async function publishByIoredis(kind: ClientKind, node: NodeProcess): Promise<Pu
 }
 
 async function publishByNodeRedis(kind: ClientKind, node: NodeProcess): Promise<PublishDriver> {
-  const { createClient } = await import(kind)
-  const { host, redisPort: port } = node.options
-  const socket = { host, port, reconnectStrategy: () => RECONNECT_MS }
-  const client = createClient({ socket, commandOptions: LONG_COMMAND_TIMEOUT })
-  client.on('error', () => {})
-  await client.connect()
+  const client = await connectNodeRedis(kind, node)
   return {
     publish: async (message) => {
       const replies = await client.multi().incr(NUMBERS).publish(CHANNEL, message).exec()
@@ -157,10 +146,7 @@ export class SubscriberClient {
   }
 
   async #openIoredis(): Promise<void> {
-    const { Redis } = await import(this.kind)
-    const { host, redisPort: port } = this.node.options
-    const redis = new Redis({ host, port, retryStrategy: () => RECONNECT_MS, maxRetriesPerRequest: null })
-    redis.on('error', () => {})
+    const redis = await createIoredis(this.kind, this.node)
     redis.on('close', () => this.#broke())
     redis.on('message', (_channel: string, message: string) => this.#got(message))
     await redis.subscribe(CHANNEL)
@@ -168,13 +154,8 @@ export class SubscriberClient {
   }
 
   async #openNodeRedis(): Promise<void> {
-    const { createClient } = await import(this.kind)
-    const { host, redisPort: port } = this.node.options
-    const socket = { host, port, reconnectStrategy: () => RECONNECT_MS }
-    const client = createClient({ socket, commandOptions: LONG_COMMAND_TIMEOUT })
-    client.on('error', () => {})
+    const client = await connectNodeRedis(this.kind, this.node)
     client.on('reconnecting', () => this.#broke())
-    await client.connect()
     await client.subscribe(CHANNEL, (message: string) => this.#got(message))
     this.#close = () => client.destroy()
   }

@@ -1,10 +1,8 @@
 /** A very small filesystem for a node: a tmpfs, with a filler file that takes and frees its space. Requires root. */
-import { execFile } from 'node:child_process'
 import { mkdir, open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
+import { runOrThrow } from './executables.ts'
 
-const run = promisify(execFile)
 const BLOCK = 64 * 1024
 
 export class SmallDisk {
@@ -18,7 +16,7 @@ export class SmallDisk {
   static async mount(folder: string, bytes: number): Promise<SmallDisk | null> {
     await mkdir(folder, { recursive: true })
     try {
-      await run('mount', ['-t', 'tmpfs', '-o', `size=${bytes}`, 'kvorum-test', folder])
+      await runOrThrow('mount', ['-t', 'tmpfs', '-o', `size=${bytes}`, 'kvorum-test', folder])
       return new SmallDisk(folder)
     } catch {
       return null
@@ -44,6 +42,6 @@ export class SmallDisk {
   }
 
   async unmount(): Promise<void> {
-    await run('umount', ['-l', this.folder])
+    await runOrThrow('umount', ['-l', this.folder])
   }
 }

@@ -166,8 +166,7 @@ export class SqlLoad extends ClientLoad<SqlClient> {
 
   /** Compares each node's local data with the acknowledged writes. Call it after stop(), once all is applied. */
   async verify(nodes: readonly NodeProcess[]): Promise<void> {
-    for (const { key, kind, errors } of this.clients)
-      assert.deepEqual(errors, [], `${key} (${kind}) saw errors`)
+    this.assertNoErrors()
     let first: unknown = null
     for (const node of nodes) {
       const contents: Record<string, readonly unknown[][]> = {}

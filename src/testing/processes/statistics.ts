@@ -1,4 +1,4 @@
-/** Statistics for scenarios: median, maximum, and the load on the machine. */
+/** Statistics for scenarios: median, maximum, the load on the machine, and the resources that a process uses. */
 import { readFileSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'
 
@@ -25,10 +25,27 @@ export function machineInfo(): { cores: number; load1: number } {
 
 /** The user and system CPU time of the processes so far, in microseconds. */
 export function cpuUs(pids: readonly number[]): number {
-  let ticks = 0
-  for (const pid of pids) {
-    const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? []
-    ticks += Number(fields[11]) + Number(fields[12])
-  }
-  return ticks * TICK_US
+  return pids.reduce((sum, pid) => sum + statUs(`/proc/${pid}/stat`, 11), 0)
+}
+
+/** The same for the main thread, which has the id of its process. */
+export function mainThreadUs(pid: number): number {
+  return statUs(`/proc/${pid}/task/${pid}/stat`, 11)
+}
+
+/** The same for the children of a process that have exited. */
+export function exitedChildrenUs(pid: number): number {
+  return statUs(`/proc/${pid}/stat`, 13)
+}
+
+/** Adds the user time in field `at` after the process name to the system time that follows it. */
+function statUs(path: string, at: number): number {
+  const fields = readFileSync(path, 'latin1').split(') ')[1]?.split(' ') ?? []
+  return (Number(fields[at]) + Number(fields[at + 1])) * TICK_US
+}
+
+/** The current or the peak resident memory of a process, in bytes. */
+export function memoryBytes(pid: number, field: 'VmRSS' | 'VmHWM'): number {
+  const status = readFileSync(`/proc/${pid}/status`, 'latin1')
+  return Number(new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(status)?.[1]) * 1024
 }

@@ -52,7 +52,7 @@ export function skipWithoutApplication({ name, needs }: Application): string | f
 }
 
 export function findApplication(name: string): Application {
-  const found = [...APPLICATIONS, ...LARGE_APPLICATIONS].find((program) => program.name === name)
+  const found = [...APPLICATIONS, ...LARGE_APPLICATIONS].find((application) => application.name === name)
   if (found === undefined) throw new Error(`There is no program ${name}`)
   return found
 }

@@ -3,14 +3,14 @@
  * an hour after they were taken, when their leases are still live.
  */
 import assert from 'node:assert/strict'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { LEASES_LEVEL } from '../../engine/level.ts'
 import { withCluster } from '../processes/cluster.ts'
-import { runProgram } from '../processes/kvorum.ts'
+import { runOrThrow } from '../processes/executables.ts'
 import { WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
+import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { BACKUP_LEVEL, readNodeContents } from './backups.ts'
 import { lastWriteMs, withoutFooters } from './contents.ts'
 import { LAST_STORED_LEVEL, readFixture, unpack } from './fixtures.ts'
@@ -26,21 +26,17 @@ for (let level = BACKUP_LEVEL; level <= LAST_STORED_LEVEL; level++) {
 
 async function restored(kind: 'backup' | 'encrypted', level: number): Promise<void> {
   const { writtenBy, key, files, contents, tables, orders = {}, leases = {} } = await readFixture(kind, level)
-  const folder = await mkdtemp(join(tmpdir(), 'kvorum-backup-'))
-  const [place, data, keyFile] = ['place', 'data', 'key'].map((name) => join(folder, name)) as [
-    string,
-    string,
-    string,
-  ]
-  try {
-    await unpack(files, place)
+  await withTemporaryFolder('backup', async (folder) => {
+    const destination = join(folder, 'place')
+    const data = join(folder, 'data')
+    const keyFile = join(folder, 'key')
+    await unpack(files, destination)
     await writeFile(keyFile, key)
     const clock = `CLOCK_AHEAD_MS=${lastWriteMs(contents) + HOUR_MS - Date.now()}`
-    const words = ['restore', place, '--data', data, ...(key === '' ? [] : ['--key-file', keyFile])]
-    const { status, stderr } = await runProgram('env', [clock, process.execPath, WRONG_CLOCK_ENTRY, ...words])
-    assert.equal(status, 0, stderr)
+    const words = ['restore', destination, '--data', data, ...(key === '' ? [] : ['--key-file', keyFile])]
+    await runOrThrow('env', [clock, process.execPath, WRONG_CLOCK_ENTRY, ...words])
     const where = { host: '127.0.0.1', prefix: ['env', clock] }
-    const options = { size: 1, dataFolders: [data], places: [where], entry: WRONG_CLOCK_ENTRY }
+    const options = { size: 1, dataFolders: [data], hosts: [where], entry: WRONG_CLOCK_ENTRY }
     await withCluster(options, async (cluster) => {
       const found = await readNodeContents(cluster.node(0), level)
       assert.deepEqual(withoutFooters(found.contents), withoutFooters(contents), `made by ${writtenBy}`)
@@ -49,7 +45,5 @@ async function restored(kind: 'backup' | 'encrypted', level: number): Promise<vo
       assert.deepEqual(found.leases, leases, `made by ${writtenBy}`)
       if (level >= LEASES_LEVEL) await renewAndRevoke(cluster.node(0), leases)
     })
-  } finally {
-    await rm(folder, { recursive: true, force: true })
-  }
+  })
 }

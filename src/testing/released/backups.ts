@@ -1,10 +1,10 @@
 /** Generator of the backup fixtures: a node takes a scheduled backup and archives the log of later writes. */
-import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { LEASES_LEVEL, ORDERS_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
 import { withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { until } from '../processes/wait.ts'
 import { contentsOf, type FixtureContents, fill, fillPart, SMALL_FILES } from './contents.ts'
 import { pack, writeFixture } from './fixtures.ts'
@@ -23,21 +23,18 @@ export async function makeBackup(
   kind: 'backup' | 'encrypted',
   { entry, level, writtenBy }: { readonly entry: string; readonly level: number; readonly writtenBy: string },
 ): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'kvorum-backups-'))
-  const [data, destination, keyFile] = ['data', 'place', 'key'].map((name) => join(folder, name)) as [
-    string,
-    string,
-    string,
-  ]
-  const node = { size: 1, entry, dataFolders: [data] }
-  const key = kind === 'encrypted' ? KEY : ''
-  const backups = {
-    'backup-to': destination,
-    'backup-every': '1d',
-    'backup-log': 'true',
-    ...(key === '' ? {} : { 'backup-key-file': keyFile }),
-  }
-  try {
+  await withTemporaryFolder('backups', async (folder) => {
+    const data = join(folder, 'data')
+    const destination = join(folder, 'place')
+    const keyFile = join(folder, 'key')
+    const node = { size: 1, entry, dataFolders: [data] }
+    const key = kind === 'encrypted' ? KEY : ''
+    const backups = {
+      'backup-to': destination,
+      'backup-every': '1d',
+      'backup-log': 'true',
+      ...(key === '' ? {} : { 'backup-key-file': keyFile }),
+    }
     await writeFile(keyFile, key)
     await mkdir(destination)
     await withCluster({ ...node, flags: SMALL_FILES }, async (cluster) => {
@@ -51,9 +48,7 @@ export async function makeBackup(
     )
     // Pack only after the node has stopped, because a running node merges small log files.
     await writeFixture(kind, level, { writtenBy, key, files: await pack(destination), ...held })
-  } finally {
-    await rm(folder, { recursive: true, force: true })
-  }
+  })
 }
 
 interface NodeContents {

@@ -3,14 +3,12 @@
  * set to an hour after they were written, when their leases are still live.
  */
 import assert from 'node:assert/strict'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { test } from 'node:test'
 import { ACCOUNTS_LEVEL, ENGINE_LEVEL, FIRST_LEVEL, LEASES_LEVEL } from '../../engine/level.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { type NodeProcess, WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
+import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { until } from '../processes/wait.ts'
 import { readNodeContents } from './backups.ts'
 import { FAR_MS, lastWriteMs, plain, withoutFooters } from './contents.ts'
@@ -84,14 +82,11 @@ async function withDirectory(
   flags: Readonly<Record<string, string>> = {},
 ): Promise<void> {
   const { files, contents } = await readFixture('folder', level)
-  const folder = await mkdtemp(join(tmpdir(), 'kvorum-data-folder-'))
-  await unpack(files, folder)
-  const aheadMs = lastWriteMs(contents) + laterMs - Date.now()
-  const place = { host: '127.0.0.1', prefix: ['env', `CLOCK_AHEAD_MS=${aheadMs}`] }
-  const options = { size: 1, dataFolders: [folder], places: [place], entry: WRONG_CLOCK_ENTRY, flags }
-  try {
+  await withTemporaryFolder('data-folder', async (folder) => {
+    await unpack(files, folder)
+    const aheadMs = lastWriteMs(contents) + laterMs - Date.now()
+    const host = { host: '127.0.0.1', prefix: ['env', `CLOCK_AHEAD_MS=${aheadMs}`] }
+    const options = { size: 1, dataFolders: [folder], hosts: [host], entry: WRONG_CLOCK_ENTRY, flags }
     await withCluster(options, (cluster) => use(cluster.node(0), aheadMs))
-  } finally {
-    await rm(folder, { recursive: true, force: true })
-  }
+  })
 }

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, rename, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { runProgram } from '../processes/kvorum.ts'
+import { runExecutable, runOrThrow } from '../processes/executables.ts'
 
 export const RELEASED: { readonly commit: string; readonly engineLevel: number } = {
   commit: 'a04a0808',
@@ -24,24 +24,19 @@ export async function releasedEntry(): Promise<string | null> {
   const entry = join(folder, 'dist', 'testing', 'processes', 'node-main.js')
   if (existsSync(entry)) return entry
   const git = ['-C', ROOT]
-  const known = await runProgram('git', [...git, 'cat-file', '-e', `${RELEASED.commit}^{commit}`])
+  const known = await runExecutable('git', [...git, 'cat-file', '-e', `${RELEASED.commit}^{commit}`])
   if (known.status !== 0) return null
   const staging = `${folder}.new`
   await rm(staging, { recursive: true, force: true })
   await mkdir(staging, { recursive: true })
   const archive = join(staging, 'source.tar')
-  await run('git', ...git, 'archive', '--output', archive, RELEASED.commit, ...PARTS)
-  await run('tar', '-x', '-f', archive, '-C', staging)
+  await runOrThrow('git', [...git, 'archive', '--output', archive, RELEASED.commit, ...PARTS])
+  await runOrThrow('tar', ['-x', '-f', archive, '-C', staging])
   await symlink(join(ROOT, 'node_modules'), join(staging, 'node_modules'))
   const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
-  await run(process.execPath, compiler, '--pretty', 'false', '--noCheck', '--project', staging)
-  await run(process.execPath, join(staging, 'scripts', 'bundle.mjs'))
+  await runOrThrow(process.execPath, [compiler, '--pretty', 'false', '--noCheck', '--project', staging])
+  await runOrThrow(process.execPath, [join(staging, 'scripts', 'bundle.mjs')])
   await rm(folder, { recursive: true, force: true })
   await rename(staging, folder)
   return entry
-}
-
-async function run(executable: string, ...args: string[]): Promise<void> {
-  const { status, stdout, stderr } = await runProgram(executable, args)
-  if (status !== 0) throw new Error(`${executable} ${args.join(' ')} failed:\n${stdout}${stderr}`)
 }

@@ -11,7 +11,7 @@ import type { Random } from '../../lib/random.ts'
 import { backupName } from '../../storage/backup/names.ts'
 import type { BackupHeader } from '../../storage/backup/types.ts'
 import type { TestCluster } from '../processes/cluster.ts'
-import { runKvorum } from '../processes/kvorum.ts'
+import { runKvorumOrThrow } from '../processes/kvorum.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { pause } from '../processes/wait.ts'
 import { assertContents, type ExpectedContents, fillAll, readAll } from './backup-contents.ts'
@@ -131,8 +131,7 @@ export class RestoreDrill {
 
   /** Checks that every byte of all backups is intact. */
   async verify(): Promise<void> {
-    const { status, stdout, stderr } = await runKvorum(['backup', 'verify', this.destination])
-    assert.equal(status, 0, `${stdout}${stderr}`)
+    await runKvorumOrThrow('backup', 'verify', this.destination)
   }
 
   /** Kills all processes while clients are writing, and removes all data directories. */

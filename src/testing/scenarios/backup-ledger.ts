@@ -225,8 +225,7 @@ export class Ledger {
 
   /** Reads a node's data and returns each writer's rounds. Throws if the data is not exactly the result of those. */
   async read(node: NodeProcess): Promise<LedgerRounds> {
-    const connection = await node.connect()
-    try {
+    return node.withConnection(async (connection) => {
       await connection.command('SELECT', this.#scope.database)
       let keys = 0
       const rounds: number[] = []
@@ -238,9 +237,7 @@ export class Ledger {
       const size = await connection.command('DBSIZE')
       assert.equal(size.kind === 'integer' && Number(size.value), keys, `${node.name} has other keys`)
       return rounds
-    } finally {
-      connection.close()
-    }
+    })
   }
 }
 

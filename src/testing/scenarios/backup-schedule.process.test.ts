@@ -1,15 +1,14 @@
 /** Test of scheduled backups to one destination, on real nodes whose leader is killed repeatedly. */
 import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { rm } from 'node:fs/promises'
 import { test } from 'node:test'
 import type { Connection } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
 import { compareIds, idOfBackup, isCleanupMarker, parseBackupId } from '../../storage/backup/names.ts'
 import { CLEANUP_TTL_MS } from '../../storage/backup/take-backup.ts'
 import { SMALL_STORAGE, withCluster } from '../processes/cluster.ts'
+import { makeTemporaryFolder } from '../processes/temporary-folder.ts'
 import { until } from '../processes/wait.ts'
 
 const EVERY_MS = 4_000
@@ -24,7 +23,7 @@ async function isBusy(client: Connection): Promise<boolean> {
 }
 
 test('a backup is made in every period and none twice, while the leader is killed again and again', async () => {
-  const destination = await mkdtemp(join(tmpdir(), 'kvorum-place-'))
+  const destination = await makeTemporaryFolder('place')
   const flags = {
     'backup-to': destination,
     'backup-every': `${EVERY_MS / 1000}s`,
@@ -73,14 +72,14 @@ test('a backup is made in every period and none twice, while the leader is kille
       const times = [...seen].sort(compareIds).map((id) => parseBackupId(id)?.timeMs ?? 0)
       const gaps = times.slice(1).map((time, at) => time - (times[at] as number))
       const longestMs = outages.reduce((sum, ms) => sum + ms, 2 * EVERY_MS)
-      const told = `${gaps.join()} with outages of ${outages.map(Math.round).join()}`
+      const details = `${gaps.join()} with outages of ${outages.map(Math.round).join()}`
       assert.ok(
         gaps.every((gap) => gap >= EVERY_MS - SECOND_MS),
-        `twice in a period: ${told}`,
+        `twice in a period: ${details}`,
       )
       assert.ok(
         gaps.every((gap) => gap <= longestMs),
-        `none in a period: ${told}`,
+        `none in a period: ${details}`,
       )
       await until('the old ones to go', () => poll().length <= KEEP)
     })

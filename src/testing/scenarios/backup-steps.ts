@@ -52,7 +52,11 @@ function command(
     assert.ok(isTransient, `kvorum ${words.join(' ')} ended with status ${status}: ${stderr}`)
     return false
   }
-  const attempt: StepAttempt = { kill: () => running.kill(), done: end(), isDisturbed: false }
+  const kill = async (): Promise<void> => {
+    running.child.kill('SIGKILL')
+    await running.result
+  }
+  const attempt: StepAttempt = { kill, done: end(), isDisturbed: false }
   return attempt
 }
 

@@ -2,14 +2,12 @@
  * Backup scenario: backs up a cluster under load, destroys it and recovers it in three ways: undisturbed, with a kill
  * in every step, and into a local cluster on one machine.
  */
-import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { SeededRandom } from '../../lib/random.ts'
 import { freePorts } from '../free-ports.ts'
 import { NO_REFUSALS, SMALL_STORAGE, withCluster } from '../processes/cluster.ts'
-import { runKvorum } from '../processes/kvorum.ts'
+import { runKvorum, runKvorumOrThrow } from '../processes/kvorum.ts'
 import { NodeProcess } from '../processes/node-process.ts'
-import { machineInfo } from '../processes/statistics.ts'
 import { RestoreDrill } from './backup-drill.ts'
 import { BACKUP, INTERRUPTED_BACKUP, INTERRUPTED_RECOVERY, RECOVERY } from './backup-steps.ts'
 
@@ -23,7 +21,6 @@ export interface BackupDrillOptions {
 export interface BackupDrillReport extends BackupDrillOptions {
   /** Acknowledged rounds of all writers. */
   readonly turns: number
-  readonly machine: { readonly cores: number; readonly load1: number }
 }
 
 const LOCAL_NODES = 2
@@ -44,7 +41,7 @@ export function backupDrill(options: BackupDrillOptions): Promise<BackupDrillRep
     await drill.destroy()
     await toOneMachine(drill)
     const turns = drill.ledger.acknowledged.reduce((sum, one) => sum + one, 0)
-    return { ...options, turns, machine: machineInfo() }
+    return { ...options, turns }
   })
 }
 
@@ -54,16 +51,14 @@ async function toOneMachine(drill: RestoreDrill): Promise<void> {
   const cluster = ['--cluster', '--nodes', `${LOCAL_NODES}`, '--peer-port', `${port + 2 * LOCAL_NODES}`]
   const ports = ['--redis-port', `${port}`, '--http-port', `${port + LOCAL_NODES}`]
   const folder = join(drill.cluster.folder, 'local')
-  const restored = await runKvorum(['restore', drill.destination, '--data', folder, ...cluster])
-  assert.equal(restored.status, 0, restored.stderr)
+  await runKvorumOrThrow('restore', drill.destination, '--data', folder, ...cluster)
   try {
-    const started = await runKvorum(['cluster', 'start', '--data', folder, ...ports])
-    assert.equal(started.status, 0, started.stderr)
+    await runKvorumOrThrow('cluster', 'start', '--data', folder, ...ports)
     const nodes = Array.from({ length: LOCAL_NODES }, (_, i) => {
       const name = `node${i + 1}`
       const [redisPort, httpPort] = [port + i, port + LOCAL_NODES + i]
-      const place = { host: '127.0.0.1', redisPort, httpPort, peerPort: 0, data: join(folder, name) }
-      return new NodeProcess({ name, ...place, flags: {} })
+      const location = { host: '127.0.0.1', redisPort, httpPort, peerPort: 0, data: join(folder, name) }
+      return new NodeProcess({ name, ...location, flags: {} })
     })
     await drill.compareAt(nodes)
   } finally {

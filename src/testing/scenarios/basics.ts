@@ -2,16 +2,14 @@
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
-import { clientKinds, LONG_COMMAND_TIMEOUT } from '../processes/counter-load.ts'
-import { runProgram } from '../processes/kvorum.ts'
+import { type ClientKind, clientKinds, connectNodeRedis, createIoredis } from '../processes/counter-load.ts'
+import { runExecutable, runOrThrow } from '../processes/executables.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { withStableLeader } from '../processes/stable-leader.ts'
-import { machineInfo } from '../processes/statistics.ts'
 
 export interface BasicsReport {
   /** redis-benchmark's own lines, by node. */
   readonly benchmark: readonly string[]
-  readonly machine: { readonly cores: number; readonly load1: number }
 }
 
 const BENCHMARK = 'ping_inline,ping_mbulk,set,get,incr,mset'
@@ -32,20 +30,13 @@ export function basics(requests: number): Promise<BasicsReport> {
     for (const node of [leader, follower]) {
       benchmark.push(node === leader ? 'leader:' : 'follower:', ...(await redisBenchmark(node, requests)))
     }
-    return { benchmark, machine: machineInfo() }
+    return { benchmark }
   })
 }
 
 async function redisCli(cluster: TestCluster): Promise<void> {
-  const cli = async (node: NodeProcess, ...words: string[]): Promise<string> => {
-    const { status, stdout, stderr } = await runProgram('redis-cli', [
-      '-p',
-      String(node.options.redisPort),
-      ...words,
-    ])
-    assert.equal(status, 0, stderr)
-    return stdout
-  }
+  const cli = (node: NodeProcess, ...words: string[]): Promise<string> =>
+    runOrThrow('redis-cli', ['-p', String(node.options.redisPort), ...words])
   assert.equal(await cli(cluster.node(1), 'set', 'k', 'v'), 'OK\n')
   for (const node of cluster.nodes) assert.equal(await cli(node, 'get', 'k'), 'v\n')
   const leader = await cluster.leader()
@@ -57,16 +48,11 @@ async function redisCli(cluster: TestCluster): Promise<void> {
 }
 
 /** Runs pipelines and transactions, then restarts the node. The client must reconnect by itself. */
-async function clientAtWork(
-  kind: (typeof clientKinds)[number],
-  cluster: TestCluster,
-  i: number,
-): Promise<void> {
+async function clientAtWork(kind: ClientKind, cluster: TestCluster, i: number): Promise<void> {
   const node = cluster.node(i % 3)
   const other = cluster.node((i + 1) % 3)
-  const [one, two] = kind.startsWith('ioredis')
-    ? await Promise.all([openIoredis(kind as 'ioredis5', node), openIoredis(kind as 'ioredis5', other)])
-    : await Promise.all([openNodeRedis(kind as 'redis5', node), openNodeRedis(kind as 'redis5', other)])
+  const open = kind.startsWith('ioredis') ? openIoredis : openNodeRedis
+  const [one, two] = await Promise.all([open(kind, node), open(kind, other)])
   try {
     assert.deepEqual(
       await one.pipeline(`${kind}:p`, 200),
@@ -93,14 +79,8 @@ interface Tool {
   close(): void
 }
 
-async function openIoredis(kind: 'ioredis5' | 'ioredis6', node: NodeProcess): Promise<Tool> {
-  const { Redis } = await import(kind)
-  const redis = new Redis({
-    port: node.options.redisPort,
-    retryStrategy: () => 50,
-    maxRetriesPerRequest: null,
-  })
-  redis.on('error', () => {})
+async function openIoredis(kind: ClientKind, node: NodeProcess): Promise<Tool> {
+  const redis = await createIoredis(kind, node)
   const results = (replies: [Error | null, unknown][] | null): unknown[] =>
     (replies ?? []).map(([error, value]) => error ?? value)
   return {
@@ -115,16 +95,12 @@ async function openIoredis(kind: 'ioredis5' | 'ioredis6', node: NodeProcess): Pr
   }
 }
 
-async function openNodeRedis(kind: 'redis5' | 'redis6', node: NodeProcess): Promise<Tool> {
-  const { createClient } = await import(kind)
-  const socket = { port: node.options.redisPort, reconnectStrategy: () => 50 }
-  const client = createClient({ socket, commandOptions: LONG_COMMAND_TIMEOUT })
-  client.on('error', () => {})
-  await client.connect()
+async function openNodeRedis(kind: ClientKind, node: NodeProcess): Promise<Tool> {
+  const client = await connectNodeRedis(kind, node)
   return {
     pipeline: (key, count) => Promise.all(Array.from({ length: count }, () => client.incr(key))),
     transaction: (key) => client.multi().set(key, '1').incr(key).exec(),
-    get: (key) => client.get(key) as Promise<string | null>,
+    get: (key) => client.get(key),
     close: () => client.destroy(),
   }
 }
@@ -132,7 +108,7 @@ async function openNodeRedis(kind: 'redis5' | 'redis6', node: NodeProcess): Prom
 /** Returns its result lines. Fails on anything that looks like an error. */
 async function redisBenchmark(node: NodeProcess, requests: number): Promise<string[]> {
   const args = ['-p', String(node.options.redisPort), '-t', BENCHMARK, '-c', '50', '-P', '16', '-q']
-  const { status, stdout, stderr } = await runProgram('redis-benchmark', [...args, '-n', String(requests)])
+  const { status, stdout, stderr } = await runExecutable('redis-benchmark', [...args, '-n', String(requests)])
   assert.equal(status, 0, `${stdout}${stderr}`)
   assert.doesNotMatch(`${stdout}${stderr}`, /error|warn/i)
   const lines = stdout.split(/[\r\n]+/).filter((line) => line.includes('requests per second'))

@@ -110,8 +110,8 @@ test('C14: 100 workers wait while the leader is killed, and each job is done onc
       if (job !== null) done.push(job)
     }
   }
-  const places = Array.from({ length: 50 }, (_none, i) => survivors[i % 2] as NodeProcess)
-  const all = [...places.map(ioredisAt), ...(await Promise.all(places.map(nodeRedisAt)))]
+  const nodes = Array.from({ length: 50 }, (_none, i) => survivors[i % 2] as NodeProcess)
+  const all = [...nodes.map(ioredisAt), ...(await Promise.all(nodes.map(nodeRedisAt)))]
   const workers = all.map(work)
   const pusher = ioredisAt(survivors[0] as NodeProcess).client
   const pushed: string[] = []

@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict'
 import { NO_REFUSALS, SMALL_STORAGE, withCluster } from '../processes/cluster.ts'
 import { CounterLoad } from '../processes/counter-load.ts'
-import { machineInfo } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
 import { writeAll } from '../processes/writer.ts'
 
@@ -22,7 +21,6 @@ export interface CatchUpReport extends CatchUpOptions {
    */
   readonly catchUpMs: number
   readonly snapshots: number
-  readonly machine: { readonly cores: number; readonly load1: number }
 }
 
 const VALUE_BYTES = 100
@@ -52,7 +50,7 @@ export function catchUp(options: CatchUpOptions): Promise<CatchUpReport> {
     load.mark()
     await load.answers([leader, other], ANSWERS)
     await load.stop()
-    for (const { key, errors } of load.clients) assert.deepEqual(errors, [], `${key} saw errors`)
+    load.assertNoErrors()
     await cluster.settled()
     // Each node reads its own state.
     for (const node of cluster.nodes) {
@@ -62,6 +60,6 @@ export function catchUp(options: CatchUpOptions): Promise<CatchUpReport> {
     const snapshots = (await late.status()).counters.snapshots_received ?? 0
     if (options.by === 'log') assert.equal(snapshots, 0, 'the log reached back far enough')
     else assert.ok(snapshots > 0, 'the log did not reach back far enough')
-    return { ...options, catchUpMs, snapshots, machine: machineInfo() }
+    return { ...options, catchUpMs, snapshots }
   })
 }

@@ -4,14 +4,15 @@ import { rm } from 'node:fs/promises'
 import { test } from 'node:test'
 import { replyText } from '../../client/reply.ts'
 import { NO_REFUSALS, withCluster } from '../processes/cluster.ts'
-import { askKvorum, type KvorumResult, peerAddress, runKvorum, runProgram } from '../processes/kvorum.ts'
+import { runExecutable } from '../processes/executables.ts'
+import { askKvorum, type KvorumResult, peerAddress, runKvorum } from '../processes/kvorum.ts'
 import { FAULTY_APPLY_ENTRY, type NodeProcess } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
 
 const ALARM = 'This node keeps crashing or hanging at one log entry'
 
 const runFaulty = (...words: string[]): Promise<KvorumResult> =>
-  runProgram(process.execPath, [FAULTY_APPLY_ENTRY, ...words])
+  runExecutable(process.execPath, [FAULTY_APPLY_ENTRY, ...words])
 
 /** Sends three commands in one write, so that they share an entry or follow each other closely. */
 async function poison(node: NodeProcess, key: string): Promise<void> {

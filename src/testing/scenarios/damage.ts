@@ -8,9 +8,8 @@ import { readdir, rename, stat, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { errorCode } from '../../lib/coded-error.ts'
 import { SMALL_STORAGE, withCluster } from '../processes/cluster.ts'
-import { runKvorum } from '../processes/kvorum.ts'
+import { askKvorum } from '../processes/kvorum.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import { until } from '../processes/wait.ts'
 import { writeAll } from '../processes/writer.ts'
 
 export interface DamageReport {
@@ -51,7 +50,7 @@ export function damage({ writes }: { readonly writes: number }): Promise<DamageR
     await rename(leader.options.data, `${leader.options.data}-damaged`)
     leader.start()
     const [other] = others as [NodeProcess]
-    await replace(other, command)
+    await askKvorum(other, ...command.split(' '))
     await cluster.ready()
     for (const node of cluster.nodes) await data.verify(node)
     return { writes, shortened, places, handOverMs }
@@ -95,14 +94,4 @@ function adviceOf({ output }: NodeProcess): string {
   const [, command = ''] = /'kvorum ([^']+)'/.exec(advice) ?? []
   assert.notEqual(command, '', line)
   return command
-}
-
-/** Runs `command` against the node. It retries if the CLI says to, which happens when the leader changes. */
-async function replace({ options }: NodeProcess, command: string): Promise<void> {
-  const url = `redis://${options.host}:${options.redisPort}`
-  const { status, stdout, stderr } = await until(`an answer to kvorum ${command}`, async () => {
-    const result = await runKvorum(['-u', url, ...command.split(' ')])
-    return /(try|ask) again/.test(result.stderr) ? null : result
-  })
-  assert.equal(status, 0, `kvorum ${command}: ${stdout}${stderr}`)
 }

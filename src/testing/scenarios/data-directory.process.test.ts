@@ -38,11 +38,11 @@ async function refused(node: NodeProcess): Promise<void> {
 }
 
 test('two containers with the same process id do not get one data folder', { skip }, async () => {
-  const places = hosts.places.map(inContainer)
-  await withCluster({ size: 1, places, flags }, async (cluster) => {
+  const containers = hosts.all.map(inContainer)
+  await withCluster({ size: 1, hosts: containers, flags }, async (cluster) => {
     const first = cluster.node(0)
     await first.command('SET', 'a', '1')
-    const second = new NodeProcess({ ...first.options, ...places[1] })
+    const second = new NodeProcess({ ...first.options, ...containers[1] })
     cluster.nodes.push(second)
     await refused(second)
     const { data } = first.options
@@ -58,10 +58,10 @@ test('two containers with the same process id do not get one data folder', { ski
 })
 
 test('a process that got the id of a killed node does not keep its folder', { skip }, async () => {
-  const [place] = hosts.places.map(asSecondProcess)
-  const [next] = hosts.places.map(asThirdProcess)
-  assert.ok(place !== undefined && next !== undefined)
-  await withCluster({ size: 1, places: [place], flags }, async (cluster) => {
+  const [host] = hosts.all.map(asSecondProcess)
+  const [next] = hosts.all.map(asThirdProcess)
+  assert.ok(host !== undefined && next !== undefined)
+  await withCluster({ size: 1, hosts: [host], flags }, async (cluster) => {
     const first = cluster.node(0)
     await first.command('SET', 'a', '1')
     assert.match(first.output, /"pid":2\b/)

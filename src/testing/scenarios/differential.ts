@@ -12,7 +12,6 @@ import type { TestArgument } from '../engine/engine-client.ts'
 import { LuaGenerator } from '../engine/lua-generator.ts'
 import { MixedGenerator } from '../engine/mixed-generator.ts'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
-import { machineInfo } from '../processes/statistics.ts'
 import { type RedisServer, startRedisServer } from '../redis-server.ts'
 import { concurrentComparison } from './differential-concurrent.ts'
 import {
@@ -36,7 +35,6 @@ export interface DifferentialOptions {
 export interface DifferentialReport extends DifferentialOptions {
   /** Replies that were compared. */
   readonly compared: number
-  readonly machine: { readonly cores: number; readonly load1: number }
 }
 
 /** Commands that the connection or the node answers locally, and unknown commands. */
@@ -102,7 +100,7 @@ export function differential(options: DifferentialOptions): Promise<Differential
         const ports = cluster.nodes.map((node) => node.options.redisPort)
         compared += await concurrentComparison({ ...options, ports, redisPort: redis.port, protocol })
       }
-      return { ...options, compared, machine: machineInfo() }
+      return { ...options, compared }
     } finally {
       await redis.stop()
     }

@@ -5,16 +5,15 @@
  */
 import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { backupName, compareIds, idOfBackup, parseBackupId } from '../../storage/backup/names.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
 import { NO_REFUSALS, SMALL_STORAGE, type TestCluster, withCluster } from '../processes/cluster.ts'
-import { runKvorum, urlOf } from '../processes/kvorum.ts'
+import { runKvorumOrThrow, urlOf } from '../processes/kvorum.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import { machineInfo } from '../processes/statistics.ts'
+import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { pause, until } from '../processes/wait.ts'
 import { assertPlainKeys, plainKeys } from './backup-contents.ts'
 import { RestoreDrill } from './backup-drill.ts'
@@ -27,10 +26,6 @@ export interface DisasterOptions {
   readonly everySeconds: number
 }
 
-export interface DisasterReport extends DisasterOptions {
-  readonly machine: { readonly cores: number; readonly load1: number }
-}
-
 /** Rounds that each writer completes before an incident. */
 const ROUNDS = 3
 /** The precision of a recovery point: the clocks and the log agree within this margin. */
@@ -38,24 +33,21 @@ const PRECISION_MS = 250
 /** This database is empty until the last disaster. */
 const NEXT_DATABASE = 4
 
-export async function disasters(options: DisasterOptions): Promise<DisasterReport> {
-  const destination = await mkdtemp(join(tmpdir(), 'kvorum-place-'))
-  const backups = {
-    'backup-to': destination,
-    'backup-every': `${options.everySeconds}s`,
-    'backup-log': 'true',
-  }
-  try {
-    return await withCluster({ flags: { ...SMALL_STORAGE, ...NO_REFUSALS, ...backups } }, async (cluster) => {
+export function disasters(options: DisasterOptions): Promise<DisasterOptions> {
+  return withTemporaryFolder('place', async (destination) => {
+    const backups = {
+      'backup-to': destination,
+      'backup-every': `${options.everySeconds}s`,
+      'backup-log': 'true',
+    }
+    return withCluster({ flags: { ...SMALL_STORAGE, ...NO_REFUSALS, ...backups } }, async (cluster) => {
       const drill = await RestoreDrill.open(cluster, options.writers, destination)
       await majorityLost(drill)
-      await removedByMistake(drill)
+      await accidentalDeletion(drill)
       await recoverToPointInTime(drill, options.writers)
-      return { ...options, machine: machineInfo() }
+      return options
     })
-  } finally {
-    await rm(destination, { recursive: true, force: true })
-  }
+  })
 }
 
 /** Two of three nodes are lost, one with its disk. The survivor's applied data is kept, and the other stays out. */
@@ -69,8 +61,7 @@ async function majorityLost(drill: RestoreDrill): Promise<void> {
   await survivor.kill()
   await ledger.stop()
   await rm(gone.options.data, { recursive: true })
-  const { status, stdout, stderr } = await runKvorum(['recover', '--data', survivor.options.data, '--yes'])
-  assert.equal(status, 0, `${stdout}${stderr}`)
+  await runKvorumOrThrow('recover', '--data', survivor.options.data, '--yes')
 
   cluster.nodes.splice(0, cluster.nodes.length, survivor)
   drill.restored = survivor
@@ -104,7 +95,7 @@ async function staysOut(cluster: TestCluster, former: NodeProcess): Promise<void
  * After FLUSHALL, a dropped table and deleted rows, a restore brings back everything without overwriting newer data.
  * Newer backups lack the deleted data.
  */
-async function removedByMistake(drill: RestoreDrill): Promise<void> {
+async function accidentalDeletion(drill: RestoreDrill): Promise<void> {
   const { cluster } = drill
   const node = cluster.node(0)
   await drill.run(BACKUP)
@@ -118,8 +109,7 @@ async function removedByMistake(drill: RestoreDrill): Promise<void> {
   )
   await node.command('SET', 'table:string', 'newer')
   await node.command('SET', 'new', 'key')
-  const { status, stdout, stderr } = await runKvorum(['-u', urlOf(node), 'restore', drill.file, '--missing'])
-  assert.equal(status, 0, `${stdout}${stderr}`)
+  await runKvorumOrThrow('-u', urlOf(node), 'restore', drill.file, '--missing')
 
   for (const [name, value] of [
     ['table:string', 'newer'],

@@ -3,8 +3,6 @@
  * one by one and restart at other addresses, using both A records and SRV records.
  */
 import assert from 'node:assert/strict'
-import { mkdtemp } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { replyText } from '../../client/reply.ts'
@@ -13,6 +11,7 @@ import { DnsServer } from '../dns/dns-server.ts'
 import { freePorts } from '../free-ports.ts'
 import { TestCluster } from '../processes/cluster.ts'
 import { NodeProcess } from '../processes/node-process.ts'
+import { makeTemporaryFolder } from '../processes/temporary-folder.ts'
 import { until } from '../processes/wait.ts'
 
 const NAMES = ['kv-0', 'kv-1', 'kv-2']
@@ -27,7 +26,7 @@ after(() => dns.close())
 
 /** Creates nodes on the hosts from 127.0.0.FIRST on, without starting them. */
 async function prepare(name: string, first: number): Promise<TestCluster> {
-  const folder = await mkdtemp(join(tmpdir(), 'kvorum-discovery-'))
+  const folder = await makeTemporaryFolder('discovery')
   const flags = { cluster: `dns:${name}`, expect: 3, 'dns-servers': dns.address }
   const ports = { redisPort: port, httpPort: port + 1, peerPort: port + 2 }
   const nodes = NAMES.map((node, i) => {
@@ -107,20 +106,19 @@ test('R8: nodes that DNS names one by one form a cluster, and find each other wh
 
 test('R8: members that a service names keep these names wherever they are', async () => {
   const cluster = await prepare('pods.test', 61)
-  const tell = (): void => {
+  const publish = (): void => {
     for (const { name, options } of cluster.nodes) dns.set(`${name}.pods.test`, { hosts: [options.host] })
   }
   try {
     dns.set('_peer._tcp.pods.test', {
       services: NAMES.map((name) => ({ host: `${name}.pods.test`, port: port + 2 })),
     })
-    tell()
-    for (const node of cluster.nodes) node.start()
-    await cluster.ready()
+    publish()
+    await cluster.start()
     const expected = NAMES.map((name) => `${name}=${name}.pods.test:${port + 2}`)
     assert.deepEqual(addresses(await cluster.node(0).status()), expected)
     await moveAll(cluster, 71)
-    tell()
+    publish()
     await cluster.ready()
     assert.equal(replyText(await cluster.node(1).command('SET', 'moved', 'yes')), 'OK')
     assert.deepEqual(addresses(await cluster.node(1).status()), expected)

@@ -17,7 +17,7 @@ import { createClient as createClient5 } from 'redis5'
 import { createClient as createClient6 } from 'redis6'
 import { createStorage } from 'unstorage'
 import redisDriver from 'unstorage/drivers/redis'
-import { type TestCluster, withCluster } from '../processes/cluster.ts'
+import { openCluster, type TestCluster } from '../processes/cluster.ts'
 import { LONG_COMMAND_TIMEOUT } from '../processes/counter-load.ts'
 import { until } from '../processes/wait.ts'
 
@@ -26,25 +26,11 @@ const load = createRequire(import.meta.url)
 
 let cluster: TestCluster
 let port = 0
-let end: () => void = () => {}
-let ended: Promise<void>
 before(async () => {
-  await new Promise<void>((ready, failed) => {
-    ended = withCluster({ size: 1 }, (started) => {
-      cluster = started
-      port = started.node(0).options.redisPort
-      ready()
-      return new Promise<void>((resolve) => {
-        end = resolve
-      })
-    })
-    ended.catch(failed)
-  })
+  cluster = await openCluster({ size: 1 })
+  port = cluster.node(0).options.redisPort
 })
-after(async () => {
-  end()
-  await ended
-})
+after(() => cluster.close())
 
 function url(database = 0): string {
   return `redis://127.0.0.1:${port}/${database}`

@@ -7,7 +7,7 @@ import type { Connection } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
 import { withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import { cpuUs, machineInfo, type Summary, summarize } from '../processes/statistics.ts'
+import { cpuUs, type Summary, summarize } from '../processes/statistics.ts'
 import { pause, until } from '../processes/wait.ts'
 
 export interface ExpiryOptions {
@@ -16,8 +16,6 @@ export interface ExpiryOptions {
   /** The write rate of the stream. */
   readonly keysPerSecond: number
   readonly seconds: number
-  /** Another build to measure (NodeProcess.entry). */
-  readonly entry?: string
 }
 
 export interface ExpiryReport {
@@ -37,7 +35,6 @@ export interface ExpiryReport {
     /** The peak number of expired keys that were not removed yet. */
     readonly overdue: number
   }
-  readonly machine: { readonly cores: number; readonly load1: number }
 }
 
 const TTL_MS = 6_000
@@ -48,19 +45,16 @@ const SLICE_MS = 50
 const DEPTH = 1_000
 
 export function expiry(options: ExpiryOptions): Promise<ExpiryReport> {
-  return withCluster(
-    { size: 1, ...(options.entry === undefined ? {} : { entry: options.entry }) },
-    async (cluster) => {
-      const node = cluster.node(0)
-      const idleBefore = await idleShare(node)
-      const connection = await node.connect()
-      const removal = await removeAll(node, connection, options.keys)
-      const idleAfter = await idleShare(node)
-      const stream = await streamOf(node, connection, options)
-      connection.close()
-      return { ...removal, idleBefore, idleAfter, stream, machine: machineInfo() }
-    },
-  )
+  return withCluster({ size: 1 }, async (cluster) => {
+    const node = cluster.node(0)
+    const idleBefore = await idleShare(node)
+    const connection = await node.connect()
+    const removal = await removeAll(node, connection, options.keys)
+    const idleAfter = await idleShare(node)
+    const stream = await streamOf(node, connection, options)
+    connection.close()
+    return { ...removal, idleBefore, idleAfter, stream }
+  })
 }
 
 async function removeAll(

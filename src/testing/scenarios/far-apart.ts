@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import type { Connection } from '../../client/connection.ts'
 import { RULE_TIMES, type TestCluster, withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import { machineInfo, type Summary, summarize } from '../processes/statistics.ts'
+import { type Summary, summarize } from '../processes/statistics.ts'
 
 export interface FarApartOptions {
   readonly rttMs: number
@@ -26,12 +26,11 @@ export interface FarApartReport extends FarApartOptions {
   /** From the loss of the leader to the first write that another node acknowledged. */
   readonly killed: Summary
   readonly frozen: Summary
-  readonly machine: { readonly cores: number; readonly load1: number }
 }
 
 export function farApart(options: FarApartOptions): Promise<FarApartReport> {
   const { rttMs, commands, losses } = options
-  return withCluster({ way: { delayMs: rttMs / 2 }, flags: RULE_TIMES }, async (cluster) => {
+  return withCluster({ link: { delayMs: rttMs / 2 }, flags: RULE_TIMES }, async (cluster) => {
     const leader = await cluster.leader()
     const [other] = cluster.others(leader) as [NodeProcess]
     const { term } = await leader.status()
@@ -53,7 +52,6 @@ export function farApart(options: FarApartOptions): Promise<FarApartReport> {
       readElsewhere,
       killed: summarize(gaps.SIGKILL),
       frozen: summarize(gaps.SIGSTOP),
-      machine: machineInfo(),
     }
   })
 }
@@ -63,14 +61,11 @@ async function measure(
   times: number,
   [name, ...args]: [string, ...string[]],
 ): Promise<Summary> {
-  const connection = await node.connect()
-  try {
+  return node.withConnection(async (connection) => {
     const took: number[] = []
     for (let i = 0; i < times; i++) took.push(await timeOf(connection, name, args))
     return summarize(took)
-  } finally {
-    connection.close()
-  }
+  })
 }
 
 async function timeOf(connection: Connection, name: string, args: readonly string[]): Promise<number> {

@@ -4,14 +4,10 @@
  * byte left.
  */
 import assert from 'node:assert/strict'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { ReplyError, replyText } from '../../client/reply.ts'
-import { type TestCluster, withCluster } from '../processes/cluster.ts'
+import { type TestCluster, withClusterOnDisks } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { SmallDisk } from '../processes/small-disk.ts'
-import { machineInfo } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
 import { KeyWriter, writeAll } from '../processes/writer.ts'
 
@@ -24,7 +20,6 @@ const NEARLY_FULL = /^OOM a majority of the disks/
 
 export interface FullDiskReport {
   readonly keysBeforeRefusal: number
-  readonly machine: { readonly cores: number; readonly load1: number }
 }
 
 const FLAGS = {
@@ -36,21 +31,8 @@ const FLAGS = {
 }
 
 /** Returns null if mounting a filesystem is not permitted. */
-export async function fullDisk(): Promise<FullDiskReport | null> {
-  const folder = await mkdtemp(join(tmpdir(), 'kvorum-disks-'))
-  const disks: SmallDisk[] = []
-  try {
-    for (const name of ['n1', 'n2', 'n3']) {
-      const disk = await SmallDisk.mount(join(folder, name), DISK_BYTES)
-      if (disk === null) return null
-      disks.push(disk)
-    }
-    const dataFolders = disks.map((disk) => join(disk.folder, 'data'))
-    return await withCluster({ flags: FLAGS, dataFolders }, (cluster) => fillAndFree(cluster, disks))
-  } finally {
-    for (const disk of disks) await disk.unmount()
-    await rm(folder, { recursive: true, force: true })
-  }
+export function fullDisk(): Promise<FullDiskReport | null> {
+  return withClusterOnDisks({ flags: FLAGS }, (folder) => SmallDisk.mount(folder, DISK_BYTES), fillAndFree)
 }
 
 async function fillAndFree(cluster: TestCluster, disks: readonly SmallDisk[]): Promise<FullDiskReport> {
@@ -82,10 +64,7 @@ async function fillAndFree(cluster: TestCluster, disks: readonly SmallDisk[]): P
   await second.verify(cluster.node(2))
   await deleteUntilAccepted(cluster, disks, first)
   await second.verify(cluster.node(1))
-  return {
-    keysBeforeRefusal: total(first),
-    machine: machineInfo(),
-  }
+  return { keysBeforeRefusal: total(first) }
 }
 
 /**

@@ -4,13 +4,10 @@
  * lost or counted twice.
  */
 import assert from 'node:assert/strict'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { type TestCluster, withCluster } from '../processes/cluster.ts'
+import { type TestCluster, withClusterOnDisks } from '../processes/cluster.ts'
 import { CounterLoad } from '../processes/counter-load.ts'
 import { FreezableDisk } from '../processes/frozen-disk.ts'
-import { machineInfo, type Summary, summarize } from '../processes/statistics.ts'
+import { type Summary, summarize } from '../processes/statistics.ts'
 
 export interface HangingDiskOptions {
   readonly rounds: number
@@ -21,7 +18,6 @@ export interface HangingDiskReport extends HangingDiskOptions {
   readonly acknowledged: number
   /** Longest time without a successful write at the other nodes, one per round, in milliseconds. */
   readonly gapMs: Summary
-  readonly machine: { readonly cores: number; readonly load1: number }
 }
 
 const DISK_BYTES = 512 * 1024 * 1024
@@ -30,21 +26,9 @@ const ANSWERS_BEFORE = 5
 const ANSWERS_AFTER = 20
 
 /** Returns null if creating and freezing a filesystem is not permitted. */
-export async function hangingDisk(options: HangingDiskOptions): Promise<HangingDiskReport | null> {
-  const folder = await mkdtemp(join(tmpdir(), 'kvorum-frozen-'))
-  const disks: FreezableDisk[] = []
-  try {
-    for (const name of ['n1', 'n2', 'n3']) {
-      const disk = await FreezableDisk.mount(join(folder, name), DISK_BYTES)
-      if (disk === null) return null
-      disks.push(disk)
-    }
-    const dataFolders = disks.map((disk) => join(disk.folder, 'data'))
-    return await withCluster({ flags: FLAGS, dataFolders }, (cluster) => runRounds(cluster, disks, options))
-  } finally {
-    for (const disk of disks) await disk.unmount()
-    await rm(folder, { recursive: true, force: true })
-  }
+export function hangingDisk(options: HangingDiskOptions): Promise<HangingDiskReport | null> {
+  const mount = (folder: string): Promise<FreezableDisk | null> => FreezableDisk.mount(folder, DISK_BYTES)
+  return withClusterOnDisks({ flags: FLAGS }, mount, (cluster, disks) => runRounds(cluster, disks, options))
 }
 
 async function runRounds(
@@ -63,7 +47,7 @@ async function runRounds(
   await load.stop()
   await cluster.settled()
   for (const node of cluster.nodes) await load.verify(node, (counter) => counter.mayAdd)
-  return { ...options, acknowledged: load.acknowledged, gapMs: summarize(gaps), machine: machineInfo() }
+  return { ...options, acknowledged: load.acknowledged, gapMs: summarize(gaps) }
 }
 
 async function hang(
@@ -79,8 +63,7 @@ async function hang(
   await load.answers(cluster.nodes, ANSWERS_BEFORE)
   await disk.freeze()
   await cluster.leader(rest, leader)
-  const before = Math.max(...rest.map((node) => load.answersAt(node)))
-  await load.answers(rest, before + ANSWERS_AFTER)
+  await load.moreAnswers(rest, ANSWERS_AFTER)
   const gap = load.gap(rest)
   for (const { key, errors } of load.of(rest))
     assert.deepEqual(errors, [], `${key} at nodes whose disks are well`)

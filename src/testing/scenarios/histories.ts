@@ -12,7 +12,6 @@ import { checkLinearizability } from '../checkers/linearizability.ts'
 import { type KeyInput, type KeyOutput, keyModel } from '../checkers/linearizability-models.ts'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import { machineInfo } from '../processes/statistics.ts'
 import { pause, until } from '../processes/wait.ts'
 
 export interface HistoriesOptions {
@@ -24,7 +23,6 @@ export interface HistoriesOptions {
 export interface HistoriesReport extends HistoriesOptions {
   readonly operations: number
   readonly unknown: number
-  readonly machine: { readonly cores: number; readonly load1: number }
 }
 
 /** The number of keys of each kind. */
@@ -74,7 +72,7 @@ export function histories(options: HistoriesOptions): Promise<HistoriesReport> {
         verdict.kind === 'illegal' ? `${what}: ${verdict.explanation}` : what,
       )
     }
-    return { ...options, operations, unknown, machine: machineInfo() }
+    return { ...options, operations, unknown }
   })
 }
 

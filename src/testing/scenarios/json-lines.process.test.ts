@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { KVStoreClient } from '../../client/compat/kv-store-client.ts'
-import { exchangeLines, LinesClient } from '../clients/lines-client.ts'
+import { askLine, exchangeLines, LinesClient } from '../clients/lines-client.ts'
 import { openCluster, type TestCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { withStableLeader } from '../processes/stable-leader.ts'
@@ -29,14 +29,7 @@ async function lookForPrimary(): Promise<void> {
   secondary = cluster.others(primary)[0] as NodeProcess
 }
 
-async function ask(node: NodeProcess, line: string): Promise<string> {
-  const client = await LinesClient.connect(node.options.redisPort)
-  try {
-    return await client.ask(line)
-  } finally {
-    client.close()
-  }
-}
+const ask = (node: NodeProcess, line: string) => askLine(node.options.redisPort, line)
 
 /** A test that requires the primary not to change. */
 function stablePrimaryTest(name: string, check: () => Promise<void>): void {

@@ -34,8 +34,7 @@ let nodes: readonly [NodeProcess, NodeProcess, NodeProcess]
 before(async () => {
   cluster = await storeCluster()
   nodes = cluster.nodes as unknown as typeof nodes
-  for (const node of nodes) node.start()
-  await cluster.ready()
+  await cluster.start()
 })
 
 after(() => cluster.close())

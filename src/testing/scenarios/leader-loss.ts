@@ -96,8 +96,7 @@ async function loseLeader(
   leader.signal(signal)
   if (signal === 'SIGSTOP') await cluster.leader(survivors, leader)
   else await leader.exited()
-  const before = Math.max(...survivors.map((node) => load.answersAt(node)))
-  await load.answers(survivors, before + ANSWERS_AFTER)
+  await load.moreAnswers(survivors, ANSWERS_AFTER)
   const gap = load.gap(survivors)
   for (const [counter, breaks] of affected) {
     assert.equal(counter.breaks, breaks, `${counter.key} (${counter.kind}) of a survivor lost its connection`)
@@ -113,10 +112,8 @@ async function loseLeader(
 
 /** Compares every counter with its acknowledged increments and returns the total excess. */
 function verify(cluster: TestCluster, load: CounterLoad, signal: NodeJS.Signals): Promise<number> {
-  for (const { key, kind, errors } of load.clients) {
-    // Only the clients of a frozen node may get an unknown outcome.
-    if (signal !== 'SIGSTOP') assert.deepEqual(errors, [], `${key} (${kind}) saw errors`)
-  }
+  // Only the clients of a frozen node may get an unknown outcome.
+  if (signal !== 'SIGSTOP') load.assertNoErrors()
   // R17: a node that shuts down answers what it has read and does not execute what it has not read.
   return load.verify(cluster.node(0), (counter) => (signal === 'SIGTERM' ? 0 : counter.mayAdd))
 }

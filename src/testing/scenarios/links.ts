@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict'
 import { replyText } from '../../client/reply.ts'
 import { must } from '../../lib/assert.ts'
-import { RULE_TIMES, type TestCluster, withCluster } from '../processes/cluster.ts'
-import { VirtualHosts } from '../processes/network-namespaces.ts'
+import { RULE_TIMES } from '../processes/cluster.ts'
+import { withClusterOnHosts } from '../processes/network-namespaces.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { pause, until } from '../processes/wait.ts'
 
@@ -18,19 +18,9 @@ export interface OverloadReport {
   readonly unknown: number
 }
 
-async function onHosts<T>(use: (cluster: TestCluster, hosts: VirtualHosts) => Promise<T>): Promise<T> {
-  const hosts = await VirtualHosts.open(3)
-  try {
-    const flags = { insecure: 'true', ...RULE_TIMES }
-    return await withCluster({ places: hosts.places, flags }, (cluster) => use(cluster, hosts))
-  } finally {
-    await hosts.close()
-  }
-}
-
 /** Sends `rounds` writes through a follower that is partitioned for `cutMs`, while the others write the same key. */
 export function lateWrites({ rounds, cutMs }: { rounds: number; cutMs: number }): Promise<void> {
-  return onHosts(async (cluster, hosts) => {
+  return withClusterOnHosts(RULE_TIMES, async (cluster, hosts) => {
     for (let round = 0; round < rounds; round++) {
       const leader = await cluster.leader()
       const follower = must(cluster.others(leader)[0], 'follower')
@@ -62,7 +52,7 @@ export function overload(options: {
   readonly bytes: number
   readonly ms: number
 }): Promise<OverloadReport> {
-  return onHosts(async (cluster, hosts) => {
+  return withClusterOnHosts(RULE_TIMES, async (cluster, hosts) => {
     const follower = must(cluster.others(await cluster.leader())[0], 'follower')
     await hosts.limit(options.mbit)
     const endMs = performance.now() + options.ms

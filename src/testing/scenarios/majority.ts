@@ -7,7 +7,7 @@ import { ReplyError, replyText } from '../../client/reply.ts'
 import { errors } from '../../protocol/errors.ts'
 import { RULE_TIMES, withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import { machineInfo, type Summary, summarize } from '../processes/statistics.ts'
+import { type Summary, summarize } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
 import { type KeyWriter, writeAll } from '../processes/writer.ts'
 
@@ -21,7 +21,6 @@ export interface MajorityReport extends MajorityOptions {
   /** Time until the last node refuses a command, in milliseconds. The first one after the second loss is separate. */
   readonly firstRefusalMs: Summary
   readonly refusalMs: Summary
-  readonly machine: { readonly cores: number; readonly load1: number }
 }
 
 const VALUE_BYTES = 50
@@ -61,12 +60,7 @@ export function majority(options: MajorityOptions): Promise<MajorityReport> {
       await write(one, 'three')
       for (const node of cluster.nodes) for (const writer of writers) await writer.verify(node)
     }
-    return {
-      ...options,
-      firstRefusalMs: summarize(first),
-      refusalMs: summarize(later),
-      machine: machineInfo(),
-    }
+    return { ...options, firstRefusalMs: summarize(first), refusalMs: summarize(later) }
   })
 }
 

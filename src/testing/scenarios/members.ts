@@ -8,7 +8,6 @@ import { NO_REFUSALS, TestCluster, withCluster } from '../processes/cluster.ts'
 import { CounterLoad } from '../processes/counter-load.ts'
 import { askKvorum, peerAddress } from '../processes/kvorum.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import { machineInfo } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
 import { writeAll } from '../processes/writer.ts'
 
@@ -22,7 +21,6 @@ export interface MembersReport extends MembersOptions {
   readonly acknowledged: number
   readonly addMs: readonly number[]
   readonly replaceMs: number
-  readonly machine: { readonly cores: number; readonly load1: number }
 }
 
 const VALUE_BYTES = 100
@@ -58,9 +56,9 @@ export function members(options: MembersOptions): Promise<MembersReport> {
     await until('n2 to be gone', async () => (await voterNames(one)).join() === 'n1,n3')
     await servesWhile(load, one)
     await load.stop()
-    for (const { key, errors } of load.clients) assert.deepEqual(errors, [], `${key} saw errors`)
+    load.assertNoErrors()
     await load.verify(three, () => 0)
-    return { ...options, acknowledged: load.acknowledged, addMs, replaceMs, machine: machineInfo() }
+    return { ...options, acknowledged: load.acknowledged, addMs, replaceMs }
   })
 }
 

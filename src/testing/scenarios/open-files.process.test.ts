@@ -13,7 +13,7 @@ const OPEN_FILES = 400
 const LOW_LIMIT = { host: '127.0.0.1', prefix: ['sh', '-c', `ulimit -n ${OPEN_FILES}; exec "$0" "$@"`] }
 
 test('R20: clients beyond the limit on open files are told so, counted and logged', () =>
-  withCluster({ size: 1, places: [LOW_LIMIT] }, async ({ nodes: [node] }) => {
+  withCluster({ size: 1, hosts: [LOW_LIMIT] }, async ({ nodes: [node] }) => {
     const port = node?.options.redisPort as number
     const witness = await RespTestClient.connect(port)
     const [, , , , shown = ''] = (await witness.text('CONFIG', 'GET', 'maxclients')).split('\r\n')

@@ -1,12 +1,12 @@
 /** Tests of FLUSH TABLE on a real cluster: DuckDB reads the Parquet files from per-node and shared directories. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
 import { askDuckDb, skipWithoutDuckDb } from '../duckdb.ts'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
+import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { until } from '../processes/wait.ts'
 
 async function fill(cluster: TestCluster): Promise<void> {
@@ -142,8 +142,7 @@ test('a flush that any node begins is one job, which every node has in the end',
 })
 
 test('nodes that share a storage root write each file once', { skip: skipWithoutDuckDb() }, async () => {
-  const root = mkdtempSync(join(tmpdir(), 'kvorum-storage-'))
-  try {
+  await withTemporaryFolder('storage', async (root) => {
     await withCluster({ flags: { 'storage-root': root } }, async (cluster) => {
       await fill(cluster)
       await flush(cluster)
@@ -160,7 +159,5 @@ test('nodes that share a storage root write each file once', { skip: skipWithout
         return /belongs to cluster .* move that folder away/.test(String(rows[0]?.[0]))
       })
     })
-  } finally {
-    rmSync(root, { recursive: true })
-  }
+  })
 })

@@ -5,11 +5,15 @@
  */
 import assert from 'node:assert/strict'
 import { must } from '../../lib/assert.ts'
-import { type TestCluster, withCluster } from '../processes/cluster.ts'
+import type { TestCluster } from '../processes/cluster.ts'
 import { CounterLoad } from '../processes/counter-load.ts'
-import { type TrafficDirection, VirtualHosts } from '../processes/network-namespaces.ts'
+import {
+  type TrafficDirection,
+  type VirtualHosts,
+  withClusterOnHosts,
+} from '../processes/network-namespaces.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import { machineInfo, type Summary, summarize } from '../processes/statistics.ts'
+import { type Summary, summarize } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
 
 /** Which node is isolated in a round, and in which direction. */
@@ -41,20 +45,13 @@ export interface PartitionReport extends PartitionOptions {
   /** Longest time without a successful write on the majority side, in milliseconds, by the isolated node's role. */
   readonly leaderGapMs: Summary
   readonly followerGapMs: Summary
-  readonly machine: { readonly cores: number; readonly load1: number }
 }
 
 const ANSWERS_BEFORE = 5
 const ANSWERS_AFTER = 20
 
-export async function partition(options: PartitionOptions): Promise<PartitionReport> {
-  const hosts = await VirtualHosts.open(3)
-  try {
-    const cluster = { places: hosts.places, flags: { insecure: 'true' } }
-    return await withCluster(cluster, (nodes) => runRounds(nodes, hosts, options))
-  } finally {
-    await hosts.close()
-  }
+export function partition(options: PartitionOptions): Promise<PartitionReport> {
+  return withClusterOnHosts({}, (cluster, hosts) => runRounds(cluster, hosts, options))
 }
 
 async function runRounds(
@@ -81,7 +78,6 @@ async function runRounds(
     acknowledged: load.acknowledged,
     leaderGapMs: summarize(gaps.leader),
     followerGapMs: summarize(gaps.follower),
-    machine: machineInfo(),
   }
 }
 
@@ -99,8 +95,7 @@ async function servesWithout(
   await until(`${cut.name} to know that it is cut off`, async () => !(await cut.status()).quorum)
   await cluster.leader(rest, cut)
   await refuses(cut)
-  const before = Math.max(...rest.map((node) => load.answersAt(node)))
-  await load.answers(rest, before + ANSWERS_AFTER)
+  await load.moreAnswers(rest, ANSWERS_AFTER)
   const gap = load.gap(rest)
   for (const { key, errors } of load.of(rest)) assert.deepEqual(errors, [], `${key} on the majority side`)
   return gap

@@ -8,9 +8,9 @@ import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
-import { exchangeLines, LinesClient } from '../clients/lines-client.ts'
-import { openCluster, type TestCluster } from '../processes/cluster.ts'
-import { runProgram } from '../processes/kvorum.ts'
+import { askLine, exchangeLines, LinesClient } from '../clients/lines-client.ts'
+import { openCluster, type TestCluster, withCluster } from '../processes/cluster.ts'
+import { runExecutable } from '../processes/executables.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
 
@@ -28,14 +28,7 @@ after(() => cluster.close())
 const port = (index: number): number => cluster.node(index).options.httpPort
 
 /** Sends one line to the port that serves all protocols and returns the reply. */
-async function ask(index: number, line: string): Promise<string> {
-  const client = await LinesClient.connect(port(index))
-  try {
-    return await client.ask(line)
-  } finally {
-    client.close()
-  }
-}
+const ask = (index: number, line: string) => askLine(port(index), line)
 
 describe('requests', () => {
   const lines: readonly (readonly [string, string])[] = [
@@ -172,12 +165,11 @@ describe('senders that break the rules', () => {
 function runCli(...words: string[]) {
   const isVariable = (word: string): boolean => /^[A-Z_]+=/.test(word)
   const args = words.filter((word) => !isVariable(word))
-  return runProgram('env', ['KV_HOST=127.0.0.1', ...words.filter(isVariable), 'bash', CLI, ...args])
+  return runExecutable('env', ['KV_HOST=127.0.0.1', ...words.filter(isVariable), 'bash', CLI, ...args])
 }
 
 test('kv-cli.sh gives the password of its environment', async () => {
-  const locked = await openCluster({ size: 1, flags: { inline: 'plain', password: 'secret' } })
-  try {
+  await withCluster({ size: 1, flags: { inline: 'plain', password: 'secret' } }, async (locked) => {
     const nodes = `KV_NODES=${locked.node(0).options.httpPort}`
     const file = join(locked.folder, 'password')
     await writeFile(file, 'secret\n')
@@ -189,9 +181,7 @@ test('kv-cli.sh gives the password of its environment', async () => {
       (await runCli(nodes, 'KVORUM_PASSWORD_FILE=/none', 'get', 'a')).stderr,
       /^Error: Cannot read/,
     )
-  } finally {
-    await locked.close()
-  }
+  })
 })
 
 describe('kv-cli.sh', () => {

@@ -3,7 +3,6 @@
  */
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
 import { CounterLoad } from '../processes/counter-load.ts'
-import { machineInfo } from '../processes/statistics.ts'
 import { KeyWriter } from '../processes/writer.ts'
 
 export interface PowerLossOptions {
@@ -15,7 +14,6 @@ export interface PowerLossOptions {
 export interface PowerLossReport extends PowerLossOptions {
   readonly increments: number
   readonly keys: number
-  readonly machine: { readonly cores: number; readonly load1: number }
 }
 
 const ANSWERS = 20
@@ -31,7 +29,7 @@ export function powerLoss(options: PowerLossOptions): Promise<PowerLossReport> {
     for (const writer of writers) await writer.verify(cluster.node(0))
     await load.verify(cluster.node(1), (counter) => counter.mayAdd)
     const keys = writers.reduce((sum, writer) => sum + writer.acknowledged, 0)
-    return { ...options, increments: load.acknowledged, keys, machine: machineInfo() }
+    return { ...options, increments: load.acknowledged, keys }
   })
 }
 
@@ -51,8 +49,7 @@ async function losePower(cluster: TestCluster, load: CounterLoad, round: number)
   for (const node of cluster.nodes) node.signal('SIGKILL')
   await Promise.all(cluster.nodes.map((node) => node.exited()))
   await Promise.all(writers.map((writer) => writer.done()))
-  for (const node of cluster.nodes) node.start()
-  await cluster.ready()
+  await cluster.start()
   // Also verify right away, so that a later round cannot hide a loss by repairing it.
   for (const [i, writer] of writers.entries())
     await writer.verify(cluster.node((i + 1) % cluster.nodes.length))

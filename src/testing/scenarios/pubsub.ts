@@ -101,15 +101,12 @@ async function moreAcknowledged(publishers: readonly PublisherClient[], count: n
 
 /** Publishes a final message, which every subscriber receives after all others. */
 async function publishEnd(cluster: TestCluster, subscribers: readonly SubscriberClient[]): Promise<void> {
-  const connection = await cluster.node(0).connect()
-  try {
+  await cluster.node(0).withConnection(async (connection) => {
     await until('the last message at every subscriber', async () => {
       await connection.command('PUBLISH', CHANNEL, END)
       return subscribers.every(({ current }) => current.includes(END))
     })
-  } finally {
-    connection.close()
-  }
+  })
 }
 
 function verify(

@@ -1,12 +1,25 @@
 /** Tests of redis-cli and redis-benchmark in all their modes, against a real node. */
 import assert from 'node:assert/strict'
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { withCluster } from '../processes/cluster.ts'
+import { startExecutable } from '../processes/executables.ts'
 import { hasRedisTools } from './basics.ts'
-import { type RedisCliOptions, type RedisCliRun, runTool } from './redis-cli.ts'
+
+interface RedisCliRun {
+  readonly status: number
+  /** Standard output, then standard error. */
+  readonly text: string
+}
+
+interface RedisCliOptions {
+  readonly input?: string | Buffer
+  /** The input is typed once the output matches this, because a terminal drops earlier input. */
+  readonly prompt?: RegExp
+  /** The process is killed as soon as its output matches this. */
+  readonly enough?: RegExp
+}
 
 type Cli = (args: readonly string[], options?: RedisCliOptions) => Promise<RedisCliRun>
 
@@ -14,23 +27,18 @@ const PASSWORD = 'sesame'
 
 test('redis-cli works in all its modes, redis-benchmark runs without an error', async (t) => {
   if (!hasRedisTools() && process.env.CI === undefined) return t.skip('redis-tools is not installed')
-  const folder = mkdtempSync(join(tmpdir(), 'kvorum-cli-'))
-  try {
-    await withCluster({ size: 1, flags: { password: PASSWORD } }, async ({ nodes: [node] }) => {
-      const port = String(node?.options.redisPort)
-      const cli: Cli = (args, options) =>
-        runTool('redis-cli', ['-p', port, '-a', PASSWORD, '--no-auth-warning', ...args], options)
-      await t.test('one-shot forms', () => oneShots(cli, port))
-      await t.test('input from outside', () => inputs(cli))
-      await t.test('looking through the keys', () => surveys(cli))
-      await t.test('modes without an end', () => endless(cli))
-      await t.test('interactive: hints come from COMMAND DOCS', () => interactive(port))
-      await t.test('what cannot be is refused with a reason', () => refused(cli, folder, port))
-      await t.test('redis-benchmark', () => benchmark(port))
-    })
-  } finally {
-    rmSync(folder, { recursive: true, force: true })
-  }
+  await withCluster({ size: 1, flags: { password: PASSWORD } }, async ({ nodes: [node], folder }) => {
+    const port = String(node?.options.redisPort)
+    const cli: Cli = (args, options) =>
+      runTool('redis-cli', ['-p', port, '-a', PASSWORD, '--no-auth-warning', ...args], options)
+    await t.test('one-shot forms', () => oneShots(cli, port))
+    await t.test('input from outside', () => inputs(cli))
+    await t.test('looking through the keys', () => surveys(cli))
+    await t.test('modes without an end', () => endless(cli))
+    await t.test('interactive: hints come from COMMAND DOCS', () => interactive(port))
+    await t.test('what cannot be is refused with a reason', () => refused(cli, folder, port))
+    await t.test('redis-benchmark', () => benchmark(port))
+  })
   return undefined
 })
 
@@ -52,8 +60,8 @@ async function oneShots(cli: Cli, port: string): Promise<void> {
     'k',
   ])
   assert.match(byUrl.text, /^0\n/)
-  const stranger = await runTool('redis-cli', ['-p', port, 'get', 'k'])
-  assert.match(stranger.text, /^NOAUTH Authentication required/)
+  const anonymous = await runTool('redis-cli', ['-p', port, 'get', 'k'])
+  assert.match(anonymous.text, /^NOAUTH Authentication required/)
 }
 
 async function inputs(cli: Cli): Promise<void> {
@@ -120,34 +128,38 @@ async function refused(cli: Cli, folder: string, port: string): Promise<void> {
 }
 
 async function benchmark(port: string): Promise<void> {
-  const args = [
-    '-p',
-    port,
-    '-a',
-    PASSWORD,
-    '-n',
-    '1000',
-    '-t',
-    'ping_inline,ping_mbulk,set,get,incr,mset',
-    '-q',
-  ]
-  const { text, status } = await runTool('redis-benchmark', args)
+  const run = (...args: string[]) => runTool('redis-benchmark', ['-p', port, '-a', PASSWORD, ...args])
+  const { text, status } = await run('-n', '1000', '-t', 'ping_inline,ping_mbulk,set,get,incr,mset', '-q')
   assert.equal(status, 0)
   assert.doesNotMatch(text, /error|warning/i)
   for (const name of ['PING_INLINE', 'PING_MBULK', 'SET', 'GET', 'INCR', 'MSET']) {
     assert.match(text, new RegExp(`${name}[^:]*: \\d+\\.\\d+ requests per second`))
   }
-  const own = await runTool('redis-benchmark', [
-    '-p',
-    port,
-    '-a',
-    PASSWORD,
-    '-n',
-    '500',
-    '-q',
-    'getset',
-    'b',
-    'x',
-  ])
+  const own = await run('-n', '500', '-q', 'getset', 'b', 'x')
   assert.match(own.text, /requests per second/)
+}
+
+/** Runs an executable until it exits, matches `enough` or times out. */
+async function runTool(
+  name: string,
+  args: readonly string[],
+  options: RedisCliOptions = {},
+): Promise<RedisCliRun> {
+  const { input = '', prompt, enough } = options
+  // A process that never exits must not keep its output in a buffer.
+  const { child, result } =
+    enough === undefined ? startExecutable(name, args) : startExecutable('stdbuf', ['-oL', name, ...args])
+  let output = ''
+  let isTyped = false
+  child.stdout?.on('data', (text: string) => {
+    output += text
+    if (!isTyped && prompt?.test(output) === true) {
+      isTyped = true
+      child.stdin?.write(input)
+    }
+    if (enough?.test(output) === true) child.kill('SIGKILL')
+  })
+  if (enough === undefined) child.stdin?.end(input)
+  const { status, stdout, stderr } = await result
+  return { status, text: stdout + stderr }
 }

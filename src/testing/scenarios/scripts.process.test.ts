@@ -3,24 +3,21 @@
  * ioredis, defineScript of node-redis, redis-cli --eval, and which scripts are still known after the leader fails.
  */
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { promisify } from 'node:util'
 import { Redis as Redis5 } from 'ioredis5'
 import { Redis as Redis6 } from 'ioredis6'
 import { createClient, defineScript } from 'redis6'
-import { NO_REFUSALS, type TestCluster, withCluster } from '../processes/cluster.ts'
+import { NO_REFUSALS, openCluster, type TestCluster } from '../processes/cluster.ts'
 import { LONG_COMMAND_TIMEOUT } from '../processes/counter-load.ts'
+import { runOrThrow } from '../processes/executables.ts'
 import { until } from '../processes/wait.ts'
 
 /** Packages without types. */
 const load = createRequire(import.meta.url)
-const run = promisify(execFile)
 const COMPARE_AND_DELETE =
   "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) else return 0 end"
 
@@ -54,21 +51,10 @@ interface Redlock5 {
 }
 
 let cluster: TestCluster
-let end: () => void = () => {}
-let ended: Promise<void>
 const clients: Redis5[] = []
 
 before(async () => {
-  await new Promise<void>((ready, failed) => {
-    ended = withCluster({ flags: NO_REFUSALS }, (started) => {
-      cluster = started
-      ready()
-      return new Promise<void>((resolve) => {
-        end = resolve
-      })
-    })
-    ended.catch(failed)
-  })
+  cluster = await openCluster({ flags: NO_REFUSALS })
   for (const node of cluster.nodes) {
     const connection = new Redis5({ port: node.options.redisPort })
     // The client whose node is killed emits an error.
@@ -80,8 +66,7 @@ before(async () => {
 })
 after(async () => {
   for (const client of clients) client.disconnect()
-  end()
-  await ended
+  await cluster.close()
 })
 
 function client(index: number): Redis5 {
@@ -273,15 +258,11 @@ describe('clients with scripts of their own', () => {
   test('redis-cli --eval', {
     skip: existsSync('/usr/bin/redis-cli') ? false : 'redis-cli is not installed',
   }, async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'kvorum-script-'))
-    const file = join(folder, 'script.lua')
+    const file = join(cluster.folder, 'script.lua')
     await writeFile(file, "redis.call('set', KEYS[1], ARGV[1])\nreturn {redis.call('get', KEYS[1]), #ARGV}\n")
     const port = String(cluster.node(2).options.redisPort)
-    const { stdout } = await run('redis-cli', ['-p', port, '--eval', file, 'cli', ',', 'one', 'two'], {
-      timeout: 120_000,
-    })
+    const stdout = await runOrThrow('redis-cli', ['-p', port, '--eval', file, 'cli', ',', 'one', 'two'])
     assert.equal(stdout, 'one\n2\n')
-    await rm(folder, { recursive: true })
   })
 
   test('COMMAND GETKEYS finds the keys of a script', async () => {

@@ -5,7 +5,7 @@ import { connect, type Socket } from 'node:net'
 import { replyText } from '../../client/reply.ts'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import { machineInfo, type Summary, summarize } from '../processes/statistics.ts'
+import { type Summary, summarize } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
 
 export interface ShutdownOptions {
@@ -20,7 +20,6 @@ export interface ShutdownReport extends ShutdownOptions {
   readonly exitMs: Summary
   readonly answered: number
   readonly unread: number
-  readonly machine: { readonly cores: number; readonly load1: number }
 }
 
 export function leaving(options: ShutdownOptions): Promise<ShutdownReport> {
@@ -45,7 +44,7 @@ export function leaving(options: ShutdownOptions): Promise<ShutdownReport> {
       await node.restart()
     }
     const sent = options.rounds * options.connections * options.pipeline * 2
-    return { ...options, exitMs: summarize(exits), answered, unread: sent - answered, machine: machineInfo() }
+    return { ...options, exitMs: summarize(exits), answered, unread: sent - answered }
   })
 }
 

@@ -8,14 +8,13 @@ import { must } from '../../lib/assert.ts'
 import { askSql, rowsOf, runSql } from '../clients/sql-request.ts'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import { machineInfo, type Summary, summarize } from '../processes/statistics.ts'
+import { type Summary, summarize } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
 
 export interface SqlMajorityReport {
   readonly rounds: number
   /** Time until the last remaining node refuses a statement, in milliseconds. */
   readonly refusalMs: Summary
-  readonly machine: { readonly cores: number; readonly load1: number }
 }
 
 const ROWS = 100
@@ -33,7 +32,7 @@ export function sqlMajority(rounds: number): Promise<SqlMajorityReport> {
       await withoutOne(cluster, round)
       refusals.push(...(await withoutTwo(cluster, round)))
     }
-    return { rounds, refusalMs: summarize(refusals), machine: machineInfo() }
+    return { rounds, refusalMs: summarize(refusals) }
   })
 }
 

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { RULE_TIMES, type TestCluster, withCluster } from '../processes/cluster.ts'
 import { CounterLoad } from '../processes/counter-load.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import { machineInfo, type Summary, summarize } from '../processes/statistics.ts'
+import { type Summary, summarize } from '../processes/statistics.ts'
 import { pause } from '../processes/wait.ts'
 
 /** The hold limit is 5 s. */
@@ -24,10 +24,9 @@ export interface StallReport {
   readonly acknowledged: number
   /** Longest time without a successful write on the stalled nodes, one per stall, in milliseconds. */
   readonly gapMs: Summary
-  readonly machine: { readonly cores: number; readonly load1: number }
 }
 
-export function standstill({ rounds, clients }: StallOptions): Promise<StallReport> {
+export function stalls({ rounds, clients }: StallOptions): Promise<StallReport> {
   return withCluster({ flags: RULE_TIMES }, async (cluster) => {
     const load = await CounterLoad.start(cluster.nodes, clients)
     await load.answers(cluster.nodes, ANSWERS)
@@ -46,9 +45,9 @@ export function standstill({ rounds, clients }: StallOptions): Promise<StallRepo
       assert.equal(counter.breaks, before, `${who} lost its connection`)
     }
     await load.stop()
-    for (const { key, errors } of load.clients) assert.deepEqual(errors, [], `${key} saw errors`)
+    load.assertNoErrors()
     await load.verify(cluster.node(0), (counter) => counter.mayAdd)
-    return { acknowledged: load.acknowledged, gapMs: summarize(gaps), machine: machineInfo() }
+    return { acknowledged: load.acknowledged, gapMs: summarize(gaps) }
   })
 }
 

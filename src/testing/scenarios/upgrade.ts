@@ -18,7 +18,6 @@ import { NO_REFUSALS, type TestCluster, withCluster } from '../processes/cluster
 import { CounterLoad } from '../processes/counter-load.ts'
 import { ENTRY, type NodeProcess } from '../processes/node-process.ts'
 import { SqlLoad } from '../processes/sql-load.ts'
-import { machineInfo } from '../processes/statistics.ts'
 import { until } from '../processes/wait.ts'
 import { type KeyWriter, writeAll } from '../processes/writer.ts'
 import { RELEASED, releasedEntry } from '../released/released-build.ts'
@@ -39,7 +38,6 @@ export interface UpgradeReport extends UpgradeOptions {
   readonly sqlAcknowledged: number
   /** Commands of a later cluster version that were refused while an older node was a member. */
   readonly refused: number
-  readonly machine: { readonly cores: number; readonly load1: number }
 }
 
 const VALUE_BYTES = 100
@@ -91,7 +89,6 @@ export async function upgrade(options: UpgradeOptions): Promise<UpgradeReport | 
       acknowledged: load.acknowledged,
       sqlAcknowledged: tables.acknowledged,
       refused,
-      machine: machineInfo(),
     }
   })
 }
@@ -113,8 +110,7 @@ async function waitForClusterVersion(cluster: TestCluster): Promise<void> {
 }
 
 async function verify(cluster: TestCluster, load: CounterLoad, data: KeyWriter): Promise<void> {
-  for (const { key, kind, errors } of load.clients)
-    assert.deepEqual(errors, [], `${key} (${kind}) saw errors`)
+  load.assertNoErrors()
   await cluster.settled()
   for (const node of cluster.nodes) {
     await data.verify(node)
@@ -215,8 +211,7 @@ function randomCommands(seed: number, count: number): TestArgument[][] {
 }
 
 async function contentOf(node: NodeProcess): Promise<unknown[]> {
-  const connection = await node.connect()
-  try {
+  return node.withConnection(async (connection) => {
     const content: unknown[] = []
     for (const database of [0, DATABASE]) {
       await connection.command('SELECT', database)
@@ -224,9 +219,7 @@ async function contentOf(node: NodeProcess): Promise<unknown[]> {
       for (const key of keys) content.push(await facts(connection, key))
     }
     return content
-  } finally {
-    connection.close()
-  }
+  })
 }
 
 async function facts(connection: Connection, key: Reply): Promise<unknown> {

@@ -8,7 +8,7 @@ import { replyText } from '../../client/reply.ts'
 import { httpRequest, type TestHttpOptions, type TestHttpResponse } from '../clients/http-client.ts'
 import type { TestCluster } from '../processes/cluster.ts'
 import { vikCluster } from '../processes/compat-cluster.ts'
-import { runProgram } from '../processes/kvorum.ts'
+import { runExecutable } from '../processes/executables.ts'
 import { listeningPorts } from '../processes/listening-ports.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { withStableLeader } from '../processes/stable-leader.ts'
@@ -16,7 +16,9 @@ import { until } from '../processes/wait.ts'
 
 const REDIRECTING = '{"success":false,"error":"not the leader, redirecting to leader"}\n'
 const NO_LEADER = '{"success":false,"error":"not the leader, leader address unknown"}\n'
-const STORED = '{"success":true,"message":"key stored successfully"}\n'
+const WAS_STORED = '{"success":true,"message":"key stored successfully"}'
+const WAS_DELETED = '{"success":true,"message":"key deleted successfully"}'
+const STORED = `${WAS_STORED}\n`
 
 let cluster: TestCluster
 let leader: NodeProcess
@@ -24,8 +26,7 @@ let follower: NodeProcess
 
 before(async () => {
   cluster = await vikCluster()
-  for (const node of cluster.nodes) node.start()
-  await cluster.ready()
+  await cluster.start()
   await lookForLeader()
 })
 
@@ -66,6 +67,10 @@ function put(node: NodeProcess, key: string, value: string): Promise<TestHttpRes
 /** Method, path, body, status and the full response from the leader. A response that ends with '…' is a prefix. */
 type Row = readonly [string, string, string | undefined, number, string]
 
+function failure(error: string): string {
+  return `{"success":false,"error":"${error}${error.endsWith('…') ? '' : '"}'}`
+}
+
 async function expectRows(node: NodeProcess, rows: readonly Row[]): Promise<void> {
   for (const [method, path, body, status, answer] of rows) {
     const got = await at(node, path, { method, ...(body === undefined ? {} : { body }) })
@@ -81,23 +86,17 @@ async function expectRows(node: NodeProcess, rows: readonly Row[]): Promise<void
 describe('requests and answers, to the byte', () => {
   stableLeaderTest('put, get and delete', async () => {
     const rows: Row[] = [
-      ['PUT', '/kv/azE=', '{"value":"djE="}', 200, '{"success":true,"message":"key stored successfully"}'],
+      ['PUT', '/kv/azE=', '{"value":"djE="}', 200, WAS_STORED],
       ['GET', '/kv/azE=', undefined, 200, '{"success":true,"value":"djE="}'],
-      ['GET', '/kv/nokey', undefined, 404, '{"success":false,"error":"key not found"}'],
-      ['PUT', '/kv/azE=', '{"value":""}', 200, '{"success":true,"message":"key stored successfully"}'],
+      ['GET', '/kv/nokey', undefined, 404, failure('key not found')],
+      ['PUT', '/kv/azE=', '{"value":""}', 200, WAS_STORED],
       ['GET', '/kv/azE=', undefined, 200, '{"success":true}'],
-      ['PUT', '/kv/azE=', '{}', 200, '{"success":true,"message":"key stored successfully"}'],
-      ['DELETE', '/kv/azE=', undefined, 200, '{"success":true,"message":"key deleted successfully"}'],
-      ['GET', '/kv/azE=', undefined, 404, '{"success":false,"error":"key not found"}'],
-      ['DELETE', '/kv/azE=', undefined, 200, '{"success":true,"message":"key deleted successfully"}'],
+      ['PUT', '/kv/azE=', '{}', 200, WAS_STORED],
+      ['DELETE', '/kv/azE=', undefined, 200, WAS_DELETED],
+      ['GET', '/kv/azE=', undefined, 404, failure('key not found')],
+      ['DELETE', '/kv/azE=', undefined, 200, WAS_DELETED],
       // The example from its cluster documentation.
-      [
-        'PUT',
-        '/kv/bXkta2V5',
-        '{"value":"bXktdmFsdWU="}',
-        200,
-        '{"success":true,"message":"key stored successfully"}',
-      ],
+      ['PUT', '/kv/bXkta2V5', '{"value":"bXktdmFsdWU="}', 200, WAS_STORED],
       ['GET', '/kv/bXkta2V5', undefined, 200, '{"success":true,"value":"bXktdmFsdWU="}'],
     ]
     await expectRows(leader, rows)
@@ -106,39 +105,33 @@ describe('requests and answers, to the byte', () => {
 
   stableLeaderTest('what is wrong with a request is said in its words', async () => {
     const illegal = (position: number): string =>
-      `{"success":false,"error":"invalid base64 value: illegal base64 data at input byte ${position}"}`
+      failure(`invalid base64 value: illegal base64 data at input byte ${position}`)
     await expectRows(leader, [
-      ['PUT', '/kv/azE=', '{bad', 400, '{"success":false,"error":"invalid request body: …'],
-      ['PUT', '/kv/azE=', '', 400, '{"success":false,"error":"invalid request body: EOF"}'],
-      ['PUT', '/kv/azE=', '[]', 400, '{"success":false,"error":"invalid request body: …'],
-      ['PUT', '/kv/azE=', '{"value":7}', 400, '{"success":false,"error":"invalid request body: …'],
+      ['PUT', '/kv/azE=', '{bad', 400, failure('invalid request body: …')],
+      ['PUT', '/kv/azE=', '', 400, failure('invalid request body: EOF')],
+      ['PUT', '/kv/azE=', '[]', 400, failure('invalid request body: …')],
+      ['PUT', '/kv/azE=', '{"value":7}', 400, failure('invalid request body: …')],
       ['PUT', '/kv/azE=', '{"value":"%%"}', 400, illegal(0)],
       ['PUT', '/kv/azE=', '{"value":"ab=c"}', 400, illegal(3)],
       ['PUT', '/kv/azE=', '{"value":"abcde"}', 400, illegal(4)],
       ['PUT', '/kv/azE=', '{"value":"ab-_"}', 400, illegal(2)],
-      ['PATCH', '/kv/azE=', undefined, 405, '{"success":false,"error":"method PATCH not allowed"}'],
-      ['POST', '/kv/azE=', '{}', 405, '{"success":false,"error":"method POST not allowed"}'],
-      ['GET', '/kv/', undefined, 400, '{"success":false,"error":"key is required"}'],
-      ['GET', '/kv/%zz', undefined, 400, '{"success":false,"error":"invalid URL escape in key"}'],
-      ['GET', '/kv/range', undefined, 400, '{"success":false,"error":"start parameter is required"}'],
-      ['GET', '/kv/range?start=', undefined, 400, '{"success":false,"error":"start parameter is required"}'],
-      ['POST', '/kv/range', '{}', 400, '{"success":false,"error":"start_key is required"}'],
-      [
-        'POST',
-        '/kv/range',
-        '{"start_key":"%"}',
-        400,
-        '{"success":false,"error":"invalid base64 start_key: …',
-      ],
+      ['PATCH', '/kv/azE=', undefined, 405, failure('method PATCH not allowed')],
+      ['POST', '/kv/azE=', '{}', 405, failure('method POST not allowed')],
+      ['GET', '/kv/', undefined, 400, failure('key is required')],
+      ['GET', '/kv/%zz', undefined, 400, failure('invalid URL escape in key')],
+      ['GET', '/kv/range', undefined, 400, failure('start parameter is required')],
+      ['GET', '/kv/range?start=', undefined, 400, failure('start parameter is required')],
+      ['POST', '/kv/range', '{}', 400, failure('start_key is required')],
+      ['POST', '/kv/range', '{"start_key":"%"}', 400, failure('invalid base64 start_key: …')],
       [
         'POST',
         '/kv/range',
         '{"start_key":"YQ==","end_key":"%"}',
         400,
-        '{"success":false,"error":"invalid base64 end_key: illegal base64 data at input byte 0"}',
+        failure('invalid base64 end_key: illegal base64 data at input byte 0'),
       ],
-      ['PUT', '/kv/range', '{}', 405, '{"success":false,"error":"method PUT not allowed"}'],
-      ['GET', '/kv/batch', undefined, 405, '{"success":false,"error":"method GET not allowed"}'],
+      ['PUT', '/kv/range', '{}', 405, failure('method PUT not allowed')],
+      ['GET', '/kv/batch', undefined, 405, failure('method GET not allowed')],
     ])
   })
 
@@ -159,24 +152,24 @@ describe('requests and answers, to the byte', () => {
         '/kv/batch',
         batch(['YQ=='], []),
         400,
-        '{"success":false,"error":"keys and values arrays must have the same length"}',
+        failure('keys and values arrays must have the same length'),
       ],
       [
         'POST',
         '/kv/batch',
         batch(['YQ==', '*'], ['', '']),
         400,
-        '{"success":false,"error":"invalid base64 key at index 1: illegal base64 data at input byte 0"}',
+        failure('invalid base64 key at index 1: illegal base64 data at input byte 0'),
       ],
       [
         'POST',
         '/kv/batch',
         batch(['Yg=='], ['Y']),
         400,
-        '{"success":false,"error":"invalid base64 value at index 0: illegal base64 data at input byte 0"}',
+        failure('invalid base64 value at index 0: illegal base64 data at input byte 0'),
       ],
-      ['POST', '/kv/batch', '{', 400, '{"success":false,"error":"invalid request body: …'],
-      ['GET', '/kv/YQ==', undefined, 404, '{"success":false,"error":"key not found"}'],
+      ['POST', '/kv/batch', '{', 400, failure('invalid request body: …')],
+      ['GET', '/kv/YQ==', undefined, 404, failure('key not found')],
     ])
   })
 
@@ -257,36 +250,12 @@ describe('hostile requests', () => {
   stableLeaderTest('are answered, and harm nobody', async () => {
     const long = 'k'.repeat(12_000)
     await expectRows(leader, [
-      [
-        'PUT',
-        `/kv/${long}*`,
-        '{"value":"djE="}',
-        200,
-        '{"success":true,"message":"key stored successfully"}',
-      ],
-      [
-        'PUT',
-        '/kv/YQ==',
-        `{"value":${'['.repeat(5_000)}`,
-        400,
-        '{"success":false,"error":"invalid request body: …',
-      ],
-      ['PUT', '/kv/YQ==', '{"value":"\\ud800"}', 400, '{"success":false,"error":"invalid base64 value: …'],
-      [
-        'POST',
-        '/kv/batch',
-        '{"keys":{"length":1e9},"values":[]}',
-        400,
-        '{"success":false,"error":"invalid request…',
-      ],
-      [
-        'GET',
-        '/kv/range?start=%00&end=%ff%zz',
-        undefined,
-        400,
-        '{"success":false,"error":"invalid URL escape…',
-      ],
-      ['DELETE', '/kv/%2e%2e%2fetc', undefined, 200, '{"success":true,"message":"key deleted successfully"}'],
+      ['PUT', `/kv/${long}*`, '{"value":"djE="}', 200, WAS_STORED],
+      ['PUT', '/kv/YQ==', `{"value":${'['.repeat(5_000)}`, 400, failure('invalid request body: …')],
+      ['PUT', '/kv/YQ==', '{"value":"\\ud800"}', 400, failure('invalid base64 value: …')],
+      ['POST', '/kv/batch', '{"keys":{"length":1e9},"values":[]}', 400, failure('invalid request…')],
+      ['GET', '/kv/range?start=%00&end=%ff%zz', undefined, 400, failure('invalid URL escape…')],
+      ['DELETE', '/kv/%2e%2e%2fetc', undefined, 200, WAS_DELETED],
     ])
     const huge = await at(leader, '/kv/YQ==', {
       method: 'PUT',
@@ -362,7 +331,7 @@ describe('the cluster', () => {
     const url = `http://127.0.0.1:${follower.options.httpPort}/kv/${b64('curled')}`
     const options = ['-sS', '--max-time', '10', '-L', '-w', '%{http_code} %{num_redirects}']
     const words = [...options, '-X', 'PUT', '-d', `{"value":"${b64('yes')}"}`, url]
-    const { stdout, stderr } = await runProgram('curl', words)
+    const { stdout, stderr } = await runExecutable('curl', words)
     assert.equal(stdout, `${STORED}200 1`, stderr)
     assert.equal(await keyNamed('curled'), 'yes')
   })
@@ -422,8 +391,7 @@ describe('the cluster', () => {
     await changed(`/kv/${b64('gone')}`, { method: 'DELETE' })
     await stored('kept', 'y')
     await Promise.all(cluster.nodes.map((node) => node.kill()))
-    for (const node of cluster.nodes) node.start()
-    await cluster.ready()
+    await cluster.start()
     await lookForLeader()
     for (const node of cluster.nodes) {
       assert.equal((await at(node, `/kv/${b64('gone')}`)).status, 404)

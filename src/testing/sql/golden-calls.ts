@@ -22,7 +22,7 @@ const NO_ROW: Tuple = { at: () => null }
 export interface GoldenCall {
   readonly text: string
   /** The encoded expression in hexadecimal, or '' in a line that still has to be completed. */
-  readonly program: string
+  readonly encoded: string
   readonly values: string
   readonly outcome: string
 }
@@ -32,8 +32,8 @@ export function goldenCalls(): readonly GoldenCall[] {
     .split('\n')
     .filter((line) => line !== '')
     .map((line) => {
-      const [text = '', program = '', values = '', outcome = ''] = line.split('\t')
-      return { text, program, values, outcome }
+      const [text = '', encoded = '', values = '', outcome = ''] = line.split('\t')
+      return { text, encoded, values, outcome }
     })
 }
 
@@ -44,14 +44,14 @@ export function goldenLine(text: string): string {
   values.u32(inputs.values.length)
   for (const value of inputs.values) writeValue(values, value)
   const frame = { values: inputs.values, context: fixedStatementContext() }
-  const program = encodeExpression(expression).toString('hex')
-  return [text, program, values.finish().toString('hex'), outcomeOf(expression, NO_ROW, frame)].join('\t')
+  const encoded = encodeExpression(expression).toString('hex')
+  return [text, encoded, values.finish().toString('hex'), outcomeOf(expression, NO_ROW, frame)].join('\t')
 }
 
-export function runGoldenCall({ program, values }: GoldenCall): string {
+export function runGoldenCall({ encoded, values }: GoldenCall): string {
   const reader = new ByteReader(Buffer.from(values, 'hex'))
   const given: Value[] = []
   for (let left = reader.u32(); left > 0; left--) given.push(readValue(reader))
   const frame: EvalFrame = { values: given, context: fixedStatementContext() }
-  return outcomeOf(decodeExpression(Buffer.from(program, 'hex')), NO_ROW, frame)
+  return outcomeOf(decodeExpression(Buffer.from(encoded, 'hex')), NO_ROW, frame)
 }

@@ -38,7 +38,7 @@ export function shareOf(outcomes: readonly RecordOutcome[]): string {
 
 /** Failures by cause, the most frequent first, each with its shortest example. */
 export function causesOf(files: readonly FileOutcomes[], isPlain: boolean, most: number): string {
-  const causes = new Map<string, { count: number; example: string; place: string; problem: string }>()
+  const causes = new Map<string, { count: number; example: string; location: string; problem: string }>()
   for (const { name, outcomes } of files) {
     for (const { record, subject, problem } of outcomes) {
       if (problem === '' || (subject === 'plain') !== isPlain) continue
@@ -48,7 +48,7 @@ export function causesOf(files: readonly FileOutcomes[], isPlain: boolean, most:
       causes.set(cause, {
         count: (known?.count ?? 0) + 1,
         example: isShorter ? record.sql : known.example,
-        place: isShorter ? `${name}:${record.line}` : known.place,
+        location: isShorter ? `${name}:${record.line}` : known.location,
         problem: isShorter ? problem : known.problem,
       })
     }
@@ -56,9 +56,9 @@ export function causesOf(files: readonly FileOutcomes[], isPlain: boolean, most:
   return [...causes]
     .sort(([, a], [, b]) => b.count - a.count)
     .slice(0, most)
-    .map(([cause, { count, example, place, problem }]) => {
+    .map(([cause, { count, example, location, problem }]) => {
       const shown = problem.length > 300 ? `${problem.slice(0, 300)}…` : problem
-      return `${count} ${cause}\n    ${place}: ${example.replace(/\s+/g, ' ').slice(0, 300)}\n    ${shown}`
+      return `${count} ${cause}\n    ${location}: ${example.replace(/\s+/g, ' ').slice(0, 300)}\n    ${shown}`
     })
     .join('\n')
 }

@@ -74,12 +74,12 @@ function printed(text: string, letter: string): string {
     if (text === 'true' || text === 'false') return text === 'true' ? '1' : '0'
     return /^-?\d+/.exec(text)?.[0].replace(/^-0+$/, '0') ?? '0'
   }
-  if (letter === 'R') return threePlaces(Number(text))
+  if (letter === 'R') return threeDecimals(Number(text))
   return text === '' ? '(empty)' : text.replace(/[^ -~]/g, '@')
 }
 
 /** Rounds as C does: an exact half goes to the even digit. */
-function threePlaces(value: number): string {
+function threeDecimals(value: number): string {
   const exact = value.toFixed(60)
   const [whole = '', digits = ''] = exact.split('.')
   const isHalf = /^5 *0*$/.test(digits.slice(3))

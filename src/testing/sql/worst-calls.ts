@@ -242,13 +242,13 @@ const ERROR_COST = 50_000
 export function measureCall({ expression, rowOf }: WorstCall, length: number, units: number): CallCost {
   const evaluate = compile(expression)
   const meter = new PeakMeter()
-  const moment: StatementContext = {
+  const context: StatementContext = {
     ...fixedStatementContext(),
     meter,
     spend: (steps) => meter.charge(STEP_COST * steps),
   }
   const row = new ComputedRow(rowOf(length))
-  const frame = { values: [], context: moment }
+  const frame = { values: [], context }
   let calls = 0
   const [bytesBefore, oldBefore, cpuBefore] = [usedBytes(), usedBytes() - youngBytes(), process.cpuUsage()]
   for (; calls === 0 || (meter.cost < units && calls < units / 100); calls++) {
