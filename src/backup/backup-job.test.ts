@@ -26,7 +26,7 @@ test('damage that is found while one is copied wants another, and wants it still
   store.flush(1)
   const on = new DestinationFixture(world)
   const { target, clock } = on.user('leader')
-  const place = new LeaderDestination({
+  const destination = new LeaderDestination({
     target,
     clock,
     leads: () => true,
@@ -50,7 +50,7 @@ test('damage that is found while one is copied wants another, and wants it still
     logMs: () => clock.wallMs(),
     wallTime: new WallTime(),
     appliedIndex: () => 1,
-    destination: (done) => done(null, place),
+    destination: (done) => done(null, destination),
     openSource: (done) => {
       const source = backupSource(store)
       const read: typeof source.read = (...wanted) => {

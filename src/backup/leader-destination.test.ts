@@ -15,7 +15,7 @@ function fixture() {
   const calls: (() => void)[] = []
   const target = new MemoryTarget((fn) => calls.push(fn))
   const state = { leads: true, nowMs: 0, room: null as Error | null, refusal: null as Error | null }
-  const place = new LeaderDestination({
+  const destination = new LeaderDestination({
     target,
     clock: { monotonicMs: () => state.nowMs },
     leads: () => state.leads,
@@ -34,45 +34,45 @@ function fixture() {
     if (error !== null) throw error
     return value
   }
-  return { target, state, place, calls, settle, answer }
+  return { target, state, destination, calls, settle, answer }
 }
 
 test('asks nothing while a call is under way, and says for how long', () => {
-  const { place, calls, state, settle } = fixture()
+  const { destination, calls, state, settle } = fixture()
   const order: string[] = []
-  place.list('', () => order.push('first'))
-  place.list('log/', () => order.push('second'))
-  place.remove('x', () => order.push('third'))
+  destination.list('', () => order.push('first'))
+  destination.list('log/', () => order.push('second'))
+  destination.remove('x', () => order.push('third'))
   state.nowMs = 70
-  assert.deepEqual([calls.length, place.silentMs(100), order.length], [1, 100, 0])
+  assert.deepEqual([calls.length, destination.silentMs(100), order.length], [1, 100, 0])
   calls.shift()?.()
-  assert.deepEqual([calls.length, place.silentMs(100)], [1, 30])
+  assert.deepEqual([calls.length, destination.silentMs(100)], [1, 30])
   settle()
-  assert.deepEqual([place.silentMs(100), order], [0, ['first', 'second', 'third']])
+  assert.deepEqual([destination.silentMs(100), order], [0, ['first', 'second', 'third']])
 })
 
 test('a table that waited for long to be removed stays: somebody may count on it by now', () => {
-  const { place, state, target, settle } = fixture()
+  const { destination, state, target, settle } = fixture()
   const [late, soon] = ['tables/a-00000000.tbl', 'tables/b-00000000.tbl']
   for (const name of [late, soon]) target.objects.set(name, Buffer.from('x'))
   const errors: string[] = []
-  place.list('', () => {})
-  place.remove(late, (error) => errors.push(errorCode(error)))
+  destination.list('', () => {})
+  destination.remove(late, (error) => errors.push(errorCode(error)))
   state.nowMs = 6_000
-  place.remove(soon, (error) => errors.push(errorCode(error)))
+  destination.remove(soon, (error) => errors.push(errorCode(error)))
   settle()
   assert.deepEqual([errors, [...target.objects.keys()]], [['BUSY', ''], [late]])
 })
 
 test('writes for a leader only, at every step; what was begun leaves nothing', () => {
-  const { place, state, target, answer } = fixture()
-  const writer = answer<ObjectWriter>((done) => place.write('tables/a', done))
+  const { destination, state, target, answer } = fixture()
+  const writer = answer<ObjectWriter>((done) => destination.write('tables/a', done))
   answer<void>((done) => writer.append(Buffer.from('x'), done))
   state.leads = false
   for (const step of [
     (done: Callback) => writer.append(Buffer.from('x'), done),
     (done: Callback) => writer.commit(done),
-    (done: Callback) => place.write('tables/b', (error) => done(error)),
+    (done: Callback) => destination.write('tables/b', (error) => done(error)),
   ]) {
     assert.throws(
       () => answer<void>(step),
@@ -80,13 +80,13 @@ test('writes for a leader only, at every step; what was begun leaves nothing', (
     )
   }
   assert.equal(target.objects.size, 0)
-  answer<void>((done) => place.remove('tables/a', done))
+  answer<void>((done) => destination.remove('tables/a', done))
 })
 
 test('asks before a backup is complete whether it is wanted, and before all else whether there is room', () => {
-  const { place, state, target, answer } = fixture()
+  const { destination, state, target, answer } = fixture()
   const write = (name: string): void => {
-    const writer = answer<ObjectWriter>((done) => place.write(name, done))
+    const writer = answer<ObjectWriter>((done) => destination.write(name, done))
     answer<void>((done) => writer.commit(done))
   }
   state.refusal = new Error('another was made')
@@ -99,7 +99,7 @@ test('asks before a backup is complete whether it is wanted, and before all else
   write(MARK)
   assert.deepEqual([...target.objects.keys()], ['tables/a', BACKUP, MARK])
   state.room = null
-  const writer = answer<ObjectWriter>((done) => place.write('tables/d', done))
+  const writer = answer<ObjectWriter>((done) => destination.write('tables/d', done))
   state.room = new Error('no room')
   const half = Buffer.alloc(9 * 1024 * 1024)
   answer<void>((done) => writer.append(half, done))

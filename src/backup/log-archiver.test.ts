@@ -67,12 +67,7 @@ class Fixture {
   }
 
   wait<T>(run: (done: Callback<T>) => void): T {
-    const answers: { error: Error | null; value: T }[] = []
-    run((error, value) => answers.push({ error, value }))
-    this.log.world.runUntil(() => answers.length > 0, 'the answer')
-    const { error, value } = must(answers[0] ?? null, 'answer')
-    if (error !== null) throw error
-    return value
+    return this.log.world.wait(run)
   }
 
   /** With backups at these indices, the newest last. */

@@ -19,15 +19,15 @@ const EVERY_MS = 10_000
 
 test('a restore runs nothing of the history that ended, though terms and entries have the same numbers', () => {
   let shared: SimDisk | null = null
-  const placeOf = ({ process, clock, random }: SimSeams): ReturnType<typeof directoryTarget> => {
+  const destinationOf = ({ process, clock, random }: SimSeams): ReturnType<typeof directoryTarget> => {
     shared ??= new SimDisk(process.world, 'shared')
     return directoryTarget({ disk: shared.mount(process), folder: FOLDER, clock, random })
   }
   const cluster = new SmallCluster({
     names: ['n1'],
     backups: (seams) => {
-      const target = placeOf(seams)
-      const open = (done: (error: null, place: typeof target) => void): void =>
+      const target = destinationOf(seams)
+      const open = (done: (error: null, destination: typeof target) => void): void =>
         seams.process.defer(() => done(null, target))
       return { destination: FOLDER, folder: null, open, everyMs: EVERY_MS, keep: 9, log: true }
     },
@@ -75,7 +75,7 @@ test('a restore runs nothing of the history that ended, though terms and entries
 
   const copy = cluster.machine('copy', [])
   const restored = runOn<RestoreResult>(copy, (seams, done) => {
-    const target = placeOf(seams)
+    const target = destinationOf(seams)
     readBackup(target, newest(), (error, backup) => {
       if (error !== null) return done(error, undefined as never)
       const entries = readArchive({ target, head: backup.head })

@@ -34,10 +34,10 @@ describe('scheduled backups', () => {
     }
     fixture.assertOncePerPeriod(5)
     assert.equal(fixture.ids().length, 3)
-    const figures = must(fixture.cluster.leader.node, 'node').measurements().backups
-    assert.deepEqual([figures.everyMs, figures.failures, figures.isFailing], [EVERY_MS, 0, false])
+    const metrics = must(fixture.cluster.leader.node, 'node').measurements().backups
+    assert.deepEqual([metrics.everyMs, metrics.failures, metrics.isFailing], [EVERY_MS, 0, false])
     const newest = must(parseBackupId(fixture.ids().at(-1) ?? ''), 'id')
-    assert.equal(Math.floor(figures.lastMs / 1000) * 1000, newest.timeMs)
+    assert.equal(Math.floor(metrics.lastMs / 1000) * 1000, newest.timeMs)
   })
 
   test('go on in time when leaders die, also in the middle of one', () => {
@@ -163,8 +163,8 @@ describe('a place that does not work', () => {
     const fixture = new BackupScheduleFixture()
     const { cluster, shared } = fixture
     fixture.pass(5_000)
-    const figures = (): BackupMetrics => must(cluster.leader.node, 'node').measurements().backups
-    const { lastMs } = figures()
+    const metrics = (): BackupMetrics => must(cluster.leader.node, 'node').measurements().backups
+    const { lastMs } = metrics()
     let crc = 1
     const name = (): string => sstableObjectName({ name: 'other', crc })
     while (!isScrubDue(name(), lastMs + LATE_MS, lastMs + EVERY_MS - LATE_MS)) crc++
@@ -172,19 +172,19 @@ describe('a place that does not work', () => {
     // No SSTable is removed while a backup is unreadable.
     for (const path of [name(), '20260101T000000Z-1-01234567-00000000.backup'])
       shared.jobDisk().open(`${FOLDER}/${path}`, 'create').write(0, Buffer.from('damaged'))
-    const told = (): number[] => {
+    const counts = (): number[] => {
       const notes = fixture.notes('A file of the backups is damaged').length
-      return [figures().damaged, notes, fixture.times.length]
+      return [metrics().damaged, notes, fixture.times.length]
     }
     fixture.pass(STEP_MS)
-    assert.deepEqual(told(), [0, 0, 2])
+    assert.deepEqual(counts(), [0, 0, 2])
     fixture.pass(EVERY_MS)
-    assert.deepEqual(told(), [1, 1, 4])
+    assert.deepEqual(counts(), [1, 1, 4])
     fixture.pass(EVERY_MS)
-    assert.deepEqual(told(), [1, 1, 5])
+    assert.deepEqual(counts(), [1, 1, 5])
     cluster.leader.kill()
     fixture.pass(5_000)
-    assert.equal(figures().damaged, 0, 'a new leader begins anew')
+    assert.equal(metrics().damaged, 0, 'a new leader begins anew')
   })
 
   test('is tried again, told once and counted; clients notice nothing', () => {

@@ -17,13 +17,13 @@ class Fixture {
   readonly target: MemoryTarget
   readonly scrubber: BackupScrubber
   readonly names: readonly string[]
-  readonly told: string[] = []
+  readonly logged: string[] = []
   isLeading = true
   nowMs = 1_000
 
   constructor() {
     const process = this.world.spawn('leader')
-    const note = (_: string, fields?: object): void => void this.told.push(JSON.stringify(fields))
+    const note = (_: string, fields?: object): void => void this.logged.push(JSON.stringify(fields))
     const logger = { error: note, warn: note, info: note, debug: note } as unknown as Logger
     this.target = new MemoryTarget((fn) => this.world.schedule(1, 'place', fn))
     this.scrubber = new BackupScrubber({
@@ -75,15 +75,15 @@ test('damaged tables are found within a round, told once, and forgotten when the
   assert.equal(fixture.scrubber.wantsBackup, true)
   fixture.backup(ROUND_MS / 2)
   assert.deepEqual([...fixture.scrubber.damaged].sort(), [...fixture.names].sort())
-  assert.equal(fixture.told.length, TABLES)
-  assert.match(fixture.told.join(), /"file":"\/backups\/tables\/t0-\w{8}\.tbl","what":/)
+  assert.equal(fixture.logged.length, TABLES)
+  assert.match(fixture.logged.join(), /"file":"\/backups\/tables\/t0-\w{8}\.tbl","what":/)
   fixture.target.objects.set(whole, bytes)
   fixture.target.objects.delete(gone)
   fixture.scrubber.wantsBackup = false
   fixture.backup(1_000)
   assert.equal(fixture.scrubber.damaged.size, TABLES - 2)
   assert.equal(fixture.scrubber.wantsBackup, false, 'nothing new')
-  assert.equal(fixture.told.length, TABLES)
+  assert.equal(fixture.logged.length, TABLES)
 })
 
 test('a piece of log that the disk cannot read is damaged, and hides nothing behind it', () => {
@@ -93,7 +93,7 @@ test('a piece of log that the disk cannot read is damaged, and hides nothing beh
   fixture.target.unreadable.add(pieces[0] as string)
   fixture.backup(ROUND_MS)
   assert.deepEqual([...fixture.scrubber.damaged], pieces)
-  assert.match(fixture.told.join(), /EIO/)
+  assert.match(fixture.logged.join(), /EIO/)
 })
 
 test('a place that fails is read when it works again, and nobody reads who does not lead', () => {

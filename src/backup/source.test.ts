@@ -74,14 +74,14 @@ test('every member gives all that was acknowledged, and tells which state it is'
     assert.equal(content.read('dbsize'), ':2\r\n')
     const { head } = source
     const { index, term } = decodeManifest(source.manifest)
-    const origin = { clusterId, node: machine.name, version: '0', engineLevel: ENGINE_LEVEL }
+    const writer = { clusterId, node: machine.name, version: '0', engineLevel: ENGINE_LEVEL }
     const { timeMs } = head
     const { log } = must(machine.node, 'node').storage
     const [last] = cluster.ask<readonly Entry[]>(machine, (_node, answer) =>
       log.group(0).read(index, index + 1, 1, (_error, entries) => answer(entries)),
     )
     const lastChecksum = entryChecksum(must(last, 'entry'))
-    assert.deepEqual(head, { ...origin, revision, index, term, lastChecksum, timeMs, keys: 2, rows: 0 })
+    assert.deepEqual(head, { ...writer, revision, index, term, lastChecksum, timeMs, keys: 2, rows: 0 })
     assert.equal(content.engine.revision, revision)
     const { wallTime, stampMs } = content.engine
     assert.equal(timeMs, wallTime.toWall(stampMs))
@@ -90,7 +90,7 @@ test('every member gives all that was acknowledged, and tells which state it is'
 })
 
 test('an empty cluster gives an empty backup, and one below the level of SQL what it has', () => {
-  const cluster = new SmallCluster({ programs: { n2: FIRST_LEVEL } })
+  const cluster = new SmallCluster({ versions: { n2: FIRST_LEVEL } })
   const [n1, n2] = cluster.machines as [Machine, Machine]
   const empty = open(cluster, n1)
   assert.deepEqual([empty.head.keys, empty.head.revision, empty.head.engineLevel], [0, 0, FIRST_LEVEL])

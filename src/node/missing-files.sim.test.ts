@@ -83,11 +83,11 @@ const losses: readonly (readonly ['young' | 'old', string, (node: KilledNode) =>
   ['old', 'the whole store', (node) => node.paths(/\/store\//), /\/data\/store\/manifest: /],
 ]
 
-for (const [life, part, choose, told] of losses)
+for (const [life, part, choose, message] of losses)
   test(`a node with a ${life} log that lost ${part} is refused until it is back`, () => {
     const node = new KilledNode(life)
     const putBack = node.lose(choose(node))
-    for (let i = 0; i < 2; i++) assert.match(node.refusal(), told)
+    for (let i = 0; i < 2; i++) assert.match(node.refusal(), message)
     putBack()
     assert.match(node.last(), /one/)
   })
@@ -127,16 +127,16 @@ test('what the parts say of each other', () => {
     lastTerm: 3,
   }
   const formation = { state: 'formed', clusterId: 'c', members: [] } as const
-  const judge = (log: Partial<FoundGroup>, index: number, term = 3): string | null =>
+  const validate = (log: Partial<FoundGroup>, index: number, term = 3): string | null =>
     missingPart({ formation, stored: { index, term }, log: { ...whole, ...log } })
-  assert.equal(judge({}, 4), null)
-  assert.equal(judge({}, 9), null)
-  assert.match(judge({}, 3) ?? '', /^store\/manifest: /)
-  assert.match(judge({}, 10) ?? '', /^log: it ends with entry 9/)
-  assert.match(judge({}, 9, 4) ?? '', /^log: it knows of term 3/)
-  assert.match(judge({ lastTerm: 4 }, 9) ?? '', /^log: it knows of term 3/)
+  assert.equal(validate({}, 4), null)
+  assert.equal(validate({}, 9), null)
+  assert.match(validate({}, 3) ?? '', /^store\/manifest: /)
+  assert.match(validate({}, 10) ?? '', /^log: it ends with entry 9/)
+  assert.match(validate({}, 9, 4) ?? '', /^log: it knows of term 3/)
+  assert.match(validate({ lastTerm: 4 }, 9) ?? '', /^log: it knows of term 3/)
   const install = { index: 4, term: 3, manifest: Buffer.alloc(0) }
-  assert.equal(judge({ install }, 0, 0), null, 'an install is redone')
+  assert.equal(validate({ install }, 0, 0), null, 'an install is redone')
   const log = { ...whole, firstIndex: 1, lastIndex: 0, lastTerm: 0, hasBegun: false }
   const young = { ...log, hardState: { ...hardState, term: 0 } }
   const stored = { index: 0, term: 0 }

@@ -15,11 +15,11 @@ describe('the stages of entries', () => {
     stages.onApplied(2, 1_040)
     stages.onIteration(1_041)
     stages.onIteration(2_000)
-    const figures = (['synced', 'committed', 'applied', 'replied'] as const).map((name) => [
+    const metrics = (['synced', 'committed', 'applied', 'replied'] as const).map((name) => [
       stages[name].count,
       Math.round(stages[name].sum * 1000),
     ])
-    assert.deepEqual(figures, [
+    assert.deepEqual(metrics, [
       [2, 20],
       [2, 50],
       [2, 30],

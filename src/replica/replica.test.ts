@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
 import { command } from '../testing/node-sim/commands.ts'
 import { optionsOf, SmallCluster } from '../testing/node-sim/small-cluster.ts'
-import { patch } from '../testing/patch.ts'
+import { intercept } from '../testing/patch.ts'
 import { SimConnection } from '../testing/sim/connection.ts'
 import { Applier } from './applier.ts'
 
@@ -19,31 +19,21 @@ test('R1: what a turn brings for others and for the log is on its way before any
   let sent = 0
   let unsent = 0
   const written = new Set<SimConnection>()
-  const undoWrite = patch(
-    SimConnection.prototype,
-    'write',
-    (write) =>
-      function (this: SimConnection, bytes) {
-        written.add(this)
-        write.call(this, bytes)
-      },
-  )
-  const undo = patch(
-    Applier.prototype,
-    'advance',
-    (advance) =>
-      function (this: Applier, index) {
-        const host = cluster.machines.find((machine) => machine.node?.group.replica?.applier === this)
-        const log = host?.node?.storage.log
-        if (log !== undefined && index > this.index) {
-          if (log.busy) early++
-          else if (log.status().pendingBytes > 0) late++
-          for (const { bufferedBytes } of written) bufferedBytes === 0 ? sent++ : unsent++
-          written.clear()
-        }
-        advance.call(this, index)
-      },
-  )
+  const undoWrite = intercept(SimConnection.prototype, 'write', ({ self, original }, bytes) => {
+    written.add(self)
+    original(bytes)
+  })
+  const undo = intercept(Applier.prototype, 'advance', ({ self, original }, index) => {
+    const host = cluster.machines.find((machine) => machine.node?.group.replica?.applier === self)
+    const log = host?.node?.storage.log
+    if (log !== undefined && index > self.index) {
+      if (log.busy) early++
+      else if (log.status().pendingBytes > 0) late++
+      for (const { bufferedBytes } of written) bufferedBytes === 0 ? sent++ : unsent++
+      written.clear()
+    }
+    original(index)
+  })
   const answers: string[] = []
   const write = (): void =>
     node.execute(command('incr', 'n'), optionsOf(leader, node), ({ reply }) => {

@@ -5,7 +5,7 @@ import { KvEngine } from '../engine/engine.ts'
 import { must } from '../lib/assert.ts'
 import { command } from '../testing/node-sim/commands.ts'
 import { optionsOf, SmallCluster } from '../testing/node-sim/small-cluster.ts'
-import { patch } from '../testing/patch.ts'
+import { intercept } from '../testing/patch.ts'
 import { SimClock } from '../testing/sim/clock.ts'
 
 const READS = 5
@@ -14,16 +14,7 @@ const READ_MS = 100
 /** Simulated code takes no time. The returned function moves the clocks as if it had blocked the event loop. */
 function blockableClocks(t: TestContext): (ms: number) => void {
   let blockedMs = 0
-  t.after(
-    patch(
-      SimClock.prototype,
-      'monotonicMs',
-      (monotonicMs) =>
-        function (this: SimClock) {
-          return monotonicMs.call(this) + blockedMs
-        },
-    ),
-  )
+  t.after(intercept(SimClock.prototype, 'monotonicMs', ({ original }) => original() + blockedMs))
   return (ms) => {
     blockedMs += ms
   }
@@ -43,15 +34,10 @@ for (const consistency of ['linearizable', 'stale'] as const) {
     }
     const block = blockableClocks(t)
     t.after(
-      patch(
-        KvEngine.prototype,
-        'executeRead',
-        (executeRead) =>
-          function (this: KvEngine, ...args) {
-            block(READ_MS)
-            return executeRead.apply(this, args)
-          },
-      ),
+      intercept(KvEngine.prototype, 'executeRead', ({ original }, ...args) => {
+        block(READ_MS)
+        return original(...args)
+      }),
     )
     const answers: { value: string; frames: number }[] = []
     cluster.ask(leader, (node, answer) => {

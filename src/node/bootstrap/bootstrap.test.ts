@@ -1,9 +1,11 @@
 /** Tests of the bootstrap state machine (R8): a model under random schedules, then each rule and message. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { SeededRandom } from '../../lib/random.ts'
 import { type Member, peerIdOf } from '../../protocol/members.ts'
+import { pick } from '../../testing/random-choice.ts'
 import type { PeerInfo } from '../../transport/types.ts'
 import { Bootstrap, clusterIdIn } from './bootstrap.ts'
 import {
@@ -167,7 +169,7 @@ class Model {
   /** One random step. `faults` allows crashes, losses and duplicates; `wipes` allows wiped data directories. */
   step(faults: boolean, wipes: boolean): void {
     const nodes = [...this.nodes.values()]
-    const node = nodes[this.random.below(nodes.length)] as ModelNode
+    const node = pick(this.random, nodes)
     this.nowMs += this.random.below(40)
     if (node.machine === null) return this.boot(node)
     const die = this.random.below(100)

@@ -176,7 +176,7 @@ test('R8: in whatever order nodes are named and answer, all have the same list, 
   const check = fc.property(orders, ([count, order]) => {
     const nodes = Array.from({ length: count }, (_, i) => new SeedDirectory(`n${i}`, [], '', count))
     const addresses = nodes.map((): string[] => [])
-    const tell = (from: SeedDirectory): void => {
+    const announce = (from: SeedDirectory): void => {
       for (const to of nodes) if (to !== from) to.receive(from.self, from.view())
     }
     order.forEach(([asker, found], step) => {
@@ -185,11 +185,11 @@ test('R8: in whatever order nodes are named and answer, all have the same list, 
       known.push(`h${found}:1`)
       node.replaceAddresses(known, step)
       node.note(`h${found}:1`, asker === found ? 'self' : { name: `n${found}` })
-      if (step % 2 === 0) tell(node)
+      if (step % 2 === 0) announce(node)
       const hasAll = (one: SeedDirectory): boolean => one.found().length === count
       if (!nodes.every(hasAll)) assert.ok(nodes.every((one) => one.list() === null))
     })
-    for (const node of nodes) tell(node)
+    for (const node of nodes) announce(node)
     const list = nodes.map(({ self }, i) => ({ name: self, address: `h${i}:1` }))
     for (const node of nodes) assert.deepEqual(node.list(), list)
   })

@@ -82,8 +82,8 @@ test('damage in several segments is told of in each, once', () => {
   fixture.disk.flipBit(must(second, 'second'), 20)
   fixture.disk.flipBit(must(third, 'third'), SEGMENT_HEADER_SIZE + 100)
   const { facts, findings } = inspected(fixture)
-  const places = findings.list.map(({ file, offset, kind }) => `${kind} ${file} ${offset}`)
-  assert.deepEqual(places, [
+  const positions = findings.list.map(({ file, offset, kind }) => `${kind} ${file} ${offset}`)
+  assert.deepEqual(positions, [
     `damaged log/log-0000000001.seg ${SEGMENT_HEADER_SIZE}`,
     'damaged log/log-0000000002.seg 0',
     `damaged log/log-0000000003.seg ${SEGMENT_HEADER_SIZE}`,

@@ -211,15 +211,15 @@ test('what was copied stays when a place hangs for longer than a link between no
   source.kill()
   const machine = emptyMachine(cluster, 'new')
   const seams = machine.sim.start()
-  const placed = backup.source(seams.process)
+  const stored = backup.source(seams.process)
   const hanging: BackupSource['read'] = (table, offset, length, done) => {
     const delayMs = offset === 0 ? 0 : HANG_MS
-    seams.clock.setTimer(delayMs, () => placed.read(table, offset, Math.min(length, PIECE_BYTES), done))
+    seams.clock.setTimer(delayMs, () => stored.read(table, offset, Math.min(length, PIECE_BYTES), done))
   }
   const nodes = [{ name: 'new', folder: '/data', peerAddress: '' }]
   const options = { entries: null, untilMs: 0, nodes, seams, collectionShape: SMALL_COLLECTIONS }
   const answers: (Error | null)[] = []
-  restoreInto({ ...options, backup: { ...placed, read: hanging } }, (error) => answers.push(error))
+  restoreInto({ ...options, backup: { ...stored, read: hanging } }, (error) => answers.push(error))
   cluster.world.runUntil(() => answers.length > 0, 'the answer', { timeoutMs: 100 * HANG_MS })
   assert.deepEqual(answers, [null])
   machine.kill()

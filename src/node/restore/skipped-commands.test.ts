@@ -16,7 +16,7 @@ import { DATA_DIRECTORY, type Machine, SMALL_COLLECTIONS } from '../../testing/n
 import { runOn } from '../../testing/node-sim/restore-helpers.ts'
 import { optionsOf, SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { runSql } from '../../testing/node-sim/sql-client.ts'
-import { patch } from '../../testing/patch.ts'
+import { intercept } from '../../testing/patch.ts'
 import { ReplayCrash } from './replay.ts'
 import { type RestoreResult, restoreInto } from './restore.ts'
 import type { SkippedCommand } from './skipped-commands.ts'
@@ -25,15 +25,14 @@ import { type UnsafeRecoveryOptions, type UnsafeRecoveryResult, unsafeRecover } 
 const LARGE_MEMTABLE = { memtableBytes: 1 << 26, memtableLogBytes: 1 << 26 }
 
 function injectBug(t: TestContext): void {
-  const undo = patch(
+  const undo = intercept(
     KvEngine.prototype,
     'executeWrite',
-    (executeWrite) =>
-      function (this: KvEngine, one, session, sequence, isOwn) {
-        const isDuplicate = this.storedReply(session, sequence) !== null
-        if (!isDuplicate && one.args[0]?.toString() === 'poison') throw new Error('injected bug')
-        return executeWrite.call(this, one, session, sequence, isOwn)
-      },
+    ({ self, original }, one, session, sequence, isOwn) => {
+      const isDuplicate = self.storedReply(session, sequence) !== null
+      if (!isDuplicate && one.args[0]?.toString() === 'poison') throw new Error('injected bug')
+      return original(one, session, sequence, isOwn)
+    },
   )
   t.after(undo)
 }

@@ -7,25 +7,25 @@ const DEADLINE_MS = 100
 
 test('what is ready is told at once, what becomes ready behind an entry, the rest at its deadline', () => {
   const waiters = new AppliedWaiters()
-  const told: string[] = []
+  const calls: string[] = []
   let revision = 5
   const waitFor = (wanted: number): void =>
     waiters.wait(
       () => revision >= wanted,
       DEADLINE_MS,
-      (inTime) => void told.push(`${wanted} ${inTime}`),
+      (inTime) => void calls.push(`${wanted} ${inTime}`),
     )
   waitFor(5)
   waitFor(6)
   waitFor(7)
-  assert.deepEqual(told, ['5 true'])
+  assert.deepEqual(calls, ['5 true'])
   revision = 6
   waiters.applied()
-  assert.deepEqual(told, ['5 true', '6 true'])
+  assert.deepEqual(calls, ['5 true', '6 true'])
   waiters.tick(DEADLINE_MS - 1)
   waiters.tick(DEADLINE_MS)
   waiters.tick(DEADLINE_MS + 1)
-  assert.deepEqual(told, ['5 true', '6 true', '7 false'])
+  assert.deepEqual(calls, ['5 true', '6 true', '7 false'])
 })
 
 test('one that is told may wait again', () => {
@@ -47,13 +47,13 @@ test('one that is told may wait again', () => {
 
 test('closing tells everyone that it will not come', () => {
   const waiters = new AppliedWaiters()
-  const told: boolean[] = []
+  const calls: boolean[] = []
   for (let i = 0; i < 3; i++)
     waiters.wait(
       () => false,
       DEADLINE_MS,
-      (inTime) => void told.push(inTime),
+      (inTime) => void calls.push(inTime),
     )
   waiters.close()
-  assert.deepEqual(told, [false, false, false])
+  assert.deepEqual(calls, [false, false, false])
 })

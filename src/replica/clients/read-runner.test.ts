@@ -185,19 +185,19 @@ test('R3: the applier is told once a read ahead of a write is answered, whoever 
   const { runner, answers, fetches, state, read } = fixture()
   state.missing = true
   const one = read(0)
-  let told = 0
+  let notified = 0
   runner.serve(one)
   assert.equal(
-    runner.serveNow(one, () => told++),
+    runner.serveNow(one, () => notified++),
     false,
   )
   fetches[0]?.()
   fetches[1]?.()
-  assert.equal(told, 0)
+  assert.equal(notified, 0)
   state.missing = false
   fetches[2]?.()
   fetches[3]?.()
-  assert.deepEqual([answers, told], [[null], 1])
+  assert.deepEqual([answers, notified], [[null], 1])
 })
 
 test('R12: with another leader what waits for a tick is confirmed anew: at the applied stamp it might be over', () => {

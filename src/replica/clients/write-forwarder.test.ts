@@ -42,14 +42,14 @@ function fixture() {
   const errors = (): (string | null)[] =>
     answers.map((answer) => (answer === null ? 'waiting' : answer.error))
   const write = (deadlineMs = 1_000, session: OrderedSession | null = null): PendingWrite => {
-    const place = answers.push(null) - 1
+    const index = answers.push(null) - 1
     return {
       session,
-      encoded: encodeCommand(1, 0, [Buffer.from(`value-${place}`)]),
+      encoded: encodeCommand(1, 0, [Buffer.from(`value-${index}`)]),
       deadlineMs,
       done: (result) => {
-        assert.equal(answers[place], null, 'a write is answered once')
-        answers[place] = result
+        assert.equal(answers[index], null, 'a write is answered once')
+        answers[index] = result
       },
       sequence: 0,
       readsBefore: null,
@@ -61,13 +61,13 @@ function fixture() {
     forwarder.setLeader(7)
     forwarder.sessionOpened(42)
   }
-  return { origin: forwarder, sent, state, answers, errors, write, ready }
+  return { forwarder, sent, state, answers, errors, write, ready }
 }
 
 const OK = Buffer.from('+OK\r\n')
 
 test('R13: writes are numbered when forwarded, in the order of submission', () => {
-  const { origin: forwarder, sent, write, ready } = fixture()
+  const { forwarder, sent, write, ready } = fixture()
   forwarder.submit(write())
   forwarder.submit(write())
   forwarder.flush(0)
@@ -83,7 +83,7 @@ test('R13: writes are numbered when forwarded, in the order of submission', () =
 })
 
 test('R1: writes for another node gather until they are as many as those on their way, for 4 ms at most', () => {
-  const { origin: forwarder, sent, state, write, ready } = fixture()
+  const { forwarder, sent, state, write, ready } = fixture()
   const submit = (count: number): void => {
     for (let i = 0; i < count; i++) forwarder.submit(write())
   }
@@ -110,7 +110,7 @@ test('R1: writes for another node gather until they are as many as those on thei
 })
 
 test('R1: writes that were given up hold nobody up', () => {
-  const { origin: forwarder, sent, state, write, ready } = fixture()
+  const { forwarder, sent, state, write, ready } = fixture()
   ready()
   state.far = true
   forwarder.submit(write())
@@ -126,7 +126,7 @@ test('R1: writes that were given up hold nobody up', () => {
 })
 
 test('R1: a write gathers as long as others did, whatever became of those held before', () => {
-  const { origin: forwarder, state, errors, write, ready } = fixture()
+  const { forwarder, state, errors, write, ready } = fixture()
   ready()
   state.far = true
   for (let i = 0; i < 3; i++) forwarder.submit(write())
@@ -140,7 +140,7 @@ test('R1: a write gathers as long as others did, whatever became of those held b
 })
 
 test('R14: after a refusal everything unresolved is sent again in order before anything newer', () => {
-  const { origin: forwarder, sent, answers, write, ready } = fixture()
+  const { forwarder, sent, answers, write, ready } = fixture()
   ready()
   for (let i = 0; i < 3; i++) forwarder.submit(write())
   forwarder.flush(0)
@@ -167,7 +167,7 @@ test('R14: after a refusal everything unresolved is sent again in order before a
 })
 
 test('R15: after a refusal one more attempt per tick is made, and one at once when the leader changes', () => {
-  const { origin: forwarder, sent, write, ready } = fixture()
+  const { forwarder, sent, write, ready } = fixture()
   ready()
   forwarder.submit(write())
   forwarder.flush(0)
@@ -186,7 +186,7 @@ test('R15: after a refusal one more attempt per tick is made, and one at once wh
 })
 
 test('R14: a refusal of an older stream is ignored', () => {
-  const { origin: forwarder, sent, write, ready } = fixture()
+  const { forwarder, sent, write, ready } = fixture()
   ready()
   forwarder.submit(write())
   forwarder.flush(0)
@@ -204,7 +204,7 @@ test('R14: a refusal of an older stream is ignored', () => {
 })
 
 test('R15: at the deadline a forwarded write is unknown, a held one is not applied', () => {
-  const { origin: forwarder, errors, write, ready } = fixture()
+  const { forwarder, errors, write, ready } = fixture()
   ready()
   forwarder.submit(write(100))
   forwarder.flush(0)
@@ -217,7 +217,7 @@ test('R15: at the deadline a forwarded write is unknown, a held one is not appli
 })
 
 test('R15: a numbered write that no frame carried away is surely not applied', () => {
-  const { origin: forwarder, state, errors, sent, write, ready } = fixture()
+  const { forwarder, state, errors, sent, write, ready } = fixture()
   ready()
   forwarder.submit(write())
   forwarder.flush(0)
@@ -239,7 +239,7 @@ test('R15: a numbered write that no frame carried away is surely not applied', (
 })
 
 test('R15: what was in a frame once stays unknown, also when sending it again fails', () => {
-  const { origin: forwarder, state, errors, write, ready } = fixture()
+  const { forwarder, state, errors, write, ready } = fixture()
   ready()
   forwarder.submit(write(100))
   forwarder.flush(0)
@@ -254,7 +254,7 @@ test('R15: what was in a frame once stays unknown, also when sending it again fa
 })
 
 test('R13: a write answered unknown is not sent again and the floor moves past it', () => {
-  const { origin: forwarder, sent, write, ready } = fixture()
+  const { forwarder, sent, write, ready } = fixture()
   ready()
   forwarder.submit(write(100))
   forwarder.submit(write(1_000))
@@ -268,7 +268,7 @@ test('R13: a write answered unknown is not sent again and the floor moves past i
 })
 
 test('R15: without a majority new writes and held writes are refused at once, forwarded ones are not', () => {
-  const { origin: forwarder, errors, state, write, ready } = fixture()
+  const { forwarder, errors, state, write, ready } = fixture()
   ready()
   forwarder.submit(write())
   forwarder.flush(0)
@@ -281,7 +281,7 @@ test('R15: without a majority new writes and held writes are refused at once, fo
 })
 
 test('R15: a held write of a client that is gone is dropped', () => {
-  const { origin: forwarder, sent, write, ready } = fixture()
+  const { forwarder, sent, write, ready } = fixture()
   const session: OrderedSession = { id: 1, closed: false, lastWrite: 0, newestWrite: null, reads: [] }
   forwarder.submit(write(1_000, session))
   session.closed = true
@@ -291,7 +291,7 @@ test('R15: a held write of a client that is gone is dropped', () => {
 })
 
 test('a frame that could not be sent breaks the stream; the next flush starts another', () => {
-  const { origin: forwarder, sent, state, write, ready } = fixture()
+  const { forwarder, sent, state, write, ready } = fixture()
   ready()
   state.accept = false
   forwarder.submit(write())
@@ -304,7 +304,7 @@ test('a frame that could not be sent breaks the stream; the next flush starts an
 })
 
 test('R14: what takes long is not sent again; the leader is asked whether it has the stream', () => {
-  const { origin: forwarder, sent, write, ready } = fixture()
+  const { forwarder, sent, write, ready } = fixture()
   ready()
   forwarder.submit(write(60_000))
   forwarder.flush(0)
@@ -324,7 +324,7 @@ test('R14: what takes long is not sent again; the leader is asked whether it has
 })
 
 test('R14: over another connection to the leader everything unresolved is sent again', () => {
-  const { origin: forwarder, sent, write, ready } = fixture()
+  const { forwarder, sent, write, ready } = fixture()
   ready()
   forwarder.submit(write())
   forwarder.flush(0)
@@ -334,7 +334,7 @@ test('R14: over another connection to the leader everything unresolved is sent a
 })
 
 test('R15: writes that the leader refused are surely not applied, those ahead of them may be', () => {
-  const { origin: forwarder, state, errors, write, ready } = fixture()
+  const { forwarder, state, errors, write, ready } = fixture()
   ready()
   forwarder.submit(write())
   forwarder.flush(0)
@@ -347,7 +347,7 @@ test('R15: writes that the leader refused are surely not applied, those ahead of
 })
 
 test('R15: nothing is put into a connection that has much to send, so that it can still be refused', () => {
-  const { origin: forwarder, state, errors, sent, write, ready } = fixture()
+  const { forwarder, state, errors, sent, write, ready } = fixture()
   ready()
   state.crowded = true
   forwarder.submit(write())
@@ -362,12 +362,12 @@ test('R16: what waited behind others until its deadline is told so, and not that
   const crowded = fixture()
   crowded.ready()
   crowded.state.crowded = true
-  crowded.origin.submit(crowded.write(100))
-  crowded.origin.flush(0)
-  crowded.origin.tick(100)
+  crowded.forwarder.submit(crowded.write(100))
+  crowded.forwarder.flush(0)
+  crowded.forwarder.tick(100)
   assert.deepEqual(crowded.errors(), ['OVERLOADED'])
 
-  const { origin: forwarder, answers, write, ready } = fixture()
+  const { forwarder, answers, write, ready } = fixture()
   ready()
   for (let i = 0; i < limits.sessionWindow; i++) forwarder.submit(write(1_000))
   forwarder.submit(write(100))
@@ -377,7 +377,7 @@ test('R16: what waited behind others until its deadline is told so, and not that
 })
 
 test('R15: writes do not wait for ever behind others that were given up and may never be applied', () => {
-  const { origin: forwarder, errors, sent, write, ready } = fixture()
+  const { forwarder, errors, sent, write, ready } = fixture()
   ready()
   const encoded = encodeCommand(1, 0, [Buffer.alloc(600 * 1024)])
   for (let i = 0; i < 2; i++) forwarder.submit({ ...write(100), encoded })
@@ -397,8 +397,8 @@ test('R15: writes do not wait for ever behind others that were given up and may 
   })
 })
 
-test('R20: beyond its bytes the origin refuses with a retryable error', () => {
-  const { origin: forwarder, answers } = fixture()
+test('R20: beyond its bytes the gateway node refuses with a retryable error', () => {
+  const { forwarder, answers } = fixture()
   const big = (done: PendingWrite['done']): PendingWrite => ({
     session: null,
     encoded: Buffer.alloc(40 * 1024 * 1024),
@@ -415,7 +415,7 @@ test('R20: beyond its bytes the origin refuses with a retryable error', () => {
 })
 
 test('R17: closing refuses what is held and lets forwarded writes resolve', () => {
-  const { origin: forwarder, errors, write, ready } = fixture()
+  const { forwarder, errors, write, ready } = fixture()
   ready()
   forwarder.submit(write())
   forwarder.flush(0)

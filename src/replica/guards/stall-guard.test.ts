@@ -33,20 +33,20 @@ function guarded(): (nowMs: number, sinceMs: number) => DiskStall {
 }
 
 test('R4: a process that stood still during a sync does not blame the disk, however often', () => {
-  const judge = guarded()
-  assert.equal(judge(10, 5), 'none')
-  assert.equal(judge(40_010, 5), 'none')
+  const evaluate = guarded()
+  assert.equal(evaluate(10, 5), 'none')
+  assert.equal(evaluate(40_010, 5), 'none')
   // The next sync begins right after the tick, and the process stalls again.
-  assert.equal(judge(80_010, 40_011), 'none')
+  assert.equal(evaluate(80_010, 40_011), 'none')
 })
 
 test('R4: a disk that does not answer is found out all the same, some time after the process goes on', () => {
-  const judge = guarded()
-  judge(10, 5)
+  const evaluate = guarded()
+  evaluate(10, 5)
   let stalledMs = 0
   let deadMs = 0
   for (let nowMs = 40_000; deadMs === 0; nowMs += 50) {
-    const stall = judge(nowMs, 5)
+    const stall = evaluate(nowMs, 5)
     if (stall === 'stalled' && stalledMs === 0) stalledMs = nowMs
     if (stall === 'dead') deadMs = nowMs
     assert.ok(nowMs < 100_000)
@@ -56,9 +56,9 @@ test('R4: a disk that does not answer is found out all the same, some time after
 })
 
 test('R4: without a standstill the guard says what the age of the sync says', () => {
-  const judge = guarded()
+  const evaluate = guarded()
   for (let nowMs = 10; nowMs < 40_000; nowMs += 10) {
     const expected = classifyStall({ syncAgeMs: nowMs - 3, syncBytes: 0 }, 400)
-    assert.equal(judge(nowMs, 3), expected)
+    assert.equal(evaluate(nowMs, 3), expected)
   }
 })

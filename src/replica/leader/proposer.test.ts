@@ -31,7 +31,8 @@ function fixture() {
     stampMs: () => 1_234,
     isLeader: () => state.leader,
     holdMs: 5_000,
-    refuse: (origin, header, reason) => refused.push(`${origin}/${header.stream}/${header.frame} ${reason}`),
+    refuse: (gateway, header, reason) =>
+      refused.push(`${gateway}/${header.stream}/${header.frame} ${reason}`),
   })
   return { proposer, entries, refused, state }
 }

@@ -25,7 +25,7 @@ function fixture(configured: string, list: string, said: Said | null = null) {
   const configuration = new Configuration({ ...EMPTY_CONF, voters: [1, 2, 3] }, members)
   /** Who answers where. */
   const answers = new Map<string, number>([['10.0.0.3:9090', 3]])
-  const told: string[] = []
+  const reported: string[] = []
   let looks = 0
   let dialled: string[] = []
   const info = { peerId: 2, name: 'n2', peerAddress: said?.peerAddress ?? '' } as PeerInfo
@@ -51,7 +51,7 @@ function fixture(configured: string, list: string, said: Said | null = null) {
     logger: silentLogger,
     hasLeader: () => true,
     reportMove: ({ name, peerAddress }, done) => {
-      told.push(`${name} ${peerAddress}`)
+      reported.push(`${name} ${peerAddress}`)
       done(null)
     },
   })
@@ -64,11 +64,11 @@ function fixture(configured: string, list: string, said: Said | null = null) {
     }
     return dialled.filter((address) => address !== '10.0.0.3:9090')
   }
-  return { pass, answers, told, configuration, members, looks: () => looks }
+  return { pass, answers, reported, configuration, members, looks: () => looks }
 }
 
 test('a member is looked for elsewhere only while it does not answer where the cluster knows it', () => {
-  const { pass, answers, told, looks } = fixture(
+  const { pass, answers, reported, looks } = fixture(
     '10.0.0.2:9090',
     'n1=10.0.0.1:9090,n2=10.0.0.12:9090,n3=10.0.0.3:9090',
   )
@@ -80,16 +80,16 @@ test('a member is looked for elsewhere only while it does not answer where the c
   assert.deepEqual(pass(1_000), ['10.0.0.2:9090', '10.0.0.12:9090'])
   answers.set('10.0.0.12:9090', 2)
   assert.deepEqual(pass(500), ['10.0.0.12:9090'])
-  assert.deepEqual(told, [])
+  assert.deepEqual(reported, [])
   pass(1_500)
-  assert.equal(told[0], 'n2 10.0.0.12:9090')
+  assert.equal(reported[0], 'n2 10.0.0.12:9090')
 })
 
 test('another node at an address of the member does not become it', () => {
-  const { pass, answers, told } = fixture('10.0.0.2:9090', 'n2=10.0.0.12:9090')
+  const { pass, answers, reported } = fixture('10.0.0.2:9090', 'n2=10.0.0.12:9090')
   answers.set('10.0.0.12:9090', 77)
   pass(10_000)
-  assert.deepEqual(told, [])
+  assert.deepEqual(reported, [])
 })
 
 test('what the member says, and where it comes from, is tried; never an address that stands for all', () => {
@@ -120,11 +120,11 @@ test('the cluster is not told the address behind a name, nor one of this machine
   const behindName = fixture('kv-1.kv:9090', 'n2=kv-1.kv:9090', { cameFrom: '10.0.0.12' })
   behindName.answers.set('10.0.0.12:9090', 2)
   assert.deepEqual(behindName.pass(20_000), ['10.0.0.12:9090'])
-  assert.deepEqual(behindName.told, [])
+  assert.deepEqual(behindName.reported, [])
   const local = fixture('10.0.0.2:9090', 'n2=localhost:9090')
   local.answers.set('localhost:9090', 2)
   assert.deepEqual(local.pass(20_000), ['localhost:9090'])
-  assert.deepEqual(local.told, [])
+  assert.deepEqual(local.reported, [])
 })
 
 test('the address that the cluster took is dialled from then on', () => {

@@ -8,7 +8,7 @@ import { injectBug, raftBugs } from './injected-bugs.ts'
 import { runCoreSeed, runCoreSeeds } from './simulation.ts'
 
 const SEEDS = 100
-const PLANTED_SEEDS = 600
+const BUG_SEEDS = 600
 
 test('no invariant of the core breaks in any seed', (context) => {
   const summary = runCoreSeeds({ from: 1, count: SEEDS, stopAtFirst: true })
@@ -29,19 +29,19 @@ test('a seed gives the same events every time, traced or not', () => {
   assert.notEqual(first.hash, runCoreSeed(8).hash)
 })
 
-describe('planted mistakes are found', () => {
+describe('injected bugs are found', () => {
   for (const name of raftBugs) {
     test(name, (context) => {
       const remove = injectBug(name)
       try {
-        const summary = runCoreSeeds({ from: 1, count: PLANTED_SEEDS, stopAtFirst: true, checkEvery: 0 })
+        const summary = runCoreSeeds({ from: 1, count: BUG_SEEDS, stopAtFirst: true, checkEvery: 0 })
         const [failure] = summary.failures
-        assert.ok(failure !== undefined, `not found in ${PLANTED_SEEDS} seeds`)
+        assert.ok(failure !== undefined, `not found in ${BUG_SEEDS} seeds`)
         context.diagnostic(`seed ${failure.seed}: ${failure.violation}`)
       } finally {
         remove()
       }
-      assert.equal(runCoreSeed(1).violation, null, 'the mistake is out again')
+      assert.equal(runCoreSeed(1).violation, null, 'the bug is removed again')
     })
   }
 })

@@ -24,7 +24,7 @@ test('a SET allocates no more than it did', async () => {
   assert.ok(buffers <= MAX_BUFFERS, `as much as ${buffers} Buffers`)
 })
 
-test('the planted mistake of two Buffers more is found', async () => {
+test('the injected bug of two Buffers more is found', async () => {
   const buffers = await buffersOfSet('wasteful')
   assert.ok(buffers > MAX_BUFFERS, `as much as ${buffers} Buffers`)
 })

@@ -142,15 +142,15 @@ class CollectionChecker {
     if (form !== undefined) found.push(...this.#checkOrdered(form, nodes))
     const { members, bytes, expiring } = this.#seen
     const actual = { members, bytes, expiring, rows: this.#rows.length, hasUserKey }
-    const told = {
+    const recorded = {
       members: head.members,
       bytes: head.bytes,
       expiring: head.expiring,
       rows: head.rows,
       hasUserKey: head.expiring > 0,
     }
-    if (JSON.stringify(actual) !== JSON.stringify(told)) {
-      found.push(`${this.name} tells ${JSON.stringify(told)} and has ${JSON.stringify(actual)}`)
+    if (JSON.stringify(actual) !== JSON.stringify(recorded)) {
+      found.push(`${this.name} tells ${JSON.stringify(recorded)} and has ${JSON.stringify(actual)}`)
     }
     const isSame =
       values.size === this.#values.size && [...this.#values].every(([n, size]) => values.get(n) === size)

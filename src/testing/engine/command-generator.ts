@@ -3,8 +3,9 @@
  * of their replies. The clocks of the two servers differ by milliseconds, so expiry times are far in the future or in
  * the past, and remaining TTLs are compared in seconds.
  */
+
 import assert from 'node:assert/strict'
-import { SeededRandom } from '../../lib/random.ts'
+import { SeededGenerator } from '../random-choice.ts'
 import type { TestArgument } from './engine-client.ts'
 import { withoutNames } from './script-differences.ts'
 
@@ -58,28 +59,14 @@ const NAMES = [
 const EXPIRE_FLAGS = ['NX', 'XX', 'GT', 'LT', 'gt', 'nope']
 
 /** A deterministic sequence of commands for each seed. */
-export class CommandGenerator {
-  readonly #random: SeededRandom
-
-  constructor(seed: number) {
-    this.#random = new SeededRandom(seed)
-  }
-
-  pick<T>(items: readonly T[]): T {
-    return items[this.#random.below(items.length)] as T
-  }
-
-  times<T>(most: number, make: () => T): T[] {
-    return Array.from({ length: this.#random.below(most + 1) }, make)
-  }
-
+export class CommandGenerator extends SeededGenerator {
   /** Between one and `most` keys. */
   keys(most: number): string[] {
     return [this.pick(KEYS), ...this.times(most - 1, () => this.pick(KEYS))]
   }
 
   value(): string {
-    return this.#random.below(2) === 0 ? this.pick(NUMBERS) : `v${this.#random.below(1000)}`
+    return this.below(2) === 0 ? this.pick(NUMBERS) : `v${this.below(1000)}`
   }
 
   /**
@@ -87,18 +74,18 @@ export class CommandGenerator {
    * the difference between the clocks does not decide the result of GT and LT.
    */
   duration(inSeconds: boolean): string {
-    if (this.#random.below(3) === 0) return this.pick(ODD_DURATIONS)
-    const seconds = 1_000 + 20 * this.#random.below(100_000)
+    if (this.below(3) === 0) return this.pick(ODD_DURATIONS)
+    const seconds = 1_000 + 20 * this.below(100_000)
     return String(inSeconds ? seconds : seconds * 1_000)
   }
 
   setOption(): string[] {
     const word = this.pick(['NX', 'XX', 'GET', 'KEEPTTL', 'EX', 'PX', 'EXAT', 'PXAT', 'nx', 'Ex', 'bad'])
-    if (this.#random.below(12) === 0) return [word]
+    if (this.below(12) === 0) return [word]
     if (/^[ep]x$/i.test(word)) return [word, this.duration(/^e/i.test(word))]
     if (!word.endsWith('AT')) return [word]
     const far = word === 'EXAT' ? FAR_SECONDS : FAR_MILLISECONDS
-    return [word, this.#random.below(3) === 0 ? this.pick(ODD_TIMES) : far]
+    return [word, this.below(3) === 0 ? this.pick(ODD_TIMES) : far]
   }
 
   command(): TestArgument[] {
@@ -124,7 +111,7 @@ export class CommandGenerator {
       () => ['PERSIST', key()],
       () => ['TYPE', key()],
       () =>
-        this.#random.below(20) === 0
+        this.below(20) === 0
           ? ['FLUSHALL', ...this.times(1, () => this.pick(['SYNC', 'ASYNC', 'NO']))]
           : ['TTL', key()],
       () => [this.pick(NAMES), ...this.times(4, key)],

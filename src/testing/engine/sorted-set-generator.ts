@@ -2,7 +2,7 @@
  * Generator of random sorted set commands, including edge cases, for differential tests against redis-server. Keys that
  * begin with 'L' grow large. Those with 'X' hold members of equal score, as lexical ranges require. 'S' is a plain set.
  */
-import { SeededRandom } from '../../lib/random.ts'
+import { SeededGenerator } from '../random-choice.ts'
 import type { TestArgument } from './engine-client.ts'
 
 const KEYS = ['a', 'b', 'c', 'd', 'none']
@@ -104,8 +104,7 @@ const NAMES = [
 ]
 
 /** A deterministic sequence of commands for each seed. */
-export class SortedSetGenerator {
-  readonly #random: SeededRandom
+export class SortedSetGenerator extends SeededGenerator {
   readonly #scores: readonly string[]
   readonly #next: TestArgument[][] = [
     ['SET', WRONG_TYPE, 'v'],
@@ -116,7 +115,7 @@ export class SortedSetGenerator {
 
   /** `isNew`: the redis-server is 7.2 at least. */
   constructor(seed: number, isNew: boolean) {
-    this.#random = new SeededRandom(seed)
+    super(seed)
     this.#isNew = isNew
     this.#scores = isNew ? [...SCORES, ...FRACTIONS] : SCORES
   }
@@ -124,8 +123,8 @@ export class SortedSetGenerator {
   command(): TestArgument[] {
     const next = this.#next.shift()
     if (next !== undefined) return next
-    if (this.#below(40) === 0) return [this.#pick(NAMES), ...this.#times(4, () => this.#key())]
-    return this.#pick([
+    if (this.below(40) === 0) return [this.pick(NAMES), ...this.times(4, () => this.#key())]
+    return this.pick([
       this.#add,
       this.#add,
       this.#add,
@@ -142,167 +141,139 @@ export class SortedSetGenerator {
   readonly #add = (): TestArgument[] => {
     const key = this.#key()
     const pair = () => [this.#score(), this.#member(key)]
-    const options = this.#times(2, () => this.#pick(['NX', 'xx', 'GT', 'LT', 'CH', 'ch', 'INCR']))
-    return this.#pick([
-      () => ['ZADD', key, ...pair(), ...this.#times(LARGE_KEYS.includes(key) ? 60 : 4, pair).flat()],
-      () => ['ZADD', key, ...options, ...pair(), ...this.#times(1, pair).flat()],
+    const options = this.times(2, () => this.pick(['NX', 'xx', 'GT', 'LT', 'CH', 'ch', 'INCR']))
+    return this.pick([
+      () => ['ZADD', key, ...pair(), ...this.times(LARGE_KEYS.includes(key) ? 60 : 4, pair).flat()],
+      () => ['ZADD', key, ...options, ...pair(), ...this.times(1, pair).flat()],
       () => ['ZINCRBY', key, ...pair()],
-      () => (this.#below(12) === 0 ? ['DEL', key] : ['ZADD', key, ...pair()]),
+      () => (this.below(12) === 0 ? ['DEL', key] : ['ZADD', key, ...pair()]),
     ])()
   }
 
   readonly #remove = (): TestArgument[] => {
     const key = this.#key()
-    const count = this.#below(3) === 0 ? [this.#pick(COUNTS)] : []
-    return this.#pick([
-      () => ['ZREM', key, this.#member(key), ...this.#times(3, () => this.#member(key))],
+    const count = this.below(3) === 0 ? [this.pick(COUNTS)] : []
+    return this.pick([
+      () => ['ZREM', key, this.#member(key), ...this.times(3, () => this.#member(key))],
       () => ['ZPOPMIN', key, ...count],
       () => ['ZPOPMAX', key, ...count],
-      () => ['ZREMRANGEBYRANK', key, this.#pick(INDEXES), this.#pick(INDEXES)],
+      () => ['ZREMRANGEBYRANK', key, this.pick(INDEXES), this.pick(INDEXES)],
       () => ['ZREMRANGEBYSCORE', key, this.#bound(), this.#bound()],
       () => this.#zmpop(),
     ])()
   }
 
   #zmpop(): TestArgument[] {
-    const keys = [this.#key(), ...this.#times(2, () => this.#key())]
-    const count = this.#below(8) === 0 ? this.#pick(COUNTS) : keys.length
-    const options = this.#pick([
-      [],
-      [],
-      ['COUNT', this.#pick(COUNTS)],
-      ['COUNT'],
-      ['COUNT', '1', 'COUNT', '2'],
-    ])
-    return ['ZMPOP', count, ...keys, this.#pick(['MIN', 'max', 'MAX', 'x']), ...options]
+    const keys = [this.#key(), ...this.times(2, () => this.#key())]
+    const count = this.below(8) === 0 ? this.pick(COUNTS) : keys.length
+    const options = this.pick([[], [], ['COUNT', this.pick(COUNTS)], ['COUNT'], ['COUNT', '1', 'COUNT', '2']])
+    return ['ZMPOP', count, ...keys, this.pick(['MIN', 'max', 'MAX', 'x']), ...options]
   }
 
   readonly #read = (): TestArgument[] => {
     const key = this.#key()
     const member = () => this.#member(key)
-    return this.#pick([
+    return this.pick([
       () => ['ZCARD', key],
       () => ['ZSCORE', key, member()],
-      () => ['ZMSCORE', key, member(), ...this.#times(3, member)],
+      () => ['ZMSCORE', key, member(), ...this.times(3, member)],
       () => [
-        this.#pick(['ZRANK', 'ZREVRANK']),
+        this.pick(['ZRANK', 'ZREVRANK']),
         key,
         member(),
-        ...(this.#isNew ? this.#pick([[], ['WITHSCORE'], ['x']]) : []),
+        ...(this.#isNew ? this.pick([[], ['WITHSCORE'], ['x']]) : []),
       ],
       () => ['ZCOUNT', key, this.#bound(), this.#bound()],
       () => ['OBJECT', 'ENCODING', key],
-      () => [
-        'ZRANDMEMBER',
-        key,
-        ...this.#pick([[], [this.#pick(COUNTS)], [this.#pick(COUNTS), 'WITHSCORES']]),
-      ],
+      () => ['ZRANDMEMBER', key, ...this.pick([[], [this.pick(COUNTS)], [this.pick(COUNTS), 'WITHSCORES']])],
       () => this.#zscan(),
     ])()
   }
 
   #zscan(): TestArgument[] {
     const option = () =>
-      this.#pick([
+      this.pick([
         ['MATCH', '[a-d]*'],
         ['COUNT', '5'],
         ['COUNT', '0'],
         ['TYPE', 'x'],
       ])
-    return ['ZSCAN', this.#smallKey(), this.#pick(['0', '0', 'x']), ...this.#times(2, option).flat()]
+    return ['ZSCAN', this.#smallKey(), this.pick(['0', '0', 'x']), ...this.times(2, option).flat()]
   }
 
   readonly #range = (): TestArgument[] => {
     const key = this.#key()
-    const limit = () => ['LIMIT', this.#pick(INDEXES), this.#pick(COUNTS)]
+    const limit = () => ['LIMIT', this.pick(INDEXES), this.pick(COUNTS)]
     const option = () =>
-      this.#pick([['WITHSCORES'], ['withscores'], ['REV'], ['BYSCORE'], limit(), ['LIMIT', '1'], ['x']])
-    const ranks = [this.#pick(INDEXES), this.#pick(INDEXES)]
+      this.pick([['WITHSCORES'], ['withscores'], ['REV'], ['BYSCORE'], limit(), ['LIMIT', '1'], ['x']])
+    const ranks = [this.pick(INDEXES), this.pick(INDEXES)]
     const bounds = [this.#bound(), this.#bound()]
-    const withScores = this.#pick([[], ['WITHSCORES'], limit(), [...limit(), 'WITHSCORES']])
-    return this.#pick([
-      () => ['ZRANGE', key, ...ranks, ...this.#times(2, option).flat()],
-      () => ['ZRANGE', key, ...bounds, 'BYSCORE', ...this.#times(2, option).flat()],
+    const withScores = this.pick([[], ['WITHSCORES'], limit(), [...limit(), 'WITHSCORES']])
+    return this.pick([
+      () => ['ZRANGE', key, ...ranks, ...this.times(2, option).flat()],
+      () => ['ZRANGE', key, ...bounds, 'BYSCORE', ...this.times(2, option).flat()],
       () => ['ZRANGE', key, '0', '-1', 'WITHSCORES'],
       () => ['ZREVRANGE', key, ...ranks, ...withScores.slice(-1)],
       () => ['ZRANGEBYSCORE', key, ...bounds, ...withScores],
       () => ['ZREVRANGEBYSCORE', key, ...bounds, ...withScores],
-      () => ['ZRANGESTORE', this.#key(), key, ...bounds, 'BYSCORE', ...this.#times(1, option).flat()],
-      () => ['ZRANGESTORE', this.#key(), key, ...ranks, ...this.#times(1, option).flat()],
+      () => ['ZRANGESTORE', this.#key(), key, ...bounds, 'BYSCORE', ...this.times(1, option).flat()],
+      () => ['ZRANGESTORE', this.#key(), key, ...ranks, ...this.times(1, option).flat()],
     ])()
   }
 
   readonly #combine = (): TestArgument[] => {
-    const key = () => (this.#below(5) === 0 ? SET : this.#key())
-    const keys = [key(), ...this.#times(3, key)]
-    const count = this.#below(12) === 0 ? this.#pick(COUNTS) : keys.length
+    const key = () => (this.below(5) === 0 ? SET : this.#key())
+    const keys = [key(), ...this.times(3, key)]
+    const count = this.below(12) === 0 ? this.pick(COUNTS) : keys.length
     const weights = () => [
       'WEIGHTS',
-      ...keys.map(() => this.#pick(['1', '2', '0.5', '-1', '0', 'inf', '3', 'x'])),
+      ...keys.map(() => this.pick(['1', '2', '0.5', '-1', '0', 'inf', '3', 'x'])),
     ]
     const option = () =>
-      this.#pick([weights(), ['AGGREGATE', this.#pick(['SUM', 'min', 'MAX', 'x'])], ['WITHSCORES']])
-    const limit = this.#pick([[], [], ['LIMIT', '0'], ['limit', '2'], ['LIMIT', '-1'], ['LIMIT']])
-    const name = this.#pick(['ZUNION', 'ZINTER', 'ZDIFF'])
-    return this.#pick([
-      () => [name, count, ...keys, ...this.#times(2, option).flat()],
+      this.pick([weights(), ['AGGREGATE', this.pick(['SUM', 'min', 'MAX', 'x'])], ['WITHSCORES']])
+    const limit = this.pick([[], [], ['LIMIT', '0'], ['limit', '2'], ['LIMIT', '-1'], ['LIMIT']])
+    const name = this.pick(['ZUNION', 'ZINTER', 'ZDIFF'])
+    return this.pick([
+      () => [name, count, ...keys, ...this.times(2, option).flat()],
       () => [name, count, ...keys, 'WITHSCORES'],
-      () => [`${name}STORE`, this.#key(), count, ...keys, ...this.#times(1, option).flat()],
+      () => [`${name}STORE`, this.#key(), count, ...keys, ...this.times(1, option).flat()],
       () => [`${name}STORE`, this.#key(), count, ...keys],
       () => ['ZINTERCARD', count, ...keys, ...limit],
     ])()
   }
 
   readonly #lex = (): TestArgument[] => {
-    const key = this.#pick(LEX_KEYS)
-    const ends = [this.#pick(STRINGS), this.#pick(STRINGS)]
-    const limit = this.#pick([[], ['LIMIT', this.#pick(INDEXES), this.#pick(COUNTS)], ['WITHSCORES']])
-    return this.#pick([
-      () => [
-        'ZADD',
-        key,
-        '0',
-        this.#pick(MEMBERS),
-        ...this.#times(5, () => ['0', this.#pick(MEMBERS)]).flat(),
-      ],
+    const key = this.pick(LEX_KEYS)
+    const ends = [this.pick(STRINGS), this.pick(STRINGS)]
+    const limit = this.pick([[], ['LIMIT', this.pick(INDEXES), this.pick(COUNTS)], ['WITHSCORES']])
+    return this.pick([
+      () => ['ZADD', key, '0', this.pick(MEMBERS), ...this.times(5, () => ['0', this.pick(MEMBERS)]).flat()],
       () => ['ZRANGEBYLEX', key, ...ends, ...limit],
       () => ['ZREVRANGEBYLEX', key, ...ends, ...limit],
-      () => ['ZRANGE', key, ...ends, 'BYLEX', ...limit, ...this.#times(1, () => 'REV')],
-      () => ['ZRANGESTORE', this.#pick(LEX_KEYS), key, ...ends, 'BYLEX'],
+      () => ['ZRANGE', key, ...ends, 'BYLEX', ...limit, ...this.times(1, () => 'REV')],
+      () => ['ZRANGESTORE', this.pick(LEX_KEYS), key, ...ends, 'BYLEX'],
       () => ['ZLEXCOUNT', key, ...ends],
       () => ['ZREMRANGEBYLEX', key, ...ends],
     ])()
   }
 
   #key(): string {
-    return this.#below(5) === 0 ? this.#pick(LARGE_KEYS) : this.#smallKey()
+    return this.below(5) === 0 ? this.pick(LARGE_KEYS) : this.#smallKey()
   }
 
   #smallKey(): string {
-    return this.#below(40) === 0 ? this.#pick([WRONG_TYPE, SET]) : this.#pick(KEYS)
+    return this.below(40) === 0 ? this.pick([WRONG_TYPE, SET]) : this.pick(KEYS)
   }
 
   #member(key: string): string {
-    return LARGE_KEYS.includes(key) ? `m${this.#below(600)}` : this.#pick(MEMBERS)
+    return LARGE_KEYS.includes(key) ? `m${this.below(600)}` : this.pick(MEMBERS)
   }
 
   #score(): string {
-    return this.#pick(this.#below(60) === 0 ? ODD_SCORES : this.#scores)
+    return this.pick(this.below(60) === 0 ? ODD_SCORES : this.#scores)
   }
 
   #bound(): string {
-    return this.#pick(this.#below(2) === 0 ? BOUNDS : this.#scores)
-  }
-
-  #below(bound: number): number {
-    return this.#random.below(bound)
-  }
-
-  #pick<T>(items: readonly T[]): T {
-    return items[this.#below(items.length)] as T
-  }
-
-  #times<T>(most: number, make: () => T): T[] {
-    return Array.from({ length: this.#below(most + 1) }, make)
+    return this.pick(this.below(2) === 0 ? BOUNDS : this.#scores)
   }
 }

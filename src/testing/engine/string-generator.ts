@@ -3,7 +3,7 @@
  * redis-server. Expiry times are far in the future or in the past, and OBJECT is left out: see
  * engine/differential.strings.process.test.ts.
  */
-import { SeededRandom } from '../../lib/random.ts'
+import { SeededGenerator } from '../random-choice.ts'
 import type { TestArgument } from './engine-client.ts'
 
 const KEYS = ['a', 'b', 'c', 'd', 'n', '\0\xff']
@@ -95,30 +95,17 @@ const NAMES = [
 ]
 
 /** A deterministic sequence of commands for each seed. */
-export class StringGenerator {
-  readonly #random: SeededRandom
+export class StringGenerator extends SeededGenerator {
   readonly #makers: readonly (() => TestArgument[])[]
 
   constructor(seed: number) {
-    this.#random = new SeededRandom(seed)
+    super(seed)
     this.#makers = [...this.#strings(), ...this.#keys(), ...this.#bits()]
   }
 
   /** One of the first four databases. */
   database(): number {
     return this.below(4)
-  }
-
-  below(bound: number): number {
-    return this.#random.below(bound)
-  }
-
-  pick<T>(items: readonly T[]): T {
-    return items[this.below(items.length)] as T
-  }
-
-  times<T>(most: number, make: () => T): T[] {
-    return Array.from({ length: this.below(most + 1) }, make)
   }
 
   command(): TestArgument[] {
@@ -233,23 +220,23 @@ export class StringGenerator {
     ]
   }
 
-  #place(): string[] {
+  #fieldPosition(): string[] {
     const type = this.pick(this.below(12) === 0 ? ODD_TYPES : TYPES)
     const odd = ['-1', '#-1', 'x', '134217728', '#99999999999']
     return [type, this.pick(this.below(12) === 0 ? odd : ['0', '1', '3', '8', '#0', '#1', '#2', '40'])]
   }
 
   #fieldRead(): string[] {
-    return this.below(12) === 0 ? this.#fieldOperation() : ['GET', ...this.#place()]
+    return this.below(12) === 0 ? this.#fieldOperation() : ['GET', ...this.#fieldPosition()]
   }
 
   #fieldOperation(): string[] {
     const amount = () => this.pick(['1', '-1', '100', '255', '-129', '9223372036854775807', this.#integer()])
     return this.pick([
-      () => ['GET', ...this.#place()],
-      () => ['SET', ...this.#place(), amount()],
-      () => ['INCRBY', ...this.#place(), amount()],
-      () => ['incrby', ...this.#place(), amount()],
+      () => ['GET', ...this.#fieldPosition()],
+      () => ['SET', ...this.#fieldPosition(), amount()],
+      () => ['INCRBY', ...this.#fieldPosition(), amount()],
+      () => ['incrby', ...this.#fieldPosition(), amount()],
       () => ['OVERFLOW', this.pick(['WRAP', 'SAT', 'FAIL', 'sat', 'no'])],
     ])()
   }

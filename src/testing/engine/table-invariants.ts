@@ -22,9 +22,9 @@ import type { MapStore } from '../storage/map-store.ts'
  * the rows exactly. Returns the number of the owner's rows.
  */
 export function checkTable(store: MapStore, table: TableDefinition, owner = ''): number {
-  const places = TableKeyspace.of(table, owner)
+  const keyspace = TableKeyspace.of(table, owner)
   const rowsOf = (kind: TableRecordKind): Row[] => {
-    const { from, to } = places.range(kind)
+    const { from, to } = keyspace.range(kind)
     return store.range(from, to, Number.POSITIVE_INFINITY)
   }
   const expected = new Map<number, string>()
@@ -36,7 +36,7 @@ export function checkTable(store: MapStore, table: TableDefinition, owner = ''):
     expected.set(row.seq, `lives ${keySuffix(key)}`)
     for (const { definition, types } of shapeOf(table).indexes) {
       const values = definition.columns.map((column) => row.at(column))
-      const indexKey = places.index(definition.id) + encodeIndexColumns(types, values)
+      const indexKey = keyspace.index(definition.id) + encodeIndexColumns(types, values)
       if (definition.isUnique && !values.includes(null)) indexed.set(indexKey, keySuffix(key))
       else indexed.set(indexKey + keySuffix(key), '')
     }

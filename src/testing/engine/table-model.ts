@@ -4,6 +4,7 @@
  */
 
 import type { Random } from '../../lib/random.ts'
+import { pick } from '../random-choice.ts'
 
 export interface ModelRow {
   readonly id: number
@@ -195,7 +196,7 @@ export class StatementGenerator {
   }
 
   #pick<T>(items: readonly T[]): T {
-    return items[this.#random.below(items.length)] as T
+    return pick(this.#random, items)
   }
 }
 

@@ -57,18 +57,18 @@ test('behind an acknowledged DROP USER no write of that user takes effect, at no
     const machines = cluster.machines as [Machine, Machine, Machine]
     runSql(cluster, machines[0], CREATE)
     const principals = machines.map((machine) => principalAt(cluster, machine))
-    const set = (place: number, key: string): string => {
-      const machine = machines[place] as Machine
-      const principal = principals[place] as Principal
+    const set = (index: number, key: string): string => {
+      const machine = machines[index] as Machine
+      const principal = principals[index] as Principal
       return cluster
         .ask<ExecuteResult>(machine, (node, answer) =>
           node.execute(command('set', key, 'v'), { ...optionsOf(machine, node), principal }, answer),
         )
         .reply.toString()
     }
-    for (const place of [0, 1, 2]) assert.equal(set(place, `before${place}`), '+OK\r\n')
+    for (const index of [0, 1, 2]) assert.equal(set(index, `before${index}`), '+OK\r\n')
     runSql(cluster, machines[seed % 3] as Machine, 'DROP USER ann')
-    for (const place of [0, 1, 2]) assert.match(set(place, `after${place}`), /^-TRYAGAIN .* was not applied/)
+    for (const index of [0, 1, 2]) assert.match(set(index, `after${index}`), /^-TRYAGAIN .* was not applied/)
     assert.equal(cluster.run(machines[0], ['dbsize']), ':3\r\n')
   }
 })
@@ -84,11 +84,11 @@ test('of one user made at three nodes in the same moment there is one', () => {
 })
 
 test('R7: users can be made only when every member enforces them', () => {
-  const cluster = new SmallCluster({ programs: { n3: ACCOUNTS_LEVEL - 1 } })
+  const cluster = new SmallCluster({ versions: { n3: ACCOUNTS_LEVEL - 1 } })
   const [n1, , n3] = cluster.machines as [Machine, Machine, Machine]
   assert.throws(() => runSql(cluster, n1, CREATE), /UPGRADING/)
   assert.equal(logIn(cluster, n1).kind, 'wrong')
-  n3.program = ENGINE_LEVEL
+  n3.version = ENGINE_LEVEL
   n3.kill()
   cluster.startAll()
   cluster.until('the level is raised', () =>

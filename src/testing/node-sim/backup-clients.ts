@@ -17,7 +17,7 @@ import { check } from './violation.ts'
 
 export interface BackupClientsOptions {
   readonly invariants: Invariants
-  readonly place: SimBackupDestination
+  readonly destination: SimBackupDestination
   /** How many backups to retain after taking one; 0 = all. */
   readonly kept: number
 }
@@ -42,8 +42,8 @@ export class BackupClients {
 
   /** Takes a backup from the running `machine` in a new process, which exits afterwards. */
   take(machine: Machine): SimProcess {
-    const { place, invariants } = this.#options
-    const user = place.enter()
+    const { destination, invariants } = this.#options
+    const user = destination.enter()
     const { process, clock } = user.seams
     const { committed } = invariants
     const end = (what: keyof BackupClients['counts']): void => {
@@ -76,8 +76,8 @@ export class BackupClients {
 
   /** Checks that every finished backup exists, unless retention allowed its removal. */
   verify(): void {
-    const { kept, place } = this.#options
-    const present = place.backups()
+    const { kept, destination } = this.#options
+    const present = destination.backups()
     for (const id of this.finished) {
       const newer = present.filter((other) => compareIds(id, other) < 0).length
       const isThere = present.includes(id)

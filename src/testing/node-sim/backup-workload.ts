@@ -3,8 +3,10 @@
  * processes or by the leader itself, and restored on other machines. It also injects the faults of the destination's
  * machine.
  */
+
 import type { BackupPlan } from '../../api/backup-plan.ts'
 import type { Random } from '../../lib/random.ts'
+import { pickIfAny } from '../random-choice.ts'
 import { SimNetwork } from '../sim/network.ts'
 import type { SimSeams } from '../sim/node.ts'
 import { BackupClients } from './backup-clients.ts'
@@ -24,7 +26,7 @@ export interface SimRestore {
   readonly id: string
   /** The initial members of the new cluster. */
   readonly names: readonly string[]
-  readonly moment: RestorePoint
+  readonly restorePoint: RestorePoint
 }
 
 /** The time up to which archived log is replayed (null: none), and the last entry restored. */
@@ -34,7 +36,7 @@ export interface RestorePoint {
 }
 
 export class BackupWorkload {
-  readonly place: SimBackupDestination
+  readonly destination: SimBackupDestination
   readonly takers: BackupClients
   /** New clusters that have not been verified yet. */
   readonly open = new Set<DerivedCluster>()
@@ -49,8 +51,8 @@ export class BackupWorkload {
     const { network, params, invariants } = simulation
     this.#simulation = simulation
     this.#random = random
-    this.place = new SimBackupDestination(network)
-    this.takers = new BackupClients({ invariants, place: this.place, kept: params.backupsKept })
+    this.destination = new SimBackupDestination(network)
+    this.takers = new BackupClients({ invariants, destination: this.destination, kept: params.backupsKept })
   }
 
   get counts(): Readonly<Record<string, number>> {
@@ -60,7 +62,7 @@ export class BackupWorkload {
   /** The schedule of the backups that a node takes while it is leader. */
   planOf(seams: SimSeams): BackupPlan {
     const { backupEveryMs: everyMs, backupsKept } = this.#simulation.params
-    const target = this.place.targetOf(seams)
+    const target = this.destination.targetOf(seams)
     const open: BackupPlan['open'] = (done) => seams.process.defer(() => done(null, target))
     return {
       destination: target.place,
@@ -77,7 +79,7 @@ export class BackupWorkload {
     const rareMs = backupMs * RARER
     this.#every(backupMs, 'backup', () => this.#take())
     // With scheduled backups, a power loss would also kill the nodes that use this disk.
-    if (backupEveryMs === 0) this.#every(rareMs, 'place loses power', () => this.place.sim.crash())
+    if (backupEveryMs === 0) this.#every(rareMs, 'place loses power', () => this.destination.sim.crash())
     this.#every(rareMs, 'place is full', (random) => this.#fill(random))
     this.#every(rareMs, 'restore', (random) => this.#restoreDuringFaults(random))
     this.#every(rareMs, 'all others are lost', (random) => this.#captureSurvivor(random))
@@ -86,7 +88,7 @@ export class BackupWorkload {
   /** Heals the destination and stops injecting faults. */
   end(): void {
     this.#isOver = true
-    this.place.sim.disk.setCapacity(UNLIMITED_BYTES)
+    this.destination.sim.disk.setCapacity(UNLIMITED_BYTES)
   }
 
   afterEvent(): void {
@@ -94,15 +96,15 @@ export class BackupWorkload {
   }
 
   /** Calls `done` once the new cluster is verified. The cluster runs until it is ended. */
-  restore({ id, names, moment }: SimRestore, done: () => void): DerivedCluster {
+  restore({ id, names, restorePoint }: SimRestore, done: () => void): DerivedCluster {
     const { network, bank } = this.#simulation
-    const { clusterId, rows } = this.place.headOf(id)
+    const { clusterId, rows } = this.destination.headOf(id)
     this.#counts.restores++
     return this.#open(
       (common) =>
         restoreCluster({
-          ...{ ...common, network, place: this.place, bank: rows === 0 ? null : bank },
-          ...{ id, names, clusterId, ...moment },
+          ...{ ...common, network, destination: this.destination, bank: rows === 0 ? null : bank },
+          ...{ id, names, clusterId, ...restorePoint },
         }),
       done,
     )
@@ -121,8 +123,8 @@ export class BackupWorkload {
   /** Picks a point in the archived log to which the backup can be restored. `isLast`: archiving has stopped. */
   pickRestorePoint(id: string, random: Random, isLast = false): RestorePoint {
     const { writtenRows } = this.#simulation
-    const { index } = this.place.headOf(id)
-    const end = this.place.archivedFrom(index)
+    const { index } = this.destination.headOf(id)
+    const end = this.destination.archivedFrom(index)
     const kind = random.below(3)
     if (end === index || kind === 0) return { untilMs: null, index }
     if (isLast && kind === 1) return { untilMs: Infinity, index: end }
@@ -148,7 +150,7 @@ export class BackupWorkload {
   #take(): void {
     const random = this.#random
     const running = this.#simulation.machines.filter(({ node }) => node !== null)
-    const machine = running[random.below(Math.max(1, running.length))]
+    const machine = pickIfAny(random, running)
     if (machine === undefined) return
     const process = this.takers.take(machine)
     if (random.below(4) > 0) return
@@ -159,20 +161,20 @@ export class BackupWorkload {
   }
 
   #fill(random: Random): void {
-    const { disk } = this.place.sim
+    const { disk } = this.destination.sim
     this.takers.destinationFaults = true
     disk.setCapacity(disk.usedBytes() + random.below(40_000))
     disk.world.schedule(random.below(600), 'space returns', () => disk.setCapacity(UNLIMITED_BYTES))
   }
 
   #restoreDuringFaults(random: Random): void {
-    const ids = this.place.backups()
-    const id = ids[random.below(Math.max(1, ids.length))]
+    const ids = this.destination.backups()
+    const id = pickIfAny(random, ids)
     // A restore is not protected against the removal of the backup that it reads.
     if (id === undefined || this.#simulation.params.backupsKept > 0 || this.open.size > 0) return
     const names = [`r${this.#counts.restores}`]
-    const moment = this.pickRestorePoint(id, random)
-    const cluster: DerivedCluster = this.restore({ id, names, moment }, () => cluster.end())
+    const restorePoint = this.pickRestorePoint(id, random)
+    const cluster: DerivedCluster = this.restore({ id, names, restorePoint }, () => cluster.end())
   }
 
   /** Copies a member's current state for a recovery at the end, when it is known what was committed. */
@@ -182,7 +184,7 @@ export class BackupWorkload {
     const useful = members.filter(
       ({ isUp, corrupted, node }) => isUp && !corrupted && node?.status().appliedIndex !== 0,
     )
-    const machine = useful[random.below(Math.max(1, useful.length))]
+    const machine = pickIfAny(random, useful)
     if (machine !== undefined && members.length > 1) this.survivors.push(new Survivor(machine))
   }
 

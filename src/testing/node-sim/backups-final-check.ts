@@ -31,7 +31,7 @@ export function verifyBackups(simulation: NodeSimulation, backups: BackupWorkloa
   const members = simulation.machines.filter(({ removed }) => !removed)
   checkAllExist(simulation, backups, members, pick(members))
 
-  const { place, open, survivors } = backups
+  const { destination, open, survivors } = backups
   const isDestroyed = members.length === 1 || random.below(3) > 0
   const isAtHome = !isDestroyed || random.below(2) === 0
   const first = random.below(members.length)
@@ -43,10 +43,10 @@ export function verifyBackups(simulation: NodeSimulation, backups: BackupWorkloa
     machine.removed = true
     machine.kill()
   }
-  const ids = place.backups()
+  const ids = destination.backups()
   const id = pick([must(ids.at(-1), 'backup'), pick(ids)])
-  const moment = backups.pickRestorePoint(id, random, isDestroyed)
-  const cluster = backups.restore({ id, names, moment }, () => {})
+  const restorePoint = backups.pickRestorePoint(id, random, isDestroyed)
+  const cluster = backups.restore({ id, names, restorePoint }, () => {})
   if (survivors.length > 0) backups.recover(pick(survivors))
   wait(simulation, RESTORED_MS, `new clusters of backup ${id} and a survivor`, () => open.size === 0)
   if (!isDestroyed) checkIsolation(simulation, names)
@@ -56,7 +56,7 @@ export function verifyBackups(simulation: NodeSimulation, backups: BackupWorkloa
 /** `source` is the member that provides a final backup. */
 function checkAllExist(
   simulation: NodeSimulation,
-  { takers, place, open }: BackupWorkload,
+  { takers, destination, open }: BackupWorkload,
   members: readonly Machine[],
   source: Machine,
 ): void {
@@ -72,8 +72,8 @@ function checkAllExist(
   if (params.backupEveryMs === 0) return
   const { committed } = invariants
   wait(simulation, ARCHIVED_MS, `the log is archived up to ${committed}`, () => {
-    const newest = parseBackupId(place.backups().at(-1) ?? '')
-    return newest !== null && place.archivedFrom(newest.index) >= committed
+    const newest = parseBackupId(destination.backups().at(-1) ?? '')
+    return newest !== null && destination.archivedFrom(newest.index) >= committed
   })
 }
 

@@ -2,19 +2,19 @@
  * Bank workload: a SQL client that moves money between accounts with every class of write. Whatever the outcome of a
  * statement, the total must be the same on every node at all times.
  */
-import { ROOT } from '../../api/execute.ts'
-import type { SqlRunResult } from '../../api/sql.ts'
+
 import { SQL_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Value } from '../../sql/types/value.ts'
-import type { ClientWorld } from './key-value-client.ts'
+import { pick } from '../random-choice.ts'
 import type { Machine } from './machine.ts'
+import { askSql } from './sql-client.ts'
 import { check } from './violation.ts'
+import { type ClientWorld, Workload } from './workload.ts'
 
 const ACCOUNTS = 12
 const OPENING = 100
 const SUM = ACCOUNTS * OPENING
-const TIMEOUT_MS = 10_000
 /** The range of ids to which accounts may be moved. */
 const IDS = 60
 
@@ -39,38 +39,23 @@ export class Bank {
   }
 }
 
-export class BankClient {
-  readonly #shared: ClientWorld
+export class BankClient extends Workload {
   readonly #bank: Bank
-  readonly #random: Random
   pending = 0
-  #isStopped = false
 
   constructor(shared: ClientWorld, bank: Bank, random: Random) {
-    this.#shared = shared
+    super(shared, random)
     this.#bank = bank
-    this.#random = random
-    this.#wait()
-  }
-
-  stop(): void {
-    this.#isStopped = true
-  }
-
-  #wait(): void {
-    const { world, params } = this.#shared
-    world.schedule(params.thinkMs * 4 * this.#random.float(), 'teller thinks', () => {
-      if (this.#isStopped) return
+    this.repeat('teller thinks', shared.params.thinkMs * 4, () => {
       if (this.pending < 3) this.#ask()
-      this.#wait()
     })
   }
 
   #ask(): void {
-    const machine = machineForSql(this.#shared, this.#random)
+    const machine = this.pickMachine(SQL_LEVEL)
     if (machine === undefined) return
     if (!this.#bank.isOpen) return this.#open(machine)
-    const what = this.#random.below(4) === 0 ? READ : this.#transfer()
+    const what = this.random.below(4) === 0 ? READ : this.#transfer()
     this.pending++
     askSql(machine, what, ({ error }, rows) => {
       this.pending--
@@ -98,11 +83,11 @@ export class BankClient {
 
   /** A random write: by key, by condition, of all rows, by copying, or changing the key. */
   #transfer(): string {
-    const random = this.#random
+    const random = this.random
     const amount = 1 + random.below(20)
     const owner = random.below(ACCOUNTS / 2)
     const [from, to] = [1 + random.below(IDS), 1 + random.below(IDS)]
-    const note = 'n'.repeat(random.below(this.#shared.params.valueBytes))
+    const note = 'n'.repeat(random.below(this.shared.params.valueBytes))
     const kinds = [
       `UPDATE accounts SET balance = balance + side * ${amount}, note = '${note}' WHERE owner = ${owner}`,
       `UPDATE accounts SET balance = balance - side * ${amount} WHERE owner IN (${owner}, ${random.below(6)})`,
@@ -117,7 +102,7 @@ export class BankClient {
         UPDATE accounts SET id = id - 1000 WHERE id >= 1000; COMMIT`,
       `BEGIN; DELETE FROM accounts; SELECT COUNT(*) FROM accounts; ROLLBACK`,
     ]
-    return kinds[random.below(kinds.length)] as string
+    return pick(random, kinds)
   }
 }
 
@@ -127,39 +112,5 @@ export function readAccounts(machine: Machine, bank: Bank, done: () => void): vo
     if (error !== null) return
     bank.checkTotals(rows, machine.name)
     done()
-  })
-}
-
-/** Picks a running machine whose version supports SQL. */
-export function machineForSql({ machines }: ClientWorld, random: Random): Machine | undefined {
-  const up = machines.filter(
-    ({ node, leaving, program }) => node !== null && !leaving && program >= SQL_LEVEL,
-  )
-  return up[random.below(Math.max(1, up.length))]
-}
-
-/** `done` gets the rows of the last statement that had some. */
-export function askSql(
-  machine: Machine,
-  text: string,
-  done: (answer: SqlRunResult, rows: readonly (readonly Value[])[]) => void,
-): void {
-  machine.sim.process.schedule(0, 'statement', () => {
-    const { node } = machine
-    if (node === null) return
-    let last: Value[][] = []
-    const rows = () => {
-      const taken: Value[][] = []
-      last = taken
-      return { add: (row: readonly Value[]) => taken.push([...row]) }
-    }
-    const options = {
-      session: node.openSession(),
-      consistency: 'linearizable',
-      deadlineMs: machine.nowMs() + TIMEOUT_MS,
-      principal: ROOT,
-    } as const
-    const request = { text, parameters: [], namespace: 'default', idempotency: null, rows }
-    node.sql.run(request, options, (answer) => done(answer, last))
   })
 }

@@ -115,9 +115,9 @@ describe('R12: wrong clocks', () => {
     leader.sim.time.jump(-DAY)
     cluster.pass(10 * SECOND)
     assert.equal(cluster.leader, leader)
-    const told = cluster.notes.filter((note) => note.includes('clock of this machine disagrees'))
-    assert.equal(told.length, 1)
-    assert.ok(told[0]?.startsWith(leader.name))
+    const warnings = cluster.notes.filter((note) => note.includes('clock of this machine disagrees'))
+    assert.equal(warnings.length, 1)
+    assert.ok(warnings[0]?.startsWith(leader.name))
   })
 })
 

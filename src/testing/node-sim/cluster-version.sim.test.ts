@@ -21,8 +21,8 @@ function levels({ machines }: SmallCluster): (number | undefined)[] {
   return machines.map(({ node }) => node?.engine.engineLevel)
 }
 
-function upgrade(cluster: SmallCluster, machine: Machine, program = ENGINE_LEVEL): void {
-  machine.program = program
+function upgrade(cluster: SmallCluster, machine: Machine, version = ENGINE_LEVEL): void {
+  machine.version = version
   machine.kill()
   machine.start()
   cluster.until(`${machine.name} runs`, () => machine.isUp && must(machine.node, 'node').status().ready)
@@ -37,7 +37,7 @@ test('R7: a new cluster has its full level before any node is ready', () => {
 })
 
 test('R7: new commands are refused while one member is older, and accepted once all know them', () => {
-  const cluster = new SmallCluster({ programs: { n3: FIRST_LEVEL } })
+  const cluster = new SmallCluster({ versions: { n3: FIRST_LEVEL } })
   const [n1, n2, n3] = cluster.machines as [Machine, Machine, Machine]
   assert.deepEqual(levels(cluster), [FIRST_LEVEL, FIRST_LEVEL, FIRST_LEVEL])
   assert.match(newest(cluster, n1), /^-TRYAGAIN a node of the cluster .* was not applied\r\n$/)
@@ -51,7 +51,7 @@ test('R7: new commands are refused while one member is older, and accepted once 
 })
 
 test('R7: a member that is down holds the level back until it is back with the new program', () => {
-  const cluster = new SmallCluster({ programs: { n1: FIRST_LEVEL, n2: FIRST_LEVEL, n3: FIRST_LEVEL } })
+  const cluster = new SmallCluster({ versions: { n1: FIRST_LEVEL, n2: FIRST_LEVEL, n3: FIRST_LEVEL } })
   const [n1, n2, n3] = cluster.machines as [Machine, Machine, Machine]
   n3.kill()
   upgrade(cluster, n1)
@@ -71,14 +71,14 @@ test('R7: the level is kept over the loss of every process, and an older program
   const [n1] = cluster.machines as [Machine]
   // Alone, the node cannot learn the version from others, so it must have persisted it.
   for (const machine of cluster.machines) machine.kill()
-  n1.program = FIRST_LEVEL
+  n1.version = FIRST_LEVEL
   assert.throws(() => {
     n1.start()
     cluster.until('its end', () => !n1.sim.running)
   })
-  const told = cluster.notes.filter((note) => note.startsWith('n1 ended itself'))
+  const exits = cluster.notes.filter((note) => note.startsWith('n1 ended itself'))
   assert.match(
-    told.join(),
+    exits.join(),
     /engine level \d+ is newer than this program.*start the node with the version that wrote/,
   )
   for (const machine of cluster.machines) machine.start()
@@ -98,7 +98,7 @@ test('R7: an older program cannot join a cluster above its level; the operator i
       node.admin(request, (error) => answer(error ?? 'done')),
     )
   assert.match(add(), /n4 runs a version .* level 1, the cluster is at \d+: start n4 with the version of/)
-  n4.program = ENGINE_LEVEL
+  n4.version = ENGINE_LEVEL
   n4.kill()
   n4.start()
   assert.equal(add(), 'done')

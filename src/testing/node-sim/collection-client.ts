@@ -3,15 +3,17 @@
  * deleted. Simulated nodes use tiny collection limits, so a hundred commands split and merge buckets and tree nodes.
  * Half of the clients use hashes and sets, the others ordered collections.
  */
+
 import { COLLECTIONS_LEVEL, ORDERS_LEVEL } from '../../engine/level.ts'
 import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
 import type { Random } from '../../lib/random.ts'
 import { ALL, type CollectionsReply, NO_SUCH_KEY } from '../checkers/collections-model.ts'
+import { pick } from '../random-choice.ts'
 import { BatchSender } from './batch-sender.ts'
 import { command, type ParsedReply, paddedValue, withoutPadding } from './commands.ts'
 import type { SimClientConnection, SimRequest } from './connection.ts'
-import type { ClientWorld } from './key-value-client.ts'
 import { type OrderedKind, randomOrderedCommand, readAllCommand } from './ordered-commands.ts'
+import type { ClientWorld } from './workload.ts'
 
 /** The first client id that this workload uses in the history. */
 const FIRST_ID = 700
@@ -112,7 +114,7 @@ export class CollectionClient {
     this.#kinds = id % 2 === 0 ? UNORDERED : ORDERED
     const engineLevel = id % 2 === 0 ? COLLECTIONS_LEVEL : ORDERS_LEVEL
     const send = (connection: SimClientConnection): void => this.#sendOne(connection)
-    this.roamer = new BatchSender({ shared, random, id: FIRST_ID + id, engineLevel, send })
+    this.roamer = new BatchSender(shared, random, { id: FIRST_ID + id, engineLevel, send })
   }
 
   #sendOne(connection: SimClientConnection): void {
@@ -213,7 +215,7 @@ export class CollectionClient {
   }
 
   #pick<T>(...values: readonly T[]): T {
-    return values[this.#random.below(values.length)] as T
+    return pick(this.#random, values)
   }
 }
 

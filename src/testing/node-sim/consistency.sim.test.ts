@@ -72,8 +72,8 @@ test('the position tells what the status tells', () => {
   for (const { node } of cluster.machines) {
     const { revision, appliedIndex, term, name, leader } = must(node, 'node').status()
     const position = must(node, 'node').position()
-    const told = [position.revision, position.appliedIndex, position.term, position.node, position.leader]
-    assert.deepEqual(told, [revision, appliedIndex, term, name, leader])
+    const reported = [position.revision, position.appliedIndex, position.term, position.node, position.leader]
+    assert.deepEqual(reported, [revision, appliedIndex, term, name, leader])
   }
 })
 

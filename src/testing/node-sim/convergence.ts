@@ -3,6 +3,7 @@
  * membership changes must complete, every node must respond and all states must become equal. Finally the histories are
  * checked.
  */
+
 import type { Row } from '../../engine/state/store.ts'
 import { fromByteString } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
@@ -10,6 +11,7 @@ import { checkCollections } from '../engine/collection-invariants.ts'
 import { verifyBackups } from './backups-final-check.ts'
 import { readAccounts } from './bank-client.ts'
 import { asValue, command, type ParsedReply } from './commands.ts'
+import type { SimRequest } from './connection.ts'
 import type { Machine } from './machine.ts'
 import { hasNoPendingChange } from './migrator.ts'
 import { RETRY_TIMEOUT_MS, retryUntilAnswered } from './retry-until-answered.ts'
@@ -126,36 +128,37 @@ export class Convergence {
     poll()
   }
 
+  /** Sends the requests to one node, retries each until it is answered, and returns their replies. */
+  #sendAll(machine: Machine, what: string, requests: readonly SimRequest[]): ParsedReply[] {
+    const replies: ParsedReply[] = []
+    let open = requests.length
+    for (const [i, request] of requests.entries()) {
+      retryUntilAnswered(machine, this.#simulation.recorder, request, (reply) => {
+        replies[i] = reply
+        open--
+      })
+    }
+    this.#await(RETRY_TIMEOUT_MS, `${machine.name} ${what}`, () => open === 0)
+    return replies
+  }
+
   /** Reads every key on every node. These reads are the last operations of the history. */
   #readEverything(): Map<string, number> {
     const { recorder, collectionGroups } = this.#simulation
     const keys = [...recorder.keys].sort()
     const finals = new Map<string, number>()
     for (const machine of this.#members()) {
-      let open = keys.length
-      for (const key of keys) {
+      const reads = keys.map((key) => {
         const parts = [{ key, input: { kind: 'get' } as const, output: asValue }]
-        retryUntilAnswered(
-          machine,
-          recorder,
-          collectionGroups.read(key) ?? { command: command('get', key), parts },
-          (reply) => {
-            if (recorder.counters.has(key)) finals.set(key, Number(reply ?? 0))
-            open--
-          },
-        )
+        return collectionGroups.read(key) ?? { command: command('get', key), parts }
+      })
+      const replies = this.#sendAll(machine, 'answers reads', reads)
+      for (const [i, key] of keys.entries()) {
+        if (recorder.counters.has(key)) finals.set(key, Number(replies[i] ?? 0))
       }
-      this.#await(RETRY_TIMEOUT_MS, `${machine.name} answers reads`, () => open === 0)
-      let written = false
-      retryUntilAnswered(
-        machine,
-        recorder,
+      this.#sendAll(machine, 'answers a write', [
         { command: command('set', 'last', machine.name), parts: [] },
-        () => {
-          written = true
-        },
-      )
-      this.#await(RETRY_TIMEOUT_MS, `${machine.name} answers a write`, () => written)
+      ])
     }
     return finals
   }
@@ -163,30 +166,19 @@ export class Convergence {
   /** Deletes collections, so that collection GC runs while the members are compared. */
   #deleteCollections(): void {
     const [machine] = this.#members()
-    const { recorder, collectionGroups, workshop } = this.#simulation
+    const { collectionGroups, workshop } = this.#simulation
     const requests = [...collectionGroups.deletions(), ...workshop.deletions()]
-    if (machine === undefined) return
-    let open = requests.length
-    for (const request of requests) retryUntilAnswered(machine, recorder, request, () => open--)
-    this.#await(RETRY_TIMEOUT_MS, `${machine.name} deletes collections`, () => open === 0)
+    if (machine !== undefined) this.#sendAll(machine, 'deletes collections', requests)
   }
 
   /** Every node must know every loaded script, whether it arrived in an entry or in a snapshot. */
   #checkScriptCache(): void {
-    const { recorder, scriptShelf } = this.#simulation
+    const { scriptShelf } = this.#simulation
     const shas = [...scriptShelf.loaded]
     if (shas.length === 0) return
     for (const machine of this.#members()) {
-      let known: ParsedReply = null
-      retryUntilAnswered(
-        machine,
-        recorder,
-        { command: command('script|exists', ...shas), parts: [] },
-        (reply) => {
-          known = reply
-        },
-      )
-      this.#await(RETRY_TIMEOUT_MS, `${machine.name} says which scripts it knows`, () => known !== null)
+      const request = { command: command('script|exists', ...shas), parts: [] }
+      const [known] = this.#sendAll(machine, 'says which scripts it knows', [request])
       check(String(known) === String(shas.map(() => 1)), () => `${machine.name} lacks a script: ${known}`)
     }
   }
@@ -212,24 +204,11 @@ export class Convergence {
 
   /** Every job must have been taken by a worker or be in a list, on every node. */
   #checkQueueJobs(): void {
-    const { recorder, workers, workshop } = this.#simulation
+    const { workers, workshop } = this.#simulation
     if (workers.length === 0) return
     for (const machine of this.#members()) {
-      const found: string[] = []
-      let open = workshop.keys.length
-      for (const key of workshop.keys) {
-        retryUntilAnswered(
-          machine,
-          recorder,
-          { command: command('lrange', key, 0, -1), parts: [] },
-          (reply) => {
-            found.push(...(reply as readonly string[]))
-            open--
-          },
-        )
-      }
-      this.#await(RETRY_TIMEOUT_MS, `${machine.name} shows all jobs`, () => open === 0)
-      workshop.verify(found)
+      const reads = workshop.keys.map((key) => ({ command: command('lrange', key, 0, -1), parts: [] }))
+      workshop.verify(this.#sendAll(machine, 'shows all jobs', reads).flat() as string[])
     }
   }
 

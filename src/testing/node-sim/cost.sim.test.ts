@@ -11,7 +11,7 @@ import { Persister } from '../../replica/durable/persister.ts'
 import { GroupCommit } from '../../replica/group-commit.ts'
 import type { Timing } from '../../replica/timing.ts'
 import { Wire } from '../../replica/wire.ts'
-import { patch, patchGetter } from '../patch.ts'
+import { intercept, patch, patchGetter } from '../patch.ts'
 import { command } from './commands.ts'
 import type { Machine } from './machine.ts'
 import type { NodeSimParams } from './params.ts'
@@ -50,52 +50,37 @@ interface Costs {
   readonly syncs: number
 }
 
-type Plant = () => () => void
+type Inject = () => () => void
 
-const MISTAKES = {
+const BUGS = {
   /** An entry is cut although more commands are in flight than are waiting. */
   'nobody waits for others': () => patch(GroupCommit.prototype, 'waitMs', () => () => 0),
   /** A write is forwarded at once although more writes are in flight than are waiting. */
   'writes leave alone': () => patch(HeldWrites.prototype, 'waitMs', () => () => 0),
   /** A new commit index is broadcast at once, although the next entry could carry it. */
   'news leaves alone': () =>
-    patchGetter(
-      RaftCore.prototype,
-      'commitBroadcastDue',
-      (isDue) =>
-        function (this: RaftCore) {
-          if (isDue(this)) this.broadcastCommit()
-          return false
-        },
-    ),
+    patchGetter(RaftCore.prototype, 'commitBroadcastDue', (self, isDue) => {
+      if (isDue()) self.broadcastCommit()
+      return false
+    }),
   /** A changed commit index is synced by itself instead of with the next entry. */
   'news is synced': () =>
-    patch(
-      Persister.prototype,
-      'take',
-      (take) =>
-        function (this: Persister, ready) {
-          take.call(this, { ...ready, mustSync: ready.mustSync || ready.hardState !== null })
-        },
+    intercept(Persister.prototype, 'take', ({ original }, ready) =>
+      original({ ...ready, mustSync: ready.mustSync || ready.hardState !== null }),
     ),
   'entries are acknowledged twice': () =>
-    patch(
-      Wire.prototype,
-      'message',
-      (send) =>
-        function (this: Wire, message) {
-          if (message.kind === 'appendResponse') send.call(this, message)
-          return send.call(this, message)
-        },
-    ),
-} satisfies Readonly<Record<string, Plant>>
+    intercept(Wire.prototype, 'message', ({ original }, message) => {
+      if (message.kind === 'appendResponse') original(message)
+      return original(message)
+    }),
+} satisfies Readonly<Record<string, Inject>>
 
 interface Guard {
   readonly title: string
   readonly load: Load
   readonly most: Costs
   /** Injected bugs, each with the count that detects it. */
-  readonly finds: readonly (readonly [keyof typeof MISTAKES, keyof Costs])[]
+  readonly finds: readonly (readonly [keyof typeof BUGS, keyof Costs])[]
 }
 
 const GUARDS: readonly Guard[] = [
@@ -134,9 +119,9 @@ for (const { title, load, most, finds } of GUARDS) {
     if (process.env.KVORUM_SHOW !== undefined) console.log(title, costs)
     assert.deepEqual(tooMuch(costs, most), [], JSON.stringify(costs))
   })
-  for (const [mistake, found] of finds) {
-    test(`the planted mistake '${mistake}' costs more than that`, () => {
-      const costs = costsOf(load, MISTAKES[mistake])
+  for (const [bug, found] of finds) {
+    test(`the injected bug '${bug}' costs more than that`, () => {
+      const costs = costsOf(load, BUGS[bug])
       assert.ok(tooMuch(costs, most).includes(found), JSON.stringify(costs))
     })
   }
@@ -147,7 +132,7 @@ function tooMuch(costs: Costs, most: Costs): (keyof Costs)[] {
 }
 
 /** Counts from the time when all nodes are ready, which is also when the bug is injected. */
-function costsOf(load: Load, plant: Plant = () => () => {}): Costs {
+function costsOf(load: Load, inject: Inject = () => () => {}): Costs {
   const cluster = new SmallCluster({ params: ROOMY, timing: PATIENT })
   const { leader } = cluster
   const machine = cluster[load.at]
@@ -157,7 +142,7 @@ function costsOf(load: Load, plant: Plant = () => () => {}): Costs {
     cluster.machines.reduce((sum, { node }) => sum + must(node, 'node').storage.log.status().syncs, 0)
   const [entriesBefore, syncsBefore] = [proposer.entriesCut, syncs()]
   const messages = countMessages()
-  const undo = plant()
+  const undo = inject()
   try {
     write(cluster, machine, load)
   } finally {
@@ -175,24 +160,14 @@ function costsOf(load: Load, plant: Plant = () => () => {}): Costs {
 function countMessages(): { readonly count: number; stop(): void } {
   let count = 0
   const undos = [
-    patch(
-      Wire.prototype,
-      'message',
-      (send) =>
-        function (this: Wire, message) {
-          count++
-          return send.call(this, message)
-        },
-    ),
-    patch(
-      Wire.prototype,
-      'forward',
-      (send) =>
-        function (this: Wire, to, chunks) {
-          count++
-          return send.call(this, to, chunks)
-        },
-    ),
+    intercept(Wire.prototype, 'message', ({ original }, message) => {
+      count++
+      return original(message)
+    }),
+    intercept(Wire.prototype, 'forward', ({ original }, to, chunks) => {
+      count++
+      return original(to, chunks)
+    }),
   ]
   return {
     get count() {

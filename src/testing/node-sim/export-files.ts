@@ -25,8 +25,8 @@ export function settleFlushes(cluster: SmallCluster, stateOf: (machine: Machine)
   const { machines } = cluster
   cluster.until('the flush to end everywhere', () =>
     machines.every(({ node }) => {
-      const cold = node?.engine.tables.parquet
-      return cold !== undefined && cold.jobs.length > 0 && cold.nextFlush === null
+      const parquet = node?.engine.tables.parquet
+      return parquet !== undefined && parquet.jobs.length > 0 && parquet.nextFlush === null
     }),
   )
   cluster.until('every node to have the same files', () => new Set(machines.map(stateOf)).size === 1)

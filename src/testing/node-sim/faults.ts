@@ -2,8 +2,10 @@
  * Fault injector of the node simulation. Each kind of fault has its own rate and random generator. A process that a
  * fault ends is restarted later, and end() heals everything.
  */
+
 import { FIRST_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
+import { pick, pickIfAny } from '../random-choice.ts'
 import type { SimNetwork } from '../sim/network.ts'
 import { DATA_DIRECTORY, LOW_SPACE_BYTES, type Machine } from './machine.ts'
 import type { MembershipChanges } from './membership.ts'
@@ -91,7 +93,7 @@ export class FaultInjector {
       if (sim.running) sim.resume()
     }
     // All machines are upgraded in the end.
-    for (const machine of machines) if (machine.program < params.engineLevel) this.#changeVersion(machine)
+    for (const machine of machines) if (machine.version < params.engineLevel) this.#changeVersion(machine)
   }
 
   #every(kind: string, meanMs: number, action: (random: Random) => boolean): void {
@@ -118,7 +120,7 @@ export class FaultInjector {
   #injectOnMachine(random: Random, action: (machine: Machine, random: Random) => void): boolean {
     const running = this.#cluster.machines.filter((machine) => machine.sim.running)
     const leader = running.find((machine) => machine.node?.group.replica?.core.role === 'leader')
-    const any = running[random.below(Math.max(1, running.length))]
+    const any = pickIfAny(random, running)
     const machine = random.float() < 0.4 ? (leader ?? any) : any
     if (machine === undefined) return false
     action(machine, random)
@@ -163,7 +165,7 @@ export class FaultInjector {
   /** Sets a machine's clock, even while it is down: correctly, or off by seconds to years. */
   #setClock(random: Random): boolean {
     const { machines } = this.#cluster
-    const { time } = (machines[random.below(machines.length)] as Machine).sim
+    const { time } = pick(random, machines).sim
     const wrongMs = 1_000 * 1e8 ** random.float() * (random.below(2) === 0 ? 1 : -1)
     time.jump((random.below(2) === 0 ? 0 : wrongMs) - time.skewMs())
     return true
@@ -201,13 +203,13 @@ export class FaultInjector {
 
   #reset(machine: Machine, random: Random): void {
     const { network, machines } = this.#cluster
-    const other = machines[random.below(machines.length)] as Machine
+    const other = pick(random, machines)
     if (other !== machine) network.resetConnections(machine.name, other.name)
   }
 
   #resetOne(machine: Machine, random: Random): void {
     const { network, machines } = this.#cluster
-    const other = machines[random.below(machines.length)] as Machine
+    const other = pick(random, machines)
     if (other !== machine) network.resetOneConnection(machine.name, other.name, random)
   }
 
@@ -245,13 +247,13 @@ export class FaultInjector {
   /** R7: kills the process and upgrades it to the newest version, or downgrades it to the first. */
   #changeVersion(machine: Machine): void {
     const { engineLevel } = this.#cluster.params
-    machine.program = machine.program < engineLevel ? engineLevel : FIRST_LEVEL
+    machine.version = machine.version < engineLevel ? engineLevel : FIRST_LEVEL
     machine.kill()
   }
 
   #transfer(machine: Machine, random: Random): void {
     const { machines } = this.#cluster
-    const to = random.below(2) === 0 ? null : (machines[random.below(machines.length)] as Machine).name
+    const to = random.below(2) === 0 ? null : pick(random, machines).name
     machine.ask({ kind: 'transferLeader', to }, () => {})
   }
 }

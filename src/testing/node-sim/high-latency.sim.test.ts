@@ -33,18 +33,18 @@ for (const rttMs of ROUND_TRIPS) {
     const cluster = farApart(rttMs)
     const { leader, follower } = cluster
     const few = (trips: number): number => trips * rttMs * 1.15 + 10
-    const figures = {
+    const latencies = {
       write: meanMs(cluster, leader, ['set', 'k', 'v'], /OK/),
       writeElsewhere: meanMs(cluster, follower, ['set', 'k', 'v'], /OK/),
       read: meanMs(cluster, leader, ['get', 'k'], /v/),
       readElsewhere: meanMs(cluster, follower, ['get', 'k'], /v/),
     }
-    const text = `${rttMs}: ${JSON.stringify(figures)}`
+    const text = `${rttMs}: ${JSON.stringify(latencies)}`
     if (process.env.KVORUM_SHOW !== undefined) console.log(text)
-    assert.ok(figures.write < few(1), text)
-    assert.ok(figures.writeElsewhere < few(2), text)
-    assert.ok(figures.read < few(1), text)
-    assert.ok(figures.readElsewhere < few(2), text)
+    assert.ok(latencies.write < few(1), text)
+    assert.ok(latencies.writeElsewhere < few(2), text)
+    assert.ok(latencies.read < few(1), text)
+    assert.ok(latencies.readElsewhere < few(2), text)
   })
 
   test(`${rttMs} ms apart: a leader that nothing happens to stays, idle and at work`, () => {

@@ -3,73 +3,56 @@
  * idempotency key, and retries at any node until it gets a reply. It is the key's only writer, so every write must
  * succeed exactly once, whatever happened to earlier attempts.
  */
-import { ROOT } from '../../api/execute.ts'
+
 import { kvCommand } from '../../engine/kv/kv-command.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { errors } from '../../protocol/errors.ts'
 import { decodeKvReply, isKvFailure } from '../../protocol/kv-reply.ts'
-import type { SimWorld } from '../sim/world.ts'
-import type { Machine } from './machine.ts'
+import { pickIfAny } from '../random-choice.ts'
+import { optionsOf } from './small-cluster.ts'
 import { check } from './violation.ts'
+import { type ClientWorld, Workload } from './workload.ts'
 
 const PAUSE_MS = 40
 /** An unanswered attempt is retried at any node, while the original may still be in flight. */
 const TIMEOUT_MS = 700
 
-export class IdempotentWriter {
-  readonly #world: SimWorld
-  readonly #machines: readonly Machine[]
-  readonly #random: Random
+export class IdempotentWriter extends Workload {
   readonly #key: Buffer
   /** The number of acknowledged writes. */
   written = 0
   replayed = 0
   #revision = 0
-  #isStopped = false
 
-  constructor(world: SimWorld, machines: readonly Machine[], name: string, random: Random) {
-    this.#world = world
-    this.#machines = machines
-    this.#random = random
+  constructor(shared: ClientWorld, name: string, random: Random) {
+    super(shared, random)
     this.#key = Buffer.from(name)
     this.#soon(PAUSE_MS)
   }
 
-  /** No new write begins. */
-  stop(): void {
-    this.#isStopped = true
-  }
-
   #soon(ms: number): void {
-    this.#world.schedule(1 + this.#random.below(ms), 'idempotent writer', () => this.#send())
+    this.shared.world.schedule(1 + this.random.below(ms), 'idempotent writer', () => this.#send())
   }
 
   #send(): void {
-    if (this.#isStopped) return
+    if (this.isStopped) return
     const number = this.written
     const command = this.#command()
-    const copies = this.#random.below(3) === 0 ? 2 : 1
+    const copies = this.random.below(3) === 0 ? 2 : 1
     for (let i = 0; i < copies; i++) this.#ask(number, command)
-    this.#world.schedule(TIMEOUT_MS, 'idempotent writer', () => {
+    this.shared.world.schedule(TIMEOUT_MS, 'idempotent writer', () => {
       if (number === this.written) this.#send()
     })
   }
 
   #ask(number: number, command: Command): void {
-    const up = this.#machines.filter((machine) => machine.isUp)
-    const machine = up[this.#random.below(Math.max(1, up.length))]
+    const up = this.shared.machines.filter((machine) => machine.isUp)
+    const machine = pickIfAny(this.random, up)
     const node = machine?.node
     if (machine === undefined || node == null) return
     machine.sim.process.schedule(0, 'idempotent write', () => {
-      const session = node.openSession()
-      const deadlineMs = machine.nowMs() + TIMEOUT_MS
-      const options = {
-        session,
-        consistency: 'linearizable',
-        deadlineMs,
-        principal: ROOT,
-      } as const
+      const options = optionsOf(machine, node, TIMEOUT_MS)
       node.execute(command, options, ({ reply }) => this.#answered(number, decodeKvReply(reply)))
     })
   }

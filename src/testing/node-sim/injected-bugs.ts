@@ -33,7 +33,7 @@ import {
 } from '../../storage/wal/format.ts'
 import { GroupLog } from '../../storage/wal/group-log.ts'
 import { nextBatch } from '../../storage/wal/scan.ts'
-import { patch, patchGetter } from '../patch.ts'
+import { intercept, patch, patchGetter, undoAll } from '../patch.ts'
 import { SimClock } from '../sim/clock.ts'
 import { SimDisk } from '../sim/disk.ts'
 import { SimDiskFile } from '../sim/disk-file.ts'
@@ -47,15 +47,10 @@ import { userBugs } from './injected-user-bugs.ts'
 
 /** Changes what a write plan believes about the time of its search for rows. */
 function patchFound(change: Partial<SearchSnapshot>): () => void {
-  return patch(
-    WritePlanTables.prototype,
-    'find',
-    (find) =>
-      function (this: WritePlanTables, target, inputs, frame) {
-        const found = inputs.found === null ? null : { ...inputs.found, ...change }
-        return find.call(this, target, { ...inputs, found }, frame)
-      },
-  )
+  return intercept(WritePlanTables.prototype, 'find', ({ original }, target, inputs, frame) => {
+    const found = inputs.found === null ? null : { ...inputs.found, ...change }
+    return original(target, { ...inputs, found }, frame)
+  })
 }
 
 const BUGS = {
@@ -65,43 +60,21 @@ const BUGS = {
   changesNotValidated: () => patchFound({ changes: Number.MAX_SAFE_INTEGER }),
   /** R7: the cluster version is raised without checking what the members support. */
   levelNotAsked: () =>
-    patch(
-      LeaderState.prototype,
-      'proposeLevel',
-      (propose) =>
-        function (this: LeaderState) {
-          propose.call(this, ENGINE_LEVEL)
-        },
-    ),
+    intercept(LeaderState.prototype, 'proposeLevel', ({ original }) => original(ENGINE_LEVEL)),
   /** Log writes count as durable before they are synced. */
   acknowledgedBeforeSync: () =>
-    patch(
-      SimDiskFile.prototype,
-      'writeSync',
-      () =>
-        function (this: SimDiskFile, offset, chunks, done) {
-          this.write(offset, chunks, done)
-        },
+    intercept(SimDiskFile.prototype, 'writeSync', ({ self }, offset, chunks, done) =>
+      self.write(offset, chunks, done),
     ),
   /** R6: a failed log sync is treated as a success. */
   syncErrorIgnored: () =>
-    patch(
-      SimDiskFile.prototype,
-      'writeSync',
-      (writeSync) =>
-        function (this: SimDiskFile, offset, chunks, done) {
-          writeSync.call(this, offset, chunks, () => done(null, undefined))
-        },
+    intercept(SimDiskFile.prototype, 'writeSync', ({ original }, offset, chunks, done) =>
+      original(offset, chunks, () => done(null, undefined)),
     ),
   /** Directories are not synced, so after a power loss a file may be missing or an old one may be back. */
   foldersNotSynced: () =>
-    patch(
-      SimMount.prototype,
-      'syncFolder',
-      () =>
-        function (this: SimMount, folder, done) {
-          this.list(folder, (error) => done(error, undefined))
-        },
+    intercept(SimMount.prototype, 'syncFolder', ({ self }, folder, done) =>
+      self.list(folder, (error) => done(error, undefined)),
     ),
   /** R13: the dedupe table is not restored by a restart or a snapshot. */
   dedupeTableNotKept: () =>
@@ -113,17 +86,12 @@ const BUGS = {
   duplicatesExecuted: () => patch(NodeSession.prototype, 'replyOf', () => () => null),
   /** R12: the expire command deletes a key without checking that it is expired and unchanged. */
   expiresUnconditionally: () =>
-    patch(
-      CommandContext.prototype,
-      'expire',
-      () =>
-        function (this: CommandContext, due) {
-          const database = this.databases.logicalOf(due.physicalDatabase)
-          if (database < 0) return false
-          this.database = database
-          return this.remove(due.key)
-        },
-    ),
+    intercept(CommandContext.prototype, 'expire', ({ self }, due) => {
+      const database = self.databases.logicalOf(due.physicalDatabase)
+      if (database < 0) return false
+      self.database = database
+      return self.remove(due.key)
+    }),
   /** R12: a new leader starts its log time without regard to the last timestamp. */
   lastStampIgnored: () => {
     const beginning = new WeakSet<LogTime>()
@@ -133,141 +101,63 @@ const BUGS = {
       run()
       isBlind = false
     }
-    const undos = [
-      patchGetter(
-        KvEngine.prototype,
-        'stampMs',
-        (original) =>
-          function (this: KvEngine) {
-            return isBlind ? 0 : original(this)
-          },
+    return undoAll(
+      patchGetter(KvEngine.prototype, 'stampMs', (_self, original) => (isBlind ? 0 : original())),
+      intercept(LogTime.prototype, 'lead', ({ self, original }, began) => {
+        beginning.add(self)
+        blindly(self, () =>
+          original(() => {
+            beginning.delete(self)
+            isBlind = false
+            began()
+          }),
+        )
+      }),
+      intercept(LogTime.prototype, 'tick', ({ self, original }) => blindly(self, () => original())),
+      intercept(LogTime.prototype, 'receive', ({ self, original }, from, frame) =>
+        blindly(self, () => original(from, frame)),
       ),
-      patch(
-        LogTime.prototype,
-        'lead',
-        (lead) =>
-          function (this: LogTime, began) {
-            beginning.add(this)
-            blindly(this, () =>
-              lead.call(this, () => {
-                beginning.delete(this)
-                isBlind = false
-                began()
-              }),
-            )
-          },
-      ),
-      patch(
-        LogTime.prototype,
-        'tick',
-        (tick) =>
-          function (this: LogTime) {
-            blindly(this, () => tick.call(this))
-          },
-      ),
-      patch(
-        LogTime.prototype,
-        'receive',
-        (receive) =>
-          function (this: LogTime, from, frame) {
-            blindly(this, () => receive.call(this, from, frame))
-          },
-      ),
-    ]
-    return () => {
-      for (const undo of undos) undo()
-    }
+    )
   },
   /** R12: members forget the time that the leader sent them. */
   timeNotCarried: () => patch(CarriedTime.prototype, 'update', () => () => {}),
   /** R12: time during which the machine was suspended does not count. */
-  sleepNotCounted: () =>
-    patch(
-      SimClock.prototype,
-      'uptimeMs',
-      () =>
-        function (this: SimClock) {
-          return this.monotonicMs()
-        },
-    ),
+  sleepNotCounted: () => intercept(SimClock.prototype, 'uptimeMs', ({ self }) => self.monotonicMs()),
   /** R3: reads are served from local state, without a ReadIndex round. */
   readWithoutRound: () =>
-    patch(
-      Dispatcher.prototype,
-      'execute',
-      (execute) =>
-        function (this: Dispatcher, command, options, done) {
-          execute.call(this, command, { ...options, consistency: 'stale' }, done)
-        },
+    intercept(Dispatcher.prototype, 'execute', ({ original }, command, options, done) =>
+      original(command, { ...options, consistency: 'stale' }, done),
     ),
   /** R3: a write overtakes the reads ahead of it on its connection. */
   readsOvertaken: () => patch(WriteForwarder.prototype, 'readsBefore', () => () => null),
   /** R10: a snapshot is installed without its record in the log. */
   installRecordLost: () =>
-    patch(
-      GroupLog.prototype,
-      'install',
-      () =>
-        function (this: GroupLog, _record, _hardState, done) {
-          done()
-        },
-    ),
+    intercept(GroupLog.prototype, 'install', (_call, _record, _hardState, done) => done()),
   /** R5: a torn tail is accepted as data: after a power loss its checksum matches whatever is there. */
   tornTailTaken: () =>
-    patch(
-      SimDisk.prototype,
-      'crash',
-      (crash) =>
-        function (this: SimDisk, keep) {
-          crash.call(this, keep)
-          for (const file of this.folders.files()) makeTornTailWhole(file)
-        },
-    ),
+    intercept(SimDisk.prototype, 'crash', ({ self, original }, keep) => {
+      original(keep)
+      for (const file of self.folders.files()) makeTornTailWhole(file)
+    }),
   /** R13: idempotency keys are forgotten whenever a state is loaded. */
   idempotencyKeysNotKept: () => {
     let isForgetful = false
-    const undoLoad = patch(
-      IdempotencyTable.prototype,
-      'load',
-      (load) =>
-        function (this: IdempotencyTable, reader) {
-          isForgetful = true
-          load.call(this, reader)
-        },
+    return undoAll(
+      intercept(IdempotencyTable.prototype, 'load', ({ original }, reader) => {
+        isForgetful = true
+        original(reader)
+      }),
+      intercept(IdempotencyTable.prototype, 'recall', ({ original }, context, request) =>
+        isForgetful ? ({ kind: 'fresh' } as const) : original(context, request),
+      ),
     )
-    const undoRecall = patch(
-      IdempotencyTable.prototype,
-      'recall',
-      (recall) =>
-        function (this: IdempotencyTable, context, request) {
-          return isForgetful ? { kind: 'fresh' } : recall.call(this, context, request)
-        },
-    )
-    return () => {
-      undoLoad()
-      undoRecall()
-    }
   },
   /** A watch that resumes inside a revision skips the rest of it. */
   watchSkipsRest: () =>
-    patch(
-      WatchHistory.prototype,
-      'seek',
-      (seek) =>
-        function (this: WatchHistory, revision) {
-          return seek.call(this, revision + 1, -1)
-        },
-    ),
+    intercept(WatchHistory.prototype, 'seek', ({ original }, revision) => original(revision + 1, -1)),
   /** Overwritten records of a pinned memtable are forgotten. */
   pinsForgetOverwritten: () =>
-    patch(
-      Memtable.prototype,
-      'findAt',
-      () =>
-        function (this: Memtable, key) {
-          return this.find(key, hashKey(key))
-        },
-    ),
+    intercept(Memtable.prototype, 'findAt', ({ self }, key) => self.find(key, hashKey(key))),
   /** The script cache of EVALSHA is kept in each process instead of the replicated state. */
   scriptsNotInState: () => {
     const kept = new WeakMap<Rows, Map<string, Buffer | null>>()
@@ -277,60 +167,36 @@ const BUGS = {
       return rows
     }
     const isScript = (key: string): boolean => key.startsWith('\0\0\0\0\x04')
-    const undoGet = patch(
-      Rows.prototype,
-      'get',
-      (get) =>
-        function (this: Rows, key) {
-          return isScript(key) ? (rowsOf(this).get(key) ?? null) : get.call(this, key)
-        },
+    return undoAll(
+      intercept(Rows.prototype, 'get', ({ self, original }, key) =>
+        isScript(key) ? (rowsOf(self).get(key) ?? null) : original(key),
+      ),
+      intercept(Rows.prototype, 'put', ({ self, original }, key, value) => {
+        if (!isScript(key)) return original(key, value)
+        rowsOf(self).set(key, value)
+        return false
+      }),
     )
-    const undoPut = patch(
-      Rows.prototype,
-      'put',
-      (put) =>
-        function (this: Rows, key, value) {
-          if (!isScript(key)) return put.call(this, key, value)
-          rowsOf(this).set(key, value)
-          return false
-        },
-    )
-    return () => {
-      undoGet()
-      undoPut()
-    }
   },
   /** R2: a script treats a record that is not in memory as absent. */
   scriptsIgnoreMisses: () => {
     let reads: StoredRows | null = null
-    const undoBegin = patch(
-      StoredRows.prototype,
-      'begin',
-      (begin) =>
-        function (this: StoredRows) {
-          reads = this
-          begin.call(this)
-        },
+    return undoAll(
+      intercept(StoredRows.prototype, 'begin', ({ self, original }) => {
+        reads = self
+        original()
+      }),
+      intercept(CommandContext.prototype, 'runInner', ({ self, original }, command) => {
+        const isScript = self.spec.group === 'scripting'
+        try {
+          return original(command)
+        } catch (error) {
+          if (!isScript || reads === null) throw error
+          reads.miss = null
+          return NULL_REPLY
+        }
+      }),
     )
-    const undoRun = patch(
-      CommandContext.prototype,
-      'runInner',
-      (runInner) =>
-        function (this: CommandContext, command) {
-          const isScript = this.spec.group === 'scripting'
-          try {
-            return runInner.call(this, command)
-          } catch (error) {
-            if (!isScript || reads === null) throw error
-            reads.miss = null
-            return NULL_REPLY
-          }
-        },
-    )
-    return () => {
-      undoRun()
-      undoBegin()
-    }
   },
   ...collectionBugs,
   ...liveBugs,

@@ -6,81 +6,51 @@ import { REMOVALS, RowKind } from '../../engine/keyspace/collections/row-keys.ts
 import { RecordType } from '../../engine/keyspace/records.ts'
 import { ScriptSeeds } from '../../engine/scripts/seeds.ts'
 import { Rows } from '../../engine/state/rows.ts'
-import { patch } from '../patch.ts'
+import { intercept, undoAll } from '../patch.ts'
 
 export const collectionBugs = {
   /** C8: a member too few is counted when a bucket is added. */
   countOffAfterSplit: () => {
     const grown = new WeakSet<CollectionRows>()
-    const undoPut = patch(
-      CollectionRows.prototype,
-      'put',
-      (put) =>
-        function (this: CollectionRows, kind, number, value, existed) {
-          if (kind === RowKind.bucket && number > 1 && !existed && value !== null) grown.add(this)
-          put.call(this, kind, number, value, existed)
-        },
+    return undoAll(
+      intercept(CollectionRows.prototype, 'put', ({ self, original }, kind, number, value, existed) => {
+        if (kind === RowKind.bucket && number > 1 && !existed && value !== null) grown.add(self)
+        original(kind, number, value, existed)
+      }),
+      intercept(Collection.prototype, 'save', ({ self, original }) => {
+        if (self.type === RecordType.hash || self.type === RecordType.set) self.names.flush()
+        if (grown.has(self.rows) && self.head.members > 1) self.head.members--
+        return original()
+      }),
     )
-    const undoSave = patch(
-      Collection.prototype,
-      'save',
-      (save) =>
-        function (this: Collection) {
-          if (this.type === RecordType.hash || this.type === RecordType.set) this.names.flush()
-          if (grown.has(this.rows) && this.head.members > 1) this.head.members--
-          return save.call(this)
-        },
-    )
-    return () => {
-      undoSave()
-      undoPut()
-    }
   },
   /** C8: once a leaf has split, the rank of what is in the tree is off by one. */
   rankOffAfterSplit: () =>
-    patch(
+    intercept(
       CountedBTree.prototype,
       'countBelow',
-      (countBelow) =>
-        function (this: CountedBTree, key) {
-          return countBelow.call(this, key) + (this.leavesWithin(0, this.length).length > 1 ? 1 : 0)
-        },
+      ({ self, original }, key) => original(key) + (self.leavesWithin(0, self.length).length > 1 ? 1 : 0),
     ),
   /** R2, C7: random draws made before a miss are not rolled back, so they depend on what is cached. */
   drawsDifferAfterMiss: () => {
     const missed = new WeakMap<ScriptSeeds, { sequence: number; runs: number }>()
-    const undoBegin = patch(
-      ScriptSeeds.prototype,
-      'beginWrite',
-      (beginWrite) =>
-        function (this: ScriptSeeds, session, sequence, stampMs) {
-          const { sequence: last, runs } = missed.get(this) ?? { sequence: -1, runs: 0 }
-          missed.set(this, { sequence, runs: last === sequence ? runs + 1 : runs })
-          beginWrite.call(this, session, sequence, stampMs)
-        },
+    return undoAll(
+      intercept(ScriptSeeds.prototype, 'beginWrite', ({ self, original }, session, sequence, stampMs) => {
+        const { sequence: last, runs } = missed.get(self) ?? { sequence: -1, runs: 0 }
+        missed.set(self, { sequence, runs: last === sequence ? runs + 1 : runs })
+        original(session, sequence, stampMs)
+      }),
+      intercept(
+        ScriptSeeds.prototype,
+        'draw',
+        ({ self, original }, hash) => (original(hash) + (missed.get(self)?.runs ?? 0) * 0x9e3779b9) % 2 ** 32,
+      ),
     )
-    const undoDraw = patch(
-      ScriptSeeds.prototype,
-      'draw',
-      (draw) =>
-        function (this: ScriptSeeds, hash) {
-          return (draw.call(this, hash) + (missed.get(this)?.runs ?? 0) * 0x9e3779b9) % 2 ** 32
-        },
-    )
-    return () => {
-      undoDraw()
-      undoBegin()
-    }
   },
   /** C10: the rows of an overwritten or deleted key are not queued for removal. */
   rowsLeftBehind: () =>
-    patch(
-      Rows.prototype,
-      'put',
-      (put) =>
-        function (this: Rows, key, value) {
-          const isNote = key >= REMOVALS.from && key < REMOVALS.to
-          return isNote && value !== null ? false : put.call(this, key, value)
-        },
-    ),
+    intercept(Rows.prototype, 'put', ({ original }, key, value) => {
+      const isNote = key >= REMOVALS.from && key < REMOVALS.to
+      return isNote && value !== null ? false : original(key, value)
+    }),
 } satisfies Record<string, () => () => void>

@@ -9,7 +9,7 @@ import { LiveHub } from '../../query/live/live-hub.ts'
 import { AccountCache } from '../../services/accounts/account-cache.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
-import { patch } from '../patch.ts'
+import { intercept, patch, undoAll } from '../patch.ts'
 
 /** Offset in an account's row, after its format, flags and role. */
 const INCARNATION_AT = 3
@@ -17,17 +17,12 @@ const INCARNATION_AT = 3
 export const userBugs = {
   /** A write is authorized at the gateway node, but not again when it is applied. */
   warrantsNotCompared: () =>
-    patch(
-      KvEngine.prototype,
-      'executeWrite',
-      (executeWrite) =>
-        function (this: KvEngine, command, ...rest) {
-          const { authStamp } = command
-          if (authStamp === undefined) return executeWrite.call(this, command, ...rest)
-          const blank = encodeAuthStamp({ ...decodeAuthStamp(authStamp), account: '' })
-          return executeWrite.call(this, { ...command, authStamp: blank }, ...rest)
-        },
-    ),
+    intercept(KvEngine.prototype, 'executeWrite', ({ original }, command, ...rest) => {
+      const { authStamp } = command
+      if (authStamp === undefined) return original(command, ...rest)
+      const blank = encodeAuthStamp({ ...decodeAuthStamp(authStamp), account: '' })
+      return original({ ...command, authStamp: blank }, ...rest)
+    }),
   /** Q12: a new user with the name of a dropped one inherits that user's rows. */
   namesOwnRows: () =>
     patch(internalCommands.changeAccount, 'execute', (execute) => (context, args) => {
@@ -39,9 +34,9 @@ export const userBugs = {
   ownerKeptWithTable: () => {
     const kept = new WeakMap<object, TableKeyspace>()
     return patch(TableKeyspace, 'visibleTo', (reachedBy) => (user, table) => {
-      const places = kept.get(table) ?? reachedBy(user, table)
-      if (isOwned(table)) kept.set(table, places)
-      return places
+      const keyspace = kept.get(table) ?? reachedBy(user, table)
+      if (isOwned(table)) kept.set(table, keyspace)
+      return keyspace
     })
   },
   /** A node never updates its cached accounts. */
@@ -50,41 +45,24 @@ export const userBugs = {
   accountsOutliveSnapshot: () => patch(AccountCache.prototype, 'forgetAll', () => () => {}),
   /** A live query keeps using the account as it was when the query began. */
   liveOutlivesAccount: () =>
-    patch(
-      LiveHub.prototype,
-      'open',
-      (open) =>
-        function (this: LiveHub, request, options, sink) {
-          const { name, account } = options.principal
-          const frozen = account === null ? null : { name, now: account.now, hold: () => () => {} }
-          return open.call(this, request, { ...options, principal: { name, account: frozen } }, sink)
-        },
-    ),
+    intercept(LiveHub.prototype, 'open', ({ original }, request, options, sink) => {
+      const { name, account } = options.principal
+      const frozen = account === null ? null : { name, now: account.now, hold: () => () => {} }
+      return original(request, { ...options, principal: { name, account: frozen } }, sink)
+    }),
   /** Q12: changes are sent to any subscriber of the table, not only to their owner. */
   toldOfOthers: () => {
     const listening = new WeakMap<LiveHub, ByteString>()
-    const undoJoin = patch(
-      LiveHub.prototype,
-      'join',
-      (join) =>
-        function (this: LiveHub, plan, member) {
-          if (plan.owner !== '') listening.set(this, plan.keyspace.prefix)
-          return join.call(this, plan, member)
-        },
+    return undoAll(
+      intercept(LiveHub.prototype, 'join', ({ self, original }, plan, member) => {
+        if (plan.owner !== '') listening.set(self, plan.keyspace.prefix)
+        return original(plan, member)
+      }),
+      intercept(LiveHub.prototype, 'effects', ({ self, original }, effects) => {
+        const prefix = listening.get(self)
+        const rows = effects.rows.map((row) => (prefix === undefined ? row : { ...row, prefix }))
+        original({ ...effects, rows })
+      }),
     )
-    const undoEffects = patch(
-      LiveHub.prototype,
-      'effects',
-      (effects) =>
-        function (this: LiveHub, told) {
-          const prefix = listening.get(this)
-          const rows = told.rows.map((row) => (prefix === undefined ? row : { ...row, prefix }))
-          effects.call(this, { ...told, rows })
-        },
-    )
-    return () => {
-      undoEffects()
-      undoJoin()
-    }
   },
 } satisfies Record<string, () => () => void>

@@ -2,9 +2,10 @@
  * Key-value workload: sends batches of commands on one connection and moves to another node when it loses its own. It
  * checks what only a client can know: that its connection's order holds and that transactions are atomic.
  */
+
 import { transactionCommand, watchCommand } from '../../engine/transactions/transaction-command.ts'
 import type { Random } from '../../lib/random.ts'
-import type { SimWorld } from '../sim/world.ts'
+import { pickIfAny } from '../random-choice.ts'
 import {
   asDone,
   asFlag,
@@ -16,25 +17,14 @@ import {
   withoutPadding,
 } from './commands.ts'
 import { type KeyPart, SimClientConnection, type SimRequest } from './connection.ts'
-import type { Machine } from './machine.ts'
-import type { NodeSimParams } from './params.ts'
-import type { HistoryRecorder } from './recorder.ts'
 import { check } from './violation.ts'
+import { type ClientWorld, Workload } from './workload.ts'
 
 const PENDING_MAX = 10
 /** The command timeout of a connection. Some connections use the short one. */
 const TIMEOUT_MS = 10_000
 const SHORT_TIMEOUT_MS = 300
 const TTL_MAX_MS = 1_200
-
-/** What all clients of one cluster share. */
-export interface ClientWorld {
-  readonly world: SimWorld
-  readonly params: NodeSimParams
-  readonly machines: readonly Machine[]
-  readonly recorder: HistoryRecorder
-  nextValue: number
-}
 
 /** One step of a sequence on a private key. */
 interface Step {
@@ -44,21 +34,17 @@ interface Step {
   reply: ParsedReply
 }
 
-export class KeyValueClient {
-  readonly #shared: ClientWorld
-  readonly #random: Random
+export class KeyValueClient extends Workload {
   readonly #id: number
   #connection: SimClientConnection | null = null
   /** The current connection and earlier ones. */
   #connections: SimClientConnection[] = []
   #sequences = 0
-  #stopped = false
 
   constructor(shared: ClientWorld, id: number, random: Random) {
-    this.#shared = shared
+    super(shared, random)
     this.#id = id
-    this.#random = random
-    this.#wait()
+    this.repeat('client thinks', shared.params.thinkMs * 2, () => this.#batch())
   }
 
   /** Commands without an answer, on all its connections. */
@@ -68,37 +54,23 @@ export class KeyValueClient {
     return pending
   }
 
-  stop(): void {
-    this.#stopped = true
-  }
-
-  #wait(): void {
-    const { world, params } = this.#shared
-    world.schedule(params.thinkMs * 2 * this.#random.float(), 'client thinks', () => {
-      if (this.#stopped) return
-      this.#batch()
-      this.#wait()
-    })
-  }
-
   #batch(): void {
-    const { params } = this.#shared
-    if (this.#connection !== null && this.#random.float() < 0.02) this.#connection.close()
+    const { params } = this.shared
+    if (this.#connection !== null && this.random.float() < 0.02) this.#connection.close()
     const connection = this.#connect()
     if (connection === null || connection.pending > PENDING_MAX) return
-    const count = 1 + this.#random.below(params.pipeline)
-    connection.schedule(params.latencyMs * this.#random.float(), () => {
+    const count = 1 + this.random.below(params.pipeline)
+    connection.schedule(params.latencyMs * this.random.float(), () => {
       for (let i = 0; i < count; i++) this.#sendOne(connection)
     })
   }
 
   #connect(): SimClientConnection | null {
-    if (this.#connection?.isOpen === true && this.#random.float() > 0.01) return this.#connection
-    const { machines, recorder } = this.#shared
-    const open = machines.filter((machine) => machine.node !== null && !machine.leaving)
-    const machine = open[this.#random.below(Math.max(1, open.length))]
+    if (this.#connection?.isOpen === true && this.random.float() > 0.01) return this.#connection
+    const { recorder } = this.shared
+    const machine = this.pickMachine()
     if (machine === undefined || machine.node === null) return null
-    const timeoutMs = this.#random.float() < 0.05 ? SHORT_TIMEOUT_MS : TIMEOUT_MS
+    const timeoutMs = this.random.float() < 0.05 ? SHORT_TIMEOUT_MS : TIMEOUT_MS
     this.#connections = this.#connections.filter((connection) => connection.pending > 0)
     this.#connection = new SimClientConnection(this.#id, machine, machine.node, recorder, timeoutMs)
     this.#connections.push(this.#connection)
@@ -124,15 +96,15 @@ export class KeyValueClient {
       () => this.#sequence(connection),
       () => this.#staleRead(connection),
     ]
-    kinds[this.#random.below(kinds.length)]?.()
+    kinds[this.random.below(kinds.length)]?.()
   }
 
   #key(kind: string): string {
-    return `${kind}${this.#random.below(this.#shared.params.keys)}`
+    return `${kind}${this.random.below(this.shared.params.keys)}`
   }
 
   #value(): string {
-    return paddedValue(this.#shared.nextValue++, this.#random.below(this.#shared.params.valueBytes))
+    return paddedValue(this.shared.nextValue++, this.random.below(this.shared.params.valueBytes))
   }
 
   #get(connection: SimClientConnection): void {
@@ -144,7 +116,7 @@ export class KeyValueClient {
     const key = this.#key('r')
     const value = this.#value()
     const name = withoutPadding(value)
-    if (this.#random.float() < 0.3) {
+    if (this.random.float() < 0.3) {
       const input = { kind: 'compareAndSet', expected: null, value: name } as const
       return connection.send({
         command: command('set', key, value, 'NX'),
@@ -165,7 +137,7 @@ export class KeyValueClient {
   /** MSET and MGET. */
   #multiKey(connection: SimClientConnection): void {
     const keys = [...new Set([this.#key('r'), this.#key('r'), this.#key('r')])]
-    if (this.#random.float() < 0.5) {
+    if (this.random.float() < 0.5) {
       const parts = keys.map((key, i) => getPart(key, (reply) => itemOf(reply, i)))
       return connection.send({ command: command('mget', ...keys), parts })
     }
@@ -181,14 +153,14 @@ export class KeyValueClient {
 
   #increment(connection: SimClientConnection): void {
     const key = this.#key('c')
-    this.#shared.recorder.counters.add(key)
+    this.shared.recorder.counters.add(key)
     connection.send({ command: command('incr', key), parts: [incrementPart(key, (reply) => reply)] })
   }
 
   /** A transaction that keeps two counters equal. */
   #pair(connection: SimClientConnection): void {
     const keys = this.#pairKeys()
-    for (const key of keys) this.#shared.recorder.counters.add(key)
+    for (const key of keys) this.shared.recorder.counters.add(key)
     const inner = keys.map((key) => command('incr', key))
     const parts = keys.map((key, i) => incrementPart(key, (reply) => itemOf(reply, i)))
     connection.send({
@@ -202,7 +174,7 @@ export class KeyValueClient {
 
   #readPair(connection: SimClientConnection): void {
     const keys = this.#pairKeys()
-    const asTransaction = this.#random.float() < 0.5
+    const asTransaction = this.random.float() < 0.5
     const read = asTransaction
       ? transactionCommand(
           [],
@@ -220,7 +192,7 @@ export class KeyValueClient {
   }
 
   #pairKeys(): string[] {
-    const n = this.#random.below(2)
+    const n = this.random.below(2)
     return [`p${n}`, `q${n}`]
   }
 
@@ -267,7 +239,7 @@ export class KeyValueClient {
     const key = this.#key('e')
     const value = this.#value()
     const name = withoutPadding(value)
-    const ttl = 1 + this.#random.below(200)
+    const ttl = 1 + this.random.below(200)
     const requests: SimRequest[] = [
       { command: command('get', key), parts: [getPart(key, (reply) => reply)] },
       {
@@ -278,16 +250,16 @@ export class KeyValueClient {
       { command: command('pexpire', key, ttl), parts: [{ key, input: { kind: 'expire' }, output: asFlag }] },
       { command: command('del', key), parts: [{ key, input: { kind: 'delete' }, output: asFlag }] },
     ]
-    const request = requests[this.#random.below(requests.length)]
+    const request = requests[this.random.below(requests.length)]
     if (request !== undefined) connection.send(request)
   }
 
   /** Sets a key with an expiry, or reads one set before. */
   #timed(connection: SimClientConnection): void {
-    const { recorder, world } = this.#shared
+    const { recorder, world } = this.shared
     const recent = recorder.timed.slice(-6)
-    const known = recent[this.#random.below(Math.max(1, recent.length))]
-    if (known !== undefined && known.returnedMs < world.nowMs && this.#random.float() < 0.8) {
+    const known = pickIfAny(this.random, recent)
+    if (known !== undefined && known.returnedMs < world.nowMs && this.random.float() < 0.8) {
       const invokedMs = world.nowMs
       return connection.send({
         command: command('get', known.key),
@@ -297,7 +269,7 @@ export class KeyValueClient {
         },
       })
     }
-    const key = recorder.timedKey(20 + this.#random.below(TTL_MAX_MS))
+    const key = recorder.timedKey(20 + this.random.below(TTL_MAX_MS))
     connection.send({
       command: command('set', key.key, 'x', 'PX', key.ttlMs),
       parts: [],
@@ -311,10 +283,10 @@ export class KeyValueClient {
   #sequence(connection: SimClientConnection): void {
     const key = `o${this.#id}.${this.#sequences++}`
     const steps: Step[] = []
-    const count = 2 + this.#random.below(6)
+    const count = 2 + this.random.below(6)
     let open = count
     for (let i = 0; i < count; i++) {
-      const value = this.#random.float() < 0.5 ? null : this.#value()
+      const value = this.random.float() < 0.5 ? null : this.#value()
       const step: Step = { value, outcome: '', reply: null }
       steps.push(step)
       connection.send({
@@ -372,18 +344,18 @@ function checkEqual(keys: readonly string[], reply: ParsedReply): void {
   check(a === b, () => `A transaction was torn: ${keys[0]} is ${a}, ${keys[1]} is ${b}`)
 }
 
-function itemOf(reply: ParsedReply, i: number): ParsedReply {
+export function itemOf(reply: ParsedReply, i: number): ParsedReply {
   return Array.isArray(reply) ? ((reply as readonly ParsedReply[])[i] ?? null) : null
 }
 
-function getPart(key: string, item: (reply: ParsedReply) => ParsedReply): KeyPart {
+export function getPart(key: string, item: (reply: ParsedReply) => ParsedReply): KeyPart {
   return { key, input: { kind: 'get' }, output: (reply) => asValue(item(reply)) }
 }
 
-function setPart(key: string, value: string): KeyPart {
+export function setPart(key: string, value: string): KeyPart {
   return { key, input: { kind: 'set', value }, output: asDone }
 }
 
-function incrementPart(key: string, item: (reply: ParsedReply) => ParsedReply): KeyPart {
+export function incrementPart(key: string, item: (reply: ParsedReply) => ParsedReply): KeyPart {
   return { key, input: { kind: 'increment', by: 1 }, output: (reply) => asNumber(item(reply)) }
 }

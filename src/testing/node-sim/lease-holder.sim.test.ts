@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { CommandContext } from '../../engine/context.ts'
 import { leaseCommands } from '../../engine/leases/commands.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
-import { patch } from '../patch.ts'
+import { intercept, patch } from '../patch.ts'
 import { WITHOUT_WATCHERS } from './params.ts'
 import { runNodeSeed } from './simulation.ts'
 
@@ -41,13 +41,10 @@ test('a renewal that is acknowledged and not stored is found', () => {
 })
 
 test('a key that survives its lease is found', () => {
-  const undo = patch(
+  const undo = intercept(
     CommandContext.prototype,
     'remove',
-    (remove) =>
-      function (this: CommandContext, key) {
-        return !/^lease:\d+:b$/.test(String(key)) && remove.call(this, key)
-      },
+    ({ original }, key) => !/^lease:\d+:b$/.test(String(key)) && original(key),
   )
   assert.match(violationWith(undo), /Only some keys of lease/)
 })

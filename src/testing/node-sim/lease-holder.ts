@@ -3,7 +3,8 @@
  * The checks: its keys are deleted in one command and never early, a key that was overwritten outlives it, and in the
  * end nothing is left of any lease.
  */
-import { type ExecuteResult, ROOT } from '../../api/execute.ts'
+
+import type { ExecuteResult } from '../../api/execute.ts'
 import { RECORD_PREFIX_SIZE } from '../../engine/keyspace/keys.ts'
 import { kvCommand } from '../../engine/kv/kv-command.ts'
 import { leaseCommands } from '../../engine/leases/commands.ts'
@@ -16,8 +17,9 @@ import type { KvOperation } from '../../protocol/kv.ts'
 import { decodeKvReply, isKvFailure } from '../../protocol/kv-reply.ts'
 import { limits } from '../../protocol/limits.ts'
 import { kvGet, kvPut, kvRequest } from '../engine/kv-requests.ts'
-import type { ClientWorld } from './key-value-client.ts'
+import { optionsOf } from './small-cluster.ts'
 import { check } from './violation.ts'
+import { type ClientWorld, Workload } from './workload.ts'
 
 const TTL_MS = limits.shortestLeaseMs
 const TIMEOUT_MS = 500
@@ -101,36 +103,20 @@ export class LeaseOracle {
   }
 }
 
-export class LeaseHolder {
-  readonly #shared: ClientWorld
+export class LeaseHolder extends Workload {
   readonly #leases: LeaseOracle
-  readonly #random: Random
   #lease: Lease | null = null
-  #isStopped = false
 
   constructor(shared: ClientWorld, leases: LeaseOracle, random: Random) {
-    this.#shared = shared
+    super(shared, random)
     this.#leases = leases
-    this.#random = random
-    this.#wait()
-  }
-
-  stop(): void {
-    this.#isStopped = true
-  }
-
-  /** It does not wait for answers, so its commands overtake each other at different nodes. */
-  #wait(): void {
-    this.#shared.world.schedule(PAUSE_MS * this.#random.float(), 'lease holder thinks', () => {
-      if (this.#isStopped) return
-      this.#act()
-      this.#wait()
-    })
+    // It does not wait for answers, so its commands overtake each other at different nodes.
+    this.repeat('lease holder thinks', PAUSE_MS, () => this.#act())
   }
 
   #act(): void {
     const lease = this.#lease
-    const choice = this.#random.below(16)
+    const choice = this.random.below(16)
     if (lease === null || choice === 0) this.#grant()
     else if (choice === 1) this.#revoke(lease)
     else if (choice < 4 && lease.hasKeys) this.#overwrite(lease)
@@ -145,7 +131,7 @@ export class LeaseHolder {
       const lease = this.#leases.add(Number(reply.toString('latin1', 1)))
       lease.learn(sentMs + TTL_MS, Number.POSITIVE_INFINITY)
       this.#lease = lease
-      const value = 'v'.repeat(this.#shared.params.valueBytes)
+      const value = 'v'.repeat(this.shared.params.valueBytes)
       const expiry = { kind: 'lease', id: lease.id, asker: '' } as const
       this.#sendKv(
         lease.keys.map((key) => kvPut(key, value, { expiry })),
@@ -214,22 +200,13 @@ export class LeaseHolder {
 
   /** Sends to any node. `sentMs` is a lower bound on the command's log time. */
   #send(command: Command, done: (result: ExecuteResult, sentMs: number, node: Node) => void): void {
-    const up = this.#shared.machines.filter(
-      ({ node, leaving, program }) => node !== null && !leaving && program >= LEASES_LEVEL,
-    )
-    const machine = up[this.#random.below(Math.max(1, up.length))]
+    const machine = this.pickMachine(LEASES_LEVEL)
     const node = machine?.node
     if (machine === undefined || node == null) return
     const { process } = machine.sim
     process.schedule(0, 'lease command', () => {
       const sentMs = node.engine.stampMs
-      const deadlineMs = machine.nowMs() + TIMEOUT_MS
-      const options = {
-        session: node.openSession(),
-        consistency: 'linearizable',
-        deadlineMs,
-        principal: ROOT,
-      } as const
+      const options = optionsOf(machine, node, TIMEOUT_MS)
       node.execute(command, options, (result) => {
         if (process.alive) done(result, sentMs, node)
       })

@@ -11,10 +11,11 @@ import type { Random } from '../../lib/random.ts'
 import type { Node } from '../../node/node.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { LiveQueryMirror, textOf } from '../live/mirror.ts'
-import type { ClientWorld } from './key-value-client.ts'
+import { pick, pickIfAny } from '../random-choice.ts'
 import type { LiveOracle } from './live-oracle.ts'
 import type { Machine } from './machine.ts'
 import { check } from './violation.ts'
+import type { ClientWorld } from './workload.ts'
 
 const STEP_MS = 40
 const TIMEOUT_MS = 3_000
@@ -52,7 +53,7 @@ export class LiveClient {
     this.#shared = shared
     this.#truth = truth
     this.#random = random
-    this.#filter = FILTERS[random.below(FILTERS.length)] as Filter
+    this.#filter = pick(random, FILTERS)
     this.#again()
   }
 
@@ -95,8 +96,8 @@ export class LiveClient {
       if (isOther) this.#runOnNode(node, () => this.#toggleBackpressure())
       return
     }
-    const up = machines.filter((machine) => machine.isUp && machine.program >= SQL_LEVEL)
-    this.#machine = up[random.below(Math.max(1, up.length))] ?? null
+    const up = machines.filter((machine) => machine.isUp && machine.version >= SQL_LEVEL)
+    this.#machine = pickIfAny(random, up) ?? null
     const chosen = this.#machine?.node ?? null
     this.#node = chosen
     if (chosen !== null) this.#runOnNode(chosen, () => this.#open(chosen))

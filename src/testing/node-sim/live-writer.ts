@@ -1,10 +1,12 @@
 /** Writer of the live query workload: changes the table through any node, regardless of earlier outcomes. */
 
+import { SQL_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
-import { askSql, machineForSql } from './bank-client.ts'
-import type { ClientWorld } from './key-value-client.ts'
+import { pick } from '../random-choice.ts'
 import type { LiveOracle } from './live-oracle.ts'
+import { askSql } from './sql-client.ts'
 import { check } from './violation.ts'
+import { type ClientWorld, Workload } from './workload.ts'
 
 const COLUMNS = '(id BIGINT PRIMARY KEY, kind INT, n BIGINT, note TEXT)'
 const CREATE = `CREATE TABLE IF NOT EXISTS live ${COLUMNS}`
@@ -23,38 +25,23 @@ const EXPECTED_ERRORS = [
   'COLUMN_EXISTS',
 ]
 
-export class LiveWriter {
-  readonly #shared: ClientWorld
+export class LiveWriter extends Workload {
   readonly #truth: LiveOracle
-  readonly #random: Random
   #pending = 0
   #columns = 0
-  #isStopped = false
 
   constructor(shared: ClientWorld, truth: LiveOracle, random: Random) {
-    this.#shared = shared
+    super(shared, random)
     this.#truth = truth
-    this.#random = random
-    this.#wait()
-  }
-
-  stop(): void {
-    this.#isStopped = true
-  }
-
-  #wait(): void {
-    const { world, params } = this.#shared
-    world.schedule(params.thinkMs * 4 * this.#random.float(), 'live writer thinks', () => {
-      if (this.#isStopped) return
+    this.repeat('live writer thinks', shared.params.thinkMs * 4, () => {
       if (this.#pending < 3) this.#ask()
-      this.#wait()
     })
   }
 
   #ask(): void {
-    const machine = machineForSql(this.#shared, this.#random)
+    const machine = this.pickMachine(SQL_LEVEL)
     if (machine === undefined) return
-    const ttlSeconds = this.#shared.params.liveTtlSeconds
+    const ttlSeconds = this.shared.params.liveTtlSeconds
     const text = ttlSeconds === 0 ? this.#statement() : this.#streamStatement(ttlSeconds)
     this.#pending++
     askSql(machine, text, ({ error }) => {
@@ -66,9 +53,9 @@ export class LiveWriter {
   }
 
   #statement(): string {
-    const random = this.#random
+    const random = this.random
     const id = (): number => random.below(IDS)
-    const note = 'n'.repeat(random.below(this.#shared.params.valueBytes))
+    const note = 'n'.repeat(random.below(this.shared.params.valueBytes))
     const some = `id IN (${id()}, ${id()}, ${id()})`
     const [kind, n] = [random.below(3), random.below(10)]
     const rare = [
@@ -91,12 +78,12 @@ export class LiveWriter {
       `BEGIN; UPDATE live SET n = 0 WHERE ${some}; DELETE FROM live WHERE id = ${id()};
         UPDATE live SET kind = 1 WHERE ${some}; COMMIT`,
     ]
-    return usual[random.below(usual.length)] as string
+    return pick(random, usual)
   }
 
   /** Q15: rows of a stream table are inserted and deleted, but never updated. */
   #streamStatement(ttlSeconds: number): string {
-    const random = this.#random
+    const random = this.random
     const create = `CREATE STREAM TABLE IF NOT EXISTS live ${COLUMNS} WITH (TTL_SECONDS = ${ttlSeconds})`
     const id = (): number => random.below(IDS)
     const row = (): string => `(${id()}, ${random.below(3)}, ${random.below(10)})`
@@ -114,6 +101,6 @@ export class LiveWriter {
       `DELETE FROM live WHERE id IN (${id()}, ${id()}, ${id()})`,
       `DELETE FROM live WHERE kind = ${random.below(3)}`,
     ]
-    return usual[random.below(usual.length)] as string
+    return pick(random, usual)
   }
 }

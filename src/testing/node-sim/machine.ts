@@ -18,6 +18,7 @@ import { DEFAULT_TIMING, type Timing } from '../../replica/timing.ts'
 import type { JobCatalog } from '../../storage/jobs.ts'
 import { storeJobs } from '../../storage/lsm/compaction.ts'
 import { logJobs } from '../../storage/wal/preallocate.ts'
+import { pickIfAny } from '../random-choice.ts'
 import type { PageCacheRates } from '../sim/disk.ts'
 import type { SimNetwork } from '../sim/network.ts'
 import { SimNode, type SimSeams } from '../sim/node.ts'
@@ -79,7 +80,7 @@ export interface MachineOptions {
   /** The --cluster list. */
   readonly cluster: readonly string[]
   /** The highest cluster version that its first binary supports. Default: the newest. */
-  readonly program?: number
+  readonly version?: number
   /** Default: DEFAULT_TIMING. */
   readonly timing?: Timing
   /** The schedule of the backups that its processes take while they lead. */
@@ -116,7 +117,7 @@ export class Machine {
   /** Its last process ended by a clean shutdown. */
   closedCleanly = false
   /** R7: the cluster version that the installed binary supports, and the highest of any that it has run. */
-  program: number
+  version: number
   newestVersion: number
   #seams: SimSeams | null = null
   /** A second process that was started on the data directory. */
@@ -125,8 +126,8 @@ export class Machine {
   constructor(options: MachineOptions) {
     const { network, name, params } = options
     this.name = name
-    this.program = options.program ?? params.engineLevel
-    this.newestVersion = this.program
+    this.version = options.version ?? params.engineLevel
+    this.newestVersion = this.version
     this.#options = options
     const { latencyMs, syncMs, clockSkewMs, clockDrift, slowSync } = params
     const random = network.world.random.fork(`machine ${name}`)
@@ -167,7 +168,7 @@ export class Machine {
     this.#node = null
     this.leaving = false
     this.closedCleanly = false
-    this.newestVersion = Math.max(this.newestVersion, this.program)
+    this.newestVersion = Math.max(this.newestVersion, this.version)
     const seams = this.sim.start()
     this.#seams = seams
     const end = (error: Error | null): never => this.#end(error)
@@ -213,7 +214,7 @@ export class Machine {
     const { disk } = this.sim
     const kind = CORRUPTIBLE_FILES[random.below(CORRUPTIBLE_FILES.length)] as RegExp
     const paths = disk.folders.paths().filter((path) => kind.test(path))
-    const path = paths[random.below(Math.max(1, paths.length))]
+    const path = pickIfAny(random, paths)
     if (path === undefined) return false
     this.corrupted = true
     const isCut = random.below(2) === 0
@@ -283,8 +284,8 @@ export class Machine {
     if (isRemoval && this.removing) return
     const code = errorCode(error)
     // A binary older than the one that wrote the directory refuses it, and the operator upgrades again.
-    if (code === 'UNSUPPORTED' && this.program < this.newestVersion) {
-      this.program = this.newestVersion
+    if (code === 'UNSUPPORTED' && this.version < this.newestVersion) {
+      this.version = this.newestVersion
       return
     }
     if (this.corrupted && REFUSALS.has(code)) return
@@ -321,7 +322,7 @@ export class Machine {
       timing: this.#options.timing ?? DEFAULT_TIMING,
       confirmOutageUntil: this.confirmOutageUntil,
       coreLimits: { appendBytes: params.appendBytes },
-      engineLevel: this.program,
+      engineLevel: this.version,
       collectionShape: SMALL_COLLECTIONS,
     }
   }

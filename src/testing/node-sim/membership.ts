@@ -2,8 +2,10 @@
  * Membership workload: makes one change at a time, as an operator would. It asks any node, and retries until the
  * configuration shows the change.
  */
+
 import type { AdminRequest } from '../../api/execute.ts'
 import type { Random } from '../../lib/random.ts'
+import { pick, pickIfAny } from '../random-choice.ts'
 import type { SimWorld } from '../sim/world.ts'
 import { addressOf, type Machine } from './machine.ts'
 
@@ -57,9 +59,8 @@ export class MembershipChanges {
     if (members.length < 3) return false
     const kind = random.below(3)
     if (kind === 0 && members.length < NODES_MAX) return this.#add()
-    if (kind === 1 && members.length > 3)
-      return this.#remove(members[random.below(members.length)] as Machine)
-    return this.#replace(members[random.below(members.length)] as Machine, members)
+    if (kind === 1 && members.length > 3) return this.#remove(pick(random, members))
+    return this.#replace(pick(random, members), members)
   }
 
   #add(): boolean {
@@ -85,7 +86,7 @@ export class MembershipChanges {
   corruptMember(random: Random): boolean {
     const { machines, world } = this.#options
     const members = machines.filter((machine) => !machine.removed)
-    const machine = members[random.below(members.length)] as Machine
+    const machine = pick(random, members)
     if (this.isBusy || !this.#areOthersHealthy(machine, members)) return false
     const wasRunning = random.below(2) === 0
     if (!wasRunning) machine.crash()
@@ -139,7 +140,7 @@ export class MembershipChanges {
     if (change === null) return
     if (this.#isDone(change)) return this.#finish(change)
     const asked = this.#options.machines.filter((machine) => machine.isUp && machine !== change.machine)
-    asked[this.#random.below(Math.max(1, asked.length))]?.ask(change.request, () => {})
+    pickIfAny(this.#random, asked)?.ask(change.request, () => {})
     this.#options.world.schedule(ASK_AGAIN_MS, 'membership', () => this.#retryUntilDone())
   }
 

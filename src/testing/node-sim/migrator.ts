@@ -3,14 +3,14 @@
  * also writes and reads rows (Q18). Each statement replaces a column, a check and an index with ones that carry the
  * statement's own number, so a definition shows which statement made it, and whether all of it came from that one.
  */
-import { ATOMIC_SCHEMA_LEVEL } from '../../engine/level.ts'
+import { ATOMIC_SCHEMA_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
 import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
-import { askSql, machineForSql } from './bank-client.ts'
-import type { ClientWorld } from './key-value-client.ts'
 import type { Machine } from './machine.ts'
+import { askSql } from './sql-client.ts'
 import { check } from './violation.ts'
+import { type ClientWorld, Workload } from './workload.ts'
 
 const IDS = 6
 const VALUES = 20
@@ -62,36 +62,20 @@ export class MigrationOracle {
   }
 }
 
-export class Migrator {
-  readonly #shared: ClientWorld
+export class Migrator extends Workload {
   readonly #migrations: MigrationOracle
-  readonly #random: Random
-  #isStopped = false
 
   constructor(shared: ClientWorld, migrations: MigrationOracle, random: Random) {
-    this.#shared = shared
+    super(shared, random)
     this.#migrations = migrations
-    this.#random = random
-    this.#wait()
+    this.repeat('migrator thinks', 40, () => this.#act(), 5)
   }
 
-  stop(): void {
-    this.#isStopped = true
-  }
-
-  #wait(): void {
-    this.#shared.world.schedule(5 + 40 * this.#random.float(), 'migrator thinks', () => {
-      if (this.#isStopped) return
-      const machine = machineForSql(this.#shared, this.#random)
-      // Older cluster versions refuse these statements.
-      if (machine !== undefined && (machine.node?.engine.engineLevel ?? 0) >= ATOMIC_SCHEMA_LEVEL)
-        this.#act(machine)
-      this.#wait()
-    })
-  }
-
-  #act(machine: Machine): void {
-    const random = this.#random
+  #act(): void {
+    const machine = this.pickMachine(SQL_LEVEL)
+    // Older cluster versions refuse these statements.
+    if (machine === undefined || (machine.node?.engine.engineLevel ?? 0) < ATOMIC_SCHEMA_LEVEL) return
+    const random = this.random
     const table = tableOn(machine)
     if (table === null) return askSql(machine, CREATE, () => {})
     const current = this.#migrations.numberOf(table, machine.name)
@@ -108,7 +92,7 @@ export class Migrator {
 
   #migrate(machine: Machine, parent: number): void {
     const { all, counts } = this.#migrations
-    const [bound, isUnique] = [VALUES - this.#random.below(6), this.#random.below(2) === 0]
+    const [bound, isUnique] = [VALUES - this.random.below(6), this.random.below(2) === 0]
     const migration: Migration = { parent, bound, isUnique, outcome: 'unknown' }
     const number = all.push(migration) - 1
     const text = `ALTER TABLE migrated DROP COLUMN c${parent}, ADD COLUMN c${number} INT DEFAULT ${number},

@@ -2,7 +2,9 @@
  * Command generator for lists, sorted sets and streams in the simulation. testing/checkers/ordered-collections-model.ts
  * is their model.
  */
+
 import type { Random } from '../../lib/random.ts'
+import { pick } from '../random-choice.ts'
 
 export type OrderedKind = 'lists' | 'sorted sets' | 'streams'
 
@@ -23,7 +25,7 @@ const RANKS = 40
 
 export function randomOrderedCommand(words: OrderedCommandOptions): readonly string[] {
   const { kind, keys, random } = words
-  const key = keys[random.below(keys.length)] as string
+  const key = pick(random, keys)
   if (random.below(30) === 0) return random.below(3) === 0 ? ['del', key] : ['rename', key, otherOf(words)]
   if (kind === 'lists') return listWords(key, words)
   return kind === 'streams' ? streamWords(key, words) : sortedSetWords(key, words)
@@ -36,7 +38,7 @@ export function readAllCommand(kind: OrderedKind, key: string): readonly string[
 }
 
 function otherOf({ keys, random }: OrderedCommandOptions): string {
-  return keys[random.below(keys.length)] as string
+  return pick(random, keys)
 }
 
 function listWords(key: string, words: OrderedCommandOptions): readonly string[] {

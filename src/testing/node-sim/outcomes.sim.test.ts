@@ -53,7 +53,7 @@ test('R13: a repeat through another node gets the first answer, after the first 
 })
 
 test('R7: at version 9 errors state that the write was applied, and its keys hold after the upgrade', () => {
-  const cluster = new SmallCluster({ programs: { n3: RESULTS_LEVEL - 1 } })
+  const cluster = new SmallCluster({ versions: { n3: RESULTS_LEVEL - 1 } })
   const [n1, n2, n3] = cluster.machines as [Machine, Machine, Machine]
   runSql(cluster, n1, CREATE)
   assert.deepEqual(ask(cluster, n1, FAILING), ['ANSWER_FAILED', 'applied'])
@@ -67,7 +67,7 @@ test('R7: at version 9 errors state that the write was applied, and its keys hol
     assert.deepEqual(runSql(cluster, n3, 'SELECT m FROM t'), [[-1], [2], [3]])
   }
   repeat()
-  n3.program = ENGINE_LEVEL
+  n3.version = ENGINE_LEVEL
   n3.kill()
   cluster.startAll()
   cluster.until('the upgrade', () =>

@@ -2,9 +2,11 @@
  * Parameters of the node simulation, for swarm testing: every seed draws its own cluster size, tunables, workload and
  * faults. Most kinds of faults are absent from most seeds, so common faults do not drown out rare combinations.
  */
+
 import { ENGINE_LEVEL, FIRST_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
+import { pick } from '../random-choice.ts'
 
 export interface NodeSimParams {
   readonly nodes: number
@@ -244,7 +246,7 @@ function drawing(random: Random) {
       const value = between(low, high)
       return random.float() < probability ? value : 0
     },
-    pick: <T>(...values: readonly T[]): T => values[random.below(values.length)] as T,
+    pick: <T>(...values: readonly T[]): T => pick(random, values),
   }
 }
 

@@ -3,13 +3,14 @@
  * on, every node must deliver the messages of the log in the same order and without gaps. An acknowledged message must
  * be delivered, and none twice.
  */
-import { ROOT } from '../../api/execute.ts'
+
 import type { Random } from '../../lib/random.ts'
 import type { Node } from '../../node/node.ts'
-import type { SimWorld } from '../sim/world.ts'
+import { pickIfAny } from '../random-choice.ts'
 import { command, outcomeOf } from './commands.ts'
-import type { Machine } from './machine.ts'
+import { optionsOf } from './small-cluster.ts'
 import { check } from './violation.ts'
+import { type ClientWorld, Workload } from './workload.ts'
 
 const PAUSE_MS = 15
 const TIMEOUT_MS = 2_000
@@ -53,54 +54,34 @@ export class MessageOrder {
 }
 
 /** Publishes messages one after another at random nodes, regardless of earlier outcomes. */
-export class SimPublisher {
-  readonly #world: SimWorld
-  readonly #machines: readonly Machine[]
+export class SimPublisher extends Workload {
   readonly #order: MessageOrder
   readonly #name: string
-  readonly #random: Random
   #sent = 0
   /** The number of acknowledged messages. */
   acknowledged = 0
-  #isStopped = false
 
-  constructor(
-    world: SimWorld,
-    machines: readonly Machine[],
-    order: MessageOrder,
-    name: string,
-    random: Random,
-  ) {
-    this.#world = world
-    this.#machines = machines
+  constructor(shared: ClientWorld, order: MessageOrder, name: string, random: Random) {
+    super(shared, random)
     this.#order = order
     this.#name = name
-    this.#random = random
     this.#soon()
-  }
-
-  /** No new message is sent. */
-  stop(): void {
-    this.#isStopped = true
   }
 
   #soon(): void {
-    this.#world.schedule(1 + this.#random.below(PAUSE_MS), 'messenger', () => this.#publish())
+    this.shared.world.schedule(1 + this.random.below(PAUSE_MS), 'messenger', () => this.#publish())
   }
 
   #publish(): void {
-    if (this.#isStopped) return
+    if (this.isStopped) return
     this.#soon()
-    const up = this.#machines.filter((machine) => machine.isUp)
-    const machine = up[this.#random.below(Math.max(1, up.length))]
+    const up = this.shared.machines.filter((machine) => machine.isUp)
+    const machine = pickIfAny(this.random, up)
     const node = machine?.node
     if (machine === undefined || node == null) return
     const message = `${this.#name}:${this.#sent++}`
     machine.sim.process.schedule(0, 'publish', () => {
-      const session = node.openSession()
-      const deadlineMs = machine.nowMs() + TIMEOUT_MS
-      const principal = ROOT
-      const options = { session, consistency: 'linearizable', deadlineMs, principal } as const
+      const options = optionsOf(machine, node, TIMEOUT_MS)
       node.execute(command('publish', 'channel', message), options, ({ reply, error }) => {
         if (outcomeOf(reply, error) !== 'answer') return
         this.acknowledged++

@@ -3,6 +3,7 @@
  * unblocked or disconnect while blocked. Each job goes to one worker or stays in a list (C14, C16). As in Redis, a
  * popped job may be lost with the process that popped it, but a job moved between lists never is.
  */
+
 import { ROOT, type Session } from '../../api/execute.ts'
 import { findCommandRow } from '../../engine/commands/command-table.ts'
 import { ORDERS_LEVEL } from '../../engine/level.ts'
@@ -10,12 +11,13 @@ import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Node } from '../../node/node.ts'
 import { isErrorReply } from '../../protocol/reply.ts'
-import type { SimWorld } from '../sim/world.ts'
+import { pick, pickIfAny } from '../random-choice.ts'
 import { type CommandOutcome, command, outcomeOf, type ParsedReply, parseReply } from './commands.ts'
 import type { SimRequest } from './connection.ts'
-import type { ClientWorld } from './key-value-client.ts'
 import type { Machine } from './machine.ts'
+import { optionsOf } from './small-cluster.ts'
 import { check } from './violation.ts'
+import { type ClientWorld, Workload } from './workload.ts'
 
 const QUEUES = ['jobs 0', 'jobs 1'] as const
 const DONE = 'jobs done'
@@ -72,22 +74,18 @@ export class QueueOracle {
   }
 }
 
-export class QueueWorker {
-  readonly #shared: ClientWorld
+export class QueueWorker extends Workload {
   readonly #oracle: QueueOracle
-  readonly #random: Random
   readonly #name: string
-  #isStopped = false
   /** Ends the present wait. */
   #leave: () => void = () => {}
   #isWaiting = false
 
   constructor(shared: ClientWorld, oracle: QueueOracle, name: string, random: Random) {
-    this.#shared = shared
+    super(shared, random)
     this.#oracle = oracle
     this.#name = name
-    this.#random = random
-    this.#pushSoon()
+    this.repeat('worker pushes', 2 * PUSH_MS, () => this.#push())
     this.#waitSoon()
   }
 
@@ -96,38 +94,26 @@ export class QueueWorker {
     return this.#isWaiting ? 1 : 0
   }
 
-  stop(): void {
-    this.#isStopped = true
+  override stop(): void {
+    super.stop()
     this.#leave()
   }
 
-  get #world(): SimWorld {
-    return this.#shared.world
-  }
-
   #machine(): Machine | undefined {
-    const up = this.#shared.machines.filter(
-      ({ isUp, leaving, node, program }) =>
-        isUp && !leaving && program >= ORDERS_LEVEL && (node?.engine.engineLevel ?? 0) >= ORDERS_LEVEL,
+    const up = this.shared.machines.filter(
+      ({ isUp, leaving, node, version }) =>
+        isUp && !leaving && version >= ORDERS_LEVEL && (node?.engine.engineLevel ?? 0) >= ORDERS_LEVEL,
     )
-    return up[this.#random.below(Math.max(1, up.length))]
-  }
-
-  #pushSoon(): void {
-    this.#world.schedule(2 * PUSH_MS * this.#random.float(), 'worker pushes', () => {
-      if (this.#isStopped) return
-      this.#push()
-      this.#pushSoon()
-    })
+    return pickIfAny(this.random, up)
   }
 
   #push(): void {
     const machine = this.#machine()
     const node = machine?.node
     if (machine === undefined || node == null) return
-    const word = this.#random.below(2) === 0 ? 'lpush' : 'rpush'
-    const key = QUEUES[this.#random.below(QUEUES.length)] as string
-    const job = this.#oracle.push(this.#random.below(8) === 0)
+    const word = this.random.below(2) === 0 ? 'lpush' : 'rpush'
+    const key = pick(this.random, QUEUES)
+    const job = this.#oracle.push(this.random.below(8) === 0)
     let isOver = false
     const done = (outcome: CommandOutcome): void => {
       if (!isOver) this.#oracle.pushed(job, outcome)
@@ -136,20 +122,14 @@ export class QueueWorker {
     const { process } = machine.sim
     process.onExit(() => done('unknown'))
     process.schedule(0, 'push', () => {
-      const deadlineMs = machine.nowMs() + TIMEOUT_MS
-      const options = {
-        session: node.openSession(),
-        consistency: 'linearizable',
-        deadlineMs,
-        principal: ROOT,
-      } as const
+      const options = optionsOf(machine, node, TIMEOUT_MS)
       node.execute(command(word, key, job), options, ({ reply, error }) => done(outcomeOf(reply, error)))
     })
   }
 
   #waitSoon(): void {
-    this.#world.schedule(10 * this.#random.float(), 'worker waits', () => {
-      if (this.#isStopped) return
+    this.shared.world.schedule(10 * this.random.float(), 'worker waits', () => {
+      if (this.isStopped) return
       const machine = this.#machine()
       if (machine?.node == null) this.#waitSoon()
       else this.#wait(machine, machine.node)
@@ -158,14 +138,15 @@ export class QueueWorker {
 
   #wait(machine: Machine, node: Node): void {
     const { process } = machine.sim
-    const isMoving = this.#random.below(3) === 0
-    const seconds = [0, 0.02, 0.2, 1][this.#random.below(4)] as number
-    const [first, second] = this.#random.below(2) === 0 ? QUEUES : [...QUEUES].reverse()
+    const isMoving = this.random.below(3) === 0
+    const seconds = [0, 0.02, 0.2, 1][this.random.below(4)] as number
+    const [first, second] = this.random.below(2) === 0 ? QUEUES : [...QUEUES].reverse()
     const given = isMoving
       ? command('blmove', first as string, DONE, 'LEFT', 'RIGHT', seconds)
-      : command(this.#random.below(2) === 0 ? 'blpop' : 'brpop', first as string, second as string, seconds)
-    const wish = must(findCommandRow(given.spec.code)?.waitsFor, 'what it waits for')(given.args)
-    if (wish === null || Buffer.isBuffer(wish)) return check(false, () => `${given.spec.name} does not wait`)
+      : command(this.random.below(2) === 0 ? 'blpop' : 'brpop', first as string, second as string, seconds)
+    const request = must(findCommandRow(given.spec.code)?.waitsFor, 'what it waits for')(given.args)
+    if (request === null || Buffer.isBuffer(request))
+      return check(false, () => `${given.spec.name} does not wait`)
     const session = node.openSession()
     let isOver = false
     const over = (): void => {
@@ -182,20 +163,23 @@ export class QueueWorker {
     })
     this.#leave = () => void process.schedule(0, 'worker leaves', () => node.closeSession(session))
     process.schedule(0, 'wait', () => {
-      node.waiting.begin({ command: given, wish, session, principal: ROOT, refusal: () => null }, (reply) => {
-        // A process that is exiting sends no replies.
-        if (isOver || !process.alive) return
-        this.#onReply(reply, session, machine, isMoving)
-        over()
-      })
+      node.waiting.begin(
+        { command: given, wish: request, session, principal: ROOT, refusal: () => null },
+        (reply) => {
+          // A process that is exiting sends no replies.
+          if (isOver || !process.alive) return
+          this.#onReply(reply, session, machine, isMoving)
+          over()
+        },
+      )
       this.#maybeInterrupt(machine, node, session)
     })
   }
 
   /** Some workers disconnect or are unblocked early. */
   #maybeInterrupt(machine: Machine, node: Node, session: Session): void {
-    const chance = this.#random.float()
-    const afterMs = 100 * this.#random.float()
+    const chance = this.random.float()
+    const afterMs = 100 * this.random.float()
     const { process } = machine.sim
     if (chance < 0.2) process.schedule(afterMs, 'worker leaves', () => node.closeSession(session))
     else if (chance < 0.3)

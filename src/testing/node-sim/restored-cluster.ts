@@ -16,7 +16,7 @@ import { addressOf, DATA_DIRECTORY, type Machine, SMALL_COLLECTIONS } from './ma
 export interface RestoredOptions
   extends DerivedClusterOptions,
     Pick<InterruptedRestoreOptions, 'random' | 'onEnded'> {
-  readonly place: SimBackupDestination
+  readonly destination: SimBackupDestination
   readonly id: string
   /** Replays archived log up to this wall time; null restores only the backup. */
   readonly untilMs: number | null
@@ -41,12 +41,12 @@ export function restoreCluster(options: RestoredOptions): DerivedCluster {
 }
 
 function restore(
-  { place, id, names, untilMs }: RestoredOptions,
+  { destination, id, names, untilMs }: RestoredOptions,
   folderOf: (name: string) => string,
   seams: SimSeams,
   done: Callback<unknown>,
 ): void {
-  const target = place.targetOf(seams)
+  const target = destination.targetOf(seams)
   readBackup(target, id, (error, backup) => {
     if (error !== null) return done(error, null)
     const nodes = names.map((name) => ({ name, folder: folderOf(name), peerAddress: addressOf(name) }))

@@ -5,12 +5,11 @@ import { ATOMIC_SCHEMA_LEVEL, ENGINE_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
 import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
-import { askSql } from './bank-client.ts'
 import type { Machine } from './machine.ts'
 import { SmallCluster, type SmallClusterOptions } from './small-cluster.ts'
-import { runSql, runSqlAtOnce } from './sql-client.ts'
+import { askSql, runSql, runSqlAtOnce } from './sql-client.ts'
 
-const LEVEL_9: SmallClusterOptions = { programs: { n3: ATOMIC_SCHEMA_LEVEL - 1 } }
+const LEVEL_9: SmallClusterOptions = { versions: { n3: ATOMIC_SCHEMA_LEVEL - 1 } }
 const REPLACE_ALL = `ALTER TABLE app.t DROP COLUMN note, DROP CONSTRAINT lim, ADD CONSTRAINT lim CHECK (n > -5),
   ADD COLUMN tag TEXT DEFAULT 'x', ADD CONSTRAINT pair UNIQUE (tag, n)`
 
@@ -187,7 +186,7 @@ test('cluster version 9 refuses what it cannot undo, and finishes a validation a
   assert.throws(() => run(REPLACE_ALL), /nothing was changed: .* requires cluster version 10/)
   assert.throws(() => run('ALTER TABLE t ADD CHECK (n > 0)'), /id = 1 violates/)
   const { answer, resume } = beginPaused(t, n1, 'ALTER TABLE app.t ALTER n SET NOT NULL')
-  n3.program = ENGINE_LEVEL
+  n3.version = ENGINE_LEVEL
   n3.kill()
   cluster.startAll()
   cluster.until('the upgrade', () => n2.node?.engine.engineLevel === ENGINE_LEVEL)

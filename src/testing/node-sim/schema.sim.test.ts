@@ -99,10 +99,10 @@ test('Q5: a node that was down has the schema when it is back', () => {
 })
 
 test('R7: SQL waits until every node knows it; then there is the first namespace', () => {
-  const cluster = new SmallCluster({ programs: { n3: SQL_LEVEL - 1 } })
+  const cluster = new SmallCluster({ versions: { n3: SQL_LEVEL - 1 } })
   const [n1, , n3] = cluster.machines as [Machine, Machine, Machine]
   assert.throws(() => runSql(cluster, n1, 'CREATE NAMESPACE app'), /UPGRADING/)
-  n3.program = ENGINE_LEVEL
+  n3.version = ENGINE_LEVEL
   n3.kill()
   cluster.startAll()
   cluster.until('the level is raised', () =>

@@ -3,25 +3,18 @@
  * called by text, by digest, inside transactions and with undeclared keys. Their operations go into the same history as
  * all other commands. A loaded script must be known on every node from then on.
  */
+
 import { SCRIPTS_LEVEL } from '../../engine/level.ts'
 import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
 import type { Random } from '../../lib/random.ts'
 import { sha1Hex } from '../../lib/sha1.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { BatchSender } from './batch-sender.ts'
-import {
-  asDone,
-  asFlag,
-  asNumber,
-  asValue,
-  command,
-  type ParsedReply,
-  paddedValue,
-  withoutPadding,
-} from './commands.ts'
+import { asFlag, asValue, command, type ParsedReply, paddedValue, withoutPadding } from './commands.ts'
 import type { KeyPart, SimClientConnection } from './connection.ts'
-import type { ClientWorld } from './key-value-client.ts'
+import { getPart, incrementPart, itemOf, setPart } from './key-value-client.ts'
 import { check } from './violation.ts'
+import type { ClientWorld } from './workload.ts'
 
 /** The first client id that this workload uses in the history. */
 const FIRST_ID = 500
@@ -97,7 +90,7 @@ export class ScriptClient {
     this.#registry = registry
     this.#random = random
     const send = (connection: SimClientConnection): void => this.#sendOne(connection)
-    this.roamer = new BatchSender({ shared, random, id: FIRST_ID + id, engineLevel: SCRIPTS_LEVEL, send })
+    this.roamer = new BatchSender(shared, random, { id: FIRST_ID + id, engineLevel: SCRIPTS_LEVEL, send })
     shared.recorder.counters.add(NEVER).add('h0').add('h1')
     shared.recorder.keys.add(NEVER)
   }
@@ -132,11 +125,7 @@ export class ScriptClient {
 
   #readBoth(connection: SimClientConnection): void {
     const keys = this.#pair()
-    const parts = keys.map((key, i) => ({
-      key,
-      input: { kind: 'get' } as const,
-      output: (reply: ParsedReply) => asValue(itemOf(reply, i)),
-    }))
+    const parts = keys.map((key, i) => getPart(key, (reply) => itemOf(reply, i)))
     this.#send(
       connection,
       { ...this.#declared(keys), text: this.#text(READ_BOTH), parts, done: checkEqual(keys) },
@@ -162,7 +151,7 @@ export class ScriptClient {
       text: this.#text(FAIL_AFTER_SET),
       keys: [key],
       args: [value],
-      parts: [{ key, input: { kind: 'set', value: withoutPadding(value) }, output: asDone }],
+      parts: [setPart(key, withoutPadding(value))],
       failure: NOT_A_NUMBER,
     })
   }
@@ -277,14 +266,6 @@ function doneHalf(reply: ParsedReply, i: number): ParsedReply {
   const numbers = HALF.exec(String(reply))
   check(numbers !== null, () => `A script that stops half way was answered '${reply}'`)
   return Number(numbers[i + 1])
-}
-
-function incrementPart(key: string, item: (reply: ParsedReply) => ParsedReply): KeyPart {
-  return { key, input: { kind: 'increment', by: 1 }, output: (reply) => asNumber(item(reply)) }
-}
-
-function itemOf(reply: ParsedReply, i: number): ParsedReply {
-  return Array.isArray(reply) ? ((reply as readonly ParsedReply[])[i] ?? null) : null
 }
 
 function checkEqual(keys: readonly string[]): (reply: ParsedReply) => void {

@@ -16,7 +16,7 @@ import { Convergence } from './convergence.ts'
 import { FaultInjector } from './faults.ts'
 import { IdempotentWriter } from './idempotent-writer.ts'
 import { Invariants } from './invariants.ts'
-import { type ClientWorld, KeyValueClient } from './key-value-client.ts'
+import { KeyValueClient } from './key-value-client.ts'
 import { LeaseHolder, LeaseOracle } from './lease-holder.ts'
 import { LiveClient } from './live-client.ts'
 import { LiveOracle } from './live-oracle.ts'
@@ -36,6 +36,7 @@ import { UserClient } from './user-client.ts'
 import { UserOracle } from './user-oracle.ts'
 import { check, Violation } from './violation.ts'
 import { SimWatchClient, WatchOracle } from './watcher.ts'
+import type { ClientWorld } from './workload.ts'
 import { WriteOracle } from './write-oracle.ts'
 
 export interface NodeSimOptions {
@@ -149,7 +150,7 @@ class NodeSimulation {
     }
     for (let i = 0; i < params.clients; i++)
       this.clients.push(new KeyValueClient(shared, i, world.random.fork(`client ${i}`)))
-    this.#addWatchers()
+    this.#addWatchers(shared)
     for (let i = 0; i < params.scripters; i++) {
       const random = this.#workloadRandom.fork(`scripter ${i}`)
       this.batchSenders.push(new ScriptClient(shared, this.scriptShelf, i, random).roamer)
@@ -192,7 +193,7 @@ class NodeSimulation {
     }
   }
 
-  #addWatchers(): void {
+  #addWatchers(shared: ClientWorld): void {
     const { world, machines, params, watched: history } = this
     for (let i = 0; i < params.watchers; i++)
       this.watchers.push(
@@ -200,11 +201,11 @@ class NodeSimulation {
       )
     for (let i = 0; i < params.idempotentWriters; i++)
       this.idempotentWriters.push(
-        new IdempotentWriter(world, machines, `once${i}`, this.#workloadRandom.fork(`writer ${i}`)),
+        new IdempotentWriter(shared, `once${i}`, this.#workloadRandom.fork(`writer ${i}`)),
       )
     for (let i = 0; i < params.messengers; i++) {
       const random = this.#workloadRandom.fork(`messenger ${i}`)
-      this.publishers.push(new SimPublisher(world, machines, this.messageOrder, `m${i}`, random))
+      this.publishers.push(new SimPublisher(shared, this.messageOrder, `m${i}`, random))
     }
   }
 
@@ -249,7 +250,7 @@ class NodeSimulation {
       name,
       params: this.params,
       cluster: this.founders.includes(name) ? this.founders : [...known, name],
-      program: this.machines.length < this.params.olderPrograms ? FIRST_LEVEL : this.params.engineLevel,
+      version: this.machines.length < this.params.olderPrograms ? FIRST_LEVEL : this.params.engineLevel,
       onEnd: () => {
         this.ownEnds++
       },

@@ -16,7 +16,7 @@ const POLL_MS = 10
 
 export interface SmallClusterOptions {
   /** The cluster version that each machine's binary supports (R7). Default: the newest. */
-  readonly programs?: Readonly<Record<string, number>>
+  readonly versions?: Readonly<Record<string, number>>
   readonly timing?: Timing
   readonly names?: readonly string[]
   /** Called with the machines before they start. */
@@ -41,7 +41,7 @@ export class SmallCluster {
   readonly #backups: MachineOptions['backups']
 
   constructor({
-    programs = {},
+    versions = {},
     timing = DEFAULT_TIMING,
     names = NAMES,
     before = () => {},
@@ -62,7 +62,7 @@ export class SmallCluster {
       ownMemory: false,
       ...params,
     }
-    this.machines = names.map((name) => this.machine(name, names, programs[name]))
+    this.machines = names.map((name) => this.machine(name, names, versions[name]))
     before(this.machines)
     this.startAll()
   }
@@ -87,14 +87,14 @@ export class SmallCluster {
   }
 
   /** Creates a machine without starting it. */
-  machine(name: string, cluster: readonly string[], program: number | undefined = undefined): Machine {
+  machine(name: string, cluster: readonly string[], version: number | undefined = undefined): Machine {
     return new Machine({
       network: this.network,
       name,
       params: this.#params,
       cluster,
       timing: this.#timing,
-      ...(program === undefined ? {} : { program }),
+      ...(version === undefined ? {} : { version }),
       ...(this.#backups === undefined ? {} : { backups: this.#backups }),
       onEnd() {},
       note: (text) => this.notes.push(text),
@@ -139,7 +139,7 @@ export class SmallCluster {
 }
 
 /** Options of a linearizable command on a connection of its own. */
-export function optionsOf(machine: Machine, node: Node): ExecuteOptions {
-  const deadlineMs = machine.nowMs() + 4_000
+export function optionsOf(machine: Machine, node: Node, timeoutMs = 4_000): ExecuteOptions {
+  const deadlineMs = machine.nowMs() + timeoutMs
   return { session: node.openSession(), consistency: 'linearizable', deadlineMs, principal: ROOT }
 }

@@ -1,9 +1,13 @@
 /** SQL helpers for simulated nodes: run statements and return their results in a form that tests can compare. */
+import type { ExecuteOptions } from '../../api/execute.ts'
 import type { SqlRunResult, StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
+import type { Node } from '../../node/node.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { Machine } from './machine.ts'
 import { optionsOf, type SmallCluster } from './small-cluster.ts'
+
+const TIMEOUT_MS = 10_000
 
 /** The rows, message or count of the last statement, or its error. */
 export type SimSqlOutcome = readonly Value[][] | string | Error
@@ -22,24 +26,44 @@ export function runSqlAtOnce(
 ): readonly SimSqlOutcome[] {
   const outcomes = new Map<number, SimSqlOutcome>()
   for (const [index, [machine, text]] of requests.entries()) {
-    machine.sim.process.schedule(0, 'SQL', () =>
-      begin(machine, text, (outcome) => outcomes.set(index, outcome)),
-    )
+    machine.sim.process.schedule(0, 'SQL', () => {
+      const node = must(machine.node, 'node')
+      startSql(node, 'app', text, optionsOf(machine, node), (answer, rows) =>
+        outcomes.set(index, outcomeOf(answer, rows)),
+      )
+    })
   }
   cluster.until('every answer', () => outcomes.size === requests.length)
   return requests.map((_, index) => must(outcomes.get(index), 'outcome'))
 }
 
-function begin(machine: Machine, text: string, done: (outcome: SimSqlOutcome) => void): void {
-  const node = must(machine.node, 'node')
-  const sinks: Value[][][] = []
+/** Gets the result of a request and the rows of its last statement that had some. */
+export type SqlCallback = (answer: SqlRunResult, rows: Value[][]) => void
+
+/** Runs the statements as root in an event of the machine, if it still has a node by then. */
+export function askSql(machine: Machine, text: string, done: SqlCallback): void {
+  machine.sim.process.schedule(0, 'statement', () => {
+    const { node } = machine
+    if (node !== null) startSql(node, 'default', text, optionsOf(machine, node, TIMEOUT_MS), done)
+  })
+}
+
+/** Must be called within an event of the node. */
+export function startSql(
+  node: Node,
+  namespace: string,
+  text: string,
+  options: ExecuteOptions,
+  done: SqlCallback,
+): void {
+  let last: Value[][] = []
   const rows = () => {
     const taken: Value[][] = []
-    sinks.push(taken)
+    last = taken
     return { add: (row: readonly Value[]) => taken.push([...row]) }
   }
-  const request = { text, parameters: [], namespace: 'app', idempotency: null, rows }
-  node.sql.run(request, optionsOf(machine, node), (answer) => done(outcomeOf(answer, sinks.at(-1) ?? [])))
+  const request = { text, parameters: [], namespace, idempotency: null, rows }
+  node.sql.run(request, options, (answer) => done(answer, last))
 }
 
 function outcomeOf({ error, results }: SqlRunResult, rows: Value[][]): SimSqlOutcome {

@@ -1,15 +1,15 @@
 /** User administration workload: creates, changes and drops accounts at any node, regardless of earlier outcomes. */
 
 import type { EditAccount } from '../../api/accounts.ts'
-import { ROOT } from '../../api/execute.ts'
 import { ownerOf } from '../../engine/accounts/account.ts'
 import { ACCOUNTS_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
-import { askSql } from './bank-client.ts'
-import type { ClientWorld } from './key-value-client.ts'
 import type { Machine } from './machine.ts'
+import { optionsOf } from './small-cluster.ts'
+import { askSql } from './sql-client.ts'
 import { BOARD, OWN, PASSWORD, type UserOracle, WRITES_KEYS } from './user-oracle.ts'
 import { check } from './violation.ts'
+import { type ClientWorld, Workload } from './workload.ts'
 
 const TABLES = `CREATE USER TABLE IF NOT EXISTS ${OWN} (id BIGINT PRIMARY KEY, mark TEXT, n BIGINT);
   CREATE TABLE IF NOT EXISTS ${BOARD} (id BIGINT PRIMARY KEY, mark TEXT, n BIGINT) WITH (ACCESS_LEVEL = 'public')`
@@ -23,44 +23,24 @@ const EXPECTED_ERRORS = [
   'TABLE_EXISTS',
 ]
 
-export class UserAdminClient {
-  readonly #shared: ClientWorld
+export class UserAdminClient extends Workload {
   readonly #oracle: UserOracle
   readonly #names: readonly string[]
-  readonly #random: Random
   #hasTables = false
-  #isStopped = false
 
   constructor(shared: ClientWorld, people: UserOracle, names: readonly string[], random: Random) {
-    this.#shared = shared
+    super(shared, random)
     this.#oracle = people
     this.#names = names
-    this.#random = random
-    this.#wait()
-  }
-
-  stop(): void {
-    this.#isStopped = true
-  }
-
-  #wait(): void {
-    const { world, params } = this.#shared
-    world.schedule(params.thinkMs * 4 * this.#random.float(), 'registrar thinks', () => {
-      if (this.#isStopped) return
-      this.#act()
-      this.#wait()
-    })
+    this.repeat('registrar thinks', shared.params.thinkMs * 4, () => this.#act())
   }
 
   #act(): void {
-    const up = this.#shared.machines.filter(
-      ({ node, leaving, program }) => node !== null && !leaving && program >= ACCOUNTS_LEVEL,
-    )
-    const machine = up[this.#random.below(Math.max(1, up.length))]
-    const name = this.#names[this.#random.below(this.#names.length)]
+    const machine = this.pickMachine(ACCOUNTS_LEVEL)
+    const name = this.#names[this.random.below(this.#names.length)]
     if (machine === undefined || name === undefined) return
     if (!this.#hasTables) return this.#ask(machine, TABLES)
-    const kind = this.#random.below(12)
+    const kind = this.random.below(12)
     if (this.#oracle.account(name) === null) {
       const creation = `CREATE USER ${name} PASSWORD '${PASSWORD}' ROLE ${this.#role()}`
       return this.#ask(machine, kind < 8 ? creation : `ALTER USER ${name} RESTORE`)
@@ -72,7 +52,7 @@ export class UserAdminClient {
   }
 
   #role(): string {
-    return this.#random.below(2) === 0 ? 'user' : 'service'
+    return this.random.below(2) === 0 ? 'user' : 'service'
   }
 
   #ask(machine: Machine, text: string): void {
@@ -86,16 +66,11 @@ export class UserAdminClient {
 
   /** Changes the rules as ACL SETUSER does. */
   #changeRules(machine: Machine, name: string): void {
-    const acl = this.#random.below(2) === 0 ? '' : WRITES_KEYS
+    const acl = this.random.below(2) === 0 ? '' : WRITES_KEYS
     machine.sim.process.schedule(0, 'rules', () => {
       const { node } = machine
       if (node === null) return
-      const options = {
-        session: node.openSession(),
-        consistency: 'linearizable',
-        deadlineMs: machine.nowMs() + TIMEOUT_MS,
-        principal: ROOT,
-      } as const
+      const options = optionsOf(machine, node, TIMEOUT_MS)
       const change: EditAccount = (before) =>
         before === null || before.droppedMs > 0 ? 'nobody is there' : { account: { ...before, acl } }
       node.accounts.change(name, change, options, (failure) => {

@@ -7,18 +7,19 @@
 import type { LiveAccount } from '../../api/accounts.ts'
 import { type ExecuteOptions, type Principal, ROOT } from '../../api/execute.ts'
 import type { LiveRow, LiveSubscription } from '../../api/live.ts'
-import type { SqlRunResult } from '../../api/sql.ts'
 import { ownerOf } from '../../engine/accounts/account.ts'
 import { ACCOUNTS_LEVEL } from '../../engine/level.ts'
 import { authorizeCommand } from '../../frontends/gate/authorization.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Node } from '../../node/node.ts'
-import type { Value } from '../../sql/types/value.ts'
+import { pick, pickIfAny } from '../random-choice.ts'
 import { command } from './commands.ts'
-import type { ClientWorld } from './key-value-client.ts'
 import type { Machine } from './machine.ts'
+import { optionsOf } from './small-cluster.ts'
+import { type SqlCallback, startSql } from './sql-client.ts'
 import { BOARD, OWN, PASSWORD, type UserOracle } from './user-oracle.ts'
 import { check } from './violation.ts'
+import { type ClientWorld, Workload } from './workload.ts'
 
 const TIMEOUT_MS = 5_000
 const PENDING_MAX = 4
@@ -47,11 +48,9 @@ interface Login {
   subscription: LiveSubscription | null
 }
 
-export class UserClient {
+export class UserClient extends Workload {
   readonly name: string
-  readonly #shared: ClientWorld
   readonly #oracle: UserOracle
-  readonly #random: Random
   #login: Login | null = null
   /** The logins that have or had a live query. */
   #listening: Login[] = []
@@ -59,18 +58,12 @@ export class UserClient {
   #violation: Error | null = null
   #pending = 0
   #serial = 0
-  #isStopped = false
 
   constructor(name: string, shared: ClientWorld, people: UserOracle, random: Random) {
+    super(shared, random)
     this.name = name
-    this.#shared = shared
     this.#oracle = people
-    this.#random = random
     this.#wait()
-  }
-
-  stop(): void {
-    this.#isStopped = true
   }
 
   /** True if every live query that is still open is still authorized. */
@@ -84,11 +77,12 @@ export class UserClient {
     )
   }
 
+  /** Like `repeat`, but a violation is also thrown after the client was stopped. */
   #wait(): void {
-    const { world, params } = this.#shared
-    world.schedule(params.thinkMs * 2 * this.#random.float(), 'person thinks', () => {
+    const { world, params } = this.shared
+    world.schedule(params.thinkMs * 2 * this.random.float(), 'person thinks', () => {
       if (this.#violation !== null) throw this.#violation
-      if (this.#isStopped) return
+      if (this.isStopped) return
       if (this.#pending < PENDING_MAX) this.#act()
       this.#wait()
     })
@@ -98,26 +92,26 @@ export class UserClient {
     const login = this.#login
     if (login === null || login.machine.node !== login.node) {
       // Much of the time no account has this name.
-      if (this.#random.below(3) === 0) this.#logIn()
+      if (this.random.below(3) === 0) this.#logIn()
       return
     }
-    if (this.#random.below(40) === 0) return this.#logIn()
+    if (this.random.below(40) === 0) return this.#logIn()
     login.machine.sim.process.schedule(0, 'person', () => {
       // Simulates frontends that are slow to disconnect a dropped user.
-      const isOut = login.account.now === null && this.#random.below(4) === 0
+      const isOut = login.account.now === null && this.random.below(4) === 0
       if (isOut) this.#login = null
       else if (login.machine.node === login.node) this.#ask(login)
     })
   }
 
   #logIn(): void {
-    const { machines } = this.#shared
-    const up = machines.filter(({ isUp, leaving, program }) => isUp && !leaving && program >= ACCOUNTS_LEVEL)
-    const machine = up[this.#random.below(Math.max(1, up.length))]
+    const { machines } = this.shared
+    const up = machines.filter(({ isUp, leaving, version }) => isUp && !leaving && version >= ACCOUNTS_LEVEL)
+    const machine = pickIfAny(this.random, up)
     const node = machine?.node ?? null
     if (machine === undefined || node === null) return
     const since = this.#oracle.revision
-    const password = Buffer.from(this.#random.below(10) === 0 ? 'wrong' : PASSWORD)
+    const password = Buffer.from(this.random.below(10) === 0 ? 'wrong' : PASSWORD)
     this.#pending++
     machine.sim.process.schedule(0, 'log in', () =>
       node.accounts.logIn(this.name, password, this.#options(machine, node, ROOT), (login) => {
@@ -139,7 +133,7 @@ export class UserClient {
   }
 
   #ask(login: Login): void {
-    const kind = this.#random.below(10)
+    const kind = this.random.below(10)
     if (kind < 3) return this.#read(login, OWN, login.owner)
     if (kind < 4) return this.#read(login, BOARD, '')
     if (kind < 5) return this.#writeKey(login)
@@ -148,7 +142,7 @@ export class UserClient {
   }
 
   #change({ incarnation, verifier }: Login): string {
-    const random = this.#random
+    const random = this.random
     const mark = `'${this.name}/${incarnation}/${verifier}/${this.#serial++}'`
     const id = random.below(IDS)
     const put = (table: string): string =>
@@ -163,7 +157,7 @@ export class UserClient {
       `BEGIN; ${put(table)}; UPDATE ${OWN} SET mark = ${mark}, n = n + 2 WHERE id > ${id}; COMMIT`,
       `DELETE FROM ${table} WHERE id = ${id}`,
     ]
-    return kinds[random.below(kinds.length)] as string
+    return pick(random, kinds)
   }
 
   #read(login: Login, table: string, owner: string): void {
@@ -185,33 +179,21 @@ export class UserClient {
     })
   }
 
-  #run(
-    login: Login,
-    text: string,
-    done: (answer: SqlRunResult, rows: readonly (readonly Value[])[]) => void,
-  ): void {
-    const { machine, node, principal } = login
-    let last: Value[][] = []
-    const rows = () => {
-      const taken: Value[][] = []
-      last = taken
-      return { add: (row: readonly Value[]) => taken.push([...row]) }
-    }
-    const request = { text, parameters: [], namespace: 'default', idempotency: null, rows }
+  #run({ machine, node, principal }: Login, text: string, done: SqlCallback): void {
     this.#pending++
-    node.sql.run(request, this.#options(machine, node, principal), (answer) => {
+    startSql(node, 'default', text, this.#options(machine, node, principal), (answer, rows) => {
       this.#pending--
       const { error } = answer
       const isKnown = error?.kind !== 'sql' || EXPECTED_ERRORS.includes(error.failure.code)
       check(isKnown, () => `${machine.name} refused ${text}: ${JSON.stringify(error)}`)
-      done(answer, last)
+      done(answer, rows)
     })
   }
 
   /** Like a frontend, it does not send a command that this node's view of the account denies. */
   #writeKey({ machine, node, principal, incarnation, verifier }: Login): void {
     const value = `${this.name}/${incarnation}/${verifier}/${this.#serial++}`
-    const { spec, database, args } = command('set', `people:${this.#random.below(IDS)}`, value)
+    const { spec, database, args } = command('set', `people:${this.random.below(IDS)}`, value)
     if (authorizeCommand(principal, spec, args) !== null) return
     this.#pending++
     node.execute({ spec, database, args }, this.#options(machine, node, principal), () => this.#pending--)
@@ -263,11 +245,6 @@ export class UserClient {
   }
 
   #options(machine: Machine, node: Node, principal: Principal): ExecuteOptions {
-    return {
-      session: node.openSession(),
-      consistency: 'linearizable',
-      deadlineMs: machine.nowMs() + TIMEOUT_MS,
-      principal,
-    }
+    return { ...optionsOf(machine, node, TIMEOUT_MS), principal }
   }
 }

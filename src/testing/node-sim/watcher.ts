@@ -10,6 +10,7 @@ import type { HistoryEvent, WatchCursor } from '../../api/watch.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Node } from '../../node/node.ts'
+import { pickIfAny } from '../random-choice.ts'
 import type { SimWorld } from '../sim/world.ts'
 import type { Machine } from './machine.ts'
 import { check } from './violation.ts'
@@ -148,7 +149,7 @@ export class SimWatchClient {
 
   #choose(): void {
     const up = this.#shared.machines.filter((machine) => machine.isUp)
-    this.#machine = up[this.#random.below(Math.max(1, up.length))] ?? null
+    this.#machine = pickIfAny(this.#random, up) ?? null
     this.#node = this.#machine?.node ?? null
   }
 

@@ -36,10 +36,10 @@ export class DirectSelect {
     const inputs = inputsOf(parsed.literals, [])
     const context = { catalogue, namespace: 'app', inputs, rowsOf: () => tableRows }
     const plan = planSelect(parsed.statement.query, context)
-    const moment = fixedStatementContext()
+    const statementContext = fixedStatementContext()
     const frame = {
-      values: evaluateHoisted(plan.taken, { values: inputs.values, context: moment }),
-      context: moment,
+      values: evaluateHoisted(plan.taken, { values: inputs.values, context: statementContext }),
+      context: statementContext,
     }
     const rows = () => ({ add: (row: readonly Value[]) => this.rows.push([...row]) })
     const call = { rows, actor: { owner: 'root' } }

@@ -4,6 +4,7 @@
  */
 
 import type { Random } from '../../lib/random.ts'
+import { pick } from '../random-choice.ts'
 
 type Cell = number | string | null
 export type QueryModelRow = readonly Cell[]
@@ -98,7 +99,7 @@ function randomCondition(random: Random): Condition {
       holds: (row) => (row[2] !== null && (row[2] as number) < 0) || a(row) === number,
     },
   ]
-  return all[random.below(all.length)] as Condition
+  return pick(random, all)
 }
 
 function isBetween(value: Cell | undefined, low: number, high: number): boolean {
@@ -122,7 +123,7 @@ function randomAggregate(random: Random): Item {
     { text: `MIN(${name})`, of: (rows) => present(rows).sort(compareCells)[0] ?? null },
     { text: `MAX(${name})`, of: (rows) => present(rows).sort(compareCells).at(-1) ?? null },
   ]
-  return all[random.below(all.length)] as Item
+  return pick(random, all)
 }
 
 /** Without keys there is one group, even of no rows. */

@@ -25,12 +25,7 @@ class Bench {
 
   /** Runs an operation to its end; throws its error. */
   run<T>(start: (done: Callback<T>) => void): T {
-    const answers: { error: Error | null; value: T }[] = []
-    start((error, value) => answers.push({ error, value }))
-    this.world.runUntil(() => answers.length > 0)
-    const { error, value } = must(answers[0], 'answer')
-    if (error !== null) throw error
-    return value
+    return this.world.wait(start)
   }
 
   open(path = 'f/a'): DiskFile {
@@ -119,11 +114,11 @@ test('kill -9 keeps what was written; writes in flight happen, do not, or in par
     const bench = new Bench(seed)
     const file = bench.open()
     bench.run((done) => file.write(0, [bytes(100, 1)], done))
-    let told = 0
-    file.writeSync(100, [bytes(1_000, 2)], () => told++)
+    let callbacks = 0
+    file.writeSync(100, [bytes(1_000, 2)], () => callbacks++)
     bench.process.kill()
     bench.world.runAll()
-    assert.equal(told, 0)
+    assert.equal(callbacks, 0)
     lengths.add((bench.medium.peek('f/a') ?? bytes(0, 0)).length)
   }
   assert.ok(lengths.size > 20 && [...lengths].every((length) => length >= 100 && length <= 1_100))
@@ -222,15 +217,15 @@ test('changing bytes that are being written is noticed', () => {
 test('what a paused process wrote takes effect; it is told when it is resumed', () => {
   const bench = new Bench(1)
   const file = bench.open()
-  let told = 0
-  file.writeSync(0, [bytes(10, 1)], () => told++)
+  let callbacks = 0
+  file.writeSync(0, [bytes(10, 1)], () => callbacks++)
   bench.process.pause()
   bench.world.runFor(1_000)
-  assert.equal(told, 0)
+  assert.equal(callbacks, 0)
   assert.deepEqual(bench.medium.peek('f/a'), bytes(10, 1))
   bench.process.resume()
   bench.world.runFor(1)
-  assert.equal(told, 1)
+  assert.equal(callbacks, 1)
 })
 
 test('wipe() leaves an empty disk', () => {

@@ -3,9 +3,11 @@
  * (disk-faults.ts). mount() gives a process its Disk, and jobDisk() gives its jobs theirs. A process can end in two
  * ways: kill -9 keeps what was written, because the operating system has it, while crash() is a power loss.
  */
+
 import { codedError } from '../../lib/coded-error.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Disk, JobDisk, ReadNow, SpaceReport } from '../../storage/disk.ts'
+import { pick } from '../random-choice.ts'
 import { SimDirectoryTree } from './directory-tree.ts'
 import { DISK_LATENCY, DiskFaults, type DiskLatency, type ScriptedFault } from './disk-faults.ts'
 import type { CrashMode, SimFile } from './file.ts'
@@ -241,6 +243,6 @@ export class SimDisk {
   }
 
   #drawMode(): CrashMode {
-    return CRASH_MODES[this.random.below(CRASH_MODES.length)] as CrashMode
+    return pick(this.random, CRASH_MODES)
   }
 }

@@ -4,8 +4,9 @@
  * code give the same events, which the rolling hash proves. Nothing in it may read a real clock or a real random
  * source, or depend on promise order.
  */
-import { assert } from '../../lib/assert.ts'
+import { assert, must } from '../../lib/assert.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
+import type { Callback } from '../../storage/disk.ts'
 import { SimEvent, SimHeap } from './heap.ts'
 import { SimProcess } from './process.ts'
 import { SimTrace } from './trace.ts'
@@ -114,6 +115,19 @@ export class SimWorld {
         assert(this.#eventCount <= lastEvent, `${what}: not reached within the limit of events`)
       }
     })
+  }
+
+  /** Runs until `action` calls back. Returns its value or throws its error. */
+  wait<T>(action: (done: Callback<T>) => void, what = 'answer', limits: RunLimits = {}): T {
+    const answers: { error: Error | null; value: T }[] = []
+    action((error, value) => {
+      assert(answers.length === 0, `${what}: called back twice`)
+      answers.push({ error, value })
+    })
+    this.runUntil(() => answers.length > 0, what, limits)
+    const { error, value } = must(answers[0], what)
+    if (error !== null) throw error
+    return value
   }
 
   /** Runs all events due within `durationMs`, and advances the time by exactly that much. */

@@ -2,7 +2,6 @@
  * Backup fixture: a backup destination on a simulated disk that outlives processes, and a backup source made from a
  * store.
  */
-import { assert, must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { directoryTarget } from '../../storage/backup/directory-target.ts'
 import type { BackupHeader, BackupSource, BackupTarget } from '../../storage/backup/types.ts'
@@ -45,15 +44,7 @@ export class DestinationFixture {
 
   /** Runs the world until `action` calls back; throws its error. */
   wait<T>(action: (done: Callback<T>) => void, what = 'answer'): T {
-    let answer: { error: Error | null; value: T } | null = null
-    action((error, value) => {
-      assert(answer === null, `${what}: called back twice`)
-      answer = { error, value }
-    })
-    this.world.runUntil(() => answer !== null, what, { timeoutMs: 120_000 })
-    const { error, value } = must(answer as { error: Error | null; value: T } | null, what)
-    if (error !== null) throw error
-    return value
+    return this.world.wait(action, what, { timeoutMs: 120_000 })
   }
 
   /** The sorted file names under the destination. */

@@ -142,23 +142,11 @@ export class LogFixture {
   }
 
   read(low: number, high: number, maxBytes = 1 << 20, group: LogGroup = this.group): readonly Entry[] {
-    let answer: readonly Entry[] | null = null
-    let failure: Error | null = null
-    group.read(low, high, maxBytes, (error, entries) => {
-      failure = error
-      answer = entries
-    })
-    this.world.runUntil(() => answer !== null, 'entries are read')
-    if (failure !== null) throw failure
-    return must(answer as readonly Entry[] | null, 'entries')
+    return this.world.wait((done) => group.read(low, high, maxBytes, done), 'entries are read')
   }
 
   close(): void {
-    let isClosed = false
-    this.log.close(() => {
-      isClosed = true
-    })
-    this.world.runUntil(() => isClosed, 'log is closed')
+    this.world.wait<void>((done) => this.log.close(() => done(null, undefined)), 'log is closed')
     this.kill()
   }
 

@@ -87,15 +87,7 @@ export class StoreFixture {
 
   /** Runs the world until `action` calls back; throws its error. */
   wait<T>(action: (done: Callback<T>) => void, what = 'answer'): T {
-    let answer: { error: Error | null; value: T } | null = null
-    action((error, value) => {
-      assert(answer === null, `${what}: called back twice`)
-      answer = { error, value }
-    })
-    this.world.runUntil(() => answer !== null, what)
-    const { error, value } = must(answer as { error: Error | null; value: T } | null, what)
-    if (error !== null) throw error
-    return value
+    return this.world.wait(action, what)
   }
 
   /** Applies one entry at `index`: its puts (null deletes), then endEntry(). */
