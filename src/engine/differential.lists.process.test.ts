@@ -3,18 +3,12 @@
  * RESP3. Replies must be byte-identical.
  */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
 import { checkCollections } from '../testing/engine/collection-invariants.ts'
-import { commandCount } from '../testing/engine/command-count.ts'
 import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
 import { ListGenerator } from '../testing/engine/list-generator.ts'
-import { asSent } from '../testing/engine/sent-reply.ts'
-import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
-import { MapStore } from '../testing/storage/map-store.ts'
-import { internalCommands } from './commands/command-table.ts'
-import { CollectionIds } from './keyspace/collections/collection-ids.ts'
-import { ENGINE_LEVEL } from './level.ts'
+import { commandCount, describeWithRedis, type RedisOracle } from '../testing/engine/redis-oracle.ts'
 
 const COMMANDS = commandCount(1_500)
 const TOGETHER = 5_000
@@ -34,60 +28,40 @@ const LOWEST = '-9223372036854775808'
 const QUICKLIST = '$9\r\nquicklist\r\n'
 
 for (const version of ['', '7.4']) {
-  const path = findRedisServer(version)
-  describe(`lists answer as those of redis-server ${version}`, { skip: skipWithout(path) }, () => {
-    let redis: RedisServer
-
-    before(async () => {
-      redis = await startRedisServer(path)
-    })
-
-    after(() => redis?.stop())
-
+  describeWithRedis(`lists answer as those of redis-server ${version}`, version, [], (redis) => {
     // Before 7.2, lists reported only one encoding.
     const isNew = version !== ''
     if (isNew) test('and tell the same encoding at every length', () => compareEncodings(redis))
 
-    for (const [seed, protocol, ids, limits] of [
-      [61, 2, new CollectionIds(), []],
-      [62, 3, new CollectionIds(TINY), []],
-      [63, 3, new CollectionIds(TINY), LIMITS],
+    for (const [seed, protocol, shape, settings] of [
+      [61, 2, {}, []],
+      [62, 3, TINY, []],
+      [63, 3, TINY, LIMITS],
     ] as const) {
-      if (limits.length > 0 && !isNew) continue
+      if (settings.length > 0 && !isNew) continue
       test(`to ${COMMANDS} random commands of seed ${seed} in RESP${protocol}`, async () => {
-        await redis.client.command('FLUSHALL')
-        await redis.client.command('HELLO', protocol)
         const script = new ListGenerator(seed)
-        const store = new MapStore({ random: new SeededRandom(seed), missShare: 0.1 })
-        const client = new EngineClient(store, Date.now(), ENGINE_LEVEL, ids)
-        if (limits.length > 0) {
-          await redis.client.command('CONFIG', 'SET', ...limits)
-          const { code } = internalCommands.settings
-          client.write({ code, database: 0, args: limits.map((word) => Buffer.from(word)) })
-        }
+        const client = await redis.begin(seed, { protocol, shape, settings })
         for (let done = 0; done < COMMANDS; done += TOGETHER) {
           const count = Math.min(TOGETHER, COMMANDS - done)
           const all = Array.from({ length: count }, () => script.command())
           const commands = all.filter((words) => isNew || !words.includes(LOWEST))
-          const expected = await Promise.all(commands.map((words) => redis.client.text(...words)))
-          for (const [i, words] of commands.entries()) {
-            const actual = asSent(client.run(...words), protocol)
-            const isEncoding = words[0] === 'OBJECT'
+          await redis.compare(client, commands, (words, ours, theirs, what) => {
             // A list that has shrunk may still span several nodes in Redis, which then reports a quicklist.
-            if (isEncoding && (!isNew || expected[i] === QUICKLIST)) continue
-            assert.equal(actual, expected[i], `command ${done + i}: ${JSON.stringify(words).slice(0, 300)}`)
-          }
+            if (words[0] === 'OBJECT' && (!isNew || theirs === QUICKLIST)) return
+            assert.equal(ours, theirs, `after ${done}, ${what.slice(0, 300)}`)
+          })
         }
-        store.missShare = 0
+        client.store.missShare = 0
         client.runCollectionGc()
-        assert.deepEqual(checkCollections(store.range('', null, Infinity)), { faults: [], waiting: 0 })
+        assert.deepEqual(checkCollections(client.store.range('', null, Infinity)), { faults: [], waiting: 0 })
       })
     }
   })
 }
 
 /** Grows lists until they are reported as quicklists, and shrinks them until they are not. */
-async function compareEncodings(redis: RedisServer): Promise<void> {
+async function compareEncodings(redis: RedisOracle): Promise<void> {
   await redis.client.command('FLUSHALL')
   const random = new SeededRandom(64)
   const client = new EngineClient()

@@ -4,9 +4,8 @@
  * key, and Kvorum when the log deletes it.
  */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
-import { limits } from '../protocol/limits.ts'
 import { parseNotificationClasses } from '../protocol/notification-classes.ts'
 import { RespTestClient } from '../testing/clients/resp-client.ts'
 import { CommandGenerator } from '../testing/engine/command-generator.ts'
@@ -14,59 +13,49 @@ import { CrossTypeGenerator } from '../testing/engine/cross-type-generator.ts'
 import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
 import { HashGenerator } from '../testing/engine/hash-generator.ts'
 import { ListGenerator } from '../testing/engine/list-generator.ts'
+import { describeWithRedis, type RedisOracle, SAME_VALUE_LIMIT } from '../testing/engine/redis-oracle.ts'
 import { SetGenerator } from '../testing/engine/set-generator.ts'
 import { SortedSetGenerator } from '../testing/engine/sorted-set-generator.ts'
 import { StreamGenerator } from '../testing/engine/stream-generator.ts'
 import { StringGenerator } from '../testing/engine/string-generator.ts'
-import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
 
 const COMMANDS = 3_000
-const path = findRedisServer('7.4')
-const skip = skipWithout(path)
 
-describe('notices are those of redis-server', { skip }, () => {
-  let redis: RedisServer
-
-  before(async () => {
-    redis = await startRedisServer(path, [
-      '--notify-keyspace-events',
-      'EAn',
-      '--proto-max-bulk-len',
-      String(limits.valueBytes),
-    ])
-  })
-
-  after(() => redis?.stop())
-
-  for (const [name, script] of [
-    ['keys and counters', new CommandGenerator(21)],
-    ['strings, bits and databases', new StringGenerator(22)],
-    ['hashes', new HashGenerator(23)],
-    ['sets', new SetGenerator(24)],
-    ['streams', new StreamGenerator(25)],
-    ['lists', new ListGenerator(26)],
-    ['sorted sets', new SortedSetGenerator(27, true)],
-    ['keys of every type', new CrossTypeGenerator(28, true)],
-  ] as const) {
-    test(`for ${COMMANDS} random commands on ${name}`, async () => {
-      await redis.client.command('FLUSHALL')
-      const commands = Array.from({ length: COMMANDS }, () => script.command())
-      const expected = await notificationsOfRedis(redis, commands)
-      const actual = toldByEngine(commands)
-      for (const [i, words] of commands.entries()) {
-        assert.deepEqual(actual[i], expected[i], `command ${i}: ${JSON.stringify(words)}`)
-      }
-      assert.ok(actual.flat().length > COMMANDS / 4)
-    })
-  }
-})
+describeWithRedis(
+  'notices are those of redis-server',
+  '7.4',
+  ['--notify-keyspace-events', 'EAn', ...SAME_VALUE_LIMIT],
+  (redis) => {
+    for (const [name, script] of [
+      ['keys and counters', new CommandGenerator(21)],
+      ['strings, bits and databases', new StringGenerator(22)],
+      ['hashes', new HashGenerator(23)],
+      ['sets', new SetGenerator(24)],
+      ['streams', new StreamGenerator(25)],
+      ['lists', new ListGenerator(26)],
+      ['sorted sets', new SortedSetGenerator(27, true)],
+      ['keys of every type', new CrossTypeGenerator(28, true)],
+    ] as const) {
+      test(`for ${COMMANDS} random commands on ${name}`, async () => {
+        await redis.client.command('FLUSHALL')
+        const commands = Array.from({ length: COMMANDS }, () => script.command())
+        const expected = await notificationsOfRedis(redis, commands)
+        const actual = notificationsOfEngine(commands)
+        for (const [i, words] of commands.entries()) {
+          assert.deepEqual(actual[i], expected[i], `command ${i}: ${JSON.stringify(words)}`)
+        }
+        assert.ok(actual.flat().length > COMMANDS / 4)
+      })
+    }
+  },
+)
 
 /** The notifications of each command, as 'database event key'. */
 async function notificationsOfRedis(
-  redis: RedisServer,
+  redis: RedisOracle,
   commands: readonly (readonly TestArgument[])[],
 ): Promise<string[][]> {
-  const listener = await RespTestClient.connect(redis.port)
+  const listener = await RespTestClient.connect(must(redis.server, 'redis-server').port)
   await listener.command('HELLO', 3)
   // PSUBSCRIBE is answered only by a push, so do not wait for a reply. The reply to PING comes after it.
   listener.send('PSUBSCRIBE', '*')
@@ -78,7 +67,7 @@ async function notificationsOfRedis(
   await Promise.all(replies)
   await listener.command('PING')
   listener.close()
-  const told: string[][] = []
+  const byCommand: string[][] = []
   let notices: string[] = []
   for (const push of listener.pushes) {
     const [, , channel, payload] = push
@@ -89,24 +78,24 @@ async function notificationsOfRedis(
     const event = /^__keyevent@(\d+)__:(.*)$/.exec(channel ?? '')
     if (event !== null && event[2] !== 'expired') notices.push(`${event[1]} ${event[2]} ${payload}`)
     if (channel !== 'end') continue
-    told.push(notices)
+    byCommand.push(notices)
     notices = []
   }
-  return told
+  return byCommand
 }
 
-function toldByEngine(commands: readonly (readonly TestArgument[])[]): string[][] {
+function notificationsOfEngine(commands: readonly (readonly TestArgument[])[]): string[][] {
   const client = new EngineClient(undefined, Date.now())
-  let told: string[] = []
+  let emitted: string[] = []
   client.engine.onEffects(({ notices }) => {
     for (const { event, database, key } of notices) {
-      if (event !== 'expired') told.push(`${database} ${event} ${key.toString('latin1')}`)
+      if (event !== 'expired') emitted.push(`${database} ${event} ${key.toString('latin1')}`)
     }
   })
   client.engine.wantNotifications(must(parseNotificationClasses('EAn'), 'classes'))
   return commands.map((words) => {
-    told = []
+    emitted = []
     client.run(...words)
-    return told
+    return emitted
   })
 }

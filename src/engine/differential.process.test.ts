@@ -5,38 +5,22 @@
  * and DBSIZE counts expired keys until their expire command is applied.
  */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
 import { globMatches } from '../protocol/glob.ts'
 import { assertSameReply, CommandGenerator } from '../testing/engine/command-generator.ts'
-import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
-import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
-import { MapStore } from '../testing/storage/map-store.ts'
+import { describeWithRedis, isQueued } from '../testing/engine/redis-oracle.ts'
 
 const COMMANDS = 6_000
 const SEEDS = [1, 2, 3]
-const path = findRedisServer()
-const skip = skipWithout(path)
 
-describe('the engine answers as redis-server does', { skip }, () => {
-  let redis: RedisServer
-
-  before(async () => {
-    redis = await startRedisServer(path)
-  })
-
-  after(() => redis?.stop())
-
+describeWithRedis('the engine answers as redis-server does', '', [], (redis) => {
   for (const seed of SEEDS) {
     test(`to ${COMMANDS} random commands of seed ${seed}`, async () => {
-      await redis.client.command('FLUSHALL')
       const script = new CommandGenerator(seed)
-      const client = new EngineClient(
-        new MapStore({ random: new SeededRandom(seed), missShare: 0.1 }),
-        Date.now(),
-      )
+      const client = await redis.begin(seed)
       const commands = Array.from({ length: COMMANDS }, () => script.command())
-      const expected = await Promise.all(commands.map((words) => redis.client.text(...words)))
+      const expected = await redis.replies(commands)
       for (const [i, words] of commands.entries()) {
         const actual = client.run(...words)
         assertSameReply(
@@ -69,27 +53,15 @@ describe('the engine answers as redis-server does', { skip }, () => {
   })
 
   test('to transactions, errors inside them included', async () => {
-    const random = new SeededRandom(11)
     const script = new CommandGenerator(12)
-    const client = new EngineClient(new MapStore({ random, missShare: 0.2 }), Date.now())
-    await redis.client.command('FLUSHALL')
+    const client = await redis.begin(11, { missShare: 0.2 })
     for (let round = 0; round < 200; round++) {
       const commands = script.times(6, () => script.command()).filter((words) => isQueued(client, words))
-      const replies = [redis.client.text('MULTI'), ...commands.map((words) => redis.client.text(...words))]
-      const expected = await redis.client.text('EXEC')
-      await Promise.all(replies)
+      const expected = await redis.transaction(commands)
       assertSameReply(client.transaction(commands), expected, true, () => JSON.stringify(commands))
     }
   })
 })
-
-/** A frontend rejects a command with a wrong number of arguments before it is queued. */
-function isQueued(client: EngineClient, words: TestArgument[]): boolean {
-  const command = client.command(...words)
-  if (command === null) return false
-  const { arity } = command.spec
-  return arity < 0 ? words.length >= -arity : words.length === arity
-}
 
 /** The strings of an array of strings. */
 function parseArray(reply: Buffer): string[] {

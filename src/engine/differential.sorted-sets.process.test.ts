@@ -3,28 +3,23 @@
  * RESP2 and RESP3. Replies must be byte-identical, except that random replies need only have the same length.
  */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
-import { checkCollections } from '../testing/engine/collection-invariants.ts'
-import { commandCount } from '../testing/engine/command-count.ts'
 import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
 import { GeoGenerator } from '../testing/engine/geo-generator.ts'
+import {
+  assertConsistentRows,
+  commandCount,
+  describeWithRedis,
+  TINY_BUCKETS,
+} from '../testing/engine/redis-oracle.ts'
 import { asSent } from '../testing/engine/sent-reply.ts'
 import { SortedSetGenerator } from '../testing/engine/sorted-set-generator.ts'
-import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
-import { MapStore } from '../testing/storage/map-store.ts'
-import { internalCommands } from './commands/command-table.ts'
-import { CollectionIds } from './keyspace/collections/collection-ids.ts'
-import { ENGINE_LEVEL } from './level.ts'
 
 const COMMANDS = commandCount(2_000)
 /** Thresholds so low that a sorted set with a few members is stored as rows. */
 const TINY = {
-  smallBytes: 300,
-  splitBytes: 96,
-  joinBytes: 32,
-  entryBytes: 64,
-  sliceRows: 8,
+  ...TINY_BUCKETS,
   endBytes: 60,
   nodeBytes: 100,
   fullBytes: 75,
@@ -37,16 +32,7 @@ const FIRST_GEO_SEED = 71
 const LIMITS = ['zset-max-listpack-entries', '6', 'zset-max-listpack-value', '5']
 
 for (const version of ['', '7.4']) {
-  const path = findRedisServer(version)
-  describe(`sorted sets answer as those of redis-server ${version}`, { skip: skipWithout(path) }, () => {
-    let redis: RedisServer
-
-    before(async () => {
-      redis = await startRedisServer(path)
-    })
-
-    after(() => redis?.stop())
-
+  describeWithRedis(`sorted sets answer as those of redis-server ${version}`, version, [], (redis) => {
     test('to BYLEX ranges over members whose scores differ', async () => {
       const random = new SeededRandom(5)
       const client = new EngineClient()
@@ -66,37 +52,26 @@ for (const version of ['', '7.4']) {
       }
     })
 
-    for (const [seed, protocol, ids, limits] of [
-      [61, 2, new CollectionIds(), []],
-      [62, 3, new CollectionIds(), []],
-      [63, 3, new CollectionIds(TINY), []],
-      [64, 2, new CollectionIds(TINY), LIMITS],
-      [FIRST_GEO_SEED, 2, new CollectionIds(TINY), []],
-      [FIRST_GEO_SEED + 1, 3, new CollectionIds(), []],
+    for (const [seed, protocol, shape, settings] of [
+      [61, 2, {}, []],
+      [62, 3, {}, []],
+      [63, 3, TINY, []],
+      [64, 2, TINY, LIMITS],
+      [FIRST_GEO_SEED, 2, TINY, []],
+      [FIRST_GEO_SEED + 1, 3, {}, []],
     ] as const) {
       const isNew = version !== ''
       if (!isNew && seed > 61) continue
       test(`to ${COMMANDS} random commands of seed ${seed} in RESP${protocol}`, async () => {
-        await redis.client.command('FLUSHALL')
-        await redis.client.command('HELLO', protocol)
         const script = seed < FIRST_GEO_SEED ? new SortedSetGenerator(seed, isNew) : new GeoGenerator(seed)
-        const store = new MapStore({ random: new SeededRandom(seed), missShare: 0.1 })
-        const client = new EngineClient(store, Date.now(), ENGINE_LEVEL, ids)
-        if (limits.length > 0) {
-          await redis.client.command('CONFIG', 'SET', ...limits)
-          const { code } = internalCommands.settings
-          client.write({ code, database: 0, args: limits.map((word) => Buffer.from(word)) })
-        }
+        const client = await redis.begin(seed, { protocol, shape, settings })
         const commands = Array.from({ length: COMMANDS }, () => script.command())
-        const expected = await Promise.all(commands.map((words) => redis.client.text(...words)))
-        for (const [i, words] of commands.entries()) {
-          const actual = asSent(client.run(...words), protocol)
+        await redis.compare(client, commands, (words, ours, theirs, what) => {
           // Large sets are scanned in pages, whose boundaries differ.
-          if (words[0] === 'ZSCAN' && isLarge(client, words[1] as TestArgument)) continue
-          const what = `command ${i}: ${JSON.stringify(words)}`
-          assert.equal(comparable(words, actual), comparable(words, expected[i] as string), what)
-        }
-        assert.deepEqual(checkCollections(store.range('', null, Number.POSITIVE_INFINITY)).faults, [])
+          if (words[0] === 'ZSCAN' && isLarge(client, words[1] as TestArgument)) return
+          assert.equal(comparable(words, ours), comparable(words, theirs), what)
+        })
+        assertConsistentRows(client)
       })
     }
   })

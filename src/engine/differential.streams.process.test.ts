@@ -3,17 +3,10 @@
  * Replies must be byte-identical, except for ids that depend on the clock and statistics of Redis' own tree.
  */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
-import { SeededRandom } from '../lib/random.ts'
-import { checkCollections } from '../testing/engine/collection-invariants.ts'
-import { commandCount } from '../testing/engine/command-count.ts'
-import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
-import { asSent } from '../testing/engine/sent-reply.ts'
+import { test } from 'node:test'
+import type { TestArgument } from '../testing/engine/engine-client.ts'
+import { assertConsistentRows, commandCount, describeWithRedis } from '../testing/engine/redis-oracle.ts'
 import { comparable, StreamGenerator } from '../testing/engine/stream-generator.ts'
-import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
-import { MapStore } from '../testing/storage/map-store.ts'
-import { CollectionIds } from './keyspace/collections/collection-ids.ts'
-import { ENGINE_LEVEL } from './level.ts'
 
 const COMMANDS = commandCount(3_000)
 /** C19: a few entries are enough for a tree, and long entries get their own rows. */
@@ -28,35 +21,20 @@ const TINY = {
 }
 
 for (const version of ['', '7.4']) {
-  const path = findRedisServer(version)
-  describe(`streams answer as those of redis-server ${version}`, { skip: skipWithout(path) }, () => {
-    let redis: RedisServer
-
-    before(async () => {
-      redis = await startRedisServer(path)
-    })
-
-    after(() => redis?.stop())
-
-    for (const [seed, protocol, ids] of [
-      [61, 2, new CollectionIds()],
-      [62, 3, new CollectionIds(TINY)],
+  describeWithRedis(`streams answer as those of redis-server ${version}`, version, [], (redis) => {
+    for (const [seed, protocol, shape] of [
+      [61, 2, {}],
+      [62, 3, TINY],
     ] as const) {
       test(`to ${COMMANDS} random commands of seed ${seed} in RESP${protocol}`, async () => {
-        await redis.client.command('FLUSHALL')
-        await redis.client.command('HELLO', protocol)
         const script = new StreamGenerator(seed)
-        const store = new MapStore({ random: new SeededRandom(seed), missShare: 0.1 })
-        const client = new EngineClient(store, Date.now(), ENGINE_LEVEL, ids)
+        const client = await redis.begin(seed, { protocol, shape })
         const all = Array.from({ length: COMMANDS }, () => script.command())
         const commands = all.filter((words) => version !== '' || !isNewer(words))
-        const expected = await Promise.all(commands.map((words) => redis.client.text(...words)))
-        for (const [i, words] of commands.entries()) {
-          const ours = asSent(client.run(...words), protocol)
-          const what = `seed ${seed}, command ${i}: ${JSON.stringify(words)}`
-          assert.equal(comparable(ours), comparable(inNewerWords(expected[i] as string)), what)
-        }
-        assert.deepEqual(checkCollections(store.range('', null, Number.POSITIVE_INFINITY)).faults, [])
+        await redis.compare(client, commands, (_words, ours, theirs, what) => {
+          assert.equal(comparable(ours), comparable(inNewerWords(theirs)), what)
+        })
+        assertConsistentRows(client)
       })
     }
   })

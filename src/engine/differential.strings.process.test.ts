@@ -8,13 +8,12 @@
  * - LCS of strings whose table is too large: our limit is smaller (R20).
  */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
 import { limits } from '../protocol/limits.ts'
-import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
+import type { EngineClient, TestArgument } from '../testing/engine/engine-client.ts'
+import { describeWithRedis, isQueued, SAME_VALUE_LIMIT } from '../testing/engine/redis-oracle.ts'
 import { StringGenerator } from '../testing/engine/string-generator.ts'
-import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
-import { MapStore } from '../testing/storage/map-store.ts'
 import { commandTable } from './commands/command-table.ts'
 
 const COMMANDS = 6_000
@@ -27,26 +26,10 @@ const LONGER_SINCE: readonly string[] = ['zrank', 'zrevrank']
 const OWN_NAMES = ['delete', 'randomkey']
 /** Either side may stall for a while. The generated durations differ by more (string-generator.ts, #duration). */
 const SECONDS_APART = 19
-const path = findRedisServer()
-const skip = skipWithout(path)
 
-describe('the engine answers as redis-server does', { skip }, () => {
-  let redis: RedisServer
-
-  before(async () => {
-    redis = await startRedisServer(path, ['--proto-max-bulk-len', String(limits.valueBytes)])
-  })
-
-  after(() => redis?.stop())
-
-  async function start(seed: number): Promise<EngineClient> {
-    await redis.client.command('FLUSHALL')
-    await redis.client.command('SELECT', 0)
-    return new EngineClient(new MapStore({ random: new SeededRandom(seed), missShare: 0.1 }), Date.now())
-  }
-
+describeWithRedis('the engine answers as redis-server does', '', SAME_VALUE_LIMIT, (redis) => {
   async function compareAll(client: EngineClient, commands: readonly TestArgument[][]): Promise<void> {
-    const expected = await Promise.all(commands.map((words) => redis.client.text(...words)))
+    const expected = await redis.replies(commands)
     for (const [i, words] of commands.entries()) {
       if (words[0] === 'SELECT') client.database = Number(words[1])
       else assertSame(words, client.run(...words), expected[i] as string, i)
@@ -59,7 +42,7 @@ describe('the engine answers as redis-server does', { skip }, () => {
       const commands = Array.from({ length: COMMANDS }, () => {
         return script.below(20) === 0 ? ['SELECT', script.database()] : script.command()
       })
-      await compareAll(await start(seed), commands)
+      await compareAll(await redis.begin(seed), commands)
     })
   }
 
@@ -70,17 +53,15 @@ describe('the engine answers as redis-server does', { skip }, () => {
       if (script.below(3) === 0) commands.push(['SET', 'n', script.float()])
       commands.push(['INCRBYFLOAT', 'n', script.float()])
     }
-    await compareAll(await start(17), commands)
+    await compareAll(await redis.begin(17), commands)
   })
 
   test('to transactions that move, swap and flush', async () => {
     const script = new StringGenerator(23)
-    const client = await start(23)
+    const client = await redis.begin(23)
     for (let round = 0; round < TRANSACTIONS; round++) {
       const commands = script.times(6, () => script.command()).filter((words) => isQueued(client, words))
-      const sent = [redis.client.text('MULTI'), ...commands.map((words) => redis.client.text(...words))]
-      const expected = await redis.client.text('EXEC')
-      await Promise.all(sent)
+      const expected = await redis.transaction(commands)
       const actual = client.transaction(commands)
       if (commands.some(isTimed)) continue
       if (commands.some((words) => isLenient(words)) && actual.length !== expected.length) continue
@@ -98,7 +79,7 @@ describe('the engine answers as redis-server does', { skip }, () => {
 
   test('where strings end', async () => {
     const last = limits.valueBytes - 1
-    await compareAll(await start(1), [
+    await compareAll(await redis.begin(1), [
       ['SETRANGE', 'a', last, 'x'],
       ['STRLEN', 'a'],
       ['APPEND', 'a', 'x'],
@@ -122,7 +103,7 @@ describe('the engine answers as redis-server does', { skip }, () => {
 
   test('to dumps, but for the version and the compression that Redis may choose', async () => {
     const random = new SeededRandom(29)
-    const client = await start(29)
+    const client = await redis.begin(29)
     const values = ['', '-128', '40000', '2147483648', '99999999999', 'ab'.repeat(500), 'x'.repeat(20_000)]
     for (let i = 0; i < 100; i++) values.push(random.bytes(random.below(300)).toString('latin1'))
     for (const value of values) {
@@ -146,10 +127,10 @@ describe('the engine answers as redis-server does', { skip }, () => {
       const names = (from: number, count: number) =>
         lines.slice(from, from + count).map((line) => line.slice(1))
       // Since Redis 7.2, scripts may call blocking commands.
-      const told = names(flags, keys - flags).filter(
+      const reported = names(flags, keys - flags).filter(
         (flag) => flag !== 'noscript' || !row.flags.includes('blocking'),
       )
-      assert.deepEqual(told.sort(), [...row.flags].sort(), row.name)
+      assert.deepEqual(reported.sort(), [...row.flags].sort(), row.name)
       assert.deepEqual(names(keys, 3).map(Number), row.keys, row.name)
       const count = Number(lines[categories - 1]?.slice(1))
       assert.deepEqual(names(categories, count).sort(), [...row.categories].sort(), row.name)
@@ -167,7 +148,7 @@ describe('the engine answers as redis-server does', { skip }, () => {
       'x'.repeat(44),
       'x'.repeat(45),
     ]
-    await compareAll(await start(1), [
+    await compareAll(await redis.begin(1), [
       ...values.flatMap((value) => [
         ['SET', 'a', value],
         ['OBJECT', 'ENCODING', 'a'],
@@ -203,14 +184,6 @@ function isTimed(words: readonly TestArgument[]): boolean {
 /** Commands that 7.0 answers without looking at all of their arguments when the key is absent. */
 function isLenient(words: readonly TestArgument[]): boolean {
   return words[0] === 'BITCOUNT' || words[0] === 'BITPOS'
-}
-
-/** A frontend rejects a command with a wrong number of arguments before it is queued. */
-function isQueued(client: EngineClient, words: TestArgument[]): boolean {
-  const command = client.command(...words)
-  if (command === null) return false
-  const { arity } = command.spec
-  return arity < 0 ? words.length >= -arity : words.length === arity
 }
 
 /** LCS is the only command here whose reply has a form of its own in RESP3: a map. */

@@ -3,20 +3,19 @@
  * side must restore the other's dumps. Replacing, renaming, copying or moving a key must leave no orphaned row.
  */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
-import { SeededRandom } from '../lib/random.ts'
-import { commandCount } from '../testing/engine/command-count.ts'
+import { test } from 'node:test'
 import { CrossTypeGenerator } from '../testing/engine/cross-type-generator.ts'
-import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
+import type { EngineClient, TestArgument } from '../testing/engine/engine-client.ts'
+import {
+  commandCount,
+  describeWithRedis,
+  type RedisOracle,
+  TINY_BUCKETS,
+} from '../testing/engine/redis-oracle.ts'
 import { asSent, bytesIn, sortedReply } from '../testing/engine/sent-reply.ts'
-import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
 import { isReasonedDifference } from '../testing/scenarios/differential-differences.ts'
-import { MapStore } from '../testing/storage/map-store.ts'
-import { CollectionIds } from './keyspace/collections/collection-ids.ts'
-import { ENGINE_LEVEL } from './level.ts'
 
 const COMMANDS = commandCount(1_200)
-const TINY = { smallBytes: 300, splitBytes: 96, joinBytes: 32, entryBytes: 64, sliceRows: 8 }
 /** The command that reads the whole value of each type. */
 const READERS: Readonly<Record<string, readonly [name: string, ...options: TestArgument[]]>> = {
   string: ['GET'],
@@ -28,28 +27,15 @@ const READERS: Readonly<Record<string, readonly [name: string, ...options: TestA
 }
 
 for (const version of ['', '7.4']) {
-  const path = findRedisServer(version)
-  describe(`keys of any type are as in redis-server ${version}`, { skip: skipWithout(path) }, () => {
-    let redis: RedisServer
-    let withTimes = false
-
-    before(async () => {
-      redis = await startRedisServer(path)
-      withTimes = (await redis.client.text('COMMAND', 'INFO', 'HEXPIRE')).includes('hexpire')
-    })
-
-    after(() => redis?.stop())
-
-    for (const [seed, ids] of [
-      [41, new CollectionIds()],
-      [42, new CollectionIds(TINY)],
+  describeWithRedis(`keys of any type are as in redis-server ${version}`, version, [], (redis) => {
+    for (const [seed, shape] of [
+      [41, {}],
+      [42, TINY_BUCKETS],
     ] as const) {
       test(`after each of ${COMMANDS} random commands of seed ${seed}`, async () => {
-        await redis.client.command('FLUSHALL')
-        await redis.client.command('SELECT', '0')
+        const withTimes = (await redis.client.text('COMMAND', 'INFO', 'HEXPIRE')).includes('hexpire')
         const script = new CrossTypeGenerator(seed, withTimes)
-        const store = new MapStore({ random: new SeededRandom(seed), missShare: 0.1 })
-        const client = new EngineClient(store, Date.now(), ENGINE_LEVEL, ids)
+        const client = await redis.begin(seed, { shape })
         for (let i = 0; i < COMMANDS; i++) {
           if (i % 50 === 0) {
             client.database = 1 - client.database
@@ -60,11 +46,11 @@ for (const version of ['', '7.4']) {
           assert.equal(asSent(client.run(...words), 2), await redis.client.text(...words), what)
           if (i % 10 === 0) await compareKey({ client, redis, withTimes }, script.key(), what)
         }
-        store.missShare = 0
+        client.store.missShare = 0
         for (client.database = 0; client.database < 2; client.database++)
           client.run('DEL', 'a', 'b', 'c', 'd', 'x')
         client.runCollectionGc()
-        assert.equal(store.size, 0)
+        assert.equal(client.store.size, 0)
       })
     }
   })
@@ -72,7 +58,7 @@ for (const version of ['', '7.4']) {
 
 interface Servers {
   readonly client: EngineClient
-  readonly redis: RedisServer
+  readonly redis: RedisOracle
   /** Redis is 7.4. */
   readonly withTimes: boolean
 }

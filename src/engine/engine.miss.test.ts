@@ -6,6 +6,7 @@ import { SeededRandom } from '../lib/random.ts'
 import type { Command } from '../protocol/commands.ts'
 import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
 import { MapStore, MISS } from '../testing/storage/map-store.ts'
+import { expireCommand } from './cluster/housekeeping.ts'
 import { recordPrefix } from './keyspace/keys.ts'
 import { transactionCommand } from './transactions/transaction-command.ts'
 
@@ -148,7 +149,7 @@ describe('R2: a miss', () => {
   test('R2: the expire command declares the records it compares', () => {
     const client = missing()
     client.nowMs += 200_000
-    const command = { database: 0, ...client.engine.expireCommand(client.dueKeys()) }
+    const command = { database: 0, ...expireCommand(client.dueKeys()) }
     assert.deepEqual(client.engine.declaredKeys(command), [`${recordPrefix(1)}c`])
     assert.equal(client.expireDue(), 1)
   })

@@ -248,8 +248,7 @@ function check(client: EngineClient, model: Model): void {
 
 /** The contents of the expiry index for one physical database. */
 function indexed(client: EngineClient, id: number): [expiresAt: number, modRevision: number][] {
-  const { from, to } = client.engine.expiryRange(2 ** 50)
-  const due = client.store.range(from, to, 1000).map((row) => parseExpiryRow(row.key, row.value))
+  const due = client.dueKeys(1000, 2 ** 50).map((row) => parseExpiryRow(row.key, row.value))
   const own = due.filter((row) => row?.physicalDatabase === id)
   return own.map((row) => [row?.expiresAt ?? 0, row?.modRevision ?? 0] as [number, number]).sort()
 }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../lib/assert.ts'
 import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
+import { expireCommand } from './cluster/housekeeping.ts'
 import { recordPrefix } from './keyspace/keys.ts'
 import { KeyRecord } from './keyspace/records.ts'
 
@@ -128,7 +129,7 @@ describe('R11: the revision stays', () => {
   test('R11: for sessions, ticks, no-ops, reads and expire commands that find nothing', () => {
     const client = new EngineClient()
     client.run('SET', 'a', '1', 'PX', '5')
-    const due = client.engine.expireCommand([])
+    const due = expireCommand([])
     client.engine.openSession(9, 9, 'b')
     client.engine.closeSessionsOf(9)
     client.engine.beginEntry(client.nowMs + 1)

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../lib/assert.ts'
 import { EngineClient } from '../testing/engine/engine-client.ts'
+import { expireCommand } from './cluster/housekeeping.ts'
 import { KvEngine } from './engine.ts'
 import { WALL_TIME_LEVEL } from './level.ts'
 
@@ -106,23 +107,18 @@ describe('R12: the expire command', () => {
     const changes = [['PERSIST', 'a'], ['EXPIRE', 'a', '9'], ['INCR', 'a'], ['DEL', 'a'], ['FLUSHALL']]
     for (const change of changes) {
       const client = withDueKey()
-      const { from, to } = client.engine.expiryRange(client.nowMs + 100)
-      const due = client.store.range(from, to, 10).map((row) => {
-        return must(client.engine.parseExpiryRow(row.key, row.value), 'expiry row')
-      })
+      const due = client.dueKeys(10, client.nowMs + 100)
       client.run(...change)
       client.nowMs += 100
-      const reply = client.write({ database: 0, ...client.engine.expireCommand(due) })
+      const reply = client.write({ database: 0, ...expireCommand(due) })
       assert.equal(reply.toString(), ':0\r\n', change.join(' '))
     }
   })
 
   test('R12: spares a key that is not due by the stamp, however early it was proposed', () => {
     const client = withDueKey()
-    const { from, to } = client.engine.expiryRange(client.nowMs + 100)
-    const [row] = client.store.range(from, to, 10)
-    const due = must(client.engine.parseExpiryRow(must(row, 'row').key, must(row, 'row').value), 'due key')
-    assert.equal(client.write({ database: 0, ...client.engine.expireCommand([due]) }).toString(), ':0\r\n')
+    const due = must(client.dueKeys(10, client.nowMs + 100)[0], 'due key')
+    assert.equal(client.write({ database: 0, ...expireCommand([due]) }).toString(), ':0\r\n')
     assert.equal(client.run('GET', 'a'), '$1\r\n1\r\n')
   })
 

@@ -21,8 +21,6 @@ import type { Effects } from './effects/effects.ts'
 import { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { LongRangeRead } from './keyspace/collections/long-range-read.ts'
 import { LongRead } from './keyspace/collections/long-read.ts'
-import { type DueKey, encodeDueKey, expiryRangeUntil, parseExpiryRow } from './keyspace/expiry-index.ts'
-import type { KeyRange } from './keyspace/keys.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
 import { errorAtLevel } from './legacy-errors.ts'
 import { ACCOUNTS_LEVEL, COLLECTIONS_LEVEL, CREATIONS_LEVEL, ENGINE_LEVEL, SQL_LEVEL } from './level.ts'
@@ -283,19 +281,6 @@ export class KvEngine implements Engine {
     this.#missedKeys = found.keysOf(sequence)
     this.missedPlan = { prefixes: 0, needed: this.#missedKeys.length, wantsPrefixes: false }
     return found.storedReply(sequence)
-  }
-
-  expiryRange(nowMs: number): KeyRange {
-    return expiryRangeUntil(nowMs)
-  }
-
-  /** Index rows of flushed databases are returned too. The expire command removes them without a revision. */
-  parseExpiryRow(key: ByteString, value: Buffer): DueKey | null {
-    return parseExpiryRow(key, value)
-  }
-
-  expireCommand(due: readonly DueKey[]): { code: number; args: Buffer[] } {
-    return { code: internalCommands.expire.code, args: due.map(encodeDueKey) }
   }
 
   growthCommand(refused: boolean): { code: number; args: Buffer[] } {

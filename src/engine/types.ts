@@ -10,7 +10,6 @@ import type { SettingName } from './cluster/settings.ts'
 import type { Effects } from './effects/effects.ts'
 import type { LongRangeRead } from './keyspace/collections/long-range-read.ts'
 import type { LongRead } from './keyspace/collections/long-read.ts'
-import type { DueKey } from './keyspace/expiry-index.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
 import type { ScriptCallListener } from './scripts/script-work.ts'
 import type { KeyspaceStats } from './state/keyspace-stats.ts'
@@ -89,12 +88,6 @@ export interface Engine {
   advanceFloor(session: number, floor: number): void
   /** The stored reply for a retry that was resolved by a snapshot; null when it was not executed. */
   storedReply(session: number, sequence: number): Buffer | null
-
-  /** The range [from, to) of the expiry index that has expired by `nowMs`. */
-  expiryRange(nowMs: number): { from: ByteString; to: ByteString }
-  parseExpiryRow(key: ByteString, value: Buffer): DueKey | null
-  /** The internal command that deletes those of `due` that are still expired and unchanged (one revision). */
-  expireCommand(due: readonly DueKey[]): { code: number; args: Buffer[] }
 
   /**
    * R6 as replicated state. While it is true, commands with the flag 'denyoom' fail with DISK_FULL at apply and have no

@@ -18,3 +18,8 @@ export function readBigEndian32(text: ByteString, at: number): number {
     ((text.charCodeAt(at + 1) << 16) | (text.charCodeAt(at + 2) << 8) | text.charCodeAt(at + 3))
   )
 }
+
+/** The integer that bigEndian64() wrote at `at`. */
+export function readBigEndian64(text: ByteString, at: number): number {
+  return readBigEndian32(text, at) * 2 ** 32 + readBigEndian32(text, at + 4)
+}

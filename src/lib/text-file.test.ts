@@ -19,12 +19,12 @@ describe('decodeText', () => {
   test('names what is no UTF-8, with its line, and shows nothing of it', () => {
     const latin = Buffer.from('one\ntwo\npassw\xf6rd', 'latin1')
     assert.throws(() => decodeText(latin), /^Error: line 3 is not UTF-8: .*Latin-1 or Windows-1252.*iconv/)
-    const told: string[] = []
+    const problems: string[] = []
     assert.equal(
-      decodeText(latin, (problem) => told.push(problem)),
+      decodeText(latin, (problem) => problems.push(problem)),
       'one\ntwo\npassw\uFFFDrd',
     )
-    assert.match(told.join(), /^line 3 is not UTF-8/)
+    assert.match(problems.join(), /^line 3 is not UTF-8/)
     for (const bytes of [utf16('hunter2\n'), utf16('hunter2\n').swap16()]) {
       assert.throws(() => decodeText(bytes), /UTF-16 without a byte order mark/)
     }

@@ -3,11 +3,11 @@ import { toByteString } from '../lib/bytes.ts'
 import { grisuDigits } from '../lib/grisu.ts'
 
 /** Whole numbers up to this one are written in full. */
-const WHOLE_MAX = 2 ** 62
+export const WHOLE_MAX = 2 ** 62
 /** A number is padded with fewer zeros than this before or after its digits. Otherwise it gets an exponent. */
-const ZEROS = 7
+export const ZEROS = 7
 /** A fraction whose first digit is this close to the point never gets an exponent. */
-const NEAR = 4
+export const NEAR = 4
 
 const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/
 const HEXADECIMAL = /^([+-]?)0[xX](?=\.?[\da-fA-F])([\da-fA-F]*)(?:\.([\da-fA-F]*))?(?:[pP]([+-]?\d+))?$/

@@ -2,16 +2,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { addIntegers, type Integer, negateInteger, parseInteger } from './integers.ts'
+import { addIntegers, type Int64, negateInteger, parseInteger } from './integers.ts'
 
 const SEED = 7
 const INT64 = { min: -(2n ** 63n), max: 2n ** 63n - 1n }
 
-function parse(text: string): Integer | null {
+function parse(text: string): Int64 | null {
   return parseInteger(Buffer.from(text, 'latin1'))
 }
 
-function narrow(value: bigint): Integer | null {
+function narrow(value: bigint): Int64 | null {
   if (value < INT64.min || value > INT64.max) return null
   return Number.isSafeInteger(Number(value)) ? Number(value) : value
 }
@@ -47,8 +47,8 @@ test('what is spelled another way, or does not fit, is no integer', () => {
 test('sums and negations are exact or null', () => {
   fc.assert(
     fc.property(int64, int64, (a, b) => {
-      assert.equal(addIntegers(narrow(a) as Integer, narrow(b) as Integer), narrow(a + b))
-      assert.equal(negateInteger(narrow(a) as Integer), narrow(-a))
+      assert.equal(addIntegers(narrow(a) as Int64, narrow(b) as Int64), narrow(a + b))
+      assert.equal(negateInteger(narrow(a) as Int64), narrow(-a))
     }),
     { seed: SEED, numRuns: 500 },
   )

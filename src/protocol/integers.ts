@@ -6,7 +6,7 @@
 import { toByteString } from '../lib/bytes.ts'
 
 /** A signed 64-bit integer; a bigint only where a number would not be exact. */
-export type Integer = number | bigint
+export type Int64 = number | bigint
 
 const INT64_MAX = 2n ** 63n - 1n
 const INT64_MIN = -(2n ** 63n)
@@ -21,7 +21,7 @@ const INT64_DIGITS = 19
  * Parses an integer by Redis' rules: no sign but '-', no leading zero, no space, and within 64 bits. Returns null for
  * anything else.
  */
-export function parseInteger(text: Buffer): Integer | null {
+export function parseInteger(text: Buffer): Int64 | null {
   const negative = text[0] === MINUS
   const start = negative ? 1 : 0
   const digits = text.length - start
@@ -38,7 +38,7 @@ export function parseInteger(text: Buffer): Integer | null {
 }
 
 /** The sum, or null when it does not fit 64 bits. */
-export function addIntegers(a: Integer, b: Integer): Integer | null {
+export function addIntegers(a: Int64, b: Int64): Int64 | null {
   if (typeof a === 'number' && typeof b === 'number') {
     const sum = a + b
     if (Number.isSafeInteger(sum)) return sum
@@ -47,12 +47,12 @@ export function addIntegers(a: Integer, b: Integer): Integer | null {
 }
 
 /** -value, or null for -2^63. */
-export function negateInteger(value: Integer): Integer | null {
+export function negateInteger(value: Int64): Int64 | null {
   if (typeof value === 'number') return value === 0 ? 0 : -value
   return narrow(-value)
 }
 
-function narrow(value: bigint): Integer | null {
+function narrow(value: bigint): Int64 | null {
   if (value > INT64_MAX || value < INT64_MIN) return null
   const small = Number(value)
   return Number.isSafeInteger(small) ? small : value

@@ -87,14 +87,14 @@ test('requests beyond a limit are refused with the reason', () => {
 })
 
 test('R7: what is told of a string has the bytes that every version gave it; a collection is marked', () => {
-  const endOf = (told: KvItem): string => {
-    const results = [{ found: true, item: told, previous: null }]
+  const endOf = (reported: KvItem): string => {
+    const results = [{ found: true, item: reported, previous: null }]
     const reply = { succeeded: true, replayed: false, failedCompare: -1, revision: 1, timeMs: 2, results }
     // Skip the fixed-width fields.
     return encodeKvReply(reply).subarray(80, -2).toString('hex')
   }
   assert.equal(endOf({ ...item, value: Buffer.from('v'), contentType: 'a/b' }), '0303612f620100000076')
   const collection = { type: 'hash', members: 3 }
-  const told = '04000c000000030000000000000068617368'
-  assert.equal(endOf({ ...item, value: null, contentType: null, collection }), told)
+  const reported = '04000c000000030000000000000068617368'
+  assert.equal(endOf({ ...item, value: null, contentType: null, collection }), reported)
 })

@@ -161,54 +161,54 @@ function checkIdempotency({ key, fingerprint }: KvIdempotency): string | null {
 
 /** The arguments of the command for a request that checkKv() passed. */
 export function encodeKv({ compares, then, otherwise, idempotency }: KvRequest): Buffer[] {
-  const program = new ByteWriter()
+  const writer = new ByteWriter()
   const args: Buffer[] = [Buffer.alloc(0)]
-  program.u8(FORMAT)
-  program.bytes(idempotency?.key ?? Buffer.alloc(0))
-  program.bytes(idempotency?.fingerprint ?? Buffer.alloc(0))
-  program.u32(compares.length)
+  writer.u8(FORMAT)
+  writer.bytes(idempotency?.key ?? Buffer.alloc(0))
+  writer.bytes(idempotency?.fingerprint ?? Buffer.alloc(0))
+  writer.u32(compares.length)
   for (const compare of compares) {
-    encodeCompare(program, compare)
+    encodeCompare(writer, compare)
     args.push(compare.key)
     if (compare.target === 'value') args.push(compare.value)
   }
   for (const operations of [then, otherwise]) {
-    program.u32(operations.length)
+    writer.u32(operations.length)
     for (const operation of operations) {
-      encodeOperation(program, operation)
+      encodeOperation(writer, operation)
       args.push(operation.key)
       if (operation.kind === 'put') args.push(operation.value)
     }
   }
-  args[0] = program.finish()
+  args[0] = writer.finish()
   return args
 }
 
-function encodeCompare(program: ByteWriter, compare: KvCompare): void {
-  program.u8(TARGETS.indexOf(compare.target))
+function encodeCompare(writer: ByteWriter, compare: KvCompare): void {
+  writer.u8(TARGETS.indexOf(compare.target))
   if (compare.target === 'exists') {
-    program.u8(compare.exists ? 0 : 1)
-    program.u8(0)
+    writer.u8(compare.exists ? 0 : 1)
+    writer.u8(0)
   } else {
-    program.u8(OPERATORS.indexOf(compare.operator))
+    writer.u8(OPERATORS.indexOf(compare.operator))
     const values = compare.target === 'value' ? [] : compare.values
-    program.u8(values.length)
-    for (const value of values) program.u64(value)
+    writer.u8(values.length)
+    for (const value of values) writer.u64(value)
   }
 }
 
-function encodeOperation(program: ByteWriter, operation: KvOperation): void {
+function encodeOperation(writer: ByteWriter, operation: KvOperation): void {
   const writes = operation.kind === 'put' || operation.kind === 'update'
   const expiry = writes ? operation.expiry : KEEP
-  program.u8(KINDS.indexOf(operation.kind))
-  program.u8(flagsOf(operation))
-  program.u8(EXPIRIES.indexOf(expiry.kind))
-  program.u64('ms' in expiry ? expiry.ms : 'id' in expiry ? expiry.id : 0)
+  writer.u8(KINDS.indexOf(operation.kind))
+  writer.u8(flagsOf(operation))
+  writer.u8(EXPIRIES.indexOf(expiry.kind))
+  writer.u64('ms' in expiry ? expiry.ms : 'id' in expiry ? expiry.id : 0)
   const contentType = writes && operation.contentType !== 'keep' ? operation.contentType : null
   const text = Buffer.from(contentType === null ? '' : contentTypeOf(contentType))
-  program.u8(text.length)
-  program.raw(text)
-  if (expiry.kind === 'lease') program.bytes(Buffer.from(expiry.asker))
+  writer.u8(text.length)
+  writer.raw(text)
+  if (expiry.kind === 'lease') writer.bytes(Buffer.from(expiry.asker))
 }
 
 function flagsOf(operation: KvOperation): number {
@@ -229,23 +229,23 @@ function flagsOf(operation: KvOperation): number {
 
 /** The inverse of encodeKv(). Keys and values are views of `args`. Asserts that the encoding is complete. */
 export function decodeKv(args: readonly Buffer[]): KvRequest {
-  const program = new ByteReader(must(args[0], 'KV program'))
+  const reader = new ByteReader(must(args[0], 'KV program'))
   const rest = new Arguments(args)
-  assert(program.u8() === FORMAT, 'KV program has an unknown format')
-  const key = program.bytes()
-  const fingerprint = program.bytes()
-  const compares = Array.from({ length: program.u32() }, () => decodeCompare(program, rest))
-  const then = Array.from({ length: program.u32() }, () => decodeOperation(program, rest))
-  const otherwise = Array.from({ length: program.u32() }, () => decodeOperation(program, rest))
-  program.end()
+  assert(reader.u8() === FORMAT, 'KV program has an unknown format')
+  const key = reader.bytes()
+  const fingerprint = reader.bytes()
+  const compares = Array.from({ length: reader.u32() }, () => decodeCompare(reader, rest))
+  const then = Array.from({ length: reader.u32() }, () => decodeOperation(reader, rest))
+  const otherwise = Array.from({ length: reader.u32() }, () => decodeOperation(reader, rest))
+  reader.end()
   rest.end()
   return { compares, then, otherwise, idempotency: key.length === 0 ? null : { key, fingerprint } }
 }
 
-function decodeCompare(program: ByteReader, rest: Arguments): KvCompare {
-  const target = must(TARGETS[program.u8()], 'target of a compare')
-  const code = program.u8()
-  const values = Array.from({ length: program.u8() }, () => program.u64())
+function decodeCompare(reader: ByteReader, rest: Arguments): KvCompare {
+  const target = must(TARGETS[reader.u8()], 'target of a compare')
+  const code = reader.u8()
+  const values = Array.from({ length: reader.u8() }, () => reader.u64())
   const key = rest.take()
   if (target === 'exists') return { target, key, exists: code === 0 }
   const operator = must(OPERATORS[code], 'operator of a compare')
@@ -253,13 +253,13 @@ function decodeCompare(program: ByteReader, rest: Arguments): KvCompare {
   return { target, key, operator: operator === '=' ? '=' : '!=', value: rest.take() }
 }
 
-function decodeOperation(program: ByteReader, rest: Arguments): KvOperation {
-  const kind = must(KINDS[program.u8()], 'kind of an operation')
-  const flags = program.u8()
-  const expiryKind = must(EXPIRIES[program.u8()], 'kind of an expiry')
-  const amount = program.u64()
-  const text = program.raw(program.u8()).toString()
-  const expiry = decodeExpiry(program, expiryKind, amount)
+function decodeOperation(reader: ByteReader, rest: Arguments): KvOperation {
+  const kind = must(KINDS[reader.u8()], 'kind of an operation')
+  const flags = reader.u8()
+  const expiryKind = must(EXPIRIES[reader.u8()], 'kind of an expiry')
+  const amount = reader.u64()
+  const text = reader.raw(reader.u8()).toString()
+  const expiry = decodeExpiry(reader, expiryKind, amount)
   const contentType = (flags & HAS_CONTENT_TYPE) === 0 ? null : text
   const key = rest.take()
   const previous = (flags & PREVIOUS) !== 0
@@ -279,11 +279,11 @@ function decodeOperation(program: ByteReader, rest: Arguments): KvOperation {
 }
 
 function decodeExpiry(
-  program: ByteReader,
+  reader: ByteReader,
   kind: (typeof EXPIRIES)[number],
   amount: number,
 ): KvExpiry | KvLease {
-  if (kind === 'lease') return { kind, id: amount, asker: program.bytes().toString() }
+  if (kind === 'lease') return { kind, id: amount, asker: reader.bytes().toString() }
   return kind === 'ttl' || kind === 'at' ? { kind, ms: amount } : { kind }
 }
 

@@ -15,11 +15,11 @@ const { changeAccount, countLogin, changeTokenKeys } = internalCommands
 
 const fresh: Account = { ...newAccount('ann', null), acl: '~* +@all' }
 
-function begin(): { client: EngineClient; told: AccountEvent[] } {
+function begin(): { client: EngineClient; events: AccountEvent[] } {
   const client = new EngineClient()
-  const told: AccountEvent[] = []
-  client.engine.onEffects(({ accounts }) => told.push(...accounts))
-  return { client, told }
+  const events: AccountEvent[] = []
+  client.engine.onEffects(({ accounts }) => events.push(...accounts))
+  return { client, events }
 }
 
 const change = (client: EngineClient, revision: number, after: Account): string =>
@@ -42,7 +42,7 @@ function setBy(client: EngineClient, account: string, revision: number): string 
 }
 
 test('of two changes that were made from the same account one counts', () => {
-  const { client, told } = begin()
+  const { client, events } = begin()
   assert.equal(change(client, 0, fresh), ':1\r\n')
   assert.equal(change(client, 0, fresh), ':0\r\n')
   const made = stored(client)
@@ -57,7 +57,7 @@ test('of two changes that were made from the same account one counts', () => {
   )
   assert.ok(changed.revision > made.revision)
   assert.deepEqual(
-    told.map(({ name, row }) => decodeAccount(name, row)),
+    events.map(({ name, row }) => decodeAccount(name, row)),
     [made, changed],
   )
 })
@@ -103,7 +103,7 @@ test('wrong passwords lock an account for a while; its clients go on', () => {
 })
 
 test('all nodes sign with the key that came first, and older ones hold until their tokens are over', () => {
-  const { client, told } = begin()
+  const { client, events } = begin()
   const make = (newest: number, fill: number, isAlone = false): number[] => {
     const args = tokenKeyChange(newest, Buffer.alloc(32, fill), isAlone)
     const reply = client.write({ code: changeTokenKeys.code, database: 0, args })
@@ -119,7 +119,7 @@ test('all nodes sign with the key that came first, and older ones hold until the
   assert.deepEqual(make(3, 5), [5, 4])
   assert.deepEqual(make(4, 6, true), [6])
   assert.deepEqual(
-    told.map(({ name }) => name),
+    events.map(({ name }) => name),
     ['', '', '', '', ''],
   )
 })

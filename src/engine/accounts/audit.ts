@@ -7,7 +7,7 @@
  */
 
 import { assert } from '../../lib/assert.ts'
-import { bigEndian32, bigEndian64, readBigEndian32 } from '../../lib/big-endian.ts'
+import { bigEndian32, bigEndian64, readBigEndian64 } from '../../lib/big-endian.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -60,7 +60,7 @@ export function recordKey(share: number, number: number): ByteString {
 
 /** Reads the record number at the end of a key. */
 export function numberAt(key: ByteString): number {
-  return readBigEndian32(key, key.length - 8) * 2 ** 32 + readBigEndian32(key, key.length - 4)
+  return readBigEndian64(key, key.length - 8)
 }
 
 export function encodeRecord({ firstMs, lastMs, times }: Occurrences, note: Buffer): Buffer {

@@ -6,7 +6,7 @@
  *                                                      u64 number of a flush: only the account is left
  */
 
-import { bigEndian32, bigEndian64, readBigEndian32 } from '../../lib/big-endian.ts'
+import { bigEndian32, bigEndian64, readBigEndian64 } from '../../lib/big-endian.ts'
 import {
   type ByteString,
   fromByteString,
@@ -54,7 +54,7 @@ export function schedulePurge(rows: Rows, account: Account): void {
 }
 
 function timeIn(entry: ByteString): number {
-  return readBigEndian32(entry, TIME_AT) * 2 ** 32 + readBigEndian32(entry, TIME_AT + 4)
+  return readBigEndian64(entry, TIME_AT)
 }
 
 function purgeAtMs({ droppedMs, updatedMs, isErased }: Account): number {
@@ -152,13 +152,13 @@ class UserPurge {
     const isInFiles = this.#context.tables.catalogue.tableById(table)?.kind === 'user'
     let owner = this.#owner
     for (;;) {
-      const places = TableKeyspace.ofRecord(table, owner)
+      const keyspace = TableKeyspace.ofRecord(table, owner)
       // This comes first, because the command may reach its limit at the owner's last row.
       if (isInFiles) dropOwnerExports(this.#context, table, owner)
-      cancelSweep(rows, places)
+      cancelSweep(rows, keyspace)
       // Rows go last: a reader that follows the change log or an index must still find them.
-      const own = places.range(kinds.row)
-      if (!this.#remove({ from: own.to, to: places.all.to })) return false
+      const own = keyspace.range(kinds.row)
+      if (!this.#remove({ from: own.to, to: keyspace.all.to })) return false
       const before = this.left
       const isAll = this.#remove(own)
       if (this.left < before) this.#context.tables.count(table, this.left - before)

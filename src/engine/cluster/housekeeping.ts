@@ -2,8 +2,9 @@
 import { integerReply, OK_REPLY } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import { removeOrphanedRows } from '../keyspace/collections/collection-gc.ts'
-import { decodeDueKey } from '../keyspace/expiry-index.ts'
+import { decodeDueKey, encodeDueKey, parseExpiryRow } from '../keyspace/expiry-index.ts'
 import { COLLECTIONS_LEVEL } from '../level.ts'
+import type { Row } from '../state/store.ts'
 
 /** R12: deletes the given keys if they are unchanged and expired by the stamp. Replies with their number. */
 export const expire = internalCommand(2, 'internal|expire', {
@@ -17,6 +18,15 @@ export const expire = internalCommand(2, 'internal|expire', {
     return integerReply(count)
   },
 })
+
+/**
+ * The command that deletes the keys of these expiry index rows. Rows of flushed databases are included, and the command
+ * removes them without a revision.
+ */
+export function expireCommand(rows: readonly Row[]): { code: number; args: Buffer[] } {
+  const due = rows.flatMap(({ key, value }) => parseExpiryRow(key, value) ?? [])
+  return { code: expire.code, args: due.map(encodeDueKey) }
+}
 
 /** C11: collection GC. Removes the remaining rows of collections whose keys are gone. */
 export const removeRows = internalCommand(22, 'internal|removerows', {

@@ -21,13 +21,13 @@ function set(client: EngineClient, name: string, value: string): string {
 
 test('a setting is kept in one form, costs no revision, and is told', () => {
   const client = new EngineClient()
-  const told: boolean[] = []
-  client.engine.onEffects(({ settingsChanged }) => told.push(settingsChanged))
+  const changes: boolean[] = []
+  client.engine.onEffects(({ settingsChanged }) => changes.push(settingsChanged))
   assert.equal(client.engine.setting(NAME), null)
   assert.equal(set(client, NAME, 'EK$g'), '+OK\r\n')
   assert.equal(client.engine.setting(NAME), 'g$KE')
   assert.equal(client.engine.revision, 0)
-  assert.deepEqual(told, [true])
+  assert.deepEqual(changes, [true])
 })
 
 test('a setting is saved with the state', () => {

@@ -16,7 +16,7 @@ function shown(change: KeyChange): string {
   return `${sub} ${kind} ${database}:${key}${value}${created ? ' (created)' : ''}`
 }
 
-function told(effects: Effects): string[] {
+function summaryOf(effects: Effects): string[] {
   const { revision, changes, notices } = effects
   return [
     `revision ${revision}`,
@@ -27,7 +27,7 @@ function told(effects: Effects): string[] {
 
 function listening(client = new EngineClient()): { client: EngineClient; seen: string[][] } {
   const seen: string[][] = []
-  client.engine.onEffects((effects) => seen.push(told(effects)))
+  client.engine.onEffects((effects) => seen.push(summaryOf(effects)))
   return { client, seen }
 }
 
@@ -168,7 +168,7 @@ describe('effects', () => {
     client.engine.onEffects(null)
     client.run('SET', 'a', '1')
     assert.equal(seen.length, 0)
-    client.engine.onEffects((effects) => seen.push(told(effects)))
+    client.engine.onEffects((effects) => seen.push(summaryOf(effects)))
     client.run('SET', 'b', '1')
     assert.deepEqual(seen, [['revision 2', '0 put 0:b = 1 (created)']])
   })

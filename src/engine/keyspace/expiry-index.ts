@@ -7,7 +7,7 @@
  *   argument    u64 expiresAt, u64 modRevision, u32 physical database, user key (little-endian)
  */
 
-import { bigEndian32, bigEndian64, readBigEndian32 } from '../../lib/big-endian.ts'
+import { bigEndian32, bigEndian64, readBigEndian32, readBigEndian64 } from '../../lib/big-endian.ts'
 import {
   type ByteString,
   fromByteString,
@@ -78,7 +78,7 @@ export function parseExpiryRow(row: ByteString, value: Buffer): DueKey | null {
   const at = PREFIX.length
   return {
     expiryRow: row,
-    expiresAt: readBigEndian32(row, at) * 2 ** 32 + readBigEndian32(row, at + 4),
+    expiresAt: readBigEndian64(row, at),
     physicalDatabase: readBigEndian32(row, at + 8),
     key: fromByteString(row.slice(KEY_AT)),
     modRevision: readU64(value, 0),

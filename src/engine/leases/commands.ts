@@ -4,7 +4,7 @@ import { arrayReply, bulkReply, integerReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { LEASES_LEVEL } from '../level.ts'
-import { activeLease, LEASE_GONE, type Lease, saveLease, storedLease } from './lease.ts'
+import { activeLease, LEASE_GONE, type StoredLease, saveLease, storedLease } from './lease.ts'
 import { endLease, keysOf } from './leased-keys.ts'
 
 const level = LEASES_LEVEL
@@ -16,7 +16,7 @@ function numberOf(arg: Buffer | undefined): number {
 }
 
 /** Defines a command on one active lease. */
-function onLease(act: (context: CommandContext, lease: Lease) => Buffer) {
+function onLease(act: (context: CommandContext, lease: StoredLease) => Buffer) {
   const execute = (context: CommandContext, [id, caller]: readonly Buffer[]): Buffer => {
     const lease = activeLease(context, numberOf(id), String(caller))
     return lease === null ? LEASE_GONE : act(context, lease)

@@ -7,7 +7,7 @@
  *   key     0 u32 | 0x0c | id u64 BE | physical key   ->  u64 modRevision
  *   end     0 u32 | 0x0d | endsAt u64 BE | id u64 BE  ->  nothing
  */
-import { bigEndian32, bigEndian64, readBigEndian32 } from '../../lib/big-endian.ts'
+import { bigEndian32, bigEndian64, readBigEndian64 } from '../../lib/big-endian.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -22,7 +22,7 @@ const NOTHING = Buffer.alloc(0)
 /** Also returned for another user's lease, so that nobody can learn which ids exist. */
 export const LEASE_GONE = errorCodeReply('LEASE_GONE')
 
-export interface Lease {
+export interface StoredLease {
   /** The revision at which it was granted. */
   readonly id: number
   readonly ttlMs: number
@@ -36,7 +36,7 @@ export interface Lease {
 }
 
 /** The stored lease, expired or not. */
-export function storedLease({ rows }: CommandContext, id: number): Lease | null {
+export function storedLease({ rows }: CommandContext, id: number): StoredLease | null {
   const bytes = rows.get(LEASE + bigEndian64(id))
   if (bytes === null) return null
   const reader = new ByteReader(bytes)
@@ -51,14 +51,14 @@ export function storedLease({ rows }: CommandContext, id: number): Lease | null 
 }
 
 /** The lease if it has not expired (R12) and `caller` may use it. Users may use their own leases, and root any. */
-export function activeLease(context: CommandContext, id: number, caller: string): Lease | null {
+export function activeLease(context: CommandContext, id: number, caller: string): StoredLease | null {
   const lease = storedLease(context, id)
   if (lease === null || (caller !== '' && caller !== lease.owner)) return null
   return context.hides(lease.endsAt) ? null : lease
 }
 
 /** `before` is the lease as it was stored until now. */
-export function saveLease({ rows }: CommandContext, lease: Lease, before: Lease | null): void {
+export function saveLease({ rows }: CommandContext, lease: StoredLease, before: StoredLease | null): void {
   const writer = new ByteWriter()
   writer.u64(lease.ttlMs)
   writer.u64(lease.endsAt)
@@ -71,12 +71,12 @@ export function saveLease({ rows }: CommandContext, lease: Lease, before: Lease 
   rows.putIndex(endRow(lease), NOTHING)
 }
 
-export function removeLease({ rows }: CommandContext, lease: Lease): void {
+export function removeLease({ rows }: CommandContext, lease: StoredLease): void {
   rows.put(LEASE + bigEndian64(lease.id), null)
   rows.putIndex(endRow(lease), null)
 }
 
-function endRow({ endsAt, id }: Lease): ByteString {
+function endRow({ endsAt, id }: StoredLease): ByteString {
   return END + bigEndian64(endsAt) + bigEndian64(id)
 }
 
@@ -88,5 +88,5 @@ export function leaseEndsUntil(nowMs: number): KeyRange {
 /** The lease id in such a row. */
 export function leaseOfEnd(row: ByteString): number {
   const at = row.length - 8
-  return readBigEndian32(row, at) * 2 ** 32 + readBigEndian32(row, at + 4)
+  return readBigEndian64(row, at)
 }

@@ -6,7 +6,7 @@ import { errorCodeReply } from '../../protocol/reply.ts'
 import type { CommandContext } from '../context.ts'
 import { RECORD_PREFIX_SIZE, userKeyOf } from '../keyspace/keys.ts'
 import { CommandAborted } from '../state/abort.ts'
-import { activeLease, LEASE_GONE, type Lease, removeLease, saveLease } from './lease.ts'
+import { activeLease, LEASE_GONE, removeLease, type StoredLease, saveLease } from './lease.ts'
 
 const KEYS = `${bigEndian32(0)}\x0c`
 const REVISION_SIZE = 8
@@ -27,7 +27,7 @@ function prefixOf(id: number): ByteString {
 }
 
 /** Every key that has a row under the lease, in row order. */
-export function keysOf(context: CommandContext, lease: Lease): LeasedKey[] {
+export function keysOf(context: CommandContext, lease: StoredLease): LeasedKey[] {
   if (lease.keys === 0) return []
   const prefix = prefixOf(lease.id)
   const rows = context.rows.range(prefix, prefixOf(lease.id + 1), lease.keys, REVISION_SIZE)
@@ -67,23 +67,23 @@ export function attachKeys(
 }
 
 /** The rows of detached keys are removed only when their space is needed. */
-function withoutDetached(context: CommandContext, lease: Lease): Lease {
+function withoutDetached(context: CommandContext, lease: StoredLease): StoredLease {
   const left = keysOf(context, lease).filter(({ database }) => database < 0)
   for (const { row } of left) context.rows.put(row, null)
   return left.reduce((rest, { row }) => counted(rest, row, -1), lease)
 }
 
-function counted(lease: Lease, row: ByteString, sign: number): Lease {
+function counted(lease: StoredLease, row: ByteString, sign: number): StoredLease {
   const bytes = row.length - prefixOf(lease.id).length - RECORD_PREFIX_SIZE
   return { ...lease, keys: lease.keys + sign, keyBytes: lease.keyBytes + sign * bytes }
 }
 
-function isOverfull({ keys, keyBytes }: Lease): boolean {
+function isOverfull({ keys, keyBytes }: StoredLease): boolean {
   return keys > limits.leaseKeys || keyBytes > limits.leaseKeyBytes
 }
 
 /** Atomically deletes the lease and all keys attached to it. */
-export function endLease(context: CommandContext, lease: Lease): void {
+export function endLease(context: CommandContext, lease: StoredLease): void {
   for (const { row, database, key } of keysOf(context, lease)) {
     context.rows.put(row, null)
     if (database < 0) continue

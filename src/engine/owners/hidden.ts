@@ -8,12 +8,12 @@ import type { CommandContext } from '../context.ts'
  * Rows up to this `_seq` have expired by the time of the read. If one of them is still visible at the applied stamp,
  * the read requires a tick (R12), so that the next leader cannot show the row again.
  */
-export function hiddenSeq(context: CommandContext, table: TableDefinition, places: TableKeyspace): number {
+export function hiddenSeq(context: CommandContext, table: TableDefinition, keyspace: TableKeyspace): number {
   const { rows, tables, nowMs, stampMs } = context
   const hidden = tables.expiredSeq(table, nowMs)
   const gone = tables.expiredSeq(table, stampMs)
   if (hidden > gone && !context.needsTick) {
-    const { from, to } = places.changes(gone, hidden)
+    const { from, to } = keyspace.changes(gone, hidden)
     context.needsTick = rows.range(from, to, 1, 1).length > 0
   }
   return hidden

@@ -39,7 +39,7 @@ interface OwnerState {
 export interface DueEntry {
   readonly minute: number
   readonly table: number
-  readonly places: TableKeyspace
+  readonly keyspace: TableKeyspace
 }
 
 export function isBatchFull({ isMetered, meter }: CommandContext): boolean {
@@ -53,12 +53,12 @@ export function dueRange(nowMs: number): Pick<RowRange, 'from' | 'to'> {
 
 export function parseDueEntry(row: ByteString): DueEntry {
   const table = readBigEndian32(row, TABLE_AT)
-  const places = TableKeyspace.ofRecord(table, ownerAt(row.slice(TABLE_AT)))
-  return { minute: readBigEndian32(row, LIST.length), table, places }
+  const keyspace = TableKeyspace.ofRecord(table, ownerAt(row.slice(TABLE_AT)))
+  return { minute: readBigEndian32(row, LIST.length), table, keyspace }
 }
 
-export function readOwnerState(rows: Rows, places: TableKeyspace): OwnerState {
-  const facts = rows.get(places.facts)
+export function readOwnerState(rows: Rows, keyspace: TableKeyspace): OwnerState {
+  const facts = rows.get(keyspace.facts)
   return { floorSeq: floorOf(facts), minute: facts === null ? 0 : readU32(facts, MINUTE_AT) }
 }
 
@@ -76,30 +76,30 @@ export function removalMs({ options }: TableDefinition, insertedMs: number, nowM
  * Schedules a sweep at `dueMs` (log time), unless the owner has an entry already. Without an entry, the owner has no
  * changes up to `lastSeq`.
  */
-export function scheduleSweep(rows: Rows, places: TableKeyspace, dueMs: number, lastSeq = 0): void {
-  const { floorSeq, minute } = readOwnerState(rows, places)
-  if (minute === 0) writeOwnerState(rows, places, Math.max(floorSeq, lastSeq), dueMs)
+export function scheduleSweep(rows: Rows, keyspace: TableKeyspace, dueMs: number, lastSeq = 0): void {
+  const { floorSeq, minute } = readOwnerState(rows, keyspace)
+  if (minute === 0) writeOwnerState(rows, keyspace, Math.max(floorSeq, lastSeq), dueMs)
 }
 
 /** `dueMs` is when to sweep the owner's rows next; null if there is nothing to do. */
 export function writeOwnerState(
   rows: Rows,
-  places: TableKeyspace,
+  keyspace: TableKeyspace,
   floorSeq: number,
   dueMs: number | null,
 ): void {
   const minute = dueMs === null ? 0 : minuteOf(dueMs)
-  if (minute > 0) rows.putIndex(LIST + bigEndian32(minute) + places.prefix, NOTHING)
+  if (minute > 0) rows.putIndex(LIST + bigEndian32(minute) + keyspace.prefix, NOTHING)
   const facts = Buffer.allocUnsafe(FACTS_SIZE)
   writeU64(facts, 0, floorSeq)
   writeU32(facts, MINUTE_AT, minute)
-  rows.put(places.facts, facts)
+  rows.put(keyspace.facts, facts)
 }
 
 /** Removes the queue entry of an owner whose rows are being purged. */
-export function cancelSweep(rows: Rows, places: TableKeyspace): void {
-  const { minute } = readOwnerState(rows, places)
-  if (minute > 0) rows.putIndex(LIST + bigEndian32(minute) + places.prefix, null)
+export function cancelSweep(rows: Rows, keyspace: TableKeyspace): void {
+  const { minute } = readOwnerState(rows, keyspace)
+  if (minute > 0) rows.putIndex(LIST + bigEndian32(minute) + keyspace.prefix, null)
 }
 
 function minuteOf(ms: number): number {

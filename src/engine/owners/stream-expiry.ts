@@ -31,27 +31,28 @@ interface ExpiredChange {
 export function sweepStream(
   context: CommandContext,
   table: TableDefinition,
-  places: TableKeyspace,
+  keyspace: TableKeyspace,
   floorSeq: number,
   limit: number,
 ): number {
   const { rows, tables, stampMs } = context
   const lastSeq = Math.max(floorSeq, tables.expiredSeq(table, stampMs))
-  const { from, to } = places.changes(floorSeq, lastSeq)
+  const { from, to } = keyspace.changes(floorSeq, lastSeq)
   // Always request the same number, so that a range that was fetched after a miss matches the retry.
   const changes = rows.range(from, to, CHANGES_MAX, limits.sqlKeyBytes + 1).slice(0, limit)
   const found = changes.map(({ key, value }) => ({ ...readChange(value), seq: seqOfChange(key) }))
-  const { done, bytes } = removeSome(context, table, places, found)
+  const { done, bytes } = removeSome(context, table, keyspace, found)
   const cost = done + 1 + Math.floor(bytes / CHANGE_BYTES)
   if (done < found.length || found.length === limit) {
-    writeOwnerState(rows, places, found[done - 1]?.seq ?? floorSeq, stampMs)
+    writeOwnerState(rows, keyspace, found[done - 1]?.seq ?? floorSeq, stampMs)
     return cost
   }
-  const later = places.changes(lastSeq)
+  const later = keyspace.changes(lastSeq)
   const [next] = rows.range(later.from, later.to, 1, 1)
   // An owner without rows leaves no state behind, since most owners never return.
-  if (next === undefined) rows.put(places.facts, null)
-  else writeOwnerState(rows, places, lastSeq, removalMs(table, tables.timeOf(seqOfChange(next.key)), stampMs))
+  if (next === undefined) rows.put(keyspace.facts, null)
+  else
+    writeOwnerState(rows, keyspace, lastSeq, removalMs(table, tables.timeOf(seqOfChange(next.key)), stampMs))
   return cost
 }
 
@@ -59,7 +60,7 @@ export function sweepStream(
 function removeSome(
   context: CommandContext,
   table: TableDefinition,
-  places: TableKeyspace,
+  keyspace: TableKeyspace,
   expired: readonly ExpiredChange[],
 ): { readonly done: number; readonly bytes: number } {
   const { rows } = context
@@ -77,13 +78,13 @@ function removeSome(
       if (isFull()) return
       done++
       if (isDeletion) {
-        rows.putIndex(places.deleted(key), null)
-        rows.putIndex(places.change(seq), null)
+        rows.putIndex(keyspace.deleted(key), null)
+        rows.putIndex(keyspace.change(seq), null)
         return
       }
-      const row = isRead ? rows.get(places.row(key)) : null
+      const row = isRead ? rows.get(keyspace.row(key)) : null
       bytes += row?.length ?? 0
-      removeExpired(context, shape, places, { key, seq, bytes: row })
+      removeExpired(context, shape, keyspace, { key, seq, bytes: row })
     })
   }
   return { done, bytes }

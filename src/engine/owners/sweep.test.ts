@@ -63,9 +63,9 @@ class Owners extends SqlEngine {
 
   /** The number of the owner's tombstones, and whether resuming is cut off by a floor. */
   memory(owner: string): [number, boolean] {
-    const places = TableKeyspace.of(this.table, owner)
-    const { from, to } = places.range(kinds.deleted)
-    const floor = floorOf(this.store.get(places.facts))
+    const keyspace = TableKeyspace.of(this.table, owner)
+    const { from, to } = keyspace.range(kinds.deleted)
+    const floor = floorOf(this.store.get(keyspace.facts))
     return [this.store.range(from, to, 10_000).length, floor > 0]
   }
 }

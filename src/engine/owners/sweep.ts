@@ -50,35 +50,35 @@ export function wasFull(reply: Buffer): boolean {
 /** Processes at most `limit` changes, and returns its work in changes. */
 function sweepOwner(context: CommandContext, entry: ByteString, limit: number): number {
   const { rows, tables, stampMs } = context
-  const { minute, table: id, places } = parseDueEntry(entry)
+  const { minute, table: id, keyspace } = parseDueEntry(entry)
   const table = tables.catalogue.tableById(id)
   // Dropping a table also dropped the owner's state.
-  const facts = table === null ? null : readOwnerState(rows, places)
+  const facts = table === null ? null : readOwnerState(rows, keyspace)
   rows.putIndex(entry, null)
   if (table === null || facts?.minute !== minute) return 1
-  if (table.kind === 'stream') return sweepStream(context, table, places, facts.floorSeq, limit)
+  if (table.kind === 'stream') return sweepStream(context, table, keyspace, facts.floorSeq, limit)
   const retainMs = retentionMs(table)
   const expiredSeq = tables.seqAt(stampMs - retainMs)
-  const writtenSeq = table.kind === 'user' ? writtenSeqOf(context, id, places) : expiredSeq
+  const writtenSeq = table.kind === 'user' ? writtenSeqOf(context, id, keyspace) : expiredSeq
   const lastSeq = Math.max(facts.floorSeq, Math.min(expiredSeq, writtenSeq))
-  const { from, to } = places.changes(facts.floorSeq, lastSeq)
+  const { from, to } = keyspace.changes(facts.floorSeq, lastSeq)
   // Always request the same number, so that a range that was fetched after a miss matches the retry.
   const changes = rows.range(from, to, CHANGES_MAX, limits.sqlKeyBytes + 1).slice(0, limit)
   for (const { key: changeKey, value } of changes) {
     const { isDeletion, key } = readChange(value)
     if (!isDeletion) continue
     rows.putIndex(changeKey, null)
-    rows.putIndex(places.deleted(key), null)
+    rows.putIndex(keyspace.deleted(key), null)
   }
   const isAll = changes.length < limit
   const floorSeq = isAll ? lastSeq : seqOfChange((changes.at(-1) as Row).key)
-  const deleted = places.range(kinds.deleted)
+  const deleted = keyspace.range(kinds.deleted)
   const hasMore = rows.range(deleted.from, deleted.to, 1, 0).length > 0
   // After a restore of an older cluster, `_seq` is up to an hour ahead of the time, and nothing expires until then.
   const restMs = Math.max(MINUTE_MS, Math.min(retainMs, RECHECK_MS))
   const againMs = writtenSeq < expiredSeq ? RECHECK_MS : restMs
   const nextMs = stampMs + (isAll ? againMs : 0)
-  writeOwnerState(rows, places, floorSeq, hasMore ? nextMs : null)
+  writeOwnerState(rows, keyspace, floorSeq, hasMore ? nextMs : null)
   return changes.length + 1
 }
 

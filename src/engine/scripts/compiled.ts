@@ -19,7 +19,7 @@ const CACHE_BYTES = 48 * 1024 * 1024
 export interface CompiledScript {
   readonly sha: string
   /** Null when it does not compile. */
-  readonly program: LuaFunction | null
+  readonly main: LuaFunction | null
   /** Why it does not compile; '' when it does. */
   readonly failure: string
   /** The script declares that it does not write (a shebang with flags=no-writes). */
@@ -42,7 +42,7 @@ export function compiledScript(source: Buffer): CompiledScript {
   if (known !== undefined) return known
   const script = compile(source, text, true)
   cache.set(text, script)
-  publishing.set(script.sha, script.program !== null && usesReceivers(text))
+  publishing.set(script.sha, script.main !== null && usesReceivers(text))
   cacheBytes += script.heapBytes
   for (const [oldestText, oldest] of cache) {
     if (cache.size <= CACHE_SIZE && cacheBytes <= CACHE_BYTES) break
@@ -56,7 +56,7 @@ export function compiledScript(source: Buffer): CompiledScript {
 /** The same below COST_METER_LEVEL, which accepts some programs with too many upvalues. */
 export function legacyCompiledScript(source: Buffer): CompiledScript {
   const script = compiledScript(source)
-  return script.program === null ? compile(source, source.toString('latin1'), false) : script
+  return script.main === null ? compile(source, source.toString('latin1'), false) : script
 }
 
 /**
@@ -100,13 +100,13 @@ export function clearScriptCache(): void {
 
 function compile(source: Buffer, text: string, strict: boolean): CompiledScript {
   const sha = sha1Hex(source)
-  const failed = { sha, program: null, isReadOnly: false, heapBytes: 2 * text.length }
+  const failed = { sha, main: null, isReadOnly: false, heapBytes: 2 * text.length }
   const shebang = parseShebang(text)
   if (typeof shebang === 'string') return { ...failed, failure: shebang }
   const { isReadOnly, body } = shebang
   try {
     const { main, heapBytes } = compileChunk(body, CHUNK, strict)
-    return { sha, program: main, failure: '', isReadOnly, heapBytes: heapBytes + text.length }
+    return { sha, main, failure: '', isReadOnly, heapBytes: heapBytes + text.length }
   } catch (error) {
     if (!(error instanceof SyntaxFailure)) throw error
     return { ...failed, failure: `Error compiling script (new function): ${error.message}` }

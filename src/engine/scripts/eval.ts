@@ -80,7 +80,7 @@ export const evalScript = command(1000, 'eval', {
     const source = must(args[0], 'a script')
     return run(context, args, false, () => {
       const script = compiled(context, source)
-      if (script.program !== null && !context.growthRefused) storeScript(context, script.sha, source)
+      if (script.main !== null && !context.growthRefused) storeScript(context, script.sha, source)
       return script
     })
   },
@@ -130,8 +130,8 @@ export const scriptLoad = command(1010, 'script|load', {
     const source = must(args[0], 'a script')
     if (source.length > limits.scriptBytes) return tooLarge(source)
     if (context.growthRefused) return DISK_FULL
-    const { sha, program, failure } = compiled(context, source)
-    if (program === null) return errorReply(`ERR ${failure}`)
+    const { sha, main, failure } = compiled(context, source)
+    if (main === null) return errorReply(`ERR ${failure}`)
     storeScript(context, sha, source)
     return textReply(sha)
   },
@@ -246,12 +246,12 @@ function run(
   if (source.length > limits.scriptBytes) return tooLarge(source)
   const script = find()
   if (script === null) return NO_SCRIPT
-  const { sha, program, failure } = script
-  if (program === null) return errorReply(`ERR ${failure}`)
+  const { sha, main, failure } = script
+  if (main === null) return errorReply(`ERR ${failure}`)
   const end = 2 + Number(count)
   return runScript(context, {
     sha,
-    program,
+    main,
     keys: args.slice(2, end),
     args: args.slice(end),
     isReadOnly: isReadOnly || script.isReadOnly,
@@ -264,7 +264,7 @@ function tooLarge(source: Buffer): Buffer {
 
 interface ScriptCall {
   readonly sha: string
-  readonly program: LuaFunction
+  readonly main: LuaFunction
   readonly keys: readonly Buffer[]
   readonly args: readonly Buffer[]
   /** Commands that write are refused. */
@@ -290,11 +290,11 @@ function runScript(context: CommandContext, call: ScriptCall): Buffer {
   }
 }
 
-function replyOf(run: ScriptRun, { sha, program, keys, args }: ScriptCall): Buffer {
+function replyOf(run: ScriptRun, { sha, main, keys, args }: ScriptCall): Buffer {
   const { context, machine } = run
   openGlobals(run, keys, args)
   try {
-    const [value] = program.call(machine, [])
+    const [value] = main.call(machine, [])
     if (context.rows.miss !== null) throw context.rows.miss
     return new ValueWriter(machine, context.engineLevel, run.protocol).reply(value)
   } catch (error) {

@@ -1,14 +1,7 @@
 /** Formatting of Lua numbers for commands and replies: as in Redis 7.4, and as in 7.0 at older cluster versions. */
 import { general } from '../../lua/numbers.ts'
-import { doubleText as shownDouble } from '../../protocol/doubles.ts'
+import { NEAR, doubleText as shownDouble, WHOLE_MAX, ZEROS } from '../../protocol/doubles.ts'
 import { ORDERS_LEVEL, SCRIPT_NUMBERS_LEVEL } from '../level.ts'
-
-/** Whole numbers up to this one are written in full. */
-const WHOLE_MAX = 2 ** 62
-/** A number is padded with fewer zeros than this before or after its digits. Otherwise it gets an exponent. */
-const ZEROS = 7
-/** A fraction whose first digit is this close to the point never gets an exponent. */
-const NEAR = 4
 
 /** The text of a number that is passed to a command. */
 export function argumentText(value: number, engineLevel: number): string {

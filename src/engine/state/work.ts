@@ -37,8 +37,8 @@ export const PRICE = {
   /** Parsing or printing a double that is not an integer. */
   double: 3_000,
   /** Computing a geo position and its distance; printing them. */
-  place: 1_500,
-  printedPlace: 5_000,
+  geoPosition: 1_500,
+  printedGeoPosition: 5_000,
   /** An operand of INCRBYFLOAT, and one with an exponent or many digits, all of which are computed. */
   floatOperand: 8_000,
   largeFloatOperand: 400_000,

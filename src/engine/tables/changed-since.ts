@@ -80,15 +80,15 @@ function execute(context: CommandContext, [bytes]: readonly Buffer[]): Buffer {
   const [id, owner, afterSeq] = [reader.u32(), reader.text(), reader.u64()]
   const table = tables.catalogue.tableById(id)
   if (table === null) return EMPTY_ARRAY_REPLY
-  const places = TableKeyspace.visibleTo(owner, table)
+  const keyspace = TableKeyspace.visibleTo(owner, table)
   const isStream = table.kind === 'stream'
-  const { from, to } = places.changes(
-    isStream ? Math.max(afterSeq, hiddenSeq(context, table, places)) : afterSeq,
+  const { from, to } = keyspace.changes(
+    isStream ? Math.max(afterSeq, hiddenSeq(context, table, keyspace)) : afterSeq,
   )
   const changes = rows.range(from, to, CHANGES_MAX + 1, limits.sqlKeyBytes + 1)
   const targets = changes.slice(0, CHANGES_MAX).map(({ value }) => {
     const { isDeletion, key } = readChange(value)
-    return { isDeletion, place: isDeletion ? places.deleted(key) : places.row(key) }
+    return { isDeletion, place: isDeletion ? keyspace.deleted(key) : keyspace.row(key) }
   })
   const found: ChangeLogRow[] = []
   let size = 0
@@ -104,7 +104,7 @@ function execute(context: CommandContext, [bytes]: readonly Buffer[]): Buffer {
   }
   const writer = new ByteWriter()
   writer.u64(tables.lastSeq)
-  const gcFloorSeq = isStream ? 0 : floorOf(rows.get(places.facts))
+  const gcFloorSeq = isStream ? 0 : floorOf(rows.get(keyspace.facts))
   const { floorSeq } = tables.catalogue.versionsOf(id).find((version) => version.id === id) ?? table
   writer.u64(Math.max(floorSeq, gcFloorSeq, floorOf(rows.get(RESTORE_FLOOR_KEY))))
   writer.u8(found.length === changes.length ? 1 : 0)

@@ -28,10 +28,10 @@ import { passesCheck } from './constraints.ts'
 import { TableRows } from './table-rows.ts'
 import { shapeOf } from './table-shape.ts'
 
-/** One pass over a table. `place` is the position of the index or check, in the pending definition if there is one. */
+/** One pass over a table. `position` is the position of the index or check, in the pending definition if there is one. */
 export interface TableWork {
   readonly kind: 'fill' | 'check' | 'drop'
-  readonly place: number
+  readonly position: number
 }
 
 const KINDS = ['fill', 'check', 'drop'] as const
@@ -50,12 +50,16 @@ const INDEX_COLUMN_COST = 1_000
 export function workOf(table: TableDefinition): readonly TableWork[] {
   const { indexes, checks } = table.pending ?? table
   const validations = [
-    ...indexes.flatMap((index, place) => (isUnvalidated(index) ? [{ kind: 'fill', place } as const] : [])),
-    ...checks.flatMap((check, place) => (isUnvalidated(check) ? [{ kind: 'check', place } as const] : [])),
+    ...indexes.flatMap((index, position) =>
+      isUnvalidated(index) ? [{ kind: 'fill', position } as const] : [],
+    ),
+    ...checks.flatMap((check, position) =>
+      isUnvalidated(check) ? [{ kind: 'check', position } as const] : [],
+    ),
   ]
   if (table.pending !== undefined) return validations
   const dropped = indexes.findIndex(({ state }) => state === 'dropped')
-  return dropped < 0 ? validations.slice(0, 1) : [{ kind: 'drop', place: dropped }]
+  return dropped < 0 ? validations.slice(0, 1) : [{ kind: 'drop', position: dropped }]
 }
 
 /**
@@ -64,14 +68,14 @@ export function workOf(table: TableDefinition): readonly TableWork[] {
  */
 export function encodeBackfill(
   { id, version }: TableDefinition,
-  { kind, place }: TableWork,
+  { kind, position }: TableWork,
   keys: readonly ByteString[],
 ): Buffer[] {
   const writer = new ByteWriter()
   writer.u32(id)
   writer.u32(version)
   writer.u8(KINDS.indexOf(kind))
-  writer.u32(place)
+  writer.u32(position)
   return [writer.finish(), ...keys.map(fromByteString)]
 }
 
@@ -79,7 +83,7 @@ export function encodeBackfill(
 export function backfillRows(context: CommandContext, [head, ...args]: readonly Buffer[]): Buffer {
   const reader = new ByteReader(head as Buffer)
   const [id, version] = [reader.u32(), reader.u32()]
-  const work = { kind: KINDS[reader.u8()] ?? 'fill', place: reader.u32() }
+  const work = { kind: KINDS[reader.u8()] ?? 'fill', position: reader.u32() }
   const table = context.tables.catalogue.tableById(id)
   if (table?.version !== version) return PLAN_AGAIN
   try {
@@ -103,9 +107,9 @@ function runForOwners(
 ): number {
   const owners = new Map<string, ByteString[]>()
   for (const part of parts) {
-    const place = withTablePrefix(table.id, part)
-    const owner = ownerAt(place)
-    const own = keySuffix(place)
+    const storageKey = withTablePrefix(table.id, part)
+    const owner = ownerAt(storageKey)
+    const own = keySuffix(storageKey)
     const keys = owners.get(owner) ?? []
     owners.set(owner, keys)
     keys.push(work.kind === 'drop' ? own.slice(INDEX_SIZE) : own)
@@ -131,35 +135,35 @@ function isBatchFull({ isMetered, meter }: CommandContext): boolean {
 function run(
   context: CommandContext,
   table: TableDefinition,
-  places: TableKeyspace,
-  { kind, place }: TableWork,
+  keyspace: TableKeyspace,
+  { kind, position }: TableWork,
   keys: readonly ByteString[],
 ): number {
   const { rows, meter } = context
   const shape = shapeOf(table)
   if (kind === 'drop') {
-    const index = places.index(table.indexes[place]?.id ?? 0)
+    const index = keyspace.index(table.indexes[position]?.id ?? 0)
     for (const key of keys) rows.putIndex(index + key, null)
     return keys.length
   }
   const budget = new WriteBudget()
-  const own = new TableRows(context, shape, places, budget)
+  const own = new TableRows(context, shape, keyspace, budget)
   own.needSome(keys)
   meter.charge(keys.length * ROW_COST)
   const { indexes, checks } = table.pending ?? table
   const found = keys.flatMap((key) => {
     const bytes = own.get(key)
-    return bytes === null ? [] : [{ key, row: new StoredRow(meter).set(table, places.row(key), bytes) }]
+    return bytes === null ? [] : [{ key, row: new StoredRow(meter).set(table, keyspace.row(key), bytes) }]
   })
   if (kind === 'fill') {
-    const index = shape.indexes.find(({ definition }) => definition === indexes[place])
+    const index = shape.indexes.find(({ definition }) => definition === indexes[position])
     if (index === undefined) return keys.length
     meter.charge(found.length * index.types.length * INDEX_COLUMN_COST)
     own.backfillIndex(index, found)
     return keys.length
   }
   // The checks of a pending change come last, and one may have the name of a check that it replaces.
-  const check = shape.checks.findLast(({ name }) => name === checks[place]?.name)
+  const check = shape.checks.findLast(({ name }) => name === checks[position]?.name)
   for (const { key, row } of found) {
     if (check !== undefined && !passesCheck(row, check, new ApplyStatementContext(context, HEAD, budget))) {
       const code = shape.hasKey ? 'OLD_ROW_VIOLATION' : 'CHECK_VIOLATION'

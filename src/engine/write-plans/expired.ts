@@ -21,14 +21,14 @@ export interface ExpiredRow {
 export function removeExpired(
   { rows, tables, meter }: CommandContext,
   { table, indexes }: TableShape,
-  places: TableKeyspace,
+  keyspace: TableKeyspace,
   { key, seq, bytes }: ExpiredRow,
 ): void {
-  const rowKey = places.row(key)
+  const rowKey = keyspace.row(key)
   if (bytes !== null && indexes.length > 0) {
     const row = new StoredRow(meter).set(table, rowKey, bytes)
     for (const index of indexes) {
-      const indexed = indexEntryOrNull(places, index, row, key, meter)
+      const indexed = indexEntryOrNull(keyspace, index, row, key, meter)
       // An index that was created since may lack this row, and hold another one under the same key.
       if (indexed !== null && (indexed.holder === null || isHeld(rows, indexed))) {
         rows.putIndex(indexed.key, null)
@@ -36,13 +36,13 @@ export function removeExpired(
     }
   }
   rows.put(rowKey, null)
-  rows.putIndex(places.change(seq), null)
+  rows.putIndex(keyspace.change(seq), null)
   tables.count(table.id, -1)
 }
 
 /** Null if the row is too long for the index, and therefore not in it. */
 function indexEntryOrNull(
-  places: TableKeyspace,
+  keyspace: TableKeyspace,
   index: IndexShape,
   row: StoredRow,
   key: ByteString,
@@ -52,7 +52,7 @@ function indexEntryOrNull(
   const bytes = index.definition.columns.reduce((sum, column) => sum + row.storedBytesOf(column), 0)
   if (bytes > limits.sqlKeyBytes) return null
   try {
-    return indexEntryOf(places, index, row, key, meter)
+    return indexEntryOf(keyspace, index, row, key, meter)
   } catch (error) {
     if (error instanceof SqlFailure) return null
     throw error

@@ -18,7 +18,7 @@ export interface IndexEntry {
 
 /** Throws SqlFailure when the row is too long for the index. */
 export function indexEntryOf(
-  places: TableKeyspace,
+  keyspace: TableKeyspace,
   index: IndexShape,
   row: Tuple,
   key: ByteString,
@@ -26,7 +26,7 @@ export function indexEntryOf(
 ): IndexEntry {
   const { id, columns, isUnique } = index.definition
   const values = keyValuesOf(index.pending?.view(row) ?? row, columns, meter)
-  const prefix = places.index(id) + encodeIndexColumns(index.types, values)
+  const prefix = keyspace.index(id) + encodeIndexColumns(index.types, values)
   if (isUnique && !values.includes(null)) return { index, key: prefix, holder: key }
   return { index, key: prefix + key, holder: null }
 }

@@ -62,11 +62,11 @@ function makeRows(
       }),
     )
   }
-  const { shape: from, places } = tables.open(source.table, source.version)
+  const { shape: from, keyspace } = tables.open(source.table, source.version)
   const row = new StoredRow(meter)
   const form = forms[0] as readonly CompiledAssignment[]
   return found.map(({ key, bytes }) =>
-    NewRow.inserted(shape, form, row.set(from.table, places.row(key), bytes), frame),
+    NewRow.inserted(shape, form, row.set(from.table, keyspace.row(key), bytes), frame),
   )
 }
 
@@ -131,11 +131,11 @@ class Upsert {
   }
 
   #update(key: ByteString, excluded: NewRow, assignments: readonly CompiledAssignment[]): void {
-    const { shape, places, meter } = this.#rows
+    const { shape, keyspace, meter } = this.#rows
     if (this.#taken.has(key)) throw new SqlFailure('SECOND_CHANGE')
     const bytes = this.#rows.get(key) as Buffer
     const held = meter.heldBytes
-    const existing = new StoredRow(meter).set(shape.table, places.row(key), bytes)
+    const existing = new StoredRow(meter).set(shape.table, keyspace.row(key), bytes)
     const both = new ConflictingRows(existing, excluded)
     const { condition } = this.#conflict
     if (condition !== null && condition(both, this.#frame) !== true)

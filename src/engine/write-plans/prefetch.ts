@@ -32,14 +32,14 @@ export function writePlanKeys(
     if (searched !== null) {
       // Rows that the gateway node found by a search are known not to be too large in total.
       const known = inputs.found === null ? sampleOf(inputs.keys) : inputs.keys
-      const places = TableKeyspace.visibleTo(owner, searched)
-      keys.push(...known.map((key) => places.row(key)), ...countsOf(searched, places))
+      const keyspace = TableKeyspace.visibleTo(owner, searched)
+      keys.push(...known.map((key) => keyspace.row(key)), ...countsOf(searched, keyspace))
     }
     if (template.kind !== 'insert') continue
     const table = tables.catalogue.tableById(template.table)
     if (table?.version === template.version) {
-      const places = TableKeyspace.visibleTo(owner, table)
-      keys.push(...insertedKeys(table, places, template, inputs), ...countsOf(table, places))
+      const keyspace = TableKeyspace.visibleTo(owner, table)
+      keys.push(...insertedKeys(table, keyspace, template, inputs), ...countsOf(table, keyspace))
     }
   }
   return keys
@@ -53,7 +53,7 @@ function countsOf({ id, kind }: TableDefinition, { prefix }: TableKeyspace): Byt
 /** The keys of rows whose primary keys are literal values. Other rows get their keys when they are inserted. */
 function insertedKeys(
   table: TableDefinition,
-  places: TableKeyspace,
+  keyspace: TableKeyspace,
   { forms }: Extract<WriteTemplate, { readonly kind: 'insert' }>,
   { rows }: WriteInputs,
 ): ByteString[] {
@@ -70,7 +70,7 @@ function insertedKeys(
     return key === null ? [] : [key]
   })
   // Conflicting rows may exist and be large, so fetch only a sample.
-  return [...sampleOf(keys).map((key) => places.row(key)), ...keys.map((key) => places.deleted(key))]
+  return [...sampleOf(keys).map((key) => keyspace.row(key)), ...keys.map((key) => keyspace.deleted(key))]
 }
 
 /** Null if the key is invalid. The write plan will then fail on it. */

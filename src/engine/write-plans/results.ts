@@ -89,7 +89,7 @@ export class Results {
     const rowCost = ROW_COST * (1 + (plan.grouping?.aggregates.length ?? 0))
     for (const { key, bytes } of rows) {
       meter.charge(rowCost)
-      if (!input.add(row.set(table.shape.table, table.places.row(key), bytes))) break
+      if (!input.add(row.set(table.shape.table, table.keyspace.row(key), bytes))) break
       memory.endRow()
     }
     input.finish(memory.slice)

@@ -6,6 +6,7 @@
 import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { decodeHeader, decodeInputs } from '../../sql/write-plan/codec.ts'
 import { doneReply, failedReply, type StatementChanges } from '../../sql/write-plan/outcome.ts'
 import { encodeResultsReply } from '../../sql/write-plan/results-reply.ts'
@@ -14,13 +15,15 @@ import type { CommandContext } from '../context.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { ApplyStatementContext } from './apply-statement-context.ts'
 import { chargeStatement, WriteBudget } from './budget.ts'
+import type { CompiledAssignment } from './compiled.ts'
 import { type CompiledWritePlan, compiledWritePlan } from './compiled.ts'
+import { checkRow } from './constraints.ts'
 import { insertRows } from './insert.ts'
+import { isSame, NewRow } from './new-row.ts'
 import { Results } from './results.ts'
 import type { Returned, ReturnedRow } from './returned-rows.ts'
-import type { ChangedRow, StatementEffect } from './table-rows.ts'
+import type { ChangedRow, RowChange, StatementEffect, TableRows } from './table-rows.ts'
 import { WritePlanTables } from './targets.ts'
-import { updateRows } from './update.ts'
 
 export function runWritePlans(context: CommandContext, args: readonly Buffer[]): Buffer {
   const head = decodeHeader(args[0] as Buffer)
@@ -85,6 +88,38 @@ function runStatement(
     return { changed: rows.change(found.map((before) => ({ before, after: null }))), returned: found }
   }
   return updateRows(rows, found, plan.assignments, frame)
+}
+
+function updateRows(
+  rows: TableRows,
+  found: readonly ReturnedRow[],
+  assignments: readonly CompiledAssignment[],
+  frame: EvalFrame,
+): StatementEffect {
+  const { meter } = rows
+  const row = new StoredRow(meter)
+  const { table } = rows.shape
+  const changes: RowChange[] = []
+  /** The indexes in `found` of the rows that change. */
+  const positions: number[] = []
+  for (const [position, before] of found.entries()) {
+    const held = meter.heldBytes
+    row.set(table, rows.keyspace.row(before.key), before.bytes)
+    const after = NewRow.updated(rows.shape, row, assignments, row, frame)
+    if (isSame(row, after, assignments, meter)) {
+      meter.release(meter.heldBytes - held)
+      continue
+    }
+    checkRow(after, rows.shape, frame.context)
+    changes.push({ before, after })
+    positions.push(position)
+  }
+  const changed = rows.change(changes)
+  const returned = [...found]
+  changed.forEach((one, i) => {
+    returned[positions[i] as number] = one
+  })
+  return { changed, returned }
 }
 
 function changedOf(rows: readonly ChangedRow[]): StatementChanges {

@@ -59,7 +59,7 @@ const MORE_ROWS = 8
 export class TableRows {
   readonly #context: CommandContext
   readonly shape: TableShape
-  readonly places: TableKeyspace
+  readonly keyspace: TableKeyspace
   readonly #id: number
   readonly meter: CostMeter
   readonly #before: StoredRow
@@ -69,14 +69,14 @@ export class TableRows {
   /** Q15: rows up to this `_seq` have expired. */
   readonly #expiredSeq: number
 
-  constructor(context: CommandContext, shape: TableShape, places: TableKeyspace, budget: WriteBudget) {
+  constructor(context: CommandContext, shape: TableShape, keyspace: TableKeyspace, budget: WriteBudget) {
     this.#context = context
     this.meter = context.meter
     this.#before = new StoredRow(context.meter)
     this.#isWatched = context.effects.rowTables.has(shape.table.id)
     this.#expiredSeq = context.tables.expiredSeq(shape.table, context.stampMs)
     this.shape = shape
-    this.places = places
+    this.keyspace = keyspace
     this.#budget = budget
     this.#id = shape.table.id
   }
@@ -88,7 +88,7 @@ export class TableRows {
   }
 
   #stored(key: ByteString): Buffer | null {
-    return this.#context.rows.get(this.places.row(key))
+    return this.#context.rows.get(this.keyspace.row(key))
   }
 
   #isExpired(bytes: Buffer): boolean {
@@ -97,7 +97,7 @@ export class TableRows {
 
   /** Loads the rows with these keys. All that are not in memory cause a single miss. */
   need(keys: readonly ByteString[]): void {
-    if (keys.length > 1) this.#context.rows.need(keys.map((key) => this.places.row(key)))
+    if (keys.length > 1) this.#context.rows.need(keys.map((key) => this.keyspace.row(key)))
   }
 
   /**
@@ -133,14 +133,14 @@ export class TableRows {
   needInserted(inserted: readonly Tuple[], readsOthers: boolean): void {
     const { rows } = this.#context
     const unique = this.shape.indexes.filter(({ definition }) => definition.isUnique)
-    const places = inserted.flatMap((row) =>
+    const entries = inserted.flatMap((row) =>
       unique
         .map((index) => this.#held(this.#indexEntryOf(index, row, '?')))
         .filter(({ holder }) => holder !== null),
     )
     const keys = this.shape.hasKey ? mapRows(inserted, (row) => this.keyOf(row)) : []
-    rows.need([...places.map(({ key }) => key), ...keys.map((key) => this.places.deleted(key))])
-    const holders = readsOthers ? places.map(({ key }) => rows.get(key)) : []
+    rows.need([...entries.map(({ key }) => key), ...keys.map((key) => this.keyspace.deleted(key))])
+    const holders = readsOthers ? entries.map(({ key }) => rows.get(key)) : []
     const others = holders.flatMap((holder) => (holder === null ? [] : [toByteString(holder)]))
     this.needSome([...new Set([...keys, ...others])])
   }
@@ -180,8 +180,8 @@ export class TableRows {
     const { rows, tables, stampMs } = this.#context
     const { table } = this.shape
     if (table.kind === 'stream')
-      scheduleSweep(rows, this.places, removalMs(table, stampMs, stampMs), tables.seqAt(stampMs))
-    else if (isOwned(table) && hasDeleted) scheduleSweep(rows, this.places, stampMs + retentionMs(table))
+      scheduleSweep(rows, this.keyspace, removalMs(table, stampMs, stampMs), tables.seqAt(stampMs))
+    else if (isOwned(table) && hasDeleted) scheduleSweep(rows, this.keyspace, stampMs + retentionMs(table))
   }
 
   /** Q15: an expired row must not cause a conflict. */
@@ -196,7 +196,7 @@ export class TableRows {
     rows.needEach(keys, (key) => {
       const bytes = this.#stored(key)
       if (bytes === null || !this.#isExpired(bytes)) return
-      removeExpired(this.#context, this.shape, this.places, { key, seq: seqOf(bytes), bytes })
+      removeExpired(this.#context, this.shape, this.keyspace, { key, seq: seqOf(bytes), bytes })
     })
   }
 
@@ -204,7 +204,7 @@ export class TableRows {
   #countChanges(changes: readonly RowChange[]): void {
     const inserted = changes.filter(({ before }) => before === null).length
     const gone = changes.filter(({ after }) => after === null).length
-    const owner = stripTablePrefix(this.places.prefix)
+    const owner = stripTablePrefix(this.keyspace.prefix)
     countChanges(this.#context, this.shape.table, owner, inserted - gone, changes.length)
   }
 
@@ -214,14 +214,14 @@ export class TableRows {
     found: readonly { readonly key: ByteString; readonly row: Tuple }[],
   ): void {
     const { rows } = this.#context
-    const places = found.map(({ key, row }) => this.#indexEntryOf(index, row, key))
-    rows.need(places.filter(({ holder }) => holder !== null).map(({ key }) => key))
-    places.forEach((place, i) => {
-      const holder = place.holder === null ? null : rows.get(place.key)
-      if (holder !== null && toByteString(holder) !== place.holder) {
+    const entries = found.map(({ key, row }) => this.#indexEntryOf(index, row, key))
+    rows.need(entries.filter(({ holder }) => holder !== null).map(({ key }) => key))
+    entries.forEach((entry, i) => {
+      const holder = entry.holder === null ? null : rows.get(entry.key)
+      if (holder !== null && toByteString(holder) !== entry.holder) {
         throw this.#takenIn(index, (found[i] as (typeof found)[number]).row)
       }
-      rows.putIndex(place.key, fromByteString(place.holder ?? ''))
+      rows.putIndex(entry.key, fromByteString(entry.holder ?? ''))
     })
   }
 
@@ -232,7 +232,7 @@ export class TableRows {
     const key = after === null ? '' : this.#newKeyOf(before, after, seq)
     if (indexes.length === 0) return { before, after, key, seq, left: NO_ENTRIES, entered: NO_ENTRIES }
     const row =
-      before === null ? null : this.#before.set(this.shape.table, this.places.row(before.key), before.bytes)
+      before === null ? null : this.#before.set(this.shape.table, this.keyspace.row(before.key), before.bytes)
     const left: IndexEntry[] = []
     const entered: IndexEntry[] = []
     for (const index of indexes) {
@@ -254,20 +254,20 @@ export class TableRows {
   }
 
   #indexEntryOf(index: IndexShape, row: Tuple, key: ByteString): IndexEntry {
-    return indexEntryOf(this.places, index, row, key, this.meter)
+    return indexEntryOf(this.keyspace, index, row, key, this.meter)
   }
 
-  #held(place: IndexEntry): IndexEntry {
-    this.meter.hold(OBJECT_BYTES + place.key.length)
-    return place
+  #held(entry: IndexEntry): IndexEntry {
+    this.meter.hold(OBJECT_BYTES + entry.key.length)
+    return entry
   }
 
   #need(steps: readonly Step[]): void {
     const needed: ByteString[] = []
     for (const { before, after, key, left, entered } of steps) {
-      if (this.shape.hasKey && after !== null && before?.key !== key) needed.push(this.places.deleted(key))
-      for (const place of left) if (isShared(place)) needed.push(place.key)
-      for (const place of entered) if (place.holder !== null) needed.push(place.key)
+      if (this.shape.hasKey && after !== null && before?.key !== key) needed.push(this.keyspace.deleted(key))
+      for (const entry of left) if (isShared(entry)) needed.push(entry.key)
+      for (const entry of entered) if (entry.holder !== null) needed.push(entry.key)
     }
     // A single key is read right away, and the write plan has declared it for prefetching.
     if (needed.length > 1) this.#context.rows.need(needed)
@@ -298,18 +298,18 @@ export class TableRows {
   #removeOld({ before, after, key, left }: Step): ChangedRow | null {
     if (before === null) return null
     const { rows, tables, stampMs } = this.#context
-    for (const place of left) {
-      this.#budget.takeBytes(place.key.length)
-      if (isShared(place) && !isHeld(rows, place)) continue
-      rows.putIndex(place.key, null)
+    for (const entry of left) {
+      this.#budget.takeBytes(entry.key.length)
+      if (isShared(entry) && !isHeld(rows, entry)) continue
+      rows.putIndex(entry.key, null)
     }
-    rows.putIndex(this.places.change(seqOf(before.bytes)), null)
+    rows.putIndex(this.keyspace.change(seqOf(before.bytes)), null)
     if (after !== null && key === before.key) return null
     this.#budget.takeBytes(before.key.length + before.bytes.length)
     const seq = tables.takeSeq(stampMs)
-    rows.put(this.places.row(before.key), null)
-    rows.putIndex(this.places.deleted(before.key), encodeTombstone(seq, bornOf(before.bytes)))
-    rows.putIndex(this.places.change(seq), encodeChange(true, before.key))
+    rows.put(this.keyspace.row(before.key), null)
+    rows.putIndex(this.keyspace.deleted(before.key), encodeTombstone(seq, bornOf(before.bytes)))
+    rows.putIndex(this.keyspace.change(seq), encodeChange(true, before.key))
     if (this.#isWatched) this.#emitRowEvent(before.key, before.bytes, null, seq)
     tables.count(this.#id, -1)
     return { ...before, seq }
@@ -318,26 +318,26 @@ export class TableRows {
   #writeNew({ before, after, key, seq: given, entered }: Step): ChangedRow | null {
     if (after === null) return null
     const { rows, tables, stampMs } = this.#context
-    for (const place of entered) {
-      this.#budget.takeBytes(place.key.length)
-      if (place.holder !== null && rows.get(place.key) !== null) throw this.#takenIn(place.index, after)
-      rows.putIndex(place.key, fromByteString(place.holder ?? ''))
+    for (const entry of entered) {
+      this.#budget.takeBytes(entry.key.length)
+      if (entry.holder !== null && rows.get(entry.key) !== null) throw this.#takenIn(entry.index, after)
+      rows.putIndex(entry.key, fromByteString(entry.holder ?? ''))
     }
     const stays = before?.key === key
     const seq = given || tables.takeSeq(stampMs)
     const born = stays && before !== null ? bornOf(before.bytes) : this.#bornOf(key, after, seq)
     const bytes = encodeRow(this.shape.table, chargedColumns(after, this.#context, this.#budget), seq, born)
     this.#budget.takeBytes(key.length + bytes.length)
-    rows.put(this.places.row(key), bytes)
-    rows.putIndex(this.places.change(seq), encodeChange(false, key))
+    rows.put(this.keyspace.row(key), bytes)
+    rows.putIndex(this.keyspace.change(seq), encodeChange(false, key))
     if (this.#isWatched) this.#emitRowEvent(key, stays && before !== null ? before.bytes : null, bytes, seq)
     tables.count(this.#id, stays ? 0 : 1)
     return { key, bytes, seq }
   }
 
   #emitRowEvent(key: ByteString, before: Buffer | null, after: Buffer | null, seq: number): void {
-    const { prefix } = this.places
-    this.#context.effects.row({ table: this.#id, prefix, place: this.places.row(key), before, after, seq })
+    const { prefix } = this.keyspace
+    this.#context.effects.row({ table: this.#id, prefix, place: this.keyspace.row(key), before, after, seq })
   }
 
   /** A key that is deleted and inserted again keeps its creation `_seq`, since subscribers may still know its row. */
@@ -346,11 +346,11 @@ export class TableRows {
     const { table, hasKey } = this.shape
     if (!hasKey) return seq
     if (this.get(key) !== null) throw this.#taken('DUPLICATE_KEY', table.primaryKey, row)
-    const bytes = rows.get(this.places.deleted(key))
+    const bytes = rows.get(this.keyspace.deleted(key))
     if (bytes === null) return seq
     const deleted = readTombstone(bytes)
-    rows.putIndex(this.places.deleted(key), null)
-    rows.putIndex(this.places.change(deleted.seq), null)
+    rows.putIndex(this.keyspace.deleted(key), null)
+    rows.putIndex(this.keyspace.change(deleted.seq), null)
     return deleted.seq <= this.#expiredSeq ? seq : deleted.born
   }
 

@@ -63,13 +63,13 @@ export class WritePlanTables {
 
   /** Q10: values that were computed from a table are valid only while nothing in it has changed. */
   checkUnchanged({ table, version }: ReadBasis, { found }: WriteInputs): void {
-    const { shape, places } = this.open(table, version)
+    const { shape, keyspace } = this.open(table, version)
     const { rows, tables } = this.#context
     if (found?.changes === tables.changesOf(table)) return
     // The changes may belong to other owners.
     if (isOwned(shape.table) && found !== null) {
-      const { from, to } = places.changes(found.seq)
-      if (rows.range(from, to, 1, 1).length === 0 && floorOf(rows.get(places.facts)) <= found.seq) return
+      const { from, to } = keyspace.changes(found.seq)
+      if (rows.range(from, to, 1, 1).length === 0 && floorOf(rows.get(keyspace.facts)) <= found.seq) return
     }
     throw new CommandAborted(SEARCH_AGAIN)
   }
@@ -87,7 +87,7 @@ export class WritePlanTables {
     const matches = (key: ByteString, bytes: Buffer): boolean => {
       if (target.condition === null) return true
       const held = meter.heldBytes
-      const result = target.condition(row.set(rows.shape.table, rows.places.row(key), bytes), frame)
+      const result = target.condition(row.set(rows.shape.table, rows.keyspace.row(key), bytes), frame)
       meter.release(meter.heldBytes - held)
       return result === true
     }
@@ -102,7 +102,7 @@ export class WritePlanTables {
   }
 
   /** The keys of the rows written since the search, including by this write plan. */
-  #changedSince({ shape, places }: TableRows, { seq, changes }: SearchSnapshot): readonly ByteString[] {
+  #changedSince({ shape, keyspace }: TableRows, { seq, changes }: SearchSnapshot): readonly ByteString[] {
     const { rows, tables } = this.#context
     const { id } = shape.table
     // Each change has left at most one change log entry.
@@ -112,7 +112,7 @@ export class WritePlanTables {
     const most = limits.sqlChangesSince + own
     // In a table with owners the counter covers all of them, so only this owner's change log can decide.
     if (all > most && !isOwned(shape.table)) throw new CommandAborted(SEARCH_AGAIN)
-    const { from, to } = places.changes(seq)
+    const { from, to } = keyspace.changes(seq)
     const changed = rows.range(from, to, Math.min(all, most + 1), Number.POSITIVE_INFINITY)
     if (changed.length > most) throw new CommandAborted(SEARCH_AGAIN)
     return changed

@@ -24,23 +24,23 @@ export function removeTombstones(context: CommandContext, [bytes]: readonly Buff
   const { rows, tables } = context
   const table = tables.catalogue.tableById(id)
   if (table === null) return integerReply(0)
-  const places = TableKeyspace.of(table, '')
+  const keyspace = TableKeyspace.of(table, '')
   const seqs = Array.from({ length: ((bytes as Buffer).length - 4) / 8 }, () => reader.u64())
-  rows.need([places.facts, ...seqs.map((seq) => places.change(seq))])
-  let floor = floorOf(rows.get(places.facts))
+  rows.need([keyspace.facts, ...seqs.map((seq) => keyspace.change(seq))])
+  let floor = floorOf(rows.get(keyspace.facts))
   let count = 0
   for (const seq of seqs) {
-    const bytesOfChange = rows.get(places.change(seq))
+    const bytesOfChange = rows.get(keyspace.change(seq))
     // The key has been inserted again, or deleted again later.
     if (bytesOfChange === null) continue
     const { isDeletion, key } = readChange(bytesOfChange)
     if (!isDeletion) continue
-    rows.putIndex(places.change(seq), null)
-    rows.putIndex(places.deleted(key), null)
+    rows.putIndex(keyspace.change(seq), null)
+    rows.putIndex(keyspace.deleted(key), null)
     floor = Math.max(floor, seq)
     count++
   }
-  if (count > 0) rows.put(places.facts, encodeFloor(floor))
+  if (count > 0) rows.put(keyspace.facts, encodeFloor(floor))
   return integerReply(count)
 }
 

@@ -9,10 +9,11 @@
  * or came late. The store skips the deleted rows there (storage/lsm/tombstone-gaps.ts).
  */
 import type { AppliedState, JobPass, JobSteps, LeaderJob, OwnCommand, RowBounds } from '../../api/group.ts'
+import { expireCommand } from '../../engine/cluster/housekeeping.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { encodeDueFields } from '../../engine/keyspace/collections/field-expiry.ts'
 import { fieldExpiryUntil } from '../../engine/keyspace/collections/row-keys.ts'
-import { encodeDueKey, expiryRangeUntil, parseExpiryRow } from '../../engine/keyspace/expiry-index.ts'
+import { expiryRangeUntil } from '../../engine/keyspace/expiry-index.ts'
 import { endedFullBatch } from '../../engine/leases/commands.ts'
 import { leaseEndsUntil, leaseOfEnd } from '../../engine/leases/lease.ts'
 import { dueRange } from '../../engine/owners/retention-queue.ts'
@@ -39,15 +40,9 @@ interface ExpiryIndex {
 }
 
 export function ttlExpiryJobs({ tables }: Pick<AppliedState, 'tables'>): LeaderJob[] {
-  const { expire, expireFields, sweep, endLeases } = internalCommands
+  const { expireFields, sweep, endLeases } = internalCommands
   return [
-    expiryJob('key_expiry', {
-      range: expiryRangeUntil,
-      command: (rows) => ({
-        code: expire.code,
-        args: rows.flatMap(({ key, value }) => parseExpiryRow(key, value) ?? []).map(encodeDueKey),
-      }),
-    }),
+    expiryJob('key_expiry', { range: expiryRangeUntil, command: expireCommand }),
     expiryJob('field_expiry', {
       range: fieldExpiryUntil,
       command: (rows) => ({ code: expireFields.code, args: encodeDueFields(rows) }),

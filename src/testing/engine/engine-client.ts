@@ -3,13 +3,15 @@
  * sequence number of one session, and after a miss fetches the keys and retries. Replies are latin1 text, ready to
  * compare.
  */
+
+import { expireCommand } from '../../engine/cluster/housekeeping.ts'
 import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
 import { KvEngine } from '../../engine/engine.ts'
 import { encodeRemoval, removalStep } from '../../engine/keyspace/collections/collection-gc.ts'
 import { CollectionIds } from '../../engine/keyspace/collections/collection-ids.ts'
 import { encodeDueFields } from '../../engine/keyspace/collections/field-expiry.ts'
 import { fieldExpiryUntil, REMOVALS } from '../../engine/keyspace/collections/row-keys.ts'
-import type { DueKey } from '../../engine/keyspace/expiry-index.ts'
+import { expiryRangeUntil } from '../../engine/keyspace/expiry-index.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { transactionCommand, watchCommand } from '../../engine/transactions/transaction-command.ts'
@@ -116,18 +118,17 @@ export class EngineClient {
     return this.read(command)
   }
 
-  /** The keys in the expiry index that have expired at `nowMs`. */
-  dueKeys(limit = 1000): DueKey[] {
-    const { from, to } = this.engine.expiryRange(this.nowMs)
-    const rows = this.store.range(from, to, limit)
-    return rows.map(({ key, value }) => must(this.engine.parseExpiryRow(key, value), 'expiry row'))
+  /** The rows of the expiry index that have expired at `nowMs`. */
+  dueKeys(limit = 1000, nowMs = this.nowMs): Row[] {
+    const { from, to } = expiryRangeUntil(nowMs)
+    return this.store.range(from, to, limit)
   }
 
   /** Deletes the keys that have expired at `nowMs` and returns their number. */
   expireDue(limit = 1000): number {
     const due = this.dueKeys(limit)
     if (due.length === 0) return 0
-    const reply = this.write({ database: 0, ...this.engine.expireCommand(due) })
+    const reply = this.write({ database: 0, ...expireCommand(due) })
     return Number(toByteString(reply).slice(1))
   }
 

@@ -20,9 +20,11 @@ import { type BackupApi, type RandomKeyRange, ROOT, rulesOf } from '../../api/ex
 import type { Group } from '../../api/group.ts'
 import type { ListingDone, ListingOptions } from '../../api/listing.ts'
 import type { WatchCursor, WatchRequest } from '../../api/watch.ts'
+import { expireCommand } from '../../engine/cluster/housekeeping.ts'
 import type { SettingName } from '../../engine/cluster/settings.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { KvEngine } from '../../engine/engine.ts'
+import { expiryRangeUntil } from '../../engine/keyspace/expiry-index.ts'
 import { stateCommand } from '../../engine/kv/kv-command.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import type { Clock } from '../../lib/clock.ts'
@@ -202,12 +204,10 @@ export class FakeExecutor implements Executor {
   /** Advances time by a millisecond and deletes the expired keys, as the leader would. */
   expireDue(): void {
     this.engine.beginEntry(++this.#nowMs)
-    const { from, to } = this.engine.expiryRange(this.#nowMs)
-    const due = this.store.range(from, to, 1_000).flatMap(({ key, value }) => {
-      return this.engine.parseExpiryRow(key, value) ?? []
-    })
+    const { from, to } = expiryRangeUntil(this.#nowMs)
+    const due = this.store.range(from, to, 1_000)
     this.effects.setAuthor(null)
-    this.engine.executeWrite({ database: 0, ...this.engine.expireCommand(due) }, 1, ++this.#sequence)
+    this.engine.executeWrite({ database: 0, ...expireCommand(due) }, 1, ++this.#sequence)
   }
 
   openSession(): Session {

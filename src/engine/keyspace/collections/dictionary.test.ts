@@ -156,14 +156,14 @@ describe('a dictionary', () => {
       for (let i = 0; i < 80; i++) change(fixture, plain, random, !isGrowing || i < 20)
       if (fixture.head.entries !== null) continue
       const stayed = new Set(plain.keys())
-      const told: [string, string][] = []
+      const visited: [string, string][] = []
       let cursor = 0
       do {
-        cursor = fixture.command((names) => names.page(cursor, 1 + random.below(20), collect(told)))
+        cursor = fixture.command((names) => names.page(cursor, 1 + random.below(20), collect(visited)))
         change(fixture, plain, random, isGrowing)
         for (const name of stayed) if (!plain.has(name)) stayed.delete(name)
       } while (cursor !== 0)
-      const names = told.map(([name]) => name)
+      const names = visited.map(([name]) => name)
       for (const name of stayed) {
         assert.equal(names.filter((one) => one === name).length, 1, name)
       }

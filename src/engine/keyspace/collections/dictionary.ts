@@ -56,7 +56,7 @@ export class Dictionary {
   readonly #buckets = new Map<number, Bucket>()
   /** The inline entries that #offsets describes. Any change creates a new buffer, which invalidates the index. */
   #indexed: Buffer | null = null
-  #places = new Map<ByteString, number>()
+  #offsets = new Map<ByteString, number>()
 
   constructor(head: CollectionHead, rows: CollectionRows, form: EntryForm, ids: CollectionIds, work: Work) {
     this.#head = head
@@ -79,7 +79,7 @@ export class Dictionary {
   get(name: Buffer): Buffer | null {
     const entries = this.#head.entries ?? this.#bucket(this.#numberOf(name)).entries
     const isIndexed = entries === this.#indexed
-    const at = isIndexed ? (this.#places.get(this.#work.keyOf(name)) ?? -1) : this.#find(entries, name)
+    const at = isIndexed ? (this.#offsets.get(this.#work.keyOf(name)) ?? -1) : this.#find(entries, name)
     return at < 0 ? null : this.#rest(entries, at, name)
   }
 
@@ -118,7 +118,7 @@ export class Dictionary {
    * Like set(), but a small dictionary inserts the name before the first entry for which `sortsAfter` is true, or else
    * at the end.
    */
-  place(name: Buffer, rest: Buffer, sortsAfter: SortsAfter): void {
+  setSorted(name: Buffer, rest: Buffer, sortsAfter: SortsAfter): void {
     if (this.#head.entries !== null) this.delete(name)
     const { entries } = this.#head
     if (entries === null) {
@@ -126,14 +126,14 @@ export class Dictionary {
       return
     }
     this.#work.charge(this.#head.members * PRICE.visitedEntry)
-    let place = 0
-    while (place < entries.length) {
-      const { nameAt, nameEnd } = nameIn(entries, place)
+    let offset = 0
+    while (offset < entries.length) {
+      const { nameAt, nameEnd } = nameIn(entries, offset)
       if (sortsAfter(entries, nameAt, nameEnd)) break
-      place = this.#form.end(entries, nameEnd)
+      offset = this.#form.end(entries, nameEnd)
     }
     this.#head.members++
-    this.#setSmall(spliced(entries, place, place, encodeEntry(name, rest)))
+    this.#setSmall(spliced(entries, offset, offset, encodeEntry(name, rest)))
   }
 
   /** Fills a new collection with all of its entries at once. The names must be distinct. */
@@ -214,11 +214,11 @@ export class Dictionary {
       // One draw in three or four hits a name, so most names are found with a single miss.
       this.#work.charge(3 * Math.min(left, DRAW_BATCH) * PRICE.draw)
       const drawn = Array.from({ length: 3 * Math.min(left, DRAW_BATCH) }, () => {
-        return { number: next() % buckets, place: next() % slots }
+        return { number: next() % buckets, slot: next() % slots }
       })
       this.#needBuckets(drawn.map(({ number }) => number))
-      for (const { number, place } of drawn) {
-        if (left > 0 && visitNth(this.#bucket(number).entries, place, this.#form, visit)) left--
+      for (const { number, slot } of drawn) {
+        if (left > 0 && visitNth(this.#bucket(number).entries, slot, this.#form, visit)) left--
       }
     }
   }
@@ -250,10 +250,10 @@ export class Dictionary {
     this.#work.look(this.#head.members)
     this.#work.objects(this.#head.members)
     this.#indexed = entries
-    this.#places = new Map()
+    this.#offsets = new Map()
     let start = 0
     eachEntry(entries, this.#form, (_all, nameAt, nameEnd, end) => {
-      this.#places.set(entries.toString('latin1', nameAt, nameEnd), start)
+      this.#offsets.set(entries.toString('latin1', nameAt, nameEnd), start)
       start = end
     })
   }

@@ -3,7 +3,7 @@
  * the encoding that it reports depends on their sum (C5). A listpack adds PACKED_FRAME_SIZE bytes.
  */
 import { readVarint, varintSize } from '../../../lib/varint.ts'
-import { type Integer, parseInteger } from '../../../protocol/integers.ts'
+import { type Int64, parseInteger } from '../../../protocol/integers.ts'
 
 /** The header and terminator of a listpack. */
 export const PACKED_FRAME_SIZE = 7
@@ -43,7 +43,7 @@ function stringSize(length: number): number {
   return length < 4_096 ? 2 + length : 5 + length
 }
 
-function integerSize(value: Integer): number {
+function integerSize(value: Int64): number {
   if (value >= 0 && value < 128) return 1
   if (value >= -4_096 && value < 4_096) return 2
   for (const bytes of [2, 3, 4])

@@ -20,7 +20,7 @@ const ORDER_SHAPE = {
   streamEntryBytes: 80,
 }
 
-function tell({ store }: EngineClient, read: LongRead | LongRangeRead): Buffer {
+function slicedReply({ store }: EngineClient, read: LongRead | LongRangeRead): Buffer {
   if (read instanceof LongRead) {
     for (const row of store.range(read.range.from, read.range.to, Infinity)) read.visit(row)
   } else {
@@ -43,7 +43,7 @@ test('C13: what a large hash or set tells in slices is what it tells in one turn
   const hidden = client.engine.executeRead(early, client.nowMs)
   const slices = client.engine.executeRead(early, client.nowMs, true)
   assert(hidden.kind === 'tick' && slices.kind === 'long')
-  assert.ok(tell(client, slices.read).equals(hidden.reply))
+  assert.ok(slicedReply(client, slices.read).equals(hidden.reply))
   assert.ok(slices.read.needsTick)
   // The tick has been applied once this read returns.
   assert.equal(client.run('HGET', 'hash', 'name 5'), '$-1\r\n')
@@ -57,7 +57,7 @@ test('C13: what a large hash or set tells in slices is what it tells in one turn
     const whole = client.engine.executeRead(command, client.nowMs)
     const outcome = client.engine.executeRead(command, client.nowMs, true)
     assert(whole.kind === 'reply' && outcome.kind === 'long', words[0])
-    assert.ok(tell(client, outcome.read).equals(whole.reply), words[0])
+    assert.ok(slicedReply(client, outcome.read).equals(whole.reply), words[0])
     assert.ok(!outcome.read.needsTick)
   }
 })
@@ -93,7 +93,9 @@ test('C13: what a large list, sorted set or stream tells in slices is what it te
     if (outcome.kind === 'long') slices++
     assert.equal(
       String(
-        outcome.kind === 'long' ? tell(client, outcome.read) : outcome.kind === 'reply' && outcome.reply,
+        outcome.kind === 'long'
+          ? slicedReply(client, outcome.read)
+          : outcome.kind === 'reply' && outcome.reply,
       ),
       String(whole.reply),
       line,

@@ -35,7 +35,7 @@ function fixtureOf(random: SeededRandom): ContextFixture {
   return new ContextFixture(SHAPE, new MapStore({ random, missShare: 0.05 }))
 }
 
-function judge({ store }: ContextFixture): void {
+function checkInvariants({ store }: ContextFixture): void {
   const { missShare } = store
   store.missShare = 0
   assert.deepEqual(checkCollections(store.range('', null, Number.POSITIVE_INFINITY)).faults, [])
@@ -92,7 +92,7 @@ describe('an order', () => {
           }
           list.save()
         })
-        judge(fixture)
+        checkInvariants(fixture)
         const at = random.below(plain.length + 1)
         fixture.run((context) => {
           const list = open(context, RecordType.list)
@@ -147,7 +147,7 @@ describe('an order', () => {
       })
       if (!isAdded) plain = plain.filter((one) => one.id !== id)
       else if (!known) plain = [...plain, { id, text }].sort((a, b) => a.id - b.id)
-      judge(fixture)
+      checkInvariants(fixture)
       const from = random.below(1_000)
       fixture.run((context) => {
         const stream = open(context, RecordType.stream)
@@ -201,7 +201,7 @@ describe('an order', () => {
           for (const [i, name] of names.entries()) plain.set(name, i % 4 === 3 ? score / 3 : score)
         else if (kind < 8) for (const name of names) plain.delete(name)
         else for (const [name] of sorted.slice(from, from + count)) plain.delete(name)
-        judge(fixture)
+        checkInvariants(fixture)
         compare(fixture, plain, random)
       }
     }

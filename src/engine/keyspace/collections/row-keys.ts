@@ -6,7 +6,7 @@
  *   field expiry index     0 u32 | 0x41 | time u64 BE | database u32 BE | id u56 BE | field       no value
  */
 
-import { bigEndian32, bigEndian64, readBigEndian32 } from '../../../lib/big-endian.ts'
+import { bigEndian32, bigEndian64, readBigEndian32, readBigEndian64 } from '../../../lib/big-endian.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
 import type { KeyRange } from '../keys.ts'
 
@@ -76,7 +76,7 @@ export function fieldOfExpiry(key: ByteString): {
 } {
   const at = FIELD_EXPIRY.length
   return {
-    expiresAt: readBigEndian32(key, at) * 2 ** 32 + readBigEndian32(key, at + 4),
+    expiresAt: readBigEndian64(key, at),
     physicalDatabase: readBigEndian32(key, at + 8),
     id: readId(key, at + 12),
     field: key.slice(at + 19),

@@ -2,6 +2,9 @@
  * Random sampling of members, for SRANDMEMBER, SPOP and HRANDFIELD. The sample depends only on context.draw(), so it is
  * the same on every node and when the command runs again. Buckets that are not in memory are fetched in batches.
  */
+
+import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply, errorReply } from '../../../protocol/reply.ts'
 import type { CommandContext } from '../../context.ts'
@@ -22,12 +25,28 @@ export const COUNT_MIN = 1n - 2n ** 63n
 export const COUNT_OUT_OF_RANGE = errorReply(
   `ERR value is out of range, value must between ${COUNT_MIN} and ${-COUNT_MIN}`,
 )
+const PAIRS_OUT_OF_RANGE = errorReply('ERR value is out of range')
 
 /** A negative count can repeat a few members endlessly, so this limit applies to plain reads too. */
 const TOO_MANY = errorCodeReply(
   'TOO_LARGE',
   `a negative count may select at most ${limits.commandEntries} elements; repeat the command with a smaller count`,
 )
+
+/** Parses the count of HRANDFIELD or ZRANDMEMBER. `options` may hold `pairWord`, which doubles the reply's length. */
+export function parseSampleCount(
+  word: Buffer,
+  options: readonly Buffer[],
+  pairWord: string,
+): number | Buffer {
+  const count = parseInteger(word)
+  if (count === null) return NOT_AN_INTEGER
+  if (count < COUNT_MIN) return COUNT_OUT_OF_RANGE
+  const [option] = options
+  if (option === undefined) return Number(count)
+  if (options.length > 1 || optionWord(option) !== pairWord) return SYNTAX_ERROR
+  return count < COUNT_MIN / 2n || count > -COUNT_MIN / 2n ? PAIRS_OUT_OF_RANGE : Number(count)
+}
 
 /** C13: checks the limit and charges for `count` draws with replacement. */
 export function countDraws({ work }: CommandContext, count: number): void {

@@ -116,8 +116,8 @@ function removeFiles(
   { left }: Pick<StepOf<'none'>, 'left'>,
 ): ExportDirectory {
   if (left.first === 0) return directory
-  const places = TableKeyspace.ofRecord(directory.tableId, '')
-  for (let i = directory.first; i < left.first; i++) rows.put(places.file(i), null)
+  const keyspace = TableKeyspace.ofRecord(directory.tableId, '')
+  for (let i = directory.first; i < left.first; i++) rows.put(keyspace.file(i), null)
   return { ...directory, ...left }
 }
 

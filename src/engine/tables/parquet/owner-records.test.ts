@@ -31,9 +31,9 @@ class Owners extends SqlEngine {
     this.run(text)
   }
 
-  get(place: string): Buffer | null {
-    return new Map(this.dump()).has(place)
-      ? Buffer.from(new Map(this.dump()).get(place) ?? '', 'latin1')
+  get(storageKey: string): Buffer | null {
+    return new Map(this.dump()).has(storageKey)
+      ? Buffer.from(new Map(this.dump()).get(storageKey) ?? '', 'latin1')
       : null
   }
 

@@ -52,35 +52,35 @@ export const FILES_MAX = 1_000_000
 
 /** The metadata keys of one table. `owner` parameters are in key encoding: ownerPart(). */
 export class OwnerRecords {
-  readonly #places: TableKeyspace
+  readonly #keyspace: TableKeyspace
 
   constructor(tableId: number) {
-    this.#places = TableKeyspace.ofRecord(tableId, '')
+    this.#keyspace = TableKeyspace.ofRecord(tableId, '')
   }
 
   /** All records of a kind, in the order of their owners. */
   range(kind: 'file' | 'folder' | 'counts' | 'unwritten' | 'due'): StorageKeyRange {
-    return this.#places.range(kinds[kind])
+    return this.#keyspace.range(kinds[kind])
   }
 
   folder(owner: ByteString): ByteString {
-    return this.#places.range(kinds.folder, owner).from
+    return this.#keyspace.range(kinds.folder, owner).from
   }
 
   counts(owner: ByteString): ByteString {
-    return this.#places.range(kinds.counts, owner).from
+    return this.#keyspace.range(kinds.counts, owner).from
   }
 
   unwritten(owner: ByteString): ByteString {
-    return this.#places.range(kinds.unwritten, owner).from
+    return this.#keyspace.range(kinds.unwritten, owner).from
   }
 
   due(owner: ByteString): ByteString {
-    return this.#places.range(kinds.due, owner).from
+    return this.#keyspace.range(kinds.due, owner).from
   }
 
   file(owner: ByteString, number: number): ByteString {
-    return this.#places.range(kinds.file, owner + bigEndian32(number)).from
+    return this.#keyspace.range(kinds.file, owner + bigEndian32(number)).from
   }
 
   /** The files with numbers below `end`, or all files by default. */
@@ -154,10 +154,10 @@ export function allUnwritten(
 export function writtenSeqOf(
   { rows, tables }: CommandContext,
   tableId: number,
-  places: TableKeyspace,
+  keyspace: TableKeyspace,
 ): number {
   const folder = readOwnerDirectory(
-    rows.get(new OwnerRecords(tableId).folder(stripTablePrefix(places.prefix))),
+    rows.get(new OwnerRecords(tableId).folder(stripTablePrefix(keyspace.prefix))),
   )
   if (folder !== null) return folder.seq
   return tables.parquet.flushOf(tableId)?.state === 'running' ? 0 : Number.MAX_SAFE_INTEGER

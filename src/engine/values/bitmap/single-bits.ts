@@ -1,6 +1,6 @@
 /** SETBIT, GETBIT, BITCOUNT and BITPOS: set, read, count and find individual bits of a string. */
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { type Integer, parseInteger } from '../../../protocol/integers.ts'
+import { type Int64, parseInteger } from '../../../protocol/integers.ts'
 import { errorReply, integerReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import {
@@ -21,8 +21,8 @@ const SEARCHED_BITS = 8 * 1024
 
 /** A byte or bit range argument. Without an end, it extends to the end of the string. */
 interface BitRange {
-  readonly start: Integer
-  readonly end: Integer | null
+  readonly start: Int64
+  readonly end: Int64 | null
   readonly inBits: boolean
 }
 

@@ -66,7 +66,7 @@ function pointsOf(
   if (Buffer.isBuffer(set)) return set
   set?.need(members)
   context.work.objects(members.length)
-  context.work.charge(members.length * PRICE.printedPlace)
+  context.work.charge(members.length * PRICE.printedGeoPosition)
   return members.map((member) => {
     const score = set?.scoreOf(member) ?? null
     return score === null ? null : pointOfScore(score)

@@ -80,7 +80,8 @@ function answer(context: CommandContext, set: SortedSet | null, search: GeoSearc
     if (bytesOf(found) > limits.multipleReplyBytes) return REPLY_TOO_LARGE
     context.work.allocate(3 * bytesOf(found))
     context.work.charge(
-      found.length * (search.withCoordinates || search.withDistance ? PRICE.printedPlace : PRICE.place),
+      found.length *
+        (search.withCoordinates || search.withDistance ? PRICE.printedGeoPosition : PRICE.geoPosition),
     )
     return found.length === 0 ? EMPTY_ARRAY_REPLY : arrayReply(found.map((one) => foundReply(one, search)))
   }
@@ -103,7 +104,7 @@ function searchIn(set: SortedSet, { shape, count, order, takesAny }: GeoSearch):
     const { min, max } = scoresOf(cell)
     const start = set.countBelow(min, false)
     set.each(start, set.countBelow(max, false) - start, (member, score) => {
-      work.charge(PRICE.place)
+      work.charge(PRICE.geoPosition)
       const point = pointOfScore(score)
       const distance = distanceWithin(shape, point)
       if (distance !== null) found.push({ member, score, point, distance })

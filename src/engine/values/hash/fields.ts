@@ -117,7 +117,7 @@ export function setField(
     return rest
   })
   if (before === null) return true
-  if (from !== expiresAt) place(hash, name, rest, expiresAt)
+  if (from !== expiresAt) insertByExpiry(hash, name, rest, expiresAt)
   return context.hides(from)
 }
 
@@ -132,7 +132,7 @@ export function setFieldTime(
   moveExpiry(context, hash, name, from, expiresAt)
   const rest = encodeFieldRest(expiresAt, value)
   hash.names.set(name, rest)
-  place(hash, name, rest, expiresAt)
+  insertByExpiry(hash, name, rest, expiresAt)
 }
 
 /** Removes an existing field, whether expired or not. */
@@ -172,9 +172,9 @@ function keepValue({ rows }: Collection, row: number, value: Buffer): EntryText 
 }
 
 /** Redis sorts small hashes with TTLs by expiry time, with the fields that never expire last. */
-function place(hash: Collection, name: Buffer, rest: Buffer, expiresAt: number): void {
+function insertByExpiry(hash: Collection, name: Buffer, rest: Buffer, expiresAt: number): void {
   if (hash.head.encoding !== Encoding.listpackex) return
-  hash.names.place(name, rest, (entries, _nameAt, at) => {
+  hash.names.setSorted(name, rest, (entries, _nameAt, at) => {
     const other = expiryOf(entries, at)
     return expiresAt !== 0 && (other === 0 || other >= expiresAt)
   })

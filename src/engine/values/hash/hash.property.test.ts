@@ -109,8 +109,8 @@ class Fixture {
       const shown = [...plain].filter(([, field]) => this.isThere(field))
       const reply = asSent(this.client.run('HGETALL', key), 2).split('\r\n').slice(1, -1)
       const texts = reply.filter((_, i) => i % 2 === 1)
-      const told = texts.flatMap((name, i) => (i % 2 === 0 ? [[name, texts[i + 1]]] : []))
-      assert.deepEqual(told.sort(), shown.map(([name, { value }]) => [name, value]).sort())
+      const actual = texts.flatMap((name, i) => (i % 2 === 0 ? [[name, texts[i + 1]]] : []))
+      assert.deepEqual(actual.sort(), shown.map(([name, { value }]) => [name, value]).sort())
     }
     this.client.runCollectionGc(7)
     assert.equal(this.client.store.size, rows, 'rows that no hash names')

@@ -2,9 +2,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'
-import { parseNotificationClasses } from '../../../protocol/notification-classes.ts'
 import { EngineClient } from '../../../testing/engine/engine-client.ts'
-import { type ScriptStep, script } from '../../../testing/engine/engine-script.ts'
+import { recordNotifications, type ScriptStep, script } from '../../../testing/engine/engine-script.ts'
 import { asSent } from '../../../testing/engine/sent-reply.ts'
 
 const LONG = 'x'.repeat(300)
@@ -101,18 +100,18 @@ describe('hashes', () => {
 
   test('C5: encodings are those that Redis tells, and never go back', () => {
     const encoding = 'OBJECT ENCODING h'
-    const told = (name: string): ScriptStep => [encoding, strings('*', name).slice(4)]
+    const hasEncoding = (name: string): ScriptStep => [encoding, strings('*', name).slice(4)]
     script([
       ['HSET h a 1', ':1'],
-      told('listpack'),
+      hasEncoding('listpack'),
       ['HEXPIRE h 10 FIELDS 1 a', '*1\r\n:1'],
-      told('listpackex'),
+      hasEncoding('listpackex'),
       [['HSET', 'h', 'b', 'x'.repeat(64)], ':1'],
-      told('listpackex'),
+      hasEncoding('listpackex'),
       [['HSET', 'h', 'b', 'x'.repeat(65)], ':0'],
-      told('hashtable'),
+      hasEncoding('hashtable'),
       ['HDEL h b', ':1'],
-      told('hashtable'),
+      hasEncoding('hashtable'),
     ])
   })
 
@@ -209,11 +208,7 @@ describe('fields that expire', () => {
 
   test('C9: the last one takes the key along, and is told of', () => {
     const client = new EngineClient()
-    const told: string[] = []
-    client.engine.onEffects(({ notices }) => {
-      for (const { event } of notices) told.push(event)
-    })
-    client.engine.wantNotifications(parseNotificationClasses('KEA') ?? 0)
+    const notifications = recordNotifications(client, 'KEA')
     script(
       [
         ['HSET h a 1 b 2', ':2'],
@@ -232,7 +227,7 @@ describe('fields that expire', () => {
     )
     assert.equal(client.expireFields(), 2)
     assert.equal(client.run('EXISTS', 'h'), ':0\r\n')
-    assert.deepEqual(told, ['hset', 'hexpire', 'hexpired', 'del'])
+    assert.deepEqual(notifications, ['hset h', 'hexpire h', 'hexpired h', 'del h'])
     assert.equal(client.store.size, 0)
   })
 

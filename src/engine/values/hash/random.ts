@@ -1,22 +1,19 @@
 /** HRANDFIELD: picks random fields, identically on every node. Expired fields are never picked. */
-import { NOT_AN_INTEGER, optionWord, REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { type Integer, parseInteger } from '../../../protocol/integers.ts'
+import { REPLY_TOO_LARGE } from '../../../protocol/arguments.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { EMPTY_ARRAY_REPLY, errorReply, NULL_REPLY } from '../../../protocol/reply.ts'
+import { EMPTY_ARRAY_REPLY, NULL_REPLY } from '../../../protocol/reply.ts'
 import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
-import { COUNT_MIN, COUNT_OUT_OF_RANGE, drawAny, drawDistinct } from '../../keyspace/collections/sampling.ts'
+import { drawAny, drawDistinct, parseSampleCount } from '../../keyspace/collections/sampling.ts'
 import { COLLECTIONS_LEVEL } from '../../level.ts'
 import { openHash } from './fields.ts'
 import { type FieldParts, isVisible, writeFields } from './reply.ts'
 
-const OUT_OF_RANGE = errorReply('ERR value is out of range')
-
 /** HRANDFIELD key [count [WITHVALUES]]: a negative count allows repeats. */
 function hrandfield(context: CommandContext, [key, word, ...options]: readonly Buffer[]): Buffer {
-  const count = word === undefined ? null : parseCount(word, options)
+  const count = word === undefined ? null : parseSampleCount(word, options, 'WITHVALUES')
   if (Buffer.isBuffer(count)) return count
   const hash = openHash(context, key as Buffer)
   if (Buffer.isBuffer(hash)) return hash
@@ -33,9 +30,9 @@ function one(context: CommandContext, hash: Collection): Buffer {
   return reply.finish()
 }
 
-function several(context: CommandContext, hash: Collection, count: Integer, shown: FieldParts): Buffer {
+function several(context: CommandContext, hash: Collection, count: number, shown: FieldParts): Buffer {
   const { bytes, members } = hash.head
-  const most = count < 0 ? -Number(count) : Math.min(Number(count), members)
+  const most = count < 0 ? -count : Math.min(count, members)
   if ((bytes / members) * most > limits.multipleReplyBytes) return REPLY_TOO_LARGE
   const draw = count < 0 ? drawAny : drawDistinct
   const fields = draw(context, hash, most, (field) => isVisible(context, field))
@@ -43,16 +40,6 @@ function several(context: CommandContext, hash: Collection, count: Integer, show
   reply.header(shown === 'both' ? '&' : '*', fields.length)
   writeFields(reply, hash, fields, shown)
   return reply.size > limits.multipleReplyBytes ? REPLY_TOO_LARGE : reply.finish()
-}
-
-function parseCount(word: Buffer, options: readonly Buffer[]): Integer | Buffer {
-  const count = parseInteger(word)
-  if (count === null) return NOT_AN_INTEGER
-  if (count < COUNT_MIN) return COUNT_OUT_OF_RANGE
-  const [option] = options
-  if (option === undefined) return count
-  if (options.length > 1 || optionWord(option) !== 'WITHVALUES') return SYNTAX_ERROR
-  return count < COUNT_MIN / 2n || count > -COUNT_MIN / 2n ? OUT_OF_RANGE : count
 }
 
 export const randomCommands = [

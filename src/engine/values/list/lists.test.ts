@@ -1,11 +1,10 @@
 /** Tests of list behaviour that the differential tests miss: encodings, keyspace notifications and limits. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { must } from '../../../lib/assert.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { parseNotificationClasses } from '../../../protocol/notification-classes.ts'
 import { checkCollections } from '../../../testing/engine/collection-invariants.ts'
 import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
+import { assertNotifications, assertSameRevision } from '../../../testing/engine/engine-script.ts'
 import { internalCommands } from '../../commands/command-table.ts'
 import { LEASES_LEVEL } from '../../level.ts'
 
@@ -63,45 +62,33 @@ describe('C5: the encoding that is told', () => {
 })
 
 test('notices are those of Redis, in their order', () => {
-  const client = new EngineClient()
-  let told: string[] = []
-  client.engine.onEffects(({ notices }) => {
-    told.push(...notices.map(({ event, key }) => `${event} ${key}`))
-  })
-  client.engine.wantNotifications(must(parseNotificationClasses('EAn'), 'classes'))
-  const cases: [string, string[]][] = [
-    ['LPUSHX a 1', []],
-    ['RPUSH a 1 2 3 1', ['new a', 'rpush a']],
-    ['LPUSHX a 0', ['lpush a']],
-    ['LSET a 0 x', ['lset a']],
-    ['LSET a 9 x', []],
-    ['LINSERT a BEFORE x w', ['linsert a']],
-    ['LINSERT a BEFORE none w', []],
-    ['LREM a 0 1', ['lrem a']],
-    ['LREM a 0 1', []],
-    ['LTRIM a 0 -1', ['ltrim a']],
-    ['LMOVE a b LEFT RIGHT', ['new b', 'rpush b', 'lpop a']],
-    ['RPOPLPUSH a a', ['lpush a', 'rpop a']],
-    ['LPOP a 0', []],
-    ['RPOP a 2', ['rpop a']],
-    ['LMPOP 2 none a RIGHT', ['rpop a', 'del a']],
-    ['RPOPLPUSH b c', ['new c', 'lpush c', 'rpop b', 'del b']],
-    ['LTRIM c 1 0', ['ltrim c', 'del c']],
-    [`RPUSH d ${words(0, 100).join('').replaceAll('word', '')}`, ['new d', 'rpush d']],
-    ['LPOP d 1000', ['lpop d', 'del d']],
-  ]
-  for (const [line, expected] of cases) {
-    told = []
-    client.run(...line.split(/ +/))
-    assert.deepEqual(told, expected, line)
-  }
+  assertNotifications([
+    ['LPUSHX a 1'],
+    ['RPUSH a 1 2 3 1', 'new a', 'rpush a'],
+    ['LPUSHX a 0', 'lpush a'],
+    ['LSET a 0 x', 'lset a'],
+    ['LSET a 9 x'],
+    ['LINSERT a BEFORE x w', 'linsert a'],
+    ['LINSERT a BEFORE none w'],
+    ['LREM a 0 1', 'lrem a'],
+    ['LREM a 0 1'],
+    ['LTRIM a 0 -1', 'ltrim a'],
+    ['LMOVE a b LEFT RIGHT', 'new b', 'rpush b', 'lpop a'],
+    ['RPOPLPUSH a a', 'lpush a', 'rpop a'],
+    ['LPOP a 0'],
+    ['RPOP a 2', 'rpop a'],
+    ['LMPOP 2 none a RIGHT', 'rpop a', 'del a'],
+    ['RPOPLPUSH b c', 'new c', 'lpush c', 'rpop b', 'del b'],
+    ['LTRIM c 1 0', 'ltrim c', 'del c'],
+    [`RPUSH d ${words(0, 100).join('').replaceAll('word', '')}`, 'new d', 'rpush d'],
+    ['LPOP d 1000', 'lpop d', 'del d'],
+  ])
 })
 
 test('R11: what changes nothing is no revision', () => {
   const client = new EngineClient()
   client.run('RPUSH', 'a', 1, 'x')
-  const { revision } = client.engine
-  for (const line of [
+  assertSameRevision(client, [
     'LPOP a 0',
     'LPUSHX none 1',
     'LREM a 0 y',
@@ -110,10 +97,7 @@ test('R11: what changes nothing is no revision', () => {
     'LTRIM none 0 0',
     'LMOVE none a LEFT LEFT',
     'LMPOP 1 none LEFT',
-  ]) {
-    client.run(...line.split(' '))
-    assert.equal(client.engine.revision, revision, line)
-  }
+  ])
 })
 
 test('an expiry stays while elements come and go', () => {

@@ -1,6 +1,6 @@
 /** LREM and LTRIM, and the helper with which other commands remove elements. */
 import { NOT_AN_INTEGER } from '../../../protocol/arguments.ts'
-import { type Integer, parseInteger } from '../../../protocol/integers.ts'
+import { type Int64, parseInteger } from '../../../protocol/integers.ts'
 import { integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
@@ -29,7 +29,7 @@ function lrem(context: CommandContext, args: readonly Buffer[]): Buffer {
 }
 
 /** The ranks to remove, in ascending order. */
-function ranksOf(context: CommandContext, list: Collection, element: Buffer, count: Integer): number[] {
+function ranksOf(context: CommandContext, list: Collection, element: Buffer, count: Int64): number[] {
   const ranks: number[] = []
   const isBackwards = count < 0
   const limit = count === 0 ? Number.POSITIVE_INFINITY : Math.abs(Number(count))

@@ -55,7 +55,7 @@ export function allMembersReply(context: CommandContext, set: Collection): Buffe
 export function addMember(context: CommandContext, { head, names }: Collection, member: Buffer): boolean {
   if (head.encoding === Encoding.intset && head.entries !== null && isInteger(member)) {
     if (names.has(member)) return false
-    names.place(member, NOTHING, (entries, nameAt, nameEnd) => {
+    names.setSorted(member, NOTHING, (entries, nameAt, nameEnd) => {
       return compareIntegers(entries, nameAt, nameEnd, member) > 0
     })
   } else if (names.set(member, NOTHING) !== null) {

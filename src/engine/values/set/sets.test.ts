@@ -1,11 +1,10 @@
 /** Tests of sets beyond the differential tests: encodings, keyspace notifications, limits and randomness. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { must } from '../../../lib/assert.ts'
 import { SeededRandom } from '../../../lib/random.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { parseNotificationClasses } from '../../../protocol/notification-classes.ts'
 import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
+import { assertNotifications, assertSameRevision } from '../../../testing/engine/engine-script.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
 import { internalCommands } from '../../commands/command-table.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
@@ -117,53 +116,27 @@ test('integers ascend, also where they lie in buckets, and others stand as they 
 })
 
 test('notices are those of Redis, in their order', () => {
-  const client = new EngineClient()
-  let told: string[] = []
-  client.engine.onEffects(({ notices }) => {
-    told.push(...notices.map(({ event, key }) => `${event} ${key}`))
-  })
-  client.engine.wantNotifications(must(parseNotificationClasses('EAn'), 'classes'))
-  for (const [words, expected] of [
-    [
-      ['SADD', 'a', 1, 2],
-      ['new a', 'sadd a'],
-    ],
-    [['SADD', 'a', 1], []],
-    [['SREM', 'a', 3], []],
-    [
-      ['SMOVE', 'a', 'b', 1],
-      ['srem a', 'new b', 'sadd b'],
-    ],
-    [
-      ['SMOVE', 'a', 'b', 2],
-      ['srem a', 'del a', 'sadd b'],
-    ],
-    [['SMOVE', 'b', 'b', 2], []],
-    [
-      ['SUNIONSTORE', 'c', 'b'],
-      ['new c', 'sunionstore c'],
-    ],
-    [['SINTERSTORE', 'c', 'b'], ['sinterstore c']],
-    [['SDIFFSTORE', 'c', 'a'], ['del c']],
-    [['SDIFFSTORE', 'c', 'a'], []],
-    [['SPOP', 'b'], ['spop b']],
-    [['SPOP', 'b', 0], []],
-    [
-      ['SPOP', 'b', 5],
-      ['spop b', 'del b'],
-    ],
-  ] as const) {
-    told = []
-    client.run(...words)
-    assert.deepEqual(told, expected, words.join(' '))
-  }
+  assertNotifications([
+    ['SADD a 1 2', 'new a', 'sadd a'],
+    ['SADD a 1'],
+    ['SREM a 3'],
+    ['SMOVE a b 1', 'srem a', 'new b', 'sadd b'],
+    ['SMOVE a b 2', 'srem a', 'del a', 'sadd b'],
+    ['SMOVE b b 2'],
+    ['SUNIONSTORE c b', 'new c', 'sunionstore c'],
+    ['SINTERSTORE c b', 'sinterstore c'],
+    ['SDIFFSTORE c a', 'del c'],
+    ['SDIFFSTORE c a'],
+    ['SPOP b', 'spop b'],
+    ['SPOP b 0'],
+    ['SPOP b 5', 'spop b', 'del b'],
+  ])
 })
 
 test('R11: what changes nothing is no revision', () => {
   const client = new EngineClient()
   client.run('SADD', 'a', 1, 'x')
-  const { revision } = client.engine
-  for (const line of [
+  assertSameRevision(client, [
     'SADD a 1',
     'SREM a 2',
     'SMOVE a b 2',
@@ -171,10 +144,7 @@ test('R11: what changes nothing is no revision', () => {
     'SPOP a 0',
     'SDIFFSTORE b a a',
     'SPOP a x',
-  ]) {
-    client.run(...line.split(' '))
-    assert.equal(client.engine.revision, revision, line)
-  }
+  ])
 })
 
 test('R20: names end where keys do, and few members do not make a reply without end', () => {

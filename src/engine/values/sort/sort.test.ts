@@ -5,8 +5,8 @@ import { must } from '../../../lib/assert.ts'
 import { toByteString } from '../../../lib/bytes.ts'
 import { commandKeys } from '../../../protocol/command-keys.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { parseNotificationClasses } from '../../../protocol/notification-classes.ts'
 import { EngineClient } from '../../../testing/engine/engine-client.ts'
+import { recordNotifications } from '../../../testing/engine/engine-script.ts'
 import { AclRules } from '../../accounts/acl/rules.ts'
 import { commandTable } from '../../commands/command-table.ts'
 import { LEASES_LEVEL } from '../../level.ts'
@@ -69,11 +69,7 @@ test('the key to store in is found as SORT finds it', () => {
 
 test('what is stored replaces the key, whatever it was, and is told', () => {
   const client = filled()
-  const told: string[] = []
-  client.engine.onEffects(({ notices }) => {
-    told.push(...notices.map(({ event, key }) => `${event} ${key}`))
-  })
-  client.engine.wantNotifications(must(parseNotificationClasses('EA'), 'classes'))
+  const notifications = recordNotifications(client, 'EA')
   client.run('SET', 'b', 'x', 'EX', 100)
   assert.equal(client.run('SORT', 'a', 'STORE', 'b'), ':3\r\n')
   assert.equal(client.run('TTL', 'b'), ':-1\r\n')
@@ -81,7 +77,7 @@ test('what is stored replaces the key, whatever it was, and is told', () => {
   assert.equal(client.run('LINDEX', 'a', 0), '$1\r\n3\r\n')
   assert.equal(client.run('SORT', 'none', 'STORE', 'b'), ':0\r\n')
   assert.equal(client.run('SORT', 'none', 'STORE', 'b'), ':0\r\n')
-  assert.deepEqual(told, ['set b', 'expire b', 'sortstore b', 'sortstore a', 'del b'])
+  assert.deepEqual(notifications, ['set b', 'expire b', 'sortstore b', 'sortstore a', 'del b'])
 })
 
 test('LIMIT may begin behind the end of a long list or sorted set', () => {

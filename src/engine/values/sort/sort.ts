@@ -2,7 +2,16 @@
  * SORT and SORT_RO: sort the elements of a list, set or sorted set, and optionally look up other keys by pattern. Those
  * keys are discovered at run time. Each pattern costs one miss, however many elements there are (R2).
  */
-import { REPLY_TOO_LARGE, refuseLongNames, WRONG_TYPE } from '../../../protocol/arguments.ts'
+import {
+  NOT_AN_INTEGER,
+  optionWord,
+  REPLY_TOO_LARGE,
+  refuseLongNames,
+  SYNTAX_ERROR,
+  WRONG_TYPE,
+} from '../../../protocol/arguments.ts'
+import { parseDouble } from '../../../protocol/doubles.ts'
+import { type Int64, parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply, errorReply, integerReply, NULL_REPLY } from '../../../protocol/reply.ts'
 import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
@@ -13,11 +22,10 @@ import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted
 import { RecordType } from '../../keyspace/records.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
+import { PRICE, type Work } from '../../state/work.ts'
 import { makeList, openList, readElements } from '../list/elements.ts'
 import { membersOf, openSet } from '../set/members.ts'
-import { sorted } from './compare.ts'
-import { parseSortOptions, type SortCommandOptions } from './options.ts'
-import type { SortPattern } from './pattern.ts'
+import { SortPattern } from './pattern.ts'
 
 const NO_NUMBERS = errorReply("ERR One or more scores can't be converted into double")
 const TOO_MANY = errorCodeReply(
@@ -192,6 +200,139 @@ function store(context: CommandContext, key: Buffer, values: readonly (Buffer | 
     context.notify('g', 'del', key)
   }
   return integerReply(values.length)
+}
+
+interface SortCommandOptions {
+  /** The pattern of the weights to sort by; null = sort by the elements themselves. */
+  readonly by: SortPattern | null
+  /** The elements keep their existing order. */
+  readonly isUnsorted: boolean
+  readonly isDescending: boolean
+  /** ALPHA: compare bytes rather than numbers. */
+  readonly isByText: boolean
+  readonly offset: Int64
+  /** Negative = all. */
+  readonly count: Int64
+  /** The GET patterns. Without any, the elements themselves are returned. */
+  readonly gets: readonly SortPattern[]
+  /** The key in which the result is stored as a list; null = reply with the result. */
+  readonly destination: Buffer | null
+}
+
+/**
+ * Returns the options or an error reply. `mayStore` is false for SORT_RO. The keys that a pattern reads are known only
+ * at run time, so patterns require the privilege to read every key, which `mayReadAll` checks.
+ */
+function parseSortOptions(
+  words: readonly Buffer[],
+  mayStore: boolean,
+  mayReadAll: () => boolean,
+): SortCommandOptions | Buffer {
+  const options = { ...NONE, gets: [] as SortPattern[] }
+  for (let i = 0; i < words.length; i++) {
+    const name = optionWord(words[i] as Buffer)
+    const [first, second] = words.slice(i + 1, i + 3)
+    if (name === 'ASC' || name === 'DESC') {
+      options.isDescending = name === 'DESC'
+    } else if (name === 'ALPHA') {
+      options.isByText = true
+    } else if (name === 'LIMIT' && first !== undefined && second !== undefined) {
+      const [offset, count] = [parseInteger(first), parseInteger(second)]
+      if (offset === null || count === null) return NOT_AN_INTEGER
+      Object.assign(options, { offset, count })
+      i += 2
+    } else if (first === undefined) {
+      return SYNTAX_ERROR
+    } else if (name === 'STORE' && mayStore) {
+      options.destination = first
+      i++
+    } else if (name === 'BY') {
+      options.by = new SortPattern(first)
+      if (!options.by.isFixed && !mayReadAll()) return denied(name)
+      // As in Redis, a later pattern does not undo it.
+      if (options.by.isFixed) options.isUnsorted = true
+      i++
+    } else if (name === 'GET') {
+      if (!mayReadAll()) return denied(name)
+      options.gets.push(new SortPattern(first))
+      i++
+    } else {
+      return SYNTAX_ERROR
+    }
+  }
+  return options
+}
+
+const NONE = {
+  by: null as SortPattern | null,
+  isUnsorted: false,
+  isDescending: false,
+  isByText: false,
+  offset: 0 as Int64,
+  count: -1 as Int64,
+  destination: null as Buffer | null,
+}
+
+function denied(option: string): Buffer {
+  return errorReply(`ERR ${option} option of SORT denied due to insufficient ACL permissions.`)
+}
+
+/** An element and its sort key. */
+interface Item {
+  readonly element: Buffer
+  readonly number: number
+  /** Null if the BY pattern found no value. */
+  readonly text: Buffer | null
+}
+
+/** Sorts by `weights`, or by the elements themselves if it is null. Returns null if a number cannot be parsed. */
+function sorted(
+  work: Work,
+  elements: readonly Buffer[],
+  weights: readonly (Buffer | null)[] | null,
+  isByText: boolean,
+  isDescending: boolean,
+): Buffer[] | null {
+  const lengthOf = (texts: readonly (Buffer | null)[]): number =>
+    texts.reduce((sum, text) => sum + (text?.length ?? 0), 0)
+  const bytes = lengthOf(elements) + lengthOf(weights ?? [])
+  work.sort(elements.length, bytes)
+  if (!isByText) work.charge(elements.length * 3 * PRICE.object + bytes * PRICE.scannedByte)
+  const items: Item[] = []
+  for (const [i, element] of elements.entries()) {
+    const text = weights === null ? element : (weights[i] ?? null)
+    const number = isByText || text === null ? 0 : numberOf(text)
+    if (number === null) return null
+    items.push({ element, number, text })
+  }
+  const compare = isByText ? compareTexts : compareNumbers
+  items.sort(isDescending ? (a, b) => -compare(a, b) : compare)
+  return items.map(({ element }) => element)
+}
+
+/** A missing weight counts as 0. Ties are broken by the bytes of the elements. */
+function compareNumbers(a: Item, b: Item): number {
+  if (a.number !== b.number) return a.number < b.number ? -1 : 1
+  return a.element.compare(b.element)
+}
+
+/** Elements without a weight come first. Ties keep their original order. */
+function compareTexts({ text: a }: Item, { text: b }: Item): number {
+  if (a !== null && b !== null) return a.compare(b)
+  return (a === null ? 0 : 1) - (b === null ? 0 : 1)
+}
+
+/** Parses as C does: up to a zero byte, skipping leading whitespace. The empty string is 0. */
+function numberOf(text: Buffer): number | null {
+  const zero = text.indexOf(0)
+  const end = zero < 0 ? text.length : zero
+  let start = 0
+  while (start < end && isSpace(text[start] as number)) start++
+  return end === 0 ? 0 : parseDouble(text.subarray(start, end))
+}
+
+function isSpace(byte: number): boolean {
+  return byte === 0x20 || (byte >= 0x09 && byte <= 0x0d)
 }
 
 const row = {

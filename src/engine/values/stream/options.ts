@@ -1,6 +1,6 @@
 /** Option parser for XADD and XTRIM. */
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { type Integer, parseInteger } from '../../../protocol/integers.ts'
+import { type Int64, parseInteger } from '../../../protocol/integers.ts'
 import { errorReply } from '../../../protocol/reply.ts'
 import { type GivenId, INVALID_ID, parseGivenId, parseId } from './ids.ts'
 
@@ -134,6 +134,6 @@ class OptionParser {
 }
 
 /** Clamps to a safe integer, which no stream's length exceeds. */
-function small(value: Integer): number {
+function small(value: Int64): number {
   return Math.min(Number(value), Number.MAX_SAFE_INTEGER)
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'
 import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
-import { script } from '../../../testing/engine/engine-script.ts'
+import { assertSameRevision, script } from '../../../testing/engine/engine-script.ts'
 import { internalCommands } from '../../commands/command-table.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
 
@@ -117,8 +117,7 @@ test('a stream without entries stays a key, and remembers its last id', () => {
 
 test('R11: what changes nothing is no revision', () => {
   const client = script([['XADD a 5-1 f v', '$3\r\n5-1']])
-  const { revision } = client.engine
-  for (const line of [
+  assertSameRevision(client, [
     'XADD a 5-1 f v',
     'XADD b NOMKSTREAM * f v',
     'XADD b 0 f v',
@@ -127,10 +126,7 @@ test('R11: what changes nothing is no revision', () => {
     'XTRIM a MAXLEN ~ 1',
     'XSETID a 4',
     'XSETID b 4',
-  ]) {
-    client.run(...line.split(' '))
-    assert.equal(client.engine.revision, revision, line)
-  }
+  ])
 })
 
 test('R20: an entry ends where values do', () => {

@@ -1,6 +1,6 @@
 /** INCR, INCRBY, DECR and DECRBY: treat a string as a signed 64-bit counter. The key keeps its TTL. */
 import { NOT_AN_INTEGER, OVERFLOW, WRONG_TYPE } from '../../../protocol/arguments.ts'
-import { addIntegers, type Integer, negateInteger, parseInteger } from '../../../protocol/integers.ts'
+import { addIntegers, type Int64, negateInteger, parseInteger } from '../../../protocol/integers.ts'
 import { errorReply, integerReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
@@ -47,7 +47,7 @@ export const decrby = command(205, 'decrby', {
   },
 })
 
-function add(context: CommandContext, key: Buffer, amount: Integer): Buffer {
+function add(context: CommandContext, key: Buffer, amount: Int64): Buffer {
   const record = context.read(key)
   if (record !== null && record.type !== RecordType.string) return WRONG_TYPE
   const before = record === null ? 0 : parseInteger(record.value)

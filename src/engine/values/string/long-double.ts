@@ -84,9 +84,9 @@ function fromBinary(value: bigint, exponent: number): LongDouble | Infinite {
 
 /** value * 10 ** exponent. Exponents that are far out of range skip the computation. */
 function fromDecimal(value: bigint, exponent: number): LongDouble | Infinite {
-  const places = String(value).length + exponent
-  if (places > DECIMAL_EXPONENT_MAX) return INFINITE
-  if (places < -DECIMAL_EXPONENT_MAX) return ZERO
+  const magnitude = String(value).length + exponent
+  if (magnitude > DECIMAL_EXPONENT_MAX) return INFINITE
+  if (magnitude < -DECIMAL_EXPONENT_MAX) return ZERO
   if (exponent >= 0) return rounded(value * 10n ** BigInt(exponent), 1n, 0)
   return rounded(value, 10n ** BigInt(-exponent), 0)
 }

@@ -3,7 +3,7 @@
  * range resolution.
  */
 import { WRONG_TYPE } from '../../../protocol/arguments.ts'
-import type { Integer } from '../../../protocol/integers.ts'
+import type { Int64 } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorReply } from '../../../protocol/reply.ts'
 import type { CommandContext } from '../../context.ts'
@@ -55,16 +55,16 @@ export interface Span {
  * Resolves the inclusive range `start` to `end` against `length` items. Negative positions count from the end, and
  * positions that are out of range are clamped.
  */
-export function spanOf(start: Integer, end: Integer, length: number): Span {
+export function spanOf(start: Int64, end: Int64, length: number): Span {
   return { from: positionOf(start, length), to: Math.min(positionOf(end, length), length - 1) + 1 }
 }
 
 /** A range with two negative ends in reverse order is empty, even if both are clamped to item 0. */
-export function isReversed(start: Integer, end: Integer): boolean {
+export function isReversed(start: Int64, end: Int64): boolean {
   return start < 0 && end < 0 && start > end
 }
 
-function positionOf(position: Integer, length: number): number {
+function positionOf(position: Int64, length: number): number {
   const near = Number(position)
   return near < 0 ? Math.max(0, length + near) : near
 }

@@ -1,7 +1,7 @@
 /** Range bounds of sorted set commands: parses ranges by score, member bytes or rank, and resolves them to ranks. */
 import { NOT_AN_INTEGER } from '../../../protocol/arguments.ts'
 import { parseBound } from '../../../protocol/doubles.ts'
-import { type Integer, parseInteger } from '../../../protocol/integers.ts'
+import { type Int64, parseInteger } from '../../../protocol/integers.ts'
 import { errorReply } from '../../../protocol/reply.ts'
 import type { SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { PRICE } from '../../state/work.ts'
@@ -42,7 +42,7 @@ function parseRanks(from: Buffer, to: Buffer, isReversed: boolean): FindRanks | 
 }
 
 /** A negative index counts from the end. */
-function resolveIndex(index: Integer, length: number): number {
+function resolveIndex(index: Int64, length: number): number {
   return index < 0 ? length + Number(index) : Number(index)
 }
 

@@ -7,7 +7,7 @@ import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
 import type { CommandContext } from '../../context.ts'
 import { nameIn, scoreOf } from '../../keyspace/collections/entries.ts'
 import type { Encoding } from '../../keyspace/collections/head.ts'
-import { ranksReply as tellRanks } from '../../keyspace/collections/long-range-read.ts'
+import { ranksReply as elementsReply } from '../../keyspace/collections/long-range-read.ts'
 import { SORTED_SET_ORDER } from '../../keyspace/collections/ordered-entries.ts'
 import { type EntryReplyFormat, NO_FRAME } from '../../keyspace/collections/range-reply.ts'
 import { newSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
@@ -103,8 +103,8 @@ export function ranksReply(
   { isReversed, withScores }: RangeReplyOptions,
 ): Buffer {
   const ranks = { start, count, isBackwards: isReversed }
-  if (!withScores || count === 0) return tellRanks(context, collection, ranks, MEMBERS)
-  return tellRanks(context, collection, ranks, PAIRS, { ...NO_FRAME, type: '&' })
+  if (!withScores || count === 0) return elementsReply(context, collection, ranks, MEMBERS)
+  return elementsReply(context, collection, ranks, PAIRS, { ...NO_FRAME, type: '&' })
 }
 
 /** Builds an unsaved sorted set from distinct, sorted members. A null `encoding` applies Redis' rules. */

@@ -1,7 +1,7 @@
 /** ZPOPMIN, ZPOPMAX and ZMPOP: remove and return the members with the lowest or highest scores. */
 import { REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
 import { doubleReply } from '../../../protocol/doubles.ts'
-import { type Integer, parseInteger } from '../../../protocol/integers.ts'
+import { type Int64, parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import {
   arrayReply,
@@ -28,7 +28,7 @@ const ENDS: readonly SortedSetEnd[] = ['MIN', 'MAX']
 /** Removes up to `count` members and returns them in the order of removal, or returns an error reply. */
 export function popMembers(
   set: SortedSet,
-  { end, count }: { readonly end: SortedSetEnd; readonly count: Integer },
+  { end, count }: { readonly end: SortedSetEnd; readonly count: Int64 },
 ): ScoredMember[] | Buffer {
   const taken = Math.min(Number(count), set.length)
   const ranks = { start: end === 'MIN' ? 0 : set.length - taken, count: taken }

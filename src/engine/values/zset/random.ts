@@ -1,27 +1,18 @@
 /** ZRANDMEMBER: picks random members, identically on every node. */
-import { NOT_AN_INTEGER, optionWord, REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { parseInteger } from '../../../protocol/integers.ts'
+import { REPLY_TOO_LARGE } from '../../../protocol/arguments.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { bulkReply, EMPTY_ARRAY_REPLY, errorReply, NULL_REPLY } from '../../../protocol/reply.ts'
+import { bulkReply, EMPTY_ARRAY_REPLY, NULL_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { type EntrySpan, scoreOf } from '../../keyspace/collections/entries.ts'
-import {
-  COUNT_MIN,
-  COUNT_OUT_OF_RANGE,
-  countDraws,
-  drawAny,
-  drawDistinct,
-} from '../../keyspace/collections/sampling.ts'
+import { countDraws, drawAny, drawDistinct, parseSampleCount } from '../../keyspace/collections/sampling.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
 import { membersOf, membersReply, ranksReply, type ScoredMember } from './members.ts'
 
-const OUT_OF_RANGE = errorReply('ERR value is out of range')
-
 /** ZRANDMEMBER key [count [WITHSCORES]]: a negative count returns exactly that many members and allows repeats. */
 function zrandmember(context: CommandContext, [key, word, ...options]: readonly Buffer[]): Buffer {
-  const count = word === undefined ? 1 : parseCount(word, options)
+  const count = word === undefined ? 1 : parseSampleCount(word, options, 'WITHSCORES')
   if (Buffer.isBuffer(count)) return count
   const set = openSortedSet(context, key as Buffer)
   if (Buffer.isBuffer(set)) return set
@@ -37,16 +28,6 @@ function zrandmember(context: CommandContext, [key, word, ...options]: readonly 
   return word === undefined
     ? bulkReply((drawn[0] as ScoredMember).member)
     : membersReply(context.work, drawn, withScores)
-}
-
-function parseCount(word: Buffer, options: readonly Buffer[]): number | Buffer {
-  const count = parseInteger(word)
-  if (count === null) return NOT_AN_INTEGER
-  if (count < COUNT_MIN) return COUNT_OUT_OF_RANGE
-  const [option] = options
-  if (option === undefined) return Number(count)
-  if (options.length > 1 || optionWord(option) !== 'WITHSCORES') return SYNTAX_ERROR
-  return count < COUNT_MIN / 2n || count > -COUNT_MIN / 2n ? OUT_OF_RANGE : Number(count)
 }
 
 /** A negative `count` allows repeats. */

@@ -1,6 +1,6 @@
 /** ZRANGE, ZRANGESTORE and the older range commands that ZRANGE's options replace. */
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
-import { type Integer, parseInteger } from '../../../protocol/integers.ts'
+import { type Int64, parseInteger } from '../../../protocol/integers.ts'
 import { EMPTY_ARRAY_REPLY, errorReply, integerReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
@@ -25,9 +25,9 @@ interface Selection {
   kind: RangeKind
   isReversed: boolean
   withScores: boolean
-  offset: Integer
+  offset: Int64
   /** Negative = all. */
-  limit: Integer
+  limit: Int64
 }
 
 interface Query extends Readonly<Selection> {

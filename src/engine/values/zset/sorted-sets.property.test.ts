@@ -82,20 +82,20 @@ function faultsOf(store: MapStore): readonly string[] {
 
 function check(client: EngineClient, key: string, set: Plain, random: SeededRandom): void {
   const sorted = inOrder(set)
-  const told = (entries: readonly (readonly [string, number])[]) =>
+  const flattened = (entries: readonly (readonly [string, number])[]) =>
     entries.flatMap(([name, score]) => [name, `${score}`])
-  assert.deepEqual(listed(client.run('ZRANGE', key, 0, -1, 'WITHSCORES')), told(sorted))
+  assert.deepEqual(listed(client.run('ZRANGE', key, 0, -1, 'WITHSCORES')), flattened(sorted))
   assert.deepEqual(
     listed(client.run('ZSCAN', key, 0, 'COUNT', 1_000))
       .slice(1)
       .sort(),
-    told(sorted).sort(),
+    flattened(sorted).sort(),
   )
   const [from, to] = [random.below(60) - 20, random.below(60) - 20]
   const inRange = sorted.filter(([, score]) => score >= from && score < to)
   assert.equal(client.run('ZCOUNT', key, from, `(${to}`), `:${inRange.length}\r\n`)
   const reversed = client.run('ZREVRANGEBYSCORE', key, `(${to}`, from, 'WITHSCORES', 'LIMIT', 2, 9)
-  assert.deepEqual(listed(reversed), told(inRange.toReversed().slice(2, 11)))
+  assert.deepEqual(listed(reversed), flattened(inRange.toReversed().slice(2, 11)))
   const rank = random.below(set.size + 1)
   const at = sorted[rank]
   if (at === undefined) return

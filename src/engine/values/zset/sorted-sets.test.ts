@@ -7,9 +7,8 @@ import { test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
 import { SeededRandom } from '../../../lib/random.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { parseNotificationClasses } from '../../../protocol/notification-classes.ts'
 import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
-import { script } from '../../../testing/engine/engine-script.ts'
+import { assertNotifications, assertSameRevision, script } from '../../../testing/engine/engine-script.ts'
 import { patch } from '../../../testing/patch.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
 import { SortedSet } from '../../keyspace/collections/sorted-set.ts'
@@ -43,19 +42,13 @@ test('C5: the encoding follows what comes in, and does not go back', () => {
   ]
   for (const [words, encoding] of steps) {
     client.run(...words)
-    const told = client.run('OBJECT', 'ENCODING', words[1] as TestArgument)
-    assert.deepEqual(listed(told), [encoding], JSON.stringify(words).slice(0, 60))
+    const reply = client.run('OBJECT', 'ENCODING', words[1] as TestArgument)
+    assert.deepEqual(listed(reply), [encoding], JSON.stringify(words).slice(0, 60))
   }
 })
 
 test('notices are those of Redis, in their order', () => {
-  const client = new EngineClient()
-  let told: string[] = []
-  client.engine.onEffects(({ notices }) => {
-    told.push(...notices.map(({ event, key }) => `${event} ${key}`))
-  })
-  client.engine.wantNotifications(must(parseNotificationClasses('EAn'), 'classes'))
-  for (const [line, ...expected] of [
+  assertNotifications([
     ['ZADD a 1 x 2 y 3 z 4 w', 'new a', 'zadd a'],
     ['ZADD a 1 x'],
     ['ZADD a XX 2 v'],
@@ -74,18 +67,13 @@ test('notices are those of Redis, in their order', () => {
     ['ZDIFFSTORE b 1 none'],
     ['ZREMRANGEBYRANK a 0 0', 'zremrangebyrank a'],
     ['ZREMRANGEBYLEX a - +', 'zremrangebylex a', 'del a'],
-  ] as const) {
-    told = []
-    client.run(...line.split(' '))
-    assert.deepEqual(told, expected, line)
-  }
+  ])
 })
 
 test('R11: what changes nothing is no revision', () => {
   const client = new EngineClient()
   client.run('ZADD', 'a', 1, 'x', 'inf', 'y')
-  const { revision } = client.engine
-  for (const line of [
+  assertSameRevision(client, [
     'ZADD a 1 x',
     'ZADD a NX 2 x',
     'ZADD a XX 2 v',
@@ -98,10 +86,7 @@ test('R11: what changes nothing is no revision', () => {
     'ZREMRANGEBYRANK a 5 9',
     'ZRANGESTORE b none 0 -1',
     'ZDIFFSTORE b 2 a a',
-  ]) {
-    client.run(...line.split(' '))
-    assert.equal(client.engine.revision, revision, line)
-  }
+  ])
 })
 
 test('ZPOPMIN keeps what is left, and when it expires', () => {

@@ -3,6 +3,7 @@
  * as text. The element lengths that Redis stores for backward traversal are skipped.
  */
 import { limits } from '../../../../protocol/limits.ts'
+import { sizeOfLength } from '../../../keyspace/collections/listpack-size.ts'
 import { DumpError, RdbReader } from './rdb-reader.ts'
 
 const END = 0xff
@@ -18,7 +19,7 @@ export function readListpack(bytes: Buffer): Buffer[] {
   return readElements(bytes, LISTPACK_HEAD, (reader) => {
     const { left } = reader
     const element = readPacked(reader)
-    reader.raw(backlenSize(left - reader.left))
+    reader.raw(sizeOfLength(left - reader.left))
     return element
   })
 }
@@ -81,14 +82,6 @@ function readZipped(reader: RdbReader): Buffer {
       if (first < 0xf1 || first > 0xfd) throw new DumpError()
       return textOf(first - 0xf1)
   }
-}
-
-/** The size of the length that follows a listpack element, at 7 bits per byte. */
-function backlenSize(length: number): number {
-  if (length <= 127) return 1
-  if (length < 16_383) return 2
-  if (length < 2_097_151) return 3
-  return length < 268_435_455 ? 4 : 5
 }
 
 function textOf(value: number): Buffer {

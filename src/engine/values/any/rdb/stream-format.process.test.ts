@@ -1,18 +1,13 @@
 /** Tests of stream dumps: round trips, exchange with Redis in both directions, and rejection of corrupt input. */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { before, test } from 'node:test'
 import { ByteWriter } from '../../../../lib/byte-writer.ts'
 import { crc64 } from '../../../../lib/crc64.ts'
 import { SeededRandom } from '../../../../lib/random.ts'
 import { EngineClient, type TestArgument } from '../../../../testing/engine/engine-client.ts'
+import { describeWithRedis } from '../../../../testing/engine/redis-oracle.ts'
 import { bytesIn } from '../../../../testing/engine/sent-reply.ts'
 import { comparable, StreamGenerator } from '../../../../testing/engine/stream-generator.ts'
-import {
-  findRedisServer,
-  type RedisServer,
-  skipWithout,
-  startRedisServer,
-} from '../../../../testing/redis-server.ts'
 import { ORDERS_LEVEL } from '../../../level.ts'
 import { ListpackWriter } from './listpack-writer.ts'
 import { writeLength, writeString } from './rdb-string.ts'
@@ -39,16 +34,7 @@ function filled(seed: number): { client: EngineClient; keys: string[] } {
 }
 
 for (const version of ['', '7.4']) {
-  const path = findRedisServer(version)
-  describe(`redis-server ${version}`, { skip: skipWithout(path) }, () => {
-    let redis: RedisServer
-
-    before(async () => {
-      redis = await startRedisServer(path, ['--sanitize-dump-payload', 'yes'])
-    })
-
-    after(() => redis?.stop())
-
+  describeWithRedis(`redis-server ${version}`, version, ['--sanitize-dump-payload', 'yes'], (redis) => {
     test('takes streams that are dumped here, and gives them back', async () => {
       const { client, keys } = filled(71)
       assert.deepEqual(keys, KEYS)
