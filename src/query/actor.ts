@@ -1,14 +1,14 @@
 /** Actor: the user that a statement runs as. */
 
 import type { Principal } from '../api/execute.ts'
-import { ownerOf, type Role } from '../engine/accounts/account.ts'
+import { type AccountRole, ownerOf } from '../engine/accounts/account.ts'
 
 export interface Actor {
   /** CURRENT_USER. */
   readonly user: string
   /** The owner name of the user's rows in USER and STREAM tables. */
   readonly owner: string
-  readonly role: Role
+  readonly role: AccountRole
   /** The account's revision, which changes when its privileges do. */
   readonly revision: number
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ExecuteOptions } from '../api/execute.ts'
-import { ROLES, type Role } from '../engine/accounts/account.ts'
+import { type AccountRole, ROLES } from '../engine/accounts/account.ts'
 import { must } from '../lib/assert.ts'
 import { limits } from '../protocol/limits.ts'
 import { parse } from '../sql/parser/parse.ts'
@@ -13,7 +13,7 @@ import { authorizeStatement } from './authorization.ts'
 
 const ACCOUNTS = Object.fromEntries(ROLES.map((role) => [role, new TestAccount(`a_${role}`, role)]))
 
-function accountOf(role: Role): TestAccount {
+function accountOf(role: AccountRole): TestAccount {
   return ACCOUNTS[role] as TestAccount
 }
 
@@ -128,7 +128,7 @@ describe('what roles may do', () => {
   test('users leave half of the schema to others', () => {
     const [parsed] = parse('CREATE USER TABLE mine (id INT PRIMARY KEY)')
     const { statement } = must(parsed, 'statement')
-    const tryWith = (role: Role, tableCount: number, bytes: number): void => {
+    const tryWith = (role: AccountRole, tableCount: number, bytes: number): void => {
       const catalogue = { tableCount, bytes, table: () => null } as unknown as Catalogue
       const actor = { user: 'ann', owner: 'ann', role, revision: 1 }
       authorizeStatement(actor, statement, { catalogue, namespace: 'default' })
@@ -177,7 +177,7 @@ describe('what roles may do', () => {
       assert.equal(await tryAs(node, user, text), HIDDEN, text)
     }
     assert.match(await tryAs(node, accountOf('service'), 'SELECT * FROM privat_t'), /'privat_t' not found/)
-    const listed = async (role: Role): Promise<string> => {
+    const listed = async (role: AccountRole): Promise<string> => {
       const text =
         "SELECT table_name FROM information_schema.tables WHERE table_schema <> 'information_schema'"
       return (await node.rowsAs(accountOf(role).principal, text)).flat().join(' ')

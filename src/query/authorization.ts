@@ -4,7 +4,7 @@
  * their own.
  */
 
-import { isAtLeast, type Role } from '../engine/accounts/account.ts'
+import { type AccountRole, isAtLeast } from '../engine/accounts/account.ts'
 import { limits } from '../protocol/limits.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { QualifiedName } from '../sql/parser/query-syntax.ts'
@@ -17,7 +17,7 @@ import { WIDE_STATEMENTS } from './schema/session-settings.ts'
 type Kind = StatementSyntax['kind']
 
 /** The lowest role that may run each statement, and how the error for lower roles names it. */
-const STATEMENTS: { readonly [K in Kind]: readonly [role: Role, what: string] } = {
+const STATEMENTS: { readonly [K in Kind]: readonly [role: AccountRole, what: string] } = {
   select: ['user', ''],
   insert: ['user', ''],
   update: ['user', ''],
@@ -60,7 +60,7 @@ const STATEMENTS: { readonly [K in Kind]: readonly [role: Role, what: string] } 
 }
 
 /** The lowest role that may read a shared table. */
-const READERS: Readonly<Record<AccessLevel, Role>> = {
+const READERS: Readonly<Record<AccessLevel, AccountRole>> = {
   public: 'user',
   private: 'service',
   restricted: 'service',
@@ -145,17 +145,22 @@ export function checkOwned(statement: StatementSyntax, { catalogue, namespace }:
 }
 
 /** The failure that `role` gets. It must not reveal whether a table that the role cannot see exists. */
-export function redactFailure(role: Role, failure: SqlFailure): SqlFailure {
+export function redactFailure(role: AccountRole, failure: SqlFailure): SqlFailure {
   const isHidden = role === 'user' && failure.code === 'TABLE_NOT_FOUND'
   return isHidden ? new SqlFailure('TABLE_HIDDEN', [], failure.at) : failure
 }
 
-export function mayRead(role: Role, { kind, namespace, options }: TableDefinition): boolean {
+export function mayRead(role: AccountRole, { kind, namespace, options }: TableDefinition): boolean {
   if (kind === 'system') return namespace === 'information_schema' || isAtLeast(role, 'dba')
   return kind !== 'shared' || isAtLeast(role, READERS[options.accessLevel])
 }
 
-function authorizeTableUse(role: Role, table: TableDefinition, use: TableUse['use'], at: number): void {
+function authorizeTableUse(
+  role: AccountRole,
+  table: TableDefinition,
+  use: TableUse['use'],
+  at: number,
+): void {
   const { kind, namespace, name, options } = table
   if (!mayRead(role, table)) {
     if (kind === 'system')

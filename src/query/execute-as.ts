@@ -8,7 +8,7 @@ import { type Accounts, nameProblem } from '../api/accounts.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
 import type { StatementError } from '../api/sql.ts'
 import { clusterError } from '../api/sql.ts'
-import { type Account, isAtLeast, ownerOf, type Role } from '../engine/accounts/account.ts'
+import { type Account, type AccountRole, isAtLeast, ownerOf } from '../engine/accounts/account.ts'
 import type { AuditNote } from '../engine/accounts/audit.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
@@ -19,7 +19,7 @@ const SUBJECT_LENGTH = 128
 
 interface Impersonated {
   readonly owner: string
-  readonly role: Role
+  readonly role: AccountRole
   /** Null if the user does not exist or is root. */
   readonly account: Account | null
 }

@@ -32,9 +32,9 @@ const SALT_SIZE = 16
 const KEY_SIZE = 32
 
 /** The SQL role of an account. Each role has all the privileges of those before it. */
-export type Role = (typeof ROLES)[number]
+export type AccountRole = (typeof ROLES)[number]
 
-export function isAtLeast(role: Role, required: Role): boolean {
+export function isAtLeast(role: AccountRole, required: AccountRole): boolean {
   return ROLES.indexOf(role) >= ROLES.indexOf(required)
 }
 
@@ -53,7 +53,7 @@ export interface Account {
   readonly incarnation: number
   /** Changes with every update except logins. No account of any name ever gets the same revision again. */
   readonly revision: number
-  readonly role: Role
+  readonly role: AccountRole
   readonly isOn: boolean
   /** Redis' nopass: any password is accepted. */
   readonly needsNoPassword: boolean
@@ -178,7 +178,7 @@ export function decodeAccount(name: string, row: Buffer): Account {
   return account
 }
 
-export function roleIn(row: Buffer): Role {
+export function roleIn(row: Buffer): AccountRole {
   return must(ROLES[row[ROLE_AT] as number], 'role')
 }
 

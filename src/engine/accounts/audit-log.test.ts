@@ -8,7 +8,7 @@ import { encodeAuthStamp } from '../../protocol/auth-stamp.ts'
 import { limits } from '../../protocol/limits.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { commandTable, internalCommands } from '../commands/command-table.ts'
-import { newAccount, type Role } from './account.ts'
+import { type AccountRole, newAccount } from './account.ts'
 import { AUDIT_RANGE, type AuditNote, type AuditRecord, decodeRecord, encodeNote } from './audit.ts'
 import { accountChange } from './commands.ts'
 
@@ -25,7 +25,7 @@ const note: AuditNote = {
 }
 
 class AuditedEngine extends EngineClient {
-  add(name: string, role: Role): void {
+  add(name: string, role: AccountRole): void {
     const args = accountChange(0, { ...newAccount(name, null), role })
     this.write({ code: changeAccount.code, database: 0, args })
   }

@@ -15,8 +15,8 @@ import { bigEndian32, bigEndian64 } from '../../lib/big-endian.ts'
 import { type ByteString, readU64, toByteString, writeU64 } from '../../lib/bytes.ts'
 import { crc64 } from '../../lib/crc64.ts'
 import { limits } from '../../protocol/limits.ts'
+import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 import type { CommandContext } from '../context.ts'
-import type { KeyRange } from '../keyspace/keys.ts'
 import type { Rows } from '../state/rows.ts'
 import { accountKey, isAtLeast, roleIn } from './account.ts'
 import { actorIn, encodeRecord, noteIn, numberAt, occurrencesIn, recordKey } from './audit.ts'
@@ -31,7 +31,7 @@ const COALESCE_MS = 60 * 60 * 1000
 interface Pool {
   readonly tally: ByteString
   /** The range of keys that end with the numbers of its records, from `first` on. */
-  readonly range: (first: number) => KeyRange
+  readonly range: (first: number) => StorageKeyRange
   readonly bounds: Omit<PoolTotals, 'first'>
 }
 
@@ -63,7 +63,7 @@ class UserPool implements Pool {
     this.tally = `${this.#start}\0`
   }
 
-  range(first: number): KeyRange {
+  range(first: number): StorageKeyRange {
     return { from: this.indexKey(first), to: `${this.#start}\x02` }
   }
 

@@ -17,11 +17,10 @@ import {
   writeU64,
 } from '../../lib/bytes.ts'
 import { integerReply } from '../../protocol/reply.ts'
-import { kinds, ownerAt, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { kinds, ownerAt, type StorageKeyRange, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
-import type { KeyRange } from '../keyspace/keys.ts'
 import { ACCOUNTS_LEVEL } from '../level.ts'
 import { cancelSweep } from '../owners/retention-queue.ts'
 import type { Rows } from '../state/rows.ts'
@@ -43,7 +42,7 @@ const OWNER_AT = TIME_AT + 8
 const FLUSH_SIZE = 8
 
 /** The queue entries that are due by `nowMs` (log time). */
-export function duePurgesRange(nowMs: number): KeyRange {
+export function duePurgesRange(nowMs: number): StorageKeyRange {
   return { from: LIST, to: LIST + bigEndian64(Math.floor(nowMs) + 1) }
 }
 
@@ -171,7 +170,7 @@ class UserPurge {
     }
   }
 
-  #remove({ from, to }: KeyRange): boolean {
+  #remove({ from, to }: StorageKeyRange): boolean {
     const { rows } = this.#context
     const found = rows.range(from, to, this.left, 0)
     for (const { key } of found) rows.putIndex(key, null)

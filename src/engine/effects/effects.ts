@@ -45,7 +45,7 @@ export interface KeyspaceNotification {
   /** Its position among the command's notifications and messages. */
   readonly order: number
   /** The zero-based index of the command within its transaction; 0 outside a transaction. */
-  readonly place: number
+  readonly commandIndex: number
 }
 
 /** A published message. `sharded` messages go to subscribers of SSUBSCRIBE, and the rest to all other subscribers. */
@@ -54,7 +54,7 @@ export interface PubSubMessage {
   readonly payload: Buffer
   readonly sharded: boolean
   readonly order: number
-  readonly place: number
+  readonly commandIndex: number
   /** A script published it: its client gets no reply of PUBLISH. */
   readonly isScripted: boolean
 }
@@ -127,7 +127,7 @@ export class EffectsStage {
   /** The ids of the tables that have subscribers. */
   rowTables = NO_TABLES
   /** The index of the running command in its transaction, and whether a script is running. */
-  place = 0
+  commandIndex = 0
   isScripted = false
   /** Counts the published messages, whether or not anybody listens. It is never reset. */
   published = 0
@@ -208,14 +208,14 @@ export class EffectsStage {
     this.#isEmpty = false
     this.#noticesBytes += NOTICE_BYTES + key.length
     if (this.#noticesBytes > NOTICES_BYTES) return
-    const { place } = this
+    const { commandIndex } = this
     this.#notices.push({
       class: noticeClass,
       event,
       database,
       key: this.#retained(key),
       order: this.#order++,
-      place,
+      commandIndex,
     })
   }
 
@@ -223,13 +223,13 @@ export class EffectsStage {
     this.published++
     if (!this.isOn) return
     this.#isEmpty = false
-    const { place, isScripted } = this
+    const { commandIndex, isScripted } = this
     this.#messages.push({
       channel: this.#retained(channel),
       payload: this.#retained(payload),
       sharded,
       order: this.#order++,
-      place,
+      commandIndex,
       isScripted,
     })
   }
@@ -294,7 +294,7 @@ export class EffectsStage {
 
   /** Discards the staged effects. */
   clear(): void {
-    this.place = 0
+    this.commandIndex = 0
     if (this.#isEmpty) return
     this.#changes = NO_CHANGES
     this.#emitted.changes = NOTHING

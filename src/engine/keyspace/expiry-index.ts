@@ -17,8 +17,9 @@ import {
   writeU32,
   writeU64,
 } from '../../lib/bytes.ts'
+import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 import type { Rows } from '../state/rows.ts'
-import { type KeyRange, RECORD_PREFIX_SIZE } from './keys.ts'
+import { RECORD_PREFIX_SIZE } from './keys.ts'
 
 export interface DueKey {
   readonly expiryRow: ByteString
@@ -63,12 +64,12 @@ export function moveExpiryRow(
 }
 
 /** The rows with expiresAt <= nowMs. */
-export function expiryRangeUntil(nowMs: number): KeyRange {
+export function expiryRangeUntil(nowMs: number): StorageKeyRange {
   return { from: PREFIX, to: PREFIX + bigEndian64(Math.floor(nowMs) + 1) }
 }
 
 /** The rows with afterMs < expiresAt <= untilMs. */
-export function expiryRangeBetween(afterMs: number, untilMs: number): KeyRange {
+export function expiryRangeBetween(afterMs: number, untilMs: number): StorageKeyRange {
   return { from: expiryRangeUntil(afterMs).to, to: expiryRangeUntil(untilMs).to }
 }
 

@@ -10,18 +10,13 @@
 import { assert } from '../../lib/assert.ts'
 import { bigEndian32 } from '../../lib/big-endian.ts'
 import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
+import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 
 const RECORD_KIND = '\x01'
 /** The number of bytes before the user key in a record's physical key. */
 export const RECORD_PREFIX_SIZE = 5
 /** Physical database ids are 1 to this, inclusive. */
 export const PHYSICAL_DATABASE_MAX = 2 ** 32 - 2
-
-/** A half-open range of physical keys: from <= key < to. */
-export interface KeyRange {
-  readonly from: ByteString
-  readonly to: ByteString
-}
 
 /** The key prefix of a physical database's records. A record's key is this prefix plus the user key. */
 export function recordPrefix(physicalDatabase: number): ByteString {
@@ -44,12 +39,12 @@ export function recordKey(prefix: ByteString, key: Buffer): ByteString {
 }
 
 /** Every row of a physical database. */
-export function databaseRange(physicalDatabase: number): KeyRange {
+export function databaseRange(physicalDatabase: number): StorageKeyRange {
   return { from: bigEndian32(physicalDatabase), to: bigEndian32(physicalDatabase + 1) }
 }
 
 /** The records of a physical database whose user keys are >= `fromKey`. */
-export function recordRange(physicalDatabase: number, fromKey: ByteString): KeyRange {
+export function recordRange(physicalDatabase: number, fromKey: ByteString): StorageKeyRange {
   return { from: recordPrefix(physicalDatabase) + fromKey, to: `${bigEndian32(physicalDatabase)}\x02` }
 }
 

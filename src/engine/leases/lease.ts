@@ -12,8 +12,8 @@ import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
+import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 import type { CommandContext } from '../context.ts'
-import type { KeyRange } from '../keyspace/keys.ts'
 
 const LEASE = `${bigEndian32(0)}\x0b`
 const END = `${bigEndian32(0)}\x0d`
@@ -81,7 +81,7 @@ function endRow({ endsAt, id }: StoredLease): ByteString {
 }
 
 /** The index rows of the leases that have expired by `nowMs`. */
-export function leaseEndsUntil(nowMs: number): KeyRange {
+export function leaseEndsUntil(nowMs: number): StorageKeyRange {
   return { from: END, to: END + bigEndian64(Math.floor(nowMs) + 1) }
 }
 

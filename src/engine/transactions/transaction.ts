@@ -27,7 +27,7 @@ function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
   const hasReceivers = commands[0]?.code === RECEIVERS_CODE
   if (hasReceivers) scripts.receivers = decodeReceivers(commands.shift()?.args ?? [])
   const replies = commands.map((command, index) => {
-    effects.place = index
+    effects.commandIndex = index
     const reply = context.runInner(command)
     bytes += reply.length
     if (bytes > limits.multipleReplyBytes) throw new CommandAborted(TOO_LARGE)
@@ -35,7 +35,7 @@ function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
     context.meter.hold(2 * reply.length)
     return reply
   })
-  effects.place = 0
+  effects.commandIndex = 0
   scripts.abortIfCountsMissing()
   return joinedReply(context, replies, bytes)
 }

@@ -4,7 +4,7 @@ import { uniqueBytes } from '../../lib/unique-bytes.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { STEP_COST } from '../../sql/functions/costs.ts'
-import type { Int64 } from '../../sql/types/value.ts'
+import type { Integer } from '../../sql/types/value.ts'
 import type { WritePlanHeader } from '../../sql/write-plan/codec.ts'
 import type { CommandContext } from '../context.ts'
 import type { WriteBudget } from './budget.ts'
@@ -26,7 +26,7 @@ export class ApplyStatementContext implements StatementContext {
     this.user = user
   }
 
-  snowflakeId(): Int64 {
+  snowflakeId(): Integer {
     return this.#context.tables.takeIds(this.#context.stampMs, 1)
   }
 

@@ -2,14 +2,14 @@
 
 import { ACCOUNTS_RANGE, decodeAccount, nameAt } from '../../engine/accounts/account.ts'
 import { AUDIT_RANGE, decodeRecord } from '../../engine/accounts/audit.ts'
-import type { KeyRange } from '../../engine/keyspace/keys.ts'
 import type { Row } from '../../engine/state/store.ts'
+import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 import type { SystemTableName } from '../../sql/schema/system-tables.ts'
 import type { QueryHost } from '../host.ts'
 import { type SystemRow, timestampOf } from '../system/system-row.ts'
 
 export interface StoredSystemTable {
-  readonly range: KeyRange
+  readonly range: StorageKeyRange
   /** Rows that precede the stored ones. */
   readonly first: (host: QueryHost) => readonly SystemRow[]
   readonly rowOf: (host: QueryHost, row: Row) => SystemRow

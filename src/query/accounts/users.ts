@@ -2,7 +2,7 @@
 
 import type { AccountDraft } from '../../api/accounts.ts'
 import { clusterError } from '../../api/sql.ts'
-import { type Account, isAtLeast, newAccount, type Role } from '../../engine/accounts/account.ts'
+import { type Account, type AccountRole, isAtLeast, newAccount } from '../../engine/accounts/account.ts'
 import { ALL_PRIVILEGES } from '../../engine/accounts/acl/rules.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
@@ -11,7 +11,7 @@ import type { QueryHost, StatementCall } from '../host.ts'
 import { bindRunners, messageResult, type SchemaRunner, type StatementCallback } from '../schema/runner.ts'
 
 /** Role names, including KalamDB's aliases. */
-const ROLES: Readonly<Record<string, Role>> = {
+const ROLES: Readonly<Record<string, AccountRole>> = {
   user: 'user',
   viewer: 'user',
   readonly: 'user',
@@ -120,13 +120,13 @@ function change(
 }
 
 /** An admin cannot change a user with a higher role. */
-function checkRank({ role }: Account, actor: Role, at: number): void {
+function checkRank({ role }: Account, actor: AccountRole, at: number): void {
   if (role === 'system' && actor !== 'system') {
     throw new SqlFailure('ROLE_TOO_HIGH', [actor.toUpperCase(), 'change users of'], at)
   }
 }
 
-function applyChanges(before: Account, changes: readonly UserChange[], actor: Role): AccountDraft {
+function applyChanges(before: Account, changes: readonly UserChange[], actor: AccountRole): AccountDraft {
   let account = before
   let addedPasswords: readonly Buffer[] = []
   for (const { kind, value, at } of changes) {
@@ -144,7 +144,7 @@ function applyChanges(before: Account, changes: readonly UserChange[], actor: Ro
   return { account, addedPasswords }
 }
 
-function withRole(account: Account, name: string, actor: Role, at: number): Account {
+function withRole(account: Account, name: string, actor: AccountRole, at: number): Account {
   const role = Object.hasOwn(ROLES, name) ? ROLES[name] : undefined
   if (role === undefined) throw new SqlFailure('UNKNOWN_ROLE', [name], at)
   if (role === 'system' && actor !== 'system') {
@@ -156,6 +156,6 @@ function withRole(account: Account, name: string, actor: Role, at: number): Acco
 }
 
 /** An admin has all privileges on keys and channels. Others have none until ACL SETUSER grants them. */
-function privilegesOf(role: Role): string {
+function privilegesOf(role: AccountRole): string {
   return isAtLeast(role, 'dba') ? ALL_PRIVILEGES : ''
 }

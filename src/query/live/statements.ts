@@ -1,7 +1,7 @@
 /** The system tables that list live queries, and KILL LIVE QUERY. */
 
 import type { LiveQueryStatus } from '../../api/live.ts'
-import type { Role } from '../../engine/accounts/account.ts'
+import type { AccountRole } from '../../engine/accounts/account.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import type { QueryHost } from '../host.ts'
@@ -14,7 +14,12 @@ export function liveId(node: string, { user, request }: LiveQueryStatus): string
 }
 
 /** Lists this node's live queries. Query texts contain values, so other users' texts show only the table. */
-function* live(host: QueryHost, _catalogue: Catalogue, _role: Role, caller: string): Generator<SystemRow> {
+function* live(
+  host: QueryHost,
+  _catalogue: Catalogue,
+  _role: AccountRole,
+  caller: string,
+): Generator<SystemRow> {
   const { name: node } = host.status()
   for (const facts of host.live()) {
     const { user, request, namespace, table, isCurrent, createdMs, updatedMs, changes } = facts

@@ -1,7 +1,6 @@
 /** SelectRun: one execution of a SELECT, which feeds source rows through the operators into the result. */
 
 import type { RowSink } from '../../api/sql.ts'
-import type { KeyRange } from '../../engine/keyspace/keys.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { must } from '../../lib/assert.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -14,7 +13,7 @@ import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { SelectPlan, TableSource } from '../../sql/planner/plan.ts'
 import { DeletedRow } from '../../sql/rows/changes.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
-import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { type StorageKeyRange, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import type { PinnedState, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
@@ -128,7 +127,7 @@ export class SelectRun {
   /** Runs the operators on a system table: `first`, and then the rows in a range of a pinned state. */
   overStored(
     first: Iterable<Tuple>,
-    range: KeyRange,
+    range: StorageKeyRange,
     tupleOf: (row: Row) => Tuple,
     state: PinnedState,
     ready: () => void,

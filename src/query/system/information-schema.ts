@@ -1,6 +1,6 @@
 /** The standard information_schema tables. They also describe the system tables. */
 
-import type { Role } from '../../engine/accounts/account.ts'
+import type { AccountRole } from '../../engine/accounts/account.ts'
 import { CATALOG } from '../../sql/functions/context-functions.ts'
 import {
   type Catalogue,
@@ -37,7 +37,7 @@ const TIME_DIGITS = 6
 /** The tables that `role` may read, grouped by namespace. */
 function* readable(
   catalogue: Catalogue,
-  role: Role,
+  role: AccountRole,
 ): Generator<readonly [namespace: string, tables: readonly TableDefinition[]]> {
   const names = catalogue.namespaces.map(({ name }) => name)
   for (const name of [...names, ...systemNamespaces.keys()]) {
@@ -45,7 +45,7 @@ function* readable(
   }
 }
 
-function* allTables(catalogue: Catalogue, role: Role): Generator<TableDefinition> {
+function* allTables(catalogue: Catalogue, role: AccountRole): Generator<TableDefinition> {
   for (const [, found] of readable(catalogue, role)) yield* found
 }
 
@@ -54,14 +54,14 @@ function namesOf({ namespace, name }: TableDefinition): SystemRow {
 }
 
 /** Role `user` does not see namespaces without readable tables. */
-function* schemata(_host: QueryHost, catalogue: Catalogue, role: Role): Generator<SystemRow> {
+function* schemata(_host: QueryHost, catalogue: Catalogue, role: AccountRole): Generator<SystemRow> {
   for (const [schema_name, found] of readable(catalogue, role)) {
     if (found.length > 0 || role !== 'user')
       yield { catalog_name: CATALOG, schema_name, schema_owner: 'root' }
   }
 }
 
-function* tables(_host: QueryHost, catalogue: Catalogue, role: Role): Generator<SystemRow> {
+function* tables(_host: QueryHost, catalogue: Catalogue, role: AccountRole): Generator<SystemRow> {
   for (const table of allTables(catalogue, role)) {
     const [table_type, is_insertable_into] =
       table.kind === 'system' ? ['SYSTEM VIEW', 'NO'] : ['BASE TABLE', 'YES']
@@ -69,7 +69,7 @@ function* tables(_host: QueryHost, catalogue: Catalogue, role: Role): Generator<
   }
 }
 
-function* columns(_host: QueryHost, catalogue: Catalogue, role: Role): Generator<SystemRow> {
+function* columns(_host: QueryHost, catalogue: Catalogue, role: AccountRole): Generator<SystemRow> {
   for (const table of allTables(catalogue, role)) {
     let position = 0
     for (const column of liveColumns(table)) {
@@ -107,7 +107,7 @@ function constraintOf(table: TableDefinition, name: string): SystemRow {
   }
 }
 
-function* constraints(_host: QueryHost, catalogue: Catalogue, role: Role): Generator<SystemRow> {
+function* constraints(_host: QueryHost, catalogue: Catalogue, role: AccountRole): Generator<SystemRow> {
   const always = { is_deferrable: 'NO', initially_deferred: 'NO' }
   for (const table of allTables(catalogue, role)) {
     for (const { name, columns: ids } of keysOf(table)) {
@@ -119,7 +119,7 @@ function* constraints(_host: QueryHost, catalogue: Catalogue, role: Role): Gener
   }
 }
 
-function* keyColumns(_host: QueryHost, catalogue: Catalogue, role: Role): Generator<SystemRow> {
+function* keyColumns(_host: QueryHost, catalogue: Catalogue, role: AccountRole): Generator<SystemRow> {
   for (const table of allTables(catalogue, role)) {
     for (const key of keysOf(table)) {
       for (const [position, id] of key.columns.entries()) {

@@ -1,6 +1,6 @@
 /** The types of system table sources. */
 
-import type { Role } from '../../engine/accounts/account.ts'
+import type { AccountRole } from '../../engine/accounts/account.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { QueryHost } from '../host.ts'
@@ -12,7 +12,7 @@ export type SystemRow = Readonly<Record<string, Value>>
 export type SystemRows = (
   host: QueryHost,
   catalogue: Catalogue,
-  role: Role,
+  role: AccountRole,
   user: string,
 ) => Iterable<SystemRow>
 

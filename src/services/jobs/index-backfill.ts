@@ -144,7 +144,7 @@ function failureOf(reply: Buffer): { readonly problem: string; readonly isOfBatc
 }
 
 function scanOf(table: TableDefinition, work: TableWork): Scan {
-  const index = work.kind === 'drop' ? must(table.indexes[work.place], 'dropped index').id : null
+  const index = work.kind === 'drop' ? must(table.indexes[work.position], 'dropped index').id : null
   if (isOwned(table)) {
     const includes = (place: ByteString): boolean =>
       index === null ? kindAt(place) === kinds.row : indexAt(place) === index
@@ -172,12 +172,12 @@ function endInDefinition(table: TableDefinition, work: TableWork, problem: strin
   return { code: internalCommands.changeSchema.code, args: [encodeSchemaChange({ namespaces: [], tables })] }
 }
 
-function endedTable(table: TableDefinition, { kind, place }: TableWork, problem: string): TableDefinition {
+function endedTable(table: TableDefinition, { kind, position }: TableWork, problem: string): TableDefinition {
   const state = problem === '' ? 'ready' : 'failed'
   const ended = <T extends object>(items: readonly T[]): T[] =>
-    items.map((item, i) => (i === place ? { ...item, state, problem } : item))
+    items.map((item, i) => (i === position ? { ...item, state, problem } : item))
   const after = { ...table, version: table.version + 1 }
   if (kind === 'check') return { ...after, checks: ended(table.checks) }
   if (kind === 'fill') return { ...after, indexes: ended(table.indexes) }
-  return { ...after, indexes: table.indexes.filter((_index, i) => i !== place) }
+  return { ...after, indexes: table.indexes.filter((_index, i) => i !== position) }
 }

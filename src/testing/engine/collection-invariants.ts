@@ -27,11 +27,12 @@ import {
   RowKind,
   removalOf,
 } from '../../engine/keyspace/collections/row-keys.ts'
-import { type KeyRange, RECORD_PREFIX_SIZE } from '../../engine/keyspace/keys.ts'
+import { RECORD_PREFIX_SIZE } from '../../engine/keyspace/keys.ts'
 import { KeyRecord, RecordType } from '../../engine/keyspace/records.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { readBigEndian32 } from '../../lib/big-endian.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 import { checkCountedBTree } from './btree-invariants.ts'
 
 const RECORD = 1
@@ -96,7 +97,7 @@ function prefixOf({ physicalDatabase, id }: { physicalDatabase: number; id: numb
   return collectionPrefix(physicalDatabase, id)
 }
 
-function isWithin(key: ByteString, { from, to }: KeyRange): boolean {
+function isWithin(key: ByteString, { from, to }: StorageKeyRange): boolean {
   return key >= from && key < to
 }
 

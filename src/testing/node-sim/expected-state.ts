@@ -1,23 +1,23 @@
 /** Expected state: all rows of a cluster after a given entry, derived from the writes up to it. */
-import type { KeyRange } from '../../engine/keyspace/keys.ts'
 import type { Row } from '../../engine/state/store.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 
 export type StoreChange =
   | { readonly key: ByteString; readonly value: Buffer | null }
-  | { readonly dropped: KeyRange }
+  | { readonly dropped: StorageKeyRange }
 
 export class ExpectedState {
   readonly index: number
   readonly rows: Map<ByteString, Buffer>
   /** Rows in dropped ranges may still be found. Nothing reads them, and they are removed eventually. */
-  readonly #dropped: KeyRange[]
+  readonly #dropped: StorageKeyRange[]
   revision = 0
 
   constructor(
     index: number,
     rows: ReadonlyMap<ByteString, Buffer> = new Map(),
-    dropped: readonly KeyRange[] = [],
+    dropped: readonly StorageKeyRange[] = [],
   ) {
     this.index = index
     this.rows = new Map(rows)

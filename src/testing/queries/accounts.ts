@@ -3,10 +3,10 @@
 import type { Principal } from '../../api/execute.ts'
 import {
   type Account,
+  type AccountRole,
   accountKey,
   encodeAccount,
   newAccount,
-  type Role,
 } from '../../engine/accounts/account.ts'
 import type { EngineStore } from '../../engine/state/store.ts'
 
@@ -17,7 +17,7 @@ export class TestAccount {
   readonly #stores = new Set<EngineStore>()
   readonly #holders = new Set<() => void>()
 
-  constructor(name: string, role: Role) {
+  constructor(name: string, role: AccountRole) {
     this.name = name
     this.now = { ...newAccount(name, null), role, revision: 1 }
     this.principal = { name, account: this }

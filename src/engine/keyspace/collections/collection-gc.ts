@@ -4,10 +4,10 @@
  * rows is referenced by exactly one record or one mark.
  */
 import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
+import type { StorageKeyRange } from '../../../sql/rows/storage-keys.ts'
 import type { Rows } from '../../state/rows.ts'
 import type { Row } from '../../state/store.ts'
 import type { Databases } from '../databases.ts'
-import type { KeyRange } from '../keys.ts'
 import { type KeyRecord, RecordType } from '../records.ts'
 import { eachEntry, HASH_ENTRY, readFieldRest, rowOfText } from './entries.ts'
 import { type CollectionHead, decodeHead } from './head.ts'
@@ -77,7 +77,7 @@ function fieldsIn(
 }
 
 /** The range to scan next. `resumeAt` is where to continue after it, or null if the collection is then gone. */
-export interface RemovalStep extends KeyRange {
+export interface RemovalStep extends StorageKeyRange {
   /** Buckets with expiring fields are read in full. For other rows only the keys are needed. */
   readonly valueBytes: number
   readonly resumeAt: Pick<RemovalMark, 'kind' | 'number'> | null

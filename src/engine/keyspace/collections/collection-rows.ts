@@ -2,9 +2,9 @@
  * Row access for one collection (C1). No other code numbers, reads, writes or counts its rows, or builds their keys.
  */
 import type { ByteString } from '../../../lib/bytes.ts'
+import type { StorageKeyRange } from '../../../sql/rows/storage-keys.ts'
 import type { Rows } from '../../state/rows.ts'
 import type { Work } from '../../state/work.ts'
-import type { KeyRange } from '../keys.ts'
 import type { CollectionIds } from './collection-ids.ts'
 import type { CollectionHead } from './head.ts'
 import { scheduleRemoval } from './removal-mark.ts'
@@ -40,7 +40,7 @@ export class CollectionRows {
   }
 
   /** The key range of all its rows. Buckets sort first. */
-  get range(): KeyRange {
+  get range(): StorageKeyRange {
     const prefix = collectionPrefix(this.#physicalDatabase, this.takeId())
     return { from: prefix, to: `${prefix}\xff` }
   }

@@ -5,9 +5,9 @@
  */
 import { bulkReply } from '../../../protocol/reply.ts'
 import { FRAME_BYTES, ReplyWriter } from '../../../protocol/reply-writer.ts'
+import type { StorageKeyRange } from '../../../sql/rows/storage-keys.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Row } from '../../state/store.ts'
-import type { KeyRange } from '../keys.ts'
 import { RecordType } from '../records.ts'
 import type { Collection } from './collection.ts'
 import { eachEntry, HASH_ENTRY, readFieldRest, SET_ENTRY } from './entries.ts'
@@ -29,7 +29,7 @@ export function throwIfLongRead(context: CommandContext, collection: Collection,
 }
 
 export class LongRead {
-  readonly range: KeyRange
+  readonly range: StorageKeyRange
   /** The approximate size of the reply. */
   readonly bytes: number
   readonly #format: ReplyFormat

@@ -8,7 +8,7 @@
 
 import { bigEndian32, bigEndian64, readBigEndian32, readBigEndian64 } from '../../../lib/big-endian.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
-import type { KeyRange } from '../keys.ts'
+import type { StorageKeyRange } from '../../../sql/rows/storage-keys.ts'
 
 /** The numbers are part of the format. They also define the order in which rows are removed. */
 export const RowKind = { bucket: 1, node: 2, value: 3, userKey: 4 } as const
@@ -43,7 +43,7 @@ export function removalKey(physicalDatabase: number, id: number): ByteString {
 }
 
 /** The key range of all removal marks. */
-export const REMOVALS: KeyRange = { from: REMOVAL, to: FIELD_EXPIRY }
+export const REMOVALS: StorageKeyRange = { from: REMOVAL, to: FIELD_EXPIRY }
 
 /** The inverse of removalKey(). */
 export function removalOf(key: ByteString): { physicalDatabase: number; id: number } {
@@ -63,7 +63,7 @@ export function fieldExpiryKey(
 }
 
 /** The rows of fields that expire at `nowMs` or before. */
-export function fieldExpiryUntil(nowMs: number): KeyRange {
+export function fieldExpiryUntil(nowMs: number): StorageKeyRange {
   return { from: FIELD_EXPIRY, to: FIELD_EXPIRY + bigEndian64(Math.floor(nowMs) + 1) }
 }
 

@@ -148,13 +148,13 @@ export class PubSub implements EffectsListener {
     const notifyUntil = (order: number): void => {
       for (; next < notices.length && (notices[next] as KeyspaceNotification).order < order; next++) {
         const notification = notices[next] as KeyspaceNotification
-        runBefore?.(notification.place)
+        runBefore?.(notification.commandIndex)
         this.#notify(notification)
       }
     }
     for (const message of messages) {
       notifyUntil(message.order)
-      runBefore?.(message.place)
+      runBefore?.(message.commandIndex)
       const count = this.#deliver(message)
       if (!message.isScripted) this.#receivers.push(count)
     }

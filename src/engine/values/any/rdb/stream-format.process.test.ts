@@ -1,6 +1,6 @@
 /** Tests of stream dumps: round trips, exchange with Redis in both directions, and rejection of corrupt input. */
 import assert from 'node:assert/strict'
-import { before, test } from 'node:test'
+import { test } from 'node:test'
 import { ByteWriter } from '../../../../lib/byte-writer.ts'
 import { crc64 } from '../../../../lib/crc64.ts'
 import { SeededRandom } from '../../../../lib/random.ts'
