@@ -183,6 +183,11 @@ describe('kvorum cluster', () => {
     assert.ok(!(await workspace.run('cluster', 'logs', '3')).stdout.includes('"node":"node1"'))
   })
 
+  test('logs --lines limits the output, also to no lines', async () => {
+    assert.match((await workspace.run('cluster', 'logs', '--lines', '2')).stdout, /^(.+\n){2}$/)
+    assert.equal((await workspace.run('cluster', 'logs', '--lines', '0')).stdout, '')
+  })
+
   test('clean refuses while nodes run; after stop it removes everything', async () => {
     assert.equal((await workspace.run('cluster', 'clean', '--yes')).status, 1)
     assert.match((await workspace.run('cluster', 'stop')).stdout, /Cluster stopped \(node1, node2, node3\)/)

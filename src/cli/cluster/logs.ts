@@ -18,7 +18,7 @@ export interface LogRequest {
 export async function showLogs(layout: ClusterLayout, request: LogRequest): Promise<void> {
   const old = request.nodes.flatMap((node) => stampedLines(logFile(layout, node)))
   old.sort((a, b) => (a.stamp < b.stamp ? -1 : Number(a.stamp > b.stamp)))
-  for (const { line } of old.slice(-request.lines)) show(line)
+  for (const { line } of old.slice(Math.max(0, old.length - request.lines))) show(line)
   if (!request.follow) return
   for (const node of request.nodes) follow(logFile(layout, node))
   await new Promise(() => {})

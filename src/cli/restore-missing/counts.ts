@@ -13,6 +13,12 @@ export class RestoreCounts {
   failed = 0
   /** Failure reasons, each with a count and an example. */
   readonly reasons = new Map<string, { count: number; readonly example: string }>()
+  #isObjectMissing = false
+
+  /** Whether a key, a row or an object could not be restored. */
+  get hasFailures(): boolean {
+    return this.failed > 0 || this.#isObjectMissing
+  }
 
   get total(): number {
     return this.brought + this.present + this.expired + this.failed
@@ -29,6 +35,12 @@ export class RestoreCounts {
     const known = this.reasons.get(reason)
     if (known !== undefined) known.count += count
     else if (this.reasons.size < REASONS_MAX) this.reasons.set(reason, { count, example })
+  }
+
+  /** Records that a user, namespace, storage or table was not recreated. That is a failure even without rows. */
+  failToCreate(reason: string, what: string, rows = 0): void {
+    this.#isObjectMissing = true
+    this.fail(reason, what, rows)
   }
 
   /** `things`: keys or rows. */

@@ -150,6 +150,14 @@ test('when nodes end before the last statement of each request, or before its an
   assert.deepEqual(await contentsOf(running), await contentsOf(backup))
 })
 
+test('an object that cannot be recreated is a failure even though no row is lost', async () => {
+  assert.equal((await bring()).counts.hasFailures, false)
+  await backup.rows('CREATE TABLE shop.empty (id INT PRIMARY KEY)')
+  await running.rows('ALTER TABLE shop.items RENAME TO empty')
+  const { counts } = await bring()
+  assert.deepEqual([counts.failed, counts.hasFailures], [0, true])
+})
+
 test('an index whose name another table has now is left out and named', async () => {
   await running.rows('DROP TABLE shop.items')
   await running.rows('CREATE TABLE shop.other (n INT)')

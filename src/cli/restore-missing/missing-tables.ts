@@ -58,7 +58,7 @@ export class MissingTables {
 
   /** `isNamed`: only these tables were requested, so unrelated namespaces and storages are skipped. */
   async run(tables: readonly TableDefinition[], isNamed: boolean): Promise<void> {
-    const { sql, node } = this.#task
+    const { sql, node, counts } = this.#task
     const { storages, catalogue } = node
     const running = await runningTables(sql)
     const all = catalogue.tables.map((table) => ({ ...table, createdAt: node.createdAt(table) }))
@@ -83,7 +83,8 @@ export class MissingTables {
     for (const table of tables) {
       const found = presentOf(table)
       if (table.kind === 'stream') this.#fail('rows of STREAM tables are not brought back', table)
-      else if (found === 'taken') this.#fail('another table has its name now', table)
+      else if (found === 'taken')
+        counts.failToCreate('another table has its name now', `table ${nameOf(table)}`, node.rowsOf(table))
       else if (found === null) await this.#recreate(table, unfinished)
       else await this.#fill(table, found, found.createdAt === node.createdAt(table), isNamed)
     }
@@ -96,7 +97,7 @@ export class MissingTables {
     if (!isDryRun) {
       const outcome = await sql.run(first)
       if (outcome.kind === 'refused') {
-        counts.fail(outcome.reason, what, rows)
+        counts.failToCreate(outcome.reason, what, rows)
         return false
       }
       for (const text of others) {

@@ -116,7 +116,7 @@ export class MissingUsers {
       const rules = acl === '' ? [] : acl.split(' ')
       const state = [...(needsNoPassword ? ['nopass'] : []), isOn ? 'on' : 'off']
       refusal ??= await set('resetkeys', 'resetchannels', '-@all', ...rules, ...state)
-      if (refusal !== null) return counts.fail(refusal, what, 0)
+      if (refusal !== null) return counts.failToCreate(refusal, what)
     }
     made.push(what)
     if (!needsNoPassword) this.#withoutPassword.push(name)

@@ -109,10 +109,10 @@ function printReport({ keys, rows, made, notes }: MissingReport, isDryRun: boole
   for (const line of rows?.lines('Rows', isDryRun) ?? []) narrate(line)
   for (const text of notes) note(visibleText(text))
   const brought = (keys?.brought ?? 0) + (rows?.brought ?? 0) + made.length
-  const failed = (keys?.failed ?? 0) + (rows?.failed ?? 0)
-  if (brought + failed + notes.length === 0)
+  const hasFailures = keys?.hasFailures === true || rows?.hasFailures === true
+  if (brought + notes.length === 0 && !hasFailures)
     note(
       'Nothing of it is missing. If it was made after the mistake, name an earlier backup, or a moment: --until',
     )
-  if (failed > 0) process.exitCode = exitCodes.failed
+  if (hasFailures) process.exitCode = exitCodes.failed
 }
