@@ -1,10 +1,11 @@
 /** Definitions of `kvorum cert ...`: a small CA for a cluster. Each subcommand prints the next step. */
+
 import { hostname } from 'node:os'
 import { resolve } from 'node:path'
-import { type Command, InvalidArgumentError, Option } from 'commander'
+import { type Command, InvalidArgumentError } from 'commander'
 import { hostName, nodeName } from '../server/config-values.ts'
 import { CA_NAME, pathsOf } from './cert/paths.ts'
-import { CliError, exitCodes, narrate, printResult } from './exit.ts'
+import { narrate, printResult, usageError } from './exit.ts'
 import { wholeNumber, withExamples, withJson } from './subcommand.ts'
 
 const DEFAULT_DIRECTORY = './kvorum-certs'
@@ -37,9 +38,7 @@ export function addCertCommands(program: Command): void {
     .action((options: Options) => makeCa(options))
   common(cert.command('node <name>'), CERTIFICATE_DAYS)
     .description('Make the certificate of a node. The name is its --node-id.')
-    .addOption(
-      new Option('--host <HOST,...>', 'Host names and addresses at which it is reached.').argParser(hostList),
-    )
+    .option('--host <HOST,...>', 'Host names and addresses at which it is reached.', hostList)
     .option('--renew', 'Keep key and names, replace the certificate.')
     .action((name: string, options: Options) => makeNode(name, options))
   common(cert.command('client <name>'), CERTIFICATE_DAYS)
@@ -65,9 +64,7 @@ async function revokeNames(names: readonly string[], options: Pick<Options, 'out
 function common(command: Command, days: number): Command {
   return withJson(command, 'the paths of what was written')
     .option('--out <DIR>', 'Folder of the authority and of what it signs.', DEFAULT_DIRECTORY)
-    .addOption(
-      new Option('--days <COUNT>', 'How long it is valid.').argParser(wholeNumber(1, DAYS_MAX)).default(days),
-    )
+    .option('--days <COUNT>', 'How long it is valid.', wholeNumber(1, DAYS_MAX), days)
 }
 
 async function makeCa(options: Options): Promise<void> {
@@ -130,7 +127,7 @@ function unique(hosts: readonly string[]): string[] {
 
 function requireName(name: string): void {
   if (nodeName.parse(name) === undefined)
-    throw new CliError(exitCodes.usage, `Cannot use '${name}' as a name: wanted ${nodeName.wanted}`)
+    throw usageError(`Cannot use '${name}' as a name: wanted ${nodeName.wanted}`)
 }
 
 function hostList(text: string): readonly string[] {

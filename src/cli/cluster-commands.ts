@@ -1,4 +1,5 @@
 /** Definitions of the `kvorum cluster` subcommands. The implementations are in cluster/. */
+
 import { type Command, Option } from 'commander'
 import { cleanCluster, killOne, removeEmptyDirectory, showStatus, stopCluster } from './cluster/commands.ts'
 import { runInForeground } from './cluster/foreground.ts'
@@ -8,14 +9,13 @@ import {
   DEFAULT_CLUSTER_DIRECTORY,
   findNode,
   type LayoutOptions,
+  NODES_MAX,
   requireLayout,
 } from './cluster/layout.ts'
 import { withLock } from './cluster/lock.ts'
 import { showLogs } from './cluster/logs.ts'
 import { narrate } from './exit.ts'
 import { PORT_MAX, wholeNumber, withExamples, withJson } from './subcommand.ts'
-
-const NODES_MAX = 9
 
 interface StartOptions extends LayoutOptions {
   readonly data: string
@@ -108,11 +108,7 @@ function withLaunchOptions(command: Command): Command {
     )
   return withJson(command, 'leader, console, and the nodes with their ports')
     .argument('[flags...]', 'After --: flags for every node, as of kvorum start.')
-    .addOption(
-      new Option('--nodes <COUNT>', 'Nodes of a new cluster (default: 3).').argParser(
-        wholeNumber(1, NODES_MAX),
-      ),
-    )
+    .option('--nodes <COUNT>', 'Nodes of a new cluster (default: 3).', wholeNumber(1, NODES_MAX))
     .addOption(
       new Option(
         '--compat <system>',
@@ -132,7 +128,7 @@ function addLogs(cluster: Command): void {
     'The last log lines of one node, or of all in order of time.',
   )
     .option('-f, --follow', 'Go on with what is logged from now on.')
-    .addOption(new Option('--lines <COUNT>', 'Lines to begin with.').argParser(wholeNumber(0)).default(50))
+    .option('--lines <COUNT>', 'Lines to begin with.', wholeNumber(0), 50)
     .action(async (nodeName, { data, follow, lines }) => {
       const layout = requireLayout(data)
       const nodes = nodeName === undefined ? layout.nodes : [findNode(layout, nodeName)]

@@ -1,4 +1,5 @@
 /** Tests of `kvorum cluster` and the data subcommands against fake nodes (testing/fake-node.ts). */
+
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -6,7 +7,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, before, describe, test } from 'node:test'
+import { after, afterEach, before, beforeEach, describe, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { freePorts } from '../testing/free-ports.ts'
 import { until } from '../testing/processes/wait.ts'
@@ -22,6 +23,7 @@ class Workspace {
   readonly folder = mkdtempSync(join(tmpdir(), 'kvorum-cli-'))
   readonly data = join(this.folder, 'kvorum-data', 'cluster')
   readonly env = { KVORUM_NODE_PROGRAM: program, HOME: this.folder }
+  readonly options = { cwd: this.folder, env: this.env }
   ports: readonly string[] = []
   port = 0
 
@@ -32,7 +34,7 @@ class Workspace {
   }
 
   run(...args: string[]): Promise<CliResult> {
-    return runCli(args, { cwd: this.folder, env: this.env })
+    return runCli(args, this.options)
   }
 
   start(...more: string[]): Promise<CliResult> {
@@ -148,10 +150,12 @@ describe('kvorum cluster', () => {
   })
 
   test('shell on a pipe prints bare replies and fails when one was an error', async () => {
-    const options = { cwd: workspace.folder, env: workspace.env }
-    const good = await runCli(['shell'], { ...options, input: 'GET key\nDEL "a b" c\nquit\nGET never\n' })
+    const good = await runCli(['shell'], {
+      ...workspace.options,
+      input: 'GET key\nDEL "a b" c\nquit\nGET never\n',
+    })
     assert.deepEqual(good, { status: 0, stdout: 'value\n2\n', stderr: '' })
-    assert.equal((await runCli(['shell'], { ...options, input: 'REFUSE\n' })).status, 1)
+    assert.equal((await runCli(['shell'], { ...workspace.options, input: 'REFUSE\n' })).status, 1)
   })
 
   test('node and leader verbs go through KVORUM', async () => {
@@ -198,98 +202,77 @@ describe('kvorum cluster', () => {
 })
 
 describe('kvorum cluster, when things go wrong', () => {
+  let workspace: Workspace
+  beforeEach(() => {
+    workspace = new Workspace()
+    return workspace.open()
+  })
+  afterEach(() => workspace.close())
+
   test('a node that ends while starting is reported with its log, and the others stay', async () => {
-    const workspace = new Workspace()
-    await workspace.open()
-    try {
-      const env = { ...workspace.env, FAKE_NODE_FAILS: 'node3' }
-      const result = await runCli(['cluster', 'start', ...workspace.ports], { cwd: workspace.folder, env })
-      assert.equal(result.status, 1)
-      // These lines are printed before any node is ready.
-      assert.match(result.stdout, /^Starting node1 .*\nStarting node2 .*\nStarting node3 .*\n$/)
-      assert.match(result.stderr, /node3 ended while starting \(exit status 1\):\n.*cannot open the log/)
-      const again = await workspace.start()
-      // Among fake nodes, the last live one leads until a leadership transfer is requested.
-      const lines = again.stdout.replaceAll(/port \d+/g, 'port').split('\n')
-      assert.deepEqual(lines, [
-        'node1 is already running on port (SECONDARY)',
-        'node2 is already running on port (PRIMARY)',
-        'Starting node3 on port (SECONDARY)...',
-        'node3 is PRIMARY.',
-        'Cluster started successfully!',
-        '',
-      ])
-    } finally {
-      await workspace.close()
-    }
+    const env = { ...workspace.env, FAKE_NODE_FAILS: 'node3' }
+    const result = await runCli(['cluster', 'start', ...workspace.ports], { cwd: workspace.folder, env })
+    assert.equal(result.status, 1)
+    // These lines are printed before any node is ready.
+    assert.match(result.stdout, /^Starting node1 .*\nStarting node2 .*\nStarting node3 .*\n$/)
+    assert.match(result.stderr, /node3 ended while starting \(exit status 1\):\n.*cannot open the log/)
+    const again = await workspace.start()
+    // Among fake nodes, the last live one leads until a leadership transfer is requested.
+    const lines = again.stdout.replaceAll(/port \d+/g, 'port').split('\n')
+    assert.deepEqual(lines, [
+      'node1 is already running on port (SECONDARY)',
+      'node2 is already running on port (PRIMARY)',
+      'Starting node3 on port (SECONDARY)...',
+      'node3 is PRIMARY.',
+      'Cluster started successfully!',
+      '',
+    ])
   })
 
   test('in the foreground Ctrl-C stops the nodes', async () => {
-    const workspace = new Workspace()
-    await workspace.open()
-    try {
-      const child = startCli(['cluster', 'start', '--foreground', ...workspace.ports], {
-        cwd: workspace.folder,
-        env: workspace.env,
+    const child = startCli(['cluster', 'start', '--foreground', ...workspace.ports], workspace.options)
+    let output = ''
+    const started = new Promise<void>((resolve) => {
+      child.stdout?.on('data', (text) => {
+        output += text
+        if (output.includes('Ctrl-C')) resolve()
       })
-      let output = ''
-      const started = new Promise<void>((resolve) => {
-        child.stdout?.on('data', (text) => {
-          output += text
-          if (output.includes('Ctrl-C')) resolve()
-        })
-      })
-      await started
-      child.kill('SIGINT')
-      const status = await new Promise((resolve) => child.on('close', resolve))
-      assert.equal(status, 0)
-      assert.match(output, /Cluster stopped\. Its data is kept\./)
-      const layout = loadLayout(workspace.data)
-      assert.ok(layout?.nodes.every((node) => findProcess(layout, node) === null))
-    } finally {
-      await workspace.close()
-    }
+    })
+    await started
+    child.kill('SIGINT')
+    const status = await new Promise((resolve) => child.on('close', resolve))
+    assert.equal(status, 0)
+    assert.match(output, /Cluster stopped\. Its data is kept\./)
+    const layout = loadLayout(workspace.data)
+    assert.ok(layout?.nodes.every((node) => findProcess(layout, node) === null))
   })
 
   test('in the foreground beside nodes that run already, it ends at once and leaves them', async () => {
-    const workspace = new Workspace()
-    await workspace.open()
-    try {
-      await workspace.start()
-      const options = { cwd: workspace.folder, env: workspace.env }
-      const second = await runCli(['cluster', 'start', '--foreground', ...workspace.ports], options)
-      assert.equal(second.status, 0)
-      assert.match(second.stdout, /Cluster is already running\.\n[\s\S]*Stop: +kvorum cluster stop/)
-      const layout = loadLayout(workspace.data)
-      assert.ok(layout?.nodes.every((node) => findProcess(layout, node) !== null))
-    } finally {
-      await workspace.close()
-    }
+    await workspace.start()
+    const second = await workspace.start('--foreground')
+    assert.equal(second.status, 0)
+    assert.match(second.stdout, /Cluster is already running\.\n[\s\S]*Stop: +kvorum cluster stop/)
+    const layout = loadLayout(workspace.data)
+    assert.ok(layout?.nodes.every((node) => findProcess(layout, node) !== null))
   })
 
   test('npm start stops the nodes when npm is ended, whose shell passes no signal on', async () => {
-    const workspace = new Workspace()
-    await workspace.open()
-    try {
-      const script = join(projectRoot(), 'scripts', 'start.mjs')
-      // The second command keeps the shell alive, like npm's shell.
-      const line = `"${process.execPath}" "${script}" ${workspace.ports.join(' ')}; exit $?`
-      const shell = spawn('sh', ['-c', line], {
-        cwd: workspace.folder,
-        env: { ...process.env, ...workspace.env },
-        stdio: ['ignore', 'pipe', 'inherit'],
-      })
-      let output = ''
-      shell.stdout.on('data', (text) => {
-        output += text
-        if (output.includes('Ctrl-C')) shell.kill('SIGTERM')
-      })
-      await once(shell, 'close')
-      assert.match(output, /Cluster stopped\. Its data is kept\./)
-      const layout = loadLayout(workspace.data)
-      assert.ok(layout?.nodes.every((node) => findProcess(layout, node) === null))
-    } finally {
-      await workspace.close()
-    }
+    const script = join(projectRoot(), 'scripts', 'start.mjs')
+    // The second command keeps the shell alive, like npm's shell.
+    const line = `"${process.execPath}" "${script}" ${workspace.ports.join(' ')}; exit $?`
+    const shell = spawn('sh', ['-c', line], {
+      cwd: workspace.folder,
+      env: { ...process.env, ...workspace.env },
+      stdio: ['ignore', 'pipe', 'inherit'],
+    })
+    let output = ''
+    shell.stdout.on('data', (text) => {
+      output += text
+      if (output.includes('Ctrl-C')) shell.kill('SIGTERM')
+    })
+    await once(shell, 'close')
+    assert.match(output, /Cluster stopped\. Its data is kept\./)
+    const layout = loadLayout(workspace.data)
+    assert.ok(layout?.nodes.every((node) => findProcess(layout, node) === null))
   })
 })

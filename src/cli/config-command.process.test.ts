@@ -1,16 +1,16 @@
 /**
  * Tests of `kvorum config check`: it shows each setting's source and all problems, hides secrets and creates nothing.
  */
+
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, test } from 'node:test'
+import { test } from 'node:test'
 import { encodeIdentity, FORMAT_VERSION, IDENTITY } from '../storage/data-directory.ts'
 import { type CliResult, runCli } from './testing/run-cli.ts'
+import { testDirectory } from './testing/test-directory.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'kvorum-check-'))
-after(() => rmSync(folder, { recursive: true, force: true }))
+const folder = testDirectory()
 
 const check = (words: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<CliResult> =>
   runCli(['config', 'check', ...words], { cwd: folder, env })

@@ -1,9 +1,10 @@
 /** `kvorum config check`: prints a node's effective settings, their sources and any problems. It is read-only. */
+
 import type { Command } from 'commander'
 import { examineConfig, type ResolvedConfig } from '../server/config.ts'
 import { fileKey, settingRows } from '../server/config-settings.ts'
 import { withStoredNodeId } from '../server/stored-node-id.ts'
-import { CliError, exitCodes, note, print } from './exit.ts'
+import { note, print, usageError } from './exit.ts'
 import { addSettingOptions, flagsOf, sourcesOf } from './start-command.ts'
 import { withExamples } from './subcommand.ts'
 import { formatTable } from './table.ts'
@@ -45,7 +46,7 @@ async function checkConfig(
   if (isJson) print(JSON.stringify(found, (key, value) => (key === 'text' ? undefined : value), 2))
   else if (resolved !== null) print(tableOf(found.settings))
   for (const warning of found.warnings) note(`warning: ${warning}`)
-  if (found.problems.length > 0) throw new CliError(exitCodes.usage, found.problems.join('\n'))
+  if (found.problems.length > 0) throw usageError(found.problems.join('\n'))
 }
 
 /** The settings, keyed by their names in the configuration file. */

@@ -1,10 +1,11 @@
 /** Confirmation prompt for irreversible operations. */
+
 import { createInterface } from 'node:readline/promises'
-import { CliError, exitCodes } from './exit.ts'
+import { usageError } from './exit.ts'
 
 /** Throws if standard input is not a terminal. */
 export async function confirm(question: string): Promise<boolean> {
-  if (!process.stdin.isTTY) throw new CliError(exitCodes.usage, 'This needs a confirmation', 'add --yes')
+  if (!process.stdin.isTTY) throw usageError('This needs a confirmation', 'add --yes')
   const lines = createInterface({ input: process.stdin, output: process.stderr })
   try {
     return /^y(es)?$/i.test((await lines.question(question)).trim())

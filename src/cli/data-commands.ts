@@ -1,11 +1,12 @@
 /** `kvorum get`, `set` and `del`: one Redis command each, with raw values and exit statuses for scripts. */
+import { buffer } from 'node:stream/consumers'
 import { type Command, Option } from 'commander'
-import type { Argument, Connection } from '../client/connection.ts'
+import type { Argument } from '../client/connection.ts'
 import { type Reply, replyText } from '../client/reply.ts'
 import { CliError, exitCodes, printBytes, printResult } from './exit.ts'
 import { bytesJson, isJsonOutput } from './output/json.ts'
 import { targetOf, wholeNumber, withExamples, withJson } from './subcommand.ts'
-import { connectTarget, type TargetOptions } from './target.ts'
+import { type TargetOptions, withConnection } from './target.ts'
 
 export function addDataCommands(program: Command): void {
   addGet(program)
@@ -44,11 +45,11 @@ function addSet(program: Command): void {
     .description(
       "Write a key; '-' reads the value from standard input. Done means: on the disks of a majority.",
     )
-    .addOption(new Option('--ttl <SECONDS>', 'Let the key expire.').argParser(wholeNumber(1)))
+    .option('--ttl <SECONDS>', 'Let the key expire.', wholeNumber(1))
     .addOption(new Option('--nx', 'Only when the key does not exist.').conflicts('xx'))
     .option('--xx', 'Only when the key exists.')
     .action(async (key: string, text: string, options: SetOptions, command: Command) => {
-      const value = text === '-' ? await readStandardInput() : text
+      const value = text === '-' ? await buffer(process.stdin) : text
       const reply = await sendCommand(targetOf(command), 'SET', key, value, ...setArguments(options))
       if (reply.kind !== 'null') return printResult({ key, written: true }, replyText(reply) ?? '')
       const state = options.nx === true ? 'exists already' : 'does not exist'
@@ -83,22 +84,4 @@ function addDelete(program: Command): void {
 /** Runs one command on a new connection. */
 export async function sendCommand(target: TargetOptions, name: string, ...args: Argument[]): Promise<Reply> {
   return withConnection(target, (connection) => connection.command(name, ...args))
-}
-
-export async function withConnection<T>(
-  target: TargetOptions,
-  work: (connection: Connection) => Promise<T>,
-): Promise<T> {
-  const connection = await connectTarget(target)
-  try {
-    return await work(connection)
-  } finally {
-    connection.close()
-  }
-}
-
-async function readStandardInput(): Promise<Buffer> {
-  const chunks: Buffer[] = []
-  for await (const chunk of process.stdin) chunks.push(Buffer.from(chunk))
-  return Buffer.concat(chunks)
 }

@@ -2,7 +2,7 @@
  * `kvorum demo`: a tour of the main features, followed by primary/secondary scenes that use KV-Store's client class.
  * Every reply is checked.
  */
-import { Argument, type Command, Option } from 'commander'
+import { Argument, type Command } from 'commander'
 import { type DemoCluster, findDemoCluster, onTemporaryCluster } from './demo/demo-cluster.ts'
 import { runInteractive } from './demo/interactive.ts'
 import { runScenes, scenes } from './demo/scenes.ts'
@@ -22,9 +22,7 @@ export function addDemoCommand(program: Command): void {
         .default('all'),
     )
     .option('--host <HOST>', 'A node of the cluster.', '127.0.0.1')
-    .addOption(
-      new Option('--port <PORT>', 'Its Redis port.').argParser(wholeNumber(1, PORT_MAX)).default(6379),
-    )
+    .option('--port <PORT>', 'Its Redis port.', wholeNumber(1, PORT_MAX), 6379)
     .action((scene: string, options: Address, command: Command) => {
       const chosen = ['host', 'port'].some((name) => command.getOptionValueSource(name) === 'cli')
       return runDemo(scene, options, chosen)

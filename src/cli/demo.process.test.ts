@@ -1,17 +1,16 @@
 /** Tests of `kvorum demo` with real nodes: on a temporary cluster, and on one from `cluster start --compat s1`. */
+
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { after, describe, test } from 'node:test'
+import { describe, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { freePorts } from '../testing/free-ports.ts'
 import { runCli, startCli } from './testing/run-cli.ts'
+import { testDirectory } from './testing/test-directory.ts'
 
 const program = fileURLToPath(new URL('../testing/processes/node-main.js', import.meta.url))
 
 describe('kvorum demo', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'kvorum-demo-test-'))
+  const folder = testDirectory()
   // Long timeouts, so that a stall on a busy machine does not fail a scene.
   const env = {
     KVORUM_NODE_PROGRAM: program,
@@ -20,7 +19,6 @@ describe('kvorum demo', () => {
     HOME: folder,
   }
   const run = (args: readonly string[], input = '') => runCli(args, { cwd: folder, env, input })
-  after(() => rmSync(folder, { recursive: true, force: true }))
 
   test('starts a temporary cluster when none runs, and removes it', async () => {
     const { status, stdout, stderr } = await run(['demo', 'types', '--port', String(await freePorts(1))])

@@ -2,13 +2,14 @@
  * `kvorum health`: a health check for containers and services. It probes a node over HTTP and reports through the exit
  * status. It finds the port as the node does, from KVORUM_* variables.
  */
+
 import { readFileSync } from 'node:fs'
 import type { RequestOptions } from 'node:https'
 import { type Command, Option } from 'commander'
 import { formatHostPort, hostFromHere } from '../lib/host-port.ts'
 import { ConfigError, type NodeConfig, resolveConfig } from '../server/config.ts'
 import { type PemContent, readPem } from '../server/tls/pem-file.ts'
-import { CliError, exitCodes, printResult } from './exit.ts'
+import { CliError, exitCodes, printResult, usageError } from './exit.ts'
 import { HttpExchange, type TextResponse } from './http-exchange.ts'
 import { withExamples, withJson } from './subcommand.ts'
 
@@ -54,7 +55,7 @@ async function checkHealth(options: Options): Promise<void> {
 function pageOf(server: string, path: string): URL {
   const url = URL.canParse(path, server) ? new URL(path, server) : null
   if (url !== null && /^https?:$/.test(url.protocol)) return url
-  throw new CliError(exitCodes.usage, `Cannot use '${server}' for --http-url: wanted http[s]://host:port`)
+  throw usageError(`Cannot use '${server}' for --http-url: wanted http[s]://host:port`)
 }
 
 /** The configuration of a node started with this environment. */
@@ -63,7 +64,7 @@ function ownConfig(): NodeConfig {
     return resolveConfig({ flags: {}, env: process.env, readFile: (path) => readFileSync(path) }).config
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
-    throw new CliError(exitCodes.usage, error.message, REMEDY)
+    throw usageError(error.message, REMEDY)
   }
 }
 
@@ -96,7 +97,7 @@ function pemIn(path: string, setting: string, content: PemContent = 'certificate
     // Skip corrupt CA certificates silently: the node warns about them and uses the rest.
     return readPem(path, setting, content, () => {}).join('')
   } catch (error) {
-    throw new CliError(exitCodes.usage, (error as Error).message)
+    throw usageError((error as Error).message)
   }
 }
 

@@ -1,10 +1,12 @@
 /** `kvorum inspect DIR`: reports a data directory's contents and any corruption. It is read-only. */
+
 import { existsSync, readdirSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
 import { errorCode } from '../lib/coded-error.ts'
 import type { NodeReport } from '../node/inspect/node-inspection.ts'
 import { exitCodes, note, print, usageError } from './exit.ts'
+import { listOrEmpty } from './optional-files.ts'
 import { shellQuote } from './shell-quote.ts'
 import { visibleText } from './sql/text-width.ts'
 import { withExamples } from './subcommand.ts'
@@ -72,15 +74,6 @@ function namesIn(directory: string): readonly string[] {
     if (code === 'ENOENT') throw usageError(`There is no folder ${shown}`)
     if (code === 'ENOTDIR') throw usageError(`${shown} is a file: name the folder that holds it`)
     throw error
-  }
-}
-
-/** Lists a directory, or returns nothing if it cannot be read. */
-function listOrEmpty(directory: string): readonly string[] {
-  try {
-    return readdirSync(directory)
-  } catch {
-    return []
   }
 }
 

@@ -1,9 +1,10 @@
 /** Offline inspection of a stopped node's data directory, with a progress bar on a terminal. */
+
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { inspectNode, type NodeReport } from '../node/inspect/node-inspection.ts'
 import { directoryUser } from '../server/seams/directory-lock.ts'
-import { CliError, exitCodes } from './exit.ts'
+import { usageError } from './exit.ts'
 import { ReadOnlyDisk } from './inspect-disk.ts'
 import { ProgressBar } from './progress.ts'
 import { visibleText } from './sql/text-width.ts'
@@ -42,9 +43,5 @@ async function refuseRunning(directory: string): Promise<void> {
   const holder = await directoryUser(directory)
   if (holder === '') return
   const what = `${visibleText(directory)} is in use by ${holder}: stop that node first`
-  throw new CliError(
-    exitCodes.usage,
-    what,
-    'kvorum health: a running node tells of damage in its log and its metrics',
-  )
+  throw usageError(what, 'kvorum health: a running node tells of damage in its log and its metrics')
 }

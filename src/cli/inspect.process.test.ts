@@ -1,8 +1,8 @@
 /** Tests of `kvorum inspect` on the directories of real nodes, including killed ones, and on unrelated paths. */
+
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
@@ -10,9 +10,10 @@ import { encodeIdentity, newIdentity } from '../storage/data-directory.ts'
 import { openCluster, SMALL_STORAGE, type TestCluster } from '../testing/processes/cluster.ts'
 import { type KvorumResult, runKvorum } from '../testing/processes/kvorum.ts'
 import { until } from '../testing/processes/wait.ts'
+import { testDirectory } from './testing/test-directory.ts'
 
 let cluster: TestCluster
-let folder: string
+const folder = testDirectory()
 
 /** Everything that an inspection could have changed: names, modification times and contents. */
 function stateOf(path: string): string[] {
@@ -41,13 +42,9 @@ function flip(path: string, at: number): void {
 }
 
 before(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'kvorum-inspect-'))
   cluster = await openCluster({ size: 1, flags: SMALL_STORAGE })
 })
-after(async () => {
-  await cluster.close()
-  rmSync(folder, { recursive: true, force: true })
-})
+after(() => cluster.close())
 
 test('a running node is refused, a killed one is told of and left as it is', async () => {
   const node = cluster.node(0)

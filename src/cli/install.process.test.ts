@@ -2,15 +2,16 @@
  * Tests of the install commands in README.md. They use a repository with this one's package.json, scripts and bin/, but
  * one-line sources and no dependencies, so npm needs no registry and the build is fast.
  */
+
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { after, describe, test } from 'node:test'
+import { describe, test } from 'node:test'
 import { blocksOfPage } from '../testing/docs/code-blocks.ts'
 import { lacksExecutables } from '../testing/processes/executables.ts'
 import { projectRoot } from './project-root.ts'
+import { testDirectory } from './testing/test-directory.ts'
 
 const root = projectRoot()
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
@@ -40,8 +41,7 @@ const TOOL_FILES = {
 }
 
 describe('npm installs the program', { skip: lacksExecutables('npm', 'git') ?? false }, () => {
-  const home = mkdtempSync(join(tmpdir(), 'kvorum-install-test-'))
-  after(() => rmSync(home, { recursive: true, force: true }))
+  const home = testDirectory()
   const env = {
     ...withoutNpm(process.env),
     HOME: home,

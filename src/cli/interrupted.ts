@@ -1,6 +1,7 @@
-/** Interrupt handling: runs cleanup hooks, which release remote resources, before the process exits. */
+/** Interrupt handling: an abort signal for a graceful stop, and cleanup hooks that release remote resources. */
 import { exitCodes } from './exit.ts'
 
+export const INTERRUPT_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 /** An unresponsive server must not delay the exit for longer than this. */
 const CLEANUP_TIMEOUT_MS = 2_000
 
@@ -28,4 +29,20 @@ export function exitInterrupted(beforeExit: () => void = () => {}): void {
       left--
       if (left === 0) end()
     })
+}
+
+/** Returns a signal that aborts on SIGINT, SIGTERM or SIGHUP, to allow cleanup. A second one exits at once. */
+export function interruptSignal(): AbortSignal {
+  const interrupted = new AbortController()
+  for (const signal of INTERRUPT_SIGNALS) {
+    process.on(signal, () => {
+      if (interrupted.signal.aborted) process.exit(exitCodes.interrupted)
+      interrupted.abort()
+    })
+  }
+  return interrupted.signal
+}
+
+export function aborted(signal: AbortSignal): Promise<undefined> {
+  return new Promise((resolve) => signal.addEventListener('abort', () => resolve(undefined), { once: true }))
 }

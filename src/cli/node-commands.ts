@@ -6,9 +6,9 @@
 import type { Command } from 'commander'
 import type { Argument } from '../client/connection.ts'
 import { parseHostPort } from '../lib/host-port.ts'
-import { fetchStatus, type StatusReport } from './cluster/probe.ts'
-import { sendCommand, withConnection } from './data-commands.ts'
-import { CliError, exitCodes, note, print, printResult } from './exit.ts'
+import { type StatusReport, statusOf } from './cluster/probe.ts'
+import { sendCommand } from './data-commands.ts'
+import { CliError, exitCodes, note, print, printResult, usageError } from './exit.ts'
 import { type NewMember, untilJoined } from './node-join.ts'
 import { isTimeoutGiven, targetOf, withExamples, withJson } from './subcommand.ts'
 import { formatTable } from './table.ts'
@@ -44,7 +44,7 @@ function addStatus(program: Command): void {
     .description('State of the cluster as one node sees it; exit status 7 without a leader.')
     .option('--json', 'Print everything the node says, as JSON.')
     .action(async (options: { json?: boolean }, command: Command) => {
-      const report = await withConnection(targetOf(command), fetchStatus)
+      const report = await statusOf(targetOf(command))
       print(options.json === true ? JSON.stringify(report, null, 2) : describe(report))
       if (report.leader === '') throw new CliError(exitCodes.noQuorum, 'The cluster has no leader')
     })
@@ -93,7 +93,7 @@ function addList(node: Command): void {
     .description('Who is a member, and who is reachable from the node that was asked.')
     .option('--json', 'Print JSON.')
     .action(async (options: { json?: boolean }, command: Command) => {
-      const report = await withConnection(targetOf(command), fetchStatus)
+      const report = await statusOf(targetOf(command))
       print(options.json === true ? JSON.stringify(report.peers, null, 2) : memberTable(report))
       if (report.leader === '') note(`no leader: ${report.reasons.join('; ') || 'an election is under way'}`)
     })
@@ -120,7 +120,7 @@ function addChanges(node: Command): void {
 function peerAddress(text: string): string {
   // A node without a peer port is reached through its HTTP port.
   if (parseHostPort(text.replace(/^http:\/\//, '')) !== null) return text
-  throw new CliError(exitCodes.usage, `Cannot use '${text}' as a peer address: wanted host:port`)
+  throw usageError(`Cannot use '${text}' as a peer address: wanted host:port`)
 }
 
 /** Runs the change. If it is slow, prints that it is waiting for `whom`. */

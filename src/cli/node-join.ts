@@ -2,13 +2,14 @@
  * Implementation of `kvorum node add` and `node replace`: polls until the learner has caught up, across lost
  * connections and leader changes, and shows progress on a terminal.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Argument, type Connection, ConnectionError } from '../client/connection.ts'
 import { type Reply, ReplyError, replyText } from '../client/reply.ts'
-import { withConnection } from './data-commands.ts'
 import { CliError, exitCodes, note } from './exit.ts'
-import { entriesText, ProgressBar } from './progress.ts'
+import { entriesText, ProgressBar, type Terminal } from './progress.ts'
 import type { TargetOptions } from './target.ts'
+import { withConnection } from './target.ts'
 
 /** How often the server reports progress. */
 const PROGRESS_INTERVAL_MS = 1_000
@@ -26,8 +27,6 @@ export interface NewMember {
   readonly name: string
   readonly address: string
 }
-
-type Terminal = Pick<NodeJS.WriteStream, 'write' | 'isTTY' | 'columns'>
 
 /** `words` are the arguments after KVORUM. A timeout in `target` applies to the whole operation. */
 export async function untilJoined(

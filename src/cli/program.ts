@@ -32,19 +32,14 @@ export function buildProgram(): Command {
     .helpCommand('help [command]', 'Print help for a command.')
     // Command groups inherit the help command above. The top level has its own, which also covers Redis commands.
     .helpCommand(false)
-    .addOption(
-      new Option(
-        '-u, --url <url>',
-        'Server: redis[s]://[[user]:password@]host[:port][/database] or http[s]://…; may be repeated.',
-      ).argParser(collect),
+    .option(
+      '-u, --url <url>',
+      'Server: redis[s]://[[user]:password@]host[:port][/database] or http[s]://…; may be repeated.',
+      collect,
     )
     .addOption(new Option('-n, --node <name>', 'Node of the local cluster: node2, or 2.'))
     .option('--user <name>', 'Account; its password comes from the URL or the environment. [KVORUM_PASSWORD]')
-    .addOption(
-      new Option('--timeout <ms>', 'Longest wait for an answer; 0 = no limit.')
-        .argParser(wholeNumber(0))
-        .default(10_000),
-    )
+    .option('--timeout <ms>', 'Longest wait for an answer; 0 = no limit.', wholeNumber(0), 10_000)
     .option('--tls', 'Connect over TLS, as with rediss://.')
     .option('--cacert <FILE>', 'Authority of the servers (PEM). [KVORUM_CACERT]')
     .option('--cert <FILE>', 'Certificate of this client (PEM). [KVORUM_CERT]')

@@ -7,7 +7,7 @@ const BAR_WIDTH = 24
 const ESTIMATE_MS = 2_000
 const UNITS = ['bytes', 'kB', 'MB', 'GB', 'TB'] as const
 
-type Terminal = Pick<NodeJS.WriteStream, 'write' | 'isTTY' | 'columns'>
+export type Terminal = Pick<NodeJS.WriteStream, 'write' | 'isTTY' | 'columns'>
 
 export class ProgressBar {
   readonly #label: string

@@ -1,10 +1,10 @@
 /** Tests of R19 with real processes: secrets and certificates rotate without downtime. */
+
 import assert from 'node:assert/strict'
 import { createPrivateKey } from 'node:crypto'
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { createConnection } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
@@ -14,17 +14,15 @@ import type { NodeProcess } from '../testing/processes/node-process.ts'
 import { until } from '../testing/processes/wait.ts'
 import { revoke } from './cert/revoke.ts'
 import { TestCa } from './testing/certificates.ts'
+import { testDirectory } from './testing/test-directory.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'kvorum-rotation-'))
+const folder = testDirectory()
 const authority = new TestCa()
 const names = ['n1', 'n2', 'n3']
 const OLD = { password: 'old password', secret: 'old secret' }
 const NEW = { password: 'new password', secret: 'new secret' }
 
-after(() => {
-  rmSync(folder, { recursive: true, force: true })
-  authority.remove()
-})
+after(() => authority.remove())
 
 /** Writes a node's configuration file and returns its path. */
 function configure(name: string, settings: Record<string, string>): string {

@@ -1,4 +1,5 @@
 /** `kvorum start`: runs one node in this process. Its flags come from the settings table; the server validates them. */
+
 import { readFileSync } from 'node:fs'
 import { type Command, Option } from 'commander'
 import {
@@ -10,7 +11,7 @@ import {
 } from '../server/config.ts'
 import { envName, type Setting, settingRows } from '../server/config-settings.ts'
 import { withStoredNodeId } from '../server/stored-node-id.ts'
-import { CliError, exitCodes, note } from './exit.ts'
+import { note, usageError } from './exit.ts'
 import { visibleText } from './sql/text-width.ts'
 import { translateFlags, vikdbFlags } from './start-flags.ts'
 import { withExamples, withJson } from './subcommand.ts'
@@ -93,7 +94,7 @@ function configure(flags: Readonly<Record<string, string>>): NodeConfig {
     return config
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
-    throw new CliError(exitCodes.usage, error.message, 'kvorum start --help, or kvorum config check')
+    throw usageError(error.message, 'kvorum start --help, or kvorum config check')
   }
 }
 

@@ -78,10 +78,7 @@ async function leader(): Promise<NodeProcess> {
 }
 
 before(async () => {
-  const nodeFlags = ['n1', 'n2', 'n3'].map((name) => {
-    const { cert, key } = authority.make('node', name)
-    return { 'tls-cert': cert, 'tls-key': key, 'tls-ca': authority.caFile }
-  })
+  const nodeFlags = ['n1', 'n2', 'n3'].map((name) => authority.flags(authority.make('node', name)))
   cluster = await openCluster({
     flags: { ...NO_REFUSALS, password: PASSWORD },
     nodeFlags,

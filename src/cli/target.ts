@@ -3,6 +3,7 @@
  * KVORUM_HOST and KVORUM_REDIS_PORT, which set a node's listen address, apply here too, as in a container. Any node
  * serves any request, so the candidates are tried in order.
  */
+
 import { readFileSync } from 'node:fs'
 import { Connection, ConnectionError, type ConnectOptions } from '../client/connection.ts'
 import type { TlsOptions } from '../client/socket.ts'
@@ -24,7 +25,7 @@ import {
   type LocalNode,
   loadLayout,
 } from './cluster/layout.ts'
-import { CliError, exitCodes, note } from './exit.ts'
+import { note, usageError } from './exit.ts'
 
 export interface TargetOptions {
   readonly url?: readonly string[]
@@ -51,7 +52,7 @@ export interface ServerCandidate {
 export function candidates(options: TargetOptions): ServerCandidate[] {
   const urls = options.url ?? (process.env.KVORUM_URL ? [process.env.KVORUM_URL] : [])
   if (options.url !== undefined && options.node !== undefined) {
-    throw new CliError(exitCodes.usage, 'Give --url or --node, not both')
+    throw usageError('Give --url or --node, not both')
   }
   const node = options.node ?? process.env.KVORUM_NODE
   if (options.url === undefined && node !== undefined) return [nodeNamed(node)]
@@ -78,6 +79,19 @@ export async function connectTarget(options: TargetOptions, more: ConnectOptions
     }
   }
   throw failure
+}
+
+/** Runs `work` on a new connection, and closes it afterwards. */
+export async function withConnection<T>(
+  target: TargetOptions,
+  work: (connection: Connection) => Promise<T>,
+): Promise<T> {
+  const connection = await connectTarget(target)
+  try {
+    return await work(connection)
+  } finally {
+    connection.close()
+  }
 }
 
 /** Connects to exactly this candidate. */
@@ -137,7 +151,7 @@ function passwordIn(path: string): string {
     const bytes = readFileSync(path)
     return foreignSecretIn(bytes) ?? secretIn(bytes)
   } catch (error) {
-    throw new CliError(exitCodes.usage, `Cannot read ${path} (KVORUM_PASSWORD_FILE): ${readFailure(error)}`)
+    throw usageError(`Cannot read ${path} (KVORUM_PASSWORD_FILE): ${readFailure(error)}`)
   }
 }
 
@@ -145,7 +159,7 @@ function usableUrl(text: string): ServerUrl {
   try {
     return parseServerUrl(asRedisUrl(text.trim()))
   } catch (error) {
-    throw new CliError(exitCodes.usage, error instanceof Error ? error.message : String(error))
+    throw usageError(error instanceof Error ? error.message : String(error))
   }
 }
 
@@ -201,7 +215,7 @@ function pem(name: keyof typeof PEM, path: string | undefined): TlsOptions {
   try {
     return { [name]: readPem(path, flag, content, name === 'ca' ? warn : undefined).join('') }
   } catch (error) {
-    throw new CliError(exitCodes.usage, (error as Error).message)
+    throw usageError((error as Error).message)
   }
 }
 
@@ -213,9 +227,5 @@ function nodeNamed(name: string): ServerCandidate {
   if (match !== null) {
     return localPort(DEFAULT_PORTS.redis + Number(match[1]) - 1, hostOfNode(process.env.KVORUM_HOST ?? ''))
   }
-  throw new CliError(
-    exitCodes.usage,
-    `There is no local cluster with a node '${name}'`,
-    'kvorum -u redis://host:port',
-  )
+  throw usageError(`There is no local cluster with a node '${name}'`, 'kvorum -u redis://host:port')
 }

@@ -4,8 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { readFileSync } from 'node:fs'
 import { after, describe, test } from 'node:test'
 import { loadMaterial } from '../server/tls/material.ts'
 import { TestCa } from './testing/certificates.ts'
@@ -17,11 +16,6 @@ const paths = { ...authority.make('node', 'n1'), ca: authority.caFile, crl: '' }
 const cert = readFileSync(paths.cert, 'utf8')
 const key = readFileSync(paths.key, 'utf8')
 const ca = readFileSync(paths.ca, 'utf8')
-const file = (name: string, content: string | Buffer): string => {
-  const path = join(authority.folder, name)
-  writeFileSync(path, content)
-  return path
-}
 
 /** Different encodings of the same file. */
 const FORMS: Readonly<Record<string, (pem: string) => string | Buffer>> = {
@@ -41,9 +35,9 @@ describe('certificate, key and authority work', () => {
   for (const [name, form] of Object.entries(FORMS)) {
     test(`with ${name}`, () => {
       const given = {
-        cert: file('f.crt', form(cert)),
-        key: file('f.key', form(key)),
-        ca: file('f.ca', form(ca)),
+        cert: authority.write('f.crt', form(cert)),
+        key: authority.write('f.key', form(key)),
+        ca: authority.write('f.ca', form(ca)),
         crl: '',
       }
       assert.deepEqual(loadMaterial(given, '').options, wanted)
@@ -51,13 +45,13 @@ describe('certificate, key and authority work', () => {
   }
 
   test('in DER form, a certificate', () => {
-    const der = (name: string, pem: string): string => file(name, new X509Certificate(pem).raw)
+    const der = (name: string, pem: string): string => authority.write(name, new X509Certificate(pem).raw)
     const given = { ...paths, cert: der('f.der', cert), ca: der('ca.der', ca) }
     assert.deepEqual(loadMaterial(given, '').options, wanted)
   })
 
   test('out of one file, in any order: the own certificate is shown first', () => {
-    const all = file('all.pem', ca + key + cert)
+    const all = authority.write('all.pem', ca + key + cert)
     assert.equal(loadMaterial({ ...paths, cert: all, key: all }, '').options.cert, cert + ca)
   })
 })
@@ -74,18 +68,18 @@ describe('what cannot be used is told by its file, and by what it is', () => {
   }
 
   test('keys in DER and PKCS#12, with the command that converts them', () => {
-    const der = file('n1.der', new X509Certificate(cert).raw)
+    const der = authority.write('n1.der', new X509Certificate(cert).raw)
     assert.equal(
       refused({ key: der }),
       `There is no private key in PEM form in ${der} (--tls-key): it is a certificate in DER form. ` +
         `Convert it: openssl x509 -inform der -in ${der} -out ${der}.pem`,
     )
-    const derKey = file('key.der', open.export({ type: 'pkcs8', format: 'der' }))
+    const derKey = authority.write('key.der', open.export({ type: 'pkcs8', format: 'der' }))
     assert.match(
       refused({ key: derKey }),
       /key\.der \(--tls-key\): it is a private key in DER form.*openssl pkey/,
     )
-    const container = file('n1.pfx', Buffer.from('3082010002010330820100', 'hex'))
+    const container = authority.write('n1.pfx', Buffer.from('3082010002010330820100', 'hex'))
     assert.match(refused({ cert: container }), /PKCS#12.*openssl pkcs12 -nokeys/)
     assert.match(refused({ key: container }), /PKCS#12.*openssl pkcs12 -nocerts/)
   })
@@ -97,8 +91,11 @@ describe('what cannot be used is told by its file, and by what it is', () => {
       /n1\.key \(--tls-cert\): it holds a private key; .*n1\.crt \(--tls-key\): it holds a certificate/,
     )
     const request = '-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----\n'
-    assert.match(refused({ cert: file('n1.csr', request) }), /a request, which an authority has yet to sign/)
-    assert.match(refused({ ca: file('empty.crt', '\n') }), /empty\.crt \(--tls-ca\): it is empty/)
+    assert.match(
+      refused({ cert: authority.write('n1.csr', request) }),
+      /a request, which an authority has yet to sign/,
+    )
+    assert.match(refused({ ca: authority.write('empty.crt', '\n') }), /empty\.crt \(--tls-ca\): it is empty/)
   })
 
   test('a certificate among others that is damaged or cut off: authorities go on without it, a chain does not', () => {
@@ -108,16 +105,16 @@ describe('what cannot be used is told by its file, and by what it is', () => {
       [ca + ca.slice(0, 200), /^A certificate in .*b\.crt \(--tls-ca\) is cut off: .* It is left out$/],
     ]
     for (const [bundle, wanted] of cases) {
-      const { options, warnings } = loadMaterial({ ...paths, ca: file('b.crt', bundle) }, '')
+      const { options, warnings } = loadMaterial({ ...paths, ca: authority.write('b.crt', bundle) }, '')
       assert.equal(options.ca, ca)
       assert.match(warnings.join(), wanted)
     }
     assert.match(
-      refused({ ca: file('c.crt', damaged) }),
+      refused({ ca: authority.write('c.crt', damaged) }),
       /The certificate in .*c\.crt \(--tls-ca\) is damaged/,
     )
     assert.match(
-      refused({ cert: file('d.crt', cert + damaged) }),
+      refused({ cert: authority.write('d.crt', cert + damaged) }),
       /Certificate 2 of 2 in .*d\.crt .* damaged/,
     )
   })

@@ -19,11 +19,6 @@ const authority = new TestCa()
 after(() => authority.remove())
 
 const paths = { ...authority.make('node', 'n1'), ca: authority.caFile, crl: '' }
-const file = (name: string, content: string | Buffer): string => {
-  const path = join(authority.folder, name)
-  writeFileSync(path, content)
-  return path
-}
 
 function listOf(issuer: CertificateIssuer, endsAtMs: number): string {
   const nowMs = Date.now()
@@ -41,12 +36,12 @@ describe('an encrypted private key', () => {
   const form = { format: 'pem', cipher: 'aes-256-cbc', passphrase: PASSPHRASE } as const
   const encrypted = {
     ...paths,
-    key: file('encrypted.key', open.export({ ...form, type: 'pkcs8' })),
+    key: authority.write('encrypted.key', open.export({ ...form, type: 'pkcs8' })),
   }
 
   test('is opened by its passphrase, in the form of PKCS#8 and in that of SEC 1', () => {
     assert.equal(loadMaterial(encrypted, PASSPHRASE).options.passphrase, PASSPHRASE)
-    const sec1 = { ...paths, key: file('sec1.key', open.export({ ...form, type: 'sec1' })) }
+    const sec1 = { ...paths, key: authority.write('sec1.key', open.export({ ...form, type: 'sec1' })) }
     loadMaterial(sec1, PASSPHRASE)
   })
 
@@ -74,14 +69,14 @@ describe('a revocation list', () => {
 
   test('several in one file are all taken', () => {
     const one = readFileSync(revoke(authority.folder, [], Date.now()), 'latin1')
-    const crl = file('bundle.crl', one + one)
+    const crl = authority.write('bundle.crl', one + one)
     assert.equal((loadMaterial({ ...paths, crl }, '').options.crl as string[]).length, 2)
   })
 
   test('a file without one, or with a damaged one, is refused', () => {
     const damaged = '-----BEGIN X509 CRL-----\nAAAA\n-----END X509 CRL-----\n'
     for (const content of ['', 'no list', damaged, readFileSync(authority.caFile)]) {
-      const crl = file('bad.crl', content)
+      const crl = authority.write('bad.crl', content)
       assert.throws(() => loadMaterial({ ...paths, crl }, ''), /revocation list in .*bad\.crl/)
     }
   })
@@ -100,7 +95,7 @@ describe('a revocation list', () => {
 
   test('one of a stranger alone is refused: nobody could be verified with it', () => {
     const stranger = makeStranger('Another CA')
-    const crl = file('strange.crl', stranger.list(Date.now()))
+    const crl = authority.write('strange.crl', stranger.list(Date.now()))
     assert.throws(
       () => loadMaterial({ ...paths, crl }, ''),
       /no list in .*strange\.crl .* of an authority in/,
@@ -109,9 +104,9 @@ describe('a revocation list', () => {
 
   test('ends when the first of the authorities has none left that holds', () => {
     const [one, two] = [makeStranger('One'), makeStranger('Two')]
-    const ca = file('bundle.crt', one.ca + two.ca)
+    const ca = authority.write('bundle.crt', one.ca + two.ca)
     const endOf = (...lists: string[]): number =>
-      loadMaterial({ ...paths, ca, crl: file('dated.crl', lists.join('')) }, '').listsEndAtMs
+      loadMaterial({ ...paths, ca, crl: authority.write('dated.crl', lists.join('')) }, '').listsEndAtMs
     const [near, far] = [Date.UTC(2031, 4, 6, 7, 8, 9), Date.UTC(2061, 0, 1)]
     assert.equal(endOf(one.list(near)), near)
     assert.equal(endOf(one.list(far)), far)
@@ -128,7 +123,7 @@ describe('a revocation list', () => {
     const clock = new RealClock()
     const tls = new NodeTls(config, clock, logger)
     const own = { name: 'Kvorum CA', key: readFileSync(join(authority.folder, 'ca.key'), 'utf8') }
-    const expired = file('expired.crl', listOf(own, Date.now() - 1_000))
+    const expired = authority.write('expired.crl', listOf(own, Date.now() - 1_000))
     assert.throws(() => tls.renew({ ...config, tlsCrl: expired }), /expired\.crl expired on/)
     assert.equal(tls.renew(config), false, 'what is in use is what was before')
     assert.deepEqual(logged, [])

@@ -1,6 +1,7 @@
 /** Definition of `kvorum backup`, which takes a backup. Its subcommands work on existing backups. */
-import { type Command, Option } from 'commander'
-import { CliError, exitCodes } from '../exit.ts'
+
+import type { Command } from 'commander'
+import { usageError } from '../exit.ts'
 import { isTimeoutGiven, targetOf, wholeNumber, withExamples } from '../subcommand.ts'
 import { addBackupList } from './list-command.ts'
 import { addBackupRemove } from './remove-command.ts'
@@ -25,9 +26,7 @@ export function addBackupCommands(program: Command): void {
       'A folder, made when it is not there, or s3://BUCKET/PREFIX. Later backups copy only what is new.',
     )
     .option('--key-file <FILE>', 'Encrypt, with the key in this file; whoever restores needs it.')
-    .addOption(
-      new Option('--keep <N>', 'Then remove older ones of this cluster but for N.').argParser(wholeNumber(1)),
-    )
+    .option('--keep <N>', 'Then remove older ones of this cluster but for N.', wholeNumber(1))
     .option('--json', 'Print JSON.')
     .action(take)
   addBackupList(backup)
@@ -42,7 +41,7 @@ export function addBackupCommands(program: Command): void {
 
 async function take(options: Options, command: Command): Promise<void> {
   const { to = '', keyFile = null, keep = null, json = false } = options
-  if (to === '') throw new CliError(exitCodes.usage, 'Say where the backup goes', 'kvorum backup --to FOLDER')
+  if (to === '') throw usageError('Say where the backup goes', 'kvorum backup --to FOLDER')
   const target = targetOf(command)
   const { runBackup } = await import('./take.ts')
   const server = isTimeoutGiven(command) ? target : { ...target, timeout: DEFAULT_TIMEOUT_MS }

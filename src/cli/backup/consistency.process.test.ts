@@ -1,20 +1,19 @@
 /** Tests of backups under write load: each is a consistent snapshot, whichever node serves it. */
+
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import type { Connection } from '../../client/connection.ts'
-import { openDestination } from '../../server/backup-destination.ts'
 import { RealClock } from '../../server/seams/real-clock.ts'
-import { RealDisk } from '../../server/seams/real-disk.ts'
-import { RealRandom } from '../../server/seams/real-random.ts'
 import { sstableObjectName } from '../../storage/backup/names.ts'
 import { type OpenedBackup, readBackup } from '../../storage/backup/read-backup.ts'
 import type { BackupHeader, BackupTarget } from '../../storage/backup/types.ts'
 import { openCluster, SMALL_STORAGE, type TestCluster } from '../../testing/processes/cluster.ts'
-import { runKvorum } from '../../testing/processes/kvorum.ts'
+import { runKvorum, urlOf } from '../../testing/processes/kvorum.ts'
 import type { NodeProcess } from '../../testing/processes/node-process.ts'
 import { BackupContent } from '../../testing/storage/backup-content.ts'
 import { fromCallback } from '../from-callback.ts'
+import { openForWriting } from './open-destination.ts'
 
 const PAIRS = 12
 
@@ -63,9 +62,8 @@ function numberAt(content: BackupContent, key: string): number {
 }
 
 test('what transactions change together is together in a backup, and all that clients knew is in it', async () => {
-  const seams = { disk: new RealDisk(), clock: new RealClock(), random: new RealRandom(), keyFile: null }
   const place = join(cluster.folder, 'backups')
-  const target = await fromCallback<BackupTarget>((done) => openDestination(place, seams, done))
+  const target = await openForWriting(place, null, new RealClock())
   const stop = new AbortController()
   const counts = Array.from({ length: PAIRS }, () => 0)
   const connections = await Promise.all(
@@ -98,8 +96,7 @@ test('what transactions change together is together in a backup, and all that cl
 })
 
 async function backup(node: NodeProcess, place: string): Promise<{ id: string; head: BackupHeader }> {
-  const { host, redisPort } = node.options
-  const args = ['-u', `redis://${host}:${redisPort}`, 'backup', '--to', place, '--json']
+  const args = ['-u', urlOf(node), 'backup', '--to', place, '--json']
   const { status, stdout, stderr } = await runKvorum(args)
   assert.equal(status, 0, stderr)
   return JSON.parse(stdout)

@@ -2,23 +2,20 @@
  * Tests of corrupt and truncated backups: each kind of file, plain or encrypted, is reported by name, and nothing is
  * restored.
  */
+
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { after, before, test } from 'node:test'
+import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
-import { openDestination } from '../../server/backup-destination.ts'
-import { RealClock } from '../../server/seams/real-clock.ts'
-import { RealDisk } from '../../server/seams/real-disk.ts'
-import { RealRandom } from '../../server/seams/real-random.ts'
-import type { BackupTarget } from '../../storage/backup/types.ts'
 import { type BackupVerification, verifyBackups } from '../../storage/backup/verify-backups.ts'
 import { runKvorum } from '../../testing/processes/kvorum.ts'
 import { BACKUP_LEVEL } from '../../testing/released/backups.ts'
 import { readFixture, unpack } from '../../testing/released/fixtures.ts'
 import { fromCallback } from '../from-callback.ts'
+import { testDirectory } from '../testing/test-directory.ts'
+import { openForReading } from './open-destination.ts'
 
 /** Ways to corrupt a file. */
 const DAMAGES: Readonly<Record<string, (bytes: Buffer) => Buffer>> = {
@@ -39,29 +36,15 @@ function changed(bytes: Buffer, at: number): Buffer {
   return copy
 }
 
-const disk = new RealDisk()
-let folder: string
-before(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'kvorum-damage-'))
-})
-after(async () => {
-  disk.close()
-  await rm(folder, { recursive: true, force: true })
-})
-
 for (const kind of ['backup', 'encrypted'] as const) {
   test(`damage to a place for backups is told by file: ${kind}`, async () => {
     const { files, key } = await readFixture(kind, BACKUP_LEVEL)
-    const [place, data, keyPath] = ['place', 'data', 'key'].map((name) =>
-      join(folder, `${kind}-${name}`),
-    ) as [string, string, string]
+    const folder = testDirectory()
+    const [place, data, keyPath] = [join(folder, 'backups'), join(folder, 'data'), join(folder, 'key')]
     await unpack(files, place)
     await writeFile(keyPath, key)
     const keyFile = key === '' ? null : keyPath
-    const seams = { disk, clock: new RealClock(), random: new RealRandom() }
-    const target = await fromCallback<BackupTarget>((done) =>
-      openDestination(place, { ...seams, keyFile }, done),
-    )
+    const { target } = await openForReading(place, keyFile)
     const damagesNow = async (): Promise<BackupVerification['damages']> =>
       (await fromCallback<BackupVerification>((done) => verifyBackups({ target, id: null }, done))).damages
     assert.deepEqual(await damagesNow(), [])

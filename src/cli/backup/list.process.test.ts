@@ -1,9 +1,9 @@
 /** Tests of the latest recovery point that `kvorum backup list` reports. */
+
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { after, before, test } from 'node:test'
+import { test } from 'node:test'
 import { type TakenBackup, takeBackup } from '../../storage/backup/take-backup.ts'
 import { runKvorum } from '../../testing/processes/kvorum.ts'
 import { BACKUP_LEVEL } from '../../testing/released/backups.ts'
@@ -11,12 +11,9 @@ import { readFixture, unpack } from '../../testing/released/fixtures.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
 import { backupSource, DESTINATION_PATH, DestinationFixture } from '../../testing/storage/backup-fixture.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
+import { testDirectory } from '../testing/test-directory.ts'
 
-let folder = ''
-before(() => {
-  folder = mkdtempSync(join(tmpdir(), 'kvorum-list-'))
-})
-after(() => rmSync(folder, { recursive: true }))
+const folder = testDirectory()
 
 async function newestIn(place: string): Promise<string[]> {
   const { status, stdout, stderr } = await runKvorum(['backup', 'list', place])

@@ -1,16 +1,12 @@
 /** Tests of `kvorum backup` against real frontends over a store that does not change. */
+
 import assert from 'node:assert/strict'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { connect, createServer, type Socket } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, type TestContext, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
-import { openDestination } from '../../server/backup-destination.ts'
-import { RealClock } from '../../server/seams/real-clock.ts'
-import { RealDisk } from '../../server/seams/real-disk.ts'
-import { RealRandom } from '../../server/seams/real-random.ts'
-import type { BackupSource, BackupTarget } from '../../storage/backup/types.ts'
+import type { BackupSource } from '../../storage/backup/types.ts'
 import { type BackupVerification, verifyBackups } from '../../storage/backup/verify-backups.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
@@ -19,6 +15,8 @@ import { TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
 import { STORE_DIRECTORY, StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { fromCallback } from '../from-callback.ts'
 import { type CliResult, runCli, startCli } from '../testing/run-cli.ts'
+import { testDirectory } from '../testing/test-directory.ts'
+import { openForReading } from './open-destination.ts'
 
 const ENTRIES = 40
 
@@ -47,7 +45,7 @@ let onRead: (count: number) => void = () => {}
 let clusterId = TEST_HEAD.clusterId
 /** Reads of chunks block while this is true. */
 let isHanging = false
-const folder = mkdtempSync(join(tmpdir(), 'kvorum-backup-'))
+const folder = testDirectory()
 let fixture: FrontendFixture
 
 before(async () => {
@@ -64,10 +62,7 @@ before(async () => {
   }
   fixture = await openFixture({ password: 'secret' }, executor)
 })
-after(async () => {
-  await fixture.close()
-  rmSync(folder, { recursive: true, force: true })
-})
+after(() => fixture.close())
 
 const env = { KVORUM_PASSWORD: 'secret' }
 const url = (port: number): string => `redis://127.0.0.1:${port}`
@@ -77,10 +72,7 @@ function backup(...args: readonly string[]): Promise<CliResult> {
 }
 
 async function verified(place: string): Promise<BackupVerification> {
-  const seams = { disk: new RealDisk(), clock: new RealClock(), random: new RealRandom() }
-  const target = await fromCallback<BackupTarget>((done) =>
-    openDestination(place, { ...seams, keyFile: null }, done),
-  )
+  const { target } = await openForReading(place, null)
   return fromCallback<BackupVerification>((done) => verifyBackups({ target, id: null }, done))
 }
 

@@ -1,9 +1,9 @@
 /** Tests of `kvorum backup list` and `verify` on intact, corrupt, encrypted, empty and unrelated directories. */
+
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { after, before, test } from 'node:test'
+import { before, test } from 'node:test'
 import { encryptedTarget } from '../../storage/backup/encrypted-target.ts'
 import { deriveBackupKey } from '../../storage/backup/encryption.ts'
 import { type TakenBackup, takeBackup } from '../../storage/backup/take-backup.ts'
@@ -11,20 +11,18 @@ import { type KvorumResult, runKvorum } from '../../testing/processes/kvorum.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
 import { backupSource, DESTINATION_PATH, DestinationFixture } from '../../testing/storage/backup-fixture.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
+import { testDirectory } from '../testing/test-directory.ts'
 
 const KEY = 'a key that is long enough for all of them'
 const ESCAPE = '\x1b[31m'
-let folder = ''
-let keyFile = ''
+const folder = testDirectory()
+const keyFile = join(folder, 'key')
 
 before(() => {
-  folder = mkdtempSync(join(tmpdir(), 'kvorum-verify-'))
-  keyFile = join(folder, 'key')
   writeFileSync(keyFile, `${KEY}\n`)
   makePlace('plain', false)
   makePlace('secret', true)
 })
-after(() => rmSync(folder, { recursive: true }))
 
 /** Takes two backups of a store on a simulated disk and writes them to the real disk. */
 function makePlace(name: string, isEncrypted: boolean): void {

@@ -1,11 +1,12 @@
 /** Implementation of `kvorum backup verify`. Text read from files is escaped before it is printed. */
+
 import { errorCode } from '../../lib/coded-error.ts'
 import {
   type BackupDamage,
   type BackupVerification,
   verifyBackups,
 } from '../../storage/backup/verify-backups.ts'
-import { CliError, exitCodes, note, print } from '../exit.ts'
+import { CliError, exitCodes, note, print, usageError } from '../exit.ts'
 import { fromCallback } from '../from-callback.ts'
 import { bytesText, counted, ProgressBar } from '../progress.ts'
 import { visibleText } from '../sql/text-width.ts'
@@ -43,7 +44,7 @@ async function verify({ target, id }: OpenedDestination): Promise<BackupVerifica
     throw new CliError(exitCodes.failed, `There are no backups in ${visibleText(target.place)}`)
   } catch (error) {
     if (errorCode(error) !== 'ENOENT') throw error
-    throw new CliError(exitCodes.usage, `There is no backup ${id} in ${visibleText(target.place)}`)
+    throw usageError(`There is no backup ${id} in ${visibleText(target.place)}`)
   } finally {
     bar.clear()
   }

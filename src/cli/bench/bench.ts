@@ -3,9 +3,9 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { Connection } from '../../client/connection.ts'
-import { interruptSignal } from '../cluster/foreground.ts'
 import { fetchStatus } from '../cluster/probe.ts'
 import { CliError, exitCodes, note, printResult, usageError } from '../exit.ts'
+import { interruptSignal } from '../interrupted.ts'
 import { isJsonOutput } from '../output/json.ts'
 import { bytesText, counted, ProgressBar } from '../progress.ts'
 import { type ConnectionRoute, RawConnection, routeTo } from '../redis/raw-connection.ts'

@@ -1,16 +1,16 @@
 /** Tests of `kvorum cert`: OpenSSL accepts its output, keys are private, and nothing is overwritten. */
+
 import assert from 'node:assert/strict'
 import { generateKeyPairSync, X509Certificate } from 'node:crypto'
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, describe, test } from 'node:test'
+import { describe, test } from 'node:test'
 import { runCli } from '../testing/run-cli.ts'
+import { testDirectory } from '../testing/test-directory.ts'
 import { issueCertificate, newKey } from './issue.ts'
 import { readRevocationList } from './revocation-list.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'kvorum-cert-'))
-after(() => rmSync(folder, { recursive: true, force: true }))
+const folder = testDirectory()
 
 const cert = (...words: string[]) => runCli(['cert', ...words], { cwd: folder })
 const read = (name: string): X509Certificate =>
@@ -110,8 +110,7 @@ test('a certificate beyond the year 2049 has its dates in the longer form', () =
 })
 
 test('an authority that was put there by hand is looked at before it signs', async () => {
-  const own = mkdtempSync(join(tmpdir(), 'kvorum-own-'))
-  after(() => rmSync(own, { recursive: true, force: true }))
+  const own = testDirectory()
   const ask = (...words: string[]) => runCli(['cert', ...words, '--out', '.'], { cwd: own })
   await ask('ca')
   const [cert, key] = ['ca.crt', 'ca.key'].map((name) => readFileSync(join(own, name), 'utf8')) as [

@@ -3,10 +3,11 @@
  * owner. Nothing is overwritten, except that --renew replaces a certificate atomically and keeps its key. Every signed
  * certificate is recorded in ca.issued.
  */
+
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { readPem } from '../../server/tls/pem-file.ts'
-import { CliError, exitCodes } from '../exit.ts'
+import { CliError, exitCodes, usageError } from '../exit.ts'
 import { type CertificateIssuer, type CertificateRequest, issueCertificate, newKey } from './issue.ts'
 import { recordIssued } from './issued.ts'
 import { CA_NAME, type CertificateFiles, pathsOf } from './paths.ts'
@@ -33,7 +34,7 @@ export function createCa(folder: string, days: number): CertificateFiles {
 /** Creates a key and a certificate signed by the directory's CA. */
 export function makeCertificate(spec: CertificateSpec): CertificateFiles {
   const { folder, name, renew } = spec
-  if (name === CA_NAME) throw new CliError(exitCodes.usage, `'${CA_NAME}' is the name of the authority`)
+  if (name === CA_NAME) throw usageError(`'${CA_NAME}' is the name of the authority`)
   const ca = loadCa(folder)
   const paths = pathsOf(folder, name)
   if (renew) return renewCertificate(spec, paths, ca)

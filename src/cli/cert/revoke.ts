@@ -1,7 +1,8 @@
 /** Certificate revocation: adds certificates to the CA's CRL and renames their files to make room for new ones. */
+
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { CliError, exitCodes } from '../exit.ts'
+import { CliError, exitCodes, usageError } from '../exit.ts'
 import { certificateIn, loadCa } from './files.ts'
 import { issuedTo } from './issued.ts'
 import { CA_NAME, pathsOf } from './paths.ts'
@@ -44,7 +45,7 @@ function listIn(path: string): ReturnType<typeof readRevocationList> {
 }
 
 function serialsOf(directory: string, name: string): string[] {
-  if (name === CA_NAME) throw new CliError(exitCodes.usage, 'An authority cannot be revoked: make a new one')
+  if (name === CA_NAME) throw usageError('An authority cannot be revoked: make a new one')
   const serials = issuedTo(directory, name)
   if (serials.length > 0) return serials
   throw new CliError(exitCodes.failed, `There is no certificate of ${name} in ${directory}`)

@@ -1,4 +1,5 @@
 /** Implementation of `kvorum cluster stop`, `status`, `kill` and `clean`. */
+
 import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { confirm } from '../confirm.ts'
@@ -17,14 +18,14 @@ import {
   tlsDirectory,
 } from './layout.ts'
 import { viewCluster } from './probe.ts'
-import { findProcess, killNode, stopNodes } from './processes.ts'
+import { killNode, runningNodes, stopNodes } from './processes.ts'
 
 export async function stopCluster(
   folder: string,
   report: (json: object, line: string) => void = printResult,
 ): Promise<void> {
   const layout = requireLayout(folder)
-  const running = layout.nodes.filter((node) => findProcess(layout, node) !== null)
+  const running = runningNodes(layout)
   if (running.length === 0) {
     report({ stopped: [] }, 'Cluster is not running.')
     return
@@ -88,7 +89,7 @@ export async function cleanCluster(folder: string, yes: boolean): Promise<void> 
     printResult({ folder: resolve(folder), removed: [] }, `There is nothing to clean in ${resolve(folder)}.`)
     return
   }
-  const running = layout.nodes.filter((node) => findProcess(layout, node) !== null)
+  const running = runningNodes(layout)
   if (running.length > 0) {
     const names = running.map((node) => node.name).join(', ')
     throw new CliError(exitCodes.failed, `Cannot clean: still running: ${names}`, 'kvorum cluster stop')

@@ -4,11 +4,13 @@
  * were already running belong to another command: they are never stopped, and if there are any, this command does not
  * wait.
  */
+
 import { setTimeout as pause } from 'node:timers/promises'
 import { exitCodes, narrate, note, printResult } from '../exit.ts'
+import { aborted, interruptSignal } from '../interrupted.ts'
 import { type ClusterLayout, type LocalNode, loadLayout } from './layout.ts'
 import { viewCluster } from './probe.ts'
-import { findProcess, stopNodes } from './processes.ts'
+import { findProcess, runningNodes, stopNodes } from './processes.ts'
 
 const WATCH_MS = 1_000
 
@@ -20,7 +22,8 @@ export async function runInForeground(
   directory: string,
   launch: () => Promise<ClusterLayout>,
 ): Promise<void> {
-  const others = runningNodes(loadLayout(directory))
+  const before = loadLayout(directory)
+  const others = new Set(before === null ? [] : runningNodes(before).map(({ name }) => name))
   const interrupted = interruptSignal()
   const layout = await Promise.race([launch(), aborted(interrupted)])
   if (layout !== undefined) {
@@ -31,24 +34,6 @@ export async function runInForeground(
   }
   await stopOwn(layout ?? loadLayout(directory), others)
   if (layout === undefined) process.exit(exitCodes.interrupted)
-}
-
-/** Returns a signal that aborts on SIGINT, SIGTERM or SIGHUP, to allow cleanup. A second one exits at once. */
-export function interruptSignal(): AbortSignal {
-  const interrupted = new AbortController()
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    process.on(signal, () => {
-      if (interrupted.signal.aborted) process.exit(exitCodes.interrupted)
-      interrupted.abort()
-    })
-  }
-  return interrupted.signal
-}
-
-/** The names of the running nodes. */
-function runningNodes(layout: ClusterLayout | null): ReadonlySet<string> {
-  const nodes = layout?.nodes.filter((node) => findProcess(layout, node) !== null) ?? []
-  return new Set(nodes.map(({ name }) => name))
 }
 
 async function stopOwn(layout: ClusterLayout | null, others: ReadonlySet<string>): Promise<void> {
@@ -75,7 +60,7 @@ async function watch(layout: ClusterLayout, interrupted: AbortSignal): Promise<v
   const up = new Map<LocalNode, boolean>(layout.nodes.map((node) => [node, true]))
   let leader = (await viewCluster(layout.nodes)).leader
   while (!interrupted.aborted) {
-    await pauseUnless(interrupted)
+    await pause(WATCH_MS, undefined, { signal: interrupted }).catch(() => {})
     if (interrupted.aborted) return
     reportChanges(layout, up)
     if (![...up.values()].includes(true)) {
@@ -102,17 +87,4 @@ function reportChanges(layout: ClusterLayout, up: Map<LocalNode, boolean>): void
       runs ? `${node.name} is back.` : `${node.name} is down. Bring it back: kvorum cluster start`,
     )
   }
-}
-
-/** Sleeps for one polling interval, or until interrupted. */
-async function pauseUnless(interrupted: AbortSignal): Promise<void> {
-  try {
-    await pause(WATCH_MS, undefined, { signal: interrupted })
-  } catch {
-    return
-  }
-}
-
-export function aborted(signal: AbortSignal): Promise<undefined> {
-  return new Promise((resolve) => signal.addEventListener('abort', () => resolve(undefined), { once: true }))
 }

@@ -3,11 +3,12 @@
  * ready and there is a leader. When all nodes start together, node1 is made leader, so the roles can be printed before
  * the election.
  */
+
 import type { ChildProcess } from 'node:child_process'
 import { Connection } from '../../client/connection.ts'
 import { must } from '../../lib/assert.ts'
 import { prettyLine } from '../../lib/pretty-log.ts'
-import { CliError, exitCodes, narrate, note, printResult } from '../exit.ts'
+import { CliError, exitCodes, narrate, note, printResult, usageError } from '../exit.ts'
 import { isJsonOutput } from '../output/json.ts'
 import { poll } from '../poll.ts'
 import { clientPassword, localNode, tlsOptions } from '../target.ts'
@@ -118,8 +119,7 @@ function requireUnchanged(saved: ClusterLayout, wanted: ClusterLayout): void {
     differ(({ compat }) => compat) ? '--compat' : '',
   ].filter((change) => change !== '')
   if (changes.length === 0) return
-  throw new CliError(
-    exitCodes.usage,
+  throw usageError(
     `Cannot change ${changes.join(' and ')} while nodes run`,
     'kvorum cluster stop, then start',
   )

@@ -6,9 +6,10 @@
  *   DIR/node1.pid      its process           DIR/node1.log   its log
  *   DIR/tls/           certificates, with --tls
  */
+
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { CliError, exitCodes } from '../exit.ts'
+import { CliError, exitCodes, usageError } from '../exit.ts'
 
 export const DEFAULT_CLUSTER_DIRECTORY = './kvorum-data/cluster'
 export const DEFAULT_PORTS: BasePorts = { redis: 6379, http: 8081, peer: 9091 }
@@ -16,6 +17,7 @@ export const DEFAULT_NODES = 3
 const LAYOUT_VERSION = 1
 const LAYOUT_FILE = 'cluster.json'
 export const HOST = '127.0.0.1'
+export const NODES_MAX = 9
 
 /** The ports of node1; node2 has the next ones, and so on. */
 export interface BasePorts {
@@ -144,11 +146,11 @@ export function adaptLayout(saved: ClusterLayout, options: LayoutOptions): Clust
   const size = saved.nodes.length
   if (options.nodes !== undefined && options.nodes !== size) {
     const message = `The cluster in ${saved.folder} has ${size} nodes, not ${options.nodes}`
-    throw new CliError(exitCodes.usage, message, 'another --data DIR, or kvorum cluster clean')
+    throw usageError(message, 'another --data DIR, or kvorum cluster clean')
   }
   if (options.peerPort !== undefined && options.peerPort !== saved.nodes[0]?.peerPort) {
     const message = `The members of the cluster in ${saved.folder} know each other by their peer ports`
-    throw new CliError(exitCodes.usage, `${message}: they cannot be changed`, 'another --data DIR')
+    throw usageError(`${message}: they cannot be changed`, 'another --data DIR')
   }
   const nodes = saved.nodes.map((node, index) => ({
     ...node,
@@ -167,9 +169,9 @@ function caFileOf(folder: string): string {
 function requireDistinctPorts(nodes: readonly LocalNode[]): void {
   const ports = nodes.flatMap((node) => [node.redisPort, node.httpPort, node.peerPort])
   const repeated = ports.find((port, index) => ports.indexOf(port) !== index)
-  if (repeated !== undefined) throw new CliError(exitCodes.usage, `Port ${repeated} would be used twice`)
+  if (repeated !== undefined) throw usageError(`Port ${repeated} would be used twice`)
   const wrong = ports.find((port) => port < 1 || port > 65_535)
-  if (wrong !== undefined) throw new CliError(exitCodes.usage, `Port ${wrong} is not between 1 and 65535`)
+  if (wrong !== undefined) throw usageError(`Port ${wrong} is not between 1 and 65535`)
 }
 
 /** The node that a user names as '2' or 'node2'. */
@@ -179,8 +181,5 @@ export function findNode(layout: ClusterLayout, nameOrNumber: string): LocalNode
   )
   if (found !== undefined) return found
   const names = layout.nodes.map((node) => node.name).join(', ')
-  throw new CliError(
-    exitCodes.usage,
-    `There is no node '${nameOrNumber}' in ${layout.folder}: it has ${names}`,
-  )
+  throw usageError(`There is no node '${nameOrNumber}' in ${layout.folder}: it has ${names}`)
 }

@@ -1,6 +1,8 @@
 /** Lookup of the process that holds a TCP port, so that a start can name it instead of failing with EADDRINUSE. */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+
+import { readlinkSync } from 'node:fs'
 import { createServer } from 'node:net'
+import { listOrEmpty, readOrEmpty } from '../optional-files.ts'
 
 export interface PortHolder {
   /** Null if unknown: another user's process, or not Linux. */
@@ -56,22 +58,6 @@ function commandLine(pid: string): string {
     .filter((word) => word !== '')
   const text = words.join(' ')
   return text.length > COMMAND_LENGTH ? `${text.slice(0, COMMAND_LENGTH)}...` : text
-}
-
-function readOrEmpty(path: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch {
-    return ''
-  }
-}
-
-function listOrEmpty(directory: string): string[] {
-  try {
-    return readdirSync(directory)
-  } catch {
-    return []
-  }
 }
 
 function linkOrEmpty(path: string): string {

@@ -1,50 +1,27 @@
 /** Status probes of a running node through its public frontends: /readyz, /health and KVORUM STATUS. */
+
 import { readFileSync } from 'node:fs'
+import type { NodeStatus, PeerStatus } from '../../api/execute.ts'
 import type { Connection } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
 import { HttpExchange, type TextResponse } from '../http-exchange.ts'
-import { connectTarget, type TargetOptions } from '../target.ts'
+import { type TargetOptions, withConnection } from '../target.ts'
 import { HOST, type LocalNode } from './layout.ts'
 
 /** Long enough that a busy node is not taken for down. A node that is down refuses the connection at once. */
 const PROBE_TIMEOUT_MS = 3_000
 
-/** The parts of a node's status (api/execute.ts, NodeStatus) that the command line uses. */
-export interface StatusReport {
-  readonly name: string
-  readonly role: string
-  readonly term: number
-  /** Name of the leader this node follows, or ''. */
-  readonly leader: string
-  readonly ready: boolean
-  readonly reasons: readonly string[]
-  /** The individual readiness checks. */
-  readonly checks: readonly { readonly name: string; readonly failure: string | null }[]
-  readonly quorum: boolean
-  readonly clusterId: string
-  readonly version: string
-  readonly redisAddress: string
-  readonly httpAddress: string
-  readonly commitIndex: number
-  readonly appliedIndex: number
-  readonly revision: number
+/** A node's status as KVORUM STATUS reports it in JSON. */
+export interface StatusReport extends Omit<NodeStatus, 'machine' | 'engineLevel' | 'peers'> {
   /** Absent from binaries that only support cluster versions below 9. */
   readonly engineLevel?: number
-  readonly space: string
-  readonly keyspace: readonly { readonly database: number; readonly keys: number; readonly expires: number }[]
   readonly peers: readonly PeerReport[]
 }
 
-export interface PeerReport {
-  readonly member: { readonly name: string; readonly peerAddress: string }
-  readonly voter: boolean
-  readonly learner: boolean
-  readonly reachable: boolean
-  readonly matchIndex: number
+export interface PeerReport extends Omit<PeerStatus, 'member' | 'lastHeardMs'> {
+  readonly member: Pick<PeerStatus['member'], 'name' | 'peerAddress'>
   /** Null if the peer has never been heard from. */
   readonly lastHeardMs: number | null
-  readonly redisAddress: string
-  readonly httpAddress: string
 }
 
 /** Returns '' if the node is ready, otherwise the reason. */
@@ -105,13 +82,8 @@ export async function fetchStatus(connection: Connection): Promise<StatusReport>
 }
 
 /** Fetches the status over a new connection. */
-export async function statusOf(target: TargetOptions): Promise<StatusReport> {
-  const connection = await connectTarget(target)
-  try {
-    return await fetchStatus(connection)
-  } finally {
-    connection.close()
-  }
+export function statusOf(target: TargetOptions): Promise<StatusReport> {
+  return withConnection(target, fetchStatus)
 }
 
 /** Each node's report (null if it did not respond), and the self-declared leader with the highest term. */

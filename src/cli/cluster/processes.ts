@@ -2,11 +2,13 @@
  * Process management for a local cluster. Nodes are started detached, so they outlive the command, and are found again
  * by pid file and process identity. A node is down if its process has exited or its pid has been reused.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process'
-import { closeSync, openSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { closeSync, openSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { must } from '../../lib/assert.ts'
 import { packageFile } from '../../server/package-file.ts'
 import { processIdentity } from '../../server/process-identity.ts'
+import { readOrEmpty } from '../optional-files.ts'
 import { poll } from '../poll.ts'
 import { certificateFlags } from './certificates.ts'
 import type { ClusterLayout, LocalNode } from './layout.ts'
@@ -55,15 +57,14 @@ export function startNode(layout: ClusterLayout, node: LocalNode, more: readonly
 
 /** The node's pid, or null if it is not running. */
 export function findProcess(layout: ClusterLayout, node: LocalNode): number | null {
-  let text: string
-  try {
-    text = readFileSync(pidFile(layout, node), 'utf8').trim()
-  } catch {
-    return null
-  }
-  const [id = '', identity = ''] = splitOnce(text, ' ')
+  const [id, ...rest] = readOrEmpty(pidFile(layout, node)).trim().split(' ')
   const pid = Number(id)
+  const identity = rest.join(' ')
   return identity !== '' && processIdentity(pid) === identity ? pid : null
+}
+
+export function runningNodes(layout: ClusterLayout, nodes = layout.nodes): readonly LocalNode[] {
+  return nodes.filter((node) => findProcess(layout, node) !== null)
 }
 
 /** Stops the nodes in parallel with SIGTERM, then SIGKILL after 10 s. Returns those that had to be killed. */
@@ -72,10 +73,9 @@ export async function stopNodes(
   nodes: readonly LocalNode[],
 ): Promise<readonly LocalNode[]> {
   for (const node of nodes) signalNode(layout, node, 'SIGTERM')
-  const running = () => nodes.filter((node) => findProcess(layout, node) !== null)
   const timing = { timeoutMs: STOP_LIMIT_MS, intervalMs: 25 }
-  const stopped = await poll(timing, () => (running().length === 0 ? true : null))
-  const late = stopped === null ? running() : []
+  const stopped = await poll(timing, () => (runningNodes(layout, nodes).length === 0 ? true : null))
+  const late = stopped === null ? runningNodes(layout, nodes) : []
   for (const node of late) await killNode(layout, node)
   for (const node of nodes) rmSync(pidFile(layout, node), { force: true })
   return late
@@ -90,12 +90,8 @@ export async function killNode(layout: ClusterLayout, node: LocalNode): Promise<
 
 /** The last lines of a node's log, shown when it exits unexpectedly. */
 export function lastLogLines(layout: ClusterLayout, node: LocalNode, count: number): string[] {
-  try {
-    const lines = readFileSync(logFile(layout, node), 'utf8').split('\n')
-    return lines.filter((line) => line !== '').slice(-count)
-  } catch {
-    return []
-  }
+  const lines = readOrEmpty(logFile(layout, node)).split('\n')
+  return lines.filter((line) => line !== '').slice(-count)
 }
 
 function signalNode(layout: ClusterLayout, node: LocalNode, signal: NodeJS.Signals): number | null {
@@ -118,9 +114,4 @@ function nodeEnvironment(): NodeJS.ProcessEnv {
 function rotateLog(path: string): void {
   const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0
   if (size > LOG_BYTES_MAX) renameSync(path, `${path}.old`)
-}
-
-function splitOnce(text: string, separator: string): [string, string] {
-  const at = text.indexOf(separator)
-  return at === -1 ? [text, ''] : [text.slice(0, at), text.slice(at + separator.length)]
 }

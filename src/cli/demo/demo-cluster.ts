@@ -10,12 +10,12 @@ import { KVStoreClient } from '../../client/compat/kv-store-client.ts'
 import { must } from '../../lib/assert.ts'
 import { parseHostPort } from '../../lib/host-port.ts'
 import { parseJsonObject } from '../../lib/json.ts'
-import { aborted, interruptSignal } from '../cluster/foreground.ts'
 import { launchCluster } from '../cluster/launch.ts'
 import { type ClusterLayout, HOST, loadLayout } from '../cluster/layout.ts'
 import { portHolder } from '../cluster/ports.ts'
 import { stopNodes } from '../cluster/processes.ts'
 import { CliError, exitCodes, narrate, printResult } from '../exit.ts'
+import { aborted, interruptSignal } from '../interrupted.ts'
 import { clientPassword } from '../target.ts'
 
 const PROBE_MS = 1_000

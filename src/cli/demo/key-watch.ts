@@ -1,7 +1,7 @@
 /** HTTP watch of one key for the demo. It collects the key's successive values. */
-import { get, type IncomingMessage } from 'node:http'
-import { createInterface } from 'node:readline'
+
 import { HOST, type LocalNode } from '../cluster/layout.ts'
+import { HttpExchange } from '../http-exchange.ts'
 import { poll } from '../poll.ts'
 import { clientPassword } from '../target.ts'
 
@@ -14,27 +14,28 @@ interface WatchEvent {
 }
 
 export class KeyWatch {
-  readonly #response: IncomingMessage
+  readonly #exchange: HttpExchange
   readonly #values: string[] = []
 
   /** Starts from the oldest change that the node retains. */
-  static open(node: LocalNode, key: string): Promise<KeyWatch> {
+  static async open(node: LocalNode, key: string): Promise<KeyWatch> {
     const query = new URLSearchParams({ key, after: '0', format: 'ndjson' })
     const password = clientPassword()
     const headers = password === '' ? {} : { authorization: `Bearer ${password}` }
-    const options = { host: HOST, port: node.httpPort, path: `/v1/watch?${query}`, headers, agent: false }
-    return new Promise((resolve, reject) => {
-      get(options, (response) => resolve(new KeyWatch(response))).on('error', reject)
-    })
+    const url = new URL(`http://${HOST}:${node.httpPort}/v1/watch?${query}`)
+    const exchange = new HttpExchange(url, { headers, agent: false })
+    await exchange.response
+    return new KeyWatch(exchange)
   }
 
-  private constructor(response: IncomingMessage) {
-    this.#response = response
-    response.on('error', () => {})
-    createInterface({ input: response }).on('line', (line) => {
+  private constructor(exchange: HttpExchange) {
+    this.#exchange = exchange
+    const onLine = (line: string): void => {
       const { event, item } = JSON.parse(line) as WatchEvent
       if (event === 'put' && item !== undefined) this.#values.push(item.value)
-    })
+    }
+    // A broken stream shows as missing values.
+    exchange.lines(onLine).catch(() => {})
   }
 
   /** Returns the values in order once there are `count`, or those received so far after ten seconds. */
@@ -45,6 +46,6 @@ export class KeyWatch {
   }
 
   close(): void {
-    this.#response.destroy()
+    this.#exchange.abort()
   }
 }

@@ -18,7 +18,7 @@ function addScan(program: Command): void {
     .description('List keys in byte order, one a line, as they were at one moment.')
     .option('--pattern <GLOB>', 'Only keys that match, with * ? [a-z] as in Redis.')
     .addOption(new Option('--type <type>', 'Only keys of this type.').choices(TYPES))
-    .addOption(new Option('--limit <COUNT>', 'So many at most.').argParser(wholeNumber(1)))
+    .option('--limit <COUNT>', 'So many at most.', wholeNumber(1))
     .option('--values', 'Each key with its value, behind a tab.')
     .addOption(new Option('--keys-only', 'Without values, as when nothing is said.').conflicts('values'))
     .option('-r, --raw', 'No quotes around what is not plain text: exactly the bytes.')
@@ -38,13 +38,9 @@ function addWatch(program: Command): void {
     .command('watch [key]')
     .description('Print every change of a key, or of all, in order and each once, also when nodes fail.')
     .option('--prefix', 'All keys that begin with it.')
-    .addOption(
-      new Option('--after <ID>', 'Begin behind this revision, or behind the change with this id.').argParser(
-        parseChangeId,
-      ),
-    )
+    .option('--after <ID>', 'Begin behind this revision, or behind the change with this id.', parseChangeId)
     .addOption(new Option('--initial', 'Begin with a put for each key that is there.').conflicts('after'))
-    .addOption(new Option('--limit <COUNT>', 'End behind so many lines.').argParser(wholeNumber(1)))
+    .option('--limit <COUNT>', 'End behind so many lines.', wholeNumber(1))
     .action(async (key: string | undefined, options: WatchFlags, command: Command) => {
       const { runWatch } = await import('./watch.ts')
       await runWatch(targetOf(command), { ...options, key })

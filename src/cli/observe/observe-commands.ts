@@ -1,5 +1,5 @@
 /** Definitions of `kvorum top` and `kvorum doctor`, which query all members at once. */
-import { type Command, Option } from 'commander'
+import type { Command } from 'commander'
 import { isTimeoutGiven, targetOf, wholeNumber, withExamples, withJson } from '../subcommand.ts'
 import type { TargetOptions } from '../target.ts'
 
@@ -10,9 +10,7 @@ export function addObserveCommands(program: Command): void {
   const top = program
     .command('top')
     .description('All nodes, live: role, lag, rates, latencies, memory, clients, disk. In a pipe one sample.')
-    .addOption(
-      new Option('--interval <ms>', 'Time of one sample.').argParser(wholeNumber(100)).default(1_000),
-    )
+    .option('--interval <ms>', 'Time of one sample.', wholeNumber(100), 1_000)
     .action(async ({ interval }: { interval: number }, command: Command) => {
       const { runTop } = await import('./top.ts')
       await runTop(withDefaultTimeout(command, DEFAULT_TIMEOUT_MS.top), interval)

@@ -118,26 +118,13 @@ export class ClusterObserver {
           `${reported.name} of the cluster ${reported.clusterId} answers at ${peer.redisAddress}`,
         )
       status = reported
-      return {
-        name,
-        peer,
-        status,
-        metrics: await this.#scrape(connection),
-        failure: '',
-        atMs: performance.now(),
-      }
+      const metrics = await this.#scrape(connection)
+      return { name, peer, status, metrics, failure: '', atMs: performance.now() }
     } catch (error) {
       const refuses = error instanceof ReplyError
       if (status === null && !refuses) this.#connections.get(name)?.close()
-      return {
-        name,
-        peer,
-        status,
-        metrics: null,
-        failure: (error as Error).message,
-        refuses,
-        atMs: performance.now(),
-      }
+      const failure = (error as Error).message
+      return { name, peer, status, metrics: null, failure, refuses, atMs: performance.now() }
     }
   }
 

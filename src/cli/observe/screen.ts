@@ -1,5 +1,7 @@
 /** Full-screen terminal mode for the rest of the process. q or Ctrl-C exits, and the terminal is restored on exit. */
+
 import { exitCodes } from '../exit.ts'
+import { exitInterrupted, INTERRUPT_SIGNALS } from '../interrupted.ts'
 import { truncateText } from '../sql/text-width.ts'
 
 /** Switches to the alternate screen and hides the cursor. */
@@ -26,11 +28,10 @@ export function openScreen(): (lines: readonly string[]) => void {
   stdout.on('resize', () => draw(shown))
   // Node.js resets raw mode by itself.
   process.once('exit', leave)
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
-    process.on(signal, () => process.exit(exitCodes.interrupted))
+  for (const signal of INTERRUPT_SIGNALS) process.on(signal, () => exitInterrupted())
   if (stdin.isTTY) {
     stdin.setRawMode(true).on('data', (keys) => {
-      if (keys.includes(CTRL_C)) process.exit(exitCodes.interrupted)
+      if (keys.includes(CTRL_C)) exitInterrupted()
       if (keys.includes('q')) process.exit(exitCodes.ok)
     })
   }

@@ -38,9 +38,9 @@ export const DUPLICATE_STREAM_ID = /^ERR The ID specified in XADD is equal or sm
 function scanned(command: string, width: 1 | 2, write: CollectionCopier['write']): CollectionCopier {
   return {
     read: (key, { cursor }, limit) => [command, key, cursor, 'COUNT', String(limit)],
-    entriesIn: (reply) => entriesOf(itemsOf(itemsOf(reply)[1]).map(bytesOf), width),
+    entriesIn: (reply) => entriesOf(itemsOf(itemsOf(reply)[1]).map(bulkBytes), width),
     next: (reply, { count }, entries) => {
-      const cursor = bytesOf(itemsOf(reply)[0])
+      const cursor = bulkBytes(itemsOf(reply)[0])
       return cursor.equals(END) ? null : { cursor, count: count + entries.length }
     },
     write,
@@ -56,7 +56,7 @@ export const copiers: Readonly<Record<string, CollectionCopier>> = {
   ]),
   list: {
     read: (key, { count }, limit) => ['LRANGE', key, String(count), String(count + limit - 1)],
-    entriesIn: (reply) => itemsOf(reply).map((item) => [bytesOf(item)]),
+    entriesIn: (reply) => itemsOf(reply).map((item) => [bulkBytes(item)]),
     next: (_reply, { cursor, count }, { length }) =>
       length === 0 ? null : { cursor, count: count + length },
     write: (name, entries, written) => [['EVAL', APPEND, 1, name, written, ...entries.flat()]],
@@ -73,7 +73,7 @@ export const copiers: Readonly<Record<string, CollectionCopier>> = {
     entriesIn: (reply) =>
       itemsOf(reply).map((entry) => {
         const [id, words] = itemsOf(entry)
-        return [bytesOf(id), ...itemsOf(words).map(bytesOf)]
+        return [bulkBytes(id), ...itemsOf(words).map(bulkBytes)]
       }),
     next: (_reply, { count }, entries) => {
       const last = entries.at(-1)
@@ -87,8 +87,8 @@ export const copiers: Readonly<Record<string, CollectionCopier>> = {
 export function streamMetadataCommand(name: Buffer, info: Reply): Words {
   const words = info.kind === 'map' ? info.pairs.flat() : itemsOf(info)
   const field = (of: string): Argument => {
-    const value = words[words.findIndex((word) => bytesOf(word).toString('latin1') === of) + 1]
-    return value?.kind === 'integer' ? String(value.value) : bytesOf(value)
+    const value = words[words.findIndex((word) => bulkBytes(word).toString('latin1') === of) + 1]
+    return value?.kind === 'integer' ? String(value.value) : bulkBytes(value)
   }
   const added = ['ENTRIESADDED', field('entries-added'), 'MAXDELETEDID', field('max-deleted-entry-id')]
   return ['XSETID', name, field('last-generated-id'), ...added]
@@ -102,6 +102,6 @@ export function itemsOf(reply: Reply | undefined): readonly Reply[] {
   return reply?.kind === 'array' || reply?.kind === 'set' ? reply.items : []
 }
 
-function bytesOf(reply: Reply | undefined): Buffer {
+export function bulkBytes(reply: Reply | undefined): Buffer {
   return reply?.kind === 'bulk' ? reply.bytes : Buffer.alloc(0)
 }

@@ -2,10 +2,11 @@
  * The copy phase of `restore --missing`: writes what a data directory has and the running cluster lacks, using public
  * commands only.
  */
-import type { Reply } from '../../client/reply.ts'
+
 import type { TableDefinition } from '../../sql/schema/definition.ts'
-import { CliError, exitCodes } from '../exit.ts'
+import { usageError } from '../exit.ts'
 import type { TargetOptions } from '../target.ts'
+import { bulkBytes, itemsOf } from './collection-copiers.ts'
 import { ConcurrencyLimiter } from './concurrency-limiter.ts'
 import { RestoreCounts } from './counts.ts'
 import { HttpLink } from './http-link.ts'
@@ -97,18 +98,14 @@ function tablesOf(node: OfflineNode, name: string | undefined): readonly TableDe
   if (table !== null) return [table]
   const known = catalogue.tables.slice(0, 10).map((one) => `${one.namespace}.${one.name}`)
   const remedy = known.length === 0 ? 'it has no tables' : known.join(', ')
-  throw new CliError(exitCodes.usage, `The backup has no table '${name}'`, remedy)
+  throw usageError(`The backup has no table '${name}'`, remedy)
 }
 
 /** The cluster's clock minus this machine's. Expiry times refer to the cluster's clock. */
 async function clockOffsetOf(redis: RedisLink): Promise<number> {
   const { value } = await redis.ask('TIME')
-  const [seconds = 0, micros = 0] = value.kind === 'array' ? value.items.map(numberOf) : []
+  const [seconds = 0, micros = 0] = itemsOf(value).map((item) => Number(bulkBytes(item).toString()))
   return seconds === 0 ? 0 : seconds * 1000 + micros / 1000 - Date.now()
-}
-
-function numberOf(reply: Reply): number {
-  return reply.kind === 'bulk' ? Number(reply.bytes.toString()) : 0
 }
 
 function sumOf<T>(items: readonly T[], value: (item: T) => number): number {

@@ -1,10 +1,11 @@
 /** The options of `kvorum restore` that belong to --missing. */
-import { type Command, Option } from 'commander'
-import { CliError, exitCodes } from '../exit.ts'
+
+import type { Command } from 'commander'
+import { DATABASE_COUNT } from '../../protocol/commands.ts'
+import { usageError } from '../exit.ts'
 import { wholeNumber } from '../subcommand.ts'
 import type { MissingFilter } from './copy-missing.ts'
 
-const DATABASE_MAX = 15
 /** The options that only apply when restoring into a new data directory. */
 const DIRECTORY_OPTIONS = ['data', 'nodeId', 'cluster', 'nodes', 'peerPort'] as const
 const MISSING_OPTIONS = ['dryRun', 'match', 'database', 'table'] as const
@@ -23,10 +24,10 @@ export function addMissingOptions(restore: Command): void {
     )
     .option('--dry-run', 'With --missing: only say how much that is.')
     .option('--match <PATTERN>', 'With --missing: only keys like user:*.')
-    .addOption(
-      new Option('--database <NUMBER>', 'With --missing: only keys of this database.').argParser(
-        wholeNumber(0, DATABASE_MAX),
-      ),
+    .option(
+      '--database <NUMBER>',
+      'With --missing: only keys of this database.',
+      wholeNumber(0, DATABASE_COUNT - 1),
     )
     .option('--table <NAME>', 'With --missing: only this table, like shop.items.')
 }
@@ -38,10 +39,7 @@ export function missingFilterOf(options: MissingOptions): MissingFilter | null {
   const foreign = missing === true ? DIRECTORY_OPTIONS : MISSING_OPTIONS
   if (foreign.some(isGiven)) {
     const what = missing === true ? '--missing writes into the running cluster and makes no folder' : ''
-    throw new CliError(
-      exitCodes.usage,
-      what || '--dry-run, --match, --database and --table belong to --missing',
-    )
+    throw usageError(what || '--dry-run, --match, --database and --table belong to --missing')
   }
   return missing === true ? { ...filter, isDryRun: dryRun === true } : null
 }

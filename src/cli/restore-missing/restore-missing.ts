@@ -2,6 +2,7 @@
  * The `kvorum restore BACKUP --missing` command: restores the backup into a temporary data directory, then copies what
  * the running cluster lacks. The directory is removed however the command ends.
  */
+
 import { join } from 'node:path'
 import { type Clock, withWallTime } from '../../lib/clock.ts'
 import { errorCode } from '../../lib/coded-error.ts'
@@ -10,7 +11,7 @@ import type { LogPosition } from '../../replica/apply-trace.ts'
 import { parseBackupName } from '../../server/backup-destination.ts'
 import { RealClock } from '../../server/seams/real-clock.ts'
 import { statusOf } from '../cluster/probe.ts'
-import { CliError, exitCodes, narrate, note, printResult } from '../exit.ts'
+import { CliError, exitCodes, narrate, note, printResult, usageError } from '../exit.ts'
 import { ProgressBar } from '../progress.ts'
 import { type ChosenBackup, type RestoreRequest, withBackup } from '../restore/choose-backup.ts'
 import { withOfflineSeams } from '../restore/offline-seams.ts'
@@ -67,11 +68,7 @@ export async function restoreMissing(
 function requireSameCluster({ path, source }: ChosenBackup, clusterId: string): void {
   if (clusterId === '' || clusterId === source.head.clusterId) return
   const what = `The newest backup is of another cluster than the one that runs, or of what it was before a restore`
-  throw new CliError(
-    exitCodes.usage,
-    `${what}. If you mean it, name its file`,
-    `kvorum restore ${path} --missing`,
-  )
+  throw usageError(`${what}. If you mean it, name its file`, `kvorum restore ${path} --missing`)
 }
 
 async function restoreToDirectory(

@@ -1,6 +1,7 @@
 /**
  * A temporary directory that is removed however the command ends. If the process is killed, the next run removes it.
  */
+
 import { accessSync, constants, rmSync } from 'node:fs'
 import { mkdtemp, readdir, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -11,14 +12,13 @@ import { RealDisk } from '../../server/seams/real-disk.ts'
 import type { DirectoryLock } from '../../storage/disk.ts'
 import { CliError, exitCodes } from '../exit.ts'
 import { fromCallback } from '../from-callback.ts'
-import { exitInterrupted } from '../interrupted.ts'
+import { exitInterrupted, INTERRUPT_SIGNALS } from '../interrupted.ts'
 
 const PREFIX = 'kvorum-missing-'
 /** This is on disk. On many systems /tmp uses memory, which a node on the same machine needs. */
 const DISK_TMP = '/var/tmp'
 /** A directory younger than this may not be locked yet. */
 const SETTLED_MS = 60_000
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 export interface TemporaryDirectory {
   readonly path: string
@@ -38,11 +38,11 @@ export async function temporaryDirectory(): Promise<TemporaryDirectory> {
   const end = (): void => exitInterrupted()
   const remove = (): void => {
     process.off('exit', remove)
-    for (const signal of SIGNALS) process.off(signal, end)
+    for (const signal of INTERRUPT_SIGNALS) process.off(signal, end)
     removeAll(path)
   }
   process.once('exit', remove)
-  for (const signal of SIGNALS) process.once(signal, end)
+  for (const signal of INTERRUPT_SIGNALS) process.once(signal, end)
   // The lock is held until the process exits and the directory is removed.
   await fromCallback<DirectoryLock>((done) => new RealDisk().lock(path, done))
   return { path, remove }

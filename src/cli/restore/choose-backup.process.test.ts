@@ -1,9 +1,9 @@
 /** Tests of which backup `kvorum restore` selects, and how much of the archived log it offers. */
+
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chown, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { chown, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
@@ -27,19 +27,14 @@ import { runKvorum } from '../../testing/processes/kvorum.ts'
 import { BACKUP_LEVEL } from '../../testing/released/backups.ts'
 import { readFixture, unpack } from '../../testing/released/fixtures.ts'
 import { fromCallback } from '../from-callback.ts'
+import { testDirectory } from '../testing/test-directory.ts'
 import { exactTime } from '../timestamp.ts'
 import { withBackup } from './choose-backup.ts'
 import { withOfflineSeams } from './offline-seams.ts'
 
 const seams = { disk: new RealDisk(), clock: new RealClock(), random: new RealRandom() }
-let folder: string
-before(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'kvorum-choice-'))
-})
-after(async () => {
-  seams.disk.close()
-  await rm(folder, { recursive: true, force: true })
-})
+const folder = testDirectory()
+after(() => seams.disk.close())
 
 function open(place: string, keyFile: string | null): Promise<BackupTarget> {
   return fromCallback((done) => openDestination(place, { ...seams, keyFile }, done))
@@ -47,6 +42,12 @@ function open(place: string, keyFile: string | null): Promise<BackupTarget> {
 
 const restore = (backup: string, data: string, ...more: string[]): ReturnType<typeof runKvorum> =>
   runKvorum(['restore', backup, '--data', join(folder, data), ...more])
+
+/** Unpacks the released backup into a new destination, and returns its path. */
+async function unpackBackup(name: string): Promise<string> {
+  await unpack((await readFixture('backup', BACKUP_LEVEL)).files, join(folder, name))
+  return join(folder, name)
+}
 
 /** Unpacks a decrypted copy of the encrypted backup, which belongs to another cluster. */
 async function unpackDecrypted(to: string): Promise<void> {
@@ -69,8 +70,7 @@ async function addEmptyBackup(target: BackupTarget, head: BackupHeader): Promise
 }
 
 test('backups of several clusters are offered with all of their log, and none without a word', async () => {
-  const place = join(folder, 'place')
-  await unpack((await readFixture('backup', BACKUP_LEVEL)).files, place)
+  const place = await unpackBackup('place')
   await unpackDecrypted(place)
   const { stderr } = await restore(place, 'unsaid')
   assert.match(stderr, /backups of 2 clusters in .*: say which/)
@@ -121,8 +121,7 @@ test('a backup of machines that were put back can be had, though log from before
 })
 
 test('an empty cluster that was saved to the same place is left out, until something was written to it', async () => {
-  const place = join(folder, 'two')
-  await unpack((await readFixture('backup', BACKUP_LEVEL)).files, place)
+  const place = await unpackBackup('two')
   const target = await open(place, null)
   const { backups } = await fromCallback<BackupListing>((done) => listBackups(target, done))
   const { head } = must(backups[0], 'backup')
@@ -146,8 +145,7 @@ test('an empty cluster that was saved to the same place is left out, until somet
 })
 
 test('a cleaner that runs between the copy and the log takes nothing of either', async () => {
-  const place = join(folder, 'kept')
-  await unpack((await readFixture('backup', BACKUP_LEVEL)).files, place)
+  const place = await unpackBackup('kept')
   const target = await open(place, null)
   const { log } = JSON.parse((await runKvorum(['backup', 'list', place, '--json'])).stdout)
   const { to, lastEntry } = must(log[0], 'log')
@@ -193,8 +191,7 @@ async function marksIn(place: string): Promise<number> {
 }
 
 test('root leaves no mark in a folder of somebody else', { skip: process.getuid?.() !== 0 }, async () => {
-  const place = join(folder, 'of somebody else')
-  await unpack((await readFixture('backup', BACKUP_LEVEL)).files, place)
+  const place = await unpackBackup('of somebody else')
   const marks = (): Promise<number> =>
     withBackup({ backup: place, keyFile: null, untilMs: null }, () => marksIn(place))
   assert.equal(await marks(), 1)
@@ -204,8 +201,7 @@ test('root leaves no mark in a folder of somebody else', { skip: process.getuid?
 })
 
 test('who is interrupted keeps nothing from being removed', async () => {
-  const place = join(folder, 'interrupted')
-  await unpack((await readFixture('backup', BACKUP_LEVEL)).files, place)
+  const place = await unpackBackup('interrupted')
   const module = (name: string): string => JSON.stringify(new URL(name, import.meta.url).href)
   const script = `import { exitInterrupted } from ${module('../interrupted.js')}
 import { withBackup } from ${module('./choose-backup.js')}
@@ -226,12 +222,7 @@ await withBackup({ backup: process.argv[1], keyFile: null, untilMs: null }, asyn
 })
 
 test('a place that is not there is told as that', async () => {
-  const { status, stderr } = await runKvorum([
-    'restore',
-    join(folder, 'typo'),
-    '--data',
-    join(folder, 'data'),
-  ])
+  const { status, stderr } = await restore(join(folder, 'typo'), 'data')
   assert.equal(status, 2)
   assert.match(stderr, /There is no folder .*typo/)
 })

@@ -1,7 +1,8 @@
 /** Ownership check for data directories: a service user cannot open files that root creates in its directory. */
+
 import { existsSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { CliError, exitCodes } from '../exit.ts'
+import { usageError } from '../exit.ts'
 import { visibleText } from '../sql/text-width.ts'
 
 /** When run as root, returns the non-root owner of `path` or of its nearest existing ancestor. Otherwise null. */
@@ -19,5 +20,5 @@ export function requireOwner(path: string, command: string): void {
   if (owner === null) return
   const { there, uid } = owner
   const what = `${visibleText(there)} belongs to user ${uid}, who could not open what root writes there`
-  throw new CliError(exitCodes.usage, what, `as that user: sudo -u '#${uid}' kvorum ${command} ...`)
+  throw usageError(what, `as that user: sudo -u '#${uid}' kvorum ${command} ...`)
 }

@@ -1,8 +1,9 @@
 /** Definition of `kvorum recover` (unsafe recovery), which makes a new cluster from one surviving member. */
+
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
 import type { LogPosition } from '../../replica/apply-trace.ts'
-import { CliError, exitCodes } from '../exit.ts'
+import { usageError } from '../exit.ts'
 import { withExamples, withJson } from '../subcommand.ts'
 import { skipOption } from './skip-flag.ts'
 
@@ -23,7 +24,7 @@ export function addRecoverCommand(program: Command): void {
     .addOption(skipOption())
     .option('-y, --yes', 'Do not ask.')
     .action(async ({ data = '', yes = false, skip = [] }: Options) => {
-      if (data === '') throw new CliError(exitCodes.usage, 'Say which node is left', '--data DIR')
+      if (data === '') throw usageError('Say which node is left', '--data DIR')
       // Imported lazily, so that other subcommands do not load the server code.
       const { recoverNode } = await import('./recover-node.ts')
       await recoverNode(resolve(data), yes, skip)

@@ -2,6 +2,7 @@
  * Implementation of `kvorum recover`: describes the member's data directory, asks for confirmation, runs the unsafe
  * recovery, and explains how to add the other nodes back.
  */
+
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorCode } from '../../lib/coded-error.ts'
@@ -10,7 +11,7 @@ import { type UnsafeRecoveryResult, unsafeRecover } from '../../node/restore/uns
 import type { LogPosition } from '../../replica/apply-trace.ts'
 import { directoryFailure } from '../../server/start-failure.ts'
 import { confirm } from '../confirm.ts'
-import { CliError, exitCodes, narrate, note, printResult } from '../exit.ts'
+import { CliError, exitCodes, narrate, note, printResult, usageError } from '../exit.ts'
 import { entriesText, ProgressBar } from '../progress.ts'
 import { shellQuote } from '../shell-quote.ts'
 import { visibleText } from '../sql/text-width.ts'
@@ -120,17 +121,17 @@ function toCliError(error: Error, folder: string): Error {
     case 'DECLINED':
       return new CliError(exitCodes.failed, 'Nothing was changed')
     case 'NO_NODE':
-      return new CliError(exitCodes.usage, text, `kvorum inspect ${shellQuote(folder)}`)
+      return usageError(text, `kvorum inspect ${shellQuote(folder)}`)
     case 'NO_DATA':
     case 'ALONE':
-      return new CliError(exitCodes.usage, text, start)
+      return usageError(text, start)
     case 'CORRUPT':
     case 'INCOMPLETE':
       return new CliError(exitCodes.failed, text, `kvorum inspect ${shellQuote(folder)}\n${others}`)
     case 'EACCES':
     case 'EPERM':
     case 'EROFS':
-      return new CliError(exitCodes.usage, directoryFailure(shown, code, text))
+      return usageError(directoryFailure(shown, code, text))
     default:
       return new CliError(exitCodes.failed, `Cannot recover ${shown}: ${text}`)
   }

@@ -1,10 +1,11 @@
 /** Tests of unsafe recovery after quorum loss, with real processes and the commands that an operator types. */
+
 import assert from 'node:assert/strict'
 import { rm } from 'node:fs/promises'
 import { test } from 'node:test'
 import { httpRequest } from '../../testing/clients/http-client.ts'
 import { NO_REFUSALS, SMALL_STORAGE, withCluster } from '../../testing/processes/cluster.ts'
-import { runKvorum } from '../../testing/processes/kvorum.ts'
+import { peerAddress, runKvorum, urlOf } from '../../testing/processes/kvorum.ts'
 import type { NodeProcess } from '../../testing/processes/node-process.ts'
 import { until } from '../../testing/processes/wait.ts'
 import { KeyWriter } from '../../testing/processes/writer.ts'
@@ -49,9 +50,7 @@ test('two of three are lost under load: the third goes on with every write that 
       await node.kill()
       await rm(node.options.data, { recursive: true })
       node.start()
-      const { host, redisPort } = survivor.options
-      const address = `${node.options.host}:${node.options.peerPort}`
-      const added = await runKvorum(['-u', `redis://${host}:${redisPort}`, 'node', 'add', node.name, address])
+      const added = await runKvorum(['-u', urlOf(survivor), 'node', 'add', node.name, peerAddress(node)])
       assert.equal(added.status, 0, added.stderr)
       await node.ready()
       await writer.verify(node)

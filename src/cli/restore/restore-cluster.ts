@@ -2,6 +2,7 @@
  * Restore of a local cluster, in which every node starts from the same state. The layout is saved first, so that a
  * premature start finds the nodes and they report the unfinished restore.
  */
+
 import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { isIgnoredName } from '../../node/restore/target-directory.ts'
@@ -19,7 +20,7 @@ import {
 } from '../cluster/layout.ts'
 import { withLock } from '../cluster/lock.ts'
 import { portHolder } from '../cluster/ports.ts'
-import { CliError, exitCodes, narrate } from '../exit.ts'
+import { narrate, usageError } from '../exit.ts'
 import { shellQuote } from '../shell-quote.ts'
 import { visibleText } from '../sql/text-width.ts'
 import type { RestoreRequest } from './choose-backup.ts'
@@ -69,7 +70,7 @@ function requireEmpty(folder: string): void {
   const names = readdirSync(folder).filter((name) => name !== 'lock' && !isIgnoredName(name))
   if (names.length === 0) return
   const what = `${visibleText(folder)} is not empty: it holds ${visibleText(names.sort().slice(0, 3).join(', '))}`
-  throw new CliError(exitCodes.usage, what, 'an empty folder, or one that is not there yet')
+  throw usageError(what, 'an empty folder, or one that is not there yet')
 }
 
 /** Peer ports are permanent, so they must not be in use by another cluster on this machine. */

@@ -1,14 +1,14 @@
 /** Definition of `kvorum restore`, which restores a backup into new data directories for a node or a local cluster. */
-import { type Command, Option } from 'commander'
+
+import type { Command } from 'commander'
 import type { LogPosition } from '../../replica/apply-trace.ts'
 import { nodeName } from '../../server/config-values.ts'
+import { NODES_MAX } from '../cluster/layout.ts'
 import { usageError } from '../exit.ts'
 import { addMissingOptions, type MissingOptions, missingFilterOf } from '../restore-missing/options.ts'
 import { PORT_MAX, targetOf, wholeNumber, withExamples, withJson } from '../subcommand.ts'
 import { parseTimestampFlag, TIMESTAMP_FORMATS } from '../timestamp.ts'
 import { skipOption } from './skip-flag.ts'
-
-const NODES_MAX = 9
 
 interface Options extends MissingOptions {
   readonly data?: string
@@ -34,12 +34,11 @@ export function addRestoreCommand(program: Command): void {
     .option('--until <TIME>', `The state of that moment, where the log was kept: ${TIMESTAMP_FORMATS}.`)
     .addOption(skipOption())
     .option('--cluster', 'Make a whole cluster on this machine, for kvorum cluster start --data DIR.')
-    .addOption(new Option('--nodes <COUNT>', 'Its nodes (default: 3).').argParser(wholeNumber(1, NODES_MAX)))
-    .addOption(
-      new Option(
-        '--peer-port <PORT>',
-        'The first of the ports between them, which they keep (default: a free one from 9091 on).',
-      ).argParser(wholeNumber(1, PORT_MAX)),
+    .option('--nodes <COUNT>', 'Its nodes (default: 3).', wholeNumber(1, NODES_MAX))
+    .option(
+      '--peer-port <PORT>',
+      'The first of the ports between them, which they keep (default: a free one from 9091 on).',
+      wholeNumber(1, PORT_MAX),
     )
     .action((backup: string, options: Options, command: Command) => restoreBackup(backup, options, command))
   addMissingOptions(restore)

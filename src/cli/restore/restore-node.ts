@@ -1,4 +1,5 @@
 /** Implementation of `kvorum restore` for one or several nodes. A failed restore leaves no files behind. */
+
 import { existsSync, rmdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { errorCode } from '../../lib/coded-error.ts'
@@ -9,7 +10,7 @@ import type { LogPosition } from '../../replica/apply-trace.ts'
 import { directoryFailure } from '../../server/start-failure.ts'
 import { parseArchiveSegmentName } from '../../storage/backup/archive-format.ts'
 import { CorruptError } from '../../storage/lsm/errors.ts'
-import { CliError, exitCodes, narrate, note, printResult } from '../exit.ts'
+import { CliError, exitCodes, narrate, note, printResult, usageError } from '../exit.ts'
 import { exitInterrupted } from '../interrupted.ts'
 import { entriesText, ProgressBar } from '../progress.ts'
 import { shellQuote } from '../shell-quote.ts'
@@ -155,16 +156,11 @@ function toCliError(error: Error, data: string, backup: string): Error {
   const text = visibleText(error.message.replace(`${code}: `, ''))
   const shown = visibleText(data)
   if (error instanceof TooLateError)
-    return new CliError(
-      exitCodes.usage,
-      `The kept log ends at ${exactTime(error.timeMs)}`,
-      `--until ${exactTime(error.timeMs)}`,
-    )
+    return usageError(`The kept log ends at ${exactTime(error.timeMs)}`, `--until ${exactTime(error.timeMs)}`)
   const path = (error as NodeJS.ErrnoException).path ?? ''
   if (SYSTEM_ERRORS.has(code) && path !== '' && (path.startsWith(data) || data.startsWith(path)))
-    return new CliError(exitCodes.usage, directoryFailure(shown, code, text))
-  if (code === 'NOT_EMPTY')
-    return new CliError(exitCodes.usage, text, 'an empty folder, or one that is not there yet')
+    return usageError(directoryFailure(shown, code, text))
+  if (code === 'NOT_EMPTY') return usageError(text, 'an empty folder, or one that is not there yet')
   if (error instanceof CorruptError && isLogSegment(error.file)) return damagedLog(error, backup)
   if (code === 'OTHER_LOG')
     return new CliError(exitCodes.failed, text, `the backup without the log: ${shellQuote(backup)}`)

@@ -1,4 +1,5 @@
 /** Tests of `kvorum restore`: real nodes start from its output, and a rejected restore leaves nothing behind. */
+
 import assert from 'node:assert/strict'
 import { existsSync, mkdirSync, readdirSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,7 +8,7 @@ import { must } from '../../lib/assert.ts'
 import { httpRequest } from '../../testing/clients/http-client.ts'
 import { freePorts } from '../../testing/free-ports.ts'
 import { SMALL_STORAGE, TestCluster, withCluster } from '../../testing/processes/cluster.ts'
-import { type KvorumResult, runKvorum } from '../../testing/processes/kvorum.ts'
+import { type KvorumResult, peerAddress, runKvorum, urlOf } from '../../testing/processes/kvorum.ts'
 import { NodeProcess } from '../../testing/processes/node-process.ts'
 import { until } from '../../testing/processes/wait.ts'
 import { WatchReader } from '../../testing/processes/watch-reader.ts'
@@ -23,8 +24,7 @@ async function withBackup(
     const node = cluster.node(0)
     const writer = await writeAll(node, { prefix: 'key', count: KEYS, valueBytes: 200 })
     const place = join(cluster.folder, 'place')
-    const { host, redisPort } = node.options
-    const taken = await runKvorum(['-u', `redis://${host}:${redisPort}`, 'backup', '--to', place])
+    const taken = await runKvorum(['-u', urlOf(node), 'backup', '--to', place])
     assert.equal(taken.status, 0, taken.stderr)
     await use(place, cluster, (other) => writer.verify(other))
   })
@@ -59,13 +59,11 @@ test('a node starts from a restored folder under another name, and others join i
     await verify(node)
     const joining = await cluster.addProcess('second', TestCluster.members([node]))
     joining.start()
-    const { host, redisPort } = node.options
-    const address = `${host}:${joining.options.peerPort}`
-    const added = await runKvorum(['-u', `redis://${host}:${redisPort}`, 'node', 'add', 'second', address])
+    const added = await runKvorum(['-u', urlOf(node), 'node', 'add', 'second', peerAddress(joining)])
     assert.equal(added.status, 0, added.stderr)
     await joining.ready()
     await verify(joining)
-    const saved = await runKvorum(['-u', `redis://${host}:${redisPort}`, 'backup', '--to', place])
+    const saved = await runKvorum(['-u', urlOf(node), 'backup', '--to', place])
     assert.equal(saved.status, 0, saved.stderr)
     const unsaid = await restore(place, join(cluster.folder, 'unsaid'))
     assert.match(

@@ -4,7 +4,7 @@ import { errorCode } from '../../lib/coded-error.ts'
 import { ReplayCrash } from '../../node/restore/replay.ts'
 import type { SkippedCommand } from '../../node/restore/skipped-commands.ts'
 import { type ApplyFailure, type LogPosition, positionText } from '../../replica/apply-trace.ts'
-import { CliError, exitCodes, note } from '../exit.ts'
+import { CliError, exitCodes, note, usageError } from '../exit.ts'
 import { visibleText } from '../sql/text-width.ts'
 import { exactTime } from '../timestamp.ts'
 
@@ -34,8 +34,7 @@ export function warnOfFailure(failure: ApplyFailure): void {
 
 /** Null for errors that have nothing to do with skipping. */
 export function skipError(error: Error): CliError | null {
-  if (errorCode(error) === 'NO_COMMAND')
-    return new CliError(exitCodes.usage, error.message.replace('NO_COMMAND: ', ''))
+  if (errorCode(error) === 'NO_COMMAND') return usageError(error.message.replace('NO_COMMAND: ', ''))
   if (!(error instanceof ReplayCrash)) return null
   return new CliError(exitCodes.failed, visibleText(error.message), skipHint(error.position))
 }

@@ -1,7 +1,8 @@
 /** The SQL console: reads lines from a terminal, a file or an argument, runs complete statements and prints results. */
+
 import { createReadStream } from 'node:fs'
 import { readFailure } from '../../lib/text-file.ts'
-import { CliError, exitCodes } from '../exit.ts'
+import { CliError, exitCodes, usageError } from '../exit.ts'
 import { type MetaHost, type MetaOutcome, runMeta } from './meta-commands.ts'
 import type { ResultPrinter } from './output.ts'
 import type { RequestProgress } from './progress.ts'
@@ -50,7 +51,7 @@ export class SqlConsole implements MetaHost {
       return await Promise.race([this.#runLines(text), failed])
     } catch (error) {
       if (error instanceof CliError) throw error
-      throw new CliError(exitCodes.usage, `Cannot read ${path}: ${readFailure(error)}`)
+      throw usageError(`Cannot read ${path}: ${readFailure(error)}`)
     } finally {
       input.unpipe(text.stream).pause()
       text.stream.destroy()

@@ -2,12 +2,13 @@
  * The reader of ~/.kalam/config.toml, where users of KalamDB's CLI keep their server and preferences. Flags and
  * Kvorum's environment variables take precedence.
  */
+
 import { existsSync, readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { decodeText, readFailure } from '../../lib/text-file.ts'
 import { parseToml } from '../../server/toml.ts'
-import { CliError, exitCodes, note } from '../exit.ts'
+import { note, usageError } from '../exit.ts'
 import { FORMATS, type OutputFormat } from './formats.ts'
 
 export interface KalamConfig {
@@ -47,7 +48,7 @@ export function readKalamConfig(named: string | undefined): KalamConfig {
   const path = named?.replace(/^~(?=\/)/, homedir()) ?? join(homedir(), '.kalam', 'config.toml')
   if (named === undefined && !existsSync(path)) return NONE
   const refuse = (problem: string): void => {
-    if (named !== undefined) throw new CliError(exitCodes.usage, problem)
+    if (named !== undefined) throw usageError(problem)
     note(`warning: ${problem}; going on without it`)
   }
   let values: Record<string, unknown>

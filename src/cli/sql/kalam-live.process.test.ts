@@ -1,15 +1,14 @@
 /** Tests of `kalam-cli --subscribe` against a node: the output that KalamDB scripts parse, and how it ends. */
+
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { httpRequest } from '../../testing/clients/http-client.ts'
 import { eventually, type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { type CliResult, runCli, startCli } from '../testing/run-cli.ts'
+import { testDirectory } from '../testing/test-directory.ts'
 
 describe('kalam-cli and live queries', () => {
-  const home = mkdtempSync(join(tmpdir(), 'kvorum-kalam-live-'))
+  const home = testDirectory()
   let fixture: FrontendFixture
 
   before(async () => {
@@ -17,10 +16,7 @@ describe('kalam-cli and live queries', () => {
     await sql('CREATE NAMESPACE app; CREATE TABLE app.t (id BIGINT PRIMARY KEY, name TEXT)')
     await sql("INSERT INTO app.t VALUES (1, 'a'), (2, 'b'), (3, 'c')")
   })
-  after(async () => {
-    await fixture.close()
-    rmSync(home, { recursive: true, force: true })
-  })
+  after(() => fixture.close())
 
   async function sql(text: string): Promise<void> {
     const { httpPort } = fixture.frontends

@@ -1,8 +1,8 @@
 /** Tests of `kalam-cli` with the less common flags of KalamDB's CLI, and with its config file. */
+
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, afterEach, before, describe, test } from 'node:test'
 import { freePorts } from '../../testing/free-ports.ts'
@@ -10,10 +10,11 @@ import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { column, FakeSql, found } from '../../testing/frontends/fake-sql.ts'
 import { type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { type CliResult, runCli } from '../testing/run-cli.ts'
+import { testDirectory } from '../testing/test-directory.ts'
 
 describe('kalam-cli', () => {
   const sql = new FakeSql()
-  const home = mkdtempSync(join(tmpdir(), 'kvorum-kalam-test-'))
+  const home = testDirectory()
   const settings = join(home, '.kalam', 'config.toml')
   let fixture: FrontendFixture
   let url = ''
@@ -24,10 +25,7 @@ describe('kalam-cli', () => {
     url = `http://127.0.0.1:${fixture.frontends.httpPort}`
     sql.respond = (request) => ({ results: [found(request, [column('id', { kind: 'int' })], [[7]])] })
   })
-  after(async () => {
-    await fixture.close()
-    rmSync(home, { recursive: true, force: true })
-  })
+  after(() => fixture.close())
   afterEach(() => rmSync(settings, { force: true }))
 
   const run = (args: readonly string[], env: NodeJS.ProcessEnv = { KVORUM_PASSWORD: 'secret' }) =>

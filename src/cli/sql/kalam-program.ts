@@ -1,6 +1,7 @@
 /** The `kalam-cli` binary: a SQL client with the flags of KalamDB's CLI. Unsupported flags are rejected. */
+
 import { Command, Option } from 'commander'
-import { CliError, exitCodes, note } from '../exit.ts'
+import { note, usageError } from '../exit.ts'
 import { wholeNumber, withExamples } from '../subcommand.ts'
 import { clientPassword } from '../target.ts'
 import { type KalamConfig, readKalamConfig } from './kalam-config.ts'
@@ -54,11 +55,10 @@ export function buildKalamProgram(version: string): Command {
       'Settings: server.url and timeout, auth.jwt_token for that server, ui.format. [~/.kalam/config.toml]',
     )
     .addOption(new Option('--instance <name>', `Only '${INSTANCE}': no others are saved.`).default(INSTANCE))
-    .addOption(
-      new Option(
-        '--loading-threshold-ms <ms>',
-        'After how long it is told that something takes its time.',
-      ).argParser(wholeNumber(0)),
+    .option(
+      '--loading-threshold-ms <ms>',
+      'After how long it is told that something takes its time.',
+      wholeNumber(0),
     )
   withTimeoutOptions(program)
     .addOption(
@@ -136,7 +136,7 @@ async function runKalam(options: KalamOptions): Promise<void> {
   const isNamed = options.host !== undefined || options.port !== undefined
   const url = options.url ?? (isNamed ? undefined : defaultUrl(config))
   if (config.isServerUnknown && url === undefined && !isNamed && !process.env.KVORUM_NODE) {
-    throw new CliError(exitCodes.usage, 'It is not known which server is meant', '-u http://host:port')
+    throw usageError('It is not known which server is meant', '-u http://host:port')
   }
   const isVerbose = options.verbose === true
   if (isVerbose && config.path !== '') note(describeConfig(config))
@@ -173,11 +173,11 @@ function rejectUnsupported(options: KalamOptions): void {
   const given: Readonly<Record<string, unknown>> = { ...options }
   for (const { flags, why, instead } of refusedFlags) {
     const flag = flags.find((one) => given[new Option(one).attributeName()] !== undefined)
-    if (flag !== undefined) throw new CliError(exitCodes.usage, `There is no ${flag} here: ${why}`, instead)
+    if (flag !== undefined) throw usageError(`There is no ${flag} here: ${why}`, instead)
   }
   if (options.instance !== INSTANCE) {
     const problem = `There is no instance '${options.instance}': no servers are saved here`
-    throw new CliError(exitCodes.usage, problem, '-u http://host:port, and KVORUM_PASSWORD_FILE')
+    throw usageError(problem, '-u http://host:port, and KVORUM_PASSWORD_FILE')
   }
 }
 

@@ -2,9 +2,10 @@
  * Meta-commands: the shell's backslash commands, named as in psql and KalamDB. Most are shorthand for a statement. A
  * name argument is only ever treated as a name, never as other SQL.
  */
+
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { QUOTED_NAME, SqlTokens, WORD } from '../../sql/parser/lexer.ts'
-import { CliError, exitCodes, print } from '../exit.ts'
+import { type CliError, exitCodes, print, usageError } from '../exit.ts'
 import { FORMATS } from './formats.ts'
 import { unsupportedKalamFeatures } from './kalam-unsupported.ts'
 import { LiveQueryFollower, resolveLiveQuery, showJson, showRows } from './live-query.ts'
@@ -189,7 +190,7 @@ export async function runMeta(host: MetaHost, line: string): Promise<MetaOutcome
   if (command === undefined) {
     const { why = '\\? lists what there is', instead } =
       unsupportedKalamFeatures.find(({ commands }) => commands.includes(name.toLowerCase())) ?? {}
-    throw new CliError(exitCodes.usage, `There is no \\${name} here: ${why}`, instead)
+    throw usageError(`There is no \\${name} here: ${why}`, instead)
   }
   if (argument !== '' && command.argument === '') throw usageFailure(`\\${name} stands alone`)
   return command.run(host, argument)
@@ -223,5 +224,5 @@ function nameIn(text: string): string {
 }
 
 function usageFailure(message: string): CliError {
-  return new CliError(exitCodes.usage, message)
+  return usageError(message)
 }

@@ -1,15 +1,12 @@
 /** The password prompt: reads from the terminal without echo. */
+
 import { createInterface } from 'node:readline'
 import { Writable } from 'node:stream'
-import { CliError, exitCodes } from '../exit.ts'
+import { CliError, exitCodes, usageError } from '../exit.ts'
 
 export async function askPassword(): Promise<string> {
   if (process.stdin.isTTY !== true) {
-    throw new CliError(
-      exitCodes.usage,
-      'A password can be asked for on a terminal only',
-      'KVORUM_PASSWORD_FILE',
-    )
+    throw usageError('A password can be asked for on a terminal only', 'KVORUM_PASSWORD_FILE')
   }
   process.stderr.write('Password: ')
   const silent = new Writable({ write: (_chunk, _encoding, done) => done() })

@@ -1,7 +1,8 @@
 /** The entry point of the SQL CLI: starts a shell, or runs one request or a file, as the flags specify. */
+
 import { ReplyError } from '../../client/reply.ts'
 import { formatHostPort } from '../../lib/host-port.ts'
-import { CliError, exitCodeOf, exitCodes } from '../exit.ts'
+import { CliError, exitCodeOf, exitCodes, usageError } from '../exit.ts'
 import type { TargetOptions } from '../target.ts'
 import { SqlConsole } from './console.ts'
 import type { OutputFormat } from './formats.ts'
@@ -34,7 +35,7 @@ export async function runSql(
   { timeouts, isDetailed, tell, progressAfterMs, subscription }: RunSqlSettings,
 ): Promise<void> {
   if (options.command !== undefined && options.file !== undefined) {
-    throw new CliError(exitCodes.usage, 'Give a statement or --file, not both')
+    throw usageError('Give a statement or --file, not both')
   }
   const isShell = options.command === undefined && options.file === undefined && process.stdin.isTTY === true
   const session = new SqlSession(
@@ -85,8 +86,7 @@ async function isLoginRequired(session: SqlSession): Promise<boolean> {
 /** Converts --host and --port to a URL. */
 function withHostAndPort({ host, port }: SqlOptions, target: TargetOptions): TargetOptions {
   if (host === undefined && port === undefined) return target
-  if (target.url !== undefined)
-    throw new CliError(exitCodes.usage, 'Give --url or --host and --port, not both')
+  if (target.url !== undefined) throw usageError('Give --url or --host and --port, not both')
   const scheme = target.tls === true ? 'https' : 'http'
   return { ...target, url: [`${scheme}://${formatHostPort(host ?? '127.0.0.1', port ?? HTTP_PORT)}`] }
 }

@@ -8,7 +8,7 @@ import { ReplyError } from '../../client/reply.ts'
 import type { TlsOptions } from '../../client/socket.ts'
 import { formatHostPort, type HostPort, isLoopbackHost } from '../../lib/host-port.ts'
 import { fetchStatus, type StatusReport } from '../cluster/probe.ts'
-import { CliError, exitCodes } from '../exit.ts'
+import { CliError, exitCodes, usageError } from '../exit.ts'
 import { fetchOver } from '../http-exchange.ts'
 import {
   candidateOf,
@@ -119,7 +119,7 @@ function httpUrl(text: string): URL {
     return new URL(text.trim())
   } catch {
     const shown = text.replace(/\/\/.*@/s, '//***@')
-    throw new CliError(exitCodes.usage, `Cannot use '${shown}' as a server: wanted http://host:port`)
+    throw usageError(`Cannot use '${shown}' as a server: wanted http://host:port`)
   }
 }
 

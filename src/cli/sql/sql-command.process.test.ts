@@ -1,7 +1,7 @@
 /** Tests of `kvorum sql` and `kalam-cli` as processes: their requests, output and exit statuses. */
+
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -10,13 +10,14 @@ import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { column, FakeSql, found } from '../../testing/frontends/fake-sql.ts'
 import { eventually, type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { type CliOptions, type CliResult, runCli, startCli } from '../testing/run-cli.ts'
+import { testDirectory } from '../testing/test-directory.ts'
 
 const ID = column('id', { kind: 'bigint' })
 const NAME = column('name', { kind: 'text' })
 
 describe('SQL on the command line', () => {
   const sql = new FakeSql()
-  const home = mkdtempSync(join(tmpdir(), 'kvorum-sql-test-'))
+  const home = testDirectory()
   let fixture: FrontendFixture
   let url = ''
 
@@ -25,10 +26,7 @@ describe('SQL on the command line', () => {
     url = `http://127.0.0.1:${fixture.frontends.httpPort}`
     fixture.executor.overrides = { httpAddress: `127.0.0.1:${fixture.frontends.httpPort}` }
   })
-  after(async () => {
-    await fixture.close()
-    rmSync(home, { recursive: true, force: true })
-  })
+  after(() => fixture.close())
   beforeEach(() => {
     sql.seen.length = 0
     sql.respond = (request) => ({

@@ -46,7 +46,7 @@ export function addSqlCommand(program: Command): void {
 export function withSqlOptions(command: Command): Command {
   return command
     .option('-H, --host <host>', 'Host of the HTTP port, instead of a URL.')
-    .addOption(new Option('-p, --port <port>', 'The HTTP port.').argParser(wholeNumber(1, PORT_MAX)))
+    .option('-p, --port <port>', 'The HTTP port.', wholeNumber(1, PORT_MAX))
     .option('--user <name>', 'Account; root when a password is given.')
     .addOption(new Option('--username <name>', 'The same.').hideHelp())
     .option(

@@ -59,6 +59,12 @@ export class TestCa {
     return this.replace(name, [name, ...LOCAL_HOSTS], Date.now() - 2 * DAYS * DAY_MS)
   }
 
+  /** Writes a file into the CA's directory, and returns its path. */
+  write(name: string, content: string | Buffer): string {
+    writeFileSync(join(this.folder, name), content)
+    return join(this.folder, name)
+  }
+
   pem({ cert, key }: CertificateFiles): Pem {
     return { ca: this.ca, cert: readFileSync(cert), key: readFileSync(key) }
   }

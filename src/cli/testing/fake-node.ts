@@ -2,12 +2,14 @@
  * Fake node for tests of the launcher. It accepts the flags of `kvorum start`, serves /readyz, /health and a few RESP
  * commands, and records the leader in a file next to the data directories. It stores no data.
  */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { createServer as createHttpServer } from 'node:http'
 import { createServer, type Socket } from 'node:net'
 import { dirname, join } from 'node:path'
 import { type Reply, ReplyParser } from '../../client/reply.ts'
 import { processIdentity } from '../../server/process-identity.ts'
+import { readOrEmpty } from '../optional-files.ts'
 
 const flags = new Map(process.argv.slice(3).map((text) => splitFlag(text)))
 const name = flags.get('node-id') ?? ''
@@ -37,24 +39,16 @@ function splitFlag(text: string): [string, string] {
 }
 
 function alive(member: string): boolean {
-  return processIdentity(Number(readText(`${member}.fake`))) !== null
+  return processIdentity(Number(readOrEmpty(join(folder, `${member}.fake`)))) !== null
 }
 
 /** The recorded leader if it is alive, otherwise the first live member. Initially the last live member. */
 function leader(): string {
   const living = members.filter(alive)
   if (living.length * 2 <= members.length) return ''
-  const recorded = readText('leader.fake')
+  const recorded = readOrEmpty(join(folder, 'leader.fake'))
   if (living.includes(recorded)) return recorded
   return recorded === '' ? (living.at(-1) ?? '') : (living[0] ?? '')
-}
-
-function readText(file: string): string {
-  try {
-    return readFileSync(join(folder, file), 'utf8')
-  } catch {
-    return ''
-  }
 }
 
 function serve(socket: Socket): void {

@@ -1,5 +1,8 @@
 /** Test helper that runs the CLI in a separate process. */
-import { type ChildProcess, spawn } from 'node:child_process'
+
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { buffer } from 'node:stream/consumers'
 
 export interface CliResult {
   readonly status: number | null
@@ -20,7 +23,7 @@ const PROGRAM = new URL('../../program/main.js', import.meta.url).href
 const ENTRY = `import('${PROGRAM}').then(({ runCli }) => runCli(process.argv))`
 
 /** Starts `kvorum` with the arguments; its standard streams are pipes. */
-export function startCli(args: readonly string[], options: CliOptions): ChildProcess {
+export function startCli(args: readonly string[], options: CliOptions): ChildProcessWithoutNullStreams {
   const env = { ...withoutSettings(process.env), ...options.env }
   return spawn(process.execPath, ['-e', ENTRY, options.program ?? 'kvorum', ...args], {
     cwd: options.cwd,
@@ -29,19 +32,15 @@ export function startCli(args: readonly string[], options: CliOptions): ChildPro
 }
 
 /** Runs `kvorum` until it exits. */
-export function runCli(args: readonly string[], options: CliOptions): Promise<CliResult> {
+export async function runCli(args: readonly string[], options: CliOptions): Promise<CliResult> {
   const child = startCli(args, options)
-  let stdout = ''
-  let stderr = ''
-  child.stdout?.on('data', (text) => {
-    stdout += text
-  })
-  child.stderr?.on('data', (text) => {
-    stderr += text
-  })
-  child.stdin?.on('error', () => {})
-  child.stdin?.end(options.input ?? '')
-  return new Promise((resolve) => child.on('close', (status) => resolve({ status, stdout, stderr })))
+  child.stdin.on('error', () => {}).end(options.input ?? '')
+  const [stdout, stderr] = await Promise.all([
+    buffer(child.stdout),
+    buffer(child.stderr),
+    once(child, 'close'),
+  ])
+  return { status: child.exitCode, stdout: stdout.toString(), stderr: stderr.toString() }
 }
 
 /** A developer's own KVORUM_* variables must not reach a test. */

@@ -1,9 +1,10 @@
 /** The flags of `kvorum import` and `kvorum export`. The implementation is large, so it is loaded lazily. */
+
 import { type Command, InvalidArgumentError, Option } from 'commander'
+import { DATABASE_COUNT } from '../../protocol/commands.ts'
 import { targetOf, wholeNumber, withExamples } from '../subcommand.ts'
 import {
   CONFLICT_RULES,
-  DATABASES,
   DATE_ORDERS,
   type ExportOptions,
   FORMATS,
@@ -99,7 +100,7 @@ function withSharedOptions(command: Command, table: string): Command {
     .option(
       '--database <number>',
       'Only keys of this database; those of a file that names none belong to it.',
-      wholeNumber(0, DATABASES - 1),
+      wholeNumber(0, DATABASE_COUNT - 1),
     )
     .option('--delimiter <character>', "CSV: what stands between cells, like ';' or tab.", delimiter)
     .option('--json', 'The summary as JSON.')

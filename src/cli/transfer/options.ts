@@ -5,7 +5,6 @@ export const FORMATS = ['csv', 'jsonl', 'rdb', 'sql', 'parquet'] as const
 export const CONFLICT_RULES = ['replace', 'skip', 'error'] as const
 export const DATE_ORDERS = ['dmy', 'mdy'] as const
 export const KEY_TYPES = ['string', 'hash', 'set', 'list', 'zset', 'stream'] as const
-export const DATABASES = 16
 
 export type TransferFormat = (typeof FORMATS)[number]
 export type ConflictRule = (typeof CONFLICT_RULES)[number]

@@ -1,11 +1,12 @@
 /** Column mapping for keys in CSV and JSON Lines: the name, database, TTL and media type. */
+
 import { suggestion } from '../../../lib/suggest.ts'
+import { DATABASE_COUNT } from '../../../protocol/commands.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { readTimestamp } from '../../../sql/types/times.ts'
 import { BadInput, quoteValue } from '../bad-input.ts'
 import { jsonText } from '../files/json-lines.ts'
 import { type FileCell, type FileRow, isJsonCell, normalizeName } from '../files/rows.ts'
-import { DATABASES } from '../options.ts'
 import type { KeyImportOptions } from './import-keys.ts'
 import type { KeyHead, TextOrBytes, TransferKey } from './key-record.ts'
 
@@ -57,8 +58,8 @@ export class KeyColumns {
     const key = this.#word(row, 'key')
     if (key === null) throw new BadInput('the key is missing', 'fill it in, or take the line out')
     const database = this.text(row, 'db')?.trim() ?? ''
-    if (database !== '' && !(/^\d+$/.test(database) && Number(database) < DATABASES)) {
-      throw new BadInput(`db is ${quoteValue(database)}`, `a number from 0 to ${DATABASES - 1}`)
+    if (database !== '' && !(/^\d+$/.test(database) && Number(database) < DATABASE_COUNT)) {
+      throw new BadInput(`db is ${quoteValue(database)}`, `a number from 0 to ${DATABASE_COUNT - 1}`)
     }
     const number = database === '' ? (this.#options.database ?? 0) : Number(database)
     return { place: row.place, database: number, key, expiresAt: this.#expiresAt(row) }

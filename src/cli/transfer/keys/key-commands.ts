@@ -1,11 +1,12 @@
 /** Redis commands over HTTP, where idempotency keys make them apply once: singly, or batched in a script. */
 
 import { isUtf8 } from 'node:buffer'
+import { DATABASE_COUNT } from '../../../protocol/commands.ts'
 import { CliError, exitCodes } from '../../exit.ts'
 import { statesNoEffect } from '../../sql/response.ts'
 import { type ClusterLink, refusalIn, type TransferResponse, UnknownOutcome } from '../cluster-link.ts'
 import type { SendResult } from '../loader.ts'
-import { type ConflictRule, DATABASES } from '../options.ts'
+import type { ConflictRule } from '../options.ts'
 import type { TextOrBytes } from './key-record.ts'
 
 export type CommandArgs = readonly TextOrBytes[]
@@ -83,7 +84,7 @@ export class KeyCommands {
   /** The key count of each non-empty database. INFO would report one node's view, which may be stale. */
   async sizes(only?: number): Promise<ReadonlyMap<number, number>> {
     const sizes = new Map<number, number>()
-    for (const database of only === undefined ? Array(DATABASES).keys() : [only]) {
+    for (const database of only === undefined ? Array(DATABASE_COUNT).keys() : [only]) {
       const size = await this.read<number>(database, ['DBSIZE'])
       if (size > 0) sizes.set(database, size)
     }

@@ -1,12 +1,14 @@
 /**
  * Key records: a key in transit between a file and a cluster. Large collections are split into parts to bound memory.
  */
+
 import { parseServerUrl } from '../../../client/url.ts'
+import { DATABASE_COUNT } from '../../../protocol/commands.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { CollectionEntry } from '../../restore-missing/collection-copiers.ts'
 import type { TargetOptions } from '../../target.ts'
 import { BadInput, quoteValue } from '../bad-input.ts'
-import { DATABASES, type TransferKeyType } from '../options.ts'
+import type { TransferKeyType } from '../options.ts'
 
 /** Bytes. A string stands for its UTF-8 encoding. */
 export type TextOrBytes = string | Buffer
@@ -119,10 +121,10 @@ export function checkLimits(record: TransferKey): void {
     const problem = `key ${quoteValue(key)}: ${what} has ${Buffer.byteLength(word)} bytes, and may have ${max}`
     throw new BadInput(problem, 'split it, or leave it out')
   }
-  if (database >= DATABASES) {
+  if (database >= DATABASE_COUNT) {
     throw new BadInput(
       `key ${quoteValue(key)} is in database ${database}`,
-      `move it to one of 0 to ${DATABASES - 1}`,
+      `move it to one of 0 to ${DATABASE_COUNT - 1}`,
     )
   }
   check('its name', key, limits.keyBytes)

@@ -1,8 +1,10 @@
 /** A SCAN reader for a Redis that refuses replication. Each key is read as it is when the scan reaches it. */
+
 import type { Reply } from '../../../client/reply.ts'
+import { DATABASE_COUNT } from '../../../protocol/commands.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { CliError, exitCodes } from '../../exit.ts'
-import { itemsOf } from '../../restore-missing/collection-copiers.ts'
+import { bulkBytes, itemsOf } from '../../restore-missing/collection-copiers.ts'
 import { BadInput, quoteValue, type RecordBatches } from '../bad-input.ts'
 import { pagedCollection } from '../keys/collection-pages.ts'
 import {
@@ -11,7 +13,6 @@ import {
   type TransferCollectionType,
   type TransferKey,
 } from '../keys/key-record.ts'
-import { DATABASES } from '../options.ts'
 import { ByteSource } from '../rdb/byte-source.ts'
 import { RdbType } from '../rdb/rdb-codes.ts'
 import { RdbPrimitives } from '../rdb/rdb-primitives.ts'
@@ -47,7 +48,7 @@ export interface RedisScanOptions {
 
 /** The databases listed by INFO keyspace, or all of them if the server does not report it. */
 export function databasesIn(keyspace: string): number[] {
-  if (keyspace === '') return [...Array(DATABASES).keys()]
+  if (keyspace === '') return [...Array(DATABASE_COUNT).keys()]
   return Array.from(keyspace.matchAll(/^db(\d+):/gm), ([, number]) => Number(number))
 }
 
@@ -68,8 +69,8 @@ export async function* scannedKeys(
       const [next, keys] = itemsOf(
         checked(await source.ask(['SCAN', cursor, 'MATCH', options.match, 'COUNT', SCAN_COUNT])),
       )
-      cursor = bytesIn(next).toString()
-      const found = await describeKeys(source, database, itemsOf(keys).map(bytesIn), options.nowMs)
+      cursor = bulkBytes(next).toString()
+      const found = await describeKeys(source, database, itemsOf(keys).map(bulkBytes), options.nowMs)
       yield* recordsOf(source, found, tally)
     } while (cursor !== '0')
   }
@@ -117,11 +118,11 @@ async function* recordsOf(
     const { head, type } = one
     if (reply.kind === 'null') continue
     if (type === 'string' && reply.kind === 'error') batch.push(leftOut(head, reply.text))
-    else if (type === 'string') batch.push({ ...head, type, value: bytesIn(reply), mediaType: null })
+    else if (type === 'string') batch.push({ ...head, type, value: bulkBytes(reply), mediaType: null })
     // DUMP may be refused, or use a format that is too new for this version.
-    else if (!isKnownType(bytesIn(reply)[0] ?? -1)) others.push(one)
-    else batch.push(...(await dumped(head, bytesIn(reply), tally)))
-    bytes += bytesIn(reply).length
+    else if (!isKnownType(bulkBytes(reply)[0] ?? -1)) others.push(one)
+    else batch.push(...(await dumped(head, bulkBytes(reply), tally)))
+    bytes += bulkBytes(reply).length
     if (bytes < BATCH_BYTES) continue
     yield batch
     batch = []
@@ -157,10 +158,6 @@ function leftOut({ key }: KeyHead, why: string): BadInput {
 function checked(reply: Reply): Reply {
   if (reply.kind !== 'error') return reply
   throw new CliError(exitCodes.failed, `The source refuses to be read: ${reply.text}`)
-}
-
-function bytesIn(reply: Reply | undefined): Buffer {
-  return reply?.kind === 'bulk' ? reply.bytes : Buffer.alloc(0)
 }
 
 function numberIn(reply: Reply | undefined): number {
