@@ -21,7 +21,7 @@ const blocks = documents.flatMap((page) => blocksOfPage(root, page))
 const testFiles = filesBelow(root, 'src').filter((path) => path.endsWith('.test.ts'))
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
-const placeOf = ({ page, line }: CodeBlock): string => `${page}:${line}`
+const locationOf = ({ page, line }: CodeBlock): string => `${page}:${line}`
 const marked = (mark: string): CodeBlock[] => blocks.filter(({ marks }) => marks.includes(mark))
 
 describe('blocks of the documents', () => {
@@ -29,7 +29,7 @@ describe('blocks of the documents', () => {
     assert.ok(blocks.length > 60)
     const problems = blocks.flatMap((block) => {
       const problem = problemOf(block)
-      return problem === null ? [] : [`${placeOf(block)}: ${problem}`]
+      return problem === null ? [] : [`${locationOf(block)}: ${problem}`]
     })
     assert.deepEqual(problems, [])
   })
@@ -50,14 +50,14 @@ describe('blocks of the documents', () => {
         env: { KVORUM_INSECURE: 'true' },
         readFile: () => block.text,
       }
-      assert.doesNotThrow(() => resolveConfig(sources), placeOf(block))
+      assert.doesNotThrow(() => resolveConfig(sources), locationOf(block))
     }
   })
 
   test('of alerts are the rules that are shipped', () => {
     const rules = read('deploy/prometheus/alerts.yml')
     for (const block of blocks.filter(({ language }) => language === 'promql')) {
-      assert.ok(rules.includes(`expr: '${block.text.trim()}'`), placeOf(block))
+      assert.ok(rules.includes(`expr: '${block.text.trim()}'`), locationOf(block))
     }
   })
 

@@ -2,10 +2,13 @@
 
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { codedError } from '../lib/coded-error.ts'
+import type { InspectedDisk } from '../node/inspect/findings.ts'
 import { inspectNode, type NodeReport } from '../node/inspect/node-inspection.ts'
 import { directoryUser } from '../server/seams/directory-lock.ts'
+import { RealJobDisk } from '../server/seams/real-job-disk.ts'
+import type { JobFile } from '../storage/disk.ts'
 import { usageError } from './exit.ts'
-import { ReadOnlyDisk } from './inspect-disk.ts'
 import { ProgressBar } from './progress.ts'
 import { visibleText } from './sql/text-width.ts'
 
@@ -44,4 +47,26 @@ async function refuseRunning(directory: string): Promise<void> {
   if (holder === '') return
   const what = `${visibleText(directory)} is in use by ${holder}: stop that node first`
   throw usageError(what, 'kvorum health: a running node tells of damage in its log and its metrics')
+}
+
+const refuse = (): never => {
+  throw codedError('EROFS', 'an inspection changes nothing')
+}
+
+/** Read-only disk for `kvorum inspect`. It opens only regular files. */
+class ReadOnlyDisk implements InspectedDisk {
+  readonly #files = new RealJobDisk()
+  readonly rename = refuse
+  readonly remove = refuse
+  readonly syncFolder = refuse
+
+  open(path: string): JobFile {
+    // Opening a pipe would block until it has a writer.
+    if (!statSync(path).isFile()) throw codedError('CORRUPT', 'it is no file')
+    return this.#files.open(path, 'read')
+  }
+
+  list(folder: string): readonly string[] {
+    return readdirSync(folder)
+  }
 }

@@ -120,24 +120,24 @@ test('whatever else it is given, it says what that is', async () => {
 })
 
 test('an unfinished restore is named, and nothing else of it', async () => {
-  const place = join(folder, 'unfinished')
-  mkdirSync(join(place, 'log'), { recursive: true })
+  const directory = join(folder, 'unfinished')
+  mkdirSync(join(directory, 'log'), { recursive: true })
   const identity = newIdentity('n1', new SeededRandom(1), 0, { command: 'restore' })
-  writeFileSync(join(place, 'IDENTITY'), encodeIdentity(identity))
-  const { status, stdout } = await inspect(place)
+  writeFileSync(join(directory, 'IDENTITY'), encodeIdentity(identity))
+  const { status, stdout } = await inspect(directory)
   assert.equal(status, 1)
   assert.match(stdout, /'kvorum restore' has not come to its end\n.*\n +Run the same command again\.\n$/)
 })
 
 test('a cluster’s folder: each node by itself; names in files stay text, a newer format is no damage', async () => {
-  const place = join(folder, 'nodes')
-  mkdirSync(join(place, 'n1'), { recursive: true })
-  mkdirSync(join(place, 'n2'))
+  const directory = join(folder, 'nodes')
+  mkdirSync(join(directory, 'n1'), { recursive: true })
+  mkdirSync(join(directory, 'n2'))
   const newer = { formatVersion: 3, node: 'n2', incarnation: 'a', created: 'b' }
   const hostile = { ...newer, formatVersion: 1, node: '\u001b]0;x\u0007' }
-  writeFileSync(join(place, 'n1', 'IDENTITY'), JSON.stringify(hostile))
-  writeFileSync(join(place, 'n2', 'IDENTITY'), JSON.stringify(newer))
-  const { status, stdout, stderr } = await inspect(place)
+  writeFileSync(join(directory, 'n1', 'IDENTITY'), JSON.stringify(hostile))
+  writeFileSync(join(directory, 'n2', 'IDENTITY'), JSON.stringify(newer))
+  const { status, stdout, stderr } = await inspect(directory)
   assert.equal(status, 1)
   assert.match(stdout, /n1: a node\n/)
   assert.match(stdout, /✗ IDENTITY at offset 0: its checksum does not match/)

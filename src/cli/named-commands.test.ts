@@ -38,7 +38,7 @@ function commandsOf(command: Command): Command[] {
 /** Returns the problem with a `kvorum ...` line, or null. Words in capitals or brackets are placeholders. */
 function problemOf(text: string): string | null {
   let command = program
-  let isVerb = true
+  let isSubcommand = true
   let isValue = false
   for (const word of text.split(/\s+/).slice(1)) {
     const isOfFlag = isValue
@@ -48,11 +48,11 @@ function problemOf(text: string): string | null {
     if (word === '--' && command === program) return null
     const flag = /^--([\w-]+)/.exec(word)?.[1]
     if (flag !== undefined && !flagsFor(command).includes(flag)) return `${text}: no --${flag}`
-    if (flag !== undefined || !isVerb || isGlobalValue(word)) continue
+    if (flag !== undefined || !isSubcommand || isGlobalValue(word)) continue
     const [name = ''] = word.split('|')
     const next = command.commands.find((child) => child.name() === name)
     if (next !== undefined) command = next
-    else if (command.commands.length === 0 || name === 'help') isVerb = false
+    else if (command.commands.length === 0 || name === 'help') isSubcommand = false
     else if (/^[a-z]/.test(name)) return `${text}: no ${name}`
   }
   return null

@@ -5,19 +5,22 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command, Option } from 'commander'
+import { type FamilyGroup, familyGroups } from '../frontends/http/metrics/families.ts'
+import type { MetricFamily } from '../frontends/http/metrics/family.ts'
 import { errors } from '../protocol/errors.ts'
 import { limits } from '../protocol/limits.ts'
 import { envName, fileKey, type Setting, settingRows } from '../server/config-settings.ts'
 import { formatBytes } from '../server/config-values.ts'
+import { aggregateFunctions } from '../sql/functions/aggregates.ts'
+import type { FunctionSignature, ParameterType, SqlFunction } from '../sql/functions/function.ts'
+import { functionGroups } from '../sql/functions/function-table.ts'
 import { clientSections } from './client-reference.ts'
 import { parameterTable, refusedTable, supportedCommands } from './compatibility.ts'
 import { exitCodes, exitMeanings } from './exit.ts'
 import { code, table } from './markdown.ts'
-import { metricsSections } from './metrics-table.ts'
 import { buildProgram } from './program.ts'
 import { projectRoot } from './project-root.ts'
 import { buildKalamProgram, refusedFlags } from './sql/kalam-program.ts'
-import { aggregateTable, functionTables } from './sql-functions.ts'
 
 const SECTIONS: Readonly<Record<string, () => string>> = {
   settings: () => settingsTable(false),
@@ -169,4 +172,99 @@ export function commentsByProperty(source: string): Map<string, string> {
     else if (match[2] !== undefined) found.set(match[2], comment)
   }
   return found
+}
+
+/** Unit suffixes by Prometheus convention. A name without one is a count or a state. */
+const UNITS = ['seconds', 'bytes', 'ratio'] as const
+
+function metricsSections(): string {
+  return familyGroups.map(section).join('\n\n')
+}
+
+function section({ title, families }: FamilyGroup): string {
+  const rows = families.map((family) => [
+    code(family.name),
+    family.type,
+    family.labels.map(code).join(' '),
+    unitOf(family),
+    family.help,
+  ])
+  return `### ${title}\n\n${table(['Metric', 'Type', 'Labels', 'Unit', 'Meaning'], rows)}`
+}
+
+function unitOf({ name }: MetricFamily): string {
+  const words = name.replace(/_total$/, '').split('_')
+  return UNITS.find((unit) => words.includes(unit)) ?? ''
+}
+
+/** Names for parameters that accept more than one type. */
+const WORDS: Readonly<Partial<Record<ParameterType, string>>> = {
+  whole: 'WHOLE',
+  any: 'ANY',
+  shown: 'ANY',
+  same: 'SAME',
+}
+
+/** Special syntax forms have no function name and are documented separately. */
+function functionTables(): string {
+  return functionGroups
+    .map(({ title, functions }) => {
+      const named = functions.filter(({ names }) => names.length > 0)
+      return `### ${title}\n\n${table(['', 'Gives', 'Also called'], rowsOf(named))}`
+    })
+    .join('\n\n')
+}
+
+function aggregateTable(): string {
+  return table(['', 'Gives', 'Also called'], rowsOf(aggregateFunctions))
+}
+
+/** One row per name, covering all of its overloads. */
+function rowsOf(functions: readonly Pick<SqlFunction, 'names' | 'signatures'>[]): string[][] {
+  const rows = new Map<string, { calls: string[]; results: Set<string>; others: string }>()
+  for (const { names, signatures } of functions) {
+    const [name = '', ...others] = names
+    const aliases = others.map((other) => code(other.toUpperCase())).join(' ')
+    const key = `${name}${isOperator(name) ? '' : '()'}`
+    const found = rows.get(key) ?? { calls: [], results: new Set(), others: aliases }
+    found.calls.push(...signatures.map((signature) => code(callText(name, signature))))
+    for (const signature of signatures) found.results.add(code(resultText(signature)))
+    rows.set(key, found)
+  }
+  return Array.from(rows.values(), ({ calls, results, others }) => [
+    calls.join(' '),
+    [...results].join(' '),
+    others,
+  ])
+}
+
+function isOperator(name: string): boolean {
+  return /^[^a-z]/.test(name)
+}
+
+/** SUBSTRING(TEXT, WHOLE [, WHOLE]); CONCAT([ANY …]) */
+function callText(name: string, { parameters, required, isVariadic }: FunctionSignature): string {
+  if (isOperator(name)) {
+    const [left = '', right] = parameters.map(parameterText)
+    return right === undefined ? `${name} ${left}` : `${left} ${name} ${right}`
+  }
+  if (name === 'count' && parameters.length === 0) return 'COUNT(*)'
+  let text = ''
+  for (const [at, parameter] of parameters.entries()) {
+    const isMany = isVariadic && at === parameters.length - 1
+    const shown = `${at === 0 ? '' : ', '}${parameterText(parameter)}${isMany ? ' …' : ''}`
+    text += at < required ? shown : `${at === 0 ? '' : ' '}[${shown}]`
+  }
+  return `${name.toUpperCase()}(${text})`
+}
+
+function parameterText(parameter: ParameterType): string {
+  return WORDS[parameter] ?? parameter.toUpperCase()
+}
+
+/** The result type, read from the signature's text. */
+function resultText({ text, parameters }: FunctionSignature): string {
+  const result = text.split('->')[1]?.trim() ?? ''
+  if (result === 'first') return parameterText(parameters[0] ?? 'any')
+  return result === 'widest' ? 'WHOLE' : result.toUpperCase()
 }

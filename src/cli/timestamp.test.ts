@@ -7,7 +7,7 @@ process.env.TZ = 'Asia/Kolkata'
 
 const NOW = Date.parse('2026-12-24T10:00:00+05:30')
 
-const moments: readonly (readonly [text: string, moment: string])[] = [
+const timestamps: readonly (readonly [text: string, timestamp: string])[] = [
   ['2026-12-24T14:03:00Z', '2026-12-24T14:03:00Z'],
   ['20261224T011100Z', '2026-12-24T01:11:00Z'],
   ['2026-12-24T14:03:00.123+01:00', '2026-12-24T13:03:00.123Z'],
@@ -24,8 +24,8 @@ const moments: readonly (readonly [text: string, moment: string])[] = [
   ['2 days ago', '2026-12-22T10:00:00+05:30'],
 ]
 
-for (const [text, moment] of moments)
-  test(`'${text}' is ${moment}`, () => assert.equal(parseTimestampFlag(text, NOW), Date.parse(moment)))
+for (const [text, timestamp] of timestamps)
+  test(`'${text}' is ${timestamp}`, () => assert.equal(parseTimestampFlag(text, NOW), Date.parse(timestamp)))
 
 test('what is no moment is none', () => {
   const texts = [

@@ -25,7 +25,7 @@ function listOf(issuer: CertificateIssuer, endsAtMs: number): string {
   return issueRevocationList({ revoked: [], number: 1, nowMs, endsAt: new Date(endsAtMs) }, issuer)
 }
 
-function makeStranger(name: string): { ca: string; list: (endsAtMs: number) => string } {
+function makeOtherCa(name: string): { ca: string; list: (endsAtMs: number) => string } {
   const issuer = { name, key: newKey() }
   const request = { use: 'ca', name, hosts: [], days: 9, nowMs: Date.now(), key: issuer.key } as const
   return { ca: issueCertificate(request, issuer), list: (endsAtMs) => listOf(issuer, endsAtMs) }
@@ -94,8 +94,8 @@ describe('a revocation list', () => {
   })
 
   test('one of a stranger alone is refused: nobody could be verified with it', () => {
-    const stranger = makeStranger('Another CA')
-    const crl = authority.write('strange.crl', stranger.list(Date.now()))
+    const otherCa = makeOtherCa('Another CA')
+    const crl = authority.write('strange.crl', otherCa.list(Date.now()))
     assert.throws(
       () => loadMaterial({ ...paths, crl }, ''),
       /no list in .*strange\.crl .* of an authority in/,
@@ -103,7 +103,7 @@ describe('a revocation list', () => {
   })
 
   test('ends when the first of the authorities has none left that holds', () => {
-    const [one, two] = [makeStranger('One'), makeStranger('Two')]
+    const [one, two] = [makeOtherCa('One'), makeOtherCa('Two')]
     const ca = authority.write('bundle.crt', one.ca + two.ca)
     const endOf = (...lists: string[]): number =>
       loadMaterial({ ...paths, ca, crl: authority.write('dated.crl', lists.join('')) }, '').listsEndAtMs

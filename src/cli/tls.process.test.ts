@@ -188,8 +188,8 @@ describe('TLS on every port', () => {
       minVersion: 'TLSv1',
       ciphers: 'ALL@SECLEVEL=0',
     }
-    for (const door of ['redisPort', 'httpPort', 'peerPort'] as const) {
-      assert.notEqual(await handshake(cluster.node(0).options[door], old), 'secure')
+    for (const listener of ['redisPort', 'httpPort', 'peerPort'] as const) {
+      assert.notEqual(await handshake(cluster.node(0).options[listener], old), 'secure')
     }
     assert.equal(
       await handshake(cluster.node(0).options.redisPort, { ca: authority.ca, maxVersion: 'TLSv1.2' }),
@@ -225,9 +225,9 @@ describe('refused', () => {
   })
 
   test('a client that trusts another authority refuses every port', async () => {
-    for (const door of ['redisPort', 'httpPort', 'peerPort'] as const) {
-      const seen = await handshake(cluster.node(0).options[door], { ca: foreign.ca })
-      assert.match(seen, /UNABLE_TO_VERIFY|SELF_SIGNED/, door)
+    for (const listener of ['redisPort', 'httpPort', 'peerPort'] as const) {
+      const seen = await handshake(cluster.node(0).options[listener], { ca: foreign.ca })
+      assert.match(seen, /UNABLE_TO_VERIFY|SELF_SIGNED/, listener)
     }
   })
 
@@ -235,8 +235,8 @@ describe('refused', () => {
     const { peerPort } = cluster.node(0).options
     const { ca } = authority
     assert.notEqual(await handshake(peerPort, { ca }), 'secure')
-    const stranger = foreign.pem(foreign.make('node', 'n2'))
-    assert.notEqual(await handshake(peerPort, { ...stranger, ca }), 'secure')
+    const outsider = foreign.pem(foreign.make('node', 'n2'))
+    assert.notEqual(await handshake(peerPort, { ...outsider, ca }), 'secure')
     await logged(cluster.node(0), /it showed no certificate/)
     await logged(cluster.node(0), /not signed by the authority/)
   })
@@ -252,16 +252,16 @@ describe('refused', () => {
 describe('a node that may not join', () => {
   /** Starts another node, which dials the cluster, and waits until a member logs why it was rejected. */
   async function refusedBy(name: string, flags: Record<string, string>, pattern: RegExp): Promise<void> {
-    const stranger = await cluster.addProcess(name, TestCluster.members(cluster.nodes.slice(0, 3)))
-    Object.assign(stranger.options.flags, flags)
-    stranger.start()
+    const outsider = await cluster.addProcess(name, TestCluster.members(cluster.nodes.slice(0, 3)))
+    Object.assign(outsider.options.flags, flags)
+    outsider.start()
     try {
       await until(`a line ${pattern}`, () =>
-        [...cluster.nodes.slice(0, 3), stranger].some((node) => pattern.test(node.output)),
+        [...cluster.nodes.slice(0, 3), outsider].some((node) => pattern.test(node.output)),
       )
     } finally {
-      await stranger.kill()
-      cluster.nodes.splice(cluster.nodes.indexOf(stranger), 1)
+      await outsider.kill()
+      cluster.nodes.splice(cluster.nodes.indexOf(outsider), 1)
     }
   }
 
@@ -318,9 +318,9 @@ describe('hostile clients', () => {
     const hello = await clientHello()
     const sockets: Socket[] = []
     let closed = 0
-    for (const door of ['redisPort', 'httpPort', 'peerPort'] as const) {
+    for (const listener of ['redisPort', 'httpPort', 'peerPort'] as const) {
       for (let i = 0; i < 334; i++) {
-        const socket = connectTcp({ host: '127.0.0.1', port: cluster.node(0).options[door] })
+        const socket = connectTcp({ host: '127.0.0.1', port: cluster.node(0).options[listener] })
         socket.on('error', () => {})
         socket.on('close', () => closed++)
         socket.resume()

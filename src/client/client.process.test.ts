@@ -39,7 +39,8 @@ async function keysOf(items: AsyncIterable<{ key: string }>): Promise<string[]> 
   return (await taken(items)).map(({ key }) => key)
 }
 
-const told = (event: WatchEvent<unknown>): string => `${event.type} ${'key' in event ? event.key : ''}`.trim()
+const eventText = (event: WatchEvent<unknown>): string =>
+  `${event.type} ${'key' in event ? event.key : ''}`.trim()
 
 describe('keys', () => {
   test('values come back as they were set, and Redis clients read text and JSON', async () => {
@@ -223,18 +224,18 @@ for (const webSocket of [false, true]) {
         .then({ set: 'w/a', value: 1 }, { set: 'x', value: 1 }, { set: 'w/b', value: 1, ttlMs: 1 })
         .commit()
       const [first, ...others] = await taken(watch, 3)
-      assert.deepEqual(others.map(told), ['put w/b', 'expire w/b'])
+      assert.deepEqual(others.map(eventText), ['put w/b', 'expire w/b'])
       const present = own.watch({ key: 'w/a', initial: true })[Symbol.asyncIterator]()
-      assert.equal(told((await present.next()).value), 'put w/a')
+      assert.equal(eventText((await present.next()).value), 'put w/a')
       const all = own.watch({ prefix: 'w/', initial: true })
       await all.ready
       await own.delete('w/a')
       await own.command(['FLUSHDB'])
-      assert.deepEqual((await taken(all, 3)).map(told), ['put w/a', 'put w/old', 'delete w/a'])
-      assert.equal(told((await present.next()).value), 'delete w/a')
+      assert.deepEqual((await taken(all, 3)).map(eventText), ['put w/a', 'put w/old', 'delete w/a'])
+      assert.equal(eventText((await present.next()).value), 'delete w/a')
       await present.return?.()
       const again = await taken(own.watch({ prefix: 'w/', after: first?.id }), 4)
-      assert.deepEqual(again.map(told), ['put w/b', 'expire w/b', 'delete w/a', 'flush'])
+      assert.deepEqual(again.map(eventText), ['put w/b', 'expire w/b', 'delete w/a', 'flush'])
     })
 
     test('a reader who is slow misses nothing, and one from another history is told so', async () => {
@@ -308,7 +309,7 @@ for (const webSocket of [false, true]) {
       const events = user
         .watch({ prefix: `${name}/`, after: (await client.set(`${name}/1`, 1)) - 1 })
         [Symbol.asyncIterator]()
-      assert.equal(told((await events.next()).value), `put ${name}/1`)
+      assert.equal(eventText((await events.next()).value), `put ${name}/1`)
       await client.command(['ACL', 'SETUSER', name, 'resetkeys'])
       await client.set(`${name}/2`, 1)
       await assert.rejects(events.next(), { code: 'FORBIDDEN' })
@@ -365,7 +366,7 @@ describe('leases and locks', () => {
       holder.kill('SIGKILL')
     }
     const all = await events
-    assert.deepEqual(all.map(told), ['put held/a', 'put held/b', 'delete held/a', 'delete held/b'])
+    assert.deepEqual(all.map(eventText), ['put held/a', 'put held/b', 'delete held/a', 'delete held/b'])
     assert.equal(all[2]?.revision, all[3]?.revision)
   })
 

@@ -9,9 +9,9 @@ function parse(text: string, cuts: readonly number[] = []): Reply[] {
   const parser = new ReplyParser()
   const replies: Reply[] = []
   const bytes = Buffer.from(text)
-  const places = [...cuts.map((cut) => cut % (bytes.length + 1)), bytes.length].sort((a, b) => a - b)
+  const offsets = [...cuts.map((cut) => cut % (bytes.length + 1)), bytes.length].sort((a, b) => a - b)
   let from = 0
-  for (const to of places) {
+  for (const to of offsets) {
     parser.push(bytes.subarray(from, to), (reply) => replies.push(reply))
     from = to
   }

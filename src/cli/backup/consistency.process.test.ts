@@ -62,8 +62,8 @@ function numberAt(content: BackupContent, key: string): number {
 }
 
 test('what transactions change together is together in a backup, and all that clients knew is in it', async () => {
-  const place = join(cluster.folder, 'backups')
-  const target = await openForWriting(place, null, new RealClock())
+  const destination = join(cluster.folder, 'backups')
+  const target = await openForWriting(destination, null, new RealClock())
   const stop = new AbortController()
   const counts = Array.from({ length: PAIRS }, () => 0)
   const connections = await Promise.all(
@@ -75,7 +75,7 @@ test('what transactions change together is together in a backup, and all that cl
     const [follower = leader] = cluster.others(leader)
     for (const node of [follower, follower, leader]) {
       const known = counts.slice()
-      const { id, head } = await backup(node, place)
+      const { id, head } = await backup(node, destination)
       const content = await contentOf(target, id)
       const pairs = known.map(
         (_, pair) => [numberAt(content, `a:${pair}`), numberAt(content, `b:${pair}`)] as const,
@@ -95,8 +95,8 @@ test('what transactions change together is together in a backup, and all that cl
   }
 })
 
-async function backup(node: NodeProcess, place: string): Promise<{ id: string; head: BackupHeader }> {
-  const args = ['-u', urlOf(node), 'backup', '--to', place, '--json']
+async function backup(node: NodeProcess, destination: string): Promise<{ id: string; head: BackupHeader }> {
+  const args = ['-u', urlOf(node), 'backup', '--to', destination, '--json']
   const { status, stdout, stderr } = await runKvorum(args)
   assert.equal(status, 0, stderr)
   return JSON.parse(stdout)

@@ -40,11 +40,11 @@ for (const kind of ['backup', 'encrypted'] as const) {
   test(`damage to a place for backups is told by file: ${kind}`, async () => {
     const { files, key } = await readFixture(kind, BACKUP_LEVEL)
     const folder = testDirectory()
-    const [place, data, keyPath] = [join(folder, 'backups'), join(folder, 'data'), join(folder, 'key')]
-    await unpack(files, place)
+    const [destination, data, keyPath] = [join(folder, 'backups'), join(folder, 'data'), join(folder, 'key')]
+    await unpack(files, destination)
     await writeFile(keyPath, key)
     const keyFile = key === '' ? null : keyPath
-    const { target } = await openForReading(place, keyFile)
+    const { target } = await openForReading(destination, keyFile)
     const damagesNow = async (): Promise<BackupVerification['damages']> =>
       (await fromCallback<BackupVerification>((done) => verifyBackups({ target, id: null }, done))).damages
     assert.deepEqual(await damagesNow(), [])
@@ -56,25 +56,25 @@ for (const kind of ['backup', 'encrypted'] as const) {
       )
       const bytes = Buffer.from(text, 'base64')
       for (const [what, damage] of Object.entries(DAMAGES)) {
-        await writeFile(join(place, path), damage(bytes))
+        await writeFile(join(destination, path), damage(bytes))
         const names = (await damagesNow()).map(({ file }) => file)
         assert.ok(
           names.length > 0 && names.every((name) => name.endsWith(path)),
           `${path}: ${what}: ${names}`,
         )
       }
-      await writeFile(join(place, path), must(DAMAGES[CUT], CUT)(bytes))
+      await writeFile(join(destination, path), must(DAMAGES[CUT], CUT)(bytes))
       const given = keyFile === null ? [] : ['--key-file', keyFile]
       for (const words of [
-        ['backup', 'verify', place],
-        ['restore', place, '--data', data],
+        ['backup', 'verify', destination],
+        ['restore', destination, '--data', data],
       ]) {
         const { status, stdout, stderr } = await runKvorum([...words, ...given])
         assert.notEqual(status, 0, `${words.join(' ')} found nothing`)
         assert.ok(`${stdout}${stderr}`.includes(path), `${words.join(' ')}, ${path}: ${stdout}${stderr}`)
       }
       assert.equal(existsSync(data), false, `${path}: something is left`)
-      await writeFile(join(place, path), bytes)
+      await writeFile(join(destination, path), bytes)
     }
   })
 }

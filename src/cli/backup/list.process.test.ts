@@ -15,8 +15,8 @@ import { testDirectory } from '../testing/test-directory.ts'
 
 const folder = testDirectory()
 
-async function newestIn(place: string): Promise<string[]> {
-  const { status, stdout, stderr } = await runKvorum(['backup', 'list', place])
+async function newestIn(destination: string): Promise<string[]> {
+  const { status, stdout, stderr } = await runKvorum(['backup', 'list', destination])
   assert.equal(`${status}${stderr}`, '0')
   const lines = stdout.trimEnd().split('\n')
   const at = lines.findIndex((line) => line.startsWith('newest state of cluster '))
@@ -42,7 +42,7 @@ test('the last line tells which state a restore gives, with log behind the backu
 
 test('each cluster has a line, and the newest state is the last', async () => {
   const world = new SimWorld(1)
-  const place = new DestinationFixture(world)
+  const destination = new DestinationFixture(world)
   const store = new StoreFixture({ world })
   store.open()
   const made = [
@@ -54,14 +54,14 @@ test('each cluster has a line, and the newest state is the last', async () => {
     store.entry(at + 1, { key: time })
     store.flush(at + 1)
     const source = backupSource(store, { clusterId: digit.repeat(32), timeMs: Date.parse(time) })
-    place.wait<TakenBackup>((done) => takeBackup({ source, ...place.user() }, done))
+    destination.wait<TakenBackup>((done) => takeBackup({ source, ...destination.user() }, done))
     source.release()
     world.runFor(1_000)
   }
-  for (const path of place.files()) {
+  for (const path of destination.files()) {
     const file = join(folder, 'two', path)
     mkdirSync(dirname(file), { recursive: true })
-    writeFileSync(file, place.disk.peek(`${DESTINATION_PATH}/${path}`) ?? '')
+    writeFileSync(file, destination.disk.peek(`${DESTINATION_PATH}/${path}`) ?? '')
   }
   assert.deepEqual(await newestIn(join(folder, 'two')), [
     `newest state of cluster ${'b'.repeat(32)}: 2026-12-24T02:00:00Z, entry 3`,

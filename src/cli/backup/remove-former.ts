@@ -20,7 +20,7 @@ import { openForReading } from './open-destination.ts'
 import { pruneAndWarn } from './prune.ts'
 
 export interface RemoveFormerOptions {
-  readonly place: string
+  readonly destination: string
   readonly keyFile: string | null
   /** The first 8 digits of the former cluster's id. */
   readonly former: string
@@ -32,7 +32,7 @@ export interface RemoveFormerOptions {
 const HOUR_MS = 60 * 60 * 1000
 
 export async function removeFormer({
-  place,
+  destination,
   keyFile,
   former,
   isSure,
@@ -41,7 +41,7 @@ export async function removeFormer({
   const running = await statusOf(server)
   if (clusterDigits(running.clusterId) === former)
     throw usageError(`${former} is the cluster that runs: its backups stay`)
-  const { target, id } = await openForReading(place, keyFile)
+  const { target, id } = await openForReading(destination, keyFile)
   const shown = visibleText(target.place)
   if (id !== null) throw usageError('All backups of a cluster go, or none', shown)
   const list = await fromCallback<BackupListing>((done) => listBackups(target, done))

@@ -71,15 +71,15 @@ function backup(...args: readonly string[]): Promise<CliResult> {
   return runCli(['-u', url(fixture.frontends.redisPort), 'backup', ...args], { cwd: folder, env })
 }
 
-async function verified(place: string): Promise<BackupVerification> {
-  const { target } = await openForReading(place, null)
+async function verified(destination: string): Promise<BackupVerification> {
+  const { target } = await openForReading(destination, null)
   return fromCallback<BackupVerification>((done) => verifyBackups({ target, id: null }, done))
 }
 
 const secondNow = (): number => Math.floor(Date.now() / 1_000)
 
-function filesIn(place: string): string[] {
-  return readdirSync(join(folder, place), { recursive: true, withFileTypes: true })
+function filesIn(destination: string): string[] {
+  return readdirSync(join(folder, destination), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map(({ parentPath, name }) => join(parentPath, name))
 }
@@ -188,8 +188,8 @@ async function listen(t: TestContext, use: (socket: Socket) => void): Promise<nu
 test('what is wrong is named, and nothing is made there', async (t) => {
   writeFileSync(join(folder, 'file'), 'text')
   for (const [args, status, said] of [
-    [['--to', 'file'], 2, /Cannot use .*\/file: a file is in its place/],
-    [['--to', 'file/below'], 2, /Cannot use .*\/file\/below: a file is in its place/],
+    [['--to', 'file'], 2, /Cannot use .*\/file: a file is in its destination/],
+    [['--to', 'file/below'], 2, /Cannot use .*\/file\/below: a file is in its destination/],
     [['--to', ''], 2, /Say where the backup goes\n {2}try: kvorum backup --to FOLDER/],
     [[], 2, /Say where the backup goes/],
     [['--to', 'none', '--key-file', 'missing'], 2, /Cannot use the key file missing: /],
@@ -200,8 +200,8 @@ test('what is wrong is named, and nothing is made there', async (t) => {
     assert.deepEqual([result.status, result.stdout], [status, ''], args.join(' '))
   }
   const server = ['-u', url(fixture.frontends.redisPort), 'backup', '--to', 'none']
-  const stranger = await runCli(server, { cwd: folder, env: { KVORUM_PASSWORD: 'wrong' } })
-  assert.equal(stranger.status, 5, stranger.stderr)
+  const unauthorized = await runCli(server, { cwd: folder, env: { KVORUM_PASSWORD: 'wrong' } })
+  assert.equal(unauthorized.status, 5, unauthorized.stderr)
   const port = await listen(t, (socket) => socket.destroy())
   const nobody = await runCli(['-u', url(port), 'backup', '--to', 'none'], { cwd: folder, env })
   assert.equal(nobody.status, 6, nobody.stderr)

@@ -6,20 +6,21 @@ import { constants, getPriority, setPriority } from 'node:os'
 import { type Connection, ConnectionError } from '../../client/connection.ts'
 import { formatServerUrl } from '../../client/url.ts'
 import { type Clock, withWallTime } from '../../lib/clock.ts'
+import { errorCode } from '../../lib/coded-error.ts'
 import type { Random } from '../../lib/random.ts'
 import { RealClock } from '../../server/seams/real-clock.ts'
 import { RealRandom } from '../../server/seams/real-random.ts'
+import { DIRECTORY_REASONS } from '../../server/start-failure.ts'
 import type { RetentionResult } from '../../storage/backup/retention.ts'
 import { type TakenBackup, takeBackup } from '../../storage/backup/take-backup.ts'
 import type { BackupHeader, BackupTarget } from '../../storage/backup/types.ts'
 import { CorruptError } from '../../storage/lsm/errors.ts'
-import { CliError, exitCodeOf, exitCodes, note, print } from '../exit.ts'
+import { CliError, exitCodeOf, exitCodes, note, print, usageError } from '../exit.ts'
 import { fromCallback } from '../from-callback.ts'
 import { interruptSignal } from '../interrupted.ts'
 import { bytesText, counted, ProgressBar } from '../progress.ts'
 import { candidates, connectCandidate, type ServerCandidate, type TargetOptions } from '../target.ts'
 import { clusterClock } from './cluster-clock.ts'
-import { destinationError } from './destination-errors.ts'
 import { openForWriting } from './open-destination.ts'
 import { pruneAndWarn } from './prune.ts'
 import { RemoteSource } from './remote-source.ts'
@@ -33,7 +34,7 @@ export interface TakeOptions {
 }
 
 interface BackupContext {
-  readonly place: BackupTarget
+  readonly destination: BackupTarget
   readonly random: Random
   readonly heed: (head: BackupHeader) => void
   /** Follows the time of the cluster whose backup header was seen last. */
@@ -54,13 +55,15 @@ export async function runBackup(server: TargetOptions, options: TakeOptions): Pr
   const heed = (head: BackupHeader): void => {
     shown = clusterClock(own, head)
   }
-  const place = await openForWriting(to, keyFile, clock)
-  const context = { place, clock, heed, random: new RealRandom(), interrupted: interruptSignal() }
+  const destination = await openForWriting(to, keyFile, clock)
+  const context = { destination, clock, heed, random: new RealRandom(), interrupted: interruptSignal() }
   const { head, taken } = await takeFromAny(nodes, server, context)
   const removed = keep === null ? null : await removeOthers(context, head, taken.id, keep)
   if (isJson)
-    print(JSON.stringify({ ...taken, place: place.place, removed: removed?.backups ?? [], head }, null, 2))
-  else print(summary(place.place, head, taken, removed))
+    print(
+      JSON.stringify({ ...taken, place: destination.place, removed: removed?.backups ?? [], head }, null, 2),
+    )
+  else print(summary(destination.place, head, taken, removed))
 }
 
 interface Copy {
@@ -103,7 +106,7 @@ async function takeFrom(
   server: TargetOptions,
   context: BackupContext,
 ): Promise<Copy | Error> {
-  const { place, clock, heed, interrupted } = context
+  const { destination, clock, heed, interrupted } = context
   const bar = new ProgressBar('Copying')
   let connection: Connection | null = null
   let source: RemoteSource | null = null
@@ -115,13 +118,13 @@ async function takeFrom(
     source = await RemoteSource.begin(connection)
     const onProgress = (copied: number, total: number): void => bar.show(copied, total)
     heed(source.head)
-    const options = { source, target: place, clock, onProgress }
+    const options = { source, target: destination, clock, onProgress }
     return { head: source.head, taken: await fromCallback<TakenBackup>((done) => takeBackup(options, done)) }
   } catch (error) {
     if (!(error instanceof Error)) throw error
     const isNodeFault = source === null || source.failure !== null || error instanceof CorruptError
     if (isNodeFault && !(error instanceof CliError)) return error
-    throw destinationError(error, place.place)
+    throw destinationError(error, destination.place)
   } finally {
     bar.clear()
     interrupted.removeEventListener('abort', stop)
@@ -131,14 +134,14 @@ async function takeFrom(
 }
 
 async function removeOthers(
-  { place, clock, random }: BackupContext,
+  { destination, clock, random }: BackupContext,
   head: BackupHeader,
   newest: string,
   keep: number,
 ): Promise<RetentionResult | null> {
   const { clusterId } = head
   try {
-    return await pruneAndWarn({ target: place, clock, random, clusterId, keep, newest })
+    return await pruneAndWarn({ target: destination, clock, random, clusterId, keep, newest })
   } catch (error) {
     note(`warning: older backups stay: ${error instanceof Error ? error.message : error}`)
     return null
@@ -146,7 +149,7 @@ async function removeOthers(
 }
 
 function summary(
-  place: string,
+  destination: string,
   { revision, keys, rows }: BackupHeader,
   taken: TakenBackup,
   removed: RetentionResult | null,
@@ -154,8 +157,26 @@ function summary(
   const { id, bytes, copiedBytes } = taken
   const old = removed?.backups.length ?? 0
   return [
-    `${place}/${id}.backup: revision ${revision}, ${keys} keys, ${rows} rows`,
+    `${destination}/${id}.backup: revision ${revision}, ${keys} keys, ${rows} rows`,
     `${bytesText(bytes)}, ${bytesText(copiedBytes)} of them new`,
     ...(old === 0 ? [] : [`${counted(old, 'older backup')} removed`]),
   ].join('; ')
+}
+
+const REASONS: Readonly<Record<string, string>> = {
+  ...DIRECTORY_REASONS,
+  ENAMETOOLONG: 'the name is too long',
+  ENOSPC: 'the disk is full; what was copied stays, and the next backup uses it',
+  EDQUOT: 'this user may not store more there; what was copied stays, and the next backup uses it',
+}
+/** Errors caused by the argument. All others are caused by the state of the machine. */
+const USAGE_ERRORS = new Set(['EEXIST', 'ENOTDIR', 'ENOENT', 'ENAMETOOLONG'])
+
+/** Describes a known system error, naming the destination as typed. Other errors are returned unchanged. */
+function destinationError(error: Error, destination: string): Error {
+  const code = errorCode(error)
+  const reason = REASONS[code]
+  if (reason === undefined) return error
+  if (USAGE_ERRORS.has(code)) return usageError(`Cannot use ${destination}: ${reason}`)
+  return new CliError(exitCodes.failed, `Cannot write to ${destination}: ${reason}`)
 }

@@ -20,35 +20,35 @@ const keyFile = join(folder, 'key')
 
 before(() => {
   writeFileSync(keyFile, `${KEY}\n`)
-  makePlace('plain', false)
-  makePlace('secret', true)
+  makeDestination('plain', false)
+  makeDestination('secret', true)
 })
 
 /** Takes two backups of a store on a simulated disk and writes them to the real disk. */
-function makePlace(name: string, isEncrypted: boolean): void {
+function makeDestination(name: string, isEncrypted: boolean): void {
   const world = new SimWorld(1)
-  const place = new DestinationFixture(world)
+  const destination = new DestinationFixture(world)
   const store = new StoreFixture({ world })
   store.open()
   for (const index of [5, 6]) {
     store.entry(index, { [`key ${index}`]: 'x'.repeat(10_000) })
     store.flush(index)
-    const { target, clock } = place.user()
+    const { target, clock } = destination.user()
     const source = backupSource(store, { node: `n1${ESCAPE}`, revision: index })
     const key = deriveBackupKey(KEY.replaceAll(' ', ''))
     const used = isEncrypted ? encryptedTarget(target, key, world.random) : target
-    place.wait<TakenBackup>((done) => takeBackup({ source, target: used, clock }, done))
+    destination.wait<TakenBackup>((done) => takeBackup({ source, target: used, clock }, done))
     source.release()
     world.runFor(1_000)
   }
-  for (const path of place.files()) {
+  for (const path of destination.files()) {
     mkdirSync(dirname(join(folder, name, path)), { recursive: true })
-    writeFileSync(join(folder, name, path), place.disk.peek(`${DESTINATION_PATH}/${path}`) ?? '')
+    writeFileSync(join(folder, name, path), destination.disk.peek(`${DESTINATION_PATH}/${path}`) ?? '')
   }
 }
 
-function backup(verb: 'list' | 'verify', name: string, ...flags: string[]): Promise<KvorumResult> {
-  return runKvorum(['backup', verb, join(folder, name), ...flags])
+function backup(subcommand: 'list' | 'verify', name: string, ...flags: string[]): Promise<KvorumResult> {
+  return runKvorum(['backup', subcommand, join(folder, name), ...flags])
 }
 
 test('backups are listed and verified, encrypted ones with their key', async () => {
@@ -86,8 +86,8 @@ test('a missing, wrong or needless key is told with the name of a file', async (
     ['plain', ['--key-file', join(folder, 'plain')], /Cannot use the key file .*: it is a folder/],
   ] as const
   for (const [name, flags, message] of cases) {
-    for (const verb of ['list', 'verify'] as const) {
-      const { status, stdout, stderr } = await backup(verb, name, ...flags)
+    for (const subcommand of ['list', 'verify'] as const) {
+      const { status, stdout, stderr } = await backup(subcommand, name, ...flags)
       assert.notEqual(status, 0)
       assert.equal(stdout, '')
       assert.match(stderr, message)

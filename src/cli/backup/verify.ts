@@ -55,8 +55,8 @@ function describe({ file, offset, what, backups }: BackupDamage): string {
   return `✗ ${file} at offset ${offset}: ${what}${needed}`
 }
 
-function summary(place: string, { backups, tables, logPieces, bytes }: BackupVerification): string {
+function summary(destination: string, { backups, tables, logPieces, bytes }: BackupVerification): string {
   const log = logPieces === 0 ? '' : ` and ${counted(logPieces, 'piece')} of log`
   const parts = `${counted(backups.length, 'backup')} with ${counted(tables, 'table')}${log}, ${bytesText(bytes)}`
-  return `${visibleText(place)}: ${parts}. Nothing is wrong.`
+  return `${visibleText(destination)}: ${parts}. Nothing is wrong.`
 }

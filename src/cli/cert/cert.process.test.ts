@@ -93,8 +93,8 @@ describe('kvorum cert', () => {
     assert.match((await cert('node', 'ca')).stderr, /name of the authority/)
     assert.equal((await cert('node', 'n9', '--host', 'not a host')).status, 2)
     assert.equal((await cert('ca', '--days', '0')).status, 2)
-    for (const verb of ['node', 'client', 'revoke']) {
-      const wrong = await cert(verb, '../n9')
+    for (const subcommand of ['node', 'client', 'revoke']) {
+      const wrong = await cert(subcommand, '../n9')
       assert.equal(wrong.status, 2)
       assert.match(wrong.stderr, /Cannot use '\.\.\/n9' as a name/)
     }

@@ -6,15 +6,18 @@ import type { FlagInfo, SubcommandInfo } from './command-tree.ts'
 
 interface CommandPath {
   readonly path: string
-  readonly verb: SubcommandInfo
+  readonly command: SubcommandInfo
 }
 
 type Suggestion = readonly [name: string, description: string]
 
 export const completions = { bash: bashScript, zsh: zshScript, fish: fishScript } as const
 
-function commandPaths(verb: SubcommandInfo, path = verb.name): CommandPath[] {
-  return [{ path, verb }, ...verb.verbs.flatMap((child) => commandPaths(child, `${path} ${child.name}`))]
+function commandPaths(command: SubcommandInfo, path = command.name): CommandPath[] {
+  return [
+    { path, command },
+    ...command.verbs.flatMap((child) => commandPaths(child, `${path} ${child.name}`)),
+  ]
 }
 
 function wordsOf({ verbs, choices }: SubcommandInfo): Suggestion[] {
@@ -49,14 +52,14 @@ interface ShellDialect {
 /** One branch per command path (subcommands, suggestions, flags), and one per 'PATH --flag' that has choices. */
 function branches(root: SubcommandInfo, { quote, offer, branch }: ShellDialect): string {
   const list = (words: readonly string[]): string => words.map(quote).join(' ')
-  const all = commandPaths(root).flatMap(({ path, verb }) => [
+  const all = commandPaths(root).flatMap(({ path, command }) => [
     branch(path, [
-      ['verbs', list(verb.verbs.map(({ name }) => name))],
-      ['offers', list(wordsOf(verb).map(offer))],
-      ['flags', list(flagOffers(verb.flags).map(offer))],
-      ['valued', list(verb.flags.flatMap(({ names, takes_value }) => (takes_value ? names : [])))],
+      ['verbs', list(command.verbs.map(({ name }) => name))],
+      ['offers', list(wordsOf(command).map(offer))],
+      ['flags', list(flagOffers(command.flags).map(offer))],
+      ['valued', list(command.flags.flatMap(({ names, takes_value }) => (takes_value ? names : [])))],
     ]),
-    ...verb.flags
+    ...command.flags
       .filter(({ choices }) => choices.length > 0)
       .flatMap(({ names, choices }) =>
         names.map((name) => branch(`${path} ${name}`, [['offers', list(choicesOf(choices).map(offer))]])),

@@ -10,11 +10,11 @@ export function addHelpCommands(program: Command): void {
     .description('Print the script with which a shell completes verbs and flags.')
     .addArgument(new Argument('<shell>', 'Which shell.').choices(['bash', 'zsh', 'fish']))
     .action(async (shell: 'bash' | 'zsh' | 'fish') => {
-      const [{ completions }, { commandTree: verbTree }] = await Promise.all([
+      const [{ completions }, { commandTree }] = await Promise.all([
         import('./completion.ts'),
         import('./command-tree.ts'),
       ])
-      const script = completions[shell](verbTree(program))
+      const script = completions[shell](commandTree(program))
       printResult({ shell, script }, script)
     })
   withExamples(withJson(completion, 'shell and script'), [
@@ -42,6 +42,6 @@ async function printHelp(program: Command, words: readonly string[]): Promise<vo
     return printCommandHelp(words)
   }
   if (!isJsonOutput()) return command.outputHelp()
-  const { commandTree: verbTree } = await import('./command-tree.ts')
-  printResult(verbTree(command))
+  const { commandTree } = await import('./command-tree.ts')
+  printResult(commandTree(command))
 }

@@ -72,21 +72,21 @@ export class EtcdctlParser {
 
   #operation(line: Buffer): object {
     const [name, ...words] = this.#words(line)
-    const verb = String(name).toLowerCase()
+    const operation = String(name).toLowerCase()
     const dashes = words.findIndex((word) => word.toString() === '--')
     const isOption = (word: Buffer, at: number): boolean =>
       (dashes < 0 || at <= dashes) && word.toString().startsWith('--')
     const options = words.filter((word, at) => isOption(word, at) && at !== dashes).map(String)
     const [key, value, ...more] = words.filter((word, at) => !isOption(word, at))
-    const isPut = verb === 'put' || verb === 'set'
+    const isPut = operation === 'put' || operation === 'set'
     const unknown = options.find((option) => !isPut || !option.startsWith('--ttl='))
     if (unknown !== undefined) throw this.#syntaxError(`there is no ${unknown} here; put takes --ttl=SECONDS`)
     if (key !== undefined && value !== undefined && isPut && more.length === 0) {
       const ttl = options.at(-1)?.slice('--ttl='.length)
       return { op: 'set', ...bytesJson('key', key), ...bytesJson('value', value), ttl }
     }
-    if (key !== undefined && value === undefined && ['get', 'del', 'delete'].includes(verb))
-      return { op: verb === 'get' ? 'get' : 'delete', ...bytesJson('key', key) }
+    if (key !== undefined && value === undefined && ['get', 'del', 'delete'].includes(operation))
+      return { op: operation === 'get' ? 'get' : 'delete', ...bytesJson('key', key) }
     throw this.#syntaxError('wanted get KEY, put KEY VALUE or del KEY')
   }
 

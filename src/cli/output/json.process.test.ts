@@ -23,18 +23,18 @@ test('every verb says what it prints with --json, and gets it from before and fr
   assert.ok(paths.length > 35)
   for (const path of paths) {
     const program = buildProgram()
-    const verb = path.reduce(
+    const command = path.reduce(
       (parent, name) => parent.commands.find((one) => one.name() === name) as Command,
       program,
     )
     assert.ok(
-      verb.options.some(({ long }) => long === '--json'),
+      command.options.some(({ long }) => long === '--json'),
       path.join(' '),
     )
-    for (const option of verb.options) option.makeOptionMandatory(false)
+    for (const option of command.options) option.makeOptionMandatory(false)
     const got: unknown[] = []
-    verb.action(() => void got.push(verb.opts().json))
-    const words = [...path, ...verb.registeredArguments.map(({ argChoices }) => argChoices?.[0] ?? 'word')]
+    command.action(() => void got.push(command.opts().json))
+    const words = [...path, ...command.registeredArguments.map(({ argChoices }) => argChoices?.[0] ?? 'word')]
     for (const line of [
       ['--json', ...words],
       [...words, '--json'],

@@ -7,12 +7,12 @@ export type CollectionEntry = readonly Buffer[]
 type Words = readonly Argument[]
 
 export interface CollectionCopier {
-  readonly read: (key: Buffer, place: CollectionCursor, limit: number) => readonly (string | Buffer)[]
+  readonly read: (key: Buffer, position: CollectionCursor, limit: number) => readonly (string | Buffer)[]
   readonly entriesIn: (reply: Reply) => readonly CollectionEntry[]
   /** The position of the next page, or null after the last one. */
   readonly next: (
     reply: Reply,
-    place: CollectionCursor,
+    position: CollectionCursor,
     entries: readonly CollectionEntry[],
   ) => CollectionCursor | null
   /** `written` is the number of entries written so far. */

@@ -22,19 +22,19 @@ export interface JsonResponse {
 
 export class HttpLink {
   readonly #target: TargetOptions
-  readonly #persistence: RestoreRetryPolicy
+  readonly #retryPolicy: RestoreRetryPolicy
   #pool: ServerPool | null = null
   #servers: Promise<readonly SqlServer[]> | null = null
 
-  constructor(target: TargetOptions, persistence = new RestoreRetryPolicy()) {
+  constructor(target: TargetOptions, retryPolicy = new RestoreRetryPolicy()) {
     this.#target = target
-    this.#persistence = persistence
+    this.#retryPolicy = retryPolicy
   }
 
   /** Any request may be repeated, so a write that would have an effect twice needs an idempotency key. */
   async post(path: string, json: object, idempotencyKey = ''): Promise<Answered<JsonResponse>> {
     const options = { body: Buffer.from(JSON.stringify(json)), timeout: RESPONSE_TIMEOUT_MS }
-    const beforeRetry = this.#persistence.begin()
+    const beforeRetry = this.#retryPolicy.begin()
     const pool = this.#pool ?? (await this.#discover(beforeRetry))
     const failures = new Failures()
     const value = await pool.failover.send<JsonResponse>(failures, {
@@ -43,7 +43,7 @@ export class HttpLink {
       attempt: (server, headers) => answerOf(server, pool.start(server, path, { ...options, headers })),
       beforeRetry,
     })
-    this.#persistence.answered()
+    this.#retryPolicy.answered()
     return { value, isRepeated: failures.outcome !== 'none' }
   }
 

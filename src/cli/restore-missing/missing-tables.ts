@@ -2,6 +2,8 @@
  * Restore of missing SQL data: rows whose primary key is absent, and dropped tables, namespaces and storages. An
  * existing table keeps its definition and name; its rows are restored with the columns that both versions have.
  */
+
+import { createHash, randomBytes } from 'node:crypto'
 import type { ByteString } from '../../lib/bytes.ts'
 import { printName } from '../../sql/expression/print.ts'
 import type { StoredRow } from '../../sql/rows/row-codec.ts'
@@ -23,7 +25,8 @@ import { linkAs, type MissingUsers } from './missing-users.ts'
 import type { OfflineNode } from './offline-node.ts'
 import { RowMultiset } from './row-multiset.ts'
 import type { SqlLink } from './sql-link.ts'
-import { StagingTables } from './staging-tables.ts'
+
+const DIGITS = 12
 
 /** The size of one read from the backup. */
 const PAGE = { rows: 5_000, bytes: 4 * 1024 * 1024 } as const
@@ -31,7 +34,7 @@ const STATEMENTS_MAX = 6
 
 export interface TableTask {
   readonly node: OfflineNode
-  readonly users: Pick<MissingUsers, 'userOf' | 'tellLeft'>
+  readonly users: Pick<MissingUsers, 'userOf' | 'noteSkipped'>
   readonly sql: SqlLink
   readonly counts: RestoreCounts
   /** Descriptions of the objects that were recreated. */
@@ -88,7 +91,7 @@ export class MissingTables {
       else if (found === null) await this.#recreate(table, unfinished)
       else await this.#fill(table, found, found.createdAt === node.createdAt(table), isNamed)
     }
-    this.#task.users.tellLeft()
+    this.#task.users.noteSkipped()
   }
 
   /** Returns false and counts a failure if the cluster refuses. Only the first statement must succeed. */
@@ -245,4 +248,37 @@ function textsOf(row: StoredRow, columns: readonly MatchedColumn[]): RowTexts {
 
 function setOf(rows: readonly RowTexts[]): ReadonlySet<string> {
   return new Set(rows.map((row) => row.join('.').toLowerCase()))
+}
+
+/**
+ * Staging tables: a table without a primary key is filled under a temporary name and renamed when complete. What an
+ * interrupted run leaves behind is dropped, and never mistaken for the real table.
+ */
+class StagingTables {
+  readonly #sql: SqlLink
+  readonly #running: readonly KnownTable[]
+
+  /** `running`: all tables of the cluster. */
+  constructor(sql: SqlLink, running: readonly KnownTable[]) {
+    this.#sql = sql
+    this.#running = running
+  }
+
+  /** Drops leftovers and returns an unused name for the staging table of `table`. */
+  async begin(table: RestoreTableName): Promise<RestoreTableName> {
+    const { namespace } = table
+    const digest = createHash('sha256').update(nameOf(table)).digest('hex').slice(0, DIGITS)
+    const prefix = `kvorum_unfinished_${digest}_`
+    const left = this.#running.filter((one) => nameOf(one).startsWith(nameOf({ namespace, name: prefix })))
+    for (const one of left) await this.#sql.rows(`DROP TABLE IF EXISTS ${tableName(one)}`)
+    return { namespace, name: `${prefix}${randomBytes(DIGITS / 2).toString('hex')}` }
+  }
+
+  /** Renames the staging table. Returns null, or the reason why that failed. */
+  async finish(unfinished: RestoreTableName, { name }: RestoreTableName): Promise<string | null> {
+    const outcome = await this.#sql.run(`ALTER TABLE ${tableName(unfinished)} RENAME TO ${printName(name)}`)
+    // An earlier unanswered attempt may have renamed it.
+    const isDone = outcome.kind === 'done' || (outcome.isRepeated && /not found/i.test(outcome.reason))
+    return isDone ? null : outcome.reason
+  }
 }

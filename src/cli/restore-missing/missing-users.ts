@@ -85,7 +85,7 @@ export class MissingUsers {
   }
 
   /** Adds the note about skipped users. Call it after all tables have been processed. */
-  tellLeft(): void {
+  noteSkipped(): void {
     const names = [...this.#skipped]
     if (names.length === 0) return
     const restore =

@@ -10,7 +10,7 @@ const COMMAND_TIMEOUT_MS = 20_000
 
 export class RedisLink {
   readonly #target: TargetOptions
-  readonly #persistence = new RestoreRetryPolicy()
+  readonly #retryPolicy = new RestoreRetryPolicy()
   #connection: Promise<Connection> | null = null
   #database = 0
 
@@ -25,7 +25,7 @@ export class RedisLink {
   }
 
   ask(...words: readonly Argument[]): Promise<Answered<Reply>> {
-    return this.#persistence.retry(async () => {
+    return this.#retryPolicy.retry(async () => {
       const connection = await this.#open()
       return checked(await connection.send(words).catch(rethrowRetryable))
     })
@@ -33,7 +33,7 @@ export class RedisLink {
 
   /** Runs the commands atomically. Call it only while no other command is in flight. */
   transaction(commands: readonly (readonly Argument[])[]): Promise<Answered<Reply>> {
-    return this.#persistence.retry(async () => {
+    return this.#retryPolicy.retry(async () => {
       const connection = await this.#open()
       const all = [['MULTI'], ...commands, ['EXEC']].map((words) => connection.send(words))
       const replies = await Promise.all(all).catch(rethrowRetryable)

@@ -7,11 +7,11 @@ const LONG_MS = 121_000
 
 test('a cluster that nobody has asked for long has not been silent', async () => {
   let nowMs = 0
-  const persistence = new RestoreRetryPolicy(() => nowMs)
-  await persistence.retry(async () => 'first')
+  const retryPolicy = new RestoreRetryPolicy(() => nowMs)
+  await retryPolicy.retry(async () => 'first')
   nowMs += LONG_MS
   let attempts = 0
-  const { value, isRepeated } = await persistence.retry(async () => {
+  const { value, isRepeated } = await retryPolicy.retry(async () => {
     if (attempts++ === 0) throw new RetryableError('an election', true)
     return 'second'
   })
@@ -20,11 +20,11 @@ test('a cluster that nobody has asked for long has not been silent', async () =>
 
 test('one that was asked all that time is given up, unless it has answered something else', async () => {
   let nowMs = 0
-  const persistence = new RestoreRetryPolicy(() => nowMs)
+  const retryPolicy = new RestoreRetryPolicy(() => nowMs)
   let attempts = 0
-  const asked = persistence.retry(async () => {
+  const asked = retryPolicy.retry(async () => {
     nowMs += LONG_MS
-    if (attempts++ === 0) await persistence.retry(async () => 'something else')
+    if (attempts++ === 0) await retryPolicy.retry(async () => 'something else')
     throw new RetryableError('no leader', false)
   })
   await assert.rejects(asked, /^CliError: For 120 s the cluster has taken no request: no leader$/)

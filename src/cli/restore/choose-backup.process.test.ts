@@ -5,7 +5,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chown, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { after, before, test } from 'node:test'
+import { after, test } from 'node:test'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
 import { type RestoreResult, restoreInto } from '../../node/restore/restore.ts'
@@ -36,8 +36,8 @@ const seams = { disk: new RealDisk(), clock: new RealClock(), random: new RealRa
 const folder = testDirectory()
 after(() => seams.disk.close())
 
-function open(place: string, keyFile: string | null): Promise<BackupTarget> {
-  return fromCallback((done) => openDestination(place, { ...seams, keyFile }, done))
+function open(destination: string, keyFile: string | null): Promise<BackupTarget> {
+  return fromCallback((done) => openDestination(destination, { ...seams, keyFile }, done))
 }
 
 const restore = (backup: string, data: string, ...more: string[]): ReturnType<typeof runKvorum> =>
@@ -70,16 +70,16 @@ async function addEmptyBackup(target: BackupTarget, head: BackupHeader): Promise
 }
 
 test('backups of several clusters are offered with all of their log, and none without a word', async () => {
-  const place = await unpackBackup('place')
-  await unpackDecrypted(place)
-  const { stderr } = await restore(place, 'unsaid')
+  const destination = await unpackBackup('place')
+  await unpackDecrypted(destination)
+  const { stderr } = await restore(destination, 'unsaid')
   assert.match(stderr, /backups of 2 clusters in .*: say which/)
   const offers = [...stderr.matchAll(/(\S+\.backup) --until (\S+)/g)].map(([, file, until]) => ({
     file,
     until,
   }))
   assert.equal(offers.length, 2, stderr)
-  const { log } = JSON.parse((await runKvorum(['backup', 'list', place, '--json'])).stdout)
+  const { log } = JSON.parse((await runKvorum(['backup', 'list', destination, '--json'])).stdout)
   for (const [at, { file = '', until = '' }] of offers.entries()) {
     const { lastEntry } = must(
       log.find(({ to }: { to: string }) => to === until),
@@ -93,10 +93,13 @@ test('backups of several clusters are offered with all of their log, and none wi
 })
 
 test('a backup of machines that were put back can be had, though log from before lies behind it', async () => {
-  const place = join(folder, 'put back')
+  const destination = join(folder, 'put back')
   const { files } = await readFixture('backup', BACKUP_LEVEL)
-  await unpack(Object.fromEntries(Object.entries(files).filter(([name]) => !name.startsWith('log/'))), place)
-  const target = await open(place, null)
+  await unpack(
+    Object.fromEntries(Object.entries(files).filter(([name]) => !name.startsWith('log/'))),
+    destination,
+  )
+  const target = await open(destination, null)
   const { backups } = await fromCallback<BackupListing>((done) => listBackups(target, done))
   const { clusterId, index, term, timeMs } = must(backups[0], 'backup').head
   const stamp = encodeStamp(timeMs - 1_000)
@@ -106,12 +109,12 @@ test('a backup of machines that were put back can be had, though log from before
   const options = { target, clusterId, engineLevel: ENGINE_LEVEL, read, toWall: (ms: number) => ms, ...range }
   await fromCallback<ArchiveSummary>((done) => writeArchiveSegment(options, done))
   const until = exactTime(timeMs)
-  const whole = await restore(place, 'put back then', '--until', until)
+  const whole = await restore(destination, 'put back then', '--until', until)
   assert.match(whole.stdout, new RegExp(`\\(entry ${index}, `), whole.stderr)
-  const later = await restore(place, 'put back later', '--until', exactTime(timeMs + 1))
+  const later = await restore(destination, 'put back later', '--until', exactTime(timeMs + 1))
   assert.ok(later.stderr.includes(`--until ${until}`), later.stderr)
   const file = join(
-    place,
+    destination,
     must(
       Object.keys(files).find((name) => name.endsWith('.backup')),
       'backup',
@@ -121,8 +124,8 @@ test('a backup of machines that were put back can be had, though log from before
 })
 
 test('an empty cluster that was saved to the same place is left out, until something was written to it', async () => {
-  const place = await unpackBackup('two')
-  const target = await open(place, null)
+  const destination = await unpackBackup('two')
+  const target = await open(destination, null)
   const { backups } = await fromCallback<BackupListing>((done) => listBackups(target, done))
   const { head } = must(backups[0], 'backup')
   const clusterId = 'e'.repeat(32)
@@ -136,22 +139,22 @@ test('an empty cluster that was saved to the same place is left out, until somet
     )
   }
   await log(6, encodeTick({ stampMs: 1, wallMs: null }), EntryKind.tick)
-  const { status, stdout, stderr } = await restore(place, 'of the one with data')
+  const { status, stdout, stderr } = await restore(destination, 'of the one with data')
   assert.equal(status, 0, stderr)
   assert.match(stderr, /left out: backups of cluster eeeeeeee, which never had data/)
   assert.doesNotMatch(stdout, /Restored 0 keys/)
   await log(7, encodeStamp(2), EntryKind.commands)
-  assert.match((await restore(place, 'unsaid too')).stderr, /backups of 2 clusters in .*: say which/)
+  assert.match((await restore(destination, 'unsaid too')).stderr, /backups of 2 clusters in .*: say which/)
 })
 
 test('a cleaner that runs between the copy and the log takes nothing of either', async () => {
-  const place = await unpackBackup('kept')
-  const target = await open(place, null)
-  const { log } = JSON.parse((await runKvorum(['backup', 'list', place, '--json'])).stdout)
+  const destination = await unpackBackup('kept')
+  const target = await open(destination, null)
+  const { log } = JSON.parse((await runKvorum(['backup', 'list', destination, '--json'])).stdout)
   const { to, lastEntry } = must(log[0], 'log')
-  const wish = { backup: place, keyFile: null, untilMs: Date.parse(to) }
+  const request = { backup: destination, keyFile: null, untilMs: Date.parse(to) }
   const removed: RetentionResult[] = []
-  const restored = await withBackup(wish, async ({ source, entries, untilMs }) => {
+  const restored = await withBackup(request, async ({ source, entries, untilMs }) => {
     const { clusterId } = source.head
     const clean = async (): Promise<void> => {
       await addEmptyBackup(target, { ...source.head, index: lastEntry })
@@ -186,22 +189,22 @@ test('a cleaner that runs between the copy and the log takes nothing of either',
 const NOBODY = 65_534
 
 /** Counts the marker files of readers that hold a backup in the destination. */
-async function marksIn(place: string): Promise<number> {
-  return (await readdir(place)).filter((name) => name.endsWith('.begun')).length
+async function marksIn(destination: string): Promise<number> {
+  return (await readdir(destination)).filter((name) => name.endsWith('.begun')).length
 }
 
 test('root leaves no mark in a folder of somebody else', { skip: process.getuid?.() !== 0 }, async () => {
-  const place = await unpackBackup('of somebody else')
+  const destination = await unpackBackup('of somebody else')
   const marks = (): Promise<number> =>
-    withBackup({ backup: place, keyFile: null, untilMs: null }, () => marksIn(place))
+    withBackup({ backup: destination, keyFile: null, untilMs: null }, () => marksIn(destination))
   assert.equal(await marks(), 1)
-  await chown(place, NOBODY, NOBODY)
+  await chown(destination, NOBODY, NOBODY)
   assert.equal(await marks(), 0)
-  assert.match((await restore(place, 'by root')).stderr, /belongs to user 65534, .*kvorum-admin does/)
+  assert.match((await restore(destination, 'by root')).stderr, /belongs to user 65534, .*kvorum-admin does/)
 })
 
 test('who is interrupted keeps nothing from being removed', async () => {
-  const place = await unpackBackup('interrupted')
+  const destination = await unpackBackup('interrupted')
   const module = (name: string): string => JSON.stringify(new URL(name, import.meta.url).href)
   const script = `import { exitInterrupted } from ${module('../interrupted.js')}
 import { withBackup } from ${module('./choose-backup.js')}
@@ -210,15 +213,15 @@ await withBackup({ backup: process.argv[1], keyFile: null, untilMs: null }, asyn
   console.log('held')
   await new Promise((resolve) => setTimeout(resolve, 60_000))
 })`
-  const reader = spawn(process.execPath, ['--input-type=module', '-e', script, place])
+  const reader = spawn(process.execPath, ['--input-type=module', '-e', script, destination])
   const ended = once(reader, 'exit')
   await Promise.race([once(reader.stdout, 'data'), ended])
-  assert.equal(await marksIn(place), 1)
+  assert.equal(await marksIn(destination), 1)
   reader.kill('SIGINT')
   const [said] = await once(reader.stdout, 'data')
   assert.equal(`${said}`, 'bye\n')
   assert.deepEqual(await ended, [130, null])
-  assert.equal(await marksIn(place), 0)
+  assert.equal(await marksIn(destination), 0)
 })
 
 test('a place that is not there is told as that', async () => {

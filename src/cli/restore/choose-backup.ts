@@ -5,6 +5,7 @@
 
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { errorCode } from '../../lib/coded-error.ts'
+import { type Entry, EntryKind } from '../../protocol/entry.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
 import { isS3Url } from '../../server/s3/s3-settings.ts'
 import { RealClock } from '../../server/seams/real-clock.ts'
@@ -19,7 +20,7 @@ import {
 } from '../../storage/backup/archive-segments.ts'
 import { type BackupHold, holdBackup } from '../../storage/backup/hold-backup.ts'
 import { type BackupListing, listBackups, type StoredBackup } from '../../storage/backup/list-backups.ts'
-import { backupName, clusterDigits, compareIds } from '../../storage/backup/names.ts'
+import { backupName, clusterDigits, compareIds, parseBackupId } from '../../storage/backup/names.ts'
 import { type OpenedBackup, readBackup } from '../../storage/backup/read-backup.ts'
 import { type BackupTarget, pathIn } from '../../storage/backup/types.ts'
 import { CorruptError } from '../../storage/lsm/errors.ts'
@@ -31,7 +32,6 @@ import { shellQuote } from '../shell-quote.ts'
 import { visibleText } from '../sql/text-width.ts'
 import { exactTime } from '../timestamp.ts'
 import { otherOwner } from './directory-owner.ts'
-import { partitionByData } from './empty-clusters.ts'
 
 /** Retention may remove a backup while it is being selected, so the selection is retried. */
 const ATTEMPTS_MAX = 5
@@ -265,4 +265,47 @@ function tooLate(
 
 function fileOf(target: BackupTarget, { id }: Pick<StoredBackup, 'id'>): string {
   return visibleText(pathIn(target, backupName(id)))
+}
+
+interface PartitionedBackups {
+  /** Backups of the clusters that have data, or all backups if none has. */
+  readonly meant: readonly StoredBackup[]
+  /** Ids of the empty clusters. */
+  readonly empty: readonly string[]
+}
+
+/** Partitions `subset` by whether each cluster has data anywhere in the whole list. */
+async function partitionByData(
+  target: BackupTarget,
+  list: BackupListing,
+  subset: readonly StoredBackup[],
+): Promise<PartitionedBackups> {
+  const ids = [...new Set(subset.map(({ head }) => head.clusterId))]
+  const empty: string[] = []
+  for (const id of ids.length < 2 ? [] : ids) if (!(await hasData(target, list, id))) empty.push(id)
+  if (empty.length === ids.length) return { meant: subset, empty: [] }
+  return { meant: subset.filter(({ head }) => !empty.includes(head.clusterId)), empty }
+}
+
+/** Also true if the cluster once had data, or if that cannot be determined. */
+async function hasData(
+  target: BackupTarget,
+  { backups, unreadable }: BackupListing,
+  clusterId: string,
+): Promise<boolean> {
+  const own = backups.filter(({ head }) => head.clusterId === clusterId)
+  const [first] = own
+  const isUnknown = unreadable.some(({ id }) => parseBackupId(id)?.cluster === clusterDigits(clusterId))
+  if (first === undefined || isUnknown || own.some(({ head }) => head.keys + head.rows > 0)) return true
+  return hasWrites(target, first).catch(() => true)
+}
+
+/** Whether the archived log after the backup contains a command. */
+async function hasWrites(target: BackupTarget, { head }: StoredBackup): Promise<boolean> {
+  const log = readArchive({ target, head })
+  for (;;) {
+    const entries = await fromCallback<readonly Entry[]>((done) => log.next(done))
+    if (entries.length === 0) return false
+    if (entries.some(({ kind }) => kind === EntryKind.commands)) return true
+  }
 }

@@ -1,11 +1,12 @@
 /** Definition of `kvorum restore`, which restores a backup into new data directories for a node or a local cluster. */
 
 import type { Command } from 'commander'
+import { DATABASE_COUNT } from '../../protocol/commands.ts'
 import type { LogPosition } from '../../replica/apply-trace.ts'
 import { nodeName } from '../../server/config-values.ts'
 import { NODES_MAX } from '../cluster/layout.ts'
 import { usageError } from '../exit.ts'
-import { addMissingOptions, type MissingOptions, missingFilterOf } from '../restore-missing/options.ts'
+import type { MissingFilter } from '../restore-missing/copy-missing.ts'
 import { PORT_MAX, targetOf, wholeNumber, withExamples, withJson } from '../subcommand.ts'
 import { parseTimestampFlag, TIMESTAMP_FORMATS } from '../timestamp.ts'
 import { skipOption } from './skip-flag.ts'
@@ -75,4 +76,42 @@ async function restoreBackup(backup: string, options: Options, command: Command)
   }
   const { restoreNode } = await import('./restore-node.ts')
   return restoreNode(request, data, nodeId)
+}
+
+/** The options that only apply when restoring into a new data directory. */
+const DIRECTORY_OPTIONS = ['data', 'nodeId', 'cluster', 'nodes', 'peerPort'] as const
+const MISSING_OPTIONS = ['dryRun', 'match', 'database', 'table'] as const
+
+interface MissingOptions extends Omit<MissingFilter, 'isDryRun'> {
+  readonly missing?: boolean
+  readonly dryRun?: boolean
+}
+
+function addMissingOptions(restore: Command): void {
+  restore
+    .option(
+      '--missing',
+      'Make no folder, but bring back into the running cluster what it lacks: keys, rows and tables. What it has ' +
+        'stays as it is.',
+    )
+    .option('--dry-run', 'With --missing: only say how much that is.')
+    .option('--match <PATTERN>', 'With --missing: only keys like user:*.')
+    .option(
+      '--database <NUMBER>',
+      'With --missing: only keys of this database.',
+      wholeNumber(0, DATABASE_COUNT - 1),
+    )
+    .option('--table <NAME>', 'With --missing: only this table, like shop.items.')
+}
+
+/** Returns null without --missing, that is, for a restore into a data directory. */
+function missingFilterOf(options: MissingOptions): MissingFilter | null {
+  const isGiven = (name: string): boolean => Object.hasOwn(options, name)
+  const { missing, dryRun, ...filter } = options
+  const foreign = missing === true ? DIRECTORY_OPTIONS : MISSING_OPTIONS
+  if (foreign.some(isGiven)) {
+    const what = missing === true ? '--missing writes into the running cluster and makes no folder' : ''
+    throw usageError(what || '--dry-run, --match, --database and --table belong to --missing')
+  }
+  return missing === true ? { ...filter, isDryRun: dryRun === true } : null
 }

@@ -114,10 +114,10 @@ export function printRestored(restored: RestoreResult, folder: string, forWhom: 
 }
 
 function summary({ index, timeMs, revision, keys, rows, clusterId }: RestoreResult, where: string): string {
-  const moment = Number.isNaN(timeMs)
+  const when = Number.isNaN(timeMs)
     ? ', chosen by an earlier restore that is finished now,'
     : ` as of ${exactTime(timeMs)}`
-  const what = `${keys} keys and ${rows} rows${moment}`
+  const what = `${keys} keys and ${rows} rows${when}`
   return `Restored ${what} (entry ${index}, revision ${revision}) to ${where}, as the new cluster ${clusterId}.`
 }
 

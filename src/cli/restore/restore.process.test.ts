@@ -18,20 +18,24 @@ const KEYS = 2_000
 
 /** Starts one node with some keys and backs it up to `place`. */
 async function withBackup(
-  use: (place: string, cluster: TestCluster, verify: (node: NodeProcess) => Promise<void>) => Promise<void>,
+  use: (
+    destination: string,
+    cluster: TestCluster,
+    verify: (node: NodeProcess) => Promise<void>,
+  ) => Promise<void>,
 ): Promise<void> {
   await withCluster({ size: 1, flags: SMALL_STORAGE }, async (cluster) => {
     const node = cluster.node(0)
     const writer = await writeAll(node, { prefix: 'key', count: KEYS, valueBytes: 200 })
-    const place = join(cluster.folder, 'place')
-    const taken = await runKvorum(['-u', urlOf(node), 'backup', '--to', place])
+    const destination = join(cluster.folder, 'place')
+    const taken = await runKvorum(['-u', urlOf(node), 'backup', '--to', destination])
     assert.equal(taken.status, 0, taken.stderr)
-    await use(place, cluster, (other) => writer.verify(other))
+    await use(destination, cluster, (other) => writer.verify(other))
   })
 }
 
-function restore(place: string, data: string, ...more: readonly string[]): Promise<KvorumResult> {
-  return runKvorum(['restore', place, '--data', data, ...more])
+function restore(destination: string, data: string, ...more: readonly string[]): Promise<KvorumResult> {
+  return runKvorum(['restore', destination, '--data', data, ...more])
 }
 
 function isBackup(name: string): boolean {
@@ -45,10 +49,10 @@ function assertPrivate(path: string): void {
 }
 
 test('a node starts from a restored folder under another name, and others join it', () =>
-  withBackup(async (place, cluster, verify) => {
+  withBackup(async (destination, cluster, verify) => {
     await cluster.node(0).kill()
     const node = await cluster.addProcess('new', '')
-    const { status, stdout, stderr } = await restore(place, node.options.data, '--node-id', 'new')
+    const { status, stdout, stderr } = await restore(destination, node.options.data, '--node-id', 'new')
     assert.equal(status, 0, stderr)
     assert.match(
       stdout,
@@ -63,15 +67,15 @@ test('a node starts from a restored folder under another name, and others join i
     assert.equal(added.status, 0, added.stderr)
     await joining.ready()
     await verify(joining)
-    const saved = await runKvorum(['-u', urlOf(node), 'backup', '--to', place])
+    const saved = await runKvorum(['-u', urlOf(node), 'backup', '--to', destination])
     assert.equal(saved.status, 0, saved.stderr)
-    const unsaid = await restore(place, join(cluster.folder, 'unsaid'))
+    const unsaid = await restore(destination, join(cluster.folder, 'unsaid'))
     assert.match(
       unsaid.stderr,
       new RegExp(`backups of 2 clusters in .*: say which(.|\\n)*${KEYS} keys, 0 rows, of`),
     )
     const again = await restore(
-      join(place, must(readdirSync(place).find(isBackup), 'backup')),
+      join(destination, must(readdirSync(destination).find(isBackup), 'backup')),
       node.options.data,
     )
     assert.equal(again.status, 2)
@@ -79,14 +83,14 @@ test('a node starts from a restored folder under another name, and others join i
   }))
 
 test('a whole cluster is restored for kvorum cluster start', () =>
-  withBackup(async (place, cluster, verify) => {
+  withBackup(async (destination, cluster, verify) => {
     const data = join(cluster.folder, 'local')
     const port = await freePorts(6)
     const peerPort = ['--peer-port', String(port + 4)]
-    const { status, stderr } = await restore(place, data, '--cluster', '--nodes', '2', ...peerPort)
+    const { status, stderr } = await restore(destination, data, '--cluster', '--nodes', '2', ...peerPort)
     assert.equal(status, 0, stderr)
     assert.deepEqual(readdirSync(data).sort(), ['cluster.json', 'node1', 'node2'])
-    assert.match((await restore(place, data, '--cluster')).stderr, /is not empty/)
+    assert.match((await restore(destination, data, '--cluster')).stderr, /is not empty/)
     const flags = ['--data', data, '--redis-port', String(port), '--http-port', String(port + 2)]
     try {
       const started = await runKvorum(['cluster', 'start', ...flags])
@@ -99,7 +103,7 @@ test('a whole cluster is restored for kvorum cluster start', () =>
   }))
 
 test('who watched the former cluster is told at the restored one to begin anew', () =>
-  withBackup(async (place, cluster) => {
+  withBackup(async (destination, cluster) => {
     const former = cluster.node(0)
     const watch = new WatchReader([former], 0, 'prefix=seen', String((await former.status()).revision))
     await former.command('SET', 'seen', 'by a watch')
@@ -107,7 +111,7 @@ test('who watched the former cluster is told at the restored one to begin anew',
     watch.close()
     await former.kill()
     const data = join(cluster.folder, 'restored')
-    const { status, stderr } = await restore(place, data)
+    const { status, stderr } = await restore(destination, data)
     assert.equal(status, 0, stderr)
     const node = new NodeProcess({ ...former.options, data })
     try {
@@ -121,11 +125,11 @@ test('who watched the former cluster is told at the restored one to begin anew',
   }))
 
 test('damaged, cut and encrypted backups are refused by the name of the file, and leave nothing', () =>
-  withBackup(async (place, cluster) => {
+  withBackup(async (destination, cluster) => {
     const data = join(cluster.folder, 'restored')
-    const table = join(place, 'tables', must(readdirSync(join(place, 'tables'))[0], 'table'))
+    const table = join(destination, 'tables', must(readdirSync(join(destination, 'tables'))[0], 'table'))
     const refused = async (...more: string[]): Promise<string> => {
-      const { status, stderr } = await restore(place, data, ...more)
+      const { status, stderr } = await restore(destination, data, ...more)
       assert.notEqual(status, 0)
       assert.ok(!existsSync(data))
       return stderr
@@ -135,19 +139,19 @@ test('damaged, cut and encrypted backups are refused by the name of the file, an
     assert.match(await refused('--key-file', key), /not encrypted/)
     assert.match(
       await refused('--until', '2001-01-01 10:00'),
-      /The first backup in .*place is of .*nothing earlier/,
+      /The first backup in .*destination is of .*nothing earlier/,
     )
     assert.match(await refused('--until', 'noon'), /Cannot use 'noon' for --until: wanted a time/)
     const letters = join(cluster.folder, 'letters')
     mkdirSync(letters)
     writeFileSync(join(letters, 'letter.txt'), 'dear')
-    assert.match((await restore(place, letters)).stderr, /is not empty: it holds letter.txt/)
+    assert.match((await restore(destination, letters)).stderr, /is not empty: it holds letter.txt/)
     assert.deepEqual(readdirSync(letters), ['letter.txt'])
     truncateSync(table, 1_000)
     assert.match(await refused(), new RegExp(`${table} at offset 1000: .*cut short`))
     writeFileSync(table, Buffer.alloc(1_000_000))
     assert.match(await refused(), new RegExp(`${table} at offset \\d+: `))
-    const backup = join(place, must(readdirSync(place).find(isBackup), 'backup'))
+    const backup = join(destination, must(readdirSync(destination).find(isBackup), 'backup'))
     truncateSync(backup, 50)
     assert.match(await refused(), new RegExp(`${backup} at offset `))
   }))

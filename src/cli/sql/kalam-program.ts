@@ -148,7 +148,7 @@ async function runKalam(options: KalamOptions): Promise<void> {
     {
       timeouts: timeoutsOf(options, config),
       isDetailed: true,
-      tell: isVerbose ? note : () => {},
+      log: isVerbose ? note : () => {},
       ...(options.subscribe === undefined
         ? {}
         : { subscription: { text: options.subscribe, seconds: options.subscriptionTimeout ?? 0 } }),

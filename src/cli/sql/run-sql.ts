@@ -1,5 +1,7 @@
 /** The entry point of the SQL CLI: starts a shell, or runs one request or a file, as the flags specify. */
 
+import { createInterface } from 'node:readline'
+import { Writable } from 'node:stream'
 import { ReplyError } from '../../client/reply.ts'
 import { formatHostPort } from '../../lib/host-port.ts'
 import { CliError, exitCodeOf, exitCodes, usageError } from '../exit.ts'
@@ -8,7 +10,6 @@ import { SqlConsole } from './console.ts'
 import type { OutputFormat } from './formats.ts'
 import { followAsKalam, type KalamSubscription } from './kalam-live.ts'
 import { ResultPrinter } from './output.ts'
-import { askPassword } from './password.ts'
 import { RequestProgress } from './progress.ts'
 import { basicAuthorization, type SqlCredentials, type SqlServer, sqlServers } from './servers.ts'
 import { SqlSession, type SqlTimeouts } from './session.ts'
@@ -22,7 +23,7 @@ interface RunSqlSettings {
   /** Print the user and the elapsed time with each result. */
   readonly isDetailed: boolean
   /** Receives a trace line for each request. */
-  readonly tell: (text: string) => void
+  readonly log: (text: string) => void
   /** The delay before the progress indicator appears. */
   readonly progressAfterMs?: number
   /** Runs a live query instead of a request, a file or a shell. */
@@ -32,7 +33,7 @@ interface RunSqlSettings {
 export async function runSql(
   options: SqlOptions,
   target: TargetOptions,
-  { timeouts, isDetailed, tell, progressAfterMs, subscription }: RunSqlSettings,
+  { timeouts, isDetailed, log, progressAfterMs, subscription }: RunSqlSettings,
 ): Promise<void> {
   if (options.command !== undefined && options.file !== undefined) {
     throw usageError('Give a statement or --file, not both')
@@ -41,7 +42,7 @@ export async function runSql(
   const session = new SqlSession(
     await serversFor(withHostAndPort(options, target), await accountOf(options)),
     timeouts,
-    tell,
+    log,
   )
   const output = new ResultPrinter(formatOf(options), isDetailed || isShell)
   const console = new SqlConsole(
@@ -102,4 +103,22 @@ async function accountOf({ user, username, password, token }: SqlOptions): Promi
 
 function formatOf({ format, json, csv }: SqlOptions): OutputFormat {
   return format ?? (json === true ? 'json' : csv === true ? 'csv' : 'table')
+}
+
+async function askPassword(): Promise<string> {
+  if (process.stdin.isTTY !== true) {
+    throw usageError('A password can be asked for on a terminal only', 'KVORUM_PASSWORD_FILE')
+  }
+  process.stderr.write('Password: ')
+  const silent = new Writable({ write: (_chunk, _encoding, done) => done() })
+  const lines = createInterface({ input: process.stdin, output: silent, terminal: true })
+  try {
+    return await new Promise((resolve, reject) => {
+      lines.once('line', resolve)
+      lines.once('close', () => reject(new CliError(exitCodes.interrupted, 'No password was given')))
+    })
+  } finally {
+    lines.close()
+    process.stderr.write('\n')
+  }
 }

@@ -33,8 +33,8 @@ export interface SqlServer {
   readonly authorization: string
 }
 
-/** Throws if the addresses reported by the node at `place` must not be trusted. */
-type AddressValidator = (status: StatusReport, place: HostPort) => void
+/** Throws if the addresses reported by the node at `reporter` must not be trusted. */
+type AddressValidator = (status: StatusReport, reporter: HostPort) => void
 
 /** Any of the returned servers can serve every request. */
 export async function sqlServers(
@@ -64,8 +64,8 @@ export async function sqlServers(
       return publicAddresses(at(formatHostPort(server.host, server.port)))
     })
     const fromHere = addresses.map((address) => {
-      const place = resolveAdvertised(address, server)
-      return place === null ? address : formatHostPort(place.host, place.port)
+      const resolved = resolveAdvertised(address, server)
+      return resolved === null ? address : formatHostPort(resolved.host, resolved.port)
     })
     return [...new Set(fromHere)].map(at)
   } finally {
@@ -75,10 +75,10 @@ export async function sqlServers(
 
 /** Discovery runs as --user only with that user's own password: a URL may carry someone else's. */
 function discoveryTarget(target: TargetOptions, { password, token }: SqlCredentials): TargetOptions {
-  const { user, ...place } = target
+  const { user, ...withoutUser } = target
   const isInUrl = candidates(target).some(({ server }) => server.password !== '')
   const isOwnPassword = password === undefined ? isInUrl || clientPassword() !== '' : !isInUrl
-  return isOwnPassword && token === undefined ? target : place
+  return isOwnPassword && token === undefined ? target : withoutUser
 }
 
 /** The address of the queried node comes first. */

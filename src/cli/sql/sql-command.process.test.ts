@@ -169,10 +169,13 @@ describe('SQL on the command line', () => {
   test('a Redis URL leads to the HTTP port', async () => {
     const redis = `redis://127.0.0.1:${fixture.frontends.redisPort}`
     assert.equal((await runCli(['sql', '-u', redis, 'SELECT 1'], options())).status, 0)
-    const stranger = options({ env: { KVORUM_PASSWORD: '' } })
+    const noPassword = options({ env: { KVORUM_PASSWORD: '' } })
     const named = redis.replace('//', '//:secret@')
-    assert.equal((await runCli(['sql', '-u', named, 'SELECT 1'], stranger)).status, 0)
-    assert.equal((await runCli(['sql', '-u', redis, '--password', 'secret', 'SELECT 1'], stranger)).status, 0)
+    assert.equal((await runCli(['sql', '-u', named, 'SELECT 1'], noPassword)).status, 0)
+    assert.equal(
+      (await runCli(['sql', '-u', redis, '--password', 'secret', 'SELECT 1'], noPassword)).status,
+      0,
+    )
   })
 
   test('exit statuses are those of every command', async () => {
@@ -198,8 +201,8 @@ describe('SQL on the command line', () => {
 
   test('kalam-cli takes the flags of KalamDB and tells what it did', async () => {
     sql.respond = () => ({ results: [{ kind: 'changed', verb: 'insert', count: 2, returned: null }] })
-    const place = ['-H', '127.0.0.1', '-p', `${fixture.frontends.httpPort}`, '--username', 'root']
-    const args = [...place, '--password', 'secret', '--no-color', '--timeout', '30', '-c', 'INSERT']
+    const address = ['-H', '127.0.0.1', '-p', `${fixture.frontends.httpPort}`, '--username', 'root']
+    const args = [...address, '--password', 'secret', '--no-color', '--timeout', '30', '-c', 'INSERT']
     const { status, stdout } = await runCli(
       args,
       options({ program: 'kalam-cli', env: { KVORUM_PASSWORD: '' } }),

@@ -31,7 +31,7 @@ export function addSqlCommand(program: Command): void {
       await runSql({ ...options, ...(statement === undefined ? {} : { command: statement }) }, target, {
         timeouts: { answerMs, connectMs: 0, silenceMs: 0 },
         isDetailed: false,
-        tell: () => {},
+        log: () => {},
       })
     })
   withExamples(withSqlOptions(sql), [

@@ -8,27 +8,27 @@ export class BadInput extends Error {
   override readonly name = 'BadInput'
   readonly remedy: string
   /** The position in the input: a line, row or offset. 0 until a caller that knows it sets it. */
-  place: number
+  position: number
 
-  constructor(message: string, remedy = '', place = 0) {
+  constructor(message: string, remedy = '', position = 0) {
     super(message)
     this.remedy = remedy
-    this.place = place
+    this.position = position
   }
 }
 
-/** A record of an input. `place` is its position: a line, row or offset. */
+/** A record of an input. Its position is a line, row or offset. */
 export interface InputRecord {
-  readonly place: number
+  readonly position: number
 }
 
 /** Records in input order, in batches of a few thousand or about a megabyte. */
 export type RecordBatches<T> = AsyncIterable<readonly (T | BadInput)[]>
 
 /** Sets the position of a BadInput, unless it has one. Rethrows other errors. */
-export function withInputPosition(error: unknown, place: number): BadInput {
+export function withInputPosition(error: unknown, position: number): BadInput {
   if (!(error instanceof BadInput)) throw error
-  error.place ||= place
+  error.position ||= position
   return error
 }
 
@@ -44,7 +44,7 @@ export async function* mapRecords<T extends InputRecord, U>(
         const result = record instanceof BadInput ? record : convert(record)
         if (result !== null) results.push(result)
       } catch (error) {
-        results.push(withInputPosition(error, record.place))
+        results.push(withInputPosition(error, record.position))
       }
     }
     yield results

@@ -44,18 +44,18 @@ const TOO_LARGE: TransferResponse = {
 
 export class ClusterLink {
   readonly #pool: ServerPool
-  readonly #surroundings: TransferContext
+  readonly #context: TransferContext
   /** Until some node has answered, a failure at every address means that the addresses are wrong. */
   #wasReached = false
   #isClosed = false
 
-  static async open(target: TargetOptions, surroundings: TransferContext): Promise<ClusterLink> {
-    return new ClusterLink(new ServerPool(await sqlServers(target, {})), surroundings)
+  static async open(target: TargetOptions, context: TransferContext): Promise<ClusterLink> {
+    return new ClusterLink(new ServerPool(await sqlServers(target, {})), context)
   }
 
-  private constructor(pool: ServerPool, surroundings: TransferContext) {
+  private constructor(pool: ServerPool, context: TransferContext) {
     this.#pool = pool
-    this.#surroundings = surroundings
+    this.#context = context
   }
 
   get(path: string): Promise<TransferResponse> {
@@ -76,7 +76,7 @@ export class ClusterLink {
   }
 
   #send(path: string, body: Buffer | undefined, retryMode: RetryMode): Promise<TransferResponse> {
-    const { abort, listener } = this.#surroundings
+    const { abort, listener } = this.#context
     const options = { body, timeout: RESPONSE_TIMEOUT_MS[retryMode], signal: abort }
     const failures = new Failures()
     const startMs = performance.now()
@@ -98,7 +98,7 @@ export class ClusterLink {
   }
 
   #checkGiveUp(reason: string, failures: Failures, waitedMs: number): void {
-    const { aborted } = this.#surroundings.abort
+    const { aborted } = this.#context.abort
     const isLate = waitedMs > GIVE_UP_MS
     if (failures.outcome !== 'none' && (isLate || aborted)) throw new UnknownOutcome(reason)
     if (aborted || this.#isClosed) {

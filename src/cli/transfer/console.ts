@@ -22,9 +22,7 @@ export async function importCommand(
   target: TargetOptions,
 ): Promise<void> {
   const isJson = options.json === true
-  const summary = await withConsole(isJson, (surroundings) =>
-    runImport(source, options, target, surroundings),
-  )
+  const summary = await withConsole(isJson, (context) => runImport(source, options, target, context))
   process.exitCode = summary.exit_status
   if (isJson) return print(JSON.stringify(summary))
   const { stopped, errors, error_count } = summary
@@ -44,10 +42,10 @@ export async function exportCommand(
 ): Promise<void> {
   const isJson = options.json === true
   const isOnScreen = path === '-' && process.stdout.isTTY
-  const summary = await withConsole(isJson, (surroundings) => {
+  const summary = await withConsole(isJson, (context) => {
     // A progress bar would be mixed into the data.
-    if (isOnScreen) surroundings.listener.progress = () => {}
-    return runExport(path, options, target, surroundings)
+    if (isOnScreen) context.listener.progress = () => {}
+    return runExport(path, options, target, context)
   })
   const output = path === '-' && !summary.dry_run ? note : print
   if (isJson) return output(JSON.stringify(summary))
@@ -55,10 +53,7 @@ export async function exportCommand(
   output(visibleText(exportText(summary)))
 }
 
-async function withConsole<T>(
-  isJson: boolean,
-  run: (surroundings: TransferContext) => Promise<T>,
-): Promise<T> {
+async function withConsole<T>(isJson: boolean, run: (context: TransferContext) => Promise<T>): Promise<T> {
   const [stop, abort] = [new AbortController(), new AbortController()]
   const listener = new ConsoleReporter(isJson)
   let timer: NodeJS.Timeout | undefined

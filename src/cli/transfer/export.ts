@@ -28,7 +28,7 @@ export async function runExport(
   path: string,
   options: ExportOptions,
   target: TargetOptions,
-  surroundings: TransferContext,
+  context: TransferContext,
 ): Promise<ExportSummary> {
   const { table, query } = options
   const work = transferKindOf(formatOf(path, options), table !== undefined || query !== undefined)
@@ -39,8 +39,8 @@ export async function runExport(
   const file = { path, isForced: options.force === true, isDryRun: options.dryRun === true }
   await checkOutput(file)
   const sinceMs = performance.now()
-  const link = await ClusterLink.open(target, surroundings)
-  const task = { ...surroundings, link, tally: new TransferStats(), isDryRun: file.isDryRun }
+  const link = await ClusterLink.open(target, context)
+  const task = { ...context, link, tally: new TransferStats(), isDryRun: file.isDryRun }
   try {
     const database = databaseIn(target)
     const defaults = {

@@ -30,7 +30,7 @@ export async function runImport(
   source: string,
   given: ImportOptions,
   target: TargetOptions,
-  surroundings: TransferContext,
+  context: TransferContext,
 ): Promise<ImportSummary> {
   const isRedis = /^rediss?:\/\//i.test(source)
   const work = transferKindOf(isRedis ? 'redis' : fileFormat(source, given), given.table !== undefined)
@@ -38,11 +38,11 @@ export async function runImport(
   const options = { ...defaultsOf(source, work, target), ...given }
   const input = isRedis ? null : await ImportInput.open(source)
   const name = input?.name ?? sourceName(source)
-  const link = await ClusterLink.open(target, surroundings).catch(async (error) => {
+  const link = await ClusterLink.open(target, context).catch(async (error) => {
     await input?.close()
     throw error
   })
-  const task = { ...surroundings, link, tally: new TransferStats(), isDryRun: given.dryRun === true }
+  const task = { ...context, link, tally: new TransferStats(), isDryRun: given.dryRun === true }
   try {
     return await summarized(task, { name, work, input }, options, (loader) => {
       if (input === null) return importRedis(task, loader, source, options)
@@ -83,17 +83,17 @@ async function summarized(
   run: (loader: Loader) => Promise<void>,
 ): Promise<ImportSummary> {
   const sinceMs = performance.now()
-  const placeName = placeNameOf(work)
+  const positionUnit = positionUnitOf(work)
   const errors: ImportSummary['errors'][number][] = []
   const loader = new Loader({
     errorsMax: options.maxErrors ?? (isDryRun ? Number.POSITIVE_INFINITY : 0),
     resumeAt: options.resumeAt ?? 0,
     onError: (error) => {
       if (errors.length === ERRORS_KEPT) return
-      const { message, remedy, place } = error
-      const isPlaced = placeName !== null && place > 0
-      errors.push({ ...(isPlaced && { [placeName]: place }), message, remedy })
-      listener.error(isPlaced ? positionText(name, placeName, place) : name, error)
+      const { message, remedy, position } = error
+      const hasPosition = positionUnit !== null && position > 0
+      errors.push({ ...(hasPosition && { [positionUnit]: position }), message, remedy })
+      listener.error(hasPosition ? positionText(name, positionUnit, position) : name, error)
     },
     onProgress: () => {
       if (input !== null) listener.progress(isDryRun ? 'Checking' : 'Importing', input.position, input.size)
@@ -121,15 +121,15 @@ async function summarized(
     stopped: failure && {
       reason: failure.message,
       remedy: failure.remedy,
-      place: placeName,
-      resume_at: placeName === null ? null : loader.next,
+      place: positionUnit,
+      resume_at: positionUnit === null ? null : loader.next,
       unknown_to: loader.unknownTo,
     },
     exit_status: failure?.exitCode ?? (loader.errors > 0 ? exitCodes.failed : exitCodes.ok),
   }
 }
 
-function placeNameOf(work: TransferKind): PositionUnit | null {
+function positionUnitOf(work: TransferKind): PositionUnit | null {
   if (work === 'redis keys') return null
   if (work === 'rdb keys') return 'offset'
   return work === 'parquet rows' ? 'row' : 'line'

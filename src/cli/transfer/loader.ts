@@ -89,7 +89,7 @@ export class Loader {
   ): Promise<void> {
     let good: T[] = []
     for (const record of batch) {
-      if (record.place < this.#options.resumeAt) continue
+      if (record.position < this.#options.resumeAt) continue
       if (record instanceof BadInput) {
         await this.#write(good, sink, stop)
         good = []
@@ -107,16 +107,16 @@ export class Loader {
   ): Promise<void> {
     let limit = sink.recordsMax
     for (let at = 0; at < records.length; ) {
-      this.next = (records[at] as T).place
+      this.next = (records[at] as T).position
       if (stop.aborted) throw interruptedError()
       const offered = records.slice(at, at + limit)
       const part = offered.slice(0, sink.fitting(offered))
       const sent = await this.#send(part, sink)
       at += sent.done
-      if (sent.done > 0) this.next = (records[at - 1] as T).place + 1
+      if (sent.done > 0) this.next = (records[at - 1] as T).position + 1
       if (sent.refusal === null) limit = Math.min(sink.recordsMax, 2 * limit)
       else if (sent.of === 'any' && part.length > 1) limit = part.length >> 1
-      else this.#count(new BadInput(sent.refusal.message, sent.refusal.remedy, (records[at++] as T).place))
+      else this.#count(new BadInput(sent.refusal.message, sent.refusal.remedy, (records[at++] as T).position))
     }
   }
 
@@ -124,7 +124,7 @@ export class Loader {
     try {
       return await sink.send(part)
     } catch (error) {
-      if (error instanceof UnknownOutcome) this.unknownTo = (part.at(-1) as T).place
+      if (error instanceof UnknownOutcome) this.unknownTo = (part.at(-1) as T).position
       throw error
     }
   }
@@ -132,7 +132,7 @@ export class Loader {
   #count(error: BadInput): void {
     const { errorsMax } = this.#options
     this.reportError(error)
-    this.next = error.place
+    this.next = error.position
     if (this.errors > errorsMax) {
       const what = errorsMax === 0 ? 'Stopped at the first error' : `Stopped after ${this.errors} errors`
       throw new CliError(exitCodes.failed, what, '--dry-run lists all errors; --max-errors N goes on past N')

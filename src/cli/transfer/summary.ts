@@ -42,8 +42,8 @@ export interface ImportSummary extends Summary {
 }
 
 /** Lines use the file:line form of editors and compilers. */
-export function positionText(source: string, name: PositionUnit, place: number): string {
-  return name === 'line' ? `${source}:${place}` : `${source}, ${name} ${place}`
+export function positionText(source: string, name: PositionUnit, position: number): string {
+  return name === 'line' ? `${source}:${position}` : `${source}, ${name} ${position}`
 }
 
 export function importText(summary: ImportSummary): string {
@@ -62,12 +62,12 @@ export function importText(summary: ImportSummary): string {
 
 function stopText({ stopped, dry_run, written, skipped, errors }: ImportSummary): string[] {
   if (stopped === null || dry_run) return []
-  const { place, resume_at, unknown_to } = stopped
-  if (place === null) return written > 0 || unknown_to !== null ? ['The copy is not complete.'] : []
-  const hasGaps = errors.some((error) => (error[place] ?? Number.NaN) < (resume_at ?? 0))
-  const before = `What stands before ${place} ${resume_at} is imported${hasGaps ? ', but for the errors' : ''}`
+  const { place: unit, resume_at, unknown_to } = stopped
+  if (unit === null) return written > 0 || unknown_to !== null ? ['The copy is not complete.'] : []
+  const hasGaps = errors.some((error) => (error[unit] ?? Number.NaN) < (resume_at ?? 0))
+  const before = `What stands before ${unit} ${resume_at} is imported${hasGaps ? ', but for the errors' : ''}`
   if (unknown_to !== null) {
-    return [`${before}. From there to ${place} ${unknown_to} it may or may not be; nothing behind that is.`]
+    return [`${before}. From there to ${unit} ${unknown_to} it may or may not be; nothing behind that is.`]
   }
   return written + skipped === 0 ? [] : [`${before}, and nothing else. Go on with --resume-at ${resume_at}.`]
 }

@@ -133,12 +133,12 @@ describe('an import of rows', () => {
   const items = (): Promise<unknown> => bench.sql(`SELECT id, name, price, CAST(day AS TEXT) FROM ${table}`)
   const load = async (name: string, content: string, options: ImportOptions = {}): Promise<string[]> =>
     errorsOf(await bench.import(bench.write(name, content), { table, ...options }))
-  const anew = (): Promise<unknown> =>
+  const recreate = (): Promise<unknown> =>
     bench.sql(`DROP TABLE IF EXISTS ${table}; CREATE TABLE ${table}
       (id INT PRIMARY KEY, name TEXT NOT NULL DEFAULT 'none', price DOUBLE CHECK (price > 0), day DATE)`)
 
   test('stops at the row that the cluster refuses, with all in front of it written and nothing behind', async () => {
-    await anew()
+    await recreate()
     const content = `id,price\n${Array.from({ length: 1_500 }, (_, n) => `${n},${n === 1_234 ? -1 : 1}\n`).join('')}`
     const summary = await bench.import(bench.write('items.csv', content), { table })
     assert.match(errorsOf(summary).join(), /^1236: CHECK constraint violation/)
@@ -147,7 +147,7 @@ describe('an import of rows', () => {
   })
 
   test('in a dry run tells what the types, the rules and the rows that exist refuse', async () => {
-    await anew()
+    await recreate()
     await bench.sql(`INSERT INTO ${table} (id) VALUES (1)`)
     const content =
       'id;price;day\n1;;\n2;1,5;\n3;1.234;\n4;;01/02/2024\n5;-1;\n;;2024-01-01\n6;2;2024-01-01\n'
@@ -164,7 +164,7 @@ describe('an import of rows', () => {
   })
 
   test('reads numbers and dates as it is told', async () => {
-    await anew()
+    await recreate()
     const options = { decimal: 'comma', dateOrder: 'dmy', null: 'NA' } as const
     assert.deepEqual(await load('items.csv', 'ID;Price;Day\n1.000;1.234,5;01.02.2024\n2;NA;\n', options), [])
     assert.deepEqual(await items(), [
@@ -174,7 +174,7 @@ describe('an import of rows', () => {
   })
 
   test('keeps rows that exist, or replaces the columns that it has, in the order of the file', async () => {
-    await anew()
+    await recreate()
     await load('items.csv', 'id,name,price\n1,old,9\n')
     const content = '{"id":1,"name":"a"}\n{"id":2,"name":"b"}\n{"id":2,"name":"c"}\n{"price":3,"id":2}\n'
     const { written, skipped } = await bench.import(bench.write('items.jsonl', content), {
@@ -211,26 +211,26 @@ describe('an import of rows', () => {
   test('holds the rows behind those that it has guessed by to their types', async () => {
     const names = ['n', 'filler']
     const batches = [
-      [{ place: 1, names, cells: ['1', Buffer.allocUnsafe(16 * 2 ** 20)] }],
-      ['2', '007'].map((cell, at) => ({ place: 2 + at, names, cells: [cell, null] })),
+      [{ position: 1, names, cells: ['1', Buffer.allocUnsafe(16 * 2 ** 20)] }],
+      ['2', '007'].map((cell, at) => ({ position: 2 + at, names, cells: [cell, null] })),
     ]
     const file = { names, namesAt: 0, rows: Readable.from(batches) }
     const { rows } = await inferTable({ namespace: 't', name: 'guessed' }, file, {})
     const errors = (await Readable.from(rows).toArray()).flat().filter((row) => row instanceof BadInput)
     assert.match(
-      errors.map(({ place, message }) => `${place}: ${message}`).join(),
+      errors.map(({ position, message }) => `${position}: ${message}`).join(),
       /^3: column n: "007" is no BIGINT[^,]*$/,
     )
   })
 
   test('tells of rows that are passed over as empty', async () => {
-    await anew()
+    await recreate()
     const { warnings } = await bench.import(bench.write('gaps.csv', 'id,price\n1,2\n\n,\n'), { table })
     assert.match(warnings.join(), /without any value.*: line 4$/)
   })
 
   test('of SQL takes the rows of pg_dump, and says what to do with other dumps', async () => {
-    await anew()
+    await recreate()
     const dumped = async (content: string, dryRun = false): Promise<string[]> =>
       errorsOf(await bench.import(bench.write('dump.sql', content), { dryRun }))
     const insert = `INSERT INTO ${table} VALUES (1, '\nCOPY a FROM stdin;\n');`
@@ -246,14 +246,14 @@ describe('an import of rows', () => {
   })
 
   test('of SQL names the line of the statement and of its fault', async () => {
-    await anew()
+    await recreate()
     const content = `USE t;\n-- items\nINSERT INTO items (id) VALUES (1); INSERT INTO items (id) VALUES (2);
 CREATE TABLE made (n INT);\nINSERT INTO made VALUES (1),\n  ('x');\nINSERT INTO items (id, price) VALUES (3, -1);
 SELEC 1;\nINSERT INTO items (id) VALUES (4)`
     const path = bench.write('some.sql', content)
     for (const options of [{ dryRun: true }, { maxErrors: 3 }]) {
-      const told = errorsOf(await bench.import(path, options)).join('\n')
-      assert.match(told, /^5: line 6: .*"x".*\n7: CHECK constraint.*\n8: .*SELEC.*$/)
+      const errors = errorsOf(await bench.import(path, options)).join('\n')
+      assert.match(errors, /^5: line 6: .*"x".*\n7: CHECK constraint.*\n8: .*SELEC.*$/)
       assert.equal((await bench.sql(`SELECT id FROM ${table}`)).join(), 'dryRun' in options ? '' : '1,2,4')
     }
   })

@@ -36,7 +36,7 @@ export class LockQueue<T> {
     let revision = 0
     for await (const page of pagesOf(this.#link, { ...options, prefix: this.#prefix, oneMoment: true })) {
       entries.push(
-        ...page.items.map((item) => entryOf<T>(item, item)).filter(({ key }) => this.#isPlace(key)),
+        ...page.items.map((item) => entryOf<T>(item, item)).filter(({ key }) => this.#isQueueKey(key)),
       )
       revision = page.revision
     }
@@ -66,7 +66,7 @@ export class LockQueue<T> {
     const range = { prefix: this.#prefix, after: revision, signal }
     for await (const event of watch<T>(this.#link, this.#subscriptions, range)) {
       if (!('key' in event)) return
-      if (!this.#isPlace(event.key)) continue
+      if (!this.#isQueueKey(event.key)) continue
       if (event.type === 'put') line.set(event.key, event.entry)
       else line.delete(event.key)
       yield line
@@ -74,7 +74,7 @@ export class LockQueue<T> {
   }
 
   /** Excludes the keys of another queue whose name starts with this queue's prefix. */
-  #isPlace(key: string): boolean {
+  #isQueueKey(key: string): boolean {
     return WAITER_ID.test(key.slice(this.#prefix.length))
   }
 }

@@ -63,7 +63,7 @@ describe('a write', () => {
     )
   })
 
-  for (const [name, answers, told] of [
+  for (const [name, answers, expected] of [
     ['refused', [FORBIDDEN], ['FORBIDDEN', 'none', false]],
     ['refused where it came at all', [DOWN, NO_QUORUM, FORBIDDEN], ['FORBIDDEN', 'none', false]],
     ['refused behind a broken connection', [RESET, FORBIDDEN], ['FORBIDDEN', 'unknown', false]],
@@ -72,8 +72,8 @@ describe('a write', () => {
     ['not known once', [UNKNOWN, NO_QUORUM], ['NO_QUORUM', 'unknown', false]],
     ['never answered', [FROZEN], ['TIMEOUT', 'unknown', false]],
   ] as const) {
-    test(`R16: that is ${name} says ${told[1]}`, async () => {
-      assert.deepEqual(await failureOf(clientOf(answers).client.set('k', 1, { timeoutMs: 150 })), told)
+    test(`R16: that is ${name} says ${expected[1]}`, async () => {
+      assert.deepEqual(await failureOf(clientOf(answers).client.set('k', 1, { timeoutMs: 150 })), expected)
     })
   }
 

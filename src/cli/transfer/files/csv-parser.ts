@@ -15,7 +15,7 @@ export interface CsvDialect {
 }
 
 export interface CsvRecord {
-  readonly place: number
+  readonly position: number
   readonly cells: (string | null)[]
 }
 
@@ -72,7 +72,7 @@ export class CsvParser {
       }
       const cells = line.split(delimiter)
       if (cells.some((cell) => cell.trim() !== '')) {
-        records.push({ place: this.line, cells: cells.map((cell) => this.#unquotedCell(cell)) })
+        records.push({ position: this.line, cells: cells.map((cell) => this.#unquotedCell(cell)) })
       } else this.#dialect.onEmpty?.(this.line, cells.length)
       this.#at = end + 1
       this.line++
@@ -86,7 +86,7 @@ export class CsvParser {
   #quotedRecord(): CsvRecord | BadInput | null {
     const { delimiter, lineEnd, isSpaced } = this.#dialect
     const text = this.#text
-    const place = this.line
+    const position = this.line
     const cells: (string | null)[] = []
     let stray = ''
     let at = this.#at
@@ -107,8 +107,8 @@ export class CsvParser {
     }
     for (let from = this.#at; from < at; from = text.indexOf(lineEnd, from) + 1) this.line++
     this.#at = at
-    if (stray === '') return { place, cells }
-    return new BadInput(`${quoteValue(stray)} stands behind a closing quote`, DOUBLE_IT, place)
+    if (stray === '') return { position, cells }
+    return new BadInput(`${quoteValue(stray)} stands behind a closing quote`, DOUBLE_IT, position)
   }
 
   #unquotedCell(cell: string): string | null {

@@ -14,17 +14,18 @@ async function read(content: string | Buffer, options: ImportOptions = {}, size 
     for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size)
   }
   const found: unknown[] = []
-  const told = ({ place, message }: BadInput): string => `${place}: ${message}`
+  const errorText = ({ position, message }: BadInput): string => `${position}: ${message}`
   try {
     const wishes = { nulls: [NULL_MARK], namesOf: () => ['a', 'b'] }
     const { names, rows } = await openCsv(textOf(chunks(), options.encoding), options, wishes)
     found.push(names)
     for await (const batch of rows) {
-      for (const row of batch) found.push(row instanceof BadInput ? told(row) : [row.place, ...row.cells])
+      for (const row of batch)
+        found.push(row instanceof BadInput ? errorText(row) : [row.position, ...row.cells])
     }
   } catch (error) {
     if (!(error instanceof BadInput)) throw error
-    found.push(`final ${told(error)}`)
+    found.push(`final ${errorText(error)}`)
   }
   return found
 }

@@ -47,7 +47,7 @@ export async function openCsv(
   const hasHeader = options.header !== false
   const names = hasHeader ? first.cells.map((name) => name?.trim() ?? '') : namesOf(first.cells.length)
   const rows = mapRecords(prepend(batch.slice(hasHeader ? 1 : 0), records), (record) => rowOf(record, names))
-  return { names, namesAt: first.place, hasSemicolons: dialect.delimiter === ';', rows }
+  return { names, namesAt: first.position, hasSemicolons: dialect.delimiter === ';', rows }
 }
 
 interface Head {
@@ -97,14 +97,14 @@ async function headOf(texts: AsyncGenerator<string>, options: ImportOptions): Pr
 }
 
 /** Column names rarely contain a delimiter but values do, so only a header may have several candidates. */
-function delimiterOf(line: string, isHeader: boolean, place: number): string {
+function delimiterOf(line: string, isHeader: boolean, position: number): string {
   const countOf = (delimiter: string): number => line.split(delimiter).length
   const found = DELIMITERS.filter((one) => line.includes(one)).sort((a, b) => countOf(b) - countOf(a))
   if (found.length > 1 && !isHeader) {
     throw new BadInput(
       `${found.map(quoteValue).join(' or ')} may stand between the cells`,
       '--delimiter',
-      place,
+      position,
     )
   }
   return found[0] ?? ','
@@ -123,7 +123,7 @@ async function* recordsOf(
 }
 
 /** Spreadsheets leave empty cells after the last column and in unnamed columns, so those are accepted. */
-function rowOf({ place, cells }: CsvRecord, names: readonly string[]): FileRow {
+function rowOf({ position, cells }: CsvRecord, names: readonly string[]): FileRow {
   if (cells.length < names.length && names.slice(cells.length).some((name) => name !== '')) {
     const what = `it has ${cells.length} of ${names.length} cells: ${quoteValue(cells.join(','))}`
     throw new BadInput(what, 'give empty cells their delimiters, and put line breaks in quotes')
@@ -135,7 +135,7 @@ function rowOf({ place, cells }: CsvRecord, names: readonly string[]): FileRow {
       'put cells that hold the delimiter in quotes; --header-line N, if a title stands above the names'
     throw new BadInput(`cell ${at + 1}, ${quoteValue(cell)}, stands below no column's name`, remedy)
   }
-  return { place, names, cells }
+  return { position, names, cells }
 }
 
 const UNUSUAL = /["\r\n]|^\s|\s$|^$|^\\N$/

@@ -13,15 +13,15 @@ async function* rowsOf(lines: RecordBatches<InputLine>): RecordBatches<FileRow> 
   let names: readonly string[] | null = null
   for await (const batch of lines) {
     const rows: (FileRow | BadInput)[] = []
-    for (const { place, text } of batch as readonly InputLine[]) {
+    for (const { position, text } of batch as readonly InputLine[]) {
       // This also strips the byte order marks in concatenated files.
       const line = text.trim()
       if (line === '') continue
       if (names === null && (line.startsWith('[') || line === '{')) {
         const remedy = `jq -c '${line === '{' ? '.' : '.[]'}' FILE | kvorum import - --format jsonl`
-        throw new BadInput('this is JSON, and not one object on each line', remedy, place)
+        throw new BadInput('this is JSON, and not one object on each line', remedy, position)
       }
-      const row = rowOf(line, place, names ?? [])
+      const row = rowOf(line, position, names ?? [])
       if (!(row instanceof BadInput)) names = row.names
       rows.push(row)
     }
@@ -29,15 +29,15 @@ async function* rowsOf(lines: RecordBatches<InputLine>): RecordBatches<FileRow> 
   }
 }
 
-function rowOf(line: string, place: number, before: readonly string[]): FileRow | BadInput {
+function rowOf(line: string, position: number, before: readonly string[]): FileRow | BadInput {
   try {
     JSON.parse(line)
   } catch (error) {
     const remedy = 'one whole object on each line, with no comma behind it'
-    return new BadInput(`${quoteValue(line)} is not JSON: ${(error as Error).message}`, remedy, place)
+    return new BadInput(`${quoteValue(line)} is not JSON: ${(error as Error).message}`, remedy, position)
   }
   if (!line.startsWith('{'))
-    return new BadInput(`${quoteValue(line)} is no object`, '{"name": value, …}', place)
+    return new BadInput(`${quoteValue(line)} is no object`, '{"name": value, …}', position)
   const names: string[] = []
   const cells: FileCell[] = []
   for (let at = line.indexOf('"'); at >= 0; ) {
@@ -50,7 +50,7 @@ function rowOf(line: string, place: number, before: readonly string[]): FileRow 
     at = line.indexOf('"', end)
   }
   const isSame = names.length === before.length && names.every((name, at) => name === before[at])
-  return { place, names: isSame ? before : names, cells }
+  return { position, names: isSame ? before : names, cells }
 }
 
 /** The offset after the closing quote. */

@@ -10,7 +10,7 @@ export interface JsonCell {
 export type FileCell = null | string | Buffer | JsonCell
 
 export interface FileRow {
-  readonly place: number
+  readonly position: number
   /** The same array object as in the previous row if the names are equal. */
   readonly names: readonly string[]
   readonly cells: readonly FileCell[]

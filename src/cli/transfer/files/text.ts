@@ -97,14 +97,14 @@ function* checked(bytes: Buffer): Generator<string> {
 }
 
 export interface InputLine {
-  readonly place: number
+  readonly position: number
   /** Excludes the line feed. */
   readonly text: string
 }
 
 export async function* linesOf(texts: AsyncIterable<string>): RecordBatches<InputLine> {
   let rest = ''
-  let place = 1
+  let position = 1
   try {
     for await (const text of texts) {
       const lines = text.split('\n')
@@ -112,10 +112,10 @@ export async function* linesOf(texts: AsyncIterable<string>): RecordBatches<Inpu
       if (lines[0].length > RECORD_LENGTH_MAX)
         throw new BadInput(TOO_LONG, 'give each record a line of its own')
       rest = lines.pop() ?? ''
-      yield lines.map((line) => ({ place: place++, text: line }))
+      yield lines.map((line) => ({ position: position++, text: line }))
     }
   } catch (error) {
-    throw withInputPosition(error, place)
+    throw withInputPosition(error, position)
   }
-  if (rest !== '') yield [{ place, text: rest }]
+  if (rest !== '') yield [{ position, text: rest }]
 }

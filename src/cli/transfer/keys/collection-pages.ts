@@ -43,8 +43,8 @@ export async function* pagedCollection(
   const parts = new PartSplitter(head, type)
   let limit = FIRST_PAGE_ENTRIES
   let count = 0
-  for (let place: CollectionCursor | null = BEGINNING; place !== null; ) {
-    const page = await ask(form.read(key, place, limit))
+  for (let cursor: CollectionCursor | null = BEGINNING; cursor !== null; ) {
+    const page = await ask(form.read(key, cursor, limit))
     if (page.kind === 'error') {
       if (limit === 1)
         throw new CliError(exitCodes.failed, `Cannot read key ${quoteValue(key)}: ${page.text}`)
@@ -52,7 +52,7 @@ export async function* pagedCollection(
       continue
     }
     const entries = form.entriesIn(page)
-    place = form.next(page, place, entries)
+    cursor = form.next(page, cursor, entries)
     count += entries.length
     const bytes = entries.flat().reduce((sum, { length }) => sum + length, 1)
     limit = Math.max(1, Math.min(PART_ENTRIES, 8 * limit, Math.floor((limit * PAGE_BYTES) / bytes)))

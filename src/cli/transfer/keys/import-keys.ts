@@ -54,7 +54,7 @@ export async function loadKeys(
   const pattern = match === undefined ? null : Buffer.from(match)
   const selected = mapRecords(records, (record) => {
     const { key, expiresAt } = record
-    if (record.place < resumeAt) return null
+    if (record.position < resumeAt) return null
     if (database !== undefined && record.database !== database) {
       tally.warn(
         `Only database ${database} was asked for: the keys of database ${record.database} are left out`,

@@ -3,16 +3,27 @@
  * numbered so that a missing one is detected.
  */
 import { parseId } from '../../../engine/values/stream/ids.ts'
+import { isJsonObject, type Json, readJson, writeJson } from '../../../lib/exact-json.ts'
+import { parseDouble } from '../../../protocol/doubles.ts'
 import type { CollectionEntry } from '../../restore-missing/collection-copiers.ts'
 import { BadInput, quoteValue, type RecordBatches, withInputPosition } from '../bad-input.ts'
+import { requireWellFormed } from '../files/json-lines.ts'
 import type { ExportContent } from '../files/output.ts'
 import { type FileRow, isJsonCell, type RowFile } from '../files/rows.ts'
 import { KEY_TYPES } from '../options.ts'
+import { fieldEntry } from './dump-values.ts'
 import type { KeyImportOptions } from './import-keys.ts'
-import { entriesInJson, entriesJson } from './json-entries.ts'
-import { formatExpiry, KeyColumns } from './key-columns.ts'
-import { jsonMember } from './key-commands.ts'
-import { bytesOf, isWhole, PartSplitter, type StreamMetadata, type TransferKey } from './key-record.ts'
+import { formatExpiry, fromBase64, KeyColumns, parseExpiry } from './key-columns.ts'
+import { jsonMember, jsonWord } from './key-commands.ts'
+import {
+  bytesOf,
+  isWhole,
+  type PartRecord,
+  PartSplitter,
+  type StreamMetadata,
+  type TransferCollectionType,
+  type TransferKey,
+} from './key-record.ts'
 
 const COLLECTION_MEMBERS = ['type', 'part', 'more', 'last_id', 'max_deleted_id', 'entries_added']
 
@@ -50,13 +61,13 @@ class LineReader {
       if (part === 1) records.push(...this.abandonOpen())
       return records.concat(this.#recordsOf(row, columns, part))
     } catch (error) {
-      const bad = withInputPosition(error, row.place)
-      const first = this.#open?.parts.head.place
+      const bad = withInputPosition(error, row.position)
+      const first = this.#open?.parts.head.position
       this.#open = null
       // Report the key at the line of its first part, which is where an import must resume.
       return [
         ...records,
-        first === undefined ? bad : new BadInput(`line ${bad.place}: ${bad.message}`, bad.remedy, first),
+        first === undefined ? bad : new BadInput(`line ${bad.position}: ${bad.message}`, bad.remedy, first),
       ]
     }
   }
@@ -67,7 +78,7 @@ class LineReader {
     const { parts, lines } = this.#open
     this.#open = null
     const what = `key ${quoteValue(parts.head.key)} has more, and its part ${lines + 1} does not follow`
-    return [new BadInput(what, 'the file is cut off, or its lines were sorted', parts.head.place)]
+    return [new BadInput(what, 'the file is cut off, or its lines were sorted', parts.head.position)]
   }
 
   #recordsOf(row: FileRow, columns: KeyColumns, part: number): TransferKey[] {
@@ -168,4 +179,85 @@ function lineOf(record: TransferKey): string {
     }),
   })
   return `${front.slice(0, -1)},"value":${entriesJson(record)}}\n`
+}
+
+const FORMS: Readonly<Record<TransferCollectionType, string>> = {
+  list: '["a", "b"]',
+  set: '["a", "b"]',
+  hash: '{"field": "value"}, or [["field", "value"], …]',
+  zset: '{"member": 1.5}, or [["member", 1.5], …]',
+  stream: '[["1-0", ["field", "value", …]], …]',
+}
+
+function entriesInJson(type: TransferCollectionType, json: string): CollectionEntry[] {
+  const value = parsed(json)
+  const isPairs = type === 'hash' || type === 'zset'
+  const items = isPairs && isJsonObject(value) ? Object.entries(value) : value
+  const wrong = (what: Json): never => {
+    throw new BadInput(`${quoteValue(writeJson(what))} is not what a ${type} holds`, FORMS[type])
+  }
+  if (!Array.isArray(items)) return wrong(value)
+  return items.map((item: Json) => {
+    if (type === 'list' || type === 'set') return [wordIn(item)]
+    return (Array.isArray(item) ? entryIn(type, item) : null) ?? wrong(item)
+  })
+}
+
+function parsed(json: string): Json {
+  try {
+    return readJson(json)
+  } catch (error) {
+    throw new BadInput(`value cannot be read: ${(error as Error).message}`)
+  }
+}
+
+function entryIn(type: TransferCollectionType, item: readonly Json[]): CollectionEntry | null {
+  const [first, second, third] = item
+  if (first === undefined || second === undefined || item.length > (type === 'hash' ? 3 : 2)) return null
+  if (type === 'hash') {
+    return fieldEntry(
+      wordIn(first),
+      wordIn(second),
+      third === undefined ? 0 : parseExpiry(wordIn(third).toString()),
+    )
+  }
+  if (type === 'zset') return parseDouble(wordIn(second)) === null ? null : [wordIn(first), wordIn(second)]
+  const words = isJsonObject(second) ? Object.entries(second).flat() : second
+  if (!Array.isArray(words) || words.length === 0 || words.length % 2 !== 0) return null
+  return [first, ...words].map(wordIn)
+}
+
+/** A value that is not a string is stored as its JSON text. */
+function wordIn(json: Json): Buffer {
+  if (typeof json === 'string') return Buffer.from(requireWellFormed(json))
+  if (json === null) throw new BadInput('null stands in a collection', '"" is the empty value')
+  const isEncoded = isJsonObject(json) && typeof json.base64 === 'string' && Object.keys(json).length === 1
+  return isEncoded ? fromBase64(json.base64 as string) : Buffer.from(writeJson(json))
+}
+
+function entriesJson({ type, entries }: PartRecord): string {
+  const word = (bytes: Buffer | undefined): string => JSON.stringify(jsonWord(bytes ?? ''))
+  const list = (texts: readonly string[]): string => `[${texts.join(',')}]`
+  switch (type) {
+    case 'list':
+    case 'set':
+      return list(entries.map(([member]) => word(member)))
+    case 'zset':
+      return list(
+        entries.map(([member, score]) =>
+          list([word(member), /inf/.test(`${score}`) ? `"${score}"` : `${score}`]),
+        ),
+      )
+    case 'stream':
+      return list(entries.map(([id, ...words]) => list([word(id), list(words.map(word))])))
+    case 'hash': {
+      const fields = entries.map(([name, value, end]) => [
+        word(name),
+        word(value),
+        ...(end === undefined ? [] : [`"${formatExpiry(Number(end))}"`]),
+      ])
+      const isPlain = fields.every((field) => field.length === 2 && field[0]?.startsWith('"'))
+      return isPlain ? `{${fields.map((field) => field.join(':')).join(',')}}` : list(fields.map(list))
+    }
+  }
 }

@@ -62,26 +62,26 @@ export class KeyColumns {
       throw new BadInput(`db is ${quoteValue(database)}`, `a number from 0 to ${DATABASE_COUNT - 1}`)
     }
     const number = database === '' ? (this.#options.database ?? 0) : Number(database)
-    return { place: row.place, database: number, key, expiresAt: this.#expiresAt(row) }
+    return { position: row.position, database: number, key, expiresAt: this.#expiresAt(row) }
   }
 
   /** Returns a string, or a hash of all other columns. */
   record(row: FileRow): TransferKey {
-    const { place, database, key, expiresAt } = this.head(row)
+    const { position, database, key, expiresAt } = this.head(row)
     if (!this.#has('value')) {
       const entries = this.#fields.flatMap((at) => {
         const text = cellText(row.cells[at] ?? null)
         return text === null ? [] : [[Buffer.from(this.names[at] ?? ''), Buffer.from(text)]]
       })
       if (entries.length === 0) throw new BadInput(`key ${quoteValue(key)} has no value in any column`)
-      return { place, database, key, expiresAt, type: 'hash', entries, part: 1, isLast: true, facts: null }
+      return { position, database, key, expiresAt, type: 'hash', entries, part: 1, isLast: true, facts: null }
     }
     const mediaType = this.text(row, 'media_type') || null
     if (mediaType !== null && !MEDIA_TYPE.test(mediaType)) {
       throw new BadInput(`media_type is ${quoteValue(mediaType)}`, 'one like text/plain')
     }
     return {
-      place,
+      position,
       database,
       key,
       expiresAt,

@@ -68,7 +68,7 @@ async function* recordsOf(
   items: readonly ListedKeyJson[],
 ): AsyncGenerator<readonly TransferKey[]> {
   const headOf = (item: ListedKeyJson): KeyHead => ({
-    place: 0,
+    position: 0,
     database,
     key: keyOf(item),
     expiresAt: expiryOf(item),

@@ -19,7 +19,7 @@ export const PART_ENTRIES = 1_000
 const PART_BYTES = 1024 * 1024
 
 export interface KeyHead {
-  readonly place: number
+  readonly position: number
   readonly database: number
   readonly key: TextOrBytes
   /** Unix milliseconds, or 0 for no expiry. */

@@ -1,4 +1,6 @@
 /** The key sink: writes small keys in batches of thousands, using the cheapest command that preserves everything. */
+
+import { randomBytes } from 'node:crypto'
 import { encodeDump } from '../../../engine/values/any/rdb/dump-format.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { quoteValue } from '../bad-input.ts'
@@ -7,7 +9,14 @@ import type { ImportSink, SendResult } from '../loader.ts'
 import type { ConflictRule } from '../options.ts'
 import type { TransferTask } from '../task.ts'
 import { dumpCollectionOf } from './dump-values.ts'
-import { type CommandArgs, jsonMember, KEY_EXISTS, KeyCommands, sendResultOf } from './key-commands.ts'
+import {
+  type CommandArgs,
+  jsonMember,
+  KEY_EXISTS,
+  KeyCommands,
+  SCRIPT_WORDS_MAX,
+  sendResultOf,
+} from './key-commands.ts'
 import {
   approximateSize,
   bytesOf,
@@ -18,11 +27,14 @@ import {
   type TextOrBytes,
   type TransferKey,
 } from './key-record.ts'
-import { StagedCollection } from './staged-collection.ts'
 
 /** Requests are bounded, because a node does nothing else while it applies one. */
 const REQUEST_KEYS = 2_000
 const REQUEST_BYTES = 512 * 1024
+/** The TTL of the temporary key, which bounds the time to write one part. */
+const LEASE_MS = 60 * 60 * 1000
+/** The temporary key starts like the real one, because key privileges match by prefix. */
+const KEY_BYTES_KEPT = 1_000
 
 /** `taken` counts the processed records whose key already existed. */
 export type KeySendResult = SendResult & { readonly taken: number }
@@ -41,7 +53,7 @@ export class KeySink implements ImportSink<TransferKey> {
   }
 
   get unfinishedAt(): number | null {
-    return this.#staged?.place ?? null
+    return this.#staged?.position ?? null
   }
 
   /** Media types need a request that allows neither collections nor duplicate keys. */
@@ -196,5 +208,94 @@ function setOperation({ key, value, mediaType, expiresAt }: StringRecord): objec
     ...jsonMember('value', value),
     ...(mediaType !== null && { type: mediaType }),
     ...(expiresAt !== 0 && { ttl: `${leftMs}ms` }),
+  }
+}
+
+/**
+ * A staged collection, too large for one command. It is built under a temporary key, which expires if it is abandoned,
+ * and is renamed when complete, so the real key never holds partial data.
+ */
+class StagedCollection {
+  /** The input position of its first part. */
+  readonly position: number
+  readonly #commands: KeyCommands
+  readonly #database: number
+  readonly #key: Buffer
+  readonly #name: Buffer
+  /** 0 once it has been discarded. */
+  #nextPart = 1
+
+  constructor(commands: KeyCommands, { position, database, key }: PartRecord) {
+    this.position = position
+    this.#commands = commands
+    this.#database = database
+    this.#key = bytesOf(key)
+    const mark = Buffer.from(`:kvorum-unfinished:${randomBytes(8).toString('hex')}`)
+    this.#name = Buffer.concat([this.#key.subarray(0, KEY_BYTES_KEPT), mark])
+  }
+
+  expects({ part, database, key }: PartRecord): boolean {
+    return part === this.#nextPart && database === this.#database && this.#key.equals(bytesOf(key))
+  }
+
+  async add(record: PartRecord, rule: ConflictRule): Promise<SendResult & { readonly taken: number }> {
+    const name = this.#name
+    const { type, key, expiresAt, part, isLast } = record
+    const commands = [
+      // This fails if the lease has expired, in which case the earlier parts are lost.
+      ...(part === 1 ? [] : [['RENAME', name, name]]),
+      // A placeholder field keeps the hash alive even if all fields so far have expired.
+      ...(type === 'hash' ? [['HSET', name, name, '']] : []),
+      ...additionsOf(name, record),
+      ['PEXPIRE', name, `${LEASE_MS}`],
+    ]
+    if (isLast) {
+      if (type === 'hash') commands.push(['HDEL', name, name])
+      commands.push(expiresAt === 0 ? ['PERSIST', name] : ['PEXPIREAT', name, `${expiresAt}`])
+      commands.push([rule === 'replace' ? 'RENAME' : 'RENAMENX', name, key])
+    }
+    if (commands.some(({ length }) => length > SCRIPT_WORDS_MAX)) {
+      const message = `an entry has more than ${SCRIPT_WORDS_MAX} fields and values`
+      return { done: 0, taken: 0, refusal: { message }, of: 'next' }
+    }
+    const { done, taken, refusal } = await this.#commands.runBatch(this.#database, commands, [name], rule)
+    this.#nextPart++
+    const hasExpired = isLast && done === commands.length - 1 && refusal?.message === 'ERR no such key'
+    return refusal === null || hasExpired
+      ? { done: 1, taken, refusal: null }
+      : { done: 0, taken, refusal, of: 'next' }
+  }
+
+  /** If this fails, the key still expires with its lease. */
+  async discard(): Promise<void> {
+    this.#nextPart = 0
+    await this.#commands.write(this.#database, ['UNLINK', this.#name], 0).catch(() => {})
+  }
+}
+
+function additionsOf(name: Buffer, { type, entries, facts }: PartRecord): CommandArgs[] {
+  switch (type) {
+    case 'set':
+      return [['SADD', name, ...entries.flat()]]
+    case 'list':
+      return [['RPUSH', name, ...entries.flat()]]
+    case 'zset':
+      return [['ZADD', name, ...entries.flatMap((entry) => entry.toReversed())]]
+    case 'hash':
+      return [
+        ['HSET', name, ...entries.flatMap((entry) => entry.slice(0, 2))],
+        ...entries.flatMap(([field = '', , end]) =>
+          end === undefined ? [] : [['HPEXPIREAT', name, end, 'FIELDS', '1', field]],
+        ),
+      ]
+    case 'stream': {
+      const additions = entries.map((entry) => ['XADD', name, ...entry])
+      if (facts === null) return additions
+      const { lastId, added, highestDeletedId } = facts
+      return [
+        ...additions,
+        ['XSETID', name, lastId, 'ENTRIESADDED', `${added}`, 'MAXDELETEDID', highestDeletedId],
+      ]
+    }
   }
 }

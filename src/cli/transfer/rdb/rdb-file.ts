@@ -65,7 +65,7 @@ export async function* keysInRdb(
     }
     await reader.end()
   } catch (error) {
-    throw withInputPosition(error, reader.place)
+    throw withInputPosition(error, reader.position)
   }
   yield batch
 }
@@ -78,7 +78,7 @@ class FileReader {
   #version = 0
   #database = 0
   /** The offset at which the current key began. */
-  place = 0
+  position = 0
 
   constructor(source: ByteSource, tally: TransferStats, onAuxField: OnAuxField) {
     this.#onAuxField = onAuxField
@@ -104,12 +104,12 @@ class FileReader {
     const source = this.#source
     let expiresAt = 0
     for (;;) {
-      if (expiresAt === 0) this.place = source.offset
+      if (expiresAt === 0) this.position = source.offset
       const code = await source.byte()
       if (code === Opcode.end) return null
       if (isKnownType(code)) {
         const head = {
-          place: this.place,
+          position: this.position,
           database: this.#database,
           key: await this.#primitives.string(),
           expiresAt,

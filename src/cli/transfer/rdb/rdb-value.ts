@@ -67,8 +67,8 @@ export class RdbValue {
 
   async string(): Promise<TransferKey | BadInput> {
     const value = await this.#primitives.string()
-    const { place, database, key, expiresAt } = this.#head
-    return this.#problem() ?? { place, database, key, expiresAt, type: 'string', value, mediaType: null }
+    const { position, database, key, expiresAt } = this.#head
+    return this.#problem() ?? { position, database, key, expiresAt, type: 'string', value, mediaType: null }
   }
 
   /** Reads a value of any type other than string. */
@@ -101,7 +101,7 @@ export class RdbValue {
     return new BadInput(
       `key ${quoteValue(this.#head.key)}: ${why}`,
       '--max-errors N leaves it out',
-      this.#head.place,
+      this.#head.position,
     )
   }
 

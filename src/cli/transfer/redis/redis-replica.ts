@@ -16,7 +16,7 @@ const TRANSACTION_BYTES_MAX = 256 * 1024 * 1024
 /** A command of the replication stream. */
 export interface ReplicatedCommand {
   /** Redis' replication offset after this command. */
-  readonly place: number
+  readonly position: number
   readonly database: number
   /** In upper case. */
   readonly name: string
@@ -92,7 +92,7 @@ export class RedisReplica {
       const name = first.toString().toUpperCase()
       if (name === 'SELECT') this.#database = Number(args[0])
       if (name === 'MULTI' || name === 'EXEC') isOpen = name === 'MULTI'
-      batch.push({ place: this.#offset, database: this.#database, name, args, isOpen })
+      batch.push({ position: this.#offset, database: this.#database, name, args, isOpen })
       const size = this.#offset - from
       if (size > TRANSACTION_BYTES_MAX)
         throw new CliError(exitCodes.failed, 'A transaction has more than 256 MiB')

@@ -96,7 +96,7 @@ async function describeKeys(
   return keys.flatMap((key, at) => {
     const leftMs = numberIn(checked(numbers[2 * at] as Reply))
     if (leftMs < -1 || types[at] === 'none') return []
-    const head = { place: 0, database, key, expiresAt: leftMs === -1 ? 0 : askedMs + leftMs }
+    const head = { position: 0, database, key, expiresAt: leftMs === -1 ? 0 : askedMs + leftMs }
     return [{ head, type: types[at] ?? '', size: numberIn(numbers[2 * at + 1]) }]
   })
 }

@@ -63,20 +63,20 @@ class StatementSink implements ImportSink<FileStatement> {
     const refusal = await (this.#task.isDryRun ? this.#dryRun.refusalOf(first) : this.#run(statements))
     if (refusal === null) {
       this.#task.tally.written += statements.length
-      for (const { place } of statements) {
-        this.last = { line: place, count: place === this.last.line ? this.last.count + 1 : 1 }
+      for (const { position } of statements) {
+        this.last = { line: position, count: position === this.last.line ? this.last.count + 1 : 1 }
       }
       return { done: statements.length, refusal: null }
     }
-    const message = withLine(refusal.message, first.place, refusal.line)
+    const message = withLine(refusal.message, first.position, refusal.line)
     return { done: 0, refusal: { message, remedy: refusal.hint }, of: 'any' }
   }
 
   async #run(statements: readonly FileStatement[]): Promise<SqlRefusal | null> {
     const { link, tally } = this.#task
-    const { text, params, namespace, parsed, place } = statements[0] as FileStatement
+    const { text, params, namespace, parsed, position } = statements[0] as FileStatement
     if (parsed[0]?.statement.kind === 'set') {
-      tally.warn('SET does not hold for the statements behind it', `line ${place}`)
+      tally.warn('SET does not hold for the statements behind it', `line ${position}`)
     }
     const sql =
       statements.length === 1 ? text : `BEGIN; ${statements.map((one) => one.text).join('\n')}\n;COMMIT`

@@ -140,7 +140,7 @@ async function* rowsOf(opened: Opened): RecordBatches<FileRow> {
           const value = columns[column]?.[from + at] ?? null
           return value === null ? null : cell(value)
         })
-        return { place: rowStart + from + at + 1, names, cells }
+        return { position: rowStart + from + at + 1, names, cells }
       })
     }
     rowStart += count

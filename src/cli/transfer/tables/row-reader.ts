@@ -15,7 +15,7 @@ const DELETED = '_deleted'
 const SYSTEM_COLUMNS = new Set(['_seq', DELETED, '_row_id'])
 
 export interface TableRow {
-  readonly place: number
+  readonly position: number
   /** Indexed by table column. Undefined means the column's default. */
   readonly values: readonly (SqlText | undefined)[]
   /** The indexes of the columns that the file provides for this row. */
@@ -33,7 +33,7 @@ export function columnName(name: string, only: readonly string[] | undefined): s
 interface Layout {
   readonly names: readonly string[]
   /** For each cell, the index of its column, or -1. */
-  readonly places: readonly number[]
+  readonly columnIndexes: readonly number[]
   readonly given: readonly number[]
   readonly deletedAt: number
 }
@@ -61,32 +61,32 @@ export class RowMapper {
   layoutOf(names: readonly string[]): Layout {
     if (this.#layout?.names === names) return this.#layout
     const { columns } = this.#table
-    const places = names.map((name) => this.#columnIndexOf(name, names))
-    const given = places.filter((place) => place >= 0)
-    const twice = columns[given.find((place, at) => given.indexOf(place) < at) ?? -1]
+    const columnIndexes = names.map((name) => this.#columnIndexOf(name, names))
+    const given = columnIndexes.filter((index) => index >= 0)
+    const twice = columns[given.find((index, at) => given.indexOf(index) < at) ?? -1]
     if (twice !== undefined) throw new BadInput(`column ${twice.name} is there twice`, 'rename or remove one')
-    const required = columns.find((column, place) => !given.includes(place) && isRequired(column))
+    const required = columns.find((column, index) => !given.includes(index) && isRequired(column))
     if (required !== undefined)
       throw new BadInput(`column ${required.name} is missing`, 'it is NOT NULL and has no default')
     if (given.length === 0) throw new BadInput('it has no column of the table')
-    this.#layout = { names, places, given, deletedAt: names.indexOf(DELETED) }
+    this.#layout = { names, columnIndexes, given, deletedAt: names.indexOf(DELETED) }
     return this.#layout
   }
 
   /** Returns null for the tombstone of a deleted row. Throws BadInput. */
-  read({ place, names, cells }: FileRow): TableRow | null {
-    const { places, given, deletedAt } = this.layoutOf(names)
+  read({ position, names, cells }: FileRow): TableRow | null {
+    const { columnIndexes, given, deletedAt } = this.layoutOf(names)
     const { columns } = this.#table
     const deleted = cells[deletedAt] ?? null
     if ((isJsonCell(deleted) ? deleted.json : deleted) === 'true') {
       this.#tally.warn(
         `Rows that are marked ${DELETED} are passed over; no row is removed for them`,
-        `${place}`,
+        `${position}`,
       )
       return null
     }
     const values = new Array<SqlText | undefined>(columns.length)
-    for (const [at, index] of places.entries()) {
+    for (const [at, index] of columnIndexes.entries()) {
       const column = columns[index]
       if (column === undefined) continue
       const cell = cells[at] ?? null
@@ -100,15 +100,15 @@ export class RowMapper {
       }
       values[index] = value === null && !column.isNullable ? undefined : value
     }
-    return { place, values, given }
+    return { position, values, given }
   }
 
   #columnIndexOf(name: string, names: readonly string[]): number {
     const { columns, namespace, name: table } = this.#table
     const known = columns.map((column) => column.name.toLowerCase())
     const wanted = columnName(name, this.#only)
-    const place = known.indexOf(wanted ?? '')
-    if (wanted === null || place >= 0) return place
+    const index = known.indexOf(wanted ?? '')
+    if (wanted === null || index >= 0) return index
     const near = nearestWord(wanted, known)
     const isNone = near === null && !names.some((other) => known.includes(columnName(other, undefined) ?? ''))
     const remedy = isNone

@@ -93,7 +93,7 @@ export async function inferTable(
   if (file.types !== undefined) return { table, rows }
   return {
     table,
-    rows: enforceInferredTypes(rows, sample.at(-1)?.place ?? 0, table, options.columns, locale),
+    rows: enforceInferredTypes(rows, sample.at(-1)?.position ?? 0, table, options.columns, locale),
   }
 }
 
@@ -107,8 +107,8 @@ function enforceInferredTypes(
 ): RecordBatches<FileRow> {
   let last: { names: FileRow['names']; columns: (TransferColumn | undefined)[] } = { names: [], columns: [] }
   return mapRecords(rows, (row) => {
-    const { place, names, cells } = row
-    if (place <= sampledTo) return row
+    const { position, names, cells } = row
+    if (position <= sampledTo) return row
     if (names !== last.names) {
       last = {
         names,
@@ -132,13 +132,13 @@ function enforceInferredTypes(
   })
 }
 
-function checkedName(column: string, given: string, place: number): string {
+function checkedName(column: string, given: string, position: number): string {
   try {
     checkQuotedName({ text: column, at: -1 })
     return column
   } catch (error) {
     const what = `${quoteValue(given)} cannot be the name of a column: ${(error as Error).message}`
-    throw new BadInput(what, 'rename it in the file, or leave it out by --columns', place)
+    throw new BadInput(what, 'rename it in the file, or leave it out by --columns', position)
   }
 }
 

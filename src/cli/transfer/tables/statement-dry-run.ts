@@ -52,7 +52,7 @@ export class StatementDryRun {
         if (refusal !== null) return refusal
       } catch (error) {
         if (!(error instanceof SqlFailure || error instanceof BadInput)) throw error
-        const [hint, at] = error instanceof BadInput ? [error.remedy, error.place] : [error.hint, error.at]
+        const [hint, at] = error instanceof BadInput ? [error.remedy, error.position] : [error.hint, error.at]
         return {
           message: error.message,
           hint,

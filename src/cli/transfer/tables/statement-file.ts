@@ -30,7 +30,7 @@ const OTHER_DUMPS: readonly (readonly [RegExp, string, string])[] = [
 
 /** A statement, or a transaction with all of its statements. */
 export interface FileStatement {
-  readonly place: number
+  readonly position: number
   readonly text: string
   readonly params: readonly string[]
   readonly parsed: readonly ParsedStatement[]
@@ -41,34 +41,34 @@ export interface FileStatement {
 export async function* statementsIn(lines: RecordBatches<InputLine>): RecordBatches<FileStatement> {
   const reader = new StatementReader()
   let namespace = 'default'
-  let open = { place: 1, length: 0 }
+  let open = { position: 1, length: 0 }
   const statements: (FileStatement | BadInput)[] = []
   const take = (chunk: SqlChunk): void => {
     const skipped = SKIPPED_LINES.exec(chunk.text)?.[0] ?? ''
     const text = chunk.text.slice(skipped.length).trimStart()
-    const place = chunk.line + chunk.text.slice(0, chunk.text.length - text.length).split('\n').length - 1
+    const position = chunk.line + chunk.text.slice(0, chunk.text.length - text.length).split('\n').length - 1
     // The lines that follow are data, not SQL.
     if (/^COPY\b[^;]*\bFROM stdin\b/i.test(text)) {
       throw new BadInput(
         'COPY is not supported',
         `pg_dump --data-only --rows-per-insert=500; or ${BY_CSV}`,
-        place,
+        position,
       )
     }
     if (text === '' || SKIPPED_STATEMENTS.some((pattern) => pattern.test(text))) return
-    const statement = read(text, place, namespace)
+    const statement = read(text, position, namespace)
     const first = statement instanceof BadInput ? undefined : statement.parsed[0]?.statement
     if (first?.kind === 'use namespace') namespace = first.name.text
     statements.push(statement)
   }
   try {
     for await (const batch of lines) {
-      for (const { place, text } of batch as readonly InputLine[]) {
-        if (place === 1) checkDialect(text)
-        if (reader.isEmpty) open = { place, length: 0 }
-        if (open.length > limits.sqlBytes) throw tooLong(open.place)
+      for (const { position, text } of batch as readonly InputLine[]) {
+        if (position === 1) checkDialect(text)
+        if (reader.isEmpty) open = { position, length: 0 }
+        if (open.length > limits.sqlBytes) throw tooLong(open.position)
         const pieces = reader.add(`${text}\n`)
-        open = pieces.length > 0 ? { place, length: 0 } : { ...open, length: open.length + text.length }
+        open = pieces.length > 0 ? { position, length: 0 } : { ...open, length: open.length + text.length }
         pieces.forEach(take)
       }
       yield statements.splice(0)
@@ -88,37 +88,37 @@ function checkDialect(firstLine: string): void {
     throw new BadInput(`this is a dump of ${system}, whose SQL is another`, `let ${tool} write ${BY_CSV}`, 1)
 }
 
-function tooLong(place: number): BadInput {
-  return new BadInput(`the statement has more than ${limits.sqlBytes} bytes`, SMALLER, place)
+function tooLong(position: number): BadInput {
+  return new BadInput(`the statement has more than ${limits.sqlBytes} bytes`, SMALLER, position)
 }
 
-function read(given: string, place: number, namespace: string): FileStatement | BadInput {
+function read(given: string, position: number, namespace: string): FileStatement | BadInput {
   let text = given
   const params: string[] = []
   try {
     if (Buffer.byteLength(text) > limits.sqlBytes && /^insert\b/i.test(text))
       text = extractLiterals(text, params)
-    if (Buffer.byteLength(text) > limits.sqlBytes) return tooLong(place)
+    if (Buffer.byteLength(text) > limits.sqlBytes) return tooLong(position)
     const parsed = parse(text)
     for (const { statement } of parsed) {
       if (statement.kind === 'unsupported')
-        return new BadInput(`${statement.what} is not supported`, statement.hint, place)
+        return new BadInput(`${statement.what} is not supported`, statement.hint, position)
     }
     const [first, last] = [parsed[0]?.statement.kind, parsed.at(-1)?.statement.kind]
     if (first === 'begin' && last !== 'commit' && last !== 'rollback') {
-      return new BadInput('the transaction has no COMMIT', 'look whether the file is cut off', place)
+      return new BadInput('the transaction has no COMMIT', 'look whether the file is cut off', position)
     }
-    return { place, text, params, parsed, namespace }
+    return { position, text, params, parsed, namespace }
   } catch (error) {
     if (!(error instanceof SqlFailure)) throw error
     const line = error.at < 0 ? 1 : sourcePositionOf(text, error.at).line
-    return new BadInput(withLine(error.message, place, line), error.hint, place)
+    return new BadInput(withLine(error.message, position, line), error.hint, position)
   }
 }
 
 /** Errors are reported at a statement's first line, where an import can resume. `line` is relative to it. */
-export function withLine(message: string, place: number, line: number): string {
-  return line > 1 ? `line ${place + line - 1}: ${message}` : message
+export function withLine(message: string, position: number, line: number): string {
+  return line > 1 ? `line ${position + line - 1}: ${message}` : message
 }
 
 /** Moves long strings into parameters, which, like a row, may exceed the limit for SQL text. */

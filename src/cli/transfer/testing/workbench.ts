@@ -63,12 +63,12 @@ export class Workbench {
     return readFileSync(this.path(name), 'utf8')
   }
 
-  import(source: string, options: ImportOptions = {}, surroundings = testContext()): Promise<ImportSummary> {
-    return runImport(source, options, this.target, surroundings)
+  import(source: string, options: ImportOptions = {}, context = testContext()): Promise<ImportSummary> {
+    return runImport(source, options, this.target, context)
   }
 
-  export(name: string, options: ExportOptions = {}, surroundings = testContext()): Promise<ExportSummary> {
-    return runExport(this.path(name), options, this.target, surroundings)
+  export(name: string, options: ExportOptions = {}, context = testContext()): Promise<ExportSummary> {
+    return runExport(this.path(name), options, this.target, context)
   }
 
   /** Returns the rows of the first result. */
