@@ -1,4 +1,7 @@
-/** Output of `kvorum inspect` for one data directory. Text read from files is escaped before it is printed. */
+/**
+ * Output of `kvorum inspect` for one data directory: the findings, what they mean and which command helps. Text read
+ * from files is escaped before it is printed.
+ */
 import type { DataDirectoryPart, InspectionFinding } from '../node/inspect/findings.ts'
 import type { NodeReport } from '../node/inspect/node-inspection.ts'
 import type { Member } from '../protocol/members.ts'

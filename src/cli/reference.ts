@@ -177,6 +177,7 @@ export function commentsByProperty(source: string): Map<string, string> {
 /** Unit suffixes by Prometheus convention. A name without one is a count or a state. */
 const UNITS = ['seconds', 'bytes', 'ratio'] as const
 
+/** The tables of docs/metrics.md: every metric family that /metrics serves, by group. */
 function metricsSections(): string {
   return familyGroups.map(section).join('\n\n')
 }
@@ -205,7 +206,7 @@ const WORDS: Readonly<Partial<Record<ParameterType, string>>> = {
   same: 'SAME',
 }
 
-/** Special syntax forms have no function name and are documented separately. */
+/** The tables of docs/sql-functions.md. Special syntax forms have no function name and are documented separately. */
 function functionTables(): string {
   return functionGroups
     .map(({ title, functions }) => {

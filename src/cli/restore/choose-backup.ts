@@ -274,7 +274,11 @@ interface PartitionedBackups {
   readonly empty: readonly string[]
 }
 
-/** Partitions `subset` by whether each cluster has data anywhere in the whole list. */
+/**
+ * Partitions `subset` by whether each cluster has data anywhere in the whole list. Nodes that start without their data
+ * bootstrap an empty cluster, which backs up to the same destination at once. A restore ignores it if another cluster
+ * has data there.
+ */
 async function partitionByData(
   target: BackupTarget,
   list: BackupListing,

@@ -1,4 +1,4 @@
-/** Definition of `kvorum restore`, which restores a backup into new data directories for a node or a local cluster. */
+/** Definition of `kvorum restore`, which restores a backup into new data directories or into a running cluster. */
 
 import type { Command } from 'commander'
 import { DATABASE_COUNT } from '../../protocol/commands.ts'

@@ -105,6 +105,7 @@ function formatOf({ format, json, csv }: SqlOptions): OutputFormat {
   return format ?? (json === true ? 'json' : csv === true ? 'csv' : 'table')
 }
 
+/** Reads from the terminal without echo. */
 async function askPassword(): Promise<string> {
   if (process.stdin.isTTY !== true) {
     throw usageError('A password can be asked for on a terminal only', 'KVORUM_PASSWORD_FILE')

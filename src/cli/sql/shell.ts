@@ -113,6 +113,7 @@ const SCHEMA_CHANGE = /^\s*(?:create|drop|alter|use|begin)\b/i
 /** The last word of a line, including a namespace qualifier. */
 const LAST_WORD = /[\w.\\?]*$/
 
+/** Tab completion: keywords, and schema names as of the last reload. */
 class Completion {
   readonly #keywords = KEYWORDS.split(' ')
   #names: readonly string[] = []

@@ -97,7 +97,7 @@ export class Subscriptions {
   }
 }
 
-/** Ends only by throwing. */
+/** A subscription over an NDJSON response, read only as fast as its messages are consumed. Ends only by throwing. */
 async function* lineStream(link: Link, address: string, path: string, scope: Scope): AsyncGenerator<unknown> {
   const headers = { accept: 'application/x-ndjson', ...(await authorizationOf(link.settings, scope.signal)) }
   const withIdleTimeout = <T>(answer: Promise<T>): Promise<T> =>

@@ -1,6 +1,6 @@
 /**
  * The lossless JSON Lines format for keys. Each line is one key. A large collection spans several lines, which are
- * numbered so that a missing one is detected.
+ * numbered so that a missing one is detected. Binary values in entries are {"base64": …}.
  */
 import { parseId } from '../../../engine/values/stream/ids.ts'
 import { isJsonObject, type Json, readJson, writeJson } from '../../../lib/exact-json.ts'
