@@ -188,8 +188,8 @@ async function listen(t: TestContext, use: (socket: Socket) => void): Promise<nu
 test('what is wrong is named, and nothing is made there', async (t) => {
   writeFileSync(join(folder, 'file'), 'text')
   for (const [args, status, said] of [
-    [['--to', 'file'], 2, /Cannot use .*\/file: a file is in its destination/],
-    [['--to', 'file/below'], 2, /Cannot use .*\/file\/below: a file is in its destination/],
+    [['--to', 'file'], 2, /Cannot use .*\/file: a file is in its place/],
+    [['--to', 'file/below'], 2, /Cannot use .*\/file\/below: a file is in its place/],
     [['--to', ''], 2, /Say where the backup goes\n {2}try: kvorum backup --to FOLDER/],
     [[], 2, /Say where the backup goes/],
     [['--to', 'none', '--key-file', 'missing'], 2, /Cannot use the key file missing: /],

@@ -16,7 +16,7 @@ import { writeAll } from '../../testing/processes/writer.ts'
 
 const KEYS = 2_000
 
-/** Starts one node with some keys and backs it up to `place`. */
+/** Starts one node with some keys and backs it up to `destination`. */
 async function withBackup(
   use: (
     destination: string,
@@ -139,7 +139,7 @@ test('damaged, cut and encrypted backups are refused by the name of the file, an
     assert.match(await refused('--key-file', key), /not encrypted/)
     assert.match(
       await refused('--until', '2001-01-01 10:00'),
-      /The first backup in .*destination is of .*nothing earlier/,
+      /The first backup in .*place is of .*nothing earlier/,
     )
     assert.match(await refused('--until', 'noon'), /Cannot use 'noon' for --until: wanted a time/)
     const letters = join(cluster.folder, 'letters')
