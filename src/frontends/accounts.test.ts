@@ -77,7 +77,7 @@ describe('accounts', () => {
     return response.status
   }
 
-  test('R19: without rights an account may run no command but those that say who it is', async () => {
+  test('R19: without privileges an account may run no command but those that say who it is', async () => {
     const client = await clientOf('nobody')
     const specs = [
       ...localCommands.flatMap((command) => [command, ...command.subcommands]).map(({ spec }) => spec),
@@ -135,7 +135,7 @@ describe('accounts', () => {
     }
   })
 
-  test('R19: nor any verb of the text protocols', async () => {
+  test('R19: nor any command of the text protocols', async () => {
     for (const inline of ['json', 'plain'] as const) {
       const own = await openFixture({ password: 'secret', inline }, fixture.executor)
       const client = await own.client()
@@ -176,7 +176,7 @@ describe('accounts', () => {
     assert.equal(await status('/v1/kv/w:1', 'wes', { method: 'DELETE' }), 204)
   })
 
-  test('a transaction is judged as it is queued', async () => {
+  test('a transaction is authorized as it is queued', async () => {
     const client = await clientOf('ann')
     await client.exchange(
       ['MULTI', 'SET ann:1 x', 'SET bob:1 x', 'EXEC', 'GET ann:2', 'ACL WHOAMI'],
@@ -196,7 +196,7 @@ describe('accounts', () => {
     await listener.rest()
   })
 
-  test('and those that were not there yet when the rights ended', async () => {
+  test('and those that were not there yet when the privileges ended', async () => {
     const own = await openFixture({ password: 'secret' })
     const { executor } = own
     await set('sue', '~* &* +@all', own)
@@ -292,7 +292,7 @@ describe('accounts', () => {
     assert.doesNotMatch(log, /secret|hidden/)
   })
 
-  test('a watch that CLIENT PAUSE holds is judged when it begins', async () => {
+  test('a watch that CLIENT PAUSE holds is authorized when it begins', async () => {
     await set('ray', '~r:* resetchannels +@all')
     const root = await fixture.client()
     await root.exchange(['AUTH secret', 'CLIENT PAUSE 60000 ALL'], '+OK\r\n+OK\r\n')

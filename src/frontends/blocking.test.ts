@@ -318,7 +318,7 @@ test('who waits in RESP3 gets his messages meanwhile, behind the replies that he
   modern.destroy()
 })
 
-test('when the doors close, who waits is cut off without a word', async () => {
+test('when the frontends close, who waits is cut off without a word', async () => {
   const own = await openFixture()
   const waiting = await own.client()
   waiting.send('BLPOP k 0\r\n')

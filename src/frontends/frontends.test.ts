@@ -39,7 +39,7 @@ test('R19: loopback addresses in all spellings', () => {
 })
 
 describe('both ports', () => {
-  test('speak RESP, inline text and HTTP, told apart by the first line', async () => {
+  test('speak RESP, inline text and HTTP, distinguished by the first line', async () => {
     const fixture = await openFixture()
     for (const port of [fixture.frontends.redisPort, fixture.frontends.httpPort]) {
       const { status, text } = await httpRequest(port, '/livez')

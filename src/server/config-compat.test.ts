@@ -22,7 +22,7 @@ function problem(flags: Record<string, string>, env: Record<string, string> = {}
 const OTHERS = '[{"url":"http://node2:8000/kv-store/v1"},{"url":"http://node3:8000/kv-store/v1"}]'
 
 describe('--addr', () => {
-  test('is the one port of all client doors, and alone no other port opens', () => {
+  test('is the one port of all client frontends, and alone no other port opens', () => {
     const { config } = resolve({ addr: '127.0.0.1:8080' })
     assert.deepEqual(
       [config.host, config.httpPort, config.redisPort, config.onePort, config.hasPeerPort],

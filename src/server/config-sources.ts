@@ -6,9 +6,20 @@ import { parseHostPort } from '../lib/host-port.ts'
 import { suggestion } from '../lib/suggest.ts'
 import { decodeText, foreignSecretIn, foreignText, markOf, readFailure, secretIn } from '../lib/text-file.ts'
 import { envName, fileKey, type NodeSettingName, type Setting, settingRows } from './config-settings.ts'
-import { fileEntries, isOwnTable, isTable } from './config-tables.ts'
 import { isKalamFile, isOfKalam, levelOfRustLog, readKalamFile } from './kalamdb-config.ts'
-import { parseToml, tomlProblems } from './toml.ts'
+import { isTable, type KeyPosition, parseToml, positionOfKey, tomlProblems } from './toml.ts'
+
+/** TOML tables that group settings: `every` under [backup] is the setting backup_every. */
+const TABLES: readonly string[] = ['backup']
+
+interface FileEntry {
+  /** The name of the setting. */
+  readonly key: string
+  readonly value: unknown
+  /** The name as written in the file. */
+  readonly shown: string
+  readonly position: KeyPosition
+}
 
 export interface ConfigSources {
   /** By flag name without dashes; 'config' names the file. A flag without a value is 'true'. */
@@ -262,4 +273,27 @@ function envText(setting: Setting<unknown>, sources: ConfigSources, warnings: st
 
 function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
+}
+
+/** Returns the file's settings in order. */
+function fileEntries(values: Readonly<Record<string, unknown>>, text: string): FileEntry[] {
+  return Object.entries(values).flatMap(([key, value]) => {
+    const position = positionOfKey(text, key)
+    if (!TABLES.includes(key) || !isTable(value)) return [{ key, value, shown: key, position }]
+    return Object.entries(value).map(([name, item]) => {
+      const own = positionOfKey(text, name, key)
+      return {
+        key: `${key}_${name}`,
+        value: item,
+        shown: `[${key}] ${name}`,
+        // It may be written inline, as backup = { to = ... }.
+        position: own.line === 0 ? position : own,
+      }
+    })
+  })
+}
+
+/** Whether the table holds our settings, even in a KalamDB file. */
+function isOwnTable(key: string): boolean {
+  return TABLES.includes(key)
 }

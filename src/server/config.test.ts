@@ -171,7 +171,7 @@ describe('resolveConfig', () => {
     ])
   })
 
-  test('two doors cannot share a port', () => {
+  test('two frontends cannot share a port', () => {
     assert.match(problems({ flags: { 'redis-port': '8080' } }), /must be different/)
     resolve({ flags: { 'redis-port': '0', 'http-port': '0', 'peer-port': '0' } })
   })

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import { parseHostPort } from '../lib/host-port.ts'
-import { isTable } from './config-tables.ts'
+import { isTable } from './toml.ts'
 
 type Table = Readonly<Record<string, unknown>>
 

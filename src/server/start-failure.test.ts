@@ -26,7 +26,7 @@ function listen(host: string, port: number): Promise<Error> {
   })
 }
 
-test('a port in use is told with its setting and the way out', async (t) => {
+test('a port in use is reported with its setting and the way out', async (t) => {
   const holder = createServer()
   await new Promise<void>((resolve) => holder.listen(0, '127.0.0.1', resolve))
   t.after(() => holder.close())
@@ -40,7 +40,7 @@ test('a port in use is told with its setting and the way out', async (t) => {
   assert.match(text({ httpPort: port, onePort: true }), /\(--addr\)/)
 })
 
-test('an address that is not of this machine is told as --host', async () => {
+test('an address that is not of this machine is reported as --host', async () => {
   // 192.0.2.0/24 is reserved for documentation (RFC 5737), so no machine has this address.
   const error = await listen('192.0.2.1', 0)
   assert.match(
@@ -49,7 +49,7 @@ test('an address that is not of this machine is told as --host', async () => {
   )
 })
 
-test('a data folder that cannot be made is told with what is in its way', async (t) => {
+test('a data folder that cannot be made is reported with what is in its way', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kvorum-start-'))
   t.after(() => rmSync(folder, { recursive: true }))
   writeFileSync(join(folder, 'file'), '')

@@ -97,3 +97,7 @@ function adviceFor(text: string, line: number): string | undefined {
 function isAlone(line = ''): boolean {
   return !/"""|'''|[[{]/.test(line)
 }
+
+export function isTable(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Date)
+}

@@ -384,7 +384,7 @@ test("an account's session ends with its password, and with the account", async 
   }
 })
 
-test('an account has its rights and no more, as they are at each request', async (t) => {
+test('an account has its privileges and no more, as they are at each request', async (t) => {
   const node = await ConsoleFixture.open(t)
   await node.command('ACL', 'SETUSER', 'ann', 'on', '>ann-password', '~ann:*', '+get')
   const [ann, root] = [await node.logIn('ann', 'ann-password'), await node.logIn()]

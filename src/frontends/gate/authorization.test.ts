@@ -59,7 +59,7 @@ test('operations of the native API count as GET, SET and DEL of their keys', () 
   assert.equal(refusal(writer, kvCommand(0, { compares, then: [], otherwise: [], idempotency: null })), noKey)
 })
 
-test('what is wrapped in another command is judged as if it stood alone', () => {
+test('what is wrapped in another command is authorized as if it stood alone', () => {
   const reader = principal('~k resetchannels -@all +get')
   const command = (name: string, ...args: string[]): Command => {
     return { spec: must(commandTable.get(name), name), database: 0, args: args.map(bytes) }

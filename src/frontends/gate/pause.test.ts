@@ -49,7 +49,7 @@ function writes(): Promise<{ status: number }>[] {
 }
 
 describe('CLIENT PAUSE', () => {
-  test('WRITE holds writes of every door, and reads go on', async () => {
+  test('WRITE holds writes of every frontend, and reads go on', async () => {
     await resp('CLIENT', 'PAUSE', '100000', 'WRITE')
     const { revision } = executor.engine
     const lines = await fixture.client()

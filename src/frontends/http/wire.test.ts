@@ -193,7 +193,7 @@ describe('what cannot be read is refused in its place', () => {
   })
 })
 
-test('R20: more than may be in execution at once waits for its turn, at every door', async () => {
+test('R20: more than may be in execution at once waits for its turn, at every frontend', async () => {
   const executor = new FakeExecutor({ isHolding: true })
   const busy = await openFixture({}, executor)
   const body = Buffer.alloc(1024 * 1024, 'x')

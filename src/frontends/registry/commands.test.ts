@@ -327,7 +327,7 @@ describe('INFO', () => {
     assert.match(await bulkText(client, 'INFO server raft'), /^# Server\r\n.*\r\n\r\n# Raft\r\n/s)
   })
 
-  test('counts what goes through the doors', async () => {
+  test('counts what goes through the frontends', async () => {
     const own = await openFixture()
     const client = await own.client()
     await client.exchange(

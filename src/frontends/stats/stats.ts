@@ -2,10 +2,8 @@
  * Frontend counters for INFO and metrics. They are plain numbers, incremented where events occur. Rates come from
  * periodic samples.
  */
-
 import { RequestStats } from '../http/request-stats.ts'
 import { ErrorStats } from './command-stats.ts'
-import { LiveStats } from './live-stats.ts'
 
 const SAMPLES = 16
 
@@ -84,4 +82,14 @@ class Rate {
     if (elapsedMs <= 0) return 0
     return (((this.#values[last] as number) - (this.#values[0] as number)) * 1000) / elapsedMs
   }
+}
+
+/** Live query statistics, for every transport. */
+export class LiveStats {
+  /** Open WebSockets. */
+  sockets = 0
+  /** The changes sent, by kind. */
+  readonly changes = { insert: 0, update: 0, delete: 0 }
+  /** The errors with which the node rejected or ended queries. */
+  readonly errors = new ErrorStats()
 }

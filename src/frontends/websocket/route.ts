@@ -1,7 +1,7 @@
 /** GET /v1/ws without an accepted upgrade: explains the route, or why the upgrade was rejected. */
 import type { IncomingMessage } from 'node:http'
 import type { FastifyContextConfig, FastifyInstance } from 'fastify'
-import { refuse, sendFailure } from '../http/sql/send-failure.ts'
+import { refuse, sendFailure } from '../http/sql/failures.ts'
 
 const SOCKET_PATH = '/v1/ws'
 

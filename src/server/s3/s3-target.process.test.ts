@@ -140,7 +140,7 @@ describe('backups in a bucket', { skip: skipWithoutS3() }, () => {
     }
   })
 
-  test('a wrong key, a missing bucket and a store that is not there are told as such', async () => {
+  test('a wrong key, a missing bucket and a store that is not there are reported as such', async () => {
     const wrong = { ...server.environment, AWS_SECRET_ACCESS_KEY: 'wrong' }
     await assert.rejects(names(open('s3://backups', undefined, wrong), ''), {
       code: 'REFUSED',

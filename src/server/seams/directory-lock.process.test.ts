@@ -109,7 +109,7 @@ test('a folder is released although somebody who asked for it stands still', asy
   assert.deepEqual(readdirSync(folder), [])
 })
 
-test('folders whose paths are too long for a socket are told apart', { skip: !isLinux }, async (t) => {
+test('folders whose paths are too long for a socket are distinguished', { skip: !isLinux }, async (t) => {
   const parent = join(temporaryFolder(t), 'long'.repeat(30))
   for (const name of ['a', 'b']) mkdirSync(join(parent, name), { recursive: true })
   const first = await lockDirectory(join(parent, 'a'))
@@ -198,7 +198,7 @@ test('a claim is there for programs without sockets', async (t) => {
   assert.deepEqual(readdirSync(folder), [])
 })
 
-test('a folder of another user is told as such', { skip: !isRoot }, async (t) => {
+test('a folder of another user is reported as such', { skip: !isRoot }, async (t) => {
   const folder = temporaryFolder(t)
   chmodSync(folder, 0o755)
   const config = {

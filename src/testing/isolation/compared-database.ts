@@ -3,7 +3,6 @@
  * text that an HTTP client receives, normalized where databases legitimately differ: generated numbers are replaced by
  * the order in which the user first saw them, and durations are omitted.
  */
-
 import { ROOT } from '../../api/execute.ts'
 import type { LiveSubscription } from '../../api/live.ts'
 import type { ParameterValue, ResultColumn, RowSink, SqlRunResult } from '../../api/sql.ts'
@@ -11,7 +10,7 @@ import { LiveFeed } from '../../frontends/http/live/feed.ts'
 import { errorEnvelope, successChunks } from '../../frontends/http/sql/envelope.ts'
 import { JsonRows } from '../../frontends/http/sql/json-rows.ts'
 import { failureIn } from '../../frontends/http/sql/routes.ts'
-import { LiveStats } from '../../frontends/stats/live-stats.ts'
+import { LiveStats } from '../../frontends/stats/stats.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { SqlNode } from '../queries/sql-node.ts'
 

@@ -113,7 +113,7 @@ describe('ACL', () => {
     await cat.closed
   })
 
-  test('who is in MULTI when rights change, and who stands below', async () => {
+  test('who is in MULTI when privileges change, and who stands below', async () => {
     await client.text('ACL', 'SETUSER', 'kit', 'on', '>pw', '~*', '+@all')
     const kit = await RespTestClient.connect(fixture.frontends.redisPort)
     for (const words of [['AUTH', 'kit', 'pw'], ['MULTI'], ['SET', 'k', '1']]) await kit.text(...words)

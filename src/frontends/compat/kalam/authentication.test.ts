@@ -144,7 +144,7 @@ describe('accounts of KalamDB', () => {
       assert.equal(sql.seen.length, 1)
     })
 
-    test('for which nobody waits long, nor anew', async () => {
+    test('for which nobody waits long, nor again', async () => {
       sql.respond = null
       const unknown = '1970-01-01T00:00:00Z'
       assert.deepEqual([await sinceAtLogin(), await sinceAtLogin()], [unknown, unknown])

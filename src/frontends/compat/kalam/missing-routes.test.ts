@@ -28,7 +28,7 @@ describe('routes of KalamDB that nothing serves', () => {
     assert.match(await ask('/v1/api/topics/ack', 'POST'), envelope('Topics are'))
   })
 
-  test('take no large bodies, since strangers may ask', async () => {
+  test('take no large bodies, since unauthenticated clients may ask', async () => {
     const statusOf = async (bytes: number): Promise<number> => {
       const url = `http://127.0.0.1:${fixture.frontends.httpPort}/v1/api/topics/ack`
       return (await fetch(url, { method: 'POST', body: 'x'.repeat(bytes) })).status

@@ -4,7 +4,7 @@
  */
 import type { FastifyInstance } from 'fastify'
 import { takeRawBodies } from '../../http/call.ts'
-import { refuse, sendFailure } from '../../http/sql/send-failure.ts'
+import { refuse, sendFailure } from '../../http/sql/failures.ts'
 
 /** The missing feature and its alternative, by path. */
 const MISSING: Readonly<Record<string, readonly [what: string, hint: string]>> = {

@@ -86,7 +86,7 @@ describe('R19: passwords', () => {
       }))
   }
 
-  test('one who guesses is slowed down like on the other doors', () => {
+  test('one who guesses is slowed down like on the other frontends', () => {
     const clock = new ManualClock()
     const guess = async (client: RawClient): Promise<void> => {
       for (let looked = 0; looked < 200; looked++) {

@@ -57,7 +57,7 @@ describe('health', () => {
     assert.match(await ask('/readyz?exclude=quorum'), /^503 /)
   })
 
-  test('R12: a clock that is off is told of, and harms nobody', async () => {
+  test('R12: a clock that is off is notified of, and harms nobody', async () => {
     executor.overrides = { checks: OK }
     executor.clockSkewMs = -86_400_000
     assert.match(

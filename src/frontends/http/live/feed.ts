@@ -1,6 +1,6 @@
 /** Live query feed: turns the events of one subscription into messages for any transport. */
 import type { LiveBatch, LiveChange, LiveError, LiveRow, LiveShape, LiveSink } from '../../../api/live.ts'
-import type { LiveStats } from '../../stats/live-stats.ts'
+import type { LiveStats } from '../../stats/stats.ts'
 import { ackMessage, batchMessage, changeBody, changeHead, errorMessage, nameOf } from './messages.ts'
 
 /** The transport of the messages. */

@@ -76,7 +76,7 @@ test('without a majority an EventSource is told to reconnect; other clients get 
   assert.equal((await ask('/v1/watch?prefix=', '*/*')).status, 429)
 })
 
-test('a query that ends says so, and browsers begin anew where they can', async () => {
+test('a query that ends says so, and browsers begin again where they can', async () => {
   await sql('CREATE TABLE app.gone (id INT PRIMARY KEY)')
   const client = await follow('sql=SELECT+*+FROM+app.gone')
   await client.until(() => /\nid: \d+\n\n$/.test(client.received))

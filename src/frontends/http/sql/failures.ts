@@ -2,13 +2,16 @@
  * Error mapping to the codes and statuses of KalamDB. Errors without a KalamDB code keep their own. An unknown outcome
  * is never reported as a retryable rejection (R16).
  */
+import type { FastifyReply } from 'fastify'
 import type { RequestEffect, StatementError } from '../../../api/sql.ts'
 import { type ErrorCode, errorMeaning, errors } from '../../../protocol/errors.ts'
 import type { SqlErrorName, SqlFailure } from '../../../sql/errors/failure.ts'
 import { sourcePositionOf } from '../../../sql/parser/source-position.ts'
 import type { RequestRejection } from '../../security/auth-failures.ts'
 import type { EnvelopeError } from './envelope.ts'
+import { errorEnvelope } from './envelope.ts'
 
+const RETRY_AFTER_SECONDS = 1
 export interface SqlHttpFailure {
   readonly status: number
   /** A retry may help and cannot apply anything twice. */
@@ -122,4 +125,20 @@ function sqlFailure(
 function codeOf({ code, form }: SqlFailure): string {
   if (form.state === DENIED_STATE) return 'PERMISSION_DENIED'
   return SQL_CODES[code] ?? (INVALID_STATES.has(form.state) ? 'INVALID_SQL' : 'SQL_EXECUTION_ERROR')
+}
+
+/** Sends an error response in KalamDB's envelope. */
+export function sendFailure(
+  reply: FastifyReply,
+  { status, isRetryable, error }: SqlHttpFailure,
+  tookMs: number,
+): void {
+  if (isRetryable) reply.header('retry-after', RETRY_AFTER_SECONDS)
+  reply.code(status).header('content-type', 'application/json')
+  reply.send(Buffer.from(errorEnvelope(error, tookMs)))
+}
+
+/** Sends a rejection from before the route, usually an authentication failure. */
+export function refuse(reply: FastifyReply, refusal: RequestRejection): void {
+  sendFailure(reply, refusalFailure(refusal), 0)
 }

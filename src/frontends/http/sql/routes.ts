@@ -12,11 +12,17 @@ import { sendChunks } from '../responses/send-chunks.ts'
 import { parseQuery } from '../v1/query.ts'
 import { idempotencyOf, readConsistencyOf } from '../v1/request.ts'
 import { successChunks } from './envelope.ts'
-import { failureOf, requestFailure, type SqlHttpFailure, statementFailure } from './failures.ts'
+import {
+  failureOf,
+  refuse,
+  requestFailure,
+  type SqlHttpFailure,
+  sendFailure,
+  statementFailure,
+} from './failures.ts'
 import { JsonRows } from './json-rows.ts'
 import { sqlBodyOf } from './request-body.ts'
 import { ResultBudget } from './result-budget.ts'
-import { refuse, sendFailure } from './send-failure.ts'
 
 const PATH = '/v1/api/sql'
 const PARAMETERS = new Set(['consistency'])

@@ -3,7 +3,7 @@
  * Patches use compare-and-set, so concurrent ones all take effect.
  */
 import { isUtf8 } from 'node:buffer'
-import { type Json, readJson, writeJson } from '../../../lib/exact-json.ts'
+import { isJsonObject, type Json, JsonNumber, readJson, writeJson } from '../../../lib/exact-json.ts'
 import type { KvExpiry, KvIdempotency, KvRequest } from '../../../protocol/kv.ts'
 import type { KvCollection, KvItem } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -11,10 +11,11 @@ import type { HttpCall } from '../call.ts'
 import { ProblemError } from '../problem.ts'
 import { conditionsOf, etagOf, isMatch, isNoneMatchHit, type Preconditions } from './conditions.ts'
 import { change, expiryOf, failedCondition, keyOf, neverHolds, noBytes, noSuchKey } from './key.ts'
-import { isTooDeep, mergePatch, PATCH_DEPTH } from './merge-patch.ts'
 import { idempotencyOf, kv } from './request.ts'
 import { sendEmpty } from './response.ts'
 
+/** How deep a patch may be nested. */
+const PATCH_DEPTH = 100
 export const PATCH_TYPES = ['application/merge-patch+json', 'application/json'] as const
 /** The retry limit for write conflicts. It normally exceeds the number of concurrent writers. */
 const ATTEMPTS = 256
@@ -134,4 +135,25 @@ function refusalOf(key: Buffer): Partial<KvRequest> {
 function ofAttempt(idempotency: KvIdempotency | null, attempt: number): KvIdempotency | null {
   if (idempotency === null) return null
   return { ...idempotency, key: Buffer.concat([idempotency.key, Buffer.from(`\0${attempt}`)]) }
+}
+
+/**
+ * JSON Merge Patch: objects are merged member by member, null removes, everything else replaces. The caller bounds the
+ * depth of both documents by `isTooDeep`.
+ */
+export function mergePatch(target: Json, patch: Json): Json {
+  if (!isJsonObject(patch)) return patch
+  const merged = new Map<string, Json>(isJsonObject(target) ? Object.entries(target) : [])
+  for (const [name, value] of Object.entries(patch)) {
+    if (value === null) merged.delete(name)
+    else merged.set(name, mergePatch(merged.get(name) ?? null, value))
+  }
+  // fromEntries defines members: one named __proto__ stays a member.
+  return Object.fromEntries(merged)
+}
+
+/** Is `value` nested deeper than `levels`? */
+export function isTooDeep(value: Json, levels = PATCH_DEPTH): boolean {
+  if (value === null || typeof value !== 'object' || value instanceof JsonNumber) return false
+  return levels === 0 || Object.values(value).some((inner) => isTooDeep(inner, levels - 1))
 }

@@ -9,11 +9,10 @@ import type { HttpCall } from '../call.ts'
 import { EventStream, type StreamFormat, type StreamSource, streamFormatOf } from '../event-stream.ts'
 import { onResponseEnd } from '../responses/response-end.ts'
 import type { NativeApiState } from './native.ts'
-import { openWatch, parsePosition, type WatchPosition } from './open-watch.ts'
-import { rangeOf } from './range.ts'
+import { rangeOf } from './query.ts'
 import { databaseOf, readConsistencyOf } from './request.ts'
 import { setNodeHeaders } from './response.ts'
-import { progressJson, watchPump } from './watch-events.ts'
+import { openWatch, parsePosition, progressJson, type WatchPosition, watchPump } from './watch-events.ts'
 
 export async function watch(call: HttpCall, native: NativeApiState): Promise<void> {
   const range = rangeOf(call.query)

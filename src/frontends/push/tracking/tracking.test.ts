@@ -63,7 +63,7 @@ describe('a tracking connection', () => {
     await reader.expect(invalidate('a'))
   })
 
-  test('is told of its own change behind the reply, and with NOLOOP not at all', async () => {
+  test('is notified of its own change behind the reply, and with NOLOOP not at all', async () => {
     const client = await open3()
     await run(client, 'CLIENT TRACKING on', 'GET a')
     client.command('SET', 'a', '1')
@@ -97,7 +97,7 @@ describe('a tracking connection', () => {
     await client.expect(invalidate('a'))
   })
 
-  test('is told of what a transaction read and changed itself', async () => {
+  test('is notified of what a transaction read and changed itself', async () => {
     const client = await open3()
     await run(client, 'CLIENT TRACKING on', 'MULTI', 'GET a', 'GET b', 'SET a 1')
     client.command('EXEC')
@@ -106,7 +106,7 @@ describe('a tracking connection', () => {
     await client.expect(invalidate('b'))
   })
 
-  test('is told of nothing that it read before, or after it turned tracking off', async () => {
+  test('is notified of nothing that it read before, or after it turned tracking off', async () => {
     const client = await open3()
     const writer = await fixture.client()
     const listenersBefore = fixture.executor.effects.listenerCount

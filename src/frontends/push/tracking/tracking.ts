@@ -4,20 +4,31 @@
  * invalidation is sent after the replies that precede it (resp/reply-queue.ts).
  */
 import type { EffectsListener, ExecuteDone, Executor, Session } from '../../../api/execute.ts'
+import { commandRow, internalCommands } from '../../../engine/commands/command-table.ts'
 import type { Effects, RecordChange } from '../../../engine/effects/effects.ts'
 import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
 import { lowerBound } from '../../../lib/lower-bound.ts'
+import { commandKeys } from '../../../protocol/command-keys.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, bulkReply, integerReply } from '../../../protocol/reply.ts'
+import { decodeInner } from '../../../protocol/transaction.ts'
 import type { RedisClient } from '../../connection/client.ts'
 import { mayBeNotifiedOf } from '../../gate/authorization.ts'
 import { PushFrame } from '../pubsub/frames.ts'
 import type { SubscriptionRegistry } from '../pubsub/subscriptions.ts'
 import { ClientTracking, type TrackingOptions } from './client-tracking.ts'
-import { keysRead, wasExecuted } from './keys-read.ts'
 import { TrackingTable } from './table.ts'
 
+interface KeysRead {
+  /** The keys to track. */
+  readonly keys: readonly Buffer[]
+  /** The keys that the same transaction changed, to be invalidated at once. */
+  readonly outdated: readonly Buffer[]
+}
+
+const NULL = 0x2d
+const NOTHING: readonly Buffer[] = []
 const INVALIDATE = bulkReply(Buffer.from('invalidate'))
 const REDIRECT_BROKEN = bulkReply(Buffer.from('tracking-redir-broken'))
 /** RESP2 connections get invalidations as messages on this channel. */
@@ -234,4 +245,45 @@ function remove<K>(lists: Map<K, Set<RedisClient>>, key: K, client: RedisClient)
   const clients = lists.get(key)
   clients?.delete(client)
   if (clients?.size === 0) lists.delete(key)
+}
+
+/**
+ * The keys that a command or transaction reads, or null if none can be tracked. A key that a transaction both reads and
+ * changes is already stale when the reply is sent.
+ */
+function keysRead({ spec, args }: Command): KeysRead | null {
+  if (isTransaction(spec.code)) return keysOfTransaction(args)
+  if (!spec.flags.includes('readonly')) return null
+  const keys = commandKeys(spec, args)
+  return keys.length === 0 ? null : { keys: keys.map((key) => Buffer.from(key)), outdated: NOTHING }
+}
+
+/** False for a transaction that did not happen, because a watched key had changed. */
+function wasExecuted({ spec }: Command, reply: Buffer): boolean {
+  return !isTransaction(spec.code) || reply[1] !== NULL
+}
+
+function isTransaction(code: number): boolean {
+  return code === internalCommands.exec.code || code === internalCommands.execRead.code
+}
+
+function keysOfTransaction(args: readonly Buffer[]): KeysRead | null {
+  const read = new Map<string, Buffer>()
+  const changed = new Set<string>()
+  let isAllChanged = false
+  for (const command of decodeInner(args)) {
+    const row = commandRow(command.code)
+    const keys = commandKeys(row, command.args)
+    if (row.flags.includes('readonly')) for (const key of keys) read.set(toByteString(key), Buffer.from(key))
+    else if (!row.flags.includes('write') && row.group !== 'scripting') continue
+    else if (keys.length === 0) isAllChanged = true
+    else for (const key of keys) changed.add(toByteString(key))
+  }
+  if (read.size === 0) return null
+  const isOutdated = (id: string): boolean => isAllChanged || changed.has(id)
+  const found = [...read]
+  return {
+    keys: found.filter(([id]) => !isOutdated(id)).map(([, key]) => key),
+    outdated: found.filter(([id]) => isOutdated(id)).map(([, key]) => key),
+  }
 }
