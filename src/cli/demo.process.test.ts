@@ -4,8 +4,8 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { freePorts } from '../testing/free-ports.ts'
+import { testDirectory } from '../testing/test-directory.ts'
 import { runCli, startCli } from './testing/run-cli.ts'
-import { testDirectory } from './testing/test-directory.ts'
 
 const program = fileURLToPath(new URL('../testing/processes/node-main.js', import.meta.url))
 

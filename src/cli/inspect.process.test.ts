@@ -10,7 +10,7 @@ import { encodeIdentity, newIdentity } from '../storage/data-directory.ts'
 import { openCluster, SMALL_STORAGE, type TestCluster } from '../testing/processes/cluster.ts'
 import { type KvorumResult, runKvorum } from '../testing/processes/kvorum.ts'
 import { until } from '../testing/processes/wait.ts'
-import { testDirectory } from './testing/test-directory.ts'
+import { testDirectory } from '../testing/test-directory.ts'
 
 let cluster: TestCluster
 const folder = testDirectory()

@@ -10,8 +10,8 @@ import { dirname, join } from 'node:path'
 import { describe, test } from 'node:test'
 import { blocksOfPage } from '../testing/docs/code-blocks.ts'
 import { lacksExecutables } from '../testing/processes/executables.ts'
+import { testDirectory } from '../testing/test-directory.ts'
 import { projectRoot } from './project-root.ts'
-import { testDirectory } from './testing/test-directory.ts'
 
 const root = projectRoot()
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))

@@ -12,9 +12,9 @@ import { replyText } from '../client/reply.ts'
 import { NO_REFUSALS, type TestCluster, withCluster } from '../testing/processes/cluster.ts'
 import type { NodeProcess } from '../testing/processes/node-process.ts'
 import { until } from '../testing/processes/wait.ts'
+import { testDirectory } from '../testing/test-directory.ts'
 import { revoke } from './cert/revoke.ts'
 import { TestCa } from './testing/certificates.ts'
-import { testDirectory } from './testing/test-directory.ts'
 
 const folder = testDirectory()
 const authority = new TestCa()

@@ -13,8 +13,8 @@ import { type BackupVerification, verifyBackups } from '../../storage/backup/ver
 import { runKvorum } from '../../testing/processes/kvorum.ts'
 import { BACKUP_LEVEL } from '../../testing/released/backups.ts'
 import { readFixture, unpack } from '../../testing/released/fixtures.ts'
+import { testDirectory } from '../../testing/test-directory.ts'
 import { fromCallback } from '../from-callback.ts'
-import { testDirectory } from '../testing/test-directory.ts'
 import { openForReading } from './open-destination.ts'
 
 /** Ways to corrupt a file. */

@@ -11,7 +11,7 @@ import { readFixture, unpack } from '../../testing/released/fixtures.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
 import { backupSource, DESTINATION_PATH, DestinationFixture } from '../../testing/storage/backup-fixture.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
-import { testDirectory } from '../testing/test-directory.ts'
+import { testDirectory } from '../../testing/test-directory.ts'
 
 const folder = testDirectory()
 

@@ -13,9 +13,9 @@ import { type FrontendFixture, openFixture } from '../../testing/frontends/front
 import { until } from '../../testing/processes/wait.ts'
 import { TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
 import { STORE_DIRECTORY, StoreFixture } from '../../testing/storage/store-fixture.ts'
+import { testDirectory } from '../../testing/test-directory.ts'
 import { fromCallback } from '../from-callback.ts'
 import { type CliResult, runCli, startCli } from '../testing/run-cli.ts'
-import { testDirectory } from '../testing/test-directory.ts'
 import { openForReading } from './open-destination.ts'
 
 const ENTRIES = 40

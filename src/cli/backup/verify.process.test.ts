@@ -11,7 +11,7 @@ import { type KvorumResult, runKvorum } from '../../testing/processes/kvorum.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
 import { backupSource, DESTINATION_PATH, DestinationFixture } from '../../testing/storage/backup-fixture.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
-import { testDirectory } from '../testing/test-directory.ts'
+import { testDirectory } from '../../testing/test-directory.ts'
 
 const KEY = 'a key that is long enough for all of them'
 const ESCAPE = '\x1b[31m'

@@ -6,7 +6,7 @@ import { after } from 'node:test'
 
 /** Creates a directory that is removed after the current test, suite or file. */
 export function testDirectory(): string {
-  const path = mkdtempSync(join(tmpdir(), 'kvorum-cli-'))
+  const path = mkdtempSync(join(tmpdir(), 'kvorum-dir-'))
   after(() => rmSync(path, { recursive: true, force: true }))
   return path
 }
