@@ -56,7 +56,7 @@ describeWithRedis('the engine answers as redis-server does', '', [], (redis) => 
     const script = new CommandGenerator(12)
     const client = await redis.begin(11, { missShare: 0.2 })
     for (let round = 0; round < 200; round++) {
-      const commands = script.times(6, () => script.command()).filter((words) => isQueued(client, words))
+      const commands = script.draw.times(6, () => script.command()).filter((words) => isQueued(client, words))
       const expected = await redis.transaction(commands)
       assertSameReply(client.transaction(commands), expected, true, () => JSON.stringify(commands))
     }

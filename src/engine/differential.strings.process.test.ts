@@ -40,7 +40,7 @@ describeWithRedis('the engine answers as redis-server does', '', SAME_VALUE_LIMI
     test(`to ${COMMANDS} random commands on strings, bits, keys and databases of seed ${seed}`, async () => {
       const script = new StringGenerator(seed)
       const commands = Array.from({ length: COMMANDS }, () => {
-        return script.below(20) === 0 ? ['SELECT', script.database()] : script.command()
+        return script.draw.below(20) === 0 ? ['SELECT', script.database()] : script.command()
       })
       await compareAll(await redis.begin(seed), commands)
     })
@@ -50,7 +50,7 @@ describeWithRedis('the engine answers as redis-server does', '', SAME_VALUE_LIMI
     const script = new StringGenerator(17)
     const commands: TestArgument[][] = []
     for (let i = 0; i < SUMS; i++) {
-      if (script.below(3) === 0) commands.push(['SET', 'n', script.float()])
+      if (script.draw.below(3) === 0) commands.push(['SET', 'n', script.float()])
       commands.push(['INCRBYFLOAT', 'n', script.float()])
     }
     await compareAll(await redis.begin(17), commands)
@@ -60,7 +60,7 @@ describeWithRedis('the engine answers as redis-server does', '', SAME_VALUE_LIMI
     const script = new StringGenerator(23)
     const client = await redis.begin(23)
     for (let round = 0; round < TRANSACTIONS; round++) {
-      const commands = script.times(6, () => script.command()).filter((words) => isQueued(client, words))
+      const commands = script.draw.times(6, () => script.command()).filter((words) => isQueued(client, words))
       const expected = await redis.transaction(commands)
       const actual = client.transaction(commands)
       if (commands.some(isTimed)) continue

@@ -11,8 +11,8 @@ export function pickIfAny<T>(random: Random, items: readonly T[]): T | undefined
   return items[random.below(Math.max(1, items.length))]
 }
 
-/** Base class of generators whose output is determined by a seed. */
-export class SeededGenerator {
+/** The choices of a generator, determined by a seed. */
+export class SeededChoices {
   readonly #random: Random
 
   constructor(seed: number) {

@@ -40,7 +40,7 @@ function fixture() {
         const order = {
           bytes: state.bytes,
           needsTick: false,
-          wanted: () => rows.shift(),
+          nextKeys: () => rows.shift(),
           take: () => {},
           reply: () => OK_REPLY,
         }

@@ -5,7 +5,7 @@
  */
 
 import assert from 'node:assert/strict'
-import { SeededGenerator } from '../random-choice.ts'
+import { SeededChoices } from '../random-choice.ts'
 import type { TestArgument } from './engine-client.ts'
 import { withoutNames } from './script-differences.ts'
 
@@ -59,14 +59,20 @@ const NAMES = [
 const EXPIRE_FLAGS = ['NX', 'XX', 'GT', 'LT', 'gt', 'nope']
 
 /** A deterministic sequence of commands for each seed. */
-export class CommandGenerator extends SeededGenerator {
+export class CommandGenerator {
+  readonly draw: SeededChoices
+
+  constructor(seed: number) {
+    this.draw = new SeededChoices(seed)
+  }
+
   /** Between one and `most` keys. */
   keys(most: number): string[] {
-    return [this.pick(KEYS), ...this.times(most - 1, () => this.pick(KEYS))]
+    return [this.draw.pick(KEYS), ...this.draw.times(most - 1, () => this.draw.pick(KEYS))]
   }
 
   value(): string {
-    return this.below(2) === 0 ? this.pick(NUMBERS) : `v${this.below(1000)}`
+    return this.draw.below(2) === 0 ? this.draw.pick(NUMBERS) : `v${this.draw.below(1000)}`
   }
 
   /**
@@ -74,49 +80,49 @@ export class CommandGenerator extends SeededGenerator {
    * the difference between the clocks does not decide the result of GT and LT.
    */
   duration(inSeconds: boolean): string {
-    if (this.below(3) === 0) return this.pick(ODD_DURATIONS)
-    const seconds = 1_000 + 20 * this.below(100_000)
+    if (this.draw.below(3) === 0) return this.draw.pick(ODD_DURATIONS)
+    const seconds = 1_000 + 20 * this.draw.below(100_000)
     return String(inSeconds ? seconds : seconds * 1_000)
   }
 
   setOption(): string[] {
-    const word = this.pick(['NX', 'XX', 'GET', 'KEEPTTL', 'EX', 'PX', 'EXAT', 'PXAT', 'nx', 'Ex', 'bad'])
-    if (this.below(12) === 0) return [word]
+    const word = this.draw.pick(['NX', 'XX', 'GET', 'KEEPTTL', 'EX', 'PX', 'EXAT', 'PXAT', 'nx', 'Ex', 'bad'])
+    if (this.draw.below(12) === 0) return [word]
     if (/^[ep]x$/i.test(word)) return [word, this.duration(/^e/i.test(word))]
     if (!word.endsWith('AT')) return [word]
     const far = word === 'EXAT' ? FAR_SECONDS : FAR_MILLISECONDS
-    return [word, this.below(3) === 0 ? this.pick(ODD_TIMES) : far]
+    return [word, this.draw.below(3) === 0 ? this.draw.pick(ODD_TIMES) : far]
   }
 
   command(): TestArgument[] {
-    const key = () => this.pick(KEYS)
+    const key = () => this.draw.pick(KEYS)
     const makers: (() => TestArgument[])[] = [
       () => ['GET', key()],
       () => ['SET', key(), this.value()],
-      () => ['SET', key(), this.value(), ...this.times(2, () => this.setOption()).flat()],
-      () => ['DEL', key(), ...this.times(2, key)],
-      () => ['EXISTS', key(), ...this.times(2, key)],
-      () => [this.pick(['INCR', 'DECR', 'incr']), key()],
-      () => [this.pick(['INCRBY', 'DECRBY']), key(), this.pick(NUMBERS)],
-      () => ['MGET', key(), ...this.times(3, key)],
-      () => ['MSET', key(), this.value(), ...this.times(3, key)],
+      () => ['SET', key(), this.value(), ...this.draw.times(2, () => this.setOption()).flat()],
+      () => ['DEL', key(), ...this.draw.times(2, key)],
+      () => ['EXISTS', key(), ...this.draw.times(2, key)],
+      () => [this.draw.pick(['INCR', 'DECR', 'incr']), key()],
+      () => [this.draw.pick(['INCRBY', 'DECRBY']), key(), this.draw.pick(NUMBERS)],
+      () => ['MGET', key(), ...this.draw.times(3, key)],
+      () => ['MSET', key(), this.value(), ...this.draw.times(3, key)],
       () => [
-        ...this.pick([
+        ...this.draw.pick([
           () => ['EXPIRE', key(), this.duration(true)],
           () => ['PEXPIRE', key(), this.duration(false)],
         ])(),
-        ...this.times(2, () => this.pick(EXPIRE_FLAGS)),
+        ...this.draw.times(2, () => this.draw.pick(EXPIRE_FLAGS)),
       ],
       () => ['TTL', key()],
       () => ['PERSIST', key()],
       () => ['TYPE', key()],
       () =>
-        this.below(20) === 0
-          ? ['FLUSHALL', ...this.times(1, () => this.pick(['SYNC', 'ASYNC', 'NO']))]
+        this.draw.below(20) === 0
+          ? ['FLUSHALL', ...this.draw.times(1, () => this.draw.pick(['SYNC', 'ASYNC', 'NO']))]
           : ['TTL', key()],
-      () => [this.pick(NAMES), ...this.times(4, key)],
+      () => [this.draw.pick(NAMES), ...this.draw.times(4, key)],
     ]
-    return this.pick(makers)()
+    return this.draw.pick(makers)()
   }
 }
 

@@ -2,7 +2,7 @@
  * Generator of random commands on a few keys whose type keeps changing, in two databases, for differential tests
  * against redis-server. It covers commands that accept any type, reject other types, or overwrite them.
  */
-import { SeededGenerator } from '../random-choice.ts'
+import { SeededChoices } from '../random-choice.ts'
 import type { TestArgument } from './engine-client.ts'
 
 const KEYS = ['a', 'b', 'c', 'd']
@@ -48,29 +48,30 @@ const ANY: readonly (readonly TestArgument[])[] = [
   ['OBJECT', 'FREQ'],
 ]
 
-export class CrossTypeGenerator extends SeededGenerator {
+export class CrossTypeGenerator {
+  readonly #draw: SeededChoices
   readonly #withTimes: boolean
   #entries = 0
 
   /** `withTimes`: the redis-server supports TTLs on hash fields. */
   constructor(seed: number, withTimes: boolean) {
-    super(seed)
+    this.#draw = new SeededChoices(seed)
     this.#withTimes = withTimes
   }
 
   command(): TestArgument[] {
     const key = this.key()
     const target = this.key()
-    switch (this.below(22)) {
+    switch (this.#draw.below(22)) {
       case 0:
         return ['RENAME', key, target]
       case 1:
         return ['RENAMENX', key, target]
       case 2:
       case 3:
-        return ['COPY', key, target, ...this.pick([[], ['REPLACE'], ['DB', 1], ['DB', 1, 'REPLACE']])]
+        return ['COPY', key, target, ...this.#draw.pick([[], ['REPLACE'], ['DB', 1], ['DB', 1, 'REPLACE']])]
       case 4:
-        return ['MOVE', key, this.below(2)]
+        return ['MOVE', key, this.#draw.below(2)]
       case 5:
       case 6:
         return ['HSET', key, ...this.#pairs()]
@@ -78,10 +79,17 @@ export class CrossTypeGenerator extends SeededGenerator {
         return ['SADD', key, ...this.#pairs()]
       case 8:
         return this.#withTimes
-          ? ['HPEXPIREAT', key, this.pick([1, FAR_SECONDS * 1_000]), 'FIELDS', 1, this.pick(FIELDS)]
-          : ['HDEL', key, this.pick(FIELDS)]
+          ? [
+              'HPEXPIREAT',
+              key,
+              this.#draw.pick([1, FAR_SECONDS * 1_000]),
+              'FIELDS',
+              1,
+              this.#draw.pick(FIELDS),
+            ]
+          : ['HDEL', key, this.#draw.pick(FIELDS)]
       case 9:
-        return this.pick([
+        return this.#draw.pick([
           ['SREM', key, ...FIELDS],
           ['HDEL', key, ...FIELDS],
           ['BITOP', 'OR', key, target],
@@ -89,7 +97,7 @@ export class CrossTypeGenerator extends SeededGenerator {
       case 10:
       case 11:
       case 12:
-        return this.#withKey(this.pick(STRINGS), key)
+        return this.#withKey(this.#draw.pick(STRINGS), key)
       case 13:
       case 14:
       case 15:
@@ -98,37 +106,37 @@ export class CrossTypeGenerator extends SeededGenerator {
       case 18:
         return this.#ordered(key, target)
       default:
-        return this.#withKey(this.pick(ANY), key)
+        return this.#withKey(this.#draw.pick(ANY), key)
     }
   }
 
   /** Commands on lists, sorted sets and streams. */
   #ordered(key: TestArgument, target: TestArgument): TestArgument[] {
-    switch (this.below(6)) {
+    switch (this.#draw.below(6)) {
       case 0:
-        return [this.pick(['LPUSH', 'RPUSH', 'RPUSHX']), key, ...this.#pairs()]
+        return [this.#draw.pick(['LPUSH', 'RPUSH', 'RPUSHX']), key, ...this.#pairs()]
       case 1:
         return ['ZADD', key, ...this.#pairs().flatMap((name, i) => [i % 2 === 0 ? i / 8 : -i, name])]
       case 2:
         // Some ids are not above the stream's last id.
-        return ['XADD', key, `${++this.#entries - this.below(3)}-1`, ...this.#pairs()]
+        return ['XADD', key, `${++this.#entries - this.#draw.below(3)}-1`, ...this.#pairs()]
       case 3:
-        return this.pick([
+        return this.#draw.pick([
           ['LTRIM', key, 1, 20],
-          ['LREM', key, 0, this.pick(FIELDS)],
+          ['LREM', key, 0, this.#draw.pick(FIELDS)],
           ['ZREM', key, ...FIELDS],
           ['ZREMRANGEBYRANK', key, 0, 10],
-          ['XTRIM', key, 'MAXLEN', this.below(3)],
+          ['XTRIM', key, 'MAXLEN', this.#draw.below(3)],
         ])
       case 4:
-        return this.pick([
+        return this.#draw.pick([
           ['LMOVE', key, target, 'LEFT', 'RIGHT'],
           ['ZUNIONSTORE', key, 2, target, this.key()],
           ['ZRANGESTORE', key, target, 0, 5],
           ['SORT', key, 'ALPHA', 'STORE', target],
         ])
       default:
-        return this.pick([
+        return this.#draw.pick([
           ['LPOP', key],
           ['ZPOPMIN', key, 3],
           ['LINDEX', key, 0],
@@ -139,7 +147,7 @@ export class CrossTypeGenerator extends SeededGenerator {
   }
 
   key(): string {
-    return this.pick(KEYS)
+    return this.#draw.pick(KEYS)
   }
 
   #withKey([name, ...rest]: readonly TestArgument[], key: TestArgument): TestArgument[] {
@@ -149,10 +157,10 @@ export class CrossTypeGenerator extends SeededGenerator {
 
   /** Some results make large collections, with values long enough to get their own rows. */
   #pairs(): TestArgument[] {
-    const count = this.below(12) === 0 ? 200 : 1 + this.below(3)
+    const count = this.#draw.below(12) === 0 ? 200 : 1 + this.#draw.below(3)
     return Array.from({ length: count }, (_, number) => {
-      const name = count > 3 ? `long name of field ${number}` : this.pick(FIELDS)
-      return [name, 'v'.repeat(this.pick([1, 1, 10, 65, 300]))]
+      const name = count > 3 ? `long name of field ${number}` : this.#draw.pick(FIELDS)
+      return [name, 'v'.repeat(this.#draw.pick([1, 1, 10, 65, 300]))]
     }).flat()
   }
 }

@@ -2,7 +2,7 @@
  * Generator of random GEO commands, including edge cases, for differential tests against redis-server. Points are close
  * together, spread around the world, or at the limits of the coordinates.
  */
-import { SeededGenerator } from '../random-choice.ts'
+import { SeededChoices } from '../random-choice.ts'
 import type { TestArgument } from './engine-client.ts'
 
 const KEYS = ['a', 'b', 'none']
@@ -27,13 +27,18 @@ const ODD_DEGREES = [
 const ODD_COUNTS = ['0', '-1', 'x']
 
 /** A deterministic sequence of commands for each seed. */
-export class GeoGenerator extends SeededGenerator {
+export class GeoGenerator {
+  readonly #draw: SeededChoices
   readonly #next: TestArgument[][] = [['SET', WRONG_TYPE, 'v']]
+
+  constructor(seed: number) {
+    this.#draw = new SeededChoices(seed)
+  }
 
   command(): TestArgument[] {
     return (
       this.#next.shift() ??
-      this.pick([
+      this.#draw.pick([
         this.#add,
         this.#add,
         this.#lookup,
@@ -48,22 +53,22 @@ export class GeoGenerator extends SeededGenerator {
   readonly #add = (): TestArgument[] => {
     const key = this.#key()
     const point = () => [...this.#coordinates(), this.#member()]
-    const options = this.below(4) === 0 ? [this.pick(['NX', 'xx', 'CH'])] : []
-    if (this.below(40) === 0) return ['GEOADD', key, 'NX', 'XX', ...point()]
-    if (this.below(40) === 0)
-      return this.pick([
+    const options = this.#draw.below(4) === 0 ? [this.#draw.pick(['NX', 'xx', 'CH'])] : []
+    if (this.#draw.below(40) === 0) return ['GEOADD', key, 'NX', 'XX', ...point()]
+    if (this.#draw.below(40) === 0)
+      return this.#draw.pick([
         ['DEL', key],
         ['ZADD', key, '1.5', 'odd'],
         ['GEOADD', key, ...this.#coordinates()],
       ])
-    return ['GEOADD', key, ...options, ...point(), ...this.times(6, point).flat()]
+    return ['GEOADD', key, ...options, ...point(), ...this.#draw.times(6, point).flat()]
   }
 
   readonly #lookup = (): TestArgument[] => {
     const key = this.#key()
-    const members = this.times(3, () => this.#member())
-    const unit = this.below(3) === 0 ? [this.pick([...UNITS, 'x'])] : []
-    return this.pick([
+    const members = this.#draw.times(3, () => this.#member())
+    const unit = this.#draw.below(3) === 0 ? [this.#draw.pick([...UNITS, 'x'])] : []
+    return this.#draw.pick([
       () => ['GEOPOS', key, ...members],
       () => ['GEOHASH', key, ...members],
       () => ['GEODIST', key, this.#member(), this.#member(), ...unit],
@@ -71,15 +76,15 @@ export class GeoGenerator extends SeededGenerator {
   }
 
   readonly #search = (): TestArgument[] => {
-    const options = this.times(3, () =>
-      this.pick([['WITHDIST'], ['withcoord'], ['WITHHASH'], ...this.#options()]),
+    const options = this.#draw.times(3, () =>
+      this.#draw.pick([['WITHDIST'], ['withcoord'], ['WITHHASH'], ...this.#options()]),
     )
     return ['GEOSEARCH', this.#key(), ...this.#where(), ...options.flat()]
   }
 
   readonly #store = (): TestArgument[] => {
-    const options = this.times(2, () => this.pick(this.#options()))
-    return this.below(3) === 0
+    const options = this.#draw.times(2, () => this.#draw.pick(this.#options()))
+    return this.#draw.below(3) === 0
       ? ['GEOSEARCHSTORE', DISTANCES, this.#key(), ...this.#where(), ...options.flat(), 'STOREDIST']
       : ['GEOSEARCHSTORE', this.#key(), this.#key(), ...this.#where(), ...options.flat()]
   }
@@ -87,66 +92,69 @@ export class GeoGenerator extends SeededGenerator {
   /** The older commands that GEOSEARCH replaces. */
   readonly #georadius = (): TestArgument[] => {
     const target = () =>
-      this.pick([
+      this.#draw.pick([
         ['STORE', this.#key()],
         ['storedist', DISTANCES],
       ])
-    const options = this.times(3, () =>
-      this.pick([['WITHDIST'], ['WITHCOORD'], ['WITHHASH'], target(), ...this.#options()]),
+    const options = this.#draw.times(3, () =>
+      this.#draw.pick([['WITHDIST'], ['WITHCOORD'], ['WITHHASH'], target(), ...this.#options()]),
     )
-    const within = [this.#radius(), this.pick(UNITS), ...options.flat()]
-    const end = this.pick(['', '_RO'])
-    return this.below(2) === 0
+    const within = [this.#radius(), this.#draw.pick(UNITS), ...options.flat()]
+    const end = this.#draw.pick(['', '_RO'])
+    return this.#draw.below(2) === 0
       ? [`GEORADIUS${end}`, this.#key(), ...this.#coordinates(), ...within]
       : [`GEORADIUSBYMEMBER${end}`, this.#key(), this.#member(), ...within]
   }
 
   #options(): string[][] {
-    const count = this.below(8) === 0 ? this.pick(ODD_COUNTS) : `${1 + this.below(9)}`
+    const count = this.#draw.below(8) === 0 ? this.#draw.pick(ODD_COUNTS) : `${1 + this.#draw.below(9)}`
     return [
       ['ASC'],
       ['DESC'],
       ['COUNT', count],
       ['COUNT', count, 'ANY'],
-      this.below(20) === 0 ? ['ANY'] : ['asc'],
+      this.#draw.below(20) === 0 ? ['ANY'] : ['asc'],
     ]
   }
 
   #where(): string[] {
-    if (this.below(40) === 0)
-      return this.pick([
+    if (this.#draw.below(40) === 0)
+      return this.#draw.pick([
         ['FROMMEMBER', 'm1', 'ASC', 'DESC', 'ASC'],
         ['BYRADIUS', '1', 'm', 'ASC', 'ASC'],
         ['x', '1', '2', '3', '4'],
       ])
-    const from = this.below(2) === 0 ? ['FROMMEMBER', this.#member()] : ['FROMLONLAT', ...this.#coordinates()]
-    const unit = this.below(40) === 0 ? 'x' : this.pick(UNITS)
+    const from =
+      this.#draw.below(2) === 0 ? ['FROMMEMBER', this.#member()] : ['FROMLONLAT', ...this.#coordinates()]
+    const unit = this.#draw.below(40) === 0 ? 'x' : this.#draw.pick(UNITS)
     const by =
-      this.below(2) === 0
+      this.#draw.below(2) === 0
         ? ['BYRADIUS', this.#radius(), unit]
         : ['BYBOX', this.#radius(), this.#radius(), unit]
-    return this.below(2) === 0 ? [...from, ...by] : [...by, ...from]
+    return this.#draw.below(2) === 0 ? [...from, ...by] : [...by, ...from]
   }
 
   #radius(): string {
-    return this.below(3) === 0 ? this.pick(RADII) : `${(10 ** (this.below(700) / 100)).toFixed(2)}`
+    return this.#draw.below(3) === 0
+      ? this.#draw.pick(RADII)
+      : `${(10 ** (this.#draw.below(700) / 100)).toFixed(2)}`
   }
 
   /** Longitude and latitude. Points are distinct, so distances have no ties. */
   #coordinates(): string[] {
-    if (this.below(60) === 0) return [this.pick(ODD_DEGREES), this.pick(ODD_DEGREES)]
-    const isNear = this.below(2) === 0
-    const [longitude, latitude] = [this.below(2 ** 32) / 2 ** 32, this.below(2 ** 32) / 2 ** 32]
+    if (this.#draw.below(60) === 0) return [this.#draw.pick(ODD_DEGREES), this.#draw.pick(ODD_DEGREES)]
+    const isNear = this.#draw.below(2) === 0
+    const [longitude, latitude] = [this.#draw.below(2 ** 32) / 2 ** 32, this.#draw.below(2 ** 32) / 2 ** 32]
     return isNear
       ? [`${13 + longitude}`, `${52 + latitude}`]
       : [`${360 * longitude - 180}`, `${170 * latitude - 85}`]
   }
 
   #member(): string {
-    return `m${this.below(120)}`
+    return `m${this.#draw.below(120)}`
   }
 
   #key(): string {
-    return this.below(40) === 0 ? WRONG_TYPE : this.pick(KEYS)
+    return this.#draw.below(40) === 0 ? WRONG_TYPE : this.#draw.pick(KEYS)
   }
 }

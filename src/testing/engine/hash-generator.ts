@@ -3,7 +3,7 @@
  * small enough that their field order matches Redis; keys 'l…' do not. Expiry times are far in the future or in the
  * past.
  */
-import { SeededGenerator } from '../random-choice.ts'
+import { SeededChoices } from '../random-choice.ts'
 import type { TestArgument } from './engine-client.ts'
 import { StringGenerator } from './string-generator.ts'
 
@@ -63,69 +63,77 @@ export function hasOrder(key: TestArgument): boolean {
   return !LARGE.includes(String(key))
 }
 
-export class HashGenerator extends SeededGenerator {
+export class HashGenerator {
+  readonly #draw: SeededChoices
   readonly #numbers: StringGenerator
   readonly #makers: readonly (() => TestArgument[])[]
 
   constructor(seed: number) {
-    super(seed)
+    this.#draw = new SeededChoices(seed)
     this.#numbers = new StringGenerator(seed)
     this.#makers = [...this.#plain(), ...this.#timed()]
   }
 
   command(): TestArgument[] {
-    if (this.below(30) === 0) return [this.pick(NAMES), ...this.times(5, this.#key)]
-    return this.pick(this.#makers)()
+    if (this.#draw.below(30) === 0) return [this.#draw.pick(NAMES), ...this.#draw.times(5, this.#key)]
+    return this.#draw.pick(this.#makers)()
   }
 
   readonly #key = (): string => {
-    if (this.below(60) === 0) return 'string'
-    return this.pick(this.below(5) === 0 ? LARGE : SMALL)
+    if (this.#draw.below(60) === 0) return 'string'
+    return this.#draw.pick(this.#draw.below(5) === 0 ? LARGE : SMALL)
   }
 
-  readonly #field = (): string => this.pick(FIELDS)
+  readonly #field = (): string => this.#draw.pick(FIELDS)
 
-  readonly #value = (): string => this.pick(this.below(4) === 0 ? NUMBERS : VALUES)
+  readonly #value = (): string => this.#draw.pick(this.#draw.below(4) === 0 ? NUMBERS : VALUES)
 
   /** Pairs for a large hash. Some values are long enough to get their own rows. */
   #pairs(): TestArgument[] {
-    const size = this.pick([5, 60, 70, 300, 2_000])
-    return this.times(30, () => [`f${this.below(300)}`, 'v'.repeat(this.below(size))]).flat()
+    const size = this.#draw.pick([5, 60, 70, 300, 2_000])
+    return this.#draw
+      .times(30, () => [`f${this.#draw.below(300)}`, 'v'.repeat(this.#draw.below(size))])
+      .flat()
   }
 
   #plain(): (() => TestArgument[])[] {
     const [key, field, value] = [this.#key, this.#field, this.#value]
     const scanOption = () =>
-      this.pick([
-        ['MATCH', this.pick(['*', '?', '[a-c]', 'x'])],
-        ['COUNT', this.pick(['1', '100', '0', 'x'])],
+      this.#draw.pick([
+        ['MATCH', this.#draw.pick(['*', '?', '[a-c]', 'x'])],
+        ['COUNT', this.#draw.pick(['1', '100', '0', 'x'])],
         ['match'],
         ['TYPE', 'hash'],
         ['NOVALUES'],
       ])
     return [
-      () => ['HSET', key(), field(), value(), ...this.times(3, () => [field(), value()]).flat()],
+      () => ['HSET', key(), field(), value(), ...this.#draw.times(3, () => [field(), value()]).flat()],
       () => ['HSET', key(), field(), value()],
-      () => ['HSET', this.pick(LARGE), 'f0', value(), ...this.#pairs()],
-      () => ['HMSET', key(), field(), value(), ...this.times(2, field)],
+      () => ['HSET', this.#draw.pick(LARGE), 'f0', value(), ...this.#pairs()],
+      () => ['HMSET', key(), field(), value(), ...this.#draw.times(2, field)],
       () => ['HSETNX', key(), field(), value()],
       () => ['HGET', key(), field()],
-      () => ['HMGET', key(), field(), ...this.times(3, field)],
-      () => ['HMGET', this.pick(LARGE), ...this.#pairs(), 'f1'],
-      () => ['HDEL', key(), field(), ...this.times(2, field)],
-      () => ['HDEL', this.pick(LARGE), ...this.#pairs(), 'f1'],
+      () => ['HMGET', key(), field(), ...this.#draw.times(3, field)],
+      () => ['HMGET', this.#draw.pick(LARGE), ...this.#pairs(), 'f1'],
+      () => ['HDEL', key(), field(), ...this.#draw.times(2, field)],
+      () => ['HDEL', this.#draw.pick(LARGE), ...this.#pairs(), 'f1'],
       () => ['HEXISTS', key(), field()],
       () => ['HLEN', key()],
       () => ['HSTRLEN', key(), field()],
-      () => [this.pick(['HGETALL', 'HKEYS', 'HVALS']), key()],
-      () => ['HINCRBY', key(), field(), this.pick(NUMBERS)],
-      () => ['HINCRBYFLOAT', key(), field(), this.pick(FLOATS)],
+      () => [this.#draw.pick(['HGETALL', 'HKEYS', 'HVALS']), key()],
+      () => ['HINCRBY', key(), field(), this.#draw.pick(NUMBERS)],
+      () => ['HINCRBYFLOAT', key(), field(), this.#draw.pick(FLOATS)],
       // The result may be so long that the hash loses its field order.
-      () => ['HINCRBYFLOAT', this.pick(LARGE), field(), this.#numbers.float()],
-      () => ['HSCAN', this.pick(SMALL), this.pick(CURSORS), ...this.times(2, scanOption).flat()],
-      () => ['HRANDFIELD', key(), this.pick(['0', '1000', 'x', '-9223372036854775808'])],
-      () => ['HRANDFIELD', key(), '1000', this.pick(['WITHVALUES', 'withvalues', 'no'])],
-      () => ['HRANDFIELD', 'none', ...this.times(1, () => this.pick(['3', '-3']))],
+      () => ['HINCRBYFLOAT', this.#draw.pick(LARGE), field(), this.#numbers.float()],
+      () => [
+        'HSCAN',
+        this.#draw.pick(SMALL),
+        this.#draw.pick(CURSORS),
+        ...this.#draw.times(2, scanOption).flat(),
+      ],
+      () => ['HRANDFIELD', key(), this.#draw.pick(['0', '1000', 'x', '-9223372036854775808'])],
+      () => ['HRANDFIELD', key(), '1000', this.#draw.pick(['WITHVALUES', 'withvalues', 'no'])],
+      () => ['HRANDFIELD', 'none', ...this.#draw.times(1, () => this.#draw.pick(['3', '-3']))],
       () => ['OBJECT', 'ENCODING', key()],
       () => ['DEL', key()],
       () => ['SET', 'string', '1'],
@@ -135,19 +143,21 @@ export class HashGenerator extends SeededGenerator {
   #timed(): (() => TestArgument[])[] {
     const key = this.#key
     const fields = () => {
-      const named = [this.#field(), ...this.times(2, this.#field)]
-      const count = this.below(12) === 0 ? this.pick(['0', 'x', '2']) : named.length
-      return [this.below(20) === 0 ? 'FIELD' : this.pick(['FIELDS', 'fields']), count, ...named]
+      const named = [this.#field(), ...this.#draw.times(2, this.#field)]
+      const count = this.#draw.below(12) === 0 ? this.#draw.pick(['0', 'x', '2']) : named.length
+      return [this.#draw.below(20) === 0 ? 'FIELD' : this.#draw.pick(['FIELDS', 'fields']), count, ...named]
     }
-    const condition = () => (this.below(2) === 0 ? [] : [this.pick(CONDITIONS)])
-    const duration = () => this.pick(['0', '-1', 'x', 1_000 + 100 * this.below(500), '99999999999999'])
-    const time = () => this.pick(['0', '1', FAR_SECONDS + this.below(20), FAR_SECONDS + this.below(20)])
+    const condition = () => (this.#draw.below(2) === 0 ? [] : [this.#draw.pick(CONDITIONS)])
+    const duration = () =>
+      this.#draw.pick(['0', '-1', 'x', 1_000 + 100 * this.#draw.below(500), '99999999999999'])
+    const time = () =>
+      this.#draw.pick(['0', '1', FAR_SECONDS + this.#draw.below(20), FAR_SECONDS + this.#draw.below(20)])
     return [
       () => ['HEXPIRE', key(), duration(), ...condition(), ...fields()],
       () => ['HEXPIREAT', key(), time(), ...condition(), ...fields()],
       () => ['HPEXPIREAT', key(), Number(time()) * 1_000, ...condition(), ...fields()],
-      () => ['HPEXPIREAT', key(), this.pick([2 ** 46 - 1, 2 ** 46]), ...fields()],
-      () => [this.pick(['HTTL', 'HEXPIRETIME']), key(), ...fields()],
+      () => ['HPEXPIREAT', key(), this.#draw.pick([2 ** 46 - 1, 2 ** 46]), ...fields()],
+      () => [this.#draw.pick(['HTTL', 'HEXPIRETIME']), key(), ...fields()],
       () => ['HPERSIST', key(), ...fields()],
     ]
   }

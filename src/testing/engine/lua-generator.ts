@@ -1,5 +1,5 @@
 /** Generator of small random Lua scripts for differential tests. They branch, loop, call commands and fail midway. */
-import { SeededGenerator } from '../random-choice.ts'
+import { SeededChoices } from '../random-choice.ts'
 import type { TestArgument } from './engine-client.ts'
 
 const KEYS = ['a', 'b', 'c', 'n', 'm']
@@ -9,17 +9,22 @@ const VALUES = ['1', '2.5', 'text', '', '-7', '10', 'x y', '9007199254740993']
 const PRELUDE = `local x, y, t = 1, "s", {}
 local function text(v) return type(v) == "table" and "table" or tostring(v) end`
 
-export class LuaGenerator extends SeededGenerator {
+export class LuaGenerator {
+  readonly #draw: SeededChoices
   #depth = 0
+
+  constructor(seed: number) {
+    this.#draw = new SeededChoices(seed)
+  }
 
   /** The words of an EVAL with two keys and two arguments. */
   command(): TestArgument[] {
-    const keys = [this.pick(KEYS), this.pick(KEYS)]
-    return ['EVAL', this.script(), '2', ...keys, this.pick(VALUES), this.pick(VALUES)]
+    const keys = [this.#draw.pick(KEYS), this.#draw.pick(KEYS)]
+    return ['EVAL', this.script(), '2', ...keys, this.#draw.pick(VALUES), this.#draw.pick(VALUES)]
   }
 
   script(): string {
-    const lines = Array.from({ length: 1 + this.below(5) }, () => this.#statement())
+    const lines = Array.from({ length: 1 + this.#draw.below(5) }, () => this.#statement())
     return [PRELUDE, ...lines, `return ${this.#result()}`].join('\n')
   }
 
@@ -32,18 +37,18 @@ export class LuaGenerator extends SeededGenerator {
       () => `x = ${this.#value()}`,
       () => `y = ${this.#value()}`,
       () => `t[#t + 1] = ${this.#value()}`,
-      () => `t[${this.below(4)}] = ${this.#value()}`,
+      () => `t[${this.#draw.below(4)}] = ${this.#value()}`,
       () => this.#call('call'),
       () => `x = ${this.#call('pcall')}`,
       () => `if ${this.#test()} then\n${this.#statement()}\nelse\n${this.#statement()}\nend`,
-      () => `for i = 1, ${this.below(6)} do\n${this.#statement()}\nend`,
+      () => `for i = 1, ${this.#draw.below(6)} do\n${this.#statement()}\nend`,
       () => `for i, v in ipairs({unpack(t)}) do\ny = text(v)\n${this.#statement()}\nend`,
       () => `local ok, e = pcall(function()\n${this.#statement()}\nend) y = text(ok) .. text(e)`,
       () =>
         `local function f(a, ...)\n${this.#statement()}\nreturn a, ...\nend x, y = f(${this.#value()}, 2)`,
       () => `y = string.format("%s|%5.2f|%d", text(x), ${this.#number()}, ${this.#number()})`,
       () =>
-        `y = string.gsub(text(y):sub(1, 20), "${this.pick(['%w', '.', 's+', '[a-z]*', '(t)(e)', '^.', '$'])}", "<%0>")`,
+        `y = string.gsub(text(y):sub(1, 20), "${this.#draw.pick(['%w', '.', 's+', '[a-z]*', '(t)(e)', '^.', '$'])}", "<%0>")`,
     ])
     this.#depth--
     return made
@@ -62,10 +67,10 @@ export class LuaGenerator extends SeededGenerator {
       () => `"exists", ${key}, ${this.#key()}`,
       () => `"mget", ${key}, ${this.#key()}`,
       () => `"strlen", ${key}`,
-      () => `"getrange", ${key}, 0, ${this.below(5)}`,
+      () => `"getrange", ${key}, 0, ${this.#draw.below(5)}`,
       () => `"setnx", ${key}, ${this.#argument()}`,
       () => `"rename", ${key}, ${this.#key()}`,
-      () => `"setbit", ${key}, ${this.below(20)}, 1`,
+      () => `"setbit", ${key}, ${this.#draw.below(20)}, 1`,
       () => '"nosuch"',
       () => `"get"`,
     ])})`
@@ -74,9 +79,9 @@ export class LuaGenerator extends SeededGenerator {
   #value(): string {
     return this.#oneOf([
       () => this.#number(),
-      () => `"${this.pick(VALUES)}"`,
+      () => `"${this.#draw.pick(VALUES)}"`,
       () =>
-        this.pick([
+        this.#draw.pick([
           'true',
           'false',
           'nil',
@@ -90,13 +95,13 @@ export class LuaGenerator extends SeededGenerator {
           '{1, "b", {3}}',
         ]),
       () =>
-        `${this.pick(['x', 'ARGV[1]', this.#number()])} ${this.pick(['+', '-', '*', '/', '%', '^'])} ${this.#number()}`,
-      () => `text(${this.pick(['x', 'y', 'nil'])}) .. "${this.pick(VALUES)}"`,
-      () => `tonumber(ARGV[${1 + this.below(2)}])`,
-      () => `text(y):sub(${this.below(4)}, ${this.below(6)})`,
+        `${this.#draw.pick(['x', 'ARGV[1]', this.#number()])} ${this.#draw.pick(['+', '-', '*', '/', '%', '^'])} ${this.#number()}`,
+      () => `text(${this.#draw.pick(['x', 'y', 'nil'])}) .. "${this.#draw.pick(VALUES)}"`,
+      () => `tonumber(ARGV[${1 + this.#draw.below(2)}])`,
+      () => `text(y):sub(${this.#draw.below(4)}, ${this.#draw.below(6)})`,
       () => `(${this.#test()}) and x or y`,
       () => this.#call('call'),
-      () => `cjson.encode({${this.#number()}, "${this.pick(VALUES)}"})`,
+      () => `cjson.encode({${this.#number()}, "${this.#draw.pick(VALUES)}"})`,
       () => `select("#", x, y, nil)`,
       () => `math.floor(${this.#number()} / 3)`,
     ])
@@ -115,10 +120,10 @@ export class LuaGenerator extends SeededGenerator {
   }
 
   #test(): string {
-    const sign = this.pick(['==', '~=', '<', '<=', '>', '>='])
+    const sign = this.#draw.pick(['==', '~=', '<', '<=', '>', '>='])
     return this.#oneOf([
       () => `x ${sign} ${this.#number()}`,
-      () => `y == "${this.pick(VALUES)}"`,
+      () => `y == "${this.#draw.pick(VALUES)}"`,
       () => `redis.call("exists", ${this.#key()}) == 1`,
       () => 'not x',
       () => 't[1] and y',
@@ -128,21 +133,21 @@ export class LuaGenerator extends SeededGenerator {
   #argument(): string {
     return this.#oneOf([
       () => this.#number(),
-      () => `"${this.pick(VALUES)}"`,
+      () => `"${this.#draw.pick(VALUES)}"`,
       () => 'ARGV[2]',
       () => 'text(y)',
     ])
   }
 
   #key(): string {
-    return this.#oneOf([() => 'KEYS[1]', () => 'KEYS[2]', () => `"${this.pick(KEYS)}"`])
+    return this.#oneOf([() => 'KEYS[1]', () => 'KEYS[2]', () => `"${this.#draw.pick(KEYS)}"`])
   }
 
   #number(): string {
-    return this.pick(['0', '1', '2', '-3', '2.5', '1e3', '0.1', '100', '-0.5', '7'])
+    return this.#draw.pick(['0', '1', '2', '-3', '2.5', '1e3', '0.1', '100', '-0.5', '7'])
   }
 
   #oneOf(makers: readonly (() => string)[]): string {
-    return this.pick(makers)()
+    return this.#draw.pick(makers)()
   }
 }

@@ -3,7 +3,7 @@
  * substitutes a key that another one used. Commands with a random reply or an order of our own (SPOP, scans and the
  * like) are left out, and are compared type by type.
  */
-import { SeededGenerator } from '../random-choice.ts'
+import { SeededChoices } from '../random-choice.ts'
 import { CommandGenerator } from './command-generator.ts'
 import { CrossTypeGenerator } from './cross-type-generator.ts'
 import type { TestArgument } from './engine-client.ts'
@@ -34,13 +34,14 @@ const KEY_LATER =
   /^(OBJECT|BITOP|[SZ]INTERCARD|LMPOP|Z?MPOP|Z(UNION|INTER|DIFF)|XREAD|XINFO|SWAPDB|FLUSH.*)$/i
 const KEYS_KEPT = 40
 
-export class MixedGenerator extends SeededGenerator {
+export class MixedGenerator {
+  readonly #draw: SeededChoices
   readonly #sources: readonly { command(): TestArgument[] }[]
   /** Keys that commands named, of every type. */
   readonly #keys: TestArgument[] = ['a']
 
   constructor(seed: number) {
-    super(seed)
+    this.#draw = new SeededChoices(seed)
     const scripts = [
       CommandGenerator,
       StringGenerator,
@@ -59,11 +60,11 @@ export class MixedGenerator extends SeededGenerator {
 
   command(): TestArgument[] {
     for (;;) {
-      const words = this.pick(this.#sources).command()
+      const words = this.#draw.pick(this.#sources).command()
       const [name = '', key] = words
       if (NONDETERMINISTIC.test(String(name)) || hasUndefinedResult(words)) continue
       if (key === undefined || KEY_LATER.test(String(name))) return words
-      if (this.below(8) === 0) return [name, this.pick(this.#keys), ...words.slice(2)]
+      if (this.#draw.below(8) === 0) return [name, this.#draw.pick(this.#keys), ...words.slice(2)]
       this.#keys.push(key)
       if (this.#keys.length > KEYS_KEPT) this.#keys.shift()
       return words

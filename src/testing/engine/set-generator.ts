@@ -2,7 +2,7 @@
  * Generator of random set commands, including edge cases, for differential tests against redis-server. Keys that begin
  * with 'L' grow large and have no defined order. The others stay small, as do all sets computed from them.
  */
-import { SeededGenerator } from '../random-choice.ts'
+import { SeededChoices } from '../random-choice.ts'
 import type { TestArgument } from './engine-client.ts'
 
 const SMALL_KEYS = ['a', 'b', 'c', 'd', 'none']
@@ -32,15 +32,20 @@ export function isOrdered(words: readonly TestArgument[]): boolean {
 }
 
 /** A deterministic sequence of commands for each seed. */
-export class SetGenerator extends SeededGenerator {
+export class SetGenerator {
+  readonly #draw: SeededChoices
   /** Queued commands. For example, a set that lost random members is deleted next. */
   readonly #next: TestArgument[][] = [['SET', WRONG_TYPE, 'v']]
+
+  constructor(seed: number) {
+    this.#draw = new SeededChoices(seed)
+  }
 
   command(): TestArgument[] {
     const next = this.#next.shift()
     if (next !== undefined) return next
-    if (this.below(40) === 0) return [this.pick(NAMES), ...this.times(4, () => this.#key())]
-    return this.pick([
+    if (this.#draw.below(40) === 0) return [this.#draw.pick(NAMES), ...this.#draw.times(4, () => this.#key())]
+    return this.#draw.pick([
       this.#change,
       this.#change,
       this.#change,
@@ -53,23 +58,23 @@ export class SetGenerator extends SeededGenerator {
   readonly #change = (): TestArgument[] => {
     const key = this.#key()
     const member = () => this.#member(key)
-    return this.pick([
-      () => ['SADD', key, member(), ...this.times(LARGE_KEYS.includes(key) ? 60 : 4, member)],
-      () => ['SREM', key, member(), ...this.times(3, member)],
+    return this.#draw.pick([
+      () => ['SADD', key, member(), ...this.#draw.times(LARGE_KEYS.includes(key) ? 60 : 4, member)],
+      () => ['SREM', key, member(), ...this.#draw.times(3, member)],
       () => this.#smove(),
-      () => (this.below(8) === 0 ? ['DEL', key] : ['SADD', key, member()]),
+      () => (this.#draw.below(8) === 0 ? ['DEL', key] : ['SADD', key, member()]),
     ])()
   }
 
   readonly #read = (): TestArgument[] => {
     const key = this.#key()
     const member = () => this.#member(key)
-    return this.pick([
+    return this.#draw.pick([
       () => ['SMEMBERS', key],
       () => ['SCARD', key],
       () => ['OBJECT', 'ENCODING', key],
       () => ['SISMEMBER', key, member()],
-      () => ['SMISMEMBER', key, member(), ...this.times(3, member)],
+      () => ['SMISMEMBER', key, member(), ...this.#draw.times(3, member)],
       () => this.#sscan(),
     ])()
   }
@@ -77,7 +82,7 @@ export class SetGenerator extends SeededGenerator {
   /** Scans only small sets, because the pages of large ones differ between the servers. */
   #sscan(): TestArgument[] {
     const option = () =>
-      this.pick([
+      this.#draw.pick([
         ['MATCH', '*'],
         ['match', '[a-d]*'],
         ['COUNT', '5'],
@@ -85,8 +90,8 @@ export class SetGenerator extends SeededGenerator {
         ['COUNT', 'x'],
         ['TYPE', 'x'],
       ])
-    const cursor = this.pick(['0', '0', '0', 'x'])
-    return ['SSCAN', this.#smallKey(), cursor, ...this.times(2, option).flat()]
+    const cursor = this.#draw.pick(['0', '0', '0', 'x'])
+    return ['SSCAN', this.#smallKey(), cursor, ...this.#draw.times(2, option).flat()]
   }
 
   #smove(): TestArgument[] {
@@ -97,39 +102,52 @@ export class SetGenerator extends SeededGenerator {
   /** Commands that pick random members; only the number of members can be compared. */
   readonly #randomMembers = (): TestArgument[] => {
     const key = this.#key()
-    const count = this.pick(['0', '1', '2', '3', '100000', ...ODD_COUNTS.slice(0, this.below(7))])
-    if (this.below(2) === 0) return ['SRANDMEMBER', key, ...(this.below(4) === 0 ? [] : [count])]
+    const count = this.#draw.pick(['0', '1', '2', '3', '100000', ...ODD_COUNTS.slice(0, this.#draw.below(7))])
+    if (this.#draw.below(2) === 0) return ['SRANDMEMBER', key, ...(this.#draw.below(4) === 0 ? [] : [count])]
     this.#next.push(['DEL', key])
-    return ['SPOP', key, ...(this.below(4) === 0 ? [] : [count])]
+    return ['SPOP', key, ...(this.#draw.below(4) === 0 ? [] : [count])]
   }
 
   readonly #combine = (): TestArgument[] => {
-    const isLarge = this.below(4) === 0
+    const isLarge = this.#draw.below(4) === 0
     const key = () => (isLarge ? this.#key() : this.#smallKey())
-    const keys = [key(), ...this.times(3, key)]
-    const name = this.pick(['SINTER', 'SUNION', 'SDIFF'])
-    const target = isLarge ? this.pick(LARGE_KEYS) : this.#smallKey()
-    const limit = this.pick([[], [], ['LIMIT', '0'], ['limit', '2'], ['LIMIT', '-1'], ['LIMIT'], ['x', '1']])
-    return this.pick([
+    const keys = [key(), ...this.#draw.times(3, key)]
+    const name = this.#draw.pick(['SINTER', 'SUNION', 'SDIFF'])
+    const target = isLarge ? this.#draw.pick(LARGE_KEYS) : this.#smallKey()
+    const limit = this.#draw.pick([
+      [],
+      [],
+      ['LIMIT', '0'],
+      ['limit', '2'],
+      ['LIMIT', '-1'],
+      ['LIMIT'],
+      ['x', '1'],
+    ])
+    return this.#draw.pick([
       () => [name, ...keys],
       () => [`${name}STORE`, target, ...keys],
-      () => ['SINTERCARD', this.below(8) === 0 ? this.pick(['0', 'x', '9']) : keys.length, ...keys, ...limit],
+      () => [
+        'SINTERCARD',
+        this.#draw.below(8) === 0 ? this.#draw.pick(['0', 'x', '9']) : keys.length,
+        ...keys,
+        ...limit,
+      ],
     ])()
   }
 
   #key(): string {
-    return this.below(4) === 0 ? this.pick(LARGE_KEYS) : this.#smallKey()
+    return this.#draw.below(4) === 0 ? this.#draw.pick(LARGE_KEYS) : this.#smallKey()
   }
 
   #smallKey(): string {
-    return this.below(30) === 0 ? WRONG_TYPE : this.pick(SMALL_KEYS)
+    return this.#draw.below(30) === 0 ? WRONG_TYPE : this.#draw.pick(SMALL_KEYS)
   }
 
   /** 'a' and 'b' have integers for the most part. */
   #member(key: string): string {
     if (LARGE_KEYS.includes(key))
-      return this.pick([() => `${this.below(900)}`, () => `m${this.below(400)}`])()
-    const isInteger = key === 'a' || key === 'b' ? this.below(30) > 0 : this.below(2) === 0
-    return this.pick(isInteger ? INTEGERS : MEMBERS)
+      return this.#draw.pick([() => `${this.#draw.below(900)}`, () => `m${this.#draw.below(400)}`])()
+    const isInteger = key === 'a' || key === 'b' ? this.#draw.below(30) > 0 : this.#draw.below(2) === 0
+    return this.#draw.pick(isInteger ? INTEGERS : MEMBERS)
   }
 }

@@ -3,7 +3,7 @@
  * explicit, except in 'now' and 'rough', which use the clock. 'rough' is trimmed only with ~, so its length matches
  * Redis.
  */
-import { SeededGenerator } from '../random-choice.ts'
+import { SeededChoices } from '../random-choice.ts'
 import type { TestArgument } from './engine-client.ts'
 
 const KEYS = ['a', 'b', 'c', 'none']
@@ -53,16 +53,22 @@ export function comparable(reply: string): string {
 }
 
 /** A deterministic sequence of commands for each seed. */
-export class StreamGenerator extends SeededGenerator {
+export class StreamGenerator {
+  readonly #draw: SeededChoices
   readonly #next: TestArgument[][] = [['SET', WRONG_TYPE, 'v']]
   #ms = 1
+
+  constructor(seed: number) {
+    this.#draw = new SeededChoices(seed)
+  }
 
   command(): TestArgument[] {
     const next = this.#next.shift()
     if (next !== undefined) return next
-    if (this.below(30) === 0) return [...this.pick(NAMES).split(' '), ...this.times(6, () => this.#anyWord())]
-    if (this.below(60) === 0) return ['DEL', this.#key()]
-    return this.pick([
+    if (this.#draw.below(30) === 0)
+      return [...this.#draw.pick(NAMES).split(' '), ...this.#draw.times(6, () => this.#anyWord())]
+    if (this.#draw.below(60) === 0) return ['DEL', this.#key()]
+    return this.#draw.pick([
       this.#add,
       this.#add,
       this.#change,
@@ -74,7 +80,7 @@ export class StreamGenerator extends SeededGenerator {
   }
 
   readonly #add = (): TestArgument[] => {
-    const options = this.pick<() => TestArgument[]>([
+    const options = this.#draw.pick<() => TestArgument[]>([
       () => [],
       () => [],
       () => [],
@@ -82,58 +88,63 @@ export class StreamGenerator extends SeededGenerator {
       () => this.#trim(),
       () => ['nomkstream', ...this.#trim()],
     ])()
-    if (this.below(4) > 0) this.#ms += this.below(3)
+    if (this.#draw.below(4) > 0) this.#ms += this.#draw.below(3)
     const id =
-      this.below(12) === 0 ? this.#id() : this.pick([`${this.#ms}-*`, `${this.#ms}-*`, `${this.#ms + 1}`])
+      this.#draw.below(12) === 0
+        ? this.#id()
+        : this.#draw.pick([`${this.#ms}-*`, `${this.#ms}-*`, `${this.#ms + 1}`])
     return ['XADD', this.#key(), ...options, id, ...this.#fields()]
   }
 
   readonly #change = (): TestArgument[] => {
     const key = this.#key()
-    return this.pick<() => TestArgument[]>([
-      () => ['XDEL', key, this.#id(), ...this.times(this.pick([4, 40]), () => this.#id())],
+    return this.#draw.pick<() => TestArgument[]>([
+      () => ['XDEL', key, this.#id(), ...this.#draw.times(this.#draw.pick([4, 40]), () => this.#id())],
       () => ['XTRIM', key, ...this.#trim()],
-      () => ['XSETID', key, this.#id(), ...this.times(1, () => this.#setIdOption()).flat()],
-      () => ['XSETID', key, `${this.#ms}-100`, ...this.times(2, () => this.#setIdOption()).flat()],
+      () => ['XSETID', key, this.#id(), ...this.#draw.times(1, () => this.#setIdOption()).flat()],
+      () => ['XSETID', key, `${this.#ms}-100`, ...this.#draw.times(2, () => this.#setIdOption()).flat()],
     ])()
   }
 
   readonly #range = (): TestArgument[] => {
-    const name = this.pick(['XRANGE', 'XREVRANGE'])
+    const name = this.#draw.pick(['XRANGE', 'XREVRANGE'])
     const ends = [this.#end('-'), this.#end('+')]
     if (name === 'XREVRANGE') ends.reverse()
     return [name, this.#key(), ...ends, ...this.#count()]
   }
 
   readonly #read = (): TestArgument[] => {
-    const keys = [this.#key(), ...this.times(2, () => this.#key())]
-    const ids = keys.map(() => this.pick([this.#id(), '0', '$', '+', `${this.#ms}`]))
-    const block = this.below(6) === 0 ? ['BLOCK', this.pick(['1', ...ODD_NUMBERS.slice(0, 5)])] : []
+    const keys = [this.#key(), ...this.#draw.times(2, () => this.#key())]
+    const ids = keys.map(() => this.#draw.pick([this.#id(), '0', '$', '+', `${this.#ms}`]))
+    const block =
+      this.#draw.below(6) === 0 ? ['BLOCK', this.#draw.pick(['1', ...ODD_NUMBERS.slice(0, 5)])] : []
     return [
       'XREAD',
       ...this.#count(),
       ...block,
       'STREAMS',
       ...keys,
-      ...(this.below(30) === 0 ? ids.slice(1) : ids),
+      ...(this.#draw.below(30) === 0 ? ids.slice(1) : ids),
     ]
   }
 
   readonly #byClock = (): TestArgument[] => {
-    const size = this.pick([0, 3, 40, 99, 100, 150, 250])
+    const size = this.#draw.pick([0, 3, 40, 99, 100, 150, 250])
     const rough = [
       'MAXLEN',
       '~',
       size,
-      ...(this.below(3) === 0 ? ['LIMIT', this.pick([0, 50, 100, 199])] : []),
+      ...(this.#draw.below(3) === 0 ? ['LIMIT', this.#draw.pick([0, 50, 100, 199])] : []),
     ]
-    return this.pick<() => TestArgument[]>([
+    return this.#draw.pick<() => TestArgument[]>([
       () => ['XADD', 'now', '*', ...this.#fields()],
       () => ['XADD', 'now', 'MAXLEN', size, '*', ...this.#fields()],
       () => ['XRANGE', 'now', '-', '+'],
       () => {
-        this.#next.push(...Array.from({ length: this.below(60) }, () => ['XADD', 'rough', '*', 'f', 'v']))
-        return ['XADD', 'rough', ...(this.below(2) === 0 ? rough : []), '*', 'f', 'v']
+        this.#next.push(
+          ...Array.from({ length: this.#draw.below(60) }, () => ['XADD', 'rough', '*', 'f', 'v']),
+        )
+        return ['XADD', 'rough', ...(this.#draw.below(2) === 0 ? rough : []), '*', 'f', 'v']
       },
       () => ['XTRIM', 'rough', ...rough],
       () => ['XLEN', 'rough'],
@@ -142,7 +153,7 @@ export class StreamGenerator extends SeededGenerator {
 
   readonly #info = (): TestArgument[] => {
     const key = this.#key()
-    return this.pick<() => TestArgument[]>([
+    return this.#draw.pick<() => TestArgument[]>([
       () => ['XLEN', key],
       () => ['XINFO', 'STREAM', key],
       () => ['XINFO', 'STREAM', key, 'FULL', ...this.#count()],
@@ -153,16 +164,16 @@ export class StreamGenerator extends SeededGenerator {
   }
 
   #trim(): TestArgument[] {
-    const limit = this.below(8) === 0 ? ['LIMIT', this.pick(['0', '5', ...ODD_NUMBERS])] : []
-    const sign = this.pick([[], [], ['=']])
-    const length = this.below(12) === 0 ? this.pick(ODD_NUMBERS) : this.below(40)
-    const strategy = this.below(2) === 0 ? ['MAXLEN', ...sign, length] : ['MINID', ...sign, this.#id()]
-    return this.below(20) === 0 ? [...strategy, ...this.#trim()] : [...strategy, ...limit]
+    const limit = this.#draw.below(8) === 0 ? ['LIMIT', this.#draw.pick(['0', '5', ...ODD_NUMBERS])] : []
+    const sign = this.#draw.pick([[], [], ['=']])
+    const length = this.#draw.below(12) === 0 ? this.#draw.pick(ODD_NUMBERS) : this.#draw.below(40)
+    const strategy = this.#draw.below(2) === 0 ? ['MAXLEN', ...sign, length] : ['MINID', ...sign, this.#id()]
+    return this.#draw.below(20) === 0 ? [...strategy, ...this.#trim()] : [...strategy, ...limit]
   }
 
   #setIdOption(): TestArgument[] {
-    const number = this.below(4) === 0 ? this.pick(ODD_NUMBERS.slice(0, 5)) : this.below(60)
-    return this.pick([
+    const number = this.#draw.below(4) === 0 ? this.#draw.pick(ODD_NUMBERS.slice(0, 5)) : this.#draw.below(60)
+    return this.#draw.pick([
       ['ENTRIESADDED', number],
       ['maxdeletedid', this.#id()],
       ['COUNT', number],
@@ -170,38 +181,38 @@ export class StreamGenerator extends SeededGenerator {
   }
 
   #fields(): TestArgument[] {
-    const pair = (): TestArgument[] => [this.pick(WORDS), this.pick(WORDS)]
-    const fields = [...pair(), ...this.times(3, pair).flat()]
-    return this.below(40) === 0 ? fields.slice(1) : fields
+    const pair = (): TestArgument[] => [this.#draw.pick(WORDS), this.#draw.pick(WORDS)]
+    const fields = [...pair(), ...this.#draw.times(3, pair).flat()]
+    return this.#draw.below(40) === 0 ? fields.slice(1) : fields
   }
 
   #count(): TestArgument[] {
-    if (this.below(2) === 0) return []
-    return ['COUNT', this.below(8) === 0 ? this.pick(ODD_NUMBERS) : this.below(12)]
+    if (this.#draw.below(2) === 0) return []
+    return ['COUNT', this.#draw.below(8) === 0 ? this.#draw.pick(ODD_NUMBERS) : this.#draw.below(12)]
   }
 
   #end(usual: string): string {
     const id = this.#id()
-    return this.pick([usual, id, id, `(${id}`])
+    return this.#draw.pick([usual, id, id, `(${id}`])
   }
 
   #id(): string {
-    if (this.below(16) === 0) return this.pick(ODD_IDS)
-    if (this.below(60) === 0) return this.pick([`${MAX}-${MAX}`, `${MAX}`, '0-0', `7-${MAX}`])
-    const ms = Math.max(0, this.#ms - this.below(30))
-    return this.pick([`${ms}`, `${ms}-0`, `${ms}-1`, `${ms}-2`])
+    if (this.#draw.below(16) === 0) return this.#draw.pick(ODD_IDS)
+    if (this.#draw.below(60) === 0) return this.#draw.pick([`${MAX}-${MAX}`, `${MAX}`, '0-0', `7-${MAX}`])
+    const ms = Math.max(0, this.#ms - this.#draw.below(30))
+    return this.#draw.pick([`${ms}`, `${ms}-0`, `${ms}-1`, `${ms}-2`])
   }
 
   #anyWord(): string {
-    return this.pick([
+    return this.#draw.pick([
       () => this.#key(),
       () => this.#id(),
-      () => this.pick(OPTIONS),
-      () => this.pick(ODD_NUMBERS),
+      () => this.#draw.pick(OPTIONS),
+      () => this.#draw.pick(ODD_NUMBERS),
     ])()
   }
 
   #key(): string {
-    return this.below(30) === 0 ? WRONG_TYPE : this.pick(KEYS)
+    return this.#draw.below(30) === 0 ? WRONG_TYPE : this.#draw.pick(KEYS)
   }
 }

@@ -3,7 +3,7 @@
  * redis-server. Expiry times are far in the future or in the past, and OBJECT is left out: see
  * engine/differential.strings.process.test.ts.
  */
-import { SeededGenerator } from '../random-choice.ts'
+import { SeededChoices } from '../random-choice.ts'
 import type { TestArgument } from './engine-client.ts'
 
 const KEYS = ['a', 'b', 'c', 'd', 'n', '\0\xff']
@@ -95,59 +95,60 @@ const NAMES = [
 ]
 
 /** A deterministic sequence of commands for each seed. */
-export class StringGenerator extends SeededGenerator {
+export class StringGenerator {
+  readonly draw: SeededChoices
   readonly #makers: readonly (() => TestArgument[])[]
 
   constructor(seed: number) {
-    super(seed)
+    this.draw = new SeededChoices(seed)
     this.#makers = [...this.#strings(), ...this.#keys(), ...this.#bits()]
   }
 
   /** One of the first four databases. */
   database(): number {
-    return this.below(4)
+    return this.draw.below(4)
   }
 
   command(): TestArgument[] {
-    if (this.below(25) === 0) return [this.pick(NAMES), ...this.times(5, this.#key)]
-    return this.pick(this.#makers)()
+    if (this.draw.below(25) === 0) return [this.draw.pick(NAMES), ...this.draw.times(5, this.#key)]
+    return this.draw.pick(this.#makers)()
   }
 
   /** An argument for INCRBYFLOAT, usually a valid one. */
   float(): string {
-    if (this.below(4) === 0) return this.pick([...FLOATS, ...INTEGERS, ...ODD_INTEGERS])
-    const digits = () => String(this.below(2 ** 31)).slice(0, 1 + this.below(10))
-    const fraction = this.below(3) > 0 ? `.${digits()}${this.below(2) === 0 ? digits() : ''}` : ''
-    const power = this.below(4) === 0 ? `e${this.below(60) - 30}` : ''
-    return `${this.pick(['', '', '-', '+'])}${digits()}${fraction}${power}`
+    if (this.draw.below(4) === 0) return this.draw.pick([...FLOATS, ...INTEGERS, ...ODD_INTEGERS])
+    const digits = () => String(this.draw.below(2 ** 31)).slice(0, 1 + this.draw.below(10))
+    const fraction = this.draw.below(3) > 0 ? `.${digits()}${this.draw.below(2) === 0 ? digits() : ''}` : ''
+    const power = this.draw.below(4) === 0 ? `e${this.draw.below(60) - 30}` : ''
+    return `${this.draw.pick(['', '', '-', '+'])}${digits()}${fraction}${power}`
   }
 
-  readonly #key = (): string => this.pick(KEYS)
+  readonly #key = (): string => this.draw.pick(KEYS)
 
   readonly #value = (): string => {
-    if (this.below(3) > 0) return this.pick(VALUES)
-    return this.times(12, () => String.fromCharCode(this.below(256))).join('')
+    if (this.draw.below(3) > 0) return this.draw.pick(VALUES)
+    return this.draw.times(12, () => String.fromCharCode(this.draw.below(256))).join('')
   }
 
-  readonly #integer = (): string => this.pick(this.below(8) === 0 ? ODD_INTEGERS : INTEGERS)
+  readonly #integer = (): string => this.draw.pick(this.draw.below(8) === 0 ? ODD_INTEGERS : INTEGERS)
 
   /** TTLs are far enough apart that clock differences do not decide the result of GT and LT. */
   #duration(inSeconds: boolean): string {
-    if (this.below(4) === 0) return this.pick(['0', '-1', 'x', '1.5', '9223372036854775807'])
-    const seconds = 1_000 + 20 * this.below(100_000)
+    if (this.draw.below(4) === 0) return this.draw.pick(['0', '-1', 'x', '1.5', '9223372036854775807'])
+    const seconds = 1_000 + 20 * this.draw.below(100_000)
     return String(inSeconds ? seconds : seconds * 1_000)
   }
 
   #time(inSeconds: boolean): string {
-    if (this.below(4) === 0) return this.pick(['1', '0', '-5', 'nan', '-9223372036854775807'])
-    const seconds = 99_999_990_000 + this.below(10)
+    if (this.draw.below(4) === 0) return this.draw.pick(['1', '0', '-5', 'nan', '-9223372036854775807'])
+    const seconds = 99_999_990_000 + this.draw.below(10)
     return String(inSeconds ? seconds : seconds * 1_000)
   }
 
   #expiryOption(): string[] {
-    const word = this.pick(['EX', 'px', 'EXAT', 'PXAT', 'PERSIST', 'bad', 'KEEPTTL'])
+    const word = this.draw.pick(['EX', 'px', 'EXAT', 'PXAT', 'PERSIST', 'bad', 'KEEPTTL'])
     if (word === 'EX' || word === 'px') return [word, this.#duration(word === 'EX')]
-    if (word.endsWith('AT') && this.below(10) > 0) return [word, this.#time(word === 'EXAT')]
+    if (word.endsWith('AT') && this.draw.below(10) > 0) return [word, this.#time(word === 'EXAT')]
     return [word]
   }
 
@@ -162,82 +163,86 @@ export class StringGenerator extends SeededGenerator {
       () => ['PSETEX', key(), this.#duration(false), value()],
       () => ['GETSET', key(), value()],
       () => ['GETDEL', key()],
-      () => ['GETEX', key(), ...this.times(2, () => this.#expiryOption()).flat()],
-      () => ['MSETNX', key(), value(), ...this.times(1, () => [key(), value()]).flat()],
+      () => ['GETEX', key(), ...this.draw.times(2, () => this.#expiryOption()).flat()],
+      () => ['MSETNX', key(), value(), ...this.draw.times(1, () => [key(), value()]).flat()],
       () => ['APPEND', key(), value()],
       () => ['STRLEN', key()],
-      () => [this.pick(['GETRANGE', 'SUBSTR']), key(), integer(), integer()],
-      () => ['SETRANGE', key(), this.pick(['0', '1', '5', '30', '-1', 'x', '99999999999']), value()],
+      () => [this.draw.pick(['GETRANGE', 'SUBSTR']), key(), integer(), integer()],
+      () => ['SETRANGE', key(), this.draw.pick(['0', '1', '5', '30', '-1', 'x', '99999999999']), value()],
       () => ['INCRBYFLOAT', key(), this.float()],
-      () => ['LCS', key(), key(), ...this.times(3, () => this.#lcsOption()).flat()],
+      () => ['LCS', key(), key(), ...this.draw.times(3, () => this.#lcsOption()).flat()],
     ]
   }
 
   #lcsOption(): string[] {
-    const word = this.pick(['IDX', 'LEN', 'WITHMATCHLEN', 'MINMATCHLEN', 'idx', 'no'])
-    return word === 'MINMATCHLEN' && this.below(6) > 0 ? [word, this.#integer()] : [word]
+    const word = this.draw.pick(['IDX', 'LEN', 'WITHMATCHLEN', 'MINMATCHLEN', 'idx', 'no'])
+    return word === 'MINMATCHLEN' && this.draw.below(6) > 0 ? [word, this.#integer()] : [word]
   }
 
   #keys(): (() => TestArgument[])[] {
     const key = this.#key
-    const database = () => this.pick(['0', '1', '2', '3', '1', '2', '16', '-1', 'x', '99999999999'])
-    const flags = () => this.times(2, () => this.pick(EXPIRY_FLAGS))
-    const copyOption = () => this.pick([['DB', database()], ['REPLACE'], ['replace'], ['DB'], ['no']])
+    const database = () => this.draw.pick(['0', '1', '2', '3', '1', '2', '16', '-1', 'x', '99999999999'])
+    const flags = () => this.draw.times(2, () => this.draw.pick(EXPIRY_FLAGS))
+    const copyOption = () => this.draw.pick([['DB', database()], ['REPLACE'], ['replace'], ['DB'], ['no']])
     return [
-      () => ['UNLINK', key(), ...this.times(2, key)],
-      () => ['TOUCH', key(), ...this.times(2, key)],
+      () => ['UNLINK', key(), ...this.draw.times(2, key)],
+      () => ['TOUCH', key(), ...this.draw.times(2, key)],
       () => ['EXPIREAT', key(), this.#time(true), ...flags()],
       () => ['PEXPIREAT', key(), this.#time(false), ...flags()],
-      () => [this.pick(['EXPIRETIME', 'PEXPIRETIME', 'TTL', 'PTTL']), key()],
+      () => [this.draw.pick(['EXPIRETIME', 'PEXPIRETIME', 'TTL', 'PTTL']), key()],
       () => ['PERSIST', key()],
       () => ['RENAME', key(), key()],
       () => ['RENAMENX', key(), key()],
-      () => ['COPY', key(), key(), ...this.times(2, copyOption).flat()],
+      () => ['COPY', key(), key(), ...this.draw.times(2, copyOption).flat()],
       () => ['MOVE', key(), database()],
       () => ['SWAPDB', database(), database()],
       () =>
-        this.below(6) === 0
-          ? ['FLUSHDB', ...this.times(1, () => this.pick(['async', 'no']))]
+        this.draw.below(6) === 0
+          ? ['FLUSHDB', ...this.draw.times(1, () => this.draw.pick(['async', 'no']))]
           : ['GET', key()],
     ]
   }
 
   #bits(): (() => TestArgument[])[] {
     const [key, integer] = [this.#key, this.#integer]
-    const offset = () => this.pick(['0', '1', '7', '8', '9', '23', '100', '-1', 'x', '134217728', '#1'])
-    const bit = () => this.pick(['0', '1', '1', '0', '2', 'x', '-1'])
-    const unit = () => this.pick(['BIT', 'BYTE', 'bit', 'no'])
-    const range = () => [integer(), integer(), ...this.times(1, unit)]
+    const offset = () => this.draw.pick(['0', '1', '7', '8', '9', '23', '100', '-1', 'x', '134217728', '#1'])
+    const bit = () => this.draw.pick(['0', '1', '1', '0', '2', 'x', '-1'])
+    const unit = () => this.draw.pick(['BIT', 'BYTE', 'bit', 'no'])
+    const range = () => [integer(), integer(), ...this.draw.times(1, unit)]
     return [
       () => ['SETBIT', key(), offset(), bit()],
       () => ['GETBIT', key(), offset()],
-      () => ['BITCOUNT', key(), ...this.pick([() => [], range, range, () => [integer()]])()],
-      () => ['BITPOS', key(), bit(), ...this.pick([() => [], range, range, () => [integer()]])()],
-      () => ['BITOP', this.pick(['AND', 'or', 'XOR', 'no']), key(), key(), ...this.times(2, key)],
-      () => ['BITOP', 'NOT', key(), key(), ...(this.below(8) === 0 ? [key()] : [])],
-      () => ['BITFIELD', key(), ...this.times(4, () => this.#fieldOperation()).flat()],
-      () => ['BITFIELD_RO', key(), ...this.times(2, () => this.#fieldRead()).flat()],
+      () => ['BITCOUNT', key(), ...this.draw.pick([() => [], range, range, () => [integer()]])()],
+      () => ['BITPOS', key(), bit(), ...this.draw.pick([() => [], range, range, () => [integer()]])()],
+      () => ['BITOP', this.draw.pick(['AND', 'or', 'XOR', 'no']), key(), key(), ...this.draw.times(2, key)],
+      () => ['BITOP', 'NOT', key(), key(), ...(this.draw.below(8) === 0 ? [key()] : [])],
+      () => ['BITFIELD', key(), ...this.draw.times(4, () => this.#fieldOperation()).flat()],
+      () => ['BITFIELD_RO', key(), ...this.draw.times(2, () => this.#fieldRead()).flat()],
     ]
   }
 
   #fieldPosition(): string[] {
-    const type = this.pick(this.below(12) === 0 ? ODD_TYPES : TYPES)
+    const type = this.draw.pick(this.draw.below(12) === 0 ? ODD_TYPES : TYPES)
     const odd = ['-1', '#-1', 'x', '134217728', '#99999999999']
-    return [type, this.pick(this.below(12) === 0 ? odd : ['0', '1', '3', '8', '#0', '#1', '#2', '40'])]
+    return [
+      type,
+      this.draw.pick(this.draw.below(12) === 0 ? odd : ['0', '1', '3', '8', '#0', '#1', '#2', '40']),
+    ]
   }
 
   #fieldRead(): string[] {
-    return this.below(12) === 0 ? this.#fieldOperation() : ['GET', ...this.#fieldPosition()]
+    return this.draw.below(12) === 0 ? this.#fieldOperation() : ['GET', ...this.#fieldPosition()]
   }
 
   #fieldOperation(): string[] {
-    const amount = () => this.pick(['1', '-1', '100', '255', '-129', '9223372036854775807', this.#integer()])
-    return this.pick([
+    const amount = () =>
+      this.draw.pick(['1', '-1', '100', '255', '-129', '9223372036854775807', this.#integer()])
+    return this.draw.pick([
       () => ['GET', ...this.#fieldPosition()],
       () => ['SET', ...this.#fieldPosition(), amount()],
       () => ['INCRBY', ...this.#fieldPosition(), amount()],
       () => ['incrby', ...this.#fieldPosition(), amount()],
-      () => ['OVERFLOW', this.pick(['WRAP', 'SAT', 'FAIL', 'sat', 'no'])],
+      () => ['OVERFLOW', this.draw.pick(['WRAP', 'SAT', 'FAIL', 'sat', 'no'])],
     ])()
   }
 }

@@ -10,7 +10,7 @@ import { pick } from '../random-choice.ts'
 import type { Machine } from './machine.ts'
 import { askSql } from './sql-client.ts'
 import { check } from './violation.ts'
-import { type ClientWorld, Workload } from './workload.ts'
+import { type ClientWorld, pickMachine, repeat } from './workload.ts'
 
 const ACCOUNTS = 12
 const OPENING = 100
@@ -39,23 +39,26 @@ export class Bank {
   }
 }
 
-export class BankClient extends Workload {
+export class BankClient {
+  readonly #shared: ClientWorld
+  readonly #random: Random
   readonly #bank: Bank
   pending = 0
 
   constructor(shared: ClientWorld, bank: Bank, random: Random) {
-    super(shared, random)
+    this.#shared = shared
+    this.#random = random
     this.#bank = bank
-    this.repeat('teller thinks', shared.params.thinkMs * 4, () => {
+    repeat(shared, random, 'teller thinks', shared.params.thinkMs * 4, () => {
       if (this.pending < 3) this.#ask()
     })
   }
 
   #ask(): void {
-    const machine = this.pickMachine(SQL_LEVEL)
+    const machine = pickMachine(this.#shared, this.#random, SQL_LEVEL)
     if (machine === undefined) return
     if (!this.#bank.isOpen) return this.#open(machine)
-    const what = this.random.below(4) === 0 ? READ : this.#transfer()
+    const what = this.#random.below(4) === 0 ? READ : this.#transfer()
     this.pending++
     askSql(machine, what, ({ error }, rows) => {
       this.pending--
@@ -83,11 +86,11 @@ export class BankClient extends Workload {
 
   /** A random write: by key, by condition, of all rows, by copying, or changing the key. */
   #transfer(): string {
-    const random = this.random
+    const random = this.#random
     const amount = 1 + random.below(20)
     const owner = random.below(ACCOUNTS / 2)
     const [from, to] = [1 + random.below(IDS), 1 + random.below(IDS)]
-    const note = 'n'.repeat(random.below(this.shared.params.valueBytes))
+    const note = 'n'.repeat(random.below(this.#shared.params.valueBytes))
     const kinds = [
       `UPDATE accounts SET balance = balance + side * ${amount}, note = '${note}' WHERE owner = ${owner}`,
       `UPDATE accounts SET balance = balance - side * ${amount} WHERE owner IN (${owner}, ${random.below(6)})`,

@@ -5,7 +5,7 @@
 
 import type { Random } from '../../lib/random.ts'
 import { SimClientConnection } from './connection.ts'
-import { type ClientWorld, Workload } from './workload.ts'
+import { type ClientWorld, pickMachine, repeat } from './workload.ts'
 
 const PENDING_MAX = 6
 const PIPELINE_MAX = 4
@@ -20,14 +20,17 @@ export interface BatchSenderOptions {
   readonly send: (connection: SimClientConnection) => void
 }
 
-export class BatchSender extends Workload {
+export class BatchSender {
+  readonly #shared: ClientWorld
+  readonly #random: Random
   readonly #options: BatchSenderOptions
   #connections: SimClientConnection[] = []
 
   constructor(shared: ClientWorld, random: Random, options: BatchSenderOptions) {
-    super(shared, random)
+    this.#shared = shared
+    this.#random = random
     this.#options = options
-    this.repeat('roamer thinks', shared.params.thinkMs * 4, () => this.#batch())
+    repeat(shared, random, 'roamer thinks', shared.params.thinkMs * 4, () => this.#batch())
   }
 
   get pending(): number {
@@ -35,7 +38,8 @@ export class BatchSender extends Workload {
   }
 
   #batch(): void {
-    const { shared, random } = this
+    const shared = this.#shared
+    const random = this.#random
     const connection = this.#connect()
     if (connection === null || connection.pending > PENDING_MAX) return
     const count = 1 + random.below(PIPELINE_MAX)
@@ -47,10 +51,10 @@ export class BatchSender extends Workload {
   #connect(): SimClientConnection | null {
     const { id, engineLevel } = this.#options
     const current = this.#connections.at(-1)
-    if (current?.isOpen === true && this.random.float() > 0.05) return current
-    const machine = this.pickMachine(engineLevel)
+    if (current?.isOpen === true && this.#random.float() > 0.05) return current
+    const machine = pickMachine(this.#shared, this.#random, engineLevel)
     if (machine === undefined || machine.node === null) return null
-    const connection = new SimClientConnection(id, machine, machine.node, this.shared.recorder, TIMEOUT_MS)
+    const connection = new SimClientConnection(id, machine, machine.node, this.#shared.recorder, TIMEOUT_MS)
     this.#connections = [...this.#connections.filter(({ pending }) => pending > 0), connection]
     return connection
   }

@@ -50,21 +50,10 @@ export class Convergence {
 
   run(): void {
     const { clients, faults, machines, membership, recorder, params, world } = this.#simulation
-    const { idempotentWriters, publishers, batchSenders, bankClients, liveWriters, backups } =
-      this.#simulation
-    const { userClients, userAdmins, workers } = this.#simulation
+    const { shared, batchSenders, workers, backups } = this.#simulation
     const asking = [...clients, ...batchSenders, ...workers]
-    const others = [
-      ...idempotentWriters,
-      ...publishers,
-      ...bankClients,
-      ...this.#simulation.migrators,
-      ...this.#simulation.leaseHolders,
-      ...liveWriters,
-      ...userClients,
-      ...userAdmins,
-    ]
-    for (const client of [...asking, ...others]) client.stop()
+    shared.isStopped = true
+    for (const worker of workers) worker.leave()
     world.note('heal')
     faults.end()
     backups?.end()

@@ -12,13 +12,15 @@ import { decodeKvReply, isKvFailure } from '../../protocol/kv-reply.ts'
 import { pickIfAny } from '../random-choice.ts'
 import { optionsOf } from './small-cluster.ts'
 import { check } from './violation.ts'
-import { type ClientWorld, Workload } from './workload.ts'
+import type { ClientWorld } from './workload.ts'
 
 const PAUSE_MS = 40
 /** An unanswered attempt is retried at any node, while the original may still be in flight. */
 const TIMEOUT_MS = 700
 
-export class IdempotentWriter extends Workload {
+export class IdempotentWriter {
+  readonly #shared: ClientWorld
+  readonly #random: Random
   readonly #key: Buffer
   /** The number of acknowledged writes. */
   written = 0
@@ -26,29 +28,30 @@ export class IdempotentWriter extends Workload {
   #revision = 0
 
   constructor(shared: ClientWorld, name: string, random: Random) {
-    super(shared, random)
+    this.#shared = shared
+    this.#random = random
     this.#key = Buffer.from(name)
     this.#soon(PAUSE_MS)
   }
 
   #soon(ms: number): void {
-    this.shared.world.schedule(1 + this.random.below(ms), 'idempotent writer', () => this.#send())
+    this.#shared.world.schedule(1 + this.#random.below(ms), 'idempotent writer', () => this.#send())
   }
 
   #send(): void {
-    if (this.isStopped) return
+    if (this.#shared.isStopped) return
     const number = this.written
     const command = this.#command()
-    const copies = this.random.below(3) === 0 ? 2 : 1
+    const copies = this.#random.below(3) === 0 ? 2 : 1
     for (let i = 0; i < copies; i++) this.#ask(number, command)
-    this.shared.world.schedule(TIMEOUT_MS, 'idempotent writer', () => {
+    this.#shared.world.schedule(TIMEOUT_MS, 'idempotent writer', () => {
       if (number === this.written) this.#send()
     })
   }
 
   #ask(number: number, command: Command): void {
-    const up = this.shared.machines.filter((machine) => machine.isUp)
-    const machine = pickIfAny(this.random, up)
+    const up = this.#shared.machines.filter((machine) => machine.isUp)
+    const machine = pickIfAny(this.#random, up)
     const node = machine?.node
     if (machine === undefined || node == null) return
     machine.sim.process.schedule(0, 'idempotent write', () => {

@@ -18,7 +18,7 @@ import {
 } from './commands.ts'
 import { type KeyPart, SimClientConnection, type SimRequest } from './connection.ts'
 import { check } from './violation.ts'
-import { type ClientWorld, Workload } from './workload.ts'
+import { type ClientWorld, pickMachine, repeat } from './workload.ts'
 
 const PENDING_MAX = 10
 /** The command timeout of a connection. Some connections use the short one. */
@@ -34,7 +34,9 @@ interface Step {
   reply: ParsedReply
 }
 
-export class KeyValueClient extends Workload {
+export class KeyValueClient {
+  readonly #shared: ClientWorld
+  readonly #random: Random
   readonly #id: number
   #connection: SimClientConnection | null = null
   /** The current connection and earlier ones. */
@@ -42,9 +44,10 @@ export class KeyValueClient extends Workload {
   #sequences = 0
 
   constructor(shared: ClientWorld, id: number, random: Random) {
-    super(shared, random)
+    this.#shared = shared
+    this.#random = random
     this.#id = id
-    this.repeat('client thinks', shared.params.thinkMs * 2, () => this.#batch())
+    repeat(shared, random, 'client thinks', shared.params.thinkMs * 2, () => this.#batch())
   }
 
   /** Commands without an answer, on all its connections. */
@@ -55,22 +58,22 @@ export class KeyValueClient extends Workload {
   }
 
   #batch(): void {
-    const { params } = this.shared
-    if (this.#connection !== null && this.random.float() < 0.02) this.#connection.close()
+    const { params } = this.#shared
+    if (this.#connection !== null && this.#random.float() < 0.02) this.#connection.close()
     const connection = this.#connect()
     if (connection === null || connection.pending > PENDING_MAX) return
-    const count = 1 + this.random.below(params.pipeline)
-    connection.schedule(params.latencyMs * this.random.float(), () => {
+    const count = 1 + this.#random.below(params.pipeline)
+    connection.schedule(params.latencyMs * this.#random.float(), () => {
       for (let i = 0; i < count; i++) this.#sendOne(connection)
     })
   }
 
   #connect(): SimClientConnection | null {
-    if (this.#connection?.isOpen === true && this.random.float() > 0.01) return this.#connection
-    const { recorder } = this.shared
-    const machine = this.pickMachine()
+    if (this.#connection?.isOpen === true && this.#random.float() > 0.01) return this.#connection
+    const { recorder } = this.#shared
+    const machine = pickMachine(this.#shared, this.#random)
     if (machine === undefined || machine.node === null) return null
-    const timeoutMs = this.random.float() < 0.05 ? SHORT_TIMEOUT_MS : TIMEOUT_MS
+    const timeoutMs = this.#random.float() < 0.05 ? SHORT_TIMEOUT_MS : TIMEOUT_MS
     this.#connections = this.#connections.filter((connection) => connection.pending > 0)
     this.#connection = new SimClientConnection(this.#id, machine, machine.node, recorder, timeoutMs)
     this.#connections.push(this.#connection)
@@ -96,15 +99,15 @@ export class KeyValueClient extends Workload {
       () => this.#sequence(connection),
       () => this.#staleRead(connection),
     ]
-    kinds[this.random.below(kinds.length)]?.()
+    kinds[this.#random.below(kinds.length)]?.()
   }
 
   #key(kind: string): string {
-    return `${kind}${this.random.below(this.shared.params.keys)}`
+    return `${kind}${this.#random.below(this.#shared.params.keys)}`
   }
 
   #value(): string {
-    return paddedValue(this.shared.nextValue++, this.random.below(this.shared.params.valueBytes))
+    return paddedValue(this.#shared.nextValue++, this.#random.below(this.#shared.params.valueBytes))
   }
 
   #get(connection: SimClientConnection): void {
@@ -116,7 +119,7 @@ export class KeyValueClient extends Workload {
     const key = this.#key('r')
     const value = this.#value()
     const name = withoutPadding(value)
-    if (this.random.float() < 0.3) {
+    if (this.#random.float() < 0.3) {
       const input = { kind: 'compareAndSet', expected: null, value: name } as const
       return connection.send({
         command: command('set', key, value, 'NX'),
@@ -137,7 +140,7 @@ export class KeyValueClient extends Workload {
   /** MSET and MGET. */
   #multiKey(connection: SimClientConnection): void {
     const keys = [...new Set([this.#key('r'), this.#key('r'), this.#key('r')])]
-    if (this.random.float() < 0.5) {
+    if (this.#random.float() < 0.5) {
       const parts = keys.map((key, i) => getPart(key, (reply) => itemOf(reply, i)))
       return connection.send({ command: command('mget', ...keys), parts })
     }
@@ -153,14 +156,14 @@ export class KeyValueClient extends Workload {
 
   #increment(connection: SimClientConnection): void {
     const key = this.#key('c')
-    this.shared.recorder.counters.add(key)
+    this.#shared.recorder.counters.add(key)
     connection.send({ command: command('incr', key), parts: [incrementPart(key, (reply) => reply)] })
   }
 
   /** A transaction that keeps two counters equal. */
   #pair(connection: SimClientConnection): void {
     const keys = this.#pairKeys()
-    for (const key of keys) this.shared.recorder.counters.add(key)
+    for (const key of keys) this.#shared.recorder.counters.add(key)
     const inner = keys.map((key) => command('incr', key))
     const parts = keys.map((key, i) => incrementPart(key, (reply) => itemOf(reply, i)))
     connection.send({
@@ -174,7 +177,7 @@ export class KeyValueClient extends Workload {
 
   #readPair(connection: SimClientConnection): void {
     const keys = this.#pairKeys()
-    const asTransaction = this.random.float() < 0.5
+    const asTransaction = this.#random.float() < 0.5
     const read = asTransaction
       ? transactionCommand(
           [],
@@ -192,7 +195,7 @@ export class KeyValueClient extends Workload {
   }
 
   #pairKeys(): string[] {
-    const n = this.random.below(2)
+    const n = this.#random.below(2)
     return [`p${n}`, `q${n}`]
   }
 
@@ -239,7 +242,7 @@ export class KeyValueClient extends Workload {
     const key = this.#key('e')
     const value = this.#value()
     const name = withoutPadding(value)
-    const ttl = 1 + this.random.below(200)
+    const ttl = 1 + this.#random.below(200)
     const requests: SimRequest[] = [
       { command: command('get', key), parts: [getPart(key, (reply) => reply)] },
       {
@@ -250,16 +253,16 @@ export class KeyValueClient extends Workload {
       { command: command('pexpire', key, ttl), parts: [{ key, input: { kind: 'expire' }, output: asFlag }] },
       { command: command('del', key), parts: [{ key, input: { kind: 'delete' }, output: asFlag }] },
     ]
-    const request = requests[this.random.below(requests.length)]
+    const request = requests[this.#random.below(requests.length)]
     if (request !== undefined) connection.send(request)
   }
 
   /** Sets a key with an expiry, or reads one set before. */
   #timed(connection: SimClientConnection): void {
-    const { recorder, world } = this.shared
+    const { recorder, world } = this.#shared
     const recent = recorder.timed.slice(-6)
-    const known = pickIfAny(this.random, recent)
-    if (known !== undefined && known.returnedMs < world.nowMs && this.random.float() < 0.8) {
+    const known = pickIfAny(this.#random, recent)
+    if (known !== undefined && known.returnedMs < world.nowMs && this.#random.float() < 0.8) {
       const invokedMs = world.nowMs
       return connection.send({
         command: command('get', known.key),
@@ -269,7 +272,7 @@ export class KeyValueClient extends Workload {
         },
       })
     }
-    const key = recorder.timedKey(20 + this.random.below(TTL_MAX_MS))
+    const key = recorder.timedKey(20 + this.#random.below(TTL_MAX_MS))
     connection.send({
       command: command('set', key.key, 'x', 'PX', key.ttlMs),
       parts: [],
@@ -283,10 +286,10 @@ export class KeyValueClient extends Workload {
   #sequence(connection: SimClientConnection): void {
     const key = `o${this.#id}.${this.#sequences++}`
     const steps: Step[] = []
-    const count = 2 + this.random.below(6)
+    const count = 2 + this.#random.below(6)
     let open = count
     for (let i = 0; i < count; i++) {
-      const value = this.random.float() < 0.5 ? null : this.#value()
+      const value = this.#random.float() < 0.5 ? null : this.#value()
       const step: Step = { value, outcome: '', reply: null }
       steps.push(step)
       connection.send({

@@ -19,7 +19,7 @@ import { limits } from '../../protocol/limits.ts'
 import { kvGet, kvPut, kvRequest } from '../engine/kv-requests.ts'
 import { optionsOf } from './small-cluster.ts'
 import { check } from './violation.ts'
-import { type ClientWorld, Workload } from './workload.ts'
+import { type ClientWorld, pickMachine, repeat } from './workload.ts'
 
 const TTL_MS = limits.shortestLeaseMs
 const TIMEOUT_MS = 500
@@ -103,20 +103,23 @@ export class LeaseOracle {
   }
 }
 
-export class LeaseHolder extends Workload {
+export class LeaseHolder {
+  readonly #shared: ClientWorld
+  readonly #random: Random
   readonly #leases: LeaseOracle
   #lease: Lease | null = null
 
   constructor(shared: ClientWorld, leases: LeaseOracle, random: Random) {
-    super(shared, random)
+    this.#shared = shared
+    this.#random = random
     this.#leases = leases
     // It does not wait for answers, so its commands overtake each other at different nodes.
-    this.repeat('lease holder thinks', PAUSE_MS, () => this.#act())
+    repeat(shared, random, 'lease holder thinks', PAUSE_MS, () => this.#act())
   }
 
   #act(): void {
     const lease = this.#lease
-    const choice = this.random.below(16)
+    const choice = this.#random.below(16)
     if (lease === null || choice === 0) this.#grant()
     else if (choice === 1) this.#revoke(lease)
     else if (choice < 4 && lease.hasKeys) this.#overwrite(lease)
@@ -131,7 +134,7 @@ export class LeaseHolder extends Workload {
       const lease = this.#leases.add(Number(reply.toString('latin1', 1)))
       lease.learn(sentMs + TTL_MS, Number.POSITIVE_INFINITY)
       this.#lease = lease
-      const value = 'v'.repeat(this.shared.params.valueBytes)
+      const value = 'v'.repeat(this.#shared.params.valueBytes)
       const expiry = { kind: 'lease', id: lease.id, asker: '' } as const
       this.#sendKv(
         lease.keys.map((key) => kvPut(key, value, { expiry })),
@@ -200,7 +203,7 @@ export class LeaseHolder extends Workload {
 
   /** Sends to any node. `sentMs` is a lower bound on the command's log time. */
   #send(command: Command, done: (result: ExecuteResult, sentMs: number, node: Node) => void): void {
-    const machine = this.pickMachine(LEASES_LEVEL)
+    const machine = pickMachine(this.#shared, this.#random, LEASES_LEVEL)
     const node = machine?.node
     if (machine === undefined || node == null) return
     const { process } = machine.sim

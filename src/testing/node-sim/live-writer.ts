@@ -6,7 +6,7 @@ import { pick } from '../random-choice.ts'
 import type { LiveOracle } from './live-oracle.ts'
 import { askSql } from './sql-client.ts'
 import { check } from './violation.ts'
-import { type ClientWorld, Workload } from './workload.ts'
+import { type ClientWorld, pickMachine, repeat } from './workload.ts'
 
 const COLUMNS = '(id BIGINT PRIMARY KEY, kind INT, n BIGINT, note TEXT)'
 const CREATE = `CREATE TABLE IF NOT EXISTS live ${COLUMNS}`
@@ -25,23 +25,26 @@ const EXPECTED_ERRORS = [
   'COLUMN_EXISTS',
 ]
 
-export class LiveWriter extends Workload {
+export class LiveWriter {
+  readonly #shared: ClientWorld
+  readonly #random: Random
   readonly #truth: LiveOracle
   #pending = 0
   #columns = 0
 
   constructor(shared: ClientWorld, truth: LiveOracle, random: Random) {
-    super(shared, random)
+    this.#shared = shared
+    this.#random = random
     this.#truth = truth
-    this.repeat('live writer thinks', shared.params.thinkMs * 4, () => {
+    repeat(shared, random, 'live writer thinks', shared.params.thinkMs * 4, () => {
       if (this.#pending < 3) this.#ask()
     })
   }
 
   #ask(): void {
-    const machine = this.pickMachine(SQL_LEVEL)
+    const machine = pickMachine(this.#shared, this.#random, SQL_LEVEL)
     if (machine === undefined) return
-    const ttlSeconds = this.shared.params.liveTtlSeconds
+    const ttlSeconds = this.#shared.params.liveTtlSeconds
     const text = ttlSeconds === 0 ? this.#statement() : this.#streamStatement(ttlSeconds)
     this.#pending++
     askSql(machine, text, ({ error }) => {
@@ -53,9 +56,9 @@ export class LiveWriter extends Workload {
   }
 
   #statement(): string {
-    const random = this.random
+    const random = this.#random
     const id = (): number => random.below(IDS)
-    const note = 'n'.repeat(random.below(this.shared.params.valueBytes))
+    const note = 'n'.repeat(random.below(this.#shared.params.valueBytes))
     const some = `id IN (${id()}, ${id()}, ${id()})`
     const [kind, n] = [random.below(3), random.below(10)]
     const rare = [
@@ -83,7 +86,7 @@ export class LiveWriter extends Workload {
 
   /** Q15: rows of a stream table are inserted and deleted, but never updated. */
   #streamStatement(ttlSeconds: number): string {
-    const random = this.random
+    const random = this.#random
     const create = `CREATE STREAM TABLE IF NOT EXISTS live ${COLUMNS} WITH (TTL_SECONDS = ${ttlSeconds})`
     const id = (): number => random.below(IDS)
     const row = (): string => `(${id()}, ${random.below(3)}, ${random.below(10)})`

@@ -10,7 +10,7 @@ import { liveColumns, type TableDefinition } from '../../sql/schema/definition.t
 import type { Machine } from './machine.ts'
 import { askSql } from './sql-client.ts'
 import { check } from './violation.ts'
-import { type ClientWorld, Workload } from './workload.ts'
+import { type ClientWorld, pickMachine, repeat } from './workload.ts'
 
 const IDS = 6
 const VALUES = 20
@@ -62,20 +62,23 @@ export class MigrationOracle {
   }
 }
 
-export class Migrator extends Workload {
+export class Migrator {
+  readonly #shared: ClientWorld
+  readonly #random: Random
   readonly #migrations: MigrationOracle
 
   constructor(shared: ClientWorld, migrations: MigrationOracle, random: Random) {
-    super(shared, random)
+    this.#shared = shared
+    this.#random = random
     this.#migrations = migrations
-    this.repeat('migrator thinks', 40, () => this.#act(), 5)
+    repeat(shared, random, 'migrator thinks', 40, () => this.#act(), 5)
   }
 
   #act(): void {
-    const machine = this.pickMachine(SQL_LEVEL)
+    const machine = pickMachine(this.#shared, this.#random, SQL_LEVEL)
     // Older cluster versions refuse these statements.
     if (machine === undefined || (machine.node?.engine.engineLevel ?? 0) < ATOMIC_SCHEMA_LEVEL) return
-    const random = this.random
+    const random = this.#random
     const table = tableOn(machine)
     if (table === null) return askSql(machine, CREATE, () => {})
     const current = this.#migrations.numberOf(table, machine.name)
@@ -92,7 +95,7 @@ export class Migrator extends Workload {
 
   #migrate(machine: Machine, parent: number): void {
     const { all, counts } = this.#migrations
-    const [bound, isUnique] = [VALUES - this.random.below(6), this.random.below(2) === 0]
+    const [bound, isUnique] = [VALUES - this.#random.below(6), this.#random.below(2) === 0]
     const migration: Migration = { parent, bound, isUnique, outcome: 'unknown' }
     const number = all.push(migration) - 1
     const text = `ALTER TABLE migrated DROP COLUMN c${parent}, ADD COLUMN c${number} INT DEFAULT ${number},

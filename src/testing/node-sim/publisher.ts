@@ -10,7 +10,7 @@ import { pickIfAny } from '../random-choice.ts'
 import { command, outcomeOf } from './commands.ts'
 import { optionsOf } from './small-cluster.ts'
 import { check } from './violation.ts'
-import { type ClientWorld, Workload } from './workload.ts'
+import type { ClientWorld } from './workload.ts'
 
 const PAUSE_MS = 15
 const TIMEOUT_MS = 2_000
@@ -54,7 +54,9 @@ export class MessageOrder {
 }
 
 /** Publishes messages one after another at random nodes, regardless of earlier outcomes. */
-export class SimPublisher extends Workload {
+export class SimPublisher {
+  readonly #shared: ClientWorld
+  readonly #random: Random
   readonly #order: MessageOrder
   readonly #name: string
   #sent = 0
@@ -62,21 +64,22 @@ export class SimPublisher extends Workload {
   acknowledged = 0
 
   constructor(shared: ClientWorld, order: MessageOrder, name: string, random: Random) {
-    super(shared, random)
+    this.#shared = shared
+    this.#random = random
     this.#order = order
     this.#name = name
     this.#soon()
   }
 
   #soon(): void {
-    this.shared.world.schedule(1 + this.random.below(PAUSE_MS), 'messenger', () => this.#publish())
+    this.#shared.world.schedule(1 + this.#random.below(PAUSE_MS), 'messenger', () => this.#publish())
   }
 
   #publish(): void {
-    if (this.isStopped) return
+    if (this.#shared.isStopped) return
     this.#soon()
-    const up = this.shared.machines.filter((machine) => machine.isUp)
-    const machine = pickIfAny(this.random, up)
+    const up = this.#shared.machines.filter((machine) => machine.isUp)
+    const machine = pickIfAny(this.#random, up)
     const node = machine?.node
     if (machine === undefined || node == null) return
     const message = `${this.#name}:${this.#sent++}`

@@ -17,7 +17,7 @@ import type { SimRequest } from './connection.ts'
 import type { Machine } from './machine.ts'
 import { optionsOf } from './small-cluster.ts'
 import { check } from './violation.ts'
-import { type ClientWorld, Workload } from './workload.ts'
+import { type ClientWorld, repeat } from './workload.ts'
 
 const QUEUES = ['jobs 0', 'jobs 1'] as const
 const DONE = 'jobs done'
@@ -74,7 +74,9 @@ export class QueueOracle {
   }
 }
 
-export class QueueWorker extends Workload {
+export class QueueWorker {
+  readonly #shared: ClientWorld
+  readonly #random: Random
   readonly #oracle: QueueOracle
   readonly #name: string
   /** Ends the present wait. */
@@ -82,10 +84,11 @@ export class QueueWorker extends Workload {
   #isWaiting = false
 
   constructor(shared: ClientWorld, oracle: QueueOracle, name: string, random: Random) {
-    super(shared, random)
+    this.#shared = shared
+    this.#random = random
     this.#oracle = oracle
     this.#name = name
-    this.repeat('worker pushes', 2 * PUSH_MS, () => this.#push())
+    repeat(shared, random, 'worker pushes', 2 * PUSH_MS, () => this.#push())
     this.#waitSoon()
   }
 
@@ -94,26 +97,26 @@ export class QueueWorker extends Workload {
     return this.#isWaiting ? 1 : 0
   }
 
-  override stop(): void {
-    super.stop()
+  /** Ends the current wait. */
+  leave(): void {
     this.#leave()
   }
 
   #machine(): Machine | undefined {
-    const up = this.shared.machines.filter(
+    const up = this.#shared.machines.filter(
       ({ isUp, leaving, node, version }) =>
         isUp && !leaving && version >= ORDERS_LEVEL && (node?.engine.engineLevel ?? 0) >= ORDERS_LEVEL,
     )
-    return pickIfAny(this.random, up)
+    return pickIfAny(this.#random, up)
   }
 
   #push(): void {
     const machine = this.#machine()
     const node = machine?.node
     if (machine === undefined || node == null) return
-    const word = this.random.below(2) === 0 ? 'lpush' : 'rpush'
-    const key = pick(this.random, QUEUES)
-    const job = this.#oracle.push(this.random.below(8) === 0)
+    const word = this.#random.below(2) === 0 ? 'lpush' : 'rpush'
+    const key = pick(this.#random, QUEUES)
+    const job = this.#oracle.push(this.#random.below(8) === 0)
     let isOver = false
     const done = (outcome: CommandOutcome): void => {
       if (!isOver) this.#oracle.pushed(job, outcome)
@@ -128,8 +131,8 @@ export class QueueWorker extends Workload {
   }
 
   #waitSoon(): void {
-    this.shared.world.schedule(10 * this.random.float(), 'worker waits', () => {
-      if (this.isStopped) return
+    this.#shared.world.schedule(10 * this.#random.float(), 'worker waits', () => {
+      if (this.#shared.isStopped) return
       const machine = this.#machine()
       if (machine?.node == null) this.#waitSoon()
       else this.#wait(machine, machine.node)
@@ -138,12 +141,12 @@ export class QueueWorker extends Workload {
 
   #wait(machine: Machine, node: Node): void {
     const { process } = machine.sim
-    const isMoving = this.random.below(3) === 0
-    const seconds = [0, 0.02, 0.2, 1][this.random.below(4)] as number
-    const [first, second] = this.random.below(2) === 0 ? QUEUES : [...QUEUES].reverse()
+    const isMoving = this.#random.below(3) === 0
+    const seconds = [0, 0.02, 0.2, 1][this.#random.below(4)] as number
+    const [first, second] = this.#random.below(2) === 0 ? QUEUES : [...QUEUES].reverse()
     const given = isMoving
       ? command('blmove', first as string, DONE, 'LEFT', 'RIGHT', seconds)
-      : command(this.random.below(2) === 0 ? 'blpop' : 'brpop', first as string, second as string, seconds)
+      : command(this.#random.below(2) === 0 ? 'blpop' : 'brpop', first as string, second as string, seconds)
     const request = must(findCommandRow(given.spec.code)?.waitsFor, 'what it waits for')(given.args)
     if (request === null || Buffer.isBuffer(request))
       return check(false, () => `${given.spec.name} does not wait`)
@@ -178,8 +181,8 @@ export class QueueWorker extends Workload {
 
   /** Some workers disconnect or are unblocked early. */
   #maybeInterrupt(machine: Machine, node: Node, session: Session): void {
-    const chance = this.random.float()
-    const afterMs = 100 * this.random.float()
+    const chance = this.#random.float()
+    const afterMs = 100 * this.#random.float()
     const { process } = machine.sim
     if (chance < 0.2) process.schedule(afterMs, 'worker leaves', () => node.closeSession(session))
     else if (chance < 0.3)

@@ -77,6 +77,7 @@ class NodeSimulation {
   readonly params: NodeSimParams
   readonly machines: Machine[] = []
   readonly recorder: HistoryRecorder
+  readonly shared: ClientWorld
   readonly #topology: Topology
   readonly faults: FaultInjector
   readonly invariants: Invariants
@@ -124,6 +125,14 @@ class NodeSimulation {
     this.network.resetRate = resetRate
     const copies = new QuorumChecker(this.network)
     this.recorder = new HistoryRecorder(world, copies, this.params)
+    this.shared = {
+      world,
+      params: this.params,
+      machines: this.machines,
+      recorder: this.recorder,
+      nextValue: 1,
+      isStopped: false,
+    }
     this.invariants = new Invariants(this.machines, copies)
     this.membership = new MembershipChanges(
       { world, machines: this.machines, addMachine: () => this.#addMachine() },
@@ -139,15 +148,8 @@ class NodeSimulation {
   }
 
   run(): void {
-    const { params, world } = this
+    const { params, world, shared } = this
     for (let i = 0; i < params.nodes; i++) this.#addMachine().start()
-    const shared: ClientWorld = {
-      world,
-      params,
-      machines: this.machines,
-      recorder: this.recorder,
-      nextValue: 1,
-    }
     for (let i = 0; i < params.clients; i++)
       this.clients.push(new KeyValueClient(shared, i, world.random.fork(`client ${i}`)))
     this.#addWatchers(shared)

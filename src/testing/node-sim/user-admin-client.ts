@@ -9,7 +9,7 @@ import { optionsOf } from './small-cluster.ts'
 import { askSql } from './sql-client.ts'
 import { BOARD, OWN, PASSWORD, type UserOracle, WRITES_KEYS } from './user-oracle.ts'
 import { check } from './violation.ts'
-import { type ClientWorld, Workload } from './workload.ts'
+import { type ClientWorld, pickMachine, repeat } from './workload.ts'
 
 const TABLES = `CREATE USER TABLE IF NOT EXISTS ${OWN} (id BIGINT PRIMARY KEY, mark TEXT, n BIGINT);
   CREATE TABLE IF NOT EXISTS ${BOARD} (id BIGINT PRIMARY KEY, mark TEXT, n BIGINT) WITH (ACCESS_LEVEL = 'public')`
@@ -23,24 +23,27 @@ const EXPECTED_ERRORS = [
   'TABLE_EXISTS',
 ]
 
-export class UserAdminClient extends Workload {
+export class UserAdminClient {
+  readonly #shared: ClientWorld
+  readonly #random: Random
   readonly #oracle: UserOracle
   readonly #names: readonly string[]
   #hasTables = false
 
   constructor(shared: ClientWorld, people: UserOracle, names: readonly string[], random: Random) {
-    super(shared, random)
+    this.#shared = shared
+    this.#random = random
     this.#oracle = people
     this.#names = names
-    this.repeat('registrar thinks', shared.params.thinkMs * 4, () => this.#act())
+    repeat(shared, random, 'registrar thinks', shared.params.thinkMs * 4, () => this.#act())
   }
 
   #act(): void {
-    const machine = this.pickMachine(ACCOUNTS_LEVEL)
-    const name = this.#names[this.random.below(this.#names.length)]
+    const machine = pickMachine(this.#shared, this.#random, ACCOUNTS_LEVEL)
+    const name = this.#names[this.#random.below(this.#names.length)]
     if (machine === undefined || name === undefined) return
     if (!this.#hasTables) return this.#ask(machine, TABLES)
-    const kind = this.random.below(12)
+    const kind = this.#random.below(12)
     if (this.#oracle.account(name) === null) {
       const creation = `CREATE USER ${name} PASSWORD '${PASSWORD}' ROLE ${this.#role()}`
       return this.#ask(machine, kind < 8 ? creation : `ALTER USER ${name} RESTORE`)
@@ -52,7 +55,7 @@ export class UserAdminClient extends Workload {
   }
 
   #role(): string {
-    return this.random.below(2) === 0 ? 'user' : 'service'
+    return this.#random.below(2) === 0 ? 'user' : 'service'
   }
 
   #ask(machine: Machine, text: string): void {
@@ -66,7 +69,7 @@ export class UserAdminClient extends Workload {
 
   /** Changes the rules as ACL SETUSER does. */
   #changeRules(machine: Machine, name: string): void {
-    const acl = this.random.below(2) === 0 ? '' : WRITES_KEYS
+    const acl = this.#random.below(2) === 0 ? '' : WRITES_KEYS
     machine.sim.process.schedule(0, 'rules', () => {
       const { node } = machine
       if (node === null) return

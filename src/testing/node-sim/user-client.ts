@@ -19,7 +19,7 @@ import { optionsOf } from './small-cluster.ts'
 import { type SqlCallback, startSql } from './sql-client.ts'
 import { BOARD, OWN, PASSWORD, type UserOracle } from './user-oracle.ts'
 import { check } from './violation.ts'
-import { type ClientWorld, Workload } from './workload.ts'
+import type { ClientWorld } from './workload.ts'
 
 const TIMEOUT_MS = 5_000
 const PENDING_MAX = 4
@@ -48,7 +48,9 @@ interface Login {
   subscription: LiveSubscription | null
 }
 
-export class UserClient extends Workload {
+export class UserClient {
+  readonly #shared: ClientWorld
+  readonly #random: Random
   readonly name: string
   readonly #oracle: UserOracle
   #login: Login | null = null
@@ -60,7 +62,8 @@ export class UserClient extends Workload {
   #serial = 0
 
   constructor(name: string, shared: ClientWorld, people: UserOracle, random: Random) {
-    super(shared, random)
+    this.#shared = shared
+    this.#random = random
     this.name = name
     this.#oracle = people
     this.#wait()
@@ -79,10 +82,10 @@ export class UserClient extends Workload {
 
   /** Like `repeat`, but a violation is also thrown after the client was stopped. */
   #wait(): void {
-    const { world, params } = this.shared
-    world.schedule(params.thinkMs * 2 * this.random.float(), 'person thinks', () => {
+    const { world, params } = this.#shared
+    world.schedule(params.thinkMs * 2 * this.#random.float(), 'person thinks', () => {
       if (this.#violation !== null) throw this.#violation
-      if (this.isStopped) return
+      if (this.#shared.isStopped) return
       if (this.#pending < PENDING_MAX) this.#act()
       this.#wait()
     })
@@ -92,26 +95,26 @@ export class UserClient extends Workload {
     const login = this.#login
     if (login === null || login.machine.node !== login.node) {
       // Much of the time no account has this name.
-      if (this.random.below(3) === 0) this.#logIn()
+      if (this.#random.below(3) === 0) this.#logIn()
       return
     }
-    if (this.random.below(40) === 0) return this.#logIn()
+    if (this.#random.below(40) === 0) return this.#logIn()
     login.machine.sim.process.schedule(0, 'person', () => {
       // Simulates frontends that are slow to disconnect a dropped user.
-      const isOut = login.account.now === null && this.random.below(4) === 0
+      const isOut = login.account.now === null && this.#random.below(4) === 0
       if (isOut) this.#login = null
       else if (login.machine.node === login.node) this.#ask(login)
     })
   }
 
   #logIn(): void {
-    const { machines } = this.shared
+    const { machines } = this.#shared
     const up = machines.filter(({ isUp, leaving, version }) => isUp && !leaving && version >= ACCOUNTS_LEVEL)
-    const machine = pickIfAny(this.random, up)
+    const machine = pickIfAny(this.#random, up)
     const node = machine?.node ?? null
     if (machine === undefined || node === null) return
     const since = this.#oracle.revision
-    const password = Buffer.from(this.random.below(10) === 0 ? 'wrong' : PASSWORD)
+    const password = Buffer.from(this.#random.below(10) === 0 ? 'wrong' : PASSWORD)
     this.#pending++
     machine.sim.process.schedule(0, 'log in', () =>
       node.accounts.logIn(this.name, password, this.#options(machine, node, ROOT), (login) => {
@@ -133,7 +136,7 @@ export class UserClient extends Workload {
   }
 
   #ask(login: Login): void {
-    const kind = this.random.below(10)
+    const kind = this.#random.below(10)
     if (kind < 3) return this.#read(login, OWN, login.owner)
     if (kind < 4) return this.#read(login, BOARD, '')
     if (kind < 5) return this.#writeKey(login)
@@ -142,7 +145,7 @@ export class UserClient extends Workload {
   }
 
   #change({ incarnation, verifier }: Login): string {
-    const random = this.random
+    const random = this.#random
     const mark = `'${this.name}/${incarnation}/${verifier}/${this.#serial++}'`
     const id = random.below(IDS)
     const put = (table: string): string =>
@@ -193,7 +196,7 @@ export class UserClient extends Workload {
   /** Like a frontend, it does not send a command that this node's view of the account denies. */
   #writeKey({ machine, node, principal, incarnation, verifier }: Login): void {
     const value = `${this.name}/${incarnation}/${verifier}/${this.#serial++}`
-    const { spec, database, args } = command('set', `people:${this.random.below(IDS)}`, value)
+    const { spec, database, args } = command('set', `people:${this.#random.below(IDS)}`, value)
     if (authorizeCommand(principal, spec, args) !== null) return
     this.#pending++
     node.execute({ spec, database, args }, this.#options(machine, node, principal), () => this.#pending--)

@@ -1,4 +1,4 @@
-/** Workload: the base class of simulated clients, and the state that all clients of a cluster share. */
+/** Workload: the state that all simulated clients of a cluster share, and their common steps. */
 import type { Random } from '../../lib/random.ts'
 import { pickIfAny } from '../random-choice.ts'
 import type { SimWorld } from '../sim/world.ts'
@@ -13,37 +13,28 @@ export interface ClientWorld {
   readonly machines: readonly Machine[]
   readonly recorder: HistoryRecorder
   nextValue: number
+  /** Once set, no client sends a new request. */
+  isStopped: boolean
 }
 
-export abstract class Workload {
-  protected readonly shared: ClientWorld
-  protected readonly random: Random
-  protected isStopped = false
+/** Calls `act` until the clients are stopped, each time after a random pause of `minMs` plus up to `spreadMs`. */
+export function repeat(
+  shared: ClientWorld,
+  random: Random,
+  label: string,
+  spreadMs: number,
+  act: () => void,
+  minMs = 0,
+): void {
+  shared.world.schedule(minMs + spreadMs * random.float(), label, () => {
+    if (shared.isStopped) return
+    act()
+    repeat(shared, random, label, spreadMs, act, minMs)
+  })
+}
 
-  constructor(shared: ClientWorld, random: Random) {
-    this.shared = shared
-    this.random = random
-  }
-
-  /** No new request is sent. */
-  stop(): void {
-    this.isStopped = true
-  }
-
-  /** Calls `act` until the workload is stopped, each time after a random pause of `minMs` plus up to `spreadMs`. */
-  protected repeat(label: string, spreadMs: number, act: () => void, minMs = 0): void {
-    this.shared.world.schedule(minMs + spreadMs * this.random.float(), label, () => {
-      if (this.isStopped) return
-      act()
-      this.repeat(label, spreadMs, act, minMs)
-    })
-  }
-
-  /** Picks a running machine that is not leaving and whose binary supports the cluster version `level`. */
-  protected pickMachine(level = 0): Machine | undefined {
-    const up = this.shared.machines.filter(
-      ({ node, leaving, version }) => node !== null && !leaving && version >= level,
-    )
-    return pickIfAny(this.random, up)
-  }
+/** Picks a running machine that is not leaving and whose binary supports the cluster version `level`. */
+export function pickMachine({ machines }: ClientWorld, random: Random, level = 0): Machine | undefined {
+  const up = machines.filter(({ node, leaving, version }) => node !== null && !leaving && version >= level)
+  return pickIfAny(random, up)
 }

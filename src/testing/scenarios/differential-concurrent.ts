@@ -138,7 +138,7 @@ class Actor {
   /** One client blocks on data that the other writes. The replies are the same whichever comes first. */
   #blocking(): (own: RespTestClient, rival: RespTestClient) => Promise<Replies> {
     const [key = 'a'] = this.#script.keys(1)
-    const [waiting, ...bringing] = this.#script.pick(BLOCKING_PAIRS).map((words) => {
+    const [waiting, ...bringing] = this.#script.draw.pick(BLOCKING_PAIRS).map((words) => {
       return words.map((word) => (word === 'key' ? key : word))
     }) as [TestArgument[], ...TestArgument[][]]
     return async (own, rival) => {
@@ -157,7 +157,7 @@ class Actor {
   #transaction(): (own: RespTestClient, rival: RespTestClient) => Promise<Replies> {
     const watch: TestArgument[] = ['WATCH', ...this.#script.keys(2)]
     const change = [this.#command()].filter((words) => isWatchable(words) && this.#random.below(2) === 0)
-    const queued = this.#script.times(5, () => this.#command()).filter(isQueueable)
+    const queued = this.#script.draw.times(5, () => this.#command()).filter(isQueueable)
     return async (own, rival) => [
       ...(await pipeline(own, [watch])),
       ...(await pipeline(rival, change)),

@@ -173,7 +173,7 @@ class Comparison {
     if (this.#random.below(SCRIPT_SHARE) === 0) return this.#scripts.command()
     if (this.#random.below(BLOCKING_SHARE) === 0) return this.#blocking.command()
     if (this.#random.below(12) > 0) return this.#data()
-    return [...this.#script.pick(OTHERS)]
+    return [...this.#script.draw.pick(OTHERS)]
   }
 
   #data(): TestArgument[] {
@@ -189,7 +189,7 @@ class Comparison {
       if (random.below(2) === 0)
         await this.same([this.#data()].filter(isWatchable), (node + 1) % this.#ours.length)
     }
-    const commands = this.#script.times(6, () => this.#data()).filter(isQueueable)
+    const commands = this.#script.draw.times(6, () => this.#data()).filter(isQueueable)
     const end = random.below(8) === 0 ? 'DISCARD' : 'EXEC'
     await this.same([['MULTI'], ...commands, [end]], node)
   }
