@@ -1,12 +1,17 @@
 /** Scripted tests of elections: PreVote, CheckQuorum, durability of votes, failure hints and learners. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ScriptedCluster } from '../testing/core-sim/scripted-cluster.ts'
+import { electedCluster, ScriptedCluster } from '../testing/core-sim/scripted-cluster.ts'
 import type { Message } from './messages.ts'
 
 const kinds = (messages: readonly Message[]): string[] => messages.map(({ kind, to }) => `${kind} ${to}`)
 const between = (a: number, b: number) => (message: Message) =>
   (message.from === a && message.to === b) || (message.from === b && message.to === a)
+
+/** A request for the vote of node 3. */
+function voteRequest(from: number, term: number, lastIndex: number, lastTerm: number): Message {
+  return { kind: 'requestVote', from, to: 3, term, lastIndex, lastTerm, transfer: false }
+}
 
 test('a single voter elects itself, but only when its vote is durable', () => {
   const script = new ScriptedCluster({ voters: [1] })
@@ -60,15 +65,7 @@ test('rule 2: a vote leaves only when it is durable', () => {
   script.campaign(1)
   script.stabilize(1, 2)
   script.drop()
-  script.core(3).step({
-    kind: 'requestVote',
-    from: 2,
-    to: 3,
-    term: 5,
-    lastIndex: 9,
-    lastTerm: 4,
-    transfer: false,
-  })
+  script.core(3).step(voteRequest(2, 5, 9, 4))
   assert.deepEqual(script.ready(3).sent, [])
   script.persist(3)
   assert.deepEqual(kinds(script.ready(3).sent), ['voteResponse 2'])
@@ -76,20 +73,11 @@ test('rule 2: a vote leaves only when it is durable', () => {
 
 test('a vote is remembered across a crash', () => {
   const script = new ScriptedCluster({ voters: [1, 2, 3] })
-  const ask = (from: number): Message => ({
-    kind: 'requestVote',
-    from,
-    to: 3,
-    term: 5,
-    lastIndex: 0,
-    lastTerm: 0,
-    transfer: false,
-  })
-  script.core(3).step(ask(1))
+  script.core(3).step(voteRequest(1, 5, 0, 0))
   script.stabilize(3)
   script.node(3).restart()
-  script.core(3).step(ask(2))
-  script.core(3).step(ask(1))
+  script.core(3).step(voteRequest(2, 5, 0, 0))
+  script.core(3).step(voteRequest(1, 5, 0, 0))
   script.stabilize(3)
   const answers = script.wire.filter((message) => message.kind === 'voteResponse')
   assert.deepEqual(
@@ -103,8 +91,7 @@ test('a vote is remembered across a crash', () => {
 })
 
 test('a log that is behind gets no vote, and none before either (Raft 5.4.1)', () => {
-  const script = new ScriptedCluster({ voters: [1, 2, 3] })
-  script.elect(1)
+  const script = electedCluster()
   script.propose(1, 'a')
   script.stabilize(1, 2)
   script.drop()
@@ -116,8 +103,7 @@ test('a log that is behind gets no vote, and none before either (Raft 5.4.1)', (
 })
 
 test('a vote request claims only what is durable', () => {
-  const script = new ScriptedCluster({ voters: [1, 2, 3] })
-  script.elect(1)
+  const script = electedCluster()
   script.propose(1, 'a')
   script.ready(1)
   script.deliver((message) => message.to === 2)
@@ -129,8 +115,7 @@ test('a vote request claims only what is durable', () => {
 })
 
 test('PreVote: a node that was cut off comes back without deposing the leader', () => {
-  const script = new ScriptedCluster({ voters: [1, 2, 3] })
-  script.elect(1)
+  const script = electedCluster()
   script.tick(3, 60)
   script.ready(3)
   script.drop()
@@ -142,8 +127,7 @@ test('PreVote: a node that was cut off comes back without deposing the leader', 
 })
 
 test('CheckQuorum: a leader that hears from no majority steps down within two election timeouts', () => {
-  const script = new ScriptedCluster({ voters: [1, 2, 3] })
-  script.elect(1)
+  const script = electedCluster()
   for (let i = 0; i < 20; i++) {
     script.tick(1)
     script.ready(1)
@@ -154,8 +138,7 @@ test('CheckQuorum: a leader that hears from no majority steps down within two el
 })
 
 test('CheckQuorum: whoever heard a leader lately helps nobody to replace it', () => {
-  const script = new ScriptedCluster({ voters: [1, 2, 3] })
-  script.elect(1)
+  const script = electedCluster()
   script.campaign(3)
   script.stabilize()
   assert.equal(script.core(1).role, 'leader')
@@ -163,8 +146,7 @@ test('CheckQuorum: whoever heard a leader lately helps nobody to replace it', ()
 })
 
 test('a node whose timeout passed believes in no leader any more, also when it cannot campaign', () => {
-  const script = new ScriptedCluster({ voters: [1, 2], learners: [3] })
-  script.elect(1)
+  const script = electedCluster({ voters: [1, 2], learners: [3] })
   assert.equal(script.core(3).leader, 1)
   script.tick(3, 20)
   assert.equal(script.core(3).leader, 0)
@@ -172,8 +154,7 @@ test('a node whose timeout passed believes in no leader any more, also when it c
 })
 
 test('a leader of an older term is deposed by its first message to a node that moved on', () => {
-  const script = new ScriptedCluster({ voters: [1, 2, 3] })
-  script.elect(1)
+  const script = electedCluster()
   for (const id of [2, 3]) script.core(id).forgetLeader()
   script.campaign(2)
   script.stabilize(2, 3)
@@ -185,8 +166,7 @@ test('a leader of an older term is deposed by its first message to a node that m
 })
 
 test('a pre-vote request of an older term is refused and not ignored, so the sender catches up', () => {
-  const script = new ScriptedCluster({ voters: [1, 2, 3] })
-  script.elect(1)
+  const script = electedCluster()
   for (const id of [2, 3]) script.core(id).forgetLeader()
   script.campaign(2)
   script.stabilize(2, 3)
@@ -208,8 +188,7 @@ test('a grant for another attempt does not count', () => {
 })
 
 test('forgetLeader: after a true hint a new leader is there within a few ticks', () => {
-  const script = new ScriptedCluster({ voters: [1, 2, 3] })
-  script.elect(1)
+  const script = electedCluster()
   for (const id of [2, 3]) script.core(id).forgetLeader()
   let ticks = 0
   while (script.core(2).role !== 'leader' && script.core(3).role !== 'leader' && ticks < 30) {
@@ -221,8 +200,7 @@ test('forgetLeader: after a true hint a new leader is there within a few ticks',
 })
 
 test('forgetLeader: after a wrong hint the leader is found again and nothing changed', () => {
-  const script = new ScriptedCluster({ voters: [1, 2, 3] })
-  script.elect(1)
+  const script = electedCluster()
   script.core(3).forgetLeader()
   script.tick(3, 8)
   script.stabilize()
@@ -233,8 +211,7 @@ test('forgetLeader: after a wrong hint the leader is found again and nothing cha
 })
 
 test('forgetLeader and campaignSoon do nothing on the leader', () => {
-  const script = new ScriptedCluster({ voters: [1, 2, 3] })
-  script.elect(1)
+  const script = electedCluster()
   script.core(1).forgetLeader()
   script.core(1).campaignSoon(1)
   script.tick(1)
@@ -257,20 +234,11 @@ test('a split vote is tried again after a short delay, not after a whole timeout
 })
 
 test('a learner never campaigns, not even when told to, but votes when asked', () => {
-  const script = new ScriptedCluster({ voters: [1, 2], learners: [3] })
-  script.elect(1)
+  const script = electedCluster({ voters: [1, 2], learners: [3] })
   script.core(3).step({ kind: 'timeoutNow', from: 1, to: 3, term: 1 })
   script.tick(3, 40)
   assert.equal(script.core(3).role, 'follower')
-  script.core(3).step({
-    kind: 'requestVote',
-    from: 2,
-    to: 3,
-    term: 2,
-    lastIndex: 1,
-    lastTerm: 1,
-    transfer: false,
-  })
+  script.core(3).step(voteRequest(2, 2, 1, 1))
   script.stabilize(3)
   const vote = script.wire.find((message) => message.kind === 'voteResponse')
   assert.ok(vote?.kind === 'voteResponse' && !vote.reject)
@@ -288,8 +256,7 @@ test('R5: a node that is not promotable never campaigns, and stops when it was a
 })
 
 test('R4: with heartbeats withheld a leader looks dead, and another takes over', () => {
-  const script = new ScriptedCluster({ voters: [1, 2, 3] })
-  script.elect(1)
+  const script = electedCluster()
   script.core(1).setHeartbeatsWithheld(true)
   script.tick(1, 6)
   script.propose(1, 'a')
@@ -303,8 +270,7 @@ test('R4: with heartbeats withheld a leader looks dead, and another takes over',
 })
 
 test('R4: heartbeats go on when the disk answers again in time', () => {
-  const script = new ScriptedCluster({ voters: [1, 2, 3] })
-  script.elect(1)
+  const script = electedCluster()
   script.core(1).setHeartbeatsWithheld(true)
   script.tick(1, 6)
   script.core(1).setHeartbeatsWithheld(false)
@@ -314,8 +280,7 @@ test('R4: heartbeats go on when the disk answers again in time', () => {
 })
 
 test('an asymmetric partition does not stop the cluster', () => {
-  const script = new ScriptedCluster({ voters: [1, 2, 3] })
-  script.elect(1)
+  const script = electedCluster()
   for (let i = 0; i < 100; i++) {
     for (const id of [1, 2, 3]) script.tick(id)
     for (let round = 0; round < 6; round++) {
@@ -330,8 +295,7 @@ test('an asymmetric partition does not stop the cluster', () => {
 })
 
 test('ticks ahead of the next that is due only count, on a leader, on followers and in elections', () => {
-  const script = new ScriptedCluster({ voters: [1, 2, 3] })
-  script.elect(1)
+  const script = electedCluster()
   const seen = new Set<number>()
   for (let step = 0; step < 400; step++) {
     for (const id of [1, 2, 3]) {
@@ -342,8 +306,7 @@ test('ticks ahead of the next that is due only count, on a leader, on followers 
       script.tick(id, ahead - 1)
       assert.deepEqual([core.role, core.term, core.leader, core.hasReady()], before)
       script.tick(id)
-      script.ready(id)
-      script.persist(id)
+      script.sync(id)
     }
     // Messages are dropped for part of every forty steps, so that leaders step down and followers campaign.
     if (step % 40 > 20) script.drop()
@@ -369,8 +332,7 @@ test('each tick counts while a follower knows no leader, or has not heard it for
 })
 
 test('a leader looks ahead to its heartbeat, but not while it hands over', () => {
-  const script = new ScriptedCluster({ voters: [1, 2, 3] })
-  script.elect(1)
+  const script = electedCluster()
   script.tick(1, 2)
   script.stabilize()
   assert.equal(script.core(1).ticksAhead, 2)

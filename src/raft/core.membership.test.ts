@@ -1,17 +1,11 @@
 /** Scripted tests of membership changes and leadership transfer. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ScriptedCluster } from '../testing/core-sim/scripted-cluster.ts'
+import { electedCluster, type ScriptedCluster } from '../testing/core-sim/scripted-cluster.ts'
 import { confOfVoters } from './membership.ts'
 import type { ConfChange, ConfChangeStep } from './types.ts'
 
 const change = (...steps: ConfChangeStep[]): ConfChange => ({ steps, members: [] })
-
-function led(options: { voters?: number[]; learners?: number[]; spares?: number[] } = {}): ScriptedCluster {
-  const script = new ScriptedCluster({ voters: [1, 2, 3], ...options })
-  script.elect(1)
-  return script
-}
 
 /** Heartbeats until everyone has caught up. */
 function settle(script: ScriptedCluster, leader = 1): void {
@@ -22,7 +16,7 @@ function settle(script: ScriptedCluster, leader = 1): void {
 }
 
 test('a new node gets the log as a learner and is promoted', () => {
-  const script = led({ voters: [1], spares: [2] })
+  const script = electedCluster({ voters: [1], spares: [2] })
   script.propose(1, 'a')
   script.stabilize()
   assert.equal(script.core(1).proposeConfChange(change({ kind: 'addLearner', peer: 2 })), 'ok')
@@ -34,7 +28,7 @@ test('a new node gets the log as a learner and is promoted', () => {
 })
 
 test('one change at a time: the next is refused until the first is applied', () => {
-  const script = led({ spares: [4, 5] })
+  const script = electedCluster({ spares: [4, 5] })
   assert.equal(script.core(1).proposeConfChange(change({ kind: 'addLearner', peer: 4 })), 'ok')
   assert.equal(script.core(1).proposeConfChange(change({ kind: 'addLearner', peer: 5 })), 'pending')
   assert.ok(script.core(1).status().confPending)
@@ -43,22 +37,17 @@ test('one change at a time: the next is refused until the first is applied', () 
 })
 
 test('a new leader changes nothing before everything it found is applied', () => {
-  const script = led({ spares: [4] })
+  const script = electedCluster({ spares: [4] })
   script.core(1).proposeConfChange(change({ kind: 'addLearner', peer: 4 }))
-  script.ready(1)
-  script.persist(1)
+  script.sync(1)
   script.ready(1)
   script.deliver((message) => message.to === 2)
-  script.ready(2)
-  script.persist(2)
+  script.sync(2)
   script.drop()
   for (const id of [2, 3]) script.core(id).forgetLeader()
   script.campaign(2)
   while (script.core(2).role !== 'leader') {
-    for (const id of [2, 3]) {
-      script.ready(id)
-      script.persist(id)
-    }
+    script.sync(2, 3)
     script.deliver((message) => message.to !== 1)
   }
   assert.equal(script.core(2).proposeConfChange(change({ kind: 'remove', peer: 1 })), 'pending')
@@ -68,22 +57,22 @@ test('a new leader changes nothing before everything it found is applied', () =>
 })
 
 test('what cannot be done is refused before it is proposed', () => {
-  const script = led({ voters: [1] })
+  const script = electedCluster({ voters: [1] })
   assert.equal(script.core(1).proposeConfChange(change({ kind: 'remove', peer: 1 })), 'invalid')
   assert.equal(script.core(1).proposeConfChange(change()), 'invalid')
-  const follower = led().core(2)
+  const follower = electedCluster().core(2)
   assert.equal(follower.proposeConfChange(change({ kind: 'remove', peer: 1 })), 'notLeader')
 })
 
 test('a replacement goes through the joint configuration and leaves it by itself', () => {
-  const script = led({ spares: [4] })
+  const script = electedCluster({ spares: [4] })
   script.core(1).proposeConfChange(change({ kind: 'addVoter', peer: 4 }, { kind: 'remove', peer: 3 }))
   settle(script)
   for (const id of [1, 2, 4]) assert.deepEqual(script.core(id).confState, confOfVoters([1, 2, 4]))
 })
 
 test('a joint configuration needs both majorities', () => {
-  const script = led({ spares: [4, 5] })
+  const script = electedCluster({ spares: [4, 5] })
   const steps: ConfChangeStep[] = [
     { kind: 'addVoter', peer: 4 },
     { kind: 'addVoter', peer: 5 },
@@ -102,12 +91,11 @@ test('a joint configuration needs both majorities', () => {
 })
 
 test('a leader that takes over in the joint configuration leaves it', () => {
-  const script = led({ spares: [4] })
+  const script = electedCluster({ spares: [4] })
   script.core(1).proposeConfChange(change({ kind: 'addVoter', peer: 4 }, { kind: 'remove', peer: 3 }))
   while (script.core(1).confState.votersOutgoing.length === 0) {
     for (const id of [1, 2, 3]) {
-      script.ready(id)
-      script.persist(id)
+      script.sync(id)
       script.apply(id)
     }
     script.deliver()
@@ -123,7 +111,7 @@ test('a leader that takes over in the joint configuration leaves it', () => {
 })
 
 test('a removed leader steps down, and one that has everything takes over at once', () => {
-  const script = led()
+  const script = electedCluster()
   script.core(1).proposeConfChange(change({ kind: 'remove', peer: 1 }))
   script.stabilize()
   assert.equal(script.core(1).role, 'follower')
@@ -133,7 +121,7 @@ test('a removed leader steps down, and one that has everything takes over at onc
 })
 
 test('nothing is proposed behind a configuration entry until it is applied', () => {
-  const script = led()
+  const script = electedCluster()
   script.core(1).proposeConfChange(change({ kind: 'remove', peer: 3 }))
   assert.equal(script.propose(1, 'a'), 'full')
   script.stabilize()
@@ -141,7 +129,7 @@ test('nothing is proposed behind a configuration entry until it is applied', () 
 })
 
 test('a configuration entry is sent only when it is durable on the leader', () => {
-  const script = led()
+  const script = electedCluster()
   script.core(1).proposeConfChange(change({ kind: 'remove', peer: 3 }))
   assert.deepEqual(script.ready(1).sent, [])
   script.persist(1)
@@ -149,7 +137,7 @@ test('a configuration entry is sent only when it is durable on the leader', () =
 })
 
 test('rule 6: a configuration in force is durably committed, so a restart does not go back', () => {
-  const script = led({ voters: [1, 2] })
+  const script = electedCluster({ voters: [1, 2] })
   script.core(1).proposeConfChange(change({ kind: 'remove', peer: 2 }))
   script.stabilize()
   assert.deepEqual(script.core(1).confState, confOfVoters([1]))
@@ -161,19 +149,17 @@ test('rule 6: a configuration in force is durably committed, so a restart does n
 })
 
 test('a committed configuration that is not applied yet keeps a node from campaigning', () => {
-  const script = led()
+  const script = electedCluster()
   script.core(1).proposeConfChange(change({ kind: 'remove', peer: 3 }))
   for (let i = 0; i < 6; i++) {
     for (const id of [1, 2, 3]) {
-      script.ready(id)
-      script.persist(id)
+      script.sync(id)
       script.core(id).broadcastCommit()
     }
     script.apply(1)
     script.deliver()
   }
-  script.ready(2)
-  script.persist(2)
+  script.sync(2)
   assert.equal(script.core(2).commitIndex, 2)
   script.drop()
   script.campaign(2)
@@ -184,7 +170,7 @@ test('a committed configuration that is not applied yet keeps a node from campai
 })
 
 test('the configuration comes with a snapshot, joint or not', () => {
-  const script = led({ spares: [4] })
+  const script = electedCluster({ spares: [4] })
   script.propose(1, 'a')
   script.stabilize()
   script.compact(1, 2)
@@ -199,7 +185,7 @@ test('the configuration comes with a snapshot, joint or not', () => {
 })
 
 test('leadership is handed to a follower that has everything, without PreVote and in spite of the lease', () => {
-  const script = led()
+  const script = electedCluster()
   assert.equal(script.core(1).transferLeadership(2), 'ok')
   assert.equal(script.propose(1, 'a'), 'transferring')
   script.stabilize()
@@ -209,7 +195,7 @@ test('leadership is handed to a follower that has everything, without PreVote an
 })
 
 test('the target of a transfer first gets what it lacks', () => {
-  const script = led()
+  const script = electedCluster()
   script.propose(1, 'a')
   script.stabilize(1, 3)
   script.drop()
@@ -220,7 +206,7 @@ test('the target of a transfer first gets what it lacks', () => {
 })
 
 test('a transfer that does not happen is given up after one election timeout', () => {
-  const script = led()
+  const script = electedCluster()
   script.core(1).transferLeadership(2)
   for (let i = 0; i < 10; i++) {
     script.tick(1)
@@ -234,7 +220,7 @@ test('a transfer that does not happen is given up after one election timeout', (
 })
 
 test('the transfer flag does not survive losing and winning leadership', () => {
-  const script = led()
+  const script = electedCluster()
   script.core(1).transferLeadership(2)
   script.ready(1)
   script.drop()
@@ -247,16 +233,15 @@ test('the transfer flag does not survive losing and winning leadership', () => {
 })
 
 test('leadership goes to voters only, and not to the leader itself', () => {
-  const script = led({ learners: [4] })
+  const script = electedCluster({ learners: [4] })
   for (const target of [1, 4, 9]) assert.equal(script.core(1).transferLeadership(target), 'invalid')
   assert.equal(script.core(2).transferLeadership(1), 'notLeader')
 })
 
 test('a target that is demoted or removed meanwhile ends the transfer', () => {
-  const script = led()
+  const script = electedCluster()
   script.core(1).proposeConfChange(change({ kind: 'remove', peer: 3 }))
-  script.ready(1)
-  script.persist(1)
+  script.sync(1)
   script.core(1).transferLeadership(3)
   script.drop(({ kind }) => kind === 'timeoutNow')
   script.stabilize(1, 2)
@@ -265,7 +250,7 @@ test('a target that is demoted or removed meanwhile ends the transfer', () => {
 })
 
 test('R4: a leader that falls silent still hands over', () => {
-  const script = led()
+  const script = electedCluster()
   script.propose(1, 'a')
   script.stabilize(1, 3)
   script.drop()

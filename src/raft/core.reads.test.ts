@@ -1,20 +1,14 @@
 /** Scripted tests of linearizable reads with ReadIndex (R3). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ScriptedCluster } from '../testing/core-sim/scripted-cluster.ts'
+import { electedCluster, ScriptedCluster } from '../testing/core-sim/scripted-cluster.ts'
 import type { Heartbeat, Message } from './messages.ts'
 
 const heartbeats = (messages: readonly Message[]): Heartbeat[] =>
   messages.filter((message) => message.kind === 'heartbeat')
 
-function led(): ScriptedCluster {
-  const script = new ScriptedCluster({ voters: [1, 2, 3] })
-  script.elect(1)
-  return script
-}
-
 test('R3: a read is confirmed by a majority, and its index is the commit index when the round began', () => {
-  const script = led()
+  const script = electedCluster()
   const position = script.core(1).readIndex()
   const sent = heartbeats(script.ready(1).sent)
   assert.deepEqual(
@@ -29,7 +23,7 @@ test('R3: a read is confirmed by a majority, and its index is the commit index w
 })
 
 test('R3: the index does not move while the round is out', () => {
-  const script = led()
+  const script = electedCluster()
   const position = script.core(1).readIndex()
   script.ready(1)
   const round = script.drop()
@@ -42,7 +36,7 @@ test('R3: the index does not move while the round is out', () => {
 })
 
 test('R3: reads queued while a round is out join the next one, all of them', () => {
-  const script = led()
+  const script = electedCluster()
   const core = script.core(1)
   core.readIndex()
   script.ready(1)
@@ -62,7 +56,7 @@ test('R3: reads queued while a round is out join the next one, all of them', () 
 })
 
 test('R3: a late or repeated answer to an earlier round never confirms a later read', () => {
-  const script = led()
+  const script = electedCluster()
   const core = script.core(1)
   core.readIndex()
   script.ready(1)
@@ -80,7 +74,7 @@ test('R3: a late or repeated answer to an earlier round never confirms a later r
 })
 
 test('R3: an answer of an earlier term confirms nothing', () => {
-  const script = led()
+  const script = electedCluster()
   const core = script.core(1)
   core.readIndex()
   script.ready(1)
@@ -91,7 +85,7 @@ test('R3: an answer of an earlier term confirms nothing', () => {
 })
 
 test('R3: a lost round is repeated by the regular heartbeats', () => {
-  const script = led()
+  const script = electedCluster()
   script.core(1).readIndex()
   script.ready(1)
   script.drop()
@@ -101,7 +95,7 @@ test('R3: a lost round is repeated by the regular heartbeats', () => {
 })
 
 test('while a round is on its way each tick counts: it lets the next one leave', () => {
-  const script = led()
+  const script = electedCluster()
   assert.ok(script.core(1).ticksAhead > 1)
   script.core(1).readIndex()
   script.ready(1)
@@ -116,10 +110,7 @@ test('R3: a new leader reads nothing before its first commit', () => {
   const script = new ScriptedCluster({ voters: [1, 2, 3] })
   script.campaign(1)
   while (script.core(1).role !== 'leader') {
-    for (const id of [1, 2, 3]) {
-      script.ready(id)
-      script.persist(id)
-    }
+    script.sync(1, 2, 3)
     script.deliver()
   }
   const position = script.core(1).readIndex()
@@ -130,7 +121,7 @@ test('R3: a new leader reads nothing before its first commit', () => {
 })
 
 test('R3: a position is never reused, and what waits is reported lost when leadership is', () => {
-  const script = led()
+  const script = electedCluster()
   const core = script.core(1)
   const first = core.readIndex()
   core.step({ kind: 'heartbeat', from: 2, to: 1, term: 9, commitIndex: 0, position: 0, isNews: false })
@@ -144,20 +135,18 @@ test('R3: a position is never reused, and what waits is reported lost when leade
 })
 
 test('R3: a single voter confirms at once, in the same Ready', () => {
-  const script = new ScriptedCluster({ voters: [1] })
-  script.elect(1)
+  const script = electedCluster({ voters: [1] })
   const position = script.core(1).readIndex()
   assert.deepEqual(script.core(1).takeReady().reads, [{ position, index: 1 }])
 })
 
 test('R3: a learner is heard but does not count', () => {
-  const script = new ScriptedCluster({ voters: [1, 2, 3], learners: [4] })
-  script.elect(1)
+  const script = electedCluster({ learners: [4] })
   script.core(1).readIndex()
   script.stabilize(1, 4)
   assert.deepEqual(script.node(1).reads, [])
 })
 
 test('only the leader gives positions', () => {
-  assert.equal(led().core(2).readIndex(), null)
+  assert.equal(electedCluster().core(2).readIndex(), null)
 })

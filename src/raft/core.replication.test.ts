@@ -3,21 +3,24 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
 import { EntryKind, encodeEntry } from '../protocol/entry.ts'
-import { ScriptedCluster } from '../testing/core-sim/scripted-cluster.ts'
+import { electedCluster, type ScriptedCluster } from '../testing/core-sim/scripted-cluster.ts'
 import type { AppendEntries, Message } from './messages.ts'
 
 const appends = (messages: readonly Message[]): AppendEntries[] =>
   messages.filter((message) => message.kind === 'appendEntries')
 
-/** Three nodes. Node 1 is the leader, and nodes 2 and 3 are up to date. */
-function led(limits = {}): ScriptedCluster {
-  const script = new ScriptedCluster({ voters: [1, 2, 3], limits })
-  script.elect(1)
-  return script
+/** The followers receive and persist what the leader has sent, and their acknowledgements arrive. */
+function replicate(script: ScriptedCluster): void {
+  script.deliver()
+  for (const id of [2, 3]) {
+    script.sync(id)
+    script.ready(id)
+  }
+  script.deliver()
 }
 
 test('rule 3, rule 4: appends leave before the own disk, commit needs a majority of disks', () => {
-  const script = led()
+  const script = electedCluster()
   script.propose(1, 'a')
   assert.equal(appends(script.ready(1).sent).length, 2)
   script.deliver()
@@ -31,16 +34,10 @@ test('rule 3, rule 4: appends leave before the own disk, commit needs a majority
 })
 
 test('two followers commit without the leader, which applies only what is on its own disk', () => {
-  const script = led()
+  const script = electedCluster()
   script.propose(1, 'a')
   script.ready(1)
-  script.deliver()
-  for (const id of [2, 3]) {
-    script.ready(id)
-    script.persist(id)
-    script.ready(id)
-  }
-  script.deliver()
+  replicate(script)
   assert.equal(script.core(1).commitIndex, 2)
   script.ready(1)
   assert.equal(script.apply(1), 0)
@@ -50,8 +47,7 @@ test('two followers commit without the leader, which applies only what is on its
 })
 
 test('a single voter commits only after its sync', () => {
-  const script = new ScriptedCluster({ voters: [1] })
-  script.elect(1)
+  const script = electedCluster({ voters: [1] })
   script.propose(1, 'a')
   script.ready(1)
   assert.equal(script.core(1).commitIndex, 1)
@@ -60,7 +56,7 @@ test('a single voter commits only after its sync', () => {
 })
 
 test('rule 2: an acknowledgement leaves only when its entries are durable, one per sync', () => {
-  const script = led()
+  const script = electedCluster()
   script.propose(1, 'a')
   script.ready(1)
   script.propose(1, 'b')
@@ -74,7 +70,7 @@ test('rule 2: an acknowledgement leaves only when its entries are durable, one p
 })
 
 test('rule 4: numbers grow by one and may be taken while earlier ones are in flight', () => {
-  const script = led()
+  const script = electedCluster()
   const before = script.ready(1).numbers
   assert.deepEqual(before, [])
   script.propose(1, 'a')
@@ -88,7 +84,7 @@ test('rule 4: numbers grow by one and may be taken while earlier ones are in fli
 })
 
 test('rule 5: a commit index alone needs no sync, but every synced batch carries it', () => {
-  const script = led()
+  const script = electedCluster()
   script.propose(1, 'a')
   script.ready(1)
   script.deliver()
@@ -105,7 +101,7 @@ test('rule 5: a commit index alone needs no sync, but every synced batch carries
 })
 
 test('everything proposed in one turn travels in one append', () => {
-  const script = led()
+  const script = electedCluster()
   for (const payload of ['a', 'b', 'c']) script.propose(1, payload)
   const sent = appends(script.ready(1).sent)
   assert.deepEqual(
@@ -118,7 +114,7 @@ test('everything proposed in one turn travels in one append', () => {
 })
 
 test('appends are cut at appendBytes, one larger entry travels alone', () => {
-  const script = led({ appendBytes: 100 })
+  const script = electedCluster({ limits: { appendBytes: 100 } })
   script.propose(1, 'x'.repeat(500))
   script.propose(1, 'y')
   script.propose(1, 'z')
@@ -130,7 +126,7 @@ test('appends are cut at appendBytes, one larger entry travels alone', () => {
 })
 
 test('the inflight window is bounded in messages and moves on with acknowledgements', () => {
-  const script = led({ inflightMessages: 2 })
+  const script = electedCluster({ limits: { inflightMessages: 2 } })
   const toTwo = (): number => appends(script.ready(1).sent).filter((message) => message.to === 2).length
   for (const payload of ['a', 'b']) {
     script.propose(1, payload)
@@ -145,7 +141,7 @@ test('the inflight window is bounded in messages and moves on with acknowledgeme
 })
 
 test('total loss is noticed by a probe after a heartbeat, and repaired', () => {
-  const script = led()
+  const script = electedCluster()
   for (const payload of ['a', 'b', 'c']) script.propose(1, payload)
   script.ready(1)
   script.drop()
@@ -157,10 +153,9 @@ test('total loss is noticed by a probe after a heartbeat, and repaired', () => {
 })
 
 test('a follower that rejects is probed a whole term at a time', () => {
-  const script = led()
+  const script = electedCluster()
   for (let i = 0; i < 20; i++) script.propose(1, `x${i}`)
-  script.ready(1)
-  script.persist(1)
+  script.sync(1)
   script.drop()
   for (const id of [2, 3]) script.core(id).forgetLeader()
   script.campaign(2)
@@ -184,10 +179,9 @@ test('a follower that rejects is probed a whole term at a time', () => {
 })
 
 test('an old leader drops what was never committed', () => {
-  const script = led()
+  const script = electedCluster()
   script.propose(1, 'lost')
-  script.ready(1)
-  script.persist(1)
+  script.sync(1)
   script.drop()
   for (const id of [2, 3]) script.core(id).forgetLeader()
   script.campaign(2)
@@ -200,7 +194,7 @@ test('an old leader drops what was never committed', () => {
 })
 
 test('entries of an earlier term are committed only by one of the own term (Raft 5.4.2)', () => {
-  const script = led()
+  const script = electedCluster()
   script.propose(1, 'a')
   script.ready(1)
   script.deliver((message) => message.to === 2)
@@ -211,8 +205,7 @@ test('entries of an earlier term are committed only by one of the own term (Raft
   script.campaign(2)
   // Everything but the new leader's own entry reaches node 3.
   for (let i = 0; i < 8; i++) {
-    script.ready(2)
-    script.persist(2)
+    script.sync(2)
     script.drop((message) => message.to === 1)
     script.drop(
       (message) => message.kind === 'appendEntries' && message.entries.some(({ term }) => term === 2),
@@ -229,17 +222,10 @@ test('entries of an earlier term are committed only by one of the own term (Raft
 })
 
 test('the commit index rides on the next append', () => {
-  const script = led()
+  const script = electedCluster()
   script.propose(1, 'a')
-  script.ready(1)
-  script.persist(1)
-  script.deliver()
-  for (const id of [2, 3]) {
-    script.ready(id)
-    script.persist(id)
-    script.ready(id)
-  }
-  script.deliver()
+  script.sync(1)
+  replicate(script)
   assert.ok(script.core(1).commitBroadcastDue)
   script.propose(1, 'b')
   const sent = appends(script.ready(1).sent)
@@ -248,13 +234,11 @@ test('the commit index rides on the next append', () => {
 })
 
 test('broadcastCommit() tells those who have not heard, once', () => {
-  const script = led()
+  const script = electedCluster()
   script.propose(1, 'a')
-  script.ready(1)
-  script.persist(1)
+  script.sync(1)
   script.deliver((message) => message.to === 2)
-  script.ready(2)
-  script.persist(2)
+  script.sync(2)
   script.ready(2)
   script.deliver((message) => message.to === 1)
   script.ready(1)
@@ -266,17 +250,10 @@ test('broadcastCommit() tells those who have not heard, once', () => {
 })
 
 test('broadcastCommit() tells some first, and the others later', () => {
-  const script = led()
+  const script = electedCluster()
   script.propose(1, 'a')
-  script.ready(1)
-  script.persist(1)
-  script.deliver()
-  for (const id of [2, 3]) {
-    script.ready(id)
-    script.persist(id)
-    script.ready(id)
-  }
-  script.deliver()
+  script.sync(1)
+  replicate(script)
   script.ready(1)
   script.core(1).broadcastCommit([3])
   assert.deepEqual(
@@ -292,17 +269,10 @@ test('broadcastCommit() tells some first, and the others later', () => {
 })
 
 test('news of a commit is not answered, a heartbeat of the tick is', () => {
-  const script = led()
+  const script = electedCluster()
   script.propose(1, 'a')
-  script.ready(1)
-  script.persist(1)
-  script.deliver()
-  for (const id of [2, 3]) {
-    script.ready(id)
-    script.persist(id)
-    script.ready(id)
-  }
-  script.deliver()
+  script.sync(1)
+  replicate(script)
   script.ready(1)
   const answers = (): string[] => {
     script.ready(1)
@@ -317,7 +287,7 @@ test('news of a commit is not answered, a heartbeat of the tick is', () => {
 })
 
 test('R20: proposals beyond uncommittedBytes are refused, the first of any size is not', () => {
-  const script = led({ uncommittedBytes: 10 })
+  const script = electedCluster({ limits: { uncommittedBytes: 10 } })
   assert.equal(script.propose(1, 'x'.repeat(50)), 'ok')
   assert.equal(script.propose(1, 'y'), 'full')
   script.stabilize()
@@ -326,13 +296,13 @@ test('R20: proposals beyond uncommittedBytes are refused, the first of any size 
 })
 
 test('a proposal must be made for the next index and the term', () => {
-  const script = led()
+  const script = electedCluster()
   const entry = encodeEntry(1, 1, 9, EntryKind.commands, [])
   assert.throws(() => script.core(1).propose(entry), /expected 2/)
 })
 
 test('R6: the space state of every follower reaches the leader', () => {
-  const script = led()
+  const script = electedCluster()
   script.core(3).setSpace(2)
   script.tick(1, 2)
   script.stabilize()
@@ -349,7 +319,7 @@ test('R6: the space state of every follower reaches the leader', () => {
 })
 
 test('entries that are not in memory are sent when they were fetched', () => {
-  const script = led()
+  const script = electedCluster()
   script.propose(1, 'a')
   script.stabilize(1, 2)
   script.drop()
@@ -363,15 +333,21 @@ test('entries that are not in memory are sent when they were fetched', () => {
   assert.equal(script.node(3).log, '1: 1:a')
 })
 
-/** Node 3 is so far behind that it needs a snapshot. */
-function behind(): ScriptedCluster {
-  const script = led()
-  for (const payload of ['a', 'b', 'c']) {
+/** Node 3 has missed `payloads`, and the leader has dropped its log up to entry 3. */
+function compacted(payloads: readonly string[]): ScriptedCluster {
+  const script = electedCluster()
+  for (const payload of payloads) {
     script.propose(1, payload)
     script.stabilize(1, 2)
     script.drop()
   }
   script.compact(1, 3)
+  return script
+}
+
+/** Node 3 is so far behind that it needs a snapshot. */
+function behind(payloads = ['a', 'b', 'c']): ScriptedCluster {
+  const script = compacted(payloads)
   script.tick(1, 4)
   script.stabilize()
   return script
@@ -432,15 +408,7 @@ test('a failed transfer goes back to probing; a finished one too, behind the sna
 })
 
 test('R10: while a snapshot replaces the log, votes are judged by the log as it was', () => {
-  const script = led()
-  for (const payload of ['a', 'b']) {
-    script.propose(1, payload)
-    script.stabilize(1, 2)
-    script.drop()
-  }
-  script.compact(1, 3)
-  script.tick(1, 4)
-  script.stabilize()
+  const script = behind(['a', 'b'])
   const { disk, core, offer } = script.node(3)
   const { lastIndex } = core
   const index = must(offer, 'offered snapshot').meta.index
@@ -464,13 +432,7 @@ test('R10: while a snapshot replaces the log, votes are judged by the log as it 
 })
 
 test('a snapshot that is made later is offered then', () => {
-  const script = led()
-  for (const payload of ['a', 'b']) {
-    script.propose(1, payload)
-    script.stabilize(1, 2)
-    script.drop()
-  }
-  script.compact(1, 3)
+  const script = compacted(['a', 'b'])
   script.node(1).noSnapshot = true
   script.tick(1, 4)
   script.stabilize()
@@ -482,7 +444,7 @@ test('a snapshot that is made later is offered then', () => {
 })
 
 test('an offer of what is here already is only acknowledged', () => {
-  const script = led()
+  const script = electedCluster()
   const meta = { index: 1, term: 1, confState: script.core(1).confState }
   script.core(3).step({ kind: 'installSnapshot', from: 1, to: 3, term: 1, meta })
   script.stabilize(3)
@@ -491,7 +453,7 @@ test('an offer of what is here already is only acknowledged', () => {
 })
 
 test('reportUnreachable() goes back to one message at a time', () => {
-  const script = led()
+  const script = electedCluster()
   script.core(1).reportUnreachable(2)
   assert.equal(script.core(1).status().progress[0]?.state, 'probe')
   script.propose(1, 'a')
@@ -500,7 +462,7 @@ test('reportUnreachable() goes back to one message at a time', () => {
 })
 
 test('duplicates and reordering of appends and acknowledgements change nothing', () => {
-  const script = led()
+  const script = electedCluster()
   for (const payload of ['a', 'b', 'c']) {
     script.propose(1, payload)
     script.ready(1)

@@ -28,7 +28,7 @@ export function writeFileAtomically(
   const unfinished = `${path}${suffix}`
   steps(
     [
-      (next) => writeWhole(disk, unfinished, bytes, next),
+      (next) => writeAndSyncFile(disk, unfinished, bytes, next),
       (next) => disk.rename(unfinished, path, next),
       (next) => disk.syncFolder(directoryOf(path), next),
     ],
@@ -45,7 +45,8 @@ export function readFileIfPresent(disk: Disk, path: string, done: Callback<Buffe
   })
 }
 
-function writeWhole(disk: Disk, path: string, bytes: Buffer, done: Callback): void {
+/** Creates or overwrites a file and syncs it, but not its directory. */
+export function writeAndSyncFile(disk: Disk, path: string, bytes: Buffer, done: Callback): void {
   disk.open(path, 'create', (error, file) => {
     if (error !== null) {
       done(error)

@@ -4,30 +4,19 @@ import { test } from 'node:test'
 import { OldPeer } from '../testing/transport/old-peer.ts'
 import {
   PEER_PORT,
-  peersOf,
+  pair,
   type TransportNode,
   TransportWorld,
+  texts,
 } from '../testing/transport/transport-world.ts'
 import { timing } from './timing.ts'
 import { FrameType, type Lane } from './types.ts'
 
 const MiB = 1024 * 1024
 
-function pair(world: TransportWorld): [TransportNode, TransportNode] {
-  const one = world.start('node1')
-  const two = world.start('node2')
-  one.transport.setPeers(peersOf(two))
-  two.transport.setPeers(peersOf(one))
-  const isUp = (node: TransportNode): boolean => (node.transport.traffic()[0]?.connections ?? 0) >= 4
-  world.world.runUntil(() => isUp(one) && isUp(two), 'both reach each other')
-  return [one, two]
-}
-
 function ask(from: TransportNode, to: TransportNode, text: string, lane: Lane = 'bulk'): boolean {
   return from.transport.send(to.peerId, lane, FrameType.forward, 0, [Buffer.from(text)])
 }
-
-const texts = (node: TransportNode): string[] => node.frames.map((frame) => frame.payload.toString())
 
 for (const direction of ['both', 'there', 'back'] as const) {
   test(`what was sent into a cut never arrives once it lasted (${direction})`, () => {

@@ -3,29 +3,16 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../protocol/limits.ts'
 import {
+  join,
   PEER_PORT,
+  pair,
   peersOf,
-  type StartOptions,
   type TransportNode,
   TransportWorld,
+  texts,
 } from '../testing/transport/transport-world.ts'
 import { timing } from './timing.ts'
 import { FrameType } from './types.ts'
-
-/** Two nodes that dial each other, with all four connections up. */
-function pair(world: TransportWorld, options: StartOptions = {}): [TransportNode, TransportNode] {
-  const one = world.start('node1', options)
-  const two = world.start('node2', options)
-  join(world, one, two)
-  return [one, two]
-}
-
-function join(world: TransportWorld, one: TransportNode, two: TransportNode): void {
-  one.transport.setPeers(peersOf(two))
-  two.transport.setPeers(peersOf(one))
-  const isUp = (node: TransportNode): boolean => (node.transport.traffic()[0]?.connections ?? 0) >= 4
-  world.world.runUntil(() => isUp(one) && isUp(two), 'both reach each other')
-}
 
 function say(
   from: TransportNode,
@@ -35,8 +22,6 @@ function say(
 ): boolean {
   return from.transport.send(to.peerId, lane, FrameType.raft, 3, [Buffer.from(text)])
 }
-
-const texts = (node: TransportNode): string[] => node.frames.map((frame) => frame.payload.toString())
 
 test('frames travel both ways, on both lanes, in order', () => {
   for (let seed = 1; seed <= 5; seed++) {
@@ -422,7 +407,7 @@ test('a node that dials itself notices', () => {
 test('garbage on the peer port is refused and harms nobody', () => {
   const world = new TransportWorld(37)
   const [one, two] = pair(world)
-  const stranger = world.host('stranger').start()
+  const client = world.host('stranger').start()
   const greetings = [
     'GET / HTTP/1.1\r\nHost: x\r\n\r\n',
     '\0'.repeat(100),
@@ -432,7 +417,7 @@ test('garbage on the peer port is refused and harms nobody', () => {
   ]
   let closedCount = 0
   for (const greeting of greetings) {
-    stranger.network.connect({ host: 'node1', port: 9090 }, 1_000, (error, connection) => {
+    client.network.connect({ host: 'node1', port: 9090 }, 1_000, (error, connection) => {
       assert.equal(error, null)
       connection.onData(() => {})
       connection.onClose(() => closedCount++)
@@ -447,10 +432,10 @@ test('garbage on the peer port is refused and harms nobody', () => {
 test('R20: strangers cannot hold more than the allowed number of connections', () => {
   const world = new TransportWorld(38)
   const one = world.start('node1')
-  const stranger = world.host('stranger').start()
+  const client = world.host('stranger').start()
   const open = (): number => world.network.connectionCount('stranger')
   for (let i = 0; i < limits.peerConnections + 50; i++) {
-    stranger.network.connect({ host: 'node1', port: 9090 }, 1_000, (error, connection) => {
+    client.network.connect({ host: 'node1', port: 9090 }, 1_000, (error, connection) => {
       assert.equal(error, null)
       connection.onData(() => {})
       connection.onClose(() => {})

@@ -3,10 +3,10 @@
 import type { ByteString } from '../../lib/bytes.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
+import { NO_ROW } from '../../sql/expression/compile.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
-import { NO_ROW } from '../../sql/write-plan/prepared-write.ts'
 import {
   ANY_CONSTRAINT,
   EXCLUDED_COLUMNS,

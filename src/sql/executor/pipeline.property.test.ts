@@ -29,10 +29,10 @@ function run(text: string, rows: readonly (readonly Value[])[], random: SeededRa
     inputs,
     rowsOf: () => rows.length,
   })
-  const moment = fixedStatementContext()
+  const context = fixedStatementContext()
   const frame = {
-    values: evaluateHoisted(plan.taken, { values: inputs.values, context: moment }),
-    context: moment,
+    values: evaluateHoisted(plan.taken, { values: inputs.values, context }),
+    context,
   }
   let bytes = 0
   const memory = {

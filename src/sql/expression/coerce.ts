@@ -6,7 +6,7 @@ import { isCastable } from '../types/cast.ts'
 import { MAX_PRECISION } from '../types/decimal.ts'
 import { typeText } from '../types/print.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
-import { isSameRepresentation } from '../types/widening.ts'
+import { INTEGER_DIGITS, isSameRepresentation } from '../types/widening.ts'
 import type { Expression } from './expression.ts'
 
 export const TEXT: SqlType = { kind: 'text' }
@@ -17,7 +17,6 @@ export type DecimalType = Extract<SqlType, { readonly kind: 'decimal' }>
 
 /** From narrow to wide. */
 const NUMERIC: readonly TypeKind[] = ['smallint', 'int', 'bigint', 'decimal', 'float', 'double']
-const WHOLE_DIGITS: Readonly<Partial<Record<TypeKind, number>>> = { smallint: 5, int: 10, bigint: 19 }
 const FRACTIONAL: readonly TypeKind[] = ['decimal', 'float', 'double']
 
 export function isSameType(a: SqlType, b: SqlType): boolean {
@@ -55,7 +54,7 @@ export function coerce(
   if (from.kind !== 'unknown' && !isCastable(from, type, how)) {
     throw new SqlFailure('CANNOT_CAST', [typeText(from), typeText(type)], at)
   }
-  const isStrict = how === 'assignment' && WHOLE_DIGITS[type.kind] !== undefined
+  const isStrict = how === 'assignment' && INTEGER_DIGITS[type.kind] !== undefined
   const isWhole = isStrict && FRACTIONAL.includes(from.kind)
   return castTo(expression, type, at, isWhole ? FUNCTION.castWhole : FUNCTION.cast)
 }
@@ -119,5 +118,5 @@ function joinDecimals(a: DecimalType, b: DecimalType): SqlType {
 /** The decimal type that holds all values of `type`. Other than for integers, that is the widest one with scale 0. */
 export function decimalType(type: SqlType): DecimalType {
   if (type.kind === 'decimal') return type
-  return { kind: 'decimal', precision: WHOLE_DIGITS[type.kind] ?? MAX_PRECISION, scale: 0 }
+  return { kind: 'decimal', precision: INTEGER_DIGITS[type.kind] ?? MAX_PRECISION, scale: 0 }
 }

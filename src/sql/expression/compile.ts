@@ -151,7 +151,7 @@ export function compileOutput(expression: Expression): Evaluate {
   }
 }
 
-const NO_ROW: Tuple = { at: () => null }
+export const NO_ROW: Tuple = { at: () => null }
 
 /**
  * Like compile(), but errors carry the source position of the call that failed. The position is found after a failure

@@ -83,3 +83,10 @@ function isSameValue(
   meter?.charge(COMPARISON_COST + Math.min(extentOf(a), extentOf(b)))
   return a === b || (a !== null && b !== null && compareValues(a, b) === 0)
 }
+
+/** The ids of the columns that an expression refers to. */
+export function columnsOf(expression: Expression, found = new Set<number>()): ReadonlySet<number> {
+  if (expression.kind === 'column') found.add(expression.column)
+  if (expression.kind === 'call') for (const arg of expression.args) columnsOf(arg, found)
+  return found
+}

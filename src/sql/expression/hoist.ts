@@ -77,7 +77,7 @@ class Hoist {
     const known = this.#fixed.get(expression)
     if (known !== undefined) return known
     const { stability } = functionOf(expression.function)
-    const isStable = stability === 'always' || (stability === 'moment' && this.#withStable)
+    const isStable = stability === 'always' || (stability === 'statement' && this.#withStable)
     const isFixed = isStable && expression.args.every((arg) => this.#isFixed(arg))
     this.#fixed.set(expression, isFixed)
     return isFixed

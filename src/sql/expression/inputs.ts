@@ -11,6 +11,7 @@ import { integerOf } from '../types/integer.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Decimal, Value } from '../types/value.ts'
 import { BOOLEAN, type DecimalType, isSameType, UNKNOWN } from './coerce.ts'
+import type { Expression } from './expression.ts'
 import { QueryMeter } from './query-meter.ts'
 
 export interface StatementInputs {
@@ -77,6 +78,12 @@ export function assume(inputs: StatementInputs, index: number, probe: Probe = (v
   const found = probe(inputs.values[index] as Value)
   inputs.assumptions.push({ index, probe, found })
   return found
+}
+
+/** Records that the plan is valid only for the values that `expression` refers to. */
+export function assumeValues(expression: Expression, inputs: StatementInputs): void {
+  if (expression.kind === 'value') assume(inputs, expression.index)
+  else if (expression.kind === 'call') for (const arg of expression.args) assumeValues(arg, inputs)
 }
 
 /** Call this after the statement has been bound. */

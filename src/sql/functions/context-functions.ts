@@ -64,7 +64,7 @@ function random(context: StatementContext): number {
   return (bytes.readUIntBE(0, 6) * 32 + ((bytes[6] as number) >> 3)) / TWO_TO_53
 }
 
-const stable = { stability: 'moment' } as const
+const stable = { stability: 'statement' } as const
 const volatile = { stability: 'never' } as const
 const STAMPS = 'now,current_timestamp,localtimestamp,transaction_timestamp,statement_timestamp'
 

@@ -29,7 +29,7 @@ export type ResultTypeRule = (types: readonly SqlType[], constant: ConstantArgum
 export type ConstantArgument = (argument: number) => Value | undefined
 
 /** When equal arguments give equal results: always (immutable), within a statement (stable) or never (volatile). */
-export type Stability = 'always' | 'moment' | 'never'
+export type Stability = 'always' | 'statement' | 'never'
 
 /** Compiles a call into a closure. `args` are the closures of its arguments. */
 export type CompileCall = (call: CallExpression, args: readonly Evaluate[]) => Evaluate

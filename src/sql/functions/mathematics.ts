@@ -3,6 +3,7 @@
 import { power } from '../../lib/mathematics.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { checkPrecision, MAX_PRECISION, powerOfTen, rescale } from '../types/decimal.ts'
+import { roundHalfEven } from '../types/double.ts'
 import {
   checkRange,
   divideIntegers,
@@ -77,14 +78,6 @@ function powerOf(x: number, y: number): number {
   if (x === 0 || !Number.isFinite(x) || !Number.isFinite(y)) return power(x, y)
   const size = positivePower(Math.abs(x), y)
   return x < 0 && y % 2 !== 0 ? -size : size
-}
-
-/** Rounds half to even, as in PostgreSQL. */
-export function roundDouble(x: number): number {
-  const floor = Math.floor(x)
-  const rest = x - floor
-  if (rest === 0.5) return floor % 2 === 0 ? floor : floor + 1
-  return rest > 0.5 ? floor + 1 : floor
 }
 
 /** Rounds the shortest decimal form of `x` to `digits` decimal places, half away from zero. */
@@ -235,7 +228,7 @@ const elementary: readonly SqlFunction[] = [
     [signature('decimal -> decimal', wholeType)],
     strict((value: Decimal) => whole(value, -1n)),
   ),
-  define(206, 'round', ONE, real(roundDouble)),
+  define(206, 'round', ONE, real(roundHalfEven)),
   define(207, 'round', 'double whole -> double', strict(roundDigits)),
   define(
     208,

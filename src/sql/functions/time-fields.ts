@@ -23,7 +23,7 @@ import { FUNCTION } from './function-numbers.ts'
 import { isoWeekOf, shownYear, weekdayOf } from './weeks.ts'
 
 /** A timestamp broken down into its parts. */
-interface TimestampParts extends CalendarDate {
+export interface TimestampParts extends CalendarDate {
   /** Days since 1970. */
   readonly days: number
   /** Microseconds since midnight. */

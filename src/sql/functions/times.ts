@@ -4,12 +4,12 @@ import { dateOf, daysOf } from '../../lib/calendar.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { addMonths, checkDays, isDate } from '../types/calendar.ts'
 import { castValue } from '../types/cast.ts'
+import { roundHalfEven } from '../types/double.ts'
 import { addIntegers, integerOf, multiplyIntegers, subtractIntegers } from '../types/integer.ts'
 import { intervalOf } from '../types/interval.ts'
 import { checkTimestamp, DAY, HOUR, joinMicros, MINUTE, SECOND, splitMicros } from '../types/times.ts'
 import type { Integer, Interval } from '../types/value.ts'
 import { define, type SqlFunction, strict } from './function.ts'
-import { roundDouble } from './mathematics.ts'
 
 const MONTH_DAYS = 30
 const DAY_SECONDS = 86_400
@@ -40,13 +40,13 @@ export function scaleInterval({ months, days, micros }: Interval, scale: (part: 
   const restDays = Math.trunc(monthRest)
   const rest = roundMicros((allDays - wholeDays + monthRest - restDays) * DAY_SECONDS)
   const moreDays = Math.trunc(rest / DAY_SECONDS)
-  const all = roundDouble(scale(Number(micros)) + (rest - moreDays * DAY_SECONDS) * SECOND)
+  const all = roundHalfEven(scale(Number(micros)) + (rest - moreDays * DAY_SECONDS) * SECOND)
   if (!Number.isFinite(all) || !Number.isFinite(allMonths)) throw new SqlFailure('OUT_OF_RANGE', ['interval'])
   return intervalOf(wholeMonths, wholeDays + moreDays + restDays, integerOf(BigInt(all)))
 }
 
 function roundMicros(value: number): number {
-  return roundDouble(value * SECOND) / SECOND
+  return roundHalfEven(value * SECOND) / SECOND
 }
 
 /** The difference of two timestamps: whole days, and a remainder with the same sign. */

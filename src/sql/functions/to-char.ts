@@ -1,16 +1,12 @@
 /** TO_CHAR for timestamps: formats a timestamp by a template, as PostgreSQL does. All times are UTC. */
 
-import { type CalendarDate, dateOf, daysOf } from '../../lib/calendar.ts'
+import { dateOf, daysOf } from '../../lib/calendar.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { HOUR, MINUTE, SECOND, splitMicros } from '../types/times.ts'
 import type { Integer } from '../types/value.ts'
 import { define, type SqlFunction, strict } from './function.ts'
+import type { TimestampParts } from './time-fields.ts'
 import { isoWeekOf, JULIAN_1970, shownYear, weekdayOf } from './weeks.ts'
-
-interface TimestampParts extends CalendarDate {
-  readonly days: number
-  readonly micros: number
-}
 
 /** A number with a minimum count of digits, or a string that is padded to a width. */
 type Piece =
@@ -99,7 +95,7 @@ const patterns: Readonly<Record<string, (timestamp: TimestampParts, pattern: str
   IW: ({ days }) => number(2, isoWeekOf(days).week),
   CC: ({ year }) => number(2, Math.floor((year + 99) / 100)),
   RM: ({ month: at }, pattern) => text(matchCase(pattern, ROMAN[at - 1] as string), 4),
-  TZ: (_moment, pattern) => text(matchCase(pattern, 'UTC')),
+  TZ: (_timestamp, pattern) => text(matchCase(pattern, 'UTC')),
   OF: () => text('+00'),
   Y: ({ year }) => number(0, Math.abs(shownYear(year)) % 10),
   I: ({ days }) => number(0, Math.abs(shownYear(isoWeekOf(days).year)) % 10),

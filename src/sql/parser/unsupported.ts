@@ -120,13 +120,18 @@ const STATEMENTS: Hints = {
 /** Recognizes an unsupported statement by its first words, and skips the rest. Returns null for others. */
 export function parseUnsupported(reader: TokenReader): StatementSyntax | null {
   const { at, word } = reader
-  const verb = word === 'create' || word === 'alter' || word === 'drop' ? word : ''
-  const first = verb === '' ? 0 : reader.peek() === 'or' ? 3 : 1
-  const hints = verb === '' ? STATEMENTS : OBJECTS
+  const keyword = word === 'create' || word === 'alter' || word === 'drop' ? word : ''
+  const first = keyword === '' ? 0 : reader.peek() === 'or' ? 3 : 1
+  const hints = keyword === '' ? STATEMENTS : OBJECTS
   const found = findWords(reader, first, hints)
   if (found === null) return null
   while (!reader.isEnd()) reader.advance()
-  return { kind: 'unsupported', what: `${verb} ${found}`.trim().toUpperCase(), hint: hints[found] ?? '', at }
+  return {
+    kind: 'unsupported',
+    what: `${keyword} ${found}`.trim().toUpperCase(),
+    hint: hints[found] ?? '',
+    at,
+  }
 }
 
 /** The longest sequence of up to three next words that is a key of `hints`. */

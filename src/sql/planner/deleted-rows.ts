@@ -6,25 +6,24 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { compile } from '../expression/compile.ts'
-import { conjunctsOf } from '../expression/conditions.ts'
+import { columnsOf, conjunctsOf } from '../expression/conditions.ts'
 import type { Expression, StatementContext } from '../expression/expression.ts'
 import { usesStatementContext } from '../expression/hoist.ts'
-import { assume, type StatementInputs } from '../expression/inputs.ts'
+import { assumeValues, type StatementInputs } from '../expression/inputs.ts'
 import { STEP_COST } from '../functions/costs.ts'
 import { DELETED_COLUMN } from '../schema/definition.ts'
 
 export function selectsDeletedRows(where: Expression, inputs: StatementInputs): boolean {
   const context = planningContext(inputs)
   return conjunctsOf(where)
-    .filter((condition) => columnsOf(condition).includes(DELETED_COLUMN))
+    .filter((condition) => columnsOf(condition).has(DELETED_COLUMN))
     .map((condition) => matchesDeleted(condition, inputs, context))
     .includes(true)
 }
 
 /** Whether a condition on _deleted selects deleted rows rather than live ones. */
 function matchesDeleted(condition: Expression, inputs: StatementInputs, context: StatementContext): boolean {
-  if (columnsOf(condition).some((column) => column !== DELETED_COLUMN) || usesStatementContext(condition))
-    throw both()
+  if (columnsOf(condition).size > 1 || usesStatementContext(condition)) throw both()
   assumeValues(condition, inputs)
   const holds = compile(condition)
   const [forDeleted, forOthers] = [true, false].map(
@@ -50,15 +49,4 @@ function planningContext({ meter }: StatementInputs): StatementContext {
 function both(): SqlFailure {
   const hint = 'ask for each with a query of its own: … AND _deleted = true'
   return new SqlFailure('NOT_SUPPORTED', ['a condition on _deleted that takes both kinds of rows', hint])
-}
-
-function columnsOf(expression: Expression): readonly number[] {
-  if (expression.kind === 'column') return [expression.column]
-  return expression.kind === 'call' ? expression.args.flatMap(columnsOf) : []
-}
-
-/** Records that the plan is valid only for these values. */
-function assumeValues(expression: Expression, inputs: StatementInputs): void {
-  if (expression.kind === 'value') assume(inputs, expression.index)
-  else if (expression.kind === 'call') for (const arg of expression.args) assumeValues(arg, inputs)
 }

@@ -81,10 +81,10 @@ function sourceText({ source }: SelectPlan, print: Print): string {
   if (isCounted) return `Counter of ${name}`
   const conditions = accessTexts(table, access, print)
   const index = access.index === null ? '' : ` by the index ${printName(access.index.name)}`
-  const verb = access.index === null && conditions.length === 0 ? 'Scan' : 'Read'
+  const operation = access.index === null && conditions.length === 0 ? 'Scan' : 'Read'
   const where = conditions.length === 0 ? '' : ` where ${conditions.join(' AND ')}`
   const rest = `${access.isReverse ? ', backwards' : ''}, about ${rowsText(Math.round(access.rows))}`
-  return `${verb} ${isDeleted ? 'deleted rows of ' : ''}${name}${index}${where}${rest}`
+  return `${operation} ${isDeleted ? 'deleted rows of ' : ''}${name}${index}${where}${rest}`
 }
 
 export function rowsText(count: number): string {

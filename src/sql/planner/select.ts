@@ -7,7 +7,7 @@ import { bind, bindCondition } from '../expression/bind.ts'
 import { coerce } from '../expression/coerce.ts'
 import type { Expression } from '../expression/expression.ts'
 import { hoist, isVolatile } from '../expression/hoist.ts'
-import { assume, type StatementInputs } from '../expression/inputs.ts'
+import { assume, assumeValues } from '../expression/inputs.ts'
 import { emptyScope, type NameScope } from '../expression/scope.ts'
 import { likePrefix } from '../functions/like.ts'
 import type { ExpressionSyntax, QuerySyntax, SelectSyntax } from '../parser/query-syntax.ts'
@@ -20,7 +20,7 @@ import type { Grouping, PlanSource, SelectPlan, TableSource } from './plan.ts'
 import { bindOutputReference, groupKey, itemNamed, sortKey } from './references.ts'
 import { type PlanContext, type Relation, relationOf, valuesRelation } from './relation.ts'
 import { type PlannedItem, planItems } from './select-list.ts'
-import { planSortAndDistinct, type SortDistinctPlan } from './sort-distinct.ts'
+import { type OutputExpressions, planSortAndDistinct, type SortDistinctPlan } from './sort-distinct.ts'
 import { checkedBody } from './unsupported.ts'
 
 /** Throws SqlFailure. */
@@ -43,11 +43,7 @@ export function planSelect(query: QuerySyntax, requested: PlanContext): SelectPl
 }
 
 /** All expressions that are evaluated over the rows or their groups. */
-interface Outputs {
-  readonly items: readonly Expression[]
-  readonly order: readonly SortKey[]
-  /** The expressions of DISTINCT ON. */
-  readonly on: readonly Expression[]
+interface Outputs extends OutputExpressions {
   readonly grouping: Grouping | null
 }
 
@@ -92,7 +88,7 @@ class Planner {
       ...(outputs.grouping?.keys ?? []),
       ...(arranged.distinct === null ? [] : arranged.items),
     ]
-    for (const expression of compared) assumeInputs(expression, this.#context.inputs)
+    for (const expression of compared) assumeValues(expression, this.#context.inputs)
     return this.#finish(query, items, where, outputs.grouping, arranged)
   }
 
@@ -218,11 +214,6 @@ class Planner {
     })
     return taken + skipped
   }
-}
-
-function assumeInputs(expression: Expression, inputs: StatementInputs): void {
-  if (expression.kind === 'value') assume(inputs, expression.index)
-  if (expression.kind === 'call') for (const arg of expression.args) assumeInputs(arg, inputs)
 }
 
 function isList(distinct: SelectSyntax['distinct']): distinct is readonly ExpressionSyntax[] {

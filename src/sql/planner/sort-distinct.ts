@@ -10,7 +10,7 @@ import type { SelectPlan } from './plan.ts'
 
 export type SortDistinctPlan = Pick<SelectPlan, 'items' | 'order' | 'distinct' | 'isSortedLast'>
 
-interface Requested {
+export interface OutputExpressions {
   readonly items: readonly Expression[]
   readonly order: readonly SortKey[]
   /** The expressions of DISTINCT ON. */
@@ -19,7 +19,7 @@ interface Requested {
 
 /** Literals that have equal values in `inputs` count as the same expression. */
 export function planSortAndDistinct(
-  { items, order, on }: Requested,
+  { items, order, on }: OutputExpressions,
   isDistinct: boolean,
   inputs: StatementInputs,
 ): SortDistinctPlan {

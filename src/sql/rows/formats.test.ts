@@ -47,11 +47,11 @@ const VALUES: readonly (readonly [SqlType, Value, string, string])[] = [
 const hex = (bytes: string): string => Buffer.from(bytes, 'latin1').toString('hex')
 
 test('values have their bytes in keys and in programs', () => {
-  for (const [type, value, inKey, inProgram] of VALUES) {
+  for (const [type, value, inKey, inWritePlan] of VALUES) {
     const writer = new ByteWriter()
     writeValue(writer, value)
     assert.equal(hex(encodeKeyPrefix([type], [value])), inKey, typeText(type))
-    assert.equal(writer.finish().toString('hex'), inProgram, typeText(type))
+    assert.equal(writer.finish().toString('hex'), inWritePlan, typeText(type))
   }
 })
 

@@ -30,13 +30,13 @@ describe('stored rows', () => {
       for (const { id, type } of definition.columns) {
         values.set(id, id > 1 && random.below(4) === 0 ? null : randomValue(random, type))
       }
-      const place = TableKeyspace.of(definition, '').row(
+      const storageKey = TableKeyspace.of(definition, '').row(
         encodeKey(keyTypesOf(definition), [values.get(1) as Value]),
       )
       const bytes = encodeRow(definition, (id) => values.get(id) as Value, 2 ** 53 - 1, 5)
       const row = new StoredRow()
       for (let version = 1; version < 5; version++) {
-        row.set(definition, place, bytes)
+        row.set(definition, storageKey, bytes)
         assert.deepEqual([row.seq, row.born, row.at(SEQ_COLUMN)], [2 ** 53 - 1, 5, 2 ** 53 - 1])
         assert.equal(row.at(DELETED_COLUMN), false)
         for (const { id, droppedIn } of definition.columns) {
@@ -78,9 +78,9 @@ describe('stored rows', () => {
 
   test('of a table without a primary key have a number as their key', () => {
     const definition = tableOf([{}], { primaryKey: [] })
-    const place = TableKeyspace.of(definition, '').row(encodeKey(keyTypesOf(definition), [42]))
+    const storageKey = TableKeyspace.of(definition, '').row(encodeKey(keyTypesOf(definition), [42]))
     const bytes = encodeRow(definition, () => 'a', 1, 1)
-    const row = new StoredRow().set(definition, place, bytes)
+    const row = new StoredRow().set(definition, storageKey, bytes)
     const copy = row.copy()
     row.set(definition, TableKeyspace.of(definition, '').row('12345678'), bytes.fill(0xff, 4))
     assert.deepEqual([copy.key, copy.at(1), copy.seq], [[42], 'a', 1])

@@ -11,14 +11,14 @@ const OWNERS = ['a', 'a\0', 'a\0b', 'a\x01', 'ab', 'é', '\u{10ffff}']
 const ALL = [TableKeyspace.of(SHARED, ''), ...OWNERS.map((owner) => TableKeyspace.of(OWNED, owner))]
 
 test('every place is in the range of its kind and owner, and in no other', () => {
-  ALL.forEach((places, at) => {
+  ALL.forEach((keyspace, at) => {
     const made = [
-      [kinds.row, places.row('\xff\xff')],
-      [kinds.change, places.change(2 ** 53 - 1)],
-      [kinds.facts, places.facts],
-      [kinds.deleted, places.deleted('')],
-      [kinds.file, places.file(2 ** 32 - 1)],
-      [kinds.index, `${places.index(65_535)}\xff`],
+      [kinds.row, keyspace.row('\xff\xff')],
+      [kinds.change, keyspace.change(2 ** 53 - 1)],
+      [kinds.facts, keyspace.facts],
+      [kinds.deleted, keyspace.deleted('')],
+      [kinds.file, keyspace.file(2 ** 32 - 1)],
+      [kinds.index, `${keyspace.index(65_535)}\xff`],
     ] as const
     for (const [kind, storageKey] of made) {
       assert.deepEqual([kindAt(storageKey), ownerAt(storageKey)], [kind, ['', ...OWNERS][at]])
@@ -32,7 +32,7 @@ test('every place is in the range of its kind and owner, and in no other', () =>
         assert.ok(storageKey < TableKeyspace.of({ ...SHARED, id: 8 }, '').range(other).from)
       }
     }
-    assert.equal(keySuffix(places.row('\0\x01key')), '\0\x01key')
+    assert.equal(keySuffix(keyspace.row('\0\x01key')), '\0\x01key')
   })
 })
 
@@ -43,13 +43,13 @@ test('rows that have owners have no place without one, and others none with one'
 })
 
 test('changes are found by their seqs', () => {
-  for (const places of ALL) {
+  for (const keyspace of ALL) {
     for (const seq of [0, 1, 2 ** 24, 2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1]) {
-      assert.equal(seqOfChange(places.change(seq)), seq)
+      assert.equal(seqOfChange(keyspace.change(seq)), seq)
     }
     const isIn = (seq: number, after: number, upTo?: number): boolean => {
-      const { from, to } = places.changes(after, upTo)
-      const storageKey = places.change(seq)
+      const { from, to } = keyspace.changes(after, upTo)
+      const storageKey = keyspace.change(seq)
       return storageKey >= from && storageKey < to
     }
     assert.deepEqual(

@@ -3,6 +3,7 @@
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { coerce, TEXT } from '../expression/coerce.ts'
+import { columnsOf } from '../expression/conditions.ts'
 import { isVolatile, rewriteExpression } from '../expression/hoist.ts'
 import type { ExpressionSyntax, Name } from '../parser/query-syntax.ts'
 import type { TableChange } from '../parser/syntax.ts'
@@ -13,7 +14,7 @@ import { textLength } from '../types/text-length.ts'
 import { isSameInKeys, isWidening } from '../types/widening.ts'
 import { inExecutionOrder } from './action-order.ts'
 import { checkTextLength, columnNamed, columnType, findColumn, keyColumn, newColumn } from './columns.ts'
-import { columnsOf, findNamed, type TableDdlContext, withCheck, withConstraint } from './constraints.ts'
+import { findNamed, type TableDdlContext, withCheck, withConstraint } from './constraints.ts'
 import { columnConstraints, isSameTable } from './create-table.ts'
 import {
   type ColumnDefinition,
@@ -324,7 +325,7 @@ function withColumn(table: TableDefinition, id: number, changes: Partial<ColumnD
   return { ...table, columns }
 }
 
-function refuseSystemColumn({ text, at }: Name, verb: string): void {
+function refuseSystemColumn({ text, at }: Name, action: string): void {
   if (!text.startsWith('_')) return
-  throw new SqlFailure('COLUMN_IN_USE', [verb, text, 'system column cannot be modified'], at)
+  throw new SqlFailure('COLUMN_IN_USE', [action, text, 'system column cannot be modified'], at)
 }

@@ -2,6 +2,7 @@
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import { columnsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { ExpressionSyntax, Name } from '../parser/query-syntax.ts'
 import type { ConstraintSyntax } from '../parser/syntax.ts'
@@ -109,13 +110,6 @@ function checkNameFor(table: TableDefinition, condition: Expression, at: number)
   const names = columns.map(({ name }) => ({ text: name, at }))
   const taken = new Set(table.checks.map(({ name }) => name.toLowerCase()))
   return nameFor(table, names, 'check', (candidate) => taken.has(candidate.toLowerCase()))
-}
-
-/** The ids of the columns that an expression refers to. */
-export function columnsOf(expression: Expression, found = new Set<number>()): ReadonlySet<number> {
-  if (expression.kind === 'column') found.add(expression.column)
-  if (expression.kind === 'call') for (const arg of expression.args) columnsOf(arg, found)
-  return found
 }
 
 /** Names are case-insensitive. */

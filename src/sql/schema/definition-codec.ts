@@ -7,8 +7,9 @@ import { readExpression, writeExpression } from '../expression/codec.ts'
 import { readType, writeType } from '../types/type-codec.ts'
 import { readValue, writeValue } from '../types/value-codec.ts'
 import {
-  type AccessLevel,
+  ACCESS_LEVELS,
   type CheckDefinition,
+  COMPRESSIONS,
   type ColumnDefinition,
   type Compression,
   type IndexDefinition,
@@ -31,8 +32,7 @@ const BOUNDED = 2
 const ALWAYS_GENERATED = 4
 /** Indexes into these lists are stored, so their order must never change. */
 const KINDS: readonly TableDefinition['kind'][] = ['shared', 'user', 'stream']
-const ACCESS_LEVELS: readonly AccessLevel[] = ['public', 'private', 'restricted', 'dba']
-const COMPRESSIONS: readonly Compression[] = ['', 'none', 'snappy', 'zstd', 'lz4', 'gzip', 'brotli']
+const COMPRESSION_CODES: readonly Compression[] = ['', ...COMPRESSIONS]
 const INDEX_STATES: readonly IndexDefinition['state'][] = ['filling', 'ready', 'failed', 'dropped']
 const CHECK_STATES: readonly CheckDefinition['state'][] = ['checking', 'ready', 'failed']
 
@@ -95,7 +95,9 @@ function writeTable(writer: ByteWriter, table: TableDefinition): void {
   writer.u32(options.flushSeconds)
   writer.u32(options.deletedRetentionHours)
   // Four bits each.
-  writer.u8(ACCESS_LEVELS.indexOf(options.accessLevel) | (COMPRESSIONS.indexOf(options.compression) << 4))
+  writer.u8(
+    ACCESS_LEVELS.indexOf(options.accessLevel) | (COMPRESSION_CODES.indexOf(options.compression) << 4),
+  )
   writer.u64(table.floorSeq)
   writer.u64(table.createdMs)
   writer.u64(table.updatedMs)
@@ -152,7 +154,7 @@ function readOptions(reader: ByteReader): TableOptions {
   const [storage, flushRows, flushSeconds] = [reader.text(), reader.u32(), reader.u32()]
   const [deletedRetentionHours, packed] = [reader.u32(), reader.u8()]
   const accessLevel = must(ACCESS_LEVELS[packed & 0x0f], 'access level of a table')
-  const compression = must(COMPRESSIONS[packed >> 4], 'compression of a table')
+  const compression = must(COMPRESSION_CODES[packed >> 4], 'compression of a table')
   return { storage, flushRows, flushSeconds, deletedRetentionHours, accessLevel, compression, ttlSeconds: 0 }
 }
 

@@ -70,10 +70,14 @@ export interface CheckDefinition {
   readonly problem: string
 }
 
-export type AccessLevel = 'public' | 'private' | 'restricted' | 'dba'
+/** Indexes into this list are stored, so its order must never change. */
+export const ACCESS_LEVELS = ['public', 'private', 'restricted', 'dba'] as const
+export type AccessLevel = (typeof ACCESS_LEVELS)[number]
 
+/** Indexes into this list are stored too. */
+export const COMPRESSIONS = ['none', 'snappy', 'zstd', 'lz4', 'gzip', 'brotli'] as const
 /** KalamDB's compression option for a table's files; '' if unset. It does not affect the files that we write. */
-export type Compression = '' | 'none' | 'snappy' | 'zstd' | 'lz4' | 'gzip' | 'brotli'
+export type Compression = '' | (typeof COMPRESSIONS)[number]
 
 export interface TableOptions {
   readonly storage: string

@@ -4,23 +4,14 @@ import { nearestWord } from '../../lib/suggest.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CreateTableSyntax, OptionSyntax } from '../parser/syntax.ts'
-import type {
-  AccessLevel,
-  Compression,
-  NamespaceDefinition,
-  TableDefinition,
-  TableKind,
-  TableOptions,
-} from './definition.ts'
+import type { NamespaceDefinition, TableDefinition, TableKind, TableOptions } from './definition.ts'
+import { ACCESS_LEVELS, COMPRESSIONS } from './definition.ts'
 
 const COMPATIBILITY = 'compatibility'
 const ROWS_MAX = 999_999
 const SECONDS_MAX = 86_399
 const TTL_MAX = 100 * 366 * 24 * 3600
 const HOURS_MAX = 100 * 366 * 24
-
-const LEVELS: readonly AccessLevel[] = ['public', 'private', 'restricted', 'dba']
-const COMPRESSIONS: readonly Compression[] = ['none', 'snappy', 'zstd', 'lz4', 'gzip', 'brotli']
 
 const DEFAULT_OPTIONS: TableOptions = {
   storage: 'local',
@@ -130,7 +121,7 @@ function tableOption(
       }
     case 'access_level':
       if (kind !== 'shared') return fail('ACCESS_LEVEL is only supported for SHARED tables')
-      return { accessLevel: oneOf(LEVELS, value) ?? fail(`Unknown access level '${value}'`) }
+      return { accessLevel: oneOf(ACCESS_LEVELS, value) ?? fail(`Unknown access level '${value}'`) }
     case 'compression':
       return {
         compression:

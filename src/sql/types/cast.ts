@@ -11,7 +11,7 @@ import {
   readDecimal,
   rescale,
 } from './decimal.ts'
-import { readDouble } from './double.ts'
+import { readDouble, roundHalfEven } from './double.ts'
 import { checkRange, type IntegerKind, integerNames, integerOf, readInteger } from './integer.ts'
 import { intervalOf, readInterval } from './interval.ts'
 import { isFile, isJson } from './json.ts'
@@ -127,9 +127,7 @@ function toInteger(value: Value, from: SqlType, to: SqlType): Integer {
 
 /** Rounds half to even, as floating-point arithmetic does. */
 function integerOfDouble(value: number, kind: IntegerKind): Integer {
-  const floor = Math.floor(value)
-  const rest = value - floor
-  const rounded = rest > 0.5 || (rest === 0.5 && floor % 2 !== 0) ? floor + 1 : floor
+  const rounded = roundHalfEven(value)
   if (Number.isSafeInteger(rounded)) return rounded + 0
   if (kind === 'bigint' && Number.isFinite(value)) return integerOf(BigInt(rounded))
   throw new SqlFailure('OUT_OF_RANGE', [integerNames[kind]])

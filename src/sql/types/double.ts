@@ -40,3 +40,11 @@ export function singleText(value: number): string {
   }
   return String(Number(value.toPrecision(9)))
 }
+
+/** Rounds half to even, as in PostgreSQL. */
+export function roundHalfEven(x: number): number {
+  const floor = Math.floor(x)
+  const rest = x - floor
+  if (rest === 0.5) return floor % 2 === 0 ? floor : floor + 1
+  return rest > 0.5 ? floor + 1 : floor
+}

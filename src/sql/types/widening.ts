@@ -3,7 +3,11 @@
 import type { SqlType, TypeKind } from './sql-type.ts'
 
 /** Digits of the largest value. */
-const INTEGER_DIGITS: Readonly<Partial<Record<TypeKind, number>>> = { smallint: 5, int: 10, bigint: 19 }
+export const INTEGER_DIGITS: Readonly<Partial<Record<TypeKind, number>>> = {
+  smallint: 5,
+  int: 10,
+  bigint: 19,
+}
 
 const WIDER: Readonly<Partial<Record<TypeKind, readonly TypeKind[]>>> = {
   smallint: ['int', 'bigint', 'float', 'double'],

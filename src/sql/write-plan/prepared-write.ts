@@ -5,7 +5,7 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { chargeKey } from '../executor/key-ranges.ts'
-import { compileOutput, evaluateOnce } from '../expression/compile.ts'
+import { compileOutput, evaluateOnce, NO_ROW } from '../expression/compile.ts'
 import type { EvalFrame, Evaluate, Expression } from '../expression/expression.ts'
 import type { StatementInputs as PlanInputs } from '../expression/inputs.ts'
 import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
@@ -14,7 +14,7 @@ import type { PlannedItem } from '../planner/select-list.ts'
 import { encodeKey } from '../rows/key-codec.ts'
 import { keyTypesOf } from '../rows/layout.ts'
 import type { TableDefinition } from '../schema/definition.ts'
-import type { Tuple, Value } from '../types/value.ts'
+import type { Value } from '../types/value.ts'
 import type { WriteInputs, WriteTemplate } from './write-plan.ts'
 
 /** How the target rows of a statement are found. */
@@ -57,8 +57,6 @@ export interface ComputedRows {
   /** Null if the query reads no table whose rows can change. */
   readonly table: TableDefinition | null
 }
-
-export const NO_ROW: Tuple = { at: () => null }
 
 export function compileAll(expressions: readonly Expression[], inputs: PlanInputs): readonly Evaluate[] {
   return expressions.map((expression) => {

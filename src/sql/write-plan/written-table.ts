@@ -17,14 +17,14 @@ interface Writing {
 
 /** `columns` are those that the statement names. They are used in the hint if the table does not exist. */
 export function writableTable(
-  verb: PreparedWrite['verb'],
+  command: PreparedWrite['verb'],
   name: QualifiedName,
   { catalogue, namespace }: PlanContext,
   columns: readonly Name[] = [],
 ): TableDefinition {
   const table = findTable(catalogue, namespace, name, columns)
   if (table.kind !== 'system') return table
-  throw new SqlFailure('SYSTEM_TABLE', [verb, `${table.namespace}.${table.name}`], name.at)
+  throw new SqlFailure('SYSTEM_TABLE', [command, `${table.namespace}.${table.name}`], name.at)
 }
 
 export function planReturning(

@@ -9,7 +9,6 @@ import { MemoryTarget } from '../../testing/storage/memory-target.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { readArchive } from './archive-reader.ts'
 import { type ArchiveWriteOptions, writeArchiveSegment } from './archive-writer.ts'
-import { type BackupListing, listBackups } from './list-backups.ts'
 import { applyRetention } from './retention.ts'
 import { type TakenBackup, takeBackup } from './take-backup.ts'
 
@@ -55,7 +54,7 @@ function setUp() {
     destination.wait<string>((done) =>
       applyRetention({ ...options, newest }, (error) => done(null, errorCode(error))),
     )
-  return { place: destination, target, ids, omit, cleanUp, names: () => [...target.objects.keys()].sort() }
+  return { destination, target, ids, omit, cleanUp, names: () => [...target.objects.keys()].sort() }
 }
 
 test('cleanup deletes nothing, whichever listings are empty or partial', () => {
@@ -94,7 +93,7 @@ test('a backup that is listed but not found keeps its tables', () => {
 })
 
 test('a restore finds all backups and the whole log although one listing is empty, or else it fails', () => {
-  const { place: destination, target, omit } = setUp()
+  const { destination, target, omit } = setUp()
   const head = { clusterId, index: 1, term: 1, lastChecksum: null }
   const lastEntry = (lastListed = 0): number => {
     const archive = readArchive({ target, head, lastListed })
@@ -106,7 +105,7 @@ test('a restore finds all backups and the whole log although one listing is empt
   }
   for (const bad of [0, 1]) {
     omit((_name, listing) => listing === bad)
-    assert.equal(destination.wait<BackupListing>((done) => listBackups(target, done)).backups.length, 3)
+    assert.equal(destination.list(target).backups.length, 3)
     omit((_name, listing) => listing === bad)
     assert.equal(lastEntry(), 4)
   }

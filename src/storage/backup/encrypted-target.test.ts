@@ -3,25 +3,16 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
-import { backupSource, DestinationFixture, TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
+import { call, DestinationFixture, TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
 import { MemoryTarget } from '../../testing/storage/memory-target.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
-import type { Callback } from '../disk.ts'
 import { encryptedTarget } from './encrypted-target.ts'
 import { CHUNK_BYTES, deriveBackupKey, HEAD_SIZE } from './encryption.ts'
-import { type BackupListing, listBackups } from './list-backups.ts'
 import { applyRetention, type RetentionResult } from './retention.ts'
-import { type TakenBackup, takeBackup } from './take-backup.ts'
+import type { TakenBackup } from './take-backup.ts'
 import type { BackupTarget, ObjectWriter, StoredObject } from './types.ts'
-import { type BackupVerification, verifyBackups } from './verify-backups.ts'
 
 const KEY = deriveBackupKey('a key that is long enough for everybody')
-
-function call<T>(run: (done: Callback<T>) => void): Promise<T> {
-  return new Promise((resolve, reject) =>
-    run((error, value) => (error === null ? resolve(value) : reject(error))),
-  )
-}
 
 async function write(target: BackupTarget, name: string, pieces: readonly Buffer[]): Promise<void> {
   const writer = await call<ObjectWriter>((done) => target.write(name, done))
@@ -134,25 +125,17 @@ test('a place has one key, or none: everything else is refused and changes nothi
     other: /backup is encrypted with another key/,
   }
   for (const first of ['none', 'one'] as const) {
-    const place = new DestinationFixture(world)
+    const destination = new DestinationFixture(world)
     const user = (name: keyof typeof keys): ReturnType<DestinationFixture['user']> => {
-      const made = place.user()
+      const made = destination.user()
       const key = keys[name]
       return key === null
         ? made
         : { ...made, target: encryptedTarget(made.target, key, world.random.fork('key')) }
     }
-    const take = (name: keyof typeof keys): TakenBackup => {
-      const { target, clock } = user(name)
-      const source = backupSource(store)
-      try {
-        return place.wait((done) => takeBackup({ source, target, clock }, done))
-      } finally {
-        source.release()
-      }
-    }
+    const take = (name: keyof typeof keys): TakenBackup => destination.take(store, user(name))
     take(first)
-    const files = place.files()
+    const files = destination.files()
     for (const second of ['none', 'one', 'other'] as const) {
       if (second === first) continue
       const message = first === 'none' ? messages.one : messages[second]
@@ -160,24 +143,21 @@ test('a place has one key, or none: everything else is refused and changes nothi
       const { clusterId } = TEST_HEAD
       const random = world.random.fork('cleaner')
       assert.throws(() => take(second), { code: 'WRONG_KEY', message })
-      assert.throws(() => place.wait<BackupListing>((done) => listBackups(target, done)), message)
-      assert.throws(
-        () => place.wait<BackupVerification>((done) => verifyBackups({ target, id: null }, done)),
-        message,
-      )
+      assert.throws(() => destination.list(target), message)
+      assert.throws(() => destination.verify(null, target), message)
       assert.throws(
         () =>
-          place.wait<RetentionResult>((done) =>
+          destination.wait<RetentionResult>((done) =>
             applyRetention({ target, clock, random, clusterId, keep: 1 }, done),
           ),
         message,
       )
-      assert.deepEqual(place.files(), files)
+      assert.deepEqual(destination.files(), files)
     }
     world.runFor(1_000)
     assert.equal(take(first).copiedTables, 0, 'the same key goes on')
     const { target } = user(first)
-    const verified = place.wait<BackupVerification>((done) => verifyBackups({ target, id: null }, done))
+    const verified = destination.verify(null, target)
     assert.deepEqual([verified.backups.length, verified.damages], [2, []])
   }
 })

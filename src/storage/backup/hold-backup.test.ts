@@ -6,12 +6,7 @@ import { withWallTime } from '../../lib/clock.ts'
 import { EntryKind, encodeEntry } from '../../protocol/entry.ts'
 import { encodeStamp } from '../../protocol/runs.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
-import {
-  backupSource,
-  DESTINATION_PATH,
-  DestinationFixture,
-  TEST_HEAD,
-} from '../../testing/storage/backup-fixture.ts'
+import { DESTINATION_PATH, DestinationFixture, TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 import type { ArchiveSummary } from './archive-format.ts'
 import { type ArchiveWriteOptions, writeArchiveSegment } from './archive-writer.ts'
@@ -19,7 +14,6 @@ import { type BackupHold, holdBackup } from './hold-backup.ts'
 import { backupName, idOfInProgress, isSSTableObject } from './names.ts'
 import { type OpenedBackup, readBackup } from './read-backup.ts'
 import { applyRetention, type RetentionResult } from './retention.ts'
-import { type TakenBackup, takeBackup } from './take-backup.ts'
 
 const { clusterId } = TEST_HEAD
 const HOUR_MS = 3_600_000
@@ -39,11 +33,7 @@ class Scenario {
       store.store.put('key', Buffer.alloc(100, index))
       store.store.endEntry(index, 1)
       store.flush(index)
-      const { target, clock } = this.destination.user('taker')
-      const taken = this.destination.wait<TakenBackup>((done) =>
-        takeBackup({ source: backupSource(store), target, clock }, done),
-      )
-      return taken.id
+      return this.destination.take(store).id
     })
     const { target } = this.destination.user('leader')
     const read: ArchiveWriteOptions['read'] = (low, _high, _bytes, done) =>

@@ -5,6 +5,7 @@ import { must } from '../../lib/assert.ts'
 import { type Entry, EntryKind, encodeEntry, entryChecksum } from '../../protocol/entry.ts'
 import { encodeStamp } from '../../protocol/runs.ts'
 import { encodeTick } from '../../protocol/tick.ts'
+import { call } from '../../testing/storage/backup-fixture.ts'
 import { MemoryTarget } from '../../testing/storage/memory-target.ts'
 import type { Callback } from '../disk.ts'
 import { type ArchiveSummary, archiveSegmentName, parseArchiveSegmentName } from './archive-format.ts'
@@ -35,12 +36,6 @@ function read(low: number, high: number, maxBytes: number, done: Callback<readon
     size += entry(index).frame.length
   }
   setImmediate(() => done(null, entries))
-}
-
-function call<T>(run: (done: Callback<T>) => void): Promise<T> {
-  return new Promise((resolve, reject) =>
-    run((error, value) => (error === null ? resolve(value) : reject(error))),
-  )
 }
 
 async function archive(
@@ -226,16 +221,16 @@ describe('archived log', () => {
     const target = new MemoryTarget()
     await archive(target, 1, 9)
     const bytes = must(target.objects.get(archiveSegmentName(CLUSTER, 1, 9)), 'piece')
-    const places = [3, 8].map((index) => bytes.indexOf(entry(index).frame))
-    for (const place of places) bytes[place + 45] = 0xff
+    const offsets = [3, 8].map((index) => bytes.indexOf(entry(index).frame))
+    for (const offset of offsets) bytes[offset + 45] = 0xff
     const file = `/backups/${archiveSegmentName(CLUSTER, 1, 9)}`
     assert.deepEqual(await damages(target), [
-      `${file} ${places[0]}: no valid entry 3`,
-      `${file} ${places[1]}: no valid entry 8`,
+      `${file} ${offsets[0]}: no valid entry 3`,
+      `${file} ${offsets[1]}: no valid entry 8`,
     ])
     assert.deepEqual(await restored(target, 1), {
       indices: [],
-      error: `Cannot read ${file} at offset ${places[0]}: no valid entry 3`,
+      error: `Cannot read ${file} at offset ${offsets[0]}: no valid entry 3`,
     })
   })
 

@@ -14,7 +14,6 @@ import { decodeBackup } from './backup-file.ts'
 import { compareIds, idOfBackup, isCleanupMarker, isSSTableObject, sstableObjectName } from './names.ts'
 import { applyRetention, type RetentionResult } from './retention.ts'
 import { type TakenBackup, takeBackup } from './take-backup.ts'
-import { type BackupVerification, verifyBackups } from './verify-backups.ts'
 
 /** Several nodes of one cluster, with different SSTables, and their shared destination. */
 class Scenario {
@@ -76,11 +75,6 @@ class Scenario {
     )
   }
 
-  verify(): BackupVerification {
-    const { target } = this.destination.user('verifier')
-    return this.destination.wait<BackupVerification>((done) => verifyBackups({ target, id: null }, done))
-  }
-
   ids(): string[] {
     return this.destination
       .files()
@@ -125,7 +119,7 @@ test('the newest backups stay, with what they need and nothing else', () => {
   assert.deepEqual(on.ids(), taken.slice(3))
   assert.equal(on.destination.files().length, before - removed.tables - removed.backups.length)
   assert.deepEqual(on.destination.files().filter(isSSTableObject), [...on.check()].toSorted())
-  assert.deepEqual(on.verify().damages, [])
+  assert.deepEqual(on.destination.verify().damages, [])
 })
 
 test('what others have put into the place stays, and so do backups of other clusters', () => {
@@ -225,7 +219,7 @@ test('a place that is slow is cleaned all the same, and takers wait meanwhile', 
   on.world.runUntil(() => removed !== null, 'all is removed')
   assert.equal((removed as RetentionResult | null)?.tables, unneeded)
   on.check()
-  assert.deepEqual(on.verify().damages, [])
+  assert.deepEqual(on.destination.verify().damages, [])
 })
 
 test('whoever takes and whoever cleans up at the same moment see each other', () => {
@@ -279,6 +273,6 @@ test('takers and cleaners that die anywhere never leave a backup without a table
     assert.equal(removed.unreadable, null)
     assert.equal(on.ids().length, 1)
     on.check()
-    assert.deepEqual(on.verify().damages, [], `seed ${seed}`)
+    assert.deepEqual(on.destination.verify().damages, [], `seed ${seed}`)
   }
 })

@@ -12,13 +12,11 @@ import {
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 import type { BackupContents } from './backup-file.ts'
 import { directoryTarget } from './directory-target.ts'
-import { type BackupListing, listBackups } from './list-backups.ts'
 import { isSSTableObject, sstableObjectName } from './names.ts'
 import { readBackup } from './read-backup.ts'
 import { applyRetention } from './retention.ts'
 import { type TakenBackup, takeBackup } from './take-backup.ts'
 import type { BackupSource } from './types.ts'
-import { type BackupVerification, verifyBackups } from './verify-backups.ts'
 
 const HOUR_MS = 60 * 60 * 1000
 
@@ -39,24 +37,8 @@ class Scenario {
     this.store.flush(index)
   }
 
-  take(user = this.destination.user(), damaged: ReadonlySet<string> = new Set()): TakenBackup {
-    const source = backupSource(this.store)
-    try {
-      const { target, clock } = user
-      return this.destination.wait<TakenBackup>(
-        (done) => takeBackup({ source, target, clock, damaged }, done),
-        'backup',
-      )
-    } finally {
-      source.release()
-    }
-  }
-
-  list(): BackupListing {
-    return this.destination.wait<BackupListing>(
-      (done) => listBackups(this.destination.user().target, done),
-      'list',
-    )
+  take(damaged?: Set<string>): TakenBackup {
+    return this.destination.take(this.store, this.destination.user(), damaged)
   }
 
   /** Throws unless the destination has an exact copy of every SSTable of the backup. */
@@ -87,7 +69,7 @@ test('a backup holds the manifest and its tables; the next one copies only new t
   assert.ok(second.copiedTables < second.tables, `${second.copiedTables} of ${second.tables}`)
   assert.equal(on.check(second.id).head.index, 9)
   on.check(first.id)
-  const { backups, unreadable } = on.list()
+  const { backups, unreadable } = on.destination.list()
   assert.deepEqual(unreadable, [])
   assert.deepEqual(
     backups.map(({ id, head, tables, bytes }) => ({ id, head, tables, bytes })),
@@ -108,16 +90,12 @@ test('a table that is known to be damaged is written anew, and all that share it
   const first = on.take()
   const [table = ''] = on.destination.files().filter(isSSTableObject)
   on.destination.disk.flipBit(`${DESTINATION_PATH}/${table}`, 300)
-  const verify = (): number => {
-    const { target } = on.destination.user()
-    return on.destination.wait<BackupVerification>((done) => verifyBackups({ target, id: first.id }, done))
-      .damages.length
-  }
+  const verify = (): number => on.destination.verify(first.id).damages.length
   on.destination.world.runFor(5_000)
   assert.equal(on.take().copiedTables, 0)
   assert.equal(verify(), 1)
   on.destination.world.runFor(5_000)
-  assert.equal(on.take(on.destination.user(), new Set([table, 'tables/gone-00000000.tbl'])).copiedTables, 1)
+  assert.equal(on.take(new Set([table, 'tables/gone-00000000.tbl'])).copiedTables, 1)
   assert.equal(verify(), 0)
 })
 

@@ -2,20 +2,20 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SimWorld } from '../../testing/sim/world.ts'
-import { backupSource, DESTINATION_PATH, DestinationFixture } from '../../testing/storage/backup-fixture.ts'
+import { DESTINATION_PATH, DestinationFixture } from '../../testing/storage/backup-fixture.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { decodeFooter, FOOTER_SIZE, SSTableIndex, type SSTableInfo } from '../lsm/sstable-format.ts'
 import { decodeBackup } from './backup-file.ts'
 import { sstableObjectName } from './names.ts'
-import { type TakenBackup, takeBackup } from './take-backup.ts'
 import { type BackupVerification, verifyBackups } from './verify-backups.ts'
 
 interface Scenario {
   readonly destination: DestinationFixture
   /** Two backups. The second includes all SSTables of the first. */
   readonly ids: readonly string[]
-  /** The SSTables of both, largest first. */
-  readonly tables: readonly SSTableInfo[]
+  /** The largest SSTable that both have, and its path in the destination. */
+  readonly table: SSTableInfo
+  readonly path: string
 }
 
 function setting(): Scenario {
@@ -27,21 +27,14 @@ function setting(): Scenario {
     for (let i = 0; i < 400 / index; i++) store.store.put(`${index} ${i}`, world.random.bytes(1_000))
     store.store.endEntry(index, 1)
     store.flush(index)
-    const source = backupSource(store)
-    const { target, clock } = destination.user()
-    const { id } = destination.wait<TakenBackup>((done) => takeBackup({ source, target, clock }, done))
-    source.release()
+    const { id } = destination.take(store)
     world.runFor(1_000)
     return id
   })
   const file = `${DESTINATION_PATH}/${ids[0]}.backup`
   const { tables } = decodeBackup(destination.disk.peek(file) ?? Buffer.alloc(0), file)
-  return { destination, ids, tables: tables.toSorted((a, b) => b.size - a.size) }
-}
-
-function verify(destination: DestinationFixture, id: string | null = null): BackupVerification {
-  const { target } = destination.user()
-  return destination.wait<BackupVerification>((done) => verifyBackups({ target, id }, done))
+  const [table] = tables.toSorted((a, b) => b.size - a.size) as [SSTableInfo]
+  return { destination, ids, table, path: `${DESTINATION_PATH}/${sstableObjectName(table)}` }
 }
 
 /** 'offset what' of each damage. */
@@ -60,23 +53,21 @@ test('whole backups have no damage, and all of them is read', () => {
   assert.deepEqual(all.backups, ids)
   assert.deepEqual(all.damages, [])
   assert.deepEqual(progress.at(-1), [all.bytes, all.bytes])
-  const first = verify(destination, ids[0])
+  const first = destination.verify(ids[0])
   assert.deepEqual(first.backups, [ids[0]])
   assert.ok(first.tables < all.tables && first.bytes < all.bytes)
-  assert.throws(() => verify(destination, '20260101T000000Z-9-01234567-00000000'), { code: 'ENOENT' })
+  assert.throws(() => destination.verify('20260101T000000Z-9-01234567-00000000'), { code: 'ENOENT' })
 })
 
 test('each damaged block and part of a table is told, with the backups that need it', () => {
-  const { destination, ids, tables } = setting()
-  const [table] = tables as [SSTableInfo]
-  const path = `${DESTINATION_PATH}/${sstableObjectName(table)}`
+  const { destination, ids, table, path } = setting()
   const bytes = destination.disk.peek(path) ?? Buffer.alloc(0)
   const layout = decodeFooter(bytes.subarray(-FOOTER_SIZE), path, table.size)
   const index = new SSTableIndex(bytes.subarray(layout.indexOffset, layout.summaryOffset))
   const blocks = [0, 7, 8, index.count - 1]
   for (const block of blocks) destination.disk.flipBit(path, index.offset(block) + 5)
   destination.disk.flipBit(path, layout.filterOffset)
-  const found = verify(destination)
+  const found = destination.verify()
   assert.deepEqual(locations(found), [
     `${layout.filterOffset} filter checksum`,
     ...blocks.map((block) => `${index.offset(block)} block checksum`),
@@ -86,32 +77,30 @@ test('each damaged block and part of a table is told, with the backups that need
     assert.deepEqual(backups, ids)
   }
   destination.disk.flipBit(path, layout.indexOffset + 5)
-  assert.deepEqual(locations(verify(destination)), [
+  assert.deepEqual(locations(destination.verify()), [
     `${layout.filterOffset} filter checksum`,
     `${layout.indexOffset} index checksum`,
   ])
   destination.disk.flipBit(path, table.size - FOOTER_SIZE + 17)
-  assert.deepEqual(locations(verify(destination)), [`${table.size - FOOTER_SIZE} footer checksum`])
+  assert.deepEqual(locations(destination.verify()), [`${table.size - FOOTER_SIZE} footer checksum`])
 })
 
 test('a table that is cut short, too long, unreadable or gone is told', () => {
-  const { destination, ids, tables } = setting()
-  const [table] = tables as [SSTableInfo]
-  const path = `${DESTINATION_PATH}/${sstableObjectName(table)}`
+  const { destination, ids, table, path } = setting()
   const whole = destination.disk.peek(path) ?? Buffer.alloc(0)
   destination.disk.damage(path, table.size, Buffer.from('more'))
-  assert.deepEqual(locations(verify(destination)), [
+  assert.deepEqual(locations(destination.verify()), [
     `${table.size} the file is too long: it should have ${table.size} bytes`,
   ])
   destination.disk.truncateToHalf(path)
-  assert.deepEqual(locations(verify(destination)), [
+  assert.deepEqual(locations(destination.verify()), [
     `${(table.size + 4) >> 1} the file is cut short: it should have ${table.size} bytes`,
   ])
   destination.disk.damage(path, 0, whole)
   destination.disk.lose(path)
-  assert.deepEqual(locations(verify(destination)), ['0 the file is missing'])
+  assert.deepEqual(locations(destination.verify()), ['0 the file is missing'])
   destination.disk.lose(`${DESTINATION_PATH}/${ids[1]}.backup`)
-  assert.deepEqual(verify(destination).damages[0]?.backups, [ids[0]])
+  assert.deepEqual(destination.verify().damages[0]?.backups, [ids[0]])
 })
 
 test('a damaged file of a backup does not hide the damage of others', () => {
@@ -119,7 +108,7 @@ test('a damaged file of a backup does not hide the damage of others', () => {
   destination.disk.flipBit(`${DESTINATION_PATH}/${ids[0]}.backup`, 40)
   destination.disk.truncateToHalf(`${DESTINATION_PATH}/${ids[1]}.backup`)
   assert.deepEqual(
-    verify(destination).damages.map(({ file, backups }) => [file, backups]),
+    destination.verify().damages.map(({ file, backups }) => [file, backups]),
     ids.map((id) => [`${DESTINATION_PATH}/${id}.backup`, [id]]),
   )
 })

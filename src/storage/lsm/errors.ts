@@ -53,3 +53,13 @@ export class SnapshotGoneError extends Error implements CodedError {
     super('Cannot finish: the pinned state is gone')
   }
 }
+
+/** The result of `decode`, or the CorruptError that it throws. Any other error is a bug, and is thrown. */
+export function orCorrupt<T>(decode: () => T): T | CorruptError {
+  try {
+    return decode()
+  } catch (error) {
+    if (error instanceof CorruptError) return error
+    throw error
+  }
+}

@@ -10,7 +10,7 @@ import type { SSTable } from './sstable.ts'
 import type { LsmState } from './state.ts'
 import { GapFinder, successor } from './tombstone-gaps.ts'
 import { MISS, type Row } from './types.ts'
-import type { MissingBlock } from './version.ts'
+import type { HeldBlock, MissingBlock } from './version.ts'
 
 /** The most blocks of an SSTable requested together. The read-ahead doubles with each load. */
 const READ_AHEAD_MAX = 8
@@ -18,11 +18,6 @@ const READ_AHEAD_MAX = 8
 const SHORT_LOADS = 8
 /** A long scan copies values up to this size, so that they do not keep the whole read buffer alive. */
 const COPY_BYTES = 4096
-
-/** A block that the scan needs whether or not the cache keeps it. */
-interface HeldBlock extends MissingBlock {
-  readonly content: SSTableBlock
-}
 
 export type ScanStep =
   | { readonly kind: 'done' }

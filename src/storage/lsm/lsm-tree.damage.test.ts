@@ -100,7 +100,7 @@ for (const kind of KINDS) {
     if (isLost) assert.equal(pulled, 'CORRUPT')
     else assert.deepEqual(pulled, before, 'a receiver gets the file as it was written')
     assert.equal(fixture.damage.length > 0, isLost)
-    for (const place of fixture.damage) assert.match(place, new RegExp(`^${name} \\d+$`))
+    for (const location of fixture.damage) assert.match(location, new RegExp(`^${name} \\d+$`))
     assert.deepEqual(fixture.fatals, [])
   })
 
@@ -153,7 +153,7 @@ for (const kind of KINDS) {
     damage(fixture, path, kind)
     fixture.world.runFor(60_000)
     assert.ok(fixture.damage.length > 0)
-    for (const place of fixture.damage) assert.ok(place.startsWith(`${name} `), place)
+    for (const location of fixture.damage) assert.ok(location.startsWith(`${name} `), location)
   })
 }
 

@@ -143,15 +143,15 @@ test('R6: a flush without space waits, stalls its caller, and resumes by itself'
 
 test('a failed folder sync after the rename is fatal, and the handler is not told of a manifest', () => {
   const fixture = flushed(100)
-  const told: number[] = []
-  fixture.store.onManifest((index) => told.push(index))
+  const reported: number[] = []
+  fixture.store.onManifest((index) => reported.push(index))
   fixture.entry(2, { a: '1' })
   fixture.disk.failNext({ operation: 'syncFolder', skip: 1 })
   fixture.store.seal(Buffer.alloc(0))
   fixture.world.runFor(1_000)
   assert.equal(fixture.fatals.length, 1)
   assert.equal(errorCode(fixture.fatals[0]), 'EIO')
-  assert.deepEqual(told, [])
+  assert.deepEqual(reported, [])
   assert.equal(fixture.store.manifestIndex, 1)
   fixture.crash('prefix')
   fixture.open()

@@ -1,7 +1,6 @@
 /** Tests of snapshots: retained versions, interrupted and resumed transfers, and the install order of R10. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { errorCode } from '../../lib/coded-error.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { StoreModel } from '../../testing/storage/store-model.ts'
@@ -23,13 +22,18 @@ function fill(fixture: StoreFixture, index: number, text: string, count = 1_000)
   fixture.flush(index, text)
 }
 
-function codeOf(action: () => void): string {
-  try {
-    action()
-  } catch (error) {
-    return errorCode(error)
-  }
-  return 'no error'
+/** The follower has an old state, and has received the leader's snapshot but not installed it. */
+function received(seed = 1) {
+  const { leader, follower } = pair(seed)
+  fill(leader, 9, 'new')
+  fill(follower, 3, 'old')
+  const snapshot = leader.store.snapshot()
+  receiveSnapshot(leader, follower, snapshot)
+  return { leader, follower, snapshot }
+}
+
+function install(fixture: StoreFixture, { manifest }: StoreSnapshot): void {
+  fixture.wait<void>((done) => fixture.store.install(manifest, done))
 }
 
 test('a snapshot of a new store is empty and can be installed', () => {
@@ -39,7 +43,7 @@ test('a snapshot of a new store is empty and can be installed', () => {
   assert.deepEqual(snapshot.files, [])
   fill(follower, 5, 'old')
   receiveSnapshot(leader, follower, snapshot)
-  follower.wait<void>((done) => follower.store.install(snapshot.manifest, done))
+  install(follower, snapshot)
   assert.equal(follower.store.manifestIndex, 0)
   assert.deepEqual(follower.dump(), {})
 })
@@ -52,7 +56,7 @@ test('R10: an installed snapshot replaces tables, memtables and meta, and the ol
   const snapshot = leader.store.snapshot()
   receiveSnapshot(leader, follower, snapshot)
   assert.equal(follower.read('key-5'), 'in memory', 'nothing changes before the install')
-  follower.wait<void>((done) => follower.store.install(snapshot.manifest, done))
+  install(follower, snapshot)
   assert.equal(follower.store.manifestIndex, 9)
   assert.equal(String(follower.store.manifestMeta), 'new')
   assert.equal(follower.read('key-5'), 'new 5')
@@ -69,11 +73,7 @@ test('R10: an installed snapshot replaces tables, memtables and meta, and the ol
 
 test('R10: a start with a pending install redoes it, whatever step the power failed in', () => {
   for (let skip = 0; skip < 12; skip++) {
-    const { leader, follower } = pair(skip + 1)
-    fill(leader, 9, 'new')
-    fill(follower, 3, 'old')
-    const snapshot = leader.store.snapshot()
-    receiveSnapshot(leader, follower, snapshot)
+    const { leader, follower, snapshot } = received(skip + 1)
     follower.store.install(snapshot.manifest, () => {})
     for (let i = 0; i < skip * 3; i++) follower.world.step()
     follower.crash()
@@ -90,11 +90,7 @@ test('R10: a start with a pending install redoes it, whatever step the power fai
 
 test('a store that is closed while a snapshot is installed ends the install first', () => {
   for (let steps = 0; steps < 30; steps++) {
-    const { leader, follower } = pair(steps + 1)
-    fill(leader, 9, 'new')
-    fill(follower, 3, 'old')
-    const snapshot = leader.store.snapshot()
-    receiveSnapshot(leader, follower, snapshot)
+    const { follower, snapshot } = received(steps + 1)
     let isInstalled = false
     follower.store.install(snapshot.manifest, (error) => {
       isInstalled = error === null
@@ -112,7 +108,7 @@ test('a pending install that is older than the manifest changes nothing', () => 
   fill(leader, 9, 'new')
   const snapshot = leader.store.snapshot()
   receiveSnapshot(leader, follower, snapshot)
-  follower.wait<void>((done) => follower.store.install(snapshot.manifest, done))
+  install(follower, snapshot)
   follower.entry(10, { 'key-5': 'later' })
   follower.flush(10)
   follower.crash()
@@ -134,7 +130,7 @@ test('complete files are not sent again, also when the next transfer is of a new
   receiveSnapshot(leader, follower, second, { sent })
   assert.equal(new Set(sent).size, sent.length, 'no file twice')
   assert.deepEqual(sent.toSorted(), second.files.map((file) => file.name).toSorted())
-  follower.wait<void>((done) => follower.store.install(second.manifest, done))
+  install(follower, second)
   assert.deepEqual(follower.dump(), leader.dump())
 })
 
@@ -143,7 +139,7 @@ test('files that both stores hold are not sent, and a compaction meanwhile does 
   fill(leader, 9, 'new')
   const first = leader.store.snapshot()
   receiveSnapshot(leader, follower, first)
-  follower.wait<void>((done) => follower.store.install(first.manifest, done))
+  install(follower, first)
   leader.entry(10, { extra: '1' })
   leader.flush(10)
   const second = leader.store.snapshot()
@@ -158,7 +154,7 @@ test('files that both stores hold are not sent, and a compaction meanwhile does 
     sent,
     second.files.map((file) => file.name).filter((name) => !first.files.some((f) => f.name === name)),
   )
-  follower.wait<void>((done) => follower.store.install(second.manifest, done))
+  install(follower, second)
   assert.deepEqual(follower.dump(), leader.dump())
 })
 
@@ -173,10 +169,7 @@ test('R10: a damaged chunk is found before anything is installed, and its file i
   }
   const first = snapshot.files[0]?.name as string
   const sent: string[] = []
-  assert.equal(
-    codeOf(() => receiveSnapshot(leader, follower, snapshot, { damage, sent })),
-    'CORRUPT',
-  )
+  assert.throws(() => receiveSnapshot(leader, follower, snapshot, { damage, sent }), { code: 'CORRUPT' })
   const again: string[] = []
   receiveSnapshot(leader, follower, snapshot, { sent: again })
   assert.deepEqual(again, [first])
@@ -232,16 +225,11 @@ test('receive() refuses a gap, and names that are no table names', () => {
 })
 
 test('R10: an install that cannot write its manifest keeps the old state and its received files', () => {
-  const { leader, follower } = pair()
-  fill(leader, 9, 'new')
-  fill(follower, 3, 'old')
-  const snapshot = leader.store.snapshot()
-  receiveSnapshot(leader, follower, snapshot)
+  const { follower, snapshot } = received()
   follower.disk.failNext({ operation: 'write', path: 'manifest', code: 'ENOSPC' })
-  const install = (): void => follower.wait<void>((done) => follower.store.install(snapshot.manifest, done))
-  assert.equal(codeOf(install), 'ENOSPC')
+  assert.throws(() => install(follower, snapshot), { code: 'ENOSPC' })
   assert.equal(follower.read('key-5'), 'old 5')
-  install()
+  install(follower, snapshot)
   assert.equal(follower.read('key-5'), 'new 5')
 })
 
@@ -274,7 +262,7 @@ test('a file name is never used again, not even across an install and a crash', 
   fill(leader, 9, 'new')
   const snapshot = leader.store.snapshot()
   receiveSnapshot(leader, follower, snapshot)
-  follower.wait<void>((done) => follower.store.install(snapshot.manifest, done))
+  install(follower, snapshot)
   follower.settle()
   follower.crash('all')
   follower.open()

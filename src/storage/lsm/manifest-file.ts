@@ -1,7 +1,7 @@
 /** Manifest file I/O: reads the file, and replaces it atomically (write, sync, rename, sync the directory). */
 import { errorCode } from '../../lib/coded-error.ts'
-import type { Callback, Disk, DiskFile } from '../disk.ts'
-import { steps } from '../steps.ts'
+import { readFileIfPresent, writeAndSyncFile } from '../atomic-file.ts'
+import type { Callback, Disk } from '../disk.ts'
 import { MANIFEST_NAME, MANIFEST_NEW_NAME } from './file-names.ts'
 
 /**
@@ -15,19 +15,7 @@ export type ManifestWriteResult =
 
 /** The bytes of the manifest, or null when there is none. */
 export function readManifestFile(disk: Disk, folder: string, done: Callback<Buffer | null>): void {
-  disk.open(`${folder}/${MANIFEST_NAME}`, 'read', (error, file) => {
-    if (error !== null) {
-      if (errorCode(error) === 'ENOENT') done(null, null)
-      else done(error, null)
-      return
-    }
-    const finish = (failure: Error | null, bytes: Buffer | null): void =>
-      file.close(() => done(failure, bytes))
-    file.size((sizeError, size) => {
-      if (sizeError !== null) finish(sizeError, null)
-      else file.read(0, size, (readError, bytes) => finish(readError, bytes))
-    })
-  })
+  readFileIfPresent(disk, `${folder}/${MANIFEST_NAME}`, done)
 }
 
 export function replaceManifestFile(
@@ -37,7 +25,7 @@ export function replaceManifestFile(
   done: (result: ManifestWriteResult) => void,
 ): void {
   const path = `${folder}/${MANIFEST_NEW_NAME}`
-  writeNewFile(disk, path, bytes, (error) => {
+  writeAndSyncFile(disk, path, bytes, (error) => {
     if (error !== null) return done({ kind: 'lost', error })
     disk.rename(path, `${folder}/${MANIFEST_NAME}`, (renameError) => {
       if (renameError !== null) {
@@ -49,18 +37,4 @@ export function replaceManifestFile(
       })
     })
   })
-}
-
-function writeNewFile(disk: Disk, path: string, bytes: Buffer, done: (error: Error | null) => void): void {
-  disk.open(path, 'create', (error, file) => {
-    if (error !== null) return done(error)
-    fill(file, bytes, (failure) => file.close((closeError) => done(failure ?? closeError)))
-  })
-}
-
-function fill(file: DiskFile, bytes: Buffer, done: (error: Error | null) => void): void {
-  steps(
-    [(next) => file.truncate(0, next), (next) => file.write(0, [bytes], next), (next) => file.sync(next)],
-    done,
-  )
 }

@@ -17,8 +17,8 @@ function put(memtable: Memtable, key: string, version: number, value: Buffer | n
 }
 
 function get(memtable: Memtable, key: string): Buffer | null | undefined {
-  const place = memtable.find(key, hashKey(key))
-  return place === undefined ? undefined : memtable.value(place)
+  const address = memtable.find(key, hashKey(key))
+  return address === undefined ? undefined : memtable.value(address)
 }
 
 test('a memtable gives back the newest record of each key, across chunks and sizes', () => {
@@ -43,9 +43,9 @@ test('bytes of keys survive: every code unit up to 255', () => {
   const memtable = new Memtable()
   const key = Buffer.from(Array.from({ length: 256 }, (_, i) => i)).toString('latin1')
   put(memtable, key, 2 ** 40, Buffer.from('v'))
-  const place = memtable.find(key, hashKey(key)) as number
-  assert.equal(memtable.version(place), 2 ** 40)
-  assert.equal(String(memtable.value(place)), 'v')
+  const address = memtable.find(key, hashKey(key)) as number
+  assert.equal(memtable.version(address), 2 ** 40)
+  assert.equal(String(memtable.value(address)), 'v')
 })
 
 test('R20: a memtable counts what it holds, key overhead and charges included', () => {

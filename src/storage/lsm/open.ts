@@ -3,10 +3,12 @@
  * Files named by neither manifest are leftovers of jobs and transfers. They are removed, but only after both manifests
  * have been read.
  */
+
+import { directoryOf } from '../atomic-file.ts'
 import type { Callback, Disk } from '../disk.ts'
 import { type CallbackStep, steps } from '../steps.ts'
 import { BlockCache } from './block-cache.ts'
-import { CorruptError } from './errors.ts'
+import { orCorrupt } from './errors.ts'
 import { isStoreFile, MANIFEST_NAME, numberOf } from './file-names.ts'
 import {
   decodeManifest,
@@ -63,7 +65,7 @@ class StoreOpener {
     const { disk, folder } = this.#options
     return [
       (next) => disk.makeFolder(folder, next),
-      (next) => disk.syncFolder(parentOf(folder), next),
+      (next) => disk.syncFolder(directoryOf(folder), next),
       // A killed process may have renamed the manifest without a sync. Sync before removing the old one's files.
       (next) => disk.syncFolder(folder, next),
       (next) => this.#list(disk, folder, next),
@@ -90,16 +92,20 @@ class StoreOpener {
   #read(disk: Disk, folder: string, next: Callback): void {
     readManifestFile(disk, folder, (error, bytes) => {
       if (error !== null || bytes === null) return next(error)
-      next(guarded(() => (this.#stored = decodeManifest(bytes, `${folder}/${MANIFEST_NAME}`))))
+      const stored = orCorrupt(() => decodeManifest(bytes, `${folder}/${MANIFEST_NAME}`))
+      if (stored instanceof Error) return next(stored)
+      this.#stored = stored
+      next(null)
     })
   }
 
   #choose(next: Callback): void {
     const { pendingInstall, filePrefix } = this.#options
     this.#manifest = this.#stored
-    const failure = guarded(() => {
+    const failure = orCorrupt(() => {
       const pending = pendingInstall === null ? null : decodeManifest(pendingInstall, 'install record')
       if (pending !== null && pending.index > this.#stored.index) this.#manifest = pending
+      return null
     })
     const used = this.#names.map((name) => numberOf(name, filePrefix))
     const nextFile = Math.max(
@@ -128,20 +134,4 @@ class StoreOpener {
       this.tables.whenRemoved(() => next(null))
     })
   }
-}
-
-/** The CorruptError that `work` throws, or null. */
-function guarded(work: () => void): Error | null {
-  try {
-    work()
-    return null
-  } catch (error) {
-    if (error instanceof CorruptError) return error
-    throw error
-  }
-}
-
-function parentOf(path: string): string {
-  const cut = path.lastIndexOf('/')
-  return cut < 0 ? '.' : cut === 0 ? '/' : path.slice(0, cut)
 }

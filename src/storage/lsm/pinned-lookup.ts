@@ -9,14 +9,10 @@ import { hashKey } from './hash.ts'
 import { AHEAD_BYTES, type SSTable } from './sstable.ts'
 import type { PinnedSources } from './state.ts'
 import type { VisitValue } from './types.ts'
-import { lookup, type MissingBlock } from './version.ts'
+import { type HeldBlock, lookup, type MissingBlock } from './version.ts'
 
 /** How many keys ahead are checked for missing blocks after a miss. */
 const AHEAD = 64
-
-interface HeldBlock extends MissingBlock {
-  readonly content: SSTableBlock
-}
 
 /** The value of a key (null if it is absent), or a block that must be loaded first. */
 type Found = { readonly value: Buffer | null } | MissingBlock

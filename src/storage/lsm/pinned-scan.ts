@@ -13,7 +13,7 @@ import { RunSource } from './run-source.ts'
 import type { SSTable } from './sstable.ts'
 import type { BlockReader, PinnedSources } from './state.ts'
 import { MISS, type ScanRange, type VisitBorrowedRow } from './types.ts'
-import { type MissingBlock, runParts } from './version.ts'
+import { type HeldBlock, type MissingBlock, runParts } from './version.ts'
 
 /** The blocks read ahead of a missing one, in the direction of the scan. */
 const READ_AHEAD = 3
@@ -24,10 +24,6 @@ const LONG_READ_AHEAD = 64
 
 type SSTableSource = RunSource | ReverseRunSource
 type AnySource = PinnedMemtableSource | SSTableSource
-
-interface HeldBlock extends MissingBlock {
-  readonly content: SSTableBlock
-}
 
 export class PinnedScan {
   readonly #pin: PinnedSources

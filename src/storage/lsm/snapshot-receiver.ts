@@ -8,7 +8,7 @@ import type { Callback, Disk, DiskFile } from '../disk.ts'
 import type { Jobs } from '../jobs.ts'
 import { type CallbackStep, steps } from '../steps.ts'
 import type { VerifyOutput, VerifySpec } from './compaction.ts'
-import { CorruptError } from './errors.ts'
+import { CorruptError, orCorrupt } from './errors.ts'
 import { isSSTableName, PART_SUFFIX } from './file-names.ts'
 import { decodeManifest, manifestSSTables } from './manifest.ts'
 import type { SSTable } from './sstable.ts'
@@ -266,10 +266,5 @@ export class SnapshotFileReceiver {
 }
 
 function tablesOf(manifest: Buffer): SSTableInfo[] | Error {
-  try {
-    return manifestSSTables(decodeManifest(manifest, 'received manifest'))
-  } catch (error) {
-    if (error instanceof CorruptError) return error
-    throw error
-  }
+  return orCorrupt(() => manifestSSTables(decodeManifest(manifest, 'received manifest')))
 }

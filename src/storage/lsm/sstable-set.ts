@@ -1,23 +1,13 @@
 /** The set of open SSTables, by name. It opens those that a manifest lists and deletes unreferenced files. */
-import type { Clock } from '../../lib/clock.ts'
 import { errorCode } from '../../lib/coded-error.ts'
-import type { OnDamage } from '../damage.ts'
-import type { Callback, Disk } from '../disk.ts'
-import type { BlockCache } from './block-cache.ts'
-import type { PageCacheReader } from './page-cache-reader.ts'
-import { openSSTable, type SSTable } from './sstable.ts'
+import type { Callback } from '../disk.ts'
+import { openSSTable, type SSTable, type SSTableContext } from './sstable.ts'
 import type { SSTableInfo } from './sstable-format.ts'
 
 /** How many SSTables are opened concurrently. */
 const OPENS_AT_ONCE = 8
 
-export interface SSTableSetOptions {
-  readonly disk: Disk
-  readonly folder: string
-  readonly cache: BlockCache
-  readonly warmBlocks: PageCacheReader
-  readonly clock: Clock
-  readonly onDamage: OnDamage
+export interface SSTableSetOptions extends Omit<SSTableContext, 'onUnused'> {
   readonly warn: (message: string, fields: Record<string, unknown>) => void
 }
 

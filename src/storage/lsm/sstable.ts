@@ -11,7 +11,7 @@ import type { Callback, Disk, DiskFile } from '../disk.ts'
 import { blockChecksum, SSTableBlock } from './block.ts'
 import type { BlockCache, CacheSlots } from './block-cache.ts'
 import { mayContain } from './bloom-filter.ts'
-import { CorruptError, openFailure, readFailure } from './errors.ts'
+import { CorruptError, openFailure, orCorrupt, readFailure } from './errors.ts'
 import { type PageCacheReader, TRANSIENT_BYTES_MAX } from './page-cache-reader.ts'
 import {
   decodeFooter,
@@ -69,23 +69,15 @@ interface SSTableTail extends SSTableMeta {
 
 function readMeta(file: DiskFile, size: number, done: Callback<SSTableTail>): void {
   const none = null as unknown as SSTableTail
-  const guarded = <T>(decode: () => T): T | Error => {
-    try {
-      return decode()
-    } catch (error) {
-      if (error instanceof CorruptError) return error
-      throw error
-    }
-  }
   const footerOffset = Math.max(0, size - FOOTER_SIZE)
   file.read(footerOffset, FOOTER_SIZE, (error, footer) => {
     if (error !== null) return done(readFailure(file.path, footerOffset, error), none)
-    const layout = guarded(() => decodeFooter(footer, file.path, size))
+    const layout = orCorrupt(() => decodeFooter(footer, file.path, size))
     if (layout instanceof Error) return done(layout, none)
     const { filterOffset } = layout
     file.read(filterOffset, layout.footerOffset - filterOffset, (readError, bytes) => {
       if (readError !== null) return done(readFailure(file.path, filterOffset, readError), none)
-      const meta = guarded(() => decodeMeta(bytes, layout, file.path))
+      const meta = orCorrupt(() => decodeMeta(bytes, layout, file.path))
       if (meta instanceof Error) done(meta, none)
       else done(null, { ...meta, footer })
     })

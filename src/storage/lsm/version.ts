@@ -110,6 +110,11 @@ export interface MissingBlock {
   readonly to?: number
 }
 
+/** A loaded block that a reader needs whether or not the cache keeps it. */
+export interface HeldBlock extends MissingBlock {
+  readonly content: SSTableBlock
+}
+
 /** A reader that keeps loaded blocks until it has passed them. */
 export interface BlockHolder {
   hold(table: SSTable, block: number, content: SSTableBlock): void

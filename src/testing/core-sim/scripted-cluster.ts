@@ -177,6 +177,14 @@ export class ScriptedCluster {
     return done.length
   }
 
+  /** Takes every Ready of each node and persists it. Nothing is applied or delivered. */
+  sync(...ids: number[]): void {
+    for (const id of ids) {
+      this.ready(id)
+      this.persist(id)
+    }
+  }
+
   /** Applies all entries that `id` may apply and returns their number. */
   apply(id: number): number {
     const node = this.node(id)
@@ -245,4 +253,11 @@ export class ScriptedCluster {
     node.applied = meta.index
     node.core.snapshotInstalled(meta)
   }
+}
+
+/** A cluster whose leader is node 1 and whose other members are up to date. It has three voters by default. */
+export function electedCluster(options: Partial<ScriptedClusterOptions> = {}): ScriptedCluster {
+  const script = new ScriptedCluster({ voters: [1, 2, 3], ...options })
+  script.elect(1)
+  return script
 }

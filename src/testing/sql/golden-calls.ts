@@ -3,8 +3,9 @@
 import { readFileSync } from 'node:fs'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
+import { NO_ROW } from '../../sql/expression/compile.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
-import type { Tuple, Value } from '../../sql/types/value.ts'
+import type { Value } from '../../sql/types/value.ts'
 import { readValue, writeValue } from '../../sql/types/value-codec.ts'
 import {
   boundExpression,
@@ -16,8 +17,6 @@ import {
 
 /** Each line has the expression as SQL (for readers), its encoding, the encoding of its values, and its result. */
 export const GOLDEN_CALLS = 'src/testing/sql/golden-calls.txt'
-
-const NO_ROW: Tuple = { at: () => null }
 
 export interface GoldenCall {
   readonly text: string

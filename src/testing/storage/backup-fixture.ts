@@ -4,7 +4,10 @@
  */
 import type { Clock } from '../../lib/clock.ts'
 import { directoryTarget } from '../../storage/backup/directory-target.ts'
+import { type BackupListing, listBackups } from '../../storage/backup/list-backups.ts'
+import { type TakenBackup, takeBackup } from '../../storage/backup/take-backup.ts'
 import type { BackupHeader, BackupSource, BackupTarget } from '../../storage/backup/types.ts'
+import { type BackupVerification, verifyBackups } from '../../storage/backup/verify-backups.ts'
 import type { Callback } from '../../storage/disk.ts'
 import { SimClock, SimTime } from '../sim/clock.ts'
 import { SimDisk } from '../sim/disk.ts'
@@ -47,6 +50,25 @@ export class DestinationFixture {
     return this.world.wait(action, what, { timeoutMs: 120_000 })
   }
 
+  /** Takes a backup of the newest durable manifest of `store`. */
+  take(store: StoreFixture, { target, clock } = this.user(), damaged = new Set<string>()): TakenBackup {
+    const source = backupSource(store)
+    try {
+      return this.wait((done) => takeBackup({ source, target, clock, damaged }, done), 'backup')
+    } finally {
+      source.release()
+    }
+  }
+
+  list(target = this.user().target): BackupListing {
+    return this.wait((done) => listBackups(target, done), 'list')
+  }
+
+  /** Verifies one backup, or all of them. */
+  verify(id: string | null = null, target = this.user('verifier').target): BackupVerification {
+    return this.wait((done) => verifyBackups({ target, id }, done), 'verification')
+  }
+
   /** The sorted file names under the destination. */
   files(): string[] {
     return this.disk.folders
@@ -85,4 +107,11 @@ export function backupSource(from: StoreFixture, head: Partial<BackupHeader> = {
       isHeld = false
     },
   }
+}
+
+/** Turns a call with a callback into a promise. */
+export function call<T>(run: (done: Callback<T>) => void): Promise<T> {
+  return new Promise((resolve, reject) =>
+    run((error, value) => (error === null ? resolve(value) : reject(error))),
+  )
 }

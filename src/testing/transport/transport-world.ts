@@ -150,3 +150,22 @@ export function helloOf(name: string, boot: string): HelloInfo {
 export function peersOf(...nodes: readonly TransportNode[]): { name: string; address: string }[] {
   return nodes.map((node) => ({ name: node.hello.name, address: `${node.hello.name}:${PEER_PORT}` }))
 }
+
+/** Two nodes that dial each other, with all four connections up. */
+export function pair(world: TransportWorld, options: StartOptions = {}): [TransportNode, TransportNode] {
+  const one = world.start('node1', options)
+  const two = world.start('node2', options)
+  join(world, one, two)
+  return [one, two]
+}
+
+/** Makes two nodes dial each other, and waits for all four connections. */
+export function join(world: TransportWorld, one: TransportNode, two: TransportNode): void {
+  one.transport.setPeers(peersOf(two))
+  two.transport.setPeers(peersOf(one))
+  const isUp = (node: TransportNode): boolean => (node.transport.traffic()[0]?.connections ?? 0) >= 4
+  world.world.runUntil(() => isUp(one) && isUp(two), 'both reach each other')
+}
+
+/** The payloads that a node has received. */
+export const texts = (node: TransportNode): string[] => node.frames.map((frame) => frame.payload.toString())
