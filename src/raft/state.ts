@@ -5,11 +5,11 @@
 import type { Random } from '../lib/random.ts'
 import { limits as defaultLimits } from '../protocol/limits.ts'
 import type { PeerId } from '../protocol/members.ts'
+import type { Message } from './messages.ts'
 import { Outbox } from './outbox.ts'
 import { Persistence } from './persistence.ts'
 import { RaftLog } from './raft-log.ts'
 import { ReadIndexRounds } from './read-index.ts'
-import type { Trace } from './trace.ts'
 import { ProgressTracker } from './tracker.ts'
 import type { SnapshotMeta, Term } from './types.ts'
 import { type ConfState, type HardState, type Index, type LogReader, NO_PEER, type Role } from './types.ts'
@@ -159,3 +159,16 @@ export class CoreState {
     this.trace?.({ kind: 'truncate', from: index })
   }
 }
+
+/**
+ * Trace events, for simulation checkers, specification traces and debug logs. No event object is built without a
+ * subscriber, and a subscriber must not call back into the core.
+ */
+export type TraceEvent =
+  | { readonly kind: 'role'; readonly role: Role; readonly term: Term; readonly leader: PeerId }
+  | { readonly kind: 'received'; readonly message: Message }
+  | { readonly kind: 'commit'; readonly index: Index; readonly byCounting: boolean }
+  | { readonly kind: 'truncate'; readonly from: Index }
+  | { readonly kind: 'conf'; readonly conf: ConfState }
+
+export type Trace = (event: TraceEvent) => void

@@ -12,7 +12,7 @@ test('tables that a store would merge stay, and new ones come beside them', () =
   const { world, disk } = fixture
   const process = world.spawn('jobs')
   const clock = new SimClock(process, new SimTime(world))
-  fixture.start({ jobs: withoutCompaction(new SimJobs(process, disk, storeJobs), clock) })
+  fixture.open({ jobs: withoutCompaction(new SimJobs(process, disk, storeJobs), clock) })
   const tables: string[] = []
   for (let index = 1; index <= 12; index++) {
     fixture.entry(index, { [`key ${index}`]: 'x'.repeat(2_000) })

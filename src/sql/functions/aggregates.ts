@@ -10,14 +10,18 @@ import { DistinctEstimate, PercentileEstimate } from './approximate.ts'
 import {
   Count,
   Extreme,
+  Folded,
+  JoinedText,
+  jsonArray,
+  jsonObject,
   Mean,
   MeanOfDecimals,
+  plainText,
   SumOfDecimals,
   SumOfDoubles,
   SumOfIntegers,
   SumOfIntervals,
 } from './collectors.ts'
-import { Folded, JoinedText, jsonArray, jsonObject, plainText } from './concat-aggregates.ts'
 import { type FunctionSignature, type ResultTypeRule, signature } from './function.ts'
 import {
   continuousIntervalPercentile,

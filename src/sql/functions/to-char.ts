@@ -6,7 +6,7 @@ import { HOUR, MINUTE, SECOND, splitMicros } from '../types/times.ts'
 import type { Integer } from '../types/value.ts'
 import { define, type SqlFunction, strict } from './function.ts'
 import type { TimestampParts } from './time-fields.ts'
-import { isoWeekOf, JULIAN_1970, shownYear, weekdayOf } from './weeks.ts'
+import { isoWeekOf, JULIAN_1970, shownYear, weekdayOf } from './time-fields.ts'
 
 /** A number with a minimum count of digits, or a string that is padded to a width. */
 type Piece =

@@ -3,10 +3,55 @@
 import { plainCall } from './calls.ts'
 import { SYMBOL } from './lexer.ts'
 import { parseGroup, parseOperand } from './operands.ts'
-import { PRECEDENCE, precedenceOf } from './operators.ts'
 import type { ExpressionSyntax } from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseCollation } from './types.ts'
+
+/** The precedence of infix operators, as in PostgreSQL. */
+const PRECEDENCE = {
+  lowest: 0,
+  or: 1,
+  and: 2,
+  not: 3,
+  is: 4,
+  comparison: 5,
+  like: 6,
+  other: 7,
+  sum: 8,
+  product: 9,
+  power: 10,
+  zone: 11,
+  /** Operators that are recognized only to be reported as unsupported. */
+  refused: 12,
+  sign: 13,
+} as const
+
+/** Symbols that are not listed here are operators too, with precedence `other`. */
+const precedences: ReadonlyMap<string, number> = new Map([
+  ['or', PRECEDENCE.or],
+  ['and', PRECEDENCE.and],
+  ['is', PRECEDENCE.is],
+  ['isnull', PRECEDENCE.is],
+  ['notnull', PRECEDENCE.is],
+  ...['=', '<>', '!=', '<', '<=', '>', '>='].map((sign) => [sign, PRECEDENCE.comparison] as const),
+  ...['between', 'in', 'like', 'ilike', 'similar', 'not'].map((word) => [word, PRECEDENCE.like] as const),
+  ['+', PRECEDENCE.sum],
+  ['-', PRECEDENCE.sum],
+  ...['*', '/', '%'].map((sign) => [sign, PRECEDENCE.product] as const),
+  ['^', PRECEDENCE.power],
+  ['at', PRECEDENCE.zone],
+  ['collate', PRECEDENCE.refused],
+  ['overlaps', PRECEDENCE.refused],
+])
+/** Symbols that are not operators. */
+const punctuation = new Set(['(', ')', '[', ']', ',', ';', '.', ':', '::', ':=', '=>', '..'])
+
+/** Returns 0 if the token is not an infix operator. */
+function precedenceOf(word: string, isSymbol: boolean): number {
+  const level = precedences.get(word)
+  if (level !== undefined) return level
+  return isSymbol && !punctuation.has(word) ? PRECEDENCE.other : 0
+}
 
 type Like = Extract<ExpressionSyntax, { readonly kind: 'like' }>['operator']
 

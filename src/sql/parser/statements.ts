@@ -9,7 +9,6 @@ import { parseOptions } from './options.ts'
 import { parseOrder, parseQuery, parseQueryRest } from './queries.ts'
 import { parseActor, parseDescribe, parseSet, parseShow, parseTransaction, parseUse } from './sessions.ts'
 import { parseDropStorage, parseFlush, parseKill, parseStorage, parseStorageWork } from './storages.ts'
-import { parseSubscribe } from './subscribe.ts'
 import type { StatementSyntax } from './syntax.ts'
 import {
   parseCreateIndex,
@@ -191,4 +190,18 @@ function parseExplain(reader: TokenReader): StatementSyntax {
   const statement = parseKnown(reader)
   if (statement.kind === 'execute as') reader.unsupported('EXPLAIN of AS USER', '', at)
   return { kind: 'explain', statement, isAnalyze, at }
+}
+
+/** SUBSCRIBE TO [ns.]t [WHERE …] [OPTIONS (…)], or TO a SELECT. The live query validates the SELECT later. */
+function parseSubscribe(reader: TokenReader): StatementSyntax {
+  const { at } = reader
+  reader.expect('subscribe')
+  reader.expect('to')
+  const isQuery = reader.word === 'select'
+  const first = reader.at
+  if (!isQuery) reader.qualified()
+  while (!reader.isEnd() && !(reader.is('options') && reader.peek() === '(')) reader.advance()
+  const text = reader.between(first, reader.at - 1)
+  const options = reader.take('options') ? parseOptions(reader) : []
+  return { kind: 'subscribe', sql: isQuery ? text : `SELECT * FROM ${text}`, options, at }
 }

@@ -3,10 +3,13 @@
  * catalogue. Subexpressions that do not depend on rows are hoisted and computed once per execution.
  */
 
+import { SqlFailure } from '../errors/failure.ts'
 import { bind, bindCondition } from '../expression/bind.ts'
 import { coerce } from '../expression/coerce.ts'
+import { isSameExpression } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { hoist, isVolatile } from '../expression/hoist.ts'
+import type { StatementInputs } from '../expression/inputs.ts'
 import { assume, assumeValues } from '../expression/inputs.ts'
 import { emptyScope, type NameScope } from '../expression/scope.ts'
 import { likePrefix } from '../functions/like.ts'
@@ -15,12 +18,11 @@ import { isOwned } from '../schema/definition.ts'
 import type { Value } from '../types/value.ts'
 import { type AccessRequest, chooseAccessPath, type SortKey } from './access-path.ts'
 import { selectsDeletedRows } from './deleted-rows.ts'
-import { AggregateList, GroupRewriter, mapAggregate } from './grouping.ts'
+import { AggregateList, columnAt, GroupRewriter, mapAggregate } from './grouping.ts'
 import type { Grouping, PlanSource, SelectPlan, TableSource } from './plan.ts'
 import { bindOutputReference, groupKey, itemNamed, sortKey } from './references.ts'
 import { type PlanContext, type Relation, relationOf, valuesRelation } from './relation.ts'
 import { type PlannedItem, planItems } from './select-list.ts'
-import { type OutputExpressions, planSortAndDistinct, type SortDistinctPlan } from './sort-distinct.ts'
 import { checkedBody } from './unsupported.ts'
 
 /** Throws SqlFailure. */
@@ -251,4 +253,67 @@ function hoistGrouping(
     aggregates: aggregates.map((aggregate) => mapAggregate(aggregate, hoistPart)),
     having: having === null ? null : hoistPart(having),
   }
+}
+
+type SortDistinctPlan = Pick<SelectPlan, 'items' | 'order' | 'distinct' | 'isSortedLast'>
+
+interface OutputExpressions {
+  readonly items: readonly Expression[]
+  readonly order: readonly SortKey[]
+  /** The expressions of DISTINCT ON. */
+  readonly on: readonly Expression[]
+}
+
+/**
+ * Decides whether DISTINCT or ORDER BY runs first, and on which expressions. Literals that have equal values in
+ * `inputs` count as the same expression.
+ */
+function planSortAndDistinct(
+  { items, order, on }: OutputExpressions,
+  isDistinct: boolean,
+  inputs: StatementInputs,
+): SortDistinctPlan {
+  const indexIn: IndexIn = (expressions, expression) =>
+    expressions.findIndex((one) => isSameExpression(one, expression, inputs))
+  if (isDistinct) return distinctRows(items, order, indexIn)
+  if (on.length > 0) return distinctOn(items, order, on, indexIn)
+  return { items, order, distinct: null, isSortedLast: false }
+}
+
+/** Returns -1 if the expression is not in the list. */
+type IndexIn = (expressions: readonly Expression[], expression: Expression) => number
+
+function distinctRows(
+  items: readonly Expression[],
+  order: readonly SortKey[],
+  indexIn: IndexIn,
+): SortDistinctPlan {
+  const positions = order.map((key) => {
+    const position = indexIn(items, key.expression)
+    if (position < 0) throw new SqlFailure('DISTINCT_ORDER')
+    return { ...key, expression: columnAt(key.expression, position) }
+  })
+  return { items, order: positions, distinct: items.map((_item, position) => position), isSortedLast: true }
+}
+
+/** DISTINCT ON keeps the first row of each set in ORDER BY order, so ORDER BY must start with its expressions. */
+function distinctOn(
+  items: readonly Expression[],
+  order: readonly SortKey[],
+  on: readonly Expression[],
+  indexIn: IndexIn,
+): SortDistinctPlan {
+  const left = new Set(on.map((expression) => indexIn(on, expression)))
+  for (const { expression } of order) {
+    if (left.size === 0) break
+    const position = indexIn(on, expression)
+    if (position < 0) throw new SqlFailure('DISTINCT_ON_ORDER')
+    left.delete(position)
+  }
+  const all = [...items]
+  const distinct = on.map((expression) => {
+    const position = indexIn(all, expression)
+    return position < 0 ? all.push(expression) - 1 : position
+  })
+  return { items: all, order, distinct, isSortedLast: false }
 }

@@ -6,7 +6,7 @@ import { type Entry, EntryKind, encodeEntry } from '../../protocol/entry.ts'
 import { encodeStamp } from '../../protocol/runs.ts'
 import { backupSource, DestinationFixture, TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
 import { MemoryTarget } from '../../testing/storage/memory-target.ts'
-import { StoreFixture } from '../../testing/storage/store-fixture.ts'
+import { openedStore, StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { readArchive } from './archive-reader.ts'
 import { type ArchiveWriteOptions, writeArchiveSegment } from './archive-writer.ts'
 import { applyRetention } from './retention.ts'
@@ -23,11 +23,9 @@ function setUp() {
   const read: ArchiveWriteOptions['read'] = (low, _high, _bytes, done) =>
     done(null, [encodeEntry(1, 1, low, EntryKind.commands, [encodeStamp(0)])])
   const ids = [1, 2, 3].map((index) => {
-    const node = new StoreFixture({ world: store.world, name: `n${index}` })
-    node.open()
+    const node = openedStore({ world: store.world, name: `n${index}` })
     node.store.put('key', Buffer.alloc(10, index))
-    node.store.endEntry(index, 1)
-    node.flush(index)
+    node.commit(index)
     const piece = { first: index, last: index + 1, sinceMs: 0, engineLevel: 1, toWall: Number }
     destination.wait((done) => writeArchiveSegment({ target, clusterId, read, ...piece }, done))
     return destination.wait<TakenBackup>((done) =>

@@ -5,7 +5,7 @@ import { SeededRandom } from '../../lib/random.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
 import { call, DestinationFixture, TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
 import { MemoryTarget } from '../../testing/storage/memory-target.ts'
-import { StoreFixture } from '../../testing/storage/store-fixture.ts'
+import { openedStore } from '../../testing/storage/store-fixture.ts'
 import { encryptedTarget } from './encrypted-target.ts'
 import { CHUNK_BYTES, deriveBackupKey, HEAD_SIZE } from './encryption.ts'
 import { applyRetention, type RetentionResult } from './retention.ts'
@@ -114,8 +114,7 @@ test('an object that is written once more while it is read is read on', async ()
 
 test('a place has one key, or none: everything else is refused and changes nothing', () => {
   const world = new SimWorld(1)
-  const store = new StoreFixture({ world, tableBytes: 8 * 1024 })
-  store.open()
+  const store = openedStore({ world, tableBytes: 8 * 1024 })
   store.entry(1, { a: '1', b: '2' })
   store.flush(1)
   const keys = { none: null, one: KEY, other: deriveBackupKey('another key that is long enough for all') }

@@ -7,7 +7,7 @@ import { EntryKind, encodeEntry } from '../../protocol/entry.ts'
 import { encodeStamp } from '../../protocol/runs.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
 import { DESTINATION_PATH, DestinationFixture, TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
-import { StoreFixture } from '../../testing/storage/store-fixture.ts'
+import { openedStore } from '../../testing/storage/store-fixture.ts'
 import type { ArchiveSummary } from './archive-format.ts'
 import { type ArchiveWriteOptions, writeArchiveSegment } from './archive-writer.ts'
 import { type BackupHold, holdBackup } from './hold-backup.ts'
@@ -28,11 +28,9 @@ class Scenario {
     this.world = new SimWorld(seed)
     this.destination = new DestinationFixture(this.world)
     this.ids = [1, 2].map((index) => {
-      const store = new StoreFixture({ world: this.world, name: `n${index}` })
-      store.open()
+      const store = openedStore({ world: this.world, name: `n${index}` })
       store.store.put('key', Buffer.alloc(100, index))
-      store.store.endEntry(index, 1)
-      store.flush(index)
+      store.commit(index)
       return this.destination.take(store).id
     })
     const { target } = this.destination.user('leader')

@@ -8,7 +8,7 @@ import {
   DestinationFixture,
   TEST_HEAD,
 } from '../../testing/storage/backup-fixture.ts'
-import { StoreFixture } from '../../testing/storage/store-fixture.ts'
+import { openedStore, type StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { decodeManifest, manifestSSTables } from '../lsm/manifest.ts'
 import { decodeBackup } from './backup-file.ts'
 import { compareIds, idOfBackup, isCleanupMarker, isSSTableObject, sstableObjectName } from './names.ts'
@@ -26,8 +26,7 @@ class Scenario {
     this.world = new SimWorld(seed)
     this.destination = new DestinationFixture(this.world)
     this.stores = Array.from({ length: nodes }, (_, i) => {
-      const store = new StoreFixture({ world: this.world, name: `n${i}`, tableBytes: 4 * 1024 })
-      store.open()
+      const store = openedStore({ world: this.world, name: `n${i}`, tableBytes: 4 * 1024 })
       return store
     })
   }

@@ -9,7 +9,7 @@ import {
   DestinationFixture,
   TEST_HEAD,
 } from '../../testing/storage/backup-fixture.ts'
-import { StoreFixture } from '../../testing/storage/store-fixture.ts'
+import { openedStore, type StoreFixture } from '../../testing/storage/store-fixture.ts'
 import type { BackupContents } from './backup-file.ts'
 import { directoryTarget } from './directory-target.ts'
 import { isSSTableObject, sstableObjectName } from './names.ts'
@@ -26,15 +26,13 @@ class Scenario {
 
   constructor(seed = 1) {
     const world = new SimWorld(seed)
-    this.store = new StoreFixture({ world, tableBytes: 8 * 1024 })
-    this.store.open()
+    this.store = openedStore({ world, tableBytes: 8 * 1024 })
     this.destination = new DestinationFixture(world)
   }
 
   fill(index: number, text: string, count = 1_000): void {
     for (let i = 0; i < count; i++) this.store.store.put(`${text}-${i}`, Buffer.from(`${text} ${i}`))
-    this.store.store.endEntry(index, 1)
-    this.store.flush(index)
+    this.store.commit(index)
   }
 
   take(damaged?: Set<string>): TakenBackup {

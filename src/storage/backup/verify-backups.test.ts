@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SimWorld } from '../../testing/sim/world.ts'
 import { DESTINATION_PATH, DestinationFixture } from '../../testing/storage/backup-fixture.ts'
-import { StoreFixture } from '../../testing/storage/store-fixture.ts'
+import { openedStore } from '../../testing/storage/store-fixture.ts'
 import { decodeFooter, FOOTER_SIZE, SSTableIndex, type SSTableInfo } from '../lsm/sstable-format.ts'
 import { decodeBackup } from './backup-file.ts'
 import { sstableObjectName } from './names.ts'
@@ -21,12 +21,10 @@ interface Scenario {
 function setting(): Scenario {
   const world = new SimWorld(1)
   const destination = new DestinationFixture(world)
-  const store = new StoreFixture({ world, tableBytes: 512 * 1024, memtableBytes: 4 * 1024 * 1024 })
-  store.open()
+  const store = openedStore({ world, tableBytes: 512 * 1024, memtableBytes: 4 * 1024 * 1024 })
   const ids = [1, 2].map((index) => {
     for (let i = 0; i < 400 / index; i++) store.store.put(`${index} ${i}`, world.random.bytes(1_000))
-    store.store.endEntry(index, 1)
-    store.flush(index)
+    store.commit(index)
     const { id } = destination.take(store)
     world.runFor(1_000)
     return id

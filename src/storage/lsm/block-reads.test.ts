@@ -23,8 +23,7 @@ function blocksFor(lookups: number, numberOf: (position: number) => number): num
   const fixture = new StoreFixture({ memtableBytes: BYTES, tableBytes: BYTES, blockCacheBytes: 0 })
   const store = fixture.open()
   for (let i = 0; i < RECORDS; i++) store.put(keyOf(2 * i), VALUE)
-  store.endEntry(1, 1)
-  fixture.flush(1)
+  fixture.commit(1)
   fixture.settle()
   const before = fixture.disk.counts.reads
   for (let i = 0; i < lookups; i++) {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
-import { StoreFixture } from '../../testing/storage/store-fixture.ts'
+import { openedStore, StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { pickGroup, type RunSize } from './compaction-policy.ts'
 
 function sizes(...list: readonly number[]): RunSize[] {
@@ -90,8 +90,7 @@ const workloads: readonly { what: string; key: (i: number) => string; space: num
 
 for (const { what, key, space, writes } of workloads) {
   test(`write and space amplification and runs stay within their bounds: ${what}`, () => {
-    const fixture = new StoreFixture({ memtableBytes: 128 * 1024, tableBytes: 32 * 1024 })
-    fixture.open()
+    const fixture = openedStore({ memtableBytes: 128 * 1024, tableBytes: 32 * 1024 })
     const { bytes, runsMax } = write(fixture, 30_000, key)
     const { bytesFlushed, bytesCompacted, tableBytes, sealedMemtables } = fixture.store.status()
     assert.equal(sealedMemtables, 0)
@@ -109,15 +108,12 @@ test('deletions disappear when everything is merged: an emptied store takes no s
   const fixture = new StoreFixture()
   const store = fixture.open()
   for (let i = 0; i < 2_000; i++) store.put(name(i), Buffer.alloc(50))
-  store.endEntry(1, 1)
-  fixture.flush(1)
+  fixture.commit(1)
   for (let i = 0; i < 2_000; i++) store.put(name(i), null)
-  store.endEntry(2, 1)
-  fixture.flush(2)
+  fixture.commit(2)
   for (let i = 3; i < 12 && store.status().tables > 0; i++) {
     for (let j = 0; j < 800; j++) store.put(`x${j}`, i % 2 === 0 ? Buffer.alloc(50) : null)
-    store.endEntry(i, 1)
-    fixture.flush(i)
+    fixture.commit(i)
     fixture.settle()
   }
   assert.ok(store.status().tableEntries < 2_000, `${store.status().tableEntries} entries`)
@@ -127,14 +123,12 @@ test('a dropped range that fills tables costs nothing: they go with the next man
   const fixture = new StoreFixture()
   const store = fixture.open()
   for (let i = 0; i < 5_000; i++) store.put(`a${name(i)}`, Buffer.alloc(50))
-  store.endEntry(1, 1)
-  fixture.flush(1)
+  fixture.commit(1)
   assert.equal(store.status().tables > 3, true)
   store.dropRange('a', 'b')
   assert.deepEqual(fixture.rows(), [])
   assert.equal(fixture.read(`a${name(7)}`), null)
-  store.endEntry(2, 1)
-  fixture.flush(2)
+  fixture.commit(2)
   fixture.settle()
   assert.equal(store.status().tables, 0)
   assert.equal(store.status().bytesCompacted, 0)
@@ -145,11 +139,9 @@ test('a dropped range in the middle of tables is cleaned up in the background', 
   const fixture = new StoreFixture()
   const store = fixture.open()
   for (let i = 0; i < 900; i++) store.put(`${'abc'[i % 3]}${name(i)}`, Buffer.alloc(50))
-  store.endEntry(1, 1)
-  fixture.flush(1)
+  fixture.commit(1)
   store.dropRange('b', 'c')
-  store.endEntry(2, 1)
-  fixture.flush(2)
+  fixture.commit(2)
   fixture.settle()
   assert.equal(store.status().tableEntries, 600)
   assert.deepEqual(new Set(fixture.rows().map((row) => row.key[0])), new Set(['a', 'c']))

@@ -3,13 +3,11 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { patch } from '../../testing/patch.ts'
 import { SimDiskFile } from '../../testing/sim/disk-file.ts'
-import { StoreFixture } from '../../testing/storage/store-fixture.ts'
+import { numberedKey, StoreFixture } from '../../testing/storage/store-fixture.ts'
 
 const MIB = 2 ** 20
 const KEYS = 2_000
 const VALUE = Buffer.alloc(500, 'v')
-
-const key = (i: number): string => `key-${String(i).padStart(6, '0')}`
 
 /** Two runs with alternating keys, and no room in the cache. `asked` and `read` list blocks by file and offset. */
 function fixture(t: TestContext, blockCacheBytes = 0) {
@@ -22,9 +20,8 @@ function fixture(t: TestContext, blockCacheBytes = 0) {
   })
   stored.open()
   for (const run of [1, 2]) {
-    for (let i = run; i < KEYS; i += 2) stored.store.put(key(i), VALUE)
-    stored.store.endEntry(run, 1)
-    stored.flush(run)
+    for (let i = run; i < KEYS; i += 2) stored.store.put(numberedKey(i), VALUE)
+    stored.commit(run)
   }
   const restores = [
     patch(
@@ -55,21 +52,21 @@ function fixture(t: TestContext, blockCacheBytes = 0) {
 test('G6: the block that is asked for is the one that get() reads', (t) => {
   const { store, asked, read } = fixture(t)
   for (const i of [1, 2, 501, 1_000, KEYS - 1]) {
-    store.expect(key(i))
+    store.expect(numberedKey(i))
     assert.deepEqual(read, [], 'asking reads nothing itself')
-    assert.deepEqual(store.get(key(i)), VALUE)
+    assert.deepEqual(store.get(numberedKey(i)), VALUE)
     assert.deepEqual(asked.splice(0), read.splice(0))
   }
 })
 
 test('G6: nothing is asked for that is in memory, absent, or too large to be read at once', (t) => {
   const { store, asked } = fixture(t, MIB)
-  store.put(key(7), VALUE)
-  assert.equal(store.expect(key(7)), false)
-  assert.deepEqual(store.get(key(8)), VALUE)
-  assert.equal(store.expect(key(8)), false)
+  store.put(numberedKey(7), VALUE)
+  assert.equal(store.expect(numberedKey(7)), false)
+  assert.deepEqual(store.get(numberedKey(8)), VALUE)
+  assert.equal(store.expect(numberedKey(8)), false)
   assert.equal(store.expect('another'), false)
   assert.deepEqual(asked, [])
-  assert.equal(store.expect(key(KEYS - 1)), true)
+  assert.equal(store.expect(numberedKey(KEYS - 1)), true)
   assert.equal(asked.length, 1)
 })

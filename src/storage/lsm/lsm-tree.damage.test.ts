@@ -6,27 +6,28 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { errorCode } from '../../lib/coded-error.ts'
-import { STORE_DIRECTORY, StoreFixture } from '../../testing/storage/store-fixture.ts'
+import {
+  numberedKey,
+  openedStore,
+  STORE_DIRECTORY,
+  StoreFixture,
+} from '../../testing/storage/store-fixture.ts'
 import type { Row } from './types.ts'
 
 const KEYS = 2_000
 const CHUNK_BYTES = 16 * 1024
 
-const key = (i: number): string => `key-${String(i).padStart(6, '0')}`
-
 /** One flushed run, whose first SSTable is `path`. */
 function flushed(): { fixture: StoreFixture; name: string; path: string } {
-  const fixture = new StoreFixture()
-  fixture.open()
+  const fixture = openedStore()
   write(fixture, 1, 'value')
   const name = must(fixture.files()[0], 'table')
   return { fixture, name, path: `${STORE_DIRECTORY}/${name}` }
 }
 
 function write(fixture: StoreFixture, index: number, value: string): void {
-  for (let i = 0; i < KEYS; i++) fixture.store.put(key(i), Buffer.from(`${value} ${i}`))
-  fixture.store.endEntry(index, 1)
-  fixture.flush(index)
+  for (let i = 0; i < KEYS; i++) fixture.store.put(numberedKey(i), Buffer.from(`${value} ${i}`))
+  fixture.commit(index)
 }
 
 const KINDS = ['shortened', 'lengthened', 'deleted', 'overwritten', 'unreadable'] as const
@@ -51,7 +52,7 @@ function readAll(fixture: StoreFixture, value: string): { whole: number; refused
   let refused = 0
   for (let i = 0; i < KEYS; i += 20) {
     try {
-      assert.equal(fixture.read(key(i)), `${value} ${i}`)
+      assert.equal(fixture.read(numberedKey(i)), `${value} ${i}`)
       whole++
     } catch (error) {
       if (errorCode(error) !== 'CORRUPT') throw error
@@ -160,9 +161,8 @@ for (const kind of KINDS) {
 test('a range does not end at a neighbour that was read with a block: that block is read alone', () => {
   const fixture = new StoreFixture({ memtableBytes: 16 * 2 ** 20, tableBytes: 2 ** 20 })
   const store = fixture.open()
-  for (let i = 0; i < 2 * KEYS; i++) store.put(key(i), Buffer.alloc(500, 'v'))
-  store.endEntry(1, 1)
-  fixture.flush(1)
+  for (let i = 0; i < 2 * KEYS; i++) store.put(numberedKey(i), Buffer.alloc(500, 'v'))
+  fixture.commit(1)
   // By then blocks are read in bulk; the first 47 were read one by one.
   fixture.disk.failNext({ operation: 'read', path: '.tbl', skip: 50 })
   assert.equal(fixture.rows().length, 2 * KEYS)
@@ -173,7 +173,7 @@ test('a range and a pinned listing end at damage with CORRUPT, and pass by what 
   const { fixture, path } = flushed()
   damage(fixture, path, 'overwritten')
   const limit = 20
-  assert.equal(fixture.rows(key(0), null, limit).length, limit)
+  assert.equal(fixture.rows(numberedKey(0), null, limit).length, limit)
   assert.throws(
     () => fixture.rows(),
     (error) => errorCode(error) === 'CORRUPT',
@@ -186,6 +186,7 @@ test('a range and a pinned listing end at damage with CORRUPT, and pass by what 
     )
   assert.throws(scan, (error) => errorCode(error) === 'CORRUPT')
   assert.ok(rows.length > limit)
-  for (const [i, row] of rows.entries()) assert.equal(`${row.key} ${row.value}`, `${key(i)} value ${i}`)
+  for (const [i, row] of rows.entries())
+    assert.equal(`${row.key} ${row.value}`, `${numberedKey(i)} value ${i}`)
   pin.release()
 })

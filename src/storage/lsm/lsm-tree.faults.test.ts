@@ -3,20 +3,18 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { errorCode } from '../../lib/coded-error.ts'
 import {
+  numberedKey,
+  openedStore,
   STORE_DIRECTORY,
   StoreFixture,
   type StoreFixtureOptions,
 } from '../../testing/storage/store-fixture.ts'
 import { MISS } from './types.ts'
 
-const key = (i: number): string => `key-${String(i).padStart(6, '0')}`
-
 function flushed(count: number, options: StoreFixtureOptions = {}): StoreFixture {
-  const fixture = new StoreFixture(options)
-  fixture.open()
-  for (let i = 0; i < count; i++) fixture.store.put(key(i), Buffer.from(`value ${i}`))
-  fixture.store.endEntry(1, 1)
-  fixture.flush(1, 'meta')
+  const fixture = openedStore(options)
+  for (let i = 0; i < count; i++) fixture.store.put(numberedKey(i), Buffer.from(`value ${i}`))
+  fixture.commit(1, 'meta')
   return fixture
 }
 
@@ -37,7 +35,7 @@ test('a damaged block is never served: fetch and ranges say CORRUPT, with file a
   const fixture = flushed(2_000)
   const path = `${STORE_DIRECTORY}/${tableFiles(fixture)[0]}`
   fixture.disk.flipBit(path, 9_000, 3)
-  const damaged = key(350)
+  const damaged = numberedKey(350)
   const byFetch = thrownBy(() => fixture.fetch([damaged]))
   assert.equal(errorCode(byFetch), 'CORRUPT')
   assert.match(byFetch.message, /a1-1\.tbl at offset \d+/)
@@ -46,7 +44,7 @@ test('a damaged block is never served: fetch and ranges say CORRUPT, with file a
     thrownBy(() => fixture.store.get(damaged)),
     MISS,
   )
-  assert.equal(fixture.read(key(5)), 'value 5', 'other blocks are served')
+  assert.equal(fixture.read(numberedKey(5)), 'value 5', 'other blocks are served')
   fixture.disk.flipBit(path, 9_000, 3)
   assert.equal(fixture.read(damaged), 'value 350', 'a failed load leaves nothing behind')
 })
@@ -65,14 +63,13 @@ test('a compaction over a damaged block fails, changes nothing and leaves no fil
   const fixture = flushed(2_000)
   const [first] = tableFiles(fixture)
   fixture.disk.flipBit(`${STORE_DIRECTORY}/${first}`, 100, 0)
-  for (let i = 0; i < 2_000; i++) fixture.store.put(key(i), Buffer.from('a newer value'))
-  fixture.store.endEntry(2, 1)
-  fixture.flush(2)
+  for (let i = 0; i < 2_000; i++) fixture.store.put(numberedKey(i), Buffer.from('a newer value'))
+  fixture.commit(2)
   fixture.world.runFor(500)
   const { jobFailures, sortedRuns, tables } = fixture.store.status()
   assert.ok(jobFailures > 0)
   assert.equal(sortedRuns, 2)
-  assert.equal(fixture.read(key(3)), 'a newer value')
+  assert.equal(fixture.read(numberedKey(3)), 'a newer value')
   assert.equal(tableFiles(fixture).length, tables)
 })
 
@@ -124,21 +121,21 @@ test('R6: a flush without space waits, stalls its caller, and resumes by itself'
   fixture.disk.setCapacity(fixture.disk.usedBytes() + 100)
   let index = 0
   while (!store.stalled) {
-    fixture.entry(++index, { [key(index)]: 'x'.repeat(500) })
+    fixture.entry(++index, { [numberedKey(index)]: 'x'.repeat(500) })
     if (store.shouldSeal(0)) store.seal(Buffer.alloc(0))
   }
   assert.throws(() => store.seal(Buffer.alloc(0)), /Cannot seal/)
   fixture.world.runFor(3_000)
   assert.equal(store.stalled, true)
   assert.ok(store.status().jobFailures >= 4)
-  assert.equal(fixture.read(key(1)), 'x'.repeat(500), 'reads go on')
+  assert.equal(fixture.read(numberedKey(1)), 'x'.repeat(500), 'reads go on')
   assert.deepEqual(tableFiles(fixture), [], 'no partial output stays')
   assert.deepEqual(fixture.fatals, [])
   fixture.disk.setCapacity(2 ** 40)
   fixture.world.runUntil(() => !store.stalled, 'flush after space came back', { timeoutMs: 6_000 })
   fixture.settle()
   assert.equal(store.manifestIndex > 0, true)
-  assert.equal(fixture.read(key(1)), 'x'.repeat(500))
+  assert.equal(fixture.read(numberedKey(1)), 'x'.repeat(500))
 })
 
 test('a failed folder sync after the rename is fatal, and the handler is not told of a manifest', () => {
@@ -162,7 +159,7 @@ test('a start relies on no manifest whose name a loss of power could still take 
   for (let seed = 1; seed <= 20; seed++) {
     const fixture = flushed(2_000, { seed })
     fixture.store.reclaim(true)
-    fixture.entry(2, { [key(1)]: 'newer' })
+    fixture.entry(2, { [numberedKey(1)]: 'newer' })
     fixture.flush(2)
     const manifest = `${STORE_DIRECTORY}/manifest`
     const flushedManifest = fixture.disk.peek(manifest)
@@ -172,8 +169,8 @@ test('a start relies on no manifest whose name a loss of power could still take 
     fixture.open()
     fixture.crash('subset')
     fixture.open()
-    assert.equal(fixture.read(key(1)), 'newer')
-    assert.equal(fixture.read(key(2)), 'value 2')
+    assert.equal(fixture.read(numberedKey(1)), 'newer')
+    assert.equal(fixture.read(numberedKey(2)), 'value 2')
   }
 })
 
@@ -217,12 +214,14 @@ test('a seal inside an entry is refused', () => {
 
 test('R2: a pinned key is answered from the flushed memtable, not from what lay below it', () => {
   const fixture = flushed(2_000)
-  fixture.entry(2, { [key(7)]: 'newer', [key(8)]: null })
-  const pin = fixture.fetch([key(7), key(8), key(9), 'new key'])
-  fixture.entry(3, { [key(9)]: 'newest', 'new key': '1' })
+  fixture.entry(2, { [numberedKey(7)]: 'newer', [numberedKey(8)]: null })
+  const pin = fixture.fetch([numberedKey(7), numberedKey(8), numberedKey(9), 'new key'])
+  fixture.entry(3, { [numberedKey(9)]: 'newest', 'new key': '1' })
   fixture.flush(3)
   fixture.settle()
-  const values = [key(7), key(8), key(9), 'new key'].map((name) => fixture.store.get(name))
+  const values = [numberedKey(7), numberedKey(8), numberedKey(9), 'new key'].map((name) =>
+    fixture.store.get(name),
+  )
   assert.deepEqual(
     values.map((value) => value && String(value)),
     ['newer', null, 'newest', '1'],
@@ -233,22 +232,21 @@ test('R2: a pinned key is answered from the flushed memtable, not from what lay 
 
 test('R2: a pin outlives compactions and evictions', () => {
   const fixture = flushed(2_000)
-  const pin = fixture.fetch([key(100)])
+  const pin = fixture.fetch([numberedKey(100)])
   for (let index = 2; index < 8; index++) {
-    for (let i = 0; i < 2_000; i += 3) fixture.store.put(key(i), Buffer.from(`${index}`))
-    fixture.store.endEntry(index, 1)
-    fixture.flush(index)
+    for (let i = 0; i < 2_000; i += 3) fixture.store.put(numberedKey(i), Buffer.from(`${index}`))
+    fixture.commit(index)
   }
   fixture.settle()
   assert.ok(fixture.store.status().bytesCompacted > 0)
-  assert.equal(String(fixture.store.get(key(100))), 'value 100')
+  assert.equal(String(fixture.store.get(numberedKey(100))), 'value 100')
   pin.release()
 })
 
 test('a synchronous range gives up on too many deleted records; fetchRange takes many turns', () => {
   const fixture = new StoreFixture({ memtableBytes: 64 * 2 ** 20 })
   const store = fixture.open()
-  for (let i = 0; i < 30_000; i++) store.put(key(i), null)
+  for (let i = 0; i < 30_000; i++) store.put(numberedKey(i), null)
   store.put('z', Buffer.from('last'))
   store.endEntry(1, 1)
   assert.equal(
@@ -264,21 +262,25 @@ test('a synchronous range gives up on too many deleted records; fetchRange takes
 test('a long range answers with the state at the moment it answers', () => {
   const fixture = flushed(5_000)
   let keys: string[] | null = null
-  fixture.store.fetchRange(key(10), key(4_000), 3_000, (error, rows) => {
+  fixture.store.fetchRange(numberedKey(10), numberedKey(4_000), 3_000, (error, rows) => {
     assert.equal(error, null)
     keys = rows.map((row) => `${row.key} ${row.value}`)
   })
   let index = 1
   while (keys === null) {
     fixture.world.step()
-    fixture.entry(++index, { [key(10)]: `${index}`, [key(11)]: null, 'key-000010a': `${index}` })
-    if (index === 4) fixture.store.dropRange(key(20), key(30))
+    fixture.entry(++index, {
+      [numberedKey(10)]: `${index}`,
+      [numberedKey(11)]: null,
+      'key-000010a': `${index}`,
+    })
+    if (index === 4) fixture.store.dropRange(numberedKey(20), numberedKey(30))
   }
   const found = keys as string[]
   assert.equal(found.length, 3_000)
-  assert.equal(found[0], `${key(10)} ${index - 1}`)
+  assert.equal(found[0], `${numberedKey(10)} ${index - 1}`)
   assert.equal(found[1], `key-000010a ${index - 1}`)
-  assert.equal(found[2], `${key(12)} value 12`)
+  assert.equal(found[2], `${numberedKey(12)} value 12`)
   assert.equal(
     found.some((row) => row.startsWith('key-00002')),
     false,
@@ -287,13 +289,13 @@ test('a long range answers with the state at the moment it answers', () => {
 
 test('close() ends a job under way, refuses what waits, and leaves a store that opens', () => {
   const fixture = flushed(3_000)
-  for (let i = 0; i < 3_000; i++) fixture.store.put(key(i), Buffer.from('second'))
+  for (let i = 0; i < 3_000; i++) fixture.store.put(numberedKey(i), Buffer.from('second'))
   fixture.store.endEntry(2, 1)
   fixture.store.seal(Buffer.alloc(0))
   const snapshot = fixture.store.snapshot()
   const answers: string[] = []
   fixture.store.fetchRange('', null, 10, (error) => answers.push(errorCode(error)))
-  fixture.store.fetch([key(1)], [], (error) => answers.push(errorCode(error)))
+  fixture.store.fetch([numberedKey(1)], [], (error) => answers.push(errorCode(error)))
   fixture.close()
   assert.deepEqual(answers, ['CLOSED', 'CLOSED'])
   snapshot.release()

@@ -18,8 +18,7 @@ function pair(seed = 1): { leader: StoreFixture; follower: StoreFixture } {
 
 function fill(fixture: StoreFixture, index: number, text: string, count = 1_000): void {
   for (let i = 0; i < count; i++) fixture.store.put(`key-${i}`, Buffer.from(`${text} ${i}`))
-  fixture.store.endEntry(index, 1)
-  fixture.flush(index, text)
+  fixture.commit(index, text)
 }
 
 /** The follower has an old state, and has received the leader's snapshot but not installed it. */

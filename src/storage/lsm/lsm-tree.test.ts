@@ -1,15 +1,12 @@
 /** Tests of the store's reads and writes across memtables and SSTables. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { StoreFixture } from '../../testing/storage/store-fixture.ts'
+import { numberedKey, openedStore, StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { BLOCK_BYTES } from './block.ts'
 
-const KEY = (i: number): string => `key-${String(i).padStart(6, '0')}`
-
 function filled(count: number, options: ConstructorParameters<typeof StoreFixture>[0] = {}): StoreFixture {
-  const fixture = new StoreFixture(options)
-  fixture.open()
-  for (let i = 0; i < count; i++) fixture.store.put(KEY(i), Buffer.from(`value ${i}`))
+  const fixture = openedStore(options)
+  for (let i = 0; i < count; i++) fixture.store.put(numberedKey(i), Buffer.from(`value ${i}`))
   fixture.store.endEntry(1, 1)
   return fixture
 }
@@ -50,8 +47,7 @@ test('a value given out never changes', () => {
   const value = store.get('a')
   source.fill(0)
   store.put('a', Buffer.from('other'))
-  store.endEntry(1, 1)
-  fixture.flush(1)
+  fixture.commit(1)
   assert.equal(String(value), 'first')
 })
 
@@ -60,25 +56,24 @@ test('a flush moves everything to tables and a start finds it there', () => {
   fixture.flush(1, 'meta')
   assert.equal(fixture.store.status().memtableBytes, 0)
   assert.equal(fixture.store.status().tableEntries, 5_000)
-  assert.equal(fixture.read(KEY(1234)), 'value 1234')
+  assert.equal(fixture.read(numberedKey(1234)), 'value 1234')
   fixture.crash('none')
   const store = fixture.open()
   assert.equal(store.manifestIndex, 1)
   assert.equal(String(store.manifestMeta), 'meta')
-  assert.equal(fixture.read(KEY(0)), 'value 0')
-  assert.equal(fixture.read(KEY(4_999)), 'value 4999')
+  assert.equal(fixture.read(numberedKey(0)), 'value 0')
+  assert.equal(fixture.read(numberedKey(4_999)), 'value 4999')
   assert.equal(fixture.read('key'), null)
-  const rows = fixture.rows(KEY(100), KEY(105), 100)
+  const rows = fixture.rows(numberedKey(100), numberedKey(105), 100)
   assert.deepEqual(
     rows.map((row) => row.key),
-    [100, 101, 102, 103, 104].map(KEY),
+    [100, 101, 102, 103, 104].map(numberedKey),
   )
   assert.equal(fixture.rows().length, 5_000)
 })
 
 test('what was not flushed is gone after a crash: the log has it', () => {
-  const fixture = new StoreFixture()
-  fixture.open()
+  const fixture = openedStore()
   fixture.entry(1, { a: '1' })
   fixture.flush(1)
   fixture.entry(2, { a: '2', b: '2' })
@@ -91,14 +86,14 @@ test('what was not flushed is gone after a crash: the log has it', () => {
 test('get() misses what is not in memory, and fetch() makes it certain until release()', () => {
   const fixture = filled(5_000)
   fixture.flush(1)
-  assert.equal(fixture.misses(KEY(42)), true)
+  assert.equal(fixture.misses(numberedKey(42)), true)
   assert.equal(fixture.misses('absent key'), false)
-  const pin = fixture.fetch([KEY(42), KEY(43), 'absent key'])
-  for (let i = 0; i < 5_000; i += 10) fixture.read(KEY(i))
-  assert.equal(String(fixture.store.get(KEY(42))), 'value 42')
+  const pin = fixture.fetch([numberedKey(42), numberedKey(43), 'absent key'])
+  for (let i = 0; i < 5_000; i += 10) fixture.read(numberedKey(i))
+  assert.equal(String(fixture.store.get(numberedKey(42))), 'value 42')
   assert.equal(fixture.store.get('absent key'), null)
   pin.release()
-  assert.equal(fixture.misses(KEY(42)), true)
+  assert.equal(fixture.misses(numberedKey(42)), true)
 })
 
 test('G10: ranges over everything see every row and leave the cache to others', () => {
@@ -110,15 +105,15 @@ test('G10: ranges over everything see every row and leave the cache to others', 
   const store = fixture.open()
   const count = 6_000
   const value = (i: number): string => `value ${i} `.padEnd(500, '.')
-  for (let i = 0; i < count; i++) store.put(KEY(i), Buffer.from(value(i)))
-  store.endEntry(1, 1)
-  fixture.flush(1)
-  const hot = Array.from({ length: 120 }, (_, i) => KEY(50 * i))
+  for (let i = 0; i < count; i++) store.put(numberedKey(i), Buffer.from(value(i)))
+  fixture.commit(1)
+  const hot = Array.from({ length: 120 }, (_, i) => numberedKey(50 * i))
   fixture.fetch(hot).release()
   for (let round = 0; round < 2; round++) {
     const rows = fixture.rows()
     assert.equal(rows.length, count)
-    for (const [i, row] of rows.entries()) assert.equal(`${row.key} ${row.value}`, `${KEY(i)} ${value(i)}`)
+    for (const [i, row] of rows.entries())
+      assert.equal(`${row.key} ${row.value}`, `${numberedKey(i)} ${value(i)}`)
   }
   const left = hot.filter((key) => !fixture.misses(key))
   assert.ok(left.length > 60, `${left.length} of ${hot.length} blocks are left`)

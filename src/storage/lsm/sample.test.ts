@@ -2,11 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
-import { StoreFixture } from '../../testing/storage/store-fixture.ts'
+import { numberedKey, openedStore, StoreFixture } from '../../testing/storage/store-fixture.ts'
 
 const ROWS = 4_000
 const DRAWS = 2_000
-const KEY = (i: number): string => `key-${String(i).padStart(6, '0')}`
 
 /** Counts the samples in each quarter of the keys. */
 function quarters(fixture: StoreFixture): number[] {
@@ -23,7 +22,7 @@ function quarters(fixture: StoreFixture): number[] {
 }
 
 function filled(from: number, to: number, fixture = new StoreFixture()): StoreFixture {
-  for (let i = from; i < to; i++) fixture.store.put(KEY(i), Buffer.alloc(100, 'v'))
+  for (let i = from; i < to; i++) fixture.store.put(numberedKey(i), Buffer.alloc(100, 'v'))
   return fixture
 }
 
@@ -34,8 +33,7 @@ function assertEven(counts: readonly number[]): void {
 }
 
 function opened(): StoreFixture {
-  const fixture = new StoreFixture({ memtableBytes: 16 * 1024 * 1024 })
-  fixture.open()
+  const fixture = openedStore({ memtableBytes: 16 * 1024 * 1024 })
   fixture.store.put('a-before', Buffer.from('x'))
   fixture.store.put('z-behind', Buffer.from('x'))
   return fixture
@@ -54,16 +52,14 @@ test('in a memtable', () => {
 
 test('in tables', () => {
   const fixture = filled(0, ROWS, opened())
-  fixture.store.endEntry(1, 1)
-  fixture.flush(1)
+  fixture.commit(1)
   assert.ok(fixture.store.status().tables > 1)
   assertEven(quarters(fixture))
 })
 
 test('half in tables, half in the memtable', () => {
   const fixture = filled(0, ROWS / 2, opened())
-  fixture.store.endEntry(1, 1)
-  fixture.flush(1)
+  fixture.commit(1)
   filled(ROWS / 2, ROWS, fixture)
   fixture.store.endEntry(2, 1)
   assertEven(quarters(fixture))

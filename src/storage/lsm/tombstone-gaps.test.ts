@@ -5,7 +5,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { CountedSlice } from '../../testing/counted-slice.ts'
 import { SimWorld } from '../../testing/sim/world.ts'
-import { StoreFixture } from '../../testing/storage/store-fixture.ts'
+import { numberedKey, StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { receiveSnapshot } from '../../testing/storage/store-transfer.ts'
 import { TombstoneGaps } from './tombstone-gaps.ts'
 import type { Row } from './types.ts'
@@ -13,7 +13,6 @@ import type { Row } from './types.ts'
 const MANY = 1_000_000
 /** More than a synchronous range examines before it gives up. */
 const KEYS = 30_000
-const KEY = (i: number): ByteString => `key-${String(i).padStart(6, '0')}`
 
 test('a gap ends where a key is put, and both sides of it stay known', () => {
   const gaps = new TombstoneGaps()
@@ -66,10 +65,10 @@ test('whatever is walked through and put, no key with a row lies in a gap', () =
 function emptied(isFlushed: boolean): StoreFixture {
   const fixture = new StoreFixture({ memtableBytes: 64 * 1024 * 1024, blockCacheBytes: 64 * 1024 * 1024 })
   const store = fixture.open()
-  for (let i = 0; i <= KEYS; i++) store.put(KEY(i), Buffer.from('value'))
+  for (let i = 0; i <= KEYS; i++) store.put(numberedKey(i), Buffer.from('value'))
   store.endEntry(1, 1)
   if (isFlushed) fixture.flush(1)
-  for (let i = 0; i < KEYS; i++) store.put(KEY(i), null)
+  for (let i = 0; i < KEYS; i++) store.put(numberedKey(i), null)
   store.endEntry(2, 1)
   return fixture
 }
@@ -80,30 +79,30 @@ for (const isFlushed of [false, true]) {
     const { store } = fixture
     assert.throws(() => store.range('', null, 1), 'Too much is deleted for one turn')
     const first = (): ByteString[] => fixture.rows('', null, 1).map((row) => row.key)
-    assert.deepEqual(first(), [KEY(KEYS)])
+    assert.deepEqual(first(), [numberedKey(KEYS)])
     // A synchronous range succeeds, because it does not scan the tombstones again.
     assert.deepEqual(
       store.range('', null, 1).map((row) => row.key),
-      [KEY(KEYS)],
+      [numberedKey(KEYS)],
     )
     assert.deepEqual(
-      store.range(KEY(KEYS / 2), null, 1).map((row) => row.key),
-      [KEY(KEYS)],
+      store.range(numberedKey(KEYS / 2), null, 1).map((row) => row.key),
+      [numberedKey(KEYS)],
     )
-    fixture.entry(3, { [KEY(5)]: 'late', [KEY(7)]: 'later' })
+    fixture.entry(3, { [numberedKey(5)]: 'late', [numberedKey(7)]: 'later' })
     assert.deepEqual(
       store.range('', null, 3).map((row) => row.key),
-      [KEY(5), KEY(7), KEY(KEYS)],
+      [numberedKey(5), numberedKey(7), numberedKey(KEYS)],
     )
-    fixture.entry(4, { [KEY(5)]: null, [KEY(7)]: null })
+    fixture.entry(4, { [numberedKey(5)]: null, [numberedKey(7)]: null })
     assert.deepEqual(
       store.range('', null, 1).map((row) => row.key),
-      [KEY(KEYS)],
+      [numberedKey(KEYS)],
     )
     if (isFlushed) fixture.flush(4)
     assert.deepEqual(
       store.range('', null, 1).map((row) => row.key),
-      [KEY(KEYS)],
+      [numberedKey(KEYS)],
     )
   })
 }
@@ -131,7 +130,7 @@ for (const reverse of [false, true]) {
       pin.release()
       return { keys, slices }
     }
-    const expected = reverse ? [KEY(KEYS), 'a'] : ['a', KEY(KEYS)]
+    const expected = reverse ? [numberedKey(KEYS), 'a'] : ['a', numberedKey(KEYS)]
     const first = list()
     assert.deepEqual(first.keys, expected)
     assert.ok(first.slices >= 15, `${first.slices} slices`)
@@ -140,7 +139,7 @@ for (const reverse of [false, true]) {
     assert.deepEqual(later.keys, expected)
     assert.ok(later.slices < 5, `${later.slices} slices`)
     const kept = store.pin()
-    fixture.entry(4, { [KEY(9)]: 'late' })
+    fixture.entry(4, { [numberedKey(9)]: 'late' })
     assert.equal(list().keys.length, 3)
     const seen: ByteString[] = []
     fixture.wait<void>((done) =>
@@ -162,11 +161,11 @@ test('an installed snapshot has its own rows where the state before had a gap', 
   leader.open()
   follower.open()
   for (const { store } of [leader, follower]) {
-    for (let i = 0; i < 1_000; i++) store.put(KEY(i), Buffer.from('value'))
+    for (let i = 0; i < 1_000; i++) store.put(numberedKey(i), Buffer.from('value'))
     store.endEntry(1, 1)
   }
   leader.flush(1)
-  for (let i = 0; i < 1_000; i++) follower.store.put(KEY(i), null)
+  for (let i = 0; i < 1_000; i++) follower.store.put(numberedKey(i), null)
   follower.store.endEntry(2, 1)
   assert.deepEqual(follower.rows(), [])
   const snapshot = leader.store.snapshot()
@@ -179,11 +178,11 @@ test('a queue that is taken from the front stays fast: each deletion is walked o
   const fixture = emptied(false)
   const { store } = fixture
   fixture.rows('', null, 1)
-  for (let i = 0; i < KEYS; i++) store.put(`queue-${KEY(i)}`, Buffer.from('value'))
+  for (let i = 0; i < KEYS; i++) store.put(`queue-${numberedKey(i)}`, Buffer.from('value'))
   store.endEntry(3, 1)
   for (let i = 0; i < KEYS; i++) {
     const [row] = store.range('queue-', null, 1)
-    assert.equal(row?.key, `queue-${KEY(i)}`)
+    assert.equal(row?.key, `queue-${numberedKey(i)}`)
     store.put(row?.key as ByteString, null)
   }
   store.endEntry(4, 1)
@@ -203,8 +202,8 @@ test('ranges and listings say what a map says, whatever is written, dropped and 
     let open = 0
     const read = (): void => {
       open++
-      const from = KEY(random.below(1_200))
-      const to = random.below(3) === 0 ? null : KEY(random.below(1_500))
+      const from = numberedKey(random.below(1_200))
+      const to = random.below(3) === 0 ? null : numberedKey(random.below(1_500))
       if (to !== null && to <= from) return void open--
       const limit = 1 + random.below(400)
       store.fetchRange(from, to, limit, (error, rows) => {
@@ -216,7 +215,7 @@ test('ranges and listings say what a map says, whatever is written, dropped and 
     }
     const list = (): void => {
       open++
-      const from = KEY(random.below(1_200))
+      const from = numberedKey(random.below(1_200))
       const reverse = random.below(2) === 0
       const expected = within(from, null)
       const pin = store.pin()
@@ -235,13 +234,13 @@ test('ranges and listings say what a map says, whatever is written, dropped and 
       const end = from + 1 + random.below(kind < 3 ? 3 : 400)
       for (let i = from; i < end && kind > 0; i++) {
         const value = kind < 7 ? null : `${index}-`.padEnd(40, 'x')
-        if (value === null) model.delete(KEY(i))
-        else model.set(KEY(i), value)
-        store.put(KEY(i), value === null ? null : Buffer.from(value))
+        if (value === null) model.delete(numberedKey(i))
+        else model.set(numberedKey(i), value)
+        store.put(numberedKey(i), value === null ? null : Buffer.from(value))
       }
       if (kind === 0) {
-        for (let i = from; i < end; i++) model.delete(KEY(i))
-        store.dropRange(KEY(from), KEY(end))
+        for (let i = from; i < end; i++) model.delete(numberedKey(i))
+        store.dropRange(numberedKey(from), numberedKey(end))
       }
       store.endEntry(index, 1)
       if (random.below(5) === 0 && !store.stalled) store.seal(Buffer.alloc(0))

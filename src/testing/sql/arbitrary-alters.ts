@@ -35,7 +35,7 @@ export function randomAlter(random: Random, columns: readonly string[]): string 
     const options = ['', 'DEFAULT 3', 'NOT NULL DEFAULT 4', 'NOT NULL', 'DEFAULT 5 UNIQUE', 'UNIQUE']
     return `ADD COLUMN ${name} INT ${pick([...options, `DEFAULT 6 CHECK (${name} > id)`])}`
   }
-  /** Kvorum also allows these on a column that the same statement has added (action-order.ts). */
+  /** Kvorum also allows these on a column that the same statement has added (alter-table.ts). */
   const early = (text: (column: string) => string) => (): string => {
     const name = mostly(columns)
     return added.has(name) ? add() : text(name)

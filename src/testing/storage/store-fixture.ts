@@ -16,6 +16,9 @@ import { SimWorld } from '../sim/world.ts'
 
 export const STORE_DIRECTORY = '/data/store'
 
+/** Keys that sort like their numbers. */
+export const numberedKey = (i: number): string => `key-${String(i).padStart(6, '0')}`
+
 export interface StoreFixtureOptions {
   readonly seed?: number
   /** Several fixtures may share one world. */
@@ -49,14 +52,8 @@ export class StoreFixture {
     return must(this.#store, 'open store')
   }
 
-  /** Starts a process that opens the store. Throws if that fails. */
+  /** Starts a process that opens the store. Throws if that fails. The previous process must be gone. */
   open(overrides: Partial<StoreOptions> = {}): Store {
-    this.start(overrides)
-    return this.store
-  }
-
-  /** Opens the store and waits. The previous process must be gone. */
-  start(overrides: Partial<StoreOptions> = {}): void {
     assert(this.#process === null || !this.#process.alive, 'The process before is gone')
     const process = this.world.spawn('store')
     this.#process = process
@@ -83,6 +80,7 @@ export class StoreFixture {
       ...overrides,
     }
     this.#store = this.wait((done) => openStore(options, done), 'store is open')
+    return this.store
   }
 
   /** Runs the world until `action` calls back; throws its error. */
@@ -102,6 +100,12 @@ export class StoreFixture {
   flush(index: number, meta = ''): void {
     this.store.seal(Buffer.from(meta))
     this.world.runUntil(() => this.store.manifestIndex === index, `manifest ${index}`)
+  }
+
+  /** Ends the entry at `index`, in term 1, and flushes it. */
+  commit(index: number, meta = ''): void {
+    this.store.endEntry(index, 1)
+    this.flush(index, meta)
   }
 
   /** Waits until no sealed memtable, no job and no retry is left. */
@@ -165,4 +169,12 @@ export class StoreFixture {
       .map((path) => path.slice(STORE_DIRECTORY.length + 1))
       .toSorted()
   }
+}
+
+
+/** A fixture whose store is open. */
+export function openedStore(options: StoreFixtureOptions = {}): StoreFixture {
+  const fixture = new StoreFixture(options)
+  fixture.open()
+  return fixture
 }
