@@ -16,17 +16,13 @@ interface PendingWrite {
 }
 
 export class Persistence {
+  /** The number of the newest Ready. */
   #lastNumber = 0
   /** The newest number that had to be synced. */
   #lastSync = 0
   #persisted = 0
   #durableCommit: Index = 0
   readonly #pending: PendingWrite[] = []
-
-  /** The number of the newest Ready. */
-  get lastNumber(): number {
-    return this.#lastNumber
-  }
 
   /** Messages that depend on the newest sync may leave when this number is durable. */
   get lastSync(): number {
