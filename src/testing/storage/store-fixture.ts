@@ -171,7 +171,6 @@ export class StoreFixture {
   }
 }
 
-
 /** A fixture whose store is open. */
 export function openedStore(options: StoreFixtureOptions = {}): StoreFixture {
   const fixture = new StoreFixture(options)
