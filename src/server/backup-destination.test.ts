@@ -1,25 +1,22 @@
 /** Tests of backup destination names and of key file formats. */
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import type { BackupTarget, StoredObject } from '../storage/backup/types.ts'
 import { writeObject } from '../storage/backup/write-object.ts'
 import type { Callback } from '../storage/disk.ts'
+import { testDirectory } from '../testing/test-directory.ts'
 import { openDestination, parseBackupName } from './backup-destination.ts'
 import { RealClock } from './seams/real-clock.ts'
 import { RealDisk } from './seams/real-disk.ts'
 import { RealRandom } from './seams/real-random.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'kvorum-place-'))
+const folder = testDirectory()
 const disk = new RealDisk()
 const KEY = 'q0Yy2Jm1b6Jv0sFh3mXo9wq8rT5uE7aLkZcNdPgHiQ4='
 
-after(() => {
-  disk.close()
-  rmSync(folder, { recursive: true })
-})
+after(() => disk.close())
 
 function call<T>(run: (done: Callback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) =>

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import {
   chmodSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -11,9 +10,9 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
+import { testDirectory } from '../testing/test-directory.ts'
 import { ConfigFile, withValues } from './config-rewrite.ts'
 
 const values = new Map<string, string | number>([
@@ -71,55 +70,40 @@ describe('withValues', () => {
 
 describe('ConfigFile', () => {
   test('replaces the file in one step, with its mode, behind a link, and leaves nothing beside it', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'kvorum-rewrite-'))
-    try {
-      const [real, link] = [join(folder, 'real.toml'), join(folder, 'link.toml')]
-      writeFileSync(real, '# mine\nmax_clients = 1\n')
-      chmodSync(real, 0o640)
-      symlinkSync(real, link)
-      const file = new ConfigFile(link)
-      await Promise.all([
-        file.rewrite(new Map([['max_clients', 2]])),
-        file.rewrite(new Map([['timeout', 3]])),
-      ])
-      assert.equal(readFileSync(link, 'utf8'), '# mine\nmax_clients = 2\ntimeout = 3\n')
-      assert.equal(statSync(real).mode & 0o777, 0o640)
-      assert.deepEqual(readdirSync(folder).sort(), ['link.toml', 'real.toml'])
-    } finally {
-      rmSync(folder, { recursive: true })
-    }
+    const folder = testDirectory()
+    const [real, link] = [join(folder, 'real.toml'), join(folder, 'link.toml')]
+    writeFileSync(real, '# mine\nmax_clients = 1\n')
+    chmodSync(real, 0o640)
+    symlinkSync(real, link)
+    const file = new ConfigFile(link)
+    await Promise.all([file.rewrite(new Map([['max_clients', 2]])), file.rewrite(new Map([['timeout', 3]]))])
+    assert.equal(readFileSync(link, 'utf8'), '# mine\nmax_clients = 2\ntimeout = 3\n')
+    assert.equal(statSync(real).mode & 0o777, 0o640)
+    assert.deepEqual(readdirSync(folder).sort(), ['link.toml', 'real.toml'])
   })
 
   test('keeps the encoding and its byte order mark', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'kvorum-rewrite-'))
-    try {
-      const path = join(folder, 'a.toml')
-      const file = new ConfigFile(path)
-      for (const encoding of ['utf8', 'utf16le'] as const) {
-        writeFileSync(path, '\uFEFFmax_clients = 1 # ä\r\n', encoding)
-        await file.rewrite(new Map([['max_clients', 2]]))
-        assert.equal(readFileSync(path, encoding), '\uFEFFmax_clients = 2 # ä\r\n')
-      }
-    } finally {
-      rmSync(folder, { recursive: true })
+    const folder = testDirectory()
+    const path = join(folder, 'a.toml')
+    const file = new ConfigFile(path)
+    for (const encoding of ['utf8', 'utf16le'] as const) {
+      writeFileSync(path, '\uFEFFmax_clients = 1 # ä\r\n', encoding)
+      await file.rewrite(new Map([['max_clients', 2]]))
+      assert.equal(readFileSync(path, encoding), '\uFEFFmax_clients = 2 # ä\r\n')
     }
   })
 
   test('tells what is wrong, and goes on with the next one', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'kvorum-rewrite-'))
-    try {
-      const path = join(folder, 'a.toml')
-      const file = new ConfigFile(path)
-      await assert.rejects(file.rewrite(values), /ENOENT/)
-      mkdirSync(`${path}.${process.pid}.new`)
-      writeFileSync(path, 'a = 1\n')
-      await assert.rejects(file.rewrite(values), /EISDIR/)
-      assert.equal(readFileSync(path, 'utf8'), 'a = 1\n')
-      rmSync(`${path}.${process.pid}.new`, { recursive: true })
-      await file.rewrite(values)
-      assert.match(readFileSync(path, 'utf8'), /max_clients = 77/)
-    } finally {
-      rmSync(folder, { recursive: true })
-    }
+    const folder = testDirectory()
+    const path = join(folder, 'a.toml')
+    const file = new ConfigFile(path)
+    await assert.rejects(file.rewrite(values), /ENOENT/)
+    mkdirSync(`${path}.${process.pid}.new`)
+    writeFileSync(path, 'a = 1\n')
+    await assert.rejects(file.rewrite(values), /EISDIR/)
+    assert.equal(readFileSync(path, 'utf8'), 'a = 1\n')
+    rmSync(`${path}.${process.pid}.new`, { recursive: true })
+    await file.rewrite(values)
+    assert.match(readFileSync(path, 'utf8'), /max_clients = 77/)
   })
 })

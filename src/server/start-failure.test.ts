@@ -1,10 +1,10 @@
 /** Tests of startup errors: real system errors, reported with the setting that caused them. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { testDirectory } from '../testing/test-directory.ts'
 import { RealDisk } from './seams/real-disk.ts'
 import { type FailingConfig, startFailure } from './start-failure.ts'
 
@@ -49,9 +49,8 @@ test('an address that is not of this machine is reported as --host', async () =>
   )
 })
 
-test('a data folder that cannot be made is reported with what is in its way', async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'kvorum-start-'))
-  t.after(() => rmSync(folder, { recursive: true }))
+test('a data folder that cannot be made is reported with what is in its way', async () => {
+  const folder = testDirectory()
   writeFileSync(join(folder, 'file'), '')
   for (const data of [join(folder, 'file'), join(folder, 'file', 'deep')]) {
     const text = startFailure(await makeFolder(data), { ...usual, data })

@@ -1,16 +1,15 @@
 /** Tests of taking the node id from the data directory. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { encodeIdentity, FORMAT_VERSION, IDENTITY } from '../storage/data-directory.ts'
+import { testDirectory } from '../testing/test-directory.ts'
 import { resolveConfig } from './config.ts'
 import { withStoredNodeId } from './stored-node-id.ts'
 
-test('a folder names its node, unless a name is given or a list has it', (t) => {
-  const data = mkdtempSync(join(tmpdir(), 'kvorum-folder-node-'))
-  t.after(() => rmSync(data, { recursive: true }))
+test('a folder names its node, unless a name is given or a list has it', () => {
+  const data = testDirectory()
   const nameWith = (flags: Readonly<Record<string, string>>): string =>
     withStoredNodeId(resolveConfig({ flags: { data, ...flags }, env: {}, readFile: () => '' })).config.nodeId
   assert.equal(nameWith({}), 'node1', 'a new folder')
