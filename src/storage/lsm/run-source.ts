@@ -6,8 +6,6 @@ import type { ByteString } from '../../lib/bytes.ts'
 import type { SSTableBlock } from './block.ts'
 import { higherKey } from './manifest.ts'
 import type { MergeSource } from './merge-iterator.ts'
-import type { BlockReader } from './state.ts'
-import type { SortedRun, SSTablePart } from './version.ts'
 
 /** One SSTable of a run, or its still visible part. */
 export interface RunPart {
@@ -105,74 +103,6 @@ export class RunSource implements MergeSource {
     this.#block = part.block(this.#blockIndex)
     this.#position = 0
     this.key = this.#block.key(0)
-    return true
-  }
-}
-
-/** Reverse cursor over one sorted run of SSTables. */
-export class ReverseRunSource {
-  readonly age: number
-  key: ByteString = ''
-  readonly #run: SortedRun
-  readonly #read: BlockReader
-  #part = -1
-  #blockIndex = 0
-  #block: SSTableBlock | null = null
-  #position = 0
-
-  constructor(age: number, run: SortedRun, read: BlockReader) {
-    this.age = age
-    this.#run = run
-    this.#read = read
-  }
-
-  /** Seeks to the last visible key below `bound` (null means no bound). Returns false if there is none. */
-  seek(bound: ByteString | null): boolean {
-    const { parts } = this.#run
-    this.#part = parts.length - 1
-    while (bound !== null && this.#part >= 0 && (parts[this.#part] as SSTablePart).start >= bound)
-      this.#part--
-    if (this.#part < 0) return false
-    const { table } = parts[this.#part] as SSTablePart
-    const isAbove = bound === null || bound > table.info.largest
-    this.#blockIndex = isAbove ? table.blockCount - 1 : table.findBlock(bound)
-    this.#block = this.#read(table, this.#blockIndex)
-    this.#position = isAbove ? this.#block.count : this.#block.seek(bound)
-    return this.next()
-  }
-
-  /** Moves to the previous key, and returns false at the end. */
-  next(): boolean {
-    for (;;) {
-      const { table, lower } = this.#run.parts[this.#part] as SSTablePart
-      if (--this.#position < 0 && --this.#blockIndex >= 0) {
-        this.#block = this.#read(table, this.#blockIndex)
-        this.#position = this.#block.count - 1
-      }
-      if (this.#position >= 0) {
-        this.key = (this.#block as SSTableBlock).key(this.#position)
-        if (this.key >= lower) return true
-      }
-      if (!this.#enterLast(this.#part - 1)) return false
-    }
-  }
-
-  version(): number {
-    return (this.#block as SSTableBlock).version(this.#position)
-  }
-
-  value(): Buffer | null {
-    return (this.#block as SSTableBlock).value(this.#position)
-  }
-
-  /** Positions the cursor after the last record of a part. */
-  #enterLast(part: number): boolean {
-    this.#part = part
-    if (part < 0) return false
-    const { table } = this.#run.parts[part] as SSTablePart
-    this.#blockIndex = table.blockCount - 1
-    this.#block = this.#read(table, this.#blockIndex)
-    this.#position = this.#block.count
     return true
   }
 }
