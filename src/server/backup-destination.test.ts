@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import type { BackupTarget, StoredObject } from '../storage/backup/types.ts'
 import { writeObject } from '../storage/backup/write-object.ts'
-import type { Callback } from '../storage/disk.ts'
+import { call } from '../testing/storage/backup-fixture.ts'
 import { testDirectory } from '../testing/test-directory.ts'
 import { openDestination, parseBackupName } from './backup-destination.ts'
 import { RealClock } from './seams/real-clock.ts'
@@ -17,12 +17,6 @@ const disk = new RealDisk()
 const KEY = 'q0Yy2Jm1b6Jv0sFh3mXo9wq8rT5uE7aLkZcNdPgHiQ4='
 
 after(() => disk.close())
-
-function call<T>(run: (done: Callback<T>) => void): Promise<T> {
-  return new Promise((resolve, reject) =>
-    run((error, value) => (error === null ? resolve(value) : reject(error))),
-  )
-}
 
 function open(keyFile: string | null, name = 'place'): Promise<BackupTarget> {
   const options = { disk, clock: new RealClock(), random: new RealRandom(), keyFile }

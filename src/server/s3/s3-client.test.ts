@@ -9,6 +9,7 @@ import { SeededRandom } from '../../lib/random.ts'
 import type { BackupTarget, ObjectWriter, StoredObject } from '../../storage/backup/types.ts'
 import { writeObject } from '../../storage/backup/write-object.ts'
 import type { Callback } from '../../storage/disk.ts'
+import { call } from '../../testing/storage/backup-fixture.ts'
 import { s3Settings } from './s3-settings.ts'
 import { s3Target } from './s3-target.ts'
 
@@ -55,12 +56,6 @@ afterEach(() => {
   server.close()
   server.closeAllConnections()
 })
-
-function call<T>(run: (done: Callback<T>) => void): Promise<T> {
-  return new Promise((resolve, reject) =>
-    run((error, value) => (error === null ? resolve(value) : reject(error))),
-  )
-}
 
 function list(): Promise<readonly StoredObject[]> {
   return call<readonly StoredObject[]>((done) => target.list('log/', done))

@@ -9,10 +9,9 @@ import { type TakenBackup, takeBackup } from '../../storage/backup/take-backup.t
 import type { BackupSource, BackupTarget, ObjectWriter, StoredObject } from '../../storage/backup/types.ts'
 import { type BackupVerification, verifyBackups } from '../../storage/backup/verify-backups.ts'
 import { writeObject } from '../../storage/backup/write-object.ts'
-import type { Callback } from '../../storage/disk.ts'
 import { freePorts } from '../../testing/free-ports.ts'
 import { S3Server, skipWithoutS3 } from '../../testing/s3-server.ts'
-import { backupSource, TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
+import { backupSource, call, TEST_HEAD } from '../../testing/storage/backup-fixture.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { RealClock } from '../seams/real-clock.ts'
 import { s3Settings } from './s3-settings.ts'
@@ -23,12 +22,6 @@ const clock = new RealClock()
 const SHORT = { tryMs: 1_000, allMs: 300 }
 const HASTE: S3Timeouts = { data: SHORT, control: SHORT, removal: SHORT }
 const PART = 8 * 1024 * 1024
-
-function call<T>(run: (done: Callback<T>) => void): Promise<T> {
-  return new Promise((resolve, reject) =>
-    run((error, value) => (error === null ? resolve(value) : reject(error))),
-  )
-}
 
 function read(target: BackupTarget, name: string, offset = 0, length = 100_000_000): Promise<Buffer> {
   return call<Buffer>((done) => target.read(name, offset, length, done))

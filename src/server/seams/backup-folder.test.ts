@@ -16,7 +16,7 @@ import { afterEach, beforeEach, test } from 'node:test'
 import { directoryTarget } from '../../storage/backup/directory-target.ts'
 import type { BackupTarget, ObjectWriter, StoredObject } from '../../storage/backup/types.ts'
 import { writeObject } from '../../storage/backup/write-object.ts'
-import type { Callback } from '../../storage/disk.ts'
+import { call } from '../../testing/storage/backup-fixture.ts'
 import { RealClock } from './real-clock.ts'
 import { RealDisk } from './real-disk.ts'
 import { RealRandom } from './real-random.ts'
@@ -32,12 +32,6 @@ beforeEach(() => {
 })
 
 afterEach(() => rmSync(root, { recursive: true }))
-
-function call<T>(run: (done: Callback<T>) => void): Promise<T> {
-  return new Promise((resolve, reject) =>
-    run((error, value) => (error === null ? resolve(value) : reject(error))),
-  )
-}
 
 function write(name: string, text: string): Promise<void> {
   return call<void>((done) => writeObject(target, name, Buffer.from(text), done))
