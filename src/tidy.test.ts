@@ -252,6 +252,20 @@ describe('files', () => {
     )
   })
 
+  test("no two exported types have one name, except the client's public ones", () => {
+    const declared = program
+      .filter(({ path }) => layerOf(path) !== 'client')
+      .flatMap(({ path, text }) =>
+        [...text.matchAll(/^export (?:type|interface|class) (\w+)/gm)].map(([, name]) => ({ name, path })),
+      )
+    const last = new Map(declared.map(({ name, path }) => [name, path]))
+    none(
+      declared
+        .filter(({ name, path }) => last.get(name) !== path)
+        .map(({ name, path }) => `${name}: ${path}, ${last.get(name)}`),
+    )
+  })
+
   test('classes inherit from nothing but Error', () => {
     none(program.flatMap((file) => matches(file, /\bclass \w+(<[^>]+>)? extends (?!Error\b)\w+/)))
   })

@@ -9,7 +9,7 @@ import type { Principal, Session } from './execute.ts'
 export interface BlockedCommand {
   /** The non-blocking form. It replies at once with what it took or read, or with null. */
   readonly command: Command
-  readonly wish: BlockingRequest
+  readonly blocking: BlockingRequest
   readonly session: Session
   readonly principal: Principal
   /** The error reply if the client is no longer authorized. Checked each time the command is submitted. */

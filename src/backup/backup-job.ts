@@ -68,7 +68,7 @@ export class BackupJob {
 
   constructor(options: BackupJobOptions) {
     const { logger, clock, plan } = options
-    const each = { logger, clock, place: plan.destination, maxPauseMs: plan.everyMs }
+    const each = { logger, clock, location: plan.destination, maxPauseMs: plan.everyMs }
     this.#options = options
     this.attempts = new RetryState({
       ...each,

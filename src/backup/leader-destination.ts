@@ -29,14 +29,14 @@ export interface LeaderDestinationOptions {
 }
 
 export class LeaderDestination implements BackupTarget {
-  readonly place: string
+  readonly location: string
   readonly #options: LeaderDestinationOptions
   readonly #waiting: (() => void)[] = []
   /** When the call in progress began, or null. */
   #calledMs: number | null = null
 
   constructor(options: LeaderDestinationOptions) {
-    this.place = options.target.place
+    this.location = options.target.location
     this.#options = options
   }
 

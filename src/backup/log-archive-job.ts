@@ -41,7 +41,7 @@ export class LogArchiveJob {
     this.attempts = new RetryState({
       logger,
       clock,
-      place: plan.destination,
+      location: plan.destination,
       maxPauseMs: INTERVAL_MS,
       failed: 'The log could not be archived, which will be tried again',
       works: 'The log is archived again',

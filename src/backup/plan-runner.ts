@@ -91,7 +91,7 @@ export class BackupPlanRunner {
       this.#flush = state
       timer.cancel()
       if (error !== null)
-        logger.warn('The end of the log was not archived', { place: plan.destination, error })
+        logger.warn('The end of the log was not archived', { location: plan.destination, error })
       done()
     }
     const timer = clock.setTimer(FLUSH_MS, () => end('late', `not finished within ${FLUSH_MS / 1000} s`))

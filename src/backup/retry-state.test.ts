@@ -17,7 +17,7 @@ class Fixture {
     this.attempts = new RetryState({
       logger: { ...silentLogger, error: log, info: log },
       clock: { monotonicMs: () => this.nowMs },
-      place: '/backups',
+      location: '/backups',
       maxPauseMs: longestMs,
       failed: 'failed',
       works: 'works',

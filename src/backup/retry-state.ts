@@ -11,7 +11,7 @@ export interface RetryStateOptions {
   readonly logger: Logger
   readonly clock: Pick<Clock, 'monotonicMs'>
   /** The backup destination, for messages. */
-  readonly place: string
+  readonly location: string
   /** The upper bound of the backoff. */
   readonly maxPauseMs: number
   /** The log messages for a failure and for the recovery from it. */
@@ -52,20 +52,20 @@ export class RetryState {
   }
 
   #failed(error: Error): void {
-    const { logger, clock, place, maxPauseMs, failed } = this.#options
+    const { logger, clock, location, maxPauseMs, failed } = this.#options
     this.failures++
     this.#nextMs = clock.monotonicMs() + Math.min(backoffMs(BACKOFF, this.#retries++), maxPauseMs)
     const code = errorCode(error)
     if (code === this.#loggedCode) return
     this.#loggedCode = code
-    logger.error(failed, { place, error: error.message })
+    logger.error(failed, { place: location, error: error.message })
   }
 
   #succeeded(): void {
-    const { logger, place, works } = this.#options
+    const { logger, location, works } = this.#options
     this.restart()
     if (this.#loggedCode === null) return
     this.#loggedCode = null
-    logger.info(works, { place })
+    logger.info(works, { place: location })
   }
 }

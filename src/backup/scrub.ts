@@ -97,7 +97,7 @@ export class BackupScrubber {
       found ||= `${what} at offset ${offset}`
     }
     const slow: ReadableTarget = {
-      place: destination.place,
+      location: destination.location,
       read: (_, offset, length, answer) =>
         void clock.setTimer(PAUSE_MS, () => {
           const none = Buffer.alloc(0)

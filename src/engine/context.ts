@@ -252,7 +252,7 @@ export class CommandContext {
 
   /** Stages a keyspace notification, with Redis' event name. Call it only once the change is certain. */
   notify(noticeClass: NotificationClass, event: string, key: Buffer): void {
-    if (this.effects.wantedClasses !== 0) this.effects.notice(noticeClass, event, this.database, key)
+    if (this.effects.wantedClasses !== 0) this.effects.notify(noticeClass, event, this.database, key)
   }
 
   /** Marks a change to tables or their rows, which also takes a revision (R11). */

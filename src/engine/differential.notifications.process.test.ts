@@ -87,8 +87,8 @@ async function notificationsOfRedis(
 function notificationsOfEngine(commands: readonly (readonly TestArgument[])[]): string[][] {
   const client = new EngineClient(undefined, Date.now())
   let emitted: string[] = []
-  client.engine.onEffects(({ notices }) => {
-    for (const { event, database, key } of notices) {
+  client.engine.onEffects(({ notifications }) => {
+    for (const { event, database, key } of notifications) {
       if (event !== 'expired') emitted.push(`${database} ${event} ${key.toString('latin1')}`)
     }
   })

@@ -157,10 +157,10 @@ test('C13: what a long script has staged does not keep the garbage of its other 
     put(key, value)
   }
   client.engine.wantNotifications(-1)
-  client.engine.onEffects(({ changes, notices, messages }) => {
+  client.engine.onEffects(({ changes, notifications, messages }) => {
     for (const { key, record } of changes as RecordChange[])
       memory.add(key.buffer).add(must(record, 'record').buffer)
-    for (const { key } of notices) memory.add(key.buffer)
+    for (const { key } of notifications) memory.add(key.buffer)
     for (const { payload } of messages) memory.add(payload.buffer)
   })
   const garbage = 'x'.repeat(4_000)

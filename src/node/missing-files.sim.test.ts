@@ -128,7 +128,7 @@ test('what the parts say of each other', () => {
   }
   const formation = { state: 'formed', clusterId: 'c', members: [] } as const
   const validate = (log: Partial<FoundGroup>, index: number, term = 3): string | null =>
-    missingPart({ formation, stored: { index, term }, log: { ...whole, ...log } })
+    missingPart({ bootstrap: formation, stored: { index, term }, log: { ...whole, ...log } })
   assert.equal(validate({}, 4), null)
   assert.equal(validate({}, 9), null)
   assert.match(validate({}, 3) ?? '', /^store\/manifest: /)
@@ -140,10 +140,10 @@ test('what the parts say of each other', () => {
   const log = { ...whole, firstIndex: 1, lastIndex: 0, lastTerm: 0, hasBegun: false }
   const young = { ...log, hardState: { ...hardState, term: 0 } }
   const stored = { index: 0, term: 0 }
-  assert.equal(missingPart({ formation: null, stored, log: young }), null)
-  assert.equal(missingPart({ formation: { state: 'accepted', members: [] }, stored, log: young }), null)
+  assert.equal(missingPart({ bootstrap: null, stored, log: young }), null)
+  assert.equal(missingPart({ bootstrap: { state: 'accepted', members: [] }, stored, log: young }), null)
   assert.match(
-    missingPart({ formation: null, stored, log: { ...log, hasBegun: true } }) ?? '',
+    missingPart({ bootstrap: null, stored, log: { ...log, hasBegun: true } }) ?? '',
     /^formation: /,
   )
 })

@@ -16,7 +16,7 @@ import type { FoundGroup } from '../storage/wal/types.ts'
 import { type BootstrapRecord, bootstrappedClusterId } from './bootstrap/bootstrap-record.ts'
 
 export interface DirectoryParts {
-  readonly formation: BootstrapRecord | null
+  readonly bootstrap: BootstrapRecord | null
   /** The newest entry that the store's manifest covers; 0, 0 without one. */
   readonly stored: { readonly index: number; readonly term: number }
   readonly log: FoundGroup
@@ -24,7 +24,7 @@ export interface DirectoryParts {
 
 /** The parts of a data directory that are read before the log, and against which the log is checked. */
 export interface PartsBeforeLog {
-  readonly formation: BootstrapRecord | null
+  readonly bootstrap: BootstrapRecord | null
   /** The bytes of the store's manifest; null: there is none. */
   readonly manifest: Buffer | null
 }
@@ -32,7 +32,7 @@ export interface PartsBeforeLog {
 /** Returns the result of missingPart(), or the error of a damaged manifest. Null if nothing is missing. */
 export function checkDirectory(
   folder: string,
-  { formation, manifest }: PartsBeforeLog,
+  { bootstrap, manifest }: PartsBeforeLog,
   log: FoundGroup,
 ): string | CorruptError | null {
   let stored = EMPTY_MANIFEST
@@ -42,12 +42,12 @@ export function checkDirectory(
     if (error instanceof CorruptError) return error
     throw error
   }
-  return missingPart({ formation, stored, log })
+  return missingPart({ bootstrap, stored, log })
 }
 
 /** The missing path within the data directory, followed by the evidence; null if nothing is missing. */
-export function missingPart({ formation, stored, log }: DirectoryParts): string | null {
-  const isFormed = bootstrappedClusterId(formation) !== ''
+export function missingPart({ bootstrap, stored, log }: DirectoryParts): string | null {
+  const isFormed = bootstrappedClusterId(bootstrap) !== ''
   const { hardState, install, firstIndex, lastIndex, lastTerm } = log
   // An unfinished install is redone from its record.
   const storedIndex = Math.max(stored.index, install?.index ?? 0)

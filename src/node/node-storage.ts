@@ -61,7 +61,7 @@ export interface NodeStorage {
   /** The damage found in this node's files. */
   readonly damage: DamageRegistry
   /** The bootstrap record of earlier starts. */
-  readonly formation: BootstrapRecord | null
+  readonly bootstrap: BootstrapRecord | null
   /** Makes a first record of the log durable, then calls back. */
   readonly beginLog: (done: () => void) => void
   close(done: () => void): void
@@ -88,11 +88,11 @@ function openParts(
 ): void {
   const { disk, folder, peerAddress } = options
   const fail = (error: Error): void => done(error, undefined as never)
-  loadBootstrapRecord(disk, folder, selfMember(dataFolder, peerAddress), (error, formation) => {
+  loadBootstrapRecord(disk, folder, selfMember(dataFolder, peerAddress), (error, bootstrap) => {
     if (error !== null) return fail(error)
     readManifestFile(disk, `${folder}/store`, (failure, bytes) => {
       if (failure !== null) return fail(failure)
-      openBoth(options, dataFolder, { formation, manifest: bytes }, done)
+      openBoth(options, dataFolder, { bootstrap, manifest: bytes }, done)
     })
   })
 }
@@ -100,7 +100,7 @@ function openParts(
 function openBoth(
   options: NodeStorageOptions,
   dataFolder: DataDirectory,
-  { formation, manifest }: PartsBeforeLog,
+  { bootstrap, manifest }: PartsBeforeLog,
   done: Callback<NodeStorage>,
 ): void {
   const { folder, disk, jobs, clock, random, onFatal, segmentBytes, entryCacheBytes, logger } = options
@@ -120,7 +120,7 @@ function openBoth(
     segmentBytes,
     entryCacheBytes,
     engineLevelMax: options.engineLevel ?? ENGINE_LEVEL,
-    validate: (found: FoundGroup) => checkParts(options, dataFolder, { formation, manifest }, found),
+    validate: (found: FoundGroup) => checkParts(options, dataFolder, { bootstrap, manifest }, found),
   }
   openLog(logOptions, (error, log) => {
     if (error !== null) return refuse(error)
@@ -154,7 +154,7 @@ function openBoth(
           reportFailure(trace, logger)
           const close = (closed: () => void): void =>
             trace.close(() => store.close(() => log.close(() => dataFolder.lock.release(closed))))
-          done(null, { dataFolder, log, store, trace, damage, formation, beginLog, close })
+          done(null, { dataFolder, log, store, trace, damage, bootstrap, beginLog, close })
         })
       },
     )

@@ -166,7 +166,7 @@ export class Node implements Executor {
       listed: settings.cluster.filter(({ name }) => name !== ''),
       directory: seedDirectoryOf(self, settings.cluster, settings.discovery?.expect ?? null),
       discovery: this.#discovery,
-      record: storage.formation,
+      record: storage.bootstrap,
       clock: seams.clock,
       disk: seams.disk,
       dataFolder: settings.folder,

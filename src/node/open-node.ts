@@ -45,7 +45,7 @@ function openPeers(
       random: seams.random.fork('transport'),
       listen: settings.peerListen,
       silentMs: linkSilentMs(settings.timing),
-      hello: helloOf(self, bootId, bootstrappedClusterId(storage.formation), settings),
+      hello: helloOf(self, bootId, bootstrappedClusterId(storage.bootstrap), settings),
       clusterSecret: settings.clusterSecret,
       ...(settings.clusterSecrets === undefined ? {} : { clusterSecrets: settings.clusterSecrets }),
       admit: (peer) => node?.group.admit(peer) ?? null,

@@ -183,8 +183,8 @@ export class ModelNode {
     const { time } = log
     this.room = new BlockedClients({
       clock: time,
-      execute: ({ wish }, done) =>
-        this.#give(wish.keys.map(String), (reply, error) => done({ reply, error })),
+      execute: ({ blocking }, done) =>
+        this.#give(blocking.keys.map(String), (reply, error) => done({ reply, error })),
       readKeyStates: (_database, keys, done) => {
         const respond = (): void => done(keys.map((key) => this.#stateOf(key)))
         // Data that is in memory is returned synchronously.
@@ -287,7 +287,7 @@ export function requestOf(session: Session, keys: readonly string[], timeoutMs: 
   const wish = { keys: names, type: TYPE, isTaking: true, takenFrom: 'LEFT', timeoutMs } as const
   return {
     command: { spec: SPEC, database: 0, args: [] },
-    wish,
+    blocking: wish,
     session,
     principal: ROOT,
     refusal: () => null,

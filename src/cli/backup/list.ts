@@ -46,7 +46,7 @@ export async function runList(text: string, options: BackupReadOptions): Promise
   if (options.json === true) {
     const backups = list.backups.map(({ madeMs, ...rest }) => ({ ...rest, made: exactTime(madeMs) }))
     const shown = {
-      place: target.place,
+      place: target.location,
       backups,
       log: log.map(({ fromMs, toMs, ...rest }) => ({
         ...rest,
@@ -59,7 +59,7 @@ export async function runList(text: string, options: BackupReadOptions): Promise
     print(JSON.stringify(shown, null, 2))
   } else {
     if (list.backups.length > 0) print(tableOf(list.backups))
-    else note(`There are no backups in ${visibleText(target.place)}`)
+    else note(`There are no backups in ${visibleText(target.location)}`)
     for (const { clusterId, fromMs, toMs } of log) {
       const range = `${exactTime(fromMs)} to ${exactTime(toMs)}`
       print(visibleText(`log of cluster ${clusterId}: ${range}; a restore can end anywhere in it`))

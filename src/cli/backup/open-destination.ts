@@ -40,7 +40,7 @@ export async function openForWriting(
 export async function openForReading(text: string, keyFile: string | null): Promise<OpenedDestination> {
   const { destination, id } = parseBackupName(text)
   const target = await openForWriting(destination, keyFile, new RealClock())
-  const path = target.place
+  const path = target.location
   if (!isS3Url(destination) && !existsSync(path)) throw usageError(`There is no folder ${visibleText(path)}`)
   if (!isS3Url(destination) && !statSync(path).isDirectory())
     throw usageError(`${visibleText(path)} is no folder`)

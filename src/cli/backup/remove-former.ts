@@ -42,7 +42,7 @@ export async function removeFormer({
   if (clusterDigits(running.clusterId) === former)
     throw usageError(`${former} is the cluster that runs: its backups stay`)
   const { target, id } = await openForReading(destination, keyFile)
-  const shown = visibleText(target.place)
+  const shown = visibleText(target.location)
   if (id !== null) throw usageError('All backups of a cluster go, or none', shown)
   const list = await fromCallback<BackupListing>((done) => listBackups(target, done))
   const ids = [...list.backups, ...list.unreadable]

@@ -61,9 +61,13 @@ export async function runBackup(server: TargetOptions, options: TakeOptions): Pr
   const removed = keep === null ? null : await removeOthers(context, head, taken.id, keep)
   if (isJson)
     print(
-      JSON.stringify({ ...taken, place: destination.place, removed: removed?.backups ?? [], head }, null, 2),
+      JSON.stringify(
+        { ...taken, place: destination.location, removed: removed?.backups ?? [], head },
+        null,
+        2,
+      ),
     )
-  else print(summary(destination.place, head, taken, removed))
+  else print(summary(destination.location, head, taken, removed))
 }
 
 interface Copy {
@@ -124,7 +128,7 @@ async function takeFrom(
     if (!(error instanceof Error)) throw error
     const isNodeFault = source === null || source.failure !== null || error instanceof CorruptError
     if (isNodeFault && !(error instanceof CliError)) return error
-    throw destinationError(error, destination.place)
+    throw destinationError(error, destination.location)
   } finally {
     bar.clear()
     interrupted.removeEventListener('abort', stop)

@@ -16,12 +16,12 @@ export async function runVerify(text: string, options: BackupReadOptions): Promi
   const opened = await openForReading(text, options.keyFile ?? null)
   const verified = await verify(opened)
   const { backups, damages, more } = verified
-  const { place } = opened.target
+  const { location } = opened.target
   if (options.json === true)
-    print(JSON.stringify({ place, whole: damages.length === 0, ...verified }, null, 2))
+    print(JSON.stringify({ place: location, whole: damages.length === 0, ...verified }, null, 2))
   else for (const damage of damages) print(visibleText(describe(damage)))
   if (damages.length === 0) {
-    if (options.json !== true) print(summary(place, verified))
+    if (options.json !== true) print(summary(location, verified))
     return
   }
   process.exitCode = exitCodes.failed
@@ -41,10 +41,10 @@ async function verify({ target, id }: OpenedDestination): Promise<BackupVerifica
       verifyBackups({ target, id, onProgress }, done),
     )
     if (verified.backups.length > 0 || verified.logPieces > 0) return verified
-    throw new CliError(exitCodes.failed, `There are no backups in ${visibleText(target.place)}`)
+    throw new CliError(exitCodes.failed, `There are no backups in ${visibleText(target.location)}`)
   } catch (error) {
     if (errorCode(error) !== 'ENOENT') throw error
-    throw usageError(`There is no backup ${id} in ${visibleText(target.place)}`)
+    throw usageError(`There is no backup ${id} in ${visibleText(target.location)}`)
   } finally {
     bar.clear()
   }

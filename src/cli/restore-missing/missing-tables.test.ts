@@ -196,7 +196,7 @@ test('whoever was given an erased name gets none of the rows that it had before'
   const { store, engine } = running.executor
   const { from, to } = duePurgesRange(engine.stampMs)
   for (const { key } of store.range(from, to, 1)) {
-    const command = { spec: internalCommands.eraseOwner, database: 0, args: [Buffer.from(key, 'latin1')] }
+    const command = { spec: internalCommands.purgeUser, database: 0, args: [Buffer.from(key, 'latin1')] }
     await new Promise((resolve) => running.executor.execute(command, running.options(), resolve))
   }
   assert.equal(store.get(accountKey('dan')), null)

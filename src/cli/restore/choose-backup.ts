@@ -102,10 +102,10 @@ async function chooseHeld(request: RestoreRequest): Promise<{ chosen: ChosenBack
 }
 
 /** Retention run by the directory's owner must read every hold marker, and could not read one written by root. */
-function isOwnedByOtherUser({ place }: BackupTarget): boolean {
-  const owner = isS3Url(place) ? null : otherOwner(place)
+function isOwnedByOtherUser({ location }: BackupTarget): boolean {
+  const owner = isS3Url(location) ? null : otherOwner(location)
   if (owner === null) return false
-  const what = `${place} belongs to user ${owner.uid}, so root does not keep this backup from being removed`
+  const what = `${location} belongs to user ${owner.uid}, so root does not keep this backup from being removed`
   note(`warning: ${visibleText(what)} while it is read; kvorum-admin does`)
   return true
 }
@@ -124,7 +124,7 @@ async function chooseBackup({
   if (untilMs !== null && head.timeMs > untilMs)
     throw usageError(
       `${fileOf(target, chosen)} is of ${exactTime(head.timeMs)}, later than that`,
-      `--until with ${target.place}`,
+      `--until with ${target.location}`,
     )
   const stored = await fromCallback<OpenedBackup>((done) => readBackup(target, chosen.id, done))
   const isBackupOnly = id !== null && untilMs === null
@@ -151,7 +151,7 @@ async function newestOf(
   { untilMs, clusterId }: { readonly untilMs: number | null; readonly clusterId: string },
 ): Promise<StoredBackup> {
   const { backups, unreadable } = list
-  const shown = visibleText(target.place)
+  const shown = visibleText(target.location)
   const inTime = backups.filter(({ head }) => untilMs === null || head.timeMs <= untilMs)
   const own = inTime.filter(({ head }) => head.clusterId === clusterId)
   const { meant, empty } =
@@ -184,7 +184,7 @@ async function requireOneCluster(target: BackupTarget, backups: readonly StoredB
       `${shellQuote(fileOf(target, backup))}${until}   ${keys} keys, ${rows} rows, of ${exactTime(timeMs)}`,
     )
   }
-  const what = `There are backups of ${newest.size} clusters in ${visibleText(target.place)}: say which`
+  const what = `There are backups of ${newest.size} clusters in ${visibleText(target.location)}: say which`
   throw usageError(what, lines.join('\n'))
 }
 
@@ -193,7 +193,10 @@ function namedOf(target: BackupTarget, { backups, unreadable }: BackupListing, i
   if (chosen !== undefined) return chosen
   const damaged = unreadable.find((each) => each.id === id)
   if (damaged !== undefined) throw new CliError(exitCodes.failed, visibleText(damaged.error.message))
-  throw usageError(`There is no ${fileOf(target, { id })}`, `kvorum backup list ${shellQuote(target.place)}`)
+  throw usageError(
+    `There is no ${fileOf(target, { id })}`,
+    `kvorum backup list ${shellQuote(target.location)}`,
+  )
 }
 
 /**

@@ -7,7 +7,7 @@ import { ACCOUNTS_LEVEL } from '../level.ts'
 import { type Account, accountKey, decodeAccount, encodeAccount } from './account.ts'
 import { writeAuditRecord } from './audit-log.ts'
 import { nextTokenKeys, TOKEN_KEYS } from './token-keys.ts'
-import { eraseOwner, schedulePurge } from './user-purge.ts'
+import { purgeUser, schedulePurge } from './user-purge.ts'
 
 /** This many consecutive failed logins lock an account for LOCKED_MS. */
 export const FAILURES_MAX = 5
@@ -132,4 +132,4 @@ const writeRecord = internalCommand(45, 'internal|audit', {
   },
 })
 
-export const accountCommands = { changeAccount, countLogin, changeTokenKeys, writeRecord, eraseOwner }
+export const accountCommands = { changeAccount, countLogin, changeTokenKeys, writeRecord, purgeUser }

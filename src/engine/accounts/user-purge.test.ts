@@ -17,7 +17,7 @@ import { type Account, accountKey, decodeAccount, newAccount, ownerOf } from './
 import { accountChange } from './commands.ts'
 import { duePurgesRange, RESTORABLE_MS } from './user-purge.ts'
 
-const { changeAccount, eraseOwner, beginFlushes, stepJob, sweep } = internalCommands
+const { changeAccount, purgeUser, beginFlushes, stepJob, sweep } = internalCommands
 const TABLE = '(id INT PRIMARY KEY, u INT, v TEXT)'
 
 class Users extends SqlEngine {
@@ -76,7 +76,7 @@ class Users extends SqlEngine {
       const { from, to } = duePurgesRange(this.nowMs)
       const [entry] = this.store.range(from, to, 1)
       if (entry === undefined) return commands
-      const removed = this.write(eraseOwner.code, [Buffer.from(entry.key, 'latin1')])
+      const removed = this.write(purgeUser.code, [Buffer.from(entry.key, 'latin1')])
       assert.ok(Number(removed.slice(1)) <= 250, removed)
     }
   }
@@ -228,7 +228,7 @@ test('much goes some at a time, and a name that is given again meanwhile begins 
   const { from, to } = duePurgesRange(engine.nowMs)
   const [entry] = engine.store.range(from, to, 1)
   const args = [Buffer.from(must(entry, 'entry').key, 'latin1')]
-  for (let i = 0; i < 24; i++) assert.equal(engine.write(eraseOwner.code, args), ':250\r\n')
+  for (let i = 0; i < 24; i++) assert.equal(engine.write(purgeUser.code, args), ':250\r\n')
   engine.add('ann')
   const { owner } = engine
   assert.deepEqual(engine.rows(must(engine.tables[0], 'table')), [])

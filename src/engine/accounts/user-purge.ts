@@ -109,7 +109,7 @@ function waitsForFlush(
   return true
 }
 
-export const eraseOwner = internalCommand(49, 'internal|erase', {
+export const purgeUser = internalCommand(49, 'internal|erase', {
   syntax: 'entry:string',
   does: 'write',
   isNeverRefused: true,

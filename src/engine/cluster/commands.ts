@@ -1,6 +1,6 @@
 /** Internal commands that the cluster proposes itself. */
 import { expireFields } from '../values/hash/expire-due.ts'
-import { expire, growth, noop, removeRows } from './housekeeping.ts'
+import { expire, growth, noop, removeCollectionRows } from './housekeeping.ts'
 import { setting, settings } from './setting.ts'
 
 export const clusterCommands = {
@@ -8,7 +8,7 @@ export const clusterCommands = {
   expire,
   expireFields,
   growth,
-  removeRows,
+  removeCollectionRows,
   setting,
   settings,
 }

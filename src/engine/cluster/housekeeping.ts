@@ -29,7 +29,7 @@ export function expireCommand(rows: readonly Row[]): { code: number; args: Buffe
 }
 
 /** C11: collection GC. Removes the remaining rows of collections whose keys are gone. */
-export const removeRows = internalCommand(22, 'internal|removerows', {
+export const removeCollectionRows = internalCommand(22, 'internal|removerows', {
   isNeverRefused: true,
   syntax: 'mark:string before:string after:string [row:string]...',
   does: 'write',

@@ -17,11 +17,11 @@ function shown(change: KeyChange): string {
 }
 
 function summaryOf(effects: Effects): string[] {
-  const { revision, changes, notices } = effects
+  const { revision, changes, notifications } = effects
   return [
     `revision ${revision}`,
     ...changes.map(shown),
-    ...notices.map(({ event, database, key }) => `${event} ${database}:${key}`),
+    ...notifications.map(({ event, database, key }) => `${event} ${database}:${key}`),
   ]
 }
 

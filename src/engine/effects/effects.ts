@@ -65,7 +65,7 @@ export interface RowEvent {
   /** The key prefix of all rows of this owner in the table (sql/rows/storage-keys.ts). */
   readonly prefix: ByteString
   /** The storage key of the row. */
-  readonly place: ByteString
+  readonly storageKey: ByteString
   /** Null for an insert. */
   readonly before: Buffer | null
   /** Null for a delete. */
@@ -86,9 +86,9 @@ export interface Effects {
   readonly revision: number
   readonly stampMs: number
   readonly changes: readonly KeyChange[]
-  readonly notices: readonly KeyspaceNotification[]
+  readonly notifications: readonly KeyspaceNotification[]
   /** The command caused too many notifications, and the later ones are missing. */
-  readonly hasLostNotices: boolean
+  readonly hasLostNotifications: boolean
   readonly messages: readonly PubSubMessage[]
   /** Only for tables that have subscribers. */
   readonly rows: readonly RowEvent[]
@@ -140,8 +140,8 @@ export class EffectsStage {
     revision: 0,
     stampMs: 0,
     changes: NOTHING,
-    notices: NOTHING,
-    hasLostNotices: false,
+    notifications: NOTHING,
+    hasLostNotifications: false,
     messages: NOTHING,
     rows: NOTHING,
     accounts: NOTHING,
@@ -203,7 +203,7 @@ export class EffectsStage {
     this.#stage({ kind, database, other, sub: this.#changes.length })
   }
 
-  notice(noticeClass: NotificationClass, event: string, database: number, key: Buffer): void {
+  notify(noticeClass: NotificationClass, event: string, database: number, key: Buffer): void {
     if ((this.wantedClasses & notificationClasses[noticeClass]) === 0) return
     this.#isEmpty = false
     this.#noticesBytes += NOTICE_BYTES + key.length
@@ -280,8 +280,8 @@ export class EffectsStage {
     emitted.revision = revision
     emitted.stampMs = stampMs
     emitted.changes = this.#positions === null ? (this.#changes as StagedChange[]) : netChanges(this.#changes)
-    emitted.notices = this.#notices.length === 0 ? NOTHING : this.#notices
-    emitted.hasLostNotices = this.#noticesBytes > NOTICES_BYTES
+    emitted.notifications = this.#notices.length === 0 ? NOTHING : this.#notices
+    emitted.hasLostNotifications = this.#noticesBytes > NOTICES_BYTES
     emitted.messages = this.#messages.length === 0 ? NOTHING : this.#messages
     emitted.rows = this.#rows.length === 0 ? NOTHING : this.#rows
     emitted.accounts = this.#accounts.length === 0 ? NOTHING : this.#accounts

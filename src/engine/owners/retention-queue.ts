@@ -58,7 +58,7 @@ export function parseDueEntry(row: ByteString): DueEntry {
 }
 
 export function readOwnerState(rows: Rows, keyspace: TableKeyspace): OwnerState {
-  const facts = rows.get(keyspace.facts)
+  const facts = rows.get(keyspace.metadataKey)
   return { floorSeq: floorOf(facts), minute: facts === null ? 0 : readU32(facts, MINUTE_AT) }
 }
 
@@ -93,7 +93,7 @@ export function writeOwnerState(
   const facts = Buffer.allocUnsafe(FACTS_SIZE)
   writeU64(facts, 0, floorSeq)
   writeU32(facts, MINUTE_AT, minute)
-  rows.put(keyspace.facts, facts)
+  rows.put(keyspace.metadataKey, facts)
 }
 
 /** Removes the queue entry of an owner whose rows are being purged. */

@@ -184,7 +184,10 @@ test('Q14: whoever comes back is told what is there and what was deleted, howeve
     assert(outcome.kind === 'reply')
     const changed = decodeChangedSince(outcome.reply)
     assert(changed !== null && changed.floorSeq <= seq)
-    return changed.rows.map(({ place, isDeletion }) => [place.charCodeAt(place.length - 1), isDeletion])
+    return changed.rows.map(({ storageKey, isDeletion }) => [
+      storageKey.charCodeAt(storageKey.length - 1),
+      isDeletion,
+    ])
   }
   engine.as('ann', 'INSERT INTO t VALUES (1, 1, 1), (2, 2, 2)')
   const { lastSeq } = engine.engine.tables

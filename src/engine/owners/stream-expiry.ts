@@ -50,7 +50,7 @@ export function sweepStream(
   const later = keyspace.changes(lastSeq)
   const [next] = rows.range(later.from, later.to, 1, 1)
   // An owner without rows leaves no state behind, since most owners never return.
-  if (next === undefined) rows.put(keyspace.facts, null)
+  if (next === undefined) rows.put(keyspace.metadataKey, null)
   else
     writeOwnerState(rows, keyspace, lastSeq, removalMs(table, tables.timeOf(seqOfChange(next.key)), stampMs))
   return cost

@@ -65,7 +65,7 @@ class Owners extends SqlEngine {
   memory(owner: string): [number, boolean] {
     const keyspace = TableKeyspace.of(this.table, owner)
     const { from, to } = keyspace.range(kinds.deleted)
-    const floor = floorOf(this.store.get(keyspace.facts))
+    const floor = floorOf(this.store.get(keyspace.metadataKey))
     return [this.store.range(from, to, 10_000).length, floor > 0]
   }
 }

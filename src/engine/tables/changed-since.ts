@@ -24,7 +24,7 @@ import { floorOf } from '../write-plans/tombstone-gc.ts'
 
 /** The newest version of a row with its storage key, or the tombstone of a deleted row (rows/changes.ts). */
 export interface ChangeLogRow {
-  readonly place: ByteString
+  readonly storageKey: ByteString
   readonly value: Buffer
   readonly isDeletion: boolean
 }
@@ -68,7 +68,7 @@ export function decodeChangedSince(reply: Buffer): ChangedSince | null {
   const reader = new ByteReader(reply.subarray(reply.indexOf(LINE_END) + 1, reply.length - 2))
   const [lastSeq, floorSeq, isAll] = [reader.u64(), reader.u64(), reader.u8() === 1]
   const rows = Array.from({ length: reader.u32() }, () => {
-    return { isDeletion: reader.u8() === 1, place: toByteString(reader.bytes()), value: reader.bytes() }
+    return { isDeletion: reader.u8() === 1, storageKey: toByteString(reader.bytes()), value: reader.bytes() }
   })
   reader.end()
   return { lastSeq, floorSeq, isAll, rows }
@@ -88,30 +88,30 @@ function execute(context: CommandContext, [bytes]: readonly Buffer[]): Buffer {
   const changes = rows.range(from, to, CHANGES_MAX + 1, limits.sqlKeyBytes + 1)
   const targets = changes.slice(0, CHANGES_MAX).map(({ value }) => {
     const { isDeletion, key } = readChange(value)
-    return { isDeletion, place: isDeletion ? keyspace.deleted(key) : keyspace.row(key) }
+    return { isDeletion, storageKey: isDeletion ? keyspace.deleted(key) : keyspace.row(key) }
   })
   const found: ChangeLogRow[] = []
   let size = 0
   while (found.length < targets.length && size < REPLY_BYTES) {
     const next = targets.slice(found.length, found.length + LOOKUPS)
-    rows.need(next.map(({ place }) => place))
-    for (const { isDeletion, place } of next) {
-      const value = must(rows.get(place), 'row of a change')
-      found.push({ isDeletion, place, value })
-      size += place.length + value.length
+    rows.need(next.map(({ storageKey }) => storageKey))
+    for (const { isDeletion, storageKey } of next) {
+      const value = must(rows.get(storageKey), 'row of a change')
+      found.push({ isDeletion, storageKey, value })
+      size += storageKey.length + value.length
       if (size >= REPLY_BYTES) break
     }
   }
   const writer = new ByteWriter()
   writer.u64(tables.lastSeq)
-  const gcFloorSeq = isStream ? 0 : floorOf(rows.get(keyspace.facts))
+  const gcFloorSeq = isStream ? 0 : floorOf(rows.get(keyspace.metadataKey))
   const { floorSeq } = tables.catalogue.versionsOf(id).find((version) => version.id === id) ?? table
   writer.u64(Math.max(floorSeq, gcFloorSeq, floorOf(rows.get(RESTORE_FLOOR_KEY))))
   writer.u8(found.length === changes.length ? 1 : 0)
   writer.u32(found.length)
-  for (const { isDeletion, place, value } of found) {
+  for (const { isDeletion, storageKey, value } of found) {
     writer.u8(isDeletion ? 1 : 0)
-    writer.bytes(fromByteString(place))
+    writer.bytes(fromByteString(storageKey))
     writer.bytes(value)
   }
   return bulkReply(writer.finish())

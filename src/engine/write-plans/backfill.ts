@@ -28,7 +28,9 @@ import { passesCheck } from './constraints.ts'
 import { TableRows } from './table-rows.ts'
 import { shapeOf } from './table-shape.ts'
 
-/** One pass over a table. `position` is the position of the index or check, in the pending definition if there is one. */
+/**
+ * One pass over a table. `position` is the position of the index or check, in the pending definition if there is one.
+ */
 export interface TableWork {
   readonly kind: 'fill' | 'check' | 'drop'
   readonly position: number

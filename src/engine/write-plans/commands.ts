@@ -34,7 +34,7 @@ const reserve = internalCommand(33, 'internal|reserveids', {
   execute: reserveIds,
 })
 
-const fillIndexes = internalCommand(34, 'internal|fillindexes', {
+const backfillIndexes = internalCommand(34, 'internal|fillindexes', {
   syntax: 'table:string [key:string]...',
   does: 'write',
   level: SQL_LEVEL,
@@ -42,7 +42,7 @@ const fillIndexes = internalCommand(34, 'internal|fillindexes', {
   execute: backfillRows,
 })
 
-const forgetRows = internalCommand(35, 'internal|forgetrows', {
+const tombstoneGc = internalCommand(35, 'internal|forgetrows', {
   syntax: 'deletions:string',
   does: 'write',
   isNeverRefused: true,
@@ -51,4 +51,10 @@ const forgetRows = internalCommand(35, 'internal|forgetrows', {
   execute: removeTombstones,
 })
 
-export const writePlanCommands = { reserveIds: reserve, changeRows, deleteRows, fillIndexes, forgetRows }
+export const writePlanCommands = {
+  reserveIds: reserve,
+  changeRows,
+  deleteRows,
+  backfillIndexes,
+  tombstoneGc,
+}

@@ -302,7 +302,7 @@ test('Q8: large rows are not all fetched before it is known that they are too ma
   const stored = store.range(from, to, 100).map(({ key }) => keySuffix(key))
   const fill = (count: number): string => {
     const args = encodeBackfill(filling, { kind: 'fill', position: 0 }, stored.slice(0, count))
-    return sql.write(internalCommands.fillIndexes.code, args)
+    return sql.write(internalCommands.backfillIndexes.code, args)
   }
   fetched.clear()
   store.missShare = 1

@@ -337,7 +337,14 @@ export class TableRows {
 
   #emitRowEvent(key: ByteString, before: Buffer | null, after: Buffer | null, seq: number): void {
     const { prefix } = this.keyspace
-    this.#context.effects.row({ table: this.#id, prefix, place: this.keyspace.row(key), before, after, seq })
+    this.#context.effects.row({
+      table: this.#id,
+      prefix,
+      storageKey: this.keyspace.row(key),
+      before,
+      after,
+      seq,
+    })
   }
 
   /** A key that is deleted and inserted again keeps its creation `_seq`, since subscribers may still know its row. */

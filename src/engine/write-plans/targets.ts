@@ -69,7 +69,8 @@ export class WritePlanTables {
     // The changes may belong to other owners.
     if (isOwned(shape.table) && found !== null) {
       const { from, to } = keyspace.changes(found.seq)
-      if (rows.range(from, to, 1, 1).length === 0 && floorOf(rows.get(keyspace.facts)) <= found.seq) return
+      if (rows.range(from, to, 1, 1).length === 0 && floorOf(rows.get(keyspace.metadataKey)) <= found.seq)
+        return
     }
     throw new CommandAborted(SEARCH_AGAIN)
   }

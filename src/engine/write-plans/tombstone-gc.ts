@@ -26,8 +26,8 @@ export function removeTombstones(context: CommandContext, [bytes]: readonly Buff
   if (table === null) return integerReply(0)
   const keyspace = TableKeyspace.of(table, '')
   const seqs = Array.from({ length: ((bytes as Buffer).length - 4) / 8 }, () => reader.u64())
-  rows.need([keyspace.facts, ...seqs.map((seq) => keyspace.change(seq))])
-  let floor = floorOf(rows.get(keyspace.facts))
+  rows.need([keyspace.metadataKey, ...seqs.map((seq) => keyspace.change(seq))])
+  let floor = floorOf(rows.get(keyspace.metadataKey))
   let count = 0
   for (const seq of seqs) {
     const bytesOfChange = rows.get(keyspace.change(seq))
@@ -40,7 +40,7 @@ export function removeTombstones(context: CommandContext, [bytes]: readonly Buff
     floor = Math.max(floor, seq)
     count++
   }
-  if (count > 0) rows.put(keyspace.facts, encodeFloor(floor))
+  if (count > 0) rows.put(keyspace.metadataKey, encodeFloor(floor))
   return integerReply(count)
 }
 

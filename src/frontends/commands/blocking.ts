@@ -78,7 +78,7 @@ function begin(
   client.onHalfClose = () => blockedClients.leave(session)
   // The client may cache the result of XREAD, whether it blocked or not.
   const note = frontend.pushes.tracking.trackReads(client, command, () => {})
-  frontend.gate.wait(client, { command, wish: request }, (reply, sinceMs) => {
+  frontend.gate.wait(client, { command, blocking: request }, (reply, sinceMs) => {
     client.unblocker = null
     client.onHalfClose = null
     if (reply === null) {

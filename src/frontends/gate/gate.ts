@@ -221,13 +221,13 @@ export class Gate {
    */
   wait(
     client: RedisClient,
-    { command, wish }: Pick<BlockedCommand, 'command' | 'wish'>,
+    { command, blocking }: Pick<BlockedCommand, 'command' | 'blocking'>,
     done: BlockedDone,
   ): void {
     const { session, principal } = client
     const { spec, args } = command
     const refusal = (): Buffer | null => this.authorize(client, spec, args)
-    this.#executor.waiting.begin({ command, wish, session, principal, refusal }, (reply, sinceMs) => {
+    this.#executor.waiting.begin({ command, blocking, session, principal, refusal }, (reply, sinceMs) => {
       // The client may have lost the privilege to see what was read.
       const isRead = reply !== null && spec.kind === 'read'
       done(isRead ? (refusal() ?? reply) : reply, sinceMs)

@@ -127,7 +127,7 @@ function* inspectParts(
   if (manifest !== null) yield* inspectSSTables(disk, `${folder}/store`, manifest, findings)
   // A damaged part is no evidence about the other parts.
   if (log.isWhole && isManifestRead) {
-    const missing = missingPart({ formation, stored: manifest ?? EMPTY_MANIFEST, log })
+    const missing = missingPart({ bootstrap: formation, stored: manifest ?? EMPTY_MANIFEST, log })
     if (missing !== null) addMissing(folder, missing, findings)
   }
   return { formation, log, store }

@@ -99,7 +99,7 @@ class UnsafeRecovery {
   /** The identity that was found, and the one that the directory has during the recovery. */
   #former: DirectoryIdentity | null = null
   #identity: DirectoryIdentity | null = null
-  #parts: PartsBeforeLog = { formation: null, manifest: null }
+  #parts: PartsBeforeLog = { bootstrap: null, manifest: null }
   #log: Log | null = null
   #state: OfflineState | null = null
   #opened: Opened | null = null
@@ -167,7 +167,7 @@ class UnsafeRecovery {
       if (typeof formation === 'string')
         return done(codedError('CORRUPT', `Cannot use ${path}: ${formation}`))
       readManifestFile(seams.disk, `${folder}/store`, (failure, manifest) => {
-        this.#parts = { formation, manifest }
+        this.#parts = { bootstrap: formation, manifest }
         done(failure)
       })
     })
@@ -199,7 +199,7 @@ class UnsafeRecovery {
         'INCOMPLETE',
         `a part of the data folder is missing: ${folder}/${missing}. Put it back`,
       )
-    const isFormed = bootstrappedClusterId(this.#parts.formation) !== ''
+    const isFormed = bootstrappedClusterId(this.#parts.bootstrap) !== ''
     if (isFormed && found.lastIndex > 0) return null
     const what = isFormed ? 'has not received anything of its cluster yet' : 'has not been in any cluster yet'
     return codedError('NO_DATA', `the node of ${folder} ${what}: there is nothing to recover`)
@@ -208,7 +208,7 @@ class UnsafeRecovery {
   #openState(done: Callback): void {
     const log = must(this.#log, 'log')
     const { install } = log.recovered(DEFAULT_GROUP)
-    const initialMembers = this.#parts.formation?.members ?? []
+    const initialMembers = this.#parts.bootstrap?.members ?? []
     const pendingInstall = install?.manifest ?? null
     const { fail } = this.#attempt
     openOfflineState(
@@ -282,7 +282,7 @@ class UnsafeRecovery {
     const group = log.group(DEFAULT_GROUP)
     const survey: RecoverySurvey = {
       node,
-      clusterId: bootstrappedClusterId(this.#parts.formation),
+      clusterId: bootstrappedClusterId(this.#parts.bootstrap),
       role,
       others,
       lastIndex: group.lastIndex(),

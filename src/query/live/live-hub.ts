@@ -78,7 +78,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   }
 
   list(): readonly LiveQueryStatus[] {
-    return [...this.#subscriptions].map(({ facts }) => facts)
+    return [...this.#subscriptions].map(({ status }) => status)
   }
 
   get count(): number {
@@ -145,7 +145,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   #kill(id: string): void {
     const { name } = this.host.status()
     const failure = new LiveFailure('KILLED', 'ended by KILL LIVE QUERY')
-    for (const one of [...this.#subscriptions]) if (liveId(name, one.facts) === id) one.fail(failure)
+    for (const one of [...this.#subscriptions]) if (liveId(name, one.status) === id) one.fail(failure)
   }
 
   /** Adjusts the number of owners whose rows in the table are subscribed to. */

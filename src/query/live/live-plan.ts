@@ -45,7 +45,7 @@ export interface LiveTemplate {
   readonly equalities: readonly { readonly column: number; readonly index: number }[]
   readonly taken: readonly Expression[]
   /** The filter or the output depends on the subscriber or on the subscription's start time. */
-  readonly isOfMoment: boolean
+  readonly usesContext: boolean
 }
 
 export interface LivePlan {
@@ -123,7 +123,7 @@ export class LivePlans {
     const writer = new ByteWriter()
     for (const value of values) writeValue(writer, value)
     // A NOW() or CURRENT_USER() that could not be folded makes the results specific to one subscription.
-    const own = form.isOfMoment ? `${++this.#lastPrivateId} ` : ''
+    const own = form.usesContext ? `${++this.#lastPrivateId} ` : ''
     const identity = `${form.number} ${own}${writer.finish().toString('latin1')}`
     const { owner } = actor
     const keyspace = TableKeyspace.visibleTo(owner, form.table)
@@ -159,7 +159,7 @@ export class LivePlans {
       matches: where === null ? null : compile(where),
       equalities: where === null ? [] : conjunctsOf(where).flatMap((one) => equalityOf(one) ?? []),
       taken,
-      isOfMoment: expressions.some(usesStatementContext),
+      usesContext: expressions.some(usesStatementContext),
     }
   }
 }

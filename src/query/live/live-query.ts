@@ -32,11 +32,11 @@ export class LiveQuery {
   }
 
   /** Returns null if the change does not affect this query. May throw SqlFailure. */
-  evaluate({ place, before, after, seq }: RowEvent): LiveChange | null {
-    const was = before === null ? null : this.project(place, before)
-    const is = after === null ? null : this.project(place, after)
+  evaluate({ storageKey, before, after, seq }: RowEvent): LiveChange | null {
+    const was = before === null ? null : this.project(storageKey, before)
+    const is = after === null ? null : this.project(storageKey, after)
     if (was === null && is === null) return null
-    return this.change(place, was, is, was === null ? 'insert' : is === null ? 'delete' : 'update', seq)
+    return this.change(storageKey, was, is, was === null ? 'insert' : is === null ? 'delete' : 'update', seq)
   }
 
   change(

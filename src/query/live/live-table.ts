@@ -72,11 +72,11 @@ export class LiveTable {
   }
 
   /** Yields each query that the change may affect, once. Queries may be added or removed meanwhile. */
-  *affectedBy({ place, before, after }: RowEvent): Generator<LiveQuery> {
+  *affectedBy({ storageKey, before, after }: RowEvent): Generator<LiveQuery> {
     yield* this.#unindexed
     if (this.#byValue.size === 0) return
-    const old = before === null ? null : this.#before.set(this.definition, place, before)
-    const now = after === null ? null : this.#after.set(this.definition, place, after)
+    const old = before === null ? null : this.#before.set(this.definition, storageKey, before)
+    const now = after === null ? null : this.#after.set(this.definition, storageKey, after)
     for (const [column, values] of this.#byValue) {
       const left = old === null ? undefined : values.get(old.at(column))
       const entered = now === null ? undefined : values.get(now.at(column))

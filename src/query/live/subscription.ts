@@ -101,7 +101,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     return textBytesOf(this.#request) + Buffer.byteLength(this.#request.id)
   }
 
-  get facts(): LiveQueryStatus {
+  get status(): LiveQueryStatus {
     const request = this.#request
     const { namespace = '', name: table = '' } = this.#reader?.plan.form.table ?? {}
     const times = { createdMs: this.#createdMs, updatedMs: this.#updatedMs }
@@ -297,9 +297,9 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   }
 
   /** Q14: the client has all changes up to `knownSeq`, so it may have a row created by then, but no later one. */
-  #onRow(reader: LiveQuery, { place, value, isDeletion }: ChangeLogRow, knownSeq: number): void {
+  #onRow(reader: LiveQuery, { storageKey, value, isDeletion }: ChangeLogRow, knownSeq: number): void {
     const { seq, born } = isDeletion ? readTombstone(value) : { seq: seqOf(value), born: bornOf(value) }
-    const row = isDeletion ? null : reader.project(place, value)
+    const row = isDeletion ? null : reader.project(storageKey, value)
     if (seq <= (this.#beginSeq ?? 0)) {
       if (row !== null) this.#initial?.add(row, seq, value.length)
       else if (isDeletion) this.#initial?.skipper.countTombstone()
@@ -308,7 +308,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
       this.#initial = null
       const isKnown = born <= knownSeq
       const kind = row === null ? 'delete' : isKnown ? 'update' : 'insert'
-      if (row !== null || isKnown) this.#send(reader.change(place, null, row, kind, seq))
+      if (row !== null || isKnown) this.#send(reader.change(storageKey, null, row, kind, seq))
     }
     this.#sentSeq = seq
   }

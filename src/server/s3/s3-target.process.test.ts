@@ -62,7 +62,7 @@ describe('backups in a bucket', { skip: skipWithoutS3() }, () => {
 
   test('objects of every size come back, in any part', async () => {
     const target = open('s3://backups/sizes/')
-    assert.equal(target.place, 's3://backups/sizes')
+    assert.equal(target.location, 's3://backups/sizes')
     for (const size of [0, 1, PART - 1, PART, PART + 1, 2 * PART + 5]) {
       const bytes = random.bytes(size)
       const writer = await call<ObjectWriter>((done) => target.write('tables/a', done))

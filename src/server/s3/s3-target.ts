@@ -33,14 +33,14 @@ export function s3Target(settings: S3Settings, random: Random, timeouts = TIMEOU
 }
 
 class S3Target implements BackupTarget {
-  readonly place: string
+  readonly location: string
   readonly #client: S3Client
   readonly #prefix: string
   readonly #timeouts: S3Timeouts
 
   constructor(settings: S3Settings, random: Random, timeouts: S3Timeouts) {
     const { bucket, prefix } = settings
-    this.place = `s3://${bucket}/${prefix}`.replace(/\/$/, '')
+    this.location = `s3://${bucket}/${prefix}`.replace(/\/$/, '')
     this.#client = new S3Client(settings, random)
     this.#prefix = prefix
     this.#timeouts = timeouts
@@ -99,7 +99,7 @@ class S3Target implements BackupTarget {
       if (token === '' && xmlText(xml, 'IsTruncated').trim().toLowerCase() === 'false') return found
       if (token === '' || tokens.has(token)) {
         const why = 'the store neither said that it is complete nor gave a new continuation token'
-        throw new DestinationError('INCOMPLETE', `The listing of ${this.place} is incomplete: ${why}`)
+        throw new DestinationError('INCOMPLETE', `The listing of ${this.location} is incomplete: ${why}`)
       }
       tokens.add(token)
     }

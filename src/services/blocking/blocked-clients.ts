@@ -96,14 +96,14 @@ export class BlockedClients implements BlockingApi, EffectsListener {
     const { clock, isAhead, confirm } = this.#host
     const nowMs = clock.monotonicMs()
     if (this.#closing !== null || request.session.closed) return done(null, nowMs)
-    const { session, wish } = request
+    const { session, blocking } = request
     const waiter = new BlockedClient(request, done, nowMs)
     if (waiter.bytes > CLIENT_BYTES_MAX) return done(TOO_LARGE, nowMs)
     if (this.#bytes + waiter.bytes + this.#queues.bytes > limits.waitingBytes) return done(OVERLOADED, nowMs)
     this.#bytes += waiter.bytes
     this.#waiters.set(session, waiter)
-    if (wish.timeoutMs < Number.POSITIVE_INFINITY)
-      waiter.timer = this.#timeouts.set(wish.timeoutMs, () => this.#end(waiter, 'late'))
+    if (blocking.timeoutMs < Number.POSITIVE_INFINITY)
+      waiter.timer = this.#timeouts.set(blocking.timeoutMs, () => this.#end(waiter, 'late'))
     if (!isAhead(session)) return this.#join(waiter)
     // Its own pending writes may give the key another type. It must then get the error instead of blocking.
     waiter.isBusy = true
@@ -151,7 +151,7 @@ export class BlockedClients implements BlockingApi, EffectsListener {
 
   #join(waiter: BlockedClient): void {
     this.#queues.join(waiter)
-    if (!waiter.request.wish.isTaking) this.#makeDue(waiter)
+    if (!waiter.request.blocking.isTaking) this.#makeDue(waiter)
     if (this.#queues.hasUnknown) this.#readKeyStates()
     this.#checkNewWaiter(waiter)
     this.#settle(waiter)
@@ -163,7 +163,7 @@ export class BlockedClients implements BlockingApi, EffectsListener {
     if (waiter.isOver || !waiter.isNew || !waiter.areKeysKnown) return
     waiter.isNew = false
     const { queues, request } = waiter
-    const isOther = ({ type }: KeyQueue): boolean => type !== null && type !== request.wish.type
+    const isOther = ({ type }: KeyQueue): boolean => type !== null && type !== request.blocking.type
     if (queues.some(isOther)) this.#makeDue(waiter)
     for (const queue of queues) this.#queues.touch(queue)
   }
@@ -222,7 +222,7 @@ export class BlockedClients implements BlockingApi, EffectsListener {
     if (this.#queues.hasUnknown) this.#readKeyStates()
     for (const queue of this.#queues.takeTouched()) this.#serveQueue(queue)
     for (const waiter of [...this.#due]) {
-      const isPaused = this.#paused !== null && waiter.request.wish.isTaking
+      const isPaused = this.#paused !== null && waiter.request.blocking.isTaking
       if (!isPaused && !waiter.isBusy && !waiter.isOver) this.#submit(waiter, null)
     }
     for (const waiter of [...this.#timedOut]) this.#settle(waiter)
@@ -230,7 +230,7 @@ export class BlockedClients implements BlockingApi, EffectsListener {
 
   #serveQueue(queue: KeyQueue): void {
     for (const waiter of queue.waiters) {
-      const { isTaking, type } = waiter.request.wish
+      const { isTaking, type } = waiter.request.blocking
       // A command was refused synchronously, and nothing else would revisit this queue.
       if (this.#isBackingOff) return this.#queues.touch(queue)
       if (isTaking && queue.members <= queue.inFlight) return
@@ -266,9 +266,9 @@ export class BlockedClients implements BlockingApi, EffectsListener {
     waiter.isConfirmed = true
     for (const queue of queues) {
       // The count included elements that have expired but are not removed yet, which no command can find.
-      if (!request.wish.isTaking) {
+      if (!request.blocking.isTaking) {
         if (queue.changedAt > waiter.submittedAt) this.#makeDue(waiter)
-      } else if (queue.isKnown && queue.type === request.wish.type) queue.members = 0
+      } else if (queue.isKnown && queue.type === request.blocking.type) queue.members = 0
     }
     this.#settle(waiter)
     if (waiter.isDue) this.#serveSoon()
@@ -285,7 +285,7 @@ export class BlockedClients implements BlockingApi, EffectsListener {
   #served(waiter: BlockedClient, reply: Buffer): void {
     const { request } = waiter
     const { database } = request.command
-    const isReturned = waiter.ending === 'gone' && request.wish.takenFrom !== 'nowhere'
+    const isReturned = waiter.ending === 'gone' && request.blocking.takenFrom !== 'nowhere'
     if (isReturned) {
       const expiryOf = (key: ByteString): number => this.#queues.find(database, key)?.expiresAt ?? 0
       this.#returning++

@@ -42,9 +42,9 @@ export function blockingHost(group: Group, clock: Clock): BlockingHost {
     },
     confirm: (session, done) => group.execute(BARRIER, options(session), ({ error }) => done(error === null)),
     isAhead: (session) => group.hasPendingWrite(session),
-    putBack: ({ command, wish }, reply, expiryOf, done) => {
+    putBack: ({ command, blocking }, reply, expiryOf, done) => {
       const physicalDatabase = group.state.physicalDatabase(command.database)
-      const left = putBackArguments(physicalDatabase, wish.takenFrom, reply, expiryOf)
+      const left = putBackArguments(physicalDatabase, blocking.takenFrom, reply, expiryOf)
       const next = (): void => {
         const args = left.shift()
         if (args === undefined) done()

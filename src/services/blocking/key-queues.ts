@@ -42,8 +42,8 @@ export class KeyQueues {
 
   /** Appends the waiter to the queue of each of its keys. */
   join(waiter: BlockedClient): void {
-    const { command, wish } = waiter.request
-    waiter.queues = wish.keys.map((key) => this.#queueOf(command.database, toByteString(key)))
+    const { command, blocking } = waiter.request
+    waiter.queues = blocking.keys.map((key) => this.#queueOf(command.database, toByteString(key)))
     for (const { waiters } of waiter.queues) waiters.add(waiter)
   }
 

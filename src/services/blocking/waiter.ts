@@ -57,7 +57,7 @@ export class BlockedClient {
 
   /** The local state has an element for it. Another client's command may be in flight for that, yet take another. */
   get mayBeServed(): boolean {
-    const { type, isTaking } = this.request.wish
+    const { type, isTaking } = this.request.blocking
     return this.isDue || (isTaking && this.queues.some((queue) => queue.type === type && queue.members > 0))
   }
 }

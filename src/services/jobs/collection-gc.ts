@@ -26,7 +26,7 @@ export const collectionGc: LeaderJob = {
         const step = removalStep(removal)
         const rows = yield* pass.read(step, rowsLeft, step.valueBytes)
         const args = encodeRemoval(removal, step, rows, rows.length < rowsLeft)
-        pass.propose({ code: internalCommands.removeRows.code, args })
+        pass.propose({ code: internalCommands.removeCollectionRows.code, args })
         rowsLeft -= rows.length
         if (rowsLeft === 0) break
       }

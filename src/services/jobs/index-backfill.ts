@@ -108,7 +108,7 @@ export class IndexBackfill implements LeaderJob {
     }
     if (keys.length === 0) return continueAfter(scanned.at(-1))
     const args = encodeBackfill(backfill.table, scan.work, keys.map(scan.nameOf))
-    const reply = yield* pass.submit({ code: internalCommands.fillIndexes.code, args })
+    const reply = yield* pass.submit({ code: internalCommands.backfillIndexes.code, args })
     if (reply.equals(OK_REPLY)) return continueAfter(scanned.at(-1))
     if (!isErrorReply(reply)) {
       // The command stopped early and replied with the number of rows that it processed.

@@ -11,7 +11,7 @@ import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { alteredTable } from '../../sql/schema/alter-table.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
-import { moment, SqlEngine } from '../../testing/engine/sql-engine.ts'
+import { SqlEngine, statementContext } from '../../testing/engine/sql-engine.ts'
 import { checkTable } from '../../testing/engine/table-invariants.ts'
 import { runLeaderJobs } from '../../testing/leader-jobs.ts'
 import { leaderJobs } from './leader-jobs.ts'
@@ -189,7 +189,7 @@ function beginChange({ sql }: Leader, table: TableDefinition, text: string): voi
   const making = {
     catalogue: sql.engine.tables.catalogue,
     inputs: inputsOf(literals, []),
-    context: moment,
+    context: statementContext,
     hasRows: true,
   }
   const next = { ...table, version: table.version + 1 }
@@ -259,7 +259,9 @@ test('a row that no command can validate fails the change instead of being retri
   beginChange(leader, table, 'ALTER TABLE t ADD CHECK (id > 0)')
   const write = leader.sql.write.bind(leader.sql)
   leader.sql.write = (code, args) =>
-    code === internalCommands.fillIndexes.code ? costLimitReply('cpu').toString('latin1') : write(code, args)
+    code === internalCommands.backfillIndexes.code
+      ? costLimitReply('cpu').toString('latin1')
+      : write(code, args)
   assert.deepEqual(finishChanges(leader), ['failed'])
   assert.deepEqual(currentTable(leader, table).checks, [])
 })

@@ -49,7 +49,7 @@ export class TombstoneGc implements LeaderJob {
   *#collect(pass: JobPass, table: TableDefinition): JobSteps {
     const keys = TableKeyspace.of(table, '')
     if ((yield* pass.read(keys.range(kinds.deleted), 1)).length === 0) return
-    const [facts] = yield* pass.read({ from: keys.facts, to: `${keys.facts}\0` }, 1)
+    const [facts] = yield* pass.read({ from: keys.metadataKey, to: `${keys.metadataKey}\0` }, 1)
     const lastSeq = this.#lastRemovableSeq(table, pass.nowMs())
     let cursor = this.#cursors.get(table.id) ?? floorOf(facts?.value ?? null)
     while (cursor < lastSeq) {
@@ -57,7 +57,7 @@ export class TombstoneGc implements LeaderJob {
       const seqs = rows.filter(({ value }) => readChange(value).isDeletion).map(({ key }) => seqOfChange(key))
       if (seqs.length > 0)
         yield* pass.submit({
-          code: internalCommands.forgetRows.code,
+          code: internalCommands.tombstoneGc.code,
           args: encodeTombstoneGc(table.id, seqs),
         })
       cursor = rows.length < BATCH_ROWS ? lastSeq : seqOfChange((rows.at(-1) as Row).key)

@@ -14,7 +14,7 @@ export const userPurge: LeaderJob = {
     for (;;) {
       const [due] = yield* pass.read(duePurgesRange(pass.nowMs()), 1)
       if (due === undefined) return
-      pass.propose({ code: internalCommands.eraseOwner.code, args: [fromByteString(due.key)] })
+      pass.propose({ code: internalCommands.purgeUser.code, args: [fromByteString(due.key)] })
       yield* pass.sleep(0)
     }
   },

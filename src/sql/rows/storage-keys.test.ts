@@ -15,7 +15,7 @@ test('every place is in the range of its kind and owner, and in no other', () =>
     const made = [
       [kinds.row, keyspace.row('\xff\xff')],
       [kinds.change, keyspace.change(2 ** 53 - 1)],
-      [kinds.facts, keyspace.facts],
+      [kinds.facts, keyspace.metadataKey],
       [kinds.deleted, keyspace.deleted('')],
       [kinds.file, keyspace.file(2 ** 32 - 1)],
       [kinds.index, `${keyspace.index(65_535)}\xff`],

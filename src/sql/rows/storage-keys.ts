@@ -101,7 +101,7 @@ export class TableKeyspace {
     return this.#begin(kinds.change) + seqBytes(seq)
   }
 
-  get facts(): ByteString {
+  get metadataKey(): ByteString {
     return this.#begin(kinds.facts)
   }
 

@@ -30,11 +30,11 @@ export function directoryTarget(options: DirectoryTargetOptions): BackupTarget {
 }
 
 class DirectoryTarget implements BackupTarget {
-  readonly place: string
+  readonly location: string
   readonly #options: DirectoryTargetOptions
 
   constructor(options: DirectoryTargetOptions) {
-    this.place = options.folder
+    this.location = options.folder
     this.#options = options
   }
 
@@ -68,17 +68,17 @@ class DirectoryTarget implements BackupTarget {
     this.#makeFolderOf(name, (error) => {
       if (error !== null) return fail(error)
       const token = random.bytes(8).toString('hex')
-      const unfinished = `${this.place}/.kvorum-${Math.floor(clock.wallMs())}-${token}.part`
+      const unfinished = `${this.location}/.kvorum-${Math.floor(clock.wallMs())}-${token}.part`
       disk.open(unfinished, 'create', (failure, file) => {
         if (failure !== null) fail(failure)
-        else done(null, new FileWriter(disk, file, `${this.place}/${name}`))
+        else done(null, new FileWriter(disk, file, `${this.location}/${name}`))
       })
     })
   }
 
   remove(name: string, done: Callback): void {
     const { disk } = this.#options
-    const path = `${this.place}/${name}`
+    const path = `${this.location}/${name}`
     this.#find(folderNameOf(name), (error) => {
       if (isMissing(error)) return done(null)
       if (error !== null) return done(error)
@@ -91,11 +91,11 @@ class DirectoryTarget implements BackupTarget {
 
   removeUnfinished(beforeMs: number, done: Callback): void {
     const { disk } = this.#options
-    disk.list(this.place, (error, names) => {
+    disk.list(this.location, (error, names) => {
       if (error !== null) return done(isMissing(error) ? null : error)
       const old = names.filter((name) => Number(UNFINISHED.exec(name)?.[1]) < beforeMs)
       const remove = (name: string, next: Callback): void =>
-        disk.remove(`${this.place}/${name}`, (failure) => next(isMissing(failure) ? null : failure))
+        disk.remove(`${this.location}/${name}`, (failure) => next(isMissing(failure) ? null : failure))
       eachInSeries(old, remove, done)
     })
   }
@@ -103,13 +103,13 @@ class DirectoryTarget implements BackupTarget {
   /** Lists a directory, given as '' or with a trailing slash. Symbolic links are skipped. */
   #walk(walk: Walk, folder: string, done: Callback): void {
     const { disk } = this.#options
-    disk.list(`${this.place}/${folder}`, (error, names) => {
+    disk.list(`${this.location}/${folder}`, (error, names) => {
       if (error !== null) return done(isMissing(error) ? null : error)
       const matching = names
         .map((name) => folder + name)
         .filter((name) => isObjectName(name) && name.startsWith(walk.prefix))
       const visit = (name: string, next: Callback): void =>
-        disk.entry(`${this.place}/${name}`, (failure, entry) => {
+        disk.entry(`${this.location}/${name}`, (failure, entry) => {
           if (failure !== null) return next(isMissing(failure) ? null : failure)
           if (entry.kind === 'file') walk.found.push({ name, size: entry.size })
           if (entry.kind === 'folder' && walk.isDeep) this.#walk(walk, `${name}/`, next)
@@ -122,9 +122,9 @@ class DirectoryTarget implements BackupTarget {
   /** Checks whether the destination directory exists. With `mustExist`, its absence is an error. */
   #checkRoot(done: Callback<boolean>): void {
     const { disk, mustExist } = this.#options
-    disk.realPath(this.place, (error) => {
+    disk.realPath(this.location, (error) => {
       if (!isMissing(error)) return done(error, error === null)
-      const what = `There is no folder ${this.place}: make it, on the disk that is meant for backups`
+      const what = `There is no folder ${this.location}: make it, on the disk that is meant for backups`
       done(mustExist === true ? new DestinationError('ENOENT', what) : null, false)
     })
   }
@@ -133,8 +133,8 @@ class DirectoryTarget implements BackupTarget {
   #find(name: string, done: Callback<string>): void {
     assert(name === '' || isObjectName(name), () => `'${name}' is no name of an object`)
     const { disk } = this.#options
-    const path = name === '' ? this.place : `${this.place}/${name}`
-    disk.realPath(this.place, (error, root) => {
+    const path = name === '' ? this.location : `${this.location}/${name}`
+    disk.realPath(this.location, (error, root) => {
       if (error !== null || name === '') return done(error, path)
       disk.realPath(path, (failure, real) => {
         if (failure === null && real !== `${root}/${name}`) done(linkError(path, real), path)

@@ -28,7 +28,7 @@ export function encryptedTarget(target: BackupTarget, key: BackupKey, random: Ra
 }
 
 class EncryptedTarget implements BackupTarget {
-  readonly place: string
+  readonly location: string
   readonly #target: BackupTarget
   readonly #key: BackupKey
   readonly #random: Random
@@ -36,7 +36,7 @@ class EncryptedTarget implements BackupTarget {
   #cachedKey: { readonly name: string; readonly key: Buffer } = { name: '', key: Buffer.alloc(0) }
 
   constructor(target: BackupTarget, key: BackupKey, random: Random) {
-    this.place = target.place
+    this.location = target.location
     this.#target = target
     this.#key = key
     this.#random = random

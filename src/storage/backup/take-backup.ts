@@ -227,9 +227,9 @@ class BackupRun {
   }
 
   #lost(name: string): void {
-    const { place } = this.#options.target
+    const { location } = this.#options.target
     this.#fail(
-      new DestinationError('LOST', `Somebody removes files from ${place} while they are written: ${name}`),
+      new DestinationError('LOST', `Somebody removes files from ${location} while they are written: ${name}`),
     )
   }
 

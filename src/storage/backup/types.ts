@@ -53,11 +53,11 @@ export interface ObjectWriter {
 }
 
 /** The part of a destination that is needed to read objects. */
-export type ReadableTarget = Pick<BackupTarget, 'place' | 'read'>
+export type ReadableTarget = Pick<BackupTarget, 'location' | 'read'>
 
 /** The full path of an object, for messages. */
-export function pathIn({ place }: Pick<BackupTarget, 'place'>, name: string): string {
-  return `${place}/${name}`
+export function pathIn({ location }: Pick<BackupTarget, 'location'>, name: string): string {
+  return `${location}/${name}`
 }
 
 /**
@@ -66,7 +66,7 @@ export function pathIn({ place }: Pick<BackupTarget, 'place'>, name: string): st
  */
 export interface BackupTarget {
   /** The destination's path or URL without secrets, for messages. */
-  readonly place: string
+  readonly location: string
   /**
    * Lists the objects whose names begin with `prefix`, unsorted; only top-level ones if the prefix has no '/'. A
    * destination that does not exist yet is empty. The result may include foreign objects.

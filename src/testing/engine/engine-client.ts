@@ -153,7 +153,7 @@ export class EngineClient {
       const step = removalStep(removal)
       const found = this.store.range(step.from, step.to, slice)
       const args = encodeRemoval(removal, step, found, found.length < slice)
-      this.write({ code: internalCommands.removeRows.code, database: 0, args })
+      this.write({ code: internalCommands.removeCollectionRows.code, database: 0, args })
     }
   }
 

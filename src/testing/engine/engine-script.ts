@@ -21,7 +21,9 @@ export function script(steps: readonly ScriptStep[], client = new EngineClient()
 /** Returns a list that collects the keyspace notifications of these classes, as 'event key'. */
 export function recordNotifications({ engine }: EngineClient, classes: string): string[] {
   const recorded: string[] = []
-  engine.onEffects(({ notices }) => recorded.push(...notices.map(({ event, key }) => `${event} ${key}`)))
+  engine.onEffects(({ notifications }) =>
+    recorded.push(...notifications.map(({ event, key }) => `${event} ${key}`)),
+  )
   engine.wantNotifications(must(parseNotificationClasses(classes), 'classes'))
   return recorded
 }

@@ -37,7 +37,7 @@ import { MapStore } from '../storage/map-store.ts'
 const SESSION = 1
 const EPOCH_MS = Date.UTC(2026, 0, 1)
 
-export const moment: StatementContext = {
+export const statementContext: StatementContext = {
   nowMicros: EPOCH_MS * 1000,
   user: 'root',
   version: '',
@@ -68,7 +68,7 @@ export class SqlEngine {
     const { statement, literals } = must(parse(text)[0], 'statement')
     if (statement.kind !== 'create table') throw new Error('not CREATE TABLE')
     const { catalogue } = this.engine.tables
-    const making = { catalogue, inputs: inputsOf(literals, []), context: moment, hasRows: false }
+    const making = { catalogue, inputs: inputsOf(literals, []), context: statementContext, hasRows: false }
     return this.replace(
       0,
       newTable(
@@ -173,18 +173,18 @@ export class SqlEngine {
     else if (statement.kind === 'update') plan = planUpdate(statement, context)
     else if (statement.kind === 'delete') plan = planDelete(statement, context)
     else throw new Error(`cannot run ${statement.kind}`)
-    const given = { values: inputs.values, context: moment }
+    const given = { values: inputs.values, context: statementContext }
     const values = evaluateAll(plan.values, given)
     const rows = plan.rows.map((row) => ({ form: row.form, values: evaluateAll(row.values, given) }))
     const { access } = plan
     if (access !== null && access.keys === null)
       return { template: plan.template, inputs: this.#search(access, values) }
-    const keys = access === null ? [] : keysOf(access, { values, context: moment })
+    const keys = access === null ? [] : keysOf(access, { values, context: statementContext })
     return { template: plan.template, inputs: { values, rows, keys, found: null } }
   }
 
   #search({ table, condition }: TargetAccess, values: readonly Value[]): WriteInputs {
-    const frame = { values, context: moment }
+    const frame = { values, context: statementContext }
     const matches = condition === null ? () => true : compile(condition)
     const row = new StoredRow()
     const { from, to } = TableKeyspace.visibleTo(this.owner, table).range(kinds.row)

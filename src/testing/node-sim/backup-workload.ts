@@ -65,7 +65,7 @@ export class BackupWorkload {
     const target = this.destination.targetOf(seams)
     const open: BackupPlan['open'] = (done) => seams.process.defer(() => done(null, target))
     return {
-      destination: target.place,
+      destination: target.location,
       folder: null,
       open,
       everyMs,

@@ -40,7 +40,7 @@ export const backupBugs = {
 
 function showingNewest(target: BackupTarget): BackupTarget {
   return {
-    place: target.place,
+    location: target.location,
     list: (prefix, done) =>
       target.list(prefix, (error, objects) => {
         const backups = objects.map(({ name }) => name).filter((name) => idOfBackup(name) !== null)

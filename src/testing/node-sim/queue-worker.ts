@@ -167,7 +167,7 @@ export class QueueWorker {
     this.#leave = () => void process.schedule(0, 'worker leaves', () => node.closeSession(session))
     process.schedule(0, 'wait', () => {
       node.waiting.begin(
-        { command: given, wish: request, session, principal: ROOT, refusal: () => null },
+        { command: given, blocking: request, session, principal: ROOT, refusal: () => null },
         (reply) => {
           // A process that is exiting sends no replies.
           if (isOver || !process.alive) return

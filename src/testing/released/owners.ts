@@ -13,7 +13,7 @@ import { dueRange } from '../../engine/owners/retention-queue.ts'
 import { fromByteString } from '../../lib/bytes.ts'
 import type { SqlEngine } from '../engine/sql-engine.ts'
 
-const { changeAccount, changeTokenKeys, countLogin, eraseOwner, sweep } = internalCommands
+const { changeAccount, changeTokenKeys, countLogin, purgeUser, sweep } = internalCommands
 const HOUR_MS = 60 * 60 * 1000
 const TABLES = [
   'CREATE USER TABLE notes (id INT PRIMARY KEY, text TEXT) WITH (DELETED_RETENTION_HOURS = 24)',
@@ -59,7 +59,7 @@ function change(sql: SqlEngine, name: string, edit: (before: Account | null) => 
 function removeDue(sql: SqlEngine): void {
   for (const [{ code }, dueAt] of [
     [sweep, dueRange],
-    [eraseOwner, duePurgesRange],
+    [purgeUser, duePurgesRange],
   ] as const) {
     for (;;) {
       const { from, to } = dueAt(sql.nowMs)

@@ -4,7 +4,7 @@ import type { BackupTarget, ObjectWriter, StoredObject } from '../../storage/bac
 import type { Callback } from '../../storage/disk.ts'
 
 export class MemoryTarget implements BackupTarget {
-  readonly place: string
+  readonly location: string
   readonly objects = new Map<string, Buffer>()
   /** If set, calls fail with this error. */
   failure: Error | null = null
@@ -15,7 +15,7 @@ export class MemoryTarget implements BackupTarget {
   /** `defer` runs a function in a later event-loop iteration. */
   constructor(defer: (fn: () => void) => void = setImmediate, place = '/backups') {
     this.#defer = defer
-    this.place = place
+    this.location = place
   }
 
   list(prefix: string, done: Callback<readonly StoredObject[]>): void {

@@ -511,7 +511,10 @@ describe('keyspace notices', () => {
     await fixture.close()
     fixture = await openFixture({ notifyKeyspaceEvents: 'KEA' })
     const counts: number[] = []
-    fixture.executor.listen({ effects: ({ notices }) => counts.push(notices.length), reset: () => {} })
+    fixture.executor.listen({
+      effects: ({ notifications }) => counts.push(notifications.length),
+      reset: () => {},
+    })
     const writer = await fixture.client()
     writer.command('SET', 'k', '1')
     await writer.expect('+OK\r\n')

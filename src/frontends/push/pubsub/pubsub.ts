@@ -137,17 +137,24 @@ export class PubSub implements EffectsListener {
     if (this.#interleavings.delete(session)) this.#listen()
   }
 
-  effects({ notices, hasLostNotices, messages, settingsChanged }: Effects, author: Session | null): void {
+  effects(
+    { notifications, hasLostNotifications, messages, settingsChanged }: Effects,
+    author: Session | null,
+  ): void {
     this.#receivers.length = 0
     this.#deliveriesLeft = limits.commandDeliveries
     if (settingsChanged) this.#selectNotifications()
     const runBefore = author === null ? undefined : this.#interleavings.get(author)
     // A keyspace notification has two channels.
-    this.#matcher.begin(messages.length + 2 * notices.length, this.subscriptions.pattern.size)
+    this.#matcher.begin(messages.length + 2 * notifications.length, this.subscriptions.pattern.size)
     let next = 0
     const notifyUntil = (order: number): void => {
-      for (; next < notices.length && (notices[next] as KeyspaceNotification).order < order; next++) {
-        const notification = notices[next] as KeyspaceNotification
+      for (
+        ;
+        next < notifications.length && (notifications[next] as KeyspaceNotification).order < order;
+        next++
+      ) {
+        const notification = notifications[next] as KeyspaceNotification
         runBefore?.(notification.commandIndex)
         this.#notify(notification)
       }
@@ -159,7 +166,7 @@ export class PubSub implements EffectsListener {
       if (!message.isScripted) this.#receivers.push(count)
     }
     notifyUntil(Number.POSITIVE_INFINITY)
-    if (hasLostNotices) this.#disconnectFromNotifications()
+    if (hasLostNotifications) this.#disconnectFromNotifications()
   }
 
   reset(): void {
