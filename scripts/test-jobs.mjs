@@ -13,7 +13,7 @@ const JOB_TIMEOUT_MS = 600_000
  * Files that share a process, by tier. Loading and warming up a thousand modules takes longer than most test files do.
  * Larger groups would leave a core idle at the end of a run.
  */
-const GROUP_SIZE = { fast: 32, sim: 8 }
+const GROUP_SIZE = { fast: 56, sim: 8 }
 /** A file with a top-level await cannot be loaded by require(), and one that sets a variable would affect the others. */
 const CANNOT_SHARE = /^((const|let) [^=]+= )?await |^process\.env\./m
 /** These start first, each in its own process, so that no run ends with one long file. See .tmp/test-durations. */
@@ -86,6 +86,8 @@ async function runJob(files, isLive) {
   writeFileSync(report, '')
   const args = [
     '--enable-source-maps',
+    // The other jobs keep all cores busy, so parallel garbage collection would only add CPU time.
+    '--single-threaded-gc',
     '--test-reporter=spec',
     '--test-reporter-destination=stdout',
     `--test-reporter=${new URL('test-reporter.mjs', import.meta.url)}`,

@@ -95,7 +95,7 @@ export class Scheduler {
     const isIdle = startMs - this.#endedMs < IDLE_GAP_MS
     this.#callbacks.shift()?.()
     const endMs = startMs + BUDGET_MS
-    this.#run(high, endMs - reservedMs(normal) - reservedMs(low))
+    this.#run(high, endMs - Math.max(MIN_SLICE_MS, reservedMs(normal) + reservedMs(low)))
     this.#run(normal, isIdle ? endMs - reservedMs(low) : startMs)
     this.#run(low, isIdle ? endMs : startMs)
     this.#endedMs = this.#clock.monotonicMs()

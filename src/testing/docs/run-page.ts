@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { until } from '../processes/wait.ts'
 import { type CodeBlock, patternOf, stepsOf } from './code-blocks.ts'
 import { exampleScript } from './example-script.ts'
-import { Shell, type ShellEnvironment, type Terminal } from './shell.ts'
+import { type BackgroundShell, Shell, type ShellEnvironment } from './shell.ts'
 
 export interface PageRunOptions {
   /** The page's commands involve several users, so the sandbox should have them if possible. */
@@ -57,7 +57,7 @@ export async function runPage(
 }
 
 interface Shown {
-  readonly terminal: Terminal
+  readonly terminal: BackgroundShell
   /** '' means that the document shows no output and that the terminal must keep running. */
   readonly wanted: string
   readonly where: string
@@ -152,7 +152,7 @@ class PageRun {
   }
 
   /** Waits until a node is ready, or until any other server listens. */
-  async #ready(terminal: Terminal, where: string): Promise<void> {
+  async #ready(terminal: BackgroundShell, where: string): Promise<void> {
     const [, server] = /^(haproxy|prometheus) /m.exec(terminal.script) ?? []
     if (server !== undefined) {
       const listening = `ss -ltnpH | grep -q '"${server}"'`
@@ -170,7 +170,7 @@ class PageRun {
 }
 
 /** Reads a node's readiness URL from its log. Returns null until the node is listening. */
-function readyUrl(terminal: Terminal): string | null {
+function readyUrl(terminal: BackgroundShell): string | null {
   const [, line] = /^(\{.*"message":"Doors are open".*\})$/m.exec(terminal.output) ?? []
   if (line === undefined) return null
   const { host, httpPort } = JSON.parse(line) as { host: string; httpPort: number }
@@ -180,7 +180,7 @@ function readyUrl(terminal: Terminal): string | null {
 
 /** Waits until `look` returns true. If the terminal exits first, the page fails immediately. */
 async function waitForTerminal(
-  terminal: Terminal,
+  terminal: BackgroundShell,
   what: string,
   look: () => boolean | Promise<boolean>,
 ): Promise<void> {

@@ -55,8 +55,8 @@ export class Shell {
   }
 
   /** Starts a long-running script in its own terminal, with this shell's current state. */
-  open(script: string): Terminal {
-    return new Terminal(script, this.#spawn(script))
+  open(script: string): BackgroundShell {
+    return new BackgroundShell(script, this.#spawn(script))
   }
 
   #spawn(script: string): ChildProcess {
@@ -70,7 +70,7 @@ export class Shell {
 }
 
 /** A long-running script. It ends with the sandbox that it runs in. */
-export class Terminal {
+export class BackgroundShell {
   readonly script: string
   #hasEnded = false
   readonly #stdout: () => string

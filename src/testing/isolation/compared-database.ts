@@ -78,7 +78,7 @@ class ComparedRows implements RowSink {
     return this.#rows.add(shown)
   }
 
-  pieces(): Iterable<string | Buffer> {
+  chunks(): Iterable<string | Buffer> {
     return this.#rows.chunks()
   }
 }
