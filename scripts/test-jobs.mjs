@@ -36,8 +36,8 @@ const LONGEST = [
   'src/testing/scenarios/disaster.process.test.ts',
   'src/testing/node-sim/injected-bugs.sim.test.ts',
   'src/testing/cost/command-costs.timing.test.ts',
-  'src/testing/sql/oracle.test.ts',
-  'src/testing/isolation/isolation.test.ts',
+  'src/testing/sql/oracle.sim.test.ts',
+  'src/testing/isolation/isolation.sim.test.ts',
 ]
 
 export const TIERS = ['fast', 'process', 'docs', 'sim', 'timing']

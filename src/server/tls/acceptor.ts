@@ -63,11 +63,6 @@ export class TlsAcceptor {
     this.#server.on('tlsClientError', (error, socket) => this.#failed(error, socket))
   }
 
-  /** The number of pending handshakes. */
-  get handshakes(): number {
-    return this.#pending.size
-  }
-
   /** Calls `cut` when a handshake that starts now times out. */
   setHandshakeTimer(cut: () => void): Timer {
     return setPauseTolerantTimer(this.#options.clock, this.#options.handshakeMs, cut)
