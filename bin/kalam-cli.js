@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** `kalam-cli`, the command line that KalamDB's users know: the same program as `kvorum`, by another name. */
+/** `kalam-cli`: the `kvorum` executable under the name that KalamDB's users know. */
 import { fileURLToPath } from 'node:url'
 
 process.argv[1] = fileURLToPath(import.meta.url)

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** The `kvorum` command: checks that it can run at all, then hands over to dist/program/. */
+/** The `kvorum` executable: checks its prerequisites, then runs the bundle in dist/program/. */
 import { existsSync } from 'node:fs'
 
 const main = new URL('../dist/program/main.js', import.meta.url)

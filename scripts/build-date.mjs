@@ -1,6 +1,6 @@
 /**
- * Writes dist/build-date, which health answers tell: the date of the sources and not of the clock, so that the same
- * sources make the same build. Where nobody knows it there is no such file.
+ * Writes dist/build-date, which health responses report. It is the date of the sources, not of the clock, so builds are
+ * reproducible. The file is absent if that date is unknown.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
@@ -14,7 +14,7 @@ export function writeBuildDate(root) {
   else rmSync(file, { force: true })
 }
 
-/** '' without a repository of its own: one around it has other commits. */
+/** '' if `root` is not a repository itself, because an enclosing one has other commits. */
 function commitSeconds(root) {
   if (!existsSync(join(root, '.git'))) return ''
   return spawnSync('git', ['log', '-1', '--format=%ct'], { cwd: root, encoding: 'utf8' }).stdout?.trim() ?? ''

@@ -1,6 +1,6 @@
 /**
- * Makes of src/console/ the files that a node serves at /console: index.html, and scripts, one style sheet and an icon
- * whose names change with their content. The licences of the libraries in them are gathered in licenses.txt.
+ * Bundles src/console/ into the files that a node serves at /console: index.html, and scripts, a style sheet and an
+ * icon with content hashes in their names. The libraries' licenses are collected in licenses.txt.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -50,7 +50,7 @@ function writeHashed(outdir, name, ending, text) {
   return file
 }
 
-/** Of the packages that `modules` are files of. One without a licence ends the build. */
+/** The licenses of the packages that `modules` belong to. A missing license fails the build. */
 function licenses(modules) {
   const inPackage = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/
   const folders = new Set(modules.flatMap((path) => inPackage.exec(path.replaceAll('\\', '/')) ?? []))

@@ -1,7 +1,7 @@
 /**
- * Joins the compiled modules that a running program consists of to a few files in dist/program/: a node would read a
- * thousand modules otherwise, which takes more time than all else until it is up. Packages stay in node_modules/.
- * Modules that threads load by name are files of their own, all in one folder, where siblingModule() finds them.
+ * Bundles the compiled modules into a few files in dist/program/, because loading a thousand modules would take most of
+ * a node's start-up time. Packages stay in node_modules/. Modules that worker threads load by name are separate files
+ * in the same directory, where siblingModule() finds them.
  */
 import { rmSync } from 'node:fs'
 import { basename, isAbsolute, join } from 'node:path'

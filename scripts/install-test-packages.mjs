@@ -7,7 +7,7 @@
  * cannot: those tests then say that they are skipped, and why.
  *
  * `install-test-packages.mjs kubernetes` installs the servers of Kubernetes instead, 650 MB that only npm run
- * test:deploy wants; `programs` what only npm run test:programs wants, 450 MB: Celery, RQ, Sidekiq.
+ * test:deploy needs; `programs` installs what only npm run test:programs needs, 450 MB: Celery, RQ, Sidekiq.
  */
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
@@ -28,7 +28,7 @@ const WANTED = [
   { package: 'openssl', file: '/usr/bin/openssl' },
 ]
 
-/** Each into a folder of its own, where tests look for it: src/testing/redis-server.ts, duckdb.ts, s3-server.ts. */
+/** Each gets its own directory, where tests look for it: src/testing/redis-server.ts, duckdb.ts, s3-server.ts. */
 const FROM_CONDA = [
   { package: 'redis-server=7.4', folder: join(ROOT, '.tmp', 'redis-7.4'), program: 'redis-server' },
   { package: 'duckdb-cli=1.5.1', folder: join(ROOT, '.tmp', 'duckdb'), program: 'duckdb' },
@@ -50,7 +50,7 @@ const PYTHON_QUEUES = {
 }
 const RUBY_QUEUE = { package: 'ruby-sidekiq', file: '/usr/bin/sidekiq' }
 
-/** By what is asked for: Debian's packages, those of conda-forge, and the folders that name those of npm. */
+/** For each argument: the Debian packages, the conda-forge packages, and the directories that list npm packages. */
 const SETS = {
   kubernetes: { debian: [], conda: [KUBERNETES], npm: [] },
   programs: { debian: [RUBY_QUEUE], conda: [PYTHON_QUEUES], npm: ['programs'] },

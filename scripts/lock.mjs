@@ -1,8 +1,7 @@
 /**
- * `npm run lock`: writes package-lock.json anew from package.json. npm leaves out optional packages that it could not
- * look up (builds for other platforms, where the registry at hand does not carry them), and `npm ci` then refuses the
- * file; they are added here by name and version, without a checksum. `npm run lock -- FOLDER` does it for the
- * package.json in that folder.
+ * `npm run lock [-- DIRECTORY]`: regenerates package-lock.json from package.json. npm omits optional packages that it
+ * cannot look up, such as builds for other platforms that the registry lacks, and `npm ci` then rejects the file. This
+ * script adds them by name and version, without a checksum.
  */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

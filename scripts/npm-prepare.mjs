@@ -1,7 +1,7 @@
 /**
- * What npm runs as `prepare`: at `npm ci` and `npm install` in a checkout, and in the clone that it packs when somebody
- * installs from git, where nothing else would build the program. Packages are installed by then. Without those for
- * development there is no compiler: whoever leaves them out in a checkout builds later.
+ * The `prepare` hook. npm runs it after `npm ci` and `npm install` in a checkout, and in its clone during an
+ * installation from git, where nothing else would build Kvorum. Without the development dependencies there is no
+ * compiler, so a checkout that omits them must be built later.
  */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'

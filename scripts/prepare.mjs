@@ -1,6 +1,6 @@
 /**
- * Brings a checkout to the state where something can be run: packages as package-lock.json says, dist/ as src/ says.
- * No dependencies: this runs before anything is installed. Everything it does is said on stdout first.
+ * Install and build steps: bring node_modules/ in line with package-lock.json, and dist/ with src/. This file has no
+ * dependencies, because it runs before anything is installed. Each step is announced on stdout.
  */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -34,7 +34,7 @@ export function say(text) {
   process.stdout.write(`kvorum: ${text}\n`)
 }
 
-/** Runs a program to its end with our stdio; returns its exit status (128 + signal number is not told apart from 1). */
+/** Runs a program to its end with our stdio; returns its exit status (128 + signal number is not distinguished from 1). */
 export function run(program, args, options = {}) {
   const result = spawnSync(program, args, { cwd: ROOT, stdio: 'inherit', ...options })
   if (result.error) say(`cannot run ${program}: ${result.error.message}`)
@@ -61,7 +61,7 @@ export function ensureInstalled() {
   say(`installing packages (${reason})...`)
   const started = Date.now()
   const npm = process.env.npm_execpath
-  // No package of ours has a script to run, and our own builds: whoever calls this does so next.
+  // No dependency needs an install script, and our own would only build, which the caller does next.
   const args = ['ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund']
   if (npm?.endsWith('.js')) runOrExit(process.execPath, [npm, ...args])
   else runOrExit('npm', args, { shell: process.platform === 'win32' })

@@ -1,7 +1,7 @@
 /**
- * `npm start`: a three-node cluster on this machine, from a fresh checkout too. Stays in the foreground; Ctrl-C stops
- * the nodes and keeps their data. So does the end of npm: it passes a signal on to its shell, which passes it on to
- * nobody. Arguments after `--` go to `kvorum cluster start`.
+ * `npm start`: runs a three-node cluster in the foreground, also from a fresh checkout. Ctrl-C stops the nodes and
+ * keeps their data. So does the exit of npm, because its shell does not forward signals. Arguments after `--` go to
+ * `kvorum cluster start`.
  */
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
