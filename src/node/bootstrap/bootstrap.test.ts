@@ -40,6 +40,13 @@ function infoOf({ peerId, name, incarnation }: Member): PeerInfo {
   }
 }
 
+/** The state machine of node1, just started. */
+function started(listed: readonly ListedNode[], record: BootstrapRecord | null): Bootstrap {
+  const bootstrap = new Bootstrap({ self: member('node1'), listed, record })
+  bootstrap.start(0)
+  return bootstrap
+}
+
 /** A node of the model: its disk, and its machine while it runs. */
 class ModelNode {
   readonly name: string
@@ -251,8 +258,7 @@ test('R8: a restart keeps what was agreed, and finishes it whatever the list say
 })
 
 test('R8: no list is a set of one, formed at once', () => {
-  const formation = new Bootstrap({ self: member('node1'), listed: [], record: null })
-  formation.start(0)
+  const formation = started([], null)
   const [persist] = formation.takeOutputs()
   assert.ok(persist?.kind === 'persist')
   const clusterId = clusterIdOf([member('node1')])
@@ -273,9 +279,7 @@ test('R8: the cluster id is a hash of names, incarnations and addresses, whateve
 })
 
 function gathering(names: readonly string[] = three): Bootstrap {
-  const formation = new Bootstrap({ self: member('node1'), listed: listOf(...names), record: null })
-  formation.start(0)
-  return formation
+  return started(listOf(...names), null)
 }
 
 const said = (message: Partial<BootstrapMessage>): BootstrapMessage => ({
@@ -345,19 +349,13 @@ test('R8: an added node joins once it is invited, durably; a second cluster is r
   assert.deepEqual(outputs[0], { kind: 'formed', result: { clusterId, members: founders } })
   assert.ok(formation.join(clusterId, founders))
   assert.ok(!formation.join(clusterIdOf(others), others))
-  const again = new Bootstrap({ self: member('node1'), listed: listOf(...three), record: formation.record })
-  again.start(0)
+  const again = started(listOf(...three), formation.record)
   assert.deepEqual(again.takeOutputs()[0], outputs[0])
 })
 
 test('R8: a node that agreed to found a cluster joins no other, but does join that one', () => {
   const members = three.map((name) => member(name))
-  const formation = new Bootstrap({
-    self: member('node1'),
-    listed: [],
-    record: { state: 'accepted', members },
-  })
-  formation.start(0)
+  const formation = started([], { state: 'accepted', members })
   assert.ok(!formation.join(clusterIdOf([member('node2')]), [member('node2')]))
   assert.ok(formation.join(clusterIdOf(members), members))
   const outputs = formation.takeOutputs()
@@ -376,12 +374,7 @@ test('R8: a node does not agree to a set when another has agreed to a different 
 
 test('R8: a founder that lost its data before the cluster formed is named, and so is the way out', () => {
   const members = three.map((name) => member(name))
-  const formation = new Bootstrap({
-    self: member('node1'),
-    listed: [],
-    record: { state: 'accepted', members },
-  })
-  formation.start(0)
+  const formation = started([], { state: 'accepted', members })
   const clusterId = clusterIdOf(members)
   formation.receive(infoOf(member('node2')), said({ state: 'accepted', clusterId }), 0)
   formation.receive(infoOf(member('node3', 'wiped')), said({}), 0)

@@ -38,14 +38,18 @@ function fixture(firstRequest = 1) {
     nowMs: 0,
     rules: null,
   })
-  return { gate, asked, served, errors, state, expecting, session, read }
+  /** Submits a read, and ends the event-loop iteration. */
+  const send = (one: PendingRead, nowMs: number): void => {
+    gate.submit(one)
+    gate.flush(nowMs)
+  }
+  return { gate, asked, served, errors, state, expecting, read, send }
 }
 
 test('R3: a read joins the round that leaves after it was queued, never one on its way', () => {
-  const { gate, asked, served, read } = fixture()
+  const { gate, asked, served, read, send } = fixture()
   const first = read()
-  gate.submit(first)
-  gate.flush(0)
+  send(first, 0)
   const second = read()
   gate.submit(second)
   gate.confirmed({ request: 1, index: 5, stampMs: 77 }, 5)
@@ -61,14 +65,12 @@ test('R3: a read joins the round that leaves after it was queued, never one on i
 })
 
 test('G6: a confirmed read waits until its record was read ahead, an entry is applied, or a tick comes', () => {
-  const { gate, served, state, expecting, read } = fixture()
+  const { gate, served, state, expecting, read, send } = fixture()
   state.isExpecting = true
   const [first, second] = [read(), read()]
-  gate.submit(first)
-  gate.flush(0)
+  send(first, 0)
   gate.confirmed({ request: 1, index: 5, stampMs: 0 }, 5)
-  gate.submit(second)
-  gate.flush(0)
+  send(second, 0)
   gate.confirmed({ request: 2, index: 6, stampMs: 0 }, 5)
   assert.deepEqual([served, expecting.length], [[], 1])
   expecting[0]?.()
@@ -76,8 +78,7 @@ test('G6: a confirmed read waits until its record was read ahead, an entry is ap
   gate.applied(6)
   assert.deepEqual(served, [first, second])
   const third = read()
-  gate.submit(third)
-  gate.flush(0)
+  send(third, 0)
   gate.confirmed({ request: 3, index: 6, stampMs: 0 }, 6)
   assert.deepEqual(served, [first, second])
   gate.tick(10)
@@ -85,9 +86,8 @@ test('G6: a confirmed read waits until its record was read ahead, an entry is ap
 })
 
 test('R3: a confirmed read waits until its index is applied here', () => {
-  const { gate, served, read } = fixture()
-  gate.submit(read())
-  gate.flush(0)
+  const { gate, served, read, send } = fixture()
+  send(read(), 0)
   gate.confirmed({ request: 1, index: 9, stampMs: 0 }, 8)
   gate.applied(8)
   assert.equal(served.length, 0)
@@ -96,20 +96,18 @@ test('R3: a confirmed read waits until its index is applied here', () => {
 })
 
 test('R3: a read behind an unresolved write of its connection is left to that write', () => {
-  const { gate, served, read } = fixture()
+  const { gate, served, read, send } = fixture()
   const write = { done: () => {}, readsAfter: null } as unknown as PendingWrite
   const waiting = read(write)
-  gate.submit(waiting)
-  gate.flush(0)
+  send(waiting, 0)
   gate.confirmed({ request: 1, index: 1, stampMs: 0 }, 1)
   assert.equal(served.length, 0)
   assert.deepEqual(write.readsAfter, [waiting])
 })
 
 test('R3: after a change of leader a round is asked again under a new number; the old answer is ignored', () => {
-  const { gate, asked, served, read } = fixture()
-  gate.submit(read())
-  gate.flush(0)
+  const { gate, asked, served, read, send } = fixture()
+  send(read(), 0)
   gate.restart()
   gate.flush(0)
   gate.confirmed({ request: 1, index: 1, stampMs: 0 }, 1)
@@ -120,10 +118,9 @@ test('R3: after a change of leader a round is asked again under a new number; th
 })
 
 test('R3: after a change of leader no read waits for an index that the next one may never reach', () => {
-  const { gate, asked, served, read } = fixture()
+  const { gate, asked, served, read, send } = fixture()
   const waiting = read()
-  gate.submit(waiting)
-  gate.flush(0)
+  send(waiting, 0)
   gate.confirmed({ request: 1, index: 9, stampMs: 77 }, 5)
   gate.restart()
   gate.flush(1)
@@ -149,22 +146,19 @@ test('however many reads wait, all of them are confirmed anew by one leader afte
 })
 
 test('a round without an answer is asked again', () => {
-  const { gate, asked, read } = fixture()
-  gate.submit(read())
-  gate.flush(0)
+  const { gate, asked, read, send } = fixture()
+  send(read(), 0)
   gate.tick(251)
   gate.flush(251)
   assert.equal(asked.length, 2)
 })
 
 test('R3: a late answer counts for the reads that were queued before its request left, and for no others', () => {
-  const { gate, asked, served, read } = fixture()
+  const { gate, asked, served, read, send } = fixture()
   const [first, second] = [read(), read()]
-  gate.submit(first)
-  gate.flush(0)
+  send(first, 0)
   gate.tick(251)
-  gate.submit(second)
-  gate.flush(251)
+  send(second, 251)
   assert.equal(asked.length, 2)
   gate.confirmed({ request: 1, index: 5, stampMs: 0 }, 5)
   assert.deepEqual(served, [first])
@@ -173,13 +167,11 @@ test('R3: a late answer counts for the reads that were queued before its request
 })
 
 test('R3: an answer also counts for what was asked before and not answered, once', () => {
-  const { gate, served, read } = fixture()
+  const { gate, served, read, send } = fixture()
   const [first, second] = [read(), read()]
-  gate.submit(first)
-  gate.flush(0)
+  send(first, 0)
   gate.tick(251)
-  gate.submit(second)
-  gate.flush(251)
+  send(second, 251)
   gate.tick(502)
   gate.flush(502)
   gate.confirmed({ request: 3, index: 5, stampMs: 0 }, 4)
@@ -192,16 +184,14 @@ test('R3: an answer also counts for what was asked before and not answered, once
 })
 
 test('R3: after a restored connection the old answer still counts, after a change of leader none does', () => {
-  const { gate, asked, served, read } = fixture()
-  gate.submit(read())
-  gate.flush(0)
+  const { gate, asked, served, read, send } = fixture()
+  send(read(), 0)
   gate.repeat()
   gate.flush(1)
   gate.restart()
   for (const request of [1, 2]) gate.confirmed({ request, index: 1, stampMs: 0 }, 1)
   assert.equal(served.length, 0)
-  gate.submit(read())
-  gate.flush(2)
+  send(read(), 2)
   gate.repeat()
   gate.flush(3)
   gate.confirmed({ request: 3, index: 1, stampMs: 0 }, 1)
@@ -209,10 +199,9 @@ test('R3: after a restored connection the old answer still counts, after a chang
 })
 
 test('how long an answer may take follows the round trip to the leader', () => {
-  const { gate, asked, state, read } = fixture()
+  const { gate, asked, state, read, send } = fixture()
   state.rttMs = 300
-  gate.submit(read(null, 5_000))
-  gate.flush(0)
+  send(read(null, 5_000), 0)
   gate.tick(1_199)
   gate.flush(1_199)
   assert.equal(asked.length, 1)
@@ -222,10 +211,9 @@ test('how long an answer may take follows the round trip to the leader', () => {
 })
 
 test('while rounds are on a long way others follow them, not more than one in 10 ms', () => {
-  const { gate, asked, read } = fixture()
+  const { asked, read, send } = fixture()
   for (let ms = 0; ms < 100; ms++) {
-    gate.submit(read())
-    gate.flush(ms)
+    send(read(), ms)
   }
   assert.equal(asked.length, 11)
 })
@@ -250,10 +238,9 @@ test('R12: a wanted tick travels with the next round, once', () => {
 })
 
 test('R15: without a majority reads are refused at once, at their deadline they are not applied', () => {
-  const { gate, errors, state, read } = fixture()
+  const { gate, errors, state, read, send } = fixture()
   state.leader = false
-  gate.submit(read(null, 100))
-  gate.flush(0)
+  send(read(null, 100), 0)
   gate.tick(100)
   gate.submit(read())
   state.quorum = false
@@ -263,13 +250,11 @@ test('R15: without a majority reads are refused at once, at their deadline they 
 })
 
 test('R3: an answer meant for an earlier process of this node confirms nothing', () => {
-  const { gate, asked, served, read } = fixture(0xffff_ffff)
-  gate.submit(read())
-  gate.flush(0)
+  const { gate, asked, served, read, send } = fixture(0xffff_ffff)
+  send(read(), 0)
   gate.confirmed({ request: 1, index: 3, stampMs: 0 }, 3)
   assert.equal(served.length, 0)
-  gate.submit(read())
-  gate.flush(0)
+  send(read(), 0)
   assert.deepEqual(
     asked.map((request) => request.request),
     [0xffff_ffff, 0],
@@ -277,10 +262,9 @@ test('R3: an answer meant for an earlier process of this node confirms nothing',
 })
 
 test('R20: confirmed rounds whose reads were all refused are forgotten, although nothing is applied', () => {
-  const { gate, errors, read } = fixture()
+  const { gate, errors, read, send } = fixture()
   for (let request = 1; request <= 3; request++) {
-    gate.submit(read(null, request * 100))
-    gate.flush(0)
+    send(read(null, request * 100), 0)
     gate.confirmed({ request, index: 9, stampMs: 0 }, 8)
   }
   assert.equal(gate.waiting, 3)

@@ -61,21 +61,31 @@ function fixture() {
     forwarder.setLeader(7)
     forwarder.sessionOpened(42)
   }
-  return { forwarder, sent, state, answers, errors, write, ready }
+  /** Submits a write, and ends the event-loop iteration. */
+  const send = (one: PendingWrite, nowMs: number): void => {
+    forwarder.submit(one)
+    forwarder.flush(nowMs)
+  }
+  return { forwarder, sent, state, answers, errors, write, ready, send }
+}
+
+/** A forwarder that has a leader and a session. */
+function readyFixture() {
+  const all = fixture()
+  all.ready()
+  return all
 }
 
 const OK = Buffer.from('+OK\r\n')
 
 test('R13: writes are numbered when forwarded, in the order of submission', () => {
-  const { forwarder, sent, write, ready } = fixture()
+  const { forwarder, sent, write, ready, send } = fixture()
   forwarder.submit(write())
-  forwarder.submit(write())
-  forwarder.flush(0)
+  send(write(), 0)
   assert.equal(sent.length, 0, 'nothing leaves without leader and session')
   ready()
   forwarder.flush(0)
-  forwarder.submit(write())
-  forwarder.flush(0)
+  send(write(), 0)
   assert.deepEqual(sent, [
     { leader: 7, stream: 1, frame: 0, runs: [{ first: 1, count: 2, floor: 1 }] },
     { leader: 7, stream: 1, frame: 1, runs: [{ first: 3, count: 1, floor: 1 }] },
@@ -110,12 +120,10 @@ test('R1: writes for another node gather until they are as many as those on thei
 })
 
 test('R1: writes that were given up hold nobody up', () => {
-  const { forwarder, sent, state, write, ready } = fixture()
-  ready()
+  const { forwarder, sent, state, write, send } = readyFixture()
   state.far = true
   forwarder.submit(write())
-  forwarder.submit(write(100))
-  forwarder.flush(0)
+  send(write(100), 0)
   forwarder.tick(100)
   forwarder.reconnected()
   forwarder.flush(100)
@@ -126,8 +134,7 @@ test('R1: writes that were given up hold nobody up', () => {
 })
 
 test('R1: a write gathers as long as others did, whatever became of those held before', () => {
-  const { forwarder, state, errors, write, ready } = fixture()
-  ready()
+  const { forwarder, state, errors, write } = readyFixture()
   state.far = true
   for (let i = 0; i < 3; i++) forwarder.submit(write())
   forwarder.flush(0)
@@ -140,14 +147,12 @@ test('R1: a write gathers as long as others did, whatever became of those held b
 })
 
 test('R14: after a refusal everything unresolved is sent again in order before anything newer', () => {
-  const { forwarder, sent, answers, write, ready } = fixture()
-  ready()
+  const { forwarder, sent, answers, write, send } = readyFixture()
   for (let i = 0; i < 3; i++) forwarder.submit(write())
   forwarder.flush(0)
   forwarder.resolve(2, OK, 10, 0)
   forwarder.refused(1, 0)
-  forwarder.submit(write())
-  forwarder.flush(1)
+  send(write(), 1)
   assert.equal(sent.length, 1)
   forwarder.tick(1)
   forwarder.flush(1)
@@ -167,10 +172,8 @@ test('R14: after a refusal everything unresolved is sent again in order before a
 })
 
 test('R15: after a refusal one more attempt per tick is made, and one at once when the leader changes', () => {
-  const { forwarder, sent, write, ready } = fixture()
-  ready()
-  forwarder.submit(write())
-  forwarder.flush(0)
+  const { forwarder, sent, write, send } = readyFixture()
+  send(write(), 0)
   for (let stream = 1; stream <= 2; stream++) {
     forwarder.refused(stream, 0)
     forwarder.flush(0)
@@ -186,10 +189,8 @@ test('R15: after a refusal one more attempt per tick is made, and one at once wh
 })
 
 test('R14: a refusal of an older stream is ignored', () => {
-  const { forwarder, sent, write, ready } = fixture()
-  ready()
-  forwarder.submit(write())
-  forwarder.flush(0)
+  const { forwarder, sent, write, send } = readyFixture()
+  send(write(), 0)
   forwarder.setLeader(8)
   forwarder.flush(0)
   forwarder.refused(1, 0)
@@ -204,10 +205,8 @@ test('R14: a refusal of an older stream is ignored', () => {
 })
 
 test('R15: at the deadline a forwarded write is unknown, a held one is not applied', () => {
-  const { forwarder, errors, write, ready } = fixture()
-  ready()
-  forwarder.submit(write(100))
-  forwarder.flush(0)
+  const { forwarder, errors, write, send } = readyFixture()
+  send(write(100), 0)
   forwarder.setLeader(0)
   forwarder.submit(write(100))
   forwarder.tick(99)
@@ -217,14 +216,11 @@ test('R15: at the deadline a forwarded write is unknown, a held one is not appli
 })
 
 test('R15: a numbered write that no frame carried away is surely not applied', () => {
-  const { forwarder, state, errors, sent, write, ready } = fixture()
-  ready()
-  forwarder.submit(write())
-  forwarder.flush(0)
+  const { forwarder, state, errors, sent, write, send } = readyFixture()
+  send(write(), 0)
   state.accept = false
   forwarder.submit(write())
-  forwarder.submit(write(100))
-  forwarder.flush(1)
+  send(write(100), 1)
   forwarder.tick(200)
   assert.deepEqual(errors(), ['waiting', 'waiting', 'NO_LEADER'])
   state.quorum = false
@@ -239,10 +235,8 @@ test('R15: a numbered write that no frame carried away is surely not applied', (
 })
 
 test('R15: what was in a frame once stays unknown, also when sending it again fails', () => {
-  const { forwarder, state, errors, write, ready } = fixture()
-  ready()
-  forwarder.submit(write(100))
-  forwarder.flush(0)
+  const { forwarder, state, errors, write, send } = readyFixture()
+  send(write(100), 0)
   state.accept = false
   forwarder.setLeader(8)
   forwarder.flush(1)
@@ -254,11 +248,9 @@ test('R15: what was in a frame once stays unknown, also when sending it again fa
 })
 
 test('R13: a write answered unknown is not sent again and the floor moves past it', () => {
-  const { forwarder, sent, write, ready } = fixture()
-  ready()
+  const { forwarder, sent, write, send } = readyFixture()
   forwarder.submit(write(100))
-  forwarder.submit(write(1_000))
-  forwarder.flush(0)
+  send(write(1_000), 0)
   forwarder.tick(100)
   assert.equal(forwarder.floor, 2)
   forwarder.refused(1, 0)
@@ -268,10 +260,8 @@ test('R13: a write answered unknown is not sent again and the floor moves past i
 })
 
 test('R15: without a majority new writes and held writes are refused at once, forwarded ones are not', () => {
-  const { forwarder, errors, state, write, ready } = fixture()
-  ready()
-  forwarder.submit(write())
-  forwarder.flush(0)
+  const { forwarder, errors, state, write, send } = readyFixture()
+  send(write(), 0)
   forwarder.setLeader(0)
   forwarder.submit(write())
   state.quorum = false
@@ -291,11 +281,9 @@ test('R15: a held write of a client that is gone is dropped', () => {
 })
 
 test('a frame that could not be sent breaks the stream; the next flush starts another', () => {
-  const { forwarder, sent, state, write, ready } = fixture()
-  ready()
+  const { forwarder, sent, state, write, send } = readyFixture()
   state.accept = false
-  forwarder.submit(write())
-  forwarder.flush(0)
+  send(write(), 0)
   state.accept = true
   forwarder.flush(1)
   assert.equal(sent.length, 1)
@@ -304,10 +292,8 @@ test('a frame that could not be sent breaks the stream; the next flush starts an
 })
 
 test('R14: what takes long is not sent again; the leader is asked whether it has the stream', () => {
-  const { forwarder, sent, write, ready } = fixture()
-  ready()
-  forwarder.submit(write(60_000))
-  forwarder.flush(0)
+  const { forwarder, sent, write, send } = readyFixture()
+  send(write(60_000), 0)
   for (let nowMs = 10; nowMs <= 5_000; nowMs += 10) {
     forwarder.tick(nowMs)
     forwarder.flush(nowMs)
@@ -324,22 +310,17 @@ test('R14: what takes long is not sent again; the leader is asked whether it has
 })
 
 test('R14: over another connection to the leader everything unresolved is sent again', () => {
-  const { forwarder, sent, write, ready } = fixture()
-  ready()
-  forwarder.submit(write())
-  forwarder.flush(0)
+  const { forwarder, sent, write, send } = readyFixture()
+  send(write(), 0)
   forwarder.reconnected()
   forwarder.flush(1)
   assert.deepEqual(sent.at(-1), { leader: 7, stream: 2, frame: 0, runs: [{ first: 1, count: 1, floor: 1 }] })
 })
 
 test('R15: writes that the leader refused are surely not applied, those ahead of them may be', () => {
-  const { forwarder, state, errors, write, ready } = fixture()
-  ready()
-  forwarder.submit(write())
-  forwarder.flush(0)
-  forwarder.submit(write())
-  forwarder.flush(0)
+  const { forwarder, state, errors, write, send } = readyFixture()
+  send(write(), 0)
+  send(write(), 0)
   forwarder.refused(1, 1)
   state.quorum = false
   forwarder.tick(1)
@@ -347,11 +328,9 @@ test('R15: writes that the leader refused are surely not applied, those ahead of
 })
 
 test('R15: nothing is put into a connection that has much to send, so that it can still be refused', () => {
-  const { forwarder, state, errors, sent, write, ready } = fixture()
-  ready()
+  const { forwarder, state, errors, sent, write, send } = readyFixture()
   state.crowded = true
-  forwarder.submit(write())
-  forwarder.flush(0)
+  send(write(), 0)
   assert.deepEqual(sent, [])
   state.quorum = false
   forwarder.tick(1)
@@ -359,26 +338,22 @@ test('R15: nothing is put into a connection that has much to send, so that it ca
 })
 
 test('R16: what waited behind others until its deadline is told so, and not that nobody leads', () => {
-  const crowded = fixture()
-  crowded.ready()
+  const crowded = readyFixture()
   crowded.state.crowded = true
   crowded.forwarder.submit(crowded.write(100))
   crowded.forwarder.flush(0)
   crowded.forwarder.tick(100)
   assert.deepEqual(crowded.errors(), ['OVERLOADED'])
 
-  const { forwarder, answers, write, ready } = fixture()
-  ready()
+  const { forwarder, answers, write, send } = readyFixture()
   for (let i = 0; i < limits.sessionWindow; i++) forwarder.submit(write(1_000))
-  forwarder.submit(write(100))
-  forwarder.flush(0)
+  send(write(100), 0)
   forwarder.tick(100)
   assert.equal(answers.at(-1)?.error, 'OVERLOADED')
 })
 
 test('R15: writes do not wait for ever behind others that were given up and may never be applied', () => {
-  const { forwarder, errors, sent, write, ready } = fixture()
-  ready()
+  const { forwarder, errors, sent, write } = readyFixture()
   const encoded = encodeCommand(1, 0, [Buffer.alloc(600 * 1024)])
   for (let i = 0; i < 2; i++) forwarder.submit({ ...write(100), encoded })
   forwarder.flush(0)
@@ -398,27 +373,15 @@ test('R15: writes do not wait for ever behind others that were given up and may 
 })
 
 test('R20: beyond its bytes the gateway node refuses with a retryable error', () => {
-  const { forwarder, answers } = fixture()
-  const big = (done: PendingWrite['done']): PendingWrite => ({
-    session: null,
-    encoded: Buffer.alloc(40 * 1024 * 1024),
-    deadlineMs: 1_000,
-    done,
-    sequence: 0,
-    readsBefore: null,
-    readsAfter: null,
-    previous: null,
-  })
-  forwarder.submit(big(() => {}))
-  forwarder.submit(big((result) => answers.push(result)))
-  assert.equal(answers[0]?.error, 'OVERLOADED')
+  const { forwarder, errors, write } = fixture()
+  const encoded = Buffer.alloc(40 * 1024 * 1024)
+  for (let i = 0; i < 2; i++) forwarder.submit({ ...write(), encoded })
+  assert.deepEqual(errors(), ['waiting', 'OVERLOADED'])
 })
 
 test('R17: closing refuses what is held and lets forwarded writes resolve', () => {
-  const { forwarder, errors, write, ready } = fixture()
-  ready()
-  forwarder.submit(write())
-  forwarder.flush(0)
+  const { forwarder, errors, write, send } = readyFixture()
+  send(write(), 0)
   forwarder.setLeader(0)
   forwarder.submit(write())
   forwarder.close()

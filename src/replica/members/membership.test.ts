@@ -1,6 +1,7 @@
 /** Tests of membership changes: what the requester is told, and when. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { AdminRequest } from '../../api/execute.ts'
 import { must } from '../../lib/assert.ts'
 import { silentLogger } from '../../lib/logger.ts'
 import type { Member } from '../../protocol/members.ts'
@@ -74,7 +75,10 @@ function fixture(learners: readonly number[] = []) {
       membership.tick(state.nowMs)
     }
   }
-  return { membership, configuration, state, steps, progress, copies, connected, run }
+  /** The answers to the requests given to perform(). */
+  const results: (string | null)[] = []
+  const perform = (request: AdminRequest): void => membership.request(request, (error) => results.push(error))
+  return { membership, configuration, state, steps, progress, copies, connected, run, perform, results }
 }
 
 /** node4 has joined as a learner, and a client waits for it. */
@@ -107,9 +111,8 @@ function joining() {
 }
 
 test('a leader that removed itself tells that it is done', () => {
-  const { membership, configuration, state, steps } = fixture()
-  const results: (string | null)[] = []
-  membership.request({ kind: 'removeNode', name: 'node1' }, (error) => results.push(error))
+  const { membership, configuration, state, steps, perform, results } = fixture()
+  perform({ kind: 'removeNode', name: 'node1' })
   membership.tick(0)
   assert.equal(steps.length, 1)
   configuration.applied({ steps: [{ kind: 'remove', peer: 1 }], members: [] }, confState(2, 3))
@@ -119,9 +122,8 @@ test('a leader that removed itself tells that it is done', () => {
 })
 
 test('a removal whose leader was deposed before it was applied is reported as not known to be done', () => {
-  const { membership, state } = fixture()
-  const results: (string | null)[] = []
-  membership.request({ kind: 'removeNode', name: 'node3' }, (error) => results.push(error))
+  const { membership, state, perform, results } = fixture()
+  perform({ kind: 'removeNode', name: 'node3' })
   membership.tick(0)
   state.leads = false
   membership.tick(50)
@@ -129,21 +131,19 @@ test('a removal whose leader was deposed before it was applied is reported as no
 })
 
 test('leadership is not handed to a member that does not answer, and writes do not stand still for it', () => {
-  const { membership, steps, progress } = fixture()
-  const results: (string | null)[] = []
+  const { membership, steps, progress, perform, results } = fixture()
   const third = must(progress[1], 'progress of node3')
   third.recentActive = false
-  membership.request({ kind: 'transferLeader', to: 'node3' }, (error) => results.push(error))
+  perform({ kind: 'transferLeader', to: 'node3' })
   for (let nowMs = 0; nowMs <= 2_100; nowMs += 50) membership.tick(nowMs)
   assert.deepEqual(steps, [])
   assert.match(results[0] ?? '', /^node3 must be up to date, reachable/)
 })
 
 test('a moment without a sign of life does not refuse a transfer', () => {
-  const { membership, state, steps, progress } = fixture()
-  const results: (string | null)[] = []
+  const { membership, state, steps, progress, perform, results } = fixture()
   for (const one of progress) one.recentActive = false
-  membership.request({ kind: 'transferLeader', to: null }, (error) => results.push(error))
+  perform({ kind: 'transferLeader', to: null })
   membership.tick(0)
   for (const one of progress) one.recentActive = true
   membership.tick(50)
@@ -156,9 +156,8 @@ test('a moment without a sign of life does not refuse a transfer', () => {
 
 test('stepping down is no transfer: another one must lead', () => {
   const ends = (to: string | null, leader: number): string | null | undefined => {
-    const { membership, state } = fixture()
-    const results: (string | null)[] = []
-    membership.request({ kind: 'transferLeader', to }, (error) => results.push(error))
+    const { membership, state, perform, results } = fixture()
+    perform({ kind: 'transferLeader', to })
     membership.tick(0)
     state.leads = false
     state.leader = 0
@@ -177,21 +176,18 @@ test('stepping down is no transfer: another one must lead', () => {
 })
 
 test('a learner can be removed even when there is only one voter, which cannot', () => {
-  const { membership, configuration } = fixture()
+  const { configuration, perform, results } = fixture()
   configuration.applied({ steps: [], members: [] }, { ...confState(1), learners: [2] })
-  const results: (string | null)[] = []
-  membership.request({ kind: 'removeNode', name: 'node1' }, (error) => results.push(error))
-  membership.request({ kind: 'removeNode', name: 'node2' }, (error) => results.push(error))
+  perform({ kind: 'removeNode', name: 'node1' })
+  perform({ kind: 'removeNode', name: 'node2' })
   assert.deepEqual(results, ['the last voter cannot be removed'])
 })
 
 test('a request that comes again while it is carried out is answered with the first one, another is not taken', () => {
-  const { membership, configuration } = fixture()
-  const results: (string | null)[] = []
-  const answer = (error: string | null): unknown => results.push(error)
-  membership.request({ kind: 'removeNode', name: 'node3' }, answer)
-  membership.request({ kind: 'removeNode', name: 'node3' }, answer)
-  membership.request({ kind: 'removeNode', name: 'node2' }, answer)
+  const { membership, configuration, perform, results } = fixture()
+  perform({ kind: 'removeNode', name: 'node3' })
+  perform({ kind: 'removeNode', name: 'node3' })
+  perform({ kind: 'removeNode', name: 'node2' })
   assert.equal(results.length, 1)
   assert.match(results[0] ?? '', /^another membership change is under way/)
   configuration.applied({ steps: [{ kind: 'remove', peer: 3 }], members: [] }, confState(1, 2))
@@ -211,11 +207,10 @@ test('a new leader is asked again for all nodes that learn already, and takes no
 })
 
 test('a removal that is done is not done again; one of a name that never was a member is a mistake', () => {
-  const { membership, configuration, steps } = fixture()
-  const results: (string | null)[] = []
+  const { configuration, steps, perform, results } = fixture()
   configuration.applied({ steps: [{ kind: 'remove', peer: 3 }], members: [] }, confState(1, 2))
-  membership.request({ kind: 'removeNode', name: 'node3' }, (error) => results.push(error))
-  membership.request({ kind: 'removeNode', name: 'node33' }, (error) => results.push(error))
+  perform({ kind: 'removeNode', name: 'node3' })
+  perform({ kind: 'removeNode', name: 'node33' })
   assert.deepEqual(results, [null, 'node33 is not a member; the members are node1, node2'])
   assert.deepEqual(steps, [])
 })
@@ -295,12 +290,11 @@ test('who says how long it waits is told by then how much the node has', () => {
 
 test('a join that cannot begin ends after a minute, and says why', () => {
   const ends = (info: Partial<PeerInfo> | null): string => {
-    const { membership, run, connected } = fixture()
-    const results: (string | null)[] = []
+    const { run, connected, perform, results } = fixture()
     if (info !== null) connected.push(info)
     const [old, name] = info?.peerId === 3 ? ['node3', 'node3'] : ['node3', 'node5']
     const request = { kind: 'replaceNode', old, name, peerAddress: 'there:9090' } as const
-    membership.request(request, (error) => results.push(error))
+    perform(request)
     run(60_000)
     assert.deepEqual(results, [])
     run(61_500)
