@@ -21,7 +21,7 @@ export interface BackupSourcesOptions {
   readonly clock: Clock
   readonly group: Group
   /** This node and its cluster, for the backup's header. */
-  readonly origin: () => Pick<BackupHeader, 'clusterId' | 'node' | 'version'>
+  readonly identity: () => Pick<BackupHeader, 'clusterId' | 'node' | 'version'>
 }
 
 export class BackupSources implements BackupApi {
@@ -65,7 +65,7 @@ export class BackupSources implements BackupApi {
   #hold({ snapshot, engineState, lastChecksum, read }: Checkpoint): BackupSource {
     const { index, term } = snapshot
     const held = new HeldSource({
-      head: { ...this.#options.origin(), index, term, lastChecksum, ...summarizeState(engineState) },
+      head: { ...this.#options.identity(), index, term, lastChecksum, ...summarizeState(engineState) },
       snapshot,
       pace: this.#throttle,
       read,

@@ -120,7 +120,7 @@ export class Node implements Executor {
     this.backups = new BackupSources({
       clock,
       group: this.group,
-      origin: () => ({ clusterId: this.#clusterId, node: resources.self.name, version: options.version }),
+      identity: () => ({ clusterId: this.#clusterId, node: resources.self.name, version: options.version }),
     })
     const { discovery = null } = settings
     this.#discovery = discovery === null ? null : new DnsDiscovery({ clock, network, ...discovery })

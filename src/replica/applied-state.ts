@@ -1,4 +1,5 @@
 /** Saves and loads the applied state that a manifest holds besides its SSTables. meta.ts has the encoding. */
+import { isTooNew } from '../engine/too-new.ts'
 import type { Engine } from '../engine/types.ts'
 import type { SnapshotMeta } from '../raft/types.ts'
 import type { Store } from '../storage/lsm/types.ts'
@@ -23,6 +24,17 @@ export function loadAppliedState({ store, engine, configuration }: ReplicaState)
   const meta = decodeMeta(store.manifestMeta)
   engine.load(meta.engine)
   configuration.replace(meta)
+}
+
+/** Like loadAppliedState(), but returns the error if only a later version can read the state (R7). */
+export function tryLoadAppliedState(state: ReplicaState): Error | null {
+  try {
+    loadAppliedState(state)
+    return null
+  } catch (error) {
+    if (isTooNew(error)) return error
+    throw error
+  }
 }
 
 /** The Raft snapshot that a follower would get, which is the durable manifest; null if there is none. */

@@ -44,9 +44,9 @@ import { newSession, type OrderedSession } from './clients/pending.ts'
 import { Dispatcher } from './dispatcher.ts'
 import { decodeMeta } from './durable/meta.ts'
 import { EffectsHub } from './effects-hub.ts'
+import { olderBinaryError } from './leader/cluster-version.ts'
 import { LeaderJobRunner } from './leader/job-runner.ts'
 import { AdminService } from './members/admin-service.ts'
-import { peerRefusal } from './members/admission.ts'
 import { randomKeyPosition } from './random-key.ts'
 import type { Replica } from './replica.ts'
 import type { GroupOptions, GroupStart } from './replica-options.ts'
@@ -269,10 +269,17 @@ export class RaftGroup implements Group {
     this.#admin.connectionLost(peer)
   }
 
-  /** Why a connection from this peer is refused, or null. */
+  /**
+   * Why a connection from this peer is refused, or null. Former members and older binaries (R7) get a reason, which
+   * both sides log, instead of waiting for a leader. A joining node is validated by the leader, which answers the
+   * operator.
+   */
   admit(peer: PeerInfo): string | null {
-    const { replica } = this
-    return replica === null ? null : peerRefusal(peer, replica.configuration, this.state.engineLevel)
+    if (this.replica === null) return null
+    const { configuration } = this.replica
+    if (configuration.removed.includes(peer.peerId))
+      return `${peer.name} was removed from the cluster; to return it needs an empty data folder`
+    return configuration.contains(peer.peerId) ? olderBinaryError(peer, this.state.engineLevel) : null
   }
 
   admin(request: AdminRequest, done: (error: string | null) => void): void {
@@ -303,22 +310,8 @@ export class RaftGroup implements Group {
   status(identity: NodeIdentity, waitingFor: () => readonly string[]): NodeStatus {
     if (this.#supervisor === null) return bootstrappingStatus(identity, waitingFor())
     const { replica, space, leaving } = this.#supervisor
-    const { group, engine, log, store, damage, transport, timing, clock } = this.#options
-    const nowMs = clock.monotonicMs()
-    return nodeStatus({
-      group,
-      identity,
-      replica,
-      engine,
-      log,
-      store,
-      damage,
-      space,
-      transport,
-      timing,
-      nowMs,
-      leaving,
-    })
+    const nowMs = this.#options.clock.monotonicMs()
+    return nodeStatus({ ...this.#options, identity, replica, space, nowMs, leaving })
   }
 
   randomKeyPosition(database: number, fraction: number): RandomKeyRange {

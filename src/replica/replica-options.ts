@@ -58,7 +58,7 @@ export interface GroupStart extends Pick<AddressBookOptions, 'listed' | 'movedRe
   readonly onLowSpace: () => void
   /** The peers to connect to have changed: the members, and a node that is joining. */
   readonly onPeers: (peers: readonly DialledPeer[], members: readonly Member[]) => void
-  /** Invites a new node into the cluster. */
+  /** Tells a fresh node that it is about to become a member of this cluster. */
   readonly invite: (peer: PeerId) => void
   /** Called with monotonic time at each tick, for the node's own periodic work. */
   readonly onTick: (nowMs: number) => void

@@ -88,12 +88,10 @@ export class Replica {
     this.clients = this.#makeClientSide()
     this.leaderSide = this.#makeLeaderSide()
     this.#retention = this.#makeRetention()
-    this.#entries = this.#makeEntries()
+    const { core, configuration, clients, leaderSide } = this
+    this.#entries = new ClusterEntries({ ...options, core, configuration, clients, leaderSide })
     this.applier = this.#makeApplier()
-    this.lag = new ApplyLag(
-      { core: this.core, applier: this.applier, stalledMs: timing.holdMs },
-      clock.monotonicMs(),
-    )
+    this.lag = new ApplyLag({ core, applier: this.applier, stalledMs: timing.holdMs }, clock.monotonicMs())
     this.installer = this.#makeInstaller()
     this.#connectStorage()
     this.#entries.persistLevel()
@@ -341,13 +339,9 @@ export class Replica {
   }
 
   #makeLeaderSide(): LeaderSide {
-    const { group, self, clock, random, store, engine, timing, engineLevelMax, transport } = this.#options
+    const { self, clock, timing, engineLevelMax, transport } = this.#options
     return new LeaderSide({
-      group,
-      clock,
-      random,
-      store,
-      engine,
+      ...this.#options,
       self: self.peerId,
       core: this.core,
       configuration: this.configuration,
@@ -371,23 +365,6 @@ export class Replica {
       neededIndex: () => Math.min(this.leaderSide.sender.lowestIndex(), archivedIndex()),
       appliedMs: () => this.applier.busyMs,
       meta: () => saveAppliedState({ engine, configuration: this.configuration }),
-    })
-  }
-
-  #makeEntries(): ClusterEntries {
-    const { self, bootId, engine, log, logger, onChange } = this.#options
-    const { core, configuration, clients, leaderSide } = this
-    return new ClusterEntries({
-      self,
-      bootId,
-      engine,
-      log,
-      logger,
-      onChange,
-      core,
-      configuration,
-      clients,
-      leaderSide,
     })
   }
 

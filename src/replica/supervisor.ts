@@ -40,7 +40,7 @@ export class Supervisor {
   readonly #unfit = new Set<Unfitness>()
 
   constructor(options: SupervisorOptions) {
-    const { self, clock, logger, transport, timing, listed, movedRemedy, reportMove } = options
+    const { clock, transport, timing } = options
     this.#options = options
     this.#clock = clock
     this.#ticker = new Ticker({
@@ -56,33 +56,18 @@ export class Supervisor {
     })
     const { core, configuration } = this.replica
     const hasLeader = (): boolean => core.leader !== 0
-    this.#addressBook = new AddressBook({
-      self,
-      logger,
-      transport,
-      configuration,
-      listed,
-      movedRemedy,
-      reportMove,
-      hasLeader,
-    })
+    this.#addressBook = new AddressBook({ ...options, configuration, hasLeader })
     this.#electionTimeout = new AdaptiveElectionTimeout({ core, configuration, transport, timing })
     this.membership = this.#makeMembership()
     this.#spaceGuard = this.#makeSpaceGuard()
   }
 
   #makeMembership(): Membership {
-    const { self, clock, logger, transport, clusterId, invite } = this.#options
     const { replica } = this
     return new Membership({
+      ...this.#options,
       core: replica.core,
       configuration: replica.configuration,
-      transport,
-      clock,
-      logger,
-      self,
-      clusterId,
-      invite,
       leads: () => replica.leading,
       level: () => replica.leaderSide.leaderState.level,
       copied: (peer) => replica.leaderSide.sender.copied(peer),
@@ -92,16 +77,9 @@ export class Supervisor {
   }
 
   #makeSpaceGuard(): SpaceGuard {
-    const { self, disk, folder, lowSpaceBytes, logger, store, engine, damage, submit, onLowSpace } =
-      this.#options
+    const { self, damage, onLowSpace } = this.#options
     return new SpaceGuard({
-      disk,
-      folder,
-      lowSpaceBytes,
-      logger,
-      store,
-      engine,
-      submit,
+      ...this.#options,
       endBackups: onLowSpace,
       replica: this.replica,
       self: self.peerId,

@@ -5,12 +5,11 @@
  */
 import { KvEngine } from '../../engine/engine.ts'
 import { CollectionIds, type CollectionShape } from '../../engine/keyspace/collections/collection-ids.ts'
-import { isTooNew } from '../../engine/too-new.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Member } from '../../protocol/members.ts'
 import { confOfVoters } from '../../raft/membership.ts'
-import { loadAppliedState, type ReplicaState } from '../../replica/applied-state.ts'
+import { type ReplicaState, tryLoadAppliedState } from '../../replica/applied-state.ts'
 import { Configuration } from '../../replica/members/configuration.ts'
 import type { DirectoryIdentity } from '../../storage/data-directory.ts'
 import type { Callback, Disk } from '../../storage/disk.ts'
@@ -53,7 +52,7 @@ export interface OfflineState extends ReplicaState {
   readonly damage: readonly string[]
 }
 
-/** The engine starts at the state in the store's manifest. load() reloads it. */
+/** The engine starts at the state in the store's manifest. tryLoadAppliedState() reloads it. */
 export function openOfflineState(options: OfflineStateOptions, done: Callback<OfflineState>): void {
   const { seams, folder, identity, initialMembers, pendingInstall, fail } = options
   const damage: string[] = []
@@ -78,19 +77,8 @@ export function openOfflineState(options: OfflineStateOptions, done: Callback<Of
     const engine = new KvEngine(store, undefined, undefined, ids)
     const voters = confOfVoters(initialMembers.map(({ peerId }) => peerId))
     const state = { store, engine, configuration: new Configuration(voters, initialMembers), damage }
-    const refusal = load(state)
+    const refusal = tryLoadAppliedState(state)
     if (refusal === null) done(null, state)
     else store.close(() => done(refusal, undefined as never))
   })
-}
-
-/** Loads the state in the store's manifest. Returns an error if only a later version can read it (R7). */
-export function load(state: ReplicaState): Error | null {
-  try {
-    loadAppliedState(state)
-    return null
-  } catch (error) {
-    if (isTooNew(error)) return error
-    throw error
-  }
 }

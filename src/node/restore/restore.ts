@@ -7,6 +7,7 @@ import { summarizeState } from '../../engine/state-summary.ts'
 import { must } from '../../lib/assert.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import { type Member, NODE_NAME } from '../../protocol/members.ts'
+import { tryLoadAppliedState } from '../../replica/applied-state.ts'
 import { type ApplyTrace, openApplyTrace } from '../../replica/apply-trace.ts'
 import { decodeMeta } from '../../replica/durable/meta.ts'
 import type { ArchivedEntries } from '../../storage/backup/archive-reader.ts'
@@ -28,7 +29,6 @@ import { ADDRESS_UNKNOWN, beginLog, closeAll, writeBootstrapRecord } from './mem
 import { startNewCluster } from './new-cluster.ts'
 import {
   type CollectionShapeOptions,
-  load,
   type OfflineState,
   openOfflineState,
   type RestoreSeams,
@@ -285,7 +285,7 @@ class Restore {
     steps(
       [
         (next) => copyState({ from: backup, to: store, onBytes: this.#counter('tables', this.#bytes) }, next),
-        (next) => next(load(state)),
+        (next) => next(tryLoadAppliedState(state)),
         (next) => this.#openTrace(target, next),
         (next) => this.#replayEntries(state, must(target.trace, 'trace'), next),
         (next) => next(unmatchedError(this.#options.skips ?? [], this.#replay?.skipped ?? [])),

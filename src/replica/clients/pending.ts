@@ -141,14 +141,14 @@ export function refuseRead(read: PendingRead, error: ErrorCode): void {
   answerRead(read, errorCodeReply(error), error)
 }
 
-/**
- * Refuses the reads whose deadline is past, whose client is gone, or all without a majority (R15); returns the
- * others.
- */
+/** True if the read's deadline is past, its client is gone, or there is no majority (R15). */
+export function isOverdue(read: PendingRead, nowMs: number, quorum: boolean): boolean {
+  return !quorum || read.deadlineMs <= nowMs || read.session.closed
+}
+
+/** Refuses the overdue reads, and returns those that still wait. */
 export function sweepReads(reads: readonly PendingRead[], nowMs: number, quorum: boolean): PendingRead[] {
-  for (const read of reads) {
-    const isOver = !quorum || read.deadlineMs <= nowMs || read.session.closed
-    if (isOver) refuseRead(read, quorum ? 'NO_LEADER' : 'NO_QUORUM')
-  }
+  for (const read of reads)
+    if (isOverdue(read, nowMs, quorum)) refuseRead(read, quorum ? 'NO_LEADER' : 'NO_QUORUM')
   return reads.filter((read) => read.done !== null)
 }

@@ -8,7 +8,7 @@ import { assert } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { answerMs } from '../../transport/timing.ts'
 import type { ReadIndexRequest, ReadIndexResponse } from '../frames.ts'
-import { type PendingRead, refuseRead, waitsForWrite } from './pending.ts'
+import { isOverdue, type PendingRead, refuseRead, sweepReads, waitsForWrite } from './pending.ts'
 
 /** The most rounds in flight. Reads that arrive meanwhile are batched into the next one. */
 const ROUNDS_IN_FLIGHT = 2
@@ -211,15 +211,9 @@ export class ReadIndexGate {
 
   #sweep(nowMs: number): void {
     const quorum = this.#options.hasQuorum()
-    const expired = (read: PendingRead): boolean => !quorum || read.deadlineMs <= nowMs || read.session.closed
-    const refuse = (read: PendingRead): void => refuseRead(read, quorum ? 'NO_LEADER' : 'NO_QUORUM')
-    if (this.#queued.some(expired)) {
-      for (const read of this.#queued) if (expired(read)) refuse(read)
-      this.#queued = this.#queued.filter((read) => read.done !== null)
-    }
-    for (const round of [...this.#asked.values(), ...this.#confirmed]) {
-      for (const read of round.reads) if (read.done !== null && expired(read)) refuse(read)
-    }
+    if (this.#queued.some((read) => isOverdue(read, nowMs, quorum)))
+      this.#queued = sweepReads(this.#queued, nowMs, quorum)
+    for (const round of [...this.#asked.values(), ...this.#confirmed]) sweepReads(round.reads, nowMs, quorum)
     // Answers may never come and applying may stall, so abandoned rounds must not accumulate (R20).
     const isAwaited = (round: ReadIndexRound): boolean => round.reads.some((read) => read.done !== null)
     for (const round of this.#asked.values()) {

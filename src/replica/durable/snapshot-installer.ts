@@ -2,13 +2,12 @@
  * Raft snapshot installer (R10): receives a snapshot, then installs it in one list of steps, during which nothing is
  * applied. After a crash or a stop at any point, the next start completes it from the install record.
  */
-import { isTooNew } from '../../engine/too-new.ts'
 import { assert } from '../../lib/assert.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { RaftCore } from '../../raft/core.ts'
 import type { Callback } from '../../storage/disk.ts'
 import { type CallbackStep, steps } from '../../storage/steps.ts'
-import { loadAppliedState } from '../applied-state.ts'
+import { tryLoadAppliedState } from '../applied-state.ts'
 import type { Applier } from '../applier.ts'
 import type { ClientSide } from '../clients/client-side.ts'
 import type { ClusterEntries } from '../cluster-entries.ts'
@@ -87,7 +86,7 @@ export class SnapshotInstaller {
       (next) => this.#record(snapshot, unlessStopped(next)),
       // Step 3: the manifest, which replaces the store's contents, and then the state in memory.
       (next) => store.install(manifest, unlessStopped(next)),
-      (next) => next(catchTooNew(() => loadAppliedState({ store, engine, configuration }))),
+      (next) => next(tryLoadAppliedState({ store, engine, configuration })),
       syncStep(() => applier.reset(index)),
       syncStep(() => core.snapshotInstalled({ index, term, confState: configuration.confState })),
       // Step 4: the record is obsolete.
@@ -120,16 +119,5 @@ function syncStep(work: () => void): CallbackStep {
   return (next) => {
     work()
     next(null)
-  }
-}
-
-/** Returns the error if a later version wrote the state (R7), or null. */
-function catchTooNew(work: () => void): Error | null {
-  try {
-    work()
-    return null
-  } catch (error) {
-    if (isTooNew(error)) return error
-    throw error
   }
 }

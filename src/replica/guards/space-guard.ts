@@ -4,12 +4,9 @@
  */
 
 import type { OwnCommand } from '../../api/group.ts'
-import type { Engine } from '../../engine/types.ts'
-import type { Logger } from '../../lib/logger.ts'
 import type { PeerId } from '../../protocol/members.ts'
-import type { Disk } from '../../storage/disk.ts'
-import type { Store } from '../../storage/lsm/types.ts'
 import type { Replica } from '../replica.ts'
+import type { ReplicaOptions } from '../replica-options.ts'
 import { SPACE_STATES, SpaceMonitor, type SpaceState } from './space-monitor.ts'
 
 /** The space byte of a node that has space but must not become leader (R17): it is leaving or damaged. */
@@ -19,13 +16,8 @@ const FULL = SPACE_STATES.indexOf('full')
 const RECLAIM_INTERVAL_MS = 10_000
 const GARBAGE_INTERVAL_MS = 20_000
 
-export interface SpaceGuardOptions {
-  readonly disk: Disk
-  readonly folder: string
-  readonly lowSpaceBytes: number
-  readonly logger: Logger
-  readonly store: Store
-  readonly engine: Engine
+export interface SpaceGuardOptions
+  extends Pick<ReplicaOptions, 'disk' | 'folder' | 'lowSpaceBytes' | 'logger' | 'store' | 'engine'> {
   readonly replica: Replica
   readonly self: PeerId
   /** The node is shutting down, or its files are damaged. */

@@ -3,15 +3,12 @@
  * sends them Raft snapshots and the commit index. It is idle while another node leads.
  */
 
-import type { Engine } from '../../engine/types.ts'
-import type { Clock } from '../../lib/clock.ts'
-import type { Random } from '../../lib/random.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { RaftCore } from '../../raft/core.ts'
-import type { Store } from '../../storage/lsm/types.ts'
 import type { SnapshotReply } from '../durable/snapshot-frames.ts'
 import type { ForwardHeader, ReadIndexRequest, ReadIndexResponse, RefuseReason } from '../frames.ts'
 import type { Configuration } from '../members/configuration.ts'
+import type { ReplicaOptions } from '../replica-options.ts'
 import type { LogTime } from '../time/log-time.ts'
 import { Backlog } from './backlog.ts'
 import { ClusterVersionUpgrader, SALT_SIZE } from './cluster-version.ts'
@@ -31,15 +28,11 @@ export interface GatewayLink {
   snapshot(to: PeerId, reply: SnapshotReply, bytes?: Buffer): unknown
 }
 
-export interface LeaderSideOptions {
-  readonly group: number
+export interface LeaderSideOptions
+  extends Pick<ReplicaOptions, 'group' | 'clock' | 'random' | 'store' | 'engine'> {
   readonly self: PeerId
-  readonly clock: Clock
   readonly core: RaftCore
-  readonly store: Store
-  readonly engine: Engine
   readonly time: LogTime
-  readonly random: Random
   readonly configuration: Configuration
   readonly link: GatewayLink
   /** R15: the longest that anybody waits for a command. */

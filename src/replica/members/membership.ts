@@ -6,15 +6,13 @@
 
 import { type AdminRequest, isJoin, type JoinRequest } from '../../api/execute.ts'
 import { assert } from '../../lib/assert.ts'
-import type { Clock } from '../../lib/clock.ts'
-import type { Logger } from '../../lib/logger.ts'
 import type { Member, PeerId } from '../../protocol/members.ts'
 import { LEADER_CHANGED, LEADS_NO_MORE, type Learning } from '../../protocol/membership-answers.ts'
 import type { RaftCore } from '../../raft/core.ts'
 import type { ConfChangeStep } from '../../raft/types.ts'
 import { isConnectable } from '../../transport/address.ts'
-import type { Transport } from '../../transport/types.ts'
 import { olderBinaryError } from '../leader/cluster-version.ts'
+import type { ReplicaOptions } from '../replica-options.ts'
 import type { Configuration } from './configuration.ts'
 import { MembershipOperation } from './operation.ts'
 import { isBegun, isDone, type MemberChange, memberThere, type NamedPeer } from './repeated-change.ts'
@@ -30,19 +28,13 @@ const CAUGHT_UP_ENTRIES = 200
 /** A distant learner's progress is known a round trip late, so it may lack the last one or two such intervals. */
 const RECENT_MS = 500
 
-export interface MembershipOptions {
+export interface MembershipOptions
+  extends Pick<ReplicaOptions, 'transport' | 'clock' | 'logger' | 'self' | 'clusterId' | 'invite'> {
   readonly core: RaftCore
   readonly configuration: Configuration
-  readonly transport: Transport
-  readonly clock: Clock
-  readonly logger: Logger
-  readonly self: Member
-  readonly clusterId: string
   readonly leads: () => boolean
   /** The highest cluster version that is applied or proposed (R7). */
   readonly level: () => number
-  /** Tells a fresh node that it is about to become a member of this cluster. */
-  readonly invite: (peer: PeerId) => void
   /** The progress of the Raft snapshot that a member is being sent; null if there is none. */
   readonly copied: (peer: PeerId) => { readonly done: number; readonly total: number } | null
   /** The set of peers to connect to changed. */

@@ -143,7 +143,7 @@ export class LogTime {
   receive(from: PeerId, frame: ClockFrame): void {
     const { core, clock, send } = this.#options
     if (frame.term !== core.term) return
-    if (frame.kind === 'show') {
+    if (frame.kind === 'member') {
       this.#members.record(from, frame, this.#elapsed.nowMs())
       return this.#beginIfKnown()
     }
@@ -151,13 +151,13 @@ export class LogTime {
     const { term, sentMs, logMs } = frame
     const carriedMs = this.#carried.nowMs() ?? 0
     if (logMs !== 0) this.#carried.update(logMs, term)
-    send(from, { kind: 'show', term, sentMs, logMs: carriedMs, wallMs: clock.wallMs() })
+    send(from, { kind: 'member', term, sentMs, logMs: carriedMs, wallMs: clock.wallMs() })
   }
 
   #broadcast(): void {
     const { self, core, configuration, send } = this.#options
     const logMs = this.#isLeading ? this.#clock.nowMs() : 0
-    const frame: LeaderClockFrame = { kind: 'tell', term: core.term, logMs, sentMs: this.#elapsed.nowMs() }
+    const frame: LeaderClockFrame = { kind: 'leader', term: core.term, logMs, sentMs: this.#elapsed.nowMs() }
     for (const { peerId } of configuration.members) {
       if (peerId !== self && this.#peerSupport(peerId) === 'present') send(peerId, frame)
     }

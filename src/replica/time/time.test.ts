@@ -137,8 +137,8 @@ describe('R12: a member carries log time', () => {
 
 describe('clock frames', () => {
   const frames: ClockFrame[] = [
-    { kind: 'tell', term: 3, logMs: STAMP, sentMs: 12.25 },
-    { kind: 'show', term: 3, logMs: 0, sentMs: 12.25, wallMs: STAMP + 1 },
+    { kind: 'leader', term: 3, logMs: STAMP, sentMs: 12.25 },
+    { kind: 'member', term: 3, logMs: 0, sentMs: 12.25, wallMs: STAMP + 1 },
   ]
 
   test('survive the wire', () => {
