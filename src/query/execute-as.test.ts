@@ -4,8 +4,7 @@ import { test } from 'node:test'
 import { type Principal, ROOT } from '../api/execute.ts'
 import { internalCommands } from '../engine/commands/command-table.ts'
 import { must } from '../lib/assert.ts'
-import type { RowList } from '../testing/queries/sql-node.ts'
-import { SqlNode } from '../testing/queries/sql-node.ts'
+import { type RowList, SqlNode } from '../testing/queries/sql-node.ts'
 
 const NAMES = ['alice', 'bob', 'sam', 'sue', 'dan', 'sys'] as const
 type Name = (typeof NAMES)[number] | 'root'
@@ -21,12 +20,10 @@ async function fixture(): Promise<{
     CREATE USER dan PASSWORD 'x' ROLE dba; CREATE USER sys PASSWORD 'x' ROLE system`)
   const principals = new Map<Name, Principal>([['root', ROOT]])
   for (const name of NAMES) {
-    const account = await new Promise<Principal['account']>((resolve) =>
-      node.executor.accounts.find(name, node.options(), resolve),
-    )
+    const principal = await node.principalOf(name)
     // Holding an account keeps it in the cache.
-    must(account, name).hold(() => {})
-    principals.set(name, { name, account })
+    must(principal.account, name).hold(() => {})
+    principals.set(name, principal)
   }
   const as = async (name: Name, text: string): Promise<unknown> => {
     const { results, users, error } = await node.answer(text, [], {

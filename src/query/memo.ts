@@ -51,7 +51,7 @@ export function decodeMemo(bytes: Buffer): MemoEntry[] {
       const columns = reader.list(() => readColumn(reader))
       return { kind, columns, rows: readOptional(reader, () => readRows(reader)) }
     }
-    const error = errorOf(JSON.parse(reader.text()) as ErrorJson)
+    const error = errorOfJson(JSON.parse(reader.text()) as ErrorJson)
     const statement = readOptional(reader, () => reader.u32())
     return statement === null ? { kind: 'error', error } : { kind: 'error', error, statement }
   })
@@ -79,7 +79,7 @@ function errorJson(error: StatementError): ErrorJson {
 }
 
 /** Only failures without an effect are stored. */
-function errorOf(json: ErrorJson): StatementError {
+function errorOfJson(json: ErrorJson): StatementError {
   if ('code' in json) return { kind: 'cluster', ...json, effect: 'none' }
   return {
     kind: 'sql',

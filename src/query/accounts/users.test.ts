@@ -3,55 +3,38 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { EditAccount } from '../../api/accounts.ts'
-import type { Principal } from '../../api/execute.ts'
 import type { Account } from '../../engine/accounts/account.ts'
-import { must } from '../../lib/assert.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
-
-async function principalOf(sql: SqlNode, name: string): Promise<Principal> {
-  const options = sql.options()
-  const account = await new Promise<Principal['account']>((resolve) =>
-    sql.executor.accounts.find(name, options, resolve),
-  )
-  return { name, account: must(account, name) }
-}
 
 const logIn = (sql: SqlNode, name: string, password: string): Promise<string> =>
   new Promise((resolve) =>
     sql.executor.accounts.logIn(name, Buffer.from(password), sql.options(), ({ kind }) => resolve(kind)),
   )
 
-async function message(sql: SqlNode, text: string, principal?: Principal): Promise<string> {
-  const { results, error } = await sql.answer(text, [], principal === undefined ? {} : { principal })
-  if (error !== null) return error.kind === 'sql' ? error.failure.message : error.code
-  const result = must(results.at(-1), 'result')
-  return result.kind === 'done' ? result.message : result.kind
-}
-
 test('users are made, changed and dropped in the words of KalamDB', async () => {
   const sql = new SqlNode()
-  assert.equal(await message(sql, "CREATE USER 'ann' WITH PASSWORD 'one' ROLE 'user'"), "User 'ann' created")
-  assert.equal(await message(sql, "CREATE USER ann WITH PASSWORD 'x'"), "User 'ann' already exists")
+  assert.equal(await sql.message("CREATE USER 'ann' WITH PASSWORD 'one' ROLE 'user'"), "User 'ann' created")
+  assert.equal(await sql.message("CREATE USER ann WITH PASSWORD 'x'"), "User 'ann' already exists")
   assert.equal(
-    await message(sql, "CREATE USER IF NOT EXISTS ann WITH PASSWORD 'x'"),
+    await sql.message("CREATE USER IF NOT EXISTS ann WITH PASSWORD 'x'"),
     "User 'ann' already exists",
   )
   assert.equal(await logIn(sql, 'ann', 'one'), 'right')
-  assert.equal(await message(sql, "ALTER USER ann SET PASSWORD 'two'"), "User 'ann' updated")
+  assert.equal(await sql.message("ALTER USER ann SET PASSWORD 'two'"), "User 'ann' updated")
   assert.equal(await logIn(sql, 'ann', 'one'), 'wrong')
   assert.equal(await logIn(sql, 'ann', 'two'), 'right')
-  assert.equal(await message(sql, 'DROP USER ann'), "User 'ann' dropped (soft delete)")
+  assert.equal(await sql.message('DROP USER ann'), "User 'ann' dropped (soft delete)")
   assert.equal(await logIn(sql, 'ann', 'two'), 'wrong')
-  assert.equal(await message(sql, 'DROP USER ann'), "User 'ann' not found")
-  assert.equal(await message(sql, 'DROP USER IF EXISTS ann'), "User 'ann' does not exist")
-  assert.equal(await message(sql, 'ALTER USER ann RESTORE'), "User 'ann' updated")
+  assert.equal(await sql.message('DROP USER ann'), "User 'ann' not found")
+  assert.equal(await sql.message('DROP USER IF EXISTS ann'), "User 'ann' does not exist")
+  assert.equal(await sql.message('ALTER USER ann RESTORE'), "User 'ann' updated")
   assert.equal(await logIn(sql, 'ann', 'two'), 'right')
-  await message(sql, 'DROP USER ann')
+  await sql.message('DROP USER ann')
   const restore = "UPDATE system.users SET deleted_at = NULL WHERE user_id = 'ann'"
-  assert.equal(await message(sql, restore), "User 'ann' updated")
+  assert.equal(await sql.message(restore), "User 'ann' updated")
   assert.equal(await logIn(sql, 'ann', 'two'), 'right')
   for (const other of [`${restore} OR role = 'dba'`, restore.replace('deleted_at', 'role')])
-    assert.match(await message(sql, other), /syntax error|Cannot update system table/)
+    assert.match(await sql.message(other), /syntax error|Cannot update system table/)
 })
 
 test('mistakes are named', async () => {
@@ -67,54 +50,53 @@ test('mistakes are named', async () => {
     'ALTER USER ann': /end of input/,
     "ALTER USER ghost SET ROLE 'dba'": /User 'ghost' not found/,
   }
-  for (const [text, pattern] of Object.entries(expected))
-    assert.match(await message(sql, text), pattern, text)
+  for (const [text, pattern] of Object.entries(expected)) assert.match(await sql.message(text), pattern, text)
 })
 
 test('who may change whom', async () => {
   const sql = new SqlNode()
   await sql.rows(`CREATE USER ann PASSWORD 'x'; CREATE USER dan PASSWORD 'x' ROLE admin;
     CREATE USER sam PASSWORD 'x' ROLE service; CREATE USER sys PASSWORD 'x' ROLE system`)
-  const [ann, dan, sam] = await Promise.all(['ann', 'dan', 'sam'].map((name) => principalOf(sql, name)))
+  const [ann, dan, sam] = await Promise.all(['ann', 'dan', 'sam'].map((name) => sql.principalOf(name)))
   const admin = /Admin privileges \(DBA or System role\) required for user operations/
   for (const principal of [ann, sam]) {
-    assert.match(await message(sql, "CREATE USER eve PASSWORD 'x'", principal), admin)
-    assert.match(await message(sql, 'DROP USER dan', principal), admin)
-    assert.match(await message(sql, "ALTER USER dan SET PASSWORD 'y'", principal), admin)
-    assert.match(await message(sql, `ALTER USER ${principal?.name} SET ROLE 'system'`, principal), admin)
+    assert.match(await sql.message("CREATE USER eve PASSWORD 'x'", principal), admin)
+    assert.match(await sql.message('DROP USER dan', principal), admin)
+    assert.match(await sql.message("ALTER USER dan SET PASSWORD 'y'", principal), admin)
+    assert.match(await sql.message(`ALTER USER ${principal?.name} SET ROLE 'system'`, principal), admin)
   }
-  assert.equal(await message(sql, "ALTER USER ann SET PASSWORD 'y'", ann), "User 'ann' updated")
-  assert.equal(await message(sql, "ALTER USER ann SET ROLE 'service'", dan), "User 'ann' updated")
-  assert.equal(await message(sql, "ALTER USER ann SET ROLE 'system'", dan), 'DBA cannot grant System role')
+  assert.equal(await sql.message("ALTER USER ann SET PASSWORD 'y'", ann), "User 'ann' updated")
+  assert.equal(await sql.message("ALTER USER ann SET ROLE 'service'", dan), "User 'ann' updated")
+  assert.equal(await sql.message("ALTER USER ann SET ROLE 'system'", dan), 'DBA cannot grant System role')
   assert.equal(
-    await message(sql, "CREATE USER eve PASSWORD 'x' ROLE system", dan),
+    await sql.message("CREATE USER eve PASSWORD 'x' ROLE system", dan),
     'DBA cannot grant System role',
   )
   for (const text of ['DROP USER sys', "ALTER USER sys SET PASSWORD 'y'"])
-    assert.equal(await message(sql, text, dan), 'DBA cannot change users of System role')
+    assert.equal(await sql.message(text, dan), 'DBA cannot change users of System role')
 })
 
 test('whoever gets a dropped name is somebody else', async () => {
   const sql = new SqlNode()
   await sql.rows("CREATE USER ann PASSWORD 'x'")
-  const ann = await principalOf(sql, 'ann')
+  const ann = await sql.principalOf('ann')
   await sql.rows("DROP USER ann; CREATE USER ann PASSWORD 'x'")
-  const other = await principalOf(sql, 'ann')
-  assert.equal(await message(sql, 'SELECT 1', ann), 'UNAUTHENTICATED')
+  const other = await sql.principalOf('ann')
+  assert.equal(await sql.message('SELECT 1', ann), 'UNAUTHENTICATED')
   assert.deepEqual(await sql.rowsAs(other, 'SELECT 1'), [[1]])
-  assert.match(await message(sql, 'ALTER USER ann RESTORE'), /not dropped/)
+  assert.match(await sql.message('ALTER USER ann RESTORE'), /not dropped/)
 })
 
 test('who was dropped for good cannot be restored, and everybody may have his name', async () => {
   const sql = new SqlNode()
   await sql.rows("CREATE USER ann PASSWORD 'x'; DROP USER ann")
-  assert.equal(await message(sql, 'ALTER USER ann RESTORE'), "User 'ann' updated")
+  assert.equal(await sql.message('ALTER USER ann RESTORE'), "User 'ann' updated")
   await sql.rows('DROP USER ann')
-  assert.equal(await message(sql, 'DROP USER ann PURGE'), "User 'ann' dropped (for good)")
-  assert.equal(await message(sql, 'ALTER USER ann RESTORE'), "User 'ann': was dropped for good")
-  assert.equal(await message(sql, 'DROP USER ann PURGE'), "User 'ann' not found")
-  assert.equal(await message(sql, "CREATE USER ann PASSWORD 'y'"), "User 'ann' created")
-  assert.equal(await message(sql, 'DROP USER ann PURGE'), "User 'ann' dropped (for good)")
+  assert.equal(await sql.message('DROP USER ann PURGE'), "User 'ann' dropped (for good)")
+  assert.equal(await sql.message('ALTER USER ann RESTORE'), "User 'ann': was dropped for good")
+  assert.equal(await sql.message('DROP USER ann PURGE'), "User 'ann' not found")
+  assert.equal(await sql.message("CREATE USER ann PASSWORD 'y'"), "User 'ann' created")
+  assert.equal(await sql.message('DROP USER ann PURGE'), "User 'ann' dropped (for good)")
   assert.deepEqual(
     await sql.rows("SELECT details, times FROM system.audit_log WHERE action = 'DROP_USER'"),
     [[null], [null], ['purge'], ['purge']].map((row) => [...row, 1]),
@@ -125,7 +107,7 @@ test('an admin has all rights to keys, and loses them with his role', async () =
   const sql = new SqlNode()
   await sql.rows("CREATE USER dan PASSWORD 'x' ROLE dba; CREATE USER ann PASSWORD 'x'")
   const acl = async (name: string): Promise<string | undefined> =>
-    (await principalOf(sql, name)).account?.now?.acl
+    (await sql.principalOf(name)).account?.now?.acl
   assert.deepEqual([await acl('dan'), await acl('ann')], ['~* &* +@all', ''])
   await sql.rows("ALTER USER dan SET ROLE user; ALTER USER ann SET ROLE 'dba'")
   assert.deepEqual([await acl('dan'), await acl('ann')], ['', '~* &* +@all'])

@@ -254,10 +254,10 @@ test('of many live queries a change asks those alone that it may concern', async
   const undo = patch(
     LiveQuery.prototype,
     'evaluate',
-    (judge) =>
+    (evaluate) =>
       function (this: LiveQuery, event) {
         asked++
-        return judge.call(this, event)
+        return evaluate.call(this, event)
       },
   )
   await node.rows("INSERT INTO chat VALUES (10, 'r7', 'ten')")
@@ -286,11 +286,11 @@ test('a change that is slow to be judged by many live queries leaves turns to ot
   const undo = patch(
     LiveQuery.prototype,
     'evaluate',
-    (judge) =>
+    (evaluate) =>
       function (this: LiveQuery, event) {
         asked++
         nowMs += 2
-        return judge.call(this, event)
+        return evaluate.call(this, event)
       },
   )
   await node.rows("INSERT INTO chat VALUES (40, 'a', 'x')")

@@ -25,8 +25,7 @@ import { type LivePlan, LivePlans } from './live-plan.ts'
 import type { LiveMember, LiveQuery } from './live-query.ts'
 import { LiveTable } from './live-table.ts'
 import { liveId } from './statements.ts'
-import { Subscription } from './subscription.ts'
-import type { SubscriptionHost } from './subscription-host.ts'
+import { Subscription, type SubscriptionHost } from './subscription.ts'
 
 /** Members that are notified between two clock reads. */
 const MEMBERS_PER_CHECK = 16

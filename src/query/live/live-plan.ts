@@ -93,9 +93,9 @@ export class LivePlans {
   }
 
   /** Plans with the current schema and privileges, in the subscription's context. Throws LiveFailure. */
-  get(requested: LiveText, moment: StatementContext, actor: Actor): LivePlan {
+  get(requested: LiveText, context: StatementContext, actor: Actor): LivePlan {
     try {
-      return this.#get(requested, moment, actor)
+      return this.#get(requested, context, actor)
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
       const redacted = redactFailure(actor.role, error)
@@ -103,7 +103,7 @@ export class LivePlans {
     }
   }
 
-  #get(requested: LiveText, moment: StatementContext, actor: Actor): LivePlan {
+  #get(requested: LiveText, context: StatementContext, actor: Actor): LivePlan {
     const { sql, parameters: { values: parameters = [] } = {} } = requested
     if (textBytesOf(requested) > limits.liveTextBytes)
       throw new LiveFailure('INVALID_SQL', `a live query has at most ${limits.liveTextBytes} bytes`)
@@ -115,8 +115,8 @@ export class LivePlans {
     const resolution = { catalogue, namespace: NAMESPACE }
     authorizeStatement(actor, parsed.statement, resolution)
     const { plan: form, inputs } = this.#templates.get({ parsed, parameters, ...resolution })
-    moment.beginRow?.()
-    const values = evaluateHoisted(form.taken, { values: inputs.values, context: moment })
+    context.beginRow?.()
+    const values = evaluateHoisted(form.taken, { values: inputs.values, context })
     if (values.reduce<number>((sum, value) => sum + extentOf(value), 0) > CONSTANT_BYTES) {
       throw new LiveFailure('INVALID_SQL', `the constants of a live query may total ${CONSTANT_BYTES} bytes`)
     }
@@ -127,7 +127,7 @@ export class LivePlans {
     const identity = `${form.number} ${own}${writer.finish().toString('latin1')}`
     const { owner } = actor
     const keyspace = TableKeyspace.visibleTo(owner, form.table)
-    return { form, owner, keyspace, frame: { values, context: moment }, identity }
+    return { form, owner, keyspace, frame: { values, context }, identity }
   }
 
   #bind({ parsed: { statement }, catalogue, namespace }: PlannedCall, inputs: StatementInputs): LiveTemplate {

@@ -40,7 +40,7 @@ export class LiveQuery {
   }
 
   change(
-    place: ByteString,
+    storageKey: ByteString,
     before: LiveRow | null,
     after: LiveRow | null,
     kind: LiveChange['kind'],
@@ -49,16 +49,18 @@ export class LiveQuery {
     const { shape, table } = this.plan.form
     const row = after ?? before
     const key =
-      row === null ? decodeKey(keyTypesOf(table), keySuffix(place)) : shape.keyAt.map((at) => row[at] ?? null)
+      row === null
+        ? decodeKey(keyTypesOf(table), keySuffix(storageKey))
+        : shape.keyAt.map((at) => row[at] ?? null)
     return { kind, shape, key, before, after, seq, bodies: new Map() }
   }
 
   /** Returns the query's output for the row, or null if it does not match. May throw SqlFailure. */
-  project(place: ByteString, bytes: Buffer): LiveRow | null {
+  project(storageKey: ByteString, bytes: Buffer): LiveRow | null {
     const { form, frame } = this.plan
     const { table, matches, items } = form
     frame.context.beginRow?.()
-    const row = new StoredRow(frame.context.meter).set(table, place, bytes)
+    const row = new StoredRow(frame.context.meter).set(table, storageKey, bytes)
     if (matches !== null && matches(row, frame) !== true) return null
     const values = items.map((item) => item(row, frame))
     if (sizeOfValues(values) <= limits.queryBytes) return values

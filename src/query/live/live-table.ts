@@ -49,25 +49,25 @@ export class LiveTable {
     if (known !== undefined) return known
     const query = new LiveQuery(plan)
     this.#all.set(plan.identity, query)
-    const place = this.#mostSelective(plan)
-    this.#slots.set(query, place)
-    if (place === null) this.#unindexed.add(query)
-    else this.#at(place).add(query)
+    const slot = this.#mostSelective(plan)
+    this.#slots.set(query, slot)
+    if (slot === null) this.#unindexed.add(query)
+    else this.#at(slot).add(query)
     return query
   }
 
   /** Removes a query that has no members left. Returns false if it is not in this table. */
   forget(query: LiveQuery): boolean {
-    const place = this.#slots.get(query)
-    if (place === undefined) return false
+    const slot = this.#slots.get(query)
+    if (slot === undefined) return false
     this.#all.delete(query.plan.identity)
     this.#slots.delete(query)
-    if (place === null) return this.#unindexed.delete(query)
-    const queries = this.#at(place)
+    if (slot === null) return this.#unindexed.delete(query)
+    const queries = this.#at(slot)
     queries.delete(query)
-    const values = this.#byValue.get(place.column)
-    if (queries.size === 0) values?.delete(place.value)
-    if (values?.size === 0) this.#byValue.delete(place.column)
+    const values = this.#byValue.get(slot.column)
+    if (queries.size === 0) values?.delete(slot.value)
+    if (values?.size === 0) this.#byValue.delete(slot.column)
     return true
   }
 

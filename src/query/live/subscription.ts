@@ -31,21 +31,33 @@ import { readTombstone } from '../../sql/rows/changes.ts'
 import { bornOf, seqOf } from '../../sql/rows/row-codec.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { actorOf } from '../actor.ts'
+import type { QueryHost } from '../host.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
+import type { SqlReads } from '../reads/reads.ts'
 import { errorOf } from '../schema/runner.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
 import { InitialRows } from './initial-rows.ts'
 import { type InitialScan, initialScanOf } from './initial-scan.ts'
 import { failureOf, isTooLarge, LiveFailure, tooOld } from './live-failure.ts'
-import { textBytesOf } from './live-plan.ts'
+import { type LivePlan, type LivePlans, textBytesOf } from './live-plan.ts'
 import { type LiveMember, LiveQuery } from './live-query.ts'
 import { canResume, isStale } from './stale-copies.ts'
-import type { SubscriptionHost } from './subscription-host.ts'
 
 /** R15's timeout: a client that reads nothing for this long is dropped and must resume. */
 const SLOW_MS = 30_000
 
 type Step = ReturnType<Task['step']>
+
+/** The part of LiveHub that a subscription uses. */
+export interface SubscriptionHost {
+  readonly host: QueryHost
+  readonly reads: SqlReads
+  readonly plans: LivePlans
+  readonly doneSeq: number
+  join(plan: LivePlan, member: LiveMember): LiveQuery
+  leave(query: LiveQuery, member: LiveMember): void
+  forget(subscription: LiveSubscription): void
+}
 
 export class Subscription implements Task, LiveMember, LiveSubscription {
   readonly #hub: SubscriptionHost

@@ -46,9 +46,9 @@ test('rows that exceed one scan arrive in order, and writes in between are not l
   const reads = countIndexReads(t, node)
   const mirror = new LiveQueryMirror()
   const batch = mirror.batch.bind(mirror)
-  mirror.batch = (rows, place) => {
-    batch(rows, place)
-    if (place.number === 0) mirror.hasRoom = false
+  mirror.batch = (rows, position) => {
+    batch(rows, position)
+    if (position.number === 0) mirror.hasRoom = false
   }
   const subscription = node.subscribe(ALL, mirror)
   await until(() => !mirror.hasRoom)

@@ -25,6 +25,7 @@ const STALL_MS = 2_000
 const ATTEMPTS = 3
 /** Local files are checksummed in chunks of this size, so that the event loop is not blocked. */
 const VERIFY_BYTES = 1024 * 1024
+const LANES = 3
 
 export interface FileFetcherOptions {
   readonly clock: Clock
@@ -60,7 +61,6 @@ export class FileFetcher {
   readonly #requests = new Map<string, FetchRequest>()
   #isBusy = false
   #receiving: Receiving | null = null
-  received = 0
 
   constructor(options: FileFetcherOptions) {
     this.#options = options
@@ -213,10 +213,7 @@ export class FileFetcher {
         (next) => disk.rename(`${path}${TEMP_SUFFIX}`, path, next),
         (next) => disk.syncFolder(directoryOf(path), next),
       ],
-      (error) => {
-        if (error === null) this.received++
-        this.#close(receiving, error)
-      },
+      (error) => this.#close(receiving, error),
     )
   }
 
@@ -231,6 +228,35 @@ export class FileFetcher {
     this.#isBusy = false
     for (const each of done) each(error)
     this.#next()
+  }
+}
+
+/**
+ * Fetches several files concurrently, one for each lane, because a small file's time is mostly spent
+ * waiting for the disk. There are few lanes, since the store's reads share the same I/O queue.
+ */
+export class FetchLanes implements Pick<FileFetcher, 'fetch' | 'chunk' | 'tick'> {
+  readonly #lanes: readonly FileFetcher[]
+
+  constructor(options: FileFetcherOptions) {
+    this.#lanes = Array.from({ length: LANES }, () => new FileFetcher(options))
+  }
+
+  fetch(...args: Parameters<FileFetcher['fetch']>): void {
+    this.#laneOf(args[0]).fetch(...args)
+  }
+
+  chunk(...args: Parameters<FileFetcher['chunk']>): void {
+    this.#laneOf(args[1]).chunk(...args)
+  }
+
+  tick(nowMs: number): void {
+    for (const lane of this.#lanes) lane.tick(nowMs)
+  }
+
+  /** All messages about one file go to the same lane. */
+  #laneOf(ref: ExportFileRef): FileFetcher {
+    return this.#lanes[crc32(Buffer.from(fileKey(ref))) % LANES] as FileFetcher
   }
 }
 

@@ -2,11 +2,15 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { parquetReadObjects } from 'hyparquet'
 import type { TableJob } from '../../engine/tables/parquet/definitions.ts'
 import { must } from '../../lib/assert.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { exportFileBytes, exportFilesIn, settleFlushes } from '../../testing/node-sim/export-files.ts'
+import {
+  exportedRows,
+  exportFileBytes,
+  exportFilesIn,
+  settleFlushes,
+} from '../../testing/node-sim/export-files.ts'
 import type { Machine } from '../../testing/node-sim/machine.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { runSql } from '../../testing/node-sim/sql-client.ts'
@@ -21,21 +25,7 @@ function bytesOf(machine: Machine, name: string): Buffer {
   return exportFileBytes(machine, `${TABLE}/${name}`)
 }
 
-/** The table as external readers see it: the newest version of each key, without deleted rows. */
-async function rowsInFiles(machine: Machine): Promise<[number, string][]> {
-  const newest = new Map<number, { seq: bigint; name: string; isDeleted: boolean }>()
-  const { segments } = JSON.parse(bytesOf(machine, 'manifest.json').toString())
-  for (const { path } of segments) {
-    const rows = await parquetReadObjects({ file: new Uint8Array(bytesOf(machine, path)).buffer })
-    for (const { id, name, _seq, _deleted } of rows) {
-      const known = newest.get(Number(id))
-      if (known === undefined || known.seq < _seq)
-        newest.set(Number(id), { seq: _seq, name, isDeleted: _deleted })
-    }
-  }
-  const living = [...newest].filter(([, { isDeleted }]) => !isDeleted)
-  return living.map(([id, { name }]): [number, string] => [id, name]).sort(([a], [b]) => a - b)
-}
+const rowsInFiles = (machine: Machine) => exportedRows(machine, TABLE, 'name')
 
 class Flushing {
   readonly cluster: SmallCluster

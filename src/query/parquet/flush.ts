@@ -51,13 +51,72 @@ export interface FlushHost {
 }
 
 /** A table as of one log entry. */
-interface TableSnapshot {
+export interface TableSnapshot {
   readonly pin: PinnedState
   readonly table: TableDefinition
   readonly archive: ExportDirectory
+  /** The number of the next file, or of the next file of each owner in a batch. */
   readonly file: number
   readonly seq: number
   readonly changes: number
+}
+
+/** A flush's hold on the job that it has taken. Flushes of shared tables and of USER tables both use it. */
+export class FlushLease {
+  readonly #host: FlushHost
+  readonly number: number
+  /** The number of pinned states that were evicted during the flush. */
+  #lostPins = 0
+  #writer: JobHandle | null = null
+  #isStopped = false
+
+  constructor(host: FlushHost, number: number) {
+    this.#host = host
+    this.number = number
+  }
+
+  /** The job while this flush owns it; null once it was ended or taken over. */
+  get job(): TableJob | null {
+    const job = this.#isStopped ? null : this.#host.tables.parquet.job(this.number)
+    return job?.state === 'running' && job.file >= 0 ? job : null
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#host.offers.withdraw()
+    this.#writer?.cancel()
+  }
+
+  /** Pins the table. Calls `giveUp` instead if the job or the table is gone, or no state can be pinned. */
+  snapshot(giveUp: () => void, then: (snapshot: TableSnapshot, job: TableJob) => void): void {
+    const { group, tables } = this.#host
+    group.snapshot(group.ownReadOptions('stale'), (pin) => {
+      // The export job will take this flush again.
+      if (typeof pin === 'string') return giveUp()
+      const { job } = this
+      const table = tables.catalogue.tableById(job?.tableId ?? 0)
+      const archive = tables.parquet.directoryOf(job?.tableId ?? 0)
+      if (job === null || table === null || archive === null) {
+        pin.release()
+        return giveUp()
+      }
+      const changes = tables.changesOf(table.id)
+      then({ pin, table, archive, file: job.file, seq: tables.lastSeq, changes }, job)
+    })
+  }
+
+  /** A pin may be evicted because writes need its memory. The read is then repeated, a few times at most. */
+  shouldRetry(error: Error | null): boolean {
+    return errorCode(error) === 'GONE' && ++this.#lostPins < LOST_PINS_MAX
+  }
+
+  /** Runs a worker job that stop() cancels. */
+  write(...[spec, done]: Parameters<Jobs['run']>): void {
+    this.#writer = this.#host.jobs.run(spec, (error, result) => {
+      this.#writer = null
+      done(error, result)
+    })
+  }
 }
 
 /** A compaction: all live rows go into new files, and the old files are removed when those are complete. */
@@ -72,21 +131,17 @@ interface Rewrite extends RemainingFiles {
 
 export class SharedFlush {
   readonly #host: FlushHost
-  readonly #number: number
+  readonly #lease: FlushLease
   readonly #done: () => void
   /** The table's position when the flush began. The flush ends there, however much is written meanwhile. */
   #target: Pick<TableSnapshot, 'seq' | 'changes'> | null = null
   /** Null for an incremental flush; undefined until that is decided. */
   #rewrite: Rewrite | null | undefined = undefined
-  /** The number of pinned states that were evicted during the flush. */
-  #lostPins = 0
-  #handle: JobHandle | null = null
-  #isStopped = false
 
   /** This node must have taken the job. `done` is called when this flush has nothing more to do. */
   constructor(host: FlushHost, number: number, done: () => void) {
     this.#host = host
-    this.#number = number
+    this.#lease = new FlushLease(host, number)
     const folder = host.tables.parquet.job(number)?.folder ?? ''
     this.#done = () => {
       host.markDirty(folder)
@@ -95,40 +150,16 @@ export class SharedFlush {
     this.#nextFile()
   }
 
-  get number(): number {
-    return this.#number
-  }
-
   /** Called when this node loses leadership or the job is ended. */
   stop(): void {
-    this.#isStopped = true
-    this.#host.offers.withdraw()
-    this.#handle?.cancel()
+    this.#lease.stop()
   }
 
   #nextFile(): void {
-    const { group, tables } = this.#host
-    group.snapshot(group.ownReadOptions('stale'), (pin) => {
-      // The export job will take this flush again.
-      if (typeof pin === 'string') return this.#done()
-      const job = this.#job
-      const table = tables.catalogue.tableById(job?.tableId ?? 0)
-      const archive = tables.parquet.directoryOf(job?.tableId ?? 0)
-      if (job === null || table === null || archive === null) {
-        pin.release()
-        return this.#done()
-      }
-      const snapshot = {
-        pin,
-        table,
-        archive,
-        file: job.file,
-        seq: tables.lastSeq,
-        changes: tables.changesOf(table.id),
-      }
+    this.#lease.snapshot(this.#done, (snapshot) => {
       this.#target ??= snapshot
       if (this.#rewrite === undefined) this.#rewrite = this.#planRewrite(snapshot)
-      if (tables.rowsOf(table.id) > 0) this.#read(snapshot)
+      if (this.#host.tables.rowsOf(snapshot.table.id) > 0) this.#read(snapshot)
       else this.#writeNothing(snapshot, true)
     })
   }
@@ -146,16 +177,10 @@ export class SharedFlush {
     return needsRewrite ? { first: file, files: 0, rows: 0, seq: 0, forgottenSeq: archive.seq } : null
   }
 
-  /** The job while this flush owns it; null once it was ended or taken over. */
-  get #job(): TableJob | null {
-    const job = this.#isStopped ? null : this.#host.tables.parquet.job(this.#number)
-    return job?.state === 'running' && job.file >= 0 ? job : null
-  }
-
   #writeNothing({ pin, file, seq, changes }: TableSnapshot, isEmptied: boolean): void {
     pin.release()
     const left = isEmptied ? { first: file, files: 0, rows: 0 } : this.#remainingFiles
-    const step = { kind: 'none', job: this.#number, file, seq, changes, left } as const
+    const step = { kind: 'none', job: this.#lease.number, file, seq, changes, left } as const
     this.#host.submit(step, () => this.#done())
   }
 
@@ -168,8 +193,7 @@ export class SharedFlush {
     const options = { pin, keyspace, batch, afterSeq, forgottenSeq, limits: fileLimits }
     readChangedRows(options, (error, rows) => {
       pin.release()
-      // The pin may have been evicted because writes needed its memory.
-      if (errorCode(error) === 'GONE' && ++this.#lostPins < LOST_PINS_MAX) return this.#nextFile()
+      if (this.#lease.shouldRetry(error)) return this.#nextFile()
       if (error !== null) return this.#fail(snapshot, error)
       if (batch.count === 0) this.#writeNothing(snapshot, false)
       else this.#write(snapshot, rows, batch)
@@ -177,17 +201,16 @@ export class SharedFlush {
   }
 
   #write(snapshot: TableSnapshot, rows: ChangedRowsResult, batch: RowBatch): void {
-    const { root, jobs } = this.#host
+    const { root } = this.#host
     const { archive, table, file } = snapshot
     root.folder(archive.folder, (error, folder) => {
       if (error !== null) return this.#fail(snapshot, error)
       root.checkFreeSpace(batch.size, (refused) => {
         if (refused !== null) return this.#fail(snapshot, refused)
-        if (this.#job === null) return this.#done()
+        if (this.#lease.job === null) return this.#done()
         const path = `${folder}/${fileName(file)}`
         const spec: WriteSpec = { kind: WRITE_JOB, path, table, chunks: batch.chunks }
-        this.#handle = jobs.run(spec, (failure, written) => {
-          this.#handle = null
+        this.#lease.write(spec, (failure, written) => {
           if (failure === null) this.#replicate(snapshot, rows, written as WrittenFile)
           else this.#fail(snapshot, failure)
         })
@@ -197,7 +220,7 @@ export class SharedFlush {
 
   #replicate(snapshot: TableSnapshot, rows: ChangedRowsResult, written: WrittenFile): void {
     const { clock, offers, stampMs } = this.#host
-    if (this.#job === null) return this.#done()
+    if (this.#lease.job === null) return this.#done()
     const { archive, table, file: number } = snapshot
     const file: ExportFileInfo = {
       ...written,
@@ -230,7 +253,7 @@ export class SharedFlush {
     }
     const step: JobStep = {
       kind: 'enter',
-      job: this.#number,
+      job: this.#lease.number,
       file,
       seq: Math.max(snapshot.archive.seq, reached),
       changes: isDone ? target.changes : -1,
@@ -246,10 +269,16 @@ export class SharedFlush {
   }
 
   #fail({ file, table }: TableSnapshot, error: Error): void {
-    if (this.#job === null) return this.#done()
+    if (this.#lease.job === null) return this.#done()
     const name = `${table.namespace}.${table.name}`
     this.#host.logger.warn('A table could not be flushed', { table: name, error: error.message })
-    const step = { kind: 'end', job: this.#number, file, state: 'failed', message: error.message } as const
+    const step = {
+      kind: 'end',
+      job: this.#lease.number,
+      file,
+      state: 'failed',
+      message: error.message,
+    } as const
     this.#host.submit(step, () => this.#done())
   }
 }

@@ -15,8 +15,7 @@ import { decodeJsonFrame, encodeJsonFrame } from '../../transport/json-frame.ts'
 import { FrameType, type Transport } from '../../transport/types.ts'
 import type { ExportFileLimits } from './changed-rows.ts'
 import { isStepDone, ParquetExportJob, stepCommand } from './export-job.ts'
-import { FetchLanes } from './fetch-lanes.ts'
-import { FileFetcher, readChunk } from './file-fetcher.ts'
+import { FetchLanes, readChunk } from './file-fetcher.ts'
 import type { FileMessage } from './file-frames.ts'
 import { FileOffers } from './file-offers.ts'
 import { OwnersReconciler } from './owners/owners-reconciler.ts'
@@ -65,7 +64,7 @@ export class ParquetExport {
     })
     const send = (to: PeerId, message: FileMessage): void => this.#send(to, message)
     const sources = (): readonly PeerId[] => this.#sources()
-    const fetcher = new FetchLanes(() => new FileFetcher({ clock, disk, transport, root, send, sources }))
+    const fetcher = new FetchLanes({ clock, disk, transport, root, send, sources })
     const offers = new FileOffers({ self: self.peerId, voters: () => group.cluster.voters, send })
     this.#options = options
     this.root = root

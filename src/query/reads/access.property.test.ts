@@ -61,9 +61,9 @@ function fill(store: MapStore, table: TableDefinition, rows: readonly Row[]): vo
     )
     for (const { id, columns, isUnique } of table.indexes) {
       const values = valuesAt(columns)
-      const place = TableKeyspace.of(table, '').index(id) + encodeIndexColumns(typesOf(columns), values)
+      const prefix = TableKeyspace.of(table, '').index(id) + encodeIndexColumns(typesOf(columns), values)
       const isHeld = isUnique && !values.includes(null)
-      store.put(isHeld ? place : place + key, fromByteString(isHeld ? key : ''))
+      store.put(isHeld ? prefix : prefix + key, fromByteString(isHeld ? key : ''))
     }
   }
 }

@@ -44,10 +44,10 @@ export function prepare(
   plans: SelectPlans,
   call: StatementCall,
 ): { readonly prepared: PreparedSelect; readonly frame: EvalFrame } {
-  const moment = new GatewayContext(host, call.actor.user, reads.ids)
-  const { plan: prepared, inputs } = plans.get(call, moment.meter)
-  const values = evaluateHoisted(prepared.plan.taken, { values: inputs.values, context: moment })
-  return { prepared, frame: { values, context: moment } }
+  const context = new GatewayContext(host, call.actor.user, reads.ids)
+  const { plan: prepared, inputs } = plans.get(call, context.meter)
+  const values = evaluateHoisted(prepared.plan.taken, { values: inputs.values, context })
+  return { prepared, frame: { values, context } }
 }
 
 export function selectRunner(host: QueryHost, reads: SqlReads, plans: SelectPlans): RunStatement {

@@ -47,8 +47,8 @@ class Bank {
   }
 
   #put(id: number, money: number | null): void {
-    const place = TableKeyspace.of(table, '').row(encodeKey([{ kind: 'int' }], [id]))
-    this.fixture.store.put(place, money === null ? null : encodeRow(table, () => money, this.#index, 1))
+    const storageKey = TableKeyspace.of(table, '').row(encodeKey([{ kind: 'int' }], [id]))
+    this.fixture.store.put(storageKey, money === null ? null : encodeRow(table, () => money, this.#index, 1))
     if (money === null) this.#money.delete(id)
     else this.#money.set(id, money)
   }

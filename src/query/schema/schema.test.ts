@@ -7,16 +7,9 @@ import { systemNamespaces } from '../../sql/schema/system-tables.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 /** The message of the last statement, or the error. */
-async function say(node: SqlNode, text: string): Promise<string> {
-  const { results, error } = await node.answer(text)
-  if (error !== null) return error.kind === 'sql' ? error.failure.message : error.code
-  const last = results.at(-1)
-  return last?.kind === 'done' ? last.message : (last?.kind ?? '')
-}
-
 async function expect(node: SqlNode, answers: Readonly<Record<string, string | RegExp>>): Promise<void> {
   for (const [text, wanted] of Object.entries(answers)) {
-    const said = await say(node, text)
+    const said = await node.message(text)
     if (typeof wanted === 'string') assert.equal(said, wanted, text)
     else assert.match(said, wanted, text)
   }
@@ -236,7 +229,7 @@ describe('ALTER TABLE', () => {
         "Cannot alter system table 'system.users'. System tables are managed internally.",
     })
     assert.deepEqual(
-      (await node.rows('DESCRIBE TABLE t')).map(([name, place, , type]) => [name, place, type]),
+      (await node.rows('DESCRIBE TABLE t')).map(([name, position, , type]) => [name, position, type]),
       [
         ['id', 1, 'INT'],
         ['years', 2, 'BIGINT'],

@@ -15,10 +15,10 @@ const INSTRUCTIONS = 'Log in at ws_url, and send {"type":"subscribe","subscripti
 
 export const subscribe: SchemaRunner<'subscribe'> = (host, call, { sql, options: given, at }, done) => {
   const options: Record<string, number> = {}
-  for (const { name, value, at: place } of given) {
+  for (const { name, value, at: optionAt } of given) {
     const count = Number(value)
     if (!OPTIONS.includes(name) || !Number.isSafeInteger(count) || count < 0) {
-      throw new SqlFailure('INVALID_OPTION', [`OPTIONS are numbers: ${OPTIONS.join(', ')}`], place)
+      throw new SqlFailure('INVALID_OPTION', [`OPTIONS are numbers: ${OPTIONS.join(', ')}`], optionAt)
     }
     options[name] = count
   }

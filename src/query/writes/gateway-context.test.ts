@@ -23,17 +23,17 @@ test('Q8: a statement computes no more at once than a change may', async () => {
 
 test('Q11: what functions of a row take counts for its slice', async () => {
   const { engine } = new SqlNode().executor
-  const moment = new GatewayContext(
+  const context = new GatewayContext(
     { group: { state: engine, logTimeMs: () => 0 } } as unknown as QueryHost,
     'root',
   )
   let weight = 0
-  moment.beginSlice({
+  context.beginSlice({
     shouldContinue: () => true,
     weigh: (bytes) => {
       weight += bytes
     },
   })
-  moment.spend(300_000_000)
+  context.spend(300_000_000)
   assert.equal(weight, 20_000_000)
 })

@@ -5,18 +5,22 @@
 
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import type { Slice } from '../../lib/slice.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { compile } from '../../sql/expression/compile.ts'
-import type { EvalFrame, Evaluate } from '../../sql/expression/expression.ts'
-import type { StoredRow } from '../../sql/rows/row-codec.ts'
+import type { EvalFrame, Evaluate, StatementContext } from '../../sql/expression/expression.ts'
+import { readChange } from '../../sql/rows/changes.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import { isOwned } from '../../sql/schema/definition.ts'
+import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { TargetAccess } from '../../sql/write-plan/prepared-write.ts'
 import type { SearchSnapshot } from '../../sql/write-plan/write-plan.ts'
+import type { PinnedState } from '../../storage/lsm/types.ts'
 import type { StatementCall } from '../host.ts'
-import { metered } from '../reads/query-task.ts'
-import { ChangesSinceSearch } from './changes-since-search.ts'
+import { guardKeyspace } from '../reads/keyspace-guard.ts'
+import { metered, type QueryExecution } from '../reads/query-task.ts'
+import { RangeScan } from '../reads/range-scan.ts'
 import {
   type FinderDone,
   type FinderOutcome,
@@ -129,5 +133,64 @@ export class TargetKeySearch implements InputFinder {
 
   #tooMany(count: number): FinderOutcome {
     return failed(new SqlFailure(this.#refusal, [`${count}`, `${limits.sqlChangedRows}`]))
+  }
+}
+
+/** Finds the keys of a table that changed after a search, and those of them that match now. */
+class ChangesSinceSearch implements QueryExecution {
+  readonly changed: ByteString[] = []
+  readonly matching: ByteString[] = []
+  readonly #changes: QueryExecution
+  readonly #makeRows: () => QueryExecution
+  #rows: QueryExecution | null = null
+
+  /** `seq` is the last one that the search saw. */
+  constructor(
+    pinned: PinnedState,
+    table: TableDefinition,
+    keyspace: TableKeyspace,
+    seq: number,
+    matches: (row: StoredRow) => boolean,
+    context: StatementContext,
+    ready: () => void,
+  ) {
+    const liveKeys: ByteString[] = []
+    const state = guardKeyspace(keyspace, pinned)
+    const changes = { ...keyspace.changes(seq), reverse: false }
+    this.#changes = new RangeScan(
+      state,
+      [changes],
+      ({ value }) => {
+        const { isDeletion, key } = readChange(value)
+        this.changed.push(key)
+        if (!isDeletion) liveKeys.push(keyspace.row(key))
+        if (this.changed.length <= limits.sqlFollowedChanges) return true
+        throw new SqlFailure('SEARCH_OVERTAKEN', [table.name])
+      },
+      ready,
+    )
+    this.#makeRows = () => {
+      const row = new StoredRow(context.meter)
+      const ranges = liveKeys.map((storageKey) => ({
+        from: storageKey,
+        to: `${storageKey}\0`,
+        reverse: false,
+      }))
+      const visit = ({ key, value }: { readonly key: ByteString; readonly value: Buffer }): boolean => {
+        context.beginRow?.()
+        if (matches(row.set(table, key, value))) this.matching.push(keySuffix(key))
+        return true
+      }
+      return new RangeScan(state, ranges, visit, ready)
+    }
+  }
+
+  step(slice: Slice): 'again' | 'waiting' | 'done' | Error {
+    if (this.#rows === null) {
+      const outcome = this.#changes.step(slice)
+      if (outcome !== 'done') return outcome
+      this.#rows = this.#makeRows()
+    }
+    return this.#rows.step(slice)
   }
 }

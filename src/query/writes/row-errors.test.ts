@@ -19,13 +19,13 @@ async function failure(node: SqlNode, text: string): Promise<[string, string, nu
   const { error, failed } = await node.answer(text)
   assert.ok(error?.kind === 'sql', text)
   const { message, at } = error.failure
-  const place = at === -1 ? '' : text.slice(sourcePositionOf(text, at).offset).split(/[\s,);]/, 1)[0]
-  return [message, place ?? '', failed + 1]
+  const token = at === -1 ? '' : text.slice(sourcePositionOf(text, at).offset).split(/[\s,);]/, 1)[0]
+  return [message, token ?? '', failed + 1]
 }
 
 test('an error of one row among several names the row and its place', async () => {
   const node = await items()
-  const cases: readonly (readonly [row: string, error: string | RegExp, place: string])[] = [
+  const cases: readonly (readonly [row: string, error: string | RegExp, token: string])[] = [
     ['(22, NULL, 1)', "NOT NULL constraint violation: column 'name' cannot be NULL (row 2)", '22'],
     ["(22, 'b', -1)", /^CHECK constraint violation: .* \(row 2\)$/, '22'],
     [
@@ -38,11 +38,11 @@ test('an error of one row among several names the row and its place', async () =
     ["(22, 'b', 12345.5)", 'numeric field overflow (row 2)', '12345.5'],
     ["(22, 'b', true)", 'cannot cast type BOOLEAN to DECIMAL(6, 2) (row 2)', 'true'],
   ]
-  for (const [row, error, place] of cases) {
+  for (const [row, error, token] of cases) {
     const [message, shown, statement] = await failure(node, `INSERT INTO items VALUES (20, 'a', 1), ${row}`)
     if (typeof error === 'string') assert.equal(message, error)
     else assert.match(message, error)
-    assert.deepEqual([shown, statement], [place, 1], row)
+    assert.deepEqual([shown, statement], [token, 1], row)
   }
   // With only one row, no row number is reported.
   const alone = await failure(node, 'INSERT INTO items VALUES (30, NULL, 1)')

@@ -101,14 +101,14 @@ export class WritePlanRequest {
 
   #send(): void {
     const { deps, call, context, isKept, results } = this.#options
-    const programs = this.#steps.map(
+    const plans = this.#steps.map(
       ({ template, values }, i): WritePlan => ({
         template,
         inputs: { values, ...(this.#inputs[i] as Omit<WriteInputs, 'values'>) },
       }),
     )
     const sent = {
-      plans: programs,
+      plans,
       wantsRows: this.#steps.some(({ output }) => output !== null),
       results,
       // Q7: a statement that searched for its rows keeps the time of that search.
@@ -128,13 +128,13 @@ const KEY_OVERHEAD = 64
 const VALUE_OVERHEAD = 8
 
 function sizeOf(values: readonly Value[], inputs: Omit<WriteInputs, 'values'> | null): number {
-  let size = sizeOfValues(values)
-  for (const row of inputs?.rows ?? []) size += sizeOfValues(row.values)
+  let size = encodedSizeOf(values)
+  for (const row of inputs?.rows ?? []) size += encodedSizeOf(row.values)
   for (const key of inputs?.keys ?? []) size += KEY_OVERHEAD + key.length
   return size
 }
 
-function sizeOfValues(values: readonly Value[]): number {
+function encodedSizeOf(values: readonly Value[]): number {
   let size = 0
   for (const value of values) {
     size += VALUE_OVERHEAD + (typeof value === 'string' ? Buffer.byteLength(value) : extentOf(value))

@@ -328,8 +328,8 @@ test('defaults make ids, times and names', async () => {
     rows.map((row) => row[6]),
     [0, 1, 2, 3, 4],
   )
-  for (const place of [1, 2]) {
-    const texts = rows.map((row) => String(row[place]))
+  for (const column of [1, 2]) {
+    const texts = rows.map((row) => String(row[column]))
     assert.deepEqual([...new Set(texts)].sort(), texts)
   }
   const [first] = rows

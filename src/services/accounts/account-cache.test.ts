@@ -13,10 +13,10 @@ test('of many who hold an account some are told in each turn, and none that has 
   )
   const account = newAccount('ann', null)
   const live = known.add(account)
-  const told: number[] = []
+  const notified: number[] = []
   const letGo = Array.from({ length: 10 }, (_none, number) =>
     live.hold(() => {
-      told.push(number)
+      notified.push(number)
       nowMs += 1.25
       if (number === 3) letGo[7]?.()
     }),
@@ -24,10 +24,10 @@ test('of many who hold an account some are told in each turn, and none that has 
   known.apply({ name: 'ann', row: encodeAccount({ ...account, revision: 1 }) })
   const counts: number[] = []
   for (let turn = turns.shift(); turn !== undefined; turn = turns.shift()) {
-    const before = told.length
+    const before = notified.length
     turn()
-    counts.push(told.length - before)
+    counts.push(notified.length - before)
   }
-  assert.deepEqual(told, [0, 1, 2, 3, 4, 5, 6, 8, 9])
+  assert.deepEqual(notified, [0, 1, 2, 3, 4, 5, 6, 8, 9])
   assert.ok(Math.max(...counts) <= 2, `${counts}`)
 })

@@ -75,11 +75,11 @@ test('passwords are added and removed beside each other; who came by another one
   await node.make('ann', 'first')
   const first = await node.logIn('ann', 'first')
   assert.ok(first.kind === 'right')
-  let told = 0
-  first.account.hold(() => told++)
+  let notified = 0
+  first.account.hold(() => notified++)
   assert.equal(await node.edit('ann', {}, { addedPasswords: [Buffer.from('second')] }), null)
   await turn()
-  assert.equal(told, 1)
+  assert.equal(notified, 1)
   assert.equal(first.account.now?.verifiers.length, 2)
   const second = await node.logIn('ann', 'second')
   assert.ok(second.kind === 'right' && second.verifier !== first.verifier)
@@ -95,12 +95,12 @@ test('whoever holds an account hears of its end, and its name may be given again
   const node = new Node()
   await node.make('ann', 'secret')
   const account = must(await node.find('ann'), 'ann')
-  let told = 0
-  const letGo = account.hold(() => told++)
+  let notified = 0
+  const letGo = account.hold(() => notified++)
   await node.edit('ann', { droppedMs: 1 })
   assert.equal(account.now, null)
   await turn()
-  assert.equal(told, 1)
+  assert.equal(notified, 1)
   assert.equal(await node.find('ann'), null)
   await node.edit('ann', { droppedMs: 0, incarnation: 1 }, { addedPasswords: [Buffer.from('other')] })
   const other = must(await node.find('ann'), 'the other ann')

@@ -265,7 +265,7 @@ test('C16: what comes for somebody who is gone goes back, and to the next', () =
   assert.deepEqual(replies, ['1'])
 })
 
-interface Told {
+interface Client {
   readonly keys: string[]
   readonly beganMs: number
   readonly session: Session
@@ -279,7 +279,7 @@ function runHistory(seed: number): void {
   log.refusals = 0.05
   log.aheadShare = 0.2
   const delivered: string[] = []
-  const waiting: Told[] = []
+  const waiting: Client[] = []
   let pushed = 0
   const begin = (isPatient: boolean): void => {
     const keys = ['a', 'b', 'c'].filter(() => random.float() < 0.5)

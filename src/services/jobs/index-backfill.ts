@@ -146,15 +146,15 @@ function failureOf(reply: Buffer): { readonly problem: string; readonly isOfBatc
 function scanOf(table: TableDefinition, work: TableWork): Scan {
   const index = work.kind === 'drop' ? must(table.indexes[work.position], 'dropped index').id : null
   if (isOwned(table)) {
-    const includes = (place: ByteString): boolean =>
-      index === null ? kindAt(place) === kinds.row : indexAt(place) === index
+    const includes = (storageKey: ByteString): boolean =>
+      index === null ? kindAt(storageKey) === kinds.row : indexAt(storageKey) === index
     return { work, range: tableRange(table.id), includes, nameOf: stripTablePrefix }
   }
   const keyspace = TableKeyspace.of(table, '')
   const includes = (): boolean => true
   if (index === null) return { work, range: keyspace.range(kinds.row), includes, nameOf: keySuffix }
   const range = { from: keyspace.index(index), to: keyspace.index(index + 1) }
-  return { work, range, includes, nameOf: (place) => place.slice(range.from.length) }
+  return { work, range, includes, nameOf: (storageKey) => storageKey.slice(range.from.length) }
 }
 
 /** Commits or rolls back a pending change. The message of a failure starts with its SQLSTATE. */

@@ -22,7 +22,7 @@ import { databasePrefix, type IndexedWatch } from './watch-index.ts'
 const EXAMINED_MAX = 512
 const NONE: readonly HistoryEvent[] = []
 
-type State = 'placed' | 'sweeping' | 'idle' | 'compacted' | 'closed'
+type State = 'positioned' | 'sweeping' | 'idle' | 'compacted' | 'closed'
 
 /** What a watch needs from the hub. */
 export interface WatchHost {
@@ -44,7 +44,7 @@ export class HistoryWatch implements WatchCursor, IndexedWatch {
   readonly #onReady: () => void
   /** All earlier events have been examined. Null at the end of the history. */
   #cursor: HistoryCursor | null = null
-  #state: State = 'placed'
+  #state: State = 'positioned'
   #isScheduled = false
 
   constructor(host: WatchHost, options: WatchRequest, onReady: () => void) {
@@ -86,9 +86,9 @@ export class HistoryWatch implements WatchCursor, IndexedWatch {
   }
 
   take(maxEvents: number, maxBytes: number): readonly HistoryEvent[] | 'compacted' {
-    if (this.#state === 'placed' && this.#cursor?.chunk.isEvicted) this.#setState('compacted')
+    if (this.#state === 'positioned' && this.#cursor?.chunk.isEvicted) this.#setState('compacted')
     if (this.#state === 'compacted') return 'compacted'
-    if (this.#state !== 'placed') return NONE
+    if (this.#state !== 'positioned') return NONE
     const events: HistoryEvent[] = []
     let bytes = 0
     for (let left = EXAMINED_MAX; left > 0 && this.#cursor !== null; left--) {
@@ -117,7 +117,7 @@ export class HistoryWatch implements WatchCursor, IndexedWatch {
   onEvent(cursor: HistoryCursor): boolean {
     if (!matchesFilter(cursor, this.#filter)) return false
     this.#cursor = cursor
-    this.#setState('placed')
+    this.#setState('positioned')
     this.#schedule()
     return true
   }

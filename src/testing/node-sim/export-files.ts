@@ -1,4 +1,5 @@
 /** Parquet export helpers: read the exported files of simulated machines and wait for flushes to end. */
+import { parquetReadObjects } from 'hyparquet'
 import type { Machine } from './machine.ts'
 import type { SmallCluster } from './small-cluster.ts'
 
@@ -18,6 +19,26 @@ export function exportFileBytes(machine: Machine, path: string): Buffer {
   const bytes = file.read(0, file.size())
   file.close()
   return bytes
+}
+
+/** A directory's `id` and `column` as external readers see them: the newest version of each key, unless deleted. */
+export async function exportedRows(
+  machine: Machine,
+  folder: string,
+  column: string,
+): Promise<[number, string][]> {
+  const newest = new Map<number, { seq: bigint; value: string; isDeleted: boolean }>()
+  const { segments } = JSON.parse(exportFileBytes(machine, `${folder}/manifest.json`).toString())
+  for (const { path } of segments) {
+    const file = new Uint8Array(exportFileBytes(machine, `${folder}/${path}`)).buffer
+    for (const { id, [column]: value, _seq, _deleted } of await parquetReadObjects({ file })) {
+      const known = newest.get(Number(id))
+      if (known === undefined || known.seq < _seq)
+        newest.set(Number(id), { seq: _seq, value, isDeleted: _deleted })
+    }
+  }
+  const live = [...newest].filter(([, { isDeleted }]) => !isDeleted)
+  return live.map(([id, { value }]): [number, string] => [id, value]).sort(([a], [b]) => a - b)
 }
 
 /** Waits until no flush is in progress, and then until `stateOf` is equal for all machines. */

@@ -75,6 +75,22 @@ export class SqlNode {
     return result.kind === 'rows' ? (result.sink as RowList).rows : []
   }
 
+  /** Returns the text of the error, or else the message of the last statement, or the kind of its result. */
+  async message(text: string, principal: Principal = ROOT): Promise<string> {
+    const { results, error } = await this.answer(text, [], { principal })
+    if (error !== null) return failureOf(error).message
+    const result = must(results.at(-1), 'result')
+    return result.kind === 'done' ? result.message : result.kind
+  }
+
+  /** The principal of an account that was created with SQL. */
+  async principalOf(name: string): Promise<Principal> {
+    const account = await new Promise<Principal['account']>((resolve) =>
+      this.executor.accounts.find(name, this.options(), resolve),
+    )
+    return { name, account: must(account, name) }
+  }
+
   table(name: string): TableDefinition {
     return must(this.executor.engine.tables.catalogue.table('default', name), 'table')
   }

@@ -12,9 +12,9 @@ import { TableKeyspace } from '../../../sql/rows/storage-keys.ts'
 import type { Callback } from '../../../storage/disk.ts'
 import type { PinnedState } from '../../../storage/lsm/types.ts'
 import { type ExportFileLimits, readChangedRows } from '../changed-rows.ts'
+import type { TableSnapshot } from '../flush.ts'
 import { type BatchChunk, RowBatch } from '../writer/row-batch.ts'
 import type { PendingOwner } from './next-owners.ts'
-import type { OwnersSnapshot } from './owners-flush.ts'
 
 /** A compaction: all of an owner's rows go into new files, and the old ones are removed afterward. */
 interface Rewrite extends RemainingFiles {
@@ -46,7 +46,7 @@ export interface OwnersRead {
 
 export interface OwnerReadRequest {
   readonly pin: PinnedState
-  readonly snapshot: OwnersSnapshot
+  readonly snapshot: TableSnapshot
   /** A flush need only write the changes that existed when it began. */
   readonly targetSeq: number
   readonly owners: readonly PendingOwner[]
@@ -121,7 +121,7 @@ export class OwnerReader {
    * Files are rewritten when their columns differ from the table's, when there are too many of them, or when they hold
    * too many superseded row versions.
    */
-  #rewriteOf({ name, folder, counts }: PendingOwner, { archive, file }: OwnersSnapshot): Rewrite | null {
+  #rewriteOf({ name, folder, counts }: PendingOwner, { archive, file }: TableSnapshot): Rewrite | null {
     if (this.#unfinished?.name === name) return this.#unfinished.rewriting
     if (folder === null) return null
     const { rows, files } = this.#limits

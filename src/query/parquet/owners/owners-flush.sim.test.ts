@@ -7,6 +7,7 @@ import type { TableJob } from '../../../engine/tables/parquet/definitions.ts'
 import { must } from '../../../lib/assert.ts'
 import type { Value } from '../../../sql/types/value.ts'
 import {
+  exportedRows,
   exportFileBytes,
   exportFilesIn,
   STORAGE,
@@ -95,21 +96,11 @@ function folderOf(user: string): string {
 
 /** A user's rows as external readers see them. */
 async function rowsInFiles(machine: Machine, user: string): Promise<Rows> {
-  const newest = new Map<number, { seq: bigint; text: string; isDeleted: boolean }>()
   const folder = folderOf(user)
   if (!pathsOf(machine).includes(`${folder}/manifest.json`)) return []
   const manifest = JSON.parse(bytesOf(machine, `${folder}/manifest.json`).toString())
   assert.equal(manifest.user_id, user)
-  for (const { path } of manifest.segments) {
-    const file = new Uint8Array(bytesOf(machine, `${folder}/${path}`)).buffer
-    for (const { id, text, _seq, _deleted } of await parquetReadObjects({ file })) {
-      const known = newest.get(Number(id))
-      if (known === undefined || known.seq < _seq)
-        newest.set(Number(id), { seq: _seq, text, isDeleted: _deleted })
-    }
-  }
-  const living = [...newest].filter(([, { isDeleted }]) => !isDeleted)
-  return living.map(([id, { text }]): [number, string] => [id, text]).sort(([a], [b]) => a - b)
+  return exportedRows(machine, `${TABLE}/${folder}`, 'text')
 }
 
 describe('a flush of a USER table', () => {

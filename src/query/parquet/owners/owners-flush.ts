@@ -5,50 +5,31 @@
  * lists.
  */
 
-import {
-  type ExportDirectory,
-  ONLY_DUE,
-  OUTDATED,
-  type TableJob,
-} from '../../../engine/tables/parquet/definitions.ts'
+import { ONLY_DUE, OUTDATED } from '../../../engine/tables/parquet/definitions.ts'
 import type { OwnerStep } from '../../../engine/tables/parquet/job-steps.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
-import { errorCode } from '../../../lib/coded-error.ts'
 import type { PeerId } from '../../../protocol/members.ts'
-import type { TableDefinition } from '../../../sql/schema/definition.ts'
-import type { JobHandle } from '../../../storage/jobs.ts'
-import type { FlushHost } from '../flush.ts'
+import { type FlushHost, FlushLease, type TableSnapshot } from '../flush.ts'
 import { ownerDirectory } from '../paths.ts'
 import { findOwners, type NextOwners, type OwnerList } from './next-owners.ts'
 import { OwnerReader, type OwnersRead } from './owner-reader.ts'
 import { type WrittenOwner, writeOwners } from './write-owners.ts'
 
-const LOST_PINS_MAX = 5
 /** After this many consecutive failures, including a whole batch, the cause is not specific to the owners. */
 const CONSECUTIVE_FAILURES_MAX = 10
 /** The most failures that one flush logs. The rest are only counted. */
 const LOGGED_MAX = 5
 
-/** The state of the table when a batch of owners is read. */
-export interface OwnersSnapshot {
-  readonly table: TableDefinition
-  readonly archive: ExportDirectory
-  /** The file number that this batch uses. */
-  readonly file: number
-  readonly seq: number
-}
-
 export class OwnersFlush {
   readonly #host: FlushHost
-  readonly #number: number
+  readonly #lease: FlushLease
   readonly #done: () => void
   readonly #reader: OwnerReader
   /** The table's position when the flush began. The flush ends there, however much is written meanwhile. */
-  #target: { readonly seq: number; readonly changes: number } | null = null
+  #target: Pick<TableSnapshot, 'seq' | 'changes'> | null = null
   /** The lists that remain to be read. The first one continues at `#cursor`. */
   #lists: readonly OwnerList[] = []
-  #place: ByteString = ''
-  #lostPins = 0
+  #cursor: ByteString = ''
   #failures = 0
   /** The failures since the last file was written, and the latest reason. */
   #failuresInRow = 0
@@ -57,13 +38,11 @@ export class OwnersFlush {
   #holders: readonly PeerId[] | null = null
   /** Directories with files that may never be committed. */
   #uncommitted: readonly string[] = []
-  #handle: JobHandle | null = null
-  #isStopped = false
 
   /** This node must have taken the job. `done` is called when this flush has nothing more to do. */
   constructor(host: FlushHost, number: number, done: () => void) {
     this.#host = host
-    this.#number = number
+    this.#lease = new FlushLease(host, number)
     this.#done = () => {
       this.#markUncommitted()
       done()
@@ -72,15 +51,9 @@ export class OwnersFlush {
     this.#next()
   }
 
-  get number(): number {
-    return this.#number
-  }
-
   /** Called when this node loses leadership or the job is ended. */
   stop(): void {
-    this.#isStopped = true
-    this.#host.offers.withdraw()
-    this.#handle?.cancel()
+    this.#lease.stop()
     this.#markUncommitted()
   }
 
@@ -88,38 +61,21 @@ export class OwnersFlush {
     for (const folder of this.#uncommitted) this.#host.markDirty(folder)
   }
 
-  /** The job while this flush owns it; null once it was ended or taken over. */
-  get #job(): TableJob | null {
-    const job = this.#isStopped ? null : this.#host.tables.parquet.job(this.#number)
-    return job?.state === 'running' && job.file >= 0 ? job : null
-  }
-
   #next(): void {
-    const { group, tables, fileLimits } = this.#host
-    group.snapshot(group.ownReadOptions('stale'), (pin) => {
-      // The export job will take this flush again.
-      if (typeof pin === 'string') return this.#done()
-      const job = this.#job
-      const table = tables.catalogue.tableById(job?.tableId ?? 0)
-      const archive = tables.parquet.directoryOf(job?.tableId ?? 0)
-      if (job === null || table === null || archive === null) {
-        pin.release()
-        return this.#done()
-      }
-      const snapshot = { table, archive, file: job.file, seq: tables.lastSeq }
+    this.#lease.snapshot(this.#done, (snapshot, job) => {
+      const { pin, archive } = snapshot
       if (this.#target === null) {
-        this.#target = { seq: snapshot.seq, changes: tables.changesOf(table.id) }
+        this.#target = snapshot
         const list = job.changes === ONLY_DUE ? 'due' : 'unwritten'
         this.#lists = archive.changes === OUTDATED ? ['folder', list] : [list]
       }
       const { seq: targetSeq } = this.#target
       const [list = 'unwritten'] = this.#lists
-      const most = fileLimits.owners
-      findOwners({ pin, archive, list, from: this.#place, limit: most }, (error, found) => {
+      const limit = this.#host.fileLimits.owners
+      findOwners({ pin, archive, list, from: this.#cursor, limit }, (error, found) => {
         const end = (failure: Error | null, read: OwnersRead): void => {
           pin.release()
-          // The pin may have been evicted because writes needed its memory.
-          if (errorCode(failure) === 'GONE' && ++this.#lostPins < LOST_PINS_MAX) this.#next()
+          if (this.#lease.shouldRetry(failure)) this.#next()
           else if (failure === null) this.#write(snapshot, found, read)
           else this.#fail(failure.message)
         }
@@ -129,22 +85,18 @@ export class OwnersFlush {
     })
   }
 
-  #write(snapshot: OwnersSnapshot, found: NextOwners, read: OwnersRead): void {
-    const isCurrent = (): boolean => this.#job !== null
-    const hold = (handle: JobHandle | null): void => {
-      this.#handle = handle
-    }
+  #write(snapshot: TableSnapshot, found: NextOwners, read: OwnersRead): void {
     const written = read.owners.filter(({ count }) => count > 0)
     this.#uncommitted = written.map(({ owner }) => ownerDirectory(snapshot.archive.folder, owner.name))
-    writeOwners(this.#host, { snapshot, read, isCurrent, hold }, (files, holders, error) => {
-      if (!isCurrent()) this.#done()
+    writeOwners(this.#host, { snapshot, read, lease: this.#lease }, (files, holders, error) => {
+      if (this.#lease.job === null) this.#done()
       else if (error !== null) this.#fail(error.message)
       else this.#commit(snapshot, found, files, holders)
     })
   }
 
   #commit(
-    snapshot: OwnersSnapshot,
+    snapshot: TableSnapshot,
     found: NextOwners,
     written: readonly WrittenOwner[],
     holders: readonly PeerId[],
@@ -163,7 +115,7 @@ export class OwnersFlush {
     const hasNone = written.every(({ file }) => file === null)
     const step = {
       kind: 'owners',
-      job: this.#number,
+      job: this.#lease.number,
       file: snapshot.file,
       changes: isDone ? (this.#target?.changes ?? 0) : -1,
       holders: (this.#holders ?? []).map(nameOf).sort(),
@@ -179,7 +131,7 @@ export class OwnersFlush {
   }
 
   /** An owner whose file failed stays in the list, so the next flush tries again. */
-  #checkWritten({ table, archive }: OwnersSnapshot, { read, file, failure }: WrittenOwner): boolean {
+  #checkWritten({ table, archive }: TableSnapshot, { read, file, failure }: WrittenOwner): boolean {
     if (file !== null) this.#failuresInRow = 0
     if (failure === null) return true
     this.#failuresInRow++
@@ -192,7 +144,7 @@ export class OwnersFlush {
     return false
   }
 
-  #stepOf({ file: number }: OwnersSnapshot, { read, file }: WrittenOwner): OwnerStep {
+  #stepOf({ file: number }: TableSnapshot, { read, file }: WrittenOwner): OwnerStep {
     const { owner, seq, isAll } = read
     const { name, folder, counts } = owner
     const left = this.#reader.written(read, file, number)
@@ -202,21 +154,21 @@ export class OwnersFlush {
   /** Moves the cursor past the first `count` owners. Returns true if none remain. */
   #advance({ owners, next }: NextOwners, count: number): boolean {
     const last = owners[count - 1]
-    if (last !== undefined) this.#place = `${last.cursor}\0`
+    if (last !== undefined) this.#cursor = `${last.cursor}\0`
     // The rest did not fit into the batch, or have more rows than one file holds.
     if (count < owners.length) return false
     if (next !== null) {
-      this.#place = next
+      this.#cursor = next
       return false
     }
     this.#lists = this.#lists.slice(1)
-    this.#place = ''
+    this.#cursor = ''
     return this.#lists.length === 0
   }
 
   /** `reason` is '' if the flush failed only for some owners, whom the log names. */
   #fail(reason: string): void {
-    const job = this.#job
+    const job = this.#lease.job
     if (job === null) return this.#done()
     const { logger, submit } = this.#host
     const name = `${job.namespace}.${job.table}`
@@ -224,6 +176,8 @@ export class OwnersFlush {
     const summary = `Wrote ${job.rows} row(s) to ${job.files} file(s)`
     const owners = `${summary}; the rows of ${this.#failures} user(s) could not be written: see the log of ${job.node}`
     const message = reason === '' ? owners : reason
-    submit({ kind: 'end', job: this.#number, file: job.file, state: 'failed', message }, () => this.#done())
+    submit({ kind: 'end', job: this.#lease.number, file: job.file, state: 'failed', message }, () =>
+      this.#done(),
+    )
   }
 }

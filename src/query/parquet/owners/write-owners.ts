@@ -3,25 +3,20 @@
 import type { ExportFileInfo } from '../../../engine/tables/parquet/job-steps.ts'
 import type { PeerId } from '../../../protocol/members.ts'
 import type { Callback } from '../../../storage/disk.ts'
-import type { JobHandle } from '../../../storage/jobs.ts'
 import { eachInSeries, steps } from '../../../storage/steps.ts'
 import { fileKey } from '../file-frames.ts'
-import type { FlushHost } from '../flush.ts'
+import type { FlushHost, FlushLease, TableSnapshot } from '../flush.ts'
 import { fileName, ownerDirectory } from '../paths.ts'
 import { type EachWritten, WRITE_EACH_JOB, type WriteEachSpec } from '../writer/write-spec.ts'
 import type { OwnerRead, OwnersRead } from './owner-reader.ts'
-import type { OwnersSnapshot } from './owners-flush.ts'
 
 /** The disk overhead of a small file, in addition to its rows. */
 const FILE_BYTES = 4_096
 
 export interface OwnersWriteRequest {
-  readonly snapshot: OwnersSnapshot
+  readonly snapshot: TableSnapshot
   readonly read: OwnersRead
-  /** Returns false once the flush has been stopped. */
-  readonly isCurrent: () => boolean
-  /** Gets the handle of the worker job, and null when that has ended. */
-  readonly hold: (handle: JobHandle | null) => void
+  readonly lease: FlushLease
 }
 
 export interface WrittenOwner {
@@ -70,9 +65,9 @@ function makeDirectories(
   targets: OwnerFile[],
   done: Callback,
 ): void {
-  const { snapshot, read, isCurrent } = writing
+  const { snapshot, read, lease } = writing
   const make = (target: OwnerFile, next: Callback): void => {
-    if (!isCurrent()) return next(null)
+    if (lease.job === null) return next(null)
     root.folder(target.folder, (error, path) => {
       target.path = `${path}/${fileName(snapshot.file)}`
       target.failure = error?.message ?? null
@@ -97,11 +92,10 @@ function writeFiles(
 ): void {
   const { table, file: number } = writing.snapshot
   const healthy = targets.filter(({ failure }) => failure === null)
-  if (!writing.isCurrent() || healthy.length === 0) return done(null)
+  if (writing.lease.job === null || healthy.length === 0) return done(null)
   const files = healthy.map(({ path, read: { chunks } }) => ({ path, chunks }))
   const spec: WriteEachSpec = { kind: WRITE_EACH_JOB, table, files }
-  const handle = host.jobs.run(spec, (error, outcomes) => {
-    writing.hold(null)
+  writing.lease.write(spec, (error, outcomes) => {
     if (error !== null) return done(error)
     const facts = { number, schemaVersion: table.version, createdMs: Math.floor(host.stampMs()) }
     for (const [i, outcome] of (outcomes as readonly EachWritten[]).entries()) {
@@ -111,17 +105,16 @@ function writeFiles(
     }
     done(null)
   })
-  writing.hold(handle)
 }
 
 function offer(
   { offers, clock }: FlushHost,
-  { snapshot, isCurrent }: OwnersWriteRequest,
+  { snapshot, lease }: OwnersWriteRequest,
   targets: OwnerFile[],
   done: (holders: readonly PeerId[]) => void,
 ): void {
   const offered = targets.flatMap(({ folder, file }) => (file === null ? [] : [{ folder, file }]))
-  if (!isCurrent() || offered.length === 0) return done([])
+  if (lease.job === null || offered.length === 0) return done([])
   offers.offer(offered, clock.monotonicMs(), (holders, error, missing) => {
     for (const target of targets) {
       if (!missing.has(fileKey({ folder: target.folder, number: snapshot.file }))) continue

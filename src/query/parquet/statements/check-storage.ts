@@ -5,7 +5,7 @@ import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { Value } from '../../../sql/types/value.ts'
 import type { SchemaRunner } from '../../schema/runner.ts'
-import { filesOf } from './node-files.ts'
+import { filesOf } from './storages.ts'
 
 const COLUMNS: readonly ResultColumn[] = (
   [

@@ -1,15 +1,17 @@
 /** CREATE, ALTER and DROP STORAGE. A storage is a directory under the storage root of each node. */
+
 import { internalCommands } from '../../../engine/commands/command-table.ts'
 import { encodeStorageChange, type StorageChange, tablesIn } from '../../../engine/tables/parquet/commands.ts'
 import type { StorageDefinition } from '../../../engine/tables/parquet/definitions.ts'
 import { LOCAL_STORAGE, SHARED_TEMPLATE, USER_TEMPLATE } from '../../../engine/tables/parquet/export-state.ts'
+import { must } from '../../../lib/assert.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { OptionSyntax, StatementSyntax } from '../../../sql/parser/syntax.ts'
 import type { QueryHost, StatementCall, StatementOutcome } from '../../host.ts'
 import { confirmSchema, messageResult, type SchemaRunner, submit } from '../../schema/runner.ts'
+import type { ParquetExport } from '../parquet-export.ts'
 import { directoryProblem, relativeTo, templateProblem } from '../paths.ts'
-import { filesOf } from './node-files.ts'
 
 type Done = (outcome: StatementOutcome) => void
 type StorageSyntax = Extract<StatementSyntax, { readonly kind: 'create storage' | 'alter storage' }>
@@ -155,4 +157,9 @@ function withOption(
     default:
       return fail(`there is no option ${name.toUpperCase()}`)
   }
+}
+
+/** Statements run only after bootstrap, so the export exists. */
+export function filesOf(host: QueryHost): ParquetExport {
+  return must(host.files(), 'files of the node')
 }

@@ -17,7 +17,6 @@ import { extentOf, type Value } from '../../../sql/types/value.ts'
 import { directoryOf } from '../../../storage/atomic-file.ts'
 import type { JobDisk, JobFile } from '../../../storage/disk.ts'
 import type { JobCatalog, JobGenerator } from '../../../storage/jobs.ts'
-import { columnStats } from './column-stats.ts'
 import { columnsOf, type FileColumn, type PhysicalValue, schemaOf } from './columns.ts'
 import { checkFile, checkGroup } from './read-back.ts'
 import { type BatchChunk, rowsOf } from './row-batch.ts'
@@ -34,6 +33,8 @@ import {
 /** The limits of a row group, and thus of one step of the job. */
 const GROUP_ROWS = 10_000
 const GROUP_BYTES = 4 * 1024 * 1024
+/** Longer strings are omitted, as are values that are not numbers, strings or booleans. */
+const TEXT_MAX = 64
 
 /** Bounds the statistics of all files of a job, because one command carries them and columns may be many. */
 const STATS_LENGTH_MAX = 8 * 1024 * 1024
@@ -183,4 +184,50 @@ function removeIfPresent(disk: JobDisk, path: string): void {
   } catch (error) {
     if (errorCode(error) !== 'ENOENT') throw error
   }
+}
+
+interface ColumnStats {
+  min: number | string | boolean | null
+  max: number | string | boolean | null
+  null_count: number
+}
+
+/** Column statistics for manifest.json, merged from the statistics of a file's row groups. */
+function columnStats(groups: readonly RowGroup[], columns: readonly FileColumn[]): string {
+  const stats: Record<string, ColumnStats> = {}
+  for (const { id, name, elements } of columns) {
+    if (elements.length > 1) continue
+    const isScaled = elements[0]?.converted_type === 'DECIMAL'
+    let min: unknown
+    let max: unknown
+    let nulls = 0
+    for (const group of groups) {
+      const chunk = group.columns.find(({ meta_data }) => meta_data?.path_in_schema[0] === name)
+      const found = chunk?.meta_data?.statistics
+      nulls += Number(found?.null_count ?? 0)
+      if (found?.min_value !== undefined && (min === undefined || isBelow(found.min_value, min)))
+        min = found.min_value
+      if (found?.max_value !== undefined && (max === undefined || isBelow(max, found.max_value)))
+        max = found.max_value
+    }
+    stats[id] = {
+      min: isScaled ? null : toJsonValue(min),
+      max: isScaled ? null : toJsonValue(max),
+      null_count: nulls,
+    }
+  }
+  return JSON.stringify(stats)
+}
+
+/** Strings are compared by their bytes, as Parquet requires. */
+function isBelow(a: unknown, b: unknown): boolean {
+  if (typeof a === 'string' && typeof b === 'string')
+    return Buffer.compare(Buffer.from(a), Buffer.from(b)) < 0
+  return (a as number) < (b as number)
+}
+
+function toJsonValue(value: unknown): ColumnStats['min'] {
+  if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : String(value)
+  if (typeof value === 'string') return value.length <= TEXT_MAX ? value : null
+  return typeof value === 'number' || typeof value === 'boolean' ? value : null
 }
