@@ -4,10 +4,18 @@ import type { Accounts } from '../api/accounts.ts'
 import type { ExecuteOptions, NodeStatus } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
 import type { LiveQueryStatus } from '../api/live.ts'
-import type { ParameterValue, SqlRequest, StatementError, StatementResult } from '../api/sql.ts'
+import {
+  clusterError,
+  type ParameterValue,
+  type SqlRequest,
+  type StatementError,
+  type StatementResult,
+} from '../api/sql.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
+import type { ErrorCode } from '../protocol/errors.ts'
 import type { KvIdempotency } from '../protocol/kv.ts'
+import type { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import type { Catalogue } from '../sql/schema/definition.ts'
 import type { Actor } from './actor.ts'
@@ -69,8 +77,21 @@ export interface WriteRecord {
 /** 'again' means that the schema changed after planning, and the statement had no effect. */
 export type StatementOutcome =
   | { readonly kind: 'result'; readonly result: StatementResult }
-  | { readonly kind: 'error'; readonly error: StatementError }
+  | FailedOutcome
   | { readonly kind: 'again' }
+
+export interface FailedOutcome {
+  readonly kind: 'error'
+  readonly error: StatementError
+}
+
+export function failed(failure: SqlFailure): FailedOutcome {
+  return { kind: 'error', error: { kind: 'sql', failure } }
+}
+
+export function refusedWith(code: ErrorCode, detail = ''): FailedOutcome {
+  return { kind: 'error', error: clusterError(code, detail) }
+}
 
 /** Throws SqlFailure synchronously if the statement cannot be planned. Nothing has started in that case. */
 export type RunStatement = (call: StatementCall, done: (outcome: StatementOutcome) => void) => void

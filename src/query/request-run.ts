@@ -24,7 +24,15 @@ import {
   type ImpersonatedUsers,
   impersonatedName,
 } from './execute-as.ts'
-import type { QueryHost, SessionSettings, StatementCall, StepOutcome, TransactionOutcome } from './host.ts'
+import {
+  failed,
+  type QueryHost,
+  refusedWith,
+  type SessionSettings,
+  type StatementCall,
+  type StepOutcome,
+  type TransactionOutcome,
+} from './host.ts'
 import type { Runners } from './runners.ts'
 import { StepLoop } from './step-loop.ts'
 import { StepRecord } from './step-record.ts'
@@ -348,7 +356,7 @@ export class RequestRun {
   /** `inner` is the failed statement within a transaction. Without it, the error's source position decides. */
   #end(ended: StatementError | null, inner?: number): void {
     const role = this.#actor?.role ?? 'user'
-    const lost = this.#lostAt < 0 ? null : refusedWith('REPLY_NOT_KEPT').error
+    const lost = this.#lostAt < 0 ? null : clusterError('REPLY_NOT_KEPT')
     const error =
       ended?.kind === 'sql' ? { ...ended, failure: redactFailure(role, ended.failure) } : (ended ?? lost)
     const position = error?.kind === 'sql' ? error.failure.at : -1
@@ -375,12 +383,4 @@ export class RequestRun {
     const own = mayChange(this.#current) ? effectOfError(error) : 'none'
     return effectOfRequest(own, this.#hasChanged, this.#at + this.#current.length === this.#statements.length)
   }
-}
-
-function failed(failure: SqlFailure): StepOutcome {
-  return { kind: 'error', error: { kind: 'sql', failure } }
-}
-
-function refusedWith(code: ErrorCode): StepOutcome & { readonly kind: 'error' } {
-  return { kind: 'error', error: clusterError(code) }
 }

@@ -14,7 +14,6 @@
 
 import type { ExecuteOptions } from '../api/execute.ts'
 import type { ResultColumn, RowSink, SqlRequest, StatementError } from '../api/sql.ts'
-import { clusterError } from '../api/sql.ts'
 import { recallCommand, rememberCommand } from '../engine/kv/once-command.ts'
 import { RESULTS_LEVEL } from '../engine/level.ts'
 import type { Command } from '../protocol/commands.ts'
@@ -26,7 +25,7 @@ import { errorCodeReply, isErrorReply, OK_REPLY } from '../protocol/reply.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import { encodeResultsReply, wholeResultsReply } from '../sql/write-plan/results-reply.ts'
 import { effectOfError, isDdl, isSchemaChange } from './effect.ts'
-import type { QueryHost, StepOutcome } from './host.ts'
+import { type QueryHost, refusedWith, type StepOutcome } from './host.ts'
 import { encodeMemo, type MemoEntry } from './memo.ts'
 import { jobOf } from './schema/runner.ts'
 import { awaitJob } from './schema/validation.ts'
@@ -34,12 +33,12 @@ import { StatementMarks, type StoredReply } from './statement-marks.ts'
 import { memoOf, RecordingSink, replayed, unwrapped } from './stored-answer.ts'
 
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
-const LOST: StepOutcome = { kind: 'error', error: clusterError('REPLY_NOT_KEPT') }
+const LOST: StepOutcome = refusedWith('REPLY_NOT_KEPT')
 /** Stands for a failure that is too large to be stored: NOT_KEPT would say that the step was applied. */
 const LOST_FAILURE = encodeResultsReply({
   counts: [],
   results: [],
-  memo: encodeMemo([{ kind: 'error', error: clusterError('COMMAND_FAILED', 'the message was not kept') }]),
+  memo: encodeMemo([refusedWith('COMMAND_FAILED', 'the message was not kept')]),
 })
 /** SQLSTATE classes of failures that depend on load or time, not on the request. */
 const TRANSIENT = /^(40|53|57)/

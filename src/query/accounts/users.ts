@@ -1,13 +1,12 @@
 /** CREATE, ALTER and DROP USER. They are authorized here, against the account as it is when it is changed. */
 
 import type { AccountDraft } from '../../api/accounts.ts'
-import { clusterError } from '../../api/sql.ts'
 import { type Account, type AccountRole, isAtLeast, newAccount } from '../../engine/accounts/account.ts'
 import { ALL_PRIVILEGES } from '../../engine/accounts/acl/rules.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { UserChange } from '../../sql/parser/syntax.ts'
-import type { QueryHost, StatementCall } from '../host.ts'
+import { failed, type QueryHost, refusedWith, type StatementCall } from '../host.ts'
 import { bindRunners, messageResult, type SchemaRunner, type StatementCallback } from '../schema/runner.ts'
 
 /** Role names, including KalamDB's aliases. */
@@ -111,11 +110,11 @@ function change(
     if (refusal === null) return done(outcome)
     if ('text' in refusal) {
       const reason = failure ?? new SqlFailure('INVALID_USER', [text, refusal.text], at)
-      return done(recover(reason) ?? { kind: 'error', error: { kind: 'sql', failure: reason } })
+      return done(recover(reason) ?? failed(reason))
     }
     const { code } = refusal
     if (code === 'ACCOUNT_CHANGED') done({ kind: 'again' })
-    else done({ kind: 'error', error: clusterError(code) })
+    else done(refusedWith(code))
   })
 }
 

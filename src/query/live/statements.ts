@@ -5,7 +5,7 @@ import type { AccountRole } from '../../engine/accounts/account.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import type { QueryHost } from '../host.ts'
-import { errorOf, messageResult, type SchemaRunner, type StatementKind } from '../schema/runner.ts'
+import { errorOfResult, messageResult, type SchemaRunner, type StatementKind } from '../schema/runner.ts'
 import { type SystemRow, timestampOf } from '../system/system-row.ts'
 
 /** The id that KILL LIVE QUERY takes. It is unique in the cluster. */
@@ -48,7 +48,7 @@ export const liveTables = { live, live_queries: live } as const
 const kill: SchemaRunner<'kill live'> = (host, { options }, { query }, done) => {
   const command = { spec: internalCommands.killLive, database: 0, args: [Buffer.from(query)] }
   host.group.execute(command, options, (result) => {
-    const error = errorOf(result)
+    const error = errorOfResult(result)
     done(error === null ? messageResult(`Live query killed: ${query}`) : { kind: 'error', error })
   })
 }

@@ -34,7 +34,7 @@ import { actorOf } from '../actor.ts'
 import type { QueryHost } from '../host.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
 import type { SqlReads } from '../reads/reads.ts'
-import { errorOf } from '../schema/runner.ts'
+import { errorOfResult } from '../schema/runner.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
 import { InitialRows } from './initial-rows.ts'
 import { type InitialScan, initialScanOf } from './initial-scan.ts'
@@ -205,7 +205,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     }
     this.#hub.host.group.execute(command, this.#localReadOptions, (result) =>
       this.#try(() => {
-        const error = errorOf(result)
+        const error = errorOfResult(result)
         if (error !== null) throw failureOf(error)
         done(this.#onChanges(reader, decodeChangedSince(result.reply)))
       }),

@@ -13,7 +13,7 @@ import type { TableSource } from '../../sql/planner/plan.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import type { QueryHost } from '../host.ts'
-import { errorOf } from '../schema/runner.ts'
+import { errorOfResult } from '../schema/runner.ts'
 import { isCurrent, type SqlReadOutcome } from './reads.ts'
 
 /** The most rows that one command reads. */
@@ -71,7 +71,7 @@ export function pointRead(
 ): void {
   const command = { spec: internalCommands.readRows, database: 0, args }
   host.group.execute(command, options, (result) => {
-    const error = errorOf(result)
+    const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
     if (!isCurrent(table, host.group.state.tables.catalogue)) return done({ kind: 'again' })
     const rows = decodeRows(result.reply)

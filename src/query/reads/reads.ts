@@ -21,7 +21,7 @@ import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
 import type { PinnedState, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import type { Actor } from '../actor.ts'
-import type { QueryHost, StatementCall } from '../host.ts'
+import { type QueryHost, refusedWith, type StatementCall } from '../host.ts'
 import { NodeIds } from '../writes/node-ids.ts'
 import { QueryMemoryPool } from './query-memory.ts'
 import { metered, type QueryCaller, type QueryExecution, QueryTask } from './query-task.ts'
@@ -186,7 +186,7 @@ export class SqlReads {
     const { clock, group } = this.#host
     const barrier = table?.kind === 'stream' ? settledCommand(table, caller.actor.owner) : undefined
     group.snapshot({ ...caller.options, isProtected: true, barrier }, (snapshot) => {
-      if (typeof snapshot === 'string') return done({ kind: 'error', error: clusterError(snapshot) })
+      if (typeof snapshot === 'string') return done(refusedWith(snapshot))
       if (table !== null && !isCurrent(table, group.state.tables.catalogue)) {
         snapshot.release()
         return done({ kind: 'again' })

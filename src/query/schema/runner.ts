@@ -23,12 +23,19 @@ import {
   type SchemaLimit,
   type TableReplacement,
 } from '../../sql/schema/schema-change.ts'
-import type { QueryHost, RunStatement, StatementCall, StatementOutcome } from '../host.ts'
+import {
+  type FailedOutcome,
+  failed,
+  type QueryHost,
+  type RunStatement,
+  refusedWith,
+  type StatementCall,
+  type StatementOutcome,
+} from '../host.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
 
 export type StatementKind = StatementSyntax['kind']
 export type StatementCallback = (outcome: StatementOutcome) => void
-export type FailedOutcome = Extract<StatementOutcome, { readonly kind: 'error' }>
 
 /** Executes one kind of statement. Throws SqlFailure synchronously if it cannot be planned. */
 export type SchemaRunner<K extends StatementKind> = (
@@ -70,7 +77,7 @@ export function changeSchema(
   const record = call.record?.isStoredBySchemaChange ? call.record : null
   if (record !== null) args.push(encodeIdempotency(record.idempotency))
   host.group.execute({ spec: internalCommands.changeSchema, database: 0, args }, call.options, (result) => {
-    const error = errorOf(result)
+    const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
     const { reply } = result
     if (record !== null && reply[0] === ARRAY) {
@@ -108,7 +115,7 @@ export function submit(
   done: StatementCallback,
 ): void {
   host.group.execute(command, options, (result) => {
-    const error = errorOf(result)
+    const error = errorOfResult(result)
     if (error !== null) done({ kind: 'error', error })
     else done(result.reply[1] === ZERO + 1 ? outcome : { kind: 'again' })
   })
@@ -127,7 +134,7 @@ export function confirmSchema(
 ): void {
   const planned = select(catalogue)
   host.group.readBarrier(options, (code) => {
-    if (code !== null) return done({ kind: 'error', error: clusterError(code) })
+    if (code !== null) return done(refusedWith(code))
     done(select(host.group.state.tables.catalogue) === planned ? outcome : { kind: 'again' })
   })
 }
@@ -167,10 +174,6 @@ export function ddlContext(
   return { catalogue, inputs: inputsOf(parsed.literals, parameters), context, hasRows }
 }
 
-export function failed(failure: SqlFailure): FailedOutcome {
-  return { kind: 'error', error: { kind: 'sql', failure } }
-}
-
 /** The deadline has passed while rows are validated. `where` tells the user where the outcome will appear. */
 export function stillValidating(
   { namespace, name }: Pick<TableDefinition, 'namespace' | 'name'>,
@@ -181,7 +184,7 @@ export function stillValidating(
 }
 
 export function unknownOutcome(detail: string): FailedOutcome {
-  return { kind: 'error', error: clusterError('UNKNOWN_OUTCOME', detail) }
+  return refusedWith('UNKNOWN_OUTCOME', detail)
 }
 
 /** The outcome of a statement that returns a message and no rows. */
@@ -190,7 +193,7 @@ export function messageResult(message: string): StatementOutcome {
 }
 
 /** The error that the cluster or the command returned, or null. */
-export function errorOf({ reply, error }: ExecuteResult): StatementError | null {
+export function errorOfResult({ reply, error }: ExecuteResult): StatementError | null {
   if (error !== null) return clusterError(error)
   if (!isErrorReply(reply)) return null
   const text = reply.toString('utf8', 1, reply.length - 2)

@@ -1,6 +1,5 @@
 /** DESCRIBE and SHOW. */
 
-import { clusterError } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
@@ -9,7 +8,7 @@ import { columnTypeText, defaultText } from '../../sql/schema/describe.ts'
 import { findTable } from '../../sql/schema/find-table.ts'
 import { isUnvalidated } from '../../sql/schema/pending-change.ts'
 import type { Value } from '../../sql/types/value.ts'
-import type { QueryHost, StatementCall, StatementOutcome } from '../host.ts'
+import { failed, type QueryHost, refusedWith, type StatementCall, type StatementOutcome } from '../host.ts'
 import { systemRows } from '../system/rows.ts'
 import { answerOf, answerRows, type ColumnSpec, resultColumn } from '../system/small-answer.ts'
 import type { SchemaRunner, StatementCallback } from './runner.ts'
@@ -132,15 +131,15 @@ export function answerAfterBarrier(
   make: () => StatementOutcome,
 ): void {
   host.group.readBarrier(call.options, (code) => {
-    if (code !== null) return done({ kind: 'error', error: clusterError(code) })
+    if (code !== null) return done(refusedWith(code))
     let outcome: StatementOutcome
     try {
       outcome = make()
     } catch (failure) {
-      if (failure instanceof SqlFailure) outcome = { kind: 'error', error: { kind: 'sql', failure } }
+      if (failure instanceof SqlFailure) outcome = failed(failure)
       else {
         host.onBug(failure as Error)
-        outcome = { kind: 'error', error: clusterError('INTERNAL') }
+        outcome = refusedWith('INTERNAL')
       }
     }
     done(outcome)

@@ -1,6 +1,5 @@
 /** CREATE, DROP and TRUNCATE TABLE. */
 
-import { clusterError } from '../../api/sql.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { ACCOUNTS_LEVEL, ATOMIC_SCHEMA_LEVEL } from '../../engine/level.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -12,13 +11,12 @@ import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
 import { systemNamespaces } from '../../sql/schema/system-tables.ts'
 import { checkUserTable } from '../../sql/schema/user-quota.ts'
 import { newTableKind } from '../authorization.ts'
-import type { QueryHost, StatementCall } from '../host.ts'
+import { failed, type QueryHost, refusedWith, type StatementCall } from '../host.ts'
 import {
   changeSchema,
   checkStorage,
   confirmSchema,
   ddlContext,
-  failed,
   messageResult,
   nextVersion,
   replaced,
@@ -41,7 +39,7 @@ export const createTable: SchemaRunner<'create table'> = (host, call, statement,
   const kind = newTableKind(statement, call.actor, namespaceName)
   // R7: members of the previous cluster version do not support these kinds of tables.
   if (kind !== 'shared' && host.group.state.engineLevel < ACCOUNTS_LEVEL)
-    return done({ kind: 'error', error: clusterError('UPGRADING') })
+    return done(refusedWith('UPGRADING'))
   const after = newTable(statement, kind, namespace, ddlContext(host, call, false), known?.id ?? 0)
   checkStorage(host, after, at)
   if (known !== null) {

@@ -17,16 +17,8 @@ import {
   isUnvalidated,
   unvalidatedOf,
 } from '../../sql/schema/pending-change.ts'
-import type { QueryHost, StatementCall } from '../host.ts'
-import {
-  changeSchema,
-  type FailedOutcome,
-  failed,
-  replaced,
-  type StatementCallback,
-  stillValidating,
-  unknownOutcome,
-} from './runner.ts'
+import { type FailedOutcome, failed, type QueryHost, type StatementCall } from '../host.ts'
+import { changeSchema, replaced, type StatementCallback, stillValidating, unknownOutcome } from './runner.ts'
 
 const BACKOFF: Backoff = { initialMs: 5, maxMs: 200 }
 

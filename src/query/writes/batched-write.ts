@@ -14,7 +14,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix } from '../../sql/rows/storage-keys.ts'
 import type { PreparedWrite, TargetAccess } from '../../sql/write-plan/prepared-write.ts'
-import type { StatementCall, StatementOutcome } from '../host.ts'
+import { failed, type StatementCall, type StatementOutcome } from '../host.ts'
 import type { GatewayContext } from './gateway-context.ts'
 import { sendWritePlans } from './send.ts'
 import type { WriteDeps, WriteStep } from './statement-part.ts'
@@ -41,7 +41,7 @@ export function retryInBatches(
   if (refused === '') return new BatchedWrite(deps, call, plan, step, context, done).next()
   const hint = 'name fewer rows, as with AND key < value'
   const failure = new SqlFailure('NOT_SUPPORTED', [`${refused} in a statement of several steps`, hint])
-  done({ kind: 'error', error: { kind: 'sql', failure } })
+  done(failed(failure))
 }
 
 function isTooLarge(error: StatementError): boolean {

@@ -13,9 +13,9 @@ import type { Value } from '../../sql/types/value.ts'
 import { sizeOfValue } from '../../sql/types/value-codec.ts'
 import { type ComputedRows, evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import type { InsertedRow } from '../../sql/write-plan/write-plan.ts'
-import type { StatementCall } from '../host.ts'
+import { failed, type StatementCall } from '../host.ts'
 import { runSelect } from '../reads/select.ts'
-import { type FinderDone, failed, type InputFinder, type WriteDeps } from './statement-part.ts'
+import type { FinderDone, InputFinder, WriteDeps } from './statement-part.ts'
 
 /** The statement fails if the source table changes during each of this many attempts. */
 const ROUNDS = 20

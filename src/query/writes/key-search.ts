@@ -17,17 +17,11 @@ import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { TargetAccess } from '../../sql/write-plan/prepared-write.ts'
 import type { SearchSnapshot } from '../../sql/write-plan/write-plan.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
-import type { StatementCall } from '../host.ts'
+import { failed, type StatementCall } from '../host.ts'
 import { guardKeyspace } from '../reads/keyspace-guard.ts'
 import { metered, type QueryExecution } from '../reads/query-task.ts'
 import { RangeScan } from '../reads/range-scan.ts'
-import {
-  type FinderDone,
-  type FinderOutcome,
-  failed,
-  type InputFinder,
-  type WriteDeps,
-} from './statement-part.ts'
+import type { FinderDone, FinderOutcome, InputFinder, WriteDeps } from './statement-part.ts'
 
 /** The most catch-up rounds. A table that needs more changes faster than it can be read. */
 const ROUNDS = 20

@@ -6,7 +6,7 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { leastBytes, type ResultRows } from '../../sql/write-plan/results-reply.ts'
 import type { WriteTemplate } from '../../sql/write-plan/write-plan.ts'
-import type { StatementCall, StatementOutcome, TransactionOutcome } from '../host.ts'
+import { failed, type StatementCall, type StatementOutcome, type TransactionOutcome } from '../host.ts'
 import type { QueryExecution } from '../reads/query-task.ts'
 import type { SqlReadOutcome, SqlReads } from '../reads/reads.ts'
 import { StepLoop } from '../step-loop.ts'
@@ -23,8 +23,8 @@ export function makeResults(
   const results: StatementResult[] = []
   const onOutcome = (outcome: StatementOutcome): void => {
     if (outcome.kind !== 'result') {
-      const failed = changed > 0 ? appliedAnyway(outcome, changed) : outcome
-      return done(failed.kind === 'error' ? { ...failed, statement: results.length } : failed)
+      const reported = changed > 0 ? appliedAnyway(outcome, changed) : outcome
+      return done(reported.kind === 'error' ? { ...reported, statement: results.length } : reported)
     }
     results.push(outcome.result)
     steps.next()
@@ -36,7 +36,7 @@ export function makeResults(
       make(onOutcome)
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
-      onOutcome({ kind: 'error', error: { kind: 'sql', failure: error } })
+      onOutcome(failed(error))
     }
   })
   steps.next()

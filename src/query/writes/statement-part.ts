@@ -2,7 +2,6 @@
 
 import type { ResultColumn, StatementError } from '../../api/sql.ts'
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
-import type { SqlFailure } from '../../sql/errors/failure.ts'
 import type { PipelinePlan } from '../../sql/executor/pipeline.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { Value } from '../../sql/types/value.ts'
@@ -69,8 +68,4 @@ export interface StatementPart {
 
 export function isFinder(inputs: WriteStep['inputs']): inputs is InputFinder {
   return 'begin' in inputs
-}
-
-export function failed(failure: SqlFailure): FinderOutcome {
-  return { kind: 'error', error: { kind: 'sql', failure } }
 }

@@ -9,12 +9,11 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { extentOf, type Value } from '../../sql/types/value.ts'
 import type { ResultsSection } from '../../sql/write-plan/codec.ts'
 import type { WriteInputs, WritePlan } from '../../sql/write-plan/write-plan.ts'
-import type { StatementCall } from '../host.ts'
+import { failed, type StatementCall } from '../host.ts'
 import type { GatewayContext } from './gateway-context.ts'
 import { type AppliedWritePlans, type ReplayedWrite, sendWritePlans } from './send.ts'
 import {
   type FinderDone,
-  failed,
   type InputFinder,
   isFinder,
   type WriteDeps,

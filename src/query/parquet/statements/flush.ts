@@ -7,7 +7,7 @@ import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { StatementSyntax } from '../../../sql/parser/syntax.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import type { StatementCall } from '../../host.ts'
-import { errorOf, messageResult, type SchemaRunner, submit } from '../../schema/runner.ts'
+import { errorOfResult, messageResult, type SchemaRunner, submit } from '../../schema/runner.ts'
 import { flushCommand } from '../export-job.ts'
 
 type FlushSyntax = Extract<StatementSyntax, { readonly kind: 'flush' }>
@@ -17,7 +17,7 @@ export const flush: SchemaRunner<'flush'> = (host, call, statement, done) => {
   const tables = tablesOf(call, statement)
   const { args } = flushCommand(tables.map(({ id }) => id))
   host.group.execute({ spec: internalCommands.beginFlushes, database: 0, args }, call.options, (result) => {
-    const error = errorOf(result)
+    const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
     const { catalogue } = host.group.state.tables
     if (tables.some(({ id }) => catalogue.tableById(id) === null)) return done({ kind: 'again' })

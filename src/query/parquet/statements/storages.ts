@@ -8,7 +8,7 @@ import { must } from '../../../lib/assert.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { OptionSyntax, StatementSyntax } from '../../../sql/parser/syntax.ts'
-import type { QueryHost, StatementCall, StatementOutcome } from '../../host.ts'
+import { failed, type QueryHost, type StatementCall, type StatementOutcome } from '../../host.ts'
 import { confirmSchema, messageResult, type SchemaRunner, submit } from '../../schema/runner.ts'
 import type { ParquetExport } from '../parquet-export.ts'
 import { directoryProblem, relativeTo, templateProblem } from '../paths.ts'
@@ -55,7 +55,7 @@ export function createStorage(
   root.folder(storage.folder, (error) => {
     if (error === null) return change(host, call, { storage, isRemoved: false, replacedMs: 0 }, created, done)
     const failure = new SqlFailure('STORAGE_UNUSABLE', [name.text, error.message], at)
-    done({ kind: 'error', error: { kind: 'sql', failure } })
+    done(failed(failure))
   })
 }
 
