@@ -10,6 +10,7 @@ import { must } from '../lib/assert.ts'
 import {
   eventually,
   type FrontendFixture,
+  fixtureFor,
   openFixture,
   type RawClient,
 } from '../testing/frontends/frontend-fixture.ts'
@@ -196,8 +197,8 @@ describe('accounts', () => {
     await listener.rest()
   })
 
-  test('and those that were not there yet when the privileges ended', async () => {
-    const own = await openFixture({ password: 'secret' })
+  test('and those that were not there yet when the privileges ended', async (t) => {
+    const own = await fixtureFor(t, { password: 'secret' })
     const { executor } = own
     await set('sue', '~* &* +@all', own)
     const listener = await clientOf('sue', own)
@@ -215,7 +216,6 @@ describe('accounts', () => {
     executor.release()
     const denied = "-NOPERM User sue has no permissions to run the 'subscribe' command\r\n"
     await listener.expect(denied)
-    await own.close()
   })
 
   test('a connection ends with the password that it gave, or its account', async () => {
@@ -258,8 +258,8 @@ describe('accounts', () => {
     assert.deepEqual([answers[0], answers.at(-1)], ['in', 'TOO_MANY_ATTEMPTS'])
   })
 
-  test('an account that is locked, and a cluster that cannot say', async () => {
-    const own = await openFixture({ password: 'secret' })
+  test('an account that is locked, and a cluster that cannot say', async (t) => {
+    const own = await fixtureFor(t, { password: 'secret' })
     await set('lou', '', own)
     const client = await own.client()
     const wrong = '-WRONGPASS invalid username-password pair or user is disabled.\r\n'
@@ -270,7 +270,6 @@ describe('accounts', () => {
       done({ kind: 'error', code: 'NO_QUORUM' })
     client.send('AUTH lou pw\r\nAUTH secret\r\n')
     assert.match(await client.takeUntil('+OK\r\n'), /^-MASTERDOWN/)
-    await own.close()
   })
 
   test('what one account gives is seen by others only where they might give it', async () => {
@@ -405,8 +404,8 @@ describe('accounts', () => {
     assert.deepEqual(recorded, ['dora:pw', 'root:secret'])
   })
 
-  test('without a password of root whoever says who he is is that, or nobody', async () => {
-    const open = await openFixture()
+  test('without a password of root whoever says who he is is that, or nobody', async (t) => {
+    const open = await fixtureFor(t)
     const url = `http://127.0.0.1:${open.frontends.httpPort}/v1/kv/k`
     const read = async (authorization?: string): Promise<number> => {
       const response = await fetch(url, authorization === undefined ? {} : { headers: { authorization } })
@@ -423,6 +422,5 @@ describe('accounts', () => {
     assert.equal(await read(BASIC('ann')), 403)
     assert.equal(await read(BASIC('bob')), 401)
     assert.equal(await read('Bearer aaaa.bbbb.cccc'), 401)
-    await open.close()
   })
 })

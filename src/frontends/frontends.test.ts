@@ -4,7 +4,7 @@ import { networkInterfaces } from 'node:os'
 import { describe, test } from 'node:test'
 import { httpRequest } from '../testing/clients/http-client.ts'
 import { FakeExecutor } from '../testing/frontends/fake-executor.ts'
-import { eventually, openFixture, RawClient } from '../testing/frontends/frontend-fixture.ts'
+import { eventually, fixtureFor, openFixture, RawClient } from '../testing/frontends/frontend-fixture.ts'
 import { ManualClock } from '../testing/frontends/manual-clock.ts'
 import { isLoopback } from './listener.ts'
 import { sniff } from './sniffer.ts'
@@ -39,8 +39,8 @@ test('R19: loopback addresses in all spellings', () => {
 })
 
 describe('both ports', () => {
-  test('speak RESP, inline text and HTTP, distinguished by the first line', async () => {
-    const fixture = await openFixture()
+  test('speak RESP, inline text and HTTP, distinguished by the first line', async (t) => {
+    const fixture = await fixtureFor(t)
     for (const port of [fixture.frontends.redisPort, fixture.frontends.httpPort]) {
       const { status, text } = await httpRequest(port, '/livez')
       assert.deepEqual([status, text], [200, 'ok\n'])
@@ -51,11 +51,10 @@ describe('both ports', () => {
       client.command('GET', 'manual_key')
       assert.equal(await client.take(19), '$12\r\nmanual_value\r\n')
     }
-    await fixture.close()
   })
 
-  test('a first line in pieces, and HTTP pipelined behind it', async () => {
-    const fixture = await openFixture()
+  test('a first line in pieces, and HTTP pipelined behind it', async (t) => {
+    const fixture = await fixtureFor(t)
     const client = await fixture.client()
     for (const piece of [
       'GET /li',
@@ -67,11 +66,10 @@ describe('both ports', () => {
       await new Promise((resolve) => setImmediate(resolve))
     }
     await client.until(() => client.received.split('ok\n').length === 3)
-    await fixture.close()
   })
 
-  test('the Redis port serves health only', async () => {
-    const fixture = await openFixture()
+  test('the Redis port serves health only', async (t) => {
+    const fixture = await fixtureFor(t)
     const { redisPort, httpPort } = fixture.frontends
     for (const path of ['/livez', '/readyz', '/readyz/leader', '/health', '/version']) {
       assert.equal((await httpRequest(redisPort, path)).status, 200, path)
@@ -79,11 +77,10 @@ describe('both ports', () => {
     }
     assert.match((await httpRequest(redisPort, '/v1/kv/a')).text, /serves health and metrics only/)
     assert.match((await httpRequest(httpPort, '/nothing')).text, /there is nothing at GET \/nothing/)
-    await fixture.close()
   })
 
-  test('R20: connections beyond the limit are refused, and served again when one leaves', async () => {
-    const fixture = await openFixture({ maxClients: 1 })
+  test('R20: connections beyond the limit are refused, and served again when one leaves', async (t) => {
+    const fixture = await fixtureFor(t, { maxClients: 1 })
     const first = await fixture.client()
     first.command('PING')
     await first.take(7)
@@ -94,14 +91,13 @@ describe('both ports', () => {
     const third = await fixture.client()
     third.command('PING')
     assert.equal(await third.take(7), '+PONG\r\n')
-    await fixture.close()
   })
 })
 
 describe('readiness', () => {
-  test('says what is missing', async () => {
+  test('says what is missing', async (t) => {
     const executor = new FakeExecutor()
-    const fixture = await openFixture({}, executor)
+    const fixture = await fixtureFor(t, {}, executor)
     assert.deepEqual(
       (await fixture.http('/readyz?verbose')).text,
       '[+]node ok\n[+]disk ok\nreadyz check passed\n',
@@ -124,11 +120,10 @@ describe('readiness', () => {
     const health = JSON.parse((await fixture.http('/health')).text) as Record<string, unknown>
     assert.equal(health.status, 'unhealthy')
     assert.equal(health.role, 'single-node')
-    await fixture.close()
   })
 
-  test('R17: is gone as soon as the node leaves, while it still serves', async () => {
-    const fixture = await openFixture()
+  test('R17: is gone as soon as the node leaves, while it still serves', async (t) => {
+    const fixture = await fixtureFor(t)
     fixture.frontends.drain()
     const { status, text } = await fixture.http('/readyz')
     assert.equal(status, 503)
@@ -136,13 +131,12 @@ describe('readiness', () => {
     const client = await fixture.client()
     client.command('PING')
     assert.equal(await client.take(7), '+PONG\r\n')
-    await fixture.close()
   })
 })
 
 describe('R18: web safety', () => {
-  test('the Host header must name this node', async () => {
-    const fixture = await openFixture({ allowedHosts: ['db.example.com'], advertiseHttp: 'node1.lan:8080' })
+  test('the Host header must name this node', async (t) => {
+    const fixture = await fixtureFor(t, { allowedHosts: ['db.example.com'], advertiseHttp: 'node1.lan:8080' })
     const port = fixture.frontends.httpPort
     for (const host of [
       'localhost',
@@ -159,11 +153,10 @@ describe('R18: web safety', () => {
     for (const host of ['evil.com', 'localhost.evil.com', 'node1.lan.evil.com']) {
       assert.equal((await httpRequest(port, '/livez', { headers: { host } })).status, 421, host)
     }
-    await fixture.close()
   })
 
-  test('pages of other sites may not send what can change state', async () => {
-    const fixture = await openFixture()
+  test('pages of other sites may not send what can change state', async (t) => {
+    const fixture = await fixtureFor(t)
     const port = fixture.frontends.httpPort
     const status = async (headers: Record<string, string>): Promise<number> =>
       (
@@ -179,32 +172,28 @@ describe('R18: web safety', () => {
     assert.equal(await status({ origin: `http://localhost:${port}` }), 404)
     assert.equal(await status({ 'sec-fetch-site': 'same-origin' }), 404)
     assert.equal(await status({}), 404)
-    await fixture.close()
   })
 
-  test('headers beyond the limit are refused', async () => {
-    const fixture = await openFixture()
+  test('headers beyond the limit are refused', async (t) => {
+    const fixture = await fixtureFor(t)
     const client = await fixture.webClient()
     client.send(`GET /livez HTTP/1.1\r\nHost: localhost\r\nX: ${'a'.repeat(20_000)}\r\n\r\n`)
     await client.until(() => client.isClosed || client.hasEnded)
     assert.match(client.received, /^HTTP\/1.1 431 /)
-    await fixture.close()
   })
 
-  test('R20: a client that is slow to send its headers is cut off', async () => {
-    const fixture = await openFixture({ httpHeadersMs: 30 })
+  test('R20: a client that is slow to send its headers is cut off', async (t) => {
+    const fixture = await fixtureFor(t, { httpHeadersMs: 30 })
     const client = await fixture.webClient()
     client.send('GET /livez HTTP/1.1\r\nHost: localhost\r\n')
     assert.match(await client.rest(), /^HTTP\/1.1 408 /)
-    await fixture.close()
   })
 
-  test('bytes that are no HTTP behind an HTTP line are refused', async () => {
-    const fixture = await openFixture()
+  test('bytes that are no HTTP behind an HTTP line are refused', async (t) => {
+    const fixture = await fixtureFor(t)
     const client = await fixture.webClient()
     client.send('GET /livez HTTP/1.1\r\n\x00\x01\r\n\r\n')
     assert.match(await client.rest(), /^HTTP\/1.1 400 /)
-    await fixture.close()
   })
 })
 
@@ -247,8 +236,8 @@ describe('R19: protected mode', () => {
 })
 
 describe('R19: passwords', () => {
-  test('RESP wants AUTH, HTTP wants Bearer or Basic, health wants nothing', async () => {
-    const fixture = await openFixture({ password: 'secret' })
+  test('RESP wants AUTH, HTTP wants Bearer or Basic, health wants nothing', async (t) => {
+    const fixture = await fixtureFor(t, { password: 'secret' })
     const client = await fixture.client()
     client.send('GET a\r\nnope\r\nAUTH wrong\r\nAUTH other secret\r\nAUTH secret\r\nGET a\r\n')
     const refused = '-NOAUTH Authentication required.\r\n'
@@ -266,27 +255,24 @@ describe('R19: passwords', () => {
     // SQL calls this account root.
     assert.equal(await status(`Basic ${Buffer.from('root:secret').toString('base64')}`), 404)
     assert.equal(await status(`Basic ${Buffer.from('other:secret').toString('base64')}`), 401)
-    await fixture.close()
   })
 
-  test('HELLO authenticates in the same step, and is refused without', async () => {
-    const fixture = await openFixture({ password: 'secret' })
+  test('HELLO authenticates in the same step, and is refused without', async (t) => {
+    const fixture = await fixtureFor(t, { password: 'secret' })
     const client = await fixture.client()
     client.send(
       'HELLO 3\r\nHELLO 3 AUTH default nope\r\nHELLO 3 AUTH default secret SETNAME me\r\nCLIENT GETNAME\r\n',
     )
     await eventually(() => client.received.endsWith('$2\r\nme\r\n'))
     assert.match(client.received, /^-NOAUTH HELLO must be called .*\r\n-WRONGPASS .*\r\n%7\r\n/)
-    await fixture.close()
   })
 
-  test('without a password AUTH of one word explains itself', async () => {
-    const fixture = await openFixture()
+  test('without a password AUTH of one word explains itself', async (t) => {
+    const fixture = await fixtureFor(t)
     const client = await fixture.client()
     client.send('AUTH x\r\nAUTH default x\r\n')
     await eventually(() => client.received.endsWith('+OK\r\n'))
     assert.match(client.received, /^-ERR AUTH <password> called without any password configured/)
-    await fixture.close()
   })
 })
 

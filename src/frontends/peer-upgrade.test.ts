@@ -5,6 +5,7 @@ import { describe, test } from 'node:test'
 import {
   eventually,
   type FrontendFixture,
+  fixtureFor,
   openFixture,
   RawClient,
 } from '../testing/frontends/frontend-fixture.ts'
@@ -67,11 +68,11 @@ describe('another node', () => {
     })
   })
 
-  test('finds room where clients have taken all of theirs', async () => {
+  test('finds room where clients have taken all of theirs', async (t) => {
     const taken: Socket[] = []
     const clock = new ManualClock()
     const accept = (socket: Socket): unknown => taken.push(socket)
-    const fixture = await openFixture({ onePort: true, maxClients: 2 }, undefined, accept, clock)
+    const fixture = await fixtureFor(t, { onePort: true, maxClients: 2 }, undefined, accept, clock)
     const clients = [await fixture.webClient(), await fixture.webClient()]
     for (const client of clients) {
       client.command('PING')
@@ -94,7 +95,6 @@ describe('another node', () => {
     for (let passed = 0; passed < 2_000; passed += 100) clock.pass(100)
     assert.equal(await silent.rest(), '')
     taken[0]?.destroy()
-    await fixture.close()
   })
 
   test('is refused where nodes have a port of their own', () =>

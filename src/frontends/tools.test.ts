@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, describe, test } from 'node:test'
 import { FakeExecutor } from '../testing/frontends/fake-executor.ts'
-import { eventually, openFixture, type RawClient } from '../testing/frontends/frontend-fixture.ts'
+import { eventually, fixtureFor, openFixture, type RawClient } from '../testing/frontends/frontend-fixture.ts'
 import { ManualClock } from '../testing/frontends/manual-clock.ts'
 
 const fixture = await openFixture()
@@ -81,8 +81,8 @@ describe('CONFIG', () => {
     assert.doesNotMatch(info, /cmdstat_set:/)
   })
 
-  test('timeout closes connections that say nothing, but no monitor', async () => {
-    const own = await openFixture()
+  test('timeout closes connections that say nothing, but no monitor', async (t) => {
+    const own = await fixtureFor(t)
     const [idle, monitor] = [await own.client(), await own.client()]
     await idle.replies('PING')
     monitor.send('MONITOR\r\n')
@@ -91,13 +91,12 @@ describe('CONFIG', () => {
     for (const client of own.frontends.frontend.clients.resp.values()) client.lastActiveMs -= 10_000
     await idle.until(() => idle.isClosed || idle.hasEnded)
     assert.equal(monitor.isClosed, false)
-    await own.close()
   })
 })
 
-test('timeout does not close a client that spoke while the node stood still', async () => {
+test('timeout does not close a client that spoke while the node stood still', async (t) => {
   const clock = new ManualClock()
-  const own = await openFixture({}, new FakeExecutor(), null, clock)
+  const own = await fixtureFor(t, {}, new FakeExecutor(), null, clock)
   const client = await own.client()
   assert.equal(await client.replies('PING'), '+PONG\r\n')
   own.frontends.frontend.tuning.idleSeconds = 5
@@ -106,12 +105,11 @@ test('timeout does not close a client that spoke while the node stood still', as
   client.send('PING\r\n')
   clock.pass(60_000)
   assert.equal(await client.take(7), '+PONG\r\n')
-  await own.close()
 })
 
 describe('CLIENT', () => {
-  test('KILL by address, by id, by age, and not oneself unless asked', async () => {
-    const own = await openFixture()
+  test('KILL by address, by id, by age, and not oneself unless asked', async (t) => {
+    const own = await fixtureFor(t)
     const [self, other, third] = [await own.client(), await own.client(), await own.client()]
     const address = /laddr|addr=(\S+) /.exec(await other.replies('CLIENT INFO'))?.[1] ?? ''
     assert.equal(await self.replies('CLIENT KILL 1.2.3.4:5'), '-ERR No such client\r\n')
@@ -126,11 +124,10 @@ describe('CLIENT', () => {
     assert.equal(await self.replies('CLIENT KILL USER nobody'), ':0\r\n')
     self.send('CLIENT KILL SKIPME no\r\n')
     assert.equal(await self.rest(), ':1\r\n')
-    await own.close()
   })
 
-  test('PAUSE WRITE holds writes and what is behind them, UNPAUSE lets them go in order', async () => {
-    const own = await openFixture()
+  test('PAUSE WRITE holds writes and what is behind them, UNPAUSE lets them go in order', async (t) => {
+    const own = await fixtureFor(t)
     const [writer, reader] = [await own.client(), await own.client()]
     assert.equal(await reader.replies('CLIENT PAUSE 100000 WRITE'), '+OK\r\n')
     writer.send('GET p\r\nSET p 1\r\nGET p\r\n')
@@ -141,11 +138,10 @@ describe('CLIENT', () => {
     assert.equal(await reader.replies('CLIENT UNPAUSE'), '+OK\r\n')
     assert.match(await reader.replies('INFO clients'), /\nblocked_clients:0\r/)
     assert.equal(await writer.take(12), '+OK\r\n$1\r\n1\r\n')
-    await own.close()
   })
 
-  test('PAUSE ALL ends by itself, and a connection that closes meanwhile loses nothing of others', async () => {
-    const own = await openFixture()
+  test('PAUSE ALL ends by itself, and a connection that closes meanwhile loses nothing of others', async (t) => {
+    const own = await fixtureFor(t)
     const [one, two] = [await own.client(), await own.client()]
     await two.replies('PING')
     assert.equal(await one.replies('CLIENT PAUSE x'), '-ERR timeout is not an integer or out of range\r\n')
@@ -153,7 +149,6 @@ describe('CLIENT', () => {
     two.send('GET q\r\n')
     two.destroy()
     assert.equal(await one.take(10), '+OK\r\n+OK\r\n')
-    await own.close()
   })
 
   test('UNBLOCK ends WAIT, with its count or with an error', async () => {
@@ -172,9 +167,9 @@ describe('CLIENT', () => {
     }
   })
 
-  test('CONSISTENCY, READONLY and READWRITE choose what reads are; RESET goes back', async () => {
+  test('CONSISTENCY, READONLY and READWRITE choose what reads are; RESET goes back', async (t) => {
     const executor = new FakeExecutor()
-    const own = await openFixture({}, executor)
+    const own = await fixtureFor(t, {}, executor)
     const client = await own.client()
     executor.isRecording = true
     await client.replies('GET a', 'CLIENT CONSISTENCY STALE', 'GET a', 'CLIENT CONSISTENCY leader', 'GET a')
@@ -182,14 +177,13 @@ describe('CLIENT', () => {
     const levels = executor.seen.map(({ options }) => options.consistency)
     assert.deepEqual(levels, ['linearizable', 'stale', 'leader', 'stale', 'linearizable', 'linearizable'])
     assert.match(await client.replies('CLIENT CONSISTENCY strong'), /^-ERR consistency is one of/)
-    await own.close()
   })
 })
 
 describe('SLOWLOG and LATENCY', () => {
-  test('note what took long, bounded, without secrets', async () => {
+  test('note what took long, bounded, without secrets', async (t) => {
     const executor = new FakeExecutor({ isHolding: true })
-    const own = await openFixture({}, executor)
+    const own = await fixtureFor(t, {}, executor)
     const client = await own.client()
     await client.replies(
       'CONFIG SET slowlog-log-slower-than 0 latency-monitor-threshold 1',
@@ -222,14 +216,13 @@ describe('SLOWLOG and LATENCY', () => {
     )
     assert.match(await client.replies('INFO commandstats'), /cmdstat_set:calls=1,usec=\d+,/)
     assert.match(await client.replies('INFO latencystats'), /latency_percentiles_usec_set:p50=\d+\.000,p99=/)
-    await own.close()
   })
 })
 
 describe('SLOWLOG', () => {
-  test('tells what the engine worked on, and not what waited for its turn', async () => {
+  test('tells what the engine worked on, and not what waited for its turn', async (t) => {
     const executor = new FakeExecutor({ isHolding: true })
-    const own = await openFixture({}, executor)
+    const own = await fixtureFor(t, {}, executor)
     const client = await own.client()
     await client.replies('CONFIG SET slowlog-log-slower-than 5000')
     client.send('SET waited 1\r\n')
@@ -255,7 +248,6 @@ describe('SLOWLOG', () => {
     executor.release()
     await client.takeUntil('worked\r\n')
     assert.match(await client.replies('SLOWLOG GET'), /:6000\r\n\*2\r\n\$4\r\nkeys/)
-    await own.close()
   })
 })
 
@@ -293,8 +285,8 @@ describe('MONITOR', () => {
     assert.equal(fixture.frontends.frontend.pushes.monitors.size, 0)
   })
 
-  test('shows what scripts call, as Redis does: those that ran, as they were written', async () => {
-    const own = await openFixture()
+  test('shows what scripts call, as Redis does: those that ran, as they were written', async (t) => {
+    const own = await fixtureFor(t)
     const [monitor, other] = [await own.client(), await own.client()]
     monitor.send('MONITOR\r\n')
     assert.equal(await monitor.take(5), '+OK\r\n')
@@ -327,11 +319,10 @@ describe('MONITOR', () => {
     const order = await monitor.takeUntil('"last" "1"\r\n')
     const names = [...order.matchAll(/\] "(\w+)"/g)].map(([, name]) => name)
     assert.deepEqual(names, ['eval', 'get', 'evalsha', 'multi', 'eval', 'exec', 'ttl', 'set'])
-    await own.close()
   })
 
-  test('one that does not read is closed, others go on', async () => {
-    const own = await openFixture()
+  test('one that does not read is closed, others go on', async (t) => {
+    const own = await fixtureFor(t)
     const [stalled, other] = [await own.client(), await own.client()]
     stalled.send('MONITOR\r\n')
     assert.equal(await stalled.take(5), '+OK\r\n')
@@ -342,13 +333,12 @@ describe('MONITOR', () => {
       assert.equal(await other.take(5), '+OK\r\n')
     }
     assert.equal(own.frontends.frontend.pushes.monitors.size, 0)
-    await own.close()
   })
 })
 
 describe('RANDOMKEY', () => {
-  test('nil, then every key sooner or later, of this database only', async () => {
-    const own = await openFixture()
+  test('nil, then every key sooner or later, of this database only', async (t) => {
+    const own = await fixtureFor(t)
     const client = await own.client()
     assert.equal(await client.replies('RANDOMKEY'), '$-1\r\n')
     await client.replies('MSET a 1 b 2 c 3', 'SELECT 1', 'SET other 1', 'SELECT 0')
@@ -358,7 +348,6 @@ describe('RANDOMKEY', () => {
       [...seen].sort(),
       ['a', 'b', 'c'].map((key) => `$1\r\n${key}\r\n`),
     )
-    await own.close()
   })
 })
 
@@ -376,9 +365,9 @@ describe('the others', () => {
     assert.match(await client.replies('MEMORY DOCTOR'), /memory/)
   })
 
-  test('DEBUG SLEEP lets this connection wait and no other', async () => {
+  test('DEBUG SLEEP lets this connection wait and no other', async (t) => {
     const clock = new ManualClock()
-    const own = await openFixture({}, new FakeExecutor(), null, clock)
+    const own = await fixtureFor(t, {}, new FakeExecutor(), null, clock)
     const [sleeper, other] = [await own.client(), await own.client()]
     const before = clock.timers
     sleeper.send('DEBUG SLEEP 0.2\r\nPING\r\n')
@@ -389,7 +378,6 @@ describe('the others', () => {
     clock.pass(1)
     assert.equal(await sleeper.take(12), '+OK\r\n+PONG\r\n')
     assert.match(await other.replies('DEBUG SLEEP x'), /^-ERR value is not a valid float/)
-    await own.close()
   })
 
   test('WAITAOF: local is 1, others are counted', async () => {

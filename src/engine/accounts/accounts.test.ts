@@ -35,9 +35,9 @@ const logIn = (client: EngineClient, right: string): Buffer =>
 /** Runs SET as an account that was authorized at `revision`. */
 function setBy(client: EngineClient, account: string, revision: number): string {
   const { code } = must(commandTable.get('set'), 'SET')
-  const warrant = encodeAuthStamp({ account, revision, note: Buffer.alloc(0) })
+  const authStamp = encodeAuthStamp({ account, revision, note: Buffer.alloc(0) })
   return toByteString(
-    client.write({ code, database: 0, args: [Buffer.from('k'), Buffer.from('v')], authStamp: warrant }),
+    client.write({ code, database: 0, args: [Buffer.from('k'), Buffer.from('v')], authStamp }),
   )
 }
 

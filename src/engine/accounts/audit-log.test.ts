@@ -7,12 +7,11 @@ import { toByteString } from '../../lib/bytes.ts'
 import { encodeAuthStamp } from '../../protocol/auth-stamp.ts'
 import { limits } from '../../protocol/limits.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
-import { commandTable, internalCommands } from '../commands/command-table.ts'
+import { commandTable } from '../commands/command-table.ts'
 import { type AccountRole, newAccount } from './account.ts'
 import { AUDIT_RANGE, type AuditNote, type AuditRecord, decodeRecord, encodeNote } from './audit.ts'
 import { accountChange } from './commands.ts'
 
-const { changeAccount, writeRecord } = internalCommands
 const HOUR_MS = 60 * 60 * 1000
 
 const note: AuditNote = {
@@ -26,12 +25,11 @@ const note: AuditNote = {
 
 class AuditedEngine extends EngineClient {
   add(name: string, role: AccountRole): void {
-    const args = accountChange(0, { ...newAccount(name, null), role })
-    this.write({ code: changeAccount.code, database: 0, args })
+    this.internal('changeAccount', ...accountChange(0, { ...newAccount(name, null), role }))
   }
 
   note(changes: Partial<AuditNote>): void {
-    this.write({ code: writeRecord.code, database: 0, args: [encodeNote({ ...note, ...changes })] })
+    this.internal('writeRecord', encodeNote({ ...note, ...changes }))
   }
 
   get records(): readonly AuditRecord[] {
@@ -54,9 +52,9 @@ test('a record is written in the same step as what it tells of, and only then', 
   const client = new AuditedEngine()
   const { code } = must(commandTable.get('set'), 'SET')
   const setBy = (account: string, revision: number): string => {
-    const warrant = encodeAuthStamp({ account, revision, note: encodeNote(note) })
+    const authStamp = encodeAuthStamp({ account, revision, note: encodeNote(note) })
     const args = [Buffer.from('k'), Buffer.from('v')]
-    return toByteString(client.write({ code, database: 0, args, authStamp: warrant }))
+    return toByteString(client.write({ code, database: 0, args, authStamp }))
   }
   assert.equal(setBy('', 0), '+OK\r\n')
   const [record, ...others] = client.records

@@ -10,14 +10,13 @@ import { SqlEngine } from '../../testing/engine/sql-engine.ts'
 import { checkTable } from '../../testing/engine/table-invariants.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 import { internalCommands } from '../commands/command-table.ts'
-import { dueRange } from '../owners/retention-queue.ts'
 import { ALL_REMAIN, encodeStep, type JobStep } from '../tables/parquet/job-steps.ts'
 import { OwnerRecords, ownerOfRecord, ownerPart, readCounts } from '../tables/parquet/owner-records.ts'
 import { type Account, accountKey, decodeAccount, newAccount, ownerOf } from './account.ts'
 import { accountChange } from './commands.ts'
 import { duePurgesRange, RESTORABLE_MS } from './user-purge.ts'
 
-const { changeAccount, purgeUser, beginFlushes, stepJob, sweep } = internalCommands
+const { changeAccount, purgeUser, stepJob, sweep } = internalCommands
 const TABLE = '(id INT PRIMARY KEY, u INT, v TEXT)'
 
 class Users extends SqlEngine {
@@ -85,9 +84,7 @@ class Users extends SqlEngine {
   flush(owner: string): () => void {
     const { parquet, lastSeq } = this.engine.tables
     const { id } = must(this.tables[0], 'table')
-    const ids = Buffer.alloc(4)
-    ids.writeUInt32LE(id)
-    this.write(beginFlushes.code, [ids])
+    this.beginFlush(id)
     const { number: job } = must(parquet.flushOf(id), 'flush')
     const step = (one: JobStep): string => this.write(stepJob.code, [encodeStep(one)])
     step({ kind: 'take', job, node: 'n', folder: 'a/{userId}' })
@@ -166,9 +163,7 @@ test('a table whose owners went before its first flush has one, and is up to dat
   engine.drop('ann', true)
   engine.eraseDue()
   const { id } = must(engine.tables[0] ?? null, 'table')
-  const ids = Buffer.alloc(4)
-  ids.writeUInt32LE(id)
-  engine.write(internalCommands.beginFlushes.code, [ids])
+  engine.beginFlush(id)
   assert.equal(engine.engine.tables.parquet.flushOf(id)?.state, 'queued')
 })
 
@@ -319,11 +314,7 @@ test('a name that hundreds have had goes as well', () => {
     assert.equal(engine.run('INSERT INTO c VALUES (1); DELETE FROM c').kind, 'done')
     engine.drop('ann')
   }
-  const { from, to } = dueRange(engine.nowMs)
-  engine.write(
-    sweep.code,
-    engine.store.range(from, to, 1_000).map(({ key }) => Buffer.from(key, 'latin1')),
-  )
+  engine.write(sweep.code, engine.due)
   engine.drop('ann', true)
   engine.eraseDue()
   assert.equal(engine.account('ann'), null)

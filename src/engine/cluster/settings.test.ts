@@ -14,17 +14,12 @@ import { COLLECTIONS_LEVEL, FIRST_LEVEL } from '../level.ts'
 
 const NAME = 'notify-keyspace-events'
 
-function set(client: EngineClient, name: string, value: string): string {
-  const { code } = internalCommands.setting
-  return client.write({ code, database: 0, args: [Buffer.from(name), Buffer.from(value)] }).toString()
-}
-
 test('a setting is kept in one form, costs no revision, and is told', () => {
   const client = new EngineClient()
   const changes: boolean[] = []
   client.engine.onEffects(({ settingsChanged }) => changes.push(settingsChanged))
   assert.equal(client.engine.setting(NAME), null)
-  assert.equal(set(client, NAME, 'EK$g'), '+OK\r\n')
+  assert.equal(client.internal('setting', NAME, 'EK$g'), '+OK\r\n')
   assert.equal(client.engine.setting(NAME), 'g$KE')
   assert.equal(client.engine.revision, 0)
   assert.deepEqual(changes, [true])
@@ -32,7 +27,7 @@ test('a setting is kept in one form, costs no revision, and is told', () => {
 
 test('a setting is saved with the state', () => {
   const client = new EngineClient()
-  set(client, NAME, 'AKE')
+  client.internal('setting', NAME, 'AKE')
   const loaded = new KvEngine(client.store)
   loaded.load(client.engine.save())
   assert.equal(loaded.setting(NAME), 'AKE')
@@ -41,17 +36,14 @@ test('a setting is saved with the state', () => {
 
 test('an unknown setting and an invalid value are refused', () => {
   const client = new EngineClient()
-  assert.match(set(client, 'maxmemory', '1'), /^-ERR invalid value of setting 'maxmemory'/)
-  assert.match(set(client, NAME, 'KEx!'), /^-ERR invalid value/)
+  assert.match(client.internal('setting', 'maxmemory', '1'), /^-ERR invalid value of setting 'maxmemory'/)
+  assert.match(client.internal('setting', NAME, 'KEx!'), /^-ERR invalid value/)
   assert.equal(client.engine.setting(NAME), null)
 })
 
 test('several settings are set together, or none is', () => {
   const client = new EngineClient()
-  const setAll = (...args: string[]): string => {
-    const { code } = internalCommands.settings
-    return client.write({ code, database: 0, args: args.map((arg) => Buffer.from(arg)) }).toString()
-  }
+  const setAll = (...args: string[]): string => client.internal('settings', ...args)
   const [entries, value] = ['hash-max-listpack-entries', 'set-max-listpack-value'] as const
   for (const wrong of [[value, '-1'], [value, '1kb'], [value], ['maxmemory', '1']]) {
     assert.match(setAll(entries, '7', ...wrong), /^-ERR invalid value of setting/)
@@ -67,8 +59,11 @@ test('R7: below the level of collections, programs that know no further settings
   const args = [Buffer.from('hash-max-listpack-entries'), Buffer.from('7')]
   const { setting, settings } = internalCommands
   // The reply must match that of earlier versions byte for byte.
-  assert.match(set(client, 'hash-max-listpack-entries', '7'), /^-ERR invalid value of setting 'hash-/)
-  assert.match(client.write({ code: settings.code, database: 0, args }).toString(), /^-TRYAGAIN /)
+  assert.match(
+    client.internal('setting', 'hash-max-listpack-entries', '7'),
+    /^-ERR invalid value of setting 'hash-/,
+  )
+  assert.match(client.internal('settings', ...args), /^-TRYAGAIN /)
   assert.equal(levelOf({ spec: settings, database: 0, args }), COLLECTIONS_LEVEL)
   assert.equal(levelOf({ spec: setting, database: 0, args }), FIRST_LEVEL)
   assert.equal(client.engine.setting('hash-max-listpack-entries'), null)

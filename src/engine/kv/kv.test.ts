@@ -20,7 +20,6 @@ import {
   tryKv,
 } from '../../testing/engine/kv-requests.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
-import { internalCommands } from '../commands/command-table.ts'
 import type { CommandContext } from '../context.ts'
 import { KvEngine } from '../engine.ts'
 import { IdempotencyTable } from './idempotency.ts'
@@ -329,11 +328,7 @@ test('a state of version 1 has neither idempotency keys nor settings: what was t
   const client = new EngineClient()
   runKv(client, { then: [kvPut('k', 'v')], idempotency: kvIdempotency('once') })
   const name = 'notify-keyspace-events'
-  client.write({
-    database: 0,
-    code: internalCommands.setting.code,
-    args: [Buffer.from(name), Buffer.from('KEA')],
-  })
+  client.internal('setting', name, 'KEA')
   client.engine.load(stateOfVersion1())
   assert.equal(client.engine.setting(name), null)
   const fresh = new KvEngine(client.store)

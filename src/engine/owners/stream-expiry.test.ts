@@ -43,13 +43,6 @@ class Streams extends SqlEngine {
     this.alter({ options: { ...this.table.options, ttlSeconds } })
   }
 
-  as(owner: string, text: string): number {
-    this.owner = owner
-    const outcome = this.run(text)
-    assert.equal(outcome.kind, 'done', text)
-    return outcome.kind === 'done' ? (outcome.statements[0]?.count ?? 0) : 0
-  }
-
   /** What a query reads at `ms` on this state. 'tick' means that it must wait for the log to reach that time. */
   read(owner: string, ms = this.nowMs): Value[][] | 'tick' {
     const { from, to } = TableKeyspace.of(this.table, owner).range(kinds.row)
@@ -61,16 +54,6 @@ class Streams extends SqlEngine {
       row.set(this.table, key, value)
       return this.table.columns.map(({ id }) => row.at(id))
     })
-  }
-
-  /** Sweeps as the leader would, until nothing is due. */
-  sweepAll(): number {
-    for (let commands = 0; ; commands++) {
-      const { from, to } = dueRange(this.nowMs)
-      const due = this.store.range(from, to, 1_000).map(({ key }) => Buffer.from(key, 'latin1'))
-      if (due.length === 0) return commands
-      this.write(sweep.code, due)
-    }
   }
 
   /** The number of stored rows of any kind for an owner. */

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { fromByteString } from '../../lib/bytes.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
@@ -11,14 +10,13 @@ import { SqlEngine } from '../../testing/engine/sql-engine.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 import { internalCommands } from '../commands/command-table.ts'
 import { floorOf } from '../write-plans/tombstone-gc.ts'
-import { dueRange } from './retention-queue.ts'
 import { sweep } from './sweep.ts'
 
 const HOUR_MS = 60 * 60 * 1000
 const USERS = ['ann', 'bob', 'a\0b']
 
 /** Counts how often a command had to wait. */
-class ColdStore extends MapStore {
+class CountingStore extends MapStore {
   fetches = 0
 
   constructor() {
@@ -39,26 +37,6 @@ class Owners extends SqlEngine {
     this.table = this.create(
       'CREATE USER TABLE t (id INT PRIMARY KEY, n INT) WITH (DELETED_RETENTION_HOURS = 48)',
     )
-  }
-
-  as(owner: string, text: string): void {
-    this.owner = owner
-    const outcome = this.run(text)
-    assert.equal(outcome.kind, 'done', text)
-  }
-
-  get due(): Buffer[] {
-    const { from, to } = dueRange(this.nowMs)
-    return this.store.range(from, to, 1_000).map(({ key }) => fromByteString(key))
-  }
-
-  /** Sweeps as the leader would, until nothing is due. */
-  sweepAll(): number {
-    for (let commands = 0; ; commands++) {
-      const { due } = this
-      if (due.length === 0) return commands
-      this.write(sweep.code, due)
-    }
   }
 
   /** The number of the owner's tombstones, and whether resuming is cut off by a floor. */
@@ -152,7 +130,7 @@ test('where `_seq` is ahead of the time, deletions are looked at once a minute',
 })
 
 test('C2: what is not in memory of many owners is one miss', () => {
-  const store = new ColdStore()
+  const store = new CountingStore()
   const engine = new Owners(store)
   for (let i = 0; i < 100; i++) engine.as(`user${i}`, 'INSERT INTO t VALUES (1, 1); DELETE FROM t')
   engine.nowMs += 49 * HOUR_MS

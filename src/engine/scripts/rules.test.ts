@@ -55,10 +55,14 @@ test('in a read', () => {
 test('in a write', () => {
   const client = new EngineClient()
   client.write({ code: internalCommands.changeAccount.code, database: 0, args: accountChange(0, ANN) })
-  const warrant = encodeAuthStamp({ account: 'ann', revision: client.engine.revision, note: Buffer.alloc(0) })
+  const authStamp = encodeAuthStamp({
+    account: 'ann',
+    revision: client.engine.revision,
+    note: Buffer.alloc(0),
+  })
   for (const [call, error] of [...CALLS, ...WRITES]) {
     const { spec, args } = must(client.command('EVAL', script(call), 0), 'EVAL')
-    const reply = client.write({ code: spec.code, database: 0, args, authStamp: warrant })
+    const reply = client.write({ code: spec.code, database: 0, args, authStamp })
     assert.equal(toByteString(reply), expected(error), call)
   }
 })

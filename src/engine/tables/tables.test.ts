@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
-import type { NamespaceDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import type { ColumnDefinition, NamespaceDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import {
   encodeSchemaChange,
   type SchemaChange,
   type TableReplacement,
 } from '../../sql/schema/schema-change.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
-import { internalCommands } from '../commands/command-table.ts'
+import { tableOf } from '../../testing/sql/tables.ts'
 import { KvEngine } from '../engine.ts'
 import { SQL_LEVEL } from '../level.ts'
 import { Tables } from './tables.ts'
@@ -23,30 +23,16 @@ const APP: NamespaceDefinition = {
 }
 
 function table(name: string, changes: Partial<TableDefinition> = {}): TableDefinition {
-  return {
+  const id: Partial<ColumnDefinition> = {
+    name: 'Id',
+    type: { kind: 'decimal', precision: 10, scale: 2 },
+    earlier: [{ type: { kind: 'int' }, before: 1 }],
+    isNullable: false,
+  }
+  return tableOf([id], {
     id: 0,
-    namespace: 'app',
     name,
-    kind: 'shared',
-    version: 1,
-    columns: [
-      {
-        id: 1,
-        name: 'Id',
-        type: { kind: 'decimal', precision: 10, scale: 2 },
-        earlier: [{ type: { kind: 'int' }, before: 1 }],
-        isNullable: false,
-        default: null,
-        addedIn: 1,
-        initial: null,
-        maxLength: 0,
-        isAlwaysGenerated: false,
-        droppedIn: 0,
-      },
-    ],
-    primaryKey: [1],
     indexes: [{ id: 1, name: 'i', columns: [1], isUnique: true, state: 'filling', problem: '' }],
-    checks: [],
     options: {
       storage: 'local',
       flushRows: 1,
@@ -56,12 +42,8 @@ function table(name: string, changes: Partial<TableDefinition> = {}): TableDefin
       compression: 'zstd',
       ttlSeconds: 0,
     },
-    floorSeq: 0,
-    expiredSeq: 0,
-    createdMs: 0,
-    updatedMs: 0,
     ...changes,
-  }
+  })
 }
 
 const created = (after: TableDefinition): TableReplacement => ({
@@ -73,9 +55,7 @@ const created = (after: TableDefinition): TableReplacement => ({
 })
 
 function apply(client: EngineClient, change: Partial<SchemaChange>): string {
-  const { code } = internalCommands.changeSchema
-  const args = [encodeSchemaChange({ namespaces: [], tables: [], ...change })]
-  return client.write({ code, database: 0, args }).toString()
+  return client.internal('changeSchema', encodeSchemaChange({ namespaces: [], tables: [], ...change }))
 }
 
 function withApp(): EngineClient {

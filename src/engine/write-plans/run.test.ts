@@ -98,7 +98,7 @@ test('Q1: statements that differ in their values only have the same template', (
   )
 })
 
-test('Q7: all statements of a program have one NOW(), and ids grow in the order of the log', () => {
+test('Q7: all statements of a write have one NOW(), and ids grow in the order of the log', () => {
   const { sql, table } = people()
   sql.run(
     "INSERT INTO people (id, name) VALUES (1, 'a'), (2, 'b'); INSERT INTO people (id, name) VALUES (3, 'c')",
@@ -116,7 +116,7 @@ test('Q7: all statements of a program have one NOW(), and ids grow in the order 
   )
 })
 
-test('Q8: a program that would change too many rows changes none, and says how many', () => {
+test('Q8: a write that would change too many rows changes none, and says how many', () => {
   const { sql, table } = people()
   const half = limits.sqlChangedRows / 2 + 1
   const rows = Array.from({ length: half }, (_none, id) => `(${id}, 'x')`)
@@ -129,7 +129,7 @@ test('Q8: a program that would change too many rows changes none, and says how m
   assert.equal(sql.rows(table)[0]?.[2], 7)
 })
 
-test('a program that is rolled back says what it did, and has done nothing', () => {
+test('a write that is rolled back says what it did, and has done nothing', () => {
   const { sql, table } = people()
   const outcome = sql.prepare(
     "INSERT INTO people (id, name) VALUES (1, 'a'); DELETE FROM people",
@@ -215,7 +215,7 @@ test('ON CONFLICT does not rest on an index that is not filled yet', () => {
   })
 })
 
-test('Q8: below the cluster version of the cost meter, steps and rows limit a write plan', () => {
+test('Q8: below the cluster version of the cost meter, steps and rows limit a write', () => {
   const { sql, table } = people(9)
   const rows = Array.from({ length: 1000 }, (_none, id) => `(${id}, 'x')`)
   assert.deepEqual(result(sql.run(`INSERT INTO people (id, name) VALUES ${rows.join()}`)), [1000])
@@ -252,7 +252,7 @@ test('Q8: large rows are not all fetched before it is known that they are too ma
     for (const key of keys) fetched.add(key)
     fetch(keys, ranges)
   }
-  const cold = (text: string): unknown => {
+  const runUncached = (text: string): unknown => {
     const run = sql.prepare(text)
     fetched.clear()
     fetches = 0
@@ -266,9 +266,9 @@ test('Q8: large rows are not all fetched before it is known that they are too ma
   const ids = (from: number, to: number): number[] =>
     Array.from({ length: to - from }, (_none, at) => from + at)
   const update = (from: number, to: number): unknown =>
-    cold(`UPDATE t SET n = 1 WHERE k IN (${ids(from, to).join()})`)
+    runUncached(`UPDATE t SET n = 1 WHERE k IN (${ids(from, to).join()})`)
   const add = (from: number, to: number, rest: string): unknown =>
-    cold(`INSERT INTO t VALUES ${ids(from, to).map((id) => `(${id}, 'new', 1)`)} ${rest}`)
+    runUncached(`INSERT INTO t VALUES ${ids(from, to).map((id) => `(${id}, 'new', 1)`)} ${rest}`)
   const tooMany = /total \d{8} bytes; the maximum is 67108864/
   assert.match(String(update(0, 100)), tooMany)
   assert.ok(large() < 90, `${large()} rows`)
@@ -286,7 +286,7 @@ test('Q8: large rows are not all fetched before it is known that they are too ma
   assert.equal(checkTable(store, table), 2100)
   // Keys without rows say nothing about the size of other rows.
   const named = [-1, ...ids(0, 70), ...ids(10_000, 14_000)]
-  assert.match(String(cold(`UPDATE t SET n = 1 WHERE k IN (${named.join()})`)), tooMany)
+  assert.match(String(runUncached(`UPDATE t SET n = 1 WHERE k IN (${named.join()})`)), tooMany)
   assert.ok(fetched.size < 200, `${fetched.size} rows`)
   // All statements of a transaction share one limit, however few rows each of them matches.
   const same = Array.from({ length: 10 }, (_none, at) => {

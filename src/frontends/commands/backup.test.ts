@@ -5,7 +5,7 @@ import { limits } from '../../protocol/limits.ts'
 import type { BackupHeader, BackupSource } from '../../storage/backup/types.ts'
 import { CorruptError } from '../../storage/lsm/errors.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
-import { type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { type FrontendFixture, fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
 import { until } from '../../testing/processes/wait.ts'
 import type { FrontendConfig } from '../settings/config.ts'
 
@@ -49,8 +49,7 @@ async function open(
   config: Partial<FrontendConfig> = {},
 ): Promise<{ node: Backups; fixture: FrontendFixture }> {
   const node = new Backups()
-  const fixture = await openFixture(config, node)
-  t.after(fixture.close)
+  const fixture = await fixtureFor(t, config, node)
   return { node, fixture }
 }
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
-import { openFixture, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
+import { fixtureFor, openFixture, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
 
 async function ask(client: RawClient, ...words: string[]): Promise<string> {
   client.command(...words)
@@ -41,9 +41,9 @@ test('a value that cannot change is taken when it is the present one, and refuse
   await locked.close()
 })
 
-test('parameters that the node was started with hold', async () => {
+test('parameters that the node was started with hold', async (t) => {
   const limit = 'normal 1048576 0 0 slave 0 0 0 pubsub 2097152 1048576 5'
-  const fixture = await openFixture({
+  const fixture = await fixtureFor(t, {
     parameters: { timeout: '77', 'client-output-buffer-limit': limit, 'slowlog-log-slower-than': '-1' },
   })
   const client = await fixture.client()
@@ -56,11 +56,10 @@ test('parameters that the node was started with hold', async () => {
     'slowlog-log-slower-than',
   )
   for (const value of ['77', limit, '-1']) assert.ok(all.includes(`\r\n${value}\r\n`), all)
-  await fixture.close()
 })
 
-test("loglevel has Redis' words for the levels that there are", async () => {
-  const fixture = await openFixture()
+test("loglevel has Redis' words for the levels that there are", async (t) => {
+  const fixture = await fixtureFor(t)
   const client = await fixture.client()
   for (const [word, shown, level] of [
     ['debug', 'debug', 'debug'],
@@ -77,10 +76,9 @@ test("loglevel has Redis' words for the levels that there are", async () => {
     await ask(client, 'CONFIG', 'SET', 'loglevel', 'constructor'),
     /must be one of the following: debug/,
   )
-  await fixture.close()
 })
 
-test('REWRITE hands over what CONFIG SET changed at this node, by the keys of the file, before its reply', async () => {
+test('REWRITE hands over what CONFIG SET changed at this node, by the keys of the file, before its reply', async (t) => {
   const written: [string, string | number][][] = []
   let problem: Error | null = null
   const rewrite = async (values: ReadonlyMap<string, string | number>): Promise<void> => {
@@ -88,7 +86,8 @@ test('REWRITE hands over what CONFIG SET changed at this node, by the keys of th
     if (problem !== null) throw problem
     written.push([...values])
   }
-  const fixture = await openFixture(
+  const fixture = await fixtureFor(
+    t,
     { configFile: '/etc/k.toml' },
     new FakeExecutor(),
     null,
@@ -120,5 +119,4 @@ test('REWRITE hands over what CONFIG SET changed at this node, by the keys of th
     '-ERR Rewriting config file: EROFS: read-only file system\r\n',
   )
   assert.match(await ask(client, 'INFO', 'server'), /\nconfig_file:\/etc\/k\.toml\r/)
-  await fixture.close()
 })

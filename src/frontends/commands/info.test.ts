@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
-import { openFixture, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
+import { fixtureFor, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
 
 const COUNTERS = {
   memtable_bytes: 5_000,
@@ -18,10 +18,10 @@ async function memoryOf(client: RawClient): Promise<Map<string, number>> {
   return new Map([...text.matchAll(/^(\w+):(\d+)\r$/gm)].map(([, name = '', value]) => [name, Number(value)]))
 }
 
-test('the parts of memory are as counted, and add up to the resident memory', async () => {
+test('the parts of memory are as counted, and add up to the resident memory', async (t) => {
   const executor = new FakeExecutor()
   executor.overrides = { counters: COUNTERS }
-  const fixture = await openFixture({}, executor)
+  const fixture = await fixtureFor(t, {}, executor)
   const client = await fixture.client()
   const held = { held: 0 }
   fixture.frontends.frontend.gate.lines.hold(held, 7_000)
@@ -40,14 +40,12 @@ test('the parts of memory are as counted, and add up to the resident memory', as
   assert.equal(program + 72_432, fields.get('used_memory_rss'))
   // Exporters read it as a limit on the data, and warn when it is nearly reached.
   assert.equal(fields.get('maxmemory'), 0)
-  await fixture.close()
 })
 
-test('a part that is not resident leaves the program nothing, and no less', async () => {
+test('a part that is not resident leaves the program nothing, and no less', async (t) => {
   const executor = new FakeExecutor()
   executor.overrides = { counters: { ...COUNTERS, cache_bytes: 2 ** 50 } }
-  const fixture = await openFixture({}, executor)
+  const fixture = await fixtureFor(t, {}, executor)
   const fields = await memoryOf(await fixture.client())
   assert.equal(fields.get('kvorum_memory_program'), 0)
-  await fixture.close()
 })

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
-import { eventually, openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { eventually, fixtureFor, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { ManualClock } from '../../testing/frontends/manual-clock.ts'
 
 const fixture = await openFixture()
@@ -61,9 +61,9 @@ test('nothing of a transaction runs when a watched key has changed', async () =>
   assert.ok(all.endsWith('*-1\r\n$-1\r\n'), all)
 })
 
-test('a client that goes while its transaction sleeps leaves nothing behind', async () => {
+test('a client that goes while its transaction sleeps leaves nothing behind', async (t) => {
   const clock = new ManualClock()
-  const own = await openFixture({}, new FakeExecutor(), null, clock)
+  const own = await fixtureFor(t, {}, new FakeExecutor(), null, clock)
   const { frontend } = own.frontends
   const client = await own.client()
   const before = clock.timers
@@ -74,12 +74,11 @@ test('a client that goes while its transaction sleeps leaves nothing behind', as
   for (let sleeps = 0; sleeps < 2; sleeps++) clock.pass(50)
   await eventually(() => frontend.gate.inFlight.commands === 0)
   assert.equal(clock.timers, before)
-  await own.close()
 })
 
-test('a client that is gone when its transaction succeeds subscribes to nothing', async () => {
+test('a client that is gone when its transaction succeeds subscribes to nothing', async (t) => {
   const executor = new FakeExecutor({ isHolding: true })
-  const own = await openFixture({}, executor)
+  const own = await fixtureFor(t, {}, executor)
   const { frontend } = own.frontends
   const client = await own.client()
   client.send('MULTI\r\nSET a 1\r\nSUBSCRIBE news\r\nEXEC\r\n')
@@ -89,5 +88,4 @@ test('a client that is gone when its transaction succeeds subscribes to nothing'
   executor.release()
   await eventually(() => frontend.gate.inFlight.commands === 0)
   assert.equal(frontend.pushes.pubsub.subscriptions.channel.size, 0)
-  await own.close()
 })

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
-import { encodeWords, eventually, openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { encodeWords, eventually, fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
 
 const MiB = 1024 * 1024
 /** Enough that the first socket read alone exceeds the in-flight limit. */
@@ -16,8 +16,7 @@ for (const [form, encode, replies] of [
 ] as const) {
   test(`R20: a ${form} client is not read while too many of its commands are in execution`, async (t) => {
     const executor = new FakeExecutor({ isHolding: true })
-    const fixture = await openFixture({ inline: 'plain' }, executor)
-    t.after(() => fixture.close())
+    const fixture = await fixtureFor(t, { inline: 'plain' }, executor)
     const client = await fixture.client()
     client.send(Buffer.concat(new Array(READS).fill(encode(['GET', 'k']))))
     await eventually(() => executor.held === limits.pipelineCommands)

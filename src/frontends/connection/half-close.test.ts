@@ -1,7 +1,7 @@
 /** Tests of R15: a client that half-closes gets all its replies, in every protocol and however long they take. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
 import type { FrontendConfig } from '../settings/config.ts'
 
 const PONG = '{"status": "OK", "message": "PONG"}\n'
@@ -22,8 +22,7 @@ const cases: readonly (readonly [string, FrontendConfig['inline'], string, RegEx
 
 for (const [what, inline, sent, expected] of cases) {
   test(what, async (t) => {
-    const fixture = await openFixture({ inline })
-    t.after(fixture.close)
+    const fixture = await fixtureFor(t, { inline })
     const client = await fixture.client()
     client.socket.end(sent)
     assert.match(await client.rest(), expected)

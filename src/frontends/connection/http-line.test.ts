@@ -1,7 +1,7 @@
 /** Tests of cross-protocol detection: which lines count as HTTP, and that nothing after them is executed. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { encodeWords, openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { encodeWords, fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
 import { isHttpLine, isRequestLine } from './http-line.ts'
 
 describe('isHttpLine()', () => {
@@ -70,8 +70,7 @@ for (const inline of ['resp', 'plain', 'json'] as const) {
   describe(`HTTP among commands of a port with --inline ${inline}`, () => {
     for (const [way, packets] of Object.entries(ways)) {
       test(`${way}: nothing is executed, the connection ends, and it is told once`, async (t) => {
-        const fixture = await openFixture({ inline })
-        t.after(fixture.close)
+        const fixture = await fixtureFor(t, { inline })
         fixture.executor.isRecording = true
         const bodies = way.includes('target') ? [evil.line] : [evil.line, evil.resp]
         for (const body of bodies) {
@@ -94,8 +93,7 @@ for (const inline of ['resp', 'plain', 'json'] as const) {
 }
 
 test('as redis-server: POST and host: end the connection as names in arrays, too, and as values never', async (t) => {
-  const fixture = await openFixture()
-  t.after(fixture.close)
+  const fixture = await fixtureFor(t)
   for (const name of ['POST', 'hOst:']) {
     const client = await fixture.client()
     client.command('SET', 'Host: x', 'POST / HTTP/1.1\r\nHost: x\r\n')
@@ -108,8 +106,7 @@ test('as redis-server: POST and host: end the connection as names in arrays, too
 
 test('text lines with such words in keys and values are commands', async (t) => {
   for (const inline of ['plain', 'json'] as const) {
-    const fixture = await openFixture({ inline })
-    t.after(fixture.close)
+    const fixture = await fixtureFor(t, { inline })
     const client = await fixture.client()
     client.send('SET host: HTTP/1.1\nGET host:\n')
     await client.until(() => client.received.split('\n').length === 3)

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Clock } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
-import { eventually, openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { eventually, fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
 import { OutputLimits, OutputWatch, parseOutputLimits } from './output-limits.ts'
 
 const MiB = 2 ** 20
@@ -58,8 +58,8 @@ test('the soft limit counts the time without a break, the hard one none', () => 
   assert.equal(watch.allows(101, { ...limit, softBytes: 0 }), false)
 })
 
-test('a client that takes too little for too long is closed, though nothing more comes for it', async () => {
-  const fixture = await openFixture()
+test('a client that takes too little for too long is closed, though nothing more comes for it', async (t) => {
+  const fixture = await fixtureFor(t)
   const [stalled, admin] = [await fixture.client(), await fixture.client()]
   admin.command('CONFIG', 'SET', 'client-output-buffer-limit', 'normal 128mb 1mb 1')
   assert.equal(await admin.takeUntil('\r\n'), '+OK\r\n')
@@ -69,5 +69,4 @@ test('a client that takes too little for too long is closed, though nothing more
   for (let i = 0; i < 8; i++) stalled.command('GET', 'large')
   await eventually(() => fixture.frontends.frontend.clients.all.size === 1)
   assert.ok(fixture.logs.some(({ message }) => message.includes('does not take its replies')))
-  await fixture.close()
 })

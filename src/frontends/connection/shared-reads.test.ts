@@ -1,16 +1,13 @@
 /** Tests of the shared read buffer: this Node.js supports it, and connections copy what they keep. */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
-import { encodeWords, type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { after, describe, test } from 'node:test'
+import { encodeWords, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import { poisonedReads } from '../../testing/frontends/poison-reads.ts'
 
-describe('connections that read into one buffer', () => {
-  let fixture: FrontendFixture
-  before(async () => {
-    fixture = await openFixture()
-  })
-  after(() => fixture.close())
+const fixture = await openFixture()
+after(() => fixture.close())
 
+describe('connections that read into one buffer', () => {
   test('this Node.js can: without it every read costs a sixth more', async () => {
     const client = await fixture.client()
     const before = poisonedReads

@@ -7,15 +7,14 @@ import { errorCodeReply, integerReply } from '../../protocol/reply.ts'
 import { encodeRequest } from '../../testing/clients/resp-client.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
-import { openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
 import { deleteInBatches } from './delete-batches.ts'
 
 const KEYS = Array.from({ length: limits.atomicDeleteKeys + 1 }, (_, i) => `k${i}`)
 
 test('C13: a DEL of more keys than are deleted atomically counts all, before the next command runs', async (t) => {
   const executor = new FakeExecutor()
-  const fixture = await openFixture({}, executor)
-  t.after(() => fixture.close())
+  const fixture = await fixtureFor(t, {}, executor)
   const client = await fixture.client()
   client.command('MSET', 'k0', 'first', KEYS.at(-1) as string, 'last', 'other', 'stays')
   await client.takeUntil('+OK\r\n')

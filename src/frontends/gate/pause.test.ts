@@ -25,8 +25,7 @@ afterEach(() => fixture.close())
 
 /** A command in RESP. */
 async function resp(...words: string[]): Promise<string> {
-  redis.send(`*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`)
-  await redis.until(() => redis.received.endsWith('\r\n'))
+  redis.command(...words)
   return redis.takeUntil('\r\n')
 }
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
-import { eventually, openFixture, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
+import { eventually, fixtureFor, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
 import { ManualClock } from '../../testing/frontends/manual-clock.ts'
 import { ByteBudget } from './byte-budget.ts'
 import { ReplyBudget, type UnsentOutput } from './reply-budget.ts'
@@ -51,9 +51,9 @@ const PAYLOAD = Buffer.alloc(1024 * 1024, 'x')
 const MESSAGES = 30
 const SUBSCRIBERS = 26
 
-test('R20: deaf clients cannot fill the memory together: some are closed, and the others not read', async () => {
+test('R20: deaf clients cannot fill the memory together: some are closed, and the others not read', async (t) => {
   // The clock is stopped, because the test is about the amount of unsent output and not its age.
-  const fixture = await openFixture({}, undefined, null, new ManualClock())
+  const fixture = await fixtureFor(t, {}, undefined, null, new ManualClock())
   const { frontend } = fixture.frontends
   const stalled: RawClient[] = []
   for (let i = 0; i < SUBSCRIBERS; i++) {
@@ -80,5 +80,4 @@ test('R20: deaf clients cannot fill the memory together: some are closed, and th
   assert.equal(frontend.stats.commands, commands + 1)
   for (const client of stalled) client.destroy()
   await eventually(() => frontend.gate.replies.bytes === 0)
-  await fixture.close()
 })

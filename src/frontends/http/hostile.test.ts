@@ -7,7 +7,12 @@ import type { Socket } from 'node:net'
 import { after, before, describe, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
-import { eventually, openFixture, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
+import {
+  eventually,
+  fixtureFor,
+  openFixture,
+  type RawClient,
+} from '../../testing/frontends/frontend-fixture.ts'
 
 const executor = new FakeExecutor()
 
@@ -538,13 +543,12 @@ async function assertWitness(): Promise<void> {
 }
 
 describe('R20: clients that are slow, or leave', () => {
-  test('a request that never ends is cut off, with 408', async () => {
-    const impatient = await openFixture({ httpHeadersMs: 300 }, executor)
+  test('a request that never ends is cut off, with 408', async (t) => {
+    const impatient = await fixtureFor(t, { httpHeadersMs: 300 }, executor)
     const cases = ['GET /livez HTTP/1.1\r\nHost:', send('PUT', '/v1/kv/h', 'Content-Length: 10\r\n', 'abc')]
     const clients = await Promise.all(cases.map(() => impatient.webClient()))
     for (const [i, client] of clients.entries()) client.send(cases[i] as string)
     for (const client of clients) assert.match(await client.rest(), is(408, 'REQUEST_TIMEOUT'))
-    await impatient.close()
   })
 
   test('a request that is cut short executes nothing', async () => {
@@ -566,7 +570,7 @@ describe('R20: clients that are slow, or leave', () => {
     await assertWitness()
   })
 
-  test('a client that does not take its answers is cut off', async () => {
+  test('a client that does not take its answers is cut off', async (t) => {
     const large = new FakeExecutor()
     const patient = await openFixture({}, large)
     const path = '/v1/kv/large'
@@ -575,7 +579,7 @@ describe('R20: clients that are slow, or leave', () => {
       body: Buffer.alloc(limits.valueBytes, 'x'),
     })
     await patient.close()
-    const impatient = await openFixture({ httpHeadersMs: 100 }, large)
+    const impatient = await fixtureFor(t, { httpHeadersMs: 100 }, large)
     const client = await impatient.webClient()
     client.socket.pause()
     // More than the kernel's buffers take.
@@ -588,7 +592,6 @@ describe('R20: clients that are slow, or leave', () => {
     await client.until(() => client.isClosed || client.hasEnded)
     assert.ok(client.received.length < count * limits.valueBytes)
     client.destroy()
-    await impatient.close()
   })
 
   test('many large bodies at a time wait until there is room, and are refused when none comes', async () => {

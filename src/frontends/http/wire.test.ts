@@ -4,7 +4,12 @@ import { after, describe, test } from 'node:test'
 import { Client } from 'undici'
 import type { TestHttpResponse } from '../../testing/clients/http-client.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
-import { eventually, openFixture, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
+import {
+  eventually,
+  fixtureFor,
+  openFixture,
+  type RawClient,
+} from '../../testing/frontends/frontend-fixture.ts'
 
 const fixture = await openFixture()
 after(() => fixture.close())
@@ -182,20 +187,19 @@ describe('what cannot be read is refused in its place', () => {
     assert.deepEqual(await statusesOf(`${last}${read}`), [201])
   })
 
-  test('an answer without an end is cut, with nothing in it that is no event', async () => {
-    const slow = await openFixture({ httpHeadersMs: 300 })
+  test('an answer without an end is cut, with nothing in it that is no event', async (t) => {
+    const slow = await fixtureFor(t, { httpHeadersMs: 300 })
     const client = await slow.webClient()
     client.send(`GET /v1/watch HTTP/1.1\r\n${HOST}\r\n\0\r\n\r\n`)
     await client.until(() => client.isClosed || client.hasEnded)
     assert.match(client.received, /^HTTP\/1\.1 200 /)
     assert.equal(count(client.received, 'HTTP/1.1'), 1)
-    await slow.close()
   })
 })
 
-test('R20: more than may be in execution at once waits for its turn, at every frontend', async () => {
+test('R20: more than may be in execution at once waits for its turn, at every frontend', async (t) => {
   const executor = new FakeExecutor({ isHolding: true })
-  const busy = await openFixture({}, executor)
+  const busy = await fixtureFor(t, {}, executor)
   const body = Buffer.alloc(1024 * 1024, 'x')
   const many = 64
   const base64 = JSON.stringify({ value: body.toString('base64') })
@@ -214,16 +218,15 @@ test('R20: more than may be in execution at once waits for its turn, at every fr
   executor.isHolding = false
   executor.release()
   for (const { status, text } of [...(await answers), await read]) assert.ok(status < 300, text)
-  await busy.close()
 })
 
 describe('a client that sends no more is answered', () => {
   const write = `PUT /v1/kv/fin HTTP/1.1\r\n${HOST}Content-Length: 6\r\n\r\nclosed`
   const read = `GET /v1/kv/fin HTTP/1.1\r\n${HOST}\r\n`
 
-  test('however long its requests take, and then the connection ends', async () => {
+  test('however long its requests take, and then the connection ends', async (t) => {
     const executor = new FakeExecutor({ isHolding: true })
-    const slow = await openFixture({}, executor)
+    const slow = await fixtureFor(t, {}, executor)
     for (const path of ['/v1/kv', '/kv-store/v1/kv/fin/']) {
       executor.isHolding = true
       const client = await slow.webClient()
@@ -236,7 +239,6 @@ describe('a client that sends no more is answered', () => {
       const answer = await client.rest()
       assert.equal(count(answer, 'HTTP/1.1 20'), 3, answer)
     }
-    await slow.close()
   })
 
   test('by a watch, too', async () => {

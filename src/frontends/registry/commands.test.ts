@@ -5,7 +5,12 @@ import type { NodeStatus, PeerStatus } from '../../api/execute.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { limits } from '../../protocol/limits.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
-import { eventually, openFixture, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
+import {
+  eventually,
+  fixtureFor,
+  openFixture,
+  type RawClient,
+} from '../../testing/frontends/frontend-fixture.ts'
 import { ScanCursors } from '../scan-cursors.ts'
 import { localCommands } from './local-commands.ts'
 
@@ -89,9 +94,9 @@ describe('MULTI and EXEC', () => {
     )
   })
 
-  test('a transaction of reads goes as a read', async () => {
+  test('a transaction of reads goes as a read', async (t) => {
     const executor = new FakeExecutor()
-    const own = await openFixture({}, executor)
+    const own = await fixtureFor(t, {}, executor)
     const client = await own.client()
     executor.isRecording = true
     await client.exchange(['MULTI', 'GET a', 'EXEC'], '+OK\r\n+QUEUED\r\n*1\r\n$-1\r\n')
@@ -99,12 +104,11 @@ describe('MULTI and EXEC', () => {
       executor.seen.map(({ command }) => command.spec.kind),
       ['read'],
     )
-    await own.close()
   })
 
-  test('SORT goes as a read unless it stores', async () => {
+  test('SORT goes as a read unless it stores', async (t) => {
     const executor = new FakeExecutor()
-    const own = await openFixture({}, executor)
+    const own = await fixtureFor(t, {}, executor)
     const client = await own.client()
     await client.exchange(['RPUSH l 2 1'], ':2\r\n')
     executor.isRecording = true
@@ -117,12 +121,11 @@ describe('MULTI and EXEC', () => {
       executor.seen.map(({ command }) => command.spec.kind),
       ['read', 'write', 'read'],
     )
-    await own.close()
   })
 
-  test('a transaction is one command of the cluster; its size is limited (R20)', async () => {
+  test('a transaction is one command of the cluster; its size is limited (R20)', async (t) => {
     const executor = new FakeExecutor()
-    const own = await openFixture({}, executor)
+    const own = await fixtureFor(t, {}, executor)
     const client = await own.client()
     executor.isRecording = true
     const count = limits.multiCommands
@@ -133,7 +136,6 @@ describe('MULTI and EXEC', () => {
     client.send(`MULTI\r\n${'INCR n\r\n'.repeat(count)}EXEC\r\n`)
     await client.takeUntil(`:${count}\r\n`)
     assert.equal(executor.seen.length, 1)
-    await own.close()
   })
 })
 
@@ -173,9 +175,9 @@ describe('WATCH', () => {
     await mine.exchange(['MULTI', 'SELECT 5', 'EXEC', 'GET local'], '+OK\r\n+QUEUED\r\n*-1\r\n$1\r\n1\r\n')
   })
 
-  test('EXEC in the same packet waits for the revisions', async () => {
+  test('EXEC in the same packet waits for the revisions', async (t) => {
     const executor = new FakeExecutor({ isHolding: true })
-    const own = await openFixture({}, executor)
+    const own = await fixtureFor(t, {}, executor)
     const client = await own.client()
     client.send('WATCH k\r\nMULTI\r\nSET k 1\r\nEXEC\r\nPING\r\n')
     await eventually(() => executor.held === 1)
@@ -183,7 +185,6 @@ describe('WATCH', () => {
     await eventually(() => executor.held === 1)
     executor.release()
     assert.equal(await client.takeUntil('+PONG\r\n'), '+OK\r\n+OK\r\n+QUEUED\r\n*1\r\n+OK\r\n+PONG\r\n')
-    await own.close()
   })
 
   test('the number of watched keys is limited (R20)', async () => {
@@ -244,8 +245,8 @@ describe('KEYS', () => {
 })
 
 describe('SCAN', () => {
-  test('gives every key once over its pages, and ends with cursor 0', async () => {
-    const own = await openFixture()
+  test('gives every key once over its pages, and ends with cursor 0', async (t) => {
+    const own = await fixtureFor(t)
     const client = await own.client()
     client.send(Array.from({ length: 25 }, (_, i) => `SET key${i} v\r\n`).join(''))
     await client.take(25 * 5)
@@ -260,7 +261,6 @@ describe('SCAN', () => {
     } while (cursor !== '0')
     assert.equal(found.length, 25)
     assert.equal(new Set(found).size, 25)
-    await own.close()
   })
 
   test('an unknown cursor is an error, never a restart', async () => {
@@ -327,8 +327,8 @@ describe('INFO', () => {
     assert.match(await bulkText(client, 'INFO server raft'), /^# Server\r\n.*\r\n\r\n# Raft\r\n/s)
   })
 
-  test('counts what goes through the frontends', async () => {
-    const own = await openFixture()
+  test('counts what goes through the frontends', async (t) => {
+    const own = await fixtureFor(t)
     const client = await own.client()
     await client.exchange(
       ['SET a 1', 'GET', 'SELECT 2', 'SET b 1'],
@@ -339,12 +339,11 @@ describe('INFO', () => {
     assert.match(text, /\r\ntotal_commands_processed:5\r\n/)
     assert.match(text, /\r\ntotal_error_replies:1\r\n/)
     assert.match(text, /\r\ndb0:keys=1,expires=0,avg_ttl=0\r\ndb2:keys=1,expires=0,avg_ttl=0\r\n/)
-    await own.close()
   })
 
-  test('a follower says so and names the leader', async () => {
+  test('a follower says so and names the leader', async (t) => {
     const executor = new FakeExecutor()
-    const own = await openFixture({}, executor)
+    const own = await fixtureFor(t, {}, executor)
     const client = await own.client()
     executor.overrides = followerStatus()
     const text = await bulkText(client, 'INFO replication')
@@ -365,12 +364,11 @@ describe('INFO', () => {
       await bulkText(client, 'INFO replication'),
       /master_host:\r\nmaster_port:0\r\nmaster_link_status:down/,
     )
-    await own.close()
   })
 
-  test('the leader lists the members that answer', async () => {
+  test('the leader lists the members that answer', async (t) => {
     const executor = new FakeExecutor()
-    const own = await openFixture({}, executor)
+    const own = await fixtureFor(t, {}, executor)
     const client = await own.client()
     executor.overrides = { peers: [peer(1, 'node1', true), peer(2, 'node2', true), peer(3, 'node3', false)] }
     const text = await bulkText(client, 'INFO replication')
@@ -382,7 +380,6 @@ describe('INFO', () => {
       ['ROLE'],
       '*3\r\n$6\r\nmaster\r\n:42\r\n*1\r\n*3\r\n$8\r\n10.0.0.2\r\n$4\r\n6380\r\n$2\r\n40\r\n',
     )
-    await own.close()
   })
 })
 
@@ -526,9 +523,9 @@ describe('other local commands', () => {
     await client.exchange(['FUNCTION STATS'], stats('%2', '%1', '_'))
   })
 
-  test('WAIT validates, and answers how many hold what was written', async () => {
+  test('WAIT validates, and answers how many hold what was written', async (t) => {
     const executor = new FakeExecutor({ isHolding: true })
-    const own = await openFixture({}, executor)
+    const own = await fixtureFor(t, {}, executor)
     const client = await own.client()
     const timeout = '-ERR timeout is not an integer or out of range\r\n'
     const lines = ['WAIT x 0', 'WAIT 0 x', 'WAIT 0 -1']
@@ -543,18 +540,16 @@ describe('other local commands', () => {
     executor.replicas = 2
     assert.equal(await client.takeUntil('+PONG\r\n'), ':2\r\n+PONG\r\n')
     await client.exchange(['WAIT 5 10'], ':2\r\n')
-    await own.close()
   })
 
-  test('SHUTDOWN goes to the node', async () => {
+  test('SHUTDOWN goes to the node', async (t) => {
     const executor = new FakeExecutor()
-    const own = await openFixture({}, executor)
+    const own = await fixtureFor(t, {}, executor)
     const client = await own.client()
     await client.exchange(['SHUTDOWN nonsense'], '-ERR syntax error\r\n')
     client.send('SHUTDOWN NOSAVE NOW\r\n')
     assert.equal(await client.rest(), '+OK\r\n')
     assert.deepEqual(executor.shutdowns, [true])
-    await own.close()
   })
 
   test("Redis' replication, cluster and Sentinel are refused with a reason", async () => {

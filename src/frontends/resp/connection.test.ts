@@ -1,30 +1,21 @@
 /** Tests of a RESP connection over a real socket: ordering, pipelining, limits and half-close. */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { after, describe, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
-import {
-  encodeWords,
-  eventually,
-  type FrontendFixture,
-  openFixture,
-} from '../../testing/frontends/frontend-fixture.ts'
+import { encodeWords, eventually, fixtureFor, openFixture } from '../../testing/frontends/frontend-fixture.ts'
+
+const fixture = await openFixture()
+after(() => fixture.close())
 
 describe('a RESP connection', () => {
-  let fixture: FrontendFixture
-  before(async () => {
-    fixture = await openFixture()
-  })
-  after(() => fixture.close())
-
   test('answers commands in RESP2', async () => {
     const client = await fixture.client()
     client.command('SET', 'a', 'hello')
     client.command('GET', 'a')
     client.command('GET', 'nothing')
     client.command('MGET', 'a', 'nothing')
-    const expected = '+OK\r\n$5\r\nhello\r\n$-1\r\n*2\r\n$5\r\nhello\r\n$-1\r\n'
-    await client.expect(expected)
+    await client.expect('+OK\r\n$5\r\nhello\r\n$-1\r\n*2\r\n$5\r\nhello\r\n$-1\r\n')
   })
 
   test('answers in RESP3 after HELLO 3, where the two nulls are one', async () => {
@@ -117,9 +108,9 @@ describe('a RESP connection', () => {
 })
 
 describe('order of replies', () => {
-  test('local commands wait behind reads and writes that are in execution', async () => {
+  test('local commands wait behind reads and writes that are in execution', async (t) => {
     const executor = new FakeExecutor({ isHolding: true })
-    const fixture = await openFixture({}, executor)
+    const fixture = await fixtureFor(t, {}, executor)
     const client = await fixture.client()
     client.send('SET a 1\r\nPING\r\nGET a\r\nECHO x\r\nINCR a\r\nPING\r\n')
     await eventually(() => executor.held === 3)
@@ -128,12 +119,11 @@ describe('order of replies', () => {
     assert.equal(await client.take(12), '+OK\r\n+PONG\r\n')
     executor.release()
     assert.equal(await client.take(25), '$1\r\n1\r\n$1\r\nx\r\n:2\r\n+PONG\r\n')
-    await fixture.close()
   })
 
-  test('replies known out of order leave in order, each in the protocol of its command', async () => {
+  test('replies known out of order leave in order, each in the protocol of its command', async (t) => {
     const executor = new FakeExecutor()
-    const fixture = await openFixture({}, executor)
+    const fixture = await fixtureFor(t, {}, executor)
     const done: (() => void)[] = []
     const run = executor.execute.bind(executor)
     executor.execute = (command, options, answer) => done.push(() => run(command, options, answer))
@@ -145,26 +135,24 @@ describe('order of replies', () => {
     done[0]?.()
     await eventually(() => client.received.endsWith('_\r\n_\r\n'))
     assert.ok(client.received.startsWith('$-1\r\n%7\r\n'))
-    await fixture.close()
   })
 
-  test('a dead client costs nothing: its late replies are dropped', async () => {
+  test('a dead client costs nothing: its late replies are dropped', async (t) => {
     const executor = new FakeExecutor({ isHolding: true })
-    const fixture = await openFixture({}, executor)
+    const fixture = await fixtureFor(t, {}, executor)
     const client = await fixture.client()
     client.send('GET a\r\nPING\r\nGET b\r\n')
     await eventually(() => executor.held === 2)
     client.socket.resetAndDestroy()
     await eventually(() => executor.openSessions === 0)
     executor.release()
-    await fixture.close()
   })
 })
 
 describe('limits of a connection (R20)', () => {
-  test('it is not read while too many of its commands are in execution', async () => {
+  test('it is not read while too many of its commands are in execution', async (t) => {
     const executor = new FakeExecutor({ isHolding: true })
-    const fixture = await openFixture({}, executor)
+    const fixture = await fixtureFor(t, {}, executor)
     const client = await fixture.client()
     const total = limits.pipelineCommands + 500
     client.send(Buffer.concat(Array.from({ length: total }, () => encodeWords(['GET', 'k']))))
@@ -175,12 +163,11 @@ describe('limits of a connection (R20)', () => {
     await eventually(() => executor.held === 300)
     executor.release()
     assert.equal(await client.take(5 * total), '$-1\r\n'.repeat(total))
-    await fixture.close()
   })
 
-  test('all connections pause while too much is in execution, and go on when there is room', async () => {
+  test('all connections pause while too much is in execution, and go on when there is room', async (t) => {
     const executor = new FakeExecutor({ isHolding: true })
-    const fixture = await openFixture({}, executor)
+    const fixture = await fixtureFor(t, {}, executor)
     const [greedy, modest] = [await fixture.client(), await fixture.client()]
     const { inFlight } = fixture.frontends.frontend.gate
     greedy.send(
@@ -196,11 +183,10 @@ describe('limits of a connection (R20)', () => {
     assert.equal(await modest.take(5), '+OK\r\n')
     assert.equal(await greedy.take(20), '+OK\r\n'.repeat(4))
     assert.deepEqual([inFlight.bytes, inFlight.commands], [0, 0])
-    await fixture.close()
   })
 
-  test('a client that does not take its replies is not read, until it does', async () => {
-    const fixture = await openFixture()
+  test('a client that does not take its replies is not read, until it does', async (t) => {
+    const fixture = await fixtureFor(t)
     const client = await fixture.client()
     client.command('SET', 'big', Buffer.alloc(1_000_000, 'x'))
     await client.take(5)
@@ -213,12 +199,11 @@ describe('limits of a connection (R20)', () => {
     client.socket.resume()
     const size = reads * '$1000000\r\n'.length + reads * 1_000_002
     assert.equal((await client.take(size)).length, size)
-    await fixture.close()
   })
 
-  test('a client that never takes its replies is closed before they fill the memory', async () => {
+  test('a client that never takes its replies is closed before they fill the memory', async (t) => {
     const executor = new FakeExecutor()
-    const fixture = await openFixture({}, executor)
+    const fixture = await fixtureFor(t, {}, executor)
     const value = Buffer.alloc(limits.valueBytes - 1, 'x')
     const client = await fixture.client()
     client.command('SET', 'huge', value)
@@ -230,6 +215,5 @@ describe('limits of a connection (R20)', () => {
     executor.release()
     await eventually(() => fixture.frontends.frontend.clients.resp.size === 0)
     assert.ok(fixture.logs.some(({ message }) => message.includes('does not take its replies')))
-    await fixture.close()
   })
 })

@@ -3,21 +3,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
 import { SeededRandom } from '../../lib/random.ts'
-import { httpRequest } from '../../testing/clients/http-client.ts'
 import { LiveSocket } from '../../testing/clients/live-socket.ts'
-import { eventually, type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { eventually, fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
 import { chunks, mutate } from '../../testing/fuzz/mutate.ts'
 
 const CASES = 150
 const UPGRADE =
   'GET /v1/ws HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n' +
   'Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n'
-
-async function sql(fixture: FrontendFixture, text: string): Promise<void> {
-  const { httpPort } = fixture.frontends
-  const answer = await httpRequest(httpPort, '/v1/api/sql', { method: 'POST', body: { sql: text } })
-  assert.equal(answer.status, 200, answer.text)
-}
 
 /** A masked frame; the mask of zeros changes nothing. */
 function frame(text: string): Buffer {
@@ -26,8 +19,8 @@ function frame(text: string): Buffer {
   return Buffer.concat([head, body])
 }
 
-test('any bytes, cut anywhere, end their own connection at most', async () => {
-  const fixture = await openFixture()
+test('any bytes, cut anywhere, end their own connection at most', async (t) => {
+  const fixture = await fixtureFor(t)
   const { frontend, httpPort } = fixture.frontends
   const random = new SeededRandom(3)
   const inputs = [
@@ -49,11 +42,10 @@ test('any bytes, cut anywhere, end their own connection at most', async () => {
   assert.match(witness.texts[0] ?? '', /auth_success/)
   witness.close()
   await eventually(() => frontend.clients.all.size === 0 && fixture.executor.live.list().length === 0)
-  await fixture.close()
 })
 
-test('what comes with a login waits until it is checked, but not any number of messages', async () => {
-  const fixture = await openFixture({ password: 'secret' })
+test('what comes with a login waits until it is checked, but not any number of messages', async (t) => {
+  const fixture = await fixtureFor(t, { password: 'secret' })
   const login = frame('{"type":"authenticate","method":"basic","username":"ann","password":"guess"}')
   const talk = async (pings: number): Promise<string> => {
     const client = await fixture.webClient()
@@ -65,13 +57,12 @@ test('what comes with a login waits until it is checked, but not any number of m
   }
   assert.match(await talk(10), /Invalid credentials/)
   assert.match(await talk(40), /Too many messages before it is known/)
-  await fixture.close()
 })
 
-test('a client that takes nothing is told no more than fits, and then what it missed', async () => {
-  const fixture = await openFixture()
+test('a client that takes nothing is told no more than fits, and then what it missed', async (t) => {
+  const fixture = await fixtureFor(t)
   const { frontend, httpPort } = fixture.frontends
-  await sql(fixture, 'CREATE NAMESPACE app; CREATE TABLE app.t (id INT PRIMARY KEY, text TEXT)')
+  await fixture.sql('CREATE NAMESPACE app; CREATE TABLE app.t (id INT PRIMARY KEY, text TEXT)')
   const client = new WebSocket(`ws://127.0.0.1:${httpPort}/v1/ws`)
   const received: { readonly change_type?: string; readonly rows?: readonly { readonly id: number }[] }[] = []
   client.on('message', (data) => received.push(JSON.parse(`${data}`)))
@@ -84,7 +75,7 @@ test('a client that takes nothing is told no more than fits, and then what it mi
   const text = 'x'.repeat(200_000)
   let most = 0
   for (let id = 0; id < rows; id++) {
-    await sql(fixture, `INSERT INTO app.t VALUES (${id}, '${text}')`)
+    await fixture.sql(`INSERT INTO app.t VALUES (${id}, '${text}')`)
     most = Math.max(most, frontend.responseBudget.large.bytes)
   }
   assert(most > 0 && most < 1024 * 1024, `${most} bytes waited for it`)
@@ -96,5 +87,4 @@ test('a client that takes nothing is told no more than fits, and then what it mi
     Array.from({ length: rows }, (_none, id) => id),
   )
   client.terminate()
-  await fixture.close()
 })

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { httpRequest } from '../../testing/clients/http-client.ts'
 import { KalamSdk } from '../../testing/clients/kalam-sdk.ts'
-import { openFixture } from '../../testing/frontends/frontend-fixture.ts'
+import { fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
 
 const SQL = "SELECT id, name, n FROM app.t WHERE name <> 'hidden'"
 
-test('its rows are those of the SELECT, through lost connections and what happens meanwhile', async () => {
-  const fixture = await openFixture({ password: 'kalamdb123' })
+test('its rows are those of the SELECT, through lost connections and what happens meanwhile', async (t) => {
+  const fixture = await fixtureFor(t, { password: 'kalamdb123' })
   const { httpPort } = fixture.frontends
   const post = { method: 'POST', body: { user: 'root', password: 'kalamdb123' } }
   const { access_token: token } = (await httpRequest(httpPort, '/v1/api/auth/login', post)).json()
@@ -48,5 +48,4 @@ test('its rows are those of the SELECT, through lost connections and what happen
     await isSame()
   }
   sdk.drop()
-  await fixture.close()
 })

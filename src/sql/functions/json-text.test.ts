@@ -3,13 +3,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Random, SeededRandom } from '../../lib/random.ts'
+import { pick } from '../../testing/random-choice.ts'
 import { type JsonPathStep, membersOf, rootSpan, spanAtPath, textOf } from './json-text.ts'
 
 const TEXTS = ['', 'a', 'b', '0', '1', 'ä😀', 'a"b', '\\', 'a\\', '{"a":1}', '],', 'null']
-
-function pick<Kind>(random: Random, all: readonly Kind[]): Kind {
-  return all[random.below(all.length)] as Kind
-}
 
 /** Generates JSON with whitespace wherever it is allowed, and with duplicate keys. */
 function randomJson(random: Random, depth: number): string {

@@ -110,6 +110,13 @@ export class EngineClient {
     return this.#retry(() => this.engine.executeWrite(command, SESSION, sequence))
   }
 
+  /** Executes an internal command in database 0. */
+  internal(name: keyof typeof internalCommands, ...args: TestArgument[]): string {
+    return toByteString(
+      this.write({ code: internalCommands[name].code, database: 0, args: args.map(toBuffer) }),
+    )
+  }
+
   /** Executes a read at `nowMs`, applying a tick first if the engine asks for one (R12). */
   read(command: Command): Buffer {
     const outcome = this.#retry(() => this.engine.executeRead(command, this.nowMs))
@@ -141,8 +148,7 @@ export class EngineClient {
   /** Removes the fields that the rows in `due` refer to and returns their number. */
   expireFields(due = this.dueFields()): number {
     if (due.length === 0) return 0
-    const { code } = internalCommands.expireFields
-    return Number(toByteString(this.write({ code, database: 0, args: encodeDueFields(due) })).slice(1))
+    return Number(this.internal('expireFields', ...encodeDueFields(due)).slice(1))
   }
 
   /** C11: removes the rows of deleted collections, `slice` per command. Returns the number of commands. */

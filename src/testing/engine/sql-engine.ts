@@ -3,11 +3,14 @@
  * plans, either at once or after other writes.
  */
 
+import assert from 'node:assert/strict'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { KvEngine } from '../../engine/engine.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
+import { dueRange } from '../../engine/owners/retention-queue.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { must } from '../../lib/assert.ts'
+import { readU64 } from '../../lib/bytes.ts'
 import { compile } from '../../sql/expression/compile.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { inputsOf, type ParameterInput } from '../../sql/expression/inputs.ts'
@@ -129,6 +132,37 @@ export class SqlEngine {
 
   run(text: string, parameters: readonly ParameterInput[] = []): WriteOutcome {
     return this.prepare(text, parameters)()
+  }
+
+  /** Runs a statement that must succeed as `owner`, and returns the number of rows that it changed. */
+  as(owner: string, text: string): number {
+    this.owner = owner
+    const outcome = this.run(text)
+    assert.ok(outcome.kind === 'done', text)
+    return outcome.statements[0]?.count ?? 0
+  }
+
+  /** The keys of the sweep index that are due. */
+  get due(): Buffer[] {
+    const { from, to } = dueRange(this.nowMs)
+    return this.store.range(from, to, 1_000).map(({ key }) => Buffer.from(key, 'latin1'))
+  }
+
+  /** Sweeps as the leader would, until nothing is due. Returns the number of commands. */
+  sweepAll(): number {
+    for (let commands = 0; ; commands++) {
+      const { due } = this
+      if (due.length === 0) return commands
+      this.write(internalCommands.sweep.code, due)
+    }
+  }
+
+  /** Starts a Parquet flush of a table and returns the job's number. */
+  beginFlush(tableId: number): number {
+    const ids = Buffer.alloc(4)
+    ids.writeUInt32LE(tableId)
+    const reply = Buffer.from(this.write(internalCommands.beginFlushes.code, [ids]), 'latin1')
+    return readU64(reply, reply.indexOf('\n') + 1)
   }
 
   /** Searches for the rows now. The returned function executes all statements as one write. */

@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { connect, type Socket } from 'node:net'
+import type { TestContext } from 'node:test'
 import { type Frontends, openFrontends } from '../../frontends/frontends.ts'
 import {
   defaultFrontendConfig,
@@ -33,6 +34,8 @@ export interface FrontendFixture {
   webClient(): Promise<RawClient>
   /** One request to the HTTP port. */
   http(path: string, options?: TestHttpOptions): Promise<TestHttpResponse>
+  /** Runs SQL over HTTP and asserts that it succeeds. */
+  sql(text: string): Promise<void>
   close(): Promise<void>
 }
 
@@ -65,11 +68,25 @@ export async function openFixture(
     client: () => open(frontends.redisPort),
     webClient: () => open(frontends.httpPort),
     http: (path, options) => httpRequest(frontends.httpPort, path, options),
+    sql: async (sql) => {
+      const answer = await httpRequest(frontends.httpPort, '/v1/api/sql', { method: 'POST', body: { sql } })
+      assert.equal(answer.status, 200, answer.text)
+    },
     close: () => {
       for (const client of clients) client.destroy()
       return new Promise((resolve) => frontends.close(resolve))
     },
   }
+}
+
+/** Opens a fixture that is closed when the test ends, whether it passes or fails. */
+export async function fixtureFor(
+  t: TestContext,
+  ...args: Parameters<typeof openFixture>
+): Promise<FrontendFixture> {
+  const fixture = await openFixture(...args)
+  t.after(fixture.close)
+  return fixture
 }
 
 /** Sends bytes, and waits for bytes. */

@@ -94,8 +94,7 @@ class Flushes {
   }
 
   write(name: 'changeSchema' | 'stepJob' | 'changeStorage', bytes: Buffer): number {
-    const reply = this.client.write({ code: internalCommands[name].code, database: 0, args: [bytes] })
-    return Number(reply.toString('latin1', 1, 2))
+    return Number(this.client.internal(name, bytes).slice(1, 2))
   }
 }
 

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
-import { readU64 } from '../../../lib/bytes.ts'
 import { SeededRandom } from '../../../lib/random.ts'
 import { kinds, TableKeyspace } from '../../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
@@ -26,11 +25,6 @@ class Owners extends SqlEngine {
     this.records = new OwnerRecords(this.table.id)
   }
 
-  as(owner: string, text: string): void {
-    this.owner = owner
-    this.run(text)
-  }
-
   get(storageKey: string): Buffer | null {
     return new Map(this.dump()).has(storageKey)
       ? Buffer.from(new Map(this.dump()).get(storageKey) ?? '', 'latin1')
@@ -46,13 +40,6 @@ class Owners extends SqlEngine {
 
   countsOf(owner: string): { readonly rows: number; readonly unwritten: number } {
     return readCounts(this.get(this.records.counts(ownerPart(owner))))
-  }
-
-  begin(): number {
-    const ids = Buffer.alloc(4)
-    ids.writeUInt32LE(this.table.id)
-    const reply = Buffer.from(this.write(internalCommands.beginFlushes.code, [ids]), 'latin1')
-    return readU64(reply, reply.indexOf('\n') + 1)
   }
 
   step(step: JobStep): string {
@@ -97,7 +84,7 @@ test('counts and lists follow the rows, also behind misses', () => {
 test('a file counts only for who still has what it was made of', () => {
   const owners = new Owners()
   for (const user of USERS) owners.as(user, 'INSERT INTO t VALUES (1, 1), (2, 2)')
-  const job = owners.begin()
+  const job = owners.beginFlush(owners.table.id)
   owners.step({ kind: 'take', job, node: 'a', folder: 'default/t/{userId}' })
   const enter = (file: number, steps: readonly OwnerStep[], changes: number): string =>
     owners.step({ kind: 'owners', job, file, changes, holders: ['a'], owners: steps })
@@ -138,7 +125,7 @@ test('who is due is judged by the policy as it is', () => {
   owners.as('ann', 'INSERT INTO t VALUES (4, 4)')
   assert.deepEqual(owners.list('due'), ['ann'])
   alter(100)
-  const job = owners.begin()
+  const job = owners.beginFlush(owners.table.id)
   owners.step({ kind: 'take', job, node: 'a', folder: 'default/t/{userId}' })
   const step = { kind: 'owners', job, file: 0, changes: -1, holders: ['a'] } as const
   assert.equal(owners.step({ ...step, owners: [owners.stepOf('ann', 0)] }), ':1\r\n')

@@ -5,17 +5,10 @@ import { limits } from '../../../protocol/limits.ts'
 import { checkCollections } from '../../../testing/engine/collection-invariants.ts'
 import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
 import { assertNotifications, assertSameRevision } from '../../../testing/engine/engine-script.ts'
-import { internalCommands } from '../../commands/command-table.ts'
 import { LEASES_LEVEL } from '../../level.ts'
 
 function encodingOf(client: EngineClient, key: string): string {
   return client.run('OBJECT', 'ENCODING', key).split('\r\n')[1] as string
-}
-
-function setSize(client: EngineClient, size: number): void {
-  const { code } = internalCommands.settings
-  const args = ['list-max-listpack-size', String(size)].map((word) => Buffer.from(word))
-  assert.equal(String(client.write({ code, database: 0, args })), '+OK\r\n')
 }
 
 function words(from: number, count: number): string[] {
@@ -46,7 +39,7 @@ describe('C5: the encoding that is told', () => {
 
   test('moves with the setting of the cluster, which may count elements', () => {
     const client = new EngineClient()
-    setSize(client, 4)
+    assert.equal(client.internal('settings', 'list-max-listpack-size', 4), '+OK\r\n')
     client.run('RPUSH', 'a', 1, 2, 3, 4)
     assert.equal(encodingOf(client, 'a'), 'listpack')
     client.run('LPUSH', 'a', 0)
@@ -55,7 +48,7 @@ describe('C5: the encoding that is told', () => {
     assert.equal(encodingOf(client, 'a'), 'quicklist')
     client.run('LREM', 'a', 0, 4)
     assert.equal(encodingOf(client, 'a'), 'listpack')
-    setSize(client, -1)
+    assert.equal(client.internal('settings', 'list-max-listpack-size', -1), '+OK\r\n')
     client.run('RPUSH', 'b', 'x'.repeat(4_096))
     assert.equal(encodingOf(client, 'b'), 'quicklist')
   })

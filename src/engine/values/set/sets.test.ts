@@ -6,7 +6,6 @@ import { limits } from '../../../protocol/limits.ts'
 import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
 import { assertNotifications, assertSameRevision } from '../../../testing/engine/engine-script.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
-import { internalCommands } from '../../commands/command-table.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
 import { recordRange, userKeyOf } from '../../keyspace/keys.ts'
 import { KeyRecord } from '../../keyspace/records.ts'
@@ -21,12 +20,6 @@ function encodingOf(client: EngineClient, key: string): string | undefined {
 
 function numbers(from: number, count: number): number[] {
   return Array.from({ length: count }, (_, i) => from + i)
-}
-
-function setLimits(client: EngineClient, ...args: TestArgument[]): void {
-  const { code } = internalCommands.settings
-  const reply = client.write({ code, database: 0, args: args.map((arg) => Buffer.from(String(arg))) })
-  assert.equal(String(reply), '+OK\r\n')
 }
 
 /** The strings of a reply. */
@@ -81,7 +74,8 @@ describe('C5: the encoding that is told', () => {
 
   test('moves with the settings of the cluster', () => {
     const client = new EngineClient()
-    setLimits(client, 'set-max-intset-entries', 2, 'set-max-listpack-entries', 4, 'set-max-listpack-value', 3)
+    const limits = ['set-max-intset-entries', 2, 'set-max-listpack-entries', 4, 'set-max-listpack-value', 3]
+    assert.equal(client.internal('settings', ...limits), '+OK\r\n')
     for (const [members, encoding] of [
       [[1, 2], 'intset'],
       [[1, 2, 3], 'listpack'],

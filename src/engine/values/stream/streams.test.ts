@@ -4,15 +4,9 @@ import { describe, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'
 import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
 import { assertSameRevision, script } from '../../../testing/engine/engine-script.ts'
-import { internalCommands } from '../../commands/command-table.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
 
 const NOW_MS = 1_700_000_000_000
-
-function setLimits(client: EngineClient, ...args: TestArgument[]): string {
-  const { code } = internalCommands.settings
-  return String(client.write({ code, database: 0, args: args.map((arg) => Buffer.from(String(arg))) }))
-}
 
 /** Adds entries with ids 'from-1' and so on. */
 function fill(client: EngineClient, key: string, from: number, count: number, value = 'v'): void {
@@ -63,12 +57,12 @@ describe('trimming', () => {
     assert.equal(trimmed('MINID', '~', 200), 0)
     assert.equal(trimmed('MINID', '~', 201), 100)
     assert.equal(trimmed('MAXLEN', '~', 0, 'LIMIT', 49), 0)
-    assert.equal(setLimits(client, 'stream-node-max-entries', 20), '+OK\r\n')
+    assert.equal(client.internal('settings', 'stream-node-max-entries', 20), '+OK\r\n')
     assert.equal(trimmed('MAXLEN', '~', 10), 40)
     assert.equal(trimmed('MAXLEN', '~', 0), 10)
     assert.equal(client.run('XLEN', 'a'), ':0\r\n')
     fill(client, 'a', 1_000, 20, 'x'.repeat(2_000))
-    assert.equal(setLimits(client, 'stream-node-max-bytes', 10_000), '+OK\r\n')
+    assert.equal(client.internal('settings', 'stream-node-max-bytes', 10_000), '+OK\r\n')
     assert.equal(trimmed('MAXLEN', '~', 11), 8)
   })
 
@@ -142,7 +136,7 @@ test('R20: an entry ends where values do', () => {
 
 test('R7: how many entries ~ takes is set from the level of streams on', () => {
   const set = (level: number) =>
-    setLimits(new EngineClient(undefined, 1_000, level), 'stream-node-max-bytes', 9)
+    new EngineClient(undefined, 1_000, level).internal('settings', 'stream-node-max-bytes', 9)
   assert.equal(set(ORDERS_LEVEL), '+OK\r\n')
   assert.equal(set(ORDERS_LEVEL - 1), "-ERR invalid value of setting 'stream-node-max-bytes'\r\n")
 })

@@ -4,7 +4,7 @@ import { createHmac } from 'node:crypto'
 import { after, afterEach, before, beforeEach, describe, test } from 'node:test'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
 import { column, FakeSql, found } from '../../../testing/frontends/fake-sql.ts'
-import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
+import { type FrontendFixture, fixtureFor, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
 
 const JSON_TYPE = { 'content-type': 'application/json' }
 const BUILT = '2026-12-23T21:46:51.000Z'
@@ -14,6 +14,8 @@ interface Tokens {
   readonly refresh_token: string
 }
 
+const withSql = (sql = new FakeSql()) => Object.assign(new FakeExecutor(), { sql })
+
 describe('accounts of KalamDB', () => {
   let fixture: FrontendFixture
   /** Another node of the same cluster. */
@@ -22,7 +24,7 @@ describe('accounts of KalamDB', () => {
 
   before(async () => {
     const openNode = (password: string): Promise<FrontendFixture> =>
-      openFixture({ password, buildDate: BUILT }, Object.assign(new FakeExecutor(), { sql: new FakeSql() }))
+      openFixture({ password, buildDate: BUILT }, withSql())
     fixture = await openNode('secret')
     other = await openNode('secret')
     open = await openNode('')
@@ -122,7 +124,7 @@ describe('accounts of KalamDB', () => {
     const sql = new FakeSql()
     let node: FrontendFixture
     beforeEach(async () => {
-      node = await openFixture({ password: 'secret' }, Object.assign(new FakeExecutor(), { sql }))
+      node = await openFixture({ password: 'secret' }, withSql(sql))
       sql.seen.length = 0
     })
     afterEach(() => node.close())
@@ -193,41 +195,27 @@ describe('accounts of KalamDB', () => {
     assert.match(logout.headers.getSetCookie().join(), /kalamdb_auth=;.*Max-Age=0/)
   })
 
-  test('tokens end with the password, behind its rotation, and nobody else can sign them', async () => {
-    const node = await openFixture(
-      { password: 'secret' },
-      Object.assign(new FakeExecutor(), { sql: new FakeSql() }),
-    )
-    try {
-      const { access_token } = await logIn(node)
-      const { credentials: present } = node.frontends.frontend
-      present.change('new', 'secret')
-      assert.equal(await sqlWith(`Bearer ${access_token}`, node), '200 ok')
-      present.change('new', '')
-      assert.equal(await sqlWith(`Bearer ${access_token}`, node), '401 INVALID_SIGNATURE')
-      const [header, claims] = access_token.split('.')
-      const forged = createHmac('sha256', 'new').update(`${header}.${claims}`).digest('base64url')
-      assert.equal(await sqlWith(`Bearer ${header}.${claims}.${forged}`, node), '401 INVALID_SIGNATURE')
-    } finally {
-      await node.close()
-    }
+  test('tokens end with the password, behind its rotation, and nobody else can sign them', async (t) => {
+    const node = await fixtureFor(t, { password: 'secret' }, withSql())
+    const { access_token } = await logIn(node)
+    const { credentials: present } = node.frontends.frontend
+    present.change('new', 'secret')
+    assert.equal(await sqlWith(`Bearer ${access_token}`, node), '200 ok')
+    present.change('new', '')
+    assert.equal(await sqlWith(`Bearer ${access_token}`, node), '401 INVALID_SIGNATURE')
+    const [header, claims] = access_token.split('.')
+    const forged = createHmac('sha256', 'new').update(`${header}.${claims}`).digest('base64url')
+    assert.equal(await sqlWith(`Bearer ${header}.${claims}.${forged}`, node), '401 INVALID_SIGNATURE')
   })
 
-  test('R20: wrong logins are slowed down, whatever they try', async () => {
-    const node = await openFixture(
-      { password: 'secret' },
-      Object.assign(new FakeExecutor(), { sql: new FakeSql() }),
-    )
-    try {
-      let status = 401
-      for (let tries = 0; tries < 100 && status === 401; tries++) {
-        status = (await call('auth/login', { at: node, body: { user: 'root', password: 'x' } })).status
-      }
-      assert.equal(status, 429)
-      assert.equal(await sqlWith(`Bearer ${unsigned({})}.x`, node), '429 RATE_LIMIT_EXCEEDED')
-    } finally {
-      await node.close()
+  test('R20: wrong logins are slowed down, whatever they try', async (t) => {
+    const node = await fixtureFor(t, { password: 'secret' }, withSql())
+    let status = 401
+    for (let tries = 0; tries < 100 && status === 401; tries++) {
+      status = (await call('auth/login', { at: node, body: { user: 'root', password: 'x' } })).status
     }
+    assert.equal(status, 429)
+    assert.equal(await sqlWith(`Bearer ${unsigned({})}.x`, node), '429 RATE_LIMIT_EXCEEDED')
   })
 
   test('setup has nothing to do', async () => {

@@ -1,15 +1,12 @@
 /** Tests of the errors for KalamDB's file, export and topic routes. */
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
-import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
+import { after, describe, test } from 'node:test'
+import { openFixture } from '../../../testing/frontends/frontend-fixture.ts'
+
+const fixture = await openFixture({ password: 'secret' })
+after(() => fixture.close())
 
 describe('routes of KalamDB that nothing serves', () => {
-  let fixture: FrontendFixture
-  before(async () => {
-    fixture = await openFixture({ password: 'secret' })
-  })
-  after(() => fixture.close())
-
   const envelope = (what: string): RegExp =>
     new RegExp(
       `^404 \\{"status":"error","results":\\[\\],"took":0,` +

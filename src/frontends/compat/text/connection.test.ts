@@ -5,7 +5,12 @@ import type { PeerStatus } from '../../../api/execute.ts'
 import type { Clock } from '../../../lib/clock.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
-import { eventually, openFixture, type RawClient } from '../../../testing/frontends/frontend-fixture.ts'
+import {
+  eventually,
+  fixtureFor,
+  openFixture,
+  type RawClient,
+} from '../../../testing/frontends/frontend-fixture.ts'
 import { ManualClock } from '../../../testing/frontends/manual-clock.ts'
 import type { FrontendConfig } from '../../settings/config.ts'
 
@@ -51,8 +56,8 @@ describe('framing', () => {
     ['plain', /^Error: .* more than one line.*\nKey not found\n$/],
     ['json', /^\{"status": "OK", "value": "a\\nb"\}\n\{"status": "ERROR", .*\}\n$/],
   ] as const) {
-    test(`a value with a line feed does not break the replies in ${inline} form`, async () => {
-      const fixture = await openFixture({ inline })
+    test(`a value with a line feed does not break the replies in ${inline} form`, async (t) => {
+      const fixture = await fixtureFor(t, { inline })
       const redis = await fixture.client()
       redis.command('SET', 'lines', 'a\nb')
       assert.equal(await redis.takeUntil('\r\n'), '+OK\r\n')
@@ -60,7 +65,6 @@ describe('framing', () => {
       client.send('GET lines\nGET none\n')
       await client.until(() => client.received.split('\n').length > 2)
       assert.match(client.received, expected)
-      await fixture.close()
     })
   }
 })
@@ -99,8 +103,8 @@ describe('R19: passwords', () => {
 })
 
 describe('R20: limits', () => {
-  test('senders of large halves are refused together, and those who leave make room', async () => {
-    const fixture = await openFixture({ inline: 'plain' })
+  test('senders of large halves are refused together, and those who leave make room', async (t) => {
+    const fixture = await fixtureFor(t, { inline: 'plain' })
     const half = Buffer.alloc(15 * MiB, 'x')
     const count = Math.floor(limits.textUnfinishedBytes / half.length) + 1
     const senders = await Promise.all(Array.from({ length: count }, () => fixture.client()))
@@ -113,12 +117,11 @@ describe('R20: limits', () => {
     for (const sender of senders) sender.destroy()
     await eventually(() => fixture.frontends.frontend.gate.lines.bytes === 0)
     assert.equal(await ask(witness, `SET w ${'y'.repeat(100_000)}`), 'OK\n')
-    await fixture.close()
   })
 
-  test('a client that takes no replies is not read any further', async () => {
+  test('a client that takes no replies is not read any further', async (t) => {
     const executor = new FakeExecutor()
-    const fixture = await openFixture({ inline: 'plain' }, executor)
+    const fixture = await fixtureFor(t, { inline: 'plain' }, executor)
     const stalled = await fixture.client()
     assert.equal(await ask(stalled, `SET large ${'x'.repeat(MiB)}`), 'OK\n')
     stalled.socket.pause()
@@ -134,7 +137,6 @@ describe('R20: limits', () => {
     stalled.socket.resume()
     await stalled.until(() => stalled.received.length === expected * (MiB + 1) || stalled.isClosed)
     assert.ok(stalled.isClosed || stalled.received.length === expected * (MiB + 1))
-    await fixture.close()
   })
 })
 

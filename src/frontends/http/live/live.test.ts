@@ -8,16 +8,10 @@ import { eventually, openFixture, type RawClient } from '../../../testing/fronte
 
 const fixture = await openFixture()
 before(async () => {
-  await sql('CREATE NAMESPACE app; CREATE TABLE app.t (id INT PRIMARY KEY, name TEXT)')
-  await sql("INSERT INTO app.t VALUES (1, 'a')")
+  await fixture.sql('CREATE NAMESPACE app; CREATE TABLE app.t (id INT PRIMARY KEY, name TEXT)')
+  await fixture.sql("INSERT INTO app.t VALUES (1, 'a')")
 })
 after(() => fixture.close())
-
-async function sql(text: string): Promise<void> {
-  const { httpPort } = fixture.frontends
-  const answer = await httpRequest(httpPort, '/v1/api/sql', { method: 'POST', body: { sql: text } })
-  assert.equal(answer.status, 200, answer.text)
-}
 
 async function follow(query: string, headers = ''): Promise<RawClient> {
   const client = await fixture.webClient()
@@ -41,7 +35,7 @@ test('events carry the place to go on from, and a browser that comes back goes o
     /\n\nid: 1\ndata: \{"type":"initial_data_batch".*"rows":\[\{"id":1,"name":"a","_seq":"1"\}\]/,
   )
   client.destroy()
-  await sql("UPDATE app.t SET name = 'b'")
+  await fixture.sql("UPDATE app.t SET name = 'b'")
   const back = await follow(`${ALL}&from=0`, 'Last-Event-ID: 1\r\n')
   const change = '"change_type":"update","rows":[{"id":1,"name":"b","_seq":"2"}],"old_values":[]}'
   const expected = `id: 2\ndata: {"type":"change","subscription_id":"live",${change}\n\n`
@@ -77,17 +71,17 @@ test('without a majority an EventSource is told to reconnect; other clients get 
 })
 
 test('a query that ends says so, and browsers begin again where they can', async () => {
-  await sql('CREATE TABLE app.gone (id INT PRIMARY KEY)')
+  await fixture.sql('CREATE TABLE app.gone (id INT PRIMARY KEY)')
   const client = await follow('sql=SELECT+*+FROM+app.gone')
   await client.until(() => /\nid: \d+\n\n$/.test(client.received))
-  await sql('TRUNCATE TABLE app.gone')
+  await fixture.sql('TRUNCATE TABLE app.gone')
   assert.match(await client.rest(), /\n\nid:\ndata: \{"type":"error",.*"code":"RESUME_TOO_OLD".*\}\n\n$/)
 })
 
 test('lines of JSON are the messages alone', async () => {
   const client = await follow(`${ALL}&format=ndjson&last_rows=0`)
   await client.until(() => client.received.endsWith('}\n'))
-  await sql("INSERT INTO app.t VALUES (2, 'c')")
+  await fixture.sql("INSERT INTO app.t VALUES (2, 'c')")
   await client.until(() => client.received.endsWith('"_seq":"3"}]}\n'))
   const [, body = ''] = client.received.split('\r\n\r\n')
   const types = body
@@ -101,11 +95,11 @@ test('lines of JSON are the messages alone', async () => {
 })
 
 test('a deleted row without a primary key is named by the `_seq` that it had', async () => {
-  await sql('CREATE STREAM TABLE app.e (x INT) WITH (TTL_SECONDS = 60); INSERT INTO app.e VALUES (5)')
+  await fixture.sql('CREATE STREAM TABLE app.e (x INT) WITH (TTL_SECONDS = 60); INSERT INTO app.e VALUES (5)')
   const client = await follow('sql=SELECT+x+FROM+app.e&format=ndjson')
   await client.until(() => client.received.includes('"ready"'))
   const seq = /"rows":\[\{"x":5,"_seq":"(\d+)"\}\]/.exec(client.received)?.[1]
-  await sql('DELETE FROM app.e WHERE x = 5')
+  await fixture.sql('DELETE FROM app.e WHERE x = 5')
   await client.until(() => client.received.includes('"change_type":"delete"'))
   assert(client.received.includes(`"old_values":[{"x":5,"_row_id":"${seq}","_seq":`), client.received)
   client.destroy()

@@ -5,7 +5,12 @@ import { JsonNumber } from '../../../lib/exact-json.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
 import { column, FakeSql, found, type Respond } from '../../../testing/frontends/fake-sql.ts'
-import { eventually, type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
+import {
+  eventually,
+  type FrontendFixture,
+  fixtureFor,
+  openFixture,
+} from '../../../testing/frontends/frontend-fixture.ts'
 
 const ID = column('id', { kind: 'bigint' }, { isKey: true, isRequired: true })
 const NAME = column('name', { kind: 'text' })
@@ -114,36 +119,32 @@ describe('POST /v1/api/sql', () => {
     await eventually(() => large.bytes === 0)
   })
 
-  test('R20: what finds no room is refused, and its query told to end', async () => {
+  test('R20: what finds no room is refused, and its query told to end', async (t) => {
     const full = Object.assign(new FakeExecutor(), { sql })
-    const node = await openFixture({ httpReplyBytes: 1024 * 1024 }, full)
-    try {
-      const lastBytes: number[] = []
-      const rows = Array.from({ length: 16_000 }, (_, at) => [at, 'n'.repeat(1_000)] as const)
-      const respond: Respond = (request) => {
-        const columns = [ID, NAME]
-        const sink = request.rows(columns)
-        let bytes = 0
-        for (const row of rows) {
-          bytes = sink.add(row)
-          if (bytes === Number.POSITIVE_INFINITY) break
-        }
-        lastBytes.push(bytes)
-        return { results: [{ kind: 'rows', columns, sink, count: rows.length }] }
+    const node = await fixtureFor(t, { httpReplyBytes: 1024 * 1024 }, full)
+    const lastBytes: number[] = []
+    const rows = Array.from({ length: 16_000 }, (_, at) => [at, 'n'.repeat(1_000)] as const)
+    const respond: Respond = (request) => {
+      const columns = [ID, NAME]
+      const sink = request.rows(columns)
+      let bytes = 0
+      for (const row of rows) {
+        bytes = sink.add(row)
+        if (bytes === Number.POSITIVE_INFINITY) break
       }
-      sql.respond = respond
-      const slow = await node.webClient()
-      slow.socket.pause()
-      slow.send(POSTED)
-      await eventually(() => lastBytes.length === 1)
-      const url = `http://127.0.0.1:${node.frontends.httpPort}/v1/api/sql`
-      const answer = await fetch(url, { method: 'POST', headers: JSON_TYPE, body: '{"sql":"x"}' })
-      assert.match(await answer.text(), /"code":"RATE_LIMIT_EXCEEDED"/)
-      assert.equal(answer.status, 429)
-      assert.deepEqual(lastBytes, ['["15999",""],'.length + 1_000, Number.POSITIVE_INFINITY])
-    } finally {
-      await node.close()
+      lastBytes.push(bytes)
+      return { results: [{ kind: 'rows', columns, sink, count: rows.length }] }
     }
+    sql.respond = respond
+    const slow = await node.webClient()
+    slow.socket.pause()
+    slow.send(POSTED)
+    await eventually(() => lastBytes.length === 1)
+    const url = `http://127.0.0.1:${node.frontends.httpPort}/v1/api/sql`
+    const answer = await fetch(url, { method: 'POST', headers: JSON_TYPE, body: '{"sql":"x"}' })
+    assert.match(await answer.text(), /"code":"RATE_LIMIT_EXCEEDED"/)
+    assert.equal(answer.status, 429)
+    assert.deepEqual(lastBytes, ['["15999",""],'.length + 1_000, Number.POSITIVE_INFINITY])
   })
 
   test('the request is handed on as it was meant', async () => {

@@ -20,9 +20,7 @@ async function http(method: string, path: string, options: TestHttpOptions = {})
 }
 
 async function command(...words: string[]): Promise<unknown> {
-  const body = JSON.stringify(words)
-  const headers = { 'content-type': 'application/json' }
-  return (await fixture.http('/v1/command', { method: 'POST', body, headers })).json().result
+  return (await fixture.http('/v1/command', { method: 'POST', body: words })).json().result
 }
 
 async function post(path: string, body: unknown): Promise<TestHttpResponse> {

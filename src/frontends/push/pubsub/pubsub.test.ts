@@ -10,6 +10,7 @@ import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
 import {
   eventually,
   type FrontendFixture,
+  fixtureFor,
   openFixture,
   type RawClient,
 } from '../../../testing/frontends/frontend-fixture.ts'
@@ -76,9 +77,9 @@ describe('scripts that publish', () => {
     await client.expect('-NOSCRIPT No matching script. Please use EVAL.\r\n')
   })
 
-  test('run once and hold nobody up where few channels have subscribers', async () => {
+  test('run once and hold nobody up where few channels have subscribers', async (t) => {
     const executor = new FakeExecutor()
-    const own = await openFixture({}, executor)
+    const own = await fixtureFor(t, {}, executor)
     const [listener, client] = [await own.client(), await own.client()]
     listener.command('SUBSCRIBE', 'news')
     await listener.expect(frame('*', 'subscribe', 'news', 1))
@@ -103,12 +104,11 @@ describe('scripts that publish', () => {
     client.command('EVAL', "redis.call('publish', 'news', 'm') return 7", '0')
     await client.expect(':7\r\n')
     assert.equal(executor.seen.length, 1)
-    await own.close()
   })
 
-  test('end when their channels differ in each run', async () => {
+  test('end when their channels differ in each run', async (t) => {
     const executor = new FakeExecutor()
-    const own = await openFixture({}, executor)
+    const own = await fixtureFor(t, {}, executor)
     const [listener, client] = [await own.client(), await own.client()]
     listener.command('PSUBSCRIBE', '*')
     await listener.expect(frame('*', 'psubscribe', '*', 1))
@@ -116,24 +116,22 @@ describe('scripts that publish', () => {
     client.command('EVAL', "return redis.call('publish', math.random(), '')", '0')
     await client.expect(':0\r\n')
     assert.equal(executor.seen.length, 4)
-    await own.close()
   })
 
-  test('are told 0 while a node of the cluster is older', async () => {
+  test('are told 0 while a node of the cluster is older', async (t) => {
     const executor = new FakeExecutor()
     const execute = executor.execute.bind(executor)
     executor.execute = (command, options, done) => {
       if (levelOf(command) < RECEIVERS_LEVEL) execute(command, options, done)
       else done({ reply: errorCodeReply('UPGRADING'), error: 'UPGRADING' })
     }
-    const own = await openFixture({}, executor)
+    const own = await fixtureFor(t, {}, executor)
     const [listener, client] = [await own.client(), await own.client()]
     listener.command('SUBSCRIBE', 'news')
     await listener.expect(frame('*', 'subscribe', 'news', 1))
     client.command('EVAL', publish('publish'), '0', 'news')
     await client.expect(':0\r\n')
     await listener.expect(frame('*', 'message', 'news', 'm'))
-    await own.close()
   })
 })
 

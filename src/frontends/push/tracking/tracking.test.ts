@@ -29,7 +29,6 @@ async function open3(): Promise<RawClient> {
 async function run(client: RawClient, ...commands: string[]): Promise<void> {
   for (const command of commands) {
     client.command(...command.split(' '))
-    await client.until(() => client.received.endsWith('\r\n'))
     await client.takeUntil('\r\n')
   }
 }
