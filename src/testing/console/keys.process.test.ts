@@ -315,7 +315,7 @@ function testWatchAndRights(): void {
     await field('Search keys').fill('app:')
     await sees('Nothing has changed yet')
     await page.getByRole('link', { name: 'app:list' }).click()
-    await submit('Remove 0', { Name: '0' }, /lrem/i)
+    await submit('Remove 0', { Name: '0' }, /\blrem\b/i)
     assert.deepEqual(await redis('LRANGE', 'app:list', 0, -1), ['a'])
     await submit('New key', { Name: 'foreign' }, /permission|may not/i)
     await visit.end()
