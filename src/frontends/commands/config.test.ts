@@ -78,7 +78,7 @@ test("loglevel has Redis' words for the levels that there are", async (t) => {
   )
 })
 
-test('REWRITE hands over what CONFIG SET changed at this node, by the keys of the file, before its reply', async (t) => {
+test('REWRITE saves what CONFIG SET changed on this node, under the keys of the file, before it replies', async (t) => {
   const written: [string, string | number][][] = []
   let problem: Error | null = null
   const rewrite = async (values: ReadonlyMap<string, string | number>): Promise<void> => {
