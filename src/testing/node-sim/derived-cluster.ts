@@ -160,6 +160,8 @@ export class DerivedCluster {
     this.#ask(machine, ['mget', ...known.map(({ key }) => key)], (reply) => {
       const found = reply as readonly ParsedReply[]
       known.forEach(({ key }, i) => {
+        // A key that is still attached to a lease has no TTL of its own, but may have ended with the lease.
+        if (found[i] === null && key.startsWith('lease:') && expected[i] !== 'free') return
         check(found[i] === expected[i], () => `${machine.name} answers ${key} with ${found[i]}`)
       })
       done()
