@@ -1,5 +1,5 @@
 /**
- * The test runner: `test.mjs [--tier NAME]... [word]...`. docs/verification.md describes the tiers.
+ * The test runner: `test.mjs [--tier NAME]... [word]...`. docs/internals/testing.md describes the tiers.
  * Words select the test files whose path contains one of them, in any tier unless one is given. A run of the whole fast
  * tier, which is the default, begins with lint and the type check. In CI a skipped test is a failure.
  */

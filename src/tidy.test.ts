@@ -322,8 +322,8 @@ describe('documents', () => {
   }
 })
 
-describe('docs/SPEC.md', () => {
-  const spec = readFileSync(join(root, 'docs/SPEC.md'), 'utf8')
+describe('docs/internals/spec.md', () => {
+  const spec = readFileSync(join(root, 'docs/internals/spec.md'), 'utf8')
   const sections = [...spec.matchAll(/^##+ ([CGQR]\d+) \S.*\n([\s\S]*?)(?=^##+ )/gm)]
   const rules = sections.map(([, rule = '', text = '']) => ({ rule, files: namedSources(text) }))
   const cites = (text: string, rule: string): boolean => new RegExp(`\\b${rule}\\b`).test(text)

@@ -1,4 +1,4 @@
-# Three nodes on Kubernetes. docs/kubernetes.md has the commands: first a secret, then this file.
+# Three nodes on Kubernetes. docs/operations/kubernetes.md has the commands: first a secret, then this file.
 #
 # What a pod runs is the image of deploy/docker, which listens at all addresses (KVORUM_HOST), as user 1000. Every KVORUM_ variable is a setting of docs/reference/configuration.md.
 
@@ -175,7 +175,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
-          # docs/sizing.md
+          # docs/operations/sizing.md
           resources:
             requests:
               cpu: 500m
@@ -199,7 +199,7 @@ spec:
           secret:
             secretName: kvorum
             defaultMode: 0440
-  # docs/sizing.md has what both need. Kubernetes does not let these change once the object is there.
+  # docs/operations/sizing.md has what both need. Kubernetes does not let these change once the object is there.
   volumeClaimTemplates:
     # Twice the data fits here: after a loss, what is restored lies beside what was there.
     - metadata:

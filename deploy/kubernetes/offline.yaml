@@ -1,5 +1,5 @@
 # A patch for the StatefulSet: its pods have their volumes, and run nothing. For kvorum inspect, recover and restore, as
-# docs/kubernetes.md says.
+# docs/operations/kubernetes.md says.
 spec:
   template:
     spec:

@@ -1,5 +1,5 @@
 /**
- * Tests of docs/compatibility.md: it covers every Redis command and names only existing ones, and the docs and the
+ * Tests of docs/reference/redis.md: it covers every Redis command and names only existing ones, and the docs and the
  * binary agree on the version and the limits.
  */
 import assert from 'node:assert/strict'
@@ -87,16 +87,16 @@ const page = (name: string): string => readFileSync(join(projectRoot(), 'docs', 
 
 test('the pages speak of the version that INFO, HELLO and scripts name', () => {
   const [version = ''] = /^\d+\.\d+/.exec(REDIS_VERSION) ?? []
-  assert.ok(page('compatibility.md').includes(`answers as Redis ${version} does`))
-  for (const name of ['compatibility.md', 'pubsub.md', 'scripts.md']) {
+  assert.ok(page('reference/redis.md').includes(`answers as Redis ${version} does`))
+  for (const name of ['reference/redis.md', 'guides/pubsub.md', 'guides/scripts.md']) {
     const named = [...page(name).matchAll(/Redis (\d+\.\d+)/g)].map((match) => match[1])
     assert.deepEqual(new Set([version, ...named]), new Set([version]), name)
   }
 })
 
-test('docs/scripts.md has the limits of the program', () => {
+test('docs/guides/scripts.md has the limits of the program', () => {
   const mebibytes = (bytes: number): string => `${bytes / 2 ** 20} MiB`
-  const text = page('scripts.md')
+  const text = page('guides/scripts.md')
   for (const row of [
     `| text of a script | ${limits.scriptBytes / 1024} KiB |`,
     `| scripts known to \`EVALSHA\` | ${grouped(limits.scripts)} or ${mebibytes(limits.scriptCacheBytes)};`,

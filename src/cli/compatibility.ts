@@ -1,4 +1,4 @@
-/** Generator of the tables in docs/compatibility.md, from the frontends' command and parameter tables. */
+/** Generator of the tables in docs/reference/redis.md, from the frontends' command and parameter tables. */
 import { commandTable as remote } from '../engine/commands/command-table.ts'
 import { localCommands } from '../frontends/registry/local-commands.ts'
 import { refusedCommands } from '../frontends/registry/redis-commands.ts'

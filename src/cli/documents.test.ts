@@ -114,7 +114,7 @@ test('source files that documents name exist', () => {
 
 test('folders that the pages about the source name exist', () => {
   const paths = [...filesBelow(root, 'src'), ...documents]
-  const inside = documents.filter((page) => /ARCHITECTURE|internals/.test(page))
+  const inside = documents.filter((page) => page.startsWith('docs/internals/'))
   const named = inside.flatMap((page) =>
     [...read(page).matchAll(/`((?:[\w-]+\/)+)`/g)].map(([, name = '']) => name),
   )

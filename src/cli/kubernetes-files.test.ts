@@ -1,5 +1,5 @@
 /**
- * Static checks of deploy/kubernetes: its settings exist, and the manifests, docs/kubernetes.md and the binary agree.
+ * Static checks of deploy/kubernetes: its settings exist, and the manifests, docs/operations/kubernetes.md and the binary agree.
  * `npm run test:deploy` validates and runs the manifests on real servers.
  */
 import assert from 'node:assert/strict'
@@ -26,7 +26,7 @@ const [set] = objects.filter((object) => object.kind === 'StatefulSet') as [Stat
 const { template, volumeClaimTemplates, replicas, serviceName } = set.spec
 const [container] = template.spec.containers
 const claims = volumeClaimTemplates.map(({ metadata }) => metadata.name)
-const commands = blocksOfPage(ROOT, 'docs/kubernetes.md')
+const commands = blocksOfPage(ROOT, 'docs/operations/kubernetes.md')
   .filter(({ marks }) => marks.includes('kubernetes'))
   .map(({ text }) => text)
   .join('')
@@ -105,7 +105,7 @@ test('the patch for pods without a node takes away all that needs one', () => {
   for (const probe of PROBES) assert.equal(patch?.spec.template.spec.containers[0]?.[probe], null, probe)
 })
 
-test('docs/kubernetes.md names objects, claims, addresses and files that exist', () => {
+test('docs/operations/kubernetes.md names objects, claims, addresses and files that exist', () => {
   const named = (pattern: RegExp): string[] => {
     const found = [...new Set([...commands.matchAll(pattern)].map(([, name = '']) => name))]
     assert.ok(found.length > 0, String(pattern))

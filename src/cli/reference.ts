@@ -43,12 +43,12 @@ const SECTIONS: Readonly<Record<string, () => string>> = {
 export const GENERATED_DOCUMENTS = [
   'docs/reference/configuration.md',
   'docs/reference/cli.md',
-  'docs/internals/errors.md',
+  'docs/reference/errors.md',
   'docs/reference/client.md',
-  'docs/internals/limits.md',
-  'docs/metrics.md',
-  'docs/compatibility.md',
-  'docs/sql-functions.md',
+  'docs/reference/limits.md',
+  'docs/reference/metrics.md',
+  'docs/reference/redis.md',
+  'docs/reference/sql-functions.md',
 ] as const
 
 const SETTING_FLAGS = new Set<string | undefined>(settingRows().map(([, { flag }]) => `--${flag}`))
@@ -177,7 +177,7 @@ export function commentsByProperty(source: string): Map<string, string> {
 /** Unit suffixes by Prometheus convention. A name without one is a count or a state. */
 const UNITS = ['seconds', 'bytes', 'ratio'] as const
 
-/** The tables of docs/metrics.md: every metric family that /metrics serves, by group. */
+/** The tables of docs/reference/metrics.md: every metric family that /metrics serves, by group. */
 function metricsSections(): string {
   return familyGroups.map(section).join('\n\n')
 }
@@ -206,7 +206,7 @@ const WORDS: Readonly<Partial<Record<ParameterType, string>>> = {
   same: 'SAME',
 }
 
-/** The tables of docs/sql-functions.md. Special syntax forms have no function name and are documented separately. */
+/** The tables of docs/reference/sql-functions.md. Special syntax forms have no function name and are documented separately. */
 function functionTables(): string {
   return functionGroups
     .map(({ title, functions }) => {

@@ -18,7 +18,7 @@ type LocalOptions = {
   readonly group?: string
   readonly since?: string
   readonly summary: string
-  /** User-visible differences from Redis, shown in docs/compatibility.md. */
+  /** User-visible differences from Redis, shown in docs/reference/redis.md. */
   readonly note?: string
   /** How the command uses its keys, as in CommandSpec. */
   readonly uses?: string

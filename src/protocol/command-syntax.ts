@@ -1,6 +1,6 @@
 /**
  * Command syntax: a one-line description of a command's arguments that both people and code read. COMMAND DOCS, HELP
- * and docs/compatibility.md display it, and the arity and key positions are derived from it.
+ * and docs/reference/redis.md display it, and the arity and key positions are derived from it.
  *
  * Grammar: `name:type` is an argument, `WORD` a literal, `WORD name:type` both, `[ ]` optional, `( a | b )` a choice,
  * and `...` one or more repetitions.

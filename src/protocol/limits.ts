@@ -1,6 +1,6 @@
 /**
  * The table of limits (R20). Every queue, buffer and cache is bounded by a number from here. The table in
- * docs/internals/limits.md is generated from these comments, and a test compares the two.
+ * docs/reference/limits.md is generated from these comments, and a test compares the two.
  */
 const KiB = 1024
 const MiB = 1024 * KiB

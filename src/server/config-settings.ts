@@ -96,7 +96,7 @@ export const settings = {
     'inline',
     values.choice(['resp', 'json', 'plain']),
     'resp',
-    'Answers to lines of plain text: as Redis, or as the line protocols in docs/migrate/.',
+    'Answers to lines of plain text: as Redis, or as the line protocols in docs/migration/.',
   ),
   corsOrigins: visible(
     'cors-origins',

@@ -75,8 +75,8 @@ test('the least lets every request in that the limits allow', () => {
   assert.ok((clientBytes * 5) / 8 >= limits.textLineBytes)
 })
 
-test('docs/sizing.md says what comes out', () => {
-  const page = readFileSync(packageFile('docs/sizing.md'), 'utf8')
+test('docs/operations/sizing.md says what comes out', () => {
+  const page = readFileSync(packageFile('docs/operations/sizing.md'), 'utf8')
   const columns: readonly MemorySizes[] = [limits, planOf(GiB / 2), planOf(GiB), planOf(2 * GiB)]
   const rows: Readonly<Record<string, (sizes: MemorySizes) => number>> = {
     '`program`': () => BASELINE_BYTES,

@@ -1,6 +1,6 @@
 /**
  * The memory budget: divides --memory among caches and buffers, so that the process stays within its container's limit.
- * This module is pure; docs/sizing.md lists the results.
+ * This module is pure; docs/operations/sizing.md lists the results.
  */
 import { limits } from '../protocol/limits.ts'
 

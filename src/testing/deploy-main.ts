@@ -46,7 +46,7 @@ async function main(): Promise<number> {
   if (!runTests([...TESTS, KUBERNETES])) return 1
   // Run all commands of the page, including those that the regular tests skip, and disaster recovery with a bucket.
   const pages = ['manual', 'disasters'].map((part) => `../cli/${part}.docs.test.js`)
-  if (!runTests(pages, '--test-name-pattern=docs/deploy.md|with a bucket')) return 1
+  if (!runTests(pages, '--test-name-pattern=docs/operations/deployment.md|with a bucket')) return 1
   console.log(await quietWatches(QUIET.timeoutSeconds, QUIET.seconds))
   for (const via of ['redis', 'redisLeader'] as const) {
     for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {

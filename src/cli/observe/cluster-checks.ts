@@ -157,7 +157,7 @@ const versions: DoctorCheck = ({ nodes }) => {
   const all = new Set(seen.map(({ status }) => status?.version))
   const each = seen.map(({ name, status }) => `${name} ${status?.version}`).join(', ')
   if (all.size > 1)
-    return [warn(`they differ: ${each}`, 'Finish the upgrade, one node at a time: docs/upgrade.md')]
+    return [warn(`they differ: ${each}`, 'Finish the upgrade, one node at a time: docs/operations/upgrade.md')]
   if (seen.length === nodes.length) return [pass(`all run ${[...all].join()}`)]
   return [
     unchecked(

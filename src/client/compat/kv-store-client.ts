@@ -1,5 +1,5 @@
 /**
- * KVStoreClient: the client class of KV-Store's primary/secondary clusters (docs/migrate/primary-secondary.md). Only
+ * KVStoreClient: the client class of KV-Store's primary/secondary clusters (docs/migration/primary-secondary.md). Only
  * the primary serves requests, so the client discovers it, and does so again after a failover.
  */
 

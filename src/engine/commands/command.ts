@@ -45,7 +45,7 @@ export interface CommandDescription {
   /** See CommandSpec. */
   readonly aloneLevel?: number
   readonly summary: string
-  /** Any visible difference from Redis. It becomes a column of docs/compatibility.md. */
+  /** Any visible difference from Redis. It becomes a column of docs/reference/redis.md. */
   readonly note?: string
   /** See CommandRow. */
   readonly runsCommands?: boolean

@@ -2,7 +2,7 @@
 import type { NodeMetrics, NodeStatus } from '../../api/execute.ts'
 import type { FrontendContext } from '../context.ts'
 
-/** docs/sizing.md explains them by these names. */
+/** docs/operations/sizing.md explains them by these names. */
 type Part = readonly [name: string, bytes: number]
 
 /** The part 'program' is whatever the other parts leave of `residentBytes`. */

@@ -1,5 +1,5 @@
 /**
- * Tests of hostile and malformed HTTP requests: each gets its documented response (docs/http.md), and affects only its
+ * Tests of hostile and malformed HTTP requests: each gets its documented response (docs/guides/http-api.md), and affects only its
  * own connection.
  */
 import assert from 'node:assert/strict'

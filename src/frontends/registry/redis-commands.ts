@@ -1,5 +1,5 @@
 /**
- * The unsupported Redis commands with their reasons, for error replies and docs/compatibility.md. Each error names an
+ * The unsupported Redis commands with their reasons, for error replies and docs/reference/redis.md. Each error names an
  * alternative. The commands are hidden from command lists, because clients rely on any command they find there.
  */
 import { GROUP_COMMANDS, NO_GROUPS } from '../../engine/values/stream/groups.ts'

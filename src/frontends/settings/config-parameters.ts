@@ -112,7 +112,7 @@ const parameters: readonly ConfigParameter[] = [
     },
   },
   fixed('cluster-enabled', 'no', 'every node takes every command: no client needs to know slots'),
-  fixed('daemonize', 'no', 'a service manager does it (docs/deploy.md)'),
+  fixed('daemonize', 'no', 'a service manager does it (docs/operations/deployment.md)'),
   fixed('databases', '16', 'there are 16'),
   fixed('dbfilename', '', 'there is no such file; data is in the folder --data'),
   fixed('dir', '', 'data is in the folder that --data names'),
@@ -146,7 +146,7 @@ const parameters: readonly ConfigParameter[] = [
   fixed(
     'lua-time-limit',
     '0',
-    'scripts are limited by their computed cost, not by the clock (docs/scripts.md)',
+    'scripts are limited by their computed cost, not by the clock (docs/guides/scripts.md)',
   ),
   number(
     'maxclients',
@@ -158,7 +158,7 @@ const parameters: readonly ConfigParameter[] = [
     'max-clients',
   ),
   fixed('maxmemory', '0', NO_EVICTION),
-  fixed('maxmemory-clients', '0', 'buffers of each client are bounded (docs/internals/limits.md)'),
+  fixed('maxmemory-clients', '0', 'buffers of each client are bounded (docs/reference/limits.md)'),
   fixed('maxmemory-policy', 'noeviction', NO_EVICTION),
   fixed('maxmemory-samples', '5', NO_EVICTION),
   fixed('min-replicas-max-lag', '10', 'writes always need a majority of the voters'),
@@ -169,7 +169,7 @@ const parameters: readonly ConfigParameter[] = [
   fixed(
     'proto-max-bulk-len',
     String(limits.valueBytes),
-    'it is the largest value (docs/internals/limits.md)',
+    'it is the largest value (docs/reference/limits.md)',
   ),
   fixed('protected-mode', (frontend) => (frontend.config.insecure ? 'no' : 'yes')),
   fixed('rdbcompression', 'no', 'there are no RDB files'),
@@ -183,7 +183,7 @@ const parameters: readonly ConfigParameter[] = [
     change: {
       kind: 'refused',
       literal: null,
-      why: 'every node has it: put the new one and previous_password where each node reads them, then kill -HUP (docs/security.md)',
+      why: 'every node has it: put the new one and previous_password where each node reads them, then kill -HUP (docs/operations/security.md)',
       isAlready: (frontend, value) => value === '' && !frontend.hasPassword,
     },
   },

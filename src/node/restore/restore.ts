@@ -290,7 +290,7 @@ class Restore {
         (next) => this.#replayEntries(state, must(target.trace, 'trace'), next),
         (next) => next(unmatchedError(this.#options.skips ?? [], this.#replay?.skipped ?? [])),
         (next) => {
-          // Keys that have expired since, by this machine's clock, stay expired (docs/time.md).
+          // Keys that have expired since, by this machine's clock, stay expired (docs/guides/ttl.md).
           engine.beginEntry(engine.wallTime.toLog(seams.clock.wallMs()))
           const { clock } = seams
           startNewCluster(

@@ -18,7 +18,7 @@ import { Proposer } from './proposer.ts'
 import { ReadIndexRequests } from './read-index.ts'
 import { SnapshotSender } from './snapshot-sender.ts'
 
-/** An entry is old to linearizable reads after this share of the hold limit. docs/outcomes.md relies on it. */
+/** An entry is old to linearizable reads after this share of the hold limit. docs/guides/retries.md relies on it. */
 const OLD_SHARE = 0.75
 
 /** How the leader side answers nodes, this one included. */

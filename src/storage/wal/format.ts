@@ -1,5 +1,5 @@
 /**
- * Segment format of the write-ahead log (version 1; see docs/internals/log.md). A segment is a header block followed by
+ * Segment format of the write-ahead log (version 1; see docs/internals/wal.md). A segment is a header block followed by
  * batches without gaps. A batch is a sequence of frames that ends with a commit frame. Every frame begins like an entry
  * frame (protocol/entry.ts), so one parser reads them all and distinguishes them by kind.
  *

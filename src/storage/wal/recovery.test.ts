@@ -1,4 +1,4 @@
-/** Tests of what crash recovery accepts, drops and rejects (R5). The decision table is in docs/internals/log.md. */
+/** Tests of what crash recovery accepts, drops and rejects (R5). The decision table is in docs/internals/wal.md. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'

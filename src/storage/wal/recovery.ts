@@ -1,6 +1,6 @@
 /**
  * Crash recovery of the write-ahead log: reads the segments in order, keeps what R5 accepts, and reports anything else
- * as corruption by file and offset. The decision table is in docs/internals/log.md. The only change to the log's
+ * as corruption by file and offset. The decision table is in docs/internals/wal.md. The only change to the log's
  * contents is the removal of unfinished files. Accepted data is synced before it is used, because a killed process may
  * have left it only in the page cache.
  */

@@ -1,7 +1,7 @@
 /**
  * Write-ahead log (WAL), shared by all Raft groups of a node. After recovery (recovery.ts), one writer (writer.ts)
  * appends to segments from a pool (segment-pool.ts), and each group has its own view (group-log.ts).
- * docs/internals/log.md describes the formats and the design.
+ * docs/internals/wal.md describes the formats and the design.
  */
 import { assert, must } from '../../lib/assert.ts'
 import type { Histogram } from '../../lib/histogram.ts'

@@ -1,4 +1,4 @@
-/** Markdown tables of benchmark results, in the format of docs/performance.md. */
+/** Markdown tables of benchmark results, in the format of docs/reference/benchmarks.md. */
 export type Print = (line: string) => void
 
 export function printTable(

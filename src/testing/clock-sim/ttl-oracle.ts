@@ -1,6 +1,6 @@
 /**
  * TTL oracle (R12): checks TTLs against true time, which no node knows. It verifies the remaining time, the expiry, and
- * that an expired key stays gone. The tolerances are those of docs/time.md; clock and machine faults widen them.
+ * that an expired key stays gone. The tolerances are those of docs/guides/ttl.md; clock and machine faults widen them.
  */
 import { check } from '../node-sim/violation.ts'
 

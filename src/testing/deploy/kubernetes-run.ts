@@ -1,6 +1,6 @@
 /**
  * Tests of deploy/kubernetes: a real API server must accept it under the strictest pod security level, and it must run
- * as docs/kubernetes.md describes, with real controllers and with nodes in containers that are created here. Only npm
+ * as docs/operations/kubernetes.md describes, with real controllers and with nodes in containers that are created here. Only npm
  * run test:deploy runs them, because they need 650 MB of binaries, root, and several minutes.
  */
 import assert from 'node:assert/strict'
@@ -15,7 +15,7 @@ import { runWithInput } from '../processes/executables.ts'
 import { DEPLOY_DIRECTORY } from './prometheus.ts'
 
 const ROOT = join(DEPLOY_DIRECTORY, '..')
-const PAGE = 'docs/kubernetes.md'
+const PAGE = 'docs/operations/kubernetes.md'
 /** The incidents that the page assumes, and this run's replacements for the page's example values. */
 const EVENTS = {
   happens: {

@@ -1,5 +1,5 @@
 /**
- * Tests of deploy/systemd. systemd itself analyzes the unit. The service is then started as docs/deploy.md describes,
+ * Tests of deploy/systemd. systemd itself analyzes the unit. The service is then started as docs/operations/deployment.md describes,
  * by a fake systemctl that follows the unit except for its sandbox.
  */
 import assert from 'node:assert/strict'
@@ -29,11 +29,11 @@ test('systemd understands the unit, and finds it well protected', { skip }, asyn
   assert.equal(status, 0, output)
 })
 
-test('the service starts as docs/deploy.md says', { skip: !isRoot && 'needs root' }, async () => {
+test('the service starts as docs/operations/deployment.md says', { skip: !isRoot && 'needs root' }, async () => {
   const dist = fileURLToPath(new URL('../..', import.meta.url))
   const machine = await Sandbox.start({ root: ROOT, dist, hasUsers: true })
   try {
-    const blocks = [...blocksOfPage(ROOT, 'docs/deploy.md'), ...blocksOf('kvorum-admin', BUCKET)]
+    const blocks = [...blocksOfPage(ROOT, 'docs/operations/deployment.md'), ...blocksOf('kvorum-admin', BUCKET)]
     await runPage(machine, blocks, {
       before: WITH_SYSTEMCTL,
       isRunnable: ({ marks, language, text }) => marks.includes('systemd') || isConfiguration(language, text),

@@ -53,7 +53,7 @@ async function managed(): Promise<void> {
   assert.equal(await fromRoot('echo "id -u" | ./scripts/cluster.sh --docker shell 1'), '1000\n')
   assert.equal(await typed('echo hostname | ./cluster.sh shell 1 | wc -l'), '1\n')
   // This block includes ./cluster.sh test.
-  assert.equal(await runDockerBlocks('docs/migrate/kalamdb.md'), 1)
+  assert.equal(await runDockerBlocks('docs/migration/kalamdb.md'), 1)
 }
 
 /** The guide's curl commands carry no credentials. */

@@ -1,6 +1,6 @@
 /**
  * Operational scenarios for the container cluster: a restart, a rolling upgrade to another image, custom secrets, and
- * everything that docs/docker.md shows.
+ * everything that docs/operations/docker.md shows.
  */
 import assert from 'node:assert/strict'
 import { rm, writeFile } from 'node:fs/promises'
@@ -84,9 +84,9 @@ export async function secrets(): Promise<ScenarioMetrics> {
   return {}
 }
 
-/** Runs the examples of docs/docker.md. */
+/** Runs the examples of docs/operations/docker.md. */
 export async function documents(): Promise<ScenarioMetrics> {
-  const blocks = await runDockerBlocks('docs/docker.md').finally(async () => {
+  const blocks = await runDockerBlocks('docs/operations/docker.md').finally(async () => {
     await docker('rm', '-f', '-v', 'kvorum').catch(() => '')
     await docker('volume', 'rm', '-f', 'kvorum-data').catch(() => '')
   })

@@ -14,11 +14,11 @@ const OLD_NODE = `echo '10.0.0.2 old' >> /etc/hosts
 
 /** Keyed by page. A page without an entry gets the nodes of `kvorum cluster start`, and says that it assumes them. */
 export const PAGE_SETUPS: Readonly<Record<string, PageRunOptions>> = {
-  'docs/backup.md': disasters('/var/backups/kvorum', serviceMachines()),
+  'docs/operations/backup.md': disasters('/var/backups/kvorum', serviceMachines()),
   'README.md': { before: secrets('/run/secrets', 'password', 'cluster'), elsewhere: otherFlags },
-  'docs/deploy.md': { before: `${LOCAL_CLUSTER}; mkdir -p /etc/kvorum` },
-  'docs/docker.md': { before: `${LOCAL_CLUSTER} --compat s2; cd deploy/docker` },
-  'docs/metrics.md': {
+  'docs/operations/deployment.md': { before: `${LOCAL_CLUSTER}; mkdir -p /etc/kvorum` },
+  'docs/operations/docker.md': { before: `${LOCAL_CLUSTER} --compat s2; cd deploy/docker` },
+  'docs/operations/monitoring.md': {
     before: `${LOCAL_CLUSTER} --nodes 1 --http-port 8080
       ${secrets('/etc/prometheus', 'kvorum-password')}`,
   },
@@ -26,14 +26,14 @@ export const PAGE_SETUPS: Readonly<Record<string, PageRunOptions>> = {
     before: secrets('/etc/kvorum', 'password', 'cluster-secret'),
     elsewhere: otherConfig,
   },
-  'docs/security.md': { elsewhere: otherConfig },
-  'docs/migrate/primary-secondary.md': {},
-  'docs/migrate/simple-kv.md': {},
-  'docs/migrate/redis.md': { before: `${LOCAL_CLUSTER}\n${oldRedis()}` },
-  'docs/migrate/etcd.md': { before: `${LOCAL_CLUSTER}\n${etcdctl()}` },
-  'docs/migrate/vikdb.md': { before: vikdb() },
-  'docs/migrate/kalamdb.md': { before: `${LOCAL_CLUSTER}\n${kalamdb()}` },
-  'docs/migrate/kv-store.md': { before: djangoStore() },
+  'docs/operations/security.md': { elsewhere: otherConfig },
+  'docs/migration/primary-secondary.md': {},
+  'docs/migration/simple-kv.md': {},
+  'docs/migration/redis.md': { before: `${LOCAL_CLUSTER}\n${oldRedis()}` },
+  'docs/migration/etcd.md': { before: `${LOCAL_CLUSTER}\n${etcdctl()}` },
+  'docs/migration/vikdb.md': { before: vikdb() },
+  'docs/migration/kalamdb.md': { before: `${LOCAL_CLUSTER}\n${kalamdb()}` },
+  'docs/migration/kv-store.md': { before: djangoStore() },
 }
 
 /** The disaster recovery page, for a reader who uses a bucket wherever the page has a directory. */

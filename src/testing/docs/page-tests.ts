@@ -15,7 +15,7 @@ import { lacksSandbox, Sandbox } from './sandbox.ts'
 /** Each part has its own test file, so that they run in parallel. */
 export type DocsPart = 'manual' | 'migration' | 'disasters'
 
-const DISASTERS = 'docs/backup.md'
+const DISASTERS = 'docs/operations/backup.md'
 const EXECUTABLES = [
   'redis-cli',
   'redis-server',
@@ -32,19 +32,19 @@ const EXECUTABLES = [
 /** Pages that run one after another in the same sandbox, so that its cluster is started only once. */
 export const TOGETHER: readonly (readonly string[])[] = [
   [
-    'docs/http.md',
-    'docs/pubsub.md',
-    'docs/scripts.md',
-    'docs/queues.md',
-    'docs/client.md',
-    'docs/cli.md',
-    'docs/deploy.md',
-    'docs/sql.md',
-    'docs/live.md',
-    'docs/import.md',
-    'docs/users.md',
+    'docs/guides/http-api.md',
+    'docs/guides/pubsub.md',
+    'docs/guides/scripts.md',
+    'docs/guides/queues.md',
+    'docs/guides/client.md',
+    'docs/guides/cli.md',
+    'docs/operations/deployment.md',
+    'docs/guides/sql.md',
+    'docs/guides/live-queries.md',
+    'docs/guides/import-export.md',
+    'docs/operations/users.md',
   ],
-  ['docs/migrate/simple-kv.md', 'docs/docker.md'],
+  ['docs/migration/simple-kv.md', 'docs/operations/docker.md'],
 ]
 
 /** Pages with commands to run. */
@@ -77,5 +77,5 @@ export async function testPages(root: string, part: DocsPart): Promise<void> {
 
 function partOf(page: string): DocsPart {
   if (page === DISASTERS) return 'disasters'
-  return page.startsWith('docs/migrate/') ? 'migration' : 'manual'
+  return page.startsWith('docs/migration/') ? 'migration' : 'manual'
 }

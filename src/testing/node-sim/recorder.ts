@@ -23,7 +23,7 @@ import type { NodeSimParams } from './params.ts'
 import type { QuorumChecker } from './quorum-checker.ts'
 import { check, Violation } from './violation.ts'
 
-/** The tolerances of docs/time.md. */
+/** The tolerances of docs/guides/ttl.md. */
 const EARLY_SHARE = 0.0007
 const LATE_MS = 400
 /** A search step costs more for whole collections than for a single value. */

@@ -1,4 +1,4 @@
-/** Browser test of the chat in docs/live.md: it sends and shows messages while its node, the leader, is killed. */
+/** Browser test of the chat in docs/guides/live-queries.md: it sends and shows messages while its node, the leader, is killed. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
@@ -29,7 +29,7 @@ write()
 test('the chat of the documents goes on through a killed leader', {
   skip: lacksExecutables('chromium') ?? false,
 }, async () => {
-  const html = blocksOfPage(ROOT, 'docs/live.md').find(({ language }) => language === 'html')?.text ?? ''
+  const html = blocksOfPage(ROOT, 'docs/guides/live-queries.md').find(({ language }) => language === 'html')?.text ?? ''
   const page = await BrowserPage.serve()
   await withCluster({ flags: { 'cors-origins': page.origin } }, async (cluster) => {
     const leader = await cluster.leader()

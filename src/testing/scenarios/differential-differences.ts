@@ -1,6 +1,6 @@
 /**
  * The complete list of intentional differences between Kvorum and the redis-server of the differential tests.
- * Everything else must match byte for byte. docs/compatibility.md documents them for users.
+ * Everything else must match byte for byte. docs/reference/redis.md documents them for users.
  */
 import type { TestArgument } from '../engine/engine-client.ts'
 import { sortedReply } from '../engine/sent-reply.ts'

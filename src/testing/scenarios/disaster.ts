@@ -1,5 +1,5 @@
 /**
- * Disaster recovery scenario, using the commands of docs/backup.md. One cluster recovers from three disasters in a row:
+ * Disaster recovery scenario, using the commands of docs/operations/backup.md. One cluster recovers from three disasters in a row:
  * the permanent loss of a majority, the accidental deletion of keys and tables, and total loss followed by
  * point-in-time recovery to a time between two backups.
  */

@@ -32,7 +32,7 @@ async function flush(cluster: TestCluster, table = 'app.items'): Promise<string>
   return id
 }
 
-/** The current rows in the files of one directory, queried as docs/sql.md shows. */
+/** The current rows in the files of one directory, queried as docs/guides/sql.md shows. */
 function newestIn(storage: string): string {
   const newest = 'QUALIFY row_number() OVER (PARTITION BY id ORDER BY _seq DESC) = 1 AND NOT _deleted'
   return `FROM read_parquet('${storage}/app/items/batch-*.parquet', union_by_name = true) ${newest}`

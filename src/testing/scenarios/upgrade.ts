@@ -46,7 +46,7 @@ const ANSWERS = 20
 const DATABASE = 5
 /** These commands would affect the counters. */
 const FAR_REACHING = /^(flushall|swapdb)$/i
-/** The error for a command that an older node does not support (docs/upgrade.md). */
+/** The error for a command that an older node does not support (docs/operations/upgrade.md). */
 const UPGRADING = /^TRYAGAIN a node of the cluster .* was not applied/
 
 /** Returns null if the released binary is unavailable. */
@@ -93,7 +93,7 @@ export async function upgrade(options: UpgradeOptions): Promise<UpgradeReport | 
   })
 }
 
-/** Follows the procedure in docs/upgrade.md. */
+/** Follows the procedure in docs/operations/upgrade.md. */
 async function switchBinary(node: NodeProcess, entry: string): Promise<void> {
   node.signal('SIGTERM')
   await node.exited()

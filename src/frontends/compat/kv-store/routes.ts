@@ -1,5 +1,5 @@
 /**
- * The Django store's HTTP API under /kv-store/v1/ (docs/migrate/kv-store.md). Keys and values are text, any node
+ * The Django store's HTTP API under /kv-store/v1/ (docs/migration/kv-store.md). Keys and values are text, any node
  * accepts writes, and ranges include both ends. Its "Replication failed" error is used only for writes that certainly
  * did not happen.
  */

@@ -1,6 +1,6 @@
 /**
  * VikDB's HTTP API: /kv/{key}, /kv/batch and /kv/range, with its bodies, statuses and redirects
- * (docs/migrate/vikdb.md). Keys and values are bytes, sent in base64.
+ * (docs/migration/vikdb.md). Keys and values are bytes, sent in base64.
  */
 import type { Readable } from 'node:stream'
 import type { FastifyInstance, FastifyReply } from 'fastify'

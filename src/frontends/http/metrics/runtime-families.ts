@@ -34,7 +34,7 @@ export const runtimeFamilies: readonly MetricFamily[] = [
   gauge('process_resident_memory_bytes', 'Resident memory.', () => process.memoryUsage.rss()),
   gauges(
     'kvorum_memory_bytes',
-    'Resident memory by what it is used for (docs/sizing.md).',
+    'Resident memory by what it is used for (docs/operations/sizing.md).',
     ['part'],
     ({ frontend, status, measured }) =>
       memoryParts(frontend, status, measured, process.memoryUsage.rss()).map(
