@@ -3,7 +3,7 @@
 # The first stage compiles and packs what `npm publish` would; the second holds that package, its locked run-time
 # dependencies and the program nc. Only /data is written; /data/storage is there for volumes that nodes share.
 
-FROM node:20-bookworm-slim AS build
+FROM node:24-bookworm-slim AS build
 WORKDIR /src
 COPY package.json package-lock.json ./
 RUN npm ci --include=dev --no-audit --no-fund
@@ -19,12 +19,12 @@ RUN npm run build \
  && npm ci --omit=dev --no-audit --no-fund \
  && mkdir -p /app/data/storage
 
-FROM node:20-bookworm-slim
+FROM node:24-bookworm-slim
 LABEL org.opencontainers.image.title="Kvorum" \
       org.opencontainers.image.description="A durable, replicated database: Raft underneath; Redis, HTTP and SQL on top." \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.version="0.1.0" \
-      org.opencontainers.image.base.name="docker.io/library/node:20-bookworm-slim"
+      org.opencontainers.image.base.name="docker.io/library/node:24-bookworm-slim"
 # Pieces of memory from this size on go back to the system when they are free; by itself glibc raises the size.
 ENV NODE_ENV=production \
     MALLOC_MMAP_THRESHOLD_=131072 \
