@@ -131,7 +131,7 @@ export function authorizeStatement(
 /** R20: ordinary users may fill only half of the schema limits, which leaves room for operators. */
 function checkSchemaQuota({ tableCount, bytes }: Catalogue, at: number): void {
   if (tableCount < limits.sqlTables / 2 && bytes < limits.sqlSchemaBytes / 2) return
-  const half = ['what users add to the schema', 'half of it', 'sqlTables, sqlSchemaBytes']
+  const half = ['tables or schema bytes for role user', 'half of the cluster limit', 'sqlTables, sqlSchemaBytes']
   throw new SqlFailure('SCHEMA_LIMIT', half, at)
 }
 
@@ -178,7 +178,7 @@ function authorizeTableUse(
   // Columns and indexes are shared by all users with rows in the table.
   if (use !== 'alter') return
   const extension = 'ADD COLUMN name type [DEFAULT constant]'
-  throw new SqlFailure('NOT_PERMITTED', [`alter table '${namespace}.${name}' except by ${extension}`], at)
+  throw new SqlFailure('NOT_PERMITTED', [`alter table '${namespace}.${name}' except with ${extension}`], at)
 }
 
 /** Keyed by syntax tree, which statements of the same shape share. */

@@ -55,5 +55,5 @@ export function effectOfRequest(
 export function errorOf(host: QueryHost, error: unknown): StatementError {
   if (error instanceof SqlFailure) return { kind: 'sql', failure: error }
   host.onBug(error as Error)
-  return { kind: 'cluster', code: 'INTERNAL', detail: 'the statement was not begun', effect: 'none' }
+  return { kind: 'cluster', code: 'INTERNAL', detail: 'the statement was not started', effect: 'none' }
 }

@@ -126,7 +126,7 @@ export class RequestRun {
   }
 
   #refuse(outcome: StepOutcome): void {
-    assert(outcome.kind === 'error', 'A refused request has no results')
+    assert(outcome.kind === 'error', 'A rejected request must not have results')
     this.#end(outcome.error)
   }
 

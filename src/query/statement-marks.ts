@@ -15,7 +15,7 @@ import { decodeKvReply, isKvFailure } from '../protocol/kv-reply.ts'
 import type { QueryHost } from './host.ts'
 
 const TRIES_MAX = 100
-const BEGUN = 'an earlier request with this idempotency key has begun the statement'
+const BEGUN = 'an earlier request with this idempotency key already started the statement'
 
 /** The reply stored under a key, null if there is none, or the error that prevented the lookup. */
 export type StoredReply = Buffer | null | StatementError

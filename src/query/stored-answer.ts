@@ -20,7 +20,7 @@ import { decodeMemo, type MemoEntry } from './memo.ts'
 /** For messages that were not stored, as below cluster version 10. */
 const REPLAYED: MemoEntry = {
   kind: 'done',
-  message: 'Done by an earlier request with this idempotency key',
+  message: 'Already executed by an earlier request with this idempotency key',
   count: 0,
 }
 

@@ -62,7 +62,7 @@ export class SqlConsole implements MetaHost {
     const reader = new StatementReader()
     let done = 0
     for await (const line of text.lines()) {
-      const outcome = await this.takeLine(reader, line, () => `${done++} done, `)
+      const outcome = await this.takeLine(reader, line, () => `${done++} completed, `)
       if (outcome === 'quit') return exitCodes.ok
       if (outcome !== exitCodes.ok) return outcome
     }

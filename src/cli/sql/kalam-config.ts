@@ -49,7 +49,7 @@ export function readKalamConfig(named: string | undefined): KalamConfig {
   if (named === undefined && !existsSync(path)) return NONE
   const refuse = (problem: string): void => {
     if (named !== undefined) throw usageError(problem)
-    note(`warning: ${problem}; going on without it`)
+    note(`warning: ${problem}; ignoring it`)
   }
   let values: Record<string, unknown>
   try {
@@ -72,7 +72,7 @@ export function readKalamConfig(named: string | undefined): KalamConfig {
       continue
     }
     // The value is not printed, because it may be a secret.
-    refuse(`Cannot use ${key} of ${path}`)
+    refuse(`Invalid value for ${key} in ${path}`)
     if (key === 'server.url') known.push({ isServerUnknown: true })
   }
   return Object.assign({ path, ignored }, ...known)

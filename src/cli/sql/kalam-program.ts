@@ -42,52 +42,52 @@ const RELAXED = { connection: 30, answer: 120 }
 
 export function buildKalamProgram(version: string): Command {
   const program = new Command('kalam-cli')
-    .description("SQL of a Kvorum cluster, with the flags of KalamDB's command line.")
+    .description("Run SQL on a Kvorum cluster, with the options of KalamDB's command-line client.")
     .version(version, '-V, --version', 'Print the version.')
     .helpOption('-h, --help', 'Print help.')
-    .option('-u, --url <url>', 'Server: http://host:port.')
+    .option('-u, --url <url>', 'Server URL, as http://host:port.')
     .exitOverride()
     .action((options: KalamOptions) => runKalam(options))
   withSqlOptions(program)
-    .option('-v, --verbose', 'Tell on standard error which server was asked, and how long it took.')
+    .option('-v, --verbose', 'Print the server and the duration of each request to standard error.')
     .option(
       '--config <file>',
-      'Settings: server.url and timeout, auth.jwt_token for that server, ui.format. [~/.kalam/config.toml]',
+      'Configuration file. Only server.url, server.timeout, auth.jwt_token (sent only to server.url) and ui.format are used. [~/.kalam/config.toml]',
     )
-    .addOption(new Option('--instance <name>', `Only '${INSTANCE}': no others are saved.`).default(INSTANCE))
+    .addOption(new Option('--instance <name>', `Instance name. Only '${INSTANCE}' is accepted.`).default(INSTANCE))
     .option(
       '--loading-threshold-ms <ms>',
-      'After how long it is told that something takes its time.',
+      'Show the progress indicator once a request has run this long.',
       wholeNumber(0),
     )
   withTimeoutOptions(program)
     .addOption(
       new Option(
         '--subscribe <sql>',
-        'A live query: its rows, and every change of them until Ctrl-C.',
+        'Run a live query: print its rows, then every change until Ctrl-C.',
       ).conflicts(['command', 'file']),
     )
     .addOption(
-      seconds('--subscription-timeout', 'Ends it so long after the rows with which it begins; 0 = never.'),
+      seconds('--subscription-timeout', 'End the live query this long after its initial rows arrive (0 = never).'),
     )
     .addOption(
-      new Option('--list-subscriptions', 'The live queries of the server.').conflicts(['command', 'file']),
+      new Option('--list-subscriptions', 'List the live queries on the server.').conflicts(['command', 'file']),
     )
-    .addOption(new Option('--unsubscribe <live_id>', 'End one of them.').conflicts(['command', 'file']))
+    .addOption(new Option('--unsubscribe <live_id>', 'End a live query.').conflicts(['command', 'file']))
   // Scripts use all of them, so the help hides none.
   for (const option of program.options) option.hideHelp(false)
   // These only applied to live queries, whose start needs no timeouts here.
   for (const name of ['--auth-timeout', '--initial-data-timeout']) {
-    program.addOption(seconds(name, 'Changes nothing here.'))
+    program.addOption(seconds(name, 'Accepted for compatibility and ignored.'))
   }
   for (const flag of refusedFlags.flatMap(({ flags }) => flags)) {
     program.addOption(new Option(`${flag} [value]`).hideHelp())
   }
   program.addHelpText('after', `\n${refusedHelp()}`)
   return withExamples(program, [
-    'kalam-cli -u http://localhost:8081                       a shell; \\? lists its commands',
-    'kalam-cli -u http://localhost:8081 -c "SELECT 1" --json  one request',
-    'kalam-cli -H localhost -p 8081 -f schema.sql             up to the first statement that fails',
+    'kalam-cli -u http://localhost:8081                       open a shell (\\? lists its commands)',
+    'kalam-cli -u http://localhost:8081 -c "SELECT 1" --json  run one statement',
+    'kalam-cli -H localhost -p 8081 -f schema.sql             run a file, stopping at the first error',
   ])
 }
 
@@ -96,25 +96,25 @@ function withTimeoutOptions(program: Command): Command {
     .addOption(
       seconds(
         '--timeout',
-        `Longest wait for an answer; 0 = no limit. Without it ${DEFAULT_TIMEOUTS.answer}.`,
+        `Timeout for the whole response (0 = no limit). Default: ${DEFAULT_TIMEOUTS.answer}.`,
       ),
     )
     .addOption(
       seconds(
         '--connection-timeout',
-        `Longest wait for a connection. Without it ${DEFAULT_TIMEOUTS.connection}.`,
+        `Timeout for connecting. Default: ${DEFAULT_TIMEOUTS.connection}.`,
       ),
     )
     .addOption(
       seconds(
         '--receive-timeout',
-        'Longest wait for the next part of an answer. Without it none of its own.',
+        'Timeout for each part of a response. Default: none.',
       ),
     )
     .addOption(
-      new Option('--fast-timeouts', `The same as ${timeoutsText(FAST)}.`).conflicts('relaxedTimeouts'),
+      new Option('--fast-timeouts', `Same as ${timeoutsText(FAST)}.`).conflicts('relaxedTimeouts'),
     )
-    .option('--relaxed-timeouts', `The same as ${timeoutsText(RELAXED)}.`)
+    .option('--relaxed-timeouts', `Same as ${timeoutsText(RELAXED)}.`)
 }
 
 function seconds(flag: string, description: string): Option {
@@ -127,7 +127,7 @@ function timeoutsText({ connection, answer }: typeof DEFAULT_TIMEOUTS): string {
 
 function refusedHelp(): string {
   const lines = refusedFlags.map(({ flags, why, instead }) => `  ${flags.join(' ')}\n    ${why}: ${instead}`)
-  return ['Refused:', ...lines].join('\n')
+  return ['Unsupported options:', ...lines].join('\n')
 }
 
 async function runKalam(options: KalamOptions): Promise<void> {
@@ -136,7 +136,7 @@ async function runKalam(options: KalamOptions): Promise<void> {
   const isNamed = options.host !== undefined || options.port !== undefined
   const url = options.url ?? (isNamed ? undefined : defaultUrl(config))
   if (config.isServerUnknown && url === undefined && !isNamed && !process.env.KVORUM_NODE) {
-    throw usageError('It is not known which server is meant', '-u http://host:port')
+    throw usageError('Cannot determine the server, because the configuration file is unreadable or invalid', '-u http://host:port')
   }
   const isVerbose = options.verbose === true
   if (isVerbose && config.path !== '') note(describeConfig(config))
@@ -173,11 +173,11 @@ function rejectUnsupported(options: KalamOptions): void {
   const given: Readonly<Record<string, unknown>> = { ...options }
   for (const { flags, why, instead } of refusedFlags) {
     const flag = flags.find((one) => given[new Option(one).attributeName()] !== undefined)
-    if (flag !== undefined) throw usageError(`There is no ${flag} here: ${why}`, instead)
+    if (flag !== undefined) throw usageError(`${flag} is not supported: ${why}`, instead)
   }
   if (options.instance !== INSTANCE) {
-    const problem = `There is no instance '${options.instance}': no servers are saved here`
-    throw usageError(problem, '-u http://host:port, and KVORUM_PASSWORD_FILE')
+    const problem = `Unknown instance '${options.instance}': saved instances are not supported`
+    throw usageError(problem, 'use -u http://host:port and set KVORUM_PASSWORD_FILE')
   }
 }
 
@@ -207,5 +207,5 @@ function timeoutsOf(options: KalamOptions, { timeoutSeconds }: KalamConfig): Sql
 }
 
 function describeConfig({ path, ignored }: KalamConfig): string {
-  return ignored.length === 0 ? `settings of ${path}` : `settings of ${path}, without ${ignored.join(', ')}`
+  return ignored.length === 0 ? `Using settings from ${path}` : `Using settings from ${path} (ignored: ${ignored.join(', ')})`
 }

@@ -11,7 +11,7 @@ export interface UnsupportedKalamFeature {
 export const unsupportedKalamFeatures: readonly UnsupportedKalamFeature[] = [
   {
     why: 'passwords and tokens are not saved',
-    instead: 'KVORUM_PASSWORD_FILE, or --password',
+    instead: 'use KVORUM_PASSWORD_FILE or --password',
     flags: [
       '--save-credentials',
       '--show-credentials',
@@ -23,15 +23,15 @@ export const unsupportedKalamFeatures: readonly UnsupportedKalamFeature[] = [
   },
   {
     why: 'a live query ends with its connection',
-    instead: 'Ctrl-C; KILL LIVE QUERY ends that of another, system.live lists them',
+    instead: 'press Ctrl-C; to end the live query of another client, find it in system.live and run KILL LIVE QUERY',
     flags: [],
     commands: ['unsubscribe', 'unwatch', 'pause', 'continue'],
   },
   {
-    why: 'topics are not there',
-    instead: 'channels, as Redis clients have them',
+    why: 'Kvorum has no topics',
+    instead: 'use Redis pub/sub channels',
     flags: ['--consume', '--topic', '--group', '--from', '--consume-limit', '--consume-timeout'],
     commands: ['consume'],
   },
-  { why: 'there is one account, root', instead: 'the statement itself', flags: [], commands: ['as'] },
+  { why: 'the shell cannot switch users', instead: "use EXECUTE AS USER 'name' (statement)", flags: [], commands: ['as'] },
 ]

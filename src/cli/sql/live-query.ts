@@ -112,7 +112,7 @@ export async function resolveLiveQuery(session: SqlSession, text: string): Promi
     const { batch_size = BATCH_ROWS_MAX } = options
     return { sql, options: { ...options, batch_size: Math.min(batch_size, BATCH_ROWS_MAX) } }
   }
-  const { code = '', message = 'no live query' } = answer.error ?? {}
+  const { code = '', message = 'the server did not return a live query' } = answer.error ?? {}
   throw new CliError(exitStatusOf(status, 'none'), `${code}: ${visibleText(message)}`)
 }
 

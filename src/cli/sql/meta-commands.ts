@@ -49,33 +49,33 @@ const commands: readonly MetaCommand[] = [
   {
     names: ['dt', 'tables'],
     argument: '[namespace]',
-    help: 'the tables, of one namespace or of all',
+    help: 'list the tables in one namespace or in all',
     run: ask((name) => (name === '' ? 'SHOW TABLES' : `SHOW TABLES IN ${nameIn(name)}`), TABLES),
   },
   {
     names: ['d', 'describe'],
     argument: '[table]',
-    help: 'the columns of a table; without a name the tables',
+    help: 'describe a table, or list all tables',
     run: (host, name) =>
       name === '' ? host.run('SHOW TABLES', TABLES) : host.run(`DESCRIBE TABLE ${nameIn(name)}`, COLUMNS),
   },
-  { names: ['dn'], argument: '', help: 'the namespaces', run: ask(() => 'SHOW NAMESPACES') },
+  { names: ['dn'], argument: '', help: 'list the namespaces', run: ask(() => 'SHOW NAMESPACES') },
   {
     names: ['use', 'c'],
     argument: 'namespace',
-    help: 'where tables are looked for that are named without one',
+    help: 'set the default namespace',
     run: ask((name) => `USE ${nameIn(name)}`),
   },
   {
     names: ['cluster'],
     argument: '',
-    help: 'the nodes, and who leads',
+    help: 'list the nodes and their roles',
     run: ask(() => 'SELECT * FROM system.cluster ORDER BY node_id', NODES),
   },
   {
     names: ['health'],
     argument: '',
-    help: 'whether the node is ready, and what is missing',
+    help: 'show whether the node is ready, and if not, why',
     run: async ({ session }) => {
       const { isReady, text } = await session.health()
       print(visibleLines(text))
@@ -85,19 +85,19 @@ const commands: readonly MetaCommand[] = [
   {
     names: ['stats', 'metrics'],
     argument: '',
-    help: 'figures of the node',
+    help: 'show the statistics of the node',
     run: ask(() => 'SELECT * FROM system.stats ORDER BY metric_name'),
   },
   {
     names: ['flush'],
     argument: '',
-    help: 'write what has changed in all tables to Parquet files',
+    help: 'export the changed rows of all tables to Parquet files',
     run: ask(() => 'STORAGE FLUSH ALL'),
   },
   {
     names: ['subscribe', 'watch', 'live'],
     argument: 'SELECT',
-    help: 'the rows of a query, and every change of them until Ctrl-C',
+    help: 'run a live query: print its rows, then every change until Ctrl-C',
     run: async ({ session, output }, text) => {
       const show = output.format === 'json' ? showJson : showRows()
       await new LiveQueryFollower(session, await resolveLiveQuery(session, text), show, print).run()
@@ -107,16 +107,16 @@ const commands: readonly MetaCommand[] = [
   {
     names: ['i'],
     argument: 'file',
-    help: 'run the statements of a file',
+    help: 'run the statements in a file',
     run: (host, path) => host.runFile(path),
   },
   {
     names: ['format'],
     argument: FORMATS.join('|'),
-    help: 'how answers are shown',
+    help: 'set the output format',
     run: ({ output }, name) => {
       const format = FORMATS.find((one) => one === name)
-      if (format === undefined) throw usageFailure(`\\format wants ${FORMATS.join(', ')}`)
+      if (format === undefined) throw usageFailure(`\\format requires one of: ${FORMATS.join(', ')}`)
       output.format = format
       return exitCodes.ok
     },
@@ -124,7 +124,7 @@ const commands: readonly MetaCommand[] = [
   {
     names: ['x'],
     argument: '',
-    help: 'each row as a list of its columns, or no longer',
+    help: 'toggle expanded output (one line per column)',
     run: ({ output }) => {
       output.isExpanded = !output.isExpanded
       return exitCodes.ok
@@ -133,7 +133,7 @@ const commands: readonly MetaCommand[] = [
   {
     names: ['info', 'session'],
     argument: '',
-    help: 'which node is asked, and the namespace',
+    help: 'show the current node and namespace',
     run: ({ session }) => {
       print(`${session.host}, namespace ${session.namespace}`)
       return exitCodes.ok
@@ -142,17 +142,17 @@ const commands: readonly MetaCommand[] = [
   {
     names: ['config'],
     argument: '',
-    help: 'how answers are shown, and how long they are waited for',
+    help: 'show the output format and the timeout',
     run: ({ session: { timeouts }, output: { format, isExpanded } }) => {
-      const time = timeouts.answerMs === 0 ? 'as long as the server allows' : `for ${timeouts.answerMs} ms`
-      print(`format ${format}${isExpanded ? ', rows as lists' : ''}; waits ${time}`)
+      const time = timeouts.answerMs === 0 ? 'no client timeout' : `timeout ${timeouts.answerMs} ms`
+      print(`format ${format}${isExpanded ? ', expanded output' : ''}; ${time}`)
       return exitCodes.ok
     },
   },
   {
     names: ['history', 'h'],
     argument: '',
-    help: 'what was typed here, the newest last',
+    help: 'show the command history',
     run: ({ history }) => {
       if (history.length > 0) print(visibleLines([...history].reverse().join('\n')))
       return exitCodes.ok
@@ -161,7 +161,7 @@ const commands: readonly MetaCommand[] = [
   {
     names: ['refresh-tables', 'refresh'],
     argument: '',
-    help: 'learn the names that Tab completes anew',
+    help: 'reload the names for tab completion',
     run: async (host) => {
       await host.refresh()
       return exitCodes.ok
@@ -170,13 +170,13 @@ const commands: readonly MetaCommand[] = [
   {
     names: ['help', '?'],
     argument: '',
-    help: 'this list',
+    help: 'show this help',
     run: () => {
       print(helpText())
       return exitCodes.ok
     },
   },
-  { names: ['q', 'quit', 'exit'], argument: '', help: 'leave', run: () => 'quit' },
+  { names: ['q', 'quit', 'exit'], argument: '', help: 'exit the shell', run: () => 'quit' },
 ]
 
 const byName = new Map(commands.flatMap((command) => command.names.map((name) => [name, command] as const)))
@@ -188,11 +188,11 @@ export async function runMeta(host: MetaHost, line: string): Promise<MetaOutcome
   const [, name = '', argument = ''] = /^\\(\S*)\s*(.*?);?\s*$/s.exec(line.trim()) ?? []
   const command = byName.get(name.toLowerCase())
   if (command === undefined) {
-    const { why = '\\? lists what there is', instead } =
-      unsupportedKalamFeatures.find(({ commands }) => commands.includes(name.toLowerCase())) ?? {}
-    throw usageError(`There is no \\${name} here: ${why}`, instead)
+    const feature = unsupportedKalamFeatures.find(({ commands }) => commands.includes(name.toLowerCase()))
+    if (feature === undefined) throw usageError(`Unknown command \\${name}. Type \\? for help`)
+    throw usageError(`\\${name} is not supported: ${feature.why}`, feature.instead)
   }
-  if (argument !== '' && command.argument === '') throw usageFailure(`\\${name} stands alone`)
+  if (argument !== '' && command.argument === '') throw usageFailure(`\\${name} takes no arguments`)
   return command.run(host, argument)
 }
 
@@ -203,7 +203,7 @@ function helpText(): string {
   const width = Math.max(...heads.map((head) => head.length))
   const lines = commands.map(({ help }, at) => `${(heads[at] as string).padEnd(width)}  ${help}`)
   return [
-    'SQL ends with a semicolon and may have many lines. Ctrl-C ends a query, Ctrl-D the shell.',
+    'Statements end with a semicolon and may span lines. Ctrl-C cancels a query, and Ctrl-D exits.',
     ...lines,
   ].join('\n')
 }
@@ -215,12 +215,12 @@ function nameIn(text: string): string {
     tokens.read(text)
   } catch (error) {
     if (!(error instanceof SqlFailure)) throw error
-    throw usageFailure(`'${text}' is no name: ${error.message}`)
+    throw usageFailure(`'${text}' is not a valid name: ${error.message}`)
   }
   const isName = (at: number): boolean => tokens.kinds[at] === WORD || tokens.kinds[at] === QUOTED_NAME
   const isQualified = tokens.count === 3 && tokens.slice(1) === '.' && isName(2)
   if (isName(0) && (tokens.count === 1 || isQualified)) return text
-  throw usageFailure(text === '' ? 'A name is missing' : `'${text}' is no name`)
+  throw usageFailure(text === '' ? 'This command requires a name' : `'${text}' is not a valid name`)
 }
 
 function usageFailure(message: string): CliError {

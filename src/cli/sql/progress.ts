@@ -20,7 +20,7 @@ export class RequestProgress {
     const update = (): void => {
       isPrinted = true
       const seconds = Math.round((performance.now() - sinceMs) / 1000)
-      process.stderr.write(`${CLEAR}${before}running for ${seconds} s, Ctrl-C ends it`)
+      process.stderr.write(`${CLEAR}${before}running for ${seconds} s (Ctrl-C to cancel)`)
       timer = setTimeout(update, STEP_MS)
     }
     let timer = setTimeout(update, this.#afterMs)

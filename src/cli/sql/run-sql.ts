@@ -36,7 +36,7 @@ export async function runSql(
   { timeouts, isDetailed, log, progressAfterMs, subscription }: RunSqlSettings,
 ): Promise<void> {
   if (options.command !== undefined && options.file !== undefined) {
-    throw usageError('Give a statement or --file, not both')
+    throw usageError('Specify either a statement or --file, not both')
   }
   const isShell = options.command === undefined && options.file === undefined && process.stdin.isTTY === true
   const session = new SqlSession(
@@ -87,7 +87,7 @@ async function isLoginRequired(session: SqlSession): Promise<boolean> {
 /** Converts --host and --port to a URL. */
 function withHostAndPort({ host, port }: SqlOptions, target: TargetOptions): TargetOptions {
   if (host === undefined && port === undefined) return target
-  if (target.url !== undefined) throw usageError('Give --url or --host and --port, not both')
+  if (target.url !== undefined) throw usageError('Specify either --url or --host and --port, not both')
   const scheme = target.tls === true ? 'https' : 'http'
   return { ...target, url: [`${scheme}://${formatHostPort(host ?? '127.0.0.1', port ?? HTTP_PORT)}`] }
 }
@@ -108,7 +108,7 @@ function formatOf({ format, json, csv }: SqlOptions): OutputFormat {
 /** Reads from the terminal without echo. */
 async function askPassword(): Promise<string> {
   if (process.stdin.isTTY !== true) {
-    throw usageError('A password can be asked for on a terminal only', 'KVORUM_PASSWORD_FILE')
+    throw usageError('Cannot prompt for a password, because standard input is not a terminal', 'KVORUM_PASSWORD_FILE')
   }
   process.stderr.write('Password: ')
   const silent = new Writable({ write: (_chunk, _encoding, done) => done() })
@@ -116,7 +116,7 @@ async function askPassword(): Promise<string> {
   try {
     return await new Promise((resolve, reject) => {
       lines.once('line', resolve)
-      lines.once('close', () => reject(new CliError(exitCodes.interrupted, 'No password was given')))
+      lines.once('close', () => reject(new CliError(exitCodes.interrupted, 'No password was entered')))
     })
   } finally {
     lines.close()

@@ -107,7 +107,7 @@ async function publicAddresses({ url, tls }: SqlServer): Promise<readonly string
   const health = (await response.json()) as { cluster?: { nodes?: readonly { url: string }[] } }
   const others = (health.cluster?.nodes ?? []).filter((node) => URL.canParse(node.url))
   if (others.length > 0) return others.map((node) => new URL(node.url).host)
-  const message = 'This needs the HTTP port of the node, and this user may not ask which that is'
+  const message = "This command needs the node's HTTP port, and this user is not allowed to look it up"
   throw new CliError(exitCodes.forbidden, message, 'kvorum -u http://host:port')
 }
 
@@ -119,7 +119,7 @@ function httpUrl(text: string): URL {
     return new URL(text.trim())
   } catch {
     const shown = text.replace(/\/\/.*@/s, '//***@')
-    throw usageError(`Cannot use '${shown}' as a server: wanted http://host:port`)
+    throw usageError(`Invalid server URL '${shown}': expected http://host:port`)
   }
 }
 

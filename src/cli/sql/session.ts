@@ -84,7 +84,7 @@ export class SqlSession {
   cancel(): boolean {
     if (this.#running === null) return false
     this.#running.abort(
-      new CliError(exitCodes.interrupted, 'Cancelled; a change may have taken effect before that'),
+      new CliError(exitCodes.interrupted, 'Canceled; a write may already have been applied'),
     )
     return true
   }
@@ -100,7 +100,7 @@ export class SqlSession {
     } catch {
       // It is reported below, like JSON of another form.
     }
-    const problem = `${this.host} answered ${status} and no SQL: is it a Kvorum HTTP port?`
+    const problem = `${this.host} returned status ${status} without a SQL response. Check that it is a Kvorum HTTP port.`
     // A proxy may have passed the request on.
     if (outcomeOf(null, sql) === 'none') throw new CliError(exitCodes.failed, problem)
     throw new CliError(exitCodes.unknownOutcome, `${problem} The request may or may not have been applied`)
@@ -136,7 +136,7 @@ export class SqlSession {
     if (result instanceof CliError) throw result
     const reason = result.message || (result.code ?? '')
     if (exchange.isSent)
-      throw new CliError(exitCodes.unknownOutcome, `${this.host} gave no answer (${reason})`)
+      throw new CliError(exitCodes.unknownOutcome, `${this.host} did not respond (${reason})`)
     return retryableFailure(server, reason, false)
   }
 
@@ -158,7 +158,7 @@ export class SqlSession {
     return isSent
       ? new CliError(
           exitCodes.unknownOutcome,
-          `No answer within ${ms} ms: it may or may not have been applied`,
+          `No response within ${ms} ms: the request may or may not have been applied`,
         )
       : new CliError(exitCodes.unreachable, `Cannot connect to ${this.host} within ${ms} ms`)
   }

@@ -54,7 +54,7 @@ class SqlShell {
       saveHistory(historyFile, history, SECRET)
     })
     lines.on('SIGINT', () => this.#interrupt(lines))
-    note('SQL ends with a semicolon; \\? lists what else there is.')
+    note('End each statement with a semicolon. Type \\? for help.')
     for await (const line of promptedLines(lines, () => this.#prompt())) {
       if (await this.#take(line)) break
     }

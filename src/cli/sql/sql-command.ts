@@ -22,7 +22,7 @@ export interface SqlOptions {
 export function addSqlCommand(program: Command): void {
   const sql = program
     .command('sql [statement]')
-    .description('SQL: a shell on a terminal, else the statements of an argument, a file or standard input.')
+    .description('Run SQL from an argument, a file or standard input, or open an interactive shell.')
     .action(async (statement: string | undefined, options: SqlOptions, command: Command) => {
       // The CLI's default timeout is too short for a query, so the server's own limit applies instead.
       const { timeout = 0, ...target } = targetOf(command)
@@ -35,30 +35,30 @@ export function addSqlCommand(program: Command): void {
       })
     })
   withExamples(withSqlOptions(sql), [
-    'kvorum sql                                     a shell; \\? lists its commands',
-    'kvorum sql "SELECT * FROM app.items"           one request',
+    'kvorum sql                                     open a shell (\\? lists its commands)',
+    'kvorum sql "SELECT * FROM app.items"           run one statement',
     'kvorum sql --csv "SELECT * FROM app.items" > items.csv',
-    'kvorum sql < schema.sql                        up to the first statement that fails',
+    'kvorum sql < schema.sql                        run a file, stopping at the first error',
   ])
 }
 
 /** Adds the flags for the server, the credentials, the input and the output format. */
 export function withSqlOptions(command: Command): Command {
   return command
-    .option('-H, --host <host>', 'Host of the HTTP port, instead of a URL.')
-    .option('-p, --port <port>', 'The HTTP port.', wholeNumber(1, PORT_MAX))
-    .option('--user <name>', 'Account; root when a password is given.')
-    .addOption(new Option('--username <name>', 'The same.').hideHelp())
+    .option('-H, --host <host>', 'Host to connect to over HTTP, instead of a URL.')
+    .option('-p, --port <port>', 'HTTP port to connect to.', wholeNumber(1, PORT_MAX))
+    .option('--user <name>', 'User name. Defaults to root when a password is given.')
+    .addOption(new Option('--username <name>', 'Same as --user.').hideHelp())
     .option(
       '--password [password]',
-      'Its password; without one it is asked for. [KVORUM_PASSWORD, KVORUM_PASSWORD_FILE]',
+      'Password. Prompts for it if the value is omitted. [KVORUM_PASSWORD, KVORUM_PASSWORD_FILE]',
     )
-    .option('--token <token>', 'A token, instead of name and password.')
-    .option('-c, --command <sql>', 'Run this and end.')
-    .option('-f, --file <file>', "Run the statements of a file and end; '-' is standard input.")
-    .addOption(new Option('--format <format>', 'How answers are shown.').choices(FORMATS))
-    .option('--json', 'The same as --format json: the answers of the server, one per line.')
-    .option('--csv', 'The same as --format csv: names of the columns, then the rows.')
-    .option('--no-spinner', 'Do not tell on a terminal how long something takes.')
-    .addOption(new Option('--no-color', 'Nothing here has colours.').hideHelp())
+    .option('--token <token>', 'Access token to use instead of a user name and password.')
+    .option('-c, --command <sql>', 'Run this SQL and exit.')
+    .option('-f, --file <file>', "Run the statements in a file and exit ('-' is standard input).")
+    .addOption(new Option('--format <format>', 'Output format.').choices(FORMATS))
+    .option('--json', "Same as --format json: print the server's responses, one per line.")
+    .option('--csv', 'Same as --format csv: print a header line, then the rows.')
+    .option('--no-spinner', 'Do not show the elapsed time while a statement runs.')
+    .addOption(new Option('--no-color', 'Accepted for compatibility. The output is never colored.').hideHelp())
 }

@@ -37,7 +37,7 @@ export interface TransferResponse extends TextResponse {
 const TOO_LARGE: TransferResponse = {
   status: 413,
   text: JSON.stringify({
-    error: { message: `it takes more than the ${limits.jsonBodyBytes} bytes of a request` },
+    error: { message: `the request is larger than the limit of ${limits.jsonBodyBytes} bytes` },
   }),
   isLost: false,
 }
@@ -104,9 +104,9 @@ export class ClusterLink {
     if (aborted || this.#isClosed) {
       throw new CliError(exitCodes.interrupted, `Interrupted while waiting for the cluster: ${reason}`)
     }
-    if (isLate) throw new CliError(exitCodes.noQuorum, `No request was taken for two minutes: ${reason}`)
+    if (isLate) throw new CliError(exitCodes.noQuorum, `The cluster accepted no request for two minutes: ${reason}`)
     if (!this.#wasReached && failures.count >= this.#pool.failover.all.length) {
-      const remedy = '-u http://HOST:PORT, where the HTTP port of a node is reached from here'
+      const remedy = 'use -u http://HOST:PORT with a node whose HTTP port is reachable from this machine'
       throw new CliError(exitCodes.unreachable, `Cannot connect to ${reason}`, remedy)
     }
   }
@@ -129,7 +129,7 @@ export class ClusterLink {
     if (status === 401) throw new CliError(exitCodes.forbidden, reason)
     if (status === 403) throw new CliError(exitCodes.forbidden, reason, remedyOf(path))
     if (!text.startsWith('{')) {
-      throw new CliError(exitCodes.failed, `${server.url.host} is not the HTTP port of Kvorum`)
+      throw new CliError(exitCodes.failed, `${server.url.host} is not a Kvorum HTTP port`)
     }
     this.#wasReached = true
     return { status, text, isLost: code === 'REPLY_NOT_KEPT' }
@@ -137,8 +137,8 @@ export class ClusterLink {
 }
 
 function remedyOf(path: string): string {
-  if (path.startsWith('/v1/kv')) return "--match 'user:*', where the user may read only keys that begin so"
-  return path.startsWith('/v1/api/sql') ? '' : 'a user with +@read +@write +@scripting +time, and these keys'
+  if (path.startsWith('/v1/kv')) return "use --match 'PREFIX*' if the user may only read keys with that prefix"
+  return path.startsWith('/v1/api/sql') ? '' : 'connect as a user with +@read +@write +@scripting +time and access to these keys'
 }
 
 const REASON_LENGTH = 1_000

@@ -21,71 +21,71 @@ function addImportCommand(program: Command): void {
   const command = program
     .command('import <source>')
     .description(
-      "Read keys or rows from CSV, JSON lines, RDB, SQL or Parquet ('-' is standard input), or move a running Redis.",
+      "Import keys or rows from a CSV, JSON Lines, RDB, SQL or Parquet file ('-' is standard input), or migrate a running Redis server.",
     )
     .action(async (source: string, options: ImportOptions, given: Command) => {
       const { importCommand } = await import('./console.ts')
       await importCommand(source, options, targetOf(given))
     })
-  withSharedOptions(command, 'Rows for this table, like shop.items; without it, keys.')
-    .option('--dry-run', 'Read and check everything, and write nothing.')
+  withSharedOptions(command, 'Import rows into this table, such as shop.items. By default, keys are imported.')
+    .option('--dry-run', 'Validate the input without writing anything.')
     .addOption(
       new Option(
         '--on-conflict <rule>',
-        'For what exists. Keys: replace, rows: error, unless given.',
+        'What to do if a key or row already exists. Default: replace for keys, error for rows.',
       ).choices(CONFLICT_RULES),
     )
-    .option('--max-errors <number>', 'Go on past so many errors; 0, or all in a dry run.', wholeNumber(0))
+    .option('--max-errors <number>', 'Skip up to this many invalid records. Default: 0, or unlimited with --dry-run.', wholeNumber(0))
     .option(
       '--resume-at <number>',
-      'Begin at this line, row or offset, where an import has stopped.',
+      'Resume a stopped import at this line, row or offset.',
       inputPosition,
     )
-    .option('--create', 'Make the table from the columns of the file, unless it is there.')
-    .option('--primary-key <columns>', 'With --create: its primary key; id unless given.', names)
-    .option('--columns <columns>', 'Take only these columns; with --no-header, name them.', names)
-    .option('--key-column <name>', 'The column that has the keys; key unless given.')
-    .option('--value-column <name>', 'The column that has the values; value unless given.')
-    .option('--key-prefix <text>', 'Put this in front of every key.')
-    .option('--no-header', 'CSV: the first line is data.')
-    .option('--header-line <number>', 'CSV: the line that names the columns, below a title.', wholeNumber(1))
-    .option('--null <text>', 'CSV: a cell with this text is NULL, as an empty one is.')
-    .option('--encoding <name>', 'Of text that is neither UTF-8 nor UTF-16, like windows-1252.')
-    .addOption(new Option('--decimal <mark>', 'The decimal mark of numbers.').choices(['point', 'comma']))
-    .addOption(new Option('--date-order <order>', 'How to read 01/02/2024.').choices(DATE_ORDERS))
-    .option('--follow', 'Redis: behind its data, apply its changes until Ctrl-C.')
-    .option('--scan', 'Redis: read key by key, and do not ask for a snapshot.')
-    .option('--source-cacert <FILE>', 'Redis: authority of its certificate (PEM).')
-    .option('--source-cert <FILE>', 'Redis: certificate to show to it (PEM).')
-    .option('--source-key <FILE>', 'Redis: private key of that certificate (PEM).')
+    .option('--create', 'Create the table from the columns of the file if it does not exist.')
+    .option('--primary-key <columns>', 'Primary key of the table that --create creates. Default: id.', names)
+    .option('--columns <columns>', 'Import only these columns. With --no-header, name the columns of the file.', names)
+    .option('--key-column <name>', 'Column that contains the keys. Default: key.')
+    .option('--value-column <name>', 'Column that contains the values. Default: value.')
+    .option('--key-prefix <text>', 'Add this prefix to every key.')
+    .option('--no-header', 'CSV: treat the first line as data, not as a header.')
+    .option('--header-line <number>', 'CSV: line number of the header. Earlier lines are skipped.', wholeNumber(1))
+    .option('--null <text>', 'CSV: treat cells with this text as NULL, like empty cells.')
+    .option('--encoding <name>', 'Encoding of a file that is not UTF-8 or UTF-16, such as windows-1252.')
+    .addOption(new Option('--decimal <mark>', 'Decimal separator of the numbers in the file.').choices(['point', 'comma']))
+    .addOption(new Option('--date-order <order>', 'Order of day and month in dates such as 01/02/2024.').choices(DATE_ORDERS))
+    .option('--follow', 'Redis: after the initial copy, keep applying changes until Ctrl-C.')
+    .option('--scan', 'Redis: read the keys with SCAN instead of requesting a snapshot.')
+    .option('--source-cacert <FILE>', 'Redis: CA certificate for verifying the source (PEM).')
+    .option('--source-cert <FILE>', 'Redis: client certificate to present to the source (PEM).')
+    .option('--source-key <FILE>', 'Redis: private key of the client certificate (PEM).')
   withExamples(command, [
-    'kvorum import keys.csv                               columns key, value and maybe ttl',
-    'kvorum import items.csv --table shop.items --dry-run    every error with its line',
+    'kvorum import keys.csv                                  columns: key, value, ttl (optional)',
+    'kvorum import items.csv --table shop.items --dry-run    list every error with its line number',
     'kvorum import items.parquet --table shop.items --create',
     'kvorum import dump.rdb',
-    'kvorum import redis://old:6379 --follow              password: KVORUM_SOURCE_PASSWORD',
+    'kvorum import redis://old:6379 --follow                 password in KVORUM_SOURCE_PASSWORD',
   ])
 }
 
 function addExportCommand(program: Command): void {
   const command = program
     .command('export <file>')
-    .description("Write keys or rows as CSV, JSON lines, RDB, SQL or Parquet ('-' is standard output).")
+    .description("Export keys or rows as CSV, JSON Lines, RDB, SQL or Parquet ('-' is standard output).")
     .action(async (file: string, options: ExportOptions, given: Command) => {
       const { exportCommand } = await import('./console.ts')
       await exportCommand(file, options, targetOf(given))
     })
   withSharedOptions(
     command,
-    'The rows of this table, like shop.items; without it, keys, or as SQL all tables.',
+    'Export this table, such as shop.items. By default, keys are exported (all tables in SQL format).',
   )
-    .option('--query <sql>', 'The rows of this SELECT.')
-    .addOption(new Option('--type <type>', 'Only keys of this type.').choices(KEY_TYPES))
-    .option('--force', 'Replace a file that is there.')
-    .option('--dry-run', 'Read everything, and write no file.')
+    .option('--query <sql>', 'Export the result of this SELECT.')
+    .addOption(new Option('--type <type>', 'Export only keys of this type.').choices(KEY_TYPES))
+    .option('--force', 'Overwrite the file if it exists.')
+    .option('--dry-run', 'Read the data without writing a file.')
   withExamples(command, [
-    'kvorum export keys.jsonl.gz                          all keys, with all that they have',
-    'kvorum export dump.rdb                               the same for redis-server',
+    'kvorum export keys.jsonl.gz                          all keys, with their types and TTLs',
+    'kvorum export dump.rdb                               all keys, in a file that redis-server loads',
     'kvorum export tables.sql                             all tables, with their definitions',
     'kvorum export items.parquet --table shop.items',
     'kvorum export - --format csv --query "SELECT name FROM shop.items"',
@@ -94,16 +94,16 @@ function addExportCommand(program: Command): void {
 
 function withSharedOptions(command: Command, table: string): Command {
   return command
-    .addOption(new Option('--format <format>', 'Where the name of the file does not tell.').choices(FORMATS))
+    .addOption(new Option('--format <format>', 'File format. By default, it is inferred from the file extension.').choices(FORMATS))
     .option('--table <name>', table)
-    .option('--match <pattern>', 'Only keys like user:*.')
+    .option('--match <pattern>', 'Include only keys that match this glob pattern, such as user:*.')
     .option(
       '--database <number>',
-      'Only keys of this database; those of a file that names none belong to it.',
+      'Include only keys of this database. Imported keys that specify no database go into it.',
       wholeNumber(0, DATABASE_COUNT - 1),
     )
-    .option('--delimiter <character>', "CSV: what stands between cells, like ';' or tab.", delimiter)
-    .option('--json', 'The summary as JSON.')
+    .option('--delimiter <character>', "CSV: the cell delimiter, such as ';' or tab.", delimiter)
+    .option('--json', 'Print the summary as JSON.')
 }
 
 function names(text: string): readonly string[] {
@@ -113,11 +113,11 @@ function names(text: string): readonly string[] {
 /** Offsets can have more digits than wholeNumber() accepts. */
 function inputPosition(text: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text)
-  throw new InvalidArgumentError('Wanted a whole number.')
+  throw new InvalidArgumentError('Expected an integer of 0 or more.')
 }
 
 function delimiter(text: string): string {
   if (text === 'tab' || text === '\\t') return '\t'
   if (/^[^"\r\n]$/.test(text)) return text
-  throw new InvalidArgumentError('Wanted one character, or tab.')
+  throw new InvalidArgumentError('Expected a single character or the word tab.')
 }

@@ -65,7 +65,7 @@ async function withConsole<T>(isJson: boolean, run: (context: TransferContext) =
     if (stop.signal.aborted) removeHandlers()
     else
       timer = setTimeout(
-        () => listener.note('Finishing what was begun; Ctrl-C again ends at once.'),
+        () => listener.note('Waiting for the work in progress to finish. Press Ctrl-C again to stop immediately.'),
         SLOW_END_MS,
       )
     ;(stop.signal.aborted ? abort : stop).abort()

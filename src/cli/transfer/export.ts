@@ -34,7 +34,7 @@ export async function runExport(
   const work = transferKindOf(formatOf(path, options), table !== undefined || query !== undefined)
   checkFlags(work, options)
   if (query !== undefined && table !== undefined && work !== 'sql rows') {
-    throw usageError('Give --table or --query, not both')
+    throw usageError('Specify either --table or --query, not both')
   }
   const file = { path, isForced: options.force === true, isDryRun: options.dryRun === true }
   await checkOutput(file)

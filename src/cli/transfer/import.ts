@@ -58,7 +58,7 @@ export async function runImport(
 function fileFormat(path: string, options: ImportOptions): ReturnType<typeof formatOf> {
   const format = formatOf(path, options)
   if (format === 'sql' && options.table !== undefined)
-    throw usageError('Statements name their tables themselves')
+    throw usageError('--table cannot be used with a SQL file, because its statements name the tables')
   return format
 }
 
@@ -104,7 +104,7 @@ async function summarized(
     (error) => failureOf(error, loader),
   )
   if (failure === null && loader.next === 0 && tally.expired === 0 && input !== null) {
-    tally.warn(`Nothing to import was found in ${name}`)
+    tally.warn(`Found nothing to import in ${name}`)
   }
   const { written, skipped, expired, changes, warnings } = tally
   const seconds = (performance.now() - sinceMs) / 1000
@@ -139,9 +139,9 @@ function failureOf(error: unknown, loader: Loader): CliError {
   if (error instanceof CliError) return error
   if (error instanceof BadInput) {
     loader.reportError(error)
-    return new CliError(exitCodes.failed, 'Stopped: nothing behind that error can be read')
+    return new CliError(exitCodes.failed, 'Stopped: the input cannot be read past this error')
   }
   const { message } = error as Error
   if (!(error instanceof UnknownOutcome)) return new CliError(exitCodeOf(error), message)
-  return new CliError(exitCodes.unknownOutcome, `The outcome of the last request is not known: ${message}`)
+  return new CliError(exitCodes.unknownOutcome, `The last request may or may not have been applied: ${message}`)
 }

@@ -135,7 +135,7 @@ export class Loader {
     this.next = error.position
     if (this.errors > errorsMax) {
       const what = errorsMax === 0 ? 'Stopped at the first error' : `Stopped after ${this.errors} errors`
-      throw new CliError(exitCodes.failed, what, '--dry-run lists all errors; --max-errors N goes on past N')
+      throw new CliError(exitCodes.failed, what, 'use --dry-run to list all errors, or --max-errors N to skip up to N invalid records')
     }
     this.next++
   }

@@ -60,15 +60,15 @@ export function formatOf(path: string, { format }: SharedOptions): TransferForma
   // The message omits the URL, because it may contain a password.
   if (/^[\w+.-]{2,}:\//.test(path)) {
     throw usageError(
-      'Of addresses only redis:// and rediss:// are imported, and none is exported to',
-      "a pipe, with '-' for the file and --format; -u names the cluster",
+      'Only redis:// and rediss:// URLs can be imported, and exporting to a URL is not supported',
+      "use a pipe, with '-' as the file name and --format; to choose the cluster, use -u",
     )
   }
   const found = format ?? EXTENSIONS.get(extensionOf(path))
   if (found !== undefined) return found
-  if (/^(xlsx?|ods)$/.test(extensionOf(path))) throw usageError('Workbooks are not read or written: use CSV')
-  const what = path === '-' ? 'A stream has no name that tells' : `The name ${path} does not tell`
-  throw usageError(`${what} its format`, `--format ${FORMATS.join('|')}`)
+  if (/^(xlsx?|ods)$/.test(extensionOf(path))) throw usageError('Spreadsheet files are not supported: use CSV')
+  const what = path === '-' ? 'standard input or output' : path
+  throw usageError(`Cannot infer the format of ${what}`, `--format ${FORMATS.join('|')}`)
 }
 
 /** The lower-case extension, ignoring a trailing .gz. */
@@ -84,11 +84,11 @@ export type TransferKind =
 export function transferKindOf(format: TransferFormat | 'redis', hasRows: boolean): TransferKind {
   if (format === 'sql') return 'sql rows'
   if (format === 'rdb' || format === 'redis') {
-    if (hasRows) throw usageError('Redis and its RDB files have keys, and no rows of tables')
+    if (hasRows) throw usageError('Redis and RDB files contain only keys, not table rows')
     return `${format} keys`
   }
   if (hasRows) return `${format} rows`
-  if (format === 'parquet') throw usageError('Parquet files have the rows of a table', '--table shop.items')
+  if (format === 'parquet') throw usageError('The Parquet format requires a table', '--table shop.items')
   return `${format} keys`
 }
 
@@ -97,21 +97,21 @@ type Flag = keyof ImportOptions | keyof ExportOptions
 /** Flags that only apply to some transfers. One without effect is rejected, since the user relies on it. */
 const FLAG_SCOPES: readonly (readonly [readonly Flag[], RegExp, string])[] = [
   [['match', 'database', 'type', 'keyPrefix'], /keys/, 'keys'],
-  [['keyColumn', 'valueColumn'], /(csv|jsonl) keys/, 'keys in CSV or JSON lines'],
-  [['create', 'primaryKey', 'columns', 'decimal', 'dateOrder'], /(csv|jsonl|parquet) rows/, '--table'],
+  [['keyColumn', 'valueColumn'], /(csv|jsonl) keys/, 'keys in CSV or JSON Lines'],
+  [['create', 'primaryKey', 'columns', 'decimal', 'dateOrder'], /(csv|jsonl|parquet) rows/, 'CSV, JSON Lines or Parquet files with --table'],
   [['delimiter', 'headerLine'], /csv/, 'CSV'],
   [['null'], /csv rows/, 'CSV with --table'],
   [['encoding'], /csv|jsonl|sql/, 'text files'],
-  [['onConflict'], /^(?!sql)/, 'other formats: statements say ON CONFLICT themselves'],
+  [['onConflict'], /^(?!sql)/, 'formats other than SQL; in a SQL file, use ON CONFLICT'],
   [['resumeAt', 'format'], /^(?!redis)/, 'files'],
-  [['follow', 'scan', 'sourceCacert', 'sourceCert', 'sourceKey'], /redis/, 'a running Redis'],
+  [['follow', 'scan', 'sourceCacert', 'sourceCert', 'sourceKey'], /redis/, 'imports from a running Redis server'],
 ]
 
 export function checkFlags(work: TransferKind, options: ImportOptions & ExportOptions): void {
-  if (options.header === false && !work.startsWith('csv')) throw usageError('--no-header belongs to CSV')
+  if (options.header === false && !work.startsWith('csv')) throw usageError('--no-header applies only to CSV')
   for (const [flags, pattern, what] of FLAG_SCOPES) {
     const given = flags.find((flag) => options[flag] !== undefined)
-    if (given !== undefined && !pattern.test(work)) throw usageError(`${flagText(given)} belongs to ${what}`)
+    if (given !== undefined && !pattern.test(work)) throw usageError(`${flagText(given)} applies only to ${what}`)
   }
 }
 

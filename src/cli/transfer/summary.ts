@@ -49,9 +49,9 @@ export function positionText(source: string, name: PositionUnit, position: numbe
 export function importText(summary: ImportSummary): string {
   const { dry_run, written, skipped, expired, changes, error_count, unit } = summary
   const others = [
-    skipped > 0 ? `${grouped(skipped)} there already` : '',
+    skipped > 0 ? `${grouped(skipped)} already existed` : '',
     expired > 0 ? `${grouped(expired)} expired` : '',
-    changes > 0 ? `then ${amount(changes, 'change')}` : '',
+    changes > 0 ? `${amount(changes, 'change')} applied afterward` : '',
     error_count > 0 ? amount(error_count, 'error') : '',
   ].filter((part) => part !== '')
   const head = dry_run
@@ -63,26 +63,26 @@ export function importText(summary: ImportSummary): string {
 function stopText({ stopped, dry_run, written, skipped, errors }: ImportSummary): string[] {
   if (stopped === null || dry_run) return []
   const { place: unit, resume_at, unknown_to } = stopped
-  if (unit === null) return written > 0 || unknown_to !== null ? ['The copy is not complete.'] : []
+  if (unit === null) return written > 0 || unknown_to !== null ? ['The import is incomplete.'] : []
   const hasGaps = errors.some((error) => (error[unit] ?? Number.NaN) < (resume_at ?? 0))
-  const before = `What stands before ${unit} ${resume_at} is imported${hasGaps ? ', but for the errors' : ''}`
+  const before = `Everything before ${unit} ${resume_at} was imported${hasGaps ? ', except for the records with errors' : ''}`
   if (unknown_to !== null) {
-    return [`${before}. From there to ${unit} ${unknown_to} it may or may not be; nothing behind that is.`]
+    return [`${before}. Records from there to ${unit} ${unknown_to} may or may not have been imported, and later ones were not.`]
   }
-  return written + skipped === 0 ? [] : [`${before}, and nothing else. Go on with --resume-at ${resume_at}.`]
+  return written + skipped === 0 ? [] : [`${before}. To continue from there, use --resume-at ${resume_at}.`]
 }
 
 export function exportText(summary: ExportSummary): string {
   const { dry_run, written, unit, file, bytes } = summary
-  const what = `${amount(written, unit)}, ${bytesText(bytes)}`
+  const what = `${amount(written, unit)} (${bytesText(bytes)})`
   if (dry_run) return `Dry run, nothing written: ${what} would be exported.`
-  return `Exported ${what}${file === '-' ? '' : `, to ${file}`} ${speedText(summary)}.`
+  return `Exported ${what}${file === '-' ? '' : ` to ${file}`} ${speedText(summary)}.`
 }
 
 /** The rate is omitted for very short runs, where it is meaningless. */
 function speedText({ seconds, per_second, ...others }: Summary & { readonly changes?: number }): string {
   const hasRate = seconds >= 1 && (others.changes ?? 0) === 0
-  return `in ${seconds.toFixed(1)} s${hasRate ? ` (${grouped(per_second)} a second)` : ''}`
+  return `in ${seconds.toFixed(1)} s${hasRate ? ` (${grouped(per_second)} per second)` : ''}`
 }
 
 export function amount(count: number, unit: string): string {

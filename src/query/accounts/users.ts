@@ -23,14 +23,14 @@ const ROLES: Readonly<Record<string, AccountRole>> = {
 }
 const EMAIL_BYTES = 254
 const OPEN_ROOT_WARNING =
-  '; root has no password yet: who reaches this cluster may do everything until --password is set'
+  '; warning: root has no password, so anyone who can connect has full access until you set --password'
 
 const createUser: SchemaRunner<'create user'> = (host, call, { name, ifNotExists, changes }, done) => {
   const exists = new SqlFailure('USER_EXISTS', [name.text], name.at)
   const made = messageResult(`User '${name.text}' created${call.isRootOpen ? OPEN_ROOT_WARNING : ''}`)
   const password = changes.find(({ kind }) => kind === 'password')
   if (password === undefined) {
-    throw new SqlFailure('INVALID_USER', [name.text, "WITH PASSWORD '…' is missing"], name.at)
+    throw new SqlFailure('INVALID_USER', [name.text, "WITH PASSWORD '…' is required"], name.at)
   }
   change(
     host,
@@ -57,7 +57,7 @@ const alterUser: SchemaRunner<'alter user'> = (host, call, { name, changes }, do
       throw new SqlFailure('USER_NOT_FOUND', [name.text], name.at)
     }
     if (isRestored && before.droppedMs === 0) throw new SqlFailure('USER_NOT_DROPPED', [name.text], name.at)
-    if (before.isErased) throw new SqlFailure('INVALID_USER', [name.text, 'was dropped for good'], name.at)
+    if (before.isErased) throw new SqlFailure('INVALID_USER', [name.text, 'the user was dropped permanently'], name.at)
     checkRank(before, role, name.at)
     return applyChanges({ ...before, droppedMs: 0 }, changes, role)
   })
@@ -70,7 +70,7 @@ const dropUser: SchemaRunner<'drop user'> = (host, call, { name, ifExists, isPur
     call,
     name,
     done,
-    messageResult(`User '${name.text}' dropped (${isPurged ? 'for good' : 'soft delete'})`),
+    messageResult(`User '${name.text}' dropped (${isPurged ? 'permanently' : 'soft delete'})`),
     (before) => {
       const isGone = before !== null && (isPurged ? before.isErased : before.droppedMs > 0)
       if (before === null || isGone) throw missing
@@ -121,7 +121,7 @@ function change(
 /** An admin cannot change a user with a higher role. */
 function checkRank({ role }: Account, actor: AccountRole, at: number): void {
   if (role === 'system' && actor !== 'system') {
-    throw new SqlFailure('ROLE_TOO_HIGH', [actor.toUpperCase(), 'change users of'], at)
+    throw new SqlFailure('ROLE_TOO_HIGH', [actor.toUpperCase(), 'change users with the'], at)
   }
 }
 
@@ -130,12 +130,12 @@ function applyChanges(before: Account, changes: readonly UserChange[], actor: Ac
   let addedPasswords: readonly Buffer[] = []
   for (const { kind, value, at } of changes) {
     if (kind === 'password') {
-      if (value === '') throw new SqlFailure('INVALID_USER', [before.name, 'a password is not empty'], at)
+      if (value === '') throw new SqlFailure('INVALID_USER', [before.name, 'the password must not be empty'], at)
       account = { ...account, verifiers: [], needsNoPassword: false }
       addedPasswords = [Buffer.from(value)]
     } else if (kind === 'email') {
       if (Buffer.byteLength(value) > EMAIL_BYTES) {
-        throw new SqlFailure('INVALID_USER', [before.name, `an address has ${EMAIL_BYTES} bytes at most`], at)
+        throw new SqlFailure('INVALID_USER', [before.name, `the email address must be at most ${EMAIL_BYTES} bytes long`], at)
       }
       account = { ...account, email: value }
     } else if (kind === 'role') account = withRole(account, value, actor, at)

@@ -15,7 +15,7 @@ export class LiveFailure extends Error {
 export function tooOld(): LiveFailure {
   return new LiveFailure(
     'RESUME_TOO_OLD',
-    'what has changed since then is not known any more: subscribe without from',
+    'the changes since that position are no longer available; subscribe again without "from"',
   )
 }
 

@@ -69,7 +69,7 @@ const CODES: Readonly<Partial<Record<SqlErrorName, LiveError>>> = {
 }
 /** Each open query keeps the values of its constant expressions, which can be far longer than its text. */
 const CONSTANT_BYTES = 8 * limits.liveTextBytes
-const SYNTAX_HINT = 'a live query is SELECT … FROM namespace.table [WHERE …]'
+const SYNTAX_HINT = 'a live query must have the form SELECT … FROM namespace.table [WHERE …]'
 
 type LiveText = Pick<LiveRequest, 'sql' | 'parameters'>
 
@@ -106,7 +106,7 @@ export class LivePlans {
   #get(requested: LiveText, context: StatementContext, actor: Actor): LivePlan {
     const { sql, parameters: { values: parameters = [] } = {} } = requested
     if (textBytesOf(requested) > limits.liveTextBytes)
-      throw new LiveFailure('INVALID_SQL', `a live query has at most ${limits.liveTextBytes} bytes`)
+      throw new LiveFailure('INVALID_SQL', `a live query must be at most ${limits.liveTextBytes} bytes long`)
     const [parsed, ...others] = parse(sql)
     if (parsed === undefined || others.length > 0) throw new LiveFailure('INVALID_SQL', SYNTAX_HINT)
     if (parsed.parameters > parameters.length)
@@ -118,7 +118,7 @@ export class LivePlans {
     context.beginRow?.()
     const values = evaluateHoisted(form.taken, { values: inputs.values, context })
     if (values.reduce<number>((sum, value) => sum + extentOf(value), 0) > CONSTANT_BYTES) {
-      throw new LiveFailure('INVALID_SQL', `the constants of a live query may total ${CONSTANT_BYTES} bytes`)
+      throw new LiveFailure('INVALID_SQL', `the constants in a live query must total at most ${CONSTANT_BYTES} bytes`)
     }
     const writer = new ByteWriter()
     for (const value of values) writeValue(writer, value)
@@ -138,8 +138,8 @@ export class LivePlans {
     const { source, where, taken } = plan
     if (plan.grouping !== null || plan.isVolatile) throw new LiveFailure('INVALID_SQL', SYNTAX_HINT)
     if (source.kind !== 'table')
-      throw new LiveFailure('UNSUPPORTED', 'Tables of the system have no live queries')
-    if (source.isDeleted) throw new LiveFailure('UNSUPPORTED', 'Deleted rows have no live queries')
+      throw new LiveFailure('UNSUPPORTED', 'Live queries on system tables are not supported')
+    if (source.isDeleted) throw new LiveFailure('UNSUPPORTED', 'Live queries on deleted rows are not supported')
     const { table } = source
     if (table.primaryKey.length === 0 && table.kind !== 'stream') {
       throw new LiveFailure('UNSUPPORTED', `Table '${table.namespace}.${table.name}' has no primary key`)

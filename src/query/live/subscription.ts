@@ -246,7 +246,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     if (before !== null && catalogue.tableById(known?.id ?? 0) === known && this.#isAuthorized) return before
     const { principal } = this.#options
     const actor = actorOf(principal)
-    if (actor === null) throw new LiveFailure('UNAUTHORIZED', 'the account is gone')
+    if (actor === null) throw new LiveFailure('UNAUTHORIZED', 'the user no longer exists')
     this.#account = principal.account?.now ?? null
     const plan = this.#hub.plans.get(this.#request, this.#context, actor)
     this.#reader = new LiveQuery(plan)
@@ -379,7 +379,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     this.#slowTimer = setPauseTolerantTimer(this.#hub.host.clock, SLOW_MS, () =>
       this.#end(
         'SLOW_CLIENT',
-        `nothing was taken for ${SLOW_MS / 1000} s: come back, and go on from the last _seq`,
+        `the client read nothing for ${SLOW_MS / 1000} s; subscribe again from the last _seq that you received`,
       ),
     )
   }

@@ -114,7 +114,7 @@ export class FileFetcher {
 
   get #first(): FetchRequest {
     const [first] = this.#requests.values()
-    return must(first, 'file that is fetched')
+    return must(first, 'file being fetched')
   }
 
   #next(): void {

@@ -241,7 +241,7 @@ export class SharedFlush {
     holders: readonly PeerId[],
   ): void {
     const { submit, nameOf } = this.#host
-    const target = isAll ? snapshot : must(this.#target, 'end of the flush')
+    const target = isAll ? snapshot : must(this.#target, 'flush target')
     const rewrite = this.#rewrite ?? null
     // New files replace the old ones only when they have every row, including those changed meanwhile.
     const isDone = isAll || (rewrite === null && seq >= target.seq)
@@ -271,7 +271,7 @@ export class SharedFlush {
   #fail({ file, table }: TableSnapshot, error: Error): void {
     if (this.#lease.job === null) return this.#done()
     const name = `${table.namespace}.${table.name}`
-    this.#host.logger.warn('A table could not be flushed', { table: name, error: error.message })
+    this.#host.logger.warn('Parquet flush failed', { event: 'parquet_flush_failed', table: name, error: error.message })
     const step = {
       kind: 'end',
       job: this.#lease.number,

@@ -69,15 +69,15 @@ export function fileNumber(name: string): number {
 
 /** Validates a directory that is relative to the root. Returns the problem, or null. */
 export function directoryProblem(folder: string): string | null {
-  if (folder.length > DIRECTORY_LENGTH_MAX) return `it has more than ${DIRECTORY_LENGTH_MAX} characters`
+  if (folder.length > DIRECTORY_LENGTH_MAX) return `the path is longer than ${DIRECTORY_LENGTH_MAX} characters`
   const part = folder.split('/').find((each) => !PART.test(each))
   if (folder === '' || part === undefined) return null
-  return `'${part}' is no name of a folder: letters, digits, '_', '-' and '.' are, and the first is no '.'`
+  return `'${part}' is not a valid directory name (use letters, digits, '_', '-' and '.', and do not start with '.')`
 }
 
 /** Validates a path template, which must contain `required`. */
 export function templateProblem(template: string, required: string): string | null {
-  if (!template.includes(required)) return `it must hold ${required}`
+  if (!template.includes(required)) return `the template must contain ${required}`
   let rest = template
   for (const placeholder of PLACEHOLDERS) rest = rest.replaceAll(placeholder, 'x')
   return directoryProblem(rest)

@@ -92,7 +92,8 @@ export class SharedReconciler {
   #fail(folder: string, error: Error, nowMs: number): void {
     const { logger, root } = this.#options
     if (!this.#failed.has(folder)) {
-      logger.warn('A folder of table files is not as it should be', {
+      logger.warn('Cannot bring a Parquet directory up to date', {
+        event: 'parquet_reconcile_failed',
         folder: `${root.path}/${folder}`,
         error: error.message,
       })

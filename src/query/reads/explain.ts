@@ -15,7 +15,7 @@ export function explainRunner(host: QueryHost, reads: SqlReads, plans: SelectPla
       StatementSyntax,
       { readonly kind: 'explain' }
     >
-    assert(statement.kind === 'select', () => `No SELECT, but ${statement.kind}`)
+    assert(statement.kind === 'select', () => `Expected SELECT, got ${statement.kind}`)
     const explained = { ...call, parsed: { ...call.parsed, statement } }
     const { prepared, frame } = prepare(host, reads, plans, explained)
     const lines = explainSelect(prepared.plan, frame.values)
@@ -32,7 +32,7 @@ export function explainRunner(host: QueryHost, reads: SqlReads, plans: SelectPla
     const run = new SelectRun(measured, prepared, frame, reads.memory.open())
     executeSelect(host, reads, run, (outcome) => {
       if (outcome.kind !== 'result') return done(outcome)
-      const summary = `${rowsText(run.resultRows)} of ${run.read} that were read, in ${workMs.toFixed(3)} ms of work`
+      const summary = `Returned ${rowsText(run.resultRows)}, read ${rowsText(run.read)}, execution time ${workMs.toFixed(3)} ms`
       done(explainResult(call, [...lines, summary]))
     })
   }

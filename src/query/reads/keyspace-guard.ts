@@ -12,7 +12,7 @@ export type ReadableState = Pick<PinnedState, 'walk' | 'get'>
 
 export function guardKeyspace({ prefix }: TableKeyspace, state: ReadableState): ReadableState {
   const check = (key: ByteString | null): void =>
-    assert(key?.startsWith(prefix) === true, 'A query reads rows that are not its own')
+    assert(key?.startsWith(prefix) === true, 'A query read a row outside its keyspace')
   return {
     walk: (range, visit, ready) => {
       check(range.from)

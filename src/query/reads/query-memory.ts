@@ -33,7 +33,7 @@ export class QueryMemory implements MemoryAccount {
     }
     this.#bytes += bytes
     this.#node.bytes = all
-    assert(this.#bytes >= 0, 'A query gives back more memory than it took')
+    assert(this.#bytes >= 0, 'A query released more memory than it reserved')
   }
 
   release(): void {

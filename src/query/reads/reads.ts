@@ -113,7 +113,7 @@ export class SqlReads {
     const beganMs = clock.monotonicMs()
     try {
       const outcome = work().step(UNLIMITED)
-      assert(outcome === 'done', 'Work on what is at hand does not wait')
+      assert(outcome === 'done', 'A query on rows in memory must not wait')
       return { kind: 'done' }
     } catch (error) {
       return { kind: 'error', error: this.#errorOf(error as Error) }

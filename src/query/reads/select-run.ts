@@ -65,7 +65,7 @@ export class SelectRun {
     memory.release()
     this.read = 0
     const sink = this.call.rows(plan.columns)
-    if (sink.isOver === true) throw new SqlFailure('QUERY_TOO_LARGE', ['The answer', `${limits.queryBytes}`])
+    if (sink.isOver === true) throw new SqlFailure('QUERY_TOO_LARGE', ['The result', `${limits.queryBytes}`])
     const weighed: RowConsumer = {
       add: (row) => {
         const bytes = sink.add(row)
@@ -165,7 +165,7 @@ export class SelectRun {
     this.#memory.release()
     if (outcome.kind !== 'done') return outcome
     const { columns } = this.#prepared.plan
-    const sink = must(this.#sink, 'sink of an answer')
+    const sink = must(this.#sink, 'result sink')
     return { kind: 'result', result: { kind: 'rows', columns, sink, count: this.resultRows } }
   }
 }

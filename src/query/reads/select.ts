@@ -28,7 +28,7 @@ export function selectPlans(host: QueryHost): SelectPlans {
   const rowsOf = (table: number): number => host.group.state.tables.rowsOf(table)
   return new PlanCache(
     ({ parsed: { statement }, catalogue, namespace }, inputs) => {
-      assert(statement.kind === 'select', () => `No SELECT, but ${statement.kind}`)
+      assert(statement.kind === 'select', () => `Expected SELECT, got ${statement.kind}`)
       const plan = planSelect(statement.query, { catalogue, namespace, inputs, rowsOf })
       return { plan, pipeline: new QueryPipeline(plan) }
     },

@@ -62,7 +62,7 @@ export const createIndex: SchemaRunner<'create index'> = (host, call, statement,
   }
   const names = columns.map(({ expression }) => {
     if (expression.kind === 'column') return { text: expression.name, at: expression.at }
-    const hint = 'add a column that has its value'
+    const hint = 'store the value in a column and index that column'
     throw new SqlFailure('NOT_SUPPORTED', ['an index on an expression', hint], expression.at)
   })
   const hasRows = host.group.state.tables.rowsOf(table.id) > 0

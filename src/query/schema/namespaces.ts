@@ -45,7 +45,7 @@ export const dropNamespace: SchemaRunner<'drop namespace'> = (host, call, statem
   if (known.name === 'default') {
     throw new SqlFailure(
       'INVALID_NAME',
-      ["Namespace 'default' is always there: DROP TABLE empties it"],
+      ["Namespace 'default' cannot be dropped. Use DROP TABLE to remove its tables."],
       name.at,
     )
   }

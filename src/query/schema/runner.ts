@@ -49,9 +49,9 @@ const ZERO = 0x30
 const BULK = 0x24
 const ARRAY = 0x2a
 const LIMIT_NAMES: Readonly<Record<SchemaLimit, string>> = {
-  sqlNamespaces: 'namespaces of a cluster',
-  sqlTables: 'tables of a cluster',
-  sqlSchemaBytes: 'bytes of all definitions',
+  sqlNamespaces: 'namespaces in the cluster',
+  sqlTables: 'tables in the cluster',
+  sqlSchemaBytes: 'bytes in schema definitions',
 }
 
 /** Binds runners to a host, for the dispatch table. */
@@ -145,7 +145,7 @@ const VERSION_MAX = 65_000
 /** Copies a definition with the next version number, to be modified. */
 export function nextVersion(table: TableDefinition): TableDefinition {
   if (table.version < VERSION_MAX) return { ...table, version: table.version + 1 }
-  throw new SqlFailure('SCHEMA_LIMIT', ['changes of one table', `${VERSION_MAX}`, 'of its format'])
+  throw new SqlFailure('SCHEMA_LIMIT', ['schema changes to one table', `${VERSION_MAX}`, 'of the storage format'])
 }
 
 /** Replaces `table` with a new definition, or drops it if `after` is null. */

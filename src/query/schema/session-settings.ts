@@ -33,14 +33,14 @@ export const set: SchemaRunner<'set'> = (_host, { settings }, { name, value, at 
   if (name === WIDE_STATEMENTS) {
     const mode = value.toLowerCase() === 'default' ? 'refuse' : value.toLowerCase()
     if (mode !== 'refuse' && mode !== 'batches') {
-      throw new SqlFailure('INVALID_OPTION', [`${name} is 'refuse' or 'batches'`], at)
+      throw new SqlFailure('INVALID_OPTION', [`${name} must be 'refuse' or 'batches'`], at)
     }
     settings.wideStatements = mode
     return done(messageResult('SET'))
   }
   const values = allowedFor(name, at)
   if (value !== 'default' && !values.some((each) => each.toLowerCase() === value.toLowerCase())) {
-    throw new SqlFailure('INVALID_OPTION', [`${name} is always ${values[0]}`], at)
+    throw new SqlFailure('INVALID_OPTION', [`${name} cannot be changed; it is always ${values[0]}`], at)
   }
   done(messageResult('SET'))
 }

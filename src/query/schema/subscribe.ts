@@ -11,14 +11,14 @@ import { answerAfterBarrier } from './show.ts'
 
 const COLUMNS: ColumnSpec = { status: 'text', ws_url: 'text', subscription: 'json', message: 'text' }
 const OPTIONS = ['last_rows', 'batch_size', 'from']
-const INSTRUCTIONS = 'Log in at ws_url, and send {"type":"subscribe","subscription":…}'
+const INSTRUCTIONS = 'Connect to ws_url, authenticate, and send {"type":"subscribe","subscription":…}'
 
 export const subscribe: SchemaRunner<'subscribe'> = (host, call, { sql, options: given, at }, done) => {
   const options: Record<string, number> = {}
   for (const { name, value, at: optionAt } of given) {
     const count = Number(value)
     if (!OPTIONS.includes(name) || !Number.isSafeInteger(count) || count < 0) {
-      throw new SqlFailure('INVALID_OPTION', [`OPTIONS are numbers: ${OPTIONS.join(', ')}`], optionAt)
+      throw new SqlFailure('INVALID_OPTION', [`OPTIONS accepts only ${OPTIONS.join(', ')}, each with an integer of 0 or more`], optionAt)
     }
     options[name] = count
   }

@@ -97,21 +97,21 @@ function* stats(host: QueryHost, catalogue: Catalogue): Generator<SystemRow> {
 const NOTICES = 'notify-keyspace-events'
 /** Limits of SQL, which are the same for every node. */
 const LIMITS: Readonly<Partial<Record<keyof typeof limits, string>>> = {
-  sqlBytes: 'bytes of one request',
-  sqlParameters: 'parameters of one request',
-  sqlNamespaces: 'namespaces of a cluster',
-  sqlTables: 'tables of a cluster',
-  sqlColumns: 'columns of a table, dropped ones included',
-  sqlIndexes: 'indexes of a table',
-  sqlNameLength: 'characters of a name',
-  sqlKeyBytes: 'bytes of a primary key, encoded',
+  sqlBytes: 'maximum size of the SQL text in a request, in bytes',
+  sqlParameters: 'maximum number of parameters in a request',
+  sqlNamespaces: 'maximum number of namespaces in the cluster',
+  sqlTables: 'maximum number of tables in the cluster',
+  sqlColumns: 'maximum number of columns in a table',
+  sqlIndexes: 'maximum number of indexes on a table',
+  sqlNameLength: 'maximum length of a name, in characters',
+  sqlKeyBytes: 'maximum size of an encoded primary key, in bytes',
 }
 
 function* settings({ group }: QueryHost): Generator<SystemRow> {
   for (const [name, description] of Object.entries(LIMITS)) {
     yield { name, value: String(limits[name as keyof typeof limits]), description, category: 'limits' }
   }
-  const notices = 'classes of keyspace notices, as CONFIG SET has them'
+  const notices = 'enabled classes of keyspace notifications, as set with CONFIG SET'
   yield { name: NOTICES, value: group.state.setting(NOTICES) ?? '', description: notices, category: 'keys' }
   for (const [name, defaultValue] of Object.entries(DEFAULT_LIMITS)) {
     const value = group.state.setting(name as LimitSetting) ?? String(defaultValue)
@@ -119,8 +119,8 @@ function* settings({ group }: QueryHost): Generator<SystemRow> {
       name,
       value,
       description: isStreamSetting(name)
-        ? 'how many entries XTRIM with ~ removes together'
-        : 'where the encoding that OBJECT ENCODING tells changes',
+        ? 'number of entries that XTRIM with ~ removes at a time'
+        : 'threshold at which OBJECT ENCODING reports a different encoding',
       category: 'keys',
     }
   }
@@ -129,22 +129,22 @@ function* settings({ group }: QueryHost): Generator<SystemRow> {
 /** The names in Arrow, KalamDB and Kvorum, and a description. */
 const TYPES: readonly (readonly [string, string, string, string])[] = [
   ['Boolean', 'Boolean', 'BOOLEAN', 'true or false'],
-  ['Int16', 'SmallInt', 'SMALLINT', 'whole numbers of 16 bits'],
-  ['Int32', 'Int', 'INT', 'whole numbers of 32 bits'],
-  ['Int64', 'BigInt', 'BIGINT', 'whole numbers of 64 bits'],
-  ['Float32', 'Float', 'FLOAT', 'floating-point numbers, kept with double precision'],
-  ['Float64', 'Double', 'DOUBLE', 'floating-point numbers of double precision'],
-  ['Decimal128', 'Decimal', 'DECIMAL(p, s)', 'exact numbers of up to 38 digits'],
-  ['Utf8', 'Text', 'TEXT', 'text in UTF-8'],
-  ['Utf8', 'Json', 'JSON', 'JSON documents'],
-  ['Binary', 'Bytes', 'BYTES', 'bytes'],
-  ['Timestamp(Microsecond)', 'Timestamp', 'TIMESTAMP', 'date and time to the microsecond'],
-  ['Timestamp(Microsecond, UTC)', 'DateTime', 'DATETIME', 'a moment, in UTC'],
-  ['Date32', 'Date', 'DATE', 'days'],
-  ['Time64(Microsecond)', 'Time', 'TIME', 'times of the day'],
-  ['FixedSizeBinary(16)', 'Uuid', 'UUID', 'UUIDs'],
-  ['FixedSizeList(Float32)', 'Embedding', 'EMBEDDING(n)', 'n numbers of single precision'],
-  ['Utf8', 'File', 'FILE', 'references to files, as JSON'],
+  ['Int16', 'SmallInt', 'SMALLINT', '16-bit integer'],
+  ['Int32', 'Int', 'INT', '32-bit integer'],
+  ['Int64', 'BigInt', 'BIGINT', '64-bit integer'],
+  ['Float32', 'Float', 'FLOAT', 'floating-point number, stored with double precision'],
+  ['Float64', 'Double', 'DOUBLE', 'double-precision floating-point number'],
+  ['Decimal128', 'Decimal', 'DECIMAL(p, s)', 'exact number with up to 38 digits'],
+  ['Utf8', 'Text', 'TEXT', 'UTF-8 text'],
+  ['Utf8', 'Json', 'JSON', 'JSON document'],
+  ['Binary', 'Bytes', 'BYTES', 'binary data'],
+  ['Timestamp(Microsecond)', 'Timestamp', 'TIMESTAMP', 'date and time with microsecond precision'],
+  ['Timestamp(Microsecond, UTC)', 'DateTime', 'DATETIME', 'date and time in UTC'],
+  ['Date32', 'Date', 'DATE', 'calendar date'],
+  ['Time64(Microsecond)', 'Time', 'TIME', 'time of day'],
+  ['FixedSizeBinary(16)', 'Uuid', 'UUID', 'universally unique identifier'],
+  ['FixedSizeList(Float32)', 'Embedding', 'EMBEDDING(n)', 'vector of n single-precision numbers'],
+  ['Utf8', 'File', 'FILE', 'file reference, stored as JSON'],
 ]
 
 function datatypes(): readonly SystemRow[] {

@@ -39,8 +39,8 @@ export function retryInBatches(
   if (!isAllowed || !isTooLarge(error)) return done({ kind: 'error', error })
   const refused = refusalOf(plan, call)
   if (refused === '') return new BatchedWrite(deps, call, plan, step, context, done).next()
-  const hint = 'name fewer rows, as with AND key < value'
-  const failure = new SqlFailure('NOT_SUPPORTED', [`${refused} in a statement of several steps`, hint])
+  const hint = 'change fewer rows per statement, for example by adding AND key < value'
+  const failure = new SqlFailure('NOT_SUPPORTED', [`${refused} in a statement that runs in batches`, hint])
   done(failed(failure))
 }
 
@@ -53,7 +53,7 @@ function refusalOf({ template, table, returning }: PreparedWrite, { record }: St
   if (record !== null) return 'an idempotency key'
   const movesKeys =
     template.kind === 'update' && template.assignments.some(({ column }) => table.primaryKey.includes(column))
-  return movesKeys ? 'a change of the primary key' : ''
+  return movesKeys ? 'changing the primary key' : ''
 }
 
 class BatchedWrite {
@@ -83,7 +83,7 @@ class BatchedWrite {
     this.#deps = deps
     this.#call = call
     this.#plan = plan
-    this.#access = must(plan.access, 'access of a change')
+    this.#access = must(plan.access, 'access path of a write')
     this.#step = step
     this.#context = context
     this.#done = done
@@ -160,7 +160,7 @@ class BatchedWrite {
     if (this.#batches === 0) return this.#done({ kind: 'error', error })
     if (wasSent && error.kind === 'cluster' && errors[error.code].effect !== 'none') {
       // The batch may have been applied, or may still be, so the error must not imply that the rest is unchanged.
-      const detail = `${this.#count} row(s) were changed in ${this.#batches} step(s) before it, and stay so`
+      const detail = `${this.#count} row(s) were changed and committed in ${this.#batches} batch(es) before this error`
       return this.#done({ kind: 'error', error: { ...error, detail } })
     }
     const reason = error.kind === 'sql' ? error.failure.message : `${error.code} ${error.detail}`.trim()

@@ -25,7 +25,7 @@ export function explainWriteRunner(
     >
     if (statement.kind === 'select') return explainQuery(call, done)
     if (isAnalyze) {
-      const hint = 'EXPLAIN alone changes nothing; BEGIN; …; ROLLBACK tries a statement'
+      const hint = 'use EXPLAIN without ANALYZE, or test the statement with BEGIN; …; ROLLBACK'
       throw new SqlFailure(
         'NOT_SUPPORTED',
         [`EXPLAIN ANALYZE ${statement.kind.toUpperCase()}`, hint],

@@ -52,7 +52,7 @@ export function writePart(
   return {
     step: { ...step, ...inputsOf(deps, plan, call, inputs, context) },
     answer: (applied, done) => {
-      const { count, rows } = must(applied, 'what a statement did')
+      const { count, rows } = must(applied, 'result of a write statement')
       const { verb } = plan
       if (!wantsRows)
         return done({ kind: 'result', result: { kind: 'changed', verb, count, returned: null } })

@@ -64,7 +64,7 @@ export class SqlWrites {
     const part = writePart(this.#deps, planned, call, context)
     this.#execute([part], { call, context, isKept: true, messages: null }, (outcome) => {
       if (outcome.kind === 'error') {
-        const step = must(part.step, 'step of a change')
+        const step = must(part.step, 'plan step of a write')
         return retryInBatches(this.#deps, call, planned.plan, step, context, outcome.error, done)
       }
       if (outcome.kind !== 'results') return done(outcome)
@@ -125,7 +125,7 @@ export class SqlWrites {
         // The rows are computed before the transaction runs, so they would miss its own changes.
         throw new SqlFailure(
           'NOT_IN_TRANSACTION',
-          ['Computing rows of a table that was changed'],
+          ['INSERT … SELECT from a table that the transaction has already changed'],
           call.parsed.statement.at,
         )
       }
@@ -198,7 +198,7 @@ export class SqlWrites {
     let at = 0
     return parts.map((part): MakeResult => {
       if (!('step' in part)) return (onResult) => onResult({ kind: 'result', result: part })
-      const { template, output } = must(part.step, 'step of a statement')
+      const { template, output } = must(part.step, 'plan step of a statement')
       const stored = returned?.kind === 'stored' ? returned.rows[at] : null
       const count = counts[at++] as number
       if (output === null || computed === null)

@@ -47,7 +47,7 @@ export const queryErrors = {
   MISSING_PARAMETER: {
     number: 504,
     state: '08P01',
-    text: 'the statement has {0} parameters, and {1} were given',
+    text: 'the statement has {0} parameters, but {1} were given',
   },
   NO_TRANSACTION: {
     number: 505,

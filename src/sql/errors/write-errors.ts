@@ -3,7 +3,7 @@
 import type { SqlErrorSpecs } from './error-spec.ts'
 
 const WIDE =
-  "work in batches: add a condition such as AND key < value, or put SET wide_statements = 'batches' first; TRUNCATE empties a table of any size"
+  "add a condition such as AND key < value to change fewer rows, or start the request with SET wide_statements = 'batches'; TRUNCATE empties a table of any size"
 
 export const writeErrors = {
   DUPLICATE_KEY: {
@@ -55,7 +55,7 @@ export const writeErrors = {
   VALUE_COUNT: {
     number: 409,
     state: '42601',
-    text: 'INSERT has {0} columns and {1} values',
+    text: 'INSERT has {0} columns but {1} values',
   },
   SAME_COLUMN: { number: 410, state: '42701', text: "column '{0}' is specified more than once" },
   SYSTEM_COLUMN: { number: 411, state: '428C9', text: "column '{0}' cannot be set" },

@@ -27,7 +27,7 @@ export class ResultSink implements Operator<ComputedRow> {
   add({ values }: ComputedRow): boolean {
     const shown = values.length === this.#columns ? values : values.slice(0, this.#columns)
     this.#checkSize(shown)
-    this.#memory.take(this.#rows.add(shown), 'The answer')
+    this.#memory.take(this.#rows.add(shown), 'The result')
     this.count++
     return true
   }
@@ -38,8 +38,8 @@ export class ResultSink implements Operator<ComputedRow> {
     for (const value of values) bytes += extentOf(value)
     if (bytes < LONG_ROW_BYTES) return
     for (const value of values) if (typeof value === 'string') bytes += escapeBytes(value)
-    this.#memory.take(bytes, 'The answer')
-    this.#memory.take(-bytes, 'The answer')
+    this.#memory.take(bytes, 'The result')
+    this.#memory.take(-bytes, 'The result')
   }
 
   finish(): boolean {

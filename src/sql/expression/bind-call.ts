@@ -83,8 +83,8 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
   const cast = castArguments(found.signature, bound, name, at, scope.inputs)
   const { isOrderedSet } = found.callee
   if (isOrderedSet && !isWithinGroup && syntax.order.length > 0) {
-    const hint = `${name}(…) WITHIN GROUP (ORDER BY …) says what is sorted, and how`
-    throw new SqlFailure('NOT_SUPPORTED', [`ORDER BY among the arguments of ${name}`, hint], at)
+    const hint = `use ${name}(…) WITHIN GROUP (ORDER BY …)`
+    throw new SqlFailure('NOT_SUPPORTED', [`ORDER BY in the arguments of ${name}`, hint], at)
   }
   if (isOrderedSet && !cast.slice(1).every(isRowIndependent)) throw new SqlFailure('SHARE_OF_ROW', [name], at)
   const aggregate: Aggregate = {

@@ -151,7 +151,7 @@ class ExpressionBinder implements Binder {
     const shown = table === '' ? name : `${table}.${name}`
     const near = nearestWord(name, this.scope.columnNames())
     const hints = near === null ? [] : [`did you mean ${near}?`]
-    if (isQuoted) hints.push(`texts stand in single quotes: '${name}'`)
+    if (isQuoted) hints.push(`string literals use single quotes: '${name}'`)
     throw new SqlFailure('UNKNOWN_COLUMN', [shown, hints.join(' ')], at)
   }
 
@@ -209,7 +209,7 @@ class ExpressionBinder implements Binder {
   #like(syntax: Of<'like'>): Expression {
     const { operator, operand, pattern, isNegated, at } = syntax
     if (operator === 'similar') {
-      throw new SqlFailure('NOT_SUPPORTED', ['SIMILAR TO', 'LIKE knows % and _'], at)
+      throw new SqlFailure('NOT_SUPPORTED', ['SIMILAR TO', 'use LIKE with the wildcards % and _'], at)
     }
     const args = this.#all(syntax.escape === null ? [operand, pattern] : [operand, pattern, syntax.escape])
     const found = callNumber(FUNCTION[operator], args, at, this.scope.inputs)

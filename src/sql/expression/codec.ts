@@ -69,7 +69,7 @@ class ExpressionReader {
   read(depth: number): Expression {
     assert(
       depth <= MAX_DEPTH && ++this.#nodes <= MAX_NODES,
-      'An expression is larger than any that is written',
+      'A stored expression exceeds the size limit',
     )
     const kind = this.#reader.u8()
     const type = readType(this.#reader)
@@ -88,7 +88,7 @@ class ExpressionReader {
         return { kind: 'call', type, function: number, args }
       }
       default:
-        return unreachable(kind as never, 'kind of an expression')
+        return unreachable(kind as never, 'expression kind')
     }
   }
 }

@@ -122,7 +122,7 @@ function parameterInput(value: ParameterInput): Input {
   if (typeof value === 'number') return numberInput(String(value))
   if (value instanceof JsonNumber) return numberInput(value.text)
   if (typeof value === 'string' && !isWellFormed(value)) {
-    throw new SqlFailure('MALFORMED', ['half a character in a parameter', '', ''])
+    throw new SqlFailure('MALFORMED', ['unpaired UTF-16 surrogate in a parameter', '', ''])
   }
   return { type: UNKNOWN, value: value === null || typeof value === 'string' ? value : JSON.stringify(value) }
 }

@@ -4,25 +4,25 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 
 const names: Readonly<Partial<Record<ExpressionSyntax['kind'], readonly [what: string, hint: string]>>> = {
-  row: ['a row as a value', 'rows can be compared: (a, b) = (1, 2)'],
+  row: ['a row as a value', 'rows can only be compared, as in (a, b) = (1, 2)'],
   exists: ['EXISTS', ''],
   subquery: ['a subquery', ''],
-  star: ['* as a value', 'COUNT(*) counts rows'],
-  default: ['DEFAULT as a value', 'it stands alone in VALUES and SET'],
-  ordinal: ['a position of the select list as a value', ''],
+  star: ['* as a value', 'use COUNT(*) to count rows'],
+  default: ['DEFAULT as a value', 'DEFAULT can only be used as a whole value in VALUES or SET'],
+  ordinal: ['a select list position as a value', ''],
 }
 
 export function unsupportedExpression({ kind, at }: ExpressionSyntax): SqlFailure {
   return new SqlFailure('NOT_SUPPORTED', [...(names[kind] ?? [kind, ''])], at)
 }
 
-const PATTERN_HINT = 'LIKE and ILIKE know % and _'
-const RANKS = 'COUNT(*) FILTER (WHERE x < $1) + 1 is the rank of a value'
+const PATTERN_HINT = 'use LIKE or ILIKE with the wildcards % and _'
+const RANKS = 'use COUNT(*) FILTER (WHERE x < $1) + 1 to compute the rank of a value'
 /** Functions that users of KalamDB and PostgreSQL may expect, with a hint for each. */
 const calls: ReadonlyMap<string, string> = new Map([
-  ['file', 'a column of BYTES holds the bytes of a file, one of TEXT where it lies'],
+  ['file', 'store the contents of the file in a BYTES column, or its path in a TEXT column'],
   ...['rank', 'dense_rank', 'percent_rank', 'cume_dist'].map((name) => [name, RANKS] as const),
-  ['vector_search', "ORDER BY COSINE_DISTANCE(column, '[…]') LIMIT n finds the nearest rows"],
+  ['vector_search', "use ORDER BY COSINE_DISTANCE(column, '[…]') LIMIT n to find the nearest rows"],
 ])
 
 /** Throws if `name` is a known but unsupported function, or a regular expression operator. */
@@ -30,5 +30,5 @@ export function refuseUnsupportedFunction(name: string, at: number): void {
   const hint = calls.get(name)
   if (hint !== undefined) throw new SqlFailure('NOT_SUPPORTED', [`${name.toUpperCase()}(…)`, hint], at)
   if (!/^(?:!?~\*?|regexp_.*)$/.test(name)) return
-  throw new SqlFailure('NOT_SUPPORTED', [`${name}, a regular expression,`, PATTERN_HINT], at)
+  throw new SqlFailure('NOT_SUPPORTED', [`regular expression matching (${name})`, PATTERN_HINT], at)
 }

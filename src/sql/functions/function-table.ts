@@ -27,20 +27,20 @@ export const functionGroups: readonly {
 }[] = [
   { title: 'Conditions', functions: [...logicFunctions, ...comparisonFunctions, ...likeFunctions] },
   { title: 'Numbers', functions: [...arithmeticFunctions, ...mathematicalFunctions] },
-  { title: 'Texts and bytes', functions: [...textFunctions, ...quoteFunctions] },
+  { title: 'Strings and bytes', functions: [...textFunctions, ...quoteFunctions] },
   {
     title: 'Dates and times',
     functions: [...timeFunctions, ...timeFieldFunctions, ...toCharFunctions, ...numberTextFunctions],
   },
   { title: 'JSON', functions: jsonFunctions },
   { title: 'Embeddings', functions: embeddingFunctions },
-  { title: 'The statement, ids and types', functions: [...contextFunctions, ...castFunctions] },
+  { title: 'Session, ID and type information', functions: [...contextFunctions, ...castFunctions] },
 ]
 
 export const allFunctions = functionGroups.flatMap(({ functions }) => functions)
 
 const byNumber = new Map(allFunctions.map((each) => [each.number, each]))
-assert(byNumber.size === allFunctions.length, 'Two functions have one number')
+assert(byNumber.size === allFunctions.length, 'Two functions have the same number')
 
 const byName = grouped(allFunctions)
 const aggregatesByName = grouped(aggregateFunctions)
@@ -56,7 +56,7 @@ function grouped<Kind extends { readonly names: readonly string[] }>(
 }
 
 export function functionOf(number: number): SqlFunction {
-  return must(byNumber.get(number), 'number of a function')
+  return must(byNumber.get(number), 'function number')
 }
 
 /** The overloads of a name. Operators are named by their symbols. */

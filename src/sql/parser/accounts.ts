@@ -5,7 +5,7 @@ import type { Name } from './query-syntax.ts'
 import type { StatementSyntax, UserChange } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
-const FOREIGN = 'users log in with a password'
+const FOREIGN = 'use WITH PASSWORD'
 
 /** Called after CREATE. */
 export function parseCreateUser(reader: TokenReader, at: number): StatementSyntax {
@@ -49,7 +49,7 @@ export function parseDropUser(reader: TokenReader, at: number): StatementSyntax 
 /** A user name may be in single quotes, in double quotes or unquoted. */
 function parseUserName(reader: TokenReader): Name {
   const { at } = reader
-  return reader.kind === TEXT ? { text: reader.quoted(), at } : reader.anyName('the name of a user')
+  return reader.kind === TEXT ? { text: reader.quoted(), at } : reader.anyName('a user name')
 }
 
 function parseChanges(reader: TokenReader): UserChange[] {
@@ -66,7 +66,7 @@ function parseChanges(reader: TokenReader): UserChange[] {
         changes.push({ kind: 'role', value: parseUserName(reader).text.toLowerCase(), at })
         break
       case 'email':
-        changes.push({ kind: 'email', value: reader.quoted('an address in single quotes'), at })
+        changes.push({ kind: 'email', value: reader.quoted('an email address in single quotes'), at })
         break
       case 'restore':
         changes.push({ kind: 'restore', value: '', at })

@@ -33,7 +33,7 @@ function parseChange(reader: TokenReader): TableChange {
       return parseRename(reader, at)
     case 'modify': {
       reader.take('column')
-      const column = reader.name('the name of a column')
+      const column = reader.name('a column name')
       return { kind: 'column type', column, type: parseType(reader), isNullable: parseNullable(reader), at }
     }
     case 'alter':
@@ -41,7 +41,7 @@ function parseChange(reader: TokenReader): TableChange {
     case 'set':
       return parseSet(reader, at)
     case 'create':
-      return reader.unsupported('ALTER TABLE … CREATE INDEX', 'CREATE INDEX name ON table (column)', at)
+      return reader.unsupported('ALTER TABLE … CREATE INDEX', 'use CREATE INDEX name ON table (column)', at)
     case 'owner':
     case 'enable':
     case 'disable':
@@ -80,16 +80,16 @@ function parseAdd(reader: TokenReader, at: number): TableChange {
 function parseDrop(reader: TokenReader, at: number): TableChange {
   if (reader.take('constraint')) {
     const ifExists = reader.takeAll('if exists')
-    const name = reader.name('the name of a constraint')
+    const name = reader.name('a constraint name')
     parseCascade(reader)
     return { kind: 'drop constraint', name, ifExists, at }
   }
   if (reader.word === 'index' && reader.kindAt() !== 0) {
-    reader.unsupported('ALTER TABLE … DROP INDEX', 'DROP INDEX name', at)
+    reader.unsupported('ALTER TABLE … DROP INDEX', 'use DROP INDEX name', at)
   }
   reader.take('column')
   const ifExists = reader.takeAll('if exists')
-  const column = reader.name('the name of a column')
+  const column = reader.name('a column name')
   parseCascade(reader)
   return { kind: 'drop column', column, ifExists, at }
 }
@@ -98,14 +98,14 @@ function parseRename(reader: TokenReader, at: number): TableChange {
   if (reader.take('to')) return { kind: 'rename table', to: reader.name(), at }
   if (reader.word === 'constraint') reader.unsupported('RENAME CONSTRAINT')
   reader.take('column')
-  const column = reader.name('the name of a column')
+  const column = reader.name('a column name')
   reader.expect('to')
-  return { kind: 'rename column', column, to: reader.name('the name of a column'), at }
+  return { kind: 'rename column', column, to: reader.name('a column name'), at }
 }
 
 function parseAlterColumn(reader: TokenReader, at: number): TableChange {
   reader.take('column')
-  const column = reader.name('the name of a column')
+  const column = reader.name('a column name')
   if (reader.take('type') || reader.takeAll('set data type')) {
     const type = parseType(reader)
     if (reader.word === 'using') reader.unsupported('ALTER COLUMN … USING')

@@ -83,8 +83,8 @@ export function parseCall(reader: TokenReader): ExpressionSyntax {
   const { at, word } = reader
   if (!isFunctionCall(reader)) {
     if (typeWords.has(word))
-      reader.fail(`a value is made ${word.toUpperCase()} by CAST(… AS ${word.toUpperCase()})`)
-    reader.name('the name of a function')
+      reader.fail(`use CAST(… AS ${word.toUpperCase()}) to convert a value to ${word.toUpperCase()}`)
+    reader.name('a function name')
   }
   const name = reader.anyName().text
   reader.expect('(')
@@ -136,7 +136,7 @@ function parseArguments(reader: TokenReader): {
   do {
     if (reader.word === 'variadic') reader.unsupported('VARIADIC')
     args.push(reader.expression())
-    if (reader.word === '=>' || reader.word === ':=') reader.unsupported('an argument by its name')
+    if (reader.word === '=>' || reader.word === ':=') reader.unsupported('a named argument')
   } while (reader.take(','))
   return { args, isDistinct, order: reader.word === 'order' ? reader.grammar.order(reader) : [] }
 }
@@ -149,7 +149,7 @@ function parseOver(reader: TokenReader): WindowSyntax | null {
   }
   if (reader.kindAt() !== WORD && reader.peek() === '') return null
   reader.advance()
-  return { name: reader.name('the name of a window').text, partition: [], order: [], frame: '' }
+  return { name: reader.name('a window name').text, partition: [], order: [], frame: '' }
 }
 
 /** ([name] [PARTITION BY …] [ORDER BY …] [ROWS …]) */
@@ -179,7 +179,7 @@ function parseFrame(reader: TokenReader): string {
 
 function parseExtract(reader: TokenReader, at: number): ExpressionSyntax {
   const field = reader.at
-  const text = reader.kind === TEXT ? reader.quoted().toLowerCase() : reader.anyName('a field like YEAR').text
+  const text = reader.kind === TEXT ? reader.quoted().toLowerCase() : reader.anyName('a field such as YEAR').text
   reader.expect('from')
   return plainCall('extract', [{ kind: 'symbol', text, at: field }, reader.expression()], at)
 }

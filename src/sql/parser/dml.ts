@@ -23,7 +23,7 @@ export function parseInsert(reader: TokenReader): StatementSyntax {
   const alias = reader.take('as') ? reader.name('an alias').text : ''
   const columns = reader.word === '(' && !reader.isQueryNext() ? parseColumns(reader) : []
   const isOverriding = reader.takeAll('overriding system value')
-  if (reader.word === 'overriding') reader.unsupported('OVERRIDING USER VALUE', 'leave the column out')
+  if (reader.word === 'overriding') reader.unsupported('OVERRIDING USER VALUE', 'omit the column')
   const source = reader.takeAll('default values') ? 'default' : parseSource(reader)
   const user = parseUser(reader)
   const conflict = reader.word === 'on' ? parseConflict(reader) : null
@@ -52,9 +52,9 @@ function parseColumns(reader: TokenReader): readonly Name[] {
 }
 
 function parseTarget(reader: TokenReader): Name {
-  const name = reader.name('the name of a column')
+  const name = reader.name('a column name')
   if (reader.word === '.' || reader.word === '[') {
-    reader.fail('columns that are written stand without their table')
+    reader.fail('write the target column without a table name or subscript')
   }
   return name
 }
@@ -86,7 +86,7 @@ function parseConflict(reader: TokenReader): ConflictSyntax {
   reader.expect('conflict')
   let constraint = ''
   let columns: readonly Name[] = []
-  if (reader.takeAll('on constraint')) constraint = reader.name('the name of a constraint').text
+  if (reader.takeAll('on constraint')) constraint = reader.name('a constraint name').text
   else if (reader.word === '(') {
     columns = reader.names()
     if (reader.is('where')) reader.unsupported('ON CONFLICT (…) WHERE')
@@ -122,7 +122,7 @@ function parseSeveral(reader: TokenReader): Assignment[] {
   const values = value.kind === 'row' ? value.items : [value]
   if (values.length !== columns.length) {
     reader.moveTo(at)
-    reader.fail(`${columns.length} columns take as many values`)
+    reader.fail(`${columns.length} values are expected, one for each column`)
   }
   return columns.map((column, index) => ({ column, value: values[index] ?? value }))
 }

@@ -71,7 +71,7 @@ export function parseExpression(
     const level = precedenceOf(reader.word, reader.kind === SYMBOL)
     if (level === 0 || level < lowest || (isRestricted && !isRestrictedOperator(reader, level))) break
     if (reader.word === 'not' && !LIKE_WORDS.includes(reader.peek())) break
-    if (level === nonAssociative) reader.fail('which comparison comes first? put it in parentheses')
+    if (level === nonAssociative) reader.fail('comparisons cannot be chained; add parentheses')
     left = parseNext(reader, left, level, isRestricted)
     nonAssociative = isOpen(left, level) ? level : 0
     reader.enter()
@@ -258,7 +258,7 @@ function parseIn(
   isNegated: boolean,
   at: number,
 ): ExpressionSyntax {
-  if (reader.word !== '(') reader.fail('the values of IN stand in parentheses')
+  if (reader.word !== '(') reader.fail('the values after IN must be in parentheses')
   // Applications generate empty lists. Nothing is in an empty list, not even NULL.
   if (reader.takeAll('( )')) return reader.constant({ kind: 'boolean', value: isNegated }, at)
   return { kind: 'in', operand, items: parseGroup(reader), isNegated, at }

@@ -99,7 +99,7 @@ function parseParentheses(reader: TokenReader): SourceSyntax {
   const source = parseJoins(reader, parseSource(reader))
   reader.leave()
   reader.expect(')')
-  if (parseAlias(reader).alias !== '') reader.unsupported('the alias of a join')
+  if (parseAlias(reader).alias !== '') reader.unsupported('an alias for a join')
   return source
 }
 

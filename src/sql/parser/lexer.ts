@@ -159,7 +159,7 @@ export class SqlTokens {
     }
     if (code === DOLLAR) return this.#dollar(at)
     const shown = code < 32 || code === 127 ? `\\x${code.toString(16).padStart(2, '0')}` : text[at]
-    return this.#fail('SYNTAX', shown ?? '', 'this character has no meaning outside of quotes')
+    return this.#fail('SYNTAX', shown ?? '', 'this character is only allowed inside quotes')
   }
 
   #skipWhitespace(from: number): number {
@@ -214,7 +214,7 @@ export class SqlTokens {
       if (letter === 110) return this.#add(TEXT, this.#quoted(end, false))
       if (letter === 120) return this.#add(BYTES, this.#quoted(end, false))
       if (letter === 98)
-        throw new SqlFailure('NOT_SUPPORTED', ['BIT', "bytes are written X'DEAD'"], this.count)
+        throw new SqlFailure('NOT_SUPPORTED', ['BIT', "write bytes as X'DEAD'"], this.count)
     }
     if (this.#hasNonAscii) this.#checkLookalikes(from, end)
     return this.#add(WORD, end)
@@ -227,7 +227,7 @@ export class SqlTokens {
     if (found === null) return
     this.#begin(from + found.index)
     const number = found[0].charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')
-    this.#fail('SYNTAX', found[0], `this is U+${number}, and no blank or quote of SQL`)
+    this.#fail('SYNTAX', found[0], `U+${number} only looks like a space or a quote; replace it with the ASCII character`)
   }
 
   #wordEnd(from: number): number {
@@ -327,7 +327,7 @@ export class SqlTokens {
     }
     DOLLAR_TAG.lastIndex = from
     const tag = DOLLAR_TAG.exec(text)?.[0]
-    if (tag === undefined) return this.#fail('SYNTAX', '$', 'parameters are $1, $2 …')
+    if (tag === undefined) return this.#fail('SYNTAX', '$', 'write parameters as $1, $2 …')
     const end = text.indexOf(tag, from + tag.length)
     if (end < 0) return this.#fail('UNTERMINATED', 'dollar-quoted string')
     return this.#add(TEXT, end + tag.length)
@@ -338,7 +338,7 @@ export class SqlTokens {
     let end = from + 1
     for (;;) {
       if (end - from > OPERATOR_MAX)
-        this.#fail('MALFORMED', 'an operator is too long', text.slice(from, end), '')
+        this.#fail('MALFORMED', 'operator too long', text.slice(from, end), '')
       const code = text.charCodeAt(end)
       if (!(code < 128) || classes[code] !== OPERATOR) break
       const next = text.charCodeAt(end + 1)

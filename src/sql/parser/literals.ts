@@ -33,7 +33,7 @@ function digitsOf(text: string): string {
 function bytesOf(text: string, token: number): Buffer {
   const digits = piecesOf(text, 1)
   if (!/^(?:[\da-f]{2})*$/i.test(digits)) {
-    throw new SqlFailure('MALFORMED', ['not an even number of hexadecimal digits', digits, ''], token)
+    throw new SqlFailure('MALFORMED', ['odd number of hexadecimal digits', digits, ''], token)
   }
   return Buffer.from(digits, 'hex')
 }
@@ -66,9 +66,9 @@ function characterOf(escaped: string, token: number): string {
     ? Number.parseInt(escaped.slice(2), 16)
     : Number.parseInt(escaped.slice(1), 8)
   if (isByte && code > 127)
-    fail('this byte alone is no character', escaped, 'write the character itself', token)
+    fail('invalid byte escape', escaped, 'bytes above 127 cannot be escaped; write the character itself', token)
   if (code > 0x10ffff || (code >= 0xd800 && code < 0xe000))
-    fail('no character has this number', escaped, '', token)
+    fail('invalid Unicode code point', escaped, '', token)
   return String.fromCodePoint(code)
 }
 

@@ -17,8 +17,8 @@ export function parseOperand(reader: TokenReader): ExpressionSyntax {
       found = { kind: 'cast', operand: found, type: parseType(reader), isTry: false, at }
       reader.enter()
       links++
-    } else if (word === '[') reader.unsupported('the element of an array')
-    else if (word === '.') reader.unsupported('the field of a row')
+    } else if (word === '[') reader.unsupported('an array subscript')
+    else if (word === '.') reader.unsupported('selecting a field of a row')
     else break
   }
   reader.leave(links)
@@ -52,8 +52,8 @@ function parsePrimary(reader: TokenReader): ExpressionSyntax {
   if (kind === PARAMETER) return reader.parameter()
   if (kind === QUOTED_NAME) return parseNamed(reader)
   if (reader.word === '(') return parseParentheses(reader)
-  if (reader.word === '?') return reader.fail('parameters are $1, $2 …')
-  if (reader.word === '[') return reader.fail('a list is written ARRAY[…]')
+  if (reader.word === '?') return reader.fail('write parameters as $1, $2 …')
+  if (reader.word === '[') return reader.fail('write an array as ARRAY[…]')
   return reader.fail()
 }
 
@@ -119,8 +119,8 @@ function parseNamed(reader: TokenReader): ExpressionSyntax {
     reader.advance()
     if (reader.take('*')) return { kind: 'star', table: name, at }
     table = name
-    name = reader.anyName('the name of a column').text
-    if (reader.is('(')) reader.unsupported(`the function ${table}.${name}`, 'functions have no namespace', at)
+    name = reader.anyName('a column name').text
+    if (reader.is('(')) reader.unsupported(`the function ${table}.${name}`, 'call the function without a namespace', at)
   }
   return { kind: 'column', table, name, isQuoted: table === '' && kind === QUOTED_NAME, at }
 }
@@ -141,7 +141,7 @@ function parseTyped(reader: TokenReader): ExpressionSyntax {
   const { at } = reader
   const type = parseType(reader)
   if (reader.kind !== TEXT)
-    reader.fail(`a text in single quotes is expected behind ${type.name.toUpperCase()}`)
+    reader.fail(`a string in single quotes is expected after ${type.name.toUpperCase()}`)
   return { kind: 'cast', operand: reader.input(), type, isTry: false, at }
 }
 

@@ -22,7 +22,7 @@ export function parseOptions(reader: TokenReader): OptionSyntax[] {
 
 /** Names of settings and options may contain dots. */
 export function parseDotted(reader: TokenReader): string {
-  let name = reader.anyName('the name of an option').text
+  let name = reader.anyName('an option name').text
   while (reader.take('.')) name += `.${reader.anyName().text}`
   return name
 }
@@ -58,7 +58,7 @@ export function parseLegacyClause(reader: TokenReader): OptionSyntax | null {
 function parseSeconds(reader: TokenReader): string {
   if (reader.kind !== MEASURE) return `${reader.integer('a number of seconds')}`
   const seconds = /^(\d+)s$/i.exec(reader.tokens.slice(reader.at))?.[1]
-  if (seconds === undefined) return reader.fail('a number of seconds is expected, like 300s')
+  if (seconds === undefined) return reader.fail('a number of seconds is expected, such as 300s')
   reader.advance()
   return seconds
 }

@@ -53,7 +53,7 @@ function parseWith(reader: TokenReader): With {
   const isRecursive = reader.take('recursive')
   const tables: CommonTable[] = []
   do {
-    const name = reader.name('the name of a query')
+    const name = reader.name('a query name')
     const columns = reader.word === '(' ? reader.names() : []
     reader.expect('as')
     if (!reader.take('materialized')) reader.takeAll('not materialized')
@@ -126,7 +126,7 @@ function parseBody(reader: TokenReader): QueryBody {
       return bodyOf(query)
     }
     default:
-      return reader.fail('a query begins with SELECT')
+      return reader.fail('a query must start with SELECT')
   }
 }
 
@@ -159,7 +159,7 @@ function parseValues(reader: TokenReader): QueryBody {
   reader.advance()
   const rows: ExpressionSyntax[][] = []
   do {
-    if (reader.word !== '(') reader.fail('each row of VALUES stands in parentheses')
+    if (reader.word !== '(') reader.fail('each row of VALUES must be in parentheses')
     reader.advance()
     rows.push(reader.expressions())
     reader.expect(')')
@@ -172,7 +172,7 @@ function parseSelect(reader: TokenReader): SelectSyntax {
   reader.advance()
   const distinct = parseDistinct(reader)
   const items = parseItems(reader)
-  if (reader.word === 'into') reader.unsupported('SELECT INTO', 'CREATE TABLE, then INSERT … SELECT')
+  if (reader.word === 'into') reader.unsupported('SELECT INTO', 'use CREATE TABLE, then INSERT … SELECT')
   const from = reader.take('from') ? parseSources(reader) : null
   const where = reader.take('where') ? reader.expression() : null
   const group = reader.take('group') ? parseGroupBy(reader) : []
@@ -180,7 +180,7 @@ function parseSelect(reader: TokenReader): SelectSyntax {
   const windows: { name: string; window: WindowSyntax }[] = []
   if (reader.take('window')) {
     do {
-      const { text } = reader.name('the name of a window')
+      const { text } = reader.name('a window name')
       reader.expect('as')
       windows.push({ name: text, window: parseWindow(reader) })
     } while (reader.take(','))
@@ -203,7 +203,7 @@ function parseDistinct(reader: TokenReader): SelectSyntax['distinct'] {
 /** Parses a select list or a RETURNING list. */
 export function parseItems(reader: TokenReader): SelectItem[] {
   const items: SelectItem[] = []
-  if (reader.isEnd() || reader.word === 'from') reader.fail('what is selected is missing: SELECT * FROM …')
+  if (reader.isEnd() || reader.word === 'from') reader.fail('the select list is missing; use SELECT * FROM … to select all columns')
   do {
     const { at } = reader
     if (reader.take('*')) items.push({ expression: { kind: 'star', table: '', at }, alias: '' })
@@ -230,7 +230,7 @@ function parseGroupBy(reader: TokenReader): ExpressionSyntax[] {
       reader.unsupported(reader.word === 'grouping' ? 'GROUPING SETS' : reader.word.toUpperCase())
     }
     if (reader.word === '(' && reader.peek() === ')') {
-      reader.unsupported('GROUP BY ()', 'without GROUP BY, aggregates are of all rows')
+      reader.unsupported('GROUP BY ()', 'omit GROUP BY to aggregate over all rows')
     }
     const key = parseOrdinal(reader)
     // GROUP BY (a, b) is the same as GROUP BY a, b.
@@ -286,7 +286,7 @@ function parseEnd(reader: TokenReader, query: QuerySyntax): QuerySyntax {
       offset = reader.expression()
       if (!reader.take('rows')) reader.take('row')
     } else if (word === 'for' && reader.kindAt() !== END) {
-      reader.unsupported('SELECT … FOR UPDATE', 'a transaction that reads is checked when it commits')
+      reader.unsupported('SELECT … FOR UPDATE', 'omit the locking clause; a transaction runs atomically and needs no locks')
     } else break
   }
   if (order === query.order && limit === query.limit && offset === query.offset) return query

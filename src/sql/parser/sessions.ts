@@ -16,7 +16,7 @@ export function parseTransaction(reader: TokenReader): StatementSyntax {
     parseModes(reader)
     return { kind: 'begin', at }
   }
-  if (reader.takeAll('and chain')) reader.unsupported('AND CHAIN', 'BEGIN begins the next one')
+  if (reader.takeAll('and chain')) reader.unsupported('AND CHAIN', 'use BEGIN to start the next transaction')
   reader.takeAll('and no chain')
   return { kind: word === 'commit' || word === 'end' ? 'commit' : 'rollback', at }
 }
@@ -38,7 +38,7 @@ function parseModes(reader: TokenReader): void {
 export function parseActor(reader: TokenReader): number {
   if (reader.kind === TEXT) reader.input()
   else {
-    const { text, at } = reader.name('the name of a user')
+    const { text, at } = reader.name('a user name')
     reader.constant({ kind: 'text', text }, at)
   }
   return reader.literals.length - 1
@@ -79,7 +79,7 @@ export function parseSet(reader: TokenReader): StatementSyntax {
   const isZone = reader.takeAll('time zone')
   const name = isZone ? 'timezone' : parseDotted(reader)
   if (!isZone && !reader.take('=') && !reader.take('to') && name !== 'names') {
-    reader.fail('a setting is written SET name = value')
+    reader.fail('write SET name = value')
   }
   const first = reader.at
   const values = [parseValue(reader)]
@@ -89,7 +89,7 @@ export function parseSet(reader: TokenReader): StatementSyntax {
     if (values.length > 1) {
       reader.unsupported(
         'search_path with several namespaces',
-        'other tables are called namespace.table',
+        'refer to tables in other namespaces as namespace.table',
         first,
       )
     }
@@ -129,7 +129,7 @@ export function parseShow(reader: TokenReader): StatementSyntax {
     const namespace = word === 'tables' ? parseIn(reader) : ''
     return { kind: 'show', what: SHOWN[word] ?? word, table: null, namespace, at }
   }
-  if (word === 'create') reader.unsupported('SHOW CREATE', 'DESCRIBE TABLE', at)
+  if (word === 'create') reader.unsupported('SHOW CREATE', 'use DESCRIBE TABLE', at)
   const what = reader.takeAll('time zone')
     ? 'timezone'
     : reader.takeAll('transaction isolation level')

@@ -77,7 +77,7 @@ function parseKnown(reader: TokenReader): StatementSyntax {
   const read = STATEMENTS.get(reader.word)
   if (read !== undefined) return read(reader)
   const known = [...STATEMENTS.keys()].map((word) => word.toUpperCase())
-  return reader.fail(`no statement begins so${reader.suggestion(known)}`)
+  return reader.fail(`unknown statement${reader.suggestion(known)}`)
 }
 
 function parseSelect(reader: TokenReader): StatementSyntax {
@@ -122,7 +122,7 @@ function parseAlter(reader: TokenReader): StatementSyntax {
     case 'storage':
       return parseStorage(reader, 'alter storage', at)
     case 'index':
-      return reader.unsupported('ALTER INDEX', 'DROP INDEX, then CREATE INDEX', at)
+      return reader.unsupported('ALTER INDEX', 'use DROP INDEX, then CREATE INDEX', at)
   }
   reader.expectOne(['table', 'namespace', 'storage', 'user'])
   return reader.fail()
@@ -164,8 +164,8 @@ function parseExecuteAs(reader: TokenReader): StatementSyntax {
       return { kind: 'execute as', user, statement, at }
     default:
       return reader.unsupported(
-        'EXECUTE AS USER of other statements',
-        'it takes SELECT, INSERT, UPDATE or DELETE',
+        'EXECUTE AS USER with this statement',
+        'only SELECT, INSERT, UPDATE and DELETE can run as another user',
         at,
       )
   }
@@ -180,15 +180,15 @@ function parseExplain(reader: TokenReader): StatementSyntax {
     for (const { name, value } of parseOptions(reader)) {
       if (name === 'analyze') isAnalyze = !['false', 'off', '0'].includes(value.toLowerCase())
       if (name === 'format' && value.toLowerCase() !== 'text')
-        reader.unsupported(`EXPLAIN in ${value.toUpperCase()}`)
+        reader.unsupported(`EXPLAIN format ${value.toUpperCase()}`)
     }
   } else {
     isAnalyze = reader.take('analyze')
     reader.take('verbose')
   }
-  if (!EXPLAINED.has(reader.word)) reader.fail('SELECT, INSERT, UPDATE and DELETE can be explained')
+  if (!EXPLAINED.has(reader.word)) reader.fail('only SELECT, INSERT, UPDATE and DELETE can be explained')
   const statement = parseKnown(reader)
-  if (statement.kind === 'execute as') reader.unsupported('EXPLAIN of AS USER', '', at)
+  if (statement.kind === 'execute as') reader.unsupported('EXPLAIN with AS USER', '', at)
   return { kind: 'explain', statement, isAnalyze, at }
 }
 

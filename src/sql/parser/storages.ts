@@ -9,7 +9,7 @@ import type { TokenReader } from './token-reader.ts'
 /** Storages may be named in single quotes, too. */
 function parseId(reader: TokenReader): Name {
   const { at } = reader
-  return reader.kind === TEXT ? { text: reader.quoted(), at } : reader.name('the name of a storage')
+  return reader.kind === TEXT ? { text: reader.quoted(), at } : reader.name('a storage name')
 }
 
 /** Called after CREATE or ALTER. */
@@ -25,7 +25,7 @@ export function parseStorage(
   while (!reader.isEnd()) {
     reader.take('set')
     const position = reader.at
-    if (reader.kind !== WORD) reader.fail("an option is expected, like PATH '…'")
+    if (reader.kind !== WORD) reader.fail("an option is expected, such as PATH '…'")
     const option = reader.anyName().text
     reader.take('=')
     options.push({ name: option, value: parseValue(reader), at: position })
@@ -46,7 +46,7 @@ export function parseStorageWork(reader: TokenReader): StatementSyntax {
   reader.expect('storage')
   const work = reader.expectOne(['flush', 'check', 'compact'])
   if (work === 'flush') return parseFlushed(reader, false, at)
-  if (work === 'compact') reader.unsupported('STORAGE COMPACT', 'STORAGE FLUSH writes what has changed', at)
+  if (work === 'compact') reader.unsupported('STORAGE COMPACT', 'use STORAGE FLUSH to export the changed rows', at)
   const storage = parseId(reader).text
   return { kind: 'check storage', storage, isExtended: reader.take('extended'), at }
 }

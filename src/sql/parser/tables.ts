@@ -24,7 +24,7 @@ export function parseCreateTable(reader: TokenReader, at: number): CreateTableSy
   const columns: ColumnSyntax[] = []
   const constraints: ConstraintSyntax[] = []
   if (reader.word === 'as') refuseAs(reader)
-  if (reader.word !== '(') reader.fail('the columns stand in parentheses: (id BIGINT PRIMARY KEY, …)')
+  if (reader.word !== '(') reader.fail('a column list in parentheses is expected, such as (id BIGINT PRIMARY KEY, …)')
   reader.advance()
   if (!reader.take(')')) {
     do {
@@ -38,7 +38,7 @@ export function parseCreateTable(reader: TokenReader, at: number): CreateTableSy
 }
 
 function refuseAs(reader: TokenReader): never {
-  return reader.unsupported('CREATE TABLE … AS', 'CREATE TABLE, then INSERT … SELECT')
+  return reader.unsupported('CREATE TABLE … AS', 'use CREATE TABLE, then INSERT … SELECT')
 }
 
 function parseTableOptions(reader: TokenReader): OptionSyntax[] {
@@ -84,7 +84,7 @@ export function parseTruncate(reader: TokenReader): StatementSyntax {
   reader.take('only')
   const tables = parseTables(reader)
   if (reader.takeAll('restart identity'))
-    reader.unsupported('RESTART IDENTITY', 'numbers are never given twice')
+    reader.unsupported('RESTART IDENTITY', 'generated ids are never reused')
   reader.takeAll('continue identity')
   parseCascade(reader)
   return { kind: 'truncate', tables, at }
@@ -96,12 +96,12 @@ export function parseCreateIndex(reader: TokenReader, at: number): StatementSynt
   reader.expect('index')
   reader.take('concurrently')
   const ifNotExists = reader.takeAll('if not exists')
-  const name = reader.word === 'on' ? '' : reader.name('the name of an index').text
+  const name = reader.word === 'on' ? '' : reader.name('an index name').text
   reader.expect('on')
   reader.take('only')
   const table = reader.qualified()
   if (reader.take('using') && reader.word !== 'btree')
-    reader.unsupported(`an index ${reader.word.toUpperCase()}`)
+    reader.unsupported(`index method ${reader.word.toUpperCase()}`)
   reader.take('btree')
   reader.expect('(')
   const columns: OrderSyntax[] = []
@@ -119,8 +119,8 @@ export function parseDropIndex(reader: TokenReader, at: number): StatementSyntax
   reader.expect('index')
   reader.take('concurrently')
   const ifExists = reader.takeAll('if exists')
-  const index = reader.qualified('the name of an index')
-  if (reader.word === ',') reader.unsupported('DROP INDEX of several', 'one statement for each')
+  const index = reader.qualified('an index name')
+  if (reader.word === ',') reader.unsupported('dropping several indexes at once', 'use one DROP INDEX statement for each index')
   parseCascade(reader)
   return { kind: 'drop index', index, ifExists, at }
 }

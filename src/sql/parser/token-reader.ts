@@ -197,11 +197,11 @@ export class TokenReader {
 
   /** The built-in namespace `default` may be written without quotes, although it is a reserved word. */
   namespace(): Name {
-    return this.word === 'default' ? this.anyName() : this.name('the name of a namespace')
+    return this.word === 'default' ? this.anyName() : this.name('a namespace name')
   }
 
   /** Parses [namespace.]name. Of a.b.c it keeps the last two parts. */
-  qualified(what = 'the name of a table'): QualifiedName {
+  qualified(what = 'a table name'): QualifiedName {
     const { at } = this
     let namespace = ''
     let name = (this.peek() === '.' ? this.namespace() : this.name(what)).text
@@ -224,7 +224,7 @@ export class TokenReader {
   }
 
   /** (name, …) */
-  names(what = 'the name of a column'): Name[] {
+  names(what = 'a column name'): Name[] {
     this.expect('(')
     const found = [this.name(what)]
     while (this.take(',')) found.push(this.name(what))
@@ -233,7 +233,7 @@ export class TokenReader {
   }
 
   /** Parses a string literal. */
-  quoted(what = 'a text in single quotes'): string {
+  quoted(what = 'a string in single quotes'): string {
     if (this.kind !== TEXT) this.fail(`${what} is expected`)
     const { at } = this
     this.advance()
@@ -241,7 +241,7 @@ export class TokenReader {
   }
 
   /** Parses an integer that is part of the statement's shape, as in VARCHAR(30). */
-  integer(what = 'a whole number'): number {
+  integer(what = 'an integer'): number {
     const value = this.kind === INTEGER ? Number(this.tokens.slice(this.at).replaceAll('_', '')) : Number.NaN
     if (!Number.isSafeInteger(value)) this.fail(`${what} is expected`)
     this.advance()
@@ -265,7 +265,7 @@ export class TokenReader {
     const { at } = this
     const number = Number(this.tokens.slice(at).slice(1))
     if (number < 1 || number > limits.sqlParameters)
-      this.fail(`parameters are $1 to $${limits.sqlParameters}`)
+      this.fail(`parameter numbers must be between $1 and $${limits.sqlParameters}`)
     this.parameters = Math.max(this.parameters, number)
     this.advance()
     return { kind: 'parameter', number, at }
@@ -325,24 +325,24 @@ export class TokenReader {
     const usual = this.#commonErrorHint()
     if (usual !== '') return this.fail(usual)
     if (this.kind === WORD && !isColumnWord(this.word)) return this.fail(this.#quotedHint())
-    if (this.kind === TEXT) return this.fail('names stand in double quotes, texts in single ones')
+    if (this.kind === TEXT) return this.fail('use double quotes for names; single quotes are for strings')
     return this.fail(`${what} is expected`)
   }
 
   #quotedHint(): string {
-    return `${this.word.toUpperCase()} is a word of SQL; as a name it stands in double quotes: "${this.word}"`
+    return `${this.word.toUpperCase()} is a reserved word; to use it as a name, put it in double quotes: "${this.word}"`
   }
 
   /** A hint for the most common causes of an unexpected token, or '' if none applies. */
   #commonErrorHint(): string {
     const { kind, word } = this
-    if (kind === MEASURE) return 'a number ends where its digits do; names do not begin with one'
-    if (word === '`') return 'names stand in double quotes'
-    if (word === '==') return 'one = compares'
+    if (kind === MEASURE) return 'a number cannot be followed directly by letters, and a name cannot start with a digit'
+    if (word === '`') return 'use double quotes for names, not backticks'
+    if (word === '==') return 'use a single = to compare values'
     const before = this.at > 0 ? this.kindAt(-1) : END
     const wordBefore = this.at > 0 ? this.peek(-1) : ''
     if (wordBefore === ',' && (word === ')' || CLAUSES.includes(word)))
-      return 'there is a comma too many before it'
+      return 'remove the extra comma before it'
     const isPlainWord = kind === WORD && !isReserved(word)
     if (isPlainWord) {
       const clause = nearestClause(word)

@@ -90,7 +90,7 @@ const COLLATIONS = ['C', 'c', 'POSIX', 'posix', 'ucs_basic', 'default']
 export function parseCollation(reader: TokenReader): void {
   const { at } = reader
   reader.expect('collate')
-  const { text } = reader.anyName('the name of a collation')
+  const { text } = reader.anyName('a collation name')
   if (COLLATIONS.includes(text)) return
-  reader.unsupported(`COLLATE "${text}"`, 'texts are in the order of their bytes, as by COLLATE "C"', at)
+  reader.unsupported(`COLLATE "${text}"`, 'strings are always sorted by their bytes, as with COLLATE "C"', at)
 }

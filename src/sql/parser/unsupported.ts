@@ -5,16 +5,16 @@ import type { TokenReader } from './token-reader.ts'
 
 type Hints = Readonly<Record<string, string>>
 
-const ACCOUNTS = 'users have roles: CREATE USER, ALTER USER … SET ROLE; ACL SETUSER gives rights to keys'
-const VIEWS = 'run its SELECT itself'
-const CODE = 'the program that sends the statements can do it'
-const TOPICS = 'publish and subscribe on channels, as Redis clients do'
-const PLANS = 'plans are kept by themselves; parameters are $1, $2 …'
-const SAVEPOINTS = 'a transaction is done whole or not at all'
-const HOUSEKEEPING = 'the store does it by itself'
-const BACKUPS = 'kvorum backup takes them, and kvorum restore makes a cluster of one'
-const CURSORS = 'answers are sent as their rows are found'
-const LISTS = 'a CHECK can hold a column to a list of values'
+const ACCOUNTS = 'set roles with CREATE USER or ALTER USER … SET ROLE, and grant access to keys with ACL SETUSER'
+const VIEWS = "run the view's SELECT directly"
+const CODE = 'implement the logic in your application'
+const TOPICS = 'use Redis pub/sub channels'
+const PLANS = 'plans are cached automatically; send the statement with parameters ($1, $2 …)'
+const SAVEPOINTS = 'a transaction can only be committed or rolled back as a whole, in one request'
+const HOUSEKEEPING = 'the storage engine needs no manual maintenance'
+const BACKUPS = 'use the commands kvorum backup and kvorum restore'
+const CURSORS = 'run the SELECT directly, and use LIMIT to read it in pages'
+const LISTS = 'use a CHECK constraint to restrict a column to a list of values'
 
 /** Unsupported object types for CREATE, ALTER and DROP. */
 const OBJECTS: Hints = {
@@ -37,18 +37,18 @@ const OBJECTS: Hints = {
   topic: TOPICS,
   type: LISTS,
   domain: LISTS,
-  sequence: 'DEFAULT SNOWFLAKE_ID() gives rising numbers',
+  sequence: 'use DEFAULT SNOWFLAKE_ID() to generate increasing ids',
   statistics: HOUSEKEEPING,
-  database: 'namespaces hold tables: CREATE NAMESPACE',
-  tablespace: 'storages hold the files of tables: CREATE STORAGE',
-  temp: 'CREATE TABLE, and DROP TABLE when it is not needed any more',
-  temporary: 'CREATE TABLE, and DROP TABLE when it is not needed any more',
+  database: 'use CREATE NAMESPACE to group tables',
+  tablespace: 'use CREATE STORAGE to choose where the Parquet files of tables are written',
+  temp: 'use CREATE TABLE, and drop the table when you no longer need it',
+  temporary: 'use CREATE TABLE, and drop the table when you no longer need it',
   local: '',
   global: '',
-  unlogged: 'every table is in the log',
+  unlogged: 'all tables are logged and replicated',
   'access method': '',
   cast: '',
-  collation: 'texts are in the order of their bytes',
+  collation: 'strings are always sorted by their bytes',
   conversion: '',
   extension: '',
   foreign: '',
@@ -97,20 +97,20 @@ const STATEMENTS: Hints = {
   'prepare transaction': SAVEPOINTS,
   'commit prepared': SAVEPOINTS,
   'rollback prepared': SAVEPOINTS,
-  'set constraints': 'constraints hold at the end of each statement',
-  lock: 'a transaction is checked when it commits',
+  'set constraints': 'constraints are checked at the end of each statement',
+  lock: 'a transaction runs atomically and needs no locks',
   analyze: HOUSEKEEPING,
   analyse: HOUSEKEEPING,
   vacuum: HOUSEKEEPING,
   reindex: HOUSEKEEPING,
   checkpoint: HOUSEKEEPING,
-  cluster: 'kvorum node changes the cluster, and system.cluster shows it',
+  cluster: 'use the command kvorum node to change the cluster, and query system.cluster to inspect it',
   declare: CURSORS,
   fetch: CURSORS,
   move: CURSORS,
   close: CURSORS,
-  merge: 'INSERT … ON CONFLICT DO UPDATE',
-  copy: 'INSERT with many rows; STORAGE FLUSH TABLE writes Parquet',
+  merge: 'use INSERT … ON CONFLICT DO UPDATE',
+  copy: 'use a multi-row INSERT, or the commands kvorum import and kvorum export',
   comment: '',
   'security label': '',
   load: '',

@@ -47,6 +47,6 @@ function planningContext({ meter }: StatementInputs): StatementContext {
 }
 
 function both(): SqlFailure {
-  const hint = 'ask for each with a query of its own: … AND _deleted = true'
-  return new SqlFailure('NOT_SUPPORTED', ['a condition on _deleted that takes both kinds of rows', hint])
+  const hint = 'query the deleted rows separately, with … AND _deleted = true'
+  return new SqlFailure('NOT_SUPPORTED', ['a condition on _deleted that matches both live and deleted rows', hint])
 }

@@ -67,7 +67,7 @@ function sortText({ expression, isDescending, nullsFirst }: SortKey, print: Prin
 }
 
 function groupText({ keys, isFirst }: Grouping, print: Print): string {
-  if (isFirst) return 'Aggregate: the first row that has a value'
+  if (isFirst) return 'Aggregate: stop at the first non-NULL value'
   return keys.length === 0 ? 'Aggregate' : `Group by ${keys.map(print).join(', ')}`
 }
 
@@ -78,9 +78,9 @@ function sourceText({ source }: SelectPlan, print: Print): string {
   const name = `${printName(table.namespace)}.${printName(table.name)}`
   if (source.kind === 'system') return `Scan ${name}`
   const { access, isDeleted, isCounted } = source
-  if (isCounted) return `Counter of ${name}`
+  if (isCounted) return `Read the stored row count of ${name}`
   const conditions = accessTexts(table, access, print)
-  const index = access.index === null ? '' : ` by the index ${printName(access.index.name)}`
+  const index = access.index === null ? '' : ` using index ${printName(access.index.name)}`
   const operation = access.index === null && conditions.length === 0 ? 'Scan' : 'Read'
   const where = conditions.length === 0 ? '' : ` where ${conditions.join(' AND ')}`
   const rest = `${access.isReverse ? ', backwards' : ''}, about ${rowsText(Math.round(access.rows))}`

@@ -5,16 +5,16 @@ import type { QuerySyntax, SelectSyntax, SourceSyntax } from '../parser/query-sy
 
 type ValuesSyntax = Extract<QuerySyntax['body'], { readonly kind: 'values' }>
 
-const ONE_TABLE = 'a query reads one table: read the others with queries of their own'
+const ONE_TABLE = 'a query can read only one table; query each table separately'
 
-const TOPICS = 'publish and subscribe on channels, as Redis clients do'
+const TOPICS = 'use Redis pub/sub channels'
 const LOG = 'every node writes its log to standard error'
 /** KalamDB system tables that do not exist here, with a hint for each. */
 const ABSENT: ReadonlyMap<string, string> = new Map([
   ['topics', TOPICS],
   ['topic_offsets', TOPICS],
   ['server_logs', LOG],
-  ['transactions', 'a transaction lives as long as its request'],
+  ['transactions', 'a transaction lasts for only one request'],
 ])
 
 /** The body of a query that reads one table at most; throws SqlFailure for all others. */
@@ -23,7 +23,7 @@ export function checkedBody(query: QuerySyntax): SelectSyntax | ValuesSyntax {
   if (query.with.length > 0) throw unsupported('WITH', ONE_TABLE, query.at)
   if (body.kind === 'select' && body.windows.length > 0) throw unsupported('WINDOW', '', body.at)
   if (body.kind !== 'set') return body
-  throw unsupported(body.operator.toUpperCase(), 'send each SELECT as a statement of its own', body.at)
+  throw unsupported(body.operator.toUpperCase(), 'send each SELECT as a separate statement', body.at)
 }
 
 /** Returns the table in FROM, and throws SqlFailure for any other kind of source. */

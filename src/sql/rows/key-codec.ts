@@ -208,7 +208,7 @@ class KeyReader {
       case 'embedding':
         return decodeEmbedding(this.#terminated(isLast))
       default:
-        assert(type.kind !== 'interval', 'An interval is not read from a key: 1 month and 30 days have one')
+        assert(type.kind !== 'interval', 'An interval cannot be decoded from a key, because 1 month and 30 days encode identically')
         return decodeText(this.#terminated(isLast))
     }
   }
@@ -239,7 +239,7 @@ class KeyReader {
       return this.#key.slice(from)
     }
     const end = this.#key.indexOf(END, from)
-    assert(end !== -1, 'A text in a key has no end')
+    assert(end !== -1, 'A string in a key has no terminator')
     this.at = end + END.length
     return this.#key.slice(from, end).replaceAll('\0\xff', '\0')
   }

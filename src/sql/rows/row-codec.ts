@@ -214,7 +214,7 @@ export class StoredRow implements Tuple {
     const { bytes, start } = row
     const version = readU16(bytes, start + 2)
     if (this.#table !== table || this.#layout?.version !== version) {
-      assert(bytes[start] === FORMAT, () => `A row of format ${bytes[start]}`)
+      assert(bytes[start] === FORMAT, () => `Unknown row format ${bytes[start]}`)
       // The layout of an older version may have been evicted from the cache.
       if (version !== table.version) this.#meter?.charge(READ.layoutColumn * table.columns.length)
       this.#table = table

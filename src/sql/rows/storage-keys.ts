@@ -63,7 +63,7 @@ export class TableKeyspace {
   static of(table: Pick<TableDefinition, 'id' | 'kind'>, owner: string): TableKeyspace {
     assert(
       isOwned(table) === (owner !== ''),
-      () => `Rows of ${table.kind} table ${table.id} want another owner`,
+      () => `The row owner does not match the kind of ${table.kind} table ${table.id}`,
     )
     return new TableKeyspace(table.id, owner)
   }

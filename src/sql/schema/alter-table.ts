@@ -129,7 +129,7 @@ function dropColumn(table: TableDefinition, { column, ifExists }: Of<'drop colum
     throw new SqlFailure('COLUMN_IN_USE', ['drop', name, 'it is part of the primary key'], column.at)
   }
   if (liveColumns(table).length === 1) {
-    throw new SqlFailure('COLUMN_IN_USE', ['drop', name, 'it is the only one of its table'], column.at)
+    throw new SqlFailure('COLUMN_IN_USE', ['drop', name, "it is the table's only column"], column.at)
   }
   const altered: TableDefinition = {
     ...withColumn(table, id, { droppedIn: table.version, default: null, initial: null }),
@@ -189,10 +189,10 @@ function withType(
   if (hasRows && !isWidening(from, type)) refuse(SOME_LOST)
   // A key column is restricted even without rows, because tombstones keep their keys.
   if ((isKey || (isIndexed && hasRows)) && !isSameInKeys(from, type))
-    refuse('keys and indexes would order otherwise')
+    refuse('the new type is encoded differently in keys and indexes')
   if (isKey || isIndexed) keyColumn([{ ...column, type }], { text: name, at })
   const isChecked = table.checks.some(({ condition }) => columnsOf(condition.expression).has(id))
-  if (isChecked && !isSameInKeys(from, type)) refuse('a CHECK compares it')
+  if (isChecked && !isSameInKeys(from, type)) refuse('a CHECK constraint uses the column')
   const altered = withColumn(table, id, {
     type,
     earlier: [...column.earlier, { type: from, before: table.version }],

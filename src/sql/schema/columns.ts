@@ -30,14 +30,14 @@ export function newColumn(
   checkQuotedName(name)
   if (findColumn(others, name.text) !== null) throw new SqlFailure('DUPLICATE_COLUMN', [name.text], name.at)
   if (others.filter(({ droppedIn }) => droppedIn === 0).length >= limits.sqlColumns) {
-    throw new SqlFailure('SCHEMA_LIMIT', ['columns of a table', `${limits.sqlColumns}`, 'sqlColumns'], at)
+    throw new SqlFailure('SCHEMA_LIMIT', ['columns in a table', `${limits.sqlColumns}`, 'sqlColumns'], at)
   }
   if (others.length >= limits.sqlColumnSlots) {
-    const what = 'columns of a table, including dropped ones'
+    const what = 'columns in a table, including dropped ones'
     throw new SqlFailure('SCHEMA_LIMIT', [what, `${limits.sqlColumnSlots}`, 'sqlColumnSlots'], at)
   }
   if (syntax.references !== null) {
-    throw new SqlFailure('NOT_SUPPORTED', ['REFERENCES', 'check it in your program; they will come'], at)
+    throw new SqlFailure('NOT_SUPPORTED', ['REFERENCES', 'enforce the reference in your application'], at)
   }
   const requested = columnType(name, syntax.type)
   // Generated numbers have 64 bits, as those of SERIAL do.
@@ -75,14 +75,14 @@ export function columnNamed(columns: readonly ColumnDefinition[], { text, at }: 
 export function keyColumn(columns: readonly ColumnDefinition[], name: Name): ColumnDefinition {
   const column = columnNamed(columns, name)
   if (!WITHOUT_ORDER.includes(column.type.kind)) return column
-  const why = 'values of this type have no order, so they are in no key or index'
+  const why = 'values of this type cannot be ordered, so they cannot be part of a key or an index'
   throw new SqlFailure('INVALID_COLUMN_TYPE', [name.text, column.type.kind.toUpperCase(), why], name.at)
 }
 
 export function columnType(name: Name, syntax: ColumnSyntax['type']): SqlType {
   const type = namedType(syntax)
   if (type.kind !== 'interval') return type
-  throw new SqlFailure('INVALID_COLUMN_TYPE', [name.text, 'INTERVAL', 'a BIGINT holds a duration'], syntax.at)
+  throw new SqlFailure('INVALID_COLUMN_TYPE', [name.text, 'INTERVAL', 'store durations in a BIGINT column'], syntax.at)
 }
 
 /** Throws SqlFailure if `value` exceeds the column's maximum length. */

@@ -40,17 +40,17 @@ export function withConstraint(
       if (name !== '') checkName({ text: name, at })
       if (findNamed(table.checks, name) !== null) throw new SqlFailure('CONSTRAINT_EXISTS', [name], at)
       if (table.checks.length >= limits.sqlChecks) {
-        throw new SqlFailure('SCHEMA_LIMIT', ['checks of a table', `${limits.sqlChecks}`, 'sqlChecks'], at)
+        throw new SqlFailure('SCHEMA_LIMIT', ['CHECK constraints on a table', `${limits.sqlChecks}`, 'sqlChecks'], at)
       }
       return withCheck(table, constraint, ddl)
     }
     case 'primary key': {
       if (table.primaryKey.length > 0) throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [], constraint.at)
-      const hint = 'create a table that has it, then INSERT … SELECT'
+      const hint = 'create a new table with the primary key, then copy the rows with INSERT … SELECT'
       throw new SqlFailure('NOT_SUPPORTED', ['ADD PRIMARY KEY', hint], constraint.at)
     }
     case 'foreign key': {
-      const hint = 'check it in your program; they will come'
+      const hint = 'enforce the reference in your application'
       throw new SqlFailure('NOT_SUPPORTED', ['FOREIGN KEY', hint], constraint.at)
     }
   }
@@ -63,9 +63,9 @@ export function withIndex(
   ending: 'key' | 'idx',
 ): TableDefinition {
   const ids = columns.map((column) => keyColumn(table.columns, column).id)
-  if (new Set(ids).size < ids.length) throw new SqlFailure('INVALID_OPTION', ['a column stands twice'], at)
+  if (new Set(ids).size < ids.length) throw new SqlFailure('INVALID_OPTION', ['a column is listed more than once'], at)
   if (table.indexes.length >= limits.sqlIndexes) {
-    throw new SqlFailure('SCHEMA_LIMIT', ['indexes of a table', `${limits.sqlIndexes}`, 'sqlIndexes'], at)
+    throw new SqlFailure('SCHEMA_LIMIT', ['indexes on a table', `${limits.sqlIndexes}`, 'sqlIndexes'], at)
   }
   const isTaken = (candidate: string): boolean => isIndexName(catalogue, table, candidate)
   if (name !== '') {

@@ -40,7 +40,7 @@ export function newTable(
   for (const column of columns) made.push(newColumn(column, made, 1, ddl))
   const primaryKey = (keys[0] ?? []).map((name) => keyColumn(made, name).id)
   if (new Set(primaryKey).size < primaryKey.length) {
-    throw new SqlFailure('INVALID_OPTION', ['a column stands twice in the PRIMARY KEY'], at)
+    throw new SqlFailure('INVALID_OPTION', ['a column is listed more than once in the PRIMARY KEY'], at)
   }
   let definition: TableDefinition = {
     id,

@@ -53,7 +53,7 @@ export function encodeNamespace(definition: NamespaceDefinition): Buffer {
 export function decodeNamespace(bytes: Buffer): NamespaceDefinition {
   const reader = new ByteReader(Buffer.from(bytes))
   const format = reader.u8()
-  assert(format === FORMAT, () => `Definition has format ${format}`)
+  assert(format === FORMAT, () => `Unknown definition format ${format}`)
   const [name, revision, createdMs, isPlain] = [reader.text(), reader.u32(), reader.u64(), reader.u8() === 1]
   const options = Object.fromEntries(reader.list(() => [reader.text(), reader.text()]))
   reader.end()
@@ -124,7 +124,7 @@ export function decodeTable(bytes: Buffer): TableDefinition {
 }
 
 function readTable(reader: ByteReader, format: number): TableDefinition {
-  assert(format === FORMAT || format === OWNED_FORMAT, () => `Definition has format ${format}`)
+  assert(format === FORMAT || format === OWNED_FORMAT, () => `Unknown definition format ${format}`)
   const shared: TableDefinition = {
     id: reader.u32(),
     namespace: reader.text(),

@@ -45,5 +45,5 @@ function createTableHint(name: string, columns: readonly Name[]): string {
   const others = columns.filter(({ text }) => text.toLowerCase() !== 'id')
   const key = 'id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID()'
   const list = [key, ...others.map(({ text }) => `${printName(text)} TEXT`)].join(', ')
-  return `a table for it: CREATE TABLE ${name} (${list})`
+  return `create it with CREATE TABLE ${name} (${list})`
 }

@@ -49,7 +49,7 @@ function problemOf(name: string): string | null {
   if (name.startsWith('_')) return 'Name cannot start with underscore (reserved for system columns)'
   if (/^[0-9]/.test(name)) return 'Name cannot start with a number'
   if (!/^[A-Za-z0-9_]+$/.test(name)) {
-    return `Name '${name}' has other characters than letters (a to z), digits and underscores`
+    return `Name '${name}' may contain only letters (a to z), digits and underscores`
   }
   return null
 }

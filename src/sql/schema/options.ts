@@ -43,7 +43,7 @@ export function namespaceOptions(
   const entries = [...all].sort(([a], [b]) => (a < b ? -1 : 1))
   if (Buffer.byteLength(JSON.stringify(entries)) > limits.sqlOptionBytes) {
     throw new SqlFailure('SCHEMA_LIMIT', [
-      'options of a namespace',
+      'options on a namespace',
       `${limits.sqlOptionBytes} bytes`,
       'sqlOptionBytes',
     ])
@@ -117,7 +117,7 @@ function tableOption(
     case 'deleted_retention_hours':
       if (kind === 'stream') return fail('DELETED_RETENTION_HOURS is not supported for STREAM tables')
       return {
-        deletedRetentionHours: whole(value, HOURS_MAX) ?? fail(`${name} must be 0 to ${HOURS_MAX} hours`),
+        deletedRetentionHours: whole(value, HOURS_MAX) ?? fail(`${name} must be between 0 and ${HOURS_MAX} hours`),
       }
     case 'access_level':
       if (kind !== 'shared') return fail('ACCESS_LEVEL is only supported for SHARED tables')
@@ -132,14 +132,14 @@ function tableOption(
       if (kind !== 'user') return fail('USE_USER_STORAGE is only supported for USER tables')
       throw new SqlFailure(
         'NOT_SUPPORTED',
-        ['USE_USER_STORAGE', 'the rows of all users have one storage'],
+        ['USE_USER_STORAGE', 'the rows of all users go to the same storage'],
         at,
       )
     case 'ttl_seconds':
     case 'ttl': {
       if (kind !== 'stream') return fail('TTL_SECONDS is only supported for STREAM tables')
       const ttlSeconds = whole(value, TTL_MAX) ?? 0
-      return ttlSeconds > 0 ? { ttlSeconds } : fail(`${name.toUpperCase()} must be 1 to ${TTL_MAX} seconds`)
+      return ttlSeconds > 0 ? { ttlSeconds } : fail(`${name.toUpperCase()} must be between 1 and ${TTL_MAX} seconds`)
     }
     default:
       return fail(`Unknown table option '${name.toUpperCase()}'`)
@@ -158,8 +158,8 @@ function flushPolicy(value: string, fail: (text: string) => never): Partial<Tabl
     const [word = '', number = ''] = part.split(':').map((text) => text.trim().toLowerCase())
     const max = word === 'rows' ? ROWS_MAX : SECONDS_MAX
     if (word !== 'rows' && word !== 'interval')
-      return fail(`FLUSH_POLICY is 'rows:N,interval:SECONDS', not '${value}'`)
-    const count = whole(number, max) ?? fail(`FLUSH_POLICY ${word} must be 1 to ${max}`)
+      return fail(`FLUSH_POLICY must have the form 'rows:N,interval:SECONDS', not '${value}'`)
+    const count = whole(number, max) ?? fail(`FLUSH_POLICY ${word} must be between 1 and ${max}`)
     if (word === 'rows') policy.flushRows = count
     else policy.flushSeconds = count
   }

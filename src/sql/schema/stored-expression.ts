@@ -45,8 +45,8 @@ export function storedCheck(
   }
   const bound = bindCondition(syntax, own, 'CHECK')
   if (usesStatementContext(bound)) {
-    const hint = 'a CHECK says the same of a row at any time'
-    throw new SqlFailure('NOT_SUPPORTED', ['a function of time or chance in CHECK', hint], syntax.at)
+    const hint = 'a CHECK constraint must always give the same result for the same row'
+    throw new SqlFailure('NOT_SUPPORTED', ['a function that depends on the time, the session or random numbers in CHECK', hint], syntax.at)
   }
   return keep(bound, ddl, 'CHECK', syntax.at)
 }
@@ -59,7 +59,7 @@ export function valueForExistingRows(
 ): Value {
   if (!isVolatile(expression)) return evaluateOnce(expression, { values, context })
   const hint = 'add the column without a DEFAULT, UPDATE it, then ALTER COLUMN … SET DEFAULT'
-  throw new SqlFailure('NOT_SUPPORTED', ['a new column whose DEFAULT differs from row to row', hint], at)
+  throw new SqlFailure('NOT_SUPPORTED', ['adding a column whose DEFAULT differs from row to row', hint], at)
 }
 
 function keep(
@@ -71,7 +71,7 @@ function keep(
   const taken: Expression[] = []
   const kept = hoist(expression, taken)
   if (!isFrozen(kept)) {
-    const hint = 'its result may differ between nodes; give the value in the statement'
+    const hint = 'its result may differ between nodes; supply the value in the statement instead'
     throw new SqlFailure('NOT_SUPPORTED', [`this function in ${what}`, hint], at)
   }
   return { expression: kept, values: evaluateHoisted(taken, { values: inputs.values, context }) }

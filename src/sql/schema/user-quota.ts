@@ -16,7 +16,7 @@ export function checkUserTable({ bytes }: Catalogue, table: TableDefinition, at:
   if (bytes + encodeTable(table).length <= most) return
   throw new SqlFailure(
     'SCHEMA_LIMIT',
-    ['bytes of all definitions, for role user', `${most}`, 'sqlSchemaBytes / 2'],
+    ['bytes in schema definitions for role user', `${most}`, 'sqlSchemaBytes / 2'],
     at,
   )
 }
@@ -24,13 +24,13 @@ export function checkUserTable({ bytes }: Catalogue, table: TableDefinition, at:
 /** Throws SqlFailure when the columns that `after` adds exceed the quota. */
 export function checkUserQuota(before: TableDefinition, after: TableDefinition, at: number): void {
   const refuse = (what: string, most: number, limit: string): never => {
-    throw new SqlFailure('SCHEMA_LIMIT', [`${what} of a table that role user extends`, `${most}`, limit], at)
+    throw new SqlFailure('SCHEMA_LIMIT', [`${what} of a table for role user`, `${most}`, limit], at)
   }
   const [columns, slots] = [limits.sqlColumns / 2, limits.sqlColumnSlots / 2]
   if (liveColumns(after).length > columns) refuse('columns', columns, 'sqlColumns / 2')
   if (after.columns.length > slots) refuse('current and dropped columns', slots, 'sqlColumnSlots / 2')
   if (defaultBytes(after) > Math.max(defaultBytes(before), limits.sqlUserDefaultBytes)) {
-    refuse('bytes in the defaults', limits.sqlUserDefaultBytes, 'sqlUserDefaultBytes')
+    refuse('bytes in the column defaults', limits.sqlUserDefaultBytes, 'sqlUserDefaultBytes')
   }
 }
 

@@ -40,7 +40,7 @@ export function writeType(writer: ByteWriter, type: SqlType): void {
 }
 
 export function readType(reader: ByteReader): SqlType {
-  const kind = must(kinds.get(reader.u8()), 'number of a type')
+  const kind = must(kinds.get(reader.u8()), 'type number')
   if (kind === 'decimal') return { kind, precision: reader.u8(), scale: reader.u8() }
   if (kind === 'embedding') return { kind, dimensions: reader.u32() }
   return { kind }

@@ -103,7 +103,7 @@ export function readValue(reader: ByteReader): Value {
       return numbers
     }
     default:
-      return unreachable(form as never, 'form of a value')
+      return unreachable(form as never, 'value encoding')
   }
 }
 

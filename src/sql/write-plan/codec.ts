@@ -81,7 +81,7 @@ export function encodeWritePlan({ template, inputs }: WritePlan): readonly Buffe
 export function decodeHeader(bytes: Buffer): WritePlanHeader {
   const reader = new ByteReader(bytes)
   const format = reader.u8()
-  assert(format >= FORMAT && format <= RESULTS_FORMAT, () => `Program has format ${format}`)
+  assert(format >= FORMAT && format <= RESULTS_FORMAT, () => `Unknown write plan format ${format}`)
   return {
     isKept: reader.u8() === 1,
     rowsFor: reader.u32(),
@@ -140,7 +140,7 @@ export function decodeTemplate(bytes: Buffer): WriteTemplate {
 
 function readTemplate(reader: ByteReader): WriteTemplate {
   const kind = KINDS[reader.u8()]
-  assert(kind !== undefined, 'Program has an unknown kind')
+  assert(kind !== undefined, 'Unknown write plan kind')
   if (kind === 'insert') {
     return {
       kind,

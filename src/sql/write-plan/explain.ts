@@ -37,18 +37,18 @@ export function explainWrite(explained: ExplainWriteInput): readonly string[] {
       'Indexes',
       changedIndexes(plan).map((index) => indexText(table, index)),
     ),
-    `In the log: one program, ${contentOf(plan)}`,
+    `Raft log: one write plan ${contentOf(plan)}`,
   ]
 }
 
 function contentOf({ access, computed }: PreparedWrite): string {
   if (computed !== null) {
-    const given = 'with the rows that the query gave before'
-    return computed.table === null ? given : `${given}; begun anew if its table has changed since`
+    const given = 'that contains the rows returned by the query'
+    return computed.table === null ? given : `${given}; the statement restarts if the source table changes before the write`
   }
-  if (access === null) return 'with the rows'
-  if (access.keys !== null) return 'which finds the rows by their keys'
-  return 'with the keys that a search has found before; rows changed since are judged again'
+  if (access === null) return 'that contains the rows'
+  if (access.keys !== null) return 'that looks up the rows by primary key'
+  return 'that contains the keys found by a search; rows that changed after the search are checked again'
 }
 
 function headOf({ plan, values }: ExplainWriteInput): string {

@@ -43,7 +43,7 @@ export function targetOf(table: TableDefinition, where: Expression | null, at = 
   if (where === null) {
     return { access: { table, condition: null, keys: null }, target: { table: id, version, condition: null } }
   }
-  if (isVolatile(where)) throw refused('A function that gives something else for each row', at)
+  if (isVolatile(where)) throw refused('A volatile function in the WHERE clause of a write', at)
   frozen(where, at)
   const keys = keysIn(table, where)
   // A condition that only specifies keys need not be evaluated again.
@@ -69,11 +69,11 @@ export function hoistForReplicas(
 
 function frozen(expression: Expression, at: number): Expression {
   if (isFrozen(expression)) return expression
-  throw refused('This function of columns in a change of rows', at)
+  throw refused('Applying this function to columns in a write', at)
 }
 
 function refused(what: string, at: number): SqlFailure {
-  return new SqlFailure('NOT_SUPPORTED', [what, 'read the rows first, and name their keys'], at)
+  return new SqlFailure('NOT_SUPPORTED', [what, 'read the rows with SELECT first, then change them by primary key'], at)
 }
 
 /** The possible values of each primary key column, or null unless the condition fixes them all. */

@@ -96,5 +96,5 @@ export function namedColumns(table: TableDefinition, names: readonly Name[]): re
 }
 
 function manyTables(what: string, at: number): SqlFailure {
-  return new SqlFailure('NOT_SUPPORTED', [what, 'read from the other table first'], at)
+  return new SqlFailure('NOT_SUPPORTED', [what, 'read the other table with a separate SELECT first'], at)
 }

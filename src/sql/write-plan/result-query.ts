@@ -113,7 +113,7 @@ class QueryEncoder {
 
   readonly #expression = (expression: Expression): void => {
     const shipped = rewriteExpression(expression, this.#take)
-    assert(isFrozen(shipped), 'Q2: a function with arguments is frozen')
+    assert(isFrozen(shipped), 'Q2: a function with arguments must be frozen')
     writeExpression(this.writer, shipped)
   }
 

@@ -22,7 +22,7 @@ export interface CsvRecord {
 const QUOTE = '"'
 /** An incomplete record longer than this is only parsed again once its length has doubled. */
 const SHORT_LENGTH = 256 * 1024
-const DOUBLE_IT = 'a quote within quotes is written twice: ""'
+const DOUBLE_IT = 'write a quote inside a quoted cell as two quotes: ""'
 
 export class CsvParser {
   readonly #dialect: CsvDialect
@@ -44,7 +44,7 @@ export class CsvParser {
     const records = this.#records()
     const { length } = this.#text
     if (length > RECORD_LENGTH_MAX && records.length === 0) {
-      throw new BadInput(TOO_LONG, 'look for a quote that is not closed', this.line)
+      throw new BadInput(TOO_LONG, 'check for an unclosed quote', this.line)
     }
     this.#reparseLength = length < SHORT_LENGTH ? 0 : Math.min(2 * length, RECORD_LENGTH_MAX)
     return records
@@ -108,7 +108,7 @@ export class CsvParser {
     for (let from = this.#at; from < at; from = text.indexOf(lineEnd, from) + 1) this.line++
     this.#at = at
     if (stray === '') return { position, cells }
-    return new BadInput(`${quoteValue(stray)} stands behind a closing quote`, DOUBLE_IT, position)
+    return new BadInput(`unexpected ${quoteValue(stray)} after a closing quote`, DOUBLE_IT, position)
   }
 
   #unquotedCell(cell: string): string | null {

@@ -102,8 +102,8 @@ function delimiterOf(line: string, isHeader: boolean, position: number): string 
   const found = DELIMITERS.filter((one) => line.includes(one)).sort((a, b) => countOf(b) - countOf(a))
   if (found.length > 1 && !isHeader) {
     throw new BadInput(
-      `${found.map(quoteValue).join(' or ')} may stand between the cells`,
-      '--delimiter',
+      `the delimiter is ambiguous: it could be ${found.map(quoteValue).join(' or ')}`,
+      'specify it with --delimiter',
       position,
     )
   }
@@ -125,15 +125,15 @@ async function* recordsOf(
 /** Spreadsheets leave empty cells after the last column and in unnamed columns, so those are accepted. */
 function rowOf({ position, cells }: CsvRecord, names: readonly string[]): FileRow {
   if (cells.length < names.length && names.slice(cells.length).some((name) => name !== '')) {
-    const what = `it has ${cells.length} of ${names.length} cells: ${quoteValue(cells.join(','))}`
-    throw new BadInput(what, 'give empty cells their delimiters, and put line breaks in quotes')
+    const what = `expected ${names.length} cells, but found ${cells.length}: ${quoteValue(cells.join(','))}`
+    throw new BadInput(what, 'keep the delimiters of empty cells, and quote cells that contain line breaks')
   }
   for (let at = 0; at < cells.length; at++) {
     const cell = cells[at] ?? ''
     if (cell === '' || (names[at] ?? '') !== '') continue
     const remedy =
-      'put cells that hold the delimiter in quotes; --header-line N, if a title stands above the names'
-    throw new BadInput(`cell ${at + 1}, ${quoteValue(cell)}, stands below no column's name`, remedy)
+      'quote cells that contain the delimiter, or use --header-line N if a title precedes the header'
+    throw new BadInput(`cell ${at + 1} (${quoteValue(cell)}) has no column name in the header`, remedy)
   }
   return { position, names, cells }
 }

@@ -12,10 +12,10 @@ const CHUNK_BYTES = 512 * 1024
 const HEAD_BYTES = 6
 const GZIP = '1f8b'
 const UNSUPPORTED_CONTAINERS: readonly (readonly [RegExp, string, string])[] = [
-  [/^504b0304/, 'a ZIP archive or a workbook', 'unpack it, or save the sheet as CSV'],
-  [/^d0cf11e0/, 'a workbook', 'save the sheet as CSV'],
-  [/^28b52ffd/, 'packed by zstd', 'zstd -dc FILE | kvorum import - --format FORMAT'],
-  [/^fd377a585a00/, 'packed by xz', 'xz -dc FILE | kvorum import - --format FORMAT'],
+  [/^504b0304/, 'a ZIP archive or a spreadsheet', 'extract it, or save the sheet as CSV'],
+  [/^d0cf11e0/, 'a spreadsheet', 'save the sheet as CSV'],
+  [/^28b52ffd/, 'compressed with zstd', 'zstd -dc FILE | kvorum import - --format FORMAT'],
+  [/^fd377a585a00/, 'compressed with xz', 'xz -dc FILE | kvorum import - --format FORMAT'],
 ]
 
 export class ImportInput {
@@ -34,7 +34,7 @@ export class ImportInput {
       const stats = await file.stat()
       if (!stats.isDirectory()) return new ImportInput(path, stats.isFile() ? stats.size : 0, file)
       await file.close()
-      throw new Error('it is a folder, and a file is wanted')
+      throw new Error('it is a directory')
     } catch (error) {
       throw usageError(`Cannot read ${path}: ${readFailure(error)}`)
     }
@@ -104,6 +104,6 @@ async function* gunzipped(compressed: AsyncIterable<Buffer>): AsyncGenerator<Buf
   } catch (error) {
     const { code = '', message } = error as NodeJS.ErrnoException
     if (!code.startsWith('Z_')) throw error
-    throw new BadInput(`the gzip file is damaged or cut off (${message})`, 'copy it again')
+    throw new BadInput(`the gzip file is corrupt or truncated (${message})`, 'copy the file again')
   }
 }

@@ -19,7 +19,7 @@ async function* rowsOf(lines: RecordBatches<InputLine>): RecordBatches<FileRow> 
       if (line === '') continue
       if (names === null && (line.startsWith('[') || line === '{')) {
         const remedy = `jq -c '${line === '{' ? '.' : '.[]'}' FILE | kvorum import - --format jsonl`
-        throw new BadInput('this is JSON, and not one object on each line', remedy, position)
+        throw new BadInput('the file is a JSON document, not JSON Lines (one object per line)', remedy, position)
       }
       const row = rowOf(line, position, names ?? [])
       if (!(row instanceof BadInput)) names = row.names
@@ -33,11 +33,11 @@ function rowOf(line: string, position: number, before: readonly string[]): FileR
   try {
     JSON.parse(line)
   } catch (error) {
-    const remedy = 'one whole object on each line, with no comma behind it'
-    return new BadInput(`${quoteValue(line)} is not JSON: ${(error as Error).message}`, remedy, position)
+    const remedy = 'put one complete object on each line, without a trailing comma'
+    return new BadInput(`${quoteValue(line)} is not valid JSON: ${(error as Error).message}`, remedy, position)
   }
   if (!line.startsWith('{'))
-    return new BadInput(`${quoteValue(line)} is no object`, '{"name": value, …}', position)
+    return new BadInput(`${quoteValue(line)} is not a JSON object`, '{"name": value, …}', position)
   const names: string[] = []
   const cells: FileCell[] = []
   for (let at = line.indexOf('"'); at >= 0; ) {
@@ -85,5 +85,5 @@ export function jsonText(json: string): string {
 /** JSON can escape a lone surrogate, which has no UTF-8 encoding. */
 export function requireWellFormed(text: string): string {
   if (!LONE_SURROGATE.test(text)) return text
-  throw new BadInput(`${quoteValue(text)} has half of a letter (\\ud800 to \\udfff)`, 'write bytes in base64')
+  throw new BadInput(`${quoteValue(text)} contains an unpaired surrogate (\\ud800 to \\udfff)`, 'encode binary data as base64')
 }

@@ -28,13 +28,13 @@ export async function checkOutput({ path, isForced }: OutputFile): Promise<void>
   const existing = await stat(path).catch(() => null)
   if (existing !== null && !existing.isFile()) {
     throw usageError(
-      `Cannot write ${path}: it is there, and no file`,
-      'kvorum export - --format FORMAT, for a pipe',
+      `Cannot write ${path}: it exists and is not a regular file`,
+      'to write to a pipe, run kvorum export - --format FORMAT',
     )
   }
   if (existing !== null && !isForced) throw existsError(path)
   const folder = await stat(dirname(path)).catch(() => null)
-  if (folder?.isDirectory() !== true) throw usageError(`Cannot write ${path}: there is no such folder`)
+  if (folder?.isDirectory() !== true) throw usageError(`Cannot write ${path}: the directory does not exist`)
 }
 
 /** Returns the number of bytes written. */
@@ -72,7 +72,7 @@ export async function writeOutput(
 async function* visible(content: ExportContent): ExportContent {
   for await (const piece of content) {
     if (typeof piece !== 'string')
-      throw usageError('This format is no text for a terminal', 'a file, or a pipe')
+      throw usageError('Cannot write a binary format to a terminal', 'write to a file or a pipe')
     yield piece.split('\t').map(visibleLines).join('\t')
   }
 }
@@ -111,5 +111,5 @@ async function publish(unfinished: string, path: string): Promise<void> {
 }
 
 function existsError(path: string): CliError {
-  return usageError(`${path} is there already`, '--force replaces it')
+  return usageError(`${path} already exists`, 'use --force to overwrite it')
 }

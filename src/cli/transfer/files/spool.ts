@@ -44,7 +44,7 @@ function onDisk<T>(action: () => T): T {
     return action()
   } catch (error) {
     const what = `Cannot write a temporary file in ${tmpdir()}: ${(error as Error).message}`
-    throw new CliError(exitCodes.failed, what, 'TMPDIR=FOLDER, with more room')
+    throw new CliError(exitCodes.failed, what, 'set TMPDIR to a directory with more free space')
   }
 }
 
@@ -61,7 +61,7 @@ export class Spool {
   write(bytes: Buffer): void {
     if (this.#isEnded) return
     if (this.waiting > WAITING_BYTES_MAX) {
-      throw new CliError(exitCodes.failed, `More than ${bytesText(WAITING_BYTES_MAX)} wait to be written`)
+      throw new CliError(exitCodes.failed, `The data waiting to be written exceeds the limit of ${bytesText(WAITING_BYTES_MAX)}`)
     }
     if ((this.#files.at(-1)?.size ?? FILE_BYTES) >= FILE_BYTES) this.#files.push(new TemporaryFile())
     this.#files.at(-1)?.append(bytes)

@@ -8,13 +8,13 @@ import { prepend } from './input.ts'
 
 /** The maximum length of a line or CSV record, in characters. The largest value fits in any notation. */
 export const RECORD_LENGTH_MAX = 48 * 1024 * 1024
-export const TOO_LONG = `it is longer than ${RECORD_LENGTH_MAX / 2 ** 20} MiB`
+export const TOO_LONG = `the record is longer than ${RECORD_LENGTH_MAX / 2 ** 20} MiB`
 
 const LINE_FEED = 0x0a
 const BINARY: readonly (readonly [RegExp, string])[] = [
   [/^REDIS\d/, '--format rdb'],
   [/^PAR1\p{Cc}/u, '--format parquet'],
-  [/^PGDMP\p{Cc}/u, 'pg_dump --data-only --rows-per-insert=500, without --format'],
+  [/^PGDMP\p{Cc}/u, 'create a plain-text dump with pg_dump --data-only --rows-per-insert=500'],
 ]
 
 /** Throws BadInput, without a position, after the last readable line. */
@@ -24,13 +24,13 @@ export async function* textOf(
 ): AsyncGenerator<string> {
   const { value: head = Buffer.alloc(0) } = await chunks.next()
   const [, remedy] = BINARY.find(([pattern]) => pattern.test(head.toString('latin1', 0, 6))) ?? []
-  if (remedy !== undefined) throw new BadInput('the file is no text', remedy)
+  if (remedy !== undefined) throw new BadInput('the file is not a text file', remedy)
   const decoder = decoderOf(markOf(head)?.encoding ?? encoding ?? unmarkedEncoding(head))
   const all = prepend<Buffer>(head, chunks)
   let isFirst = true
   for await (const text of decoder.encoding === 'utf-8' ? fromUtf8(all) : fromOther(all, decoder)) {
     if (isFirst && text.startsWith('\0'))
-      throw new BadInput('the file is no text, or UTF-32', 'save it as UTF-8')
+      throw new BadInput('the file is binary or encoded as UTF-32', 'save it as UTF-8')
     yield isFirst ? text.replace(/^\uFEFF+/, '') : text
     isFirst &&= text === ''
   }
@@ -46,7 +46,7 @@ function decoderOf(encoding: string): TextDecoder {
   try {
     return new TextDecoder(encoding, { fatal: true })
   } catch {
-    throw usageError(`There is no encoding ${quoteValue(encoding)}`, '--encoding windows-1252')
+    throw usageError(`Unknown encoding ${quoteValue(encoding)}`, '--encoding windows-1252')
   }
 }
 
@@ -55,7 +55,7 @@ async function* fromOther(chunks: AsyncIterable<Buffer>, decoder: TextDecoder): 
     try {
       return decoder.decode(chunk, { stream: chunk !== undefined })
     } catch {
-      throw new BadInput(`from about here on the file is not ${decoder.encoding}`, 'save it as UTF-8')
+      throw new BadInput(`the file is not valid ${decoder.encoding} near this line`, 'save it as UTF-8')
     }
   }
   for await (const chunk of chunks) yield decode(chunk)
@@ -89,8 +89,8 @@ function* checked(bytes: Buffer): Generator<string> {
     const end = bytes.indexOf(LINE_FEED, start) + 1 || bytes.length
     if (!isUtf8(bytes.subarray(start, end))) {
       yield bytes.toString('utf8', 0, start)
-      const what = `${quoteValue(bytes.subarray(start, end))} is not UTF-8`
-      throw new BadInput(what, '--encoding windows-1252, if it was saved as "ANSI" or Latin-1')
+      const what = `${quoteValue(bytes.subarray(start, end))} is not valid UTF-8`
+      throw new BadInput(what, 'use --encoding windows-1252 if the file was saved as "ANSI" or Latin-1')
     }
     start = end
   }
@@ -110,7 +110,7 @@ export async function* linesOf(texts: AsyncIterable<string>): RecordBatches<Inpu
       const lines = text.split('\n')
       lines[0] = rest + lines[0]
       if (lines[0].length > RECORD_LENGTH_MAX)
-        throw new BadInput(TOO_LONG, 'give each record a line of its own')
+        throw new BadInput(TOO_LONG, 'put each record on its own line')
       rest = lines.pop() ?? ''
       yield lines.map((line) => ({ position: position++, text: line }))
     }

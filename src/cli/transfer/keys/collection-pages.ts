@@ -25,7 +25,7 @@ import {
 
 export type RunCommand = (words: CommandArgs) => Promise<Reply>
 
-export const WITHOUT_GROUPS = 'Streams come without their consumer groups'
+export const WITHOUT_GROUPS = 'Consumer groups of streams are not copied'
 /** The first page is small, because the size of the entries is not known yet. */
 const FIRST_PAGE_ENTRIES = 8
 const PAGE_BYTES = 2 * 1024 * 1024

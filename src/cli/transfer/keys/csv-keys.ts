@@ -40,13 +40,13 @@ function cellsOf(record: TransferKey): (string | null)[] {
   const refusal = (what: string, remedy: string): CliError =>
     new CliError(
       exitCodes.failed,
-      `Key ${quoteValue(key)} ${what}, which CSV cannot hold`,
-      `--format jsonl, or ${remedy}`,
+      `Key ${quoteValue(key)} ${what}, which CSV cannot represent`,
+      `use --format jsonl, or ${remedy}`,
     )
   if (record.type !== 'string') throw refusal(`is a ${record.type}`, '--type string')
   const textOf = (word: TextOrBytes): string => {
     if (typeof word === 'string' || isUtf8(word)) return word.toString()
-    throw refusal('has bytes that are no text', '--match for other keys')
+    throw refusal('contains binary data', 'exclude the key with --match')
   }
   const end = expiresAt === 0 ? null : formatExpiry(expiresAt)
   return [textOf(key), textOf(record.value), end, `${database}`, record.mediaType]

@@ -57,7 +57,7 @@ export async function loadKeys(
     if (record.position < resumeAt) return null
     if (database !== undefined && record.database !== database) {
       tally.warn(
-        `Only database ${database} was asked for: the keys of database ${record.database} are left out`,
+        `Skipped the keys of database ${record.database}, because only database ${database} was selected`,
       )
       return null
     }
@@ -67,7 +67,7 @@ export async function loadKeys(
       return null
     }
     if (record.type === 'string' && isHyperLogLog(record.value)) {
-      tally.warn('HyperLogLogs come as strings, which no command counts here', `key ${quoteValue(key)}`)
+      tally.warn('HyperLogLogs are imported as plain strings, because Kvorum has no HyperLogLog commands', `key ${quoteValue(key)}`)
     }
     const named =
       keyPrefix === undefined ? record : { ...record, key: Buffer.concat([keyPrefix, key].map(bytesOf)) }

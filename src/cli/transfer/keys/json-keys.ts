@@ -77,18 +77,18 @@ class LineReader {
     if (this.#open === null) return []
     const { parts, lines } = this.#open
     this.#open = null
-    const what = `key ${quoteValue(parts.head.key)} has more, and its part ${lines + 1} does not follow`
-    return [new BadInput(what, 'the file is cut off, or its lines were sorted', parts.head.position)]
+    const what = `key ${quoteValue(parts.head.key)} is incomplete: part ${lines + 1} is missing`
+    return [new BadInput(what, 'check that the file is not truncated and that its lines were not reordered', parts.head.position)]
   }
 
   #recordsOf(row: FileRow, columns: KeyColumns, part: number): TransferKey[] {
     const declared = columns.text(row, 'type') ?? 'string'
     const type = KEY_TYPES.find((one) => one === declared)
     if (type === undefined)
-      throw new BadInput(`type is ${quoteValue(declared)}`, `one of ${KEY_TYPES.join(', ')}`)
+      throw new BadInput(`unknown type ${quoteValue(declared)}`, `use one of ${KEY_TYPES.join(', ')}`)
     const value = columns.cell(row, 'value')
     if (value === null && row.names.includes('value'))
-      throw new BadInput('value is null', '"" is the empty value')
+      throw new BadInput('value is null', 'use "" for an empty value')
     if (type === 'string') return [columns.record(row)]
     const head = columns.head(row)
 
@@ -102,7 +102,7 @@ class LineReader {
     const isSame =
       bytesOf(key).equals(bytesOf(head.key)) && database === head.database && open.parts.type === type
     if (!isSame || part !== ++open.lines) {
-      throw new BadInput(`part ${part} of key ${quoteValue(head.key)} does not follow the part before it`)
+      throw new BadInput(`part ${part} of key ${quoteValue(head.key)} does not follow the previous part`)
     }
     const entries = entriesInJson(type, isJsonCell(value) ? value.json : 'null')
     if (type === 'stream') checkOrder(entries, open)
@@ -111,7 +111,7 @@ class LineReader {
     this.#open = columns.text(row, 'more') === 'true' ? open : null
     if (this.#open !== null) return full
     if (type !== 'stream' && open.entries === 0)
-      throw new BadInput(`a ${type} cannot be empty`, 'take the line out')
+      throw new BadInput(`a ${type} cannot be empty`, 'remove the line')
     return [
       ...full,
       ...open.parts.end(type === 'stream' ? streamMetadataIn(row, columns, open, entries) : null),
@@ -123,7 +123,7 @@ function checkOrder(entries: readonly CollectionEntry[], open: OpenCollection): 
   for (const [text = ''] of entries) {
     const id = idOf(text.toString())
     if (id.compare(open.lastId) <= 0)
-      throw new BadInput(`the id ${quoteValue(text)} is not above the one before it`)
+      throw new BadInput(`stream ID ${quoteValue(text)} is not greater than the previous ID`)
     open.lastId = id
   }
 }
@@ -139,14 +139,14 @@ function streamMetadataIn(
   const added = Number(columns.text(row, 'entries_added') ?? open.entries)
   const isBehind = [open.lastId, idOf(highestDeletedId)].some((id) => idOf(lastId).compare(id) < 0)
   if (isBehind || !Number.isSafeInteger(added) || added < open.entries) {
-    throw new BadInput('last_id or entries_added is less than the stream has', 'leave them out')
+    throw new BadInput("last_id or entries_added is too low for the stream's entries", 'omit both fields')
   }
   return { lastId, highestDeletedId, added }
 }
 
 function idOf(text: string): Buffer {
   const id = parseId(Buffer.from(text))
-  if (id === null) throw new BadInput(`${quoteValue(text)} is no id of a stream`, 'one like 1700000000000-0')
+  if (id === null) throw new BadInput(`${quoteValue(text)} is not a valid stream ID`, 'use an ID such as 1700000000000-0')
   return id
 }
 
@@ -194,7 +194,7 @@ function entriesInJson(type: TransferCollectionType, json: string): CollectionEn
   const isPairs = type === 'hash' || type === 'zset'
   const items = isPairs && isJsonObject(value) ? Object.entries(value) : value
   const wrong = (what: Json): never => {
-    throw new BadInput(`${quoteValue(writeJson(what))} is not what a ${type} holds`, FORMS[type])
+    throw new BadInput(`${quoteValue(writeJson(what))} is not valid for a ${type}`, FORMS[type])
   }
   if (!Array.isArray(items)) return wrong(value)
   return items.map((item: Json) => {
@@ -207,7 +207,7 @@ function parsed(json: string): Json {
   try {
     return readJson(json)
   } catch (error) {
-    throw new BadInput(`value cannot be read: ${(error as Error).message}`)
+    throw new BadInput(`cannot parse the value: ${(error as Error).message}`)
   }
 }
 
@@ -230,7 +230,7 @@ function entryIn(type: TransferCollectionType, item: readonly Json[]): Collectio
 /** A value that is not a string is stored as its JSON text. */
 function wordIn(json: Json): Buffer {
   if (typeof json === 'string') return Buffer.from(requireWellFormed(json))
-  if (json === null) throw new BadInput('null stands in a collection', '"" is the empty value')
+  if (json === null) throw new BadInput('a collection cannot contain null', 'use "" for an empty value')
   const isEncoded = isJsonObject(json) && typeof json.base64 === 'string' && Object.keys(json).length === 1
   return isEncoded ? fromBase64(json.base64 as string) : Buffer.from(writeJson(json))
 }

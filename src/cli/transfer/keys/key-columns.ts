@@ -39,7 +39,7 @@ export class KeyColumns {
     for (const [at, name] of names.entries()) {
       const role = roles.get(normalizeName(name))
       if (role !== undefined && this.#indexes.has(role))
-        throw new BadInput(`${quoteValue(name)} is there twice`)
+        throw new BadInput(`column ${quoteValue(name)} appears more than once`)
       if (role !== undefined) this.#indexes.set(role, at)
       else if (name !== '') this.#fields.push(at)
     }
@@ -56,10 +56,10 @@ export class KeyColumns {
 
   head(row: FileRow): KeyHead {
     const key = this.#word(row, 'key')
-    if (key === null) throw new BadInput('the key is missing', 'fill it in, or take the line out')
+    if (key === null) throw new BadInput('the key is missing', 'add the key, or remove the line')
     const database = this.text(row, 'db')?.trim() ?? ''
     if (database !== '' && !(/^\d+$/.test(database) && Number(database) < DATABASE_COUNT)) {
-      throw new BadInput(`db is ${quoteValue(database)}`, `a number from 0 to ${DATABASE_COUNT - 1}`)
+      throw new BadInput(`invalid db ${quoteValue(database)}`, `use a number from 0 to ${DATABASE_COUNT - 1}`)
     }
     const number = database === '' ? (this.#options.database ?? 0) : Number(database)
     return { position: row.position, database: number, key, expiresAt: this.#expiresAt(row) }
@@ -78,7 +78,7 @@ export class KeyColumns {
     }
     const mediaType = this.text(row, 'media_type') || null
     if (mediaType !== null && !MEDIA_TYPE.test(mediaType)) {
-      throw new BadInput(`media_type is ${quoteValue(mediaType)}`, 'one like text/plain')
+      throw new BadInput(`invalid media_type ${quoteValue(mediaType)}`, 'use a media type such as text/plain')
     }
     return {
       position,
@@ -98,22 +98,22 @@ export class KeyColumns {
   #check(isChosen: boolean, known: readonly string[]): void {
     const { keyColumn = 'key', valueColumn } = this.#options
     const missing = (name: string, remedy: string): BadInput =>
-      new BadInput(`there is no ${quoteValue(name)} among ${quoteValue(this.names.join(', '))}`, remedy)
+      new BadInput(`column ${quoteValue(name)} not found; the columns are ${quoteValue(this.names.join(', '))}`, remedy)
     if (!this.#has('key')) {
       throw missing(
         keyColumn,
-        '--key-column NAME; --table NAME for rows; --no-header for CSV that begins with data',
+        'use --key-column NAME to choose the key column, --table NAME to import rows, or --no-header if the CSV file has no header',
       )
     }
     const other = this.names[this.#fields[0] ?? -1]
     // Suggesting --value-column would import the base64 text as the values.
     if (!isChosen && `${this.names}` === 'key,flags,value') {
       const remedy = "jq -c '.[] | {key, value_base64: .value}' FILE | kvorum import - --format jsonl"
-      throw new BadInput('it is of consul kv export, whose values are base64', remedy)
+      throw new BadInput('the file is the output of consul kv export, whose values are base64-encoded', remedy)
     }
     if (!isChosen && other !== undefined) {
-      const remedy = '--value-column NAME takes one column, --key-column key all of them as a hash'
-      throw new BadInput(`${quoteValue(other)} says nothing of a key${suggestion(other, known)}`, remedy)
+      const remedy = 'use --value-column NAME to import one column, or --key-column key to import all columns as a hash'
+      throw new BadInput(`unknown column ${quoteValue(other)}${suggestion(other, known)}`, remedy)
     }
     if (!this.#has('value') && (valueColumn !== undefined || other === undefined)) {
       throw missing(valueColumn ?? 'value', '--value-column NAME')
@@ -130,13 +130,13 @@ export class KeyColumns {
     const end = this.text(row, 'expires_at')?.trim() ?? ''
     // -1 is what Redis' TTL returns for a key without expiry.
     if (ttl === '' || ttl === '-1') return end === '' ? 0 : parseExpiry(end)
-    if (end !== '') throw new BadInput('it has both ttl and expires_at', 'keep one of them')
+    if (end !== '') throw new BadInput('the record has both ttl and expires_at', 'remove one of them')
     const [, amount, unit = 's'] = /^(\d+)(?:\.0)?\s?(ms|[smhd])?$/.exec(ttl) ?? []
     const ms = Number(amount) * (UNIT_MS[unit] ?? 0)
     if (ms > 0 && ms <= limits.ttlMs) return this.#options.nowMs() + ms
     throw new BadInput(
-      `ttl is ${quoteValue(ttl)}`,
-      'seconds above 0, or 1500ms, 5m, 2h, 1d; nothing for a key that stays',
+      `invalid ttl ${quoteValue(ttl)}`,
+      'use a positive number of seconds or a duration such as 1500ms, 5m, 2h or 1d; leave it empty for no expiry',
     )
   }
 }
@@ -148,7 +148,7 @@ function cellText(cell: FileCell): string | null {
 export function fromBase64(text: string): Buffer {
   const bytes = Buffer.from(text, 'base64')
   if (bytes.toString('base64').replace(/=+$/, '') === text.replace(/=+$/, '')) return bytes
-  throw new BadInput(`${quoteValue(text)} is not base64`)
+  throw new BadInput(`${quoteValue(text)} is not valid base64`)
 }
 
 /** Parses to Unix milliseconds. A time without a zone is ambiguous and is rejected. */
@@ -162,8 +162,8 @@ export function parseExpiry(text: string): number {
     // An invalid date is reported below, like any other bad text.
   }
   throw new BadInput(
-    `expires_at is ${quoteValue(text)}`,
-    '2030-01-31T12:00:00Z with its zone, or milliseconds since 1970',
+    `invalid expires_at ${quoteValue(text)}`,
+    'use a timestamp with a time zone, such as 2030-01-31T12:00:00Z, or Unix time in milliseconds',
   )
 }
 

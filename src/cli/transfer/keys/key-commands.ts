@@ -70,7 +70,7 @@ export class KeyCommands {
   async read<T>(database: number, words: CommandArgs): Promise<T> {
     const result = await this.tryRead(database, words)
     if (isError(result))
-      throw new CliError(exitCodes.failed, `The cluster refused ${words[0]}: ${result.error}`)
+      throw new CliError(exitCodes.failed, `The cluster rejected ${words[0]}: ${result.error}`)
     return result as T
   }
 

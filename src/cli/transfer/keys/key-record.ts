@@ -118,17 +118,17 @@ export function checkLimits(record: TransferKey): void {
   const check = (what: string, word: TextOrBytes, max: number): void => {
     // A UTF-16 code unit takes at most three bytes.
     if (3 * word.length <= max || Buffer.byteLength(word) <= max) return
-    const problem = `key ${quoteValue(key)}: ${what} has ${Buffer.byteLength(word)} bytes, and may have ${max}`
-    throw new BadInput(problem, 'split it, or leave it out')
+    const problem = `key ${quoteValue(key)}: ${what} is ${Buffer.byteLength(word)} bytes long; the limit is ${max}`
+    throw new BadInput(problem, 'split it, or remove it from the input')
   }
   if (database >= DATABASE_COUNT) {
     throw new BadInput(
-      `key ${quoteValue(key)} is in database ${database}`,
-      `move it to one of 0 to ${DATABASE_COUNT - 1}`,
+      `key ${quoteValue(key)} is in database ${database}, which does not exist in Kvorum`,
+      `move it to a database from 0 to ${DATABASE_COUNT - 1}`,
     )
   }
-  check('its name', key, limits.keyBytes)
-  if (record.type === 'string') return check('its value', record.value, limits.valueBytes)
+  check('the name', key, limits.keyBytes)
+  if (record.type === 'string') return check('the value', record.value, limits.valueBytes)
   const hasNames = record.type !== 'list' && record.type !== 'stream'
   for (const entry of record.entries) {
     if (hasNames) check('a member', entry[0] as Buffer, limits.keyBytes)

@@ -88,7 +88,7 @@ export class KeySink implements ImportSink<TransferKey> {
     const key = `key ${quoteValue((records[sent.done] as TransferKey).key)}`
     const { message } = sent.refusal
     const refusal = message.startsWith(KEY_EXISTS)
-      ? { message: `${key} is there already`, remedy: '--on-conflict skip, or replace' }
+      ? { message: `${key} already exists`, remedy: 'use --on-conflict skip or --on-conflict replace' }
       : { message: `${key}: ${message}` }
     return { ...sent, refusal }
   }

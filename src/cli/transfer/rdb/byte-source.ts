@@ -69,7 +69,7 @@ export class ByteSource {
     for (;;) {
       const end = this.#bytes.indexOf(LINE_FEED, this.#at)
       if (end >= 0) return (await this.take(end + 1 - this.#at)).toString().trimEnd()
-      if (this.buffered > LINE_BYTES_MAX) throw new BadInput('it sends a line without an end')
+      if (this.buffered > LINE_BYTES_MAX) throw new BadInput('the source sent an overlong line')
       if (!(await this.has(this.buffered + 1))) throw truncatedError()
     }
   }
@@ -94,5 +94,5 @@ export class ByteSource {
 }
 
 function truncatedError(): BadInput {
-  return new BadInput('it is cut off', 'copy it again')
+  return new BadInput('the RDB data is truncated', 'copy it again')
 }

@@ -33,8 +33,8 @@ async function* wholeFile(input: ImportInput, tally: TransferStats): RecordBatch
   const isLonger = await source.has(END_MARK_BYTES + 1)
   const { offset } = source
   if (isLonger || !/^(?:[\da-f]{40})?$/.test((await source.take(source.buffered)).toString('latin1'))) {
-    const what = 'something follows the end of the data, as in an append-only file'
-    throw new BadInput(what, 'SAVE in that Redis makes a file with all of it', offset)
+    const what = 'there is more data after the end of the RDB data, as in an append-only file'
+    throw new BadInput(what, 'run SAVE on the Redis server to create a complete RDB file', offset)
   }
 }
 
@@ -91,10 +91,10 @@ class FileReader {
     this.#source.beginChecksum()
     const head = (await this.#source.has(9)) ? (await this.#source.take(9)).toString('latin1') : ''
     if (!/^(?:REDIS\d|VALKEY)\d{3}$/.test(head))
-      throw new BadInput('it is no RDB file: they begin with REDIS')
+      throw new BadInput('not an RDB file: it does not start with REDIS')
     this.#version = Number(head.slice(-3))
     if (this.#version > NEWEST_VERSION) {
-      const what = `it has version ${this.#version} of the format, and up to ${NEWEST_VERSION} is read`
+      const what = `RDB version ${this.#version} is not supported; the newest supported version is ${NEWEST_VERSION}`
       throw new BadInput(what, 'kvorum import redis://HOST --scan')
     }
   }
@@ -127,8 +127,8 @@ class FileReader {
     const computed = this.#source.endChecksum()
     if (this.#version < FIRST_WITH_CHECKSUM) return
     const stored = await this.#source.take(CHECKSUM_BYTES)
-    if (stored.every((byte) => byte === 0)) this.#tally.warn('The data has no checksum (rdbchecksum no)')
-    else if (computed?.equals(stored) !== true) throw damaged('its checksum is not that of its content')
+    if (stored.every((byte) => byte === 0)) this.#tally.warn('The RDB data has no checksum (rdbchecksum no), so it was not verified')
+    else if (computed?.equals(stored) !== true) throw damaged('checksum mismatch')
   }
 
   async #other(code: number): Promise<void> {
@@ -141,10 +141,10 @@ class FileReader {
         return this.#onAuxField(`${await words.string()}`, `${await words.string()}`)
       case Opcode.functions: {
         const name = /name=(\S+)/.exec((await words.string()).toString('utf8', 0, 200))?.[1] ?? '?'
-        return this.#tally.warn('Functions do not come along', `library ${name}`)
+        return this.#tally.warn('Redis functions are not imported', `library ${name}`)
       }
       case Opcode.moduleData:
-        return this.#tally.warn('Data of modules does not come along', await words.module())
+        return this.#tally.warn('Module data is not imported', await words.module())
       case Opcode.frequency:
         return this.#source.skip(1)
       case Opcode.idleTime:
@@ -154,7 +154,7 @@ class FileReader {
       case Opcode.slot:
         return this.#skipLengths(3)
       default:
-        throw damaged(`no type of value that is known here has the number ${code}`)
+        throw damaged(`unknown value type ${code}`)
     }
   }
 

@@ -14,7 +14,7 @@ const MODULE_LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123
 const ModuleField = { end: 0, signed: 1, unsigned: 2, float: 3, double: 4, string: 5 } as const
 
 export function damaged(what: string): BadInput {
-  return new BadInput(`it is damaged: ${what}`, 'redis-check-rdb tells more')
+  return new BadInput(`the RDB data is corrupt: ${what}`, 'run redis-check-rdb for details')
 }
 
 export class RdbPrimitives {
@@ -31,7 +31,7 @@ export class RdbPrimitives {
     if (first < LENGTH_14) return first
     if (first < LENGTH_32) return (first - LENGTH_14) * 256 + (await this.source.byte())
     if (first === LENGTH_32) return (await this.source.take(4)).readUInt32BE()
-    if (first !== LENGTH_64) throw damaged(`no length begins with the byte ${first}`)
+    if (first !== LENGTH_64) throw damaged(`invalid length prefix ${first}`)
     return Number((await this.source.take(8)).readBigUInt64BE())
   }
 
@@ -61,7 +61,7 @@ export class RdbPrimitives {
     try {
       return first === COMPRESSED ? decompress(bytes, size) : bytes
     } catch {
-      throw damaged('a compressed string cannot be unpacked')
+      throw damaged('a compressed string cannot be decompressed')
     }
   }
 
@@ -71,7 +71,7 @@ export class RdbPrimitives {
     for (let field = await this.length(); field !== ModuleField.end; field = await this.length()) {
       if (field === ModuleField.signed || field === ModuleField.unsigned) await this.length()
       else if (field === ModuleField.string) await this.string()
-      else if (field > ModuleField.string) throw damaged('the data of a module has no end')
+      else if (field > ModuleField.string) throw damaged('module data has no end marker')
       else await this.source.skip(field === ModuleField.float ? 4 : 8)
     }
     this.tooLong = 0

@@ -75,7 +75,7 @@ export class RdbValue {
   async *parts(tally: TransferStats): AsyncGenerator<TransferKey | BadInput> {
     const form = FORMS.get(this.#code)
     if (form === undefined) {
-      this.#refusal = `it belongs to the module type ${await this.#primitives.module()}, and there are no modules here`
+      this.#refusal = `it has the module type ${await this.#primitives.module()}, and modules are not supported`
       return yield this.#problem() as BadInput
     }
     const parts = new PartSplitter(this.#head, form.type)
@@ -97,10 +97,10 @@ export class RdbValue {
     const { tooLong } = this.#primitives
     if (tooLong === 0 && this.#refusal === '') return null
     this.#primitives.tooLong = 0
-    const why = tooLong > 0 ? `a value has ${tooLong} bytes, more than any command takes` : this.#refusal
+    const why = tooLong > 0 ? `a value of ${tooLong} bytes is larger than any command accepts` : this.#refusal
     return new BadInput(
       `key ${quoteValue(this.#head.key)}: ${why}`,
-      '--max-errors N leaves it out',
+      'use --max-errors N to skip it',
       this.#head.position,
     )
   }
@@ -170,7 +170,7 @@ export class RdbValue {
     if (!isOld) await id()
     const highestDeletedId = isOld ? '0-0' : await id()
     const added = isOld ? count : await primitives.length()
-    if (!Number.isSafeInteger(added)) throw damaged('a stream has no number of entries')
+    if (!Number.isSafeInteger(added)) throw damaged('a stream has an invalid entry count')
     const groups = await primitives.length()
     if (groups > 0) tally.warn(WITHOUT_GROUPS, `key ${quoteValue(this.#head.key)}`)
     for (let left = groups; left > 0; left--) await this.#skipGroup(isOld)

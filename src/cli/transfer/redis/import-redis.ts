@@ -22,7 +22,7 @@ const REQUEST_BYTES = 512 * 1024
 
 /** The replication stream covers all keys, under their original names. */
 const NOT_WITH_FOLLOW = ['scan', 'dryRun', 'match', 'database', 'keyPrefix'] as const
-const KEY_BY_KEY = 'Read key by key, which is no single moment: what was written meanwhile may be missing'
+const KEY_BY_KEY = 'The keys were read with SCAN, not from a snapshot, so writes made during the import may be missing'
 
 interface Migration {
   readonly task: TransferTask
@@ -41,7 +41,7 @@ export async function importRedis(
   const commands = new KeyCommands(task.link)
   const only = /\/\d+$/.test(text) && { database: url.database }
   if (only !== false && (options.database ?? url.database) !== url.database) {
-    throw usageError('Keys keep their database, and the source names another one than the target')
+    throw usageError('The source and the target specify different databases, but an import cannot move keys between databases')
   }
   const keyOptions = { ...options, ...only, nowMs: await commands.clock() }
   if (options.follow === true) await checkFollowing(keyOptions, commands)
@@ -50,10 +50,10 @@ export async function importRedis(
     const refusal = await withSource(migration, true, (source) => replicate(migration, source))
     if (refusal === null) return
     if (options.follow === true) {
-      const remedy = 'a user who may run PSYNC and REPLCONF; or stop its writers, and import without --follow'
-      throw new CliError(exitCodes.failed, `The source lets nobody follow it: ${refusal}`, remedy)
+      const remedy = 'connect as a user that may run PSYNC and REPLCONF, or stop all writes to the source and import without --follow'
+      throw new CliError(exitCodes.failed, `Cannot use --follow, because the source refused replication: ${refusal}`, remedy)
     }
-    task.listener.note(`The source gives no snapshot: ${refusal}`)
+    task.listener.note(`Falling back to SCAN, because the source refused to send a snapshot: ${refusal}`)
   }
   await withSource(migration, false, (source) => scan(migration, source))
 }
@@ -61,13 +61,13 @@ export async function importRedis(
 async function checkFollowing(options: ImportOptions, commands: KeyCommands): Promise<void> {
   const other = NOT_WITH_FOLLOW.find((flag) => options[flag] !== undefined)
   if (other !== undefined)
-    throw usageError(`--follow moves all of a Redis as it is: not with ${flagText(other)}`)
+    throw usageError(`--follow copies all keys unchanged and cannot be combined with ${flagText(other)}`)
   if (options.onConflict === 'replace') return
-  if (options.onConflict !== undefined) throw usageError('--follow replaces keys that are there')
+  if (options.onConflict !== undefined) throw usageError('--follow always replaces existing keys, so --on-conflict must be replace')
   if ((await commands.sizes()).size > 0) {
     const what =
-      'The cluster has keys, which the changes of the source may replace or remove, FLUSHALL included'
-    throw usageError(what, 'begin with an empty cluster, or say --on-conflict replace')
+      'The cluster is not empty, and changes from the source (including FLUSHALL) could replace or delete its keys'
+    throw usageError(what, 'start with an empty cluster, or use --on-conflict replace')
   }
 }
 
@@ -103,9 +103,9 @@ async function scan(migration: Migration, source: RedisSource): Promise<void> {
   const { database, match = '*', nowMs } = keyOptions
   task.tally.warn(KEY_BY_KEY)
   if (/^# Raft/im.test(await source.info('raft')))
-    task.tally.warn('Media types come along only by export and import')
+    task.tally.warn('Media types are not copied; to keep them, export to a JSON Lines file and import that')
   const libraries = await source.ask(['FUNCTION', 'LIST'])
-  if (libraries.kind === 'array' && libraries.items.length > 0) task.tally.warn('Functions do not come along')
+  if (libraries.kind === 'array' && libraries.items.length > 0) task.tally.warn('Redis functions are not imported')
   const databases = database === undefined ? databasesIn(keyspace) : [database]
   const keys = scannedKeys(source, task.tally, { databases, match, nowMs })
   await loadKeys(task, loader, withProgress(task, keys, total), keyOptions)
@@ -115,7 +115,7 @@ async function scan(migration: Migration, source: RedisSource): Promise<void> {
 async function replicate(migration: Migration, source: RedisSource): Promise<string | null> {
   const { task, loader, keyOptions } = migration
   const { total } = await survey(migration, source)
-  task.listener.progress('Waiting for the snapshot of', total, 0, (count) => amount(count, 'key'))
+  task.listener.progress('Waiting for a snapshot of', total, 0, (count) => amount(count, 'key'))
   const replica = await unlessStopped(RedisReplica.begin(source), task.stop).catch((error: Error) => {
     // Proxies close the connection on an unknown command.
     if (error instanceof CliError && error.exitCode === exitCodes.unreachable) return error.message
@@ -144,7 +144,7 @@ async function replicate(migration: Migration, source: RedisSource): Promise<str
 async function withSuspendedTtls(task: TransferTask, run: () => Promise<void>): Promise<void> {
   const release = (): Promise<void> =>
     resumeTtls(task).catch((error) => {
-      task.tally.warn('Keys that should expire do not: FLUSHALL, and import again')
+      task.tally.warn('TTLs could not be restored, so some keys will not expire: run FLUSHALL and import again')
       throw error
     })
   try {
@@ -167,7 +167,7 @@ async function follow({ task, loader, url, keyOptions }: Migration, replica: Red
     replica.endAt(offset === undefined ? null : Number(offset))
   }
   listener.note(
-    `Copied ${amount(tally.written, 'key')}; following. Stop the programs that write, then press Ctrl-C.`,
+    `Copied ${amount(tally.written, 'key')}; now following changes. Stop all writes to the source, then press Ctrl-C.`,
   )
   const textOf = (count: number): string => `${amount(count, 'change')}, ${bytesText(replica.waiting)} behind`
   const timer = setInterval(() => listener.progress('Following:', tally.changes, 0, textOf), 200)
@@ -197,7 +197,7 @@ const IGNORED = new Set(['PING', 'REPLCONF', 'SELECT', 'MULTI', 'EXEC', 'PUBLISH
 /** Commands that change state which is not imported. */
 const UNSUPPORTED: ReadonlyMap<string, string> = new Map([
   ...['XGROUP', 'XCLAIM', 'XAUTOCLAIM', 'XACK'].map((name) => [name, WITHOUT_GROUPS] as const),
-  ['FUNCTION', 'Functions do not come along'],
+  ['FUNCTION', 'Redis functions are not imported'],
 ])
 /** Commands that a script cannot call. Redis before 7 may replicate scripts instead of their effects. */
 const NOT_IN_SCRIPTS = new Set(['EVAL', 'EVALSHA', 'SCRIPT'])
@@ -249,7 +249,7 @@ class ChangeSink implements ImportSink<ReplicatedCommand> {
     if (changes.some(({ name }) => name === 'REPLCONF')) this.#replica.acknowledge()
     if (sent.refusal === null || refused === undefined) return { done, refusal: null }
     const message = `${refused.name} ${quoteValue(refused.args[0] ?? '')}: ${sent.refusal.message}`
-    return { done, refusal: { message, remedy: '--max-errors N leaves it out' }, of: sent.of }
+    return { done, refusal: { message, remedy: 'use --max-errors N to skip it' }, of: sent.of }
   }
 
   #isWanted(change: ReplicatedCommand): boolean {

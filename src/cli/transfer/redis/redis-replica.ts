@@ -42,7 +42,7 @@ export class RedisReplica {
     // Without this capability Redis must save a file. Versions too old for it do so anyway.
     await source.ask(['REPLCONF', 'capa', 'eof'])
     const reply = await source.ask(['PSYNC', '?', '-1'])
-    const text = reply.kind === 'status' || reply.kind === 'error' ? reply.text : 'no answer of a master'
+    const text = reply.kind === 'status' || reply.kind === 'error' ? reply.text : 'unexpected reply to PSYNC'
     const offset = /^FULLRESYNC \S+ (\d+)/.exec(text)?.[1]
     return offset === undefined ? text : new RedisReplica(source, Number(offset))
   }
@@ -66,7 +66,7 @@ export class RedisReplica {
     const { bytes, name } = this.#source
     const head = await this.#source.line()
     if (!head.startsWith('$'))
-      throw new CliError(exitCodes.failed, `${name} sends no snapshot: ${head}`, '--scan')
+      throw new CliError(exitCodes.failed, `${name} did not send a snapshot: ${head}`, '--scan')
     yield* keysInRdb(bytes, tally, (field, value) => {
       if (field === 'repl-stream-db') this.#database = Number(value)
     })
@@ -95,7 +95,7 @@ export class RedisReplica {
       batch.push({ position: this.#offset, database: this.#database, name, args, isOpen })
       const size = this.#offset - from
       if (size > TRANSACTION_BYTES_MAX)
-        throw new CliError(exitCodes.failed, 'A transaction has more than 256 MiB')
+        throw new CliError(exitCodes.failed, 'A transaction from the source exceeds the limit of 256 MiB')
       if (isOpen || (bytes.buffered > 0 && batch.length < BATCH_CHANGES && size < BATCH_BYTES)) continue
       yield batch
       batch = []

@@ -31,8 +31,8 @@ export function sourceUrl(text: string): ServerUrl {
   }
   const form = 'redis[s]://[[user]:password@]host[:port][/database]'
   throw usageError(
-    `The source is not of the form ${form}`,
-    'KVORUM_SOURCE_PASSWORD takes any password as it is',
+    `Invalid source URL: expected ${form}`,
+    'if the password contains special characters, put it in KVORUM_SOURCE_PASSWORD',
   )
 }
 
@@ -58,7 +58,7 @@ export class RedisSource {
     const tls = tlsOptions({ cacert: sourceCacert, cert: sourceCert, key: sourceKey })
     const { socket, readyEvent } = beginConnection(url, tls)
     const source = new RedisSource(formatServerUrl(url), socket, isReplica)
-    const timer = setTimeout(() => socket.destroy(new Error(`no answer within ${CONNECT_MS} ms`)), CONNECT_MS)
+    const timer = setTimeout(() => socket.destroy(new Error(`no response within ${CONNECT_MS} ms`)), CONNECT_MS)
     try {
       const ready = once(socket, readyEvent).catch((error) => {
         const why = describeSocketError(error).replace('--cacert', '--source-cacert')
@@ -138,7 +138,7 @@ export class RedisSource {
       return { kind: 'bulk', bytes: (await this.bytes.take(number + 2)).subarray(0, number) }
     }
     if (kind !== '*' || !(number >= 0) || depth > DEPTH_MAX) {
-      throw new CliError(exitCodes.failed, `${this.name} does not answer as Redis does: ${quoteValue(line)}`)
+      throw new CliError(exitCodes.failed, `${this.name} sent a reply that is not valid RESP: ${quoteValue(line)}`)
     }
     const items: Reply[] = []
     while (items.length < number) items.push(await this.reply(depth + 1))
@@ -164,20 +164,20 @@ export class RedisSource {
     // A server that does not know AUTH echoes its arguments.
     const text = password === '' ? reply.text : reply.text.replaceAll(password, '***')
     const isLogin = password !== '' || text.startsWith('NOAUTH')
-    const remedy = isLogin ? 'its password in KVORUM_SOURCE_PASSWORD' : ''
+    const remedy = isLogin ? 'set KVORUM_SOURCE_PASSWORD to the password of the source' : ''
     throw new CliError(
       isLogin ? exitCodes.forbidden : exitCodes.failed,
-      `${this.name} refuses: ${text}`,
+      `${this.name} returned an error: ${text}`,
       remedy,
     )
   }
 
   /** Never reports the end of the stream, because a closed connection is always an error. */
   async #next(chunks: AsyncIterator<Buffer>): Promise<IteratorResult<Buffer>> {
-    const timer = setTimeout(() => this.#socket.destroy(new Error(`silent for ${SILENCE_MS} ms`)), SILENCE_MS)
+    const timer = setTimeout(() => this.#socket.destroy(new Error(`no data received for ${SILENCE_MS} ms`)), SILENCE_MS)
     try {
       const result = await chunks.next()
-      if (result.done === true) throw new Error('it was closed')
+      if (result.done === true) throw new Error('closed by the server')
       return result
     } catch (error) {
       if (error instanceof CliError) throw error

@@ -61,7 +61,7 @@ export async function* scannedKeys(
     // Some servers have a single database and no SELECT.
     const selected = await source.ask(['SELECT', `${database}`])
     if (selected.kind === 'error' && database !== 0) {
-      tally.warn(`Not read: ${selected.text}`, `database ${database}`)
+      tally.warn(`Skipped a database that could not be selected (${selected.text})`, `database ${database}`)
       continue
     }
     let cursor = '0'
@@ -131,8 +131,8 @@ async function* recordsOf(
   yield batch
   for (const { head, type, size } of others) {
     if (type === 'string')
-      yield [leftOut(head, `its value has ${size} bytes, and may have ${limits.valueBytes}`)]
-    else if (!SIZES.has(type)) yield [leftOut(head, `there is no type ${type} here`)]
+      yield [leftOut(head, `the value is ${size} bytes long; the limit is ${limits.valueBytes}`)]
+    else if (!SIZES.has(type)) yield [leftOut(head, `type ${type} is not supported`)]
     else yield* pagedCollection((words) => source.ask(words), head, type as TransferCollectionType, tally)
   }
 }
@@ -152,12 +152,12 @@ async function dumped(
 }
 
 function leftOut({ key }: KeyHead, why: string): BadInput {
-  return new BadInput(`key ${quoteValue(key)}: ${why}`, '--max-errors N leaves it out')
+  return new BadInput(`key ${quoteValue(key)}: ${why}`, 'use --max-errors N to skip it')
 }
 
 function checked(reply: Reply): Reply {
   if (reply.kind !== 'error') return reply
-  throw new CliError(exitCodes.failed, `The source refuses to be read: ${reply.text}`)
+  throw new CliError(exitCodes.failed, `Cannot read from the source: ${reply.text}`)
 }
 
 function numberIn(reply: Reply | undefined): number {

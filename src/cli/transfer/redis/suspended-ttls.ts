@@ -68,7 +68,7 @@ export async function resumeTtls({ link, listener }: TransferTask): Promise<void
         if (refusal !== null) throw new CliError(exitCodes.failed, refusal.message)
       }
       seen += items.length
-      listener.progress('Starting lifetimes', seen, total, (count) => amount(count, 'key'))
+      listener.progress('Restoring TTLs', seen, total, (count) => amount(count, 'key'))
     }
   }
 }

@@ -57,7 +57,7 @@ export function readCell(
     if (!(error instanceof SqlFailure)) throw error
     const why = error.code === 'INVALID_TEXT' ? '' : `: ${error.message}`
     throw new BadInput(
-      `column ${name}: ${quoteValue(given)} is no ${typeText(type)}${why}`,
+      `column ${name}: ${quoteValue(given)} is not a valid ${typeText(type)}${why}`,
       remedyFor(given.trim(), type),
     )
   }
@@ -71,7 +71,7 @@ function givenText(
   if (isJsonCell(cell)) return JSON_KINDS.has(type.kind) ? cell.json : jsonText(cell.json)
   if (type.kind === 'bytes') return `\\x${cell.toString('hex')}`
   if (isUtf8(cell)) return cell.toString()
-  throw new BadInput(`column ${name}: ${quoteValue(cell)} is no text`, 'a column of type BYTES')
+  throw new BadInput(`column ${name}: ${quoteValue(cell)} is not valid UTF-8`, 'use a column of type BYTES')
 }
 
 /** Rewrites a value in the form that SQL parses. Throws BadInput if it is ambiguous. */
@@ -89,12 +89,12 @@ export function normalizeLiteral(
   if (decimal === 'comma') {
     if (WITH_COMMA.test(text)) text = text.replace(/[.'\s]/g, '').replace(',', '.')
     else if (text.includes('.'))
-      throw new BadInput(`${quoteValue(given)} has a point, and no thousands`, '--decimal point')
+      throw new BadInput(`${quoteValue(given)} contains a point that is not a thousands separator`, '--decimal point')
   } else if (decimal === 'point') {
     if (WITH_POINT.test(text)) text = text.replace(/[,'\s]/g, '')
   } else if (POINT_OR_THOUSANDS.test(text) && (hasSemicolons === true || INTEGER_KINDS.has(kind))) {
     const both = `${Number(text)} or ${text.replace('.', '')}`
-    throw new BadInput(`${quoteValue(given)} may be ${both}`, '--decimal point, or --decimal comma')
+    throw new BadInput(`${quoteValue(given)} is ambiguous: it could be ${both}`, 'use --decimal point or --decimal comma')
   }
   // Data frames write integers like 1.0 once a column has missing values.
   return INTEGER_KINDS.has(kind) ? text.replace(/(?<=\d)\.0+$/, '') : text
@@ -107,16 +107,16 @@ const EXAMPLES: Readonly<Partial<Record<TypeKind, string>>> = {
   timestamp: '2024-01-31 13:45:00',
   datetime: '2024-01-31 13:45:00+01',
   bytes: '\\x00ff',
-  json: 'JSON, in which texts stand in double quotes',
+  json: 'JSON, with strings in double quotes',
   embedding: '[0.5, 1]',
   uuid: '32 hexadecimal digits',
 }
 
 function remedyFor(text: string, { kind }: SqlType): string {
-  if (NULL_WORD.test(text)) return `--null '${text}', if it stands for NULL in CSV`
-  if (DATE_KINDS.has(kind) && YEAR_LAST.test(text)) return '--date-order dmy, or --date-order mdy'
+  if (NULL_WORD.test(text)) return `use --null '${text}' if this text means NULL in a CSV file`
+  if (DATE_KINDS.has(kind) && YEAR_LAST.test(text)) return 'use --date-order dmy or --date-order mdy'
   if (NUMBER_KINDS.has(kind) && /\d[,'\s]\d/.test(text))
-    return '--decimal comma for 1.234,5; --decimal point for 1,234.5'
-  const number = INTEGER_KINDS.has(kind) ? 'a whole number within its range' : 'a plain number like 1234.5'
+    return 'use --decimal comma for 1.234,5 or --decimal point for 1,234.5'
+  const number = INTEGER_KINDS.has(kind) ? "an integer within the type's range" : 'a plain number such as 1234.5'
   return `write it as ${EXAMPLES[kind] ?? number}`
 }

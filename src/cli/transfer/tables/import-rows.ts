@@ -32,10 +32,10 @@ export async function importRows(
   const { link, tally, stop } = task
   const name = tableNamed(options.table ?? '')
   if (options.primaryKey !== undefined && options.create !== true)
-    throw usageError('--primary-key belongs to --create')
+    throw usageError('--primary-key requires --create')
   const existing = await (options.create === true
     ? findTable(link, name)
-    : describeTable(link, name, '--create makes it from the file'))
+    : describeTable(link, name, 'use --create to create it from the file'))
   const file = await unlessStopped(openRows(task, input, work, options, existing), stop)
   try {
     const { table, rows } =
@@ -75,7 +75,7 @@ async function openRows(
   return openCsv(texts, options, {
     nulls: [NULL_MARK, ...(options.null === undefined ? [] : [options.null])],
     onEmpty: (line) =>
-      tally.warn('Rows without any value are passed over (\\N in a cell keeps one)', `line ${line}`),
+      tally.warn('Skipped empty rows (write \\N in a cell to import a row of NULLs)', `line ${line}`),
     namesOf: (width) =>
       options.columns ??
       table?.columns.map(({ name }) => name) ??
@@ -89,7 +89,7 @@ function checkNames({ names, namesAt }: RowFile, reader: RowMapper, { columns = 
   const missing = columns.find(
     (wanted) => !names.some((name) => normalizeName(name) === normalizeName(wanted)),
   )
-  if (missing !== undefined) throw new BadInput(`there is no column ${quoteValue(missing)}`, '', namesAt)
+  if (missing !== undefined) throw new BadInput(`the file has no column ${quoteValue(missing)}`, '', namesAt)
   try {
     reader.layoutOf(names)
   } catch (error) {
@@ -108,7 +108,7 @@ class InsertSink implements ImportSink<TableRow> {
 
   constructor(task: TransferTask, table: TransferTable, rule: ConflictRule, tableExists: boolean) {
     if (rule === 'replace' && table.primaryKey.length === 0) {
-      throw usageError('--on-conflict replace finds rows by their primary key, and the table has none')
+      throw usageError('--on-conflict replace requires a table with a primary key')
     }
     this.recordsMax = Math.min(STATEMENT_ROWS, Math.floor(STATEMENT_VALUES / table.columns.length))
     this.#task = task
@@ -142,7 +142,7 @@ class InsertSink implements ImportSink<TableRow> {
       const isDuplicate = state === SqlState.duplicate && this.#rule === 'error'
       return {
         done: 0,
-        refusal: { message, remedy: isDuplicate ? '--on-conflict skip, or replace' : hint },
+        refusal: { message, remedy: isDuplicate ? 'use --on-conflict skip or --on-conflict replace' : hint },
         of: 'any',
       }
     }

@@ -28,7 +28,7 @@ export async function importStatements(
     const { line, count } = sink.last
     if (line === loader.next && !task.isDryRun) {
       task.tally.warn(
-        `Of line ${line}, where it stopped, ${amount(count, 'statement')} did run: remove them to go on`,
+        `The import stopped within line ${line}, after running ${amount(count, 'statement')} on that line: remove what already ran before you resume`,
       )
     }
     throw error
@@ -76,7 +76,7 @@ class StatementSink implements ImportSink<FileStatement> {
     const { link, tally } = this.#task
     const { text, params, namespace, parsed, position } = statements[0] as FileStatement
     if (parsed[0]?.statement.kind === 'set') {
-      tally.warn('SET does not hold for the statements behind it', `line ${position}`)
+      tally.warn('SET has no effect on later statements', `line ${position}`)
     }
     const sql =
       statements.length === 1 ? text : `BEGIN; ${statements.map((one) => one.text).join('\n')}\n;COMMIT`

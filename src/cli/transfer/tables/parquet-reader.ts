@@ -41,7 +41,7 @@ export async function openParquet(input: ImportInput, only: readonly string[] | 
   const { file, close } = await seekable(input)
   try {
     const metadata = await parquetMetadataAsync(file, { geoparquet: false }).catch((error: Error) => {
-      throw new BadInput(`it is damaged or cut off (${error.message})`, 'copy it again')
+      throw new BadInput(`the Parquet file is corrupt or truncated (${error.message})`, 'copy the file again')
     })
     const trees = parquetSchema(metadata).children.filter(({ element: { name } }) => {
       return columnName(name, only) !== null || columnName(name, undefined) === null
@@ -86,7 +86,7 @@ async function seekable(
   try {
     for await (const chunk of input.chunks()) {
       copy.append(chunk)
-      if (copy.read(0, 4).toString() !== MAGIC) throw new BadInput('it is no Parquet file', '--format')
+      if (copy.read(0, 4).toString() !== MAGIC) throw new BadInput('not a Parquet file', '--format')
     }
   } catch (error) {
     copy.close()
@@ -128,8 +128,8 @@ async function* rowsOf(opened: Opened): RecordBatches<FileRow> {
     const count = Number(group.num_rows)
     const bytes = Number(group.total_byte_size)
     if (bytes > GROUP_BYTES_MAX || count * names.length > GROUP_VALUES_MAX) {
-      const what = `a group of ${count} rows and ${bytesText(bytes)} is too large to be read at once`
-      throw new BadInput(what, 'write the file with groups of 100 000 rows', rowStart + 1)
+      const what = `a row group of ${count} rows (${bytesText(bytes)}) is too large to read`
+      throw new BadInput(what, 'rewrite the file with row groups of 100,000 rows', rowStart + 1)
     }
     const columns = await readGroup(opened, rowStart, count)
     for (let from = 0; from < count; from += BATCH_ROWS) {
@@ -166,11 +166,11 @@ async function readGroup(
       },
     })
     if (columns.some(({ length }) => length !== count))
-      throw new Error('a column has not as many values as rows')
+      throw new Error('the length of a column differs from the row count')
     return columns
   } catch (error) {
     const { message } = error as Error
-    const remedy = /codec/.test(message) ? 'write it with snappy, gzip, brotli or zstd' : 'copy it again'
-    throw new BadInput(`the rows from here on cannot be read (${message})`, remedy, rowStart + 1)
+    const remedy = /codec/.test(message) ? 'rewrite the file with snappy, gzip, brotli or zstd compression' : 'copy the file again'
+    throw new BadInput(`cannot read the file past this row (${message})`, remedy, rowStart + 1)
   }
 }

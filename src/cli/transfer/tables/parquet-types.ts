@@ -146,6 +146,6 @@ function bytesOf(value: unknown): Buffer {
 }
 
 function unreadable(element: SchemaElement): BadInput {
-  const what = `column ${quoteValue(element.name)} is of type ${annotationOf(element)}, which is not read`
-  return new BadInput(what, 'cast it to text where the file is made, or leave it out by --columns')
+  const what = `column ${quoteValue(element.name)} has the unsupported type ${annotationOf(element)}`
+  return new BadInput(what, 'cast it to text when you create the file, or exclude it with --columns')
 }

@@ -64,11 +64,11 @@ export class RowMapper {
     const columnIndexes = names.map((name) => this.#columnIndexOf(name, names))
     const given = columnIndexes.filter((index) => index >= 0)
     const twice = columns[given.find((index, at) => given.indexOf(index) < at) ?? -1]
-    if (twice !== undefined) throw new BadInput(`column ${twice.name} is there twice`, 'rename or remove one')
+    if (twice !== undefined) throw new BadInput(`column ${twice.name} appears more than once`, 'rename or remove one of them')
     const required = columns.find((column, index) => !given.includes(index) && isRequired(column))
     if (required !== undefined)
-      throw new BadInput(`column ${required.name} is missing`, 'it is NOT NULL and has no default')
-    if (given.length === 0) throw new BadInput('it has no column of the table')
+      throw new BadInput(`column ${required.name} is missing`, 'add it to the file, because it is NOT NULL and has no default')
+    if (given.length === 0) throw new BadInput("the record has none of the table's columns")
     this.#layout = { names, columnIndexes, given, deletedAt: names.indexOf(DELETED) }
     return this.#layout
   }
@@ -80,7 +80,7 @@ export class RowMapper {
     const deleted = cells[deletedAt] ?? null
     if ((isJsonCell(deleted) ? deleted.json : deleted) === 'true') {
       this.#tally.warn(
-        `Rows that are marked ${DELETED} are passed over; no row is removed for them`,
+        `Skipped rows marked ${DELETED} (an import never deletes rows)`,
         `${position}`,
       )
       return null
@@ -94,8 +94,8 @@ export class RowMapper {
       const value = readCell(isText ? jsonText(cell.json) : cell, column, this.#locale)
       if (value === null && isRequired(column)) {
         throw new BadInput(
-          `column ${column.name} is NOT NULL, and has no value`,
-          'give it one; "" is the empty text',
+          `column ${column.name} is NOT NULL but has no value`,
+          'provide a value; use "" for an empty string',
         )
       }
       values[index] = value === null && !column.isNullable ? undefined : value
@@ -112,8 +112,8 @@ export class RowMapper {
     const near = nearestWord(wanted, known)
     const isNone = near === null && !names.some((other) => known.includes(columnName(other, undefined) ?? ''))
     const remedy = isNone
-      ? 'in CSV: --no-header if this is data, --header-line N if it is a title, --delimiter if it is all names'
-      : `${near === null ? '' : `call it ${near}, or `}--columns to take only some of: ${known.join(', ')}`
+      ? 'for CSV, use --no-header if this line is data, --header-line N if it is a title, or --delimiter if the names were not split'
+      : `${near === null ? '' : `rename it to ${near}, or `}use --columns to choose from: ${known.join(', ')}`
     throw new BadInput(`${namespace}.${table} has no column ${quoteValue(name)}`, remedy)
   }
 }

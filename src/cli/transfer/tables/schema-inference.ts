@@ -88,7 +88,7 @@ export async function inferTable(
   const columns = Array.from(seen, ([column, facts]) =>
     plainColumn(column, declared(column) ?? { kind: kindOf(facts) }),
   )
-  if (columns.length === 0) throw new BadInput('it has no columns to make a table of')
+  if (columns.length === 0) throw new BadInput('the file has no columns to create a table from')
   const table = withKey({ ...name, columns }, options.primaryKey, file.primaryKey)
   if (file.types !== undefined) return { table, rows }
   return {
@@ -122,10 +122,10 @@ function enforceInferredTypes(
       observe(seen, cell, locale)
       if (cell === null || kindOf(seen) === column.type.kind) continue
       const given = quoteValue(isJsonCell(cell) ? cell.json : cell)
-      const what = `${given} is no ${typeText(column.type)} as those of the first rows`
+      const what = `${given} does not fit ${typeText(column.type)}, the type inferred from the first rows`
       throw new BadInput(
         `column ${column.name}: ${what}`,
-        'make the table yourself, with a type that holds all',
+        'create the table yourself, with a type that fits all values',
       )
     }
     return row
@@ -137,8 +137,8 @@ function checkedName(column: string, given: string, position: number): string {
     checkQuotedName({ text: column, at: -1 })
     return column
   } catch (error) {
-    const what = `${quoteValue(given)} cannot be the name of a column: ${(error as Error).message}`
-    throw new BadInput(what, 'rename it in the file, or leave it out by --columns', position)
+    const what = `${quoteValue(given)} is not a valid column name: ${(error as Error).message}`
+    throw new BadInput(what, 'rename it in the file, or exclude it with --columns', position)
   }
 }
 
@@ -249,15 +249,15 @@ export async function createTable(
   const parts = columns.map(({ name, type }) => `${printName(name)} ${typeText(type)}`)
   if (primaryKey.length > 0) parts.push(`PRIMARY KEY (${namesText(primaryKey)})`)
   const definition = `${tableText(table)} (${parts.join(', ')})`
-  if (isDryRun) return listener.note(`Would make the table ${definition}`)
+  if (isDryRun) return listener.note(`Would create table ${definition}`)
   const question = 'SELECT schema_name FROM information_schema.schemata WHERE lower(schema_name) = lower($1)'
   // These statements need no idempotency key: they are safe to repeat, even after a node died during one.
   if ((await textsOf(link, question, namespace)).length === 0) {
     await resultOf(link, { sql: `CREATE SCHEMA IF NOT EXISTS ${printName(namespace)}` })
   }
   const { refusal } = await runSql(link, { sql: `CREATE TABLE IF NOT EXISTS ${definition}` }, 'read')
-  if (refusal === null) return listener.note(`Made the table ${definition}`)
+  if (refusal === null) return listener.note(`Created table ${definition}`)
   const remedy =
-    primaryKey.length === 0 ? '--primary-key COLUMN, or a table in a new namespace' : refusal.hint
-  throw new CliError(exitCodes.failed, `Cannot make the table: ${refusal.message}`, remedy)
+    primaryKey.length === 0 ? 'use --primary-key COLUMN, or create the table in a new namespace' : refusal.hint
+  throw new CliError(exitCodes.failed, `Cannot create the table: ${refusal.message}`, remedy)
 }

@@ -30,7 +30,7 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
   const { link } = task
   if (query !== undefined) {
     if (table === undefined)
-      throw usageError('INSERTs need the name of their table', '--table beside --query')
+      throw usageError('Exporting a query as SQL requires a table name for the INSERT statements', 'use --table together with --query')
     return yield* insertsOf(tableNamed(table), await queryRows(task, query), false)
   }
   const tables: TransferTable[] = []
@@ -73,8 +73,8 @@ async function definitionOf(
     'SELECT table_type, storage_id, options FROM system.tables WHERE namespace_id = $1 AND table_name = $2'
   const [kind, storage, options] = (await textsOf(link, query, table.namespace, table.name))[0] ?? []
   if (kind !== 'shared')
-    tally.warn("Where each user has rows of his own, only this user's are exported", name)
-  if (storage !== 'local') tally.warn('Storages are not exported; an import needs that of', name)
+    tally.warn("Only the current user's rows are exported from tables with per-user rows", name)
+  if (storage !== 'local') tally.warn('Storages are not exported, so create them before importing these tables', name)
   const { rows = [] } = await resultOf(link, { sql: `SHOW INDEXES FROM ${name}` })
   const indexes = rows
     .filter(([, , , state]) => state === 'ready' || state === 'filling')

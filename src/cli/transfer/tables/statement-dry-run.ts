@@ -70,7 +70,7 @@ export class StatementDryRun {
     if (exists && ifNotExists) return
     const made = columns.map(({ name, type }) => plainColumn(name.text.toLowerCase(), namedType(type)))
     this.#created.set(keyOf(table, currentNamespace), made)
-    if (exists) throw new BadInput(`table ${keyOf(table, currentNamespace)} is there already`)
+    if (exists) throw new BadInput(`table ${keyOf(table, currentNamespace)} already exists`)
   }
 
   async #insert(

@@ -12,7 +12,7 @@ import type { InputLine } from '../files/text.ts'
 
 /** In an oversized statement, string literals of at least this length become parameters. */
 const LIFTED_LENGTH = 100
-const SMALLER = 'fewer rows in one statement or transaction; look for a quote that is not closed'
+const SMALLER = 'use fewer rows per statement or transaction, and check for an unclosed quote'
 /** Comments, and pg_dump's commands for psql. */
 const SKIPPED_LINES = /^(?:\s*(?:--|\\(?:un)?restrict )[^\n]*(?:\n|$))+/
 /** pg_dump's PostgreSQL-only statements. It qualifies all table names, and generated IDs here use no sequence. */
@@ -21,11 +21,11 @@ const SKIPPED_STATEMENTS = [
   /^SET (?:\w+_timeout = 0|client_encoding = 'UTF8'|standard_conforming_strings = on);$/,
   /^SET (?:check_function_bodies|xmloption|client_min_messages|row_security|default_table\w+) = /,
 ]
-const BY_CSV = 'each table as CSV, and kvorum import FILE --table NAME --create'
+const BY_CSV = 'export each table as CSV and run kvorum import FILE --table NAME --create'
 /** Recognized by their first line. Their dialects differ, and MySQL's string escapes would be misread. */
 const OTHER_DUMPS: readonly (readonly [RegExp, string, string])[] = [
   [/^PRAGMA foreign_keys=OFF;/, 'SQLite', 'sqlite3 -header -csv'],
-  [/^(?:-- (?:MySQL|MariaDB) dump |\/\*M?!\d+)/, 'MySQL', 'a client'],
+  [/^(?:-- (?:MySQL|MariaDB) dump |\/\*M?!\d+)/, 'MySQL', 'a MySQL client'],
 ]
 
 /** A statement, or a transaction with all of its statements. */
@@ -51,7 +51,7 @@ export async function* statementsIn(lines: RecordBatches<InputLine>): RecordBatc
     if (/^COPY\b[^;]*\bFROM stdin\b/i.test(text)) {
       throw new BadInput(
         'COPY is not supported',
-        `pg_dump --data-only --rows-per-insert=500; or ${BY_CSV}`,
+        `create the dump with pg_dump --data-only --rows-per-insert=500, or ${BY_CSV}`,
         position,
       )
     }
@@ -85,11 +85,11 @@ export async function* statementsIn(lines: RecordBatches<InputLine>): RecordBatc
 function checkDialect(firstLine: string): void {
   const [, system, tool] = OTHER_DUMPS.find(([pattern]) => pattern.test(firstLine)) ?? []
   if (system !== undefined)
-    throw new BadInput(`this is a dump of ${system}, whose SQL is another`, `let ${tool} write ${BY_CSV}`, 1)
+    throw new BadInput(`${system} dumps are not supported, because their SQL dialect differs`, `use ${tool} to ${BY_CSV}`, 1)
 }
 
 function tooLong(position: number): BadInput {
-  return new BadInput(`the statement has more than ${limits.sqlBytes} bytes`, SMALLER, position)
+  return new BadInput(`the statement is longer than the limit of ${limits.sqlBytes} bytes`, SMALLER, position)
 }
 
 function read(given: string, position: number, namespace: string): FileStatement | BadInput {
@@ -106,7 +106,7 @@ function read(given: string, position: number, namespace: string): FileStatement
     }
     const [first, last] = [parsed[0]?.statement.kind, parsed.at(-1)?.statement.kind]
     if (first === 'begin' && last !== 'commit' && last !== 'rollback') {
-      return new BadInput('the transaction has no COMMIT', 'look whether the file is cut off', position)
+      return new BadInput('the transaction has no COMMIT', 'check whether the file is truncated', position)
     }
     return { position, text, params, parsed, namespace }
   } catch (error) {

@@ -32,7 +32,7 @@ const OF_TABLE = 'lower(table_schema) = lower($1) AND lower(table_name) = lower(
 
 export function tableNamed(text: string): TransferTableName {
   const [, namespace = 'default', name] = /^(?:(\w+)\.)?(\w+)$/.exec(text.replaceAll('"', '')) ?? []
-  if (name === undefined) throw usageError(`${quoteValue(text)} is no name of a table`, '--table shop.items')
+  if (name === undefined) throw usageError(`${quoteValue(text)} is not a valid table name`, '--table shop.items')
   return { namespace, name }
 }
 
@@ -89,7 +89,7 @@ export async function describeTable(
   if (table !== null) return table
   const named = ({ namespace, name }: TransferTableName): string => `${namespace}.${name}`
   const near = suggestion(named(wanted), (await allTables(link)).map(named))
-  throw new CliError(exitCodes.notFound, `There is no table ${named(wanted)}${near}`, remedy)
+  throw new CliError(exitCodes.notFound, `Table ${named(wanted)} does not exist${near}`, remedy)
 }
 
 export async function allTables(link: ClusterLink): Promise<TransferTableName[]> {

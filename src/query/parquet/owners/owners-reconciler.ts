@@ -113,8 +113,8 @@ export class OwnersReconciler {
   #logFailures(folder: string, folders: TableDirectories, error: Error | null): void {
     const count = folders.failed.size + (error === null ? 0 : 1)
     if (count > folders.loggedFailures) {
-      const reason = error?.message ?? `those of ${folders.failed.size} user(s) are in trouble`
-      this.#options.logger.warn('Folders of table files are not as they should be', { folder, error: reason })
+      const reason = error?.message ?? `the directories of ${folders.failed.size} user(s) could not be updated`
+      this.#options.logger.warn('Cannot bring the Parquet directories of a table up to date', { event: 'parquet_reconcile_failed', folder, error: reason })
     }
     folders.loggedFailures = count
   }

@@ -19,7 +19,7 @@ type StorageSyntax = Extract<StatementSyntax, { readonly kind: 'create storage' 
 const NAME = /^[A-Za-z0-9_-]{1,64}$/
 const TEXT_MAX = 1_000
 const FILESYSTEM_ONLY =
-  'a storage is a folder of the nodes: TYPE filesystem, with a PATH below --storage-root'
+  'a storage is a directory on each node: use TYPE filesystem with a PATH under --storage-root'
 
 export function createStorage(
   host: QueryHost,
@@ -37,7 +37,7 @@ export function createStorage(
   if (!NAME.test(name.text)) {
     throw new SqlFailure(
       'INVALID_STORAGE',
-      [name.text, 'its name has other characters than A-Z, 0-9, _ and -'],
+      [name.text, "the name may contain only letters, digits, '_' and '-'"],
       name.at,
     )
   }
@@ -49,7 +49,7 @@ export function createStorage(
   const { root } = filesOf(host)
   const storage = options.reduce((made, option) => withOption(made, option, root.path), first)
   if (!options.some((option) => isPathOption(option.name))) {
-    throw new SqlFailure('INVALID_STORAGE', [name.text, "PATH '…' is missing"], at)
+    throw new SqlFailure('INVALID_STORAGE', [name.text, "PATH '…' is required"], at)
   }
   // The storage is accepted only if its directory can be created.
   root.folder(storage.folder, (error) => {
@@ -69,7 +69,7 @@ export function alterStorage(
   if (before === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
   const moved = options.find((option) => isPathOption(option.name))
   if (moved !== undefined) {
-    throw new SqlFailure('INVALID_STORAGE', [name.text, 'its folder cannot be changed'], moved.at)
+    throw new SqlFailure('INVALID_STORAGE', [name.text, 'the path cannot be changed'], moved.at)
   }
   const storage = options.reduce((made, option) => withOption(made, option, ''), before)
   const altered = messageResult(`Storage '${name.text}' altered successfully`)
@@ -91,7 +91,7 @@ export const dropStorage: SchemaRunner<'drop storage'> = (host, call, { name, if
     throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
   }
   if (storage.name === LOCAL_STORAGE) {
-    throw new SqlFailure('INVALID_STORAGE', [storage.name, 'it is always there'], name.at)
+    throw new SqlFailure('INVALID_STORAGE', [storage.name, 'the built-in storage cannot be dropped'], name.at)
   }
   const tables = tablesIn(host.group.state.tables.catalogue, storage.name)
   if (tables > 0) throw new SqlFailure('STORAGE_IN_USE', [storage.name, `${tables}`], name.at)
@@ -123,17 +123,17 @@ function withOption(
   const fail = (text: string): never => {
     throw new SqlFailure('INVALID_STORAGE', [storage.name, text], at)
   }
-  if (value.length > TEXT_MAX) fail(`${name.toUpperCase()} has more than ${TEXT_MAX} characters`)
+  if (value.length > TEXT_MAX) fail(`${name.toUpperCase()} is longer than ${TEXT_MAX} characters`)
   switch (name) {
     case 'type':
       if (value.toLowerCase() === 'filesystem') return storage
-      throw new SqlFailure('NOT_SUPPORTED', [`a storage of type '${value}'`, FILESYSTEM_ONLY], at)
+      throw new SqlFailure('NOT_SUPPORTED', [`storage type '${value}'`, FILESYSTEM_ONLY], at)
     case 'path':
     case 'base_directory': {
       const folder =
-        relativeTo(root, value) ?? fail(`'${value}' does not lie below the storage root, ${root}`)
+        relativeTo(root, value) ?? fail(`'${value}' is outside the storage root ${root}`)
       const problem = directoryProblem(folder)
-      return problem === null ? { ...storage, folder } : fail(`'${value}' is no path for it: ${problem}`)
+      return problem === null ? { ...storage, folder } : fail(`invalid path '${value}': ${problem}`)
     }
     case 'name':
       return { ...storage, title: value }
@@ -153,13 +153,13 @@ function withOption(
     case 'region':
     case 'credentials':
     case 'config':
-      throw new SqlFailure('NOT_SUPPORTED', [`${name.toUpperCase()} of a storage`, FILESYSTEM_ONLY], at)
+      throw new SqlFailure('NOT_SUPPORTED', [`storage option ${name.toUpperCase()}`, FILESYSTEM_ONLY], at)
     default:
-      return fail(`there is no option ${name.toUpperCase()}`)
+      return fail(`unknown option ${name.toUpperCase()}`)
   }
 }
 
 /** Statements run only after bootstrap, so the export exists. */
 export function filesOf(host: QueryHost): ParquetExport {
-  return must(host.files(), 'files of the node')
+  return must(host.files(), 'Parquet export of the node')
 }
