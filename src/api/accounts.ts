@@ -110,7 +110,7 @@ const NAME_PATTERN = /^[^\s\p{C}]+$/u
 /** Why a user name is invalid, or null. Names appear in row keys, in tokens and in lists that people read. */
 export function nameProblem(name: string): string | null {
   if (RESERVED.includes(name))
-    return `the name '${name}' is that of the operator, whose password is --password`
-  if (name === '' || Buffer.byteLength(name) > NAME_BYTES) return `a user's name has 1 to ${NAME_BYTES} bytes`
-  return NAME_PATTERN.test(name) ? null : "a user's name has no spaces and no control characters"
+    return `the name '${name}' is reserved for the administrator, whose password is set with --password`
+  if (name === '' || Buffer.byteLength(name) > NAME_BYTES) return `a user name must be 1 to ${NAME_BYTES} bytes long`
+  return NAME_PATTERN.test(name) ? null : 'a user name cannot contain spaces or control characters'
 }

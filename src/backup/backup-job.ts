@@ -72,13 +72,15 @@ export class BackupJob {
     this.#options = options
     this.attempts = new RetryState({
       ...each,
-      failed: 'A backup failed and will be tried again',
-      works: 'Backups are made again',
+      failed: 'Backup failed and will be retried',
+      works: 'Backups are working again',
+      task: 'backup',
     })
     this.#removals = new RetryState({
       ...each,
-      failed: 'Old backups could not be removed, which will be tried again',
-      works: 'Old backups are removed again',
+      failed: 'Removing old backups failed and will be retried',
+      works: 'Removing old backups is working again',
+      task: 'backup_retention',
     })
   }
 
@@ -141,7 +143,7 @@ export class BackupJob {
       this.#listBackups((failure) => {
         const isNewest = this.#backups?.at(-1)?.id === before
         if (failure !== null || isNewest) done(failure)
-        else done(codedError(NOT_WANTED, 'another backup was made meanwhile'))
+        else done(codedError(NOT_WANTED, 'another backup was taken in the meantime'))
       })
     })
   }
@@ -225,7 +227,7 @@ export class BackupJob {
         this.hasGap = false
         this.durationMs = clock.monotonicMs() - begunMs
         const { id, bytes, copiedBytes } = taken
-        logger.info('Made a backup', { place: plan.destination, id, bytes, copiedBytes })
+        logger.info('Backup completed', { event: 'backup_completed', place: plan.destination, id, bytes, copiedBytes })
         end(null)
       })
     })

@@ -63,7 +63,7 @@ export class LeaderDestination implements BackupTarget {
     const untilMs = isSSTableObject(name) ? clock.monotonicMs() + REMOVAL_WAIT_MS : Number.POSITIVE_INFINITY
     this.#call((next) => {
       if (clock.monotonicMs() <= untilMs) target.remove(name, next)
-      else next(codedError('BUSY', 'the place was busy for too long: the next backup removes what is left'))
+      else next(codedError('BUSY', 'the backup destination was busy for too long; the next backup will remove the remaining files'))
     }, done)
   }
 
@@ -135,5 +135,5 @@ export class LeaderDestination implements BackupTarget {
 }
 
 export function notLeading(): Error {
-  return codedError(NOT_WANTED, 'this node does not lead any more')
+  return codedError(NOT_WANTED, 'this node is no longer the leader')
 }

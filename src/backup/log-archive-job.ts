@@ -43,8 +43,9 @@ export class LogArchiveJob {
       clock,
       location: plan.destination,
       maxPauseMs: INTERVAL_MS,
-      failed: 'The log could not be archived, which will be tried again',
-      works: 'The log is archived again',
+      failed: 'Log archiving failed and will be retried',
+      works: 'Log archiving is working again',
+      task: 'log_archive',
     })
   }
 

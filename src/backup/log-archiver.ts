@@ -225,7 +225,7 @@ export class LogArchiver {
     groupLog.read(last, last + 1, 1, (error, [entry]) => {
       // The log reports read errors itself.
       if (error !== null) return done(true)
-      assert(entry !== undefined, () => `The log gives no entry ${last}`)
+      assert(entry !== undefined, () => `The log returned no entry ${last}`)
       done(entry.term === lastTerm && entryChecksum(entry) === lastChecksum)
     })
   }
@@ -253,8 +253,9 @@ interface ArchiveEnd {
 
 function otherLog(target: BackupTarget, segment: ArchiveSegment): Error {
   const what =
-    `${pathIn(target, segment.name)} has entries that this cluster does not have: its machines were put back to an ` +
-    'earlier state, or a copy of them writes there, too. It may be all that is left of them. Name another place for ' +
-    'backups soon: then log is kept again, and here no backup goes any more'
+    `${pathIn(target, segment.name)} contains log entries that this cluster does not have. Either its machines were ` +
+ 'rolled back to an earlier state, or a copy of the cluster uses the same destination. This may be the only ' +
+ 'copy of those entries. Set another backup destination soon: log archiving will then resume, and new backups ' +
+ 'will no longer replace the old ones here'
   return codedError('OTHER_LOG', what)
 }

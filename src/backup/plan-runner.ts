@@ -91,7 +91,7 @@ export class BackupPlanRunner {
       this.#flush = state
       timer.cancel()
       if (error !== null)
-        logger.warn('The end of the log was not archived', { location: plan.destination, error })
+        logger.warn('The last log entries could not be archived', { event: 'log_archive_incomplete', location: plan.destination, error })
       done()
     }
     const timer = clock.setTimer(FLUSH_MS, () => end('late', `not finished within ${FLUSH_MS / 1000} s`))
@@ -174,7 +174,7 @@ export class BackupPlanRunner {
     const isSilent = this.#silentMs() > RESPONSE_TIMEOUT_MS
     if (isSilent) this.releaseSource()
     if (isSilent && !this.#isSilent) {
-      this.#backups.attempts.ended(codedError('ETIMEDOUT', `${destination} has not answered for a minute`))
+      this.#backups.attempts.ended(codedError('ETIMEDOUT', `${destination} has not responded for a minute`))
     }
     this.#isSilent = isSilent
   }

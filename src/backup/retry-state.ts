@@ -17,6 +17,8 @@ export interface RetryStateOptions {
   /** The log messages for a failure and for the recovery from it. */
   readonly failed: string
   readonly works: string
+  /** Their log events are `<task>_failed` and `<task>_recovered`. */
+  readonly task: 'backup' | 'backup_retention' | 'log_archive'
 }
 
 export class RetryState {
@@ -52,20 +54,20 @@ export class RetryState {
   }
 
   #failed(error: Error): void {
-    const { logger, clock, location, maxPauseMs, failed } = this.#options
+    const { logger, clock, location, maxPauseMs, failed, task } = this.#options
     this.failures++
     this.#nextMs = clock.monotonicMs() + Math.min(backoffMs(BACKOFF, this.#retries++), maxPauseMs)
     const code = errorCode(error)
     if (code === this.#loggedCode) return
     this.#loggedCode = code
-    logger.error(failed, { place: location, error: error.message })
+    logger.error(failed, { event: `${task}_failed`, place: location, error: error.message })
   }
 
   #succeeded(): void {
-    const { logger, location, works } = this.#options
+    const { logger, location, works, task } = this.#options
     this.restart()
     if (this.#loggedCode === null) return
     this.#loggedCode = null
-    logger.info(works, { place: location })
+    logger.info(works, { event: `${task}_recovered`, place: location })
   }
 }

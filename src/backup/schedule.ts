@@ -140,7 +140,7 @@ export class BackupSchedule {
 
   #refusal(): Error | null {
     if (this.#former.filter(({ holdsThread }) => holdsThread).length < HANGING_MAX) return null
-    return codedError('ETIMEDOUT', 'former places for backups still do not answer: repair these mounts first')
+    return codedError('ETIMEDOUT', 'previous backup destinations are still not responding; fix those mounts first')
   }
 
   #confirm(done: Callback): void {
@@ -161,8 +161,8 @@ export class BackupSchedule {
       disk.space(dataFolder, (failure, here) => {
         const isSame =
           failure === null && here.totalBytes === there.totalBytes && here.freeBytes < 2 * reserveBytes
-        const need = `which needs the last ${reserveBytes} bytes itself`
-        const what = `${destination} is on the disk of the data folder, ${need}`
+        const need = `the remaining ${reserveBytes} bytes are reserved for the node`
+        const what = `${destination} is on the same disk as the data directory, and ${need}`
         done(isSame ? codedError('ENOSPC', what) : null)
       })
     })

@@ -115,7 +115,7 @@ export class BackupScrubber {
       else if (!this.damaged.has(name)) {
         this.damaged.add(name)
         this.#hasFoundTable ||= crc !== null
-        logger.error('A file of the backups is damaged', { file, what: found })
+        logger.error('A backup file is damaged', { event: 'backup_damaged', file, what: found })
       }
       done(null)
     }

@@ -41,7 +41,7 @@ export class BackupSources implements BackupApi {
   }
 
   open(options: ExecuteOptions, done: Callback<BackupSource>): void {
-    if (this.#open >= limits.openBackups) return refuse('OVERLOADED', 'others take backups of it', done)
+    if (this.#open >= limits.openBackups) return refuse('OVERLOADED', 'too many backups are in progress', done)
     this.#open++
     const refused = (code: ErrorCode, detail: string): void => {
       this.#open--
@@ -52,14 +52,14 @@ export class BackupSources implements BackupApi {
       if (error !== null) return refused(error, '')
       group.checkpoint((checkpoint) => {
         if (checkpoint !== null) done(null, this.#hold(checkpoint))
-        else refused('NOT_READY', 'its state could not be written to its disk in time')
+        else refused('NOT_READY', 'its state could not be flushed to disk in time')
       })
     })
   }
 
   /** Disk space is short (R6), so backups must release their files. They fail, but a new one may succeed. */
   releaseAll(): void {
-    for (const source of [...this.#held]) source.end(codedError('GONE', 'the node is short of disk space'))
+    for (const source of [...this.#held]) source.end(codedError('GONE', 'the node is low on disk space'))
   }
 
   #hold({ snapshot, engineState, lastChecksum, read }: Checkpoint): BackupSource {
@@ -111,7 +111,7 @@ class HeldSource implements BackupSource {
       }
       if (this.#ended !== null) answer(this.#ended, Buffer.alloc(0))
       else if (this.#tables.has(table)) read(table, offset, length, answer)
-      else answer(withCode('NOT_FOUND', `the backup has no table '${table}'`), Buffer.alloc(0))
+      else answer(withCode('NOT_FOUND', `the backup has no SSTable '${table}'`), Buffer.alloc(0))
     })
   }
 

@@ -101,7 +101,7 @@ export class Connection {
 
   /** Closes the connection immediately and rejects pending commands. */
   close(): void {
-    this.#fail('closed', 'closed by this program')
+    this.#fail('closed', 'closed by the client')
     this.#socket.destroy()
   }
 
@@ -142,7 +142,7 @@ export class Connection {
     const limitMs = this.#options.commandTimeoutMs ?? 10_000
     if (limitMs === 0) return
     this.#timer = startDeadline(limitMs, () => {
-      this.#fail('timeout', `${formatServerUrl(this.url)} did not answer within ${limitMs} ms`)
+      this.#fail('timeout', `${formatServerUrl(this.url)} did not respond within ${limitMs} ms`)
       this.#socket.destroy()
     })
   }
@@ -179,7 +179,7 @@ function openSocket(server: ServerUrl, options: ConnectOptions): Promise<Socket>
       socket.destroy()
       reject(new ConnectionError('connect', `Cannot connect to ${formatServerUrl(server)}: ${why}`, false))
     }
-    const inTime = startDeadline(limitMs, () => fail(`no answer within ${limitMs} ms`))
+    const inTime = startDeadline(limitMs, () => fail(`no response within ${limitMs} ms`))
     const onError = (error: Error) => fail(describeSocketError(error))
     socket.once('error', onError)
     socket.once(readyEvent, () => {

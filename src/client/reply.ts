@@ -114,7 +114,7 @@ export class ReplyParser {
   #aggregate(line: string, depth: number): Reply | typeof PARTIAL {
     const kind = AGGREGATES[line[0] ?? '']
     if (kind === undefined)
-      throw new ProtocolError(`A reply begins with ${JSON.stringify(line.slice(0, 20))}`)
+      throw new ProtocolError(`A reply has an unknown type: ${JSON.stringify(line.slice(0, 20))}`)
     const count = toLength(line.slice(1))
     if (count === -1) return NULL
     const isMap = kind === 'map' || kind === 'attribute'
@@ -154,12 +154,12 @@ function toPairs(items: readonly Reply[]): [Reply, Reply][] {
 }
 
 function toLength(text: string): number {
-  if (!/^(-1|\d{1,10})$/.test(text)) throw new ProtocolError(`A reply has the length ${JSON.stringify(text)}`)
+  if (!/^(-1|\d{1,10})$/.test(text)) throw new ProtocolError(`A reply has an invalid length: ${JSON.stringify(text)}`)
   return Number(text)
 }
 
 function toInteger(text: string): number | bigint {
-  if (!/^[-+]?\d+$/.test(text)) throw new ProtocolError(`A reply has the number ${JSON.stringify(text)}`)
+  if (!/^[-+]?\d+$/.test(text)) throw new ProtocolError(`A reply has an invalid integer: ${JSON.stringify(text)}`)
   const value = Number(text)
   return Number.isSafeInteger(value) ? value : BigInt(text)
 }
@@ -184,6 +184,6 @@ export function replyText(reply: Reply): string | null {
     case 'boolean':
       return String(reply.value)
     default:
-      throw new ProtocolError(`Wanted one value, got a reply of kind ${reply.kind}`)
+      throw new ProtocolError(`Expected a single value, got a reply of kind ${reply.kind}`)
   }
 }

@@ -21,7 +21,7 @@ const DEFAULT_PORT = 6379
 export function parseServerUrl(text: string): ServerUrl {
   const full = text.includes('://') ? text : `redis://${text}`
   const form = 'redis[s]://[[user]:password@]host[:port][/database]'
-  const message = `Cannot use '${withoutPassword(text)}' as a server: wanted ${form}`
+  const message = `Invalid server address '${withoutPassword(text)}': expected ${form}`
   let url: URL
   try {
     url = new URL(full)

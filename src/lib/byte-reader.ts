@@ -48,12 +48,12 @@ export class ByteReader {
 
   /** Asserts that everything was read. */
   end(): void {
-    assert(this.#at === this.#bytes.length, () => `Message has ${this.#bytes.length - this.#at} stray bytes`)
+    assert(this.#at === this.#bytes.length, () => `Message has ${this.#bytes.length - this.#at} trailing bytes`)
   }
 
   #take(size: number): number {
     const at = this.#at
-    assert(at + size <= this.#bytes.length, () => `Message is cut off at ${this.#bytes.length}`)
+    assert(at + size <= this.#bytes.length, () => `Message is truncated at ${this.#bytes.length} bytes`)
     this.#at = at + size
     return at
   }

@@ -110,7 +110,7 @@ class Reader {
   }
 
   value(depth = 0): Json {
-    if (depth > MAX_DEPTH) throw new SyntaxError(`it is nested deeper than ${MAX_DEPTH}`)
+    if (depth > MAX_DEPTH) throw new SyntaxError(`it is nested more than ${MAX_DEPTH} levels deep`)
     const first = this.#next()
     if (first === '"') return this.#string()
     if (first === '[') return this.#array(depth)

@@ -36,7 +36,7 @@ const powers: (Power | undefined)[] = new Array(POWER_COUNT)
 
 /** `value` must be finite and positive. */
 export function grisuDigits(value: number): DecimalDigits {
-  assert(value > 0 && Number.isFinite(value), () => `${value} has no digits`)
+  assert(value > 0 && Number.isFinite(value), () => `${value} is not a positive finite number`)
   view.setFloat64(0, value)
   const high = view.getUint32(0)
   const biased = high >>> 20

@@ -35,9 +35,9 @@ export function decodeText(bytes: Uint8Array, onForeign = refuse, firstLine = 1)
   }
   const whole = decoded(bytes, mark?.encoding ?? 'utf-8')
   if (whole === null && mark !== null)
-    throw new Error(`it begins as ${mark.name} and goes on as something else`)
+    throw new Error(`it starts with a ${mark.name} byte order mark but is not valid ${mark.name}`)
   const text = whole ?? new TextDecoder().decode(bytes)
-  if (text.includes('\0')) throw new Error('it has zero bytes: it is not a text file')
+  if (text.includes('\0')) throw new Error('it contains NUL bytes, so it is not a text file')
   if (whole === null) {
     const line = firstLine + firstInvalidLine(bytes) - 1
     onForeign(
@@ -70,9 +70,9 @@ function withoutEnd(secret: string): string {
 }
 
 const UNREADABLE: Readonly<Record<string, string>> = {
-  ENOENT: 'there is no such file',
-  EISDIR: 'it is a folder, and a file is wanted',
-  EACCES: 'this user may not read it',
+  ENOENT: 'the file does not exist',
+  EISDIR: 'it is a directory, not a file',
+  EACCES: 'permission denied',
 }
 
 /** Explains why a file that a user named cannot be read. The caller prints the file name before it. */

@@ -51,14 +51,14 @@ export function missingPart({ bootstrap, stored, log }: DirectoryParts): string 
   const { hardState, install, firstIndex, lastIndex, lastTerm } = log
   // An unfinished install is redone from its record.
   const storedIndex = Math.max(stored.index, install?.index ?? 0)
-  if (isFormed && !log.hasBegun) return 'log: this node is a member of a cluster, and its log is empty'
+  if (isFormed && !log.hasBegun) return 'log: this node is a cluster member, but its log is empty'
   if (storedIndex > lastIndex)
-    return `log: it ends with entry ${lastIndex}, and the store holds entries up to ${storedIndex}`
+    return `log: the log ends at entry ${lastIndex}, but the store contains entries up to ${storedIndex}`
   if (storedIndex < firstIndex - 1)
-    return `store/manifest: the log begins with entry ${firstIndex}, and the store ends with ${storedIndex}`
+    return `store/manifest: the log starts at entry ${firstIndex}, but the store ends at entry ${storedIndex}`
   const term = Math.max(stored.term, lastTerm)
   if (hardState.term < term)
-    return `log: it knows of term ${hardState.term}, and there are entries of ${term}`
-  if (!isFormed && hardState.term > 0) return 'formation: the log is that of a member of a cluster'
+    return `log: the log records term ${hardState.term}, but there are entries from term ${term}`
+  if (!isFormed && hardState.term > 0) return 'formation: the log belongs to a cluster member, but the bootstrap state is missing'
   return null
 }

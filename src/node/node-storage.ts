@@ -72,8 +72,8 @@ export function openNodeStorage(options: NodeStorageOptions, done: Callback<Node
   openDataDirectory({ ...options, wallMs: options.clock.wallMs() }, (error, dataFolder) => {
     if (error !== null) return fail(error)
     const { lock } = dataFolder
-    if (lock.gap !== '') options.logger.warn(lock.gap)
-    if (dataFolder.isNew) options.logger.info('The data folder is new: this node begins without data')
+    if (lock.gap !== '') options.logger.warn(lock.gap, { event: 'data_directory_lock_limited' })
+    if (dataFolder.isNew) options.logger.info('Starting with a new, empty data directory', { event: 'data_directory_created' })
     openParts(options, dataFolder, (failure, storage) => {
       if (failure !== null) return lock.release(() => fail(failure))
       done(null, storage)
@@ -167,10 +167,10 @@ function reportFailure(trace: ApplyTrace, logger: Logger): void {
   if (failure === null) return
   const { index: entry, command, count } = failure
   if (!isCrashLoop(failure))
-    return logger.info('An earlier process ended while applying a log entry', { entry })
+    return logger.info('The previous process exited while applying a log entry', { event: 'apply_interrupted', entry })
   const advice =
     "stop the node and run 'kvorum inspect' on its data directory; see docs/runbooks/crash-loop.md"
-  logger.error('This node keeps crashing or hanging at one log entry', { entry, command, count, advice })
+  logger.error('This node repeatedly crashes or hangs on the same log entry', { event: 'crash_loop', entry, command, count, advice })
 }
 
 /** An error if parts of the directory are missing or the manifest is damaged. */
@@ -183,21 +183,22 @@ function checkParts(
   const missing = checkDirectory(folder, parts, log)
   if (missing === null || missing instanceof Error) return missing
   const what =
-    `a part of the data folder is missing: ${folder}/${missing}. Put it back, or ` +
-    `${replacement(dataFolder, peerAddress)}; a node without others begins anew, without its data, in an empty folder`
+    `part of the data directory is missing: ${folder}/${missing}. Restore the missing files, or ` +
+ `${replacement(dataFolder, peerAddress)}. A single-node cluster can instead start over in an empty ` +
+ 'directory, without its data'
   return codedError('INCOMPLETE', what)
 }
 
 /** The advice for damaged files. This node cannot repair them, but the other members have all the data. */
 function adviceFor(dataFolder: DataDirectory, peerAddress: string): string {
-  const alone = 'a node without others: first copy what it still serves to a new one'
-  return `${replacement(dataFolder, peerAddress)}; ${alone}`
+  const alone = 'In a single-node cluster, first copy the data that is still readable to a new node'
+  return `${replacement(dataFolder, peerAddress)}. ${alone}`
 }
 
 function replacement({ identity: { node } }: DataDirectory, peerAddress: string): string {
   return (
-    `replace this node: stop it, move its data folder away, start it again and run ` +
-    `'kvorum node replace ${node} ${node} ${peerAddress}' against another member`
+    `replace this node: stop it, move its data directory aside, start it again and run ` +
+ `'kvorum node replace ${node} ${node} ${peerAddress}' against another member`
   )
 }
 

@@ -111,7 +111,7 @@ export class Node implements Executor {
       watchHistoryBytes: settings.watchHistoryBytes,
       status: () => this.status(),
       files: () => this.files,
-      onBug: (error) => logger.error('A statement met a mistake in this program', { stack: error.stack }),
+      onBug: (error) => logger.error('Internal error while executing a SQL statement', { event: 'sql_internal_error', stack: error.stack }),
     })
     this.sql = this.#services.sql
     this.accounts = this.#services.accounts
@@ -348,7 +348,7 @@ export class Node implements Executor {
   #onInvitation(payload: Buffer): void {
     const invitation = decodeInvitation(payload)
     if (invitation === null || !this.#bootstrap.join(invitation.clusterId, invitation.founders)) {
-      this.#options.logger.warn('Refused an invitation to a cluster', { clusterId: invitation?.clusterId })
+      this.#options.logger.warn('Refused an invitation to join a cluster', { event: 'invitation_refused', clusterId: invitation?.clusterId })
     }
   }
 
@@ -356,11 +356,12 @@ export class Node implements Executor {
     if (this.#stopped) return
     assert(
       this.#bootstrapped === null,
-      () => `Formed ${result.clusterId} after ${this.#bootstrapped?.clusterId}`,
+      () => `Bootstrapped cluster ${result.clusterId} after ${this.#bootstrapped?.clusterId}`,
     )
     const { logger } = this.#options
     this.#bootstrapped = result
-    logger.info('The cluster is formed', {
+    logger.info('The cluster is bootstrapped', {
+      event: 'cluster_bootstrapped',
       clusterId: result.clusterId,
       founders: result.members.map((member) => member.name).join(','),
     })
@@ -379,8 +380,10 @@ export class Node implements Executor {
       listed: () => discovery?.addresses().map((address) => ({ name: '', address })) ?? settings.cluster,
       movedRemedy: () =>
         discovery === null
-          ? 'when members have other addresses now, start them with a --cluster list of the new ones'
-          : discovery.problem || `when it has another address now, ${discovery.name} must lead there`,
+          ? 'If member addresses have changed, restart the members with the new addresses in --cluster'
+          : discovery.problem === ''
+            ? `If its address has changed, ${discovery.name} must resolve to the new address`
+            : `DNS discovery reports: ${discovery.problem}`,
       archivedIndex: () => this.#schedule?.freeIndex ?? Number.POSITIVE_INFINITY,
       onLowSpace: () => this.backups.releaseAll(),
       onPeers: (peers, present) => {
@@ -437,12 +440,12 @@ export class Node implements Executor {
       self,
       committed.former,
     )
-    for (const warning of warnings) logger.warn(warning)
+    for (const warning of warnings) logger.warn(warning, { event: 'cluster_list_mismatch' })
     if (refusal === null) return
     // A node that joined later may not yet have applied the entry that made it a member.
     const isMember = [...initialMembers, ...committed.members].some(({ peerId }) => peerId === self.peerId)
     if (isMember) onFatal(new Error(refusal))
-    else logger.warn(refusal)
+    else logger.warn(refusal, { event: 'cluster_list_mismatch' })
   }
 
   #announce(): void {

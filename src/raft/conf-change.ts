@@ -119,7 +119,7 @@ export function confStateSize(bytes: Buffer, offset: number): number {
 
 /** Reads what encodeConfState wrote at `offset`; asserts that it is there. */
 export function decodeConfState(bytes: Buffer, offset = 0): ConfState {
-  assert(confStateSize(bytes, offset) > 0, 'Configuration is cut off')
+  assert(confStateSize(bytes, offset) > 0, 'Configuration is truncated')
   assert(bytes[offset] === VERSION, () => `Configuration has version ${bytes[offset]}, expected ${VERSION}`)
   let at = offset + CONF_STATE_HEADER
   const list = (i: number): PeerId[] => {

@@ -126,7 +126,7 @@ export class RaftCore {
   /** Handles a message for this node; anything stale, duplicate or misplaced is ignored. */
   step(message: Message): void {
     const state = this.#state
-    assert(message.to === state.peerId, () => `Message for ${message.to} came to ${state.peerId}`)
+    assert(message.to === state.peerId, () => `Message for ${message.to} was delivered to ${state.peerId}`)
     state.trace?.({ kind: 'received', message })
     if (message.term > state.term && !this.#handleHigherTerm(message)) return
     if (message.term < state.term) this.#answerLowerTerm(message)
@@ -352,7 +352,7 @@ export class RaftCore {
   snapshotInstalled(meta: SnapshotMeta): void {
     const state = this.#state
     const { index } = must(state.installing, 'offered snapshot').meta
-    assert(meta.index >= index, () => `Installed snapshot ${meta.index}, ${index} was on offer`)
+    assert(meta.index >= index, () => `Installed snapshot ${meta.index}, but ${index} was offered`)
     state.installing = null
     state.log.restore(meta)
     state.outbox.dropAppendResponses()

@@ -11,7 +11,7 @@ import { type Index, NO_PEER } from './types.ts'
 
 /** Follows the sender of a message that only the leader of this term can send. */
 export function hearLeader(state: CoreState, leader: PeerId): void {
-  assert(state.role !== 'leader', () => `Peer ${leader} leads term ${state.term} as well as this node`)
+  assert(state.role !== 'leader', () => `Peer ${leader} and this node are both leaders of term ${state.term}`)
   if (state.role !== 'follower' || state.leader !== leader) becomeFollower(state, state.term, leader)
   state.electionElapsed = 0
 }

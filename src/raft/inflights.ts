@@ -16,7 +16,7 @@ export class Inflights {
   #bytes = 0
 
   constructor(maxMessages: number, maxBytes: number) {
-    assert(maxMessages > 0 && maxBytes > 0, 'An inflight window needs room')
+    assert(maxMessages > 0 && maxBytes > 0, 'The limits of an inflight window must be positive')
     this.#maxMessages = maxMessages
     this.#maxBytes = maxBytes
   }

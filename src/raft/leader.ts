@@ -17,7 +17,7 @@ export type ConfProposal = 'ok' | 'notLeader' | 'transferring' | 'pending' | 'in
 /** Raft 5.2 and 8: a new leader appends an empty entry, whose commit also commits everything before it. */
 export function becomeLeader(state: CoreState): void {
   assert(state.role === 'candidate', () => `A ${state.role} cannot become leader`)
-  assert(state.tracker.selfIsVoter, 'Only a voter can lead')
+  assert(state.tracker.selfIsVoter, 'Only a voter can become leader')
   enterRole(state, 'leader', state.term)
   state.tracker.reset(state.log.lastIndex)
   // The uncommitted entries may include a configuration entry, so none is proposed until all are applied.
@@ -69,7 +69,7 @@ export function propose(state: CoreState, entry: Entry): ProposeResult {
   if (state.role !== 'leader') return 'notLeader'
   if (state.transferTarget !== NO_PEER) return 'transferring'
   assert(entry.term === state.term, () => `Proposed entry has term ${entry.term}, expected ${state.term}`)
-  assert(entry.kind !== EntryKind.config, 'A configuration is proposed by proposeConfChange()')
+  assert(entry.kind !== EntryKind.config, 'Configuration changes must be proposed with proposeConfChange()')
   const size = entry.frame.length - ENTRY_HEADER_SIZE
   if (state.log.hasPendingConfig || !state.uncommitted.admits(size)) return 'full'
   state.uncommitted.add(entry.index, size)
@@ -146,7 +146,7 @@ function receiveReject(state: CoreState, progress: Progress, message: AppendResp
 
 function receiveAcknowledgement(state: CoreState, progress: Progress, message: AppendResponse): void {
   const { index } = message
-  assert(index <= state.log.lastIndex, () => `Peer ${progress.peer} acknowledged ${index}, never sent`)
+  assert(index <= state.log.lastIndex, () => `Peer ${progress.peer} acknowledged entry ${index}, which was never sent`)
   const news = progress.acknowledge(index)
   if (!news && !(progress.state === 'probe' && index === progress.match)) return
   if (progress.state === 'replicate') progress.inflights.freeTo(index)

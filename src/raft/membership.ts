@@ -106,7 +106,7 @@ export function assertConf(conf: ConfState): void {
 export function confError(conf: ConfState): string | null {
   for (const peer of conf.learners) if (isVoter(conf, peer)) return `${peer} is both a voter and a learner`
   for (const peer of conf.learnersNext) {
-    if (!conf.votersOutgoing.includes(peer)) return `${peer} is a next learner but no outgoing voter`
+    if (!conf.votersOutgoing.includes(peer)) return `${peer} is a next learner but not an outgoing voter`
     if (conf.voters.includes(peer)) return `${peer} is a next learner and an incoming voter`
   }
   if (!isJoint(conf) && conf.autoLeave) return 'only a joint configuration is left automatically'

@@ -58,9 +58,9 @@ export class Persistence {
   acknowledge(number: number): Index {
     assert(
       number <= this.#lastNumber,
-      () => `Number ${number} is persisted, only ${this.#lastNumber} was taken`,
+      () => `Ready ${number} was persisted, but only ${this.#lastNumber} were taken`,
     )
-    assert(number >= this.#persisted, () => `Number ${number} is persisted after ${this.#persisted}`)
+    assert(number >= this.#persisted, () => `Ready ${number} was persisted after ${this.#persisted}`)
     this.#persisted = number
     let attested: Index = 0
     let done = 0

@@ -265,7 +265,7 @@ export class RaftLog {
     if (index <= this.#stableIndex) return
     assert(
       index <= this.#takenIndex,
-      () => `Entry ${index} is durable but was only taken to ${this.#takenIndex}`,
+      () => `Entry ${index} is durable, but only entries up to ${this.#takenIndex} were handed to storage`,
     )
     this.#tail.splice(0, index - this.#stableIndex)
     this.#stableIndex = index
@@ -287,7 +287,7 @@ export class RaftLog {
   restore(meta: SnapshotMeta): void {
     assert(
       meta.index > this.#commitIndex,
-      () => `Snapshot ${meta.index} is behind commit ${this.#commitIndex}`,
+      () => `Snapshot ${meta.index} is not newer than the commit index ${this.#commitIndex}`,
     )
     this.#onTruncate(0)
     this.thaw()
@@ -303,6 +303,6 @@ export class RaftLog {
   }
 
   #lost(index: Index): string {
-    return `Entry ${index} is committed, but this log ends at ${this.lastIndex}: acknowledged data was lost here`
+    return `Entry ${index} is committed, but this log ends at ${this.lastIndex}: this node has lost acknowledged data`
   }
 }

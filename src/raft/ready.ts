@@ -75,7 +75,7 @@ export class ReadyBuilder {
     outbox.tag(persistence.lastSync)
     if (persistence.isPersisted(persistence.lastSync)) {
       const own = outbox.release(persistence.lastSync, peerId)
-      assert(own.length === 0, 'A message to itself depended on nothing')
+      assert(own.length === 0, 'A message to this node itself must wait for a write to disk')
     }
     ready.messages = outbox.take()
     this.#applyTo = this.#nextApplyTo

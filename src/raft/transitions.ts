@@ -9,7 +9,7 @@ const SHORT_DELAY_TICKS = 2
 
 /** Enters `role` in `term`; forgets everything that belonged to the old role. */
 export function enterRole(state: CoreState, role: Role, term: Term): void {
-  assert(term >= state.term, () => `Term would fall from ${state.term} to ${term}`)
+  assert(term >= state.term, () => `Term would decrease from ${state.term} to ${term}`)
   if (term !== state.term) {
     state.term = term
     state.votedFor = NO_PEER

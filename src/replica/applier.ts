@@ -99,7 +99,7 @@ export class Applier {
 
   /** Restarts at `index`, at startup or after a Raft snapshot install. Work in progress is dropped. */
   reset(index: number): void {
-    assert(index >= this.#index, () => `The applied index would fall from ${this.#index} to ${index}`)
+    assert(index >= this.#index, () => `The applied index would decrease from ${this.#index} to ${index}`)
     this.#options.trace.leave(index)
     this.#generation++
     this.#index = index
@@ -174,7 +174,7 @@ export class Applier {
   }
 
   #finishEntry(entry: Entry): void {
-    assert(entry.index === this.#index + 1, () => `Entry ${entry.index} is applied behind ${this.#index}`)
+    assert(entry.index === this.#index + 1, () => `Entry ${entry.index} is applied out of order, after ${this.#index}`)
     this.#cursor = null
     this.#releasePin()
     this.#next++
@@ -304,7 +304,7 @@ export class Applier {
     const generation = this.#generation
     const { engine, store } = this.#options
     const missed = engine.missedKeys.length + engine.missedRanges.length
-    assert(missed > 0, 'A command would miss the same for ever: it does not say what')
+    assert(missed > 0, 'A command had a cache miss but recorded nothing to fetch')
     const fetched = (error: Error | null, pin: Pin): void => {
       if (error !== null) return this.#failed(error, generation)
       if (generation !== this.#generation) return pin.release()

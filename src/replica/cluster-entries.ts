@@ -33,7 +33,7 @@ export class ClusterEntries {
     if (entry.kind === EntryKind.session) return this.#openSession(entry)
     assert(
       entry.kind === EntryKind.config,
-      () => `Entry ${entry.index} of kind ${entry.kind} is no cluster's`,
+      () => `Entry ${entry.index} of kind ${entry.kind} is not a cluster entry`,
     )
     this.#configure(entry)
   }
@@ -42,7 +42,7 @@ export class ClusterEntries {
   persistLevel(): void {
     const { engine, log, logger } = this.#options
     if (engine.engineLevel <= log.engineLevel) return
-    logger.info('The engine level of the cluster is raised', { engineLevel: engine.engineLevel })
+    logger.info('The cluster version was raised', { event: 'cluster_version_raised', engineLevel: engine.engineLevel })
     log.raiseEngineLevel(engine.engineLevel)
   }
 

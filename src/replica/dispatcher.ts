@@ -49,7 +49,7 @@ export class Dispatcher {
       return this.#read(repeat, session, { ...options, consistency: 'linearizable' }, deadlineMs, answer)
     }
     const previous = session.newestWrite
-    assert(previous?.done !== null, 'The newest write of a client was answered, and others wait behind it')
+    assert(previous?.done !== null, "A client's newest write was answered while other requests still wait for it")
     const write: PendingWrite = {
       session,
       encoded: encodeWrite(command, options, this.#options.engine.engineLevel),
@@ -121,7 +121,7 @@ export class Dispatcher {
   }
 
   #refuseAsStuck(done: ExecuteDone): void {
-    const reply = errorCodeReply('NOT_READY', 'its stored data is damaged; stale reads are served')
+    const reply = errorCodeReply('NOT_READY', 'its stored data is damaged, so it serves only stale reads')
     done({ reply, error: 'NOT_READY' })
   }
 }

@@ -39,7 +39,7 @@ export class ElectionLog {
 
   /** The control connection to the leader broke. */
   connectionLost(): void {
-    this.#cause = 'its connection broke'
+    this.#cause = 'the connection was closed'
   }
 
   note({ role, term, leader }: LeadershipState): void {
@@ -53,8 +53,9 @@ export class ElectionLog {
     this.#cause = ''
     this.leaderChanges++
     this.#logger.info(
-      role === 'leader' ? 'This node leads the Raft group' : 'Following the leader of the Raft group',
+      role === 'leader' ? 'This node is now the leader' : 'Following a new leader',
       {
+        event: role === 'leader' ? 'became_leader' : 'following_leader',
         term,
         leader: this.#nameOf(leader),
       },
@@ -63,15 +64,15 @@ export class ElectionLog {
 
   #began(role: Role, term: number): void {
     this.elections++
-    this.#logger.info('An election begins', { reason: this.#reason(role), role, term })
+    this.#logger.info('Starting an election', { event: 'election_started', reason: this.#reason(role), role, term })
     this.#cause = ''
   }
 
   #reason(role: Role): string {
-    if (this.#lastLeader === 0) return 'no leader is known since this node started'
+    if (this.#lastLeader === 0) return 'no leader has been known since this node started'
     const name = this.#nameOf(this.#lastLeader)
-    if (role === 'candidate') return `${name} handed leadership over to this node`
-    return `the leader ${name} counts as lost: ${this.#cause || 'no word from it for an election timeout'}`
+    if (role === 'candidate') return `${name} transferred leadership to this node`
+    return `lost contact with the leader ${name}: ${this.#cause || 'no message within the election timeout'}`
   }
 }
 

@@ -278,7 +278,7 @@ export class RaftGroup implements Group {
     if (this.replica === null) return null
     const { configuration } = this.replica
     if (configuration.removed.includes(peer.peerId))
-      return `${peer.name} was removed from the cluster; to return it needs an empty data folder`
+      return `${peer.name} was removed from the cluster and can rejoin only with an empty data directory`
     return configuration.contains(peer.peerId) ? olderBinaryError(peer, this.state.engineLevel) : null
   }
 

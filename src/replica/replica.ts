@@ -207,7 +207,7 @@ export class Replica {
 
   /** Takes every Ready: sends its messages and queues its entries for the log. */
   #pump(nowMs: number): void {
-    assert(!this.#isPumping, 'A Ready is taken while another one is carried out')
+    assert(!this.#isPumping, 'A Ready was taken while another is being processed')
     this.#isPumping = true
     while (this.core.hasReady()) {
       const ready = this.core.takeReady()
@@ -236,10 +236,10 @@ export class Replica {
     if (!this.#hasNewRole) return
     const { core } = this
     const leads = core.role === 'leader'
-    assert(core.term >= this.#term, () => `The term fell from ${this.#term} to ${core.term}`)
+    assert(core.term >= this.#term, () => `The term decreased from ${this.#term} to ${core.term}`)
     assert(
       !leads || core.leader === this.#options.self.peerId,
-      () => `This node leads, and names ${core.leader} as the leader`,
+      () => `This node is the leader, but its Raft state names ${core.leader} as the leader`,
     )
     const sameLeadership = leads && this.#role === 'leader' && core.term === this.#term
     const leaderChanged = core.leader !== this.#leader || core.term !== this.#term
@@ -391,7 +391,7 @@ export class Replica {
       onApplied: (index) => this.#applied(index),
       mustWait: () => this.installer.isInstalling || this.#retention.mustWait(),
       onCrash: (error, { index, command }) => {
-        logger.error('Applying a log entry threw an exception', { entry: index, command })
+        logger.error('Applying a log entry threw an exception', { event: 'apply_failed', entry: index, command })
         throw error
       },
       onOverrun: (ms) => {

@@ -70,7 +70,7 @@ export function bootstrappingStatus(identity: NodeIdentity, reasons: readonly st
     space: 'ok',
     ready: false,
     reasons,
-    checks: [{ name: 'formation', failure: reasons.join('; ') || 'the cluster is not formed yet' }],
+    checks: [{ name: 'formation', failure: reasons.join('; ') || 'the cluster is not bootstrapped yet' }],
     counters: {},
   }
 }
@@ -138,22 +138,22 @@ function healthChecks(sources: StatusSources): HealthCheck[] {
       'this node is not a member of the cluster',
     ),
     check('leader', core.leader === 0, 'no leader is known'),
-    check('quorum', !replica.reachability.isHeard(), 'no majority of the voters is reachable'),
-    check('term', core.role === 'leader' && !replica.leading, 'the leader has not committed in its term yet'),
-    check('session', replica.clients.forwarder.session === 0, 'no session is open yet'),
+    check('quorum', !replica.reachability.isHeard(), 'a majority of the voters is not reachable'),
+    check('term', core.role === 'leader' && !replica.leading, 'the leader has not yet committed an entry in its term'),
+    check('session', replica.clients.forwarder.session === 0, 'this node has not yet opened its write session with the leader'),
     check(
       'applied',
       lagMs > READY_LAG_MS,
-      `this node lacks ${lag} committed entries and is ${Math.round(lagMs / 1000)} s behind`,
+      `this node has ${lag} committed entries left to apply and is ${Math.round(lagMs / 1000)} s behind`,
     ),
     // The stall guard withholds them (R4). Unlike the age of a sync, it discounts time in which this node was blocked.
-    check('log', core.heartbeatsWithheld, 'the disk of the log does not answer'),
+    check('log', core.heartbeatsWithheld, 'the log disk is not responding'),
     { ...check('data', damage.count > 0, damageOf(damage)), isWarning: isNeeded },
   ]
 }
 
 function damageOf({ first, count, advice }: DamageRegistry): string {
-  const others = count > 1 ? ` and ${count - 1} more places` : ''
+  const others = count > 1 ? ` and ${count - 1} more locations` : ''
   return `stored data is damaged: ${first}${others}; ${advice}`
 }
 

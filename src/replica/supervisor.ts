@@ -164,8 +164,9 @@ export class Supervisor {
     if (stalled === this.#unfit.has('stalled')) return
     const { core } = this.replica
     this.#options.logger.warn(
-      stalled ? 'The log disk does not answer: withholding heartbeats' : 'The log disk answers again',
+      stalled ? 'The log disk is not responding; withholding heartbeats' : 'The log disk is responding again',
       {
+        event: stalled ? 'log_disk_stalled' : 'log_disk_recovered',
         role: core.role,
         syncAgeMs: Math.round(status.syncAgeMs),
       },

@@ -37,7 +37,7 @@ export class Ticker {
 
   /** The first tick comes at once. */
   start(): void {
-    assert(this.#timer === null, 'The ticker was started already')
+    assert(this.#timer === null, 'The ticker was already started')
     this.#tick()
   }
 
@@ -64,7 +64,7 @@ export class Ticker {
   }
 
   #arm(ticks: number): void {
-    assert(ticks >= 1, () => `The next tick is ${ticks} away`)
+    assert(ticks >= 1, () => `The next tick must be at least 1 tick away, not ${ticks}`)
     const { clock } = this.#options
     const waitMs = ticks * TICK_MS
     this.#isIdle = ticks > 1

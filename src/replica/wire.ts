@@ -140,11 +140,11 @@ export class Wire {
   }
 
   #drop(from: PeerInfo): void {
-    this.#options.logger.warn('Dropped a frame that cannot be read', { from: from.name })
+    this.#options.logger.warn('Dropped a malformed frame from another node', { event: 'frame_dropped', from: from.name })
   }
 
   #send(to: PeerId, lane: Lane, type: FrameType, chunks: readonly Buffer[]): boolean {
-    assert(to !== this.#options.self, () => `A frame of type ${type} is to go to this very node`)
+    assert(to !== this.#options.self, () => `A frame of type ${type} is addressed to this node itself`)
     return this.#options.transport.send(to, lane, type, this.#options.group, chunks)
   }
 }

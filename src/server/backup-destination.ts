@@ -66,7 +66,7 @@ async function plainTarget(destination: string, options: DestinationOptions): Pr
     return s3Target(settings, random)
   }
   if (SCHEME.test(destination))
-    throw new Error(`Cannot use ${destination} for backups: wanted a folder, or s3://BUCKET/PREFIX`)
+    throw new Error(`Invalid backup destination ${destination}: expected a directory or s3://BUCKET/PREFIX`)
   return directoryTarget({ disk, clock, random, mustExist, folder: resolve(destination) })
 }
 
@@ -79,10 +79,10 @@ async function readKeyFile(path: string): Promise<BackupKey> {
     const { length } = [...text]
     if (length >= KEY_LENGTH_MIN) return deriveBackupKey(text)
     const found = length === 0 ? 'it is empty' : `it has ${length} characters`
-    throw new Error(`${found}, and a key needs ${KEY_LENGTH_MIN} or more`)
+    throw new Error(`${found}, but a key must have at least ${KEY_LENGTH_MIN} characters`)
   } catch (error) {
     throw new Error(
-      `Cannot use the key file ${path}: ${readFailure(error)}. This makes one: ${KEYGEN_COMMAND}`,
+      `Cannot use the key file ${path}: ${readFailure(error)}. To generate a key, run: ${KEYGEN_COMMAND}`,
     )
   }
 }
@@ -95,7 +95,7 @@ async function firstBytes(path: string): Promise<Buffer> {
     let size = 0
     for (let count = -1; count !== 0 && size < bytes.length; size += count)
       count = (await file.read(bytes, size, bytes.length - size, null)).bytesRead
-    if (size > KEY_FILE_BYTES) throw new Error('it is too large to hold a key')
+    if (size > KEY_FILE_BYTES) throw new Error(`it is too large for a key file (${size} bytes; the limit is ${KEY_FILE_BYTES})`)
     return bytes.subarray(0, size)
   } finally {
     await file.close()

@@ -61,14 +61,14 @@ function readReplicaNodes(input: CompatInput, problems: string[]): readonly Clus
   const nodes = parseReplicaNodes(text)
   if (nodes === null) {
     problems.push(
-      `Cannot use '${text}' for REPLICA_NODES: wanted the other nodes as JSON, e.g. ` +
-        '[{"url":"http://node2:8000/kv-store/v1"},{"url":"http://node3:8000/kv-store/v1"}]',
+      `Invalid value '${text}' for REPLICA_NODES: expected a JSON array of the other nodes, e.g. ` +
+ '[{"url":"http://node2:8000/kv-store/v1"},{"url":"http://node3:8000/kv-store/v1"}]',
     )
     return null
   }
   if (nodes.length === 0) return null
   if (input.values.cluster.length === 0) return nodes
-  problems.push('Both --cluster and REPLICA_NODES name the other nodes: keep one')
+  problems.push('Both --cluster and REPLICA_NODES are set: use only one')
   return null
 }
 
@@ -102,7 +102,7 @@ function readAddr(
   if (values.addr === '') return null
   const others = (['host', 'redisPort', 'httpPort'] as const).filter(isGiven)
   if (others.length > 0)
-    problems.push('--addr says host and port of every door: leave out --host and the ports')
+    problems.push('--addr cannot be combined with --host, --redis-port or --http-port')
   const colon = values.addr.lastIndexOf(':')
   const port = Number(values.addr.slice(colon + 1))
   const named = values.addr.slice(0, colon).replace(/^\[|\]$/g, '')
@@ -110,9 +110,9 @@ function readAddr(
   if (named === '') {
     warnings.push(
       host === '0.0.0.0'
-        ? `--addr ${values.addr} names no host, and other nodes are on other machines: listening on all addresses`
-        : `--addr ${values.addr} names no host: listening on 127.0.0.1 only. For other machines say ` +
-            `0.0.0.0:${port}, with --password and --cluster-secret`,
+        ? `--addr ${values.addr} has no host and the cluster has remote nodes, so this node listens on all interfaces`
+        : `--addr ${values.addr} has no host, so this node listens on 127.0.0.1 only. To accept remote connections, use ` +
+ `0.0.0.0:${port} with --password and --cluster-secret`,
     )
   }
   return { host, redisPort: port, httpPort: port }

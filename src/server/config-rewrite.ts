@@ -75,7 +75,7 @@ export function withValues(text: string, values: FileValues): string {
   }
   const next = lines.join('\n')
   if (!parsesTo(next, { ...before, ...Object.fromEntries(values) })) {
-    throw new Error('the file is written in a way that cannot be changed without changing more')
+    throw new Error('the file cannot be updated without changing other settings; edit it by hand')
   }
   return next
 }

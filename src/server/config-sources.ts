@@ -62,8 +62,8 @@ const SERVICE_LINK = /_(SERVICE_(HOST|PORT)(_\w+)?|PORT(_\d+_(TCP|UDP)(_(PROTO|P
  * secret or a path would change it.
  */
 const NON_UTF8_NOTE =
-  'Until then each letter that is not UTF-8 counts as U+FFFD, also in paths and the cluster secret; only the ' +
-  'password is read as Windows-1252'
+  'Until then, each invalid character is read as U+FFFD, even in paths and the cluster secret. Only the ' +
+ 'password is read as Windows-1252'
 
 const KEYS = settingRows().map(([, row]) => fileKey(row.flag))
 const SECRET_KEYS = settingRows().flatMap(([, row]) => (row.secret ? [fileKey(row.flag)] : []))
@@ -108,10 +108,10 @@ function readConfigFile(
   try {
     const content = sources.readFile(path)
     const onForeign = (problem: string): void => {
-      warnings.push(`The configuration file ${path}: ${problem}. ${NON_UTF8_NOTE}`)
+      warnings.push(`In the configuration file ${path}, ${problem}. ${NON_UTF8_NOTE}`)
     }
     text = withLineFeeds(typeof content === 'string' ? content : decodeText(content, onForeign))
-    if (text.trim() === '') warnings.push(`The configuration file ${path} is empty: nothing is set by it`)
+    if (text.trim() === '') warnings.push(`The configuration file ${path} is empty`)
     values = parseToml(text)
     const other = typeof content === 'string' ? null : foreignText(content)
     if (other !== null) foreign = parseToml(withLineFeeds(other))
@@ -129,7 +129,7 @@ function readConfigFile(
     const from = line === 0 ? path : `${path}:${line}`
     const name = `${shown} (${from})`
     const twice = shown === key ? undefined : found.get(key)
-    if (twice !== undefined) problems.push(`Both ${twice.name} and ${name} are set: keep one`)
+    if (twice !== undefined) problems.push(`Both ${twice.name} and ${name} are set: use only one`)
     try {
       const other = foreign[key]
       found.set(key, {
@@ -142,9 +142,9 @@ function readConfigFile(
       problems.push(`Cannot use ${name}: ${messageOf(error)}`)
     }
     if (isReadOtherwise(key, value, written)) {
-      warnings.push(`${name} counts as a number, not as it is written: put in quotes what is meant`)
+      warnings.push(`${name} is read as a number, which changes its text. Put it in quotes to keep it as written`)
     }
-    if (!KEYS.includes(key) && !isTable(value)) problems.push(`There is no setting ${name}${suggestKey(key)}`)
+    if (!KEYS.includes(key) && !isTable(value)) problems.push(`Unknown setting ${name}${suggestKey(key)}`)
   }
   return found
 }
@@ -162,7 +162,7 @@ function readKalam(
     found.set(key, { text, name: `${name} (${path})`, from: `${path}: ${name}` })
   }
   if (ignored.length > 0) {
-    warnings.push(`${path} is in KalamDB's form. Without a meaning here: ${ignored.join(', ')}`)
+    warnings.push(`${path} is a KalamDB configuration file. These settings are ignored: ${ignored.join(', ')}`)
   }
 }
 
@@ -175,12 +175,12 @@ function tomlText(key: string, value: unknown): string {
   if (typeof value === 'string') return value
   if (Array.isArray(value)) return value.map((item) => tomlText(key, item)).join(',')
   if (isTable(value)) {
-    if (key !== 'cluster') throw new Error('there is no such section; settings stand above the first section')
+    if (key !== 'cluster') throw new Error('unknown section; settings belong above the first section')
     return Object.entries(value)
       .map(([name, item]) => memberText(name, item))
       .join(',')
   }
-  if (value instanceof Date) throw new Error('put it in quotes')
+  if (value instanceof Date) throw new Error('put the value in quotes')
   return String(value)
 }
 
@@ -195,8 +195,8 @@ function memberText(name: string, value: unknown): string {
   const address = tomlText('cluster', value)
   const isAddress = parseHostPort(address) !== null
   if (KEYS.includes(name) && (name.includes('_') || !isAddress))
-    throw new Error(`${name} stands below [cluster] and belongs above it, as every setting`)
-  if (!isAddress) throw new Error(`wanted "host:port" for ${name}`)
+    throw new Error(`${name} is inside the [cluster] section; move it above that section`)
+  if (!isAddress) throw new Error(`expected "host:port" for ${name}`)
   return `${name}=${address}`
 }
 
@@ -204,7 +204,7 @@ function checkNames(sources: ConfigSources, problems: string[]): void {
   const rows = settingRows().map(([, setting]) => setting)
   const flags = ['config', ...rows.map((row) => row.flag)]
   for (const flag of Object.keys(sources.flags)) {
-    if (!flags.includes(flag)) problems.push(`There is no flag --${flag}${suggestion(flag, flags, '--')}`)
+    if (!flags.includes(flag)) problems.push(`Unknown flag --${flag}${suggestion(flag, flags, '--')}`)
   }
   const variables = rows
     .flatMap((row) => (row.secret ? [row.flag, `${row.flag}-file`] : [row.flag]))
@@ -213,7 +213,7 @@ function checkNames(sources: ConfigSources, problems: string[]): void {
   for (const name of Object.keys(sources.env)) {
     if (!name.startsWith(ENV_PREFIX) || known.includes(name) || SERVICE_LINK.test(name)) continue
     const meant = suggestion(withoutPrefix(name), known.map(withoutPrefix), ENV_PREFIX)
-    problems.push(`There is no setting ${name} (environment)${meant}`)
+    problems.push(`Unknown environment variable ${name}${meant}`)
   }
 }
 
@@ -254,7 +254,7 @@ function envText(setting: Setting<unknown>, sources: ConfigSources, warnings: st
   const name = envName(setting.flag)
   const text = sources.env[name] ?? ''
   const path = setting.secret ? (sources.env[`${name}_FILE`] ?? '') : ''
-  if (text !== '' && path !== '') throw new Error(`Both ${name} and ${name}_FILE are set: keep one`)
+  if (text !== '' && path !== '') throw new Error(`Both ${name} and ${name}_FILE are set: use only one`)
   if (path === '') return text === '' ? null : { text, name, from: name }
   const source = `${path} (${name}_FILE)`
   try {

@@ -29,7 +29,7 @@ const ORIGIN = /^https?:\/\/(\[[\da-f:.]+\]|[\w.-]+)(:\d{1,5})?$/i
 
 export const nodeName: ValueKind<string> = {
   placeholder: 'NAME',
-  wanted: '1 to 64 of A-Z a-z 0-9 . _ -',
+  wanted: '1 to 64 characters from A-Z a-z 0-9 . _ -',
   parse: (text) => (NODE_NAME.test(text) ? text : undefined),
   format: String,
 }
@@ -47,14 +47,14 @@ export const hostName: ValueKind<string> = {
 
 export const port: ValueKind<number> = {
   placeholder: 'PORT',
-  wanted: 'a port from 0 (any free one) to 65535',
+  wanted: 'a port from 1 to 65535, or 0 for any free port',
   parse: (text) => integer(text, 0, 65_535),
   format: String,
 }
 
 export const directory: ValueKind<string> = {
   placeholder: 'DIR',
-  wanted: 'the path of a folder',
+  wanted: 'a directory path',
   parse: (text) => (text === '' || text.includes('\0') ? undefined : text),
   format: String,
 }
@@ -62,7 +62,7 @@ export const directory: ValueKind<string> = {
 /** The path of a file, or '' for none. */
 export const file: ValueKind<string> = {
   placeholder: 'FILE',
-  wanted: 'the path of a file',
+  wanted: 'a file path',
   parse: (text) => (text.includes('\0') ? undefined : text),
   format: String,
 }
@@ -80,8 +80,8 @@ export const date: ValueKind<number> = {
 
 /** A backup destination, or '' for none. */
 export const backupDestination: ValueKind<string> = {
-  placeholder: 'PLACE',
-  wanted: 'the path of a folder, or s3://BUCKET/PREFIX',
+  placeholder: 'DEST',
+  wanted: 'a directory path or s3://BUCKET/PREFIX',
   parse: (text) => (/\0|^(?!s3:)[a-z][a-z\d+.-]*:\/\/|^s3:.*@/i.test(text) ? undefined : text),
   format: String,
 }
@@ -89,7 +89,7 @@ export const backupDestination: ValueKind<string> = {
 /** As Redis' notify-keyspace-events, or '' for none. */
 export const keyspaceEvents: ValueKind<string> = {
   placeholder: 'CLASSES',
-  wanted: "letters of 'Ag$lshzxeKEtmdn'",
+  wanted: "any of the characters 'Ag$lshzxeKEtmdn'",
   parse: (text) => canonicalSetting('notify-keyspace-events', text) ?? undefined,
   format: String,
 }
@@ -98,7 +98,7 @@ export const keyspaceEvents: ValueKind<string> = {
 export function parameter(name: string, placeholder: string): ValueKind<string> {
   return {
     placeholder,
-    wanted: `what CONFIG SET ${name} takes`,
+    wanted: `a value that CONFIG SET ${name} accepts`,
     parse: (text) => (parameterProblem(name, text) === null ? text : undefined),
     format: String,
   }
@@ -116,8 +116,8 @@ export const address: ValueKind<string> = {
 export const members: ValueKind<readonly ClusterMember[]> = {
   placeholder: 'N1=HOST:PORT,...|dns:NAME[:PORT]',
   wanted:
-    'name=host:port pairs with different names and addresses, e.g. n1=10.0.0.1:9090,n2=10.0.0.2:9090, ' +
-    'or dns:name[:port]',
+    'name=host:port pairs with unique names and addresses, e.g. n1=10.0.0.1:9090,n2=10.0.0.2:9090, ' +
+ 'or dns:name[:port]',
   parse: parseMembers,
   format: (value) =>
     value.map(({ name, address }) => (name === '' ? address : `${name}=${address}`)).join(','),
@@ -176,7 +176,7 @@ export const hostList: ValueKind<readonly string[]> = {
 /** IP addresses of servers, with or without ports. */
 export const serverList: ValueKind<readonly string[]> = {
   placeholder: 'IP[:PORT],...',
-  wanted: 'IP addresses, maybe with ports, separated by commas, e.g. 10.0.0.53,[fd00::53]:5353',
+  wanted: 'IP addresses with optional ports, separated by commas, e.g. 10.0.0.53,[fd00::53]:5353',
   parse(text) {
     const servers = splitList(text)
     const isServer = (server: string): boolean =>
@@ -241,7 +241,7 @@ export const logLevel = choice(['debug', 'info', 'warn', 'error'], {
 export function count(low: number, high: number): ValueKind<number> {
   return {
     placeholder: 'COUNT',
-    wanted: `a whole number from ${low} to ${high}`,
+    wanted: `an integer from ${low} to ${high}`,
     parse: (text) => integer(text, low, high),
     format: String,
   }
@@ -275,7 +275,7 @@ export function bytes(low: number, high: number): ValueKind<number> {
 export function milliseconds(low: number, high: number): ValueKind<number> {
   return {
     placeholder: 'MS',
-    wanted: `a time from ${low}ms to ${high}ms, e.g. 150, 150ms, 2s`,
+    wanted: `a duration from ${low}ms to ${high}ms, e.g. 150, 150ms, 2s`,
     parse(text) {
       const match = /^(\d+)(ms|s)?$/i.exec(text)
       if (match === null) return undefined
@@ -291,7 +291,7 @@ const UNITS_MS = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000 } as const
 export function duration(low: number, high: number): ValueKind<number> {
   return {
     placeholder: 'TIME',
-    wanted: `a time from ${formatDuration(low)} to ${formatDuration(high)}, e.g. 90s, 15m, 1h, 1d`,
+    wanted: `a duration from ${formatDuration(low)} to ${formatDuration(high)}, e.g. 90s, 15m, 1h, 1d`,
     parse(text) {
       const parts = text.toLowerCase().replace(/\s/g, '')
       if (!/^(?:\d{1,9}[dhms])+$/.test(parts)) return undefined

@@ -160,14 +160,14 @@ function readValue(
   const bare = setting.secret ? text.replace(/[\r\n]+$/, '') : withoutWrapping(text)
   const value = setting.kind.parse(text) ?? setting.kind.parse(bare)
   if (value === undefined) {
-    const shown = setting.secret ? 'the given text' : `'${withoutUser(text)}'`
-    problems.push(`Cannot use ${shown} for ${name}: wanted ${setting.kind.wanted}`)
+    const shown = setting.secret ? '(not shown)' : `'${withoutUser(text)}'`
+    problems.push(`Invalid value ${shown} for ${name}: expected ${setting.kind.wanted}`)
     return setting.fallback
   }
   if (typeof value === 'string' && (withoutWrapping(value) !== value || INVISIBLE.test(value))) {
     warnings.push(
-      `${name} has blanks or quotes around it, or letters in it that cannot be seen: they count. ` +
-        'Take them away if they are not meant',
+      `${name} has surrounding spaces or quotes, or contains invisible characters. They are part of the value, ` +
+ 'so remove them if they are unintended',
     )
   }
   return value
@@ -189,18 +189,19 @@ function checkTogether(config: NodeConfig, problems: string[]): void {
   if (isNamed && !config.cluster.some((member) => member.name === config.nodeId)) {
     const names = config.cluster.map((member) => member.name).join(', ')
     problems.push(
-      `--cluster names ${names} but not this node: add ${config.nodeId}=host:port, or change --node-id`,
+      `--cluster lists ${names} but not this node: add ${config.nodeId}=host:port, or change --node-id`,
     )
   }
   if (dnsNameIn(config.cluster) !== null && config.expect === 0) {
     problems.push(
-      '--cluster dns:… wants --expect: how many nodes found the cluster, the same number on each, e.g. --expect 3',
+      '--cluster dns:… requires --expect, the number of nodes needed to bootstrap the cluster. Use the same number ' +
+ 'on every node, e.g. --expect 3',
     )
   }
   if (config.heartbeatMs * 2 > config.electionTimeoutMs) {
     problems.push(
-      `Cannot use ${config.electionTimeoutMs}ms for --election-timeout-ms: ` +
-        `wanted at least twice --heartbeat-ms, which is ${config.heartbeatMs}ms`,
+      `Invalid value ${config.electionTimeoutMs}ms for --election-timeout-ms: ` +
+ `expected at least twice --heartbeat-ms, which is ${config.heartbeatMs}ms`,
     )
   }
   checkBackups(config, problems)
@@ -210,21 +211,21 @@ function checkTogether(config: NodeConfig, problems: string[]): void {
 
 function checkTls(config: NodeConfig, problems: string[]): void {
   if ((config.tlsCert === '') !== (config.tlsKey === '')) {
-    problems.push('--tls-cert and --tls-key belong together: give both')
+    problems.push('--tls-cert and --tls-key must be set together')
   }
   if (config.tlsCert === '') return
   if (!config.hasPeerPort && (config.tlsPeer !== 'off' || config.tlsHttp === 'on')) {
     problems.push(
-      'Nodes that meet at the HTTP port speak plain text there: add --tls-peer off and --tls-http both (or off), ' +
-        'or use a port of their own (--peer-port)',
+      'Nodes that connect to each other through the HTTP port cannot use TLS. Add --tls-peer off and ' +
+ '--tls-http both (or off), or give them a separate port with --peer-port',
     )
   }
   if (config.tlsCa !== '') return
   if (config.tlsPeer !== 'off') {
-    problems.push('TLS between nodes wants --tls-ca, the authority of their certificates; or --tls-peer off')
+    problems.push('TLS between nodes requires --tls-ca to verify their certificates. Set it, or use --tls-peer off')
   }
-  if (config.tlsClients !== 'none') problems.push(`--tls-clients ${config.tlsClients} wants --tls-ca`)
-  if (config.tlsCrl !== '') problems.push('--tls-crl wants --tls-ca, the authority of the list')
+  if (config.tlsClients !== 'none') problems.push(`--tls-clients ${config.tlsClients} requires --tls-ca`)
+  if (config.tlsCrl !== '') problems.push('--tls-crl requires --tls-ca, the CA that issued the revocation list')
 }
 
 /** R19. */
@@ -238,8 +239,9 @@ function checkExposure(config: NodeConfig, problems: string[]): void {
   ].filter((text) => text !== '')
   if (missing.length === 0) return
   problems.push(
-    `Refusing to listen on ${config.host} without ${missing.join(' and ')}: whoever reaches this machine could ` +
-      'read and change the data. Set what is missing, listen on 127.0.0.1, or say --insecure if the network is safe',
+    `Refusing to listen on ${config.host} without ${missing.join(' and ')}: anyone who can reach this machine ` +
+ 'could read and change the data. Set the missing values, listen on 127.0.0.1, or pass --insecure if the ' +
+ 'network is trusted',
   )
 }
 
@@ -248,8 +250,8 @@ function exposedSecrets(sources: ConfigSources): string[] {
   const given = settingRows().filter(([, row]) => row.secret && (sources.flags[row.flag] ?? '') !== '')
   return given.map(
     ([, row]) =>
-      `--${row.flag} on the command line can be seen in the list of processes: ` +
-      `prefer ${envName(row.flag)}_FILE, or the configuration file`,
+      `--${row.flag} on the command line is visible in the process list. ` +
+ `Use ${envName(row.flag)}_FILE or the configuration file instead`,
   )
 }
 
@@ -259,10 +261,10 @@ function emptySecrets(config: NodeConfig, { env }: ConfigSources, given: GivenTe
     config[name] === '' && (given.has(name) || env[variable] === '' || env[`${variable}_FILE`] === '')
   return [
     isEmpty('password', 'KVORUM_PASSWORD')
-      ? 'The password is empty: everyone who reaches this node may read and change the data'
+      ? 'The password is empty: anyone who can reach this node can read and change the data'
       : '',
     isEmpty('clusterSecret', 'KVORUM_CLUSTER_SECRET')
-      ? 'The cluster secret is empty: everyone who reaches the port for other nodes may join'
+      ? 'The cluster secret is empty: anyone who can reach the peer port can connect as a node'
       : '',
   ].filter((text) => text !== '')
 }
@@ -271,19 +273,19 @@ function warningsOf(config: NodeConfig): string[] {
   const warnings: string[] = []
   if (isLoopbackHost(config.host) && config.cluster.some(isRemote)) {
     warnings.push(
-      `The cluster has nodes on other machines, but this one listens on ${config.host} only: they will not reach it. ` +
-        'Set --host',
+      `The cluster has nodes on other machines, but this node listens only on ${config.host}, so they cannot ` +
+ 'reach it. Set --host',
     )
   }
   const isFound = dnsNameIn(config.cluster) !== null
   if (config.expect > 0 && !isFound)
-    warnings.push('--expect means something with --cluster dns:NAME only: it is ignored')
+    warnings.push('--expect is ignored without --cluster dns:NAME')
   // Without a peer port, each node lists only the other nodes.
   const listed = config.cluster.length + (config.cluster.length > 0 && !config.hasPeerPort ? 1 : 0)
   const size = isFound ? config.expect : listed
   if (size > 0 && size % 2 === 0) {
     warnings.push(
-      `A cluster of ${size} survives no more failures than one of ${size - 1}: prefer an odd number`,
+      `A cluster of ${size} nodes tolerates no more failures than a cluster of ${size - 1}. Use an odd number of nodes`,
     )
   }
   return warnings
@@ -294,8 +296,8 @@ function checkBackups({ backupTo, data }: NodeConfig, problems: string[]): void 
   const way = relative(resolve(data), resolve(backupTo))
   if (way === '..' || way.startsWith(`..${sep}`)) return
   problems.push(
-    `Cannot use '${backupTo}' for --backup-to: it lies in the data folder ${data}, and whatever destroys that would ` +
-      'destroy the backups, too. Take a folder on another disk or machine',
+    `Invalid value '${backupTo}' for --backup-to: it is inside the data directory ${data}, so the backups would ` +
+ 'be lost with the data. Use a directory on another disk or machine',
   )
 }
 
@@ -308,7 +310,7 @@ function unusedBackupSettings(
   const unused = BACKUP_OPTIONS.flatMap((name) => nameOf(name) ?? [])
   return unused.length === 0
     ? []
-    : [`No backups are made without --backup-to: ${unused.join(', ')} has no effect`]
+    : [`Scheduled backups are off because --backup-to is not set. Ignoring ${unused.join(', ')}`]
 }
 
 /**
@@ -330,8 +332,8 @@ function fitMemory(values: TableValues, given: GivenTexts, problems: string[]): 
   if (sizes !== null) return { values: { ...values, ...sizes }, derived }
   const explicit = SIZE_SETTINGS.flatMap((name) => given.get(name)?.name ?? [])
   problems.push(
-    `Cannot use '${memory.text}' for ${memory.name}: wanted at least ${formatBytes(leastMemory(own))}` +
-      (explicit.length === 0 ? '' : `, for it holds ${explicit.join(', ')} as well`),
+    `Invalid value '${memory.text}' for ${memory.name}: expected at least ${formatBytes(leastMemory(own))}` +
+      (explicit.length === 0 ? '' : `, because it must also cover ${explicit.join(', ')}`),
   )
   return unfitted
 }

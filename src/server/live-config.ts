@@ -50,9 +50,9 @@ export class LiveConfig {
     try {
       const { config, warnings } = read()
       this.#apply(config)
-      for (const warning of warnings) logger.warn(`Reload: ${warning}`)
+      for (const warning of warnings) logger.warn(`Configuration warning: ${warning}`, { event: 'reload_warning' })
     } catch (error) {
-      logger.error('Reload: nothing was changed', { error: (error as Error).message })
+      logger.error('Configuration reload failed; no settings were changed', { event: 'reload_failed', error: (error as Error).message })
     }
   }
 
@@ -69,14 +69,14 @@ export class LiveConfig {
       ...(canRenew ? TLS_FILES : []),
     ]
     if ((before.clusterSecret === '') !== (next.clusterSecret === '')) {
-      throw new Error('A cluster secret cannot be added or taken away while the node runs: restart it')
+      throw new Error('Adding or removing the cluster secret requires a restart')
     }
     // Do the step that can fail first.
     const isRenewed = canRenew && tls.renew(next)
     this.#config = { ...before, ...Object.fromEntries(names.map((name) => [name, next[name]])) }
     credentials()?.change(next.password, next.previousPassword)
     if (before.password !== '' && next.password === '') {
-      logger.warn('Reload: there is no password any more: everyone who reaches this node may use the data')
+      logger.warn('The password was removed: anyone who can reach this node can read and change the data', { event: 'password_removed' })
     }
     setLogLevel(next.logLevel)
     const live = changed.filter((name) => names.includes(name))
@@ -91,10 +91,10 @@ function logReload(
 ): void {
   const changed = [...live.map(flagOf), ...(isRenewed ? ['certificate'] : [])]
   if (fixed.length > 0) {
-    logger.warn('Reload: these settings change only with a restart', { settings: fixed.map(flagOf) })
+    logger.warn('Some changed settings take effect only after a restart', { event: 'reload_needs_restart', settings: fixed.map(flagOf) })
   }
-  if (changed.length > 0) logger.info('Reload: changed', { changed })
-  else if (fixed.length === 0) logger.info('Reload: nothing has changed')
+  if (changed.length > 0) logger.info('Configuration reloaded', { event: 'reload_applied', changed })
+  else if (fixed.length === 0) logger.info('Configuration reloaded with no changes', { event: 'reload_unchanged' })
 }
 
 function changedSettings(before: NodeConfig, next: NodeConfig): NodeSettingName[] {

@@ -75,10 +75,10 @@ export function openLog(options: LogOptions): NodeLog {
 
 function adapt(target: PinoLogger): Logger {
   return {
-    debug: (message: string, fields?: LogFields) => target.debug(fields ?? {}, message),
-    info: (message: string, fields?: LogFields) => target.info(fields ?? {}, message),
-    warn: (message: string, fields?: LogFields) => target.warn(fields ?? {}, message),
-    error: (message: string, fields?: LogFields) => target.error(fields ?? {}, message),
+    debug: (message: string, fields: LogFields) => target.debug(fields, message),
+    info: (message: string, fields: LogFields) => target.info(fields, message),
+    warn: (message: string, fields: LogFields) => target.warn(fields, message),
+    error: (message: string, fields: LogFields) => target.error(fields, message),
   }
 }
 

@@ -177,12 +177,13 @@ class NodeProcess {
         advertiseHttp || `${bracketed(host)}:${frontends.httpPort}`,
       )
       logger.info('Node is up', {
+        event: 'node_started',
         redis: frontends.redisPort,
         http: frontends.httpPort,
         peer: node.peerPort,
         pid: process.pid,
       })
-      if (password === '') warnOfPasswordlessRoot(node, this.#clock, (message) => logger.warn(message))
+      if (password === '') warnOfPasswordlessRoot(node, this.#clock, (message) => logger.warn(message, { event: 'root_without_password' }))
     } catch (error) {
       this.#failToStart(error as Error)
     }
@@ -205,7 +206,7 @@ class NodeProcess {
   #shutDown(reason: string, now: boolean): void {
     if (this.#isShuttingDown) return
     this.#isShuttingDown = true
-    this.#log.logger.info('Shutting down', { reason })
+    this.#log.logger.info('Shutting down', { event: 'shutting_down', reason })
     const node = this.#node
     if (node === null) return this.#exit(0)
     setTimeout(() => this.#exit(0), SHUTDOWN_MS).unref()
@@ -221,20 +222,20 @@ class NodeProcess {
   }
 
   #failToStart(error: Error): void {
-    this.#end('The node cannot start', startFailure(error, this.#config), errorCode(error))
+    this.#end('start_failed', 'The node cannot start', startFailure(error, this.#config), errorCode(error))
   }
 
   #fail(error: Error): void {
-    this.#end('The node cannot go on', error.message, errorCode(error))
+    this.#end('fatal_error', 'The node is stopping after a fatal error', error.message, errorCode(error))
   }
 
-  #end(message: string, error: string, code: string): void {
-    this.#log.logger.error(message, { error, ...(code === '' ? {} : { code }) })
+  #end(event: string, message: string, error: string, code: string): void {
+    this.#log.logger.error(message, { event, error, ...(code === '' ? {} : { code }) })
     this.#exit(EXIT_FAILED)
   }
 
   #die(): void {
-    this.#log.logger.error('The log disk has not answered for 30 s: the process ends')
+    this.#log.logger.error('The log disk has not responded for 30 s; exiting', { event: 'log_disk_hung' })
     this.#log.flush()
     this.#node?.closeSockets()
     killSelf()

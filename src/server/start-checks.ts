@@ -2,7 +2,7 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { errorCode } from '../lib/coded-error.ts'
-import { silentLogger } from '../lib/logger.ts'
+import { type LogFields, silentLogger } from '../lib/logger.ts'
 import type { NodeConfig } from './config.ts'
 import { isS3Url, s3Settings } from './s3/s3-settings.ts'
 import { RealClock } from './seams/real-clock.ts'
@@ -18,7 +18,7 @@ export interface StartProblems {
 export function startProblems(config: NodeConfig): StartProblems {
   const problems: string[] = []
   const warnings: string[] = []
-  const warn = (message: string, fields: Readonly<Record<string, unknown>> = {}): void => {
+  const warn = (message: string, { event: _event, ...fields }: LogFields): void => {
     warnings.push([message, ...Object.values(fields)].join(', '))
   }
   try {
@@ -50,7 +50,7 @@ function backupWarnings({ backupTo, backupKeyFile }: NodeConfig): string[] {
 
 /** The node does not create it: if a disk were not mounted, the backups would land on another disk. */
 function checkBackupDirectory(folder: string): void {
-  if (!existsSync(folder)) throw new Error(`there is no folder ${folder}: make it, once`)
+  if (!existsSync(folder)) throw new Error(`the directory ${folder} does not exist; create it first`)
   accessSync(folder, constants.W_OK)
 }
 

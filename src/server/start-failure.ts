@@ -17,17 +17,17 @@ interface SystemError extends Error {
 }
 
 const LISTEN_REASONS: Readonly<Record<string, string>> = {
-  EADDRINUSE: 'another process uses that port; stop it, or take another port',
-  EACCES: 'this user may not use that port; take one above 1023',
-  EADDRNOTAVAIL: 'it is no address of this machine',
+  EADDRINUSE: 'the port is in use by another process; stop that process, or choose another port',
+  EACCES: 'permission denied; choose a port above 1023',
+  EADDRNOTAVAIL: 'the address does not belong to this machine',
 }
 
 export const DIRECTORY_REASONS: Readonly<Record<string, string>> = {
-  EEXIST: 'a file is in its place',
-  ENOTDIR: 'a file is in its place',
-  ENOENT: 'it does not exist and cannot be made there',
-  EACCES: 'this user may not read and write there',
-  EPERM: 'the system does not let this user write there',
+  EEXIST: 'the path is not a directory',
+  ENOTDIR: 'the path is not a directory',
+  ENOENT: 'it does not exist and cannot be created',
+  EACCES: 'this user has no read and write permission for it',
+  EPERM: 'the operating system does not permit this user to write to it',
   EROFS: 'the file system is read-only',
   ENOSPC: 'the disk is full',
 }
@@ -36,7 +36,7 @@ export const DIRECTORY_REASONS: Readonly<Record<string, string>> = {
 export function startFailure(error: Error, config: FailingConfig): string {
   const { syscall = '', path, port } = error as SystemError
   const code = errorCode(error)
-  if (syscall === 'getaddrinfo') return `Cannot listen on ${config.host} (--host): ${code}, it has no address`
+  if (syscall === 'getaddrinfo') return `Cannot listen on ${config.host} (--host): the name cannot be resolved (${code})`
   if (syscall === 'listen' && LISTEN_REASONS[code] !== undefined) {
     const flag = code === 'EADDRNOTAVAIL' ? '--host' : flagOfPort(port, config)
     const where = port === undefined ? config.host : `${bracketed(config.host)}:${port}`

@@ -5,23 +5,23 @@
 import { parse, TomlError } from 'smol-toml'
 
 const EXAMPLE = 'e.g. host = "127.0.0.1"'
-const IS_TOML = `this is TOML: put text in quotes, ${EXAMPLE}`
+const IS_TOML = `TOML requires quotes around strings, ${EXAMPLE}`
 /** The most errors that are reported at once. */
 const PROBLEMS_MAX = 10
 
 /** Syntax from other formats, matched against the line where the parser stopped. The first match is reported. */
 const COMMON_ERRORS: readonly (readonly [RegExp, string])[] = [
-  [/^\s*\{/, `this is JSON, and TOML is wanted: ${EXAMPLE}`],
-  [/[\u2018-\u201F\u00AB\u00BB]/, `these are typographic quotes: write " instead, ${EXAMPLE}`],
-  [/^[^#]*[\u00A0\u2000-\u200D\u2060\u3000]/, 'there is a blank that only looks like one: type it again'],
+  [/^\s*\{/, `the file must be TOML, not JSON, ${EXAMPLE}`],
+  [/[\u2018-\u201F\u00AB\u00BB]/, `replace the typographic quotes with straight quotes, ${EXAMPLE}`],
+  [/^[^#]*[\u00A0\u2000-\u200D\u2060\u3000]/, 'the line contains a non-breaking or invisible space; retype it'],
   [/^\s*(?:;|\/\/|--\s)/, 'comments begin with #'],
-  [/^\s*(?:---|- |[\w-]+\s*:)/, `${IS_TOML}, with = behind the name`],
-  [/^\s*[^=[\]\s][^=[\]]*$/, `wanted a name, = and a value, ${EXAMPLE}`],
-  [/^[^=]*=\s*$/, `a value is missing behind the =, ${EXAMPLE}`],
-  [/^[^="']*=\s*(["'])(?:(?!\1).)*$/, 'the quote at the end of the value is missing'],
-  [/=\s*[^[{]*[,;]\s*$/, 'nothing stands behind a value: take the last character away'],
-  [/=\s*(?:True|TRUE|False|FALSE)\b/, 'write true or false, in small letters'],
-  [/=\s*"[^"]*\\/, 'in "..." a \\ begins an escape: put paths in \'...\''],
+  [/^\s*(?:---|- |[\w-]+\s*:)/, `TOML requires = after the name and quotes around strings, ${EXAMPLE}`],
+  [/^\s*[^=[\]\s][^=[\]]*$/, `expected name = value, ${EXAMPLE}`],
+  [/^[^=]*=\s*$/, `the value after = is missing, ${EXAMPLE}`],
+  [/^[^="']*=\s*(["'])(?:(?!\1).)*$/, 'the closing quote is missing'],
+  [/=\s*[^[{]*[,;]\s*$/, 'remove the comma or semicolon after the value'],
+  [/=\s*(?:True|TRUE|False|FALSE)\b/, 'write true or false in lowercase'],
+  [/=\s*"[^"]*\\/, 'a backslash starts an escape sequence in double quotes; put paths in single quotes'],
   [/^[^=]*=\s*[^\s"'[{=#]/, IS_TOML],
 ]
 
@@ -42,7 +42,7 @@ export function parseToml(text: string): Record<string, unknown> {
     if (!(error instanceof TomlError)) throw error
     const what = error.message.split('\n')[0]?.replace(/^Invalid TOML document: /, '')
     const advice = /redefine/.test(what ?? '')
-      ? 'this stands in the file already'
+      ? 'this key is already defined'
       : adviceFor(text, error.line)
     const position = `line ${error.line}, column ${error.column}`
     throw new TomlProblem(error.line, `${position}: ${advice ?? what}`)

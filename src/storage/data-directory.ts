@@ -99,8 +99,8 @@ function makeIdentity(options: DataDirectoryOptions, path: string, done: Callbac
     const present = names?.filter((name) => CONTENTS.includes(name)) ?? []
     if (error !== null || present.length > 0) {
       const what =
-        `${path} is missing, but ${folder} holds ${present.join(' and ')}: ` +
-        'restore it, or begin with an empty folder'
+        `${path} is missing, but ${folder} contains ${present.join(' and ')}: ` +
+ 'restore the file, or start with an empty directory'
       done(error ?? codedError('CORRUPT', what), null)
       return
     }
@@ -194,14 +194,14 @@ function damaged(path: string): Error {
 
 function newerFormat({ formatVersion }: DirectoryIdentity, folder: string): Error | null {
   if (formatVersion <= FORMAT_VERSION) return null
-  const what = `data folder ${folder} has format version ${formatVersion}, newer than this program`
+  const what = `data directory ${folder} has format version ${formatVersion}, which requires a newer version of Kvorum`
   return codedError('UNSUPPORTED', what)
 }
 
 /** Returns null if the directory is complete. */
 export function unfinishedError({ unfinished }: DirectoryIdentity, folder: string): Error | null {
   if (unfinished === null) return null
-  const what = `data folder ${folder} holds an unfinished 'kvorum ${unfinished.command}': run the same command again`
+  const what = `data directory ${folder} contains an unfinished 'kvorum ${unfinished.command}': run the same command again`
   return codedError('UNFINISHED', what)
 }
 
@@ -211,6 +211,6 @@ function refuse(identity: DirectoryIdentity, { folder, node }: DataDirectoryOpti
   const unfinished = unfinishedError(identity, folder)
   if (unfinished !== null) return unfinished
   if (identity.node === node || node === '') return null
-  const what = `data folder ${folder} belongs to node '${identity.node}', but this node is '${node}'`
+  const what = `data directory ${folder} belongs to node '${identity.node}', but this node is '${node}'`
   return codedError('WRONG_NODE', what)
 }

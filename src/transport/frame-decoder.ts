@@ -47,7 +47,7 @@ export class FrameDecoder {
   push(chunk: Buffer): void {
     assert(
       this.#at === this.#chunk.length,
-      'Cannot decode another chunk: frames of the last one were not taken',
+      'Cannot decode another chunk: the previous one still has unread frames',
     )
     this.#chunk = chunk
     this.#at = 0

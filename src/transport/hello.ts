@@ -169,17 +169,17 @@ function malformed(hello: Hello): string | null {
 export function refusalOf(own: Hello, remote: Hello, expectedName: string): string | null {
   if (remote.versionMin > own.versionMax || remote.versionMax < own.versionMin) {
     const both = `${versions(own)} here, ${versions(remote)} at ${remote.name}`
-    return `no common protocol version: ${both}; stop all nodes and start them with one version of kvorum`
+    return `no common protocol version: ${both}; stop all nodes and start them with the same version of Kvorum`
   }
   if (remote.bootId === own.bootId) return `${own.name} reached itself`
   if (remote.name === own.name) return `two nodes are named ${own.name}`
   if (expectedName !== '' && remote.name !== expectedName)
     return `expected ${expectedName}, found ${remote.name}`
   if (own.clusterId !== '' && remote.clusterId !== '' && own.clusterId !== remote.clusterId) {
-    return `other cluster: ${own.name} belongs to ${own.clusterId}, ${remote.name} to ${remote.clusterId}`
+    return `different cluster: ${own.name} belongs to ${own.clusterId}, ${remote.name} to ${remote.clusterId}`
   }
   if (own.hasSecret !== remote.hasSecret) {
-    return own.hasSecret ? `${remote.name} has no cluster secret` : `${remote.name} wants a cluster secret`
+    return own.hasSecret ? `${remote.name} has no cluster secret` : `${remote.name} requires a cluster secret`
   }
   return null
 }

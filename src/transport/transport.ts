@@ -216,7 +216,7 @@ class NodeTransport implements Transport, PeerLinkOwner {
     if (identity === null || identity === undefined) return null
     const hosts = this.#targets.hostsOf(name)
     if ([name, ...hosts].some((host) => identity.covers(host))) return null
-    return `the certificate of ${name} is not that of a node with ${['its name', ...hosts].join(' or ')}`
+    return `the certificate of ${name} is not a node certificate for ${['its name', ...hosts].join(' or ')}`
   }
 
   /** This node dialled itself. The nonce identifies the link that it used. */

@@ -28,7 +28,7 @@ export const upgradeAgreed = Buffer.from(
   `${AGREED}Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${TOKEN}\r\n\r\n`,
 )
 
-const REFUSAL = 'The other nodes reach this one at its peer port.\n'
+const REFUSAL = 'This node accepts peer connections only on its peer port.\n'
 /** The response of a node that has a separate peer port, and to a request that is not an upgrade. */
 export const upgradeRefused = Buffer.from(
   `HTTP/1.1 404 Not Found\r\nContent-Type: text/plain\r\nContent-Length: ${REFUSAL.length}\r\n` +

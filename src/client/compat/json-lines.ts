@@ -50,7 +50,7 @@ export class JsonLines {
         socket.destroy()
         reject(new LineError(`Cannot connect to ${host}:${port}: ${why}`, false))
       }
-      const inTime = startDeadline(limitMs, () => fail(`no answer within ${limitMs} ms`))
+      const inTime = startDeadline(limitMs, () => fail(`no response within ${limitMs} ms`))
       const refused = (error: Error): void => fail(error.message || 'connection refused')
       socket.once('error', refused)
       socket.once('connect', () => {
@@ -69,7 +69,7 @@ export class JsonLines {
   ask(line: string, limitMs: number): Promise<string> {
     if (this.#failure !== null) return Promise.reject(new LineError(this.#failure, false))
     return new Promise((resolve, reject) => {
-      const inTime = startDeadline(limitMs, () => this.#fail(`no answer within ${limitMs} ms`))
+      const inTime = startDeadline(limitMs, () => this.#fail(`no response within ${limitMs} ms`))
       this.#waiting.push({
         resolve: (reply) => {
           inTime()

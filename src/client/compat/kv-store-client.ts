@@ -154,7 +154,7 @@ export class KVStoreClient {
   }
 
   async #search(endMs: number): Promise<JsonLines> {
-    let last = 'no node answers'
+    let last = 'no node responds'
     do {
       for (const address of new Set([...this.#learned, ...this.#seeds])) {
         try {
@@ -168,7 +168,7 @@ export class KVStoreClient {
       }
       await pause(RETRY_MS)
     } while (this.#isConnected && performance.now() < endMs)
-    throw new LineError(`There is no primary: ${last}`, false)
+    throw new LineError(`Cannot find the primary: ${last}`, false)
   }
 
   /** Returns a connection to `address` if it is the primary. Otherwise learns its peers and returns null. */
@@ -210,7 +210,7 @@ class RefusedError extends Error {
   readonly reply: KVStoreError
 
   constructor(reply: KVStoreError) {
-    super(reply.message ?? 'the node refuses this client')
+    super(reply.message ?? 'the node refused this client')
     this.reply = reply
   }
 }
@@ -224,7 +224,7 @@ const FINAL: ReadonlySet<string> = new Set([
 
 function refusalOf(reply: KVStoreError): Error {
   if (FINAL.has(reply.code ?? '')) return new RefusedError(reply)
-  return new LineError(reply.message ?? 'the node refuses', false)
+  return new LineError(reply.message ?? 'the node refused the request', false)
 }
 
 async function login(lines: JsonLines, password: string): Promise<void> {
@@ -252,7 +252,7 @@ function parseReply(line: string): KVStoreReply {
   const reply = parseJsonObject<KVStoreReply>(line)
   if (reply?.status === 'OK' || reply?.status === 'ERROR') return reply as KVStoreReply
   throw new LineError(
-    `the node does not speak this protocol (start it with --inline json): ${line.slice(0, 80)}`,
+    `the node does not use this protocol (start it with --inline json): ${line.slice(0, 80)}`,
     true,
   )
 }
@@ -266,7 +266,7 @@ function refusedKey(key: string): KVStoreError | null {
   if (key !== '' && !/\s/.test(key)) return null
   return {
     status: 'ERROR',
-    message: `Cannot use the key ${JSON.stringify(key)}: wanted a word without white space`,
+    message: `Invalid key ${JSON.stringify(key)}: a key must be one word without whitespace`,
   }
 }
 
@@ -285,6 +285,6 @@ function encode(value: JsonValue): string {
 
 function partsOf(address: string): HostPort {
   const parts = parseHostPort(address)
-  if (parts === null) throw new LineError(`Cannot use '${address}': wanted host:port`, false)
+  if (parts === null) throw new LineError(`Invalid address '${address}': expected host:port`, false)
   return parts
 }

@@ -20,7 +20,7 @@ export class LockQueue<T> {
   readonly #prefix: string
 
   constructor(link: Link, subscriptions: Subscriptions, name: string) {
-    if (typeof name !== 'string') throw new TypeError(`Cannot use a ${typeof name} as a name: wanted text`)
+    if (typeof name !== 'string') throw new TypeError(`Invalid name: expected a string, got ${typeof name}`)
     this.#link = link
     this.#subscriptions = subscriptions
     this.#prefix = `${name}#`

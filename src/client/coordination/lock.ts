@@ -77,12 +77,12 @@ export async function acquireLock<T>(
       : (await queue.read({ signal })).entries[0]?.key === key
     if (signal.aborted || lease.signal.aborted) throw signal.reason
     if (isFirst) lock = new Lock(lease, key, revision)
-    else if (request.waits) throw new KvorumError('LEASE_GONE', `The place in the line, ${key}, is gone`)
+    else if (request.waits) throw new KvorumError('LEASE_GONE', `The lock queue entry ${key} no longer exists`)
     if (lock !== undefined) monitorLock(link, lock)
     return lock
   } catch (error) {
     if (request.signal?.aborted)
-      throw new KvorumError('ABORTED', 'The waiting was aborted', { cause: signal.reason })
+      throw new KvorumError('ABORTED', 'The wait was aborted', { cause: signal.reason })
     if (link.closed.aborted) throw closedError()
     throw signal.aborted ? signal.reason : error
   } finally {

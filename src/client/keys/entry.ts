@@ -77,7 +77,7 @@ export function losslessJson(value: unknown): string {
       return part
     },
   )
-  if (text === undefined) throw new TypeError(`Cannot store ${typeof value}`)
+  if (text === undefined) throw new TypeError(`Cannot store a value of type ${typeof value}`)
   return text
 }
 
@@ -99,7 +99,7 @@ export function entryOf<T>(named: KeyJson, item: ItemJson): Entry<T> {
   } catch (cause) {
     // One bad value must not end a whole listing or watch.
     const get = (): never => {
-      throw new KvorumError('BAD_VALUE', `The value of ${JSON.stringify(key)} is no JSON`, { cause })
+      throw new KvorumError('BAD_VALUE', `The value of ${JSON.stringify(key)} is not valid JSON`, { cause })
     }
     Object.defineProperty(entry, 'value', { get })
   }

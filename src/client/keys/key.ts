@@ -33,7 +33,7 @@ export function keyBytes(key: Key): Uint8Array {
 export function wireKey(key: Key): Key {
   if (key instanceof Uint8Array) return key
   if (typeof key !== 'string')
-    throw new TypeError(`Cannot use a ${typeof key} as a key: wanted text or bytes`)
+    throw new TypeError(`Invalid key: expected a string or a Uint8Array, got ${typeof key}`)
   return isText(key) ? key : Uint8Array.from([...key].flatMap(bytesOfCharacter))
 }
 
@@ -41,7 +41,7 @@ function bytesOfCharacter(character: string): number[] {
   if (isText(character)) return [...utf8(character)]
   const byte = character.charCodeAt(0) - ESCAPE
   if (byte >= 0x80 && byte <= 0xff) return [byte]
-  throw new TypeError('Cannot use a key that holds half of a character')
+  throw new TypeError('Invalid key: it contains an unpaired UTF-16 surrogate')
 }
 
 export interface KeyJson {

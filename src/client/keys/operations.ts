@@ -95,6 +95,6 @@ function operationJson(operation: Operation): object {
 /** Validates a TTL and rounds it up, so that it never ends early. */
 export function wholeMs(ms: number): number {
   if (!(ms > 0 && ms < Number.POSITIVE_INFINITY))
-    throw new TypeError(`Cannot use ${ms} as ttlMs: wanted more than 0`)
+    throw new TypeError(`Invalid ttlMs ${ms}: expected a finite number greater than 0`)
   return Math.ceil(ms)
 }

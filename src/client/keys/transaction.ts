@@ -28,7 +28,7 @@ export class Transaction<T> {
   then(...operations: readonly Operation[]): Transaction<T> {
     // `await` mistakes the builder for a promise, which would never settle.
     if (typeof operations[0] === 'function')
-      throw new TypeError('Cannot await a transaction: await its commit()')
+      throw new TypeError('A transaction cannot be awaited directly: await its commit() instead')
     return this.#with('then', operations)
   }
 

@@ -69,7 +69,7 @@ export async function refusalOf(response: Response): Promise<KvorumError> {
   }
   // Only the node knows the outcome. A proxy may have forwarded the request, and older nodes omit it.
   if (typeof body?.error?.code !== 'string') {
-    const message = `${response.url} answered ${status}, and not as a node of Kvorum does`
+    const message = `${response.url} returned status ${status}, and the response is not from a Kvorum node`
     return new KvorumError('BAD_ANSWER', message, { outcome: 'unknown', retryable: isTransient })
   }
   const { code, message, effect = 'unknown' } = body.error
@@ -88,7 +88,7 @@ export function networkError(address: string, cause: unknown): KvorumError {
   } = cause as Error & { code?: string; cause?: Error & { code?: string } }
   const outcome = NOT_CONNECTED.test(`${inner?.code ?? code ?? message}`) ? 'none' : 'unknown'
   const reason = inner?.code ?? inner?.message ?? message
-  return new KvorumError('UNREACHABLE', `No answer from ${address}: ${reason}`, {
+  return new KvorumError('UNREACHABLE', `No response from ${address}: ${reason}`, {
     outcome,
     retryable: true,
     cause,

@@ -97,7 +97,7 @@ export class Link {
     const retryable = outcome === 'none' && (last?.retryable ?? true)
     if (last !== undefined)
       throw new KvorumError(last.code, last.message, { ...last, outcome, retryable, cause: last.cause })
-    throw new KvorumError('TIMEOUT', `No answer within ${timeoutMs} ms`, { outcome, retryable })
+    throw new KvorumError('TIMEOUT', `No response within ${timeoutMs} ms`, { outcome, retryable })
   }
 
   #send(request: LinkRequest, signal: AbortSignal, failures: Failures): Promise<LinkResponse<unknown>> {
@@ -129,7 +129,7 @@ export class Link {
   ): Promise<LinkResponse<unknown> | KvorumError> {
     const scope = new Scope(signal)
     const stopProbing = this.nodes.guard(address, PROBE_AFTER_MS, () =>
-      scope.abort(new Error('it is not ready')),
+      scope.abort(new Error('the node is not ready')),
     )
     try {
       const init = body === undefined ? { method: method ?? 'GET' } : { method: 'POST', body }
@@ -150,7 +150,7 @@ function answerOf(address: string, text: string): LinkResponse<unknown> | Kvorum
   try {
     return { json: text === '' ? null : JSON.parse(text), address }
   } catch {
-    return new KvorumError('BAD_ANSWER', `${address} answers, but not as a node of Kvorum does`, {
+    return new KvorumError('BAD_ANSWER', `The response from ${address} is not from a Kvorum node`, {
       outcome: 'unknown',
     })
   }

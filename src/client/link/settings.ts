@@ -51,7 +51,7 @@ const HTTP_PORT = 8080
 
 export function settingsOf(given: Addresses, options: ClientOptions): ClientSettings {
   const urls = (typeof given === 'string' ? given.split(/,(?![^/,]*@)/) : given).map(urlOf)
-  if (urls.length === 0) throw new TypeError('Cannot connect: wanted the address of at least one node')
+  if (urls.length === 0) throw new TypeError('Cannot connect: at least one node address is required')
   const named = urls.find((url) => url.username !== '' || url.password !== '')
   return {
     ...options,
@@ -70,7 +70,7 @@ function urlOf(given: string): URL {
     // Reported below, without the password that the runtime's error would show.
   }
   const shown = text.replace(/^(\w+:\/\/)?.*@/s, '$1***@')
-  throw new TypeError(`Cannot connect to '${shown}': wanted the HTTP port of a node, as http[s]://host:port`)
+  throw new TypeError(`Invalid address '${shown}': expected the HTTP address of a node, as http[s]://host:port`)
 }
 
 export async function tokenOf({ token }: ClientSettings): Promise<string | undefined> {
@@ -84,7 +84,7 @@ export async function authorizationOf(
 ): Promise<Record<string, string>> {
   const { user, password } = settings
   const token = await unlessAborted(tokenOf(settings), signal).catch((cause: unknown) => {
-    throw new KvorumError('NO_TOKEN', 'The function for the token gave none', { retryable: true, cause })
+    throw new KvorumError('NO_TOKEN', 'The token function failed to provide a token', { retryable: true, cause })
   })
   if (token !== undefined) return { authorization: `Bearer ${token}` }
   if (user === undefined && password === undefined) return {}

@@ -74,7 +74,7 @@ export class Subscriptions {
     // Probing must stop on abort even while this generator is suspended.
     onAbort(
       scope.signal,
-      this.#link.nodes.guard(address, PROBE_INTERVAL_MS, () => scope.abort(new Error('it is not ready'))),
+      this.#link.nodes.guard(address, PROBE_INTERVAL_MS, () => scope.abort(new Error('the node is not ready'))),
     )
     try {
       const socket = fitsSocket(subscription) ? this.#socketAt(address) : null
@@ -101,7 +101,7 @@ export class Subscriptions {
 async function* lineStream(link: Link, address: string, path: string, scope: Scope): AsyncGenerator<unknown> {
   const headers = { accept: 'application/x-ndjson', ...(await authorizationOf(link.settings, scope.signal)) }
   const withIdleTimeout = <T>(answer: Promise<T>): Promise<T> =>
-    answer.finally(scope.abortAfter(IDLE_TIMEOUT_MS, () => new Error('it is silent')))
+    answer.finally(scope.abortAfter(IDLE_TIMEOUT_MS, () => new Error('the stream timed out')))
   try {
     const response = await withIdleTimeout(link.fetch(address + path, { headers, signal: scope.signal }))
     if (!response.ok || response.body === null) throw await refusalOf(response)
@@ -123,7 +123,7 @@ async function* lineStream(link: Link, address: string, path: string, scope: Sco
         yield message
       }
     }
-    throw new Error('it has ended the stream')
+    throw new Error('the node closed the stream')
   } catch (error) {
     throw error instanceof KvorumError ? error : networkError(address, error)
   }

@@ -36,7 +36,7 @@ export class Statement {
  */
 export function sql(template: TemplateStringsArray, ...values: readonly unknown[]): Statement {
   // Calling sql() with a concatenated string would look safe but allow SQL injection.
-  if (!Array.isArray(template?.raw)) throw new TypeError('Cannot call sql(): it is the tag of a template')
+  if (!Array.isArray(template?.raw)) throw new TypeError('sql is a template tag and cannot be called as a function')
   return new Statement(template, values)
 }
 
@@ -60,7 +60,7 @@ function paramJson(value: unknown): string {
   if (typeof value === 'number' && !Number.isFinite(value)) return `"${value}"`
   if (value instanceof Float32Array) return losslessJson([...value])
   if (value instanceof Date) return `"${value.toISOString()}"`
-  if (value === undefined) throw new TypeError('Cannot use undefined in SQL: null stands for NULL')
+  if (value === undefined) throw new TypeError('Cannot use undefined as a SQL parameter: use null for NULL')
   const bytes = bytesIn(value)
   return bytes === undefined ? losslessJson(value) : `"\\\\x${toHex(bytes)}"`
 }

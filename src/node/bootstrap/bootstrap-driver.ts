@@ -76,7 +76,7 @@ export function loadBootstrapRecord(
 
 function ownerMismatch(record: BootstrapRecord, self: Member): string | null {
   if (record.state === 'joined' || isMember(self, record.members)) return null
-  return `it belongs to another data folder than that of ${self.name} ${self.incarnation}`
+  return `it does not belong to this data directory (node ${self.name}, incarnation ${self.incarnation})`
 }
 
 function fileIn(dataFolder: string): string {
@@ -236,7 +236,7 @@ export class BootstrapDriver {
     writeFileAtomically(disk, fileIn(dataFolder), encodeBootstrapFile(record), (error) => {
       if (this.#isStopped) return
       if (error !== null) {
-        logger.error('Cannot keep the state of formation; trying again', { error: error.message })
+        logger.error('Cannot save the bootstrap state; retrying', { event: 'bootstrap_save_failed', error: error.message })
         this.#timer?.cancel()
         this.#timer = clock.setTimer(TICK_MS, () => {
           this.#write(record)
@@ -260,6 +260,6 @@ export class BootstrapDriver {
     if (text === '' || (text === this.#logged && nowMs - this.#loggedMs < LOG_AGAIN_MS)) return
     this.#logged = text
     this.#loggedMs = nowMs
-    for (const reason of reasons) this.#options.logger.warn(reason)
+    for (const reason of reasons) this.#options.logger.warn(reason, { event: 'bootstrap_waiting' })
   }
 }

@@ -63,7 +63,7 @@ export function sortedByName<T extends { readonly name: string }>(items: readonl
 const FILE_MAGIC = 'kvorum formation 1'
 const MESSAGE_VERSION = 1
 /** The prefix of decodeBootstrapFile()'s error message for a file that a later version wrote. */
-export const NEWER_BOOTSTRAP_FILE = 'its version is not known'
+export const NEWER_BOOTSTRAP_FILE = 'unknown format version'
 
 export function encodeBootstrapFile(record: BootstrapRecord): Buffer {
   const json = JSON.stringify(record)
@@ -74,7 +74,7 @@ export function encodeBootstrapFile(record: BootstrapRecord): Buffer {
 export function decodeBootstrapFile(bytes: Buffer): BootstrapRecord | string {
   const [head, json] = bytes.toString('utf8').split('\n')
   if (head?.startsWith('kvorum formation ') !== true || json === undefined)
-    return 'it is not a formation file'
+    return 'it is not a bootstrap state file'
   if (!head.startsWith(`${FILE_MAGIC} `)) return `${NEWER_BOOTSTRAP_FILE}: '${head}'`
   if (head !== `${FILE_MAGIC} ${checksum(json)}`) return 'its checksum does not match'
   const value = parse(json)
@@ -84,7 +84,7 @@ export function decodeBootstrapFile(bytes: Buffer): BootstrapRecord | string {
   if (members === null) return 'its members are malformed'
   if (state === 'accepted') return { state, members }
   if ((state === 'formed' || state === 'joined') && clusterId !== '') return { state, clusterId, members }
-  return `its state is not known: '${state}'`
+  return `unknown state '${state}'`
 }
 
 function checksum(json: string): string {

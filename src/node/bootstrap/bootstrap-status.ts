@@ -21,7 +21,7 @@ export interface BootstrapStatus {
   readonly reasons: readonly string[]
 }
 
-const START_AGAIN = 'nothing was stored yet: stop these nodes, empty their data folders and start them again'
+const START_AGAIN = 'no data has been stored yet, so stop these nodes, empty their data directories and start them again'
 
 /** `nowMs` is on the clock that receive() was given. `discovery` is the source of the seed addresses. */
 export function bootstrapStatus(
@@ -82,27 +82,27 @@ function outsideStatus(bootstrap: Bootstrap, existing: HeardNode): BootstrapStat
     const instead =
       bootstrap.directory === null
         ? ''
-        : `, or in the place of a lost one 'kvorum node replace ${lost} ${name} ${address}'`
-    const reason = `${name} is not a member of ${where}; to add it, run '${command}'${instead} against a member`
+        : ` (or, to replace a lost member, 'kvorum node replace ${lost} ${name} ${address}')`
+    const reason = `${name} is not a member of ${where}. To add it, run '${command}' against a member${instead}`
     return { state: 'waiting', waitingFor: [], reasons: [reason] }
   }
   if (namesake.incarnation === incarnation) {
-    const reason = `${name} is a member of ${where} and waits for its leader`
+    const reason = `${name} is a member of ${where} and is waiting for the leader`
     return { state: 'waiting', waitingFor: [], reasons: [reason] }
   }
   const reason =
-    `the member ${name} of ${where} has another data folder than this one; start with that folder, ` +
-    `or give the place to this one: run 'kvorum node replace ${name} ${name} ${address}' against a member`
+    `${where} knows ${name} with a different data directory. Start ${name} with that directory, ` +
+ `or run 'kvorum node replace ${name} ${name} ${address}' against a member to replace it with this node`
   return { state: 'notMember', waitingFor: [], reasons: [reason] }
 }
 
 /** Only addresses were listed, and not all of their names are known yet. */
 function learningStatus(directory: SeedDirectory): BootstrapStatus {
   const unanswered = directory.unanswered()
-  const missing = unanswered.map((address) => `nobody has answered at ${address}; start that node`)
-  const others = directory.disagreeing().map((name) => `${name} was started with a list of other nodes`)
+  const missing = unanswered.map((address) => `no node has responded at ${address}; start that node`)
+  const others = directory.disagreeing().map((name) => `${name} was started with a different list of nodes`)
   const silent = directory.silent()
-  const looking = silent.map((name) => `${name} has not found all nodes of its list yet; see its log`)
+  const looking = silent.map((name) => `${name} has not yet found all nodes in its list; see its log`)
   return {
     state: 'gathering',
     waitingFor: [...unanswered, ...silent],
@@ -125,23 +125,23 @@ function discoveringStatus(
   })
   const names = found.join(', ')
   if (found.length > expected) {
-    const remedy = `stop those that are too many, and add them later with 'kvorum node add'`
+    const remedy = `stop the extra nodes, and add them later with 'kvorum node add'`
     return waiting(
       [],
-      [`${found.length} nodes are at ${name} (${names}) and --expect says ${expected}: ${remedy}`],
+      [`found ${found.length} nodes at ${name} (${names}), but --expect is ${expected}; ${remedy}`],
     )
   }
   if (found.length < expected) {
-    const silent = unanswered.length === 0 ? '' : `; nobody answers at ${unanswered.join(', ')}`
-    const missing = `${found.length} of ${expected} nodes were found at ${name} (${names})${silent}; start the others`
+    const silent = unanswered.length === 0 ? '' : `; no node responds at ${unanswered.join(', ')}`
+    const missing = `found ${found.length} of ${expected} nodes at ${name} (${names})${silent}; start the others`
     return waiting(unanswered, [missing, ...(problem === '' ? [] : [problem])])
   }
   const others = directory.disagreeing()
-  const lost = `no address at ${name} leads to ${directory.self}: its record is missing, or it does not listen there`
+  const lost = `${name} does not resolve to ${directory.self}: its DNS record is missing, or it does not listen on that address`
   const reasons = [
     ...(directory.ownAddress === '' ? [lost, ...(problem === '' ? [] : [problem])] : []),
-    ...others.map((node) => `${node} finds other nodes at ${name} than ${directory.self} (${names})`),
-    ...directory.silent().map((node) => `${node} has not found all nodes at ${name} yet; see its log`),
+    ...others.map((node) => `${node} found a different set of nodes at ${name} than ${directory.self} did (${names})`),
+    ...directory.silent().map((node) => `${node} has not yet found all nodes at ${name}; see its log`),
   ]
   return waiting([...others, ...directory.silent()], reasons)
 }
@@ -157,10 +157,10 @@ const whyNotGathered: Explain = (bootstrap, node, heard, nowMs) => {
   if (heard === undefined || !isPresent(heard, nowMs)) return notAnswered(node)
   if (!isSameList(heard.message.list, bootstrap.list)) {
     // A node that was given only addresses may not know the names yet.
-    if (bootstrap.directory !== null) return `${node.name} still looks for the other nodes`
+    if (bootstrap.directory !== null) return `${node.name} is still looking for the other nodes`
     const theirs = heard.message.list.map(({ name, address }) => `${name}=${address}`).join(',')
     const remedy = 'start all nodes with the same list'
-    return `${node.name} was started with another --cluster list (${theirs}); ${remedy}`
+    return `${node.name} was started with a different --cluster list (${theirs}); ${remedy}`
   }
   // A node that accepted a set with this incarnation of this node will soon show the same set.
   if (heard.message.state === 'accepted' && !isGathered(bootstrap, nowMs)) return null
@@ -182,8 +182,8 @@ const whyNotAgreed: Explain = (bootstrap, node, heard, nowMs) => {
   const { state, clusterId } = heard.message
   if (clusterId === clusterIdIn(record)) return null
   if (!isPresent(heard, nowMs)) return notAnswered(node)
-  if (state === 'gathering') return `${node.name} has not agreed yet`
-  return `${node.name} agreed to another set of nodes; ${START_AGAIN}`
+  if (state === 'gathering') return `${node.name} has not yet agreed to bootstrap the cluster`
+  return `${node.name} agreed to bootstrap with a different set of nodes; ${START_AGAIN}`
 }
 
 function isPresent(heard: HeardNode, nowMs: number): boolean {
@@ -191,12 +191,12 @@ function isPresent(heard: HeardNode, nowMs: number): boolean {
 }
 
 function notAnswered(node: ListedNode): string {
-  const remedy = "start it, or start with fewer nodes and use 'kvorum node add'"
-  return `${node.name} at ${node.address} has not answered; ${remedy}`
+  const remedy = "start it, or bootstrap with fewer nodes and add it later with 'kvorum node add'"
+  return `${node.name} at ${node.address} has not responded; ${remedy}`
 }
 
 function lostData(name: string): string {
-  const what = `a node lost its data after ${name} had agreed to found a cluster with it, or ${name} did`
+  const what = `${name} or another initial member lost its data directory during bootstrap`
   return `${what}; ${START_AGAIN}`
 }
 
@@ -220,8 +220,8 @@ export function compareClusterFlag(
   if (!isMember(self, members)) {
     const hasNamesake = members.some(({ name }) => name === self.name)
     const change = hasNamesake ? `replace ${self.name} ${self.name}` : `add ${self.name}`
-    const remedy = `empty its data folder, start it, and run 'kvorum node ${change} HOST:PORT' against a member`
-    return { warnings: [], refusal: `${self.name} is not a member of its cluster any more; ${remedy}` }
+    const remedy = `empty its data directory, start it, and run 'kvorum node ${change} HOST:PORT' against a member`
+    return { warnings: [], refusal: `${self.name} is no longer a member of its cluster. To rejoin, ${remedy}` }
   }
   const isOwn = (node: ListedNode): boolean =>
     node.name === self.name ||
@@ -230,14 +230,14 @@ export function compareClusterFlag(
   // The cluster once had more members, so the list is outdated rather than wrong.
   if (members.length === 1 && others.length > 0 && former.length > 0) {
     const names = others.map(({ name, address }) => name || address).join(', ')
-    const remedy = "to bring them in, start them with empty data folders and use 'kvorum node add'"
-    return { warnings: [`--cluster names ${names}, which are not members; ${remedy}`], refusal: null }
+    const remedy = "To add them, start them with empty data directories and run 'kvorum node add'"
+    return { warnings: [`--cluster lists ${names}, which are not members. ${remedy}`], refusal: null }
   }
   if (members.length === 1 && others.length > 0) {
-    const remedy = "start it without a list, then use 'kvorum node add' for each other node"
+    const remedy = "Start it without --cluster, then run 'kvorum node add' for each of the other nodes"
     return {
       warnings: [],
-      refusal: `${self.name} holds a single-node database, which no list enlarges; ${remedy}`,
+      refusal: `${self.name} is already a single-node cluster, and --cluster cannot add members to it. ${remedy}`,
     }
   }
   return { warnings: listed.flatMap((node) => warningsOf(node, members)), refusal: null }
@@ -248,9 +248,9 @@ function warningsOf(node: ListedNode, members: readonly Member[]): string[] {
   if (node.name === '') return []
   const member = members.find((one) => one.name === node.name)
   if (member === undefined) {
-    return [`--cluster names ${node.name}, which is not a member; use 'kvorum node add' to add it`]
+    return [`--cluster lists ${node.name}, which is not a member; run 'kvorum node add' to add it`]
   }
   if (member.peerAddress === node.address) return []
-  const known = `--cluster has ${node.name} at ${node.address}; its cluster knows it at ${member.peerAddress}`
-  return [`${known}. It is looked for at both, and the cluster takes the address where it is found`]
+  const known = `--cluster lists ${node.name} at ${node.address}, but its registered address is ${member.peerAddress}`
+  return [`${known}. Both are tried, and the cluster adopts the address that responds`]
 }

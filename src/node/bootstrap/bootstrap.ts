@@ -93,7 +93,7 @@ export class Bootstrap {
     this.#record = options.record
     const others = options.listed.filter((node) => node.name !== options.self.name)
     const names = new Set(others.map((node) => node.name))
-    assert(names.size === others.length, 'Cannot form a cluster: a name is listed twice')
+    assert(names.size === others.length, 'Cannot bootstrap a cluster: a name is listed twice')
     const own = options.listed.find((node) => node.name === options.self.name)
     const address = own?.address ?? options.self.peerAddress
     this.#list = sortedByName([...others, { name: options.self.name, address }])
@@ -165,7 +165,7 @@ export class Bootstrap {
 
   /** Call once, first. */
   start(nowMs: number): void {
-    assert(!this.#started, 'Formation was started already')
+    assert(!this.#started, 'Bootstrap was already started')
     this.#started = true
     if (this.isFormed) this.#reportFormed()
     else if (this.#record === null && this.list.length === 1 && !this.#isLearning)
@@ -219,7 +219,7 @@ export class Bootstrap {
 
   /** The record of the last 'persist' output is durable. */
   persisted(nowMs: number): void {
-    assert(this.#persisting !== null, 'Nothing of formation was being made durable')
+    assert(this.#persisting !== null, 'No bootstrap record was being persisted')
     this.#record = this.#persisting
     this.#persisting = null
     if (this.isFormed) this.#reportFormed()
@@ -287,22 +287,22 @@ export class Bootstrap {
   }
 
   #persist(record: BootstrapRecord): void {
-    assert(this.#persisting === null, 'Formation decides one thing at a time')
+    assert(this.#persisting === null, 'Another bootstrap record is still being persisted')
     const isInitialMember = isMember(this.self, record.members)
     assert(
       isInitialMember || record.state === 'joined',
-      () => `${this.self.name} agrees to a cluster without itself`,
+      () => `${this.self.name} accepted a set of initial members that does not include it`,
     )
     const old = this.#record
     const isFirst = old === null
-    assert(isFirst || clusterIdIn(old) === clusterIdIn(record), 'R8: a node never agrees to a second set')
+    assert(isFirst || clusterIdIn(old) === clusterIdIn(record), 'R8: a node must not accept a second set of initial members')
     this.#persisting = record
     this.#outputs.push({ kind: 'persist', record })
   }
 
   #reportFormed(): void {
     const record = this.#record
-    assert(record !== null && record.state !== 'accepted', 'Formed means a durable record')
+    assert(record !== null && record.state !== 'accepted', 'A bootstrapped node must have a durable bootstrap record')
     const { members } = record
     if (this.#members.length === 0) this.#members = members
     this.#outputs.push({ kind: 'formed', result: { clusterId: record.clusterId, members } })

@@ -58,10 +58,10 @@ export class DnsDiscovery {
     const { name, clock } = this.#options
     const isSlow = this.#isLookingUp && clock.monotonicMs() - this.#askedMs > SLOW_MS
     if (this.#failure === 'ENOTFOUND')
-      return `DNS has no record of ${name} yet: start the nodes, and look at the name if it stays so`
+      return `DNS has no record for ${name} yet. Start the nodes, and check the name if this persists`
     if (this.#failure === '' && !isSlow) return ''
-    const what = isSlow ? 'has not answered' : `failed (${this.#failure})`
-    return `DNS ${what} when it was asked for ${name}: see to the name servers of this machine; it is asked again`
+    const what = isSlow ? 'is taking too long' : `failed (${this.#failure})`
+    return `the DNS lookup of ${name} ${what} and will be retried; check this machine's DNS servers`
   }
 
   #lookUp(nowMs: number): void {

@@ -73,7 +73,7 @@ export class InspectionFindings {
           : isAccessError(code)
             ? 'unreadable'
             : 'damaged'
-    this.add(part, kind, file, offset, kind === 'missing' ? 'there is no such file' : message)
+    this.add(part, kind, file, offset, kind === 'missing' ? 'the file does not exist' : message)
   }
 }
 

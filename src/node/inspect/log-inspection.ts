@@ -70,7 +70,7 @@ function readSegment(disk: InspectedDisk, path: string): Buffer {
   const file = disk.open(path, 'read')
   try {
     const size = file.size()
-    if (size > SEGMENT_BYTES_MAX) throw new LogError('CORRUPT', path, 0, `no segment has ${size} bytes`)
+    if (size > SEGMENT_BYTES_MAX) throw new LogError('CORRUPT', path, 0, `invalid segment size of ${size} bytes`)
     return file.read(0, size)
   } finally {
     file.close()
@@ -113,10 +113,10 @@ class LogWalk {
         'UNSUPPORTED',
         path,
         0,
-        `format version ${header.formatVersion} is newer than this program`,
+        `format version ${header.formatVersion} requires a newer version of Kvorum`,
       )
     if (header.number !== number)
-      throw new LogError('CORRUPT', path, 0, `the header is that of segment ${header.number}`)
+      throw new LogError('CORRUPT', path, 0, `the header belongs to segment ${header.number}`)
     if (header.lastSequence > this.#known.sequence) this.#known = { sequence: header.lastSequence, path }
     this.#replay.enter(path, number, header.engineLevel)
     const end = this.#batches(path, bytes, header)
@@ -129,8 +129,8 @@ class LogWalk {
   finish(group: number): LogReport {
     const { sequence, path } = this.#known
     if (sequence > this.#sequence && !this.#isLost) {
-      const what = `the log ends with batch ${this.#sequence}, but had batch ${sequence} when this was prepared`
-      this.#damaged(path, 0, `${what}: the segment behind its end is missing or damaged`)
+      const what = `the log ends at batch ${this.#sequence}, but it had reached batch ${sequence} when this segment was prepared`
+      this.#damaged(path, 0, `${what}: the next segment is missing or damaged`)
     }
     if (this.#isWhole) this.#guarded(path, 0, () => this.#replay.finish())
     const { hardState, install, compactIndex, lastIndex, lastTerm } =
@@ -162,7 +162,7 @@ class LogWalk {
       const later = findLaterCommit(bytes, start, header, this.#sequence + 1)
       if (later === null) return start
       const where = `with its commit frame at offset ${later.offset}`
-      const what = `batch ${this.#sequence + 1} is damaged: batch ${later.sequence} was written behind it, ${where}`
+      const what = `batch ${this.#sequence + 1} is damaged: batch ${later.sequence} was written after it, ${where}`
       this.#damaged(path, start, what)
       start = this.#resume(later, start)
     }

@@ -63,14 +63,14 @@ export function* inspectNode(disk: InspectedDisk, folder: string): Inspection<No
   const path = `${folder}/IDENTITY`
   const identity = inFile(disk, path, 'identity', findings, (bytes) => {
     const found = bytes === null ? null : decodeIdentity(bytes)
-    if (bytes === null) return 'there is no such file'
+    if (bytes === null) return 'the file does not exist'
     if (found === null) return 'its checksum does not match'
     if (found.formatVersion <= FORMAT_VERSION) return found
-    throw new CorruptError(path, 0, `format version ${found.formatVersion} is not known`, true)
+    throw new CorruptError(path, 0, `unknown format version ${found.formatVersion}`, true)
   })
   const unfinished = identity?.unfinished ?? null
   if (unfinished !== null)
-    findings.add('identity', 'unfinished', path, 0, `'kvorum ${unfinished.command}' has not come to its end`)
+    findings.add('identity', 'unfinished', path, 0, `'kvorum ${unfinished.command}' did not finish`)
   // Any other problem of an unfinished directory is a consequence of that.
   const parts = yield* inspectParts(
     disk,
@@ -82,7 +82,7 @@ export function* inspectNode(disk: InspectedDisk, folder: string): Inspection<No
   const applyFailure = worstFailure(decodeFailures(readTrace(disk, folder), parts.store?.index ?? 0, last))
   if (applyFailure !== null && isCrashLoop(applyFailure)) {
     const { index, command, count } = applyFailure
-    const where = `entry ${index}${command === 0 ? '' : `, last at its command ${command}`}`
+    const where = `entry ${index}${command === 0 ? '' : `, most recently at command ${command}`}`
     findings.add(
       'log',
       'crashing',
@@ -118,7 +118,7 @@ function* inspectParts(
       'newer',
       `${folder}/log`,
       0,
-      `engine level ${log.engineLevel} is newer than this program`,
+      `cluster version ${log.engineLevel} requires a newer version of Kvorum`,
     )
   const before = findings.count
   const manifest = readManifest(disk, `${folder}/store`, log.install?.manifest ?? null, findings)

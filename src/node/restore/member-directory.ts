@@ -40,7 +40,7 @@ export function beginLog({ log, store, clock, attempt }: BeginLogOptions, done: 
   // The log would wait forever for disk space.
   const watch = (): void => {
     if (isDurable || attempt.isOver) return
-    if (log.status().spaceShort) attempt.fail(codedError('ENOSPC', 'there is no room for the log'))
+    if (log.status().spaceShort) attempt.fail(codedError('ENOSPC', 'not enough disk space for the log'))
     else clock.setTimer(POLL_MS, watch)
   }
   clock.setTimer(POLL_MS, watch)

@@ -3,6 +3,7 @@
  * same entry. Job and file errors are fatal at once, where a node would retry: an operator is waiting and can free
  * space.
  */
+import type { LogFields } from '../../lib/logger.ts'
 import { KvEngine } from '../../engine/engine.ts'
 import { CollectionIds, type CollectionShape } from '../../engine/keyspace/collections/collection-ids.ts'
 import type { Clock } from '../../lib/clock.ts'
@@ -66,7 +67,7 @@ export function openOfflineState(options: OfflineStateOptions, done: Callback<Of
     onFatal: fail,
     onDamage: (file: string, offset: number, what: string) =>
       damage.push(`${file} at offset ${offset}: ${what}`),
-    log: (_level: 'info' | 'warn', _message: string, fields: Record<string, unknown> = {}) => {
+    log: (_level: 'info' | 'warn', _message: string, fields: LogFields) => {
       if (fields.job === 'flush' || NO_ROOM.has(fields.code))
         fail(new Error(`Cannot write to ${folder}/store: ${fields.error}`))
     },

@@ -25,7 +25,7 @@ export class TooLateError extends Error implements CodedError {
   readonly timeMs: number
 
   constructor(timeMs: number) {
-    super('The kept log ends before that time')
+    super('The archived log ends before the requested time')
     this.timeMs = timeMs
   }
 }
@@ -73,7 +73,7 @@ export class PointInTimeRecovery implements Pick<LogGroup, 'entries' | 'read'> {
 
   /** Never called, because entries() has them all. */
   read(_low: number, _high: number, _bytes: number, done: Callback<readonly Entry[]>): void {
-    done(codedError('COMPACTED', 'these entries are gone'), [])
+    done(codedError('COMPACTED', 'these entries have been compacted'), [])
   }
 
   #replayBatch(replay: EntryReplay, done: Callback): void {

@@ -147,7 +147,7 @@ class Restore {
     const stored = decodeManifest(manifest, 'manifest of the backup')
     this.#bytes = totalSize(manifestSSTables(stored))
     const { members } = decodeMeta(stored.meta)
-    if (!NODE_NAME.test(head.node)) throw new CorruptError('backup', 0, 'it names no node that could be')
+    if (!NODE_NAME.test(head.node)) throw new CorruptError('backup', 0, 'it contains an invalid node name')
     this.#targets = nodes.map(({ name, folder, peerAddress }) => {
       const identity = newIdentity(name || head.node, seams.random, seams.clock.wallMs(), {
         command: 'restore',
@@ -209,9 +209,9 @@ class Restore {
   #refusal(): Error | null {
     const { engineLevel, version } = this.#options.backup.head
     if (engineLevel <= ENGINE_LEVEL) return null
-    const what = `the backup was made by kvorum ${version} and has engine level ${engineLevel}`
-    const known = `this program knows up to ${ENGINE_LEVEL}`
-    return codedError('UNSUPPORTED', `${what}; ${known}: restore with that version`)
+    const what = `the backup was taken by Kvorum ${version} at cluster version ${engineLevel}`
+    const known = `this binary supports cluster versions up to ${ENGINE_LEVEL}`
+    return codedError('UNSUPPORTED', `${what}, but ${known}. Restore it with the Kvorum version that took it`)
   }
 
   /** Locks the directory and removes what an earlier attempt has left there. */

@@ -33,8 +33,8 @@ export function requireEmpty(disk: Disk, folder: string, done: Callback): void {
       if (command === 'restore') return done(null)
       const what =
         command === undefined
-          ? `it holds ${found.slice(0, 3).join(', ')}`
-          : `it holds an unfinished 'kvorum ${command}'`
+          ? `it contains ${found.slice(0, 3).join(', ')}`
+          : `it contains an unfinished 'kvorum ${command}'`
       const refusal = codedError('NOT_EMPTY', `${folder} is not empty: ${what}`)
       if (found.some((name) => !RESTORED_PARTS.includes(name))) return done(refusal)
       countIn(
@@ -69,7 +69,7 @@ export function requireSpace(
     disk.space(folder, (error, space) => {
       if (error !== null || space.freeBytes >= neededBytes) return done(error)
       if (clock.monotonicMs() < untilMs) return void clock.setTimer(SPACE_POLL_MS, check)
-      const what = `${folder} has room for ${space.freeBytes} bytes, and the backup needs ${neededBytes}`
+      const what = `${folder} has ${space.freeBytes} bytes free, but the backup needs ${neededBytes}`
       done(codedError('ENOSPC', what))
     })
   check()

@@ -143,7 +143,7 @@ class UnsafeRecovery {
   #lockDirectory(done: Callback): void {
     const { folder, seams } = this.#options
     const { disk, random, clock } = seams
-    const nobody = codedError('NO_NODE', `${folder} does not hold the data of a node`)
+    const nobody = codedError('NO_NODE', `${folder} is not the data directory of a node`)
     disk.lock(folder, (error, lock) => {
       if (error !== null) return done(errorCode(error) === 'ENOENT' ? nobody : error)
       this.#lock = lock
@@ -197,12 +197,12 @@ class UnsafeRecovery {
     if (missing !== null)
       return codedError(
         'INCOMPLETE',
-        `a part of the data folder is missing: ${folder}/${missing}. Put it back`,
+        `part of the data directory is missing: ${folder}/${missing}. Restore the missing files`,
       )
     const isFormed = bootstrappedClusterId(this.#parts.bootstrap) !== ''
     if (isFormed && found.lastIndex > 0) return null
-    const what = isFormed ? 'has not received anything of its cluster yet' : 'has not been in any cluster yet'
-    return codedError('NO_DATA', `the node of ${folder} ${what}: there is nothing to recover`)
+    const what = isFormed ? 'has not received any data from its cluster' : 'has never been a member of a cluster'
+    return codedError('NO_DATA', `the node in ${folder} ${what}, so there is nothing to recover`)
   }
 
   #openState(done: Callback): void {
@@ -276,7 +276,7 @@ class UnsafeRecovery {
     const others = configuration.members.filter(({ peerId }) => peerId !== peer)
     const role = roleOf(configuration, peer)
     if (role === 'voter' && others.length === 0) {
-      const alone = codedError('ALONE', `${node} is a cluster of its own: it needs no others to start`)
+      const alone = codedError('ALONE', `${node} is a single-node cluster and can start without recovery`)
       return done(this.#toSkip.length > 0 ? null : alone)
     }
     const group = log.group(DEFAULT_GROUP)

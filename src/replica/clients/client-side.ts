@@ -221,7 +221,7 @@ export class ClientSide {
 
   /** Refuses reads that precede a write in a Raft snapshot: the state they should see never existed here (R3). */
   #refuseOvertaken(reads: readonly PendingRead[]): void {
-    const reply = errorCodeReply('NOT_READY', 'its state was replaced by a newer one')
+    const reply = errorCodeReply('NOT_READY', 'its state was replaced by a snapshot')
     for (const read of reads) answerRead(read, reply, 'NOT_READY')
   }
 

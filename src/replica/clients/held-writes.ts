@@ -33,7 +33,7 @@ export class HeldWrites {
     this.#writes[this.#head++] = null
     this.#bytes -= write.encoded.length
     if (this.#head === this.#writes.length) {
-      assert(this.#bytes === 0, () => `No write is held, but ${this.#bytes} bytes of them`)
+      assert(this.#bytes === 0, () => `No writes are held, but ${this.#bytes} bytes are accounted for`)
       this.#writes.length = 0
       this.#head = 0
       this.#sinceMs = null

@@ -116,7 +116,7 @@ function unresolved(write: PendingWrite | null): PendingWrite | null {
 
 /** True if `read` must wait for an earlier write of its connection (R3), whose resolution then releases it. */
 export function waitsForWrite(read: PendingRead): boolean {
-  assert(read.done !== null, 'A read that was answered is to wait for a write')
+  assert(read.done !== null, 'A read that was already answered cannot wait for a write')
   const write = unresolved(read.after)
   if (write === null) return false
   write.readsAfter ??= []

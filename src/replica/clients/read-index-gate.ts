@@ -98,7 +98,7 @@ export class ReadIndexGate {
     if (this.#queued.length === 0 && this.#tickMs === 0 && this.#toRepeat.length === 0) return
     if (this.#inFlight >= ROUNDS_IN_FLIGHT && nowMs - this.#newestMs < SPACING_MS) return
     const request = this.#nextRequest
-    assert(!this.#asked.has(request), () => `Round ${request} was asked for already`)
+    assert(!this.#asked.has(request), () => `ReadIndex round ${request} was already requested`)
     if (!this.#options.ask({ request, tickMs: this.#tickMs })) return
     this.#nextRequest = (request + 1) >>> 0
     this.#tickMs = 0
@@ -139,7 +139,7 @@ export class ReadIndexGate {
   }
 
   #settle(round: ReadIndexRound): void {
-    assert(round.isLate || this.#inFlight > 0, () => `Round ${round.request} was not on its way`)
+    assert(round.isLate || this.#inFlight > 0, () => `ReadIndex round ${round.request} was not in flight`)
     round.isSettled = true
     this.#asked.delete(round.request)
     if (!round.isLate) this.#inFlight--

@@ -140,7 +140,7 @@ export class ReadRunner {
   }
 
   #waitForTick(read: PendingRead): void {
-    assert(!isStale(read), 'A stale read waits for nobody')
+    assert(!isStale(read), 'A stale read must not wait')
     this.#waitingForTick.push(read)
     this.#options.wantTick(read.nowMs)
   }
@@ -224,7 +224,7 @@ export class ReadRunner {
   #chargeReply(read: PendingRead, ownBytes: number, moreBytes: number): boolean {
     const limit = this.#options.slicedReplyBytes
     if (ownBytes > limit) {
-      const text = `the reply exceeds the ${limit} bytes that --memory leaves for clients: read it in parts`
+      const text = `the reply exceeds the ${limit} bytes that --memory allows for client buffers; read the data in smaller parts`
       answerRead(read, errorCodeReply('TOO_LARGE', text), 'TOO_LARGE')
     } else if (this.#slicedBytes + moreBytes > limit) {
       refuseRead(read, 'OVERLOADED')

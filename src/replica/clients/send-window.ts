@@ -70,7 +70,7 @@ export class SendWindow {
     const last = this.#frames.at(-1)?.frame
     assert(
       last === undefined || frame.from >= last.to,
-      () => `Frame from ${frame.from} follows one to ${last?.to}`,
+      () => `Frame starting at ${frame.from} overlaps the previous one, which ends at ${last?.to}`,
     )
     this.#bytes += frame.bytes
     this.#frames.push({ frame, ahead: this.#bytes })
@@ -87,7 +87,7 @@ export class SendWindow {
       this.#baseLatencyMs = Math.min(this.#baseLatencyMs, this.#latencyMs)
       this.#adapt(ahead)
     }
-    assert(this.#bytes === 0, () => `Nothing is on its way, but ${this.#bytes} bytes`)
+    assert(this.#bytes === 0, () => `No frames are in flight, but ${this.#bytes} bytes are accounted for`)
   }
 
   /** The first sequence of the frame with this number; null when it is settled. */

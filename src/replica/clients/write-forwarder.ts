@@ -236,7 +236,7 @@ export class WriteForwarder {
 
   #removeAt(sequence: number, write: PendingWrite): void {
     assert(write.sequence === sequence, () => `Window holds sequence ${write.sequence}, expected ${sequence}`)
-    assert(write.done !== null, () => `The write ${sequence} in the window was answered`)
+    assert(write.done !== null, () => `Write ${sequence} is in the window but was already answered`)
     this.#window[sequence % WINDOW] = null
     this.#windowBytes -= write.encoded.length
     while (this.#floor < this.#nextSequence && this.#window[this.#floor % WINDOW] === null) this.#floor++
@@ -279,7 +279,7 @@ export class WriteForwarder {
   /** Starts a new stream: everything unresolved goes again, in order, before anything newer. */
   #openStream(nowMs: number): void {
     const next = this.#nextSequence
-    assert(this.#sentBelow <= next, () => `All below ${this.#sentBelow} was sent, the next is ${next}`)
+    assert(this.#sentBelow <= next, () => `Sequences below ${this.#sentBelow} were sent, but the next sequence is ${next}`)
     this.#stream++
     this.#nextFrame = 0
     this.#streamOpen = true
@@ -324,7 +324,7 @@ export class WriteForwarder {
       assert(write.sequence === 0, () => `A held write has sequence ${write.sequence}`)
       write.sequence = this.#nextSequence++
       const slot = write.sequence % WINDOW
-      assert(this.#window[slot] === null, () => `The place of write ${write.sequence} is taken`)
+      assert(this.#window[slot] === null, () => `The window slot of write ${write.sequence} is occupied`)
       this.#window[slot] = write
       this.#windowBytes += write.encoded.length
     }
@@ -350,7 +350,7 @@ export class WriteForwarder {
       chunks.push(run.bytes)
       bytes += run.bytes.length
     }
-    assert(to > from, () => `A frame of ${bytesMax} bytes leaves the stream at ${from}`)
+    assert(to > from, () => `A frame of up to ${bytesMax} bytes made no progress at stream offset ${from}`)
     if (chunks.length > 1) {
       // If this node is the leader, it may refuse within the call.
       if (!this.#options.send(this.#leader, chunks) || !this.#streamOpen) return false

@@ -62,7 +62,7 @@ export class LogRetention {
     const { log, group, store, trailingBytes, neededIndex } = this.#options
     assert(
       manifestIndex <= store.manifestIndex,
-      () => `Log to ${manifestIndex} is to go, the manifest is at ${store.manifestIndex}`,
+      () => `Cannot compact the log to ${manifestIndex}: the manifest is at ${store.manifestIndex}`,
     )
     const groupLog = log.group(group)
     const limit = Math.min(manifestIndex, neededIndex())

@@ -28,7 +28,7 @@ export class Persister {
     assert(number > this.#lastTaken, () => `Ready number is ${number}, expected above ${this.#lastTaken}`)
     this.#lastTaken = number
     if (!ready.mustSync) {
-      assert(ready.entries.length === 0, () => `Ready ${number} has entries and is not to be synced`)
+      assert(ready.entries.length === 0, () => `Ready ${number} has entries but requires no sync`)
       this.#lazyHardState = ready.hardState ?? this.#lazyHardState
       return
     }

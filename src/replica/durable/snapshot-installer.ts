@@ -62,7 +62,7 @@ export class SnapshotInstaller {
       return core.snapshotAbandoned()
     }
     if (applier.stopped) return
-    assert(!this.#isInstalling, () => `Snapshot ${snapshot.index} comes while another is installed`)
+    assert(!this.#isInstalling, () => `Snapshot ${snapshot.index} arrived while another is being installed`)
     this.#isInstalling = true
     steps(this.#steps(snapshot), (error) => {
       if (error !== null) return this.#options.onFatal(error)
@@ -101,7 +101,7 @@ export class SnapshotInstaller {
       syncStep(() => entries.persistLevel()),
       syncStep(() => onChange()),
       syncStep(() => schedule()),
-      syncStep(() => logger.info('Installed a snapshot', { index, term })),
+      syncStep(() => logger.info('Installed a snapshot', { event: 'snapshot_installed', index, term })),
     ]
   }
 

@@ -3,6 +3,7 @@
  * synced set to the installer (R10 step 1). Received bytes are kept across interruptions. File names are unique across
  * nodes, so any later transfer with the same file resumes it.
  */
+import type { LogFields } from '../../lib/logger.ts'
 import { assert, must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { PeerId } from '../../protocol/members.ts'
@@ -41,7 +42,7 @@ export interface SnapshotReceiverOptions {
   readonly complete: (snapshot: ReceivedSnapshot) => void
   /** The transfer in progress has failed. The leader may offer another. */
   readonly abandoned: () => void
-  readonly log: (message: string, fields: Record<string, unknown>) => void
+  readonly log: (message: string, fields: LogFields) => void
 }
 
 interface Transfer {
@@ -117,7 +118,7 @@ export class SnapshotReceiver {
 
   /** The replica installed the snapshot, or could not. */
   finished(ok: boolean): void {
-    assert(this.#state !== 'idle', 'A snapshot ends that nobody receives')
+    assert(this.#state !== 'idle', 'Cannot end a snapshot transfer: none is in progress')
     const transfer = this.#transfer
     if (transfer !== null) this.#options.request(transfer.from, { kind: 'end', transfer: transfer.id, ok })
     if (ok) this.received++
@@ -178,7 +179,7 @@ export class SnapshotReceiver {
   }
 
   #begin(from: PeerId, nowMs: number): void {
-    assert(this.#state !== 'finishing', () => `Another snapshot is asked of ${from} while one is installed`)
+    assert(this.#state !== 'finishing', () => `A snapshot was requested from ${from} while another is being installed`)
     this.#state = 'asking'
     this.#transfer = null
     this.#noteAsked(from, nowMs)
@@ -193,7 +194,7 @@ export class SnapshotReceiver {
   ): void {
     if (this.#state !== 'asking') return
     const { index, term, transfer: id, files } = reply
-    this.#options.log('Receiving a snapshot', { index, term, files: files.length })
+    this.#options.log('Receiving a snapshot', { event: 'snapshot_receiving', index, term, files: files.length })
     this.#state = 'pulling'
     this.#leftoverIndex = index
     this.#noteAsked(from, nowMs)
@@ -284,7 +285,7 @@ export class SnapshotReceiver {
 
   /** The data is damaged or cannot be written, so it is not used. The leader will offer again. */
   #failed(error: Error): void {
-    this.#options.log('Receiving a snapshot failed', { error: error.message })
+    this.#options.log('Failed to receive a snapshot', { event: 'snapshot_receive_failed', error: error.message })
     this.finished(false)
     this.#options.abandoned()
   }

@@ -16,6 +16,12 @@ const FULL = SPACE_STATES.indexOf('full')
 const RECLAIM_INTERVAL_MS = 10_000
 const GARBAGE_INTERVAL_MS = 20_000
 
+const SPACE_MESSAGES: Readonly<Record<SpaceState, string>> = {
+  ok: 'Disk space is sufficient again',
+  low: 'Disk space is low',
+  full: 'The disk is full',
+}
+
 export interface SpaceGuardOptions
   extends Pick<ReplicaOptions, 'disk' | 'folder' | 'lowSpaceBytes' | 'logger' | 'store' | 'engine'> {
   readonly replica: Replica
@@ -78,7 +84,7 @@ export class SpaceGuard {
     const { store, logger, lowSpaceBytes, endBackups } = this.#options
     store.reclaim(state !== 'ok')
     if (state !== 'ok') endBackups()
-    logger.warn(`Disk space is ${state}`, { freeBytes, lowSpaceBytes })
+    logger.warn(SPACE_MESSAGES[state], { event: `disk_${state}`, freeBytes, lowSpaceBytes })
     this.reportToLeader()
   }
 

@@ -37,7 +37,7 @@ export class SpaceMonitor {
 
   constructor(options: SpaceMonitorOptions) {
     const { lowBytes, fullBytes } = options
-    assert(fullBytes < lowBytes, () => `A disk is full at ${fullBytes} bytes, and low at ${lowBytes}`)
+    assert(fullBytes < lowBytes, () => `The full-disk threshold (${fullBytes} bytes) must be below the low-disk threshold (${lowBytes})`)
     this.#options = options
   }
 

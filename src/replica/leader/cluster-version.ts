@@ -35,8 +35,8 @@ export function levelOf(transport: Pick<Transport, 'peers'>, peer: PeerId): numb
 /** Why a peer's binary cannot take part in a cluster at `level`, with the remedy; null if it can. */
 export function olderBinaryError({ name, engineLevel }: PeerInfo, level: number): string | null {
   if (engineLevel >= level) return null
-  const what = `${name} runs a version of kvorum that knows engine level ${engineLevel}, the cluster is at ${level}`
-  return `${what}: start ${name} with the version of the other nodes`
+  const what = `${name} supports cluster versions up to ${engineLevel}, but the cluster is at version ${level}`
+  return `${what}; upgrade ${name} to the Kvorum version of the other nodes`
 }
 
 export interface ClusterVersionUpgraderOptions {

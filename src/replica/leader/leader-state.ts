@@ -53,7 +53,7 @@ export class LeaderState {
   restart(firstIndex: number, appliedIndex: number): void {
     assert(
       firstIndex === 0 || firstIndex > appliedIndex,
-      () => `The first entry of the term is ${firstIndex}, ${appliedIndex} is applied`,
+      () => `The first entry of the term is ${firstIndex}, but ${appliedIndex} is already applied`,
     )
     this.#leading = false
     this.#tickMs = 0
@@ -67,7 +67,7 @@ export class LeaderState {
     if (this.#firstIndex === 0 || index < this.#firstIndex) return
     this.#firstIndex = 0
     this.#options.time.lead(() => {
-      assert(!this.#leading && this.#firstIndex === 0, 'A reign begins twice')
+      assert(!this.#leading && this.#firstIndex === 0, 'The leader state was started twice')
       this.#leading = true
       this.#options.began()
       this.#options.changed()

@@ -173,7 +173,7 @@ export class Proposer {
     const newest = this.#queue.at(-1)
     assert(
       newest === undefined || newest.takenMs <= nowMs,
-      () => `Runs of ${nowMs} ms come behind those of ${newest?.takenMs} ms`,
+      () => `Commands received at ${nowMs} ms are queued after those received at ${newest?.takenMs} ms`,
     )
     let at = FORWARD_HEADER_SIZE
     while (at < payload.length) {
@@ -219,7 +219,7 @@ export class Proposer {
     this.commandsCut += commands
     if (this.#queue.length === 0) {
       const left = this.#bytes + this.#commands
-      assert(left === 0, () => `Nothing is queued, but ${this.#bytes} bytes and ${this.#commands} commands`)
+      assert(left === 0, () => `The queue is empty, but ${this.#bytes} bytes and ${this.#commands} commands are accounted for`)
     }
     return true
   }

@@ -109,7 +109,7 @@ export class SnapshotSender {
   }
 
   #offer(to: PeerId): void {
-    const transfer = must(this.#transfers.get(to), 'transfer that begins')
+    const transfer = must(this.#transfers.get(to), 'transfer to start')
     const { index, term, files, manifest } = transfer.snapshot
     this.#options.reply(to, { kind: 'manifest', transfer: transfer.id, index, term, files }, manifest)
   }
@@ -136,7 +136,7 @@ export class SnapshotSender {
   }
 
   #end(peer: PeerId, ok: boolean): void {
-    must(this.#transfers.get(peer), 'transfer that ends').snapshot.release()
+    must(this.#transfers.get(peer), 'transfer to end').snapshot.release()
     this.#transfers.delete(peer)
     if (ok) this.sent++
     this.#options.finished(peer, ok)

@@ -180,16 +180,16 @@ export class AddressBook {
       entry.reportMs = nowMs + SETTLED_MS
       entry.reportsSent = 0
       const taken = this.#isUsableByAll(name, entry.configured, at)
-        ? 'its cluster is told'
-        : 'only this node uses that'
-      logger.info(`${name} does not answer at ${entry.configured} and was found at ${at}: ${taken}`)
+        ? 'The new address will be reported to the leader'
+        : 'Only this node will use the new address'
+      logger.info(`${name} does not respond at ${entry.configured} but was found at ${at}. ${taken}`, { event: 'member_found' })
     }
     if (nowMs < entry.reportMs || !hasLeader() || !this.#isUsableByAll(name, entry.configured, at)) return
     const delayMs = backoffMs(REPORT_BACKOFF, entry.reportsSent++)
     const isOld = delayMs >= REFUSED_MS
     entry.reportMs = nowMs + delayMs
     reportMove({ kind: 'moveNode', name, peerId, peerAddress: at }, (error) => {
-      if (error !== null && isOld) logger.info(`The new address of ${name}, ${at}, was not taken: ${error}`)
+      if (error !== null && isOld) logger.info(`The address of ${name} could not be changed to ${at}: ${error}`, { event: 'member_address_rejected' })
     })
   }
 
@@ -212,10 +212,10 @@ export class AddressBook {
     const tried = entry.dialled.length === 0 ? 'any address' : entry.dialled.join(' or ')
     const isConnected = transport.peers().some(({ info }) => info.peerId === peerId)
     const remedy = isConnected
-      ? `it has reached this node, which answers over that connection; start ${name} with a --cluster list that says ` +
-        'where the others reach it'
-      : `start it; ${movedRemedy()}`
-    logger.warn(`${name} does not answer at ${tried}: ${remedy}`)
+      ? `It has connected to this node, so that connection is used. Restart ${name} with a --cluster list that ` +
+ 'contains an address at which the other nodes can reach it'
+      : `Start it if it is down. ${movedRemedy()}`
+    logger.warn(`${name} does not respond at ${tried}. ${remedy}`, { event: 'member_unreachable' })
   }
 }
 

@@ -22,7 +22,7 @@ const INTERVAL_MS = 50
 const ALIVE_MS = 500
 /** The most concurrent changes: learners that are catching up, and at most one other change. */
 const OPERATIONS_MAX = 8
-const BUSY = 'another membership change is under way; try again when it is done'
+const BUSY = 'another membership change is in progress; try again when it has finished'
 /** A learner is promoted when it lacks at most this many entries, not counting recently committed ones. */
 const CAUGHT_UP_ENTRIES = 200
 /** A distant learner's progress is known a round trip late, so it may lack the last one or two such intervals. */
@@ -101,11 +101,11 @@ export class Membership {
     if (!isConnectable(peerAddress)) return unusable(peerAddress)
     const found = peerId === self.peerId ? null : transport.peerAt(from)
     if (found !== null && found !== 'self' && found.peerId === peerId)
-      return `the leader reaches it at ${from}`
+      return `the leader can still reach it at ${from}`
     const kind = configuration.isVoter(peerId) ? 'addVoter' : 'addLearner'
     if (!this.#propose([{ kind, peer: peerId }], [{ ...member, peerAddress }]))
-      return 'another membership change is under way'
-    logger.info('A member has a new address', { name: member.name, from, to: peerAddress })
+      return 'another membership change is in progress'
+    logger.info('A member has a new address', { event: 'member_address_changed', name: member.name, from, to: peerAddress })
     return null
   }
 
@@ -143,12 +143,12 @@ export class Membership {
     switch (request.kind) {
       case 'addNode':
         if (!/^[A-Za-z0-9._-]{1,64}$/.test(request.name))
-          return `bad node name '${request.name}': want 1-64 of A-Z a-z 0-9 . _ -`
+          return `invalid node name '${request.name}': expected 1 to 64 characters from A-Z a-z 0-9 . _ -`
         if (!isConnectable(request.peerAddress)) return unusable(request.peerAddress)
         return configuration.named(request.name) === undefined ||
           memberThere(request, configuration, this.#connected(0)) !== undefined
           ? null
-          : `${request.name} is a member already; to give its place to a wiped node of that name use 'node replace'`
+          : `${request.name} is already a member; to replace it with an empty node of the same name, use 'kvorum node replace'`
       case 'replaceNode':
         if (!isConnectable(request.peerAddress)) return unusable(request.peerAddress)
         return configuration.named(request.old) === undefined ? this.#unknown(request.old) : null
@@ -194,7 +194,7 @@ export class Membership {
     if (this.#isDone(request, sinceMs)) return this.#finish(operation, null)
     const { configuration, transport, clusterId, invite, clock } = this.#options
     if (configuration.removed.includes(learner) && configuration.named(request.name) === undefined)
-      return this.#finish(operation, `${request.name} was removed before it had learned all data`)
+      return this.#finish(operation, `${request.name} was removed before it had caught up`)
     // A replacement with a different name may already be a voter, if an earlier attempt got that far.
     const mayBeVoter = request.kind === 'replaceNode' && request.old !== request.name
     const fresh = transport
@@ -214,7 +214,7 @@ export class Membership {
     const older = olderBinaryError(info, this.#options.level())
     if (older !== null) return this.#finish(operation, older)
     if (info.clusterId === '') {
-      operation.timeoutReason = 'it was invited and does not come; its log may say why'
+      operation.timeoutReason = 'it was invited but has not joined; check its log'
       return invite(info.peerId)
     }
     if (info.clusterId !== clusterId)
@@ -223,7 +223,7 @@ export class Membership {
     if (isFormer(peerId)) {
       return this.#finish(
         operation,
-        `${request.name} was a member before: empty its data folder and start it again`,
+        `${request.name} is a former member; empty its data directory and start it again`,
       )
     }
     if (configuration.contains(peerId))
@@ -249,8 +249,8 @@ export class Membership {
   #whyAbsent({ name, peerAddress }: JoinRequest): string {
     const sinceMs = this.#options.clock.monotonicMs() - ALIVE_MS
     return this.#connected(sinceMs).some((peer) => peer.name === name && peer.isHeard)
-      ? 'it runs with the data that it has as a member; stop it, empty its data folder, and start it'
-      : `no node of that name answers there; is it running, and does ${this.#options.self.name} reach ${peerAddress}?`
+      ? 'it is still running with its old data; stop it, empty its data directory, and start it again'
+      : `no node with that name responds; check that it is running and that ${this.#options.self.name} can reach ${peerAddress}`
   }
 
   #catchUpProgress(peer: PeerId): Learning {
@@ -342,7 +342,7 @@ export class Membership {
     assert(unnamed === undefined, () => `Peer ${unnamed?.peer} has no name and address`)
     const outcome = this.#options.core.proposeConfChange({ steps, members })
     if (outcome === 'ok')
-      this.#options.logger.info('Membership change proposed', { steps: JSON.stringify(steps) })
+      this.#options.logger.info('Membership change proposed', { event: 'membership_change_proposed', steps: JSON.stringify(steps) })
     this.#options.schedule()
     return outcome === 'ok'
   }
@@ -365,14 +365,14 @@ export class Membership {
     const leader = core.leader === 0 ? null : (configuration.member(core.leader)?.name ?? 'another member')
     if (leader === null && !operation.isLate(nowMs)) return
     if (leader === null)
-      this.#finish(operation, 'this node does not lead any more, and no other leader is known')
-    else this.#finish(operation, to === null || to === leader ? null : `${leader} leads now, and not ${to}`)
+      this.#finish(operation, 'this node is no longer the leader, and no new leader is known')
+    else this.#finish(operation, to === null || to === leader ? null : `${leader} became the leader instead of ${to}`)
   }
 
   #finish(operation: MembershipOperation, error: string | null): void {
     assert(
       this.#operations.includes(operation),
-      () => `A ${operation.request.kind} ends that is not under way`,
+      () => `Cannot finish ${operation.request.kind}: it is not in progress`,
     )
     this.#operations = this.#operations.filter((other) => other !== operation)
     this.#options.peersChanged()
@@ -381,5 +381,5 @@ export class Membership {
 }
 
 function unusable(address: string): string {
-  return `nobody can connect to '${address}': wanted the host:port at which the other nodes reach it`
+  return `invalid peer address '${address}': expected a host:port that the other nodes can connect to`
 }

@@ -64,7 +64,7 @@ export class MembershipOperation {
   get timeoutText(): string {
     const { request, timeoutReason } = this
     if (request.kind === 'transferLeader')
-      return `${request.to ?? 'another member'} must be up to date, reachable and have room on its disk`
+      return `leadership was not transferred in time; ${request.to ?? 'another member'} must be up to date, be reachable and have free disk space`
     return isJoin(request)
       ? `${request.name} at ${request.peerAddress} did not become a member: ${timeoutReason}`
       : timeoutReason
@@ -84,7 +84,7 @@ export class MembershipOperation {
     if (hasProgressed || peer !== this.#learner) this.#deadlineMs = nowMs + TIMEOUT_MS
     this.#learner = peer
     const { done, total, unit } = learning
-    this.timeoutReason = `it has ${done} of ${total} ${unit} and got no more for a minute; its log may say why`
+    this.timeoutReason = `it received ${done} of ${total} ${unit} and then made no progress for a minute; check its log`
     const due = this.#waiting.filter(({ reportMs }) => nowMs >= reportMs)
     if (due.length === 0) return
     this.#waiting = this.#waiting.filter(({ reportMs }) => nowMs < reportMs)

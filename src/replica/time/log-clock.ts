@@ -28,7 +28,7 @@ export class LogClock {
   nowMs(): number {
     const elapsedMs = this.#elapsed.nowMs()
     const passedMs = elapsedMs - this.#elapsedMs
-    assert(passedMs >= 0, () => `Elapsed time fell by ${-passedMs} ms`)
+    assert(passedMs >= 0, () => `Elapsed time went back by ${-passedMs} ms`)
     this.#elapsedMs = elapsedMs
     const correctionMs = Math.sign(this.#aheadMs) * Math.min(Math.abs(this.#aheadMs), passedMs * SLEW)
     this.#aheadMs -= correctionMs

@@ -109,7 +109,7 @@ export class LogTime {
 
   /** This node leads from now on; `began` is called, in this call or later, when it knows the time. */
   lead(began: () => void): void {
-    assert(!this.#isLeading && this.#began === null, 'A reign begins within another one')
+    assert(!this.#isLeading && this.#began === null, 'A leader term began before the previous one ended')
     const { stampMs, wallTime } = this.#options.engine
     this.offsetMs = wallTime.offsetMs
     this.#members.clear()
@@ -195,8 +195,9 @@ export class LogTime {
         ? 'a clock shows a time before the last write'
         : `it is longer than ${OUTAGE_DAYS} days and --confirm-outage-until does not cover it`
     logger.warn(
-      `The outage is not counted, because ${reason}. Time resumes at the last write, which extends TTLs`,
+      `The outage does not count toward TTLs, because ${reason}. The cluster clock resumes from the last write, so keys expire later`,
       {
+        event: 'outage_not_counted',
         daysSinceLastWrite: Number((ignoredMs / DAY_MS).toFixed(3)),
       },
     )
@@ -261,7 +262,7 @@ export class LogTime {
     this.#isWrong = !this.#isWrong
     const { logger } = this.#options
     const fields = { skewMs: Math.round(skewMs) }
-    if (this.#isWrong) logger.warn('The clock of this machine disagrees with those of the cluster', fields)
-    else logger.info('The clock of this machine agrees with those of the cluster again', fields)
+    if (this.#isWrong) logger.warn("This machine's clock differs from the clocks of the other nodes", { event: 'clock_skewed', ...fields })
+    else logger.info("This machine's clock agrees with the other nodes again", { event: 'clock_recovered', ...fields })
   }
 }

@@ -40,7 +40,7 @@ export function startWithoutCarrier(
   stampMs: number,
   confirmedMs = Number.NEGATIVE_INFINITY,
 ): LogTimeStart {
-  assert(shownMs.length > 0, 'A node knows its own clock at least')
+  assert(shownMs.length > 0, "At least this node's own clock must be known")
   if (stampMs === 0) return { atMs: Math.max(0, middleOf(shownMs).low), ignoredMs: 0 }
   const plausible = shownMs.filter((ms) => ms >= stampMs - WRONG_MS)
   const earliest = Math.min(...(plausible.length * 2 > shownMs.length ? plausible : shownMs))
@@ -82,7 +82,7 @@ export function nearestMedian(values: readonly number[], to: number): number {
 
 /** The two values in the middle; they are the same when the number of values is odd. */
 function middleOf(values: readonly number[]): { readonly low: number; readonly high: number } {
-  assert(values.length > 0, 'No values have no median')
+  assert(values.length > 0, 'Cannot take the median of no values')
   const sorted = [...values].sort((a, b) => a - b)
   const high = sorted[Math.floor(sorted.length / 2)] as number
   const low = sorted[Math.floor((sorted.length - 1) / 2)] as number

@@ -102,7 +102,7 @@ export class S3Client {
   #unreachable(error: Error): Error {
     const { cause } = error
     const reason = cause instanceof Error && cause.message !== '' ? cause.message : error.message
-    return new DestinationError('UNREACHABLE', `No answer from ${this.#settings.endpoint}: ${reason}`)
+    return new DestinationError('UNREACHABLE', `No response from ${this.#settings.endpoint}: ${reason}`)
   }
 
   #refused({ key }: S3Request, { status, headers, body }: S3Response): Error {
@@ -111,12 +111,12 @@ export class S3Client {
     const code =
       xmlText(text, 'Code') || `status ${status}${status < 300 ? ' with an incomplete response' : ''}`
     if (code === 'NoSuchBucket')
-      return new DestinationError('NO_BUCKET', `There is no bucket ${bucket} at ${endpoint}`)
+      return new DestinationError('NO_BUCKET', `Bucket ${bucket} does not exist at ${endpoint}`)
     if (code === 'NoSuchUpload')
-      return new DestinationError('NO_UPLOAD', `The upload of ${key} was ended by somebody else`)
+      return new DestinationError('NO_UPLOAD', `The multipart upload of ${key} was aborted or completed by another client`)
     if (status === 404 && key !== '')
-      return new DestinationError('ENOENT', `There is no object ${key} in ${bucket}`)
-    if (status === RANGE_NOT_SATISFIABLE) return new DestinationError('BEHIND_END', `${key} ends before that`)
+      return new DestinationError('ENOENT', `Object ${key} does not exist in bucket ${bucket}`)
+    if (status === RANGE_NOT_SATISFIABLE) return new DestinationError('BEHIND_END', `The requested range is past the end of ${key}`)
     const home = headers.get('x-amz-bucket-region') ?? xmlText(text, 'Region')
     if (home !== '' && home !== region)
       return new DestinationError(
@@ -126,7 +126,7 @@ export class S3Client {
     const message = xmlText(text, 'Message').slice(0, MESSAGE_LENGTH_MAX)
     return new DestinationError(
       'REFUSED',
-      `${endpoint} refuses the request for ${bucket}: ${code}. ${message}`.trim(),
+      `${endpoint} rejected the request for bucket ${bucket}: ${code}. ${message}`.trim(),
     )
   }
 }
@@ -170,7 +170,7 @@ async function bodyOf(response: Response, bytesMax = RESPONSE_BYTES_MAX): Promis
   for await (const chunk of response.body ?? []) {
     chunks.push(chunk)
     size += chunk.length
-    if (size > bytesMax) throw new Error(`the answer has more than ${bytesMax} bytes`)
+    if (size > bytesMax) throw new Error(`the response is larger than ${bytesMax} bytes`)
   }
   return Buffer.concat(chunks)
 }

@@ -36,7 +36,7 @@ export function s3Settings(destination: string, environment: NodeJS.ProcessEnv):
     new Error(`Cannot use ${withoutUser(destination)} for backups: ${problem}`)
   if (match === null)
     throw refuse(
-      "wanted s3://BUCKET/PREFIX, where names of the prefix consist of letters, digits, '.', '_', '-'",
+      "expected s3://BUCKET/PREFIX, where each part of the prefix contains only letters, digits, '.', '_' and '-'",
     )
   const [, bucket = '', path = ''] = match
   const value = (name: string): string => environment[name]?.trim() ?? ''
@@ -44,7 +44,7 @@ export function s3Settings(destination: string, environment: NodeJS.ProcessEnv):
   const endpoint = value('AWS_ENDPOINT_URL_S3') || value('AWS_ENDPOINT_URL')
   if (endpoint === '' && region === '')
     throw refuse(
-      'AWS_ENDPOINT_URL_S3 says where the store is, or AWS_REGION for that of Amazon; neither is set',
+      'set AWS_REGION for Amazon S3, or AWS_ENDPOINT_URL_S3 for another object store',
     )
   const accessKeyId = value('AWS_ACCESS_KEY_ID')
   const secretAccessKey = value('AWS_SECRET_ACCESS_KEY')
@@ -54,7 +54,7 @@ export function s3Settings(destination: string, environment: NodeJS.ProcessEnv):
   const url = endpoint === '' ? `https://s3.${region}.amazonaws.com` : endpoint
   // The error omits the URL, because it may contain a password.
   if (!isEndpoint(url))
-    throw refuse('AWS_ENDPOINT_URL_S3 wants an address such as https://s3.example.org, without a user in it')
+    throw refuse('AWS_ENDPOINT_URL_S3 must be a URL without credentials, such as https://s3.example.org')
   const style = value('AWS_S3_ADDRESSING_STYLE') || 'path'
   if (style !== 'path' && style !== 'virtual')
     throw refuse("AWS_S3_ADDRESSING_STYLE must be 'path' or 'virtual'")

@@ -98,7 +98,7 @@ class S3Target implements BackupTarget {
       token = xmlText(xml, 'NextContinuationToken')
       if (token === '' && xmlText(xml, 'IsTruncated').trim().toLowerCase() === 'false') return found
       if (token === '' || tokens.has(token)) {
-        const why = 'the store neither said that it is complete nor gave a new continuation token'
+        const why = 'the object store neither marked it as complete nor returned a new continuation token'
         throw new DestinationError('INCOMPLETE', `The listing of ${this.location} is incomplete: ${why}`)
       }
       tokens.add(token)
@@ -232,7 +232,7 @@ class S3Writer implements ObjectWriter {
     } as const
     const { body } = await this.#client.call(request)
     const id = xmlText(body.toString(), 'UploadId')
-    if (id === '') throw new DestinationError('REFUSED', `The store does not take ${this.#key} in parts`)
+    if (id === '') throw new DestinationError('REFUSED', `The object store did not start a multipart upload for ${this.#key}`)
     return id
   }
 

@@ -101,8 +101,8 @@ class SocketClaim {
     } catch (error) {
       if (TRANSIENT_ERRORS.has(errorCode(error))) throw error
       return (
-        `${this.#folder} takes no sockets (${errorCode(error)}): it is locked against processes that this one sees, ` +
-        'but not against those of other containers'
+        `Cannot create a lock socket in ${this.#folder} (${errorCode(error)}). The data directory is locked against ` +
+ 'processes visible to this one, but not against processes in other containers'
       )
     }
     await rename(join(this.#folder, unfinished), join(this.#folder, this.#name))
@@ -114,7 +114,7 @@ class SocketClaim {
     const deadlineMs = performance.now() + RESPONSE_TIMEOUT_MS
     for (let others = await this.#others(); others.length > 0; others = await this.#others()) {
       for (const other of others) await this.#meet(other)
-      if (performance.now() > deadlineMs) throw inUse(this.#folder, 'a process that does not answer')
+      if (performance.now() > deadlineMs) throw inUse(this.#folder, 'an unresponsive process')
       await pause(RETRY_MS)
     }
     this.#holds = true
@@ -155,7 +155,7 @@ export function socketAddress(folder: string, name: string, fd: number): string 
     ...(process.platform === 'linux' ? [`/proc/self/fd/${fd}/${name}`] : []),
   ]
   const short = candidates.find((candidate) => Buffer.byteLength(candidate) <= PATH_BYTES_MAX)
-  if (short === undefined) throw codedError('ENAMETOOLONG', `no socket has a name as long as ${path}`)
+  if (short === undefined) throw codedError('ENAMETOOLONG', `the path ${path} is too long for a socket`)
   return short
 }
 

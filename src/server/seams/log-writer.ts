@@ -80,7 +80,7 @@ export class LogWriter {
     })
     worker.on('message', this.#onAnswer)
     worker.on('error', (error) => this.#onDeath(error.message))
-    worker.on('exit', () => this.#onDeath('it ended'))
+    worker.on('exit', () => this.#onDeath('it exited'))
     return worker
   }
 
@@ -131,7 +131,7 @@ export class LogWriter {
   }
 
   #onDeath(cause: string): void {
-    this.#death ??= codedError('EIO', `the log-writer thread is gone: ${cause}`)
+    this.#death ??= codedError('EIO', `the log writer thread has stopped: ${cause}`)
     this.#worker = null
     for (const write of this.#queue.splice(0)) write.done(this.#death)
   }

@@ -63,7 +63,7 @@ async function refuseUser(folder: string, claimants: readonly number[]): Promise
 }
 
 export function inUse(folder: string, who: string): Error {
-  const what = `data folder ${folder} is in use by ${who}; stop that node, or give this one another folder (--data)`
+  const what = `data directory ${folder} is in use by ${who}; stop that node, or choose another directory with --data`
   return codedError('LOCKED', what)
 }
 

@@ -50,7 +50,7 @@ for (;;) {
     continue
   }
   const at = slotAt(number)
-  const word = (index: number): number => must(slots[at + index], 'word of a place')
+  const word = (index: number): number => must(slots[at + index], 'word of a read-ahead slot')
   const fd = word(FILE_DESCRIPTOR)
   const offset = word(OFFSET_HIGH) * 2 ** 31 + word(OFFSET_LOW)
   const length = word(LENGTH)

@@ -19,7 +19,7 @@ function sleep(): void {
 /** Closes sockets first: a thread that hangs in the kernel keeps them open even after SIGKILL. */
 function end(): void {
   // Write asynchronously, because standard error may be a file on the hung disk.
-  write(2, `A read of the disk has not ended for ${deadMs / 1_000} s: the process ends\n`, () => {})
+  write(2, `A disk read has not completed for ${deadMs / 1_000} s; exiting`, () => {})
   sleep()
   closeSockets()
   // PID 1 of a container survives this until its event loop runs again (ReadWatchdog.end()).

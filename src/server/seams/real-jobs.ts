@@ -93,7 +93,7 @@ export class RealJobs implements Jobs {
     this.#worker = null
     const died = codedError(
       'WORKER_DIED',
-      `the jobs thread ended${cause === null ? '' : `: ${cause.message}`}`,
+      `the background job thread exited${cause === null ? '' : `: ${cause.message}`}`,
     )
     for (const job of this.#queue.splice(0)) job.done(died, undefined)
   }

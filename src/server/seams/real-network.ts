@@ -138,7 +138,7 @@ class Dial {
   #upgrade(socket: Socket): void {
     const { host, port } = this.#address
     const failed = (error: Error): void => this.#fail(error)
-    const ended = (): void => this.#fail(codedError('ECONNRESET', `${bracketed(host)}:${port} hung up`))
+    const ended = (): void => this.#fail(codedError('ECONNRESET', `${bracketed(host)}:${port} closed the connection`))
     socket.once('error', failed)
     socket.once('end', ended)
     askForUpgrade(socket, `${bracketed(host)}:${port}`, (error) => {
@@ -176,7 +176,7 @@ class Dial {
       if (this.#isSettled) return
       if (error === null) return this.#succeed(new RealConnection(secured, socket, identityOf(cert)))
       if (tls.takesPlain) return this.#connectPlain(socket)
-      tls.onRefused(`${bracketed(host)}:${port}`, `dialled: ${handshakeFailure(error, secured)}`)
+      tls.onRefused(`${bracketed(host)}:${port}`, `outgoing connection: ${handshakeFailure(error, secured)}`)
       this.#fail(error)
     })
   }
@@ -222,7 +222,7 @@ function askForUpgrade(socket: Socket, host: string, done: (error: Error | null)
     socket.removeListener('data', data)
     socket.pause()
     if (head.kind === 'tooLarge' || !head.isUpgrade)
-      return done(new Error(`${host} does not take other nodes at its HTTP port`))
+      return done(new Error(`${host} does not accept peer connections on its HTTP port`))
     if (head.rest.length > 0) socket.unshift(head.rest)
     done(null)
   }

@@ -83,7 +83,7 @@ export class TlsAcceptor {
     this.#makeRoom()
     const remote = remoteOf(socket)
     const timer = this.setHandshakeTimer(() => {
-      this.#refuse(key, `the TLS handshake was not finished within ${this.#options.handshakeMs} ms`)
+      this.#refuse(key, `the TLS handshake did not complete within ${this.#options.handshakeMs} ms`)
     })
     this.#pending.set(key, { socket, remote, timer, done })
     socket.on('error', () => socket.destroy())
@@ -112,8 +112,8 @@ export class TlsAcceptor {
   #certificateRefusal(secured: TLSSocket): string | null {
     const { clients } = this.#options
     if (clients === 'none' || secured.authorized) return null
-    if (hasCertificate(secured)) return handshakeFailure(new Error('its certificate is refused'), secured)
-    return clients === 'required' ? 'it showed no certificate' : null
+    if (hasCertificate(secured)) return handshakeFailure(new Error('its certificate was rejected'), secured)
+    return clients === 'required' ? 'it presented no certificate' : null
   }
 
   #failed(error: NodeJS.ErrnoException, secured: TLSSocket): void {
@@ -140,7 +140,7 @@ export class TlsAcceptor {
   #makeRoom(): void {
     if (this.#pending.size < limits.tlsHandshakes) return
     for (const key of this.#pending.keys()) {
-      return this.#refuse(key, 'too many TLS handshakes at a time: the oldest gave way')
+      return this.#refuse(key, 'too many concurrent TLS handshakes; the oldest was dropped')
     }
   }
 }

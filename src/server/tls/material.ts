@@ -50,11 +50,11 @@ export function loadMaterial(paths: TlsPaths, passphrase: string): TlsMaterial {
   if (key === null || problems.length > 0) throw new Error(problems.join('; '))
   const endAtMs = ca.length === 0 || crl.length === 0 ? Number.POSITIVE_INFINITY : listsEndAtMs(crl, ca)
   if (endAtMs === null) {
-    throw new Error(`There is no list in ${paths.crl} (--tls-crl) of an authority in ${paths.ca} (--tls-ca)`)
+    throw new Error(`${paths.crl} (--tls-crl) contains no revocation list issued by a CA in ${paths.ca} (--tls-ca)`)
   }
   const own = chain.find((pem) => new X509Certificate(pem).checkPrivateKey(key.opened))
   if (own === undefined) {
-    throw new Error(`The key in ${paths.key} does not belong to the certificate in ${paths.cert}`)
+    throw new Error(`The key in ${paths.key} does not match the certificate in ${paths.cert}`)
   }
   // The node's own certificate must come first (RFC 8446, 4.4.2), wherever it is in the file.
   const cert = [own, ...chain.filter((pem) => pem !== own)].join('')
@@ -86,10 +86,10 @@ function privateKeyIn(path: string, passphrase: string): { pem: string; opened: 
   } catch {
     if (!pem.includes('ENCRYPTED')) throw new Error(`The private key in ${path} (--tls-key) is damaged`)
     if (passphrase !== '')
-      throw new Error(`The passphrase does not open the private key in ${path} (--tls-key)`)
+      throw new Error(`Wrong passphrase for the private key in ${path} (--tls-key)`)
     throw new Error(
-      `The private key in ${path} (--tls-key) is encrypted: put its passphrase into a file and name it by ` +
-        'KVORUM_TLS_KEY_PASSPHRASE_FILE',
+      `The private key in ${path} (--tls-key) is encrypted. Put its passphrase in a file and set ` +
+ "KVORUM_TLS_KEY_PASSPHRASE_FILE to that file's path",
     )
   }
 }

@@ -19,7 +19,7 @@ import type { PeerTls } from './peer-tls.ts'
 const WARN_DAYS = 30
 const DAY_MS = 86_400_000
 const CERTIFICATE_REQUIRED =
-  'this port wants a client certificate that the authority of this cluster has signed'
+  "this port requires a client certificate signed by the cluster's CA"
 
 export class NodeTls {
   readonly ports: TlsPorts
@@ -36,7 +36,7 @@ export class NodeTls {
     this.#clock = clock
     this.#material = loadMaterial(pathsOf(config), config.tlsKeyPassphrase)
     const clients = new RefusalReporter(clock, (remote, reason) =>
-      logger.warn('Refused a TLS client', { client: remote, reason }),
+      logger.warn('Refused a TLS client', { event: 'tls_client_refused', client: remote, reason }),
     )
     const onRefused = (remote: string, reason: string): void => clients.refused(remote, reason)
     const port = (mode: NodeConfig['tlsHttp'], protocol: string, refusal: string): TlsPort | null => {
@@ -93,7 +93,7 @@ export class NodeTls {
 
   #peerTls(takesPlain: boolean): PeerTls {
     const refusals = new RefusalReporter(this.#clock, (remote, reason) =>
-      this.#logger.warn('Refused a connection between nodes', { remote, reason }),
+      this.#logger.warn('Refused a peer connection', { event: 'peer_refused', remote, reason }),
     )
     const onRefused = (remote: string, reason: string): void => refusals.refused(remote, reason)
     const acceptor = new TlsAcceptor({
@@ -121,19 +121,20 @@ export class NodeTls {
   #logValidity(): void {
     const days = this.daysLeft
     const fields = { file: this.#material.paths.cert, until: this.#material.notAfter.toISOString() }
-    if (days < 0) this.#logger.error('The TLS certificate has expired', fields)
-    else if (days < WARN_DAYS) this.#logger.warn(`The TLS certificate expires in ${days} days`, fields)
-    else this.#logger.info('TLS is on', fields)
+    if (days < 0) this.#logger.error('The TLS certificate has expired', { event: 'tls_certificate_expired', ...fields })
+    else if (days < WARN_DAYS) this.#logger.warn(`The TLS certificate expires in ${days} days`, { event: 'tls_certificate_expiring', ...fields })
+    else this.#logger.info('TLS is enabled', { event: 'tls_enabled', ...fields })
     this.#logCrlExpiry()
-    for (const warning of this.#material.warnings) this.#logger.warn(warning)
+    for (const warning of this.#material.warnings) this.#logger.warn(warning, { event: 'tls_certificate_skipped' })
   }
 
   #logCrlExpiry(): void {
     const { listsEndAtMs } = this.#material
     const days = Math.floor((listsEndAtMs - this.#clock.wallMs()) / DAY_MS)
-    if (days < 0) this.#logger.error(`${crlExpiredMessage(this.#material)}: every certificate is refused`)
+    if (days < 0) this.#logger.error(`${crlExpiredMessage(this.#material)}, so all certificates are rejected`, { event: 'tls_crl_expired' })
     else if (days < WARN_DAYS) {
-      this.#logger.warn(`The revocation list expires in ${days} days: then every certificate is refused`, {
+      this.#logger.warn(`The revocation list expires in ${days} days. After that, all certificates will be rejected`, {
+        event: 'tls_crl_expiring',
         file: this.#material.paths.crl,
         until: new Date(listsEndAtMs).toISOString(),
       })

@@ -33,7 +33,7 @@ export function readPem(path: string, setting: string, expected: PemContent, war
     throw new Error(`Cannot read ${location}: ${readFailure(error)}`)
   }
   const refuse = (reason: string): Error =>
-    new Error(`There is no ${expected} in PEM form in ${location}${reason === '' ? '' : `: ${reason}`}`)
+    new Error(`No ${expected} in PEM format found in ${location}${reason === '' ? '' : `: ${reason}`}`)
   let text: string
   try {
     text = pemText(bytes)
@@ -51,9 +51,9 @@ export function readPem(path: string, setting: string, expected: PemContent, war
     isWhole(block) ? [] : [damage(at, blocks.length, location)],
   )
   if (begun.length > blocks.length)
-    problems.push(`A ${expected} in ${location} is cut off: its END line is missing`)
+    problems.push(`A ${expected} in ${location} is truncated: its END line is missing`)
   if (problems.length > 0 && (warn === undefined || whole.length === 0)) throw new Error(problems.join('; '))
-  for (const problem of problems) warn?.(`${problem}. It is left out`)
+  for (const problem of problems) warn?.(`${problem}. It is skipped`)
   return whole
 }
 
@@ -99,14 +99,14 @@ function binaryReason(bytes: Buffer, path: string, expected: PemContent): string
     const part = expected === 'private key' ? '-nocerts -nodes' : '-nokeys'
     return `it is a PKCS#12 container (.pfx, .p12). ${convert(`pkcs12 ${part}`)}`
   }
-  if (certificateIn(bytes) !== null) return `it is a certificate in DER form. ${convert('x509 -inform der')}`
+  if (certificateIn(bytes) !== null) return `it is a certificate in DER format. ${convert('x509 -inform der')}`
   const isKey = (['pkcs8', 'sec1', 'pkcs1'] as const).some((type) =>
     succeeds(() => createPrivateKey({ key: bytes, format: 'der', type })),
   )
-  if (isKey) return `it is a private key in DER form. ${convert('pkey -inform der')}`
+  if (isKey) return `it is a private key in DER format. ${convert('pkey -inform der')}`
   const isDer = bytes[0] === 0x30
   return isDer && expected === 'revocation list'
-    ? `it may be one in DER form. ${convert('crl -inform der')}`
+    ? `it may be in DER format. ${convert('crl -inform der')}`
     : null
 }
 
@@ -115,13 +115,13 @@ function textReason(text: string, path: string, expected: PemContent): string {
   if (text.trim() === '') return 'it is empty'
   const label = /-----BEGIN ([A-Z0-9 ]+)-----/.exec(text)?.[1] ?? ''
   if (label === '') return ''
-  if (new RegExp(`^${LABELS[expected]}$`).test(label)) return 'it is cut off, its END line is missing'
-  if (label.endsWith('CERTIFICATE REQUEST')) return 'it is a request, which an authority has yet to sign'
+  if (new RegExp(`^${LABELS[expected]}$`).test(label)) return 'it is truncated (the END line is missing)'
+  if (label.endsWith('CERTIFICATE REQUEST')) return 'it is a certificate signing request, which a CA must sign first'
   if (label === 'PKCS7')
     return `it is PKCS#7. Convert it: openssl pkcs7 -print_certs -in ${path} -out ${path}.pem`
   if (label === 'OPENSSH PRIVATE KEY')
-    return `it is a key of OpenSSH. Convert it, in place: ssh-keygen -p -m PEM -f ${path}`
-  return `it holds a ${label.toLowerCase().replace('x509 crl', 'revocation list')}`
+    return `it is an OpenSSH key. Convert it in place: ssh-keygen -p -m PEM -f ${path}`
+  return `it contains a ${label.toLowerCase().replace('x509 crl', 'revocation list')}`
 }
 
 function succeeds(attempt: () => unknown): boolean {

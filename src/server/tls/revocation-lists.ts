@@ -104,7 +104,7 @@ function timeOf(time: DerElement | undefined): number {
   const [, date = '', rest = ''] = /^(\d{8})(\d{6})Z$/.exec(century + text) ?? []
   const [year, month, day] = [date.slice(0, 4), date.slice(4, 6), date.slice(6)]
   const endsAtMs = Date.parse(`${year}-${month}-${day}T${rest.replace(/(..)(..)(..)/, '$1:$2:$3')}Z`)
-  if (Number.isNaN(endsAtMs)) throw new Error(`${text} is no time of DER`)
+  if (Number.isNaN(endsAtMs)) throw new Error(`${text} is not a valid DER time`)
   return endsAtMs
 }
 
@@ -117,7 +117,7 @@ function elementsOf(content: Buffer = Buffer.alloc(0)): DerElement[] {
     const lengthBytes = short < 0x80 ? 0 : short & 0x7f
     const start = at + 2 + lengthBytes
     const length = lengthBytes === 0 ? short : content.readUIntBE(at + 2, lengthBytes)
-    if (start + length > content.length) throw new RangeError('a value of DER is cut off')
+    if (start + length > content.length) throw new RangeError('a DER value is truncated')
     found.push({ tag, content: content.subarray(start, start + length) })
     at = start + length
   }

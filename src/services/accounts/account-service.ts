@@ -279,7 +279,7 @@ export class AccountService implements Accounts, EffectsListener {
     if (removed !== undefined) {
       return this.#passwords.find(account.verifiers, removed, (id) => {
         if (id === null) return busy()
-        if (id === 0) return done(null, { text: 'the user does not have the password that is to be removed' })
+        if (id === 0) return done(null, { text: 'the password to remove is not set for this user' })
         const verifiers = account.verifiers.filter((verifier) => verifier.id !== id)
         const rest = { account: { ...account, verifiers }, addedPasswords }
         this.#withPasswords({ ...rest, removedPasswords: removedPasswords.slice(1) }, done)
@@ -288,7 +288,7 @@ export class AccountService implements Accounts, EffectsListener {
     const [added] = addedPasswords
     if (added === undefined) return done(account, null)
     if (account.verifiers.length >= limits.accountPasswords) {
-      return done(null, { text: `a user has ${limits.accountPasswords} passwords at most` })
+      return done(null, { text: `a user can have at most ${limits.accountPasswords} passwords` })
     }
     this.#passwords.make(added, account.verifiers, (made) => {
       if (made === null) return busy()

@@ -26,10 +26,10 @@ import { BlockedClient, type UnblockReason } from './waiter.ts'
 const BACKOFF_MS = 100
 /** The most keys whose states are read at once. */
 const READ_KEYS_MAX = 256
-const OVERLOADED = errorCodeReply('OVERLOADED', 'too much waits at it')
+const OVERLOADED = errorCodeReply('OVERLOADED', 'blocked clients have reached their memory limit')
 /** One client must not use up the memory for all blocked clients. */
 const CLIENT_BYTES_MAX = limits.waitingBytes / 64
-const TOO_LARGE = errorCodeReply('TOO_LARGE', 'what one client waits for takes 1 MiB at most')
+const TOO_LARGE = errorCodeReply('TOO_LARGE', 'the blocking request of one client can use at most 1 MiB')
 const UNBLOCKED = errorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK')
 /** Errors that are temporary and say nothing about the command. */
 const TRANSIENT: readonly ErrorCode[] = [
@@ -350,7 +350,7 @@ export class BlockedClients implements BlockingApi, EffectsListener {
   }
 
   #finish(waiter: BlockedClient, reply: Buffer | null, sinceMs = this.#host.clock.monotonicMs()): void {
-    assert(!waiter.isOver, 'Who waited was told twice')
+    assert(!waiter.isOver, 'A blocked client was answered twice')
     waiter.isOver = true
     waiter.timer?.cancel()
     this.#timedOut.delete(waiter)

@@ -53,10 +53,10 @@ export function encodeArchiveHeader(): Buffer {
 /** Returns what is wrong with the header, or null. */
 export function checkArchiveHeader(bytes: Buffer): string | null {
   if (bytes.length < ARCHIVE_HEADER_SIZE || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) {
-    return 'it does not begin as archived log does'
+    return 'it is not a log archive segment'
   }
   const version = readU32(bytes, MAGIC.length)
-  return version === FORMAT_VERSION ? null : `its format ${version} is of a later version of this program`
+  return version === FORMAT_VERSION ? null : `format version ${version} requires a newer version of Kvorum`
 }
 
 /** `crc` covers everything before the summary. */

@@ -117,13 +117,13 @@ class ArchiveReader implements ArchivedEntries {
 
   #shortened(last: number): Error {
     const { location } = this.#options.target
-    const what = `The log in ${location} ends at entry ${last}, but was listed up to ${this.#lastListed}`
+    const what = `The archived log in ${location} ends at entry ${last}, but was earlier listed up to entry ${this.#lastListed}`
     return new DestinationError('INCOMPLETE', `${what}: files were deleted, or the listing is incomplete`)
   }
 
   #otherHistory(): Error {
     const { target } = this.#options
-    const what = `The log in ${target.location} behind entry ${this.#last.index} is of another history than the backup`
+    const what = `The archived log in ${target.location} diverges from the backup's history after entry ${this.#last.index}`
     return codedError('OTHER_LOG', what)
   }
 
@@ -152,6 +152,6 @@ class ArchiveReader implements ArchivedEntries {
   #foreign(piece: ArchiveSegmentReader): Error {
     const { target, head } = this.#options
     const found = piece.summary?.clusterId
-    return codedError('FOREIGN', `${target.location} has log of ${found}, not of ${head.clusterId}`)
+    return codedError('FOREIGN', `The archived log in ${target.location} belongs to cluster ${found}, not ${head.clusterId}`)
   }
 }

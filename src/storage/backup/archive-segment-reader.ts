@@ -81,7 +81,7 @@ export class ArchiveSegmentReader {
     this.#target.read(this.piece.name, at, wanted, (error, bytes) => {
       if (error !== null) return done(error, [])
       if (bytes.length < wanted)
-        return done(this.#corrupt(at + bytes.length, 'the piece is cut off here'), [])
+        return done(this.#corrupt(at + bytes.length, 'the segment is truncated'), [])
       this.#take(bytes, done)
     })
   }
@@ -131,11 +131,11 @@ export class ArchiveSegmentReader {
   #finish(done: Callback<readonly Entry[]>): void {
     if (this.#index !== this.piece.last + 1) return done(this.#corrupt(this.#end, this.#expected()), [])
     const isWhole = this.#crc === this.#expectedCrc || this.#isDamaged
-    done(isWhole ? null : this.#corrupt(this.#end, 'the checksum of the whole piece does not match'), [])
+    done(isWhole ? null : this.#corrupt(this.#end, 'segment checksum mismatch'), [])
   }
 
   #expected(): string {
-    return `no valid entry ${this.#index}`
+    return `entry ${this.#index} is missing or invalid`
   }
 
   #corrupt(offset: number, what: string): CorruptError {

@@ -56,10 +56,10 @@ export function readCheckedSummary(
     if (error !== null) return fail(error)
     const found = decodeArchiveSummary(bytes)
     const file = pathIn(target, segment.name)
-    if (found === null) return fail(new CorruptError(file, offset, 'the piece is cut off or damaged here'))
+    if (found === null) return fail(new CorruptError(file, offset, 'the segment is truncated or damaged'))
     const { first, last, clusterId } = found.summary
     if (first !== segment.first || last !== segment.last || shortClusterId(clusterId) !== segment.cluster) {
-      return fail(new CorruptError(file, offset, `it holds entries ${first} to ${last} of ${clusterId}`))
+      return fail(new CorruptError(file, offset, `it unexpectedly contains entries ${first} to ${last} of cluster ${clusterId}`))
     }
     done(null, found)
   })

@@ -62,19 +62,19 @@ export function encodeBackup(head: BackupHeader, manifest: Buffer, tables: reado
 
 /** `bytes` is the whole file or at least its first HEAD_BYTES. Throws CORRUPT or WRONG_KEY, naming `file`. */
 export function decodeSummary(bytes: Buffer, file: string): BackupSummary {
-  if (isEncrypted(bytes)) throw new DestinationError('WRONG_KEY', `${file} is encrypted: name its key file`)
-  if (!isBackupFile(bytes)) throw new CorruptError(file, 0, 'not a backup')
+  if (isEncrypted(bytes)) throw new DestinationError('WRONG_KEY', `${file} is encrypted: specify its key file`)
+  if (!isBackupFile(bytes)) throw new CorruptError(file, 0, 'not a backup file')
   const length = bytes.length < HEAD_OFFSET ? Number.POSITIVE_INFINITY : readU32(bytes, 12)
   const end = HEAD_OFFSET + length
   if (length > HEAD_LENGTH_MAX || bytes.length < end + 4)
-    throw new CorruptError(file, Math.min(bytes.length, 12), 'the head is cut short')
-  if (crc32(bytes.subarray(0, end)) !== readU32(bytes, end)) throw new CorruptError(file, 0, 'head checksum')
+    throw new CorruptError(file, Math.min(bytes.length, 12), 'the header is truncated')
+  if (crc32(bytes.subarray(0, end)) !== readU32(bytes, end)) throw new CorruptError(file, 0, 'header checksum mismatch')
   const version = readU32(bytes, 8)
   if (version !== FORMAT_VERSION)
-    throw new CorruptError(file, 8, `format version ${version} is not known: a later Kvorum has made it`)
+    throw new CorruptError(file, 8, `format version ${version} requires a newer version of Kvorum`)
   const fields = parseJsonObject<BackupSummary & BackupHeader>(bytes.toString('utf8', HEAD_OFFSET, end))
   const head = headOf(fields)
-  if (head === null) throw new CorruptError(file, HEAD_OFFSET, 'the head does not say what it must')
+  if (head === null) throw new CorruptError(file, HEAD_OFFSET, 'the header is malformed')
   const { tables, bytes: size } = fields as BackupSummary
   return { head, tables: countOr0(tables), bytes: countOr0(size) }
 }
@@ -88,9 +88,9 @@ export function decodeBackup(bytes: Buffer, file: string): BackupContents {
   const { head } = decodeSummary(bytes, file)
   const start = HEAD_OFFSET + readU32(bytes, 12) + 4
   const end = bytes.length - 4
-  if (end < start) throw new CorruptError(file, bytes.length, 'the file is cut short')
+  if (end < start) throw new CorruptError(file, bytes.length, 'the file is truncated')
   if (crc32(bytes.subarray(0, end)) !== readU32(bytes, end))
-    throw new CorruptError(file, start, 'the manifest is damaged or cut short')
+    throw new CorruptError(file, start, 'the manifest is damaged or truncated')
   const manifest = bytes.subarray(start, end)
   return { head, manifest, tables: manifestSSTables(decoded(manifest, `${file}, manifest`)) }
 }

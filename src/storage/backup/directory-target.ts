@@ -124,14 +124,14 @@ class DirectoryTarget implements BackupTarget {
     const { disk, mustExist } = this.#options
     disk.realPath(this.location, (error) => {
       if (!isMissing(error)) return done(error, error === null)
-      const what = `There is no folder ${this.location}: make it, on the disk that is meant for backups`
+      const what = `The directory ${this.location} does not exist: create it on the disk that is meant for backups`
       done(mustExist === true ? new DestinationError('ENOENT', what) : null, false)
     })
   }
 
   /** Resolves an existing name to its path, and rejects symbolic links. '' is the destination itself. */
   #find(name: string, done: Callback<string>): void {
-    assert(name === '' || isObjectName(name), () => `'${name}' is no name of an object`)
+    assert(name === '' || isObjectName(name), () => `'${name}' is not a valid object name`)
     const { disk } = this.#options
     const path = name === '' ? this.location : `${this.location}/${name}`
     disk.realPath(this.location, (error, root) => {
@@ -145,7 +145,7 @@ class DirectoryTarget implements BackupTarget {
 
   /** Checks each directory on the path before anything is created in it. */
   #makeFolderOf(name: string, done: Callback): void {
-    assert(isObjectName(name), () => `'${name}' is no name of an object`)
+    assert(isObjectName(name), () => `'${name}' is not a valid object name`)
     const parts = name.split('/').slice(0, -1)
     const folders = ['', ...parts.map((_, at) => parts.slice(0, at + 1).join('/'))]
     const enter = (folder: string, next: Callback): void =>
@@ -235,6 +235,6 @@ function folderNameOf(name: string): string {
 function linkError(path: string, real: string): Error {
   return new DestinationError(
     'LINK',
-    `${path} is a link to ${real}: a place for backups must hold its files itself`,
+    `${path} is a symbolic link to ${real}: links are not allowed inside a backup destination`,
   )
 }

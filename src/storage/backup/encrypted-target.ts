@@ -85,7 +85,7 @@ class EncryptedTarget implements BackupTarget {
       const path = pathIn(this, name)
       if (isBackupFile(head))
         return done(
-          new DestinationError('WRONG_KEY', `${path} is not encrypted: leave out the key file`),
+          new DestinationError('WRONG_KEY', `${path} is not encrypted: omit the key file`),
           none,
         )
       const open = (): Buffer => openHead(head, this.#key, name, path)
@@ -118,7 +118,7 @@ class EncryptedTarget implements BackupTarget {
   #open(name: string, key: Buffer, first: number, sealed: Buffer, isEnd: boolean): Buffer {
     const path = pathIn(this, name)
     const plain: Buffer[] = []
-    if (sealed.length === 0 && first === 0) throw new CorruptError(path, 0, 'the file is cut short')
+    if (sealed.length === 0 && first === 0) throw new CorruptError(path, 0, 'the file is truncated')
     for (let at = 0; at < sealed.length; at += SEALED_BYTES) {
       const index = first + plain.length
       const chunk = sealed.subarray(at, at + SEALED_BYTES)
@@ -127,7 +127,7 @@ class EncryptedTarget implements BackupTarget {
       if (opened === null) {
         const isCut = isLast && openChunk(key, index, false, chunk) !== null
         const offset = (index + (isCut ? 1 : 0)) * CHUNK_BYTES
-        throw new CorruptError(path, offset, isCut ? 'the file is cut short' : 'damaged, or cut short here')
+        throw new CorruptError(path, offset, isCut ? 'the file is truncated' : 'the file is damaged or truncated')
       }
       plain.push(opened)
     }

@@ -52,14 +52,14 @@ export function encodeHead({ mark }: BackupKey, salt: Buffer): Buffer {
 
 /** Checks a header and derives the object's key. `path` is for messages. Throws CORRUPT or WRONG_KEY. */
 export function openHead(head: Buffer, key: BackupKey, name: string, path: string): Buffer {
-  if (!isEncrypted(head)) throw new CorruptError(path, 0, 'it is not encrypted, or its beginning is damaged')
+  if (!isEncrypted(head)) throw new CorruptError(path, 0, 'the file is not encrypted, or its header is damaged')
   if (head.length < HEAD_SIZE || crc32(head.subarray(0, 36)) !== readU32(head, 36))
-    throw new CorruptError(path, 0, 'head checksum')
+    throw new CorruptError(path, 0, 'header checksum mismatch')
   const version = readU32(head, 8)
   if (version !== FORMAT_VERSION)
-    throw new CorruptError(path, 8, `format version ${version} is not known: a later Kvorum has made it`)
+    throw new CorruptError(path, 8, `format version ${version} requires a newer version of Kvorum`)
   if (!head.subarray(28, 36).equals(key.mark))
-    throw new DestinationError('WRONG_KEY', `${path} is encrypted with another key`)
+    throw new DestinationError('WRONG_KEY', `${path} is encrypted with a different key`)
   return objectKey(key, head.subarray(12, 28), name)
 }
 

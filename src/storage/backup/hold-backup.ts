@@ -66,7 +66,7 @@ class Hold implements BackupHold {
       target.list('', (error, objects) => {
         if (error === null && objects.some((object) => object.name === name)) return done(null, this)
         this.release()
-        const gone = new DestinationError('ENOENT', `${pathIn(target, name)} was removed a moment ago`)
+        const gone = new DestinationError('ENOENT', `${pathIn(target, name)} has just been removed`)
         done(error ?? gone, undefined as never)
       }),
     )

@@ -31,7 +31,7 @@ export function backupId(
   const { index, clusterId } = head
   const crc = readU32(manifest, manifest.length - 4)
   const id = `${timeText(timeMs)}-${index}-${clusterDigits(clusterId)}-${digits(crc)}`
-  assert(isBackupId(id), () => `'${id}' is no name of a backup`)
+  assert(isBackupId(id), () => `'${id}' is not a valid backup ID`)
   return id
 }
 

@@ -26,7 +26,7 @@ export function readBackup(target: BackupTarget, id: string, done: Callback<Open
   readBackupFile(target, backupName(id), (error, contents) => {
     if (error !== null) return done(error, undefined as never)
     const tables = new Map(contents.tables.map((table) => [table.name, table]))
-    const tableOf = (name: string): SSTableInfo => must(tables.get(name), 'table of the backup')
+    const tableOf = (name: string): SSTableInfo => must(tables.get(name), 'SSTable of the backup')
     done(null, {
       ...contents,
       fileOf: (name) => pathIn(target, sstableObjectName(tableOf(name))),
@@ -58,7 +58,7 @@ function readSSTable(
     if (errorCode(error) === 'ENOENT') done(new CorruptError(path, 0, 'the file is missing'), bytes)
     else if (error !== null) done(error, bytes)
     else if (bytes.length < wanted)
-      done(new CorruptError(path, offset + bytes.length, 'the file is cut short'), bytes)
+      done(new CorruptError(path, offset + bytes.length, 'the file is truncated'), bytes)
     else done(null, bytes)
   })
 }
@@ -73,7 +73,7 @@ function readObject(target: BackupTarget, name: string, done: Callback<Buffer>):
       size += bytes.length
       if (bytes.length < READ_BYTES) done(null, Buffer.concat(chunks))
       else if (size <= limits.backupFileBytes) more()
-      else done(new CorruptError(pathIn(target, name), size, 'it is larger than any backup'), bytes)
+      else done(new CorruptError(pathIn(target, name), size, 'the file is too large to be a backup file'), bytes)
     })
   more()
 }

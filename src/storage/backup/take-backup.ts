@@ -165,7 +165,7 @@ class BackupRun {
         if (at === table.size) return finish()
         source.read(table.name, at, Math.min(READ_BYTES, table.size - at), (readError, bytes) => {
           if (readError !== null) return fail(readError)
-          if (bytes.length === 0) return fail(new CorruptError(table.name, at, 'the table is cut short'))
+          if (bytes.length === 0) return fail(new CorruptError(table.name, at, 'the SSTable is truncated'))
           writer.append(bytes, (failure) => {
             if (failure !== null) return fail(failure)
             at += bytes.length
@@ -177,7 +177,7 @@ class BackupRun {
         })
       }
       const finish = (): void => {
-        if (sum !== table.crc) return fail(new CorruptError(table.name, 0, 'the table has another checksum'))
+        if (sum !== table.crc) return fail(new CorruptError(table.name, 0, 'SSTable checksum mismatch'))
         this.#copiedTables++
         this.#damaged.delete(sstableObjectName(table))
         writer.commit(done)
@@ -229,7 +229,7 @@ class BackupRun {
   #lost(name: string): void {
     const { location } = this.#options.target
     this.#fail(
-      new DestinationError('LOST', `Somebody removes files from ${location} while they are written: ${name}`),
+      new DestinationError('LOST', `${name} was removed from ${location} while the backup was being written`),
     )
   }
 

@@ -78,7 +78,7 @@ function groupInputs(version: LsmVersion, group: RunGroup): InputRange[] {
 }
 
 function lowest(keys: readonly ByteString[]): ByteString {
-  return must(keys.toSorted()[0], 'run to merge')
+  return must(keys.toSorted()[0], 'run to compact')
 }
 
 /** Plans an in-place rewrite of an SSTable that is largely hidden by range tombstones. */

@@ -5,6 +5,7 @@
  * only that step, whose files are removed before it is retried.
  */
 
+import type { LogFields } from '../../lib/logger.ts'
 import { assert } from '../../lib/assert.ts'
 import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
@@ -50,7 +51,7 @@ export interface CompactionRunnerOptions {
   readonly tables: SSTableSet
   readonly onManifest: (index: number) => void
   readonly onFatal: (error: Error) => void
-  readonly warn: (message: string, fields: Record<string, unknown>) => void
+  readonly warn: (message: string, fields: LogFields) => void
 }
 
 type JobKind = 'flush' | 'compact'
@@ -126,7 +127,7 @@ export class CompactionRunner {
 
   /** While paused: makes `manifest` (with this node's own file numbers) durable and opens its SSTables. */
   install(manifest: Manifest, done: (error: Error | null, version: LsmVersion | null) => void): void {
-    assert(this.#paused && !this.#busy, 'An install needs paused maintenance')
+    assert(this.#paused && !this.#busy, 'Flushes and compactions must be paused during a snapshot install')
     this.#nextFile = Math.max(this.#nextFile, manifest.nextFile)
     const own = { ...manifest, nextFile: this.#nextFile }
     this.#busy = true
@@ -258,7 +259,8 @@ export class CompactionRunner {
   #retryLater(kind: JobKind, error: Error): void {
     this.jobFailures++
     const delayMs = backoffMs(BACKOFF[kind], this.#failures[kind]++)
-    this.#options.warn(`A ${kind} failed and will be tried again`, {
+    this.#options.warn(`A ${kind === 'flush' ? 'flush' : 'compaction'} failed and will be retried`, {
+      event: kind === 'flush' ? 'flush_failed' : 'compaction_failed',
       job: kind,
       error: error.message,
       code: errorCode(error),

@@ -50,7 +50,7 @@ export class SnapshotGoneError extends Error implements CodedError {
   readonly code = 'GONE'
 
   constructor() {
-    super('Cannot finish: the pinned state is gone')
+    super('Cannot finish: the snapshot is no longer available')
   }
 }
 

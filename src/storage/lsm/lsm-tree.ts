@@ -6,6 +6,7 @@
  * it.
  */
 
+import type { LogFields } from '../../lib/logger.ts'
 import type { BlockingReads, FetchPlan } from '../../engine/state/store.ts'
 import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
 import { assert } from '../../lib/assert.ts'
@@ -72,7 +73,7 @@ export function openStore(options: StoreOptions, done: Callback<Store>): void {
     blockCacheBytes: options.blockCacheBytes ?? limits.blockCacheBytes,
     tableBytes: options.tableBytes ?? Math.max(SSTABLE_BYTES_MIN, memtableBytes / SSTABLES_PER_MEMTABLE),
     pinnedBytes: options.pinnedBytes ?? limits.snapshotMemoryBytes,
-    warn: (message: string, fields: Record<string, unknown>): void => options.log?.('warn', message, fields),
+    warn: (message: string, fields: LogFields): void => options.log?.('warn', message, fields),
   }
   openFiles(full, (error, files) => {
     if (error === null) done(null, new LsmTree(full, files))
@@ -272,7 +273,7 @@ class LsmTree implements Store {
 
   seal(meta: Buffer): void {
     assert(!this.#inEntry, 'Cannot seal inside an entry')
-    assert(!this.stalled, 'Cannot seal: sealed memtables wait for their flush')
+    assert(!this.stalled, 'Cannot seal: too many sealed memtables are waiting to be flushed')
     const { active, sealed, drops } = this.#state
     this.#state.sealed = [
       ...sealed,
@@ -324,7 +325,7 @@ class LsmTree implements Store {
   readFile(name: string, offset: number, length: number, done: Callback<Buffer>): void {
     const table = this.#files.tables.byName.get(name)
     if (table !== undefined) return table.read(offset, length, done)
-    const error = new Error(`Cannot read ${name}: no snapshot holds it`)
+    const error = new Error(`Cannot read ${name}: it is not part of an open snapshot`)
     this.#options.clock.defer(() => done(error, Buffer.alloc(0)))
   }
 

@@ -88,14 +88,14 @@ export function encodeManifest(manifest: Manifest): Buffer {
 /** Throws CorruptError, with `file` as the name of the source. */
 export function decodeManifest(bytes: Buffer, file = MANIFEST_NAME): Manifest {
   if (bytes.length < 48 || !bytes.subarray(0, 8).equals(MAGIC))
-    throw new CorruptError(file, 0, 'not a manifest')
+    throw new CorruptError(file, 0, 'not a manifest file')
   const end = bytes.length - 4
   if (crc32(bytes.subarray(0, end)) !== readU32(bytes, end))
-    throw new CorruptError(file, end, 'manifest checksum')
+    throw new CorruptError(file, end, 'manifest checksum mismatch')
   const reader = new VarintReader(bytes, 8, end)
   const version = reader.u32()
   if (version !== MANIFEST_FORMAT_VERSION)
-    throw new CorruptError(file, 8, `format version ${version} is not known`, true)
+    throw new CorruptError(file, 8, `unknown format version ${version}`, true)
   const manifest = {
     index: reader.u64(),
     term: reader.u64(),
@@ -105,7 +105,7 @@ export function decodeManifest(bytes: Buffer, file = MANIFEST_NAME): Manifest {
     drops: times(reader.varint(), () => readDrop(reader)),
     meta: Buffer.from(reader.bytes(reader.varint())),
   }
-  assert(reader.left === 0, () => `Manifest has ${reader.left} bytes too many`)
+  assert(reader.left === 0, () => `Manifest has ${reader.left} trailing bytes`)
   return manifest
 }
 
@@ -149,7 +149,7 @@ function readRun(reader: VarintReader, file: string): ManifestRun {
 
 function readTable(reader: VarintReader, file: string): ManifestSSTable {
   const name = reader.sizedText()
-  if (!isSSTableName(name)) throw new CorruptError(file, reader.at, `'${name}' is no table name`)
+  if (!isSSTableName(name)) throw new CorruptError(file, reader.at, `'${name}' is not a valid SSTable name`)
   const lower = reader.sizedText()
   const size = reader.varint()
   const crc = reader.u32()

@@ -4,6 +4,7 @@
  * have been read.
  */
 
+import type { LogFields } from '../../lib/logger.ts'
 import { directoryOf } from '../atomic-file.ts'
 import type { Callback, Disk } from '../disk.ts'
 import { type CallbackStep, steps } from '../steps.ts'
@@ -32,7 +33,7 @@ export interface OpenedFiles {
 
 export interface OpenFilesOptions extends StoreOptions {
   readonly blockCacheBytes: number
-  readonly warn: (message: string, fields: Record<string, unknown>) => void
+  readonly warn: (message: string, fields: LogFields) => void
 }
 
 /** Fails with CORRUPT (with file and offset) if stored data is damaged, or with a system error. */

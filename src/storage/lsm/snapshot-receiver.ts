@@ -60,7 +60,7 @@ export class SnapshotFileReceiver {
     })
     const clash = infos.find(({ name, crc }) => (tables.byName.get(name)?.info.crc ?? crc) !== crc)
     const error =
-      clash === undefined ? null : new CorruptError(clash.name, 0, 'another file of that name is here')
+      clash === undefined ? null : new CorruptError(clash.name, 0, 'a different file with that name already exists')
     clock.defer(() => done(error, error === null ? present.map(({ name, size }) => ({ name, size })) : []))
   }
 
@@ -167,7 +167,7 @@ export class SnapshotFileReceiver {
   #dropUnwanted(name: string, file: DiskFile, done: Callback): void {
     file.close(() => {
       if (!this.#parts.has(name)) this.#options.tables.removeFiles([name + PART_SUFFIX])
-      done(new Error(`${name} is not wanted any more`))
+      done(new Error(`${name} is no longer needed`))
     })
   }
 

@@ -80,11 +80,11 @@ export function encodeFooter(layout: SSTableLayout): Buffer {
 export function decodeFooter(bytes: Buffer, file: string, size: number): SSTableLayout {
   const at = size - FOOTER_SIZE
   if (bytes.length !== FOOTER_SIZE) throw new CorruptError(file, at, `footer has ${bytes.length} bytes`)
-  if (!bytes.subarray(0, 8).equals(MAGIC)) throw new CorruptError(file, at, 'not a table')
-  if (crc32(bytes.subarray(0, 60)) !== readU32(bytes, 60)) throw new CorruptError(file, at, 'footer checksum')
+  if (!bytes.subarray(0, 8).equals(MAGIC)) throw new CorruptError(file, at, 'not an SSTable')
+  if (crc32(bytes.subarray(0, 60)) !== readU32(bytes, 60)) throw new CorruptError(file, at, 'footer checksum mismatch')
   const version = readU32(bytes, 8)
   if (version !== SSTABLE_FORMAT_VERSION)
-    throw new CorruptError(file, at, `format version ${version} is not known`, true)
+    throw new CorruptError(file, at, `unknown format version ${version}`, true)
   const layout = {
     filterOffset: readU64(bytes, 16),
     indexOffset: readU64(bytes, 24),
@@ -96,7 +96,7 @@ export function decodeFooter(bytes: Buffer, file: string, size: number): SSTable
   }
   const { filterOffset, indexOffset, summaryOffset, footerOffset } = layout
   const ordered = filterOffset <= indexOffset && indexOffset <= summaryOffset && summaryOffset <= footerOffset
-  if (!ordered || footerOffset !== at) throw new CorruptError(file, at, 'footer contradicts itself')
+  if (!ordered || footerOffset !== at) throw new CorruptError(file, at, 'the footer is inconsistent')
   return layout
 }
 
@@ -114,7 +114,7 @@ export function decodeMeta(bytes: Buffer, layout: SSTableLayout, file: string): 
   const part = (start: number, end: number, crc: number, what: string): Buffer => {
     const view = bytes.subarray(start - layout.filterOffset, end - layout.filterOffset)
     if (view.length !== end - start || crc32(view) !== crc)
-      throw new CorruptError(file, start, `${what} checksum`)
+      throw new CorruptError(file, start, `${what} checksum mismatch`)
     return view
   }
   const { filterOffset, indexOffset, summaryOffset, footerOffset } = layout

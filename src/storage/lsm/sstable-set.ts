@@ -1,4 +1,5 @@
 /** The set of open SSTables, by name. It opens those that a manifest lists and deletes unreferenced files. */
+import type { LogFields } from '../../lib/logger.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Callback } from '../disk.ts'
 import { openSSTable, type SSTable, type SSTableContext } from './sstable.ts'
@@ -8,7 +9,7 @@ import type { SSTableInfo } from './sstable-format.ts'
 const OPENS_AT_ONCE = 8
 
 export interface SSTableSetOptions extends Omit<SSTableContext, 'onUnused'> {
-  readonly warn: (message: string, fields: Record<string, unknown>) => void
+  readonly warn: (message: string, fields: LogFields) => void
 }
 
 export class SSTableSet {
@@ -107,7 +108,7 @@ export class SSTableSet {
     disk.remove(`${folder}/${name}`, (error) => {
       this.#removing--
       if (error !== null && errorCode(error) !== 'ENOENT') {
-        warn('Cannot remove a file that is not needed', { file: name, error: error.message })
+        warn('Cannot remove an obsolete file', { event: 'file_removal_failed', file: name, error: error.message })
       }
       if (this.#removing > 0) return
       const waiting = this.#waiting

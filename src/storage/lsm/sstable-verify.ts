@@ -52,12 +52,12 @@ class Verifier {
     if (end === null) return
     if (end < size) {
       // The footer and index were at the end, so the blocks cannot be located.
-      this.#report(end, `the file is cut short: it should have ${size} bytes`)
+      this.#report(end, `the file is truncated: expected ${size} bytes`)
       return
     }
-    if (end > size) this.#report(size, `the file is too long: it should have ${size} bytes`)
+    if (end > size) this.#report(size, `the file is too long: expected ${size} bytes`)
     yield* this.#parts()
-    if (this.#found === 0) this.#report(0, 'checksum of the whole file')
+    if (this.#found === 0) this.#report(0, 'file checksum mismatch')
   }
 
   /** Returns null if the file is intact; otherwise its length, or the expected size after a read error. */
@@ -99,7 +99,7 @@ class Verifier {
     const bytes = yield { offset: from, length: to - from, isNew: false }
     if (bytes instanceof Error) this.#reportError(from, bytes)
     else if (bytes.length === to - from && crc32(bytes) === crc) return bytes
-    else this.#report(from, `${what} checksum`)
+    else this.#report(from, `${what} checksum mismatch`)
     return null
   }
 
@@ -108,7 +108,7 @@ class Verifier {
     if (bytes === null) return null
     const index = decoded(() => new SSTableIndex(bytes))
     if (index instanceof SSTableIndex && isOrdered(index, indexOffset)) return index
-    this.#report(indexOffset, 'the index contradicts itself')
+    this.#report(indexOffset, 'the index is inconsistent')
     return null
   }
 
@@ -134,7 +134,7 @@ class Verifier {
     for (let block = first; block < end; block++) {
       const at = index.offset(block) - start
       if (blockChecksum(bytes.subarray(at, at + index.blockSize(block))) !== index.crc(block))
-        this.#report(start + at, 'block checksum')
+        this.#report(start + at, 'block checksum mismatch')
     }
     return true
   }

@@ -75,7 +75,7 @@ export class SSTableOutputs {
 
   #open(): SSTableWriter {
     const { folder, prefix, firstNumber, numbers, blockBytes = BLOCK_BYTES, cleanVersion } = this.#plan
-    assert(this.tables.length < numbers, () => `Job wants more than the ${numbers} files reserved for it`)
+    assert(this.tables.length < numbers, () => `Job needs more than the ${numbers} files reserved for it`)
     const name = sstableName(prefix, firstNumber + this.tables.length)
     const file = this.#disk.open(`${folder}/${name}`, 'create')
     this.#writer = new SSTableWriter(file, name, blockBytes, cleanVersion)
@@ -125,7 +125,7 @@ class SSTableWriter {
   }
 
   add(key: ByteString, version: number, value: Buffer | null): void {
-    assert(this.#smallest === null || key > this.#largest, 'Keys of a table must ascend')
+    assert(this.#smallest === null || key > this.#largest, 'SSTable keys must be in ascending order')
     // Reading a small record must not require reading a large one with it.
     if (this.#block.count > 0 && value !== null && value.length > LARGE_BYTES) this.#endBlock()
     if (this.#block.count === 0) {
@@ -150,7 +150,7 @@ class SSTableWriter {
       deletions: this.#deletions,
       minVersion: this.#minVersion,
       maxVersion: this.#maxVersion,
-      smallest: must(this.#smallest, 'record in table'),
+      smallest: must(this.#smallest, 'record in SSTable'),
       largest: this.#largest,
     }
     this.#writeMeta(filter, index, summary)
@@ -188,7 +188,7 @@ class SSTableWriter {
     const { bytes, crc } = this.#block.finish()
     this.#buffer(bytes)
     const end = this.#written + this.#buffered.size
-    assert(end <= FILE_BYTES_MAX, () => `Table ${this.#name} is too large: ${end} bytes`)
+    assert(end <= FILE_BYTES_MAX, () => `SSTable ${this.#name} is too large: ${end} bytes`)
     this.#offsets.push(end)
     this.#crcs.push(crc)
   }

@@ -59,7 +59,7 @@ function mismatch(path: string, info: SSTableInfo, { summary }: SSTableMeta): Er
     summary.maxVersion === info.maxVersion &&
     summary.smallest === info.smallest &&
     summary.largest === info.largest
-  return same ? null : new CorruptError(path, 0, 'file is not the table that the manifest names')
+  return same ? null : new CorruptError(path, 0, 'the file is not the SSTable that the manifest lists')
 }
 
 /** Everything in the file after the blocks. */
@@ -154,7 +154,7 @@ export class SSTable {
   }
 
   release(): void {
-    assert(this.#references > 0, () => `Table ${this.info.name} is released too often`)
+    assert(this.#references > 0, () => `SSTable ${this.info.name} was released too many times`)
     this.#references--
     if (this.#references === 0) this.#context.onUnused(this)
   }
@@ -359,6 +359,6 @@ export class SSTable {
 
   #check(block: number, bytes: Buffer): Error | null {
     if (blockChecksum(bytes) === this.#index.crc(block)) return null
-    return new CorruptError(this.#file.path, this.#index.offset(block), 'block checksum')
+    return new CorruptError(this.#file.path, this.#index.offset(block), 'block checksum mismatch')
   }
 }

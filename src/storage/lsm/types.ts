@@ -3,6 +3,7 @@
  * shard. Its write-ahead log is the Raft log. Keys are ByteStrings (one code unit per byte, compared as bytes).
  */
 
+import type { LogFields } from '../../lib/logger.ts'
 import type { BlockingReads, FetchPlan, Row, RowRange } from '../../engine/state/store.ts'
 import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -267,7 +268,7 @@ export interface StoreOptions {
   readonly onFatal: (error: Error) => void
   /** Called for each damaged location in the store's files. Intact data is still served. */
   readonly onDamage: OnDamage
-  readonly log?: (level: 'info' | 'warn', message: string, fields?: Record<string, unknown>) => void
+  readonly log?: (level: 'info' | 'warn', message: string, fields: LogFields) => void
   /** Defaults: protocol/limits.ts. */
   readonly memtableBytes?: number | undefined
   readonly memtableLogBytes?: number | undefined

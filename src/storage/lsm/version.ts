@@ -77,7 +77,7 @@ export class LsmVersion {
     const own: SSTable[] = []
     this.runs = manifest.runs.map((run) => {
       const parts = run.tables.map(({ info, lower }) => {
-        const table = must(tables.get(info.name), `table ${info.name}`)
+        const table = must(tables.get(info.name), `SSTable ${info.name}`)
         own.push(table)
         return new SSTablePart(table, lower)
       })
@@ -93,7 +93,7 @@ export class LsmVersion {
   }
 
   release(): void {
-    assert(this.#references > 0, 'Version is released too often')
+    assert(this.#references > 0, 'Version was released too many times')
     this.#references--
     if (this.#references === 0) for (const table of this.tables) table.release()
   }

@@ -182,7 +182,7 @@ export class EntryFetcher {
       'COMPACTED',
       segment.file.path,
       start,
-      `entry ${low} of group ${this.#state.id} is gone`,
+      `entry ${low} of group ${this.#state.id} has been compacted`,
     )
   }
 

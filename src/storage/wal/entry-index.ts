@@ -66,7 +66,7 @@ export class EntryIndex {
 
   /** Sets the location of `index`. Calls come in log order; a later one for the same index replaces the earlier. */
   setLocation(index: number, segment: number, offset: number): void {
-    assert(index >= this.#first && index <= this.#last, 'A placed entry is retained')
+    assert(index >= this.#first && index <= this.#last, 'The entry must be within the retained log')
     this.#chunk(index).offsets[(index - this.#origin) % CHUNK_ENTRIES] = offset
     this.#segments.set(index, segment)
   }
@@ -92,7 +92,7 @@ export class EntryIndex {
 
   /** Forgets `from` and everything after it. */
   truncate(from: number): void {
-    assert(from >= this.#first, 'A truncation keeps what is compacted')
+    assert(from >= this.#first, 'Cannot truncate compacted entries')
     while (this.#last >= from) {
       this.#end -= this.size(this.#last)
       this.#last--
@@ -104,7 +104,7 @@ export class EntryIndex {
 
   /** Forgets everything before `index` (at most last + 1). */
   dropBefore(index: number): void {
-    assert(index <= this.#last + 1, 'A compaction ends within the log')
+    assert(index <= this.#last + 1, 'Cannot compact past the end of the log')
     while (this.#first < index) {
       this.#start += this.size(this.#first)
       this.#first++

@@ -52,7 +52,7 @@ export class FrameBuffer {
 
   /** Reserves `size` bytes and returns their offset in `slab`. The caller must fill all of them. */
   reserve(size: number): number {
-    assert(size <= SLAB_BYTES, 'A reservation fits a slab')
+    assert(size <= SLAB_BYTES, 'A reservation must fit in one slab')
     if (this.#slabs.length === 0 || this.#end + size > SLAB_BYTES) this.#openSlab()
     const at = this.#end
     this.#end += size

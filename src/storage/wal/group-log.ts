@@ -96,7 +96,7 @@ export class GroupLog implements LogGroup, Appender {
       () => `Cannot read entry ${low}: last is ${this.lastIndex()}`,
     )
     if (low < this.firstIndex()) {
-      const what = `entry ${low} of group ${this.state.id} is compacted`
+      const what = `entry ${low} of group ${this.state.id} has been compacted`
       this.#host.defer(() => done(new LogError('COMPACTED', this.#host.folder, 0, what), []))
       return
     }
@@ -185,7 +185,7 @@ export class GroupLog implements LogGroup, Appender {
     const { index } = must(entries[0], 'first entry')
     if (index <= state.lastIndex) this.#truncate(index)
     for (const entry of entries) {
-      assert(entryGroup(entry.frame) === state.id, 'An entry is appended to the log of its group')
+      assert(entryGroup(entry.frame) === state.id, 'An entry must be appended to the log of its own group')
       state.append(entry.term, entry.index, entry.frame.length)
       this.#cache.push(entry)
     }
@@ -204,7 +204,7 @@ export class GroupLog implements LogGroup, Appender {
   #setHardState(hardState: HardState, batch: LogBatch): void {
     const { state } = this
     const { term, votedFor, commitIndex } = hardState
-    assert(term >= state.hardState.term, () => `Term falls from ${state.hardState.term} to ${term}`)
+    assert(term >= state.hardState.term, () => `Term would decrease from ${state.hardState.term} to ${term}`)
     assert(commitIndex <= state.lastIndex, () => `Commit index ${commitIndex} is beyond ${state.lastIndex}`)
     state.hardState = { term, votedFor, commitIndex }
     batch.records.hardState(state.id, state.hardState)

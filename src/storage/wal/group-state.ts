@@ -68,7 +68,7 @@ export class LogGroupState implements GroupCheckpoint {
   }
 
   compact(index: Index, term: Term): void {
-    assert(index >= this.compactIndex, 'A compaction point never goes back')
+    assert(index >= this.compactIndex, 'The compaction index must not decrease')
     this.compactIndex = index
     this.compactTerm = term
     if (index > this.entries.last) {

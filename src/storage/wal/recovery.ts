@@ -214,8 +214,8 @@ export class LogRecovery {
   #finish(): void {
     const { sequence, path } = this.#known
     if (sequence > this.#lastSequence) {
-      const what = `the log ends with batch ${this.#lastSequence}, but had batch ${sequence} when this was prepared`
-      throw new LogError('CORRUPT', path, 0, `${what}: the segment behind its end is missing or damaged`)
+      const what = `the log ends at batch ${this.#lastSequence}, but it had reached batch ${sequence} when this segment was prepared`
+      throw new LogError('CORRUPT', path, 0, `${what}: the next segment is missing or damaged`)
     }
     this.#replay.finish()
   }
@@ -228,8 +228,8 @@ export class LogRecovery {
       'CORRUPT',
       path,
       end,
-      `batch ${this.#lastSequence + 1} is damaged: batch ${later.sequence} was written behind it, ` +
-        `with its commit frame at offset ${later.offset}`,
+      `batch ${this.#lastSequence + 1} is damaged: batch ${later.sequence} was written after it, ` +
+ `with its commit frame at offset ${later.offset}`,
     )
   }
 
@@ -263,11 +263,11 @@ function readHeader(path: string, number: number, bytes: Buffer): SegmentHeader 
   if (header.formatVersion > LOG_FORMAT_VERSION) {
     const { formatVersion } = header
     const known = LOG_FORMAT_VERSION
-    const what = `format version ${formatVersion} is newer than this program, which reads up to ${known}`
+    const what = `format version ${formatVersion} is too new for this binary, which supports versions up to ${known}`
     throw new LogError('UNSUPPORTED', path, 0, what)
   }
   if (header.number !== number) {
-    throw new LogError('CORRUPT', path, 0, `the header is that of segment ${header.number}`)
+    throw new LogError('CORRUPT', path, 0, `the header belongs to segment ${header.number}`)
   }
   return header
 }

@@ -61,7 +61,7 @@ export class LogReplay {
     const { entries } = group
     const isEmpty = entries.last < entries.first
     if (frame.index <= group.compactIndex) {
-      throw this.#corrupt(at, `entry ${frame.index} of group ${frame.group} is compacted already`)
+      throw this.#corrupt(at, `entry ${frame.index} of group ${frame.group} was already compacted`)
     }
     // The oldest segment may start in the middle of the log, or an entry may replace ones from before that start. In
     // both cases a later compaction record covers the missing entries, which finish() checks.
@@ -98,7 +98,7 @@ export class LogReplay {
         return
       }
       default:
-        throw this.#corrupt(at, `frame kind ${frame.kind} is not known`)
+        throw this.#corrupt(at, `unknown frame kind ${frame.kind}`)
     }
   }
 

@@ -31,7 +31,7 @@ export class RunLengthMap {
     this.truncate(index)
     const last = this.#values.at(-1)
     if (last === value) return
-    assert(last === undefined || last < value, 'Runs grow')
+    assert(last === undefined || last < value, 'Run values must increase')
     this.#starts.push(index)
     this.#values.push(value)
   }

@@ -21,7 +21,7 @@ import { SegmentPool } from './segment-pool.ts'
 import type { FoundGroup, Log, LogGroup, LogStatus, RecoveredGroup, WalOptions } from './types.ts'
 import { WalWriter } from './writer.ts'
 
-const REMEDY = 'start the node with the version that wrote its data folder, or a later one'
+const REMEDY = 'start the node with the Kvorum version that wrote its data directory, or a later one'
 
 /** Opens the log, creating its directory if needed. Errors: CORRUPT, UNSUPPORTED (LogError), system errors. */
 export function openLog(options: WalOptions, done: Callback<Log>): void {
@@ -38,7 +38,7 @@ export function openLog(options: WalOptions, done: Callback<Log>): void {
 
 function tooNew({ engineLevelMax, folder }: WalOptions, { engineLevel }: RecoveredLog): Error | null {
   if (engineLevel <= (engineLevelMax ?? Number.POSITIVE_INFINITY)) return null
-  const what = `engine level ${engineLevel} is newer than this program, which knows up to ${engineLevelMax}`
+  const what = `cluster version ${engineLevel} is too new for this binary, which supports versions up to ${engineLevelMax}`
   return new LogError('UNSUPPORTED', folder, 0, `${what}: ${REMEDY}`)
 }
 
@@ -151,7 +151,7 @@ class WriteAheadLog implements Log, GroupLogHost {
   }
 
   raiseEngineLevel(level: number): void {
-    assert(level >= this.#engineLevel, () => `Engine level falls from ${this.#engineLevel} to ${level}`)
+    assert(level >= this.#engineLevel, () => `Cluster version would decrease from ${this.#engineLevel} to ${level}`)
     if (level === this.#engineLevel) return
     this.#engineLevel = level
     const batch = this.#writer.batchFor(0)
@@ -229,7 +229,7 @@ class WriteAheadLog implements Log, GroupLogHost {
 
   #durable(batch: LogBatch): void {
     for (const run of batch.runs) run.appender.appendDurable()
-    assert(batch.retireBelow <= batch.segment, 'A batch never gives up the segment it lies in')
+    assert(batch.retireBelow <= batch.segment, 'A batch must not retire its own segment')
     this.#writer.retireBelow(batch.retireBelow)
     this.cacheGrew()
     for (const done of batch.dones) done()
