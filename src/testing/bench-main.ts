@@ -14,9 +14,9 @@
  *   npm run bench -- --backup           writes during backups (backup-bench.ts)
  *   npm run bench -- --restore          a restore of ten million keys (restore-bench.ts)
  *
- * All take --quick (a short, rough run) and --json FILE. --turns may be repeated; it and --caches take --rounds N.
- * --growth takes --folder DIR, where the data is kept, and --minutes N, after which the next run resumes. --collections
- * takes --members N,N… and --types list,set,hash,zset.
+ * All take --quick (a short, rough run) and --json FILE. --turns may be repeated. It, --caches, --http, --sql and the
+ * default take --rounds N. --growth takes --folder DIR, where the data is kept, and --minutes N, after which the next
+ * run resumes. --collections takes --members N,N… and --types list,set,hash,zset.
  */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
@@ -61,7 +61,7 @@ const { values } = parseArgs({
 
 function positive(name: 'rounds' | 'minutes'): number {
   const number = Number(values[name])
-  assert.ok(number > 0, `--${name} wants a number above 0`)
+  assert.ok(number > 0, `--${name} requires a number above 0`)
   return number
 }
 
@@ -82,13 +82,13 @@ function bench(): Promise<readonly object[]> {
     return collectionsBench({ sizes: values.members.split(',').map(Number), types, ms: 1_000 * share }, print)
   }
   if (waiting) return blockingBench(1_000, 15_000 * share, print)
-  if (http) return httpBench(40_000 * share, print)
+  if (http) return httpBench(rounds, 15_000 * share, print)
   if (values.client) return clientBench(4_000 * share, print)
-  if (sql) return sqlBench(50_000 * share, MILLION * share, print)
+  if (sql) return sqlBench({ rounds, statements: 12_800 * share, rows: MILLION * share }, print)
   if (live) return liveBench(2_000 * share, print)
   if (backup) return backupBench(500_000 * share, 200_000 * share, print)
   if (restore) return restoreBench(quick ? 100_000 : 10 * MILLION, print)
-  return commandsBench(share, print)
+  return commandsBench(rounds, share, print)
 }
 
 const rows = await bench()

@@ -10,9 +10,10 @@ import { errorCode } from '../../lib/coded-error.ts'
 import { openCluster, type TestCluster } from '../processes/cluster.ts'
 import { summarize } from '../processes/statistics.ts'
 import { processesOf } from './costs.ts'
+import { medians } from './interleave.ts'
 import { loadKeys, waitForCompaction } from './loading.ts'
-import { type Print, printTable, withSpaces } from './markdown-table.ts'
-import { type MeasuredStats, measuredLoad, medians } from './measured-load.ts'
+import { type Print, printTable, withCommas } from './markdown-table.ts'
+import { type MeasuredStats, measuredLoad } from './measured-load.ts'
 
 const MiB = 1024 * 1024
 const FLAGS = { 'block-cache-bytes': 16 * MiB, 'memtable-bytes': 8 * MiB }
@@ -59,8 +60,8 @@ export async function cachesBench(rounds: number, ms: number, print: Print): Pro
     ]
     const cells = rows.map((row) => [
       row.operation.toUpperCase(),
-      withSpaces(row.keys),
-      `${withSpaces(row.perSecond)}/s`,
+      withCommas(row.keys),
+      `${withCommas(row.perSecond)}/s`,
       `${row.p50Ms}, ${row.p99Ms}`,
       String(row.cpuUs),
       String(row.cacheMisses),

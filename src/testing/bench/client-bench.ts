@@ -5,7 +5,7 @@ import { RULE_TIMES, type TestCluster, withCluster } from '../processes/cluster.
 import type { NodeProcess } from '../processes/node-process.ts'
 import { summarize } from '../processes/statistics.ts'
 import { type LoopStats, loopStats } from './closed-loop.ts'
-import { type Print, printTable, withSpaces } from './markdown-table.ts'
+import { type Print, printTable, withCommas } from './markdown-table.ts'
 
 const VALUE = 'v'.repeat(128)
 const FAULTS = 5
@@ -16,7 +16,7 @@ type Call = (client: Client, caller: number) => Promise<unknown>
 const CALLS: Readonly<Record<string, Call>> = {
   set: (client, caller) => client.set(`key:${caller}`, VALUE),
   get: (client, caller) => client.get(`key:${caller}`),
-  'lock and release, each his own': async (client, caller) => (await client.lock(`lock:${caller}`)).release(),
+  'lock and release, uncontended': async (client, caller) => (await client.lock(`lock:${caller}`)).release(),
 }
 
 export function clientBench(ms: number, print: Print): Promise<object[]> {
@@ -30,7 +30,7 @@ export function clientBench(ms: number, print: Print): Promise<object[]> {
       rates.push({ name, one, many })
       lines.push([
         name,
-        ...[one, many].map(({ perSecond, p99Ms }) => `${withSpaces(perSecond)}/s, ${p99Ms} ms`),
+        ...[one, many].map(({ perSecond, p99Ms }) => `${withCommas(perSecond)}/s, ${p99Ms} ms`),
       ])
     }
     printTable(['rate, p99', '1 caller', '64 callers'], lines, print)

@@ -7,8 +7,9 @@ import assert from 'node:assert/strict'
 import { SeededRandom } from '../../lib/random.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { processesOf, type ServerProcesses } from './costs.ts'
-import { type Print, printTable, withSpaces } from './markdown-table.ts'
-import { type MeasuredStats, measuredWork, medians } from './measured-load.ts'
+import { medians } from './interleave.ts'
+import { type Print, printTable, withCommas } from './markdown-table.ts'
+import { type MeasuredStats, measuredWork } from './measured-load.ts'
 import { withDurableRedis } from './redis-replicas.ts'
 import { command, keyOf } from './requests.ts'
 import { respLoad, times, within } from './resp-load.ts'
@@ -117,7 +118,7 @@ export async function collectionsBench(options: CollectionsOptions, print: Print
         const type = TYPES[name] as Type
         for (const { name: server, port } of servers) {
           const seconds = await load(port, name, members)
-          print(`${server}: ${name} of ${withSpaces(members)}, loaded in ${seconds.toFixed(1)} s`)
+          print(`${server}: ${name} of ${withCommas(members)}, loaded in ${seconds.toFixed(1)} s`)
         }
         rows.push(...(await measure(servers, { type, name, members, ms })))
         for (const { port } of servers) await respLoad(port, 1, { next: times(1, () => command('FLUSHALL')) })
@@ -205,12 +206,12 @@ function report(rows: readonly CollectionsRow[], print: Print): void {
     )
     const samples = [row, ...(redis === undefined ? [] : [redis])].flatMap(
       ({ perSecond, p50Ms, p99Ms, cpuUs }) => [
-        `${withSpaces(perSecond)}/s`,
+        `${withCommas(perSecond)}/s`,
         `${p50Ms}, ${p99Ms}`,
         String(cpuUs),
       ],
     )
-    return [row.operation, withSpaces(row.members), ...samples]
+    return [row.operation, withCommas(row.members), ...samples]
   })
   const head = ['p50, p99 ms', 'CPU us']
   printTable(['', 'members', 'Kvorum', ...head, 'redis-server', ...head], cells, print)

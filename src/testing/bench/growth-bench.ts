@@ -11,7 +11,7 @@ import { until } from '../processes/wait.ts'
 import { processesOf } from './costs.ts'
 import { type GrowthDirectory, openGrowthDirectory } from './growth-directory.ts'
 import { loadKeys, waitForCompaction } from './loading.ts'
-import { type Print, printTable, withSpaces } from './markdown-table.ts'
+import { type Print, printTable, withCommas } from './markdown-table.ts'
 import { type MeasuredStats, measuredLoad } from './measured-load.ts'
 
 const MB = 1_000_000
@@ -58,11 +58,11 @@ export async function growthBench(options: GrowthOptions, print: Print): Promise
       }
       const cluster = await folder.start()
       if (!(await load(folder, cluster, keys, endMs)) || !(await waitForCompaction(cluster, endMs))) {
-        print(`${withSpaces(folder.loaded)} of ${withSpaces(keys)} keys: call it again, and it goes on`)
+        print(`${withCommas(folder.loaded)} of ${withCommas(keys)} keys: call it again, and it goes on`)
         break
       }
       folder.add(await measure(cluster, folder, keys, ms))
-      print(`${withSpaces(keys)} keys: measured`)
+      print(`${withCommas(keys)} keys: measured`)
     }
     report(folder.rows, print)
     return folder.rows
@@ -126,20 +126,20 @@ async function diskOf({ options }: NodeProcess): Promise<number> {
 function report(rows: readonly GrowthRow[], print: Print): void {
   if (rows.length === 0) return
   const cellsOf = ({ perSecond, p50Ms, p99Ms, cpuUs, cacheMisses }: MeasuredStats): string[] => [
-    `${withSpaces(perSecond)}/s`,
+    `${withCommas(perSecond)}/s`,
     `${p50Ms}, ${p99Ms}`,
     String(cpuUs),
     String(cacheMisses),
   ]
   const cells = rows.map((row) => [
-    withSpaces(row.keys),
-    `${withSpaces(row.loadedPerSecond)}/s`,
+    withCommas(row.keys),
+    `${withCommas(row.loadedPerSecond)}/s`,
     ...cellsOf(row.set),
     String(row.set.applyMisses),
     ...cellsOf(row.get),
     `${row.startSeconds} s`,
-    `${withSpaces(row.memoryMb)} MB`,
-    `${withSpaces(row.diskMb)} MB`,
+    `${withCommas(row.memoryMb)} MB`,
+    `${withCommas(row.diskMb)} MB`,
   ])
   const costs = ['p50, p99 ms', 'CPU us', 'cache misses']
   const [set, get] = [

@@ -9,7 +9,7 @@ import { freePorts } from '../free-ports.ts'
 import { TestCluster } from '../processes/cluster.ts'
 import { NodeProcess, type NodeProcessOptions } from '../processes/node-process.ts'
 import type { GrowthRow } from './growth-bench.ts'
-import { withSpaces } from './markdown-table.ts'
+import { withCommas } from './markdown-table.ts'
 
 const MB = 1_000_000
 const HOST = '127.0.0.1'
@@ -82,9 +82,9 @@ export class GrowthDirectory {
     const free = bavail * bsize
     const needed = NAMES.length * (KEY_BYTES * (2 * keys - this.loaded) + NODE_BYTES)
     if (needed <= free) return null
-    const [neededText, freeText] = [needed, free].map((bytes) => `${withSpaces(bytes / MB)} MB`)
+    const [neededText, freeText] = [needed, free].map((bytes) => `${withCommas(bytes / MB)} MB`)
     const reason = `they may want ${neededText} in ${this.#folder}, and ${freeText} are free`
-    return `${withSpaces(keys)} keys are refused: ${reason}`
+    return `${withCommas(keys)} keys are refused: ${reason}`
   }
 
   /** Starts all nodes and waits until they are ready. Returns the same cluster until close(). */

@@ -1,13 +1,14 @@
 /**
  * HTTP benchmark (`npm run bench -- --http`): PUT and GET from 64 connections, over 100 000 keys of 16 bytes with
  * 128-byte values, through the leader and through a follower. If etcd is installed, its JSON gateway gets the same load
- * on the same machine. Every write is synced on a majority and every read is linearizable.
+ * in interleaved runs. Every write is synced on a majority and every read is linearizable.
  */
 
 import { withCluster } from '../processes/cluster.ts'
 import { startEtcd } from '../processes/etcd.ts'
 import { machineInfo } from '../processes/statistics.ts'
-import { encodeHttp, encodeJsonPost, httpLoad, httpLoadWithCpu } from './http-load.ts'
+import { encodeHttp, encodeJsonPost, httpLoadWithCpu } from './http-load.ts'
+import { interleave } from './interleave.ts'
 import type { Print } from './markdown-table.ts'
 
 const CONNECTIONS = 64
@@ -25,10 +26,9 @@ export interface HttpRow {
   readonly load1: number
 }
 
-type Ports = Readonly<Record<'leader' | 'follower', number>>
-
-interface Server {
+interface Target {
   readonly name: string
+  readonly port: number
   readonly pids: readonly number[]
   readonly requests: Requests
 }
@@ -36,39 +36,43 @@ interface Server {
 type Requests = Readonly<Record<HttpRow['operation'], (n: number) => Buffer>>
 
 /** `print` receives one line per result. */
-export async function httpBench(count: number, print: Print): Promise<HttpRow[]> {
-  const rows: HttpRow[] = []
-  const measure = async ({ name, pids, requests }: Server, ports: Ports, times: number): Promise<void> => {
-    for (const [role, port] of Object.entries(ports)) {
-      for (const operation of ['put', 'get'] as const) {
-        const load = { port, connections: CONNECTIONS, request: requests[operation] }
-        await httpLoad({ ...load, requests: Math.ceil(times / 10) })
-        const stats = await httpLoadWithCpu(pids, { ...load, requests: times })
-        const row = { target: `${name} ${role}`, operation, ...stats, load1: machineInfo().load1 }
-        print(line(row))
-        rows.push(row)
-      }
-    }
-  }
-  await withCluster({}, async (cluster) => {
+export function httpBench(rounds: number, count: number, print: Print): Promise<HttpRow[]> {
+  return withCluster({}, async (cluster) => {
     const leader = await cluster.leader()
     const [follower = leader] = cluster.others(leader)
-    const server = { name: 'kvorum', pids: cluster.nodes.map((node) => node.pid), requests: ours }
-    await measure(server, { leader: leader.options.httpPort, follower: follower.options.httpPort }, count)
+    const kvorum = { pids: cluster.nodes.map((node) => node.pid), requests: ours }
+    const targets: Target[] = [
+      { ...kvorum, name: 'kvorum leader', port: leader.options.httpPort },
+      { ...kvorum, name: 'kvorum follower', port: follower.options.httpPort },
+    ]
+    const etcd = await startEtcd()
+    if (etcd === null) print('etcd is not installed: no comparison')
+    else targets.push({ name: 'etcd leader', port: etcd.leader, pids: etcd.pids, requests: theirs })
+    return measure(rounds, count, targets, print).finally(() => etcd?.close())
   })
-  const etcd = await startEtcd()
-  if (etcd === null) {
-    print('etcd is not installed: no comparison')
-    return rows
+}
+
+async function measure(rounds: number, count: number, targets: Target[], print: Print): Promise<HttpRow[]> {
+  const rows: HttpRow[] = []
+  for (const operation of ['put', 'get'] as const) {
+    // Every run continues in the key sequence, and reads repeat the keys that were written.
+    const sent = new Map<Target, number>()
+    const results = await interleave(rounds, targets, (target) => {
+      const first = sent.get(target) ?? 0
+      sent.set(target, first + count)
+      const request = (n: number): Buffer => target.requests[operation](first + n)
+      return httpLoadWithCpu(target.pids, {
+        port: target.port,
+        connections: CONNECTIONS,
+        requests: count,
+        request,
+      })
+    })
+    for (const [{ name }, stats] of results)
+      rows.push({ target: name, operation, ...stats, load1: machineInfo().load1 })
   }
-  try {
-    const { leader, ports, pids } = etcd
-    const follower = ports.find((port) => port !== leader) ?? leader
-    await measure({ name: 'etcd', pids, requests: theirs }, { leader, follower }, Math.ceil(count / 4))
-    return rows
-  } finally {
-    await etcd.close()
-  }
+  for (const row of rows) print(line(row))
+  return rows
 }
 
 function keyOf(n: number): string {

@@ -12,8 +12,9 @@ import { ENTRY } from '../processes/node-process.ts'
 import { machineInfo, summarize } from '../processes/statistics.ts'
 import { findRedisServer } from '../redis-server.ts'
 import { processesOf, type ServerProcesses } from './costs.ts'
-import { type Print, printTable, withSpaces } from './markdown-table.ts'
-import { type MeasuredStats, measuredLoad, medians } from './measured-load.ts'
+import { medians } from './interleave.ts'
+import { type Print, printTable, withCommas } from './markdown-table.ts'
+import { type MeasuredStats, measuredLoad } from './measured-load.ts'
 import { openRedisReplicas, WAIT_REQUEST } from './redis-replicas.ts'
 
 const KEYS = 100_000
@@ -105,7 +106,7 @@ async function competitor(name: string): Promise<Competitor> {
     return redis()
   }
   const entry = join(resolve(name), 'dist', 'testing', 'processes', 'node-main.js')
-  assert.ok(existsSync(entry), `${name} is no checkout that was built: there is no ${entry}`)
+  assert.ok(existsSync(entry), `${name} is not a built checkout: ${entry} does not exist`)
   return kvorum(name, entry)
 }
 
@@ -179,7 +180,7 @@ function report(rows: readonly InterleavedRow[], print: Print): void {
     'rate',
     'p50, p99 ms',
     "CPU us (leader's main thread)",
-    'commands an entry',
+    'commands per entry',
   ]
   const atLeader = rows.find(({ work, connections }) => work === 'SET' && connections === 64)?.perSecond ?? 0
   const ratiosOf = (row: InterleavedRow): string => {
@@ -193,11 +194,11 @@ function report(rows: readonly InterleavedRow[], print: Print): void {
     row.work,
     String(row.connections),
     row.target,
-    `${withSpaces(row.perSecond)}/s`,
+    `${withCommas(row.perSecond)}/s`,
     `${row.p50Ms}, ${row.p99Ms}`,
     `${row.cpuUs} (${row.mainUs})`,
     row.entryCommands === 0 ? '' : String(row.entryCommands),
     ratiosOf(row),
   ])
-  printTable([...head, `${OURS} beside it: rate, p99, CPU`], cells, print)
+  printTable([...head, `${OURS} relative to it: rate, p99, CPU`], cells, print)
 }

@@ -13,7 +13,7 @@ export function printTable(
   for (const cells of rows) print(line(cells))
 }
 
-/** With a space between thousands. */
-export function withSpaces(count: number): string {
-  return String(Math.round(count)).replace(/\B(?=(\d{3})+$)/g, ' ')
+/** With a comma between thousands. */
+export function withCommas(count: number): string {
+  return String(Math.round(count)).replace(/\B(?=(\d{3})+$)/g, ',')
 }

@@ -1,6 +1,5 @@
 /** Measured load: random writes or reads over a key range, with their costs, for benchmarks that repeat runs. */
 import { SeededRandom } from '../../lib/random.ts'
-import { summarize } from '../processes/statistics.ts'
 import type { LoopStats } from './closed-loop.ts'
 import { type OperationCosts, type ServerProcesses, withCosts } from './costs.ts'
 import { getRequest, RandomValues, scatteredKeyOf, setRequest } from './requests.ts'
@@ -46,11 +45,4 @@ export async function measuredWork(
   } finally {
     sockets.close()
   }
-}
-
-/** Takes the median of each statistic separately. */
-export function medians(all: readonly MeasuredStats[]): MeasuredStats {
-  const names = Object.keys(all[0] ?? {}) as (keyof MeasuredStats)[]
-  const median = (name: keyof MeasuredStats): number => summarize(all.map((one) => one[name])).median
-  return Object.fromEntries(names.map((name) => [name, median(name)])) as unknown as MeasuredStats
 }

@@ -10,7 +10,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePorts } from '../free-ports.ts'
 import { cpuUs, exitedChildrenUs } from '../processes/statistics.ts'
-import type { Print } from './markdown-table.ts'
 
 const VERSIONS = '/usr/lib/postgresql'
 
@@ -26,25 +25,8 @@ export interface PostgresServer {
   stop(): void
 }
 
-/** Runs `measure` on a new server with `settings` (`name=value`). Returns [] if PostgreSQL is not installed. */
-export async function withPostgres<T>(
-  print: Print,
-  measure: (server: PostgresServer) => T[],
-  settings: readonly string[] = [],
-): Promise<T[]> {
-  const server = await startPostgres(settings)
-  if (server === null) {
-    print('PostgreSQL is not installed: no comparison')
-    return []
-  }
-  try {
-    return measure(server)
-  } finally {
-    server.stop()
-  }
-}
-
-async function startPostgres(settings: readonly string[]): Promise<PostgresServer | null> {
+/** Starts a server with `settings` (`name=value`). Returns null if PostgreSQL is not installed. */
+export async function startPostgres(settings: readonly string[]): Promise<PostgresServer | null> {
   const version = existsSync(VERSIONS) ? readdirSync(VERSIONS).sort().at(-1) : undefined
   if (version === undefined || !existsSync(join(VERSIONS, version, 'bin', 'pgbench'))) return null
   const folder = mkdtempSync(join(tmpdir(), 'kvorum-postgres-'))

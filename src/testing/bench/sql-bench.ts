@@ -1,133 +1,58 @@
 /**
- * SQL benchmark (`npm run bench -- --sql`): point INSERT, UPDATE and SELECT over HTTP from 1 and 64 connections, and
- * queries over a million rows. It runs on one Kvorum node and, if Debian's packages are installed, on one PostgreSQL
- * node on the same machine. Both sync every write. Statements have parameters, and PostgreSQL's are prepared (pgbench).
- * PUT and GET of the same 128 bytes serve as a baseline. The last step updates a table that does not fit in memory.
+ * SQL benchmark (`npm run bench -- --sql`): point INSERT, UPDATE and SELECT from 1 and 64 connections, queries over a
+ * million rows, and updates of a table ten times the size of the cache. It interleaves runs on one Kvorum node, over
+ * HTTP, and on one PostgreSQL node, through pgbench with prepared statements. Both sync every write.
  */
 
-import { withCluster } from '../processes/cluster.ts'
-import { cpuUs } from '../processes/statistics.ts'
-import { encodeHttp, httpLoadWithCpu } from './http-load.ts'
-import { largeTable } from './large-table.ts'
 import type { Print } from './markdown-table.ts'
-import { type PostgresServer, withPostgres } from './postgres.ts'
-import { report, runner, type SqlRow, statement } from './sql-helpers.ts'
+import { type SqlBenchOptions, type SqlRow, withSqlServers } from './sql-servers.ts'
 
-const KEYS = 100_000
 const TEXT = 'v'.repeat(128)
-const ROWS_EACH = 2_500
+const LARGE_TEXT = 'v'.repeat(160)
+/** Minimum size of a row of the large table, including its key and framing. */
+const LARGE_ROW_BYTES = 180
 
-const POINTS = {
-  insert: 'INSERT INTO points VALUES ($1, $2, 0)',
-  update: 'UPDATE points SET n = n + 1 WHERE id = $1',
-  select: 'SELECT * FROM points WHERE id = $1',
-} as const
+const TABLE = 'CREATE TABLE points (id BIGINT PRIMARY KEY, t TEXT, n INT)'
+const INSERT = `INSERT INTO points VALUES ($1, '${TEXT}', 0)`
+const UPDATE = 'UPDATE points SET n = n + 1 WHERE id = $1'
+const SELECT = 'SELECT * FROM points WHERE id = $1'
 
 const QUERIES = {
-  filter: 'SELECT COUNT(*) FROM facts WHERE n < 500 AND t <> $$x$$',
+  filter: "SELECT COUNT(*) FROM facts WHERE n < 500 AND t <> 'x'",
   group: 'SELECT g, COUNT(*), SUM(n) FROM facts GROUP BY g ORDER BY g',
   sort: 'SELECT id FROM facts ORDER BY n DESC, id LIMIT 10',
 } as const
 
-export async function sqlBench(statements: number, rows: number, print: Print): Promise<SqlRow[]> {
-  const ours = await withCluster({ size: 1 }, async (cluster) => {
-    const { options, pid } = await cluster.leader()
-    return await measureOurs(options.httpPort, pid, statements, rows, print)
-  })
-  const theirs = await withPostgres(print, (postgres) => measureTheirs(postgres, statements, rows, print))
-  return [...ours, ...theirs, ...(await largeTable(statements, rows, print))]
+export async function sqlBench(options: SqlBenchOptions, print: Print): Promise<SqlRow[]> {
+  return [...(await pointsAndQueries(options, print)), ...(await largeTable(options, print))]
 }
 
-async function measureOurs(
-  port: number,
-  pid: number,
-  statements: number,
-  rows: number,
-  print: Print,
-): Promise<SqlRow[]> {
-  const found: SqlRow[] = []
-  const sql = runner(port)
-  const point = async (
-    operation: string,
-    connections: number,
-    request: (n: number) => Buffer,
-  ): Promise<void> => {
-    const count = connections === 1 ? Math.ceil(statements / 10) : statements
-    const { perSecond, p50Ms, serverCpuUs } = await httpLoadWithCpu([pid], {
-      port,
-      connections,
-      requests: count,
-      request,
-    })
-    found.push(report({ target: 'kvorum', operation, connections, perSecond, ms: p50Ms, serverCpuUs }, print))
-  }
-  await sql("CREATE NAMESPACE bench WITH (compatibility = 'postgresql')")
-  await sql('CREATE TABLE bench.points (id BIGINT PRIMARY KEY, t TEXT, n INT)')
-  let id = 0
-  for (const connections of [1, 64]) {
-    await point('insert', connections, () => statement(POINTS.insert, [id++, TEXT]))
-    await point('update', connections, (n) => statement(POINTS.update, [n % id]))
-    await point('select', connections, (n) => statement(POINTS.select, [n % id]))
-    await point('put', connections, (n) => encodeHttp('PUT', `/v1/kv/key:${n % KEYS}`, TEXT))
-    await point('get', connections, (n) => encodeHttp('GET', `/v1/kv/key:${n % KEYS}`))
-  }
-  await sql('CREATE TABLE bench.facts (id BIGINT PRIMARY KEY, g INT, n INT, t TEXT)')
-  for (let from = 0; from < rows; from += ROWS_EACH) {
-    const values = Array.from({ length: ROWS_EACH }, (_, i) => factOf(from + i))
-    await sql(`INSERT INTO bench.facts VALUES ${values.join(',')}`)
-  }
-  for (const [operation, text] of Object.entries(QUERIES)) {
-    const [before, sinceMs] = [cpuUs([pid]), performance.now()]
-    await sql(text.replace('facts', 'bench.facts'))
-    const ms = Math.round(performance.now() - sinceMs)
-    found.push(
-      report({ target: 'kvorum', ...query(operation, ms), serverCpuUs: cpuUs([pid]) - before }, print),
-    )
-  }
-  return found
-}
-
-function measureTheirs(postgres: PostgresServer, statements: number, rows: number, print: Print): SqlRow[] {
-  const found: SqlRow[] = []
-  const target = `postgresql ${postgres.version}`
-  postgres.sql('CREATE TABLE points (id BIGINT PRIMARY KEY, t TEXT, n INT); CREATE SEQUENCE ids')
-  const scripts = {
-    insert: `INSERT INTO points VALUES (nextval('ids'), '${TEXT}', 0);`,
-    update: '\\set id random(1, :last)\nUPDATE points SET n = n + 1 WHERE id = :id;',
-    select: '\\set id random(1, :last)\nSELECT * FROM points WHERE id = :id;',
-  }
-  for (const connections of [1, 64]) {
-    for (const [operation, script] of Object.entries(scripts)) {
-      const last = postgres.sql('SELECT last_value FROM ids').trim()
-      const count = connections === 1 ? Math.ceil(statements / 10) : statements
-      const before = postgres.cpuUs()
-      const { perSecond, meanMs } = postgres.load(script.replace(':last', last), connections, count)
-      const serverCpuUs = Math.round((postgres.cpuUs() - before) / count)
-      found.push(report({ target, operation, connections, perSecond, ms: meanMs, serverCpuUs }, print))
+function pointsAndQueries(options: SqlBenchOptions, print: Print): Promise<SqlRow[]> {
+  return withSqlServers(options, print, async ({ sql, compare, fill }) => {
+    await sql(TABLE)
+    for (const connections of [64, 1]) {
+      const count = connections === 1 ? Math.ceil(options.statements / 5) : options.statements
+      const load = { connections, count, keys: options.statements }
+      await compare({ ...load, operation: 'insert', text: INSERT, keys: 'new' })
+      await compare({ ...load, operation: 'update', text: UPDATE })
+      await compare({ ...load, operation: 'select', text: SELECT })
     }
-  }
-  postgres.sql('CREATE TABLE facts (id BIGINT PRIMARY KEY, g INT, n INT, t TEXT)')
-  for (let from = 0; from < rows; from += 100_000) {
-    const values = Array.from({ length: Math.min(100_000, rows - from) }, (_, i) => factOf(from + i))
-    postgres.sql(`INSERT INTO facts VALUES ${values.join(',')}`)
-  }
-  postgres.sql('ANALYZE facts')
-  for (const [operation, text] of Object.entries(QUERIES)) {
-    const [before, sinceMs] = [postgres.cpuUs(), performance.now()]
-    postgres.sql(text)
-    const ms = Math.round(performance.now() - sinceMs)
-    found.push(report({ target, ...query(operation, ms), serverCpuUs: postgres.cpuUs() - before }, print))
-  }
-  return found
+    await sql('CREATE TABLE facts (id BIGINT PRIMARY KEY, g INT, n INT, t TEXT)')
+    await fill('facts', (n) => `(${n}, ${n % 100}, ${(n * 7_919) % 1_000}, 'text of row ${n}')`)
+    for (const [operation, text] of Object.entries(QUERIES))
+      await compare({ operation, text, connections: 1, count: 1 })
+  })
 }
 
-function query(
-  operation: string,
-  ms: number,
-): Pick<SqlRow, 'operation' | 'connections' | 'perSecond' | 'ms'> {
-  return { operation, connections: 1, perSecond: Math.round(1_000 / ms), ms }
-}
-
-function factOf(n: number): string {
-  return `(${n}, ${n % 100}, ${(n * 7_919) % 1_000}, 'text of row ${n}')`
+function largeTable(options: SqlBenchOptions, print: Print): Promise<SqlRow[]> {
+  const { rows, statements } = options
+  const cacheBytes = Math.ceil((rows * LARGE_ROW_BYTES) / 10)
+  return withSqlServers({ ...options, cacheBytes }, print, async ({ sql, compare, fill }) => {
+    await sql(TABLE)
+    await fill('points', (n) => `(${n}, '${LARGE_TEXT}', 0)`)
+    const load = { text: UPDATE, connections: 64, count: statements }
+    // A twentieth of the rows takes half of the cache.
+    await compare({ ...load, operation: 'update of cached rows', keys: Math.ceil(rows / 20) })
+    await compare({ ...load, operation: 'update of any row', keys: rows })
+  })
 }
