@@ -308,6 +308,21 @@ describe('documents', () => {
     none(dependencyNames().filter((name) => !text.includes(`\`${name}\``)))
   })
 
+  test('the glossary defines each term once, in alphabetical order, and only terms that the source uses', () => {
+    const glossary = texts.get('docs/reference/glossary.md') ?? ''
+    const words = [...glossary.matchAll(/^\| ([\w ]+) \| \S/gm)].map((match) => match[1] ?? '').slice(1)
+    assert.ok(words.length > 30)
+    assert.deepEqual(
+      words,
+      [...new Set(words)].sort((a, b) => a.toLowerCase().localeCompare(b.toLowerCase())),
+    )
+    none(
+      words.filter(
+        (word) => !program.some(({ text }) => new RegExp(word.replace(' ', ' ?'), 'i').test(text)),
+      ),
+    )
+  })
+
   function brokenLinks(path: string, text: string): string[] {
     const links = [...text.matchAll(/\]\(([^)\s]+)\)/g)].map((match) => match[1] ?? '')
     return links
@@ -324,7 +339,7 @@ describe('documents', () => {
 
 describe('docs/internals/spec.md', () => {
   const spec = readFileSync(join(root, 'docs/internals/spec.md'), 'utf8')
-  const sections = [...spec.matchAll(/^##+ ([CGQR]\d+) \S.*\n([\s\S]*?)(?=^##+ )/gm)]
+  const sections = [...spec.matchAll(/^##+ ([CGQR]\d+) \S.*\n([\s\S]*?)(?=^##+ |(?![\s\S]))/gm)]
   const rules = sections.map(([, rule = '', text = '']) => ({ rule, files: namedSources(text) }))
   const cites = (text: string, rule: string): boolean => new RegExp(`\\b${rule}\\b`).test(text)
 
@@ -350,7 +365,7 @@ describe('docs/internals/spec.md', () => {
     const problems = rules.flatMap(({ rule, files }) => {
       const named = files.map((path) => sources.find((file) => file.path === path))
       if (!named.some((file) => file?.isTest === false) || !named.some((file) => file?.isTest === true))
-        return [`${rule} wants a source and a test`]
+        return [`${rule} needs a source and a test`]
       return files
         .filter((_, index) => {
           const file = named[index]
@@ -360,20 +375,6 @@ describe('docs/internals/spec.md', () => {
         .map((path) => `${rule} names ${path}`)
     })
     none(problems)
-  })
-
-  test('explains each word once, in the order of the alphabet, and only words of the source', () => {
-    const words = [...spec.matchAll(/^\| ([\w ]+) \| \S/gm)].map((match) => match[1] ?? '').slice(1)
-    assert.ok(words.length > 30)
-    assert.deepEqual(
-      words,
-      [...new Set(words)].sort((a, b) => a.toLowerCase().localeCompare(b.toLowerCase())),
-    )
-    none(
-      words.filter(
-        (word) => !program.some(({ text }) => new RegExp(word.replace(' ', ' ?'), 'i').test(text)),
-      ),
-    )
   })
 
   test('is where comments lead: none cites a design that the repository does not hold', () => {
