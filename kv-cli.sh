@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# The command line of a three-node cluster that answers in lines of text (--inline plain): node1 to node3 on localhost
-# ports 8081 to 8083, as deploy/docker/compose.yaml and `kvorum cluster start --compat s2` publish them.
-#   KV_HOST       where the nodes are; localhost when not set
-#   KV_NODES      their ports, node1 first; "8081 8082 8083" when not set
-#   KV_STOP, KV_START   commands that stop and start a node, its name behind them, for `demo`; docker stop and start
-#                 of simple-kv-NODE when not set
+# A client for a three-node cluster that uses the text protocol (--inline plain). It expects node1 to node3 on localhost
+# ports 8081 to 8083, as set up by deploy/docker/compose.yaml or `kvorum cluster start --compat s2`.
+#   KV_HOST       host of the nodes (default: localhost)
+#   KV_NODES      their ports, starting with node1 (default: "8081 8082 8083")
+#   KV_STOP, KV_START   commands that `demo` runs to stop and start a node, with the node name appended
+#                 (default: docker stop and docker start of simple-kv-NODE)
 #   KVORUM_PASSWORD, KVORUM_PASSWORD_FILE   the password of the cluster, or the file that holds it
 set -uo pipefail
-# A node that ends the connection must not end this script.
+# Do not exit when a node closes the connection.
 trap '' PIPE
 
 HOST=${KV_HOST:-localhost}
@@ -24,11 +24,11 @@ Commands:
   set KEY VALUE      Set a key
   get KEY            Get the value of a key
   del|delete KEY     Delete a key
-  sync NODE          Ask a node to synchronise with its peers
+  sync NODE          Ask a node to synchronize with its peers
   stats NODE         Show the counters of a node
   status             Show which nodes are up
-  test               Run the basic tests; exit status 1 when one fails
-  demo               Stop a node, go on writing, bring it back
+  test               Run the basic tests; exits with status 1 if one fails
+  demo               Stop a node, keep writing, then restart it
 
 Examples:
   ./kv-cli.sh set greeting hello
@@ -65,8 +65,8 @@ if [ -z "$PASSWORD" ] && [ -n "${KVORUM_PASSWORD_FILE:-}" ]; then
     fail "Cannot read a password from $KVORUM_PASSWORD_FILE"
 fi
 
-# Sends one line to a node and prints the line that it answers. Status 1: the node cannot be reached, or has ended the
-# connection without an answer; 2: no answer within LIMIT seconds.
+# Sends one line to a node and prints its reply. Returns 1 if the node is unreachable or closes the connection
+# without a reply, and 2 if there is no reply within LIMIT seconds.
 ask() {
   local line status=0
   { exec 3<>"/dev/tcp/$HOST/$(port_of "$1")"; } 2>/dev/null || return 1
@@ -84,7 +84,7 @@ ask() {
   return "$status"
 }
 
-# One line to the open connection, and one back.
+# Writes one line to the open connection and reads one line.
 exchange() {
   local line status=0
   printf '%s\n' "$1" >&3
@@ -94,7 +94,7 @@ exchange() {
   printf '%s\n' "$line"
 } 2>/dev/null
 
-# Keys and values are single words: white space would become another argument, or another command.
+# Keys and values must be single words, because whitespace would start another argument or command.
 need_words() {
   local word
   for word in "$@"; do
@@ -108,7 +108,7 @@ is_up() {
   (exec 3<>"/dev/tcp/$HOST/$(port_of "$1")") 2>/dev/null
 }
 
-# One command to one node, with the message that tells what to do when it is not there.
+# Sends one command to one node. Exits with a hint if the node is unreachable.
 send() {
   local node=$1
   shift
@@ -120,10 +120,10 @@ send() {
   case $status in
     0) printf '%s\n' "$answer" ;;
     2) fail "Node '$node' did not answer within $LIMIT s" ;;
-    # Docker takes connections for a container whose program is not there yet.
-    *) fail "Node '$node' ended the connection without an answer" 'It may be starting: ./kv-cli.sh status' ;;
+    # Docker accepts connections before the server in the container is listening.
+    *) fail "Node '$node' closed the connection without a reply" 'It may be starting. Check with: ./kv-cli.sh status' ;;
   esac
-  # A value may begin with anything.
+  # The reply to GET is a value, which may itself start with "Error: ".
   [[ $* == GET* || $answer != 'Error: '* ]]
 }
 
@@ -131,7 +131,7 @@ status() {
   local node state
   echo 'Checking cluster status...'
   for node in $(node_names); do
-    # A process that is frozen, and a port behind which nobody listens yet, take connections and never answer.
+    # A frozen process, or a forwarded port with no server yet, accepts connections but never replies.
     if LIMIT=5 ask "$node" STATS >/dev/null; then state=UP; else state=DOWN; fi
     echo "Node $node (port $(port_of "$node")): $state"
   done
@@ -186,7 +186,7 @@ step() {
   echo "Step $STEP: $1"
 }
 
-# Prints a command with its answer; the answer must be EXPECTED.
+# Prints a command and its reply, and fails if the reply is not the expected one.
 show() {
   local node=$1 line=$2 expected=$3 answer
   answer=$(send "$node" "$line")
@@ -217,15 +217,15 @@ demo() {
   step 'Stop node2'
   stop_node node2 || fail 'Cannot stop node2'
   status
-  step 'Go on writing while it is away'
+  step 'Keep writing while node2 is down'
   show node1 "SET $key-missed value2" OK
   show node3 "GET $key-missed" value2
   step 'Start node2'
   start_node node2 || fail 'Cannot start node2'
   await_node node2 "$key-missed" value2
-  step 'node2 has caught up by itself'
+  step 'node2 has caught up automatically'
   show node2 "GET $key-missed" value2
-  step 'Asking for a synchronisation is possible and changes nothing: there is no gap to close'
+  step 'A manual sync is accepted but has no effect, because node2 is already up to date'
   show node2 'SYNC REQUEST' 'SYNC requested from all peers'
   step 'Every node agrees'
   for node in $(node_names); do show "$node" "GET $key-missed" value2; done

@@ -6,14 +6,14 @@ const main = new URL('../dist/program/main.js', import.meta.url)
 const [major, minor] = process.versions.node.split('.').map(Number)
 
 if (major < 20 || (major === 20 && minor < 19)) {
-  console.error(`kvorum needs Node.js 20.19 or newer; this is ${process.versions.node}`)
+  console.error(`Kvorum requires Node.js 20.19 or newer, but this is ${process.versions.node}`)
   process.exitCode = 1
 } else if (!existsSync(main)) {
   const isCheckout = existsSync(new URL('../src', import.meta.url))
   console.error(
     isCheckout
-      ? 'kvorum is not built yet. Build it once: npm run build (npm start builds, too)'
-      : 'kvorum was installed from git without its program. Install it again, without --ignore-scripts',
+      ? 'Kvorum is not built yet. Run npm run build first (npm start also builds it)'
+      : 'Kvorum was installed from git but not built. Install it again without --ignore-scripts',
   )
   process.exitCode = 1
 } else {

@@ -57,7 +57,7 @@ function licenses(modules) {
   const texts = [...folders].sort().map((folder) => {
     const { name, version } = JSON.parse(textOf(join(folder, 'package.json')))
     const file = readdirSync(folder).find((one) => /^licen[cs]e/i.test(one))
-    if (file === undefined) throw new Error(`${name} is bundled into the console, and has no licence file`)
+    if (file === undefined) throw new Error(`${name} is bundled into the console but has no license file`)
     return `${name} ${version}\n\n${textOf(join(folder, file)).trim()}\n`
   })
   return texts.join(`\n${'-'.repeat(80)}\n\n`)

@@ -1,24 +1,24 @@
 # shellcheck shell=bash
-# What scripts/cluster.sh tests a running cluster with. Every check prints a line; the first that fails ends the script.
+# The tests that scripts/cluster.sh runs on a cluster. Each check prints a line, and the first failure ends the script.
 
 CHECKS=0
-# A process that stands still, and whether a container has lost its network.
+# The paused process, if any, and whether a container is disconnected from the network.
 FROZEN_PID=''
 IS_CUT_OFF=0
-# The namespace that the present check works in.
+# The namespace that the current check uses.
 SPACE=''
 LEADER=''
 
 run_checks() {
   local n check
-  for n in 1 2 3; do is_ready "$n" || die "node $n is not ready: scripts/cluster.sh --$MODE start"; done
+  for n in 1 2 3; do is_ready "$n" || die "node $n is not ready; run scripts/cluster.sh --$MODE start"; done
   trap leave_whole EXIT
   passed 'all nodes are ready'
   for check in "$@"; do "$check"; done
   say "All $CHECKS checks passed."
 }
 
-# However the checks end: no node stays stopped, none stays cut off, and no table of theirs stays.
+# Cleanup on exit: reconnects and restarts the nodes, and drops the test tables.
 leave_whole() {
   heal 3
   is_running 2 || start_node 2
@@ -30,14 +30,14 @@ passed() {
   say "✓ $1"
 }
 
-# --- Nodes that fail -------------------------------------------------------------------------------------------------
+# --- Node failures ---------------------------------------------------------------------------------------------------
 
 stop_node() {
   if [[ "$MODE" == docker ]]; then
     docker stop "$(container "$1")" >/dev/null
   else
     kill -TERM "$(pid_of "$1")"
-    wait_until "node $1 to end" is_gone "$1"
+    wait_until "node $1 to exit" is_gone "$1"
   fi
 }
 
@@ -51,7 +51,7 @@ start_node() {
   fi
 }
 
-# A container loses the network between the nodes; a process stops running, which to the others is the same.
+# Disconnects a container from the peer network, or pauses a process, which looks the same to the other nodes.
 cut_off() {
   if [[ "$MODE" == docker ]]; then
     IS_CUT_OFF=1
@@ -74,50 +74,50 @@ heal() {
 
 # --- test ------------------------------------------------------------------------------------------------------------
 
-# write N KEY VALUE: through node N; a pause of an election is waited for, anything else ends the test.
-write() { wait_until "node $1 to take the write $2=$3" writes "$@"; }
+# write N KEY VALUE: writes through node N, and retries until the timeout to allow for an election.
+write() { wait_until "node $1 to accept the write $2=$3" writes "$@"; }
 writes() { [[ "$(on_node "$1" set "$2" "$3" 2>/dev/null)" == OK ]]; }
 
-# A linearizable read: what was acknowledged before is seen at once, or the node refuses.
+# A linearizable read: the node must return every acknowledged write immediately, or reject the read.
 expect() {
   local n="$1" key="$2" wanted="$3" found
-  found="$(on_node "$n" get "$key")" || die "✗ node $n does not answer for $key"
-  [[ "$found" == "$wanted" ]] || die "✗ node $n says $key=$found, wanted $wanted"
+  found="$(on_node "$n" get "$key")" || die "✗ node $n could not read $key"
+  [[ "$found" == "$wanted" ]] || die "✗ node $n returned $key=$found, expected $wanted"
 }
 
 test_cluster() {
   local n run="cluster-test-$$-$RANDOM"
   write 1 "$run:a" from-node1
-  passed 'node 1 takes a write'
+  passed 'node 1 accepts a write'
   expect 2 "$run:a" from-node1
   expect 3 "$run:a" from-node1
   passed 'nodes 2 and 3 read it'
   write 3 "$run:b" from-node3
   expect 1 "$run:b" from-node3
-  passed 'any node takes writes'
+  passed 'any node accepts writes'
 
   stop_node 2
   for n in $(seq 1 5); do write 1 "$run:during-$n" "$n"; done
   expect 3 "$run:during-5" 5
-  passed 'with node 2 stopped, writing goes on'
+  passed 'writes continue while node 2 is stopped'
   start_node 2
   wait_ready 2
   for n in 1 5; do expect 2 "$run:during-$n" "$n"; done
-  passed 'node 2 is back and has caught up'
+  passed 'node 2 has restarted and caught up'
 
   cut_off 3
   write 1 "$run:cut" majority
   expect 2 "$run:cut" majority
-  passed 'with node 3 cut off, the majority goes on'
+  passed 'the majority keeps working while node 3 is isolated'
   if [[ "$MODE" == docker ]]; then
-    wait_until 'node 3 to notice that it is alone' is_not_ready 3
-    refuses_writes 3 "$run:cut" minority || die '✗ node 3 did not refuse a write alone'
-    passed 'node 3 alone refuses writes'
+    wait_until 'node 3 to notice that it is isolated' is_not_ready 3
+    refuses_writes 3 "$run:cut" minority || die '✗ node 3 did not reject a write while isolated'
+    passed 'node 3 rejects writes while it is isolated'
   fi
   heal 3
   wait_ready 3
   expect 3 "$run:cut" majority
-  passed 'node 3 is back and has what it missed'
+  passed 'node 3 has reconnected and caught up'
 
   test_sql
 
@@ -129,16 +129,16 @@ test_sql() {
   local n flushed
   make_space cluster_test
   for n in 2 3; do expect_row "$n" "SELECT name FROM system.namespaces WHERE name = '$SPACE'" "$SPACE"; done
-  passed 'nodes 2 and 3 have the namespace that node 1 made'
+  passed 'nodes 2 and 3 have the namespace created on node 1'
   for n in 1 2 3; do
     run_sql "$n" "CREATE TABLE $SPACE.data (id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), value TEXT)"
   done
   run_sql 3 "INSERT INTO $SPACE.data (value) VALUES ('from node 3')"
   expect_row 1 "SELECT value FROM $SPACE.data" 'from node 3'
-  passed 'node 1 reads the row that node 3 took'
+  passed 'node 1 reads the row inserted on node 3'
   flushed="$(DOCKER_INPUT=-i on_sql 3 "FLUSH TABLE $SPACE.data" 2>&1 </dev/null)" ||
     die "✗ node 3 did not flush: $flushed"
-  [[ "$flushed" =~ 'Job ID: '([A-Z]+-[0-9a-f]+) ]] || die "✗ node 3 started no flush: $flushed"
+  [[ "$flushed" =~ 'Job ID: '([A-Z]+-[0-9a-f]+) ]] || die "✗ node 3 did not start a flush: $flushed"
   wait_until "the flush ${BASH_REMATCH[1]}" has_completed "${BASH_REMATCH[1]}"
   expect_row 1 "SELECT value FROM $SPACE.data" 'from node 3'
   passed 'the table is flushed, and the row is still there'
@@ -153,7 +153,7 @@ has_completed() {
 
 # --- SQL -------------------------------------------------------------------------------------------------------------
 
-# A namespace of one's own, which the script removes however it ends.
+# Creates a private namespace, which is dropped when the script exits.
 make_space() {
   SPACE="$1_$(date +%s)"
   run_sql 1 "CREATE NAMESPACE $SPACE"
@@ -164,13 +164,13 @@ drop_space() {
   SPACE=''
 }
 
-run_sql() { sql_on "$1" "$2" >/dev/null || die "✗ node $1 refused: $2"; }
+run_sql() { sql_on "$1" "$2" >/dev/null || die "✗ node $1 failed: $2"; }
 
-# The last line of node N's answer, which is the only row of these.
+# Compares the last line of node N's result. These queries return a single row.
 expect_row() {
   local found
-  found="$(sql_on "$1" "$2")" || die "✗ node $1 refused: $2"
-  [[ "${found##*$'\n'}" == "$3" ]] || die "✗ node $1 answers $found to $2, wanted $3"
+  found="$(sql_on "$1" "$2")" || die "✗ node $1 failed: $2"
+  [[ "${found##*$'\n'}" == "$3" ]] || die "✗ node $1 returned $found for $2, expected $3"
 }
 
 # --- smoke -----------------------------------------------------------------------------------------------------------
@@ -193,10 +193,10 @@ smoke_all() {
 smoke_node() {
   local n="$1" found
   make_space "smoke_node$n"
-  found="$(smoke_statements | DOCKER_INPUT=-i on_sql "$n" --csv 2>&1)" || die "✗ node $n refused: $found"
-  [[ "$found" == "$(smoke_answers)" ]] || die "✗ node $n answers: $found"$'\n'"wanted: $(smoke_answers)"
+  found="$(smoke_statements | DOCKER_INPUT=-i on_sql "$n" --csv 2>&1)" || die "✗ node $n failed: $found"
+  [[ "$found" == "$(smoke_answers)" ]] || die "✗ node $n returned: $found"$'\n'"expected: $(smoke_answers)"
   drop_space
-  passed "node $n makes, changes, reads and removes rows"
+  passed "node $n inserts, updates, reads and deletes rows"
 }
 
 smoke_statements() {
@@ -236,16 +236,16 @@ verify_nodes() {
     write_rows "$n" &
     writers+=($!)
   done
-  for writer in "${writers[@]}"; do wait "$writer" || die '✗ a node did not take its rows'; done
+  for writer in "${writers[@]}"; do wait "$writer" || die '✗ a node failed to insert its rows'; done
   for n in 1 2 3; do expect_row "$n" "SELECT COUNT(*) FROM $SPACE.data" 30; done
   expect_same "SELECT * FROM $SPACE.data"
-  passed 'what all nodes took at once is the same on each of them'
+  passed 'all nodes have the same rows after concurrent inserts'
 
   run_sql 2 "UPDATE $SPACE.data SET value = 'changed by node 2' WHERE node = 1"
   run_sql 3 "DELETE FROM $SPACE.data WHERE node = 3"
   for n in 1 2 3; do expect_row "$n" "SELECT COUNT(*) FROM $SPACE.data WHERE value = 'changed by node 2'" 10; done
   expect_same "SELECT * FROM $SPACE.data"
-  passed 'so is what one of them changed, and another removed'
+  passed 'all nodes have the same rows after an update and a delete'
   drop_space
 
   wait_until 'all nodes to have the same schema' \
@@ -253,10 +253,10 @@ verify_nodes() {
   passed 'all nodes have the same tables'
   wait_until 'all nodes to follow one leader' \
     is_same 'SELECT cluster_id, node_id, role FROM system.cluster ORDER BY node_id'
-  passed 'all nodes know the same members, and one leader'
+  passed 'all nodes agree on the members and the leader'
 }
 
-# Ten rows, one after the other.
+# Inserts ten rows sequentially.
 write_rows() {
   local i
   for i in $(seq 1 10); do
@@ -264,7 +264,7 @@ write_rows() {
   done | DOCKER_INPUT=-i on_sql "$1" --csv
 }
 
-expect_same() { is_same "$1" || die "✗ the nodes answer differently to $1"; }
+expect_same() { is_same "$1" || die "✗ the nodes return different results for $1"; }
 
 is_same() {
   local n first

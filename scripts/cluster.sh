@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Three nodes on this machine, as processes or as containers: scripts/cluster.sh help. What the nodes are tested with is
-# in cluster-checks.sh.
+# Runs three nodes on this machine, as processes or containers. See `scripts/cluster.sh help`. The tests are in
+# cluster-checks.sh.
 set -euo pipefail
 
 ROOT="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
@@ -9,43 +9,47 @@ YES=0
 NODES=3
 READY_SECONDS=60
 
-# A local cluster: where its data is and which ports node1 has; the next nodes have the next ports.
+# The data directory of a local cluster and the ports of node1. The other nodes use the ports that follow.
 DATA="${CLUSTER_DATA:-$ROOT/kvorum-data/cluster}"
 REDIS_PORT="${CLUSTER_REDIS_PORT:-6379}"
 HTTP_PORT="${CLUSTER_HTTP_PORT:-8081}"
 PEER_PORT="${CLUSTER_PEER_PORT:-9091}"
 
-# Containers: those of deploy/kalamdb or of deploy/docker; '' = find_containers decides.
+# The Compose project to use: kalamdb or docker. If it is empty, find_containers chooses one.
 DEPLOY="${CLUSTER_DEPLOY:-}"
 IMAGE="${KVORUM_IMAGE:-kvorum:latest}"
-# Without a terminal, as in a script, what is typed into a container comes from standard input.
+# Allocate a terminal in the container only if this script runs in one.
 DOCKER_INPUT=-i
 [[ -t 0 && -t 1 ]] && DOCKER_INPUT=-it
 
 usage() {
   cat <<'TEXT'
-Usage: scripts/cluster.sh [--local|--docker] [--yes] VERB
+Usage: scripts/cluster.sh [--local|--docker] [--yes] COMMAND
 
-Three nodes on this machine: processes (--local, the default) or containers (--docker): those of deploy/kalamdb, or
-those of deploy/docker where there are any of their containers or volumes.
+Runs three nodes on this machine, as processes (--local, the default) or as containers (--docker). With --docker it
+uses deploy/kalamdb, or deploy/docker if containers or volumes of that project already exist.
 
-  build      compile the program, or build the image
-  start      start what is down and wait until every node is ready
+  build      build Kvorum, or build the image
+  start      start the stopped nodes and wait until every node is ready
   stop       stop all nodes; their data is kept
   restart    stop, then start
-  status     health and role of each node, and where to connect
-  logs [N]   the last 100 log lines of node N, or of all nodes
-  shell N    a shell in the container of node N; locally kvorum's own shell on node N
-  sql N      a shell for SQL on node N
-  test       write, read everywhere, stop a node, go on, cut a node off, heal; tables and a flush
-  smoke      a short set of statements through the leader
-  smoke-all  the same through each node
-  verify     write through all nodes at once, and compare what each of them has
-  full       start, test, smoke-all, verify
-  clean      stop, and remove all data; asks first unless --yes is given
+  status     show the health, role and address of each node
+  logs [N]   show the last 100 log lines of node N, or of all nodes
+  shell N    open a Redis command shell on node N (with --docker, a bash shell in its container)
+  sql N      open a SQL shell on node N
+  test       test replication, a node failure, a network partition, SQL tables and a flush
+  smoke      run a short SQL test through the leader
+  smoke-all  run the same test through each node
+  verify     write through all nodes concurrently, then compare their data
+  full       run start, test, smoke-all and verify
+  clean      stop the nodes and delete all data; asks for confirmation unless --yes is given
 
-Environment: KVORUM_PASSWORD; locally CLUSTER_DATA, CLUSTER_REDIS_PORT, CLUSTER_HTTP_PORT, CLUSTER_PEER_PORT; for
-containers CLUSTER_DEPLOY, kalamdb or docker, which leaves nothing to be found out.
+Environment:
+  KVORUM_PASSWORD      the cluster password
+  CLUSTER_DATA         with --local: the data directory
+  CLUSTER_REDIS_PORT, CLUSTER_HTTP_PORT, CLUSTER_PEER_PORT
+                       with --local: the ports of node 1
+  CLUSTER_DEPLOY       with --docker: kalamdb or docker, to choose the project explicitly
 TEXT
 }
 
@@ -63,12 +67,12 @@ misused() {
 }
 
 require_node() {
-  [[ "${1:-}" =~ ^[1-9][0-9]*$ && "$1" -le "$NODES" ]] || misused "wanted a node from 1 to $NODES"
+  [[ "${1:-}" =~ ^[1-9][0-9]*$ && "$1" -le "$NODES" ]] || misused "expected a node number from 1 to $NODES"
 }
 
-# --- Either way of running the nodes ---------------------------------------------------------------------------------
+# --- Helpers for both modes ------------------------------------------------------------------------------------------
 
-# The command line of the program, run here or inside node N's container.
+# The kvorum CLI of this checkout.
 kvorum() { node "$ROOT/bin/kvorum.js" "$@"; }
 compose() { docker compose -f "$ROOT/deploy/$DEPLOY/compose.yaml" "$@"; }
 service() { if [[ "$DEPLOY" == docker ]]; then printf 'kv-node%s' "$1"; else printf 'kalamdb-node%s' "$1"; fi; }
@@ -91,27 +95,27 @@ on_node() {
   fi
 }
 
-# The verb sql of the program, on node N.
+# Runs `kvorum sql` on node N.
 on_sql() {
   local n="$1"
   shift
   if [[ "$MODE" == docker ]]; then
-    # The port there, not the one that the node tells clients on this machine.
+    # Use the port inside the container, not the one that the node advertises to the host.
     docker exec "$DOCKER_INPUT" "$(container "$n")" node /app/bin/kvorum.js sql --port 8080 "$@"
   else
     kvorum sql --port "$(http_port "$n")" "$@"
   fi
 }
 
-# What node N answers to a statement, as CSV.
+# Runs a statement on node N and prints the result as CSV.
 sql_on() { DOCKER_INPUT=-i on_sql "$1" --csv "$2" </dev/null; }
 
 is_ready() { check_node "$1" ready; }
 
 is_not_ready() { ! is_ready "$1"; }
 
-# Not applied, for certain: kvorum's exit status for that is 7. A write that was sent before the loss was noticed has an
-# unknown outcome instead (8), and may be applied when the network is back.
+# Exit status 7 guarantees that the write was not applied. A write sent before the node noticed the partition has an
+# unknown outcome (status 8) and may be applied when the network recovers.
 refuses_writes() {
   local status=0
   on_node "$1" --timeout 8000 set "$2" "$3" >/dev/null 2>&1 || status=$?
@@ -126,7 +130,7 @@ check_node() {
   fi
 }
 
-# Whoever has data in the containers of deploy/docker goes on with them.
+# Keeps using deploy/docker if its containers or volumes exist.
 find_containers() {
   [[ -z "$DEPLOY" ]] || return 0
   DEPLOY=kalamdb
@@ -134,11 +138,11 @@ find_containers() {
   if { docker ps -a --format '{{.Names}}' && docker volume ls --format '{{.Name}}'; } |
     grep -xE 'simple-kv-node[123]|simple-kv_node[123]-data' >/dev/null; then
     DEPLOY=docker
-    printf '%s\n' 'cluster.sh: going on with the containers of deploy/docker, which has data here' >&2
+    printf '%s\n' 'cluster.sh: using deploy/docker, because its containers or volumes already exist' >&2
   fi
 }
 
-# A cluster that exists has the ports it was made with, whatever the environment says now.
+# An existing cluster keeps the ports that it was created with, regardless of the environment.
 find_ports() {
   [[ -f "$DATA/cluster.json" ]] || return 0
   REDIS_PORT="$(first_number redisPort)"
@@ -148,7 +152,7 @@ find_ports() {
 
 first_number() { grep -m 1 "\"$1\"" "$DATA/cluster.json" | tr -dc '0-9'; }
 
-# The process of a local node, '' when it does not run.
+# The process ID of a local node, or '' if it is not running.
 pid_of() {
   local file="$DATA/node$1.pid" pid=''
   if [[ -f "$file" ]]; then read -r pid _ <"$file" || true; fi
@@ -167,7 +171,7 @@ wait_until() {
   local what="$1" deadline=$((SECONDS + READY_SECONDS))
   shift
   until "$@"; do
-    ((SECONDS < deadline)) || die "waited $READY_SECONDS s for: $what"
+    ((SECONDS < deadline)) || die "timed out after $READY_SECONDS s waiting for $what"
     sleep 0.2
   done
 }
@@ -177,7 +181,7 @@ wait_ready() {
   for n in "$@"; do wait_until "node $n to be ready" is_ready "$n"; done
 }
 
-# --- Verbs -----------------------------------------------------------------------------------------------------------
+# --- Commands --------------------------------------------------------------------------------------------------------
 
 build() {
   if [[ "$MODE" == docker ]]; then
@@ -203,7 +207,7 @@ start() {
 
 start_local() {
   local ports=()
-  # A cluster that exists keeps its ports.
+  # An existing cluster keeps its ports.
   if [[ ! -f "$DATA/cluster.json" ]]; then
     ports=(--nodes "$NODES" --redis-port "$REDIS_PORT" --http-port "$HTTP_PORT" --peer-port "$PEER_PORT")
   fi
@@ -299,12 +303,12 @@ main() {
     esac
   done
   if [[ "$MODE" == docker ]]; then
-    command -v docker >/dev/null || die 'docker is not installed; without it: scripts/cluster.sh --local'
-    docker info >/dev/null 2>&1 || die 'no Docker engine answers; without one: scripts/cluster.sh --local'
+    command -v docker >/dev/null || die 'Docker is not installed; to run without it, use scripts/cluster.sh --local'
+    docker info >/dev/null 2>&1 || die 'cannot reach the Docker engine; to run without it, use scripts/cluster.sh --local'
     docker compose version >/dev/null 2>&1 || die 'Docker Compose is not installed (docker compose version)'
     find_containers
     HTTP_PORT=8081
-    # Every port of the containers takes Redis clients; those of deploy/docker have one of their own besides.
+    # The HTTP ports also accept Redis clients. Only deploy/docker publishes separate Redis ports.
     if [[ "$DEPLOY" == docker ]]; then REDIS_PORT=6379; else REDIS_PORT=8081; fi
   else
     find_ports
@@ -312,7 +316,7 @@ main() {
   local verb="${words[0]:-help}" most=1
   [[ "$verb" =~ ^(logs|shell|sql)$ ]] && most=2
   # `stop 2` must not stop all nodes.
-  ((${#words[@]} <= most)) || misused "too many words: ${words[*]}"
+  ((${#words[@]} <= most)) || misused "too many arguments: ${words[*]}"
   case "$verb" in
     build | start | stop | status | clean) "$verb" ;;
     restart)
@@ -329,7 +333,7 @@ main() {
       run_checks test_cluster smoke_all verify_nodes
       ;;
     help) usage ;;
-    *) misused "unknown verb $verb" ;;
+    *) misused "unknown command $verb" ;;
   esac
 }
 

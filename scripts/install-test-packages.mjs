@@ -1,13 +1,13 @@
 /**
  * Installs the programs that some tests use. Debian packages: redis-tools and redis-server (real clients, and a
- * reference for replies), iproute2 (network namespaces), chromium (EventSource), prometheus, haproxy and systemd (what
- * deploy/ configures), and what the documents use: curl, jq, nc, openssl. From conda-forge, into this checkout:
+ * reference for replies), iproute2 (network namespaces), chromium (EventSource), prometheus, haproxy and systemd (to
+ * test deploy/), and the tools that the docs use: curl, jq, nc, openssl. From conda-forge, into this checkout:
  * redis-server of the version that Kvorum reports, DuckDB, which reads the files of FLUSH TABLE, and an S3 server for
- * backups. From npm, into .tmp/: what src/testing/programs/ and runtimes/ name. Does nothing, and says so, where it
- * cannot: those tests then say that they are skipped, and why.
+ * backups. From npm, into .tmp/: the packages listed in src/testing/programs/ and runtimes/. If something cannot be
+ * installed, the script reports that, and the affected tests are skipped with a reason.
  *
- * `install-test-packages.mjs kubernetes` installs the servers of Kubernetes instead, 650 MB that only npm run
- * test:deploy needs; `programs` installs what only npm run test:programs needs, 450 MB: Celery, RQ, Sidekiq.
+ * `install-test-packages.mjs kubernetes` instead installs the Kubernetes servers (650 MB) for npm run test:deploy.
+ * `programs` installs Celery, RQ and Sidekiq (450 MB) for npm run test:programs.
  */
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
@@ -65,7 +65,7 @@ if (missing.length > 0) install(missing.map((row) => row.package))
 for (const row of conda) if (!existsSync(join(row.folder, 'bin', row.program))) installFromConda(row)
 for (const folder of npm) installNodePackages(folder)
 
-/** Installs what the lock file of a folder of src/testing/ says, unless that was done; no package runs a script. */
+/** Installs the locked packages of a directory in src/testing/, if needed. Install scripts are not run. */
 function installNodePackages(folder) {
   const [from, to] = [join(ROOT, 'src', 'testing', folder), join(ROOT, '.tmp', folder)]
   const [wanted, done] = [join(from, 'package-lock.json'), join(to, 'installed.json')]

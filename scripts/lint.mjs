@@ -1,4 +1,4 @@
-/** `npm run lint` checks format and rules of all sources; `npm run format` (--write) repairs what can be repaired. */
+/** `npm run lint` checks formatting and lint rules. `npm run format` (--write) applies the automatic fixes. */
 import { join } from 'node:path'
 import { ensureInstalled, ROOT, run } from './prepare.mjs'
 

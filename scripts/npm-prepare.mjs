@@ -12,10 +12,10 @@ else if (!existsSync(join(ROOT, 'dist', 'program', 'main.js'))) tellWhatToDo()
 
 function tellWhatToDo() {
   if (process.env.npm_config_global !== 'true') {
-    say('not built: packages for development were left out. Build it: npm run build')
+    say('not built, because the development dependencies were omitted. To build, run: npm run build')
     return
   }
-  // From git npm comes here without the packages, and would leave a link to a clone that it deletes.
-  say('npm installs globally only what is built. In a checkout: npm pack, then npm install -g ./kvorum-*.tgz')
+  // A global install from git has no dependencies here, and npm would link to a clone that it then deletes.
+  say('a global install requires a built package. In a checkout, run npm pack, then npm install -g ./kvorum-*.tgz')
   process.exitCode = 1
 }

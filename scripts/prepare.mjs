@@ -25,16 +25,16 @@ const BUILD_SETTINGS = [
 ]
 /** The client's declarations depend on these. */
 const CLIENT_LAYERS = /^src\/(client|lib|protocol)\//
-/** It runs in browsers: its types are checked apart, and it is bundled from its sources. */
+/** The console runs in browsers, so it is type-checked separately and bundled from its sources. */
 const CONSOLE = 'src/console/'
 const NODE_WANTED = [20, 19]
 
-/** Prints a step as it begins, so that a slow one is seen to be under way. */
+/** Prints a step as it begins, so that the user can see what a slow one is doing. */
 export function say(text) {
   process.stdout.write(`kvorum: ${text}\n`)
 }
 
-/** Runs a program to its end with our stdio; returns its exit status (128 + signal number is not distinguished from 1). */
+/** Runs a program with inherited stdio and returns its exit status, or 1 if a signal killed it. */
 export function run(program, args, options = {}) {
   const result = spawnSync(program, args, { cwd: ROOT, stdio: 'inherit', ...options })
   if (result.error) say(`cannot run ${program}: ${result.error.message}`)
@@ -82,7 +82,7 @@ function whyInstall() {
   return null
 }
 
-/** Are the sources here, and their compiler? */
+/** Whether the sources and the compiler are present. */
 export function canBuild() {
   return existsSync(join(ROOT, 'src')) && existsSync(COMPILER)
 }
@@ -171,7 +171,7 @@ async function transpile(sources) {
   }
 }
 
-/** Removes what dist/ holds of sources that are gone: a test deleted from src/ must not run any more. */
+/** Removes the output of deleted sources from dist/, so that a deleted test no longer runs. */
 function removeOrphans() {
   for (const file of filesUnder('dist')) {
     const source = file.replace(/^dist/, 'src').replace(/(\.d\.ts|\.js|\.js\.map)$/, '.ts')
@@ -179,7 +179,7 @@ function removeOrphans() {
   }
 }
 
-/** Paths of all files under a folder of the project, relative to the project, sorted. */
+/** Paths of all files under a project directory, relative to the project, sorted. */
 export function filesUnder(folder) {
   const top = join(ROOT, folder)
   if (!existsSync(top)) return []

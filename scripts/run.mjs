@@ -8,7 +8,7 @@ ensureInstalled()
 await ensureBuilt()
 const path = join(ROOT, 'dist', module)
 if (!existsSync(path)) {
-  say(`there is no ${path}`)
+  say(`${path} does not exist`)
   process.exit(2)
 }
 process.exit(run(process.execPath, ['--enable-source-maps', path, ...args]))

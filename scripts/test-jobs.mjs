@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { outputOf, ROOT } from './prepare.mjs'
 
-/** Jobs at a time. It exceeds the number of cores because many tests wait for other processes. */
+/** The number of concurrent jobs. It exceeds the number of cores because many tests wait for other processes. */
 export const CONCURRENCY = Math.min(2 * availableParallelism(), 8)
 const JOB_TIMEOUT_MS = 600_000
 /**
@@ -50,7 +50,7 @@ export function tierOf(file) {
 export function planJobs(files) {
   const missing = LONGEST.find((file) => !existsSync(join(ROOT, file)))
   if (missing !== undefined)
-    throw new Error(`LONGEST in scripts/test-jobs.mjs names ${missing}, which is gone`)
+    throw new Error(`LONGEST in scripts/test-jobs.mjs names ${missing}, which does not exist`)
   const others = files.filter((file) => !LONGEST.includes(file))
   const alone = others.filter(needsOwnProcess)
   const groups = ['sim', 'fast'].flatMap((tier) => {

@@ -1,6 +1,6 @@
 /**
- * `npm run test:node [-- word… --only 24]`: the tests on the newest Node.js 20, 22 and 24, one after the other. npm's
- * package `node` brings them, into .tmp/node. Words pick test files as for `npm test`, --only picks one of the three.
+ * `npm run test:node [-- word… --only 24]`: runs the tests on the latest Node.js 20, 22 and 24, which are installed
+ * into .tmp/node from the npm package `node`. Words select test files as for `npm test`. --only selects one version.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
@@ -33,14 +33,14 @@ for (const { version, isPassed, took } of results) {
 }
 process.exit(results.every(({ isPassed }) => isPassed) ? 0 : 1)
 
-/** The newest version of a line that the registry has. */
+/** The latest version of a release line in the registry. */
 function newest(line) {
   const { status, stdout } = spawnSync('npm', ['view', `node@${line}`, 'version', '--json'], {
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'inherit'],
   })
   if (status !== 0) {
-    say(`the registry does not tell which Node.js ${line} is the newest`)
+    say(`cannot find the latest Node.js ${line} in the registry`)
     process.exit(1)
   }
   const numbers = (version) => version.split('.').map(Number)
@@ -50,14 +50,14 @@ function newest(line) {
     .at(-1)
 }
 
-/** That version's program, and an environment in which `node` is this program, too. */
+/** The binary of that version, and an environment in which `node` resolves to it. */
 function installed(version) {
   const folder = join(ROOT, '.tmp', 'node', version)
   const program = join(folder, 'node_modules', 'node', 'bin', 'node')
   if (!existsSync(program)) {
     say(`installing Node.js ${version}...`)
     mkdirSync(folder, { recursive: true })
-    // Its install script links the program for this platform.
+    // Its install script links the binary for this platform.
     writeFileSync(
       join(folder, 'package.json'),
       JSON.stringify({ private: true, allowScripts: { node: true } }),

@@ -20,7 +20,7 @@ import { CONCURRENCY, planJobs, runJobs, TIERS, tierOf } from './test-jobs.mjs'
 
 /** If more jobs than this fail, a stalled machine is not the reason. */
 const MAX_RETRIED_JOBS = 3
-/** Of a failed job's stderr, where tests of real nodes print the nodes' states and logs. */
+/** How much of a failed job's stderr is shown. Tests of real nodes print the nodes' states and logs there. */
 const SHOWN_LINES = 300
 const SHOWN_DURATIONS = 10
 const DURATIONS = join('.tmp', 'test-durations')
@@ -93,7 +93,7 @@ async function passesOnRetry(outcomes) {
     results.some(({ failed }) => failed) && results.every(({ failed, timedOut }) => !failed || timedOut)
   if (outcomes.length > MAX_RETRIED_JOBS || !outcomes.every(onlyTimedOut)) return false
   const jobs = outcomes.map((outcome) => outcome.files)
-  say(`only waits timed out; running once more, alone: ${jobs.flat().join(' ')}`)
+  say(`all failures were timeouts; retrying one at a time: ${jobs.flat().join(' ')}`)
   const passed = reportFailures(await runJobs(jobs, 1))
   if (passed) say(`PASSED ONLY WHEN RUN AGAIN:\n${jobs.flat().join('\n')}`)
   return passed
@@ -111,5 +111,5 @@ function reportDurations(outcomes) {
     .sort((one, other) => other[1] - one[1])
     .map(([file, ms]) => `${(ms / 1_000).toFixed(1).padStart(7)} s  ${file}\n`)
   writeFileSync(join(ROOT, DURATIONS), lines.join(''))
-  say(`longest files (all are in ${DURATIONS}):\n${lines.slice(0, SHOWN_DURATIONS).join('').trimEnd()}`)
+  say(`slowest files (the full list is in ${DURATIONS}):\n${lines.slice(0, SHOWN_DURATIONS).join('').trimEnd()}`)
 }

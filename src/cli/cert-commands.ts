@@ -25,29 +25,29 @@ interface Options {
 export function addCertCommands(program: Command): void {
   const cert = program
     .command('cert')
-    .description('Make the certificates of a cluster: an authority, and what it signs.')
+    .description('Create a certificate authority (CA) and TLS certificates for a cluster.')
   withExamples(cert, [
-    'kvorum cert ca                               the authority: ca.crt, and ca.key, which stays with you',
-    'kvorum cert node n1 --host 10.0.0.1          for the node n1, reached at 10.0.0.1',
-    'kvorum cert client app                       for an application, where clients must show one',
-    'kvorum cert node n1 --renew                  another year for the same key and names',
-    'kvorum cert revoke n1                        what was made for n1 counts no more: ca.crl',
+    'kvorum cert ca                               create the CA: ca.crt and ca.key (keep the key secret)',
+    'kvorum cert node n1 --host 10.0.0.1          create a certificate for node n1 at 10.0.0.1',
+    'kvorum cert client app                       create a client certificate for mutual TLS',
+    'kvorum cert node n1 --renew                  renew for a year with the same key and host names',
+    'kvorum cert revoke n1                        revoke all certificates of n1 and write ca.crl',
   ])
   common(cert.command('ca'), CA_DAYS)
-    .description('Make the authority that signs the certificates of one cluster.')
+    .description('Create the CA that signs the certificates of one cluster.')
     .action((options: Options) => makeCa(options))
   common(cert.command('node <name>'), CERTIFICATE_DAYS)
-    .description('Make the certificate of a node. The name is its --node-id.')
-    .option('--host <HOST,...>', 'Host names and addresses at which it is reached.', hostList)
-    .option('--renew', 'Keep key and names, replace the certificate.')
+    .description('Create a certificate for a node. The name must be its --node-id.')
+    .option('--host <HOST,...>', 'Host names and IP addresses that are used to connect to the node.', hostList)
+    .option('--renew', 'Replace the certificate, keeping its key and host names.')
     .action((name: string, options: Options) => makeNode(name, options))
   common(cert.command('client <name>'), CERTIFICATE_DAYS)
-    .description('Make the certificate of a client.')
-    .option('--renew', 'Keep the key, replace the certificate.')
+    .description('Create a certificate for a client.')
+    .option('--renew', 'Replace the certificate, keeping its key.')
     .action((name: string, options: Options) => makeClient(name, options))
-  withJson(cert.command('revoke [names...]'), 'crl, the path of the list')
-    .description('Take back every certificate of these names; without names, write the list as it is.')
-    .option('--out <DIR>', 'Folder of the authority and of what it signs.', DEFAULT_DIRECTORY)
+  withJson(cert.command('revoke [names...]'), 'the path of the revocation list (crl)')
+    .description('Revoke all certificates issued to these names. Without names, write the current revocation list.')
+    .option('--out <DIR>', 'Directory that holds the CA and its certificates.', DEFAULT_DIRECTORY)
     .action((names: readonly string[], options: Options) => revokeNames(names, options))
 }
 
@@ -56,15 +56,15 @@ async function revokeNames(names: readonly string[], options: Pick<Options, 'out
   const { revoke } = await import('./cert/revoke.ts')
   const path = revoke(options.out, names, Date.now())
   printResult({ crl: path }, `Wrote ${path}.`)
-  narrate('Next: copy it to every node, and kill -HUP those that read it already.')
-  narrate(`The others: tls_crl = "${resolve(path)}" in the configuration file, then kill -HUP;`)
+  narrate('Next: copy it to every node. Send SIGHUP (kill -HUP) to the nodes that already use this file.')
+  narrate(`On the other nodes, set tls_crl = "${resolve(path)}" in the configuration file and send SIGHUP,`)
   narrate('or restart them with --tls-crl.')
 }
 
 function common(command: Command, days: number): Command {
-  return withJson(command, 'the paths of what was written')
-    .option('--out <DIR>', 'Folder of the authority and of what it signs.', DEFAULT_DIRECTORY)
-    .option('--days <COUNT>', 'How long it is valid.', wholeNumber(1, DAYS_MAX), days)
+  return withJson(command, 'the paths of the files that were written')
+    .option('--out <DIR>', 'Directory that holds the CA and its certificates.', DEFAULT_DIRECTORY)
+    .option('--days <COUNT>', 'Number of days that the certificate is valid.', wholeNumber(1, DAYS_MAX), days)
 }
 
 async function makeCa(options: Options): Promise<void> {
@@ -72,7 +72,7 @@ async function makeCa(options: Options): Promise<void> {
   const made = makeAuthority(options.out, options.days)
   printResult(
     { cert: made.cert, key: made.key },
-    `Made ${made.cert} (for every node and client) and ${made.key} (keep it to yourself).`,
+    `Created ${made.cert} (copy it to every node and client) and ${made.key} (keep it secret).`,
   )
   narrate(`Next: kvorum cert node NAME --host HOST${outOption(options)}`)
 }
@@ -88,7 +88,7 @@ async function makeNode(name: string, options: Options): Promise<void> {
   const ca = pathsOf(options.out, CA_NAME).cert
   printResult(
     { cert: made.cert, key: made.key, ca, hosts },
-    `Made ${made.cert} and ${made.key}, for ${hosts.join(', ')}.`,
+    `Created ${made.cert} and ${made.key} for ${hosts.join(', ')}.`,
   )
   narrate(`Next: kvorum start --node-id ${name} ${flagsOf(made, ca)}`)
 }
@@ -100,13 +100,13 @@ async function makeClient(name: string, options: Options): Promise<void> {
   const made = makeCertificate({ ...certificateSpec(options), use: 'client', name, hosts: [], renew })
   if (renew) return printRenewed(made.cert)
   const ca = pathsOf(options.out, CA_NAME).cert
-  printResult({ cert: made.cert, key: made.key, ca }, `Made ${made.cert} and ${made.key}.`)
+  printResult({ cert: made.cert, key: made.key, ca }, `Created ${made.cert} and ${made.key}.`)
   narrate(`Next: redis-cli --tls --cacert ${ca} --cert ${made.cert} --key ${made.key}`)
 }
 
 function printRenewed(path: string): void {
   printResult({ cert: path, renewed: true }, `Renewed ${path}.`)
-  narrate('Next: kill -HUP the node that uses it; its connections stay.')
+  narrate('Next: send SIGHUP (kill -HUP) to the node that uses it. Open connections are not interrupted.')
 }
 
 function certificateSpec(options: Options): { folder: string; days: number } {
@@ -127,13 +127,13 @@ function unique(hosts: readonly string[]): string[] {
 
 function requireName(name: string): void {
   if (nodeName.parse(name) === undefined)
-    throw usageError(`Cannot use '${name}' as a name: wanted ${nodeName.wanted}`)
+    throw usageError(`Cannot use '${name}' as a name: expected ${nodeName.wanted}`)
 }
 
 function hostList(text: string): readonly string[] {
   const hosts = text.split(',').map((host) => host.trim().replace(/^\[|\]$/g, ''))
   const wrong = hosts.find((host) => host === '' || (!isWildcard(host) && hostName.parse(host) === undefined))
-  if (wrong !== undefined) throw new InvalidArgumentError(`wanted ${hostName.wanted}, got '${wrong}'`)
+  if (wrong !== undefined) throw new InvalidArgumentError(`expected ${hostName.wanted}, got '${wrong}'`)
   return hosts
 }
 

@@ -25,31 +25,31 @@ interface StartOptions extends LayoutOptions {
 export function addClusterCommands(program: Command): void {
   const cluster = program
     .command('cluster')
-    .description('A cluster of several nodes on this machine; its data is kept between starts.')
+    .description('Run a local cluster of several nodes on this machine. Its data is kept between starts.')
   withExamples(cluster, [
-    'kvorum cluster start                 three nodes on 6379, 6380 and 6381',
-    'kvorum cluster status                who runs, who leads',
-    'kvorum cluster kill 1                kill -9 the first node and see the others go on',
-    'kvorum cluster stop                  stop; the next start finds the data again',
+    'kvorum cluster start                 start three nodes on ports 6379, 6380 and 6381',
+    'kvorum cluster status                show which nodes are running and which is the leader',
+    'kvorum cluster kill 1                kill the first node to try out a failover',
+    'kvorum cluster stop                  stop all nodes and keep their data',
   ])
   addStart(cluster)
   addRestart(cluster)
   withJson(
-    subcommand(cluster, 'stop', 'Stop all nodes; their data is kept.'),
+    subcommand(cluster, 'stop', 'Stop all nodes. Their data is kept.'),
     'the nodes that were stopped',
   ).action(({ data }) => withLock(data, () => stopCluster(data)))
-  subcommand(cluster, 'status', 'One line per node with its live role; exit status 7 without a leader.')
+  subcommand(cluster, 'status', 'Show the role and state of each node. Exits with status 7 if there is no leader.')
     .option('--json', 'Print JSON.')
     .action(({ data, json }) => showStatus(data, json === true))
   addLogs(cluster)
-  withJson(subcommand(cluster, 'kill <node>', 'kill -9 a node: node2, or 2.'), 'killed and pid').action(
+  withJson(subcommand(cluster, 'kill <node>', 'Kill a node with SIGKILL. Give its name or number, such as node2 or 2.'), 'the name (killed) and process ID (pid) of the node').action(
     (node, { data }) => killOne(data, node),
   )
   withJson(
-    subcommand(cluster, 'clean', 'Remove the data of a stopped cluster.'),
-    'the folder, and the nodes that were removed',
+    subcommand(cluster, 'clean', 'Delete the data of a stopped cluster.'),
+    'the directory and the nodes that were removed',
   )
-    .option('-y, --yes', 'Do not ask.')
+    .option('-y, --yes', 'Do not ask for confirmation.')
     .action(async ({ data, yes }) => {
       await withLock(data, () => cleanCluster(data, yes === true))
       removeEmptyDirectory(data)
@@ -60,13 +60,13 @@ function subcommand(cluster: Command, name: string, description: string): Comman
   return cluster
     .command(name)
     .description(description)
-    .option('--data <DIR>', 'Folder of the cluster.', DEFAULT_CLUSTER_DIRECTORY)
+    .option('--data <DIR>', 'Directory of the cluster.', DEFAULT_CLUSTER_DIRECTORY)
 }
 
 function addStart(cluster: Command): void {
-  const start = subcommand(cluster, 'start', 'Start what is down of the cluster; make it when there is none.')
+  const start = subcommand(cluster, 'start', 'Start the nodes that are not running. Creates the cluster if it does not exist.')
   withLaunchOptions(start)
-    .option('--foreground', 'Stay, and stop the nodes on Ctrl-C; not beside nodes that run already.')
+    .option('--foreground', 'Stay in the foreground and stop the nodes on Ctrl-C. Returns after the start if some nodes were already running.')
     .action(async (nodeArguments: string[], _options: StartOptions, command: Command) => {
       const options: StartOptions = startOptionsOf(command)
       const launch = () => withLock(options.data, () => launchCluster(options.data, options, nodeArguments))
@@ -77,8 +77,8 @@ function addStart(cluster: Command): void {
     'kvorum cluster start',
     'kvorum cluster start --nodes 5 --data /tmp/five',
     'kvorum cluster start --redis-port 7001 --http-port 7101 --peer-port 7201',
-    'kvorum cluster start --compat s2                 lines of text on 8081 to 8083: echo "SET k v" | nc -w 1 localhost 8081',
-    'kvorum cluster start -- --log-level debug        flags after -- go to every node',
+    'kvorum cluster start --compat s2                 serve the simple-kv text protocol: echo "SET k v" | nc -w 1 localhost 8081',
+    'kvorum cluster start -- --log-level debug        pass the flags after -- to every node',
   ])
 }
 
@@ -103,19 +103,19 @@ function startOptionsOf(command: Command): StartOptions {
 
 function withLaunchOptions(command: Command): Command {
   const port = (flag: string, what: string) =>
-    new Option(`${flag} <PORT>`, `${what} of node1; the next nodes have the next ports.`).argParser(
+    new Option(`${flag} <PORT>`, `${what} of node1. The other nodes use the ports that follow it.`).argParser(
       wholeNumber(1, PORT_MAX),
     )
-  return withJson(command, 'leader, console, and the nodes with their ports')
-    .argument('[flags...]', 'After --: flags for every node, as of kvorum start.')
-    .option('--nodes <COUNT>', 'Nodes of a new cluster (default: 3).', wholeNumber(1, NODES_MAX))
+  return withJson(command, 'the leader, the console URL, and the nodes with their ports')
+    .argument('[flags...]', 'Flags of kvorum start to pass to every node. Put them after --.')
+    .option('--nodes <COUNT>', 'Number of nodes in a new cluster (default: 3).', wholeNumber(1, NODES_MAX))
     .addOption(
       new Option(
         '--compat <system>',
-        'Serve the clients of an earlier system: s1 KV-Store, s2 simple-kv.',
+        'Serve clients of another system: s1 for KV-Store, s2 for simple-kv.',
       ).choices(Object.keys(compatInline)),
     )
-    .option('--tls', 'TLS on all ports, with certificates that the cluster makes for itself.')
+    .option('--tls', 'Use TLS on all ports, with automatically generated certificates.')
     .addOption(port('--redis-port', 'Redis port (default: 6379)'))
     .addOption(port('--http-port', 'HTTP port (default: 8081)'))
     .addOption(port('--peer-port', 'Peer port (default: 9091)'))
@@ -125,14 +125,14 @@ function addLogs(cluster: Command): void {
   const logs = subcommand(
     cluster,
     'logs [node]',
-    'The last log lines of one node, or of all in order of time.',
+    'Show the last log lines of one node, or of all nodes merged by time.',
   )
-    .option('-f, --follow', 'Go on with what is logged from now on.')
-    .option('--lines <COUNT>', 'Lines to begin with.', wholeNumber(0), 50)
+    .option('-f, --follow', 'Keep printing new lines as they are logged.')
+    .option('--lines <COUNT>', 'Number of existing lines to show.', wholeNumber(0), 50)
     .action(async (nodeName, { data, follow, lines }) => {
       const layout = requireLayout(data)
       const nodes = nodeName === undefined ? layout.nodes : [findNode(layout, nodeName)]
       await showLogs(layout, { nodes, lines, follow: follow === true })
     })
-  withExamples(withJson(logs, 'one record a line'), ['kvorum cluster logs', 'kvorum cluster logs 2 --follow'])
+  withExamples(withJson(logs, 'one log record per line'), ['kvorum cluster logs', 'kvorum cluster logs 2 --follow'])
 }

@@ -23,7 +23,7 @@ export function supportedCommands(): string {
 /** Unsupported commands, by topic and reason. */
 export function refusedTable(): string {
   return table(
-    ['Topic', 'Commands', 'Answer'],
+    ['Topic', 'Commands', 'Error message'],
     refusedCommands.map(({ topic, names, reason, literal }) => [
       topic,
       names
@@ -44,13 +44,13 @@ export function parameterTable(): string {
 }
 
 function changeText({ change }: ConfigParameter): string {
-  if (change.kind === 'here') return 'this node, until it ends'
-  return change.kind === 'cluster' ? 'the whole cluster, for good' : `refused: ${change.why}`
+  if (change.kind === 'here') return 'Changes this node until it restarts'
+  return change.kind === 'cluster' ? 'Changes the whole cluster permanently' : `Rejected: ${change.why}`
 }
 
 function commandRows(specs: readonly CommandSpec[]): string {
   return table(
-    ['Command', 'Differs from Redis'],
+    ['Command', 'Differences from Redis'],
     specs.map(({ name, syntax, note }) => [
       code(`${shownName(name)} ${displaySyntax(syntax)}`.trimEnd()),
       note,

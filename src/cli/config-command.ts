@@ -17,12 +17,12 @@ interface Row {
 }
 
 export function addConfigCommand(program: Command): void {
-  const config = program.command('config').description('Look at the configuration of a node.')
+  const config = program.command('config').description('Check the configuration of a node.')
   const check = config
     .command('check')
     .description(
-      'Print every setting of a node with its value and where that comes from, and check all of it as `kvorum start` ' +
-        'with the same flags does, certificates and secrets too. Starts nothing. Exit status 2 when something is wrong.',
+      'Show every setting with its value and source, and validate the settings, certificates and secrets as ' +
+        '`kvorum start` would with the same flags. Does not start a node. Exits with status 2 if there is a problem.',
     )
     .option('--json', 'Print JSON.')
     .action(({ json, ...options }: Record<string, string | boolean>) => checkConfig(options, json === true))

@@ -17,16 +17,16 @@ export function addDataCommands(program: Command): void {
 function addGet(program: Command): void {
   const get = program
     .command('get <key>')
-    .description('Print the value of a key; exit status 3 when there is none.')
-    .option('-r, --raw', 'Exactly the bytes of the value, without a line end.')
+    .description('Print the value of a key. Exits with status 3 if the key does not exist.')
+    .option('-r, --raw', 'Print the exact bytes of the value, without a trailing newline.')
     .action(async (key: string, options: { raw?: boolean }, command: Command) => {
       const reply = await sendCommand(targetOf(command), 'GET', key)
-      if (reply.kind === 'null') throw new CliError(exitCodes.notFound, `There is no key '${key}'`)
+      if (reply.kind === 'null') throw new CliError(exitCodes.notFound, `Key '${key}' does not exist`)
       const value = reply.kind === 'bulk' ? reply.bytes : Buffer.from(replyText(reply) ?? '')
       if (isJsonOutput()) printResult({ key, ...bytesJson('value', value) })
       else printBytes(value, options.raw === true ? '' : '\n')
     })
-  withExamples(withJson(get, 'key, and value or value_base64'), [
+  withExamples(withJson(get, 'the fields key and value (or value_base64)'), [
     'kvorum get greeting',
     'kvorum -n node3 get greeting',
     'kvorum get picture --raw > picture.png',
@@ -43,19 +43,19 @@ function addSet(program: Command): void {
   const set = program
     .command('set <key> <value>')
     .description(
-      "Write a key; '-' reads the value from standard input. Done means: on the disks of a majority.",
+      "Set the value of a key. A value of '-' is read from standard input. Returns once a majority of nodes has the write on disk.",
     )
-    .option('--ttl <SECONDS>', 'Let the key expire.', wholeNumber(1))
-    .addOption(new Option('--nx', 'Only when the key does not exist.').conflicts('xx'))
-    .option('--xx', 'Only when the key exists.')
+    .option('--ttl <SECONDS>', 'Expire the key after this many seconds.', wholeNumber(1))
+    .addOption(new Option('--nx', 'Set the key only if it does not exist.').conflicts('xx'))
+    .option('--xx', 'Set the key only if it already exists.')
     .action(async (key: string, text: string, options: SetOptions, command: Command) => {
       const value = text === '-' ? await buffer(process.stdin) : text
       const reply = await sendCommand(targetOf(command), 'SET', key, value, ...setArguments(options))
       if (reply.kind !== 'null') return printResult({ key, written: true }, replyText(reply) ?? '')
-      const state = options.nx === true ? 'exists already' : 'does not exist'
+      const state = options.nx === true ? 'already exists' : 'does not exist'
       throw new CliError(exitCodes.precondition, `Nothing was written: '${key}' ${state}`)
     })
-  withExamples(withJson(set, 'key and written'), [
+  withExamples(withJson(set, 'the fields key and written'), [
     'kvorum set greeting "hello, world"',
     'kvorum set session:42 data --ttl 3600',
     'kvorum set picture - < picture.png',
@@ -73,12 +73,12 @@ function setArguments(options: SetOptions): Argument[] {
 function addDelete(program: Command): void {
   const del = program
     .command('del <key...>')
-    .description('Delete keys; prints how many existed.')
+    .description('Delete keys and print how many of them existed.')
     .action(async (keys: string[], _options: object, command: Command) => {
       const count = replyText(await sendCommand(targetOf(command), 'DEL', ...keys)) ?? ''
       printResult({ deleted: Number(count) }, count)
     })
-  withExamples(withJson(del, 'deleted, the number'), ['kvorum del greeting', 'kvorum del a b c'])
+  withExamples(withJson(del, 'the number of deleted keys (deleted)'), ['kvorum del greeting', 'kvorum del a b c'])
 }
 
 /** Runs one command on a new connection. */

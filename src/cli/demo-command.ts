@@ -14,22 +14,22 @@ export function addDemoCommand(program: Command): void {
   const demo = program
     .command('demo')
     .description(
-      'Show writes on any node, a watch and the death of the leader; then each answer in lines of JSON.',
+      'Run a demonstration of writes on any node, a watch and a leader failover, followed by the JSON line protocol.',
     )
     .addArgument(
-      new Argument('[scene]', 'What to show.')
+      new Argument('[scene]', 'Part of the demo to run.')
         .choices(['tour', ...Object.keys(scenes), 'all', 'interactive'])
         .default('all'),
     )
-    .option('--host <HOST>', 'A node of the cluster.', '127.0.0.1')
-    .option('--port <PORT>', 'Its Redis port.', wholeNumber(1, PORT_MAX), 6379)
+    .option('--host <HOST>', 'Host of a node in the cluster.', '127.0.0.1')
+    .option('--port <PORT>', 'Redis port of that node.', wholeNumber(1, PORT_MAX), 6379)
     .action((scene: string, options: Address, command: Command) => {
       const chosen = ['host', 'port'].some((name) => command.getOptionValueSource(name) === 'cli')
       return runDemo(scene, options, chosen)
     })
-  withExamples(withJson(demo, 'one line for each answer that is checked'), [
-    'kvorum demo                       everything, on a temporary cluster when none is running',
-    'kvorum demo tour                  writes anywhere, a watch, a killed leader, nothing lost',
+  withExamples(withJson(demo, 'one line for each reply that is checked'), [
+    'kvorum demo                       run all scenes; starts a temporary cluster when needed',
+    'kvorum demo tour                  write, watch a key, kill the leader, and check that nothing is lost',
     'kvorum demo restrictions',
     'kvorum demo interactive',
   ])
@@ -56,8 +56,8 @@ async function runDemo(scene: string, { host, port }: Address, chosen: boolean):
     await perform(found, scene)
     failures += found.failures
   }
-  if (failures > 0) throw new CliError(exitCodes.failed, `${failures} answers were not as expected`)
-  if (scene !== 'interactive') narrate('\nDemo complete: every answer was as expected.')
+  if (failures > 0) throw new CliError(exitCodes.failed, `${failures} replies were not as expected`)
+  if (scene !== 'interactive') narrate('\nDemo complete: every reply was as expected.')
 }
 
 async function perform(stage: DemoCluster, scene: string): Promise<void> {

@@ -24,16 +24,16 @@ export const exitCodes = {
 
 /** Descriptions for the reference, in Markdown. */
 export const exitMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
-  ok: 'Done.',
-  failed: 'Failed for another reason; the message says which.',
-  usage: 'Wrong arguments or configuration; nothing was done.',
+  ok: 'Success.',
+  failed: 'General failure. The error message gives the reason.',
+  usage: 'Invalid arguments or configuration. Nothing was done.',
   notFound: 'The key does not exist.',
-  precondition: 'A condition did not hold: `--nx`, `--xx`, a compare of `txn`, a value of the wrong type.',
-  forbidden: 'Password missing or wrong.',
-  unreachable: 'No node could be connected.',
+  precondition: 'A condition failed (`--nx`, `--xx` or a `txn` comparison), or the key has the wrong type.',
+  forbidden: 'The password is missing or wrong, or permission was denied.',
+  unreachable: 'Could not connect to any node.',
   noQuorum:
-    'The cluster has no leader or no majority, or refuses for now; nothing was applied. `doctor`: a check failed.',
-  unknownOutcome: 'No answer in time: it may or may not have been applied.',
+    'The cluster has no leader or quorum, or is temporarily rejecting requests. Nothing was applied. For `doctor`, a check failed.',
+  unknownOutcome: 'No reply arrived in time. The request may or may not have been applied.',
   interrupted: 'Interrupted by Ctrl-C.',
 }
 

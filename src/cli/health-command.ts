@@ -27,18 +27,18 @@ interface Options {
 export function addHealthCommand(program: Command): void {
   const health = program
     .command('health')
-    .description('Ask the node on this machine whether it is ready; exit status 0 or 7.')
+    .description('Check whether the node on this machine is ready. Exits with status 0 if it is and 7 if it is not.')
     .addOption(
-      new Option('--check <what>', 'live: it answers; ready: it serves; leader: it leads.')
+      new Option('--check <what>', 'What to check: live (the process responds), ready (it can serve requests) or leader (it is the leader).')
         .choices(Object.keys(paths))
         .default('ready'),
     )
     .option(
       '--http-url <url>',
-      'Its HTTP port, http[s]://host:port; from KVORUM_HOST and KVORUM_HTTP_PORT when not said.',
+      'HTTP address of the node, as http[s]://host:port (default: from KVORUM_HOST and KVORUM_HTTP_PORT).',
     )
     .action((options: Options) => checkHealth(options))
-  withExamples(withJson(health, 'check, ok, and the lines of the answer'), [
+  withExamples(withJson(health, 'the fields check, ok and lines (the response of the node)'), [
     'kvorum health',
     'kvorum health --check leader --http-url http://127.0.0.1:8081',
   ])
@@ -49,13 +49,13 @@ async function checkHealth(options: Options): Promise<void> {
   const answer = await get(pageOf(options.httpUrl ?? urlOf(own), paths[options.check]), tlsOf(own))
   const text = answer.text.trimEnd()
   printResult({ check: options.check, ok: answer.status === 200, lines: text.split('\n') }, text)
-  if (answer.status !== 200) throw new CliError(exitCodes.noQuorum, `The node is not ${options.check}`)
+  if (answer.status !== 200) throw new CliError(exitCodes.noQuorum, `The node is not ${options.check === 'leader' ? 'the leader' : options.check}`)
 }
 
 function pageOf(server: string, path: string): URL {
   const url = URL.canParse(path, server) ? new URL(path, server) : null
   if (url !== null && /^https?:$/.test(url.protocol)) return url
-  throw usageError(`Cannot use '${server}' for --http-url: wanted http[s]://host:port`)
+  throw usageError(`Cannot use '${server}' for --http-url: expected http[s]://host:port`)
 }
 
 /** The configuration of a node started with this environment. */
@@ -104,6 +104,6 @@ function pemIn(path: string, setting: string, content: PemContent = 'certificate
 async function get(url: URL, tls: RequestOptions): Promise<TextResponse> {
   const exchange = new HttpExchange(url, { ...tls, timeout: TIMEOUT_MS })
   return exchange.text(RESPONSE_BYTES_MAX).catch((error: Error) => {
-    throw new CliError(exitCodes.unreachable, `Cannot ask ${url.origin}: ${error.message}`, REMEDY)
+    throw new CliError(exitCodes.unreachable, `Cannot reach ${url.origin}: ${error.message}`, REMEDY)
   })
 }

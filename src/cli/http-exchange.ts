@@ -115,7 +115,7 @@ export async function fetchOver(tls: TlsOptions, url: string, init: RequestInit 
   const status = response.statusCode ?? 0
   if (status < 200 || status > 599) {
     exchange.abort()
-    throw new Error(`it answers with status ${status}`)
+    throw new Error(`the server responded with invalid HTTP status ${status}`)
   }
   if (BODILESS.has(status)) response.resume()
   return new Response(BODILESS.has(status) ? null : (Readable.toWeb(response) as ReadableStream), { status })

@@ -15,18 +15,18 @@ const NAMES_SHOWN = 5
 
 export function addInspectCommand(program: Command): void {
   const inspect = program
-    .command('inspect <folder>')
+    .command('inspect <directory>')
     .description(
-      'Say what the data folder of a stopped node holds, and everything that is wrong with it, by file and offset. ' +
-        'Reads all of it and changes nothing. Exit status 1 when something is damaged or missing.',
+      'Show the contents of the data directory of a stopped node, and report any damage by file and offset. ' +
+        'Reads every file and changes nothing. Exits with status 1 if data is damaged or missing.',
     )
     .option('--json', 'Print JSON.')
     .action((directory: string, { json }: { json?: true }) =>
       inspectDirectory(resolve(directory), json === true),
     )
   withExamples(inspect, [
-    'kvorum inspect ./kvorum-data               one node',
-    'kvorum inspect ./kvorum-data/cluster       all nodes of a cluster on this machine',
+    'kvorum inspect ./kvorum-data               inspect one node',
+    'kvorum inspect ./kvorum-data/cluster       inspect all nodes of a local cluster',
   ])
 }
 
@@ -44,7 +44,7 @@ async function inspectDirectory(directory: string, isJson: boolean): Promise<voi
   if (isJson) print(JSON.stringify({ nodes: found.map(jsonOf) }, null, 2))
   const bad = found.filter(({ findings }) => findings.count > 0)
   if (bad.length === 0) return
-  if (!isJson) note(`${bad.length} of ${found.length} folders cannot be used as they are`)
+  if (!isJson) note(`Found problems in ${bad.length} of ${found.length} data directories`)
   process.exitCode = exitCodes.failed
 }
 
@@ -54,14 +54,14 @@ function nodesIn(directory: string): readonly string[] {
   const shown = visibleText(directory)
   if (isNode(directory, names)) return [directory]
   if (names.some((name) => name.endsWith('.backup')))
-    throw usageError(`${shown} holds backups`, visibleText(`kvorum backup verify ${shellQuote(directory)}`))
+    throw usageError(`${shown} is a backup destination, not a data directory`, visibleText(`kvorum backup verify ${shellQuote(directory)}`))
   const nodes = names.map((name) => `${directory}/${name}`).filter((path) => isNode(path, listOrEmpty(path)))
   if (nodes.length > 0) return nodes.toSorted()
   if (names.length === 0)
-    throw usageError(`${shown} is empty: a node that starts with it begins without data`)
+    throw usageError(`${shown} is empty. A node that starts with it has no data`)
   const some = names.toSorted().slice(0, NAMES_SHOWN).join(', ')
   throw usageError(
-    `${shown} holds nothing of kvorum, but ${visibleText(some)}${names.length > NAMES_SHOWN ? ', …' : ''}`,
+    `${shown} is not a Kvorum data directory. It contains ${visibleText(some)}${names.length > NAMES_SHOWN ? ', …' : ''}`,
   )
 }
 
@@ -71,8 +71,8 @@ function namesIn(directory: string): readonly string[] {
   } catch (error) {
     const code = errorCode(error)
     const shown = visibleText(directory)
-    if (code === 'ENOENT') throw usageError(`There is no folder ${shown}`)
-    if (code === 'ENOTDIR') throw usageError(`${shown} is a file: name the folder that holds it`)
+    if (code === 'ENOENT') throw usageError(`Directory ${shown} does not exist`)
+    if (code === 'ENOTDIR') throw usageError(`${shown} is a file. Give the path of the data directory instead`)
     throw error
   }
 }

@@ -45,12 +45,12 @@ function bytesIn(directory: string): number {
 async function refuseRunning(directory: string): Promise<void> {
   const holder = await directoryUser(directory)
   if (holder === '') return
-  const what = `${visibleText(directory)} is in use by ${holder}: stop that node first`
-  throw usageError(what, 'kvorum health: a running node tells of damage in its log and its metrics')
+  const what = `${visibleText(directory)} is in use by ${holder}. Stop that node first`
+  throw usageError(what, 'kvorum health; a running node reports damage in its log and metrics')
 }
 
 const refuse = (): never => {
-  throw codedError('EROFS', 'an inspection changes nothing')
+  throw codedError('EROFS', 'the data directory is read-only during an inspection')
 }
 
 /** Read-only disk for `kvorum inspect`. It opens only regular files. */
@@ -62,7 +62,7 @@ class ReadOnlyDisk implements InspectedDisk {
 
   open(path: string): JobFile {
     // Opening a pipe would block until it has a writer.
-    if (!statSync(path).isFile()) throw codedError('CORRUPT', 'it is no file')
+    if (!statSync(path).isFile()) throw codedError('CORRUPT', 'not a regular file')
     return this.#files.open(path, 'read')
   }
 

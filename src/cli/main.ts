@@ -38,7 +38,7 @@ async function runKvorum(argv: readonly string[]): Promise<void> {
 }
 
 function usageMessage({ code, message }: CommanderError): string {
-  return code === 'commander.help' ? 'A verb is missing' : message.replace(/^error: /, '')
+  return code === 'commander.help' ? 'A subcommand is required' : message.replace(/^error: /, '')
 }
 
 async function runKalam(argv: readonly string[]): Promise<void> {

@@ -20,29 +20,29 @@ const WAIT_NOTICE_MS = 3_000
 
 export function addNodeCommands(program: Command): void {
   addStatus(program)
-  const node = program.command('node').description('The members of the cluster.')
+  const node = program.command('node').description('List, add, remove and replace cluster members.')
   withExamples(node, [
     'kvorum node list',
-    'kvorum node add n4 10.0.0.4:9090           then: kvorum start --node-id n4 --cluster ...,n4=10.0.0.4:9090',
+    'kvorum node add n4 10.0.0.4:9090           add n4, and start it with: kvorum start --node-id n4 --cluster ...,n4=10.0.0.4:9090',
     'kvorum node remove n4',
-    'kvorum node replace n2 n2 10.0.0.2:9090    n2 lost its disk and starts empty',
+    'kvorum node replace n2 n2 10.0.0.2:9090    replace n2 after it has lost its data',
   ])
   addList(node)
   addChanges(node)
-  const leader = program.command('leader').description('The leader of the cluster.')
+  const leader = program.command('leader').description('Transfer leadership to another node.')
   withExamples(leader, ['kvorum leader transfer', 'kvorum leader transfer node2'])
-  withJson(leader.command('transfer [node]'), 'ok')
-    .description('Hand leadership to a node, or to the one that is furthest.')
+  withJson(leader.command('transfer [node]'), 'the field ok')
+    .description('Transfer leadership to the given node, or to the most up-to-date follower.')
     .action((to: string | undefined, _options: object, command: Command) =>
-      change(command, ['LEADER', 'TRANSFER', ...(to === undefined ? [] : [to])], 'the next leader'),
+      change(command, ['LEADER', 'TRANSFER', ...(to === undefined ? [] : [to])], 'the new leader'),
     )
 }
 
 function addStatus(program: Command): void {
   const status = program
     .command('status')
-    .description('State of the cluster as one node sees it; exit status 7 without a leader.')
-    .option('--json', 'Print everything the node says, as JSON.')
+    .description('Show the state of the cluster as seen by one node. Exits with status 7 if there is no leader.')
+    .option('--json', 'Print the full status report as JSON.')
     .action(async (options: { json?: boolean }, command: Command) => {
       const report = await statusOf(targetOf(command))
       print(options.json === true ? JSON.stringify(report, null, 2) : describe(report))
@@ -59,7 +59,7 @@ function describe(report: StatusReport): string {
     ['leader', report.leader === '' ? 'none' : `${report.leader}, term ${report.term}`],
     ['majority', report.quorum ? 'reachable' : 'NOT reachable'],
     ['keys', String(keys)],
-    ['applied', `${report.appliedIndex} of ${report.commitIndex} committed`],
+    ['applied', `${report.appliedIndex} of ${report.commitIndex} committed entries`],
     ['disk space', report.space],
     ['version', report.version],
     ['cluster', report.clusterId],
@@ -90,28 +90,28 @@ function roleOf(peer: { readonly voter: boolean; readonly learner: boolean }): s
 function addList(node: Command): void {
   node
     .command('list')
-    .description('Who is a member, and who is reachable from the node that was asked.')
+    .description('List the members and whether the queried node can reach them.')
     .option('--json', 'Print JSON.')
     .action(async (options: { json?: boolean }, command: Command) => {
       const report = await statusOf(targetOf(command))
       print(options.json === true ? JSON.stringify(report.peers, null, 2) : memberTable(report))
-      if (report.leader === '') note(`no leader: ${report.reasons.join('; ') || 'an election is under way'}`)
+      if (report.leader === '') note(`no leader: ${report.reasons.join('; ') || 'an election is in progress'}`)
     })
 }
 
 function addChanges(node: Command): void {
-  withJson(node.command('add <name> <address>'), 'ok')
-    .description('Make a node a member: it first learns all data, then votes.')
+  withJson(node.command('add <name> <address>'), 'the field ok')
+    .description('Add a node to the cluster. It joins as a learner and becomes a voter once it has caught up.')
     .action((name: string, address: string, _options: object, command: Command) =>
       join(command, ['NODE', 'ADD', name, peerAddress(address)], { name, address }),
     )
-  withJson(node.command('remove <name>'), 'ok')
-    .description('Remove a member; its data stays on its disk.')
+  withJson(node.command('remove <name>'), 'the field ok')
+    .description('Remove a member from the cluster. Its data directory is not deleted.')
     .action((name: string, _options: object, command: Command) =>
       change(command, ['NODE', 'REMOVE', name], 'a majority of the members'),
     )
-  withJson(node.command('replace <old> <name> <address>'), 'ok')
-    .description('Let a new or wiped node take the place of a member, in one step.')
+  withJson(node.command('replace <old> <name> <address>'), 'the field ok')
+    .description('Replace a member with a new or wiped node in one step.')
     .action((old: string, name: string, address: string, _options: object, command: Command) =>
       join(command, ['NODE', 'REPLACE', old, name, peerAddress(address)], { name, address }),
     )
@@ -120,7 +120,7 @@ function addChanges(node: Command): void {
 function peerAddress(text: string): string {
   // A node without a peer port is reached through its HTTP port.
   if (parseHostPort(text.replace(/^http:\/\//, '')) !== null) return text
-  throw usageError(`Cannot use '${text}' as a peer address: wanted host:port`)
+  throw usageError(`Cannot use '${text}' as a peer address: expected host:port`)
 }
 
 /** Runs the change. If it is slow, prints that it is waiting for `whom`. */

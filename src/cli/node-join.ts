@@ -93,13 +93,13 @@ class CatchUpDisplay {
     this.#member = member
     this.#terminal = terminal
     const { name, address } = member
-    const text = `waiting for ${name} at ${address}: it must be up, and catch up`
+    const text = `waiting for ${name} at ${address} to start and catch up`
     this.#timer = setTimeout(() => note(text), WAIT_NOTICE_MS)
   }
 
   get timeoutMessage(): string {
     const { name } = this.#member
-    return `${name} is still learning all data, and becomes a member by itself; the same command waits for that`
+    return `${name} is still catching up and will become a voter automatically. Run the same command again to keep waiting`
   }
 
   /** `progress` holds the unit ('bytes' or 'entries'), the amount done and the total. */

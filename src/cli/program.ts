@@ -34,28 +34,28 @@ export function buildProgram(): Command {
     .helpCommand(false)
     .option(
       '-u, --url <url>',
-      'Server: redis[s]://[[user]:password@]host[:port][/database] or http[s]://…; may be repeated.',
+      'Server URL: redis[s]://[[user]:password@]host[:port][/database] or http[s]://…. May be repeated.',
       collect,
     )
-    .addOption(new Option('-n, --node <name>', 'Node of the local cluster: node2, or 2.'))
-    .option('--user <name>', 'Account; its password comes from the URL or the environment. [KVORUM_PASSWORD]')
-    .option('--timeout <ms>', 'Longest wait for an answer; 0 = no limit.', wholeNumber(0), 10_000)
+    .addOption(new Option('-n, --node <name>', 'Node of the local cluster to connect to, such as node2 or 2.'))
+    .option('--user <name>', 'User to log in as. The password comes from the URL or the environment. [KVORUM_PASSWORD]')
+    .option('--timeout <ms>', 'How long to wait for a reply. 0 means no limit.', wholeNumber(0), 10_000)
     .option('--tls', 'Connect over TLS, as with rediss://.')
-    .option('--cacert <FILE>', 'Authority of the servers (PEM). [KVORUM_CACERT]')
-    .option('--cert <FILE>', 'Certificate of this client (PEM). [KVORUM_CERT]')
-    .option('--key <FILE>', 'Private key of that certificate (PEM). [KVORUM_KEY]')
-    .option('--json', 'Print JSON; errors too, on standard error.')
+    .option('--cacert <FILE>', 'CA certificate for verifying the server (PEM). [KVORUM_CACERT]')
+    .option('--cert <FILE>', 'Client certificate (PEM). [KVORUM_CERT]')
+    .option('--key <FILE>', 'Private key of the client certificate (PEM). [KVORUM_KEY]')
+    .option('--json', 'Print JSON. Errors are printed as JSON on standard error.')
     .exitOverride()
     .configureHelp({ sortSubcommands: false })
     .configureOutput({ outputError: (text) => (isJsonOutput() ? undefined : note(text.trimEnd())) })
     .hook('preAction', forwardGlobalOptions)
   withExamples(program, [
-    'kvorum cluster start            three nodes on this machine, on 6379, 6380 and 6381',
-    'kvorum set greeting hello       write through any node',
-    'kvorum -n node2 get greeting    read from node2: the same value',
-    'kvorum -- HSET user:1 name Ada  any command of Redis',
-    'kvorum doctor                   what is wrong with the cluster, and how to mend it',
-    'kvorum start                    one node in the foreground, no configuration',
+    'kvorum cluster start            start three local nodes on ports 6379, 6380 and 6381',
+    'kvorum set greeting hello       write a key through any node',
+    'kvorum -n node2 get greeting    read it from node2',
+    'kvorum -- HSET user:1 name Ada  run a Redis command',
+    'kvorum doctor                   check the cluster for problems and suggest fixes',
+    'kvorum start                    run a single node in the foreground with default settings',
   ])
   addStartCommand(program)
   addConfigCommand(program)

@@ -50,7 +50,7 @@ export function progressLine(
   const share = Math.min(1, done / total)
   const filled = Math.floor(share * BAR_WIDTH)
   const bar = '#'.repeat(filled).padEnd(BAR_WIDTH, '.')
-  const line = `${label} [${bar}] ${Math.floor(share * 100)} % of ${textOf(total)}`
+  const line = `${label} [${bar}] ${Math.floor(share * 100)}% of ${textOf(total)}`
   if (ms < ESTIMATE_MS || done === 0) return line
   const leftSeconds = Math.ceil(((total - done) / done) * (ms / 1000))
   return `${line}, ${textOf((done / ms) * 1000)}/s, ${timeText(leftSeconds)} left`

@@ -66,7 +66,7 @@ export function regenerate(document: string): string {
 function settingsTable(hidden: boolean): string {
   const rows = settingRows().filter(([, setting]) => setting.hidden === hidden)
   return table(
-    ['Flag', 'Environment', 'File', 'Default', 'Meaning'],
+    ['Flag', 'Environment variable', 'File key', 'Default', 'Description'],
     rows.map(([, setting]) => [
       code(`--${setting.flag}`),
       environment(setting),
@@ -97,15 +97,15 @@ function commandSection(command: Command, path: string): string {
     const name = `${argument.name()}${argument.variadic ? '...' : ''}`
     return argument.required ? `<${name}>` : `[${name}]`
   })
-  const title = isRoot ? 'Options of every command' : `\`${[path, ...words].join(' ')}\``
+  const title = isRoot ? 'Global options' : `\`${[path, ...words].join(' ')}\``
   // Node settings have their own page.
   const takesNodeSettings = command.options.some(({ long }) => long === '--config')
   const options = takesNodeSettings
     ? command.options.filter(({ long }) => !SETTING_FLAGS.has(long))
     : command.options
   const lines = options.filter((option) => !option.hidden).map(optionLine)
-  const more = takesNodeSettings ? ['- All settings: see [configuration](configuration.md).'] : []
-  const text = isRoot ? 'They may stand before or behind the verb.' : command.description()
+  const more = takesNodeSettings ? ['- Accepts every node setting as a flag. See [configuration](configuration.md).'] : []
+  const text = isRoot ? 'These options can appear before or after the subcommand.' : command.description()
   return [`### ${title}`, '', text, ...(lines.length + more.length > 0 ? ['', ...lines, ...more] : [])].join(
     '\n',
   )
@@ -114,7 +114,7 @@ function commandSection(command: Command, path: string): string {
 function kalamSection(): string {
   const shown = buildKalamProgram('').options.filter((option) => !option.hidden)
   const rows = refusedFlags.map(({ flags, why, instead }) => [flags.map(code).join(' '), why, instead])
-  return [...shown.map(optionLine), '', table(['Refused', 'Why', 'Instead'], rows)].join('\n')
+  return [...shown.map(optionLine), '', table(['Unsupported flag', 'Reason', 'Alternative'], rows)].join('\n')
 }
 
 function optionLine(option: Option): string {
@@ -132,7 +132,7 @@ function exitTable(): string {
 
 function errorTable(): string {
   return table(
-    ['Code', 'Effect', 'Retry', 'RESP', 'HTTP', 'Exit'],
+    ['Code', 'Effect', 'Retryable', 'Redis error', 'HTTP status', 'Exit status'],
     Object.entries(errors).map(([name, error]) => [
       code(name),
       error.effect,
@@ -149,7 +149,7 @@ function limitTable(): string {
   const source = readFileSync(join(projectRoot(), 'src', 'protocol', 'limits.ts'), 'utf8')
   const meanings = commentsByProperty(source)
   return table(
-    ['Limit', 'Value', 'Meaning'],
+    ['Limit', 'Value', 'Description'],
     Object.entries(limits).map(([name, value]) => [
       code(name),
       limitValue(name, value),
@@ -190,7 +190,7 @@ function section({ title, families }: FamilyGroup): string {
     unitOf(family),
     family.help,
   ])
-  return `### ${title}\n\n${table(['Metric', 'Type', 'Labels', 'Unit', 'Meaning'], rows)}`
+  return `### ${title}\n\n${table(['Metric', 'Type', 'Labels', 'Unit', 'Description'], rows)}`
 }
 
 function unitOf({ name }: MetricFamily): string {
@@ -211,13 +211,13 @@ function functionTables(): string {
   return functionGroups
     .map(({ title, functions }) => {
       const named = functions.filter(({ names }) => names.length > 0)
-      return `### ${title}\n\n${table(['', 'Gives', 'Also called'], rowsOf(named))}`
+      return `### ${title}\n\n${table(['Function', 'Return type', 'Aliases'], rowsOf(named))}`
     })
     .join('\n\n')
 }
 
 function aggregateTable(): string {
-  return table(['', 'Gives', 'Also called'], rowsOf(aggregateFunctions))
+  return table(['Function', 'Return type', 'Aliases'], rowsOf(aggregateFunctions))
 }
 
 /** One row per name, covering all of its overloads. */

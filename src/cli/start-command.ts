@@ -20,12 +20,12 @@ import { printConsoleUrl } from './web-console.ts'
 export function addStartCommand(program: Command): void {
   const start = program
     .command('start')
-    .description('Run one node in the foreground. Flags win over KVORUM_* variables, those over the file.')
+    .description('Run one node in the foreground. Flags override KVORUM_* environment variables, which override the configuration file.')
     .action(({ json, ...flags }: Record<string, string | boolean>) =>
       startNode(json === true ? { logFormat: 'json', ...flags } : flags),
     )
   addSettingOptions(start)
-  withExamples(withJson(start, 'the log, on a terminal too'), [
+  withExamples(withJson(start, 'the log, even on a terminal'), [
     'kvorum start',
     'kvorum start --data /var/lib/kvorum --redis-port 7000',
     'kvorum start --node-id n1 --host 10.0.0.1 --cluster n1=10.0.0.1:9090,n2=10.0.0.2:9090,n3=10.0.0.3:9090',
@@ -38,7 +38,7 @@ export function addStartCommand(program: Command): void {
 export function addSettingOptions(command: Command): void {
   command.option(
     '--config <FILE>',
-    'TOML file with settings; keys as the flags with _ for -. [KVORUM_CONFIG]',
+    'TOML configuration file. Its keys are the flag names with _ instead of -. [KVORUM_CONFIG]',
   )
   for (const [, setting] of settingRows()) command.addOption(optionOf(setting))
   for (const [flag, help] of Object.entries(vikdbFlags))
@@ -90,7 +90,7 @@ function configure(flags: Readonly<Record<string, string>>): NodeConfig {
     const { config, origins, warnings } = resolve(flags)
     for (const warning of warnings) note(`warning: ${warning}`)
     if (origins.nodeId === config.data)
-      note(`Starting as ${config.nodeId}: ${visibleText(config.data)} is its folder`)
+      note(`Starting as ${config.nodeId}, the node ID stored in ${visibleText(config.data)}`)
     return config
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error

@@ -2,10 +2,10 @@
 
 /** VikDB flags that have another name here, with their help texts. */
 export const vikdbFlags = {
-  'replication-port': 'Port for the other nodes: --peer-port.',
-  'memtable-max-size': 'Size in bytes at which a memtable is flushed: --memtable-bytes.',
-  'wal-path': 'The data folder is PATH.kvorum, unless --data says otherwise.',
-  'sstable-dir': 'Tables lie in the data folder, which is DIR.kvorum when --wal-path is not given either.',
+  'replication-port': 'Alias of --peer-port.',
+  'memtable-max-size': 'Alias of --memtable-bytes.',
+  'wal-path': 'Use PATH.kvorum as the data directory, unless --data is given.',
+  'sstable-dir': 'Use DIR.kvorum as the data directory, unless --data or --wal-path is given.',
 } as const
 
 /** The minimum of --memtable-bytes. */
@@ -51,13 +51,13 @@ export function translateFlags(flags: Readonly<Record<string, string>>): {
   const path = wal ?? tables
   if (path !== undefined && out.data === undefined) {
     out.data = `${path.replace(/\/+$/, '')}.kvorum`
-    notes.push(`log and tables are in ${out.data}; files of VikDB are neither read nor changed`)
+    notes.push(`The log and SSTables are stored in ${out.data}. Existing VikDB files are not read or changed`)
   }
   return { flags: out, notes }
 }
 
 function atLeast(text: string, notes: string[]): string {
   if (!/^\d+$/.test(text) || Number(text) >= MEMTABLE_BYTES_MIN) return text
-  notes.push(`--memtable-max-size ${text} is very small: using ${MEMTABLE_BYTES_MIN}`)
+  notes.push(`--memtable-max-size ${text} is below the minimum; using ${MEMTABLE_BYTES_MIN}`)
   return String(MEMTABLE_BYTES_MIN)
 }

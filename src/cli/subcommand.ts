@@ -30,6 +30,6 @@ export function wholeNumber(least: number, most = NUMBER_MAX): (text: string) =>
   return (text) => {
     const number = /^\d{1,9}$/.test(text) ? Number(text) : -1
     if (number >= least && number <= most) return number
-    throw new InvalidArgumentError(`Wanted a whole number from ${least} to ${most}.`)
+    throw new InvalidArgumentError(`Expected an integer from ${least} to ${most}.`)
   }
 }

@@ -52,7 +52,7 @@ export interface ServerCandidate {
 export function candidates(options: TargetOptions): ServerCandidate[] {
   const urls = options.url ?? (process.env.KVORUM_URL ? [process.env.KVORUM_URL] : [])
   if (options.url !== undefined && options.node !== undefined) {
-    throw usageError('Give --url or --node, not both')
+    throw usageError('Use either --url or --node, not both')
   }
   const node = options.node ?? process.env.KVORUM_NODE
   if (options.url === undefined && node !== undefined) return [nodeNamed(node)]

@@ -6,7 +6,7 @@ const DATE = /^(?:(\d{4})-(\d\d?)-(\d\d?)|(\d{4})(\d\d)(\d\d)(?=T)|(\d\d?)\.(\d\
 const TIME = /^(\d\d?):?(\d\d)(?::?(\d\d)(?:[.,](\d{1,9}))?)? ?(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?$/i
 
 export const TIMESTAMP_FORMATS =
-  "a time as 2026-12-24T14:03:00Z, '2026-12-24 14:03', 14:03 or '20 minutes ago'"
+  "a time such as 2026-12-24T14:03:00Z, '2026-12-24 14:03', 14:03 or '20 minutes ago'"
 
 /**
  * Returns milliseconds since 1970, or NaN. The zone defaults to local time. A time without a date means its most recent

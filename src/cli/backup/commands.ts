@@ -19,13 +19,13 @@ interface Options {
 export function addBackupCommands(program: Command): void {
   const backup = program
     .command('backup')
-    .description('Copy all keys and tables, as they are at one moment, from a running node to a place.')
+    .description('Back up a consistent snapshot of all keys and tables from a running node.')
     .option(
-      '--to <PLACE>',
-      'A folder, made when it is not there, or s3://BUCKET/PREFIX. Later backups copy only what is new.',
+      '--to <DESTINATION>',
+      'Backup destination: a directory (created if needed) or s3://BUCKET/PREFIX. Later backups copy only new files.',
     )
-    .option('--key-file <FILE>', 'Encrypt, with the key in this file; whoever restores needs it.')
-    .option('--keep <N>', 'Then remove older ones of this cluster but for N.', wholeNumber(1))
+    .option('--key-file <FILE>', 'Encrypt the backup with the key in this file. You need the same key to restore it.')
+    .option('--keep <N>', 'After the backup, keep the N newest backups of this cluster and delete the rest.', wholeNumber(1))
     .option('--json', 'Print JSON.')
     .action(take)
   addBackupList(backup)
@@ -40,7 +40,7 @@ export function addBackupCommands(program: Command): void {
 
 async function take(options: Options, command: Command): Promise<void> {
   const { to = '', keyFile = null, keep = null, json = false } = options
-  if (to === '') throw usageError('Say where the backup goes', 'kvorum backup --to FOLDER')
+  if (to === '') throw usageError('No backup destination was given', 'kvorum backup --to DIR')
   const target = targetOf(command)
   const { runBackup } = await import('./take.ts')
   const server = isTimeoutGiven(command) ? target : { ...target, timeout: DEFAULT_TIMEOUT_MS }
@@ -49,12 +49,12 @@ async function take(options: Options, command: Command): Promise<void> {
 
 function addBackupList(backup: Command): void {
   const list = backup
-    .command('list <place>')
+    .command('list <destination>')
     .description(
-      'List the backups in a folder or in s3://BUCKET/PREFIX, the newest last. Exit status 1 when one of them ' +
+      'List the backups in a directory or in s3://BUCKET/PREFIX, oldest first. Exits with status 1 if a backup ' +
         'cannot be read.',
     )
-    .option('--key-file <FILE>', 'The key that they are encrypted with.')
+    .option('--key-file <FILE>', 'File with the key that the backups are encrypted with.')
     .option('--json', 'Print JSON.')
     .action(async (destination: string, _options: BackupReadOptions, command: Command) => {
       const { runList } = await import('./list.ts')
@@ -65,12 +65,12 @@ function addBackupList(backup: Command): void {
 
 function addBackupVerify(backup: Command): void {
   const verify = backup
-    .command('verify <place>')
+    .command('verify <destination>')
     .description(
-      'Read every byte of the backups in a folder or in s3://BUCKET/PREFIX, or of one of them, and tell everything ' +
-        'that is damaged or missing, by file and offset. Exit status 1 when there is something.',
+      'Check one backup, or all backups in a directory or in s3://BUCKET/PREFIX, by reading every byte. Reports ' +
+        'damaged and missing data by file and offset, and exits with status 1 if there is any.',
     )
-    .option('--key-file <FILE>', 'The key that they are encrypted with.')
+    .option('--key-file <FILE>', 'File with the key that the backups are encrypted with.')
     .option('--json', 'Print JSON.')
     .action(async (destination: string, _options: BackupReadOptions, command: Command) => {
       const { runVerify } = await import('./verify.ts')
@@ -89,14 +89,14 @@ interface RemoveOptions extends BackupReadOptions, TargetOptions {
 
 function addBackupRemove(backup: Command): void {
   const remove = backup
-    .command('remove <place>')
+    .command('remove <destination>')
     .description(
-      'Remove all backups and the log of a former cluster, from which the one that runs was restored or recovered. ' +
-        'Says first what that is, and asks.',
+      'Delete all backups and the archived log of an old cluster, for example after a restore or recovery has ' +
+        'replaced it. Shows what will be deleted and asks for confirmation.',
     )
-    .option('--cluster <ID>', 'The first 8 digits of its id: the third part of the names of its backups.')
-    .option('--key-file <FILE>', 'The key that backups there are encrypted with.')
-    .option('-y, --yes', 'Do not ask.')
+    .option('--cluster <ID>', 'First 8 digits of the old cluster ID. They are the third part of its backup names.')
+    .option('--key-file <FILE>', 'File with the key that the backups are encrypted with.')
+    .option('-y, --yes', 'Do not ask for confirmation.')
     .action(async (destination: string, _options: RemoveOptions, command: Command) => {
       const {
         cluster = '',
@@ -105,11 +105,11 @@ function addBackupRemove(backup: Command): void {
         ...server
       } = command.optsWithGlobals<RemoveOptions>()
       if (!/^[0-9a-f]{8}$/.test(cluster))
-        throw usageError('Say whose backups go', '--cluster 0123abcd, 8 digits of its id')
+        throw usageError('--cluster must be the first 8 hexadecimal digits of a cluster ID', '--cluster 0123abcd')
       const { removeFormer } = await import('./remove-former.ts')
       await removeFormer({ destination, keyFile, former: cluster, isSure: yes, server })
     })
-  withExamples(withJson(remove, 'cluster, and the backups that were removed'), [
+  withExamples(withJson(remove, 'the cluster and the deleted backups'), [
     'kvorum -u redis://10.0.0.1 backup remove /backups/orders --cluster 0123abcd',
   ])
 }

@@ -62,10 +62,10 @@ export async function runList(text: string, options: BackupReadOptions): Promise
     else note(`There are no backups in ${visibleText(target.location)}`)
     for (const { clusterId, fromMs, toMs } of log) {
       const range = `${exactTime(fromMs)} to ${exactTime(toMs)}`
-      print(visibleText(`log of cluster ${clusterId}: ${range}; a restore can end anywhere in it`))
+      print(visibleText(`archived log of cluster ${clusterId}: ${range}; you can restore to any time in this range`))
     }
     for (const { clusterId, entry, timeMs } of newest)
-      print(visibleText(`newest state of cluster ${clusterId}: ${exactTime(timeMs)}, entry ${entry}`))
+      print(visibleText(`latest restorable state of cluster ${clusterId}: ${exactTime(timeMs)}, entry ${entry}`))
     for (const { problem } of unreadable) note(`✗ ${visibleText(problem)}`)
   }
   if (unreadable.length > 0) process.exitCode = exitCodes.failed
@@ -81,7 +81,7 @@ function tableOf(backups: readonly StoredBackup[]): string {
     bytesText(bytes),
     visibleText(head.node),
   ])
-  return formatTable(['BACKUP', 'MADE', 'REVISION', 'KEYS', 'ROWS', 'SIZE', 'NODE'], rows)
+  return formatTable(['BACKUP', 'CREATED', 'REVISION', 'KEYS', 'ROWS', 'SIZE', 'NODE'], rows)
 }
 
 async function logRanges(target: BackupTarget, backups: readonly StoredBackup[]): Promise<LogRange[]> {

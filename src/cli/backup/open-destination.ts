@@ -36,13 +36,13 @@ export async function openForWriting(
   }
 }
 
-/** `text` is 'PLACE' or 'PLACE/<id>.backup'. The destination must exist. */
+/** `text` is 'DESTINATION' or 'DESTINATION/<id>.backup'. The destination must exist. */
 export async function openForReading(text: string, keyFile: string | null): Promise<OpenedDestination> {
   const { destination, id } = parseBackupName(text)
   const target = await openForWriting(destination, keyFile, new RealClock())
   const path = target.location
-  if (!isS3Url(destination) && !existsSync(path)) throw usageError(`There is no folder ${visibleText(path)}`)
+  if (!isS3Url(destination) && !existsSync(path)) throw usageError(`Directory ${visibleText(path)} does not exist`)
   if (!isS3Url(destination) && !statSync(path).isDirectory())
-    throw usageError(`${visibleText(path)} is no folder`)
+    throw usageError(`${visibleText(path)} is not a directory`)
   return { target, id }
 }

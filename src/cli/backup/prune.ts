@@ -12,7 +12,7 @@ export async function pruneAndWarn(options: RetentionOptions): Promise<Retention
   const removed = await fromCallback<RetentionResult>((done) => applyRetention(options, done))
   if (removed.unreadable !== null) {
     const { name, error } = removed.unreadable
-    const what = `no table is removed while ${name} does not say which it needs: ${error.message}`
+    const what = `unused SSTables were not deleted, because ${name} cannot be read and may need them: ${error.message}`
     note(`warning: ${visibleText(what)}`)
   }
   return removed

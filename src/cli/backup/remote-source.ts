@@ -30,7 +30,7 @@ export class RemoteSource implements BackupSource {
     const [id, head, manifest] = reply.kind === 'array' ? reply.items : []
     const known = headOf(JSON.parse(bytesOf(head).toString()))
     if (id?.kind !== 'integer' || known === null)
-      throw new Error('The node gives backups that this program does not know')
+      throw new Error('The node uses a backup format that this version of Kvorum does not support')
     return new RemoteSource(connection, Number(id.value), known, bytesOf(manifest))
   }
 
@@ -91,5 +91,5 @@ export class RemoteSource implements BackupSource {
 
 function bytesOf(reply: Reply | undefined): Buffer {
   if (reply?.kind === 'bulk') return reply.bytes
-  throw new ReplyError(`ERR the node answers with ${reply?.kind ?? 'nothing'} where bytes were wanted`)
+  throw new ReplyError(`ERR unexpected reply from the node: expected a bulk string, got ${reply?.kind ?? 'nothing'}`)
 }

@@ -40,10 +40,10 @@ export async function removeFormer({
 }: RemoveFormerOptions): Promise<void> {
   const running = await statusOf(server)
   if (clusterDigits(running.clusterId) === former)
-    throw usageError(`${former} is the cluster that runs: its backups stay`)
+    throw usageError(`Cannot remove the backups of ${former}: it is the running cluster`)
   const { target, id } = await openForReading(destination, keyFile)
   const shown = visibleText(target.location)
-  if (id !== null) throw usageError('All backups of a cluster go, or none', shown)
+  if (id !== null) throw usageError('Cannot remove a single backup: this command removes all backups of a cluster', `give the destination instead of the file: ${shown}`)
   const list = await fromCallback<BackupListing>((done) => listBackups(target, done))
   const ids = [...list.backups, ...list.unreadable]
     .map((backup) => backup.id)
@@ -55,30 +55,30 @@ export async function removeFormer({
   )
   const clusterId = segments.find(({ cluster }) => cluster.startsWith(former))?.cluster
   if (ids.length === 0 && clusterId === undefined)
-    throw new CliError(exitCodes.failed, `${shown} has nothing of a cluster ${former}`)
+    throw new CliError(exitCodes.failed, `${shown} has no backups or archived log of cluster ${former}`)
   if (!isSure) {
     note(visibleText(describeRemoval(former, ids)))
     note(visibleText(describeSurvivor(running)))
-    if (!(await confirm('Go on? [y/N] '))) throw new CliError(exitCodes.failed, 'Nothing was removed')
+    if (!(await confirm('Continue? [y/N] '))) throw new CliError(exitCodes.failed, 'Nothing was removed')
   }
   const clock = destinationClock(list)
   const options = { target, clock, random: new RealRandom(), clusterId: clusterId ?? former, keep: 0 }
   const { backups } = await pruneAndWarn(options)
   printResult(
     { cluster: former, removed: backups },
-    `Removed ${counted(backups.length, 'backup')} of the cluster ${former}`,
+    `Removed ${counted(backups.length, 'backup')} of cluster ${former}`,
   )
 }
 
 function describeRemoval(former: string, ids: readonly string[]): string {
   const newest = parseBackupId(ids.at(-1) ?? '')
-  const until = newest === null ? '' : `, the newest of ${exactTime(newest.timeMs)}`
-  return `This removes all that cluster ${former} has there: ${counted(ids.length, 'backup')}${until}, and its log.`
+  const until = newest === null ? '' : ` (the newest is from ${exactTime(newest.timeMs)})`
+  return `This removes ${counted(ids.length, 'backup')}${until} and the archived log of cluster ${former}.`
 }
 
 /** Other clusters may also be running and backing up to the same destination. */
 function describeSurvivor({ clusterId, name, redisAddress }: StatusReport): string {
-  return `Only what is of cluster ${clusterId} surely stays: it runs, with ${name} at ${redisAddress}.`
+  return `The running cluster is ${clusterId} (node ${name} at ${redisAddress}), and its backups are kept. Make sure that the cluster you are removing is no longer in use.`
 }
 
 /** Other writers date unfinished work by their own clocks. A fast local clock must not make it look abandoned. */

@@ -87,7 +87,7 @@ async function takeFromAny(
     if (context.interrupted.aborted) {
       throw new CliError(
         exitCodes.interrupted,
-        'Interrupted: there is no backup; the next one uses what was copied',
+        'Interrupted before the backup was complete. The next backup reuses the files already copied',
       )
     }
     // All nodes share the same passwords, so trying another one is pointless.
@@ -95,13 +95,13 @@ async function takeFromAny(
     // If several nodes are unreachable, the first error is reported at the end.
     const wasReachable = !(copy instanceof ConnectionError && copy.kind === 'connect')
     if (wasReachable && node !== nodes.at(-1)) {
-      note(`${formatServerUrl(node.server)} gives no backup: ${copy.message}\nTrying another node`)
+      note(`Backup from ${formatServerUrl(node.server)} failed: ${copy.message}\nTrying another node`)
     }
     if (wasReachable || failure === null) failure = copy
   }
   if (!(failure instanceof ConnectionError) || failure.kind === 'connect') throw failure
-  const remedy = 'the same command again: it copies only what is not there yet'
-  throw new CliError(exitCodes.unreachable, `There is no backup: ${failure.message}`, remedy)
+  const remedy = 'run the same command again; it copies only the files that are still missing'
+  throw new CliError(exitCodes.unreachable, `Backup failed: ${failure.message}`, remedy)
 }
 
 /** Returns errors of the node, because another node may succeed. Throws errors of the destination. */
@@ -147,7 +147,7 @@ async function removeOthers(
   try {
     return await pruneAndWarn({ target: destination, clock, random, clusterId, keep, newest })
   } catch (error) {
-    note(`warning: older backups stay: ${error instanceof Error ? error.message : error}`)
+    note(`warning: could not remove older backups: ${error instanceof Error ? error.message : error}`)
     return null
   }
 }
@@ -162,7 +162,7 @@ function summary(
   const old = removed?.backups.length ?? 0
   return [
     `${destination}/${id}.backup: revision ${revision}, ${keys} keys, ${rows} rows`,
-    `${bytesText(bytes)}, ${bytesText(copiedBytes)} of them new`,
+    `${bytesText(bytes)} in total, ${bytesText(copiedBytes)} copied`,
     ...(old === 0 ? [] : [`${counted(old, 'older backup')} removed`]),
   ].join('; ')
 }
@@ -170,8 +170,8 @@ function summary(
 const REASONS: Readonly<Record<string, string>> = {
   ...DIRECTORY_REASONS,
   ENAMETOOLONG: 'the name is too long',
-  ENOSPC: 'the disk is full; what was copied stays, and the next backup uses it',
-  EDQUOT: 'this user may not store more there; what was copied stays, and the next backup uses it',
+  ENOSPC: 'the disk is full. The next backup reuses the files already copied',
+  EDQUOT: 'the disk quota is exceeded. The next backup reuses the files already copied',
 }
 /** Errors caused by the argument. All others are caused by the state of the machine. */
 const USAGE_ERRORS = new Set(['EEXIST', 'ENOTDIR', 'ENOENT', 'ENAMETOOLONG'])

@@ -28,8 +28,8 @@ export async function runVerify(text: string, options: BackupReadOptions): Promi
   if (options.json === true) return
   const bad = new Set(damages.flatMap((damage) => damage.backups)).size
   note(
-    `${counted(damages.length + more, 'damaged place')}; ${bad} of ${counted(backups.length, 'backup')} cannot be ` +
-      'restored. A damaged table that you remove is copied again by the next backup, if the cluster still has it.',
+    `Found ${counted(damages.length + more, 'problem')}; ${bad} of ${counted(backups.length, 'backup')} cannot be ` +
+      'restored. If you delete a damaged SSTable, the next backup copies it again, provided that the cluster still has it.',
   )
 }
 
@@ -56,7 +56,7 @@ function describe({ file, offset, what, backups }: BackupDamage): string {
 }
 
 function summary(destination: string, { backups, tables, logPieces, bytes }: BackupVerification): string {
-  const log = logPieces === 0 ? '' : ` and ${counted(logPieces, 'piece')} of log`
-  const parts = `${counted(backups.length, 'backup')} with ${counted(tables, 'table')}${log}, ${bytesText(bytes)}`
-  return `${visibleText(destination)}: ${parts}. Nothing is wrong.`
+  const log = logPieces === 0 ? '' : ` and ${counted(logPieces, 'log segment')}`
+  const parts = `${counted(backups.length, 'backup')} with ${counted(tables, 'SSTable')}${log}, ${bytesText(bytes)}`
+  return `${visibleText(destination)}: ${parts}. No problems found.`
 }

@@ -14,28 +14,28 @@ export function addBenchCommand(program: Command): void {
   const bench = program
     .command('bench')
     .description(
-      'Measure rate and latency of GET and SET, on keys of its own, which it removes afterwards. Exit status 1 when ' +
-        'requests have failed.',
+      'Measure the throughput and latency of GET and SET. Uses its own keys and deletes them afterwards. Exits with ' +
+        'status 1 if any request fails.',
     )
-    .addOption(number('-c, --clients <COUNT>', 'Connections.', 1, CLIENTS_MAX).default(50))
+    .addOption(number('-c, --clients <COUNT>', 'Number of connections.', 1, CLIENTS_MAX).default(50))
     .addOption(
-      number('-P, --pipeline <COUNT>', 'Requests that each sends at once.', 1, PIPELINE_MAX).default(1),
+      number('-P, --pipeline <COUNT>', 'Number of requests that each client sends at once.', 1, PIPELINE_MAX).default(1),
     )
-    .addOption(number('-d, --value-size <BYTES>', 'Size of a value.', 0, limits.valueBytes).default(100))
-    .addOption(number('--reads <PERCENT>', 'Share of reads; the others write.', 0, 100).default(50))
-    .addOption(number('--keys <COUNT>', 'Keys that requests are spread over.', 1, KEYS_MAX).default(10_000))
-    .addOption(number('--duration <SECONDS>', 'How long it goes on.', 1).default(10))
-    .addOption(number('--requests <COUNT>', 'So many, instead of a duration.', 1).conflicts('duration'))
+    .addOption(number('-d, --value-size <BYTES>', 'Size of each value.', 0, limits.valueBytes).default(100))
+    .addOption(number('--reads <PERCENT>', 'Percentage of requests that are reads. The rest are writes.', 0, 100).default(50))
+    .addOption(number('--keys <COUNT>', 'Number of distinct keys.', 1, KEYS_MAX).default(10_000))
+    .addOption(number('--duration <SECONDS>', 'How long to run.', 1).default(10))
+    .addOption(number('--requests <COUNT>', 'Total number of requests to send, instead of --duration.', 1).conflicts('duration'))
     .option(
       '--prefix <TEXT>',
-      'What its keys begin with, before a part that is drawn for each run.',
+      'Prefix of the keys. Each run appends a random ID to it.',
       'kvorum-bench:',
     )
     .action(async (options: BenchOptions, command: Command) => {
       const { runBench } = await import('./bench.ts')
       await runBench(targetOf(command), options)
     })
-  withExamples(withJson(bench, 'rates, latencies and errors'), [
+  withExamples(withJson(bench, 'throughput, latencies and errors'), [
     'kvorum bench',
     'kvorum bench --clients 10 --pipeline 16 --reads 0 --requests 100000',
   ])

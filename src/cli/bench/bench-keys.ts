@@ -82,6 +82,6 @@ export class BenchKeys {
 
   #leftOver(error: Error): CliError {
     const remedy = `kvorum scan ${shellQuote(this.prefix)} | xargs -r kvorum del`
-    return new CliError(exitCodeOf(error), `Keys of this run may be left: ${error.message}`, remedy)
+    return new CliError(exitCodeOf(error), `Could not delete all benchmark keys: ${error.message}`, remedy)
   }
 }

@@ -43,8 +43,8 @@ const PROGRESS_MS = 200
 export async function runBench(target: TargetOptions, options: BenchOptions): Promise<void> {
   if (options.clients * options.pipeline * options.valueSize > IN_FLIGHT_BYTES_MAX)
     throw usageError(
-      `More than ${bytesText(IN_FLIGHT_BYTES_MAX)} would be under way`,
-      'fewer --clients, or a shorter --pipeline',
+      `--clients, --pipeline and --value-size would put more than ${bytesText(IN_FLIGHT_BYTES_MAX)} in flight`,
+      'use fewer --clients, a shorter --pipeline or a smaller --value-size',
     )
   const connection = await connectTarget(target)
   const nodes = await failoverNodes(connection, target)
@@ -52,7 +52,7 @@ export async function runBench(target: TargetOptions, options: BenchOptions): Pr
   const value = randomBytes(options.valueSize)
   const recorder = new BenchRecorder()
   const interrupted = interruptSignal()
-  if (!isJsonOutput()) note(`Its keys begin with ${keys.prefix} and are removed at the end`)
+  if (!isJsonOutput()) note(`Benchmark keys start with ${keys.prefix} and are deleted at the end`)
   let seconds: number | undefined
   try {
     await keys.requireRemovable(connection)
@@ -73,8 +73,8 @@ export async function runBench(target: TargetOptions, options: BenchOptions): Pr
   else if (recorder.errors > 0)
     throw new CliError(
       exitCodes.failed,
-      `${recorder.errors} of ${recorder.ended} requests have failed`,
-      `a write without an answer may come late and leave its key: kvorum scan ${shellQuote(keys.prefix)}`,
+      `${recorder.errors} of ${recorder.ended} requests failed`,
+      `a write that got no reply may have been applied after the cleanup; look for leftover keys with kvorum scan ${shellQuote(keys.prefix)}`,
     )
 }
 

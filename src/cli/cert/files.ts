@@ -34,7 +34,7 @@ export function createCa(folder: string, days: number): CertificateFiles {
 /** Creates a key and a certificate signed by the directory's CA. */
 export function makeCertificate(spec: CertificateSpec): CertificateFiles {
   const { folder, name, renew } = spec
-  if (name === CA_NAME) throw usageError(`'${CA_NAME}' is the name of the authority`)
+  if (name === CA_NAME) throw usageError(`The name '${CA_NAME}' is reserved for the CA`)
   const ca = loadCa(folder)
   const paths = pathsOf(folder, name)
   if (renew) return renewCertificate(spec, paths, ca)
@@ -58,7 +58,7 @@ function renewCertificate(
   ca: CertificateIssuer,
 ): CertificateFiles {
   if (!existsSync(paths.key) || !existsSync(paths.cert)) {
-    throw new CliError(exitCodes.failed, `Cannot renew: there is no ${paths.cert} with ${paths.key}`)
+    throw new CliError(exitCodes.failed, `Cannot renew: ${paths.cert} or ${paths.key} does not exist`)
   }
   const key = keyIn(paths.key)
   const hosts = spec.hosts.length > 0 ? spec.hosts : hostsOf(paths.cert)
@@ -76,7 +76,7 @@ export function loadCa(folder: string): CertificateIssuer {
     const remedy = `kvorum cert ca --out ${folder}`
     throw new CliError(
       exitCodes.failed,
-      `There is no authority in ${folder} (${CA_NAME}.crt, ${CA_NAME}.key)`,
+      `There is no CA in ${folder} (${CA_NAME}.crt, ${CA_NAME}.key)`,
       remedy,
     )
   }
@@ -106,14 +106,14 @@ function keyIn(path: string): string {
     type = createPrivateKey(key).asymmetricKeyType
   } catch {
     const remedy = key.includes('ENCRYPTED')
-      ? `openssl pkey -in ${path} -out ${path}.open, and put that in its place`
+      ? `decrypt it with openssl pkey -in ${path} -out ${path}.open, then replace the key file with the result`
       : ''
     throw new CliError(exitCodes.failed, `The private key in ${path} is encrypted or damaged`, remedy)
   }
   if (type === 'ec') return key
   throw new CliError(
     exitCodes.failed,
-    `The key in ${path} is of the kind ${type}: wanted one of an elliptic curve`,
+    `The key in ${path} has type ${type}, but an elliptic-curve (EC) key is required`,
   )
 }
 
@@ -122,8 +122,8 @@ function requireAbsent(paths: CertificateFiles): void {
   if (found.length === 0) return
   throw new CliError(
     exitCodes.failed,
-    `Nothing was made: ${found.join(' and ')} would be overwritten`,
-    'another --out DIR; or --renew, which keeps the key',
+    `Nothing was created, because ${found.join(' and ')} would be overwritten`,
+    'use another --out DIR, or --renew to replace a certificate and keep its key',
   )
 }
 

@@ -40,15 +40,15 @@ function listIn(path: string): ReturnType<typeof readRevocationList> {
     return readRevocationList(readFileSync(path, 'utf8'))
   } catch (error) {
     const reason = (error as Error).message
-    throw new CliError(exitCodes.failed, `Nothing was revoked: ${path} is no revocation list (${reason})`)
+    throw new CliError(exitCodes.failed, `Nothing was revoked: ${path} is not a valid revocation list (${reason})`)
   }
 }
 
 function serialsOf(directory: string, name: string): string[] {
-  if (name === CA_NAME) throw usageError('An authority cannot be revoked: make a new one')
+  if (name === CA_NAME) throw usageError('A CA cannot be revoked. Create a new CA instead')
   const serials = issuedTo(directory, name)
   if (serials.length > 0) return serials
-  throw new CliError(exitCodes.failed, `There is no certificate of ${name} in ${directory}`)
+  throw new CliError(exitCodes.failed, `There is no certificate for ${name} in ${directory}`)
 }
 
 /** Moves the key away too, so that whoever holds it cannot get a new certificate for it. */

@@ -78,7 +78,7 @@ export async function killOne(folder: string, nodeName: string): Promise<void> {
   if (pid === null) throw new CliError(exitCodes.failed, `${node.name} is not running`)
   printResult(
     { killed: node.name, pid },
-    `Killed ${node.name} (process ${pid}). Bring it back: kvorum cluster start`,
+    `Killed ${node.name} (process ${pid}). To restart it, run: kvorum cluster start`,
   )
 }
 
@@ -92,7 +92,7 @@ export async function cleanCluster(folder: string, yes: boolean): Promise<void> 
   const running = runningNodes(layout)
   if (running.length > 0) {
     const names = running.map((node) => node.name).join(', ')
-    throw new CliError(exitCodes.failed, `Cannot clean: still running: ${names}`, 'kvorum cluster stop')
+    throw new CliError(exitCodes.failed, `Cannot clean while nodes are running: ${names}`, 'kvorum cluster stop')
   }
   if (
     !yes &&

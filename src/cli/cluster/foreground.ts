@@ -84,7 +84,7 @@ function reportChanges(layout: ClusterLayout, up: Map<LocalNode, boolean>): void
     up.set(node, runs)
     printResult(
       { event: runs ? 'up' : 'down', node: node.name },
-      runs ? `${node.name} is back.` : `${node.name} is down. Bring it back: kvorum cluster start`,
+      runs ? `${node.name} is running again.` : `${node.name} is down. To restart it, run: kvorum cluster start`,
     )
   }
 }

@@ -101,7 +101,7 @@ async function requireLeader(layout: ClusterLayout, shown: string): Promise<stri
   if (leader === null) {
     throw new CliError(
       exitCodes.noQuorum,
-      'The nodes run but have no leader',
+      'The nodes are running but have not elected a leader',
       'kvorum cluster status, kvorum cluster logs',
     )
   }
@@ -120,8 +120,8 @@ function requireUnchanged(saved: ClusterLayout, wanted: ClusterLayout): void {
   ].filter((change) => change !== '')
   if (changes.length === 0) return
   throw usageError(
-    `Cannot change ${changes.join(' and ')} while nodes run`,
-    'kvorum cluster stop, then start',
+    `Cannot change ${changes.join(' and ')} while nodes are running`,
+    'run kvorum cluster stop, then start the cluster again',
   )
 }
 
@@ -148,10 +148,10 @@ async function requireFreePorts(nodes: readonly LocalNode[]): Promise<void> {
   }
   if (problems.length === 0) return
   const stop =
-    pids.size > 0 ? `stop what holds them: kill ${[...pids].join(' ')}` : 'find the holder: lsof -i'
+    pids.size > 0 ? `stop the processes that use the ports: kill ${[...pids].join(' ')}` : 'find the process that uses the port: lsof -i'
   // A fresh checkout has no `kvorum` command yet.
   const start = process.env.npm_lifecycle_event === 'start' ? 'npm start --' : 'kvorum cluster start'
-  const move = `or take other ports: ${start} ${[...remedies].join(' ')}`
+  const move = `or use other ports: ${start} ${[...remedies].join(' ')}`
   throw new CliError(exitCodes.failed, problems.join('\n'), `${stop}\n${move}`)
 }
 
@@ -194,11 +194,11 @@ function requireAlive(layout: ClusterLayout, node: LocalNode, child: ChildProces
   if (child.exitCode === null && child.signalCode === null) return
   const how = child.signalCode ?? `exit status ${child.exitCode}`
   const lines = lastLogLines(layout, node, 10).map((line) => prettyLine(line, false).trimEnd())
-  const message = [`${node.name} ended while starting (${how}):`, ...lines].join('\n')
+  const message = [`${node.name} exited during startup (${how}):`, ...lines].join('\n')
   throw new CliError(
     exitCodes.failed,
     message,
-    `the whole log: ${logFile(layout, node)}\nits data: ${dataDirectory(layout, node)}`,
+    `read the full log: ${logFile(layout, node)}\nthe data directory is ${dataDirectory(layout, node)}`,
   )
 }
 

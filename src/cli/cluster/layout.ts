@@ -87,7 +87,7 @@ export function loadLayout(folder: string): ClusterLayout | null {
   if (saved.version !== LAYOUT_VERSION) {
     throw new CliError(
       exitCodes.failed,
-      `Cannot read ${path}: its version is ${saved.version}, wanted ${LAYOUT_VERSION}`,
+      `Cannot read ${path}: its format version is ${saved.version}, expected ${LAYOUT_VERSION}`,
     )
   }
   const compat = Object.hasOwn(compatInline, saved.compat ?? '') ? (saved.compat as Compat) : null
@@ -146,11 +146,11 @@ export function adaptLayout(saved: ClusterLayout, options: LayoutOptions): Clust
   const size = saved.nodes.length
   if (options.nodes !== undefined && options.nodes !== size) {
     const message = `The cluster in ${saved.folder} has ${size} nodes, not ${options.nodes}`
-    throw usageError(message, 'another --data DIR, or kvorum cluster clean')
+    throw usageError(message, 'use another --data DIR, or delete the cluster with kvorum cluster clean')
   }
   if (options.peerPort !== undefined && options.peerPort !== saved.nodes[0]?.peerPort) {
-    const message = `The members of the cluster in ${saved.folder} know each other by their peer ports`
-    throw usageError(`${message}: they cannot be changed`, 'another --data DIR')
+    const message = `Cannot change the peer ports of the cluster in ${saved.folder}`
+    throw usageError(`${message}: its members use them to find each other`, 'create a new cluster with another --data DIR')
   }
   const nodes = saved.nodes.map((node, index) => ({
     ...node,
@@ -181,5 +181,5 @@ export function findNode(layout: ClusterLayout, nameOrNumber: string): LocalNode
   )
   if (found !== undefined) return found
   const names = layout.nodes.map((node) => node.name).join(', ')
-  throw usageError(`There is no node '${nameOrNumber}' in ${layout.folder}: it has ${names}`)
+  throw usageError(`There is no node '${nameOrNumber}' in ${layout.folder}. The nodes are ${names}`)
 }

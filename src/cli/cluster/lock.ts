@@ -18,7 +18,7 @@ export async function withLock<T>(directory: string, work: () => Promise<T>): Pr
     }
     rmSync(path, { force: true })
     if (!tryLock(path))
-      throw new CliError(exitCodes.failed, `Cannot lock ${path}: another command was faster`)
+      throw new CliError(exitCodes.failed, `Cannot lock ${path}: another command has just locked it`)
   }
   try {
     return await work()

@@ -76,7 +76,7 @@ export class DemoCluster {
     const json = { check: what, ok, result, wanted }
     if (ok) return printResult(json, `  ✓ ${what} -> ${shown}`)
     this.#failures++
-    printResult(json, `  ✗ ${what} -> ${shown}, wanted ${JSON.stringify(wanted)}`)
+    printResult(json, `  ✗ ${what} -> ${shown}, expected ${JSON.stringify(wanted)}`)
   }
 }
 
@@ -98,8 +98,8 @@ export async function findDemoCluster(
     if (!error.sent) return null
   }
   if (!chosen) return null
-  const message = `What listens on ${host}:${port} does not answer in JSON`
-  throw new CliError(exitCodes.failed, message, 'kvorum cluster start --compat s1, or another --port')
+  const message = `The server at ${host}:${port} does not reply in JSON`
+  throw new CliError(exitCodes.failed, message, 'kvorum cluster start --compat s1, or use another --port')
 }
 
 /** Runs `scenes` on a temporary cluster, which is removed afterwards, even after an interrupt. */
@@ -129,7 +129,7 @@ export async function onTemporaryCluster(
     const layout = loadLayout(folder)
     if (layout !== null) await stopNodes(layout, layout.nodes)
     await rm(folder, { recursive: true, force: true })
-    narrate('The temporary cluster and its data are removed.')
+    narrate('Removed the temporary cluster and its data.')
   }
   // Exit after an interrupt, because the scenes would otherwise keep running.
   return stage ?? process.exit(exitCodes.interrupted)
@@ -143,5 +143,5 @@ async function freeBlock(): Promise<number> {
     const free = await Promise.all(ports.map((port) => portHolder(HOST, port)))
     if (free.every((holder) => holder === null)) return base
   }
-  throw new CliError(exitCodes.failed, `There are no ${BLOCK} free ports in a row`)
+  throw new CliError(exitCodes.failed, `Cannot find ${BLOCK} consecutive free ports`)
 }

@@ -29,9 +29,9 @@ interface Count {
 export async function tour(stage: DemoCluster, layout: ClusterLayout): Promise<void> {
   const [leader, writer, watcher] = layout.nodes
   if (leader === undefined || writer === undefined || watcher === undefined)
-    throw new Error('needs three nodes')
+    throw new Error('the tour requires three nodes')
   narrate('\n=== tour ===')
-  narrate('Any node takes a write, every node has it at once:')
+  narrate('Any node accepts a write, and every node can read it immediately:')
   stage.check(
     `SET tour/greeting hello on ${writer.name}`,
     await ask(writer, 'SET', 'tour/greeting', 'hello'),
@@ -42,17 +42,17 @@ export async function tour(stage: DemoCluster, layout: ClusterLayout): Promise<v
   }
 
   narrate(
-    `${writer.name} counts visits, ${watcher.name} watches them, and ${leader.name}, the leader, is killed:`,
+    `A client increments a counter on ${writer.name}, another watches it on ${watcher.name}, and the leader, ${leader.name}, is killed:`,
   )
   const watch = await KeyWatch.open(watcher, COUNTER)
   const count = await countWhileLeaderDies(layout, leader, writer)
   const visits = count.answers.length
-  narrate(`  ${count.leader} leads now; the longest answer took ${Math.round(count.longestMs)} ms`)
+  narrate(`  ${count.leader} is the new leader; the slowest request took ${Math.round(count.longestMs)} ms`)
   stage.check('visits answered, each counted once', countedUp(count.answers), visits)
   stage.check('visits seen by the watch, none missed', countedUp(await watch.values(visits)), visits)
   watch.close()
 
-  narrate(`${leader.name} comes back and has what it missed:`)
+  narrate(`${leader.name} restarts and catches up on the writes that it missed:`)
   await launchCluster(layout.folder, {}, [])
   stage.check(`GET ${COUNTER} on ${leader.name}`, Number(await ask(leader, 'GET', COUNTER)), visits)
 }
@@ -95,7 +95,7 @@ async function nextLeader(killed: LocalNode, witness: LocalNode): Promise<string
     return leader === '' || leader === killed.name ? null : leader
   })
   if (next === null)
-    throw new CliError(exitCodes.noQuorum, `Nobody leads after ${FAILOVER_LIMIT_MS / 1000} s`)
+    throw new CliError(exitCodes.noQuorum, `No leader was elected within ${FAILOVER_LIMIT_MS / 1000} s`)
   return next
 }
 

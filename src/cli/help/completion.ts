@@ -83,7 +83,7 @@ ${branches(root, { quote: posixQuote, offer, branch })}
   esac
 }
 
-# Follows the words before the cursor; fails behind --.
+# Follows the words before the cursor; fails after --.
 _kvorum_follow() {
   local place=${posixQuote(root.name)} flag='' word one
   local -a verbs valued
@@ -103,7 +103,7 @@ _kvorum_follow() {
 }
 
 function bashScript(root: SubcommandInfo): string {
-  return `# Completion of kvorum for bash. In ~/.bashrc: source <(kvorum completion bash)
+  return `# Bash completion for kvorum. Add to ~/.bashrc: source <(kvorum completion bash)
 ${posixTable(root, ([name]) => name)}
 
 _kvorum() {
@@ -126,7 +126,7 @@ function zshScript(root: SubcommandInfo): string {
   const offer = ([name, description]: Suggestion): string =>
     name.replace(/[\\:]/g, '\\$&') + (description === '' ? '' : `:${description}`)
   return `#compdef kvorum
-# Completion of kvorum for zsh. In ~/.zshrc, behind compinit: source <(kvorum completion zsh)
+# Zsh completion for kvorum. Add to ~/.zshrc, after compinit: source <(kvorum completion zsh)
 ${posixTable(root, offer)}
 
 _kvorum() {
@@ -143,7 +143,7 @@ function fishScript(root: SubcommandInfo): string {
   const quote = (text: string): string => `'${text.replace(/[\\']/g, '\\$&')}'`
   const branch: ShellDialect['branch'] = (key, lists) =>
     `    if test $argv[1] = ${quote(key)}; ${lists.map(([name, words]) => `set ${name} ${words}; `).join('')}end`
-  return `# Completion of kvorum for fish: kvorum completion fish > ~/.config/fish/completions/kvorum.fish
+  return `# Fish completion for kvorum. To install it: kvorum completion fish > ~/.config/fish/completions/kvorum.fish
 function __kvorum_at --no-scope-shadowing
     set offers; set flags
 ${branches(root, { quote, offer: (offer) => offer.join('\t'), branch })}

@@ -7,8 +7,8 @@ import { withExamples, withJson } from '../subcommand.ts'
 export function addHelpCommands(program: Command): void {
   const completion = program
     .command('completion')
-    .description('Print the script with which a shell completes verbs and flags.')
-    .addArgument(new Argument('<shell>', 'Which shell.').choices(['bash', 'zsh', 'fish']))
+    .description('Print a shell completion script for subcommands and flags.')
+    .addArgument(new Argument('<shell>', 'Shell to print the script for.').choices(['bash', 'zsh', 'fish']))
     .action(async (shell: 'bash' | 'zsh' | 'fish') => {
       const [{ completions }, { commandTree }] = await Promise.all([
         import('./completion.ts'),
@@ -17,17 +17,17 @@ export function addHelpCommands(program: Command): void {
       const script = completions[shell](commandTree(program))
       printResult({ shell, script }, script)
     })
-  withExamples(withJson(completion, 'shell and script'), [
+  withExamples(withJson(completion, 'the fields shell and script'), [
     'kvorum completion bash > ~/.local/share/bash-completion/completions/kvorum',
     'kvorum completion fish > ~/.config/fish/completions/kvorum.fish',
   ])
   const help = program
     .command('help [words...]')
     .description(
-      'Print help for a verb, or syntax and summary of a command of Redis; in capitals always the latter.',
+      'Show help for a subcommand or a Redis command. A name in capitals always means the Redis command.',
     )
     .action((words: string[]) => printHelp(program, words))
-  withExamples(withJson(help, 'the verb with its flags and verbs, or the commands'), [
+  withExamples(withJson(help, 'the subcommand with its flags and subcommands, or the matching Redis commands'), [
     'kvorum help cluster start',
     'kvorum help HSET',
     'kvorum help @list',

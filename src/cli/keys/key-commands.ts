@@ -15,18 +15,18 @@ export function addKeyCommands(program: Command): void {
 function addScan(program: Command): void {
   const scan = program
     .command('scan [prefix]')
-    .description('List keys in byte order, one a line, as they were at one moment.')
-    .option('--pattern <GLOB>', 'Only keys that match, with * ? [a-z] as in Redis.')
-    .addOption(new Option('--type <type>', 'Only keys of this type.').choices(TYPES))
-    .option('--limit <COUNT>', 'So many at most.', wholeNumber(1))
-    .option('--values', 'Each key with its value, behind a tab.')
-    .addOption(new Option('--keys-only', 'Without values, as when nothing is said.').conflicts('values'))
-    .option('-r, --raw', 'No quotes around what is not plain text: exactly the bytes.')
+    .description('List keys in byte order, one per line, from a consistent snapshot.')
+    .option('--pattern <GLOB>', 'List only keys that match this Redis glob pattern (*, ?, [a-z]).')
+    .addOption(new Option('--type <type>', 'List only keys of this type.').choices(TYPES))
+    .option('--limit <COUNT>', 'Maximum number of keys to list.', wholeNumber(1))
+    .option('--values', 'Print the value after each key, separated by a tab.')
+    .addOption(new Option('--keys-only', 'Print keys without values (the default).').conflicts('values'))
+    .option('-r, --raw', 'Print the exact bytes, without quoting binary data.')
     .action(async (prefix: string | undefined, options: ScanOptions, command: Command) => {
       const { runScan } = await import('./scan.ts')
       await runScan(targetOf(command), { ...options, prefix: prefix ?? '' })
     })
-  withExamples(withJson(scan, 'one key a line, with type, revision and lifetime'), [
+  withExamples(withJson(scan, 'one key per line, with its type, revision and TTL'), [
     'kvorum scan user:',
     "kvorum scan --pattern '*:session' --type string --values --limit 10",
     'kvorum scan config/ --values --json',
@@ -36,16 +36,16 @@ function addScan(program: Command): void {
 function addWatch(program: Command): void {
   const watch = program
     .command('watch [key]')
-    .description('Print every change of a key, or of all, in order and each once, also when nodes fail.')
-    .option('--prefix', 'All keys that begin with it.')
-    .option('--after <ID>', 'Begin behind this revision, or behind the change with this id.', parseChangeId)
-    .addOption(new Option('--initial', 'Begin with a put for each key that is there.').conflicts('after'))
-    .option('--limit <COUNT>', 'End behind so many lines.', wholeNumber(1))
+    .description('Print each change to a key, or to all keys. Changes arrive in order and exactly once, even if nodes fail.')
+    .option('--prefix', 'Watch all keys that start with the given key.')
+    .option('--after <ID>', 'Start after this revision or change ID.', parseChangeId)
+    .addOption(new Option('--initial', 'First print a put event for each existing key.').conflicts('after'))
+    .option('--limit <COUNT>', 'Exit after printing this many lines.', wholeNumber(1))
     .action(async (key: string | undefined, options: WatchFlags, command: Command) => {
       const { runWatch } = await import('./watch.ts')
       await runWatch(targetOf(command), { ...options, key })
     })
-  withExamples(withJson(watch, 'one change a line, as /v1/watch tells it'), [
+  withExamples(withJson(watch, 'one change per line, in the format of /v1/watch'), [
     'kvorum watch greeting',
     'kvorum watch config/ --prefix --initial',
     'kvorum watch config/ --prefix --after 42-0 --json',
@@ -54,22 +54,22 @@ function addWatch(program: Command): void {
 
 function parseChangeId(text: string): string {
   if (/^\d{1,16}(-\d{1,9})?$/.test(text)) return text
-  throw new InvalidArgumentError('Wanted a revision, or the id of a change: 42, 42-0.')
+  throw new InvalidArgumentError('Expected a revision such as 42, or a change ID such as 42-0.')
 }
 
 function addTransaction(program: Command): void {
   const txn = program
     .command('txn')
     .description(
-      'Compare, then run one of two lists of get, put and del, all at one moment. Reads the form of etcdctl, or ' +
-        'JSON as /v1/txn takes it. Exit status 4 when a compare does not hold.',
+      'Run an atomic transaction: evaluate comparisons, then run one of two lists of get, put and del. Reads ' +
+        'etcdctl syntax or the JSON of /v1/txn from standard input. Exits with status 4 if a comparison fails.',
     )
-    .option('-i, --interactive', 'Ask for each part, as on a terminal.')
+    .option('-i, --interactive', 'Prompt for each section (the default on a terminal).')
     .action(async ({ interactive }: { interactive?: boolean }, command: Command) => {
       const { runTransaction } = await import('./txn.ts')
       await runTransaction(targetOf(command), interactive === true || process.stdin.isTTY === true)
     })
-  withExamples(withJson(txn, 'the answer of /v1/txn'), [
+  withExamples(withJson(txn, 'the response of /v1/txn'), [
     'kvorum txn',
     `printf 'version("seat") = "0"\\n\\nput seat Ada\\n\\nget seat\\n' | kvorum txn`,
     'kvorum txn --json < transaction.json',

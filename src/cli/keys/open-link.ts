@@ -13,7 +13,7 @@ import { candidates, type TargetOptions, tlsOptions } from '../target.ts'
 
 /** The maximum delay of a timer. */
 const NO_LIMIT_MS = 2 ** 31 - 1
-const HTTP_PORT_HINT = 'kvorum -u http://host:port, with the HTTP port as it is reached from here'
+const HTTP_PORT_HINT = 'kvorum -u http://host:port, with an HTTP port that is reachable from this machine'
 
 export async function openLink(target: TargetOptions, onRetry?: (error: Error) => void): Promise<Link> {
   const database = candidates(target)[0]?.server.database
@@ -27,7 +27,7 @@ export async function openLink(target: TargetOptions, onRetry?: (error: Error) =
     onRetry,
     fetch: (url, init) => {
       const server = servers.find((one) => url.startsWith(`${one.url.origin}/`))
-      if (server === undefined) throw usageError(`Cannot ask ${url}: it is none of the servers`)
+      if (server === undefined) throw usageError(`Cannot send a request to ${url}: it is not one of the configured servers`)
       const { tls, authorization } = server
       return fetchOver(tls, url, {
         ...init,
@@ -60,7 +60,7 @@ function refuseForwarded({ redisAddress, httpAddress }: StatusReport, { port }: 
     !advertised.every((address) => address !== null && isLoopbackHost(address.host) && address.port !== port)
   )
     return
-  const message = `This needs the HTTP port, and port ${port} is forwarded: the node knows only its own ${httpAddress}`
+  const message = `This command requires the HTTP port, but port ${port} is forwarded and the node advertises only its local address ${httpAddress}`
   throw new CliError(exitCodes.unreachable, message, HTTP_PORT_HINT)
 }
 

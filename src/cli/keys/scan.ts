@@ -42,7 +42,7 @@ export async function runScan(target: TargetOptions, options: ScanOptions): Prom
       const isLater = revision !== undefined && page.revision !== revision
       if (isLater || (items.length > 0 && process.stdout.isTTY)) bar.clear()
       if (isLater)
-        note(`warning: the listing was cut, and goes on at revision ${page.revision}, not ${revision}`)
+        note(`warning: the listing was interrupted and continues at revision ${page.revision} instead of ${revision}`)
       revision = page.revision
       show(items, options)
       count.seen += page.items.length
@@ -55,7 +55,7 @@ export async function runScan(target: TargetOptions, options: ScanOptions): Prom
     bar.clear()
   }
   if (count.shown === 0 && /[*?]/.test(prefix))
-    note(`No key begins with ${shellQuote(prefix)}. As a pattern it goes behind --pattern`)
+    note(`No key starts with ${shellQuote(prefix)}. To match a glob pattern, use --pattern`)
 }
 
 /** A pattern's literal start is also a prefix, so other keys need not be fetched. */

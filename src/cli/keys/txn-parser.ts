@@ -48,7 +48,7 @@ export class EtcdctlParser {
     const { part } = this
     this.#line++
     if (line.toString().trim() === '') return void this.#at++
-    if (part === null) throw this.#syntaxError('the transaction has ended with the third empty line')
+    if (part === null) throw this.#syntaxError('unexpected input after the third empty line, which ends the transaction')
     const element = part === 'compare' ? this.#compare(line) : this.#operation(line)
     this.#lines.set(`${part}[${this.#parts[part].push(element) - 1}]`, this.#line)
   }
@@ -57,16 +57,16 @@ export class EtcdctlParser {
     const [, name = '', keyText = '', sign = '', rest = ''] = COMPARE.exec(line.toString('latin1')) ?? []
     const target = TARGETS.get(name)
     if (target === undefined) {
-      const remedy = 'value("key") = "text"; an empty line ends the compares, also when there are none'
-      throw this.#syntaxError('wanted a compare of value, version, mod or create', remedy)
+      const remedy = 'value("key") = "text"; end the comparisons with an empty line, even if there are none'
+      throw this.#syntaxError('expected a comparison of value, version, mod or create', remedy)
     }
     const [key, expected, ...more] = this.#words(Buffer.from(`${keyText} ${rest}`, 'latin1'))
     if (key === undefined || expected === undefined || more.length > 0)
-      throw this.#syntaxError(`wanted one value behind ${sign}`)
+      throw this.#syntaxError(`expected one value after ${sign}`)
     const compare = { ...bytesJson('key', key), operator: sign === '==' ? '=' : sign }
     if (target === 'value') return { ...compare, ...bytesJson('value', expected) }
     if (!/^\d{1,15}$/.test(expected.toString()))
-      throw this.#syntaxError(`${name} is compared with a whole number`)
+      throw this.#syntaxError(`${name} must be compared with an integer`)
     return { ...compare, [target]: Number(expected.toString()) }
   }
 
@@ -80,19 +80,19 @@ export class EtcdctlParser {
     const [key, value, ...more] = words.filter((word, at) => !isOption(word, at))
     const isPut = operation === 'put' || operation === 'set'
     const unknown = options.find((option) => !isPut || !option.startsWith('--ttl='))
-    if (unknown !== undefined) throw this.#syntaxError(`there is no ${unknown} here; put takes --ttl=SECONDS`)
+    if (unknown !== undefined) throw this.#syntaxError(`unknown option ${unknown}; the only option is --ttl=SECONDS, for put`)
     if (key !== undefined && value !== undefined && isPut && more.length === 0) {
       const ttl = options.at(-1)?.slice('--ttl='.length)
       return { op: 'set', ...bytesJson('key', key), ...bytesJson('value', value), ttl }
     }
     if (key !== undefined && value === undefined && ['get', 'del', 'delete'].includes(operation))
       return { op: operation === 'get' ? 'get' : 'delete', ...bytesJson('key', key) }
-    throw this.#syntaxError('wanted get KEY, put KEY VALUE or del KEY')
+    throw this.#syntaxError('expected get KEY, put KEY VALUE or del KEY')
   }
 
   #words(line: Buffer): Buffer[] {
     const words = splitInline(line)
-    if (words === null) throw this.#syntaxError('a quote is not closed')
+    if (words === null) throw this.#syntaxError('unterminated quoted string')
     return words
   }
 
@@ -114,12 +114,12 @@ export function parseTransaction(input: Buffer): ParsedTransaction {
 /** JSON is sent unchanged. The node validates its fields. */
 function parseJson(input: Buffer): ParsedTransaction {
   const body = input.toString()
-  if (!Buffer.from(body).equals(input)) throw usageError('JSON must be UTF-8', 'key_base64, value_base64')
+  if (!Buffer.from(body).equals(input)) throw usageError('JSON must be UTF-8', 'use key_base64 and value_base64 for binary data')
   try {
     return { body, isRead: onlyReads(JSON.parse(body)), lines: linesOfElements(body) }
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error
-    throw usageError(`line ${lineOfSyntaxError(body)}: this is not JSON`)
+    throw usageError(`line ${lineOfSyntaxError(body)}: invalid JSON`)
   }
 }
 

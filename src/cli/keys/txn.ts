@@ -23,7 +23,7 @@ interface TxnResponse {
 const INPUT_BYTES = 32 * 1024 * 1024
 
 const PROMPTS: Readonly<Record<TxnSection, string>> = {
-  compare: 'compares, like value("key") = "text"; an empty line ends each part:',
+  compare: 'comparisons, such as value("key") = "text" (an empty line ends each section):',
   then: 'success requests (get, put, del):',
   else: 'failure requests (get, put, del):',
 }
@@ -37,7 +37,7 @@ export async function runTransaction(target: TargetOptions, isInteractive: boole
   else show(answer)
   if (answer.succeeded) return
   const line = text.lines.get(`compare[${answer.failed_compare}]`)
-  throw new CliError(exitCodes.precondition, `The compare in line ${line} does not hold`)
+  throw new CliError(exitCodes.precondition, `The comparison on line ${line} failed`)
 }
 
 async function send(link: Link, { body, isRead, lines }: ParsedTransaction): Promise<TxnResponse> {
@@ -67,7 +67,7 @@ async function readInput(): Promise<Buffer> {
   let size = 0
   for await (const chunk of process.stdin) {
     size += chunk.length
-    if (size > INPUT_BYTES) throw usageError(`A transaction has room for ${bytesText(INPUT_BYTES)}`)
+    if (size > INPUT_BYTES) throw usageError(`The transaction exceeds the size limit of ${bytesText(INPUT_BYTES)}`)
     chunks.push(chunk)
   }
   return Buffer.concat(chunks)
@@ -98,6 +98,6 @@ async function promptForTransaction(): Promise<ParsedTransaction> {
   } finally {
     lines.close()
   }
-  if (isTyped) throw new CliError(exitCodes.interrupted, 'Nothing was done')
+  if (isTyped) throw new CliError(exitCodes.interrupted, 'The transaction was canceled')
   return parser.text
 }

@@ -25,7 +25,7 @@ const LOG_AGE_SECONDS = 600
 
 const members: DoctorCheck = ({ nodes }) => {
   const results = nodes.flatMap((node) => memberProblem(node, nodes) ?? [])
-  return results.length > 0 ? results : [pass(`${nodes.length} of ${nodes.length} answer: ${namesOf(nodes)}`)]
+  return results.length > 0 ? results : [pass(`${nodes.length} of ${nodes.length} members respond: ${namesOf(nodes)}`)]
 }
 
 function memberProblem(
@@ -36,31 +36,31 @@ function memberProblem(
   const own = views.filter(({ member }) => member.name === name)
   const isHeard = own.some(({ reachable }) => reachable)
   const advertise =
-    'Open the way from here, or start it with --advertise-redis and --advertise-http as clients reach it'
+    'Allow connections from this machine, or set --advertise-redis and --advertise-http to addresses that clients can reach'
   if (status === null && refuses) return refusalOf(name, failure)
   if (status === null && isHeard)
-    return warn(`${name} runs, but cannot be asked from here: ${failure}`, advertise)
+    return warn(`${name} is running but cannot be reached from this machine: ${failure}`, advertise)
   if (status === null) {
-    const remedy = `Start it with its data folder; end it first if it hangs. If it is lost: ${removal(name)}`
+    const remedy = `Start it with its existing data directory (kill it first if it hangs). If it is permanently lost, run ${removal(name)}`
     return fail(`${name} is down: ${failure}`, remedy, 'KvorumDown')
   }
   if (own.length > 0 && !isHeard) {
-    const remedy = `Look at the network between the peer ports (its own: ${peer.member.peerAddress}), and at its log`
-    return fail(`${name} runs, but no other member hears it`, remedy, 'KvorumMemberUnreachable')
+    const remedy = `Check its log and the network between the peer ports (its peer address is ${peer.member.peerAddress})`
+    return fail(`${name} is running, but no other member can reach it`, remedy, 'KvorumMemberUnreachable')
   }
   if (deadAddresses.length === 0) return null
   return warn(
-    `${name} tells clients ${deadAddresses.join(' and ')}, which cannot be reached from here`,
+    `${name} advertises ${deadAddresses.join(' and ')} to clients, which cannot be reached from this machine`,
     advertise,
   )
 }
 
 /** The result for a node that is running but rejects this client. */
 export function refusalOf(who: string, refusal: string): CheckResult {
-  const message = `${who} refuses: ${refusal}`
+  const message = `${who} rejected the request: ${refusal}`
   if (!isMaxClientsError(refusal))
-    return warn(message, 'Give all nodes the same --password; its log says more')
-  const remedy = 'Spread clients over the nodes, or raise --max-clients and the limit of open files'
+    return warn(message, 'Give all nodes the same --password. The log of the node has details')
+  const remedy = 'Spread clients across the nodes, or raise --max-clients and the open file limit'
   return fail(message, remedy, 'KvorumRejectedConnections')
 }
 
@@ -72,25 +72,25 @@ const leader: DoctorCheck = ({ nodes }) => {
     const isolated = nodes.flatMap((node) => isolationOf(leaderView.leader, node) ?? [])
     return isolated.length > 0
       ? isolated
-      : [pass(`${leaderView.leader} leads in term ${leaderView.term}, with a majority`)]
+      : [pass(`${leaderView.leader} is the leader in term ${leaderView.term} and has a quorum`)]
   }
   const voters = nodes.filter(({ peer }) => peer.voter)
   const up = voters.filter(({ status }) => status !== null)
   const needed = Math.floor(voters.length / 2) + 1
   if (voters.length === 0)
-    return [fail('the cluster is not formed', 'Start all nodes with the same --cluster', 'KvorumNotReady')]
+    return [fail('the cluster has not been bootstrapped', 'Start all nodes with the same --cluster', 'KvorumNotReady')]
   if (up.length >= needed) {
     const remedy =
-      'Ask again, for an election may be under way; then look at the network between the peer ports'
+      'An election may be in progress, so check again. If this persists, check the network between the peer ports'
     return [
-      fail(`there is none, though ${up.length} of ${voters.length} voters run`, remedy, 'KvorumNoLeader'),
+      fail(`there is no leader, although ${up.length} of ${voters.length} voters are running`, remedy, 'KvorumNoLeader'),
     ]
   }
   const missing = namesOf(voters.filter(({ status }) => status === null))
-  const remedy = `Start ${missing} with the old data folders, not with empty ones. If these are lost: kvorum recover`
+  const remedy = `Start ${missing} with the existing data directories, not empty ones. If the data is lost, use kvorum recover`
   return [
     fail(
-      `no majority: ${up.length} of ${voters.length} voters answer, ${needed} are needed`,
+      `no quorum: ${up.length} of ${voters.length} voters respond, but ${needed} are required`,
       remedy,
       'KvorumInsufficientMembers',
     ),
@@ -103,16 +103,16 @@ function isolationOf(leader: string, { name, status }: NodeDiagnostics): CheckRe
     (check) => check.failure !== null && LEADER_CHECKS.has(check.name),
   )?.failure
   if (!failure) return null
-  const remedy = 'Ask again, for it may just have started; then look at the network between the peer ports'
-  return fail(`${leader} leads, but ${name} does not serve: ${failure}`, remedy, 'KvorumNotReady')
+  const remedy = 'The node may have just started, so check again. If this persists, check the network between the peer ports'
+  return fail(`${leader} is the leader, but ${name} cannot serve requests: ${failure}`, remedy, 'KvorumNotReady')
 }
 
 const commit: DoctorCheck = ({ commitMs }) => {
   if (typeof commitMs === 'number')
-    return [pass(`a write that changes nothing took ${commitMs.toFixed(1)} ms`)]
+    return [pass(`a test write committed in ${commitMs.toFixed(1)} ms`)]
   if (exitCodeOf(commitMs) === exitCodes.forbidden) return [unchecked(commitMs.message)]
   return [
-    fail(`a write was not confirmed: ${commitMs.message}`, 'Mend what else fails here, the leader first'),
+    fail(`a test write was not acknowledged: ${commitMs.message}`, 'Fix the other failed checks, starting with the leader check'),
   ]
 }
 
@@ -122,34 +122,34 @@ const voters: DoctorCheck = ({ nodes }) => {
   const learners = nodes
     .filter(({ peer }) => peer.learner)
     .map(({ name }) => {
-      const remedy = `While it catches up that is as it should be. If it is left over: ${removal(name)}`
-      return warn(`${name} is a learner, and has no vote`, remedy)
+      const remedy = `This is normal while it catches up. If it is no longer needed, run ${removal(name)}`
+      return warn(`${name} is a learner and does not vote`, remedy)
     })
-  if (count === 0) return [unchecked('there are none yet')]
+  if (count === 0) return [unchecked('there are no voters yet')]
   if (count % 2 === 0) {
-    const message = `${count} voters outlast the loss of ${spare}, no more than ${count - 1} do`
-    return [warn(message, 'Make their number odd: kvorum node add, or kvorum node remove'), ...learners]
+    const message = `${count} voters tolerate ${counted(spare, 'failure')}, the same as ${counted(count - 1, 'voter')}`
+    return [warn(message, 'Use an odd number of voters: run kvorum node add or kvorum node remove'), ...learners]
   }
-  return learners.length > 0 ? learners : [pass(`${counted(count, 'voter')}, of which ${spare} may fail`)]
+  return learners.length > 0 ? learners : [pass(`${counted(count, 'voter')}; the cluster tolerates ${counted(spare, 'node failure')}`)]
 }
 
 const lag: DoctorCheck = ({ nodes }) => {
   const first = leaderOf(nodes)
-  if (!first?.metrics) return [unchecked('only the leader knows')]
+  if (!first?.metrics) return [unchecked('requires metrics from the leader')]
   const results = nodes.flatMap((node) => {
     const entries = lagOf(node, first) ?? 0
     const unapplied = (node.status?.commitIndex ?? 0) - (node.status?.appliedIndex ?? 0)
-    const remedy = 'Unless it is catching up, give it the disk, processor or network that it lacks'
+    const remedy = 'Unless it is catching up after downtime, check whether its disk, CPU or network is overloaded'
     if (entries > LAG_ENTRIES)
       return warn(`${node.name} is ${entries} entries behind the leader`, remedy, 'KvorumFollowerLag')
     return unapplied > LAG_ENTRIES
-      ? warn(`${node.name} has ${unapplied} entries to apply`, remedy, 'KvorumApplyLag')
+      ? warn(`${node.name} has not yet applied ${unapplied} committed entries`, remedy, 'KvorumApplyLag')
       : []
   })
   const most = Math.max(...nodes.map((node) => lagOf(node, first) ?? 0))
   const unseen = nodes.filter(({ status }) => status === null)
-  if (unseen.length > 0) return [...results, unchecked(`not on ${namesOf(unseen)}`)]
-  return results.length > 0 ? results : [pass(`entries behind the leader: ${most} at most`)]
+  if (unseen.length > 0) return [...results, unchecked(`could not check ${namesOf(unseen)}`)]
+  return results.length > 0 ? results : [pass(`followers are at most ${most} entries behind the leader`)]
 }
 
 const versions: DoctorCheck = ({ nodes }) => {
@@ -157,30 +157,30 @@ const versions: DoctorCheck = ({ nodes }) => {
   const all = new Set(seen.map(({ status }) => status?.version))
   const each = seen.map(({ name, status }) => `${name} ${status?.version}`).join(', ')
   if (all.size > 1)
-    return [warn(`they differ: ${each}`, 'Finish the upgrade, one node at a time: docs/operations/upgrade.md')]
-  if (seen.length === nodes.length) return [pass(`all run ${[...all].join()}`)]
+    return [warn(`the nodes run different versions: ${each}`, 'Finish the rolling upgrade (see docs/operations/upgrade.md)')]
+  if (seen.length === nodes.length) return [pass(`all nodes run ${[...all].join()}`)]
   return [
     unchecked(
-      `not on ${namesOf(nodes.filter(({ status }) => status === null))}; on the others: ${[...all].join()}`,
+      `could not check ${namesOf(nodes.filter(({ status }) => status === null))}; the other nodes run ${[...all].join()}`,
     ),
   ]
 }
 
 const level: DoctorCheck = ({ nodes }) => {
   const levels = nodes.flatMap(({ status }) => (status === null ? [] : (status.engineLevel ?? 0)))
-  if (levels.length === 0) return [unchecked('no node answers')]
+  if (levels.length === 0) return [unchecked('no node responds')]
   const highest = Math.max(...levels)
-  if (highest >= ENGINE_LEVEL) return [pass(`commands of level ${highest} are executed`)]
+  if (highest >= ENGINE_LEVEL) return [pass(`the cluster version is ${highest}`)]
   const remedy =
-    'It rises when all members are up and of the new version: upgrade, start or remove the others'
-  return [warn(`it is below ${ENGINE_LEVEL}, that of this program: newer commands are refused`, remedy)]
+    'The cluster version rises once all members are running the new release. Upgrade, start or remove the others'
+  return [warn(`the cluster version is ${highest}, but this release supports ${ENGINE_LEVEL}; newer commands are rejected`, remedy)]
 }
 
 const backups: DoctorCheck = ({ nodes, nowMs }) => {
   const seen = nodes.filter(isMeasured)
   const most = (name: string): number =>
     Math.max(...seen.map(({ metrics }) => metrics.value(`kvorum_backup_${name}`) ?? 0))
-  if (seen.length === 0) return [unchecked('no figures')]
+  if (seen.length === 0) return [unchecked('no metrics are available')]
   const [every, last, log] = [
     most('interval_seconds'),
     most('last_success_timestamp_seconds'),
@@ -189,24 +189,24 @@ const backups: DoctorCheck = ({ nodes, nowMs }) => {
   const age = nowMs / 1000 - last
   const remedy =
     every > 0
-      ? "The leader's log says why; one now: kvorum backup --to PLACE"
-      : 'Start every node with --backup-to PLACE; one now: kvorum backup --to PLACE'
+      ? "Look for the cause in the leader's log. To back up now, run kvorum backup --to DESTINATION"
+      : 'Start every node with --backup-to DESTINATION. To back up now, run kvorum backup --to DESTINATION'
   if (most('damaged_files') > 0)
-    return [warn('files of them are damaged', 'kvorum backup verify PLACE', 'KvorumBackupDamaged')]
+    return [warn('some backup files are damaged', 'Run kvorum backup verify DESTINATION', 'KvorumBackupDamaged')]
   if (last === 0 && seen.length < nodes.length)
     return [
-      unchecked(`not on ${namesOf(nodes.filter((node) => !isMeasured(node)))}; the others know of none`),
+      unchecked(`could not check ${namesOf(nodes.filter((node) => !isMeasured(node)))}; the other nodes report no backup`),
     ]
   const none =
-    every > 0 ? 'no node knows of a backup' : 'none is scheduled, and those made by hand are not seen here'
+    every > 0 ? 'no node reports a successful backup' : 'no backups are scheduled (this check does not see manual backups)'
   if (last === 0) return [warn(none, remedy, 'KvorumBackupOld')]
   if (age > (2 * every || BACKUP_AGE_SECONDS))
-    return [warn(`the newest is ${ageText(age)} old`, remedy, 'KvorumBackupOld')]
+    return [warn(`the newest backup is ${ageText(age)} old`, remedy, 'KvorumBackupOld')]
   if (log > 0 && nowMs / 1000 - log > LOG_AGE_SECONDS)
     return [
-      warn(`the archive of the log ends ${ageText(nowMs / 1000 - log)} ago`, remedy, 'KvorumBackupLogOld'),
+      warn(`the log was last archived ${ageText(nowMs / 1000 - log)} ago`, remedy, 'KvorumBackupLogOld'),
     ]
-  return [pass(`the newest is ${ageText(age)} old`)]
+  return [pass(`the newest backup is ${ageText(age)} old`)]
 }
 
 function removal(name: string): string {

@@ -52,7 +52,7 @@ function resultOf<T>(
   connection: Connection | undefined,
   ask: (connection: Connection) => Promise<T>,
 ): Promise<DoctorProbe<T>> {
-  if (connection === undefined) return Promise.resolve(new Error('no node answers'))
+  if (connection === undefined) return Promise.resolve(new Error('no node responds'))
   return ask(connection).catch((error: Error) => error)
 }
 

@@ -24,7 +24,7 @@ export async function runDoctor(target: TargetOptions): Promise<void> {
   const sum = `${well}, ${count('fail')} failed, ${count('unchecked')} not checked`
   printResult({ ok: count('fail') === 0, findings }, ...findings.flatMap(linesOf), '', sum)
   const failed = new Set(findings.filter(({ result }) => result === 'fail').map(({ check }) => check))
-  if (failed.size > 0) throw new CliError(exitCodes.noQuorum, `Checks have failed: ${[...failed].join(', ')}`)
+  if (failed.size > 0) throw new CliError(exitCodes.noQuorum, `Failed checks: ${[...failed].join(', ')}`)
 }
 
 /** Throws only if the responding node denies this user access. */
@@ -36,13 +36,13 @@ export async function diagnoseCluster(target: TargetOptions): Promise<readonly D
     const { message } = error as Error
     if (!(error instanceof ConnectionError) && !isMaxClientsError(message)) throw error
     const remedy =
-      'Start the nodes, or name one that runs: kvorum -u redis://host:port; with TLS --tls and --cacert'
+      'Start the nodes, or connect to a running one with kvorum -u redis://host:port (add --tls and --cacert for TLS)'
     const verdict = isMaxClientsError(message)
       ? refusalOf('the node', message)
-      : fail(`no node answers: ${message}`, remedy, 'KvorumDown')
+      : fail(`no node responds: ${message}`, remedy, 'KvorumDown')
     return [
       { check: 'members', ...verdict },
-      ...CHECKS.slice(1).map(([check]) => ({ check, ...unchecked('no node answers') })),
+      ...CHECKS.slice(1).map(([check]) => ({ check, ...unchecked('no node responds') })),
     ]
   }
   try {
@@ -58,7 +58,7 @@ export function runChecks(evidence: ClusterDiagnostics): readonly DoctorFinding[
 
 function linesOf({ check, result, message, remedy, runbook }: DoctorFinding): string[] {
   const word = result === 'fail' || result === 'warn' ? result.toUpperCase() : result
-  const below = [remedy && `mend: ${remedy}`, runbook && `more: docs/runbooks/${runbook}.md`]
+  const below = [remedy && `fix: ${remedy}`, runbook && `see: docs/runbooks/${runbook}.md`]
   return [
     word.padEnd(RESULT_WIDTH) + check.padEnd(NAME_WIDTH) + message,
     ...below.flatMap((line) => (line ? ' '.repeat(RESULT_WIDTH + NAME_WIDTH) + line : [])),

@@ -84,13 +84,13 @@ export function perNodeCheck(
   return (diagnostics) => {
     const seen = diagnostics.nodes.filter(isMeasured)
     const unseen = diagnostics.nodes.filter((node) => !isMeasured(node))
-    if (seen.length === 0) return [unchecked(`no figures: ${unseen[0]?.failure}`)]
+    if (seen.length === 0) return [unchecked(`no metrics are available: ${unseen[0]?.failure}`)]
     const verdicts = seen.flatMap((node) => {
       const verdict = evaluate(node, diagnostics)
       return verdict === null ? [] : { ...verdict, message: `${node.name}: ${verdict.message}` }
     })
     if (unseen.length === 0) return verdicts.length > 0 ? verdicts : [pass(passMessage(seen))]
-    if (verdicts.length > 0) return [...verdicts, unchecked(`not on ${namesOf(unseen)}`)]
-    return [unchecked(`not on ${namesOf(unseen)}; on the others: ${passMessage(seen)}`)]
+    if (verdicts.length > 0) return [...verdicts, unchecked(`could not check ${namesOf(unseen)}`)]
+    return [unchecked(`could not check ${namesOf(unseen)}; other nodes: ${passMessage(seen)}`)]
   }
 }

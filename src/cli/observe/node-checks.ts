@@ -35,8 +35,8 @@ const readiness = perNodeCheck(
         ' ',
       )
       return fail(
-        'files are damaged',
-        `Start it with an empty folder, then ${replace}; without others restore a backup`,
+        'data files are damaged',
+        `Start the node with an empty data directory, then run ${replace}. If it is the only node, restore a backup`,
         'KvorumDataDamaged',
       )
     }
@@ -46,34 +46,34 @@ const readiness = perNodeCheck(
     const why = failed.map(({ name, failure }) => `${name}: ${failure}`).join('; ')
     return why === ''
       ? null
-      : fail(why, 'Its log says more, and the runbook what each of these means', 'KvorumNotReady')
+      : fail(why, 'Check the log of the node. The runbook explains each readiness check', 'KvorumNotReady')
   },
-  () => 'no damage is known, and the logs can be written',
+  () => 'no damage is reported, and the Raft logs are writable',
 )
 
 const disk = perNodeCheck(
   ({ status, metrics }) => {
     const free = metrics.value('kvorum_disk_free_bytes')
-    const remedy = 'Grow the filesystem or delete keys; never remove files of the data folder'
-    const message = `it is ${status.space}, with ${bytesText(free ?? 0)} free: writes that grow data are refused`
-    if (status.space === 'ok') return free === null ? unchecked('its free space is not known') : null
+    const remedy = 'Enlarge the file system or delete keys. Never delete files from the data directory'
+    const message = `disk space is ${status.space === 'low' ? 'low' : 'exhausted'} (${bytesText(free ?? 0)} free); writes that add data are rejected`
+    if (status.space === 'ok') return free === null ? unchecked('free disk space is unknown') : null
     return status.space === 'low'
       ? warn(message, remedy, 'KvorumDiskLow')
       : fail(message, remedy, 'KvorumDiskFull')
   },
-  (nodes) => `${bytesText(Math.min(...gauges(nodes, 'kvorum_disk_free_bytes')))} free at least`,
+  (nodes) => `at least ${bytesText(Math.min(...gauges(nodes, 'kvorum_disk_free_bytes')))} free`,
 )
 
 const fsync = perNodeCheck(
   (node) => {
-    const remedy = 'Move what competes for its disk, or the data folder to a faster one'
+    const remedy = 'Move other workloads off its disk, or move the data directory to a faster disk'
     const hanging = node.metrics.value('kvorum_log_sync_age_seconds') ?? 0
     if (hanging > SYNC_SECONDS.verySlow)
-      return fail(`a sync has been under way for ${hanging.toFixed(1)} s`, remedy, 'KvorumVerySlowLogSync')
+      return fail(`an fsync has been running for ${hanging.toFixed(1)} s`, remedy, 'KvorumVerySlowLogSync')
     const verySlow = slowness(node, SYNCS, SYNC_SECONDS.verySlow)
-    if (verySlow !== null) return fail(`of the syncs of its log ${verySlow}`, remedy, 'KvorumVerySlowLogSync')
+    if (verySlow !== null) return fail(`slow log fsyncs: ${verySlow}`, remedy, 'KvorumVerySlowLogSync')
     const slow = slowness(node, SYNCS, SYNC_SECONDS.slow)
-    return slow === null ? null : warn(`of the syncs of its log ${slow}`, remedy, 'KvorumSlowLogSync')
+    return slow === null ? null : warn(`slow log fsyncs: ${slow}`, remedy, 'KvorumSlowLogSync')
   },
   (nodes) => worstText(nodes, SYNCS),
 )
@@ -81,8 +81,8 @@ const fsync = perNodeCheck(
 const eventLoop = perNodeCheck(
   (node) => {
     const slow = slowness(node, DELAYS, DELAY_SECONDS)
-    const remedy = 'Give it a processor of its own; kvorum -- SLOWLOG GET names slow commands'
-    return slow === null ? null : warn(`of its turns ${slow}`, remedy, 'KvorumEventLoopSlow')
+    const remedy = 'Give the node a dedicated CPU core, and look for slow commands with kvorum -- SLOWLOG GET'
+    return slow === null ? null : warn(`slow event-loop iterations: ${slow}`, remedy, 'KvorumEventLoopSlow')
   },
   (nodes) => worstText(nodes, DELAYS),
 )
@@ -90,13 +90,13 @@ const eventLoop = perNodeCheck(
 /** Reports if over 1% of observations since startup were slow, or over half of those between the two samples. */
 function slowness({ metrics, earlier }: MeasuredNode, name: string, seconds: number): string | null {
   const spans = [
-    { buckets: metrics.buckets(name), share: 0.01, least: SLOW_COUNT, when: 'since it started' },
-    { buckets: metrics.buckets(name, {}, earlier ?? metrics), share: 0.5, least: 1, when: 'just now' },
+    { buckets: metrics.buckets(name), share: 0.01, least: SLOW_COUNT, when: 'since the node started' },
+    { buckets: metrics.buckets(name, {}, earlier ?? metrics), share: 0.5, least: 1, when: 'during this check' },
   ]
   for (const { buckets, share, least, when } of spans) {
     const [slow, all] = [slowerThan(buckets, seconds), observations(buckets)]
     if (slow >= least && slow > share * all)
-      return `${slow} in ${all} took more than ${seconds * 1000} ms ${when}`
+      return `${slow} of ${all} took more than ${seconds * 1000} ms ${when}`
   }
   return null
 }
@@ -104,7 +104,7 @@ function slowness({ metrics, earlier }: MeasuredNode, name: string, seconds: num
 function worstText(nodes: readonly MeasuredNode[], name: string): string {
   const worst = (share: number): string =>
     Math.max(...nodes.map(({ metrics }) => quantileMs(metrics.buckets(name), share) ?? 0)).toFixed(1)
-  return `p50 ${worst(0.5)} ms, p99 ${worst(0.99)} ms at most`
+  return `p50 ${worst(0.5)} ms, p99 ${worst(0.99)} ms on the slowest node`
 }
 
 const clocks = perNodeCheck(
@@ -112,26 +112,26 @@ const clocks = perNodeCheck(
     const skew = metrics.value('kvorum_clock_skew_seconds') ?? 0
     const off = (seconds: number): string =>
       `${Math.abs(seconds).toFixed(1)} s ${seconds > 0 ? 'ahead of' : 'behind'}`
-    const remedy = 'Repair the time synchronization (timedatectl, chronyc tracking); nothing needs a restart'
+    const remedy = 'Fix time synchronization (timedatectl, chronyc tracking). No restart is needed'
     if (Math.abs(skew) > SKEW_SECONDS)
-      return warn(`it is ${off(skew)} the cluster`, remedy, 'KvorumClockSkew')
+      return warn(`its clock is ${off(skew)} the cluster`, remedy, 'KvorumClockSkew')
     const outageDays = Math.floor(((metrics.value('kvorum_uncounted_outage_seconds') ?? 0) * 1000) / DAY_MS)
     if (outageDays > 0) {
       return warn(
-        `an outage of ${outageDays} days was not counted (or the clocks jumped by as much): time resumed at the last write`,
-        'Check the date. If it is right, delete the sessions and keys that should have expired; ' +
+        `an outage or clock jump of ${outageDays} days was not counted, so cluster time resumed from the last write`,
+        'Check the system date. If it is correct, delete the sessions and keys that should have expired. ' +
           '--confirm-outage-until works only at the first start after an outage',
       )
     }
     if (clockOffsetMs instanceof Error) return unchecked(clockOffsetMs.message)
     if (Math.abs(clockOffsetMs) <= SKEW_SECONDS * 1000) return null
     return warn(
-      `it is ${off(clockOffsetMs / 1000)} this machine: one of the two is wrong`,
+      `its clock is ${off(clockOffsetMs / 1000)} this machine, so one of the two clocks is wrong`,
       remedy,
       'KvorumClockSkew',
     )
   },
-  () => `within ${SKEW_SECONDS} s of the cluster and of this machine`,
+  () => `clocks are within ${SKEW_SECONDS} s of the cluster and of this machine`,
 )
 
 /** Builds a check of a limited resource. */
@@ -143,29 +143,29 @@ function usage(
 ): DoctorCheck {
   const shareOf = ({ metrics }: MeasuredNode): number =>
     (metrics.value(used) ?? Number.NaN) / (metrics.value(limit) ?? Number.NaN)
-  const text = (share: number): string => `${Math.ceil(share * 100)} % of ${what} in use`
+  const text = (share: number): string => `${Math.ceil(share * 100)}% of ${what} in use`
   return perNodeCheck(
     (node) => {
-      if (Number.isNaN(shareOf(node))) return unchecked('its system does not tell')
+      if (Number.isNaN(shareOf(node))) return unchecked('the operating system does not report this value')
       return shareOf(node) > USAGE_WARNING_SHARE ? warn(text(shareOf(node)), remedy, runbook) : null
     },
-    (nodes) => `${text(Math.max(...nodes.map(shareOf)))} at most`,
+    (nodes) => `at most ${text(Math.max(...nodes.map(shareOf)))}`,
   )
 }
 
 const certificates = perNodeCheck(
   ({ name, metrics }, { nowMs }) => {
     const days = ((metrics.value(EXPIRY) ?? Number.POSITIVE_INFINITY) * 1000 - nowMs) / DAY_MS
-    const remedy = `kvorum cert node ${shellQuote(name)} --renew, replace the old file, and kill -HUP the node`
-    if (days <= 0) return fail('it has expired', remedy, 'KvorumCertificateExpires')
+    const remedy = `Run kvorum cert node ${shellQuote(name)} --renew, replace the old file, and send SIGHUP to the node`
+    if (days <= 0) return fail('the certificate has expired', remedy, 'KvorumCertificateExpires')
     return days > CERTIFICATE_DAYS
       ? null
-      : warn(`it expires within ${counted(Math.ceil(days), 'day')}`, remedy, 'KvorumCertificateExpires')
+      : warn(`the certificate expires within ${counted(Math.ceil(days), 'day')}`, remedy, 'KvorumCertificateExpires')
   },
   (nodes) => {
     const ends = gauges(nodes, EXPIRY)
     return ends.length === 0
-      ? 'none is in use'
+      ? 'no certificates are in use'
       : `valid until ${new Date(Math.min(...ends) * 1000).toISOString().slice(0, 10)}`
   },
 )
@@ -174,13 +174,13 @@ const password = perNodeCheck(
   ({ access }) => {
     if (access instanceof Error) return unchecked(access.message)
     if (access.hasPassword || access.refusesStrangers || isLoopbackHost(access.bind)) return null
-    const message = `it listens at ${access.bind} without one: whoever can connect may do everything`
+    const message = `listens on ${access.bind} without a password, so anyone who can connect has full access`
     return fail(message, 'Start every node with --password and --cluster-secret, and without --insecure')
   },
   (nodes) =>
     nodes.every(({ access }) => !(access instanceof Error) && access.hasPassword)
-      ? 'one is set'
-      : 'none is set, and only programs on the same machine are served',
+      ? 'a password is set'
+      : 'no password is set, so only clients on the same machine are accepted',
 )
 
 function gauges(nodes: readonly MeasuredNode[], name: string): number[] {
@@ -197,19 +197,19 @@ export const nodeChecks: Readonly<Record<string, DoctorCheck>> = {
   memory: usage(
     "the machine's memory",
     ['process_resident_memory_bytes', 'redis_total_system_memory_bytes'],
-    'Set --memory to three quarters of it, or less',
+    "Set --memory to at most 75% of the machine's memory",
     'KvorumMemoryHigh',
   ),
   'open files': usage(
-    'the limit',
+    'the open file limit',
     ['process_open_fds', 'process_max_fds'],
-    'Raise it above --max-clients and some thousands: ulimit -n, LimitNOFILE=',
+    'Raise the limit to a few thousand more than --max-clients (ulimit -n, or LimitNOFILE= in systemd)',
     'KvorumOpenFilesHigh',
   ),
   connections: usage(
     '--max-clients',
     ['redis_connected_clients', 'redis_config_maxclients'],
-    'Spread clients over the nodes, use pools, or raise it',
+    'Spread clients across the nodes, use connection pools, or raise --max-clients',
     'KvorumConnectionsHigh',
   ),
   certificates,

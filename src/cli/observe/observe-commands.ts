@@ -9,8 +9,8 @@ const DEFAULT_TIMEOUT_MS = { top: 1_500, doctor: 5_000 }
 export function addObserveCommands(program: Command): void {
   const top = program
     .command('top')
-    .description('All nodes, live: role, lag, rates, latencies, memory, clients, disk. In a pipe one sample.')
-    .option('--interval <ms>', 'Time of one sample.', wholeNumber(100), 1_000)
+    .description('Show live statistics for all nodes: role, lag, throughput, latency, memory, clients and disk. Prints one sample if the output is not a terminal.')
+    .option('--interval <ms>', 'Sampling interval.', wholeNumber(100), 1_000)
     .action(async ({ interval }: { interval: number }, command: Command) => {
       const { runTop } = await import('./top.ts')
       await runTop(withDefaultTimeout(command, DEFAULT_TIMEOUT_MS.top), interval)
@@ -19,13 +19,13 @@ export function addObserveCommands(program: Command): void {
   const doctor = program
     .command('doctor')
     .description(
-      'Check the cluster: what is wrong, and how to mend it. Changes no data. Exit status 7 when a check fails.',
+      'Check the cluster for problems and suggest fixes. Changes no data. Exits with status 7 if a check fails.',
     )
     .action(async (_options: object, command: Command) => {
       const { runDoctor } = await import('./doctor.ts')
       await runDoctor(withDefaultTimeout(command, DEFAULT_TIMEOUT_MS.doctor))
     })
-  withExamples(withJson(doctor, 'ok, and the findings'), [
+  withExamples(withJson(doctor, 'the fields ok and findings'), [
     'kvorum doctor',
     'kvorum -u redis://10.0.0.1 doctor --json',
   ])

@@ -115,7 +115,7 @@ export class ClusterObserver {
         (reported.clusterId !== this.clusterId && this.clusterId !== '' && reported.clusterId !== '')
       )
         throw new Error(
-          `${reported.name} of the cluster ${reported.clusterId} answers at ${peer.redisAddress}`,
+          `a different node responds at ${peer.redisAddress}: ${reported.name} of cluster ${reported.clusterId}`,
         )
       status = reported
       const metrics = await this.#scrape(connection)
@@ -133,7 +133,7 @@ export class ClusterObserver {
     if (open?.closed === false) return open
     const { server, caFile } = this.#first
     const address = member.name === this.#firstStatus.name ? server : resolveAdvertised(redisAddress, server)
-    if (address === null) throw new Error('no node knows where it serves clients')
+    if (address === null) throw new Error('no node knows its client address')
     const connection = await connectCandidate({ server: { ...server, ...address }, caFile }, this.#target)
     this.#connections.set(member.name, connection)
     return connection
@@ -149,7 +149,7 @@ export class ClusterObserver {
       signal: this.#target.timeout ? AbortSignal.timeout(this.#target.timeout) : null,
     })
     const text = await response.text()
-    if (!response.ok) throw new Error(`${origin}/metrics answers with status ${response.status}`)
+    if (!response.ok) throw new Error(`${origin}/metrics responded with status ${response.status}`)
     return new MetricsScrape(text)
   }
 }

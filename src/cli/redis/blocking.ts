@@ -36,7 +36,7 @@ export async function awaitReplies(
       resolve(
         isStream
           ? null
-          : new ConnectionError('closed', 'Stopped waiting; the command may have had its effect', true),
+          : new ConnectionError('closed', 'Stopped waiting; the command may have taken effect', true),
       )
     if (signal?.aborted) return resolve(null)
     signal?.addEventListener('abort', stop, { once: true })
@@ -52,7 +52,7 @@ export async function awaitReplies(
   })
   const lost = wire.ended.then(
     ({ message }) =>
-      new ConnectionError('lost', `Lost ${formatServerUrl(route.server)}: ${message}`, !isStream),
+      new ConnectionError('lost', `Lost the connection to ${formatServerUrl(route.server)}: ${message}`, !isStream),
   )
   const failure = await Promise.race([done, lost])
   socket.destroy()

@@ -9,12 +9,12 @@ const REDIS_FIRST = new Set(['scan', 'watch'])
 export function addRedisCommands(program: Command): void {
   const call = program
     .command('call <words...>')
-    .description('Send one command of Redis, and print its reply as redis-cli does. Short: kvorum -- CMD …')
+    .description('Send one Redis command and print the reply as redis-cli does. Short form: kvorum -- CMD …')
     .action(async (words: string[], _options: object, command: Command) => {
       const { runCall } = await import('./call.ts')
       await runCall(targetOf(command), words, isTimeoutGiven(command))
     })
-  withExamples(withJson(call, 'type and result, as /v1/command tells them'), [
+  withExamples(withJson(call, 'the fields type and result, in the format of /v1/command'), [
     'kvorum -- HSET user:1 name Ada',
     'kvorum -n node2 -- LRANGE queue 0 -1',
     'kvorum -- SUBSCRIBE news',
@@ -22,13 +22,13 @@ export function addRedisCommands(program: Command): void {
   const shell = program
     .command('shell')
     .description(
-      'Talk to a node: commands as in redis-cli, with a prompt that shows node, leader (*) and database.',
+      'Open an interactive shell for Redis commands. The prompt shows the node, the database, and * on the leader.',
     )
     .action(async (_options: object, command: Command) => {
       const { runShell } = await import('./shell.ts')
       await runShell(targetOf(command))
     })
-  withExamples(withJson(shell, 'one reply a line, with type and result'), [
+  withExamples(withJson(shell, 'one reply per line, with the fields type and result'), [
     'kvorum shell',
     'kvorum -n node2 shell',
     'echo "GET greeting" | kvorum shell',

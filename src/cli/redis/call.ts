@@ -23,6 +23,6 @@ export async function runCall(
     return null
   })
   if (found === null) return
-  if (isStreaming(words) && process.stdout.isTTY) note('Reading messages; Ctrl-C ends it')
+  if (isStreaming(words) && process.stdout.isTTY) note('Reading messages (press Ctrl-C to stop)')
   await awaitReplies(routeTo(found, target, { protocol }), words)
 }

@@ -20,7 +20,7 @@ export function printCommandHelp(words: readonly string[]): void {
   if (found.length > 0) return printResult({ commands: found.map(factsOf) }, found.map(textOf).join('\n\n'))
   const refusal = refusedCommands.find((row) => row.names.split(' ').includes(first))
   if (refusal !== undefined) throw usageError(`${first.toUpperCase()} ${refusal.reason}`)
-  throw usageError(`There is no command '${words.join(' ')}'`, `help with one of ${groups.join(' ')}`)
+  throw usageError(`Unknown command '${words.join(' ')}'`, `help followed by a command group: ${groups.join(' ')}`)
 }
 
 function factsOf({ name, syntax, summary, group, since, note }: CommandSpec) {
@@ -37,7 +37,7 @@ function factsOf({ name, syntax, summary, group, since, note }: CommandSpec) {
 function textOf(spec: CommandSpec): string {
   const { name, syntax, summary, group, since, note } = factsOf(spec)
   const lines = [`${name} ${syntax}`.trimEnd(), summary, `Group @${group}, since ${since}.`]
-  return [...lines, ...(note ? [`Unlike Redis: ${note}`] : [])].join('\n  ')
+  return [...lines, ...(note ? [`Differences from Redis: ${note}`] : [])].join('\n  ')
 }
 
 /** Readline completer: returns the completions of the last word, in the case typed so far, and that word. */

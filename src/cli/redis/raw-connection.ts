@@ -68,9 +68,9 @@ export class RawConnection {
     const parser = new ReplyParser()
     this.socket = socket.setNoDelay(true).setKeepAlive(true, HANDSHAKE_TIMEOUT_MS)
     this.ended = new Promise((resolve) => {
-      socket.on('error', resolve).on('close', () => resolve(new Error('it has closed the connection')))
+      socket.on('error', resolve).on('close', () => resolve(new Error('the server closed the connection')))
     })
-    socket.on('timeout', () => socket.destroy(new Error('no answer in time')))
+    socket.on('timeout', () => socket.destroy(new Error('timed out waiting for a reply')))
     socket.on('data', (chunk) => {
       try {
         parser.push(chunk, (reply) => this.onReply(reply))

@@ -21,11 +21,11 @@ import { routeTo } from './raw-connection.ts'
 import { replyJson, showReply } from './show-reply.ts'
 
 const QUIT_WORDS = new Set(['quit', 'exit'])
-const HELP = `Type a command as in redis-cli, e.g. SET greeting "hello, world"
-  STATUS          the node you are talking to        KVORUM STATUS   everything it knows, as JSON
-  SELECT 2        use another database               quit            leave
-  help HSET       syntax and summary of a command    help @hash      of all commands of a group
-Tab completes commands; Ctrl-C ends SUBSCRIBE and what blocks; the * in the prompt marks the leader.`
+const HELP = `Type a command as in redis-cli, for example: SET greeting "hello, world"
+  STATUS          show the connected node        KVORUM STATUS   show its full status as JSON
+  SELECT 2        switch to database 2           quit            exit the shell
+  help HSET       show help for a command        help @hash      show help for a command group
+Tab completes commands. Ctrl-C stops SUBSCRIBE and blocking commands. A * in the prompt marks the leader.`
 
 export async function runShell(target: TargetOptions): Promise<void> {
   const shell = new Shell(target)
@@ -113,7 +113,7 @@ class Shell {
     }
     const { server, caFile } = candidateOf(await this.#connected(), this.#target)
     const candidate = { server: { ...server, database: this.#database }, caFile }
-    if (isStreaming(words)) note('Reading messages; Ctrl-C ends it')
+    if (isStreaming(words)) note('Reading messages (press Ctrl-C to stop)')
     this.#waiting = new AbortController()
     try {
       await awaitReplies(
@@ -136,7 +136,7 @@ class Shell {
   async #connected(): Promise<Connection> {
     if (this.#connection === null || this.#connection.closed) {
       await this.connect()
-      note('connected again')
+      note('reconnected')
     }
     if (this.#connection === null) throw new ConnectionError('closed', 'not connected', false)
     return this.#connection
@@ -182,6 +182,6 @@ class Shell {
 /** Splits a line into words. Returns none if it is empty or malformed; the latter also prints an error. */
 function wordsOf(line: string): Buffer[] {
   const words = splitInline(Buffer.from(line))
-  if (words === null) printError(usageError('a quote is not closed'))
+  if (words === null) printError(usageError('unterminated quoted string'))
   return words ?? []
 }

@@ -47,14 +47,14 @@ export class RestoreCounts {
   lines(things: string, isDryRun: boolean): readonly string[] {
     const number = (value: number): string => value.toLocaleString('en')
     const parts = [
-      `${number(this.brought)} ${isDryRun ? 'would be brought back' : 'brought back'}`,
-      `${number(this.present)} there already`,
-      ...(this.expired === 0 ? [] : [`${number(this.expired)} expired since`]),
-      ...(this.failed === 0 ? [] : [`${number(this.failed)} could not be`]),
+      `${number(this.brought)} ${isDryRun ? 'would be restored' : 'restored'}`,
+      `${number(this.present)} already present`,
+      ...(this.expired === 0 ? [] : [`${number(this.expired)} expired`]),
+      ...(this.failed === 0 ? [] : [`${number(this.failed)} failed`]),
     ]
     const reasons = [...this.reasons].map(
       ([reason, { count, example }]) =>
-        `  ${number(count)}, like ${visibleText(example)}: ${visibleText(reason)}`,
+        `  ${number(count)} failed (for example ${visibleText(example)}): ${visibleText(reason)}`,
     )
     return [`${things}: ${parts.join(', ')}`, ...reasons]
   }

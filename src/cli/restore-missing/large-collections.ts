@@ -46,7 +46,7 @@ export class LargeCollections {
     await link.select(this.#database)
     const type = collection?.type ?? ''
     const form = copiers[type]
-    if (form === undefined) return { reason: `there is no way to bring back a ${type}` }
+    if (form === undefined) return { reason: `keys of type ${type} cannot be restored` }
     const name = Buffer.from(`kvorum:unfinished:${randomBytes(NAME_BYTES).toString('hex')}`)
     let written = 0
     for (let position: CollectionCursor | null = BEGINNING; position !== null; ) {
@@ -127,13 +127,13 @@ export class LargeCollections {
       return 'present'
     }
     const failure = failureIn(value)
-    if (failure?.reason !== NO_SUCH_KEY) return failure ?? { reason: 'it could not be given its name' }
+    if (failure?.reason !== NO_SUCH_KEY) return failure ?? { reason: 'the temporary key could not be renamed' }
     // An earlier attempt, whose reply was lost, has renamed it.
     return isRepeated ? 'brought' : LEASE_EXPIRED
   }
 }
 
-const LEASE_EXPIRED = { reason: 'it has expired while it was written: begin again' } as const
+const LEASE_EXPIRED = { reason: 'the temporary key expired while it was being written; run the command again' } as const
 const NO_SUCH_KEY = 'ERR no such key'
 
 /** Splits the entries, in order, into parts small enough for one command. */

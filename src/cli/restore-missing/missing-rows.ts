@@ -92,7 +92,7 @@ export class MissingRows {
     const { sql, counts } = this.#task
     if (this.#accepted === 0 && this.#refused >= REFUSED_MAX)
       return counts.fail(
-        `the table has refused the first ${REFUSED_MAX} of them`,
+        `skipped, because the table rejected the first ${REFUSED_MAX} rows`,
         `a row of ${this.#table}`,
         rows.length,
       )

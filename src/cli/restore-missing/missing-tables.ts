@@ -85,9 +85,9 @@ export class MissingTables {
     const unfinished = new StagingTables(sql, running)
     for (const table of tables) {
       const found = presentOf(table)
-      if (table.kind === 'stream') this.#fail('rows of STREAM tables are not brought back', table)
+      if (table.kind === 'stream') this.#fail('rows of STREAM tables are not restored', table)
       else if (found === 'taken')
-        counts.failToCreate('another table has its name now', `table ${nameOf(table)}`, node.rowsOf(table))
+        counts.failToCreate('another table now has this name', `table ${nameOf(table)}`, node.rowsOf(table))
       else if (found === null) await this.#recreate(table, unfinished)
       else await this.#fill(table, found, found.createdAt === node.createdAt(table), isNamed)
     }
@@ -107,7 +107,7 @@ export class MissingTables {
         const other = await sql.run(text)
         // An earlier unanswered attempt may have created it.
         if (other.kind === 'done' || (other.isRepeated && /already exists/i.test(other.reason))) continue
-        notes.push(`Made without one of its indexes: ${what}. ${other.reason}`)
+        notes.push(`Recreated ${what} without one of its indexes: ${other.reason}`)
       }
     }
     made.push(what)
@@ -128,7 +128,7 @@ export class MissingTables {
     }
     await this.#fill(table, first, false, true)
     const refusal = isWhole ? null : await unfinished.finish(first, table)
-    if (refusal !== null) notes.push(`Rows of ${nameOf(table)} are in ${nameOf(first)} now: ${refusal}`)
+    if (refusal !== null) notes.push(`The rows of ${nameOf(table)} were restored into ${nameOf(first)}, which could not be renamed: ${refusal}`)
   }
 
   /**
@@ -150,7 +150,7 @@ export class MissingTables {
     if (refusal !== null) return this.#fail(refusal, table)
     if (match.without.length > 0)
       notes.push(
-        `Rows of ${nameOf(table)} come without ${match.without.join(', ')}: the table has no such column now`,
+        `The rows of ${nameOf(table)} are restored without these columns, which no longer exist: ${match.without.join(', ')}`,
       )
     for (const holder of wanted) await this.#fillFor(holder, table, present, match.columns)
   }
@@ -179,9 +179,9 @@ export class MissingTables {
     for (const holder of owners) if (!(await hasRows(holder.sql, present))) empty.push(holder)
     if (empty.length < owners.length) {
       this.#task.notes.push(
-        `Left alone: ${nameOf(table)} has rows and no primary key, so one that was changed looks like one that is ` +
-          `missing. --table ${nameOf(table)} brings back those that nothing is equal to, and what a run that was ` +
-          `interrupted has left out`,
+        `Skipped ${nameOf(table)}: it has rows but no primary key, so updated rows cannot be distinguished from ` +
+          `missing ones. Use --table ${nameOf(table)} to restore every row that has no identical row in the table, ` +
+          `or to complete an interrupted run`,
       )
     }
     return empty
@@ -226,10 +226,10 @@ function refusalOf(
   { primaryKey }: TableDefinition,
   { hasSameKey, hasSameTypes }: MatchedTable,
 ): string | null {
-  if (!hasSameKey) return 'the table has another primary key now'
+  if (!hasSameKey) return 'the primary key of the table has changed'
   return primaryKey.length > 0 || hasSameTypes
     ? null
-    : 'the table has no primary key, and columns of other types now'
+    : 'the table has no primary key, and its column types have changed'
 }
 
 async function runningTables(sql: SqlLink): Promise<readonly KnownTable[]> {

@@ -54,7 +54,7 @@ export class MissingUsers {
     if (this.#withoutPassword.length === 0) return
     const set = "ALTER USER … SET PASSWORD '…'"
     this.#task.notes.push(
-      `Users without a password, who cannot log in: ${listOf(this.#withoutPassword)}. ${set} gives one`,
+      `These users were restored without a password and cannot log in: ${listOf(this.#withoutPassword)}. Set one with ${set}`,
     )
   }
 
@@ -89,8 +89,8 @@ export class MissingUsers {
     const names = [...this.#skipped]
     if (names.length === 0) return
     const restore =
-      'ALTER USER … RESTORE brings one back whose name nobody else has, and then another run his rows'
-    this.#task.notes.push(`Rows of users who were dropped since are left alone: ${listOf(names)}. ${restore}`)
+      'If the name has not been reused, restore the user with ALTER USER … RESTORE and run this command again'
+    this.#task.notes.push(`Skipped the rows of users who were dropped after the backup: ${listOf(names)}. ${restore}`)
   }
 
   async #users(): Promise<ReadonlyMap<string, RunningUser>> {

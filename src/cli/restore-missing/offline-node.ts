@@ -114,7 +114,7 @@ export class OfflineNode {
           logger: silentLogger,
           version: packageVersion(),
           onFatal: fail,
-          onDead: () => fail(codedError('EIO', `the disk of ${folder} does not answer`)),
+          onDead: () => fail(codedError('EIO', `the disk that holds ${folder} is not responding`)),
           onShutdown: () => {},
         },
         (error, node) => (error === null ? resolve(node) : reject(error)),

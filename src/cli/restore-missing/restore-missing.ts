@@ -67,8 +67,8 @@ export async function restoreMissing(
 /** Restoring the keys of another cluster would do harm. */
 function requireSameCluster({ path, source }: ChosenBackup, clusterId: string): void {
   if (clusterId === '' || clusterId === source.head.clusterId) return
-  const what = `The newest backup is of another cluster than the one that runs, or of what it was before a restore`
-  throw usageError(`${what}. If you mean it, name its file`, `kvorum restore ${path} --missing`)
+  const what = 'The newest backup belongs to a different cluster (a restore also gives a cluster a new ID)'
+  throw usageError(`${what}. To use it anyway, give the path of its file`, `kvorum restore ${path} --missing`)
 }
 
 async function restoreToDirectory(
@@ -101,7 +101,7 @@ async function restoreToDirectory(
 
 function printReport({ keys, rows, made, notes }: MissingReport, isDryRun: boolean): void {
   printResult({ dry_run: isDryRun, made, keys: keys?.json ?? null, rows: rows?.json ?? null })
-  for (const what of made) narrate(`${isDryRun ? 'Would make' : 'Made'} again: ${visibleText(what)}`)
+  for (const what of made) narrate(`${isDryRun ? 'Would recreate' : 'Recreated'} ${visibleText(what)}`)
   for (const line of keys?.lines('Keys', isDryRun) ?? []) narrate(line)
   for (const line of rows?.lines('Rows', isDryRun) ?? []) narrate(line)
   for (const text of notes) note(visibleText(text))
@@ -109,7 +109,7 @@ function printReport({ keys, rows, made, notes }: MissingReport, isDryRun: boole
   const hasFailures = keys?.hasFailures === true || rows?.hasFailures === true
   if (brought + notes.length === 0 && !hasFailures)
     note(
-      'Nothing of it is missing. If it was made after the mistake, name an earlier backup, or a moment: --until',
+      'The cluster already has everything in this backup. If the backup was taken after the data was deleted, choose an earlier backup or use --until',
     )
   if (hasFailures) process.exitCode = exitCodes.failed
 }

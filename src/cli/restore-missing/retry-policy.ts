@@ -70,6 +70,6 @@ export class RestoreRetryPolicy {
 }
 
 function givenUp({ message }: Error): CliError {
-  const what = `For ${GIVE_UP_MS / 1000} s the cluster has taken no request: ${message}`
-  return new CliError(exitCodes.noQuorum, what, 'the same command again, which goes on where this one ended')
+  const what = `The cluster has not accepted a request for ${GIVE_UP_MS / 1000} s: ${message}`
+  return new CliError(exitCodes.noQuorum, what, 'run the same command again to resume')
 }

@@ -35,7 +35,7 @@ export class SqlLink {
   async rows(sql: string, params: readonly string[] = []): Promise<readonly (readonly (string | null)[])[]> {
     const outcome = await this.run(sql, params)
     if (outcome.kind === 'refused')
-      throw new CliError(exitCodes.failed, `The cluster refused a query: ${outcome.reason}`)
+      throw new CliError(exitCodes.failed, `The cluster rejected a query: ${outcome.reason}`)
     return (outcome.results[0]?.rows ?? []) as readonly (readonly (string | null)[])[]
   }
 }

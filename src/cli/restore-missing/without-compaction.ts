@@ -11,7 +11,7 @@ export function withoutCompaction(jobs: Jobs, clock: Pick<Clock, 'defer'>): Jobs
   return {
     run(spec, done) {
       if (spec.kind !== 'store.compact') return jobs.run(spec, done)
-      clock.defer(() => done(codedError('ENOTSUP', 'this store is only read'), null))
+      clock.defer(() => done(codedError('ENOTSUP', 'this store is read-only'), null))
       return { cancel: () => {} }
     },
   }

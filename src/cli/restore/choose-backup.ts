@@ -51,7 +51,7 @@ export interface ChosenBackup {
 }
 
 export interface RestoreRequest {
-  /** 'PLACE', or 'PLACE/<id>.backup' for a specific backup. */
+  /** 'DESTINATION', or 'DESTINATION/<id>.backup' for a specific backup. */
   readonly backup: string
   readonly keyFile: string | null
   /** The recovery target time. Null means the destination's latest state, or just the named backup. */
@@ -105,8 +105,8 @@ async function chooseHeld(request: RestoreRequest): Promise<{ chosen: ChosenBack
 function isOwnedByOtherUser({ location }: BackupTarget): boolean {
   const owner = isS3Url(location) ? null : otherOwner(location)
   if (owner === null) return false
-  const what = `${location} belongs to user ${owner.uid}, so root does not keep this backup from being removed`
-  note(`warning: ${visibleText(what)} while it is read; kvorum-admin does`)
+  const what = `${location} belongs to user ${owner.uid}, so root cannot protect this backup from deletion`
+  note(`warning: ${visibleText(what)} during the restore. To protect it, run as that user (kvorum-admin does)`)
   return true
 }
 
@@ -123,8 +123,8 @@ async function chooseBackup({
   const { head } = chosen
   if (untilMs !== null && head.timeMs > untilMs)
     throw usageError(
-      `${fileOf(target, chosen)} is of ${exactTime(head.timeMs)}, later than that`,
-      `--until with ${target.location}`,
+      `${fileOf(target, chosen)} contains data as of ${exactTime(head.timeMs)}, which is after the --until time`,
+      `give the destination ${target.location} instead of the file, so that an earlier backup is chosen`,
     )
   const stored = await fromCallback<OpenedBackup>((done) => readBackup(target, chosen.id, done))
   const isBackupOnly = id !== null && untilMs === null
@@ -158,7 +158,7 @@ async function newestOf(
     own.length > 0 ? { meant: own, empty: [] } : await partitionByData(target, list, inTime)
   const chosen = meant.at(-1)
   await requireOneCluster(target, meant)
-  for (const id of empty) note(`left out: backups of cluster ${clusterDigits(id)}, which never had data`)
+  for (const id of empty) note(`Ignoring the backups of cluster ${clusterDigits(id)}, which never had any data`)
   for (const { id, error } of unreadable)
     if (chosen === undefined || compareIds(id, chosen.id) > 0) note(`warning: ${visibleText(error.message)}`)
   if (chosen !== undefined) return chosen
@@ -167,7 +167,7 @@ async function newestOf(
     throw new CliError(exitCodes.failed, `No backup in ${shown} can be read`)
   if (first === undefined) throw usageError(`There are no backups in ${shown}`)
   throw usageError(
-    `The first backup in ${shown} is of ${exactTime(first.head.timeMs)}: nothing earlier can be restored`,
+    `The oldest backup in ${shown} contains data as of ${exactTime(first.head.timeMs)}. Nothing earlier can be restored`,
   )
 }
 
@@ -181,10 +181,10 @@ async function requireOneCluster(target: BackupTarget, backups: readonly StoredB
     const logEnd = await offeredLog(target, backup)
     const until = logEnd === null ? '' : ` --until ${exactTime(logEnd.toMs)}`
     lines.push(
-      `${shellQuote(fileOf(target, backup))}${until}   ${keys} keys, ${rows} rows, of ${exactTime(timeMs)}`,
+      `${shellQuote(fileOf(target, backup))}${until}   ${keys} keys, ${rows} rows, as of ${exactTime(timeMs)}`,
     )
   }
-  const what = `There are backups of ${newest.size} clusters in ${visibleText(target.location)}: say which`
+  const what = `${visibleText(target.location)} contains backups of ${newest.size} clusters. Choose one by giving its file`
   throw usageError(what, lines.join('\n'))
 }
 
@@ -194,7 +194,7 @@ function namedOf(target: BackupTarget, { backups, unreadable }: BackupListing, i
   const damaged = unreadable.find((each) => each.id === id)
   if (damaged !== undefined) throw new CliError(exitCodes.failed, visibleText(damaged.error.message))
   throw usageError(
-    `There is no ${fileOf(target, { id })}`,
+    `${fileOf(target, { id })} does not exist`,
     `kvorum backup list ${shellQuote(target.location)}`,
   )
 }
@@ -215,7 +215,7 @@ async function logAfter(
   const end = endOfLog(segments, index)
   const lastIndex = end?.last ?? index
   if (needsWholeLog && segments.some(({ first }) => first > lastIndex + 1))
-    note(`warning: the log has a gap behind entry ${lastIndex}; what follows cannot be restored`)
+    note(`warning: the archived log has a gap after entry ${lastIndex}, so later entries cannot be restored`)
   if (end === null) return null
   let summary: ArchiveSummary
   try {
@@ -226,8 +226,8 @@ async function logAfter(
   if (!needsWholeLog || summary.engineLevel <= ENGINE_LEVEL)
     return { ...summary, toMs: Math.max(summary.toMs, backup.head.timeMs) }
   throw usageError(
-    'A later version of kvorum has written the end of the log behind the backup: restore with that one',
-    `the backup without the log: ${shellQuote(fileOf(target, backup))}`,
+    'The end of the archived log was written by a newer version of Kvorum. Use that version to restore it',
+    `restore the backup without the log: ${shellQuote(fileOf(target, backup))}`,
   )
 }
 
@@ -239,10 +239,10 @@ async function offeredLog(target: BackupTarget, backup: StoredBackup): Promise<A
 
 /** The error for a corrupt archived log. The backup itself may be intact. */
 export function damagedLog(error: CorruptError, backup: string): CliError {
-  const remedy = `the backup without the log: ${shellQuote(backup)}\nor --until a time before the damage`
+  const remedy = `restore the backup without the log: ${shellQuote(backup)}\nor use --until with a time before the damage`
   return new CliError(
     exitCodes.failed,
-    `The log behind the backup is damaged. ${visibleText(error.message)}`,
+    `The archived log after the backup is damaged. ${visibleText(error.message)}`,
     remedy,
   )
 }
@@ -257,11 +257,11 @@ function tooLate(
   const file = fileOf(target, chosen)
   const what =
     last === null
-      ? `No log was kept behind ${file}, which is of ${exactTime(chosen.head.timeMs)}`
-      : `The log behind ${file} ends with an entry of ${exactTime(last.toMs)}`
+      ? `No archived log follows ${file}, which contains data as of ${exactTime(chosen.head.timeMs)}`
+      : `The archived log after ${file} ends at ${exactTime(last.toMs)}`
   const next =
-    later === undefined ? 'nothing later was saved' : `the next backup is of ${exactTime(later.head.timeMs)}`
-  const nearest = last === null ? `without --until: ${shellQuote(file)}` : `--until ${exactTime(last.toMs)}`
+    later === undefined ? 'there is no later backup' : `the next backup contains data as of ${exactTime(later.head.timeMs)}`
+  const nearest = last === null ? `restore without --until: ${shellQuote(file)}` : `--until ${exactTime(last.toMs)}`
   const others = later === undefined ? '' : `, or ${shellQuote(fileOf(target, later))}`
   return usageError(`${what}, and ${next}`, nearest + others)
 }

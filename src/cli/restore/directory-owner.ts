@@ -19,6 +19,6 @@ export function requireOwner(path: string, command: string): void {
   const owner = otherOwner(path)
   if (owner === null) return
   const { there, uid } = owner
-  const what = `${visibleText(there)} belongs to user ${uid}, who could not open what root writes there`
-  throw usageError(what, `as that user: sudo -u '#${uid}' kvorum ${command} ...`)
+  const what = `${visibleText(there)} belongs to user ${uid}, who would not be able to open files created by root`
+  throw usageError(what, `run the command as that user: sudo -u '#${uid}' kvorum ${command} ...`)
 }

@@ -17,21 +17,22 @@ export function addRecoverCommand(program: Command): void {
   const recover = program
     .command('recover')
     .description(
-      'Make a new cluster from one stopped node, when most of its cluster is lost for good or a log entry crashes ' +
-        'every node. Keeps everything the node has, except what --skip names. Describes that first, and asks.',
+      'Create a new cluster from one stopped node (disaster recovery). Use this when a majority of the members is ' +
+        'permanently lost, or when a log entry crashes every node. Keeps all data on the node except the commands ' +
+        'given with --skip. Shows what it will do and asks for confirmation.',
     )
-    .option('--data <DIR>', 'The data folder of the node.')
+    .option('--data <DIR>', 'Data directory of the surviving node.')
     .addOption(skipOption())
-    .option('-y, --yes', 'Do not ask.')
+    .option('-y, --yes', 'Do not ask for confirmation.')
     .action(async ({ data = '', yes = false, skip = [] }: Options) => {
-      if (data === '') throw usageError('Say which node is left', '--data DIR')
+      if (data === '') throw usageError('The data directory of the surviving node is required', '--data DIR')
       // Imported lazily, so that other subcommands do not load the server code.
       const { recoverNode } = await import('./recover-node.ts')
       await recoverNode(resolve(data), yes, skip)
     })
-  withExamples(withJson(recover, 'the new cluster, and what it holds'), [
+  withExamples(withJson(recover, 'the new cluster and its last log entry'), [
     'kvorum recover --data /var/lib/kvorum/data',
-    'kvorum recover --data /var/lib/kvorum/data --skip 4711:3     without the command that crashes the nodes',
-    'kvorum inspect /var/lib/kvorum/data     which of several has most: the highest term of the last entry, then its number',
+    'kvorum recover --data /var/lib/kvorum/data --skip 4711:3     skip the command that crashes the nodes',
+    'kvorum inspect /var/lib/kvorum/data     compare survivors first: choose the last entry with the highest term, then number',
   ])
 }

@@ -21,13 +21,13 @@ import { withOfflineSeams } from './offline-seams.ts'
 import { noteSkipped, skipError, skippedJson, skippedText, warnOfFailure } from './skip-report.ts'
 
 const ROLES: Readonly<Record<SurveyedRole, string>> = {
-  voter: 'is a member',
-  learner: 'had just joined, and may lack much of what was written,',
-  former: 'was removed, and has nothing of what was written since,',
+  voter: 'is a voting member',
+  learner: 'was still joining and may lack much of the data',
+  former: 'was removed and lacks all later writes',
 }
 const DAMAGE_SHOWN = 5
 const SKIP_WARNING =
-  'These commands will be lost, even if their clients got a reply. All later commands are applied without them:'
+  'These commands will be lost, even if they were acknowledged. All later commands are applied without them:'
 
 export async function recoverNode(
   folder: string,
@@ -41,7 +41,7 @@ export async function recoverNode(
   const ask = (text: string, answer: (isConfirmed: boolean) => void): void => {
     note(text)
     if (isSure) return answer(true)
-    confirm('Go on? [y/N] ').then(answer, (error: Error) => {
+    confirm('Continue? [y/N] ').then(answer, (error: Error) => {
       refusal = error
       answer(false)
     })
@@ -76,13 +76,13 @@ function surveyText(survey: RecoverySurvey, isSkipping: boolean): string {
   const { node, clusterId, role, others, lastIndex, lastTerm, lastMs, commitIndex } = survey
   const names = others.map(({ name }) => visibleText(name)).join(' and ')
   return [
-    `${node} ${ROLES[role]} of cluster ${clusterId}, with ${names}.`,
-    `Its last entry is ${lastIndex} of term ${lastTerm}, from ${exactTime(lastMs)}.`,
-    `It knew that all up to ${commitIndex} are on a majority.`,
-    'Of several members that are left take the one whose last entry has the highest term, then the highest number.',
-    `All entries are kept${isSkipping ? ', except what --skip names' : ''}. ` +
-      'What only the others had is lost, though clients may have been told that it was written.',
-    `Do this only when ${names} cannot come back: with most of them the old cluster goes on, and this one beside it.`,
+    `${node} ${ROLES[role]}. The cluster is ${clusterId}, and its other members are ${names}.`,
+    `The last log entry on ${node} is ${lastIndex} of term ${lastTerm}, written at ${exactTime(lastMs)}.`,
+    `Entries up to ${commitIndex} are known to be committed.`,
+    'If several members survive, recover the one whose last entry has the highest term, then the highest number.',
+    `All entries on this node are kept${isSkipping ? ', except the commands given with --skip' : ''}. ` +
+      'Writes that reached only the other members are lost, even if they were acknowledged.',
+    `Continue only if ${names} cannot be restarted with their data. If a majority of the old members starts again, you will have two separate clusters.`,
   ].join('\n')
 }
 
@@ -96,15 +96,15 @@ function printRecovered(
   noteSkipped(skipped)
   printResult(
     { ...json, skipped: skippedJson(skipped) },
-    `${self.name} is the new cluster ${clusterId}, with all up to entry ${index} (revision ${revision}).`,
+    `Recovered ${self.name} as the new cluster ${clusterId}, with all data up to entry ${index} (revision ${revision}).`,
   )
   if (filesIn !== '')
-    narrate(`Files of flushed tables are in ${visibleText(filesIn)}; FLUSH TABLE writes new ones.`)
+    narrate(`The Parquet files of flushed tables are in ${visibleText(filesIn)}. FLUSH TABLE writes new ones.`)
   for (const location of damage.slice(0, DAMAGE_SHOWN)) note(`warning: damaged: ${visibleText(location)}`)
-  if (damage.length > 0) note(`warning: kvorum inspect ${shellQuote(folder)} says what that means`)
-  narrate('Start it:           kvorum start, with the flags as before')
-  narrate('Never start the others again with their old folders. Empty these, then for each:')
-  narrate(`Bring in the other: start it, then kvorum node add ${other} HOST:PORT`)
+  if (damage.length > 0) note(`warning: for details, run kvorum inspect ${shellQuote(folder)}`)
+  narrate('Next: start this node with kvorum start and the same flags as before.')
+  narrate('Never start the other nodes with their old data directories.')
+  narrate(`To add each one back, start it with an empty data directory and run: kvorum node add ${other} HOST:PORT`)
 }
 
 /** Turns a recovery error into a message with a suggested fix. */
@@ -116,7 +116,7 @@ function toCliError(error: Error, folder: string): Error {
   const shown = visibleText(folder)
   const text = visibleText(error.message.replace(`${code}: `, ''))
   const start = `kvorum start --data ${shellQuote(folder)}`
-  const others = `another member's folder, or the newest backup: kvorum restore`
+  const others = 'or recover from another member, or restore the newest backup with kvorum restore'
   switch (code) {
     case 'DECLINED':
       return new CliError(exitCodes.failed, 'Nothing was changed')

@@ -42,7 +42,7 @@ export async function restoreCluster(
   await withLock(folder, () => restoreNodes(request, folder, options)).finally(() => {
     if (isNew && readdirSync(folder).length === 0) rmdirSync(folder)
   })
-  narrate(`Start it: kvorum cluster start --data ${shellQuote(folder)}`)
+  narrate(`To start the cluster, run: kvorum cluster start --data ${shellQuote(folder)}`)
 }
 
 async function restoreNodes(request: RestoreRequest, folder: string, options: LayoutOptions): Promise<void> {
@@ -69,8 +69,8 @@ async function restoreNodes(request: RestoreRequest, folder: string, options: La
 function requireEmpty(folder: string): void {
   const names = readdirSync(folder).filter((name) => name !== 'lock' && !isIgnoredName(name))
   if (names.length === 0) return
-  const what = `${visibleText(folder)} is not empty: it holds ${visibleText(names.sort().slice(0, 3).join(', '))}`
-  throw usageError(what, 'an empty folder, or one that is not there yet')
+  const what = `${visibleText(folder)} is not empty: it contains ${visibleText(names.sort().slice(0, 3).join(', '))}`
+  throw usageError(what, 'use a directory that is empty or does not exist yet')
 }
 
 /** Peer ports are permanent, so they must not be in use by another cluster on this machine. */

@@ -26,19 +26,20 @@ export function addRestoreCommand(program: Command): void {
   const restore = program
     .command('restore <backup>')
     .description(
-      'Make the data folder of a node of a backup. It starts as a new cluster, to which others are added. BACKUP ' +
-        'is a folder or s3://BUCKET/PREFIX, for the newest state in it, or the file of one backup there.',
+      'Restore a backup into a new data directory. The node starts as a new cluster, and you then add the other ' +
+        'nodes. <backup> is a backup destination (a directory or s3://BUCKET/PREFIX) to restore its latest state, ' +
+        'or the path of one .backup file.',
     )
-    .option('--data <DIR>', 'Where to; empty, or made when it is not there.')
-    .option('--node-id <NAME>', 'The name of the node (default: that of the one the backup was read from).')
-    .option('--key-file <FILE>', 'The key that the backups are encrypted with.')
-    .option('--until <TIME>', `The state of that moment, where the log was kept: ${TIMESTAMP_FORMATS}.`)
+    .option('--data <DIR>', 'Data directory to restore into. It must be empty or not exist yet.')
+    .option('--node-id <NAME>', 'Name of the restored node (default: the node that the backup was taken from).')
+    .option('--key-file <FILE>', 'File with the key that the backups are encrypted with.')
+    .option('--until <TIME>', `Restore to a point in time, using the archived log. Takes ${TIMESTAMP_FORMATS}.`)
     .addOption(skipOption())
-    .option('--cluster', 'Make a whole cluster on this machine, for kvorum cluster start --data DIR.')
-    .option('--nodes <COUNT>', 'Its nodes (default: 3).', wholeNumber(1, NODES_MAX))
+    .option('--cluster', 'Restore into a local cluster, which you start with kvorum cluster start --data DIR.')
+    .option('--nodes <COUNT>', 'With --cluster: the number of nodes (default: 3).', wholeNumber(1, NODES_MAX))
     .option(
       '--peer-port <PORT>',
-      'The first of the ports between them, which they keep (default: a free one from 9091 on).',
+      'With --cluster: the peer port of node1, which cannot be changed later (default: a free port from 9091 up).',
       wholeNumber(1, PORT_MAX),
     )
     .action((backup: string, options: Options, command: Command) => restoreBackup(backup, options, command))
@@ -46,7 +47,7 @@ export function addRestoreCommand(program: Command): void {
   withExamples(withJson(restore, 'what was restored'), [
     'kvorum restore /backups/orders --data /var/lib/kvorum/data',
     "kvorum restore /backups/orders --data /var/lib/kvorum/data --until '2026-12-24 14:03'",
-    'kvorum restore /backups/orders --missing      after a mistaken FLUSHALL: brings back what is gone',
+    'kvorum restore /backups/orders --missing      restore deleted data, for example after an accidental FLUSHALL',
     'kvorum restore /backups/orders/20261224T011100Z-71-3fa9c2d1-9e2f41c7.backup --data ./look --cluster',
   ])
 }
@@ -54,16 +55,16 @@ export function addRestoreCommand(program: Command): void {
 async function restoreBackup(backup: string, options: Options, command: Command): Promise<void> {
   const { data = '', nodeId = '', keyFile = null, until, cluster = false, nodes, peerPort } = options
   const missing = missingFilterOf(options)
-  if (data === '' && missing === null) throw usageError('Say where to restore to', '--data DIR, or --missing')
+  if (data === '' && missing === null) throw usageError('No restore target was given', 'add --data DIR to restore into a new data directory, or --missing to restore into the running cluster')
   if (nodeId !== '' && nodeName.parse(nodeId) === undefined)
-    throw usageError(`Cannot use '${nodeId}' as a name: wanted ${nodeName.wanted}`)
+    throw usageError(`Cannot use '${nodeId}' as a name: expected ${nodeName.wanted}`)
   if (!cluster && (nodes ?? peerPort) !== undefined)
-    throw usageError('A node is restored alone', '--cluster, or kvorum node add later')
+    throw usageError('--nodes and --peer-port require --cluster', 'add --cluster, or restore one node and add the others later with kvorum node add')
   if (cluster && nodeId !== '')
-    throw usageError('The nodes of a cluster on this machine have names of their own')
+    throw usageError('--node-id cannot be used with --cluster, which names the nodes node1, node2 and so on')
   const untilMs = until === undefined ? null : parseTimestampFlag(until, Date.now())
   if (Number.isNaN(untilMs))
-    throw usageError(`Cannot use '${until}' for --until: wanted ${TIMESTAMP_FORMATS}`)
+    throw usageError(`Cannot use '${until}' for --until: expected ${TIMESTAMP_FORMATS}`)
   const request = { backup, keyFile, untilMs, skips: options.skip ?? [] }
   // Imported lazily, so that other subcommands do not load the server code.
   if (missing !== null) {
@@ -91,17 +92,17 @@ function addMissingOptions(restore: Command): void {
   restore
     .option(
       '--missing',
-      'Make no folder, but bring back into the running cluster what it lacks: keys, rows and tables. What it has ' +
-        'stays as it is.',
+      'Restore into the running cluster instead of a directory. Copies only the keys, rows and tables that the ' +
+        'cluster lacks, and leaves existing data unchanged.',
     )
-    .option('--dry-run', 'With --missing: only say how much that is.')
-    .option('--match <PATTERN>', 'With --missing: only keys like user:*.')
+    .option('--dry-run', 'With --missing: report what would be restored, and change nothing.')
+    .option('--match <PATTERN>', 'With --missing: restore only keys that match a pattern, such as user:*.')
     .option(
       '--database <NUMBER>',
-      'With --missing: only keys of this database.',
+      'With --missing: restore only the keys of this database.',
       wholeNumber(0, DATABASE_COUNT - 1),
     )
-    .option('--table <NAME>', 'With --missing: only this table, like shop.items.')
+    .option('--table <NAME>', 'With --missing: restore only this table, such as shop.items.')
 }
 
 /** Returns null without --missing, that is, for a restore into a data directory. */
@@ -110,8 +111,8 @@ function missingFilterOf(options: MissingOptions): MissingFilter | null {
   const { missing, dryRun, ...filter } = options
   const foreign = missing === true ? DIRECTORY_OPTIONS : MISSING_OPTIONS
   if (foreign.some(isGiven)) {
-    const what = missing === true ? '--missing writes into the running cluster and makes no folder' : ''
-    throw usageError(what || '--dry-run, --match, --database and --table belong to --missing')
+    const what = missing === true ? '--missing restores into the running cluster and cannot be used with --data, --node-id, --cluster, --nodes or --peer-port' : ''
+    throw usageError(what || '--dry-run, --match, --database and --table require --missing')
   }
   return missing === true ? { ...filter, isDryRun: dryRun === true } : null
 }

@@ -28,9 +28,9 @@ const SYSTEM_ERRORS = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EEXIST', 
 export async function restoreNode(request: RestoreRequest, data: string, name: string): Promise<void> {
   const folder = resolve(data)
   const restored = await restoreDirectories(request, folder, [{ name, folder, peerAddress: '' }])
-  printRestored(restored, folder, `the node ${restored.names.join()}`)
-  narrate(`Start it:            kvorum start --data ${shellQuote(folder)}`)
-  narrate('Bring in each other: start it with an empty folder, then kvorum node add NAME HOST:PORT')
+  printRestored(restored, folder, `node ${restored.names.join()}`)
+  narrate(`To start the node, run: kvorum start --data ${shellQuote(folder)}`)
+  narrate('To add another node, start it with an empty data directory and run: kvorum node add NAME HOST:PORT')
 }
 
 /** `data` is the directory that the user named. It contains all the nodes' directories. */
@@ -58,12 +58,12 @@ async function restoreChosen(
   const stop = (): void =>
     exitInterrupted(() => {
       clear()
-      note(`Interrupted: ${visibleText(data)} holds an unfinished restore; the same command begins it again`)
+      note(`Interrupted: ${visibleText(data)} contains an unfinished restore. Run the same command to start over`)
     })
   process.once('SIGINT', stop)
   note(`Restoring ${path}`)
   if (entries === null && logEnd !== null)
-    note(`without the log that was kept behind it; --until ${exactTime(logEnd.toMs)} takes that, too`)
+    note(`The archived log after this backup is not replayed. To include it, add --until ${exactTime(logEnd.toMs)}`)
   try {
     const restored = await withOfflineSeams<RestoreResult>((seams, done) =>
       restoreInto(
@@ -109,16 +109,16 @@ export function printRestored(restored: RestoreResult, folder: string, forWhom: 
   const skipped = skippedJson(restored.skipped)
   printResult(
     { folder, nodes: names, cluster_id: clusterId, keys, rows, entry: index, revision, time, skipped },
-    summary(restored, `${visibleText(folder)}, for ${forWhom}`),
+    summary(restored, `${visibleText(folder)} for ${forWhom}`),
   )
 }
 
 function summary({ index, timeMs, revision, keys, rows, clusterId }: RestoreResult, where: string): string {
   const when = Number.isNaN(timeMs)
-    ? ', chosen by an earlier restore that is finished now,'
+    ? ' by finishing an earlier restore'
     : ` as of ${exactTime(timeMs)}`
   const what = `${keys} keys and ${rows} rows${when}`
-  return `Restored ${what} (entry ${index}, revision ${revision}) to ${where}, as the new cluster ${clusterId}.`
+  return `Restored ${what} (entry ${index}, revision ${revision}) into ${where}. The new cluster ID is ${clusterId}.`
 }
 
 /** Warns if part of the listed log belonged to another history. A resumed restore has already warned. */
@@ -126,8 +126,8 @@ function warnOfOtherLog({ entries, untilMs, logEnd }: ChosenBackup, { index, tim
   const needsWholeLog = entries !== null && untilMs === Number.POSITIVE_INFINITY
   if (!needsWholeLog || logEnd === null || index >= logEnd.last || Number.isNaN(timeMs)) return
   note(
-    `warning: the log behind entry ${index} is left out: it is of another history, which ended when machines were ` +
-      'put back to an earlier state',
+    `warning: the archived log after entry ${index} was not restored. It belongs to a different history, which ` +
+      'ended when the machines were rolled back to an earlier state',
   )
 }
 
@@ -156,15 +156,15 @@ function toCliError(error: Error, data: string, backup: string): Error {
   const text = visibleText(error.message.replace(`${code}: `, ''))
   const shown = visibleText(data)
   if (error instanceof TooLateError)
-    return usageError(`The kept log ends at ${exactTime(error.timeMs)}`, `--until ${exactTime(error.timeMs)}`)
+    return usageError(`The archived log ends at ${exactTime(error.timeMs)}`, `--until ${exactTime(error.timeMs)}`)
   const path = (error as NodeJS.ErrnoException).path ?? ''
   if (SYSTEM_ERRORS.has(code) && path !== '' && (path.startsWith(data) || data.startsWith(path)))
     return usageError(directoryFailure(shown, code, text))
-  if (code === 'NOT_EMPTY') return usageError(text, 'an empty folder, or one that is not there yet')
+  if (code === 'NOT_EMPTY') return usageError(text, 'use a directory that is empty or does not exist yet')
   if (error instanceof CorruptError && isLogSegment(error.file)) return damagedLog(error, backup)
   if (code === 'OTHER_LOG')
-    return new CliError(exitCodes.failed, text, `the backup without the log: ${shellQuote(backup)}`)
+    return new CliError(exitCodes.failed, text, `restore the backup without the log: ${shellQuote(backup)}`)
   if (code === 'CORRUPT')
-    return new CliError(exitCodes.failed, text, 'another backup: kvorum backup verify says which are whole')
+    return new CliError(exitCodes.failed, text, 'restore another backup; kvorum backup verify shows which ones are intact')
   return new CliError(exitCodes.failed, `Cannot restore to ${shown}: ${text}`)
 }

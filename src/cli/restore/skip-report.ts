@@ -22,7 +22,7 @@ export function skippedJson(skipped: readonly SkippedCommand[]): object[] {
 }
 
 export function noteSkipped(skipped: readonly SkippedCommand[]): void {
-  if (skipped.length > 0) note(skippedText('Left out:', skipped))
+  if (skipped.length > 0) note(skippedText('Skipped commands:', skipped))
 }
 
 export function warnOfFailure(failure: ApplyFailure): void {
