@@ -33,9 +33,9 @@ const PAGES: readonly (Destination & { readonly Page: ComponentType })[] = [
 ]
 
 const REASONS: Readonly<Record<HandoverState['reason'], string>> = {
-  silent: 'stopped answering',
-  unready: 'stopped serving',
-  chosen: 'was left',
+  silent: 'stopped responding',
+  unready: 'is no longer ready',
+  chosen: 'is no longer selected',
 }
 
 export function Frame({ who }: { who: ConsoleSession }) {
@@ -97,7 +97,7 @@ function HealthBadge({ who }: { who: ConsoleSession }) {
         <Text of={title} />
       </span>
       <small>
-        <Text of={who.user} /> at <Text of={now.own} />
+        <Text of={who.user} /> on <Text of={now.own} />
       </small>
     </a>
   )
@@ -111,13 +111,13 @@ function HandoverNotice() {
   return (
     <div class="notice warn" role="status">
       <div>
-        <Text of={`${from} ${REASONS[reason]}, so the console has moved to ${view.value.own}.`} />
+        <Text of={`${from} ${REASONS[reason]}, so the console switched to ${view.value.own}.`} />
         {isUnsettled && (
           <small>
-            A change was under way. It may or may not have taken effect: look before you repeat it.
+            A change was in progress. It may or may not have been applied, so check before you retry.
           </small>
         )}
-        {isCut && <small>What you had not saved was too large to take along.</small>}
+        {isCut && <small>Your unsaved input was too large to carry over.</small>}
       </div>
       <Button onClick={() => setShown(false)}>Dismiss</Button>
     </div>
@@ -131,7 +131,7 @@ function Outage() {
   return (
     <div class="notice bad" role="alert">
       <div>
-        <Text of={`${own} does not answer. The console goes on as soon as it or another member does.`} />
+        <Text of={`${own} is not responding. The console will resume as soon as any member responds.`} />
         <small>
           {others.map(({ name, origin }) => (
             <a key={name} href={`${origin}/console${location.hash}`} target="_blank" rel="noreferrer">
@@ -148,7 +148,7 @@ function NotFound() {
   return (
     <>
       <PageHead title="Not found" />
-      <Empty title="The console has no such page">
+      <Empty title="This page does not exist">
         <a href={hrefOf('overview')}>Go to the overview</a>
       </Empty>
     </>

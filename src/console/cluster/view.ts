@@ -44,17 +44,23 @@ export function healthOf(view: PolledCluster): HealthSummary {
   const voters = best.peers.filter(({ isVoter }) => isVoter)
   const up = voters.filter(({ isUp }) => isUp).length
   const majority = Math.floor(voters.length / 2) + 1
-  const standing = `${up} of ${counted(voters.length, 'voter')} up`
+  const standing = `${up} of ${counted(voters.length, 'voter')} ${up === 1 ? 'is' : 'are'} up`
   const say = (tone: Tone, title: string, text: string): HealthSummary => ({ tone, title, text, warnings })
-  if (best.role === 'forming') return say('warn', 'Forming', 'The cluster waits for its founders.')
-  if (!best.quorum) return say('bad', 'No majority', `${standing}. Writes are refused until ${majority} are.`)
-  if (best.leader === '') return say('warn', 'Electing a leader', `${standing}. Writes wait for the outcome.`)
-  const spare = up - majority
-  const margin = spare > 0 ? `It survives ${counted(spare, 'failure')}.` : 'It survives no failure.'
-  const text = `${best.leader} leads, ${standing}. ${margin}`
+  if (best.role === 'forming') return say('warn', 'Bootstrapping', 'The cluster is waiting for its initial members.')
+  if (!best.quorum) return say('bad', 'No quorum', `${standing}. Writes are rejected until ${majority} are up.`)
+  if (best.leader === '') return say('warn', 'Electing a leader', `${standing}. Writes wait until a leader is elected.`)
+  const margin = faultTolerance(up - majority, voters.length)
+  const text = `${best.leader} is the leader and ${standing}. ${margin}`
   const down = best.peers.filter(({ isUp }) => !isUp).map(({ name }) => name)
   if (down.length > 0) return say('warn', `Serving without ${down.join(', ')}`, text)
   return warnings.length > 0 ? say('warn', 'Needs attention', text) : say('good', 'Healthy', text)
+}
+
+/** `spare` is the number of voters that are up beyond a majority. */
+function faultTolerance(spare: number, voters: number): string {
+  if (spare > 0) return `The cluster can tolerate ${counted(spare, 'node failure')}.`
+  if (voters < 3) return 'Tolerating a node failure requires at least 3 voters.'
+  return 'If one more voter fails, the cluster will stop accepting writes.'
 }
 
 function healthWithoutMetrics({ own, state }: PolledCluster): HealthSummary {
@@ -64,9 +70,9 @@ function healthWithoutMetrics({ own, state }: PolledCluster): HealthSummary {
     text,
     warnings: [],
   })
-  if (state === 'unknown') return say('plain', 'Connecting', `Asking ${own}.`)
-  if (state === 'silent') return say('bad', 'No answer', `${own} does not answer.`)
-  const text = 'The figures of the cluster are for accounts that may give INFO.'
+  if (state === 'unknown') return say('plain', 'Connecting', `Waiting for ${own} to respond.`)
+  if (state === 'silent') return say('bad', 'No response', `${own} is not responding.`)
+  const text = 'Cluster metrics are shown only to accounts that may run INFO.'
   return state === 'ready' ? say('good', `${own} is serving`, text) : say('bad', `${own} is not ready`, text)
 }
 
@@ -75,7 +81,7 @@ function warningsOf({ members }: PolledCluster, { peers, backups }: ConsoleMetri
   return [
     ...members.flatMap(({ node, figures }) => figures?.reasons.map((reason) => `${node}: ${reason}`) ?? []),
     ...lagging.map(({ name, lag }) => `${name} is ${counted(lag ?? 0, 'entry', 'entries')} behind`),
-    ...(backups.isFailing ? ['The last backup failed: the log of the leader says why'] : []),
+    ...(backups.isFailing ? ["The last backup failed. See the leader's log for the cause"] : []),
     ...(backups.damaged > 0 ? [`The backups have ${counted(backups.damaged, 'damaged file')}`] : []),
   ]
 }

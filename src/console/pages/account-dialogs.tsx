@@ -8,7 +8,7 @@ import { literal } from '../text/statements.ts'
 import { ConfirmDialog, Field, FormDialog } from '../ui/dialog.tsx'
 
 const ROLES = ['user', 'service', 'dba', 'system']
-const ROLE_HINT = 'user and service have no right to keys until rules give one; dba and system have all.'
+const ROLE_HINT = 'The user and service roles can access keys only through ACL rules. The dba and system roles can access all keys.'
 /** Revokes all privileges but keeps the passwords. */
 const NO_PRIVILEGES = ['resetkeys', 'resetchannels', 'clearselectors', '-@all']
 
@@ -64,9 +64,9 @@ function Create({ onClose, onDone }: DialogCallbacks) {
 function Role({ account, onClose, onDone }: DialogCallbacks & { account: AccountSummary }) {
   const [role, setRole] = useState(account.role)
   const save = () => runSql(`ALTER USER ${literal(account.name)} SET ROLE ${role}`).then(onDone)
-  const hint = `${ROLE_HINT} A role of the other pair ends the present rules.`
+  const hint = `${ROLE_HINT} Switching between these two groups resets the account's rules.`
   return (
-    <FormDialog title={`Role of ${account.name}`} submitLabel="Save" onClose={onClose} onSubmit={save}>
+    <FormDialog title={`Role for ${account.name}`} submitLabel="Save" onClose={onClose} onSubmit={save}>
       <Field label="Role" choices={ROLES} value={role} onInput={setRole} hint={hint} />
     </FormDialog>
   )
@@ -80,9 +80,9 @@ function Rules({ account, onClose, onDone }: DialogCallbacks & { account: Accoun
     .map(bytesOf)
   const save = () => command('ACL', 'SETUSER', account.name, ...NO_PRIVILEGES, ...words).then(onDone)
   const hint =
-    'Those of Redis: ~cart:* opens keys, &news channels, +@read or +set commands. They replace the former ones.'
+    'Redis ACL rules: ~cart:* grants keys, &news grants a channel, and +@read or +set grants commands. They replace the current rules.'
   return (
-    <FormDialog title={`Rules of ${account.name}`} submitLabel="Save" onClose={onClose} onSubmit={save}>
+    <FormDialog title={`Rules for ${account.name}`} submitLabel="Save" onClose={onClose} onSubmit={save}>
       <Field label="Rules" kind="lines" value={rules} onInput={setRules} hint={hint} />
     </FormDialog>
   )
@@ -92,18 +92,18 @@ function Password({ name, onClose, onDone }: DialogCallbacks & { name: string })
   const [password, setPassword] = useState('')
   const [again, setAgain] = useState('')
   const save = () => runSql(`ALTER USER ${literal(name)} SET PASSWORD ${literal(password)}`).then(onDone)
-  const cut = `Whoever came by the old one is cut off${name === session.value?.user ? ', this console too' : ''}.`
-  const hint = password.startsWith(again) ? cut : 'The two differ.'
+  const cut = `Clients that logged in with the old password are disconnected${name === session.value?.user ? ', including this console' : ''}.`
+  const hint = password.startsWith(again) ? cut : 'The passwords do not match.'
   return (
     <FormDialog
-      title={`Password of ${name}`}
+      title={`Password for ${name}`}
       submitLabel="Save"
       isOff={password !== again}
       onClose={onClose}
       onSubmit={save}
     >
       <Field label="New password" kind="new-password" value={password} onInput={setPassword} isRequired />
-      <Field label="Once more" kind="new-password" value={again} onInput={setAgain} hint={hint} />
+      <Field label="Confirm password" kind="new-password" value={again} onInput={setAgain} hint={hint} />
     </FormDialog>
   )
 }
@@ -112,8 +112,7 @@ function Drop({ name, onClose, onDone }: DialogCallbacks & { name: string }) {
   const drop = () => runSql(`DROP USER ${literal(name)}`).then(onDone)
   return (
     <ConfirmDialog title="Drop an account" name={name} submitLabel="Drop" onClose={onClose} onSubmit={drop}>
-      It is cut off at once. For 30 days <code>ALTER USER … RESTORE</code> brings it back; then its own rows
-      are erased.
+      The account loses access immediately. You can undo this for 30 days with <code>ALTER USER … RESTORE</code>. After that, the rows that it owns are erased.
     </ConfirmDialog>
   )
 }

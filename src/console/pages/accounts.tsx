@@ -20,12 +20,12 @@ type AuditRow = Readonly<Record<string, string | null>> & { readonly last_timest
 const auditCell = (name: string) => (done: AuditRow) => <Text of={done[name] || NONE} max={200} />
 
 const AUDIT_COLUMNS: readonly TableColumn<AuditRow>[] = [
-  { title: 'When', cell: (done) => dateTime(done.last_timestamp.getTime()) },
-  { title: 'Who', cell: auditCell('actor_username') },
-  { title: 'Did', kind: 'code', cell: auditCell('action') },
-  { title: 'To', cell: auditCell('target') },
+  { title: 'Time', cell: (done) => dateTime(done.last_timestamp.getTime()) },
+  { title: 'User', cell: auditCell('actor_username') },
+  { title: 'Action', kind: 'code', cell: auditCell('action') },
+  { title: 'Target', cell: auditCell('target') },
   { title: 'Details', kind: 'wide', cell: auditCell('details') },
-  { title: 'From', kind: 'code', cell: auditCell('ip_address') },
+  { title: 'Address', kind: 'code', cell: auditCell('ip_address') },
 ]
 
 export function Accounts() {
@@ -39,7 +39,7 @@ export function Accounts() {
   }
   return (
     <>
-      <PageHead title="Accounts" text="The role says what SQL allows; the rules say which keys and commands.">
+      <PageHead title="Accounts" text="The role controls SQL privileges. The ACL rules control access to keys and commands.">
         {user !== ROOT && (
           <Button onClick={() => setTask({ kind: 'password', name: user })}>Change my password</Button>
         )}
@@ -53,7 +53,7 @@ export function Accounts() {
       </PageHead>
       {!hasPassword && (
         <p class="notice warn">
-          root has no password: who reaches this cluster may do everything, until its nodes are given one.
+          root has no password, so anyone who can reach this cluster has full access. Set --password on every node.
         </p>
       )}
       <div class="card">
@@ -64,11 +64,11 @@ export function Accounts() {
         </Shown>
       </div>
       {!isForbidden(audit.error) && (
-        <Card title="What was done lately" aside={<code>system.audit_log</code>}>
+        <Card title="Recent activity" aside={<code>system.audit_log</code>}>
           <Shown of={audit}>
             {(rows) =>
               rows.length === 0 ? (
-                <Empty title="Nothing yet" />
+                <Empty title="No activity yet" />
               ) : (
                 <Table label="Audit log" columns={AUDIT_COLUMNS} rows={rows} />
               )
@@ -89,7 +89,7 @@ function columnsOf(begin: (task: AccountTask) => void): TableColumn<AccountSumma
   )
   const actions = (account: AccountSummary) =>
     account.name === ROOT ? (
-      <small>Set where the nodes are configured</small>
+      <small>Managed in the node configuration</small>
     ) : (
       <>
         {button('Role', account, { kind: 'role', account })}

@@ -15,9 +15,9 @@ import { NodeChoice } from './node-choice.tsx'
 const EVERY_MS = 60_000
 
 const COLUMNS: readonly TableColumn<ListedBackup>[] = [
-  { title: 'Made', cell: ({ madeMs }) => dateTime(madeMs) },
+  { title: 'Created', cell: ({ madeMs }) => dateTime(madeMs) },
   { title: 'Name', kind: 'wide', cell: (backup) => <Name backup={backup} /> },
-  { title: 'From', cell: ({ node }) => <Text of={node} max={100} /> },
+  { title: 'Node', cell: ({ node }) => <Text of={node} max={100} /> },
   { title: 'Revision', kind: 'number', cell: ({ revision }) => count(revision) },
   { title: 'Keys', kind: 'number', cell: ({ keys }) => count(keys) },
   { title: 'Rows', kind: 'number', cell: ({ rows }) => count(rows) },
@@ -33,7 +33,7 @@ export function Backups() {
     <>
       <PageHead
         title="Backups"
-        text={`The leader makes them by itself. This is what ${view.value.own} finds.`}
+        text={`The leader takes scheduled backups. This list shows the destination as seen from ${view.value.own}.`}
       >
         <NodeChoice />
       </PageHead>
@@ -47,14 +47,13 @@ export function Backups() {
 function Unplanned() {
   return (
     <div class="card">
-      <Empty title="No backups are made">
+      <Empty title="No backups are scheduled">
         <p>
-          Replication saves you from a lost node, not from a mistake. Start the nodes with a folder or a
-          bucket:
+          Replication protects against losing a node, but not against accidental changes. To schedule backups, start the nodes with a directory or an S3 bucket:
         </p>
         <pre>kvorum start --backup-to /var/backups/kvorum --backup-every 1h</pre>
-        <p>Or make one by hand:</p>
-        <pre>kvorum backup --to FOLDER</pre>
+        <p>Or take a backup manually:</p>
+        <pre>kvorum backup --to DEST</pre>
       </Empty>
     </div>
   )
@@ -75,26 +74,26 @@ function Planned({
       : metrics.isFailing
         ? 'Failing'
         : metrics.isRunning
-          ? 'Making one'
-          : 'Waiting'
-  const logged = metrics?.logMs ? `${span(Date.now() - metrics.logMs)} behind` : 'Kept'
+          ? 'Running'
+          : 'Idle'
+  const logged = metrics?.logMs ? `${span(Date.now() - metrics.logMs)} behind` : 'On'
   return (
     <>
       <Tiles
         of={[
           newest ? ['Newest', span(Date.now() - newest.madeMs), 'ago'] : ['Newest', NONE],
-          ['Every', span(everyMs)],
-          ['Kept', count(keep), 'at most'],
-          ['Writes between them', log ? logged : 'Not kept'],
+          ['Interval', span(everyMs)],
+          ['Retention', count(keep), keep === 1 ? 'backup' : 'backups'],
+          ['Log archive', log ? logged : 'Off'],
           ['Schedule', state],
         ]}
       />
-      {metrics?.isFailing && <Problem error="The last attempt failed. The log of the leader says why." />}
+      {metrics?.isFailing && <Problem error="The last backup failed. See the leader's log for the cause." />}
       {unreadable.length > 0 && (
         <Problem error={`${counted(unreadable.length, 'backup')} cannot be read: ${unreadable.join(', ')}`} />
       )}
       <Card
-        title="In the place"
+        title="Stored backups"
         aside={
           <code>
             <Text of={place} />
@@ -102,16 +101,15 @@ function Planned({
         }
       >
         {backups.length === 0 ? (
-          <Empty title="There is none yet">
-            Where each node has a folder of its own, look at the leader.
+          <Empty title="No backups yet">
+            If each node has its own backup directory, select the leader to see its backups.
           </Empty>
         ) : (
           <Table label="Backups" columns={COLUMNS} rows={backups} />
         )}
       </Card>
       <small>
-        <code>kvorum backup --to PLACE</code> makes one now, <code>kvorum backup verify PLACE</code> checks
-        them all, and <code>kvorum restore PLACE</code> brings one back.
+        <code>kvorum backup --to DEST</code> takes a backup now, <code>kvorum backup verify DEST</code> checks all backups, and <code>kvorum restore DEST</code> restores one.
       </small>
     </>
   )

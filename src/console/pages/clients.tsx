@@ -21,11 +21,11 @@ const COLUMNS: readonly TableColumn<Connected>[] = [
   { title: 'Address', kind: 'code', cell: field('addr') },
   { title: 'Name', cell: field('name') },
   { title: 'Account', cell: field('user') },
-  { title: 'Speaks', cell: field('speaks') },
+  { title: 'Protocol', cell: field('speaks') },
   { title: 'Last command', kind: 'code', cell: field('cmd') },
   { title: 'Age', kind: 'number', cell: ({ age }) => span(Number(age) * 1_000) },
   { title: 'Idle', kind: 'number', cell: ({ idle }) => span(Number(idle) * 1_000) },
-  { title: 'Holds', kind: 'number', cell: (client) => size(Number(client['tot-mem'])) },
+  { title: 'Memory', kind: 'number', cell: (client) => size(Number(client['tot-mem'])) },
 ]
 
 export function Clients() {
@@ -43,7 +43,7 @@ export function Clients() {
   }
   const matches = ({ addr, name, user, speaks, cmd }: Connected): boolean =>
     [addr, name, user, speaks, cmd].join(' ').toLowerCase().includes(search.toLowerCase())
-  const text = list.value ? `${counted(list.value.length, 'connection')} at ${view.value.own}.` : ''
+  const text = list.value ? `${counted(list.value.length, 'connection')} to ${view.value.own}.` : ''
   return (
     <>
       <PageHead title="Clients" text={text}>
@@ -67,7 +67,7 @@ export function Clients() {
                 keyOf={({ id }) => id}
               />
             ) : (
-              <Empty title="No client matches" />
+              <Empty title="No matching clients" />
             )
           }
         </Shown>
@@ -80,7 +80,7 @@ export function Clients() {
           onClose={() => setChosen(null)}
           onSubmit={() => disconnect(chosen).then(list.reload)}
         >
-          It does not learn what became of the commands that it has under way. It may connect again.
+          The client will not receive replies to its commands in progress. It can reconnect.
         </ConfirmDialog>
       )}
     </>
@@ -102,5 +102,5 @@ async function listClients(): Promise<Connected[]> {
 async function disconnect({ id, addr }: Connected): Promise<void> {
   const body = JSON.stringify(['CLIENT', 'KILL', 'ID', id, 'ADDR', addr])
   const { result } = await linkTo().ask<{ result: number }>({ path: '/v1/command', body, kind: 'risky' })
-  if (result === 0) throw new Error('It is not connected to this node any more')
+  if (result === 0) throw new Error('The client is no longer connected to this node')
 }

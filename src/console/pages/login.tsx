@@ -33,7 +33,7 @@ export function Login({ trouble }: { trouble: unknown }) {
           Log in
         </button>
       </form>
-      <small>The password of root is the one that the nodes were started with.</small>
+      <small>The password for root is the one set with --password on the nodes.</small>
     </main>
   )
 }

@@ -35,7 +35,7 @@ export const MEMBER_COLUMNS: readonly TableColumn<MemberRow>[] = [
     cell: ({ seen }) => count(seen?.rates && sum([...seen.rates.read, ...seen.rates.write])),
   },
   {
-    title: 'Up for',
+    title: 'Uptime',
     kind: 'number',
     cell: ({ seen }) => (seen?.figures ? span(seen.figures.uptimeMs) : NONE),
   },
@@ -62,7 +62,7 @@ export function Disk({ row: { name, isUp, seen } }: { row: MemberRow }) {
     const isKnown = memberOrigins.some((member) => member.name === name)
     return (
       <small>
-        {!isUp ? NONE : isKnown ? 'This browser does not reach it' : 'Not known when this page was loaded'}
+        {!isUp ? NONE : isKnown ? 'Not reachable from this browser' : 'Reload the page to see this member'}
       </small>
     )
   }

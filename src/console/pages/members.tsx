@@ -28,7 +28,7 @@ export function Members() {
         ))}
       </div>
       <small>
-        To add a member, start it without data and give <code>kvorum node add NAME HOST:PORT</code>
+        To add a member, start it with an empty data directory and run <code>kvorum node add NAME HOST:PORT</code>
       </small>
     </>
   )
@@ -62,12 +62,12 @@ function Member({ row }: { row: MemberRow }) {
       </footer>
       {asked === 'lead' && (
         <FormDialog
-          title={`Let ${name} lead`}
-          submitLabel="Hand over"
+          title={`Transfer leadership to ${name}`}
+          submitLabel="Transfer"
           onClose={close}
           onSubmit={() => command('KVORUM', 'LEADER', 'TRANSFER', name)}
         >
-          <p>Writes wait for the moment that this takes. None is lost.</p>
+          <p>Writes pause briefly during the transfer. No writes are lost.</p>
         </FormDialog>
       )}
       {asked === 'remove' && (
@@ -78,8 +78,7 @@ function Member({ row }: { row: MemberRow }) {
           onClose={close}
           onSubmit={() => command('KVORUM', 'NODE', 'REMOVE', name)}
         >
-          It gets no more data and has no vote. To come back it has to be added anew, with an empty data
-          folder.
+          The node will stop receiving data and lose its vote. To rejoin, it must be added again with an empty data directory.
         </ConfirmDialog>
       )}
     </Card>
@@ -92,13 +91,13 @@ function factsOf(row: MemberRow): (readonly [string, ComponentChildren])[] {
     ['Redis', <Text of={row.redisAddress || NONE} />],
     ['HTTP', <Text of={row.httpAddress || NONE} />],
     ['Version', <Text of={metrics?.version ?? NONE} />],
-    ['Up for', metrics ? span(metrics.uptimeMs) : NONE],
-    ['Applied entry', count(metrics?.appliedIndex)],
+    ['Uptime', metrics ? span(metrics.uptimeMs) : NONE],
+    ['Applied index', count(metrics?.appliedIndex)],
     ['Lag', row.lag === null ? NONE : counted(row.lag, 'entry', 'entries')],
     ['Round trip', latency(row.rttMs)],
     ['Clients', count(metrics?.clients)],
     ['Memory', size(metrics?.memoryBytes)],
-    ['Tables', size(metrics?.tableBytes)],
+    ['SSTables', size(metrics?.tableBytes)],
     ['Log', size(metrics?.logBytes)],
     ['Disk', <Disk row={row} />],
   ]

@@ -53,7 +53,7 @@ export function Overview() {
       {unseen.length > 0 && (
         <small>
           <Text
-            of={`Rates, latencies and clients leave out ${unseen.join(', ')}, of which this browser hears nothing.`}
+            of={`Rates, latencies and client counts exclude ${unseen.join(', ')}, which this browser cannot reach.`}
           />
         </small>
       )}

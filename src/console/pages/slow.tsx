@@ -25,8 +25,8 @@ type Entry = readonly [
 ]
 
 const COLUMNS: readonly TableColumn<Entry>[] = [
-  { title: 'When', cell: ([, seconds]) => dateTime(seconds * 1_000) },
-  { title: 'Took', kind: 'number', cell: ([, , micros]) => latency(micros / 1_000) },
+  { title: 'Time', cell: ([, seconds]) => dateTime(seconds * 1_000) },
+  { title: 'Duration', kind: 'number', cell: ([, , micros]) => latency(micros / 1_000) },
   {
     title: 'Command',
     kind: 'wide',
@@ -45,9 +45,9 @@ export function Slow() {
   const [isAsked, setAsked] = useState(false)
   const { own } = view.value
   const micros = Number(setting.value?.[THRESHOLD])
-  const long = Number.isNaN(micros) ? 'long' : `${latency(micros / 1_000)} or more`
+  const long = Number.isNaN(micros) ? 'a long time' : `${latency(micros / 1_000)} or more`
   const text =
-    micros < 0 ? `None are noted: ${THRESHOLD} is negative.` : `What took ${long} to execute at ${own}.`
+    micros < 0 ? `The slow log is off because ${THRESHOLD} is negative.` : `Commands that took ${long} to execute on ${own}.`
   return (
     <>
       <PageHead title="Slow commands" text={text}>
@@ -60,8 +60,8 @@ export function Slow() {
         <Shown of={log}>
           {(entries) =>
             entries.length === 0 ? (
-              <Empty title="Nothing was slow">
-                <code>CONFIG SET {THRESHOLD}</code> says in microseconds what counts as that.
+              <Empty title="No slow commands">
+                <code>CONFIG SET {THRESHOLD}</code> sets the threshold, in microseconds.
               </Empty>
             ) : (
               <Table label="Slow commands" columns={COLUMNS} rows={entries} />
@@ -77,7 +77,7 @@ export function Slow() {
           onClose={() => setAsked(false)}
           onSubmit={() => command('SLOWLOG', 'RESET').then(log.reload)}
         >
-          This node forgets its slow commands.
+          This deletes all entries from this node's slow log.
         </ConfirmDialog>
       )}
     </>

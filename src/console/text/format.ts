@@ -60,6 +60,6 @@ export function parseTtl(text: string): number | null {
     ms += Number(number) * (UNITS[unit === 'm' ? 'min' : unit] as number)
     return ''
   })
-  if (rest.trim() !== '' || ms <= 0) throw new Error('Write a lifetime as 90s, 15m, 2h or 7d')
+  if (rest.trim() !== '' || ms <= 0) throw new Error('Enter a TTL such as 90s, 15m, 2h or 7d')
   return ms
 }

@@ -22,7 +22,7 @@ export function requireJson(bytes: Uint8Array): void {
   try {
     JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
   } catch (error) {
-    throw new Error(`Not saved, since this is not JSON: ${(error as Error).message}`)
+    throw new Error(`Not saved: the value is not valid JSON: ${(error as Error).message}`)
   }
 }
 

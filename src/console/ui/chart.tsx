@@ -49,7 +49,7 @@ export function Chart({ title, unit, lines, points, format, steps }: ChartProps)
   const point = points.at(pointed ?? -1)
   return (
     <Card title={title} aside={<small>{pointed !== null && point ? timeOfDay(point.atMs) : unit}</small>}>
-      <div class="plot" ref={box} role="img" aria-label={`${title} in the last minutes`} />
+      <div class="plot" ref={box} role="img" aria-label={`${title} over the last few minutes`} />
       <ul class="legend">
         {lines.map(({ name, label }, at) => (
           <li key={name}>

@@ -84,7 +84,7 @@ export function ConfirmDialog({ name, children, ...form }: FormProps & { name: s
     <FormDialog {...form} isDanger isOff={typed.trim() !== expected}>
       <p>{children}</p>
       <p>
-        To go on, type <code class="wanted">{expected}</code>
+        To confirm, type <code class="wanted">{expected}</code>
       </p>
       <Field label="Name" value={typed} onInput={setTyped} />
     </FormDialog>

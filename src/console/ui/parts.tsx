@@ -8,8 +8,8 @@ import type { Loaded } from './hooks.ts'
 const SHOWN_CHARACTERS = 2_000
 const OUTCOMES = {
   none: '',
-  unknown: 'It may or may not have taken effect: look before you repeat it.',
-  applied: 'It has taken effect all the same.',
+  unknown: 'The change may or may not have been applied, so check before you retry.',
+  applied: 'The change was applied despite the error.',
   partial: 'Changes made before the error have been committed.',
 }
 
@@ -141,7 +141,7 @@ export function Problem({ error, isRead = false, children }: Parent & { error: u
 export function Shown<T>({ of, children }: { of: Loaded<T>; children: (value: T) => ComponentChildren }) {
   if (isForbidden(of.error)) {
     return (
-      <Empty title="This account may not see this">
+      <Empty title="This account does not have permission to view this">
         <Text of={of.error.message} />
       </Empty>
     )

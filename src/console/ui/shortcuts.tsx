@@ -14,11 +14,11 @@ export interface Destination {
 
 const OTHERS = [
   ['/', 'Search keys'],
-  ['↑ ↓', 'Through the list of keys'],
-  ['Ctrl Enter', 'Run SQL; save a value'],
-  ['Ctrl Space', 'Complete SQL'],
+  ['↑ ↓', 'Move through the key list'],
+  ['Ctrl Enter', 'Run SQL or save a value'],
+  ['Ctrl Space', 'Autocomplete SQL'],
   ['Esc', 'Close a dialog'],
-  ['?', 'This list'],
+  ['?', 'Show this list'],
 ] as const
 
 export function Shortcuts({ pages }: { pages: readonly Destination[] }) {
@@ -40,10 +40,10 @@ export function Shortcuts({ pages }: { pages: readonly Destination[] }) {
   return (
     <>
       <Button kind="quiet" onClick={() => setOpen(true)}>
-        Keyboard
+        Shortcuts
       </Button>
       {isOpen && (
-        <Dialog title="Keyboard" onClose={() => setOpen(false)}>
+        <Dialog title="Keyboard shortcuts" onClose={() => setOpen(false)}>
           <dl class="shortcuts">
             {[...pages.map(({ letter, title }) => [`g ${letter}`, title] as const), ...OTHERS].map(
               ([keys, what]) => (
@@ -59,7 +59,7 @@ export function Shortcuts({ pages }: { pages: readonly Destination[] }) {
             )}
           </dl>
           <p class="actions">
-            <a href="/console/files/licenses.txt">Licences</a>
+            <a href="/console/files/licenses.txt">Licenses</a>
             <Button onClick={() => setOpen(false)}>Close</Button>
           </p>
         </Dialog>

@@ -53,7 +53,7 @@ export function Table<Row>({ label, columns, rows, keyOf, isGrid = false }: Tabl
       </table>
       {rows.length > limit && (
         <footer>
-          {count(limit)} of {count(rows.length)} are shown
+          {count(limit)} of {count(rows.length)} shown
           <Button onClick={() => setLimit(limit + ROWS_AT_ONCE)}>Show more</Button>
         </footer>
       )}

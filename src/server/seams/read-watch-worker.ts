@@ -18,8 +18,11 @@ function sleep(): void {
 
 /** Closes sockets first: a thread that hangs in the kernel keeps them open even after SIGKILL. */
 function end(): void {
+  // The logger belongs to the blocked thread, so this thread formats the line itself.
+  const message = `A disk read has not completed for ${deadMs / 1_000} s; exiting`
+  const line = { level: 'error', time: new Date().toISOString(), event: 'disk_read_hung', message }
   // Write asynchronously, because standard error may be a file on the hung disk.
-  write(2, `A disk read has not completed for ${deadMs / 1_000} s; exiting`, () => {})
+  write(2, `${JSON.stringify(line)}\n`, () => {})
   sleep()
   closeSockets()
   // PID 1 of a container survives this until its event loop runs again (ReadWatchdog.end()).

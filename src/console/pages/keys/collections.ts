@@ -86,7 +86,7 @@ export const COLLECTIONS: Readonly<Record<string, CollectionEditor>> = {
     noun: 'field',
     titles: ['Field', 'Value'],
     asked: ['Field', 'Value'],
-    finder: 'Part of a field',
+    finder: 'Filter fields',
     page: scan('HSCAN', pairsOf),
     add: (key, { name, value }) => ['HSETNX', key, bytesOf(name), bytesOf(value)],
     change: script(SET_FIELD),
@@ -96,9 +96,9 @@ export const COLLECTIONS: Readonly<Record<string, CollectionEditor>> = {
     noun: 'item',
     titles: ['Index', 'Value'],
     asked: [null, 'Value'],
-    finder: 'From index',
+    finder: 'Start at index',
     page: async (ask, key, cursor, sought) => {
-      if (!/^\d*$/.test(sought)) throw new Error('An index is a whole number, from 0 on')
+      if (!/^\d*$/.test(sought)) throw new Error('The index must be a non-negative integer')
       const from = Number(cursor || sought)
       const values = await ask<Key[]>(['LRANGE', key, from, from + PAGE])
       return paged(
@@ -114,7 +114,7 @@ export const COLLECTIONS: Readonly<Record<string, CollectionEditor>> = {
     noun: 'member',
     titles: ['Member', null],
     asked: ['Member', null],
-    finder: 'Part of a member',
+    finder: 'Filter members',
     page: scan('SSCAN', (names) => names.map((name) => rowOf(name, ''))),
     add: (key, { name }) => ['SADD', key, bytesOf(name)],
     remove: (key, { name }) => ['SREM', key, bytesOf(name)],
@@ -123,7 +123,7 @@ export const COLLECTIONS: Readonly<Record<string, CollectionEditor>> = {
     noun: 'member',
     titles: ['Member', 'Score'],
     asked: ['Member', 'Score'],
-    finder: 'Part of a member',
+    finder: 'Filter members',
     page: async (ask, key, cursor, sought) => {
       if (sought !== '') return scan('ZSCAN', pairsOf)(ask, key, cursor, sought)
       const from = Number(cursor)
@@ -139,9 +139,9 @@ export const COLLECTIONS: Readonly<Record<string, CollectionEditor>> = {
   },
   stream: {
     noun: 'entry',
-    titles: ['Id, newest first', 'Fields'],
+    titles: ['ID (newest first)', 'Fields'],
     asked: ['Field', 'Value'],
-    finder: 'From id',
+    finder: 'Start at ID',
     page: async (ask, key, cursor, sought) => {
       const entries = await ask<[string, Key[]][]>([
         'XREVRANGE',

@@ -38,7 +38,7 @@ export function Detail({ keyRef, changes, onRead }: DetailProps) {
     setParams({ key: undefined })
   }
   return (
-    <section class="card detail" aria-label="Chosen key">
+    <section class="card detail" aria-label="Selected key">
       <header>
         <a class="back" href={hrefWith({ key: undefined })}>
           ← All keys
@@ -48,7 +48,7 @@ export function Detail({ keyRef, changes, onRead }: DetailProps) {
         </h2>
         <div class="actions">
           <Button isOff={!item} onClick={() => setAsked('lifetime')}>
-            Lifetime
+            Set TTL
           </Button>
           <Button kind="danger" isOff={!item} onClick={() => setAsked('delete')}>
             Delete
@@ -68,7 +68,7 @@ export function Detail({ keyRef, changes, onRead }: DetailProps) {
           onClose={close}
           onSubmit={remove}
         >
-          It is gone with all that it holds. Only a backup brings it back.
+          The key and its contents will be deleted. They can be recovered only from a backup.
         </ConfirmDialog>
       )}
     </section>
@@ -78,7 +78,7 @@ export function Detail({ keyRef, changes, onRead }: DetailProps) {
 function Content({ keyRef, item, reload }: { keyRef: KeyRef; item: LoadedKey | null; reload: () => void }) {
   if (item === null)
     return (
-      <Empty title="There is no such key">It was deleted, its lifetime has ended, or it never was.</Empty>
+      <Empty title="Key not found">The key was deleted, has expired, or never existed.</Empty>
     )
   const type = typeOf(item)
   const collection = COLLECTIONS[type]
@@ -110,9 +110,9 @@ function Facts({ item }: { item: LoadedKey }) {
       item.members === undefined
         ? size(item.bytes.length)
         : counted(item.members, noun, `${noun.replace(/y$/, 'ie')}s`),
-    Lifetime: item.endsAtMs === null ? 'for ever' : leftMs > 0 ? `${span(leftMs)} left` : 'ended',
+    TTL: item.endsAtMs === null ? 'none' : leftMs > 0 ? `${span(leftMs)} left` : 'expired',
     Revision: count(item.revision),
-    Changed: dateTime(Date.parse(item.updated_at)),
+    Modified: dateTime(Date.parse(item.updated_at)),
   }
   return (
     <dl class="meta">
@@ -146,16 +146,16 @@ function TtlDialog({
     if (text === left) return
     const ttlMs = parseTtl(text)
     const isChanged = await clientOf(keyRef.database).expire(bytesOf(keyRef.name), ttlMs)
-    if (!isChanged && ttlMs !== null) throw new Error('Nothing was done: the key is gone')
+    if (!isChanged && ttlMs !== null) throw new Error('The TTL was not set: the key no longer exists')
     onDone()
   }
   return (
-    <FormDialog title="Lifetime" submitLabel="Set" onClose={onClose} onSubmit={save}>
+    <FormDialog title="Set TTL" submitLabel="Set" onClose={onClose} onSubmit={save}>
       <Field
-        label="Ends in"
+        label="Expires in"
         value={text}
         onInput={setText}
-        hint="90s, 15m, 2h or 7d: then the key is deleted. Empty: it stays."
+        hint="For example 90s, 15m, 2h or 7d. Leave empty for no expiry."
       />
     </FormDialog>
   )

@@ -60,7 +60,7 @@ export function Elements({ keyRef, type, collection, revision, onChanged }: Elem
       <Shown of={page}>
         {({ rows }) =>
           rows.length === 0 ? (
-            <Empty title={next === null ? 'Nothing here' : 'Nothing so far: Next looks further'} />
+            <Empty title={next === null ? 'No elements' : 'No matches yet. Select Next to keep searching'} />
           ) : (
             <Table label="Elements" columns={columnsOf(collection, setTask)} rows={rows} />
           )
@@ -152,7 +152,7 @@ function TaskDialog({ keyRef, collection, task, onTask, onChanged }: TaskProps) 
     const reply = await clientOf(keyRef.database).command(words)
     if (reply === 0) throw new Error(refusal)
   }
-  const stale = `Nothing was done: the ${noun} has changed or gone since it was shown`
+  const stale = `Not saved: the ${noun} was changed or removed after it was loaded`
   if (task.kind === 'remove') {
     return (
       <ConfirmDialog
@@ -162,7 +162,7 @@ function TaskDialog({ keyRef, collection, task, onTask, onChanged }: TaskProps) 
         onClose={onClose}
         onSubmit={give(remove(key, seen), stale)}
       >
-        It is taken out of <Text of={keyRef.name} max={100} />
+        This removes the {noun} from <Text of={keyRef.name} max={100} />
         {task.old === '' ? '.' : ': '}
         <code>
           <Text of={task.old} max={200} />
@@ -172,7 +172,7 @@ function TaskDialog({ keyRef, collection, task, onTask, onChanged }: TaskProps) 
   }
   const isNew = task.kind === 'add' || change === undefined
   const submit = isNew
-    ? give(add(key, task), `There is such a ${noun} already`)
+    ? give(add(key, task), `This ${noun} already exists`)
     : give(change(key, seen, task.value), stale)
   return (
     <FormDialog

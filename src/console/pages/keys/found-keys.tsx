@@ -18,8 +18,8 @@ export function FoundKeys({ list, search, chosen, onRetry }: FoundProps) {
   const nowMs = useNow()
   if (isForbidden(error)) {
     return (
-      <Empty title="This account may not list all of these">
-        Type the beginning of the keys that its rules open.
+      <Empty title="This account cannot list all of these keys">
+        Enter a key prefix that the account's ACL rules allow.
       </Empty>
     )
   }
@@ -46,7 +46,7 @@ export function FoundKeys({ list, search, chosen, onRetry }: FoundProps) {
             >
               <code>{row.name === '' ? '(empty name)' : <Text of={row.name} max={200} />}</code>
               {row.endsAtMs !== null && (
-                <small>{row.endsAtMs > nowMs ? span(row.endsAtMs - nowMs) : 'ended'}</small>
+                <small>{row.endsAtMs > nowMs ? span(row.endsAtMs - nowMs) : 'expired'}</small>
               )}
               <span class={`type ${row.type}`}>{row.type}</span>
             </a>
@@ -60,7 +60,7 @@ export function FoundKeys({ list, search, chosen, onRetry }: FoundProps) {
           {isFull && ': narrow the search'}
         </span>
         {!isEnd && !isFull && (
-          <Button onClick={() => isBusy || list.more()}>{isBusy ? 'Looking…' : 'More'}</Button>
+          <Button onClick={() => isBusy || list.more()}>{isBusy ? 'Searching…' : 'More'}</Button>
         )}
       </footer>
     </>
@@ -69,9 +69,9 @@ export function FoundKeys({ list, search, chosen, onRetry }: FoundProps) {
 
 function NoneFound({ search: { text, type } }: { search: KeySearch }) {
   if (text === '' && type === '')
-    return <Empty title="This database has no keys">Make one with New key.</Empty>
+    return <Empty title="This database has no keys">Select New key to create one.</Empty>
   return (
-    <Empty title="No key matches">
+    <Empty title="No matching keys">
       {text !== '' && !text.startsWith('*') && (
         <Button onClick={() => setParams({ q: `*${text}` })}>Search within names</Button>
       )}

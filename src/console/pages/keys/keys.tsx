@@ -92,8 +92,8 @@ export function Keys() {
 function Unchosen() {
   return (
     <div class="card unchosen">
-      <Empty title="Choose a key">
-        <kbd>/</kbd> searches, <kbd>↓</kbd> and <kbd>Enter</kbd> open. Watch shows every change as it happens.
+      <Empty title="Select a key">
+        Press <kbd>/</kbd> to search, then <kbd>↓</kbd> and <kbd>Enter</kbd> to open a key. Select Watch to see changes as they happen.
       </Empty>
     </div>
   )
@@ -115,7 +115,7 @@ function SearchBar({ search }: { search: KeySearch }) {
       <input
         type="search"
         aria-label="Search keys"
-        placeholder="Beginning of a name, or *part"
+        placeholder="Key prefix, or *substring"
         spellcheck={false}
         value={search.text}
         onKeyDown={down}

@@ -11,7 +11,7 @@ import { putItem, readItem } from './item.ts'
 
 export const TYPES = ['string', ...Object.keys(COLLECTIONS)]
 const JSON_TYPE = 'JSON'
-const TAKEN = 'There is a key of this name already'
+const TAKEN = 'A key with this name already exists'
 /** Atomic, so that the TTL is never set on another client's key. The first PEXPIRE checks the privilege. */
 const CREATE_WITH_TTL = `if redis.call('EXISTS', KEYS[1]) == 1 then return 0 end
 redis.call('PEXPIRE', KEYS[1], ARGV[1])
@@ -51,10 +51,10 @@ export function NewKey({ database, draft, onDraft, onMade }: NewKeyProps) {
         onInput={set}
       />
       <Field
-        label="Lifetime"
+        label="TTL"
         value={draft.lifetime}
         onInput={(lifetime) => set({ lifetime })}
-        hint="90s, 15m, 2h or 7d. Empty: it stays."
+        hint="For example 90s, 15m, 2h or 7d. Leave empty for no expiry."
       />
     </FormDialog>
   )

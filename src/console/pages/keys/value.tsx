@@ -28,7 +28,7 @@ export function StrandedEdit({ keyRef }: { keyRef: KeyRef }) {
   return (
     <div class="value">
       <div class="notice warn" role="alert">
-        <div>Your edit is not saved: the key holds no string any more.</div>
+        <div>Your edit was not saved: the key no longer holds a string.</div>
         <Button onClick={() => setEdit(null)}>Discard</Button>
       </div>
       <textarea aria-label="Your edit" readOnly value={edit.text} />
@@ -64,7 +64,7 @@ export function Value({ keyRef, item, reload }: { keyRef: KeyRef; item: LoadedKe
       {isStale && (
         <div class="notice warn" role="alert">
           <div>
-            The key has changed since you began, and your edit is not saved. It holds now:
+            The key changed while you were editing, so your edit was not saved. Its current value is:
             <pre>{stored.slice(0, 1_000)}</pre>
           </div>
           <Button onClick={() => save(item.revision)}>Overwrite</Button>
@@ -81,7 +81,7 @@ export function Value({ keyRef, item, reload }: { keyRef: KeyRef; item: LoadedKe
       <Problem error={action.error} />
       <footer class="actions">
         <small>
-          {isLarge ? `Too large to edit: these are its first ${size(EDITED_BYTES)}.` : noteOn(text)}
+          {isLarge ? `This value is too large to edit. Showing the first ${size(EDITED_BYTES)}.` : noteOn(text)}
         </small>
         <Button onClick={() => download(item.bytes)}>Download</Button>
         {!isLarge && /^\s*[[{]/.test(text) && isJson(text) && (

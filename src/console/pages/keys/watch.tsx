@@ -40,7 +40,7 @@ interface EventJson extends KeyJson {
 }
 
 const COLUMNS: readonly TableColumn<WatchedChange>[] = [
-  { title: 'Seen', cell: ({ atMs }) => timeOfDay(atMs) },
+  { title: 'Time', cell: ({ atMs }) => timeOfDay(atMs) },
   { title: 'Change', cell: ({ event }) => <Badge tone={event === 'put' ? 'good' : 'warn'}>{event}</Badge> },
   {
     title: 'Key',
@@ -106,7 +106,7 @@ export function Watch({ search, onReady, onChanges }: WatchProps) {
       aside={isOn && <small class="dot good">Watching · {counted(feed.total, 'change')}</small>}
     >
       {isForbidden(error) ? (
-        <Empty title="This account may not watch all of these">Search for keys that its rules open.</Empty>
+        <Empty title="This account cannot watch all of these keys">Enter a key prefix that the account's ACL rules allow.</Empty>
       ) : (
         <Problem error={error} isRead>
           <Button onClick={() => setRound(round + 1)}>Watch again</Button>
@@ -114,7 +114,7 @@ export function Watch({ search, onReady, onChanges }: WatchProps) {
       )}
       {feed === null && error === null && <Loading />}
       {isOn && feed.total === 0 && (
-        <Empty title="Nothing has changed yet">Writes, deletions and lifetimes that end show here.</Empty>
+        <Empty title="Nothing has changed yet">Writes, deletions and expirations appear here.</Empty>
       )}
       {feed !== null && feed.total > 0 && (
         <Table label="Changes" columns={COLUMNS} rows={feed.changes} keyOf={({ id }) => id} />
@@ -155,6 +155,6 @@ function changeOf(json: EventJson): WatchedChange {
   const value =
     item.members === undefined
       ? previewText(bytesIn(item), SHOWN_CHARACTERS)
-      : `${type} of ${count(item.members)}`
+      : `${type} (${counted(item.members, 'element')})`
   return { ...common, row: { name, type, endsAtMs: endOf(item.ttl_ms) }, value }
 }

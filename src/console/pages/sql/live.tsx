@@ -79,13 +79,13 @@ export function Live({ sql }: { sql: string }) {
   const rows = [...copy.rows.values()].reverse()
   const columns = gridOf(columnsOf(copy.schema), (row: Row, name) => row[name])
   const title =
-    rows.length < KEPT_ROWS ? counted(rows.length, 'row') : `The ${KEPT_ROWS} rows that changed last`
+    rows.length < KEPT_ROWS ? counted(rows.length, 'row') : `The ${KEPT_ROWS} most recently changed rows`
   return (
     <Card title={title} aside={<small class="dot good">Live · {counted(copy.changes, 'change')}</small>}>
       <div class="live">
         <Table label="Live rows" columns={columns} rows={rows} keyOf={(row) => JSON.stringify(row)} isGrid />
       </div>
-      {rows.length === 0 && <Empty title="No rows yet">They show here as they are written.</Empty>}
+      {rows.length === 0 && <Empty title="No rows yet">Rows appear here as they are written.</Empty>}
     </Card>
   )
 }

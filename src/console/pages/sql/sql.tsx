@@ -14,8 +14,8 @@ import { Results } from './results.tsx'
 import { loadCatalog, Tables } from './tables.tsx'
 
 const TEXT = 'sql'
-const ONE_ONLY = 'This is for one statement: select it first'
-const SELECT_ONLY = 'Live is for a SELECT'
+const ONE_ONLY = 'Explain and Live work on one statement: select it first'
+const SELECT_ONLY = 'Live works only with a SELECT statement'
 
 type RunMode = 'run' | 'explain' | 'live'
 
@@ -38,7 +38,7 @@ export function Sql() {
             <SqlEditor catalog={catalog.value} editor={editor} onRun={() => give('run')} />
             <footer class="actions">
               <small>
-                <kbd>Ctrl</kbd> <kbd>Enter</kbd> runs what is selected, or all
+                <kbd>Ctrl</kbd> <kbd>Enter</kbd> runs the selection, or everything if nothing is selected
               </small>
               {(isBusy || live !== null) && <Button onClick={runner.stop}>Stop</Button>}
               <Button onClick={() => give('live')}>Live</Button>
@@ -53,8 +53,8 @@ export function Sql() {
           {live !== null && <Live key={round} sql={live} />}
           {answer !== null && <Results answer={answer} />}
           {!isBusy && (live ?? answer ?? error) === null && (
-            <Empty title="Results show here">
-              Explain tells how a statement would run. Live keeps a SELECT true as rows change.
+            <Empty title="Results appear here">
+              Explain shows the query plan. Live keeps the result of a SELECT up to date as rows change.
             </Empty>
           )}
         </div>
@@ -68,7 +68,7 @@ export function Sql() {
           onClose={runner.forget}
           onSubmit={async () => runner.send(unconfirmed)}
         >
-          It drops or empties something, deletes rows, or changes all of them. Only a backup brings that back.
+          This SQL drops or truncates an object, deletes rows, or updates every row of a table. The data can be recovered only from a backup.
         </ConfirmDialog>
       )}
     </>
