@@ -71,7 +71,7 @@ describe('what roles may do', () => {
     ['CREATE INDEX IF NOT EXISTS i ON empty (n)', 'service dba system', /alter shared table/],
     ['ALTER TABLE own ADD COLUMN IF NOT EXISTS more INT', 'user service dba system', /^$/],
     ['ALTER TABLE own ADD COLUMN IF NOT EXISTS least INT DEFAULT -1', 'user service dba system', /^$/],
-    ['ALTER TABLE own DROP COLUMN IF EXISTS gone', 'service dba system', /except by ADD COLUMN name type/],
+    ['ALTER TABLE own DROP COLUMN IF EXISTS gone', 'service dba system', /except with ADD COLUMN name type/],
     ['CREATE UNIQUE INDEX IF NOT EXISTS u ON own (n)', 'service dba system', /alter table 'default.own'/],
     ['STORAGE FLUSH TABLE public_t', 'service dba system', /flush tables/],
     [
@@ -121,7 +121,7 @@ describe('what roles may do', () => {
       "INT DEFAULT CASE WHEN CURRENT_USER() = 'a_user' THEN 1 ELSE 1 / 0 END",
     ]) {
       const said = await tryAs(node, accountOf('user'), `ALTER TABLE own ADD COLUMN c ${column}`)
-      assert.match(said, /alter table 'default.own' except by/, column)
+      assert.match(said, /alter table 'default.own' except with/, column)
     }
   })
 
@@ -135,8 +135,8 @@ describe('what roles may do', () => {
     }
     const { sqlTables, sqlSchemaBytes } = limits
     tryWith('user', sqlTables / 2 - 1, 0)
-    assert.throws(() => tryWith('user', sqlTables / 2, 0), /half of it/)
-    assert.throws(() => tryWith('user', 0, sqlSchemaBytes / 2), /half of it/)
+    assert.throws(() => tryWith('user', sqlTables / 2, 0), /half of the cluster limit/)
+    assert.throws(() => tryWith('user', 0, sqlSchemaBytes / 2), /half of the cluster limit/)
     tryWith('service', sqlTables - 1, sqlSchemaBytes - 1)
   })
 

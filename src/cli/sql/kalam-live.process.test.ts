@@ -73,7 +73,7 @@ describe('kalam-cli and live queries', () => {
   test('what is no live query is told at once; others are listed and ended', async () => {
     const refused = await run('--subscribe', 'SELECT COUNT(*) FROM app.t')
     assert.deepEqual([refused.status, refused.stdout], [1, ''])
-    assert.match(refused.stderr, /a live query is SELECT/)
+    assert.match(refused.stderr, /a live query must have the form SELECT/)
     assert.equal((await run('--subscribe', 'app.t', '-c', 'SELECT 1')).status, 2)
     assert.match((await run('--list-subscriptions', '--csv')).stdout, /^live_id,/)
     assert.match((await run('--unsubscribe', "it's over")).stdout, /^Live query killed: it's over$/m)

@@ -42,7 +42,7 @@ describe('kalam-cli', () => {
       /no --save-credentials here.*\n {2}try: KVORUM_PASS/,
     )
     assert.match((await refused('--topic', 'a.t', '--consume')).stderr, /no --consume here: topics/)
-    assert.match((await refused('--instance', 'prod')).stderr, /no instance 'prod'/)
+    assert.match((await refused('--instance', 'prod')).stderr, /Unknown instance 'prod'/)
     assert.match((await refused('--fast-timeouts', '--relaxed-timeouts')).stderr, /cannot be used with/)
   })
 
@@ -90,17 +90,17 @@ describe('kalam-cli', () => {
     writeFileSync(settings, `[server]\nurl = "${url}"\n[ui]\nformat = "vertical"\n`)
     const partly = await run(['--csv'])
     assert.deepEqual([partly.status, partly.stdout], [0, 'id\n7\n'])
-    assert.equal(partly.stderr, `warning: Cannot use ui.format of ${settings}; going on without it\n`)
+    assert.equal(partly.stderr, `warning: Invalid value for ui.format in ${settings}; ignoring it\n`)
     writeFileSync(settings, '[server\n')
     const { status, stdout, stderr } = await run(['-u', url, '--csv'])
     assert.deepEqual([status, stdout], [0, 'id\n7\n'])
-    assert.match(stderr, /^warning: Cannot read \S+config\.toml: .*; going on without it\n$/)
+    assert.match(stderr, /^warning: Cannot read \S+config\.toml: .*; ignoring it\n$/)
     assert.equal((await run(['-u', url, '--config', settings])).status, 2)
     for (const text of ['[server\n', '[server]\nurl = 5\n']) {
       writeFileSync(settings, text)
       const unknown = await run([])
       assert.equal(unknown.status, 2, 'statements must not reach another server than the file means')
-      assert.match(unknown.stderr, /It is not known which server is meant/)
+      assert.match(unknown.stderr, /Cannot determine the server, because the configuration file is unreadable or invalid/)
     }
   })
 
@@ -124,7 +124,7 @@ describe('kalam-cli', () => {
       assert.match(late.stderr, /no connection within 1000 ms/)
       const mute = await run(['-u', `http://127.0.0.1:${port}`, '--receive-timeout', '1'])
       assert.equal(mute.status, 8)
-      assert.match(mute.stderr, /No answer within 1000 ms/)
+      assert.match(mute.stderr, /No response within 1000 ms/)
     } finally {
       silent.close()
     }

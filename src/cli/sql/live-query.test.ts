@@ -40,7 +40,7 @@ test('\\subscribe shows rows and changes until it is ended, and goes on at anoth
   assert(session.cancel())
   assert.match((await ended).message, /^Cancelled/)
   const wrong = new LiveQueryFollower(session, { sql: 'SELECT 1' }, showJson, () => {}).run()
-  await assert.rejects(wrong, /a live query is SELECT/)
+  await assert.rejects(wrong, /a live query must have the form SELECT/)
   session.close()
   await second.close()
 })

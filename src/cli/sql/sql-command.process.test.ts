@@ -122,7 +122,7 @@ describe('SQL on the command line', () => {
     assert.equal(texts().pop(), 'SHOW TABLES')
     sql.seen.pop()
     const { stderr } = await run(['\\pause'])
-    assert.match(stderr, /^error: There is no \\pause here: a live query ends with its connection\n {2}try: /)
+    assert.match(stderr, /^error: \\pause is not supported: a live query ends with its connection\n {2}try: /)
     const refused = await run([], { input: '\\d t; DROP TABLE t' })
     assert.deepEqual([refused.status, sql.seen.length], [2, 3])
   })
@@ -137,7 +137,7 @@ describe('SQL on the command line', () => {
     assert.equal(status, 0)
     assert.match(
       stdout,
-      /^\[\+\]node ok\n[\s\S]*readyz check passed\nformat table; waits as long as the server allows\n$/,
+      /^\[\+\]node ok\n[\s\S]*readyz check passed\nformat table; no client timeout\n$/,
     )
   })
 

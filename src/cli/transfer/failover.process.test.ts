@@ -114,7 +114,7 @@ test('a request that is given up is told as unknown, with its lines', async () =
   assert.deepEqual([summary.written, summary.exit_status], [2_000, 8])
   assert.match(
     importText(summary),
-    /before line 2002 is imported\. From there to line 4001 it may or may not be/,
+    /before line 2002 was imported\. Records from there to line 4001 may or may not have been/,
   )
 })
 
@@ -141,6 +141,6 @@ test('an export goes on behind its last key, and says that this is a later momen
   const { warnings } = await withLostLeader(/^\/v1\/kv/, (target) =>
     runExport(bench.path('keys.jsonl'), { match: 'k*' }, target, testContext()),
   )
-  assert.match(warnings.join(), /of a later one/)
+  assert.match(warnings.join(), /read from a newer one/)
   assert.ok(bench.read('keys.jsonl') === keys.map((key) => `{"key":"${key}","value":"v"}\n`).join(''))
 })

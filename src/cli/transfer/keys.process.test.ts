@@ -96,7 +96,7 @@ describe('export, then import', () => {
     const wanted = await keysIn(node)
     assert.equal(Object.keys(wanted).length, 20)
     assert.deepEqual((await bench.export('all.jsonl.gz')).warnings, [])
-    assert.match((await bench.export('all.rdb')).warnings.join(), /no media types.*: key "page"/)
+    assert.match((await bench.export('all.rdb')).warnings.join(), /cannot store media types.*: key "page"/)
     for (const name of ['all.rdb', 'all.jsonl.gz']) {
       await node.command('FLUSHALL')
       const summary = await bench.import(bench.path(name))
@@ -114,14 +114,14 @@ describe('export, then import', () => {
     await node.command('SET', 'ending', 'v', 'PXAT', LATER)
     const wanted = await keysIn(node)
     await node.command('SADD', 'set', 1)
-    await assert.rejects(bench.export('texts.csv'), /Key "set" is a set, which CSV cannot hold/)
+    await assert.rejects(bench.export('texts.csv'), /Key "set" is a set, which CSV cannot represent/)
     assert.deepEqual(
       readdirSync(bench.folder).filter((name) => name.startsWith('texts')),
       [],
     )
     await bench.export('texts.csv', { type: 'string' })
-    await assert.rejects(bench.export('texts.csv'), /is there already/)
-    await assert.rejects(bench.import('redis+tls://:s3cret@old'), /^(?!.*s3cret).*Of addresses/)
+    await assert.rejects(bench.export('texts.csv'), /already exists/)
+    await assert.rejects(bench.import('redis+tls://:s3cret@old'), /^(?!.*s3cret).*Only redis:/)
     await node.command('FLUSHALL')
     await bench.import(bench.path('texts.csv'))
     assert.deepEqual(await keysIn(node), wanted)
@@ -164,7 +164,7 @@ describe('export, then import', () => {
     await node.command('FLUSHALL')
     const cut = ['{"key":"a","value":"1"}', ...bench.read('list.jsonl').split('\n').slice(0, 2)].join('\n')
     const summary = await bench.import(bench.write('cut.jsonl', cut))
-    assert.deepEqual(errorsOf(summary), ['2: key "list" has more, and its part 3 does not follow'])
+    assert.deepEqual(errorsOf(summary), ['2: key "list" is incomplete: part 3 is missing'])
     assert.equal(summary.stopped?.resume_at, 2)
     assert.deepEqual(Object.keys(await keysIn(node)), ['0:a'])
   })
@@ -188,7 +188,7 @@ describe('an import of keys', () => {
     const summary = await bench.import(bench.write('bad.csv', BAD), { dryRun: true, onConflict: 'error' })
     assert.deepEqual(errorsOf(summary), [
       '3: ttl is "soon"',
-      '4: key "c" is there already',
+      '4: key "c" already exists',
       '5: the key is missing',
     ])
     assert.equal(await size(), 1)
@@ -202,7 +202,7 @@ describe('an import of keys', () => {
       const path = bench.write('keys.csv', `key,value,media_type\n${rows.join('')}`)
       const values = (): Promise<unknown> => Promise.all(['a', 'b', 'c'].map(get))
       assert.deepEqual(errorsOf(await bench.import(path, { onConflict: 'error' })), [
-        '3: key "b" is there already',
+        '3: key "b" already exists',
       ])
       assert.deepEqual(await values(), ['1', 'old', null])
       assert.equal((await bench.import(path, { onConflict: 'skip' })).skipped, 3)
@@ -220,7 +220,7 @@ describe('an import of keys', () => {
     assert.equal(replyText(await node.command('HGET', 'user:7', 'City')), 'London')
     assert.match(
       errorsOf(await bench.import(path)).join(),
-      /^1: there is no "key" among "ID, Full Name, City"/,
+      /^1: column "key" not found; the columns are "ID, Full Name, City"/,
     )
   })
 
@@ -237,12 +237,12 @@ describe('an import of keys', () => {
     ]
     const summary = await bench.import(bench.write('odd.jsonl', lines.join('\r\n')), { maxErrors: 9 })
     assert.deepEqual(errorsOf(summary), [
-      '2: "vaule" says nothing of a key (did you mean value?)',
-      '3: expires_at is "1900000000"',
-      '4: "[\\"m\\",\\"high\\"]" is not what a zset holds',
-      '5: the id "1-0" is not above the one before it',
-      `6: key "${'k'.repeat(60)}"…: its name has 70000 bytes, and may have 65536`,
-      '8: it is of consul kv export, whose values are base64',
+      '2: unknown column "vaule" (did you mean value?)',
+      '3: invalid expires_at "1900000000"',
+      '4: "[\\"m\\",\\"high\\"]" is not valid for a zset',
+      '5: stream ID "1-0" is not greater than the previous ID',
+      `6: key "${'k'.repeat(60)}"…: the name is 70000 bytes long; the limit is 65536`,
+      '8: the file is the output of consul kv export, whose values are base64-encoded',
     ])
     assert.deepEqual(
       [await get('n'), summary.expired, await size()],
@@ -265,7 +265,7 @@ describe('an import of keys', () => {
     })
     assert.equal(status, 1)
     assert.match(stderr, /^error: stdin:3: ttl is "\\x1b\[2J"\n {2}try: /)
-    assert.match(stdout, /What stands before line 3 is imported, and nothing else/)
+    assert.match(stdout, /Everything before line 3 was imported\. To continue from there/)
   })
 })
 
@@ -294,7 +294,7 @@ describe('RDB files', () => {
     const summary = await bench.import(bench.write('old.rdb', Buffer.concat([body, crc64(body)])), {
       maxErrors: 1,
     })
-    assert.match(errorsOf(summary).join(), /^\d+: key "json": it belongs to the module type ReJSON-RL,/)
+    assert.match(errorsOf(summary).join(), /^\d+: key "json": it has the module type ReJSON-RL,/)
     assert.deepEqual(await keysIn(node), {
       '0:list': { expiresAt: 0x7f000000 * 1000, value: ['a', '7'] },
       '0:zset': {
@@ -317,10 +317,10 @@ describe('RDB files', () => {
     const bytes = readFileSync(bench.path('good.rdb'))
     assert.match(
       errorsOf(await bench.import(bench.write('cut.rdb', bytes.subarray(0, -20)))).join(),
-      /cut off/,
+      /truncated/,
     )
     bytes.write('V', bytes.lastIndexOf('value'))
-    assert.match(errorsOf(await bench.import(bench.write('bad.rdb', bytes))).join(), /checksum is not/)
+    assert.match(errorsOf(await bench.import(bench.write('bad.rdb', bytes))).join(), /checksum mismatch/)
     assert.equal(await size(), 0)
   })
 
@@ -344,8 +344,8 @@ describe('RDB files', () => {
       const summary = await bench.import(bench.path(`theirs-${version}.rdb`))
       assert.deepEqual(errorsOf(summary), [])
       assert.deepEqual(summary.warnings, [
-        'Functions do not come along: library lib',
-        'Streams come without their consumer groups: key "stream"',
+        'Redis functions are not imported: library lib',
+        'Consumer groups of streams are not copied: key "stream"',
       ])
       assert.deepEqual(await keysIn(node), wanted)
       await bench.export(`ours-${version}.rdb`)
@@ -373,7 +373,7 @@ describe('a running Redis', { skip: skipWithout(REDIS['7.4']) }, () => {
       assert.equal(refused.exit_status, 5)
       const summary = await bench.import(url.replace('//', '//ann:s3cret@'))
       assert.doesNotMatch(JSON.stringify([refused, summary]), /s3cret|wr0ng/)
-      assert.match(summary.warnings.join(), /no single moment/)
+      assert.match(summary.warnings.join(), /not from a snapshot/)
       // Expiry is read as a remaining TTL, so it is only approximate.
       const roughly = (keys: unknown): string =>
         JSON.stringify(keys, (name, value) =>
@@ -406,7 +406,7 @@ describe('a running Redis', { skip: skipWithout(REDIS['7.4']) }, () => {
       await redis.command('SET', 'session', 'v', 'PXAT', LATER)
       const following = await follow(url, bench.target)
       assert.ok(Number(replyText(await node.command('PEXPIRETIME', 'session'))) > 2 ** 52)
-      assert.match(errorsOf(await bench.import(url, { follow: true })).join(), /The cluster has keys/)
+      assert.match(errorsOf(await bench.import(url, { follow: true })).join(), /The cluster is not empty/)
       await fill(redis)
       const changes = [
         ['SET', 'brief', 'v', 'PX', 1],

@@ -86,7 +86,7 @@ describe('export, then import', () => {
       INSERT INTO k.notes VALUES (1); INSERT INTO k."Order" (n) VALUES (1)`)
     await bench.sql('INSERT INTO k."Order" ("select") VALUES ($1)', "it's;\n".repeat(200_000))
     const wanted = await everything('t.every')
-    assert.match((await bench.export('all.sql')).warnings.join(), /only this user's are exported: k.notes/)
+    assert.match((await bench.export('all.sql')).warnings.join(), /Only the current user's rows are exported .*: k.notes/)
     assert.match(bench.read('all.sql'), /id BIGINT NOT NULL GENERATED ALWAYS AS IDENTITY/)
     await bench.sql('DROP NAMESPACE k CASCADE; DROP NAMESPACE t CASCADE')
     for (const dryRun of [true, false]) {
@@ -124,7 +124,7 @@ describe('export, then import', () => {
       await bench.sql(`SELECT ${names} FROM t.asked`),
       await bench.sql(`SELECT ${names} FROM t.every`),
     )
-    await assert.rejects(bench.export('no.csv', { query: 'DELETE FROM t.every' }), /takes one SELECT/)
+    await assert.rejects(bench.export('no.csv', { query: 'DELETE FROM t.every' }), /requires a single SELECT/)
   })
 })
 
@@ -157,7 +157,7 @@ describe('an import of rows', () => {
       '4: column price: "1.234" may be 1.234 or 1234',
       '5: column day: "01/02/2024" is no DATE',
       "6: CHECK constraint violation: a row of 'items' violates 'items_price_check'",
-      '7: column id is NOT NULL, and has no value',
+      '7: column id is NOT NULL but has no value',
     ])
     assert.deepEqual(await items(), [[1, 'none', null, null]])
     assert.deepEqual(await load('items.csv', 'id,nmae\n1,a\n'), ['1: t.items has no column "nmae"'])
@@ -226,7 +226,7 @@ describe('an import of rows', () => {
   test('tells of rows that are passed over as empty', async () => {
     await recreate()
     const { warnings } = await bench.import(bench.write('gaps.csv', 'id,price\n1,2\n\n,\n'), { table })
-    assert.match(warnings.join(), /without any value.*: line 4$/)
+    assert.match(warnings.join(), /Skipped empty rows.*: line 4$/)
   })
 
   test('of SQL takes the rows of pg_dump, and says what to do with other dumps', async () => {
@@ -239,7 +239,7 @@ describe('an import of rows', () => {
     assert.deepEqual(await dumped(`${head}\n${insert}\n--\n\n\\unrestrict k\n\n`), [])
     assert.deepEqual(await items(), [[1, '\nCOPY a FROM stdin;\n', null, null]])
     assert.deepEqual(await dumped('--\nCOPY a (b) FROM stdin;\n1\n'), ['2: COPY is not supported'])
-    assert.match(`${await dumped('PRAGMA foreign_keys=OFF;\n')}`, /^1: this is a dump of SQLite/)
+    assert.match(`${await dumped('PRAGMA foreign_keys=OFF;\n')}`, /^1: SQLite dumps are not supported/)
     assert.deepEqual(await dumped(`BEGIN;\nDELETE FROM ${table};\n`, true), [
       '1: the transaction has no COMMIT',
     ])

@@ -92,11 +92,11 @@ test('who was dropped for good cannot be restored, and everybody may have his na
   await sql.rows("CREATE USER ann PASSWORD 'x'; DROP USER ann")
   assert.equal(await sql.message('ALTER USER ann RESTORE'), "User 'ann' updated")
   await sql.rows('DROP USER ann')
-  assert.equal(await sql.message('DROP USER ann PURGE'), "User 'ann' dropped (for good)")
-  assert.equal(await sql.message('ALTER USER ann RESTORE'), "User 'ann': was dropped for good")
+  assert.equal(await sql.message('DROP USER ann PURGE'), "User 'ann' dropped (permanently)")
+  assert.equal(await sql.message('ALTER USER ann RESTORE'), "User 'ann': the user was dropped permanently")
   assert.equal(await sql.message('DROP USER ann PURGE'), "User 'ann' not found")
   assert.equal(await sql.message("CREATE USER ann PASSWORD 'y'"), "User 'ann' created")
-  assert.equal(await sql.message('DROP USER ann PURGE'), "User 'ann' dropped (for good)")
+  assert.equal(await sql.message('DROP USER ann PURGE'), "User 'ann' dropped (permanently)")
   assert.deepEqual(
     await sql.rows("SELECT details, times FROM system.audit_log WHERE action = 'DROP_USER'"),
     [[null], [null], ['purge'], ['purge']].map((row) => [...row, 1]),
@@ -125,7 +125,7 @@ test('whoever makes a user while root is open to all is told', async () => {
   const { results } = await sql.answer("CREATE USER ann PASSWORD 'x'", [], {}, { isRootOpen: true })
   const [result] = results
   assert.ok(result?.kind === 'done')
-  assert.match(result.message, /^User 'ann' created; root has no password yet/)
+  assert.match(result.message, /^User 'ann' created; warning: root has no password/)
 })
 
 test('the tables of the system show users and what was done, and no password', async () => {

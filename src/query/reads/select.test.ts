@@ -108,7 +108,7 @@ test('EXPLAIN says where rows come from and what is done with them', async () =>
     '          -> Read "default".sales where id > 2, about 2 rows',
   ])
   const analyzed = await node.rows('EXPLAIN ANALYZE SELECT * FROM sales WHERE id IN (1, 2, 9) LIMIT 1')
-  assert.match(`${analyzed.at(-1)}`, /^1 row of 1 that were read, in [0-9.]+ ms of work$/)
+  assert.match(`${analyzed.at(-1)}`, /^Returned 1 row, read 1 row, execution time [0-9.]+ ms$/)
 })
 
 test('LIKE with a fixed beginning reads a range of the key or of an index, and no other pattern does', async () => {
@@ -118,7 +118,7 @@ test('LIKE with a fixed beginning reads a range of the key or of an index, and n
   await node.rows(`INSERT INTO words VALUES ${words.join(', ')}`)
   const ways = {
     "word LIKE 'w39%'": /words where word LIKE 'w39%', about/,
-    "other LIKE 'o39%'": /by the index others where other LIKE 'o39%', about/,
+    "other LIKE 'o39%'": /using index others where other LIKE 'o39%', about/,
     "word LIKE '%39'": /Scan/,
     "word LIKE '_39'": /Scan/,
     "word ILIKE 'w39%'": /Scan/,
@@ -205,7 +205,7 @@ test('a plan is made anew when its table has grown', async () => {
   assert.match(`${await explain()}`, /Scan "default".growing, about 0 rows/)
   const rows = Array.from({ length: 2_000 }, (_none, id) => `(${id}, ${id})`)
   await node.rows(`INSERT INTO growing VALUES ${rows.join(', ')}`)
-  assert.match(`${await explain()}`, /by the index growing_kind_key where kind = 5, about 1 row$/)
+  assert.match(`${await explain()}`, /using index growing_kind_key where kind = 5, about 1 row$/)
   assert.deepEqual(await node.rows('SELECT id FROM growing WHERE kind = 5'), [[5]])
 })
 

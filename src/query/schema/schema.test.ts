@@ -103,7 +103,7 @@ describe('CREATE TABLE', () => {
       'CREATE TABLE "1abc" (id INT PRIMARY KEY)': 'Name cannot start with a number',
       'CREATE TABLE _x (id INT PRIMARY KEY)':
         'Name cannot start with underscore (reserved for system columns)',
-      'CREATE TABLE "a b" (id INT PRIMARY KEY)': /other characters/,
+      'CREATE TABLE "a b" (id INT PRIMARY KEY)': /may contain only letters/,
       'CREATE TABLE "" (id INT PRIMARY KEY)': /./,
       [`CREATE TABLE ${long} (id INT PRIMARY KEY)`]: /created/,
       [`CREATE TABLE ${long}a (id INT PRIMARY KEY)`]: 'Name is too long (65 characters, max 64)',
@@ -136,7 +136,7 @@ describe('CREATE TABLE', () => {
       'CREATE TABLE u (id INT PRIMARY KEY, e EMBEDDING(10000))': /EMBEDDING dimension 10000/,
       'CREATE TABLE u (id INT PRIMARY KEY, d DECIMAL(39,2))': /DECIMAL precision 39/,
       'CREATE TABLE u (id INT PRIMARY KEY, d MONEYBAG)': 'type "moneybag" does not exist',
-      'CREATE TABLE u (d JSON PRIMARY KEY)': /no order/,
+      'CREATE TABLE u (d JSON PRIMARY KEY)': /cannot be ordered/,
     })
     const { columns } = node.table('t')
     assert.deepEqual(columns[15]?.type, { kind: 'decimal', precision: 10, scale: 2 })
@@ -171,9 +171,9 @@ describe('CREATE TABLE', () => {
     const columns = Array.from({ length: limits.sqlColumns }, (_, i) => `c${i} INT`)
     await expect(new SqlNode(), {
       [`CREATE TABLE t (${columns.join(', ')}, PRIMARY KEY (c0))`]: /created/,
-      'ALTER TABLE t ADD COLUMN more INT': 'columns of a table: more than 1000 (limit sqlColumns)',
+      'ALTER TABLE t ADD COLUMN more INT': 'too many columns in a table: the maximum is 1000 (limit sqlColumns)',
       [`CREATE NAMESPACE n WITH (note = '${'x'.repeat(limits.sqlOptionBytes)}')`]:
-        'options of a namespace: more than 4096 bytes (limit sqlOptionBytes)',
+        'too many options on a namespace: the maximum is 4096 bytes (limit sqlOptionBytes)',
     })
   })
 

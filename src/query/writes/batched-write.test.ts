@@ -62,7 +62,7 @@ test('a step whose outcome is not known is told as such, with what is surely cha
     execute(command, options, (result) => done(isLost ? { ...result, error: 'UNKNOWN_OUTCOME' } : result))
   }
   const { error } = await node.answer(`${WIDE}UPDATE plain.t SET n = 2`)
-  const detail = `${limits.sqlChangedRows} row(s) were changed in 1 step(s) before it, and stay so`
+  const detail = `${limits.sqlChangedRows} row(s) were changed and committed in 1 batch(es) before this error`
   assert.deepEqual(error, { kind: 'cluster', code: 'UNKNOWN_OUTCOME', detail })
   assert.deepEqual(await node.rows('SELECT COUNT(*) FROM plain.t WHERE n = 1'), [[100]])
 })
@@ -98,11 +98,11 @@ test('what cannot be done in steps is refused by name', async () => {
   const node = await numbers('id INT PRIMARY KEY, n INT')
   assert.match(
     String(await run(node, `${WIDE}DELETE FROM plain.t RETURNING id`)),
-    /^RETURNING in a statement of/,
+    /^RETURNING in a statement that runs in batches/,
   )
   assert.match(
     String(await run(node, `${WIDE}UPDATE plain.t SET id = id + 1`)),
-    /^a change of the primary key in/,
+    /^changing the primary key in/,
   )
   assert.match(
     String(await run(node, `${WIDE}BEGIN; DELETE FROM plain.t; COMMIT`)),

@@ -5,8 +5,8 @@ import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 const ROWS = "(1, 'tea', 3.5, 1), (2, 'cup', 12, 1), (3, 'pot', 30, 2)"
 const SEARCHED =
-  'In the log: one program, with the keys that a search has found before; rows changed since are judged again'
-const BY_KEYS = 'In the log: one program, which finds the rows by their keys'
+  'Raft log: one write plan that contains the keys found by a search; rows that changed after the search are checked again'
+const BY_KEYS = 'Raft log: one write plan that looks up the rows by primary key'
 
 async function items(): Promise<SqlNode> {
   const node = new SqlNode()
@@ -65,7 +65,7 @@ test('EXPLAIN of INSERT tells of defaults, conflicts, and where the rows come fr
   assert.match(upsert, /^On conflict with items_name_key UNIQUE \(name\): update kind = \(kind \+ 1\)$/m)
   assert.match(upsert, /^Defaults: id = SNOWFLAKE_ID\(\)$/m)
   assert.match(upsert, /^Constraints: PRIMARY KEY \(id\), id NOT NULL, name NOT NULL, /m)
-  assert.match(upsert, /^In the log: one program, with the rows$/m)
+  assert.match(upsert, /^Raft log: one write plan that contains the rows$/m)
   const copy = await explain(
     "INSERT INTO items (id, name) SELECT id + 9, name || '2' FROM items WHERE id = 1",
   )
@@ -74,7 +74,7 @@ test('EXPLAIN of INSERT tells of defaults, conflicts, and where the rows come fr
     'INSERT INTO items (id, name) SELECT kind, MAX(name) FROM items GROUP BY kind',
   )
   assert.match(computed, /\n {2}-> Group by kind\n {4}-> Scan "default"\.items, about 3 rows\n/)
-  assert.match(computed, /the query gave before; begun anew if its table has changed since$/)
+  assert.match(computed, /returned by the query; the statement restarts if the source table changes before the write$/)
 })
 
 test('EXPLAIN changes nothing, and EXPLAIN ANALYZE of a change is refused', async () => {

@@ -71,7 +71,7 @@ test('INSERT in all its forms', async () => {
       'insert 0',
     ],
     ['INSERT INTO people (id, nam) VALUES (1, 2)', 'error: column "nam" does not exist'],
-    ["INSERT INTO people (id) VALUES (50, 'x')", 'error: INSERT has 1 columns and 2 values'],
+    ["INSERT INTO people (id) VALUES (50, 'x')", 'error: INSERT has 1 columns but 2 values'],
     ["INSERT INTO people VALUES (50, 'x', 1), (51)", 'error: VALUES lists must all be the same length'],
     ['INSERT INTO people DEFAULT VALUES', "error: NOT NULL constraint violation: column 'id' cannot be NULL"],
     ["INSERT INTO people VALUES ('x', 'x')", 'error: invalid input syntax for type BIGINT: "x"'],

@@ -68,7 +68,7 @@ test('unknown columns are answered with the nearest known', () => {
     hint: 'did you mean b?',
   })
   assert.throws(() => boundExpression('a = "hello"', [], scope), {
-    hint: "texts stand in single quotes: 'hello'",
+    hint: "string literals use single quotes: 'hello'",
   })
 })
 

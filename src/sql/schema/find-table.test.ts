@@ -40,6 +40,6 @@ test('a missing table that is written to is named with a statement that would ma
   assert.equal(failure().message, "Table 'data' not found in namespace 'test'")
   assert.equal(failure().hint, '')
   const key = 'id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID()'
-  assert.equal(failure('value').hint, `a table for it: CREATE TABLE test.data (${key}, value TEXT)`)
-  assert.equal(failure('ID', 'a "b"').hint, `a table for it: CREATE TABLE test.data (${key}, "a ""b""" TEXT)`)
+  assert.equal(failure('value').hint, `create it with CREATE TABLE test.data (${key}, value TEXT)`)
+  assert.equal(failure('ID', 'a "b"').hint, `create it with CREATE TABLE test.data (${key}, "a ""b""" TEXT)`)
 })

@@ -55,7 +55,7 @@ test('a file as people save it is read as the clean one', async () => {
   for (const content of saved) assert.deepEqual(await read(content), ROWS, JSON.stringify(content))
   const ansi = Buffer.from(CLEAN.replace('€', '\x80'), 'latin1')
   assert.deepEqual(await read(ansi, { encoding: 'windows-1252' }), ROWS)
-  assert.match(`${(await read(ansi)).at(-1)}`, /^final 2: .* is not UTF-8/)
+  assert.match(`${(await read(ansi)).at(-1)}`, /^final 2: .* is not valid UTF-8/)
 })
 
 test('lines are counted through titles, empty rows and line breaks in quotes', async () => {
@@ -69,18 +69,18 @@ test('lines are counted through titles, empty rows and line breaks in quotes', a
 test('a row that cannot be read is named, and the next one is read', async () => {
   assert.deepEqual(await read('a,b\n1\n1,2,3\n"x"y,2\n5" disk,2,\n"open,2\n3,4\n'), [
     ['a', 'b'],
-    '2: it has 1 of 2 cells: "1"',
-    '3: cell 3, "3", stands below no column\'s name',
-    '4: "y" stands behind a closing quote',
+    '2: expected 2 cells, but found 1: "1"',
+    '3: cell 3 ("3") has no column name in the header',
+    '4: unexpected "y" after a closing quote',
     [5, '5" disk', '2', null],
     '6: a quote is not closed before the end of the file: "\\"open,2\\n3,4\\n\\n"',
   ])
-  assert.match(`${await read('1,5;2\n', { header: false })}`, /may stand between the cells/)
+  assert.match(`${await read('1,5;2\n', { header: false })}`, /the delimiter is ambiguous/)
 })
 
 test('a record without an end is refused at the limit', async () => {
   const content = Buffer.concat([Buffer.from('a,b\n1,2\n"'), Buffer.alloc(50 * 2 ** 20, 'x')])
-  assert.equal((await read(content, {}, 2 ** 20)).at(-1), 'final 3: it is longer than 48 MiB')
+  assert.equal((await read(content, {}, 2 ** 20)).at(-1), 'final 3: the record is longer than 48 MiB')
 })
 
 test('what is written is read again', async () => {
