@@ -110,7 +110,7 @@ for (const role of ['follower', 'leader'] as const) {
 test('other changes of the table wait for a pending one, and time out without effect', (t) => {
   const { cluster, run, send, beginPaused } = setUp()
   const { answer, resume } = beginPaused(t, cluster.follower, REPLACE_ALL)
-  assert.throws(() => run('TRUNCATE t'), /nothing was changed: another change of 'app.t'/)
+  assert.throws(() => run('TRUNCATE t'), /nothing was changed: another change to 'app.t'/)
   const rename = send(cluster.leader, 'ALTER TABLE app.t RENAME COLUMN tag TO label')
   cluster.pass(100)
   resume()
