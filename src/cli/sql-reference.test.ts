@@ -1,0 +1,76 @@
+/** Tests that docs/reference/sql-statements.md covers every kind of statement and every system table. */
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { parse } from '../sql/parser/parse.ts'
+import type { StatementSyntax } from '../sql/parser/syntax.ts'
+import { systemNamespaces } from '../sql/schema/system-tables.ts'
+import { blocksOf } from '../testing/docs/code-blocks.ts'
+import { projectRoot } from './project-root.ts'
+
+const PAGE = 'docs/reference/sql-statements.md'
+const markdown = readFileSync(join(projectRoot(), PAGE), 'utf8')
+
+/** One statement of each kind, with its keywords in capitals. A new kind does not compile until it is listed here. */
+const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported'>, string>> = {
+  select: 'SELECT 1',
+  insert: 'INSERT INTO t values (1)',
+  update: 'UPDATE t SET a = 1',
+  delete: 'DELETE FROM t',
+  'execute as': "EXECUTE AS USER 'ann' (select 1)",
+  begin: 'BEGIN',
+  commit: 'COMMIT',
+  rollback: 'ROLLBACK',
+  'create table': 'CREATE TABLE t (a int)',
+  'alter table': 'ALTER TABLE t drop a',
+  'drop table': 'DROP TABLE t',
+  truncate: 'TRUNCATE t',
+  'create index': 'CREATE INDEX ON t (a)',
+  'drop index': 'DROP INDEX i',
+  'create namespace': 'CREATE NAMESPACE n',
+  'alter namespace': 'ALTER NAMESPACE n SET OPTIONS (a = 1)',
+  'drop namespace': 'DROP NAMESPACE n',
+  'use namespace': 'USE n',
+  describe: 'DESCRIBE t',
+  show: 'SHOW TABLES',
+  set: 'SET a TO 1',
+  explain: 'EXPLAIN select 1',
+  flush: 'FLUSH TABLE t',
+  'check storage': 'STORAGE CHECK s',
+  'create storage': "CREATE STORAGE s PATH 'p'",
+  'alter storage': "ALTER STORAGE s SET name 'n'",
+  'drop storage': 'DROP STORAGE s',
+  'kill job': "KILL JOB 'j'",
+  'kill live': "KILL LIVE QUERY 'q'",
+  subscribe: 'SUBSCRIBE TO t',
+  'create user': "CREATE USER ann WITH PASSWORD 'p'",
+  'alter user': 'ALTER USER ann RESTORE',
+  'drop user': 'DROP USER ann',
+}
+
+test('every kind of statement has a synopsis', () => {
+  const synopses = blocksOf(PAGE, markdown)
+    .filter(({ language }) => language === 'text')
+    .flatMap(({ text }) => text.split('\n').filter((line) => /^\S/.test(line)))
+  for (const [kind, example] of Object.entries(EXAMPLES)) {
+    assert.equal(parse(example)[0]?.statement.kind, kind)
+    const keywords = example.match(/\b[A-Z]+\b/g) ?? []
+    // Only a brace or one optional word may come before the first keyword.
+    const pattern = new RegExp(`^(?:\\{ |\\[\\w+\\] )?${keywords.join('\\b.*\\b')}\\b`)
+    assert.ok(
+      synopses.some((line) => pattern.test(line)),
+      `${PAGE} has no synopsis for ${keywords.join(' ')}`,
+    )
+  }
+})
+
+test('every system table is listed', () => {
+  const [, section = ''] = /^## System tables\n([\s\S]*?)^## /m.exec(markdown) ?? []
+  const tables = [...systemNamespaces.values()].flatMap(({ tables }) => [...tables.values()])
+  assert.ok(tables.length > 20)
+  assert.deepEqual(
+    tables.map(({ name }) => name).filter((name) => !section.includes(`\`${name}\``)),
+    [],
+  )
+})
