@@ -104,10 +104,10 @@ describe('kvorum cluster', () => {
     assert.equal(compat.status, 2)
     assert.match(
       compat.stderr,
-      /Cannot change --tls and --compat while nodes run\n {2}try: kvorum cluster stop/,
+      /Cannot change --tls and --compat while nodes are running\n {2}try: run kvorum cluster stop/,
     )
     const ports = await workspace.run('cluster', 'start', '--redis-port', '1')
-    assert.match(ports.stderr, /Cannot change ports while nodes run/)
+    assert.match(ports.stderr, /Cannot change ports while nodes are running/)
   })
 
   /** Polls `cluster status` until it shows the lines, because a stalled node is briefly reported as down. */
@@ -143,10 +143,10 @@ describe('kvorum cluster', () => {
     assert.equal((await workspace.run('get')).status, 2)
     const never = await workspace.run('set', 'key', 'v', '--ttl', '0')
     assert.equal(never.status, 2)
-    assert.match(never.stderr, /'--ttl <SECONDS>' argument '0' is invalid. Wanted a whole number from 1 /)
+    assert.match(never.stderr, /'--ttl <SECONDS>' argument '0' is invalid. Expected an integer from 1 /)
     const nowhere = await workspace.run('health', '--http-url', 'garbage')
     assert.equal(nowhere.status, 2)
-    assert.match(nowhere.stderr, /Cannot use 'garbage' for --http-url: wanted http/)
+    assert.match(nowhere.stderr, /Cannot use 'garbage' for --http-url: expected http/)
   })
 
   test('shell on a pipe prints bare replies and fails when one was an error', async () => {
@@ -215,7 +215,7 @@ describe('kvorum cluster, when things go wrong', () => {
     assert.equal(result.status, 1)
     // These lines are printed before any node is ready.
     assert.match(result.stdout, /^Starting node1 .*\nStarting node2 .*\nStarting node3 .*\n$/)
-    assert.match(result.stderr, /node3 ended while starting \(exit status 1\):\n.*cannot open the log/)
+    assert.match(result.stderr, /node3 exited during startup \(exit status 1\):\n.*cannot open the log/)
     const again = await workspace.start()
     // Among fake nodes, the last live one leads until a leadership transfer is requested.
     const lines = again.stdout.replaceAll(/port \d+/g, 'port').split('\n')

@@ -25,7 +25,7 @@ describe('kvorum demo', () => {
     assert.equal(status, 0, stdout + stderr)
     assert.match(stdout, /^Starting a temporary cluster/)
     assert.match(stdout, /✓ digits -> \{"status":"OK","value":"42"\}/)
-    assert.match(stdout, /The temporary cluster and its data are removed/)
+    assert.match(stdout, /Removed the temporary cluster and its data/)
   })
 
   test('removes it when it is interrupted', async () => {
@@ -38,7 +38,7 @@ describe('kvorum demo', () => {
     })
     const status = await new Promise((resolve) => child.once('close', resolve))
     assert.equal(status, 130, text)
-    assert.match(text, /The temporary cluster and its data are removed/)
+    assert.match(text, /Removed the temporary cluster and its data/)
   })
 
   test('shows every scene, and takes commands, on a cluster for the clients of the first system', async () => {
@@ -54,7 +54,7 @@ describe('kvorum demo', () => {
         assert.match(all.stdout, new RegExp(`=== ${scene} ===`))
       }
       assert.ok(!all.stdout.includes('✗'))
-      assert.match(all.stdout, /node[23] leads now/)
+      assert.match(all.stdout, /node[23] is the new leader/)
       assert.match(all.stdout, /✓ visits seen by the watch, none missed -> \d{3}/)
       const typed = await run(
         ['demo', 'interactive', '--port', `${port}`],
@@ -76,6 +76,6 @@ describe('kvorum demo', () => {
     const { status, stderr } = await run(['demo', '--port', `${port}`])
     await run(['cluster', 'stop', '--data', 'one'])
     assert.equal(status, 1)
-    assert.match(stderr, /does not answer in JSON.*[\s\S]*cluster start --compat s1/)
+    assert.match(stderr, /does not reply in JSON.*[\s\S]*cluster start --compat s1/)
   })
 })

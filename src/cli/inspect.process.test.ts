@@ -51,7 +51,7 @@ test('a running node is refused, a killed one is told of and left as it is', asy
   const { data } = node.options
   const running = await runKvorum(['inspect', data])
   assert.equal(running.status, 2)
-  assert.match(running.stderr, /is in use by process \d+ on \S+: stop that node first/)
+  assert.match(running.stderr, /is in use by process \d+ on \S+\. Stop that node first/)
 
   for (let i = 0; i < 300; i++) await node.command('SET', `key ${i}`, 'v'.repeat(5_000))
   await until(
@@ -62,10 +62,10 @@ test('a running node is refused, a killed one is told of and left as it is', asy
 
   const { status, stdout, stderr } = await inspect(data)
   assert.equal(`${status}${stderr}`, '0')
-  assert.match(stdout, /: the node n1\n/)
+  assert.match(stdout, /: node n1\n/)
   assert.match(stdout, /keys +\d+ in database \d/)
   assert.match(stdout, /log +entries \d+ to \d+, term \d+/)
-  assert.match(stdout, /Nothing is wrong\./)
+  assert.match(stdout, /No problems found\./)
   const { nodes } = JSON.parse((await inspect(data, '--json')).stdout)
   assert.equal(nodes[0].whole, true)
   assert.equal(nodes[0].identity.node, 'n1')
@@ -83,8 +83,8 @@ test('every damage is told of, with what it means and what to do', async () => {
       stdout,
       new RegExp(`✗ store/${name} at offset 0: block checksum\n +this node has lost keys or rows`),
     )
-  assert.match(stdout, /kvorum restore BACKUP --data NEW-FOLDER/)
-  assert.match(stderr, /1 of 1 folders cannot be used/)
+  assert.match(stdout, /kvorum restore BACKUP --data NEW-DIR/)
+  assert.match(stderr, /Found problems in 1 of 1 data directories/)
   for (const path of damaged) flip(path, 10)
 
   const manifest = readFileSync(join(data, 'store', 'manifest'))
@@ -92,7 +92,7 @@ test('every damage is told of, with what it means and what to do', async () => {
   const { nodes } = JSON.parse((await inspect(data, '--json')).stdout)
   assert.deepEqual(
     nodes[0].findings.map(({ kind, file, means }: Record<string, string>) => [kind, file, means]),
-    [['missing', 'store/manifest', 'only the list of tables is gone, not the tables']],
+    [['missing', 'store/manifest', 'the list of SSTables is lost, but the SSTables themselves are not']],
   )
   writeFileSync(join(data, 'store', 'manifest'), manifest)
   assert.equal((await inspect(data)).status, 0)
@@ -106,10 +106,10 @@ test('whatever else it is given, it says what that is', async () => {
     return path
   }
   const cases: [string, RegExp][] = [
-    [make('empty'), /empty is empty: a node that starts with it begins without data/],
-    [make('backups', '20261224T011100Z-7.backup'), /holds backups\n {2}try: kvorum backup verify \//],
-    [make('other', 'a\u001b[31mb', 'c'), /holds nothing of kvorum, but a\\x1b\[31mb, c\n/],
-    [join(folder, 'none'), /There is no folder/],
+    [make('empty'), /empty is empty\. A node that starts with it has no data/],
+    [make('backups', '20261224T011100Z-7.backup'), /is a backup destination, not a data directory\n {2}try: kvorum backup verify \//],
+    [make('other', 'a\u001b[31mb', 'c'), /is not a Kvorum data directory\. It contains a\\x1b\[31mb, c\n/],
+    [join(folder, 'none'), /Directory .* does not exist/],
     [join(folder, 'other', 'c'), /is a file/],
   ]
   for (const [path, text] of cases) {
@@ -126,7 +126,7 @@ test('an unfinished restore is named, and nothing else of it', async () => {
   writeFileSync(join(directory, 'IDENTITY'), encodeIdentity(identity))
   const { status, stdout } = await inspect(directory)
   assert.equal(status, 1)
-  assert.match(stdout, /'kvorum restore' has not come to its end\n.*\n +Run the same command again\.\n$/)
+  assert.match(stdout, /'kvorum restore' has not come to its end\n.*\n +Run the interrupted command again\.\n$/)
 })
 
 test('a cluster’s folder: each node by itself; names in files stay text, a newer format is no damage', async () => {
@@ -141,7 +141,7 @@ test('a cluster’s folder: each node by itself; names in files stay text, a new
   assert.equal(status, 1)
   assert.match(stdout, /n1: a node\n/)
   assert.match(stdout, /✗ IDENTITY at offset 0: its checksum does not match/)
-  assert.match(stdout, /✗ IDENTITY at offset 0: format version 3 is not known\n.*nothing is lost/)
+  assert.match(stdout, /✗ IDENTITY at offset 0: format version 3 is not known\n.*no data is lost/)
   assert.ok(!stdout.includes('\u001b'))
   assert.match(stderr, /2 of 2 folders/)
 })

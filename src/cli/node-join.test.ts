@@ -50,7 +50,7 @@ test('it asks again until the node is a member, also when the server that it ask
   assert.deepEqual(asked, Array(4).fill('KVORUM NODE ADD n4 n4:9090 WAIT 1000'))
   const [copying = '', ...rest] = written
   assert.match(copying, /Copying \[#{12}\.{12}\] 50 % of 1\.0 GB/)
-  assert.match(rest.join(''), /Catching up \[.*\] 99 % of 1000 entries/)
+  assert.match(rest.join(''), /Catching up \[.*\] 99% of 1000 entries/)
   assert.equal(rest.at(-1), '\r\x1b[K')
 })
 
@@ -62,7 +62,7 @@ test('a refusal ends it, and so does a connection that is lost before the node l
 
 test('a time that was given is one for all of it', async (t) => {
   const { end } = await join(t, Array(1_000_000).fill(news('bytes', 1, 2)), 2_000)
-  assert.match(end, /^n4 is still learning all data, and becomes a member by itself;/)
+  assert.match(end, /^n4 is still catching up and will become a voter automatically\./)
 })
 
 test('a server that does not know WAIT is asked without', async (t) => {

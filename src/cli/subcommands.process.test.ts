@@ -117,7 +117,7 @@ test('txn ends with 4 when a compare fails, and names the line of what a node re
   assert.deepEqual(failed, {
     status: 4,
     stdout: 'FAILURE\n\nfew:a\n{"a": 1.10}\n',
-    stderr: 'error: The compare in line 2 does not hold\n',
+    stderr: 'error: The comparison on line 2 failed\n',
   })
   const refused = await run(['txn'], { input: '\nput a 1\nput b 2 --ttl=soon\n' })
   assert.deepEqual([refused.status, await ask('EXISTS', 'a')], [2, '0'])
@@ -136,7 +136,7 @@ test('a command of Redis is raw in a pipe and typed on a terminal, where nothing
   assert.equal((await run(['get', 'text'], { env: TERMINAL })).stdout, 'ü\\x1b[2J\\u{202e}\n')
   assert.equal(
     (await run(['get', HOSTILE], { env: TERMINAL })).stderr,
-    "error: There is no key 'ü\\x1b[2J\\u{202e}'\n",
+    "error: Key 'ü\\x1b[2J\\u{202e}' does not exist\n",
   )
   const wrong = await run(['--json', '--', 'INCR', 'hash'])
   assert.deepEqual([wrong.status, JSON.parse(wrong.stderr).error.code], [4, 'WRONG_TYPE'])
@@ -269,8 +269,8 @@ test('top and doctor name the member that is down, and then that there is no maj
   assert.equal(status, 7)
   assert.match(
     stdout,
-    /^FAIL +leader +no majority: 1 of 3 voters answer, 2 are needed\n +mend: Start n\d, n\d /m,
+    /^FAIL +leader +no quorum: 1 of 3 voters respond, but 2 are required\n +fix: Start n\d, n\d /m,
   )
   assert.match(stdout, /^FAIL +commit /m)
-  assert.match(stdout, /^unchecked +disk space +not on n\d, n\d/m)
+  assert.match(stdout, /^unchecked +disk space +could not check n\d, n\d/m)
 })

@@ -19,7 +19,7 @@ async function newestIn(destination: string): Promise<string[]> {
   const { status, stdout, stderr } = await runKvorum(['backup', 'list', destination])
   assert.equal(`${status}${stderr}`, '0')
   const lines = stdout.trimEnd().split('\n')
-  const at = lines.findIndex((line) => line.startsWith('newest state of cluster '))
+  const at = lines.findIndex((line) => line.startsWith('latest restorable state of cluster '))
   assert.ok(at > 0, stdout)
   return lines.slice(at)
 }
@@ -64,8 +64,8 @@ test('each cluster has a line, and the newest state is the last', async () => {
     writeFileSync(file, destination.disk.peek(`${DESTINATION_PATH}/${path}`) ?? '')
   }
   assert.deepEqual(await newestIn(join(folder, 'two')), [
-    `newest state of cluster ${'b'.repeat(32)}: 2026-12-24T02:00:00Z, entry 3`,
-    `newest state of cluster ${'a'.repeat(32)}: 2026-12-24T03:00:00Z, entry 2`,
+    `latest restorable state of cluster ${'b'.repeat(32)}: 2026-12-24T02:00:00Z, entry 3`,
+    `latest restorable state of cluster ${'a'.repeat(32)}: 2026-12-24T03:00:00Z, entry 2`,
   ])
   const { stdout } = await runKvorum(['backup', 'list', join(folder, 'two'), '--json'])
   const { newest } = JSON.parse(stdout)

@@ -89,7 +89,7 @@ test('a backup is one line, files that nobody else reads, and copies only what i
   assert.deepEqual([first.status, first.stderr], [0, ''])
   assert.match(
     first.stdout,
-    /my backups\/\w+-40-01234567-[0-9a-f]{8}\.backup: revision 7, 3 keys, 2 rows; [\d.]+ kB, [\d.]+ kB of them new\n$/,
+    /my backups\/\w+-40-01234567-[0-9a-f]{8}\.backup: revision 7, 3 keys, 2 rows; [\d.]+ kB in total, [\d.]+ kB copied\n$/,
   )
   assert.ok(state.tables.size > 1)
   for (const file of filesIn('my backups')) assert.equal(statSync(file).mode & 0o777, 0o600, file)
@@ -117,10 +117,10 @@ test('what a former cluster has goes when somebody says so, and nothing of the o
   await backup('--to', 'former')
   const remove = (...args: readonly string[]): Promise<CliResult> => backup('remove', 'former', ...args)
   for (const [args, message] of [
-    [[], /Say whose backups go/],
-    [['--cluster', 'fedcba98'], /fedcba98 is the cluster that runs: its backups stay/],
-    [['--cluster', '0123abcd'], /former has nothing of a cluster 0123abcd/],
-    [['--cluster', '01234567'], /1 backup, the newest of 2.*\n.*cluster fedcba9876543210 .*\n.*add --yes/s],
+    [[], /--cluster must be the first 8 hexadecimal digits/],
+    [['--cluster', 'fedcba98'], /backups of fedcba98: it is the running cluster/],
+    [['--cluster', '0123abcd'], /former has no backups or archived log of cluster 0123abcd/],
+    [['--cluster', '01234567'], /1 backup \(the newest is from 2.*\n.*cluster is fedcba9876543210 .*\n.*add --yes/s],
   ] as const) {
     const { status, stderr } = await remove(...args)
     assert.notEqual(status, 0)
@@ -128,7 +128,7 @@ test('what a former cluster has goes when somebody says so, and nothing of the o
   }
   assert.equal((await verified(join(folder, 'former'))).backups.length, 2)
   const { status, stdout, stderr } = await remove('--cluster', '01234567', '--yes')
-  assert.deepEqual([status, stdout, stderr], [0, 'Removed 1 backup of the cluster 01234567\n', ''])
+  assert.deepEqual([status, stdout, stderr], [0, 'Removed 1 backup of cluster 01234567\n', ''])
   const { backups, damages } = await verified(join(folder, 'former'))
   assert.deepEqual([backups.length, damages, readdirSync(log)], [1, [], []])
 })
@@ -152,7 +152,7 @@ test('a node that goes away in the middle is named, and another one gives the ba
   assert.equal(result.status, 0, result.stderr)
   assert.match(
     result.stderr,
-    new RegExp(`^redis://127.0.0.1:${port} gives no backup: .*\\nTrying another node\\n$`),
+    new RegExp(`^Backup from redis://127.0.0.1:${port} failed: .*\\nTrying another node\\n$`),
   )
   const { backups, damages } = await verified(join(folder, 'broken'))
   assert.deepEqual([backups.length, damages], [1, []])
@@ -190,10 +190,10 @@ test('what is wrong is named, and nothing is made there', async (t) => {
   for (const [args, status, said] of [
     [['--to', 'file'], 2, /Cannot use .*\/file: a file is in its place/],
     [['--to', 'file/below'], 2, /Cannot use .*\/file\/below: a file is in its place/],
-    [['--to', ''], 2, /Say where the backup goes\n {2}try: kvorum backup --to FOLDER/],
-    [[], 2, /Say where the backup goes/],
+    [['--to', ''], 2, /No backup destination was given\n {2}try: kvorum backup --to DIR/],
+    [[], 2, /No backup destination was given/],
     [['--to', 'none', '--key-file', 'missing'], 2, /Cannot use the key file missing: /],
-    [['--to', 'none', '--keep', '0'], 2, /Wanted a whole number from 1/],
+    [['--to', 'none', '--keep', '0'], 2, /Expected an integer from 1/],
   ] as const) {
     const result = await backup(...args)
     assert.match(result.stderr, said)

@@ -67,7 +67,7 @@ describe('kvorum cert', () => {
     const serials = [read('gone.crt').serialNumber]
     await cert('node', 'gone', '--renew')
     serials.push(read('gone.crt').serialNumber)
-    assert.match((await cert('revoke', 'gone')).stdout, /tls_crl = "\S+ca\.crl".*kill -HUP;\n.*--tls-crl/)
+    assert.match((await cert('revoke', 'gone')).stdout, /tls_crl = "\S+ca\.crl".*SIGHUP,\n.*--tls-crl/)
     const list = () => readRevocationList(readFileSync(join(folder, 'kvorum-certs', 'ca.crl'), 'utf8'))
     assert.deepEqual(
       list()
@@ -76,21 +76,21 @@ describe('kvorum cert', () => {
       serials.sort(),
     )
 
-    assert.match((await cert('node', 'gone')).stdout, /Made .*gone\.crt/)
+    assert.match((await cert('node', 'gone')).stdout, /Created .*gone\.crt/)
     assert.ok(!serials.includes(read('gone.crt').serialNumber))
     await cert('revoke', 'left')
     assert.equal((await cert('revoke')).status, 0)
     assert.equal(list().revoked.length, 3)
     assert.equal(list().number, 3)
-    assert.match((await cert('revoke', 'nobody')).stderr, /no certificate of nobody/)
+    assert.match((await cert('revoke', 'nobody')).stderr, /no certificate for nobody/)
     assert.equal((await cert('revoke', 'ca')).status, 2)
   })
 
   test('says what is missing or wrong', async () => {
     const none = await cert('node', 'n9', '--out', 'elsewhere')
-    assert.match(none.stderr, /no authority in elsewhere.*\n.*kvorum cert ca --out elsewhere/)
-    assert.match((await cert('node', 'n9', '--renew')).stderr, /Cannot renew: there is no .*n9\.crt/)
-    assert.match((await cert('node', 'ca')).stderr, /name of the authority/)
+    assert.match(none.stderr, /no CA in elsewhere.*\n.*kvorum cert ca --out elsewhere/)
+    assert.match((await cert('node', 'n9', '--renew')).stderr, /Cannot renew: .*n9\.crt or .* does not exist/)
+    assert.match((await cert('node', 'ca')).stderr, /reserved for the CA/)
     assert.equal((await cert('node', 'n9', '--host', 'not a host')).status, 2)
     assert.equal((await cert('ca', '--days', '0')).status, 2)
     for (const subcommand of ['node', 'client', 'revoke']) {
@@ -123,7 +123,7 @@ test('an authority that was put there by hand is looked at before it signs', asy
   const refusals = [
     [
       rsa.export({ type: 'pkcs8', format: 'pem' }),
-      /ca\.key is of the kind rsa: wanted one of an elliptic curve/,
+      /ca\.key has type rsa, but an elliptic-curve \(EC\) key is required/,
     ],
     [newKey(), /ca\.key does not belong to the certificate/],
     [cert, /no private key in PEM form in ca\.key: it holds a certificate/],

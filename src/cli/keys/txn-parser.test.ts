@@ -38,14 +38,14 @@ test('JSON goes as it is, and the lines of its elements are known', () => {
 
 test('a mistake names its line', () => {
   for (const [lines, message] of [
-    [['put a 1'], /^line 1: wanted a compare/],
-    [['ver("a") = "1"', 'mod("a") = "x"'], /^line 2: mod is compared with a whole number/],
-    [['', 'put a "1'], /^line 2: a quote is not closed/],
-    [['', 'get a', 'del a z'], /^line 3: wanted get KEY/],
-    [['', '', 'del a --prefix'], /^line 3: there is no --prefix/],
-    [['', '', '', 'get a'], /^line 4: the transaction has ended/],
-    [['{"then": [', '{"op": "get"},', '{"op": get}', ']}'], /^line 3: this is not JSON/],
-    [['{"then": [', '{"op": "get"}', '{"op": "get"}', ']}'], /^line 3: this is not JSON/],
+    [['put a 1'], /^line 1: expected a comparison/],
+    [['ver("a") = "1"', 'mod("a") = "x"'], /^line 2: mod must be compared with an integer/],
+    [['', 'put a "1'], /^line 2: unterminated quoted string/],
+    [['', 'get a', 'del a z'], /^line 3: expected get KEY/],
+    [['', '', 'del a --prefix'], /^line 3: unknown option --prefix/],
+    [['', '', '', 'get a'], /^line 4: unexpected input after the third empty line/],
+    [['{"then": [', '{"op": "get"},', '{"op": get}', ']}'], /^line 3: invalid JSON/],
+    [['{"then": [', '{"op": "get"}', '{"op": "get"}', ']}'], /^line 3: invalid JSON/],
     [['', ''], /no transaction/],
   ] as const) {
     assert.throws(() => parse(...lines), { message, exitCode: 2 })

@@ -46,7 +46,7 @@ test('who waits in vain is told why, in words', async () => {
   const link = new HttpLink({ url: [url] }, new RestoreRetryPolicy(() => (nowMs += 121_000)))
   await assert.rejects(
     link.post('/v1/api/sql', {}),
-    /taken no request: 127\.0\.0\.1:\d+: OOM the disks are full$/,
+    /not accepted a request for 120 s: 127\.0\.0\.1:\d+: OOM the disks are full$/,
   )
   link.close()
 })

@@ -164,7 +164,7 @@ test('an index whose name another table has now is left out and named', async ()
   await running.rows('CREATE INDEX by_name ON shop.other (n)')
   const { made, notes, counts } = await bring()
   assert.deepEqual([made, counts.brought], [['table shop.items'], 3])
-  assert.match(notes.join(), /^Made without one of its indexes: table shop\.items\..*by_name.*already exists/)
+  assert.match(notes.join(), /^Recreated table shop\.items without one of its indexes: .*by_name.*already exists/)
 })
 
 test('who is absent is made again with all but a password, and has his rows', async () => {
@@ -177,7 +177,7 @@ test('who is absent is made again with all but a password, and has his rows', as
   })
   const { made, notes, counts } = await bring()
   assert.deepEqual([made, counts.brought, counts.failed], [['user dan', 'table shop.own'], 2, 0])
-  assert.match(notes.join(), /^Users without a password, who cannot log in: dan\./)
+  assert.match(notes.join(), /^These users were restored without a password and cannot log in: dan\./)
   const users = "SELECT role, email, deleted_at FROM system.users WHERE user_id = 'dan'"
   assert.deepEqual(await running.rows(users), [['service', 'dan@x', null]])
   const row = running.executor.store.get(accountKey('dan')) ?? Buffer.alloc(0)
@@ -203,6 +203,6 @@ test('whoever was given an erased name gets none of the rows that it had before'
   await running.rows("CREATE USER dan PASSWORD 'another'")
   const { notes, counts } = await bring()
   assert.deepEqual([counts.brought, counts.failed], [1, 0])
-  assert.match(notes.at(-1) ?? '', /^Rows of users who were dropped since are left alone: dan\./)
+  assert.match(notes.at(-1) ?? '', /^Skipped the rows of users who were dropped after the backup: dan\./)
   assert.deepEqual(await running.rows("EXECUTE AS USER 'dan' (SELECT id FROM shop.own)"), [])
 })

@@ -218,8 +218,8 @@ after(() => cluster?.close())
 
 test('where nothing is missing, nothing is changed', async () => {
   assert.deepEqual(await bring(), [
-    `Keys: 0 brought back, ${KEYS} there already`,
-    'Rows: 0 brought back, 10 there already',
+    `Keys: 0 restored, ${KEYS} already present`,
+    'Rows: 0 restored, 10 already present',
   ])
 })
 
@@ -229,11 +229,11 @@ test('behind a FLUSHALL keys of all types are back in all databases, newer ones 
   await node.command('SET', 'large set', 'newer')
   await node.command('SET', 'new', 'key')
   const [dry] = await bring('--dry-run')
-  assert.equal(dry, `Keys: ${KEYS - 1} would be brought back, 1 there already`)
+  assert.equal(dry, `Keys: ${KEYS - 1} would be restored, 1 already present`)
   const size = await node.command('DBSIZE')
   assert.deepEqual(size, { kind: 'integer', value: 2 })
   const [line] = await bring()
-  assert.equal(line, `Keys: ${KEYS - 1} brought back, 1 there already`)
+  assert.equal(line, `Keys: ${KEYS - 1} restored, 1 already present`)
   const states = await statesOf(node)
   for (let database = 1; database < 16; database++) assert.equal(states.get(database), expected.get(database))
   const kept = (state = ''): string[] => state.split('\n').filter((each) => !/^(large set|new) /.test(each))
@@ -251,18 +251,18 @@ test('tables that are gone are made again with all they had, and rows of others 
   await sql(node, 'DROP NAMESPACE shop CASCADE')
   const lines = await bring()
   assert.deepEqual(lines.slice(0, 5), [
-    'Made again: namespace shop',
-    'Made again: table shop.kinds',
-    'Made again: table shop.log',
-    'Made again: table shop.notes',
-    'Made again: table shop.pairs',
+    'Recreated namespace shop',
+    'Recreated table shop.kinds',
+    'Recreated table shop.log',
+    'Recreated table shop.notes',
+    'Recreated table shop.pairs',
   ])
-  assert.equal(lines.at(-1), 'Rows: 13 brought back, 0 there already')
+  assert.equal(lines.at(-1), 'Rows: 13 restored, 0 already present')
   for (const [text, rows] of expectedRows) assert.deepEqual(await sql(node, text), rows, text)
   await sql(node, 'DELETE FROM shop.pairs WHERE a = 1')
   await sql(node, `INSERT INTO shop.pairs VALUES (1, 'x', 100)`)
   await sql(node, 'ALTER TABLE shop.pairs DROP COLUMN v')
-  assert.deepEqual(await bring('--table', 'shop.pairs'), ['Rows: 1 brought back, 2 there already'])
+  assert.deepEqual(await bring('--table', 'shop.pairs'), ['Rows: 1 restored, 2 already present'])
   assert.equal((await sql(node, 'SELECT * FROM shop.pairs')).length, 3)
 })
 
@@ -270,14 +270,14 @@ test('rows of users come back to each of them, and to nobody who was dropped', a
   const node = cluster.node(2)
   await sql(node, "EXECUTE AS USER 'ann' (DELETE FROM shop.notes WHERE id = 1)")
   await sql(node, "UPDATE shop.notes SET text = 'newer' WHERE id = 1")
-  assert.deepEqual(await bring('--table', 'shop.notes'), ['Rows: 1 brought back, 3 there already'])
+  assert.deepEqual(await bring('--table', 'shop.notes'), ['Rows: 1 restored, 3 already present'])
   const hers = "EXECUTE AS USER 'ann' (SELECT id, text FROM shop.notes ORDER BY id)"
   assert.deepEqual(await sql(node, hers), expectedRows.get(hers))
   assert.deepEqual(await sql(node, 'SELECT text FROM shop.notes'), [['newer']])
   await sql(node, "DROP USER ann; CREATE USER ann WITH PASSWORD 'another'")
   const { stdout, stderr } = await runKvorum(words('restore', place, '--missing', '--table', 'shop.notes'))
-  assert.match(stdout, /^Rows: 0 brought back, 2 there already$/m)
-  assert.match(stderr, /^Rows of users who were dropped since are left alone: ann\./m)
+  assert.match(stdout, /^Rows: 0 restored, 2 already present$/m)
+  assert.match(stderr, /^Skipped the rows of users who were dropped after the backup: ann\./m)
   assert.deepEqual(await sql(node, hers), [])
 })
 
@@ -286,13 +286,13 @@ test('rows without a primary key: a changed one is not doubled, unless the table
   await sql(node, `DELETE FROM shop.log WHERE line = 'other'`)
   await sql(node, `UPDATE shop.log SET line = 'changed' WHERE line = 'same'`)
   const { stdout, stderr } = await runKvorum(words('restore', place, '--missing'))
-  assert.match(stdout, /^Rows: 0 brought back, 8 there already$/m)
-  assert.match(stderr, /^Left alone: shop\.log has rows and no primary key.*--table shop\.log/m)
-  assert.doesNotMatch(stderr, /Nothing of it is missing/)
-  assert.deepEqual(await bring('--table', 'shop.log'), ['Rows: 3 brought back, 0 there already'])
+  assert.match(stdout, /^Rows: 0 restored, 8 already present$/m)
+  assert.match(stderr, /^Skipped shop\.log: it has rows but no primary key.*--table shop\.log/m)
+  assert.doesNotMatch(stderr, /already has everything in this backup/)
+  assert.deepEqual(await bring('--table', 'shop.log'), ['Rows: 3 restored, 0 already present'])
   await sql(node, 'ALTER TABLE shop.log ALTER COLUMN n TYPE TEXT')
   const altered = await runKvorum(words('restore', place, '--missing', '--table', 'shop.log'))
-  assert.match(altered.stdout, /no primary key, and columns of other types now/)
+  assert.match(altered.stdout, /no primary key, and its column types have changed/)
   assert.equal(altered.status, 1)
 })
 
@@ -300,7 +300,7 @@ test('only what is asked for; Ctrl-C leaves no files; a leader that is killed me
   const node = cluster.node(0)
   await node.command('FLUSHALL')
   assert.deepEqual(await bring('--match', 'text*', '--database', '3'), [
-    'Keys: 1 brought back, 0 there already',
+    'Keys: 1 restored, 0 already present',
   ])
   const begun = spawn(process.execPath, [ENTRY, ...words('restore', place, '--missing')])
   const count = async (): Promise<boolean> => {

@@ -27,6 +27,6 @@ test('one that was asked all that time is given up, unless it has answered somet
     if (attempts++ === 0) await retryPolicy.retry(async () => 'something else')
     throw new RetryableError('no leader', false)
   })
-  await assert.rejects(asked, /^CliError: For 120 s the cluster has taken no request: no leader$/)
+  await assert.rejects(asked, /^CliError: The cluster has not accepted a request for 120 s: no leader$/)
   assert.equal(attempts, 2)
 })

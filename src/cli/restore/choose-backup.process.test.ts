@@ -73,7 +73,7 @@ test('backups of several clusters are offered with all of their log, and none wi
   const destination = await unpackBackup('place')
   await unpackDecrypted(destination)
   const { stderr } = await restore(destination, 'unsaid')
-  assert.match(stderr, /backups of 2 clusters in .*: say which/)
+  assert.match(stderr, /contains backups of 2 clusters\. Choose one/)
   const offers = [...stderr.matchAll(/(\S+\.backup) --until (\S+)/g)].map(([, file, until]) => ({
     file,
     until,
@@ -86,7 +86,7 @@ test('backups of several clusters are offered with all of their log, and none wi
       `log to ${until}`,
     )
     const alone = await restore(file, `alone ${at}`)
-    assert.ok(alone.stderr.includes(`--until ${until} takes that, too`), alone.stderr)
+    assert.ok(alone.stderr.includes(`To include it, add --until ${until}`), alone.stderr)
     const whole = await restore(file, `whole ${at}`, '--until', until)
     assert.match(whole.stdout, new RegExp(`\\(entry ${lastEntry}, `), whole.stderr)
   }
@@ -120,7 +120,7 @@ test('a backup of machines that were put back can be had, though log from before
       'backup',
     ),
   )
-  assert.doesNotMatch((await restore(file, 'put back alone')).stderr, /takes that, too/)
+  assert.doesNotMatch((await restore(file, 'put back alone')).stderr, /To include it, add --until/)
 })
 
 test('an empty cluster that was saved to the same place is left out, until something was written to it', async () => {
@@ -141,10 +141,10 @@ test('an empty cluster that was saved to the same place is left out, until somet
   await log(6, encodeTick({ stampMs: 1, wallMs: null }), EntryKind.tick)
   const { status, stdout, stderr } = await restore(destination, 'of the one with data')
   assert.equal(status, 0, stderr)
-  assert.match(stderr, /left out: backups of cluster eeeeeeee, which never had data/)
+  assert.match(stderr, /Ignoring the backups of cluster eeeeeeee, which never had any data/)
   assert.doesNotMatch(stdout, /Restored 0 keys/)
   await log(7, encodeStamp(2), EntryKind.commands)
-  assert.match((await restore(destination, 'unsaid too')).stderr, /backups of 2 clusters in .*: say which/)
+  assert.match((await restore(destination, 'unsaid too')).stderr, /contains backups of 2 clusters\. Choose one/)
 })
 
 test('a cleaner that runs between the copy and the log takes nothing of either', async () => {
@@ -227,5 +227,5 @@ await withBackup({ backup: process.argv[1], keyFile: null, untilMs: null }, asyn
 test('a place that is not there is told as that', async () => {
   const { status, stderr } = await restore(join(folder, 'typo'), 'data')
   assert.equal(status, 2)
-  assert.match(stderr, /There is no folder .*typo/)
+  assert.match(stderr, /Directory .*typo does not exist/)
 })

@@ -27,10 +27,10 @@ test('two of three are lost under load: the third goes on with every write that 
     const data = ['--data', survivor.options.data]
     const unsure = await runKvorum(['recover', ...data])
     assert.equal(unsure.status, 2, unsure.stderr)
-    assert.match(unsure.stderr, /n\d is a member of cluster \w+, with n\d and n\d\.(.|\n)*try: add --yes/)
+    assert.match(unsure.stderr, /n\d is a voting member\. The cluster is \w+, and its other members are n\d and n\d\.(.|\n)*try: add --yes/)
     const { status, stdout, stderr } = await runKvorum(['recover', ...data, '--yes'])
     assert.equal(status, 0, stderr)
-    assert.match(stdout, /n\d is the new cluster \w+, with all up to entry \d+/)
+    assert.match(stdout, /Recovered n\d as the new cluster \w+, with all data up to entry \d+/)
     // Restart with the old flags, including the list of three members.
     await survivor.restart()
     await writer.verify(survivor)

@@ -56,7 +56,7 @@ test('a node starts from a restored folder under another name, and others join i
     assert.equal(status, 0, stderr)
     assert.match(
       stdout,
-      new RegExp(`Restored ${KEYS} keys and 0 rows as of \\d{4}-.* for the node new, as the new cluster`),
+      new RegExp(`Restored ${KEYS} keys and 0 rows as of \\d{4}-.* for node new\\. The new cluster ID is`),
     )
     assertPrivate(node.options.data)
     await node.restart()
@@ -72,7 +72,7 @@ test('a node starts from a restored folder under another name, and others join i
     const unsaid = await restore(destination, join(cluster.folder, 'unsaid'))
     assert.match(
       unsaid.stderr,
-      new RegExp(`backups of 2 clusters in .*: say which(.|\\n)*${KEYS} keys, 0 rows, of`),
+      new RegExp(`contains backups of 2 clusters\\. Choose one(.|\\n)*${KEYS} keys, 0 rows, as of`),
     )
     const again = await restore(
       join(destination, must(readdirSync(destination).find(isBackup), 'backup')),
@@ -139,9 +139,9 @@ test('damaged, cut and encrypted backups are refused by the name of the file, an
     assert.match(await refused('--key-file', key), /not encrypted/)
     assert.match(
       await refused('--until', '2001-01-01 10:00'),
-      /The first backup in .*place is of .*nothing earlier/,
+      /The oldest backup in .*place contains data as of .*Nothing earlier/,
     )
-    assert.match(await refused('--until', 'noon'), /Cannot use 'noon' for --until: wanted a time/)
+    assert.match(await refused('--until', 'noon'), /Cannot use 'noon' for --until: expected a time/)
     const letters = join(cluster.folder, 'letters')
     mkdirSync(letters)
     writeFileSync(join(letters, 'letter.txt'), 'dear')

@@ -43,13 +43,13 @@ describe('scripts/cluster.sh --local', () => {
     assert.equal(tested.status, 0, tested.output)
     const said = [
       'Cluster Ready!\n[\\s\\S]*Node 1: http://127\\.0\\.0\\.1:\\d+\n',
-      'node 2 is back and has caught up',
-      'node 3 is back and has what it missed',
-      'node 3 makes, changes, reads and removes rows',
-      'all nodes know the same members, and one leader\nAll 18 checks passed.\n',
+      'node 2 has restarted and caught up',
+      'node 3 has reconnected and caught up',
+      'node 3 inserts, updates, reads and deletes rows',
+      'all nodes agree on the members and the leader\nAll 18 checks passed.\n',
     ]
     assert.match(tested.output, new RegExp(said.map((line) => `✓ ${line}`).join('[\\s\\S]*')))
-    assert.match((await script(['smoke'])).output, /✓ node \d makes, .*\nAll 2 checks passed\.\n$/)
+    assert.match((await script(['smoke'])).output, /✓ node \d inserts, .*\nAll 2 checks passed\.\n$/)
     const { output } = await script(['status'])
     assert.equal(output.match(/● Healthy/g)?.length, 3)
     assert.equal(output.match(/\(leader\)/g)?.length, 1)

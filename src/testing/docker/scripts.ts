@@ -64,7 +64,7 @@ export async function clusterScript(): Promise<ScenarioMetrics> {
   assert.match(await script('logs', '1'), /simple-kv-node1/)
   assert.equal(await scriptWithInput('id -u', 'shell', '1'), '1000\n')
   await assert.rejects(scriptWithInput('n', 'clean'), /nothing was removed/)
-  await assert.rejects(script('stop', '2'), /too many words: stop 2/)
+  await assert.rejects(script('stop', '2'), /too many arguments: stop 2/)
   await script('restart')
   await script('stop')
   assert.equal((await script('status')).match(/✗ Not running/g)?.length, 3)

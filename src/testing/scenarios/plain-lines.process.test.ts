@@ -225,7 +225,7 @@ describe('kv-cli.sh', () => {
       assert.match((await runCli(nodes, 'status')).stdout, /node1 .*: DOWN/)
       const { status, stdout, stderr } = await runCli(nodes, 'set', 'a', '1')
       assert.deepEqual([status, stdout], [1, ''])
-      assert.match(stderr, /^Error: Node 'node1' ended the connection without an answer\n/)
+      assert.match(stderr, /^Error: Node 'node1' closed the connection without a reply\n/)
     })
   })
 
