@@ -303,7 +303,7 @@ export class KvEngine implements Engine {
   }
 
   #adoptLevel(level: number): void {
-    if (level > this.#levelMax) throw tooNew(`engine level ${level}`)
+    if (level > this.#levelMax) throw tooNew(`cluster version ${level}`)
     this.#context.engineLevel = level
   }
 

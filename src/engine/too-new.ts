@@ -5,8 +5,8 @@ const CODE = 'UNSUPPORTED'
 
 /** The error to throw. The node must not guess, so it cannot continue with this data. */
 export function tooNew(what: string): Error {
-  const remedy = 'start the node with the version that wrote its data folder, or a later one'
-  return codedError(CODE, `this version of kvorum does not know ${what}; ${remedy}`)
+  const remedy = 'start the node with the version that wrote its data directory, or a later one'
+  return codedError(CODE, `this version of kvorum does not support ${what}; ${remedy}`)
 }
 
 export function isTooNew(error: unknown): error is Error {

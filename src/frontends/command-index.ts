@@ -71,7 +71,7 @@ export class CommandIndex<D> {
       new CommandStats(spec, this.durations.of(spec.kind), loopClock, slow)
     const byName = new Map<string, CommandEntryOf<D>>()
     for (const command of local) {
-      assert(!byName.has(command.spec.name), () => `Local command ${command.spec.name} is there twice`)
+      assert(!byName.has(command.spec.name), () => `Local command ${command.spec.name} is registered twice`)
       byName.set(command.spec.name, localEntry(command, statsOf))
     }
     const onConnections = new Map<string, CommandEntryOf<D>>()

@@ -94,7 +94,7 @@ export class FrontendContext {
     this.certificateEndsMs = options.certificateEndsMs ?? (() => Number.NaN)
     this.acceptPeer = options.acceptPeer ?? null
     this.#refusals = new RefusalReporter(options.clock, (client, reason) =>
-      this.log('warn', 'A client is refused', { client, reason }),
+      this.log('warn', 'Client connection refused', { event: 'client_refused', client, reason }),
     )
     this.loopClock = new LoopClock(options.clock)
     this.runtime = new RuntimeMonitor(options.clock)
@@ -134,7 +134,7 @@ export class FrontendContext {
     this.credentials = new Credentials(options.clock, password, previousPassword)
     this.streamChecks = new StreamChecks(this.clock)
     this.tokens = new AuthTokens(options.clock, this.credentials, () => this.executor.status().clusterId)
-    this.rewriteConfig = options.rewriteConfig ?? (() => Promise.reject(new Error('it is not written here')))
+    this.rewriteConfig = options.rewriteConfig ?? (() => Promise.reject(new Error('rewriting is not supported on this node')))
     this.#sampledAtMs = this.startedAtMs
     this.#sample()
   }

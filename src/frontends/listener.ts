@@ -23,8 +23,8 @@ const KEEP_ALIVE_MS = 300_000
 const REFUSED_MAX = 16
 const TOO_MANY = '-ERR max number of clients reached\r\n'
 const DENIED =
-  'this node takes clients beyond its own machine only with a password: start it with --password, ' +
-  'or with --insecure if everyone who can reach it may read and change everything'
+  'this node accepts remote clients only if a password is set; start it with --password, ' +
+  'or with --insecure to give full access to everyone who can reach it'
 const STAR = 0x2a
 const NOTHING = Buffer.alloc(0)
 
@@ -77,7 +77,7 @@ export class Listener {
       this.#server.listen({ host, port, backlog: 511 }, () => {
         this.#server.removeListener('error', reject)
         this.#server.on('error', (error) =>
-          this.#frontend.log('error', 'A listener failed', { error: String(error) }),
+          this.#frontend.log('error', 'Listener failed', { event: 'listener_failed', error: String(error) }),
         )
         const address = this.#server.address()
         resolve(typeof address === 'object' && address !== null ? address.port : port)
@@ -109,7 +109,7 @@ export class Listener {
   }
 
   #refuseTooMany(socket: Socket): void {
-    this.#frontend.refused(peerOf(socket), 'there are as many clients as may be (CONFIG GET maxclients)')
+    this.#frontend.refused(peerOf(socket), 'the maximum number of clients is reached (see CONFIG GET maxclients)')
     refuseConnection(this.#frontend.clock, socket, TOO_MANY)
     this.#refused.add(socket)
     socket.on('close', () => this.#refused.delete(socket))
@@ -216,7 +216,7 @@ export class Listener {
   }
 
   #refuseRemote(socket: Socket, text: string): void {
-    this.#frontend.refused(peerOf(socket), 'no password is set and it is not on this machine')
+    this.#frontend.refused(peerOf(socket), 'the client is remote and no password is set')
     refuseConnection(this.#frontend.clock, socket, text)
   }
 

@@ -32,7 +32,7 @@ export function encodeAuthStamp({ account, revision, note }: AuthStamp): Buffer 
 export function decodeAuthStamp(bytes: Buffer): AuthStamp {
   const reader = new ByteReader(bytes)
   const format = reader.u8()
-  assert(format === FORMAT, () => `Warrant has format ${format}`)
+  assert(format === FORMAT, () => `Authorization stamp has unknown format ${format}`)
   const authStamp = { account: reader.text(), revision: reader.u64(), note: reader.bytes() }
   reader.end()
   return authStamp

@@ -111,7 +111,7 @@ const CONTENT_TYPE_BYTES_MAX = 255
 /** Validates the counts, sizes and ranges of a client's request (R20). Returns the problem, or null. */
 export function checkKv({ compares, then, otherwise, idempotency }: KvRequest): string | null {
   const count = compares.length + then.length + otherwise.length
-  if (count > limits.kvOperations) return `${count} compares and operations, limit is ${limits.kvOperations}`
+  if (count > limits.kvOperations) return `the request has ${count} comparisons and operations; the limit is ${limits.kvOperations}`
   for (const compare of compares) {
     const problem = checkKey(compare.key) ?? checkCompare(compare)
     if (problem !== null) return problem
@@ -130,10 +130,10 @@ function checkKey(key: Buffer): string | null {
 function checkCompare(compare: KvCompare): string | null {
   if (compare.target === 'exists' || compare.target === 'value') return null
   const { operator, values } = compare
-  if (values.length === 0 || values.length > 255) return 'a compare wants 1 to 255 numbers'
+  if (values.length === 0 || values.length > 255) return 'a comparison requires 1 to 255 numbers'
   if (!values.every((value) => Number.isSafeInteger(value) && value >= 0)) return 'a revision is out of range'
   const single = operator === '<' || operator === '>'
-  return single && values.length !== 1 ? `a compare with '${operator}' wants one number` : null
+  return single && values.length !== 1 ? `a comparison with '${operator}' requires exactly one number` : null
 }
 
 function checkOperation(operation: KvOperation): string | null {
@@ -155,8 +155,8 @@ function contentTypeOf(contentType: string | { readonly set: string | null }): s
 
 function checkIdempotency({ key, fingerprint }: KvIdempotency): string | null {
   const most = limits.idempotencyKeyBytes
-  if (key.length === 0 || key.length > most) return `an idempotency key has 1 to ${most} bytes`
-  return fingerprint.length > most ? `a fingerprint has at most ${most} bytes` : null
+  if (key.length === 0 || key.length > most) return `an idempotency key must be 1 to ${most} bytes long`
+  return fingerprint.length > most ? `a fingerprint may be at most ${most} bytes long` : null
 }
 
 /** The arguments of the command for a request that checkKv() passed. */
@@ -229,9 +229,9 @@ function flagsOf(operation: KvOperation): number {
 
 /** The inverse of encodeKv(). Keys and values are views of `args`. Asserts that the encoding is complete. */
 export function decodeKv(args: readonly Buffer[]): KvRequest {
-  const reader = new ByteReader(must(args[0], 'KV program'))
+  const reader = new ByteReader(must(args[0], 'KV request'))
   const rest = new Arguments(args)
-  assert(reader.u8() === FORMAT, 'KV program has an unknown format')
+  assert(reader.u8() === FORMAT, 'KV request has an unknown format')
   const key = reader.bytes()
   const fingerprint = reader.bytes()
   const compares = Array.from({ length: reader.u32() }, () => decodeCompare(reader, rest))
@@ -269,7 +269,7 @@ function decodeOperation(reader: ByteReader, rest: Arguments): KvOperation {
     case 'put':
       return { kind, key, value: rest.take(), contentType, expiry, previous }
     case 'update': {
-      assert(expiry.kind !== 'lease', 'KV program updates a key under a lease')
+      assert(expiry.kind !== 'lease', 'KV request updates a key under a lease')
       const sets = (flags & SETS_CONTENT_TYPE) !== 0
       return { kind, key, contentType: sets ? { set: contentType } : 'keep', expiry }
     }
@@ -297,10 +297,10 @@ class Arguments {
   }
 
   take(): Buffer {
-    return must(this.#args[this.#next++], 'argument of a KV program')
+    return must(this.#args[this.#next++], 'argument of a KV request')
   }
 
   end(): void {
-    assert(this.#next === this.#args.length, 'KV program has stray arguments')
+    assert(this.#next === this.#args.length, 'KV request has extra arguments')
   }
 }

@@ -6,306 +6,332 @@ const KiB = 1024
 const MiB = 1024 * KiB
 
 export const limits = {
-  /** A key, in bytes. */
+  /** Size of a key. */
   keyBytes: 64 * KiB,
-  /** A value, in bytes. */
+  /** Size of a value. */
   valueBytes: 16 * MiB,
-  /** All arguments of one command together, in bytes. */
+  /** Total size of the arguments of one command. */
   requestBytes: 64 * MiB,
-  /** Arguments of one command. */
+  /** Number of arguments of one command. */
   requestArguments: 1024 * 1024,
-  /** An inline command line, in bytes. */
+  /** Length of an inline command. */
   inlineBytes: 64 * KiB,
-  /** A line of the text protocols (--inline json or plain), in bytes: verb, key and value. */
+  /** Length of a line in the text protocols (--inline json or plain). */
   textLineBytes: 16 * MiB + 65 * KiB,
-  /** Incomplete lines of text clients that exceed 64 KiB, summed over all connections, in bytes. */
+  /** Total size of incomplete text protocol lines over 64 KiB, across all connections. */
   textUnfinishedBytes: 128 * MiB,
-  /** Commands and bytes queued in one MULTI. */
+  /** Commands queued in one MULTI. */
   multiCommands: 10_000,
+  /** Total size of the commands queued in one MULTI. */
   multiBytes: 32 * MiB,
   /** Keys watched by one connection. */
   watchedKeys: 1_000,
-  /** R1: an entry is cut at this size or count; one larger command may fill an entry alone. */
-  entryBytes: 1 * MiB,
-  entryCommands: 1_000,
-  /** What the commands of one entry may write together, in bytes: small commands can write large values. */
+  /** Size of a log entry. A larger command gets an entry of its own. */
+  entryBytes: 1 * MiB, // R1
+  /** Commands in one log entry. */
+  entryCommands: 1_000, // R1
+  /** Total data that the commands of one log entry may write. */
   entryWriteBytes: 128 * MiB,
-  /** The CPU cost of one command, transaction, script or SQL write, in units of about a nanosecond. */
+  /** CPU cost of one command, transaction, script or SQL write. One unit is about a nanosecond. */
   commandCost: 5_000_000_000,
-  /** The memory that one command, transaction, script or SQL write may hold, in bytes. */
+  /** Memory used by one command, transaction, script or SQL write. */
   commandMemoryBytes: 192 * MiB,
-  /** Keys that one DEL or UNLINK deletes atomically; more are deleted in batches. */
+  /** Keys that one DEL or UNLINK deletes atomically. More keys are deleted in batches. */
   atomicDeleteKeys: 200_000,
-  /** The largest entry a node accepts from a peer: one command of the largest request plus its framing. */
+  /** Size of a log entry received from a peer. It fits the largest request plus framing. */
   entryBytesMax: 68 * MiB,
-  /**
-   * R1: the longest batching delay, at the gateway node and again at the leader, in milliseconds. It is 1 ms if the
-   * round trip takes longer than this.
-   */
-  entryDelayMs: 4,
-  /** Bytes of entries that the leader has proposed and not yet committed; beyond it the proposer is paused. */
+  /** Batching delay at the gateway node, and again at the leader. It drops to 1 ms if a round trip takes longer. */
+  entryDelayMs: 4, // R1
+  /** Size of the leader's uncommitted entries. At the limit, the leader pauses new proposals. */
   uncommittedBytes: 64 * MiB,
-  /** Raft: appendEntries in flight to one follower. */
+  /** Raft AppendEntries messages in flight to one follower. */
   inflightMessages: 256,
+  /** Total size of the AppendEntries messages in flight to one follower. */
   inflightBytes: 8 * MiB,
-  /** Raft: entries in one appendEntries, in bytes (one larger entry travels alone). */
+  /** Size of the entries in one AppendEntries message. A larger entry is sent alone. */
   appendBytes: 1 * MiB,
-  /** Recent entries kept in memory for followers and for apply, in bytes. */
+  /** Size of the in-memory cache of recent log entries. */
   entryCacheBytes: 32 * MiB,
-  /** One log segment, in bytes. */
+  /** Size of a write-ahead log segment. */
   segmentBytes: 64 * MiB,
-  /** The first log segment. It is small so that a new node starts quickly; sizes then double up to segmentBytes. */
+  /** Size of the first log segment, kept small for a fast first start. Later ones double up to segmentBytes. */
   firstSegmentBytes: 4 * MiB,
-  /** One group commit of the log. Further appends wait for the next write; one larger append is written alone. */
+  /** Size of one group commit to the log. A larger append is written alone. */
   logBatchBytes: 4 * MiB,
-  /** R9: a memtable is sealed at memtableBytes, or when the log that it covers reaches memtableLogBytes. */
-  memtableBytes: 64 * MiB,
-  memtableLogBytes: 256 * MiB,
-  /**
-   * R9: a memtable is also sealed when its log took this long to apply. A restart replays that log, and scripts can do
-   * much work while writing little.
-   */
-  memtableApplyMs: 5_000,
-  /** Log before the last flush that is retained for followers, in bytes. */
+  /** Size at which a memtable is flushed. */
+  memtableBytes: 64 * MiB, // R9
+  /** A memtable is also flushed when the log that it covers reaches this size. */
+  memtableLogBytes: 256 * MiB, // R9
+  /** A memtable is also flushed when its log took this long to apply. This bounds the replay time at a restart. */
+  memtableApplyMs: 5_000, // R9
+  /** Log retained for lagging followers after a flush. */
   trailingLogBytes: 64 * MiB,
-  /** The block cache of a node, in bytes. */
+  /** Size of a node's block cache. */
   blockCacheBytes: 128 * MiB,
-  /** R13: unresolved sequences of one session; the window of the dedupe table. */
-  sessionWindow: 8_192,
-  /** R13: replies up to this size are kept for a retry. */
-  keptReplyBytes: 4 * KiB,
-  /** R13: replies of one session that are kept for retries, in bytes. */
-  keptRepliesBytes: 4 * MiB,
-  /** C18: one session's larger replies with data that a command removed, in bytes; beyond it such commands wait. */
-  keptRowsBytes: 512 * MiB,
-  /** Unresolved commands of one node (held and forwarded), in bytes; beyond it its clients are paused. */
+  /** Pending writes of one node session, which is the window for deduplicating retries. */
+  sessionWindow: 8_192, // R13
+  /** Size of a reply that is stored for retries. */
+  keptReplyBytes: 4 * KiB, // R13
+  /** Total size of the replies stored for retries in one session. */
+  keptRepliesBytes: 4 * MiB, // R13
+  /**
+   * Total size of one session's larger stored replies that contain removed data, such as popped elements. At the limit,
+   * such commands wait.
+   */
+  keptRowsBytes: 512 * MiB, // C18
+  /** Total size of the pending commands on one gateway node. At the limit, its clients are paused. */
   originBytes: 64 * MiB,
   /** Reads waiting for a ReadIndex round on one node. */
   pendingReads: 100_000,
-  /** R15: how long a command waits for a leader, in milliseconds. */
-  holdMs: 5_000,
-  /** Memory that a node holds for all clients, in bytes: incoming commands, lines and bodies, and outgoing replies. */
+  /** Time that a command waits for a leader. */
+  holdMs: 5_000, // R15
+  /** Memory for the requests and replies of all clients on one node. */
   clientBytes: 1024 * MiB,
-  /** Replies queued for one client, in bytes. At the first limit reading pauses; at the second the client is closed. */
+  /** Replies queued for one client before the node stops reading from it. */
   replyQueueBytes: 8 * MiB,
+  /** Replies queued for one client before it is disconnected. */
   replyQueueBytesMax: 256 * MiB,
-  /** Replies and messages queued for all clients of one node; beyond it the client with the most is closed. */
+  /** Output queued for all clients of one node. Above the limit, the client with the most is disconnected. */
   unsentBytes: 512 * MiB,
-  /** Messages queued for one subscriber or MONITOR, in bytes; beyond it the client is closed. */
+  /** Messages queued for one subscriber or MONITOR client before it is disconnected. */
   pushBytes: 32 * MiB,
-  /** A soft limit on the same queue: the client is closed if it stays above it for `pushSoftMs`. */
+  /** Soft limit on the messages queued for one subscriber or MONITOR client. */
   pushSoftBytes: 8 * MiB,
+  /** Time that a client may stay above pushSoftBytes before it is disconnected. */
   pushSoftMs: 60_000,
-  /** Messages or invalidated keys of one command, times their receivers on one node. */
+  /** Messages or invalidations from one command, multiplied by their receivers on one node. */
   commandDeliveries: 8_000_000,
-  /** Channels and patterns of one connection. */
+  /** Channels and patterns that one connection subscribes to. */
   subscriptions: 65_536,
-  /** The names of all subscriptions of one node, plus 64 bytes each, in bytes. */
+  /** Memory for all subscriptions on one node. Each counts as its name plus 64 bytes. */
   subscriptionBytes: 64 * MiB,
-  /** CLIENT TRACKING: keys tracked by one node, and their bytes with their readers (the oldest are evicted). */
+  /** Keys that one node tracks for CLIENT TRACKING. The oldest are evicted. */
   trackedKeys: 1_000_000,
+  /** Memory for CLIENT TRACKING on one node. The oldest keys are evicted. */
   trackingBytes: 128 * MiB,
-  /** Pipelined commands of one connection in execution; beyond it reading from the client pauses. */
+  /** Pipelined commands in progress on one connection. At the limit, the node stops reading from it. */
   pipelineCommands: 4_096,
-  /** Client connections of one node. */
+  /** Client connections to one node. */
   clientConnections: 10_000,
   /** Entries in the slow log of one node, regardless of slowlog-max-len. */
   slowLogEntries: 10_000,
-  /** SCAN cursors remembered by one node (the oldest is evicted). */
+  /** SCAN cursors kept by one node. The oldest is evicted. */
   scanCursors: 16_384,
-  /** Keys that one page of SCAN examines, regardless of COUNT. */
+  /** Keys that one SCAN call examines, regardless of COUNT. */
   scanRows: 1_000,
-  /** Entries that RESTORE reads, that XREAD returns from several streams, or that a command samples with repetition. */
+  /** Elements in one RESTORE, in an XREAD of several streams, or in a random sample with a negative count. */
   commandEntries: 65_536,
-  /** The reply of MGET, and of all commands of one transaction, in bytes. */
+  /** Size of an MGET reply, or of all replies in one transaction. */
   multipleReplyBytes: 256 * MiB,
-  /** The text of a script, in bytes. */
+  /** Size of a script's source code. */
   scriptBytes: 128 * KiB,
-  /** Scripts cached for EVALSHA, and their size in bytes (the oldest is evicted). */
+  /** Scripts cached for EVALSHA. The oldest is evicted. */
   scripts: 4_096,
+  /** Total size of the cached scripts. The oldest is evicted. */
   scriptCacheBytes: 64 * MiB,
-  /** The reply of a script, in bytes. */
+  /** Size of a script's reply. */
   scriptReplyBytes: 64 * MiB,
-  /** LCS: cells of its table, the product of both lengths, each plus one. */
+  /** Cells in the table that LCS computes: (first length + 1) × (second length + 1). */
   lcsCells: 4 * 1024 * 1024,
-  /** The text of one SQL request, in bytes, and its parameters. */
+  /** Size of the SQL text in one request. */
   sqlBytes: 1 * MiB,
+  /** Parameters in one SQL request. */
   sqlParameters: 65_535,
-  /** Memory for sorting, grouping and results, of one query and of all queries on one node, in bytes. */
+  /** Memory for the sorting, grouping and results of one query. */
   queryBytes: 64 * MiB,
+  /** Memory for the sorting, grouping and results of all queries on one node. */
   queriesBytes: 256 * MiB,
-  /** Duplicated nodes in an SQL expression after rewriting: x BETWEEN 1 AND 2 evaluates x twice. */
+  /** Nodes that rewriting may duplicate in a SQL expression. For example, x BETWEEN 1 AND 2 duplicates x. */
   sqlExpressionCopies: 10_000,
-  /** The longest text that an SQL expression produces, in characters. */
+  /** Characters in a string that a SQL expression produces. */
   sqlTextLength: 16 * 1024 * 1024,
-  /** The nesting depth of JSON values in SQL. */
+  /** Nesting depth of a JSON value in SQL. */
   sqlJsonDepth: 1_000,
-  /** JSON elements that one @> or <@ compares. */
+  /** JSON elements that one @> or <@ operator compares. */
   sqlJsonSteps: 100_000,
-  /** The encoded primary key of a row of a table, and the columns of an index row, in bytes. */
+  /** Encoded size of a row's primary key, or of its indexed columns. */
   sqlKeyBytes: 4 * KiB,
-  /** Statements and tokens in one SQL request, and the nesting depth of its expressions and queries. */
+  /** Statements in one SQL request. */
   sqlStatements: 10_000,
+  /** Tokens in one SQL request. */
   sqlTokens: 250_000,
+  /** Nesting depth of SQL expressions and queries. */
   sqlNesting: 500,
-  /** Parsed statements that a node caches, and the longest statement text that it caches. */
+  /** Parsed statements that a node caches. */
   sqlShapes: 2_048,
+  /** Length of the longest statement that a node caches. */
   sqlShapeLength: 2_048,
-  /**
-   * Namespaces and tables of a cluster, and the size of their definitions including earlier versions, in bytes. Role
-   * `user` can use half of the tables and of the bytes.
-   */
+  /** Namespaces in a cluster. */
   sqlNamespaces: 1_000,
+  /** Tables in a cluster. The role `user` can use half of this limit. */
   sqlTables: 10_000,
+  /** Total size of all schema definitions, including earlier versions. The role `user` can use half of this limit. */
   sqlSchemaBytes: 32 * MiB,
-  /** Options of one namespace, in bytes. */
+  /** Size of the options of one namespace. */
   sqlOptionBytes: 4 * KiB,
-  /** Columns of a table, and its columns including all dropped ones. Role `user` can fill half of each. */
+  /** Columns in a table. The role `user` can use half of this limit. */
   sqlColumns: 1_000,
+  /** Columns in a table, including dropped ones. The role `user` can use half of this limit. */
   sqlColumnSlots: 8_000,
-  /** Role `user` cannot add a default that takes the defaults of a table beyond this many bytes. */
+  /** Total size of a table's column defaults when the role `user` adds one. */
   sqlUserDefaultBytes: 1 * KiB,
-  /** Indexes of a table. */
+  /** Indexes on a table. */
   sqlIndexes: 64,
-  /** CHECK constraints of a table. */
+  /** CHECK constraints on a table. */
   sqlChecks: 2_000,
   /** Actions in one ALTER TABLE. */
   sqlAlterActions: 5_000,
-  /** Names of namespaces, tables, columns, indexes and constraints, in characters. */
+  /** Characters in the name of a namespace, table, column, index or constraint. */
   sqlNameLength: 64,
-  /** Finished jobs that system.jobs still shows; the oldest are evicted. */
+  /** Finished jobs shown in system.jobs. The oldest are evicted. */
   sqlJobs: 1_000,
-  /** Storages (Parquet export destinations) of a cluster. */
+  /** Parquet export destinations (CREATE STORAGE) in a cluster. */
   storages: 1_000,
-  /** Directories of dropped tables whose file numbering continues if a table of the same name is created again. */
+  /**
+   * Export directories of dropped tables that are remembered, so that a recreated table continues their file numbering.
+   */
   formerFolders: 10_000,
-  /** Manifest text that system.manifest shows on one node, in characters. Further manifests are listed without text. */
+  /** Manifest text shown in system.manifest on one node, in characters. Further manifests are listed without text. */
   manifestBytes: 8 * MiB,
-  /** Rows and stored bytes in one Parquet file of a flushed table (one larger row gets its own file). */
+  /** Rows in one exported Parquet file. */
   fileRows: 200_000,
+  /** Stored size of the rows in one exported Parquet file. A larger row gets its own file. */
   fileBytes: 16 * MiB,
-  /** Files of a flushed table beyond those that its rows need; above it they are rewritten into fewer files. */
+  /** Parquet files of a table beyond the number that its rows need. Above the limit, the files are compacted. */
   tableFiles: 1_000,
-  /** Row owners of a USER table whose files are written and committed in one batch. */
+  /** Users whose Parquet files are written and committed in one batch, for a USER table. */
   fileOwners: 250,
-  /** Rows that one SQL statement or transaction may change, and their size with keys, in bytes. */
+  /** Rows that one SQL statement or transaction may change. */
   sqlChangedRows: 5_000,
+  /** Total size of the rows that one SQL statement or transaction may change, including keys. */
   sqlChangedBytes: 16 * MiB,
-  /** The matching rows that an SQL statement changes or reads when it is applied, in bytes. */
+  /** Total size of the matching rows that a SQL write reads or changes when it is applied. */
   sqlFoundBytes: 64 * MiB,
   /**
-   * Below cluster version 10: the steps that the functions and operators of one SQL write may take. A call takes 120 or
-   * more, and each input character 2 or more.
+   * Evaluation steps of one SQL write, below cluster version 10. A function call takes at least 120 steps, plus at
+   * least 2 per input character.
    */
   sqlSteps: 150_000_000,
-  /** The steps that one function call may take on one text. A text that would cost more is rejected. */
+  /** Steps that one function call may take on one string. Longer strings are rejected. */
   sqlCallSteps: 64 * MiB,
-  /** Changes to a table between searching for rows and changing them; beyond it the search is refreshed. */
+  /**
+   * Changes to a table between a write's search for rows and its execution. Above the limit, the search is refreshed.
+   */
   sqlChangesSince: 2_000,
   /** Changes that one refresh of a search may process. */
   sqlFollowedChanges: 1_000_000,
-  /** A frame between nodes, in bytes. */
+  /** Size of a frame sent between nodes. */
   frameBytes: 72 * MiB,
-  /** Bytes queued for one peer connection; beyond it messages are dropped (Raft sends them again). */
+  /** Data queued for one peer connection. Above the limit, messages are dropped and Raft resends them. */
   peerQueueBytes: 64 * MiB,
-  /** A frame of a peer connection that is not authenticated yet, in bytes. */
+  /** Size of a frame from a peer that has not authenticated yet. */
   handshakeBytes: 8 * KiB,
-  /** Connections accepted from peers, authenticated or not; beyond it new ones are closed. */
+  /** Incoming peer connections, authenticated or not. Further connections are closed. */
   peerConnections: 256,
-  /** Addresses of other nodes that are taken from DNS. */
+  /** Peer addresses taken from DNS. */
   discoveredAddresses: 64,
-  /** TLS handshakes in progress on one port; beyond it the oldest is closed. */
+  /** TLS handshakes in progress on one port. Above the limit, the oldest is closed. */
   tlsHandshakes: 1_024,
-  /** Addresses whose failed logins are counted; beyond it the least recently active one is evicted. */
+  /** Client addresses tracked for failed logins. The least recently active is evicted. */
   authAddresses: 4_096,
-  /** The access rules of one user, in bytes. */
+  /** Size of the ACL rules of one user. */
   aclBytes: 16 * KiB,
   /** Passwords of one account. */
   accountPasswords: 16,
-  /** Accounts that a node caches in addition to those in use. */
+  /** Accounts that a node caches, in addition to those in use. */
   knownAccounts: 10_000,
-  /** Verified passwords that a node caches, so that it need not hash them again for some minutes. */
+  /** Verified passwords that a node caches for a few minutes to avoid hashing them again. */
   knownPasswords: 10_000,
-  /** Passwords waiting to be verified or hashed; beyond it logins are temporarily refused. */
+  /** Passwords waiting to be verified or hashed. At the limit, logins are temporarily refused. */
   passwordWork: 1_000,
-  /** Audit log records and bytes, counted separately for admins and for others; beyond them the oldest are deleted. */
+  /** Audit log records, counted separately for administrators and other users. The oldest are deleted. */
   auditRecords: 100_000,
+  /** Size of the audit log, counted separately for administrators and other users. The oldest records are deleted. */
   auditBytes: 64 * MiB,
-  /** Audit log records and bytes for one user who is not an admin. */
+  /** Audit log records of one user who is not an administrator. */
   auditUserRecords: 1_000,
+  /** Size of the audit log records of one user who is not an administrator. */
   auditUserBytes: 640 * KiB,
-  /** A chunk of a snapshot file, in bytes. */
+  /** Size of a chunk in a snapshot transfer. */
   snapshotChunkBytes: 1 * MiB,
-  /** The largest chunk that a receiver may request over a fast, high-latency link, in bytes. */
+  /** Size of the largest snapshot chunk that a receiver may request over a fast, high-latency link. */
   snapshotChunkBytesMax: 4 * MiB,
-  /** Compares and operations of one KV command. */
+  /** Comparisons and operations in one HTTP batch or transaction. */
   kvOperations: 10_000,
-  /** Values that one KV command may reply with, and that its updates may copy, in bytes. */
+  /** Total size of the values that one HTTP batch or transaction may return or rewrite. */
   kvReplyBytes: 64 * MiB,
-  /** The longest time to live that the native API takes, in milliseconds (100 years). */
+  /** Longest TTL that the HTTP API accepts (100 years). */
   ttlMs: 100 * 365 * 24 * 60 * 60 * 1000,
-  /** Keys under one lease, and their bytes together: all of them are deleted in one step. */
+  /** Keys attached to one lease. They are all deleted atomically. */
   leaseKeys: 1_000,
+  /** Total size of the key names attached to one lease. */
   leaseKeyBytes: 1 * MiB,
-  /** The shortest lease, which has to outlast an election, and the longest, in milliseconds. */
+  /** Shortest lease TTL. A lease must outlast an election. */
   shortestLeaseMs: 1_000,
+  /** Longest lease TTL. */
   longestLeaseMs: 24 * 60 * 60 * 1000,
-  /** An idempotency key and the fingerprint of its request, in bytes each. */
+  /** Size of an idempotency key, and of the fingerprint of its request. */
   idempotencyKeyBytes: 255,
-  /** Idempotency keys are remembered this long, in milliseconds of the log's time. */
+  /** Retention time of an idempotency key, measured by the timestamps in the log. */
   idempotencyMs: 24 * 60 * 60 * 1000,
-  /** Idempotency keys remembered by a cluster, and their size with replies, in bytes (the oldest are evicted). */
+  /** Idempotency keys stored in a cluster. The oldest are evicted. */
   idempotencyKeys: 1_000_000,
+  /** Total size of the stored idempotency keys and their replies. The oldest are evicted. */
   idempotencyBytes: 256 * MiB,
-  /** Open listing cursors of the HTTP API on one node; the least recently used is evicted. */
+  /** Open HTTP listing cursors on one node. The least recently used is evicted. */
   listingCursors: 128,
-  /** How long a listing cursor stays open between pages, in milliseconds. */
+  /** Idle timeout of a listing cursor. */
   cursorLeaseMs: 60_000,
-  /** Large HTTP responses and watch events that one node has built and clients have not read yet, in bytes. */
+  /** Memory for large HTTP responses and watch events that clients have not read yet, on one node. */
   httpReplyBytes: 192 * MiB,
-  /** HTTP responses of 16 KiB to 256 KiB that one node has built and clients have not read yet, in bytes. */
+  /** Memory for HTTP responses of 16 KiB to 256 KiB that clients have not read yet, on one node. */
   httpSmallReplyBytes: 64 * MiB,
-  /** Large HTTP responses waiting for memory on one node; beyond it they are refused. */
+  /** Large HTTP responses waiting for memory on one node. Further requests for them are refused. */
   httpWaitingAnswers: 1_000,
-  /** HTTP requests on one node that wait for memory for their bodies, or for the load to drop. */
+  /** HTTP requests on one node that are waiting for memory or for the load to drop. */
   httpWaitingRequests: 10_000,
-  /** Bodies of all HTTP requests in progress on one node, in bytes; beyond it senders of over 16 KiB are paused. */
+  /** Memory for HTTP request bodies on one node. At the limit, uploads over 16 KiB are paused. */
   httpBodiesBytes: 512 * MiB,
-  /** A JSON body of the HTTP API (/v1/batch, /v1/txn, /v1/command), in bytes. */
+  /** Size of a JSON request body for /v1/batch, /v1/txn and /v1/command. */
   jsonBodyBytes: 32 * MiB,
-  /** Keys and values in one page of an HTTP listing, in bytes (one larger item comes alone). */
+  /** Size of the keys and values in one page of an HTTP listing. A larger item gets its own page. */
   pageBytes: 4 * MiB,
-  /** Pinned snapshots for listings open on one node. */
+  /** Read snapshots held open for listings on one node. */
   openSnapshots: 256,
   /** Concurrent backups from one node. */
   openBackups: 4,
-  /** The data that one read of a backup returns, in bytes. */
+  /** Data returned by one backup read. */
   backupReadBytes: 1 * MiB,
-  /** The idle timeout of a backup, in milliseconds. It is long because the backup destination may be slow. */
+  /** Idle timeout of a backup. It is long because the backup destination may be slow. */
   backupIdleMs: 600_000,
-  /** Log that a leader retains for its archive, in bytes; beyond it the log is dropped and a new backup is taken. */
+  /** Log that the leader retains until it is archived. Above the limit, it is dropped and a new backup is taken. */
   backupLogBytes: 512 * MiB,
-  /** Memory that only pinned snapshots still hold, in bytes; beyond it the oldest snapshot is evicted. */
+  /** Memory retained only for open read snapshots. Above the limit, the oldest snapshot is closed. */
   snapshotMemoryBytes: 256 * MiB,
   /** Keys in one page of a listing. */
   pageKeys: 10_000,
-  /** The file that describes one backup (its manifest and metadata), in bytes. */
+  /** Size of the file that contains a backup's manifest and metadata. */
   backupFileBytes: 1024 * MiB,
-  /** Recent changes kept on a node for watches, in bytes; the newest is kept however large it is. */
+  /** Recent changes that a node retains for watches. The latest change is always retained. */
   watchHistoryBytes: 64 * MiB,
-  /** Keys that one client may block on (BLPOP and similar), and the bytes of all blocked clients of a node. */
+  /** Keys that one client may block on, in BLPOP and similar commands. */
   waitingKeys: 1_024,
+  /** Memory for all blocked clients on one node. */
   waitingBytes: 64 * MiB,
-  /** Watchers open on one node. */
+  /** Open watches on one node. */
   watchers: 10_000,
-  /** The size of a WebSocket message in bytes; the subscriptions of one client; and unauthenticated clients. */
+  /** Size of a WebSocket message from a client. */
   socketMessageBytes: 64 * KiB,
+  /** Subscriptions on one WebSocket connection. */
   socketSubscriptions: 1_000,
+  /** Unauthenticated WebSocket connections on one node. */
   socketStrangers: 1_024,
-  /** Live queries open on one node, and the changed rows queued for them, in bytes. */
+  /** Open live queries on one node. */
   liveQueries: 100_000,
+  /** Size of the row changes queued for live queries on one node. */
   liveQueueBytes: 32 * MiB,
-  /** The text of one live query and of all on one node, in bytes. The text is kept while the query is open. */
+  /** Size of the SQL text of one live query. */
   liveTextBytes: 8 * KiB,
+  /** Total size of the SQL text of all open live queries on one node. */
   liveTextsBytes: 32 * MiB,
 } as const

@@ -61,7 +61,7 @@ function valueEnd(reply: Buffer, start: number): number {
 
 function lineEnd(reply: Buffer, from: number): number {
   const at = reply.indexOf(CR, from)
-  assert(at >= 0, () => `Reply has an open line at ${from}`)
+  assert(at >= 0, () => `Reply has an unterminated line at ${from}`)
   return at
 }
 

@@ -39,7 +39,7 @@ const changeAccount = internalCommand(40, 'internal|account', {
   syntax: 'name:string revision:string account:string',
   does: 'write',
   level: ACCOUNTS_LEVEL,
-  summary: 'Makes, changes or drops an account.',
+  summary: 'Creates, changes or drops an account.',
   execute: (context, [nameBytes, revision, row]) => {
     const name = String(nameBytes)
     const before = accountAt(context, name)
@@ -72,7 +72,7 @@ const countLogin = internalCommand(43, 'internal|login', {
   syntax: 'name:string right:string',
   does: 'write',
   level: ACCOUNTS_LEVEL,
-  summary: 'Counts a right (1) or wrong (0) password.',
+  summary: 'Records a successful (1) or failed (0) login.',
   execute: (context, [name, right]) => {
     const { stampMs } = context
     const account = accountAt(context, String(name))
@@ -105,7 +105,7 @@ const changeTokenKeys = internalCommand(44, 'internal|tokenkeys', {
   syntax: 'newest:string secret:string alone:string',
   does: 'write',
   level: ACCOUNTS_LEVEL,
-  summary: 'Makes a key that signs tokens.',
+  summary: 'Creates a token signing key.',
   execute: (context, [newest, secret, isAlone]) => {
     const before = context.rows.get(TOKEN_KEYS)
     const after = nextTokenKeys(before, {
@@ -125,7 +125,7 @@ const writeRecord = internalCommand(45, 'internal|audit', {
   syntax: 'note:string',
   does: 'write',
   level: ACCOUNTS_LEVEL,
-  summary: 'Writes a record of something that changes nothing else.',
+  summary: 'Writes an audit record.',
   execute: (context, [note]) => {
     writeAuditRecord(context, note as Buffer)
     return OK_REPLY

@@ -114,7 +114,7 @@ export const purgeUser = internalCommand(49, 'internal|erase', {
   does: 'write',
   isNeverRefused: true,
   level: ACCOUNTS_LEVEL,
-  summary: 'Removes some of what a dropped user has left.',
+  summary: 'Purges part of the data of a dropped user.',
   execute,
 })
 

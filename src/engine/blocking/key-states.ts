@@ -29,7 +29,7 @@ export const look = internalCommand(50, 'internal|look', {
   syntax: 'key:key...',
   does: 'read',
   level: ORDERS_LEVEL,
-  summary: 'What keys hold.',
+  summary: 'Returns the state of keys.',
   execute: (context: CommandContext, keys) =>
     arrayReply(keys.map((key) => bulkReply(encodeState(context.header(key))))),
 })

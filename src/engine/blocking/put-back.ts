@@ -118,6 +118,6 @@ export const putBack = internalCommand(51, 'internal|putback', {
   syntax: 'database:string from:string expiry:string key:string element:string...',
   does: 'write',
   level: ORDERS_LEVEL,
-  summary: 'Puts back what was taken for somebody who is gone.',
+  summary: 'Restores elements that were popped for a client that has disconnected.',
   execute,
 })

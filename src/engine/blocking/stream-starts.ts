@@ -11,7 +11,7 @@ export const streamStarts = internalCommand(52, 'internal|streamstarts', {
   syntax: 'word:string...',
   does: 'read',
   level: ORDERS_LEVEL,
-  summary: 'Ids behind which streams are read.',
+  summary: 'Returns the IDs after which streams are read.',
   execute: (context, args) => {
     const read = parseStreamRead(args)
     const ids = Buffer.isBuffer(read) ? read : resolveStarts(context, read)

@@ -11,7 +11,7 @@ export const expire = internalCommand(2, 'internal|expire', {
   isNeverRefused: true,
   syntax: '[due:string]...',
   does: 'write',
-  summary: 'Deletes due keys.',
+  summary: 'Deletes expired keys.',
   execute: (context, args) => {
     let count = 0
     for (const arg of args) if (context.expire(decodeDueKey(arg))) count++
@@ -53,7 +53,7 @@ export const noop = internalCommand(1, 'internal|noop', {
 export const growth = internalCommand(6, 'internal|growth', {
   syntax: 'refused:string',
   does: 'write',
-  summary: 'Refuses or permits growth.',
+  summary: 'Blocks or allows writes that add data.',
   execute: (context, args) => {
     context.growthRefused = (args[0] as Buffer)[0] === 1
     return OK_REPLY

@@ -15,7 +15,7 @@ import {
 export const setting = internalCommand(20, 'internal|setting', {
   syntax: 'name:string value:string',
   does: 'write',
-  summary: 'Sets a setting of all nodes.',
+  summary: 'Changes a cluster-wide setting.',
   execute: (context, args) => {
     const name = String(args[0])
     return isFirstSetting(name) ? setAll(context, args) : invalid(name)
@@ -27,7 +27,7 @@ export const settings = internalCommand(24, 'internal|settings', {
   syntax: '( name:string value:string )...',
   does: 'write',
   level: COLLECTIONS_LEVEL,
-  summary: 'Sets settings of all nodes.',
+  summary: 'Changes cluster-wide settings.',
   execute: setAll,
 })
 

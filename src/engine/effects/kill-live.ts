@@ -9,7 +9,7 @@ export const killLive = internalCommand(46, 'internal|killlive', {
   syntax: 'id:string',
   does: 'write',
   level: ACCOUNTS_LEVEL,
-  summary: 'Ends live queries.',
+  summary: 'Terminates live queries.',
   execute: (context, [id]) => {
     context.effects.kill((id as Buffer).toString())
     return DONE

@@ -22,7 +22,7 @@ export const publish = command(980, 'publish', {
   ...row,
   syntax: 'channel:string message:string',
   since: '2.0.0',
-  summary: 'Sends a message to the subscribers of all nodes.',
+  summary: 'Publishes a message to the subscribers of a channel on all nodes.',
   execute: (context, args) => send(context, args, false),
 })
 
@@ -30,7 +30,7 @@ export const spublish = command(981, 'spublish', {
   ...row,
   syntax: 'shardchannel:channel message:string',
   since: '7.0.0',
-  summary: 'Sends a message to the subscribers of a shard channel.',
+  summary: 'Publishes a message to the subscribers of a shard channel.',
   execute: (context, args) => send(context, args, true),
 })
 

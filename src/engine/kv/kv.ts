@@ -92,7 +92,7 @@ export const kvRead = internalCommand(12, 'internal|kvread', {
 export const kvRefused = internalCommand(15, 'internal|kvrefused', {
   syntax: 'part:string...',
   does: 'read',
-  summary: 'Answers the repeat of a command that compares and changes keys.',
+  summary: 'Answers a retry of a command that compares and changes keys.',
   execute: (context, args) => {
     const { idempotency } = decodeKv(args)
     return (idempotency === null ? null : replyToRepeat(context, idempotency)) ?? DISK_FULL

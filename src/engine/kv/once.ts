@@ -46,7 +46,7 @@ export const remember = internalCommand(16, 'internal|remember', {
   syntax: 'idempotency:string reply:string short:string',
   does: 'write',
   level: RESULTS_LEVEL,
-  summary: 'Stores the answer for repeats of a request.',
+  summary: 'Stores the reply for retries of a request.',
   execute: (context, [key, reply, shortReply]) => {
     const idempotency = decodeIdempotency(key as Buffer)
     const repeated = replyToRepeat(context, idempotency)
@@ -60,7 +60,7 @@ export const remember = internalCommand(16, 'internal|remember', {
 export const onceRefused = internalCommand(14, 'internal|oncerefused', {
   syntax: 'idempotency:string command:string',
   does: 'read',
-  summary: 'Answers the repeat of a command that takes effect once.',
+  summary: 'Answers a retry of a command that takes effect once.',
   execute: (context, [key]) => replyToRepeat(context, decodeIdempotency(key as Buffer)) ?? DISK_FULL,
 })
 

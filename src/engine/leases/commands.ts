@@ -29,7 +29,7 @@ const grantLease = internalCommand(54, 'internal|grantlease', {
   syntax: 'ttl:string asker:string',
   does: 'grow',
   level,
-  summary: 'Makes a lease.',
+  summary: 'Creates a lease.',
   execute: (context, [ttl, caller]) => {
     context.touch()
     const [id, ttlMs] = [context.revision, numberOf(ttl)]
@@ -49,7 +49,7 @@ const renewLease = internalCommand(55, 'internal|renewlease', {
     return integerReply(lease.ttlMs)
   }),
   does: 'write',
-  summary: 'Lets the time of a lease begin anew.',
+  summary: 'Renews a lease.',
 })
 
 const revokeLease = internalCommand(56, 'internal|revokelease', {
@@ -59,7 +59,7 @@ const revokeLease = internalCommand(56, 'internal|revokelease', {
   }),
   isNeverRefused: true,
   does: 'write',
-  summary: 'Ends a lease now, with its keys.',
+  summary: 'Revokes a lease and deletes its keys.',
 })
 
 /** Replies with the TTL, the remaining time, and a pair of database and key for each key. */
@@ -74,7 +74,7 @@ const readLease = internalCommand(57, 'internal|readlease', {
   }),
   isNeverRefused: true,
   does: 'read',
-  summary: 'Tells of a lease.',
+  summary: 'Returns information about a lease.',
 })
 
 /** R12: ends the leases that have expired by the stamp, but not those renewed since. Replies with leases plus keys. */
@@ -83,7 +83,7 @@ const endLeases = internalCommand(58, 'internal|endleases', {
   syntax: 'id:string...',
   does: 'write',
   level,
-  summary: 'Ends leases that are due.',
+  summary: 'Removes expired leases.',
   execute: (context, ids) => {
     let ended = 0
     context.rows.needEach(ids, (id) => {

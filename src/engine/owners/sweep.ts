@@ -87,6 +87,6 @@ export const sweep = internalCommand(47, 'internal|sweep', {
   does: 'write',
   isNeverRefused: true,
   level: ACCOUNTS_LEVEL,
-  summary: 'Does what falls due of the rows of owners.',
+  summary: 'Runs due maintenance on the rows of row owners.',
   execute,
 })

@@ -73,8 +73,8 @@ export const evalScript = command(1000, 'eval', {
   syntax: 'script:string numkeys:integer [key:key]... [arg:string]...',
   does: 'write',
   since: '2.6.0',
-  summary: 'Runs a script.',
-  note: 'a script that exceeds the cost limit of a command is undone; reads of scripts are not tracked for client caches',
+  summary: 'Runs a Lua script.',
+  note: 'A script that exceeds the cost limit is rolled back. Keys that a script reads are not tracked for client-side caching.',
   flags: RUNS,
   execute: (context, args) => {
     const source = must(args[0], 'a script')
@@ -92,8 +92,8 @@ export const evalReadOnly = command(1002, 'eval_ro', {
   syntax: 'script:string numkeys:integer [key:key]... [arg:string]...',
   does: 'read',
   since: '7.0.0',
-  summary: 'Runs a script that reads.',
-  note: 'keeps nothing for `EVALSHA_RO`: load it with `SCRIPT LOAD`',
+  summary: 'Runs a read-only Lua script.',
+  note: 'Does not cache the script for `EVALSHA_RO`. Use `SCRIPT LOAD` for that.',
   flags: ['readonly', ...RUNS],
   execute: (context, args) => run(context, args, true, () => compiled(context, must(args[0], 'a script'))),
 })
@@ -103,7 +103,7 @@ export const evalsha = command(1001, 'evalsha', {
   syntax: 'sha1:string numkeys:integer [key:key]... [arg:string]...',
   does: 'write',
   since: '2.6.0',
-  summary: 'Runs a known script.',
+  summary: 'Runs a cached Lua script by its SHA1 digest.',
   flags: RUNS,
   execute: (context, args) => run(context, args, false, () => stored(context, args)),
 })
@@ -113,7 +113,7 @@ export const evalshaReadOnly = command(1003, 'evalsha_ro', {
   syntax: 'sha1:string numkeys:integer [key:key]... [arg:string]...',
   does: 'read',
   since: '7.0.0',
-  summary: 'Runs a known one that reads.',
+  summary: 'Runs a cached read-only Lua script by its SHA1 digest.',
   flags: ['readonly', ...RUNS],
   execute: (context, args) => run(context, args, true, () => stored(context, args)),
 })
@@ -123,8 +123,8 @@ export const scriptLoad = command(1010, 'script|load', {
   syntax: 'script:string',
   does: 'write',
   since: '2.6.0',
-  summary: 'Makes a script known.',
-  note: `known on every node, also after a failover; the oldest of ${grouped(limits.scripts)} goes first`,
+  summary: 'Loads a Lua script into the script cache.',
+  note: `The script cache is replicated, so it survives a failover. It keeps ${grouped(limits.scripts)} scripts and evicts the oldest first.`,
   flags: ['noscript', 'stale'],
   execute: (context, args) => {
     const source = must(args[0], 'a script')
@@ -142,7 +142,7 @@ export const scriptExists = command(1011, 'script|exists', {
   syntax: 'sha1:string...',
   does: 'read',
   since: '2.6.0',
-  summary: 'Tells which are known.',
+  summary: 'Checks whether scripts are in the script cache.',
   flags: ['noscript'],
   execute: (context, args) =>
     arrayReply(
@@ -155,7 +155,7 @@ export const scriptFlush = command(1012, 'script|flush', {
   syntax: '[( ASYNC | SYNC )]',
   does: 'write',
   since: '2.6.0',
-  summary: 'Forgets all scripts.',
+  summary: 'Removes all scripts from the script cache.',
   flags: ['noscript'],
   execute: (context, args) => {
     const option = args[0]?.toString('latin1').toLowerCase() ?? 'sync'
@@ -172,8 +172,8 @@ export const scriptKill = command(1013, 'script|kill', {
   syntax: '',
   does: 'read',
   since: '2.6.0',
-  summary: 'Ends no script: none lasts.',
-  note: 'always `NOTBUSY`: a script that runs too long ends by itself',
+  summary: 'Returns NOTBUSY, because a script that runs too long is stopped automatically.',
+  note: 'Always returns `NOTBUSY`. A script that runs too long is stopped automatically.',
   flags: ['noscript', 'allow_busy'],
   execute: () => NOT_BUSY,
 })
@@ -183,8 +183,8 @@ export const scriptDebug = command(1014, 'script|debug', {
   syntax: '( YES | SYNC | NO )',
   does: 'read',
   since: '3.2.0',
-  summary: 'Turns debugging off.',
-  note: 'only `NO`: a script runs on every node at once',
+  summary: 'Sets the script debugging mode. Only NO is supported.',
+  note: 'Only `NO` is supported, because scripts run on every node.',
   flags: ['noscript'],
   execute: (_context, args) => {
     const option = args[0]?.toString('latin1').toLowerCase()
@@ -198,7 +198,7 @@ export const scriptHelp = command(1015, 'script|help', {
   syntax: '',
   does: 'read',
   since: '5.0.0',
-  summary: 'Explains SCRIPT.',
+  summary: 'Lists the subcommands of SCRIPT.',
   flags: ['loading', 'stale'],
   execute: () => arrayReply(HELP.map((line) => Buffer.from(`+${line}\r\n`))),
 })

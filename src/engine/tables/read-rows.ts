@@ -96,6 +96,6 @@ export const readRows = internalCommand(39, 'internal|readrows', {
   syntax: 'part:string...',
   does: 'read',
   level: SQL_LEVEL,
-  summary: 'Reads few rows of tables.',
+  summary: 'Reads a small number of table rows.',
   execute,
 })

@@ -60,7 +60,7 @@ export const execRead = internalCommand(4, 'internal|execread', {
 export const watch = internalCommand(5, 'internal|watch', {
   syntax: 'key:key...',
   does: 'read',
-  summary: 'Tells modRevisions of keys.',
+  summary: 'Returns the revisions of keys.',
   execute: (context, args) => arrayReply(args.map((key) => integerReply(watchTokenOf(context, key)))),
 })
 
@@ -69,7 +69,7 @@ export const receivers = internalCommand(RECEIVERS_CODE, 'internal|receivers', {
   syntax: 'count:string...',
   does: 'write',
   level: RECEIVERS_LEVEL,
-  summary: 'Tells scripts of subscribers.',
+  summary: 'Passes subscriber counts to scripts.',
   execute: () => {
     throw new AssertionError('Cannot execute this as a command')
   },

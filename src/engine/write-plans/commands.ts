@@ -30,7 +30,7 @@ const reserve = internalCommand(33, 'internal|reserveids', {
   syntax: '',
   does: 'write',
   level: SQL_LEVEL,
-  summary: 'Gives ids to a node.',
+  summary: 'Reserves IDs for a node.',
   execute: reserveIds,
 })
 
@@ -38,7 +38,7 @@ const backfillIndexes = internalCommand(34, 'internal|fillindexes', {
   syntax: 'table:string [key:string]...',
   does: 'write',
   level: SQL_LEVEL,
-  summary: 'Puts rows into indexes, and judges new constraints.',
+  summary: 'Backfills indexes and validates new constraints.',
   execute: backfillRows,
 })
 
@@ -47,7 +47,7 @@ const tombstoneGc = internalCommand(35, 'internal|forgetrows', {
   does: 'write',
   isNeverRefused: true,
   level: SQL_LEVEL,
-  summary: 'Forgets deleted rows.',
+  summary: 'Removes the tombstones of deleted rows.',
   execute: removeTombstones,
 })
 

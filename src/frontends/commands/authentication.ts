@@ -50,7 +50,7 @@ export const hello = localCommand('hello', {
   flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth', 'allow_busy'],
   isOpen: true,
   since: '6.0.0',
-  summary: 'Chooses the protocol, and authenticates and names the connection in the same step.',
+  summary: 'Selects the protocol version. Can also authenticate and name the connection.',
   run: (client, args, frontend) => {
     const options = parseHello(args)
     if (Buffer.isBuffer(options)) return options

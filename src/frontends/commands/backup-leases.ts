@@ -46,7 +46,7 @@ export class BackupLeases {
       const sinceMs = clock.monotonicMs()
       this.#leases.set(id, { id, client, source, sinceMs, bytes: 0, idle: this.#idleTimer(id) })
       const { revision, keys, rows } = source.head
-      log('info', 'A client takes a backup', { client: client.peer, backup: id, revision, keys, rows })
+      log('info', 'Client started a backup', { event: 'client_backup_started', client: client.peer, backup: id, revision, keys, rows })
       // The client may have disconnected meanwhile.
       if (client.session.closed) this.forget(client)
       done(null, { id, head: source.head, manifest: source.manifest })
@@ -73,14 +73,14 @@ export class BackupLeases {
   end(client: RedisClient, id: number): Error | null {
     const lease = this.#of(client, id)
     if (lease === null) return missing(id)
-    this.#end(lease, 'it is done')
+    this.#end(lease, 'the client ended it')
     return null
   }
 
   /** Ends the leases of a disconnected client. */
   forget(client: RedisClient): void {
     for (const lease of [...this.#leases.values()]) {
-      if (lease.client === client) this.#end(lease, 'its connection is closed')
+      if (lease.client === client) this.#end(lease, 'the connection was closed')
     }
   }
 
@@ -92,7 +92,7 @@ export class BackupLeases {
   #idleTimer(id: number): Timer {
     return this.#options.clock.setTimer(limits.backupIdleMs, () => {
       const lease = this.#leases.get(id)
-      if (lease !== undefined) this.#end(lease, 'nothing was read for too long')
+      if (lease !== undefined) this.#end(lease, 'idle timeout')
     })
   }
 
@@ -103,10 +103,10 @@ export class BackupLeases {
     idle.cancel()
     source.release()
     const seconds = Math.round((clock.monotonicMs() - sinceMs) / 100) / 10
-    log('info', 'A backup has ended', { client: client.peer, backup: id, reason, bytes, seconds })
+    log('info', 'Client backup ended', { event: 'client_backup_ended', client: client.peer, backup: id, reason, bytes, seconds })
   }
 }
 
 function missing(id: number): Error {
-  return new Error(`there is no backup ${id} on this connection, or it has ended`)
+  return new Error(`backup ${id} does not exist on this connection, or has already ended`)
 }

@@ -41,7 +41,7 @@ export class BackupList {
       return this.#clock.defer(() => done(last.listed))
     }
     const timer = this.#clock.setTimer(WAIT_MS, () =>
-      answer(new Error(`${plan.destination} does not answer`)),
+      answer(new Error(`the backup destination ${plan.destination} did not respond in time`)),
     )
     const answer: Done = (listed) => {
       timer.cancel()

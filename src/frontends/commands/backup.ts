@@ -19,11 +19,11 @@ import { CorruptError } from '../../storage/lsm/errors.ts'
 import type { FrontendContext } from '../context.ts'
 import { blockUntilReply, localCommand, type RedisClient } from '../local-command.ts'
 
-const HELP = errorReply('ERR wanted KVORUM BACKUP BEGIN | READ id table offset length | END id | LIST')
+const HELP = errorReply('ERR usage: KVORUM BACKUP BEGIN | READ id table offset length | END id | LIST')
 const NO_CONNECTION = errorReply(
-  'ERR KVORUM BACKUP belongs to a connection, and a request has none: use the Redis port',
+  'ERR KVORUM BACKUP is not available over HTTP; use the Redis port',
 )
-const BAD_LENGTH = errorReply(`ERR one read gives 1 to ${limits.backupReadBytes} bytes`)
+const BAD_LENGTH = errorReply(`ERR length must be between 1 and ${limits.backupReadBytes} bytes`)
 
 export const backup = localCommand('kvorum|backup', {
   group: 'server',
@@ -32,7 +32,7 @@ export const backup = localCommand('kvorum|backup', {
   syntax: '( BEGIN | READ id:integer table:string offset:integer length:integer | END id:integer | LIST )',
   inTransaction: 'refuse',
   summary:
-    'Reads the state of one moment as files, which is what kvorum backup does; LIST tells as JSON what lies in the place of --backup-to.',
+    'Reads a consistent snapshot as files, for use by kvorum backup. LIST returns the contents of the --backup-to destination as JSON.',
   run: (client, [subcommand, ...args], frontend) => {
     if (subcommand?.toString().toUpperCase() === 'LIST' && args.length === 0) return list(client, frontend)
     // Without a connection nobody could read or end the backup, and it would pin its SSTables for a while.

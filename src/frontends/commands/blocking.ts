@@ -15,7 +15,7 @@ import { arrayElements, bulkOf } from '../../protocol/reply-elements.ts'
 import type { FrontendContext } from '../context.ts'
 import { type DeferredReply, type LocalCommand, localCommand, type RedisClient } from '../local-command.ts'
 
-const TOO_MANY_KEYS = errorCodeReply('TOO_LARGE', `a client waits for ${limits.waitingKeys} keys at most`)
+const TOO_MANY_KEYS = errorCodeReply('TOO_LARGE', `a client can block on at most ${limits.waitingKeys} keys`)
 
 function blockingCommand(spec: CommandRow, waitsFor: ParseBlockingRequest): LocalCommand {
   const remote = { spec, finish: (reply: Buffer) => reply }

@@ -23,7 +23,7 @@ const row = { since: '6.0.0', flags: ['noscript', 'loading', 'stale'], categorie
 
 const SECOND_REDIRECT = errorReply('ERR A client can only redirect to a single other client')
 const NO_SUCH_CLIENT = errorReply('ERR The client ID you want redirect to does not exist')
-const TOO_MANY_PREFIXES = errorReply(`ERR a node tracks at most ${limits.subscriptions} prefixes`)
+const TOO_MANY_PREFIXES = errorReply(`ERR too many tracking prefixes; the limit is ${limits.subscriptions} per node`)
 const PREFIX_ALONE = errorReply('ERR PREFIX option requires BCAST mode to be enabled')
 const OTHER_MODE = 'before disabling tracking for this client, and then re-enabling it with a different mode.'
 const SWITCHED_BCAST = errorReply(`ERR You can't switch BCAST mode on/off ${OTHER_MODE}`)
@@ -50,7 +50,7 @@ const tracking = localCommand('client|tracking', {
   ...row,
   syntax:
     '( ON | OFF ) [REDIRECT client-id:integer] [PREFIX prefix:string]... [BCAST] [OPTIN] [OPTOUT] [NOLOOP]',
-  summary: 'Tells this connection when keys that it read have changed.',
+  summary: 'Enables or disables invalidation messages for client-side caching.',
   run: (client, args, frontend) => {
     const words = parseWords(args.slice(1), frontend)
     if (Buffer.isBuffer(words)) return words
@@ -72,7 +72,7 @@ const tracking = localCommand('client|tracking', {
 const caching = localCommand('client|caching', {
   ...row,
   syntax: '( YES | NO )',
-  summary: 'Chooses whether the reads of the next command are tracked.',
+  summary: 'Controls whether the keys that the next command reads are tracked.',
   run: (client, args, frontend) => {
     const state = frontend.pushes.tracking.of(client)
     if (state === null) return NOT_TRACKING
@@ -89,7 +89,7 @@ const caching = localCommand('client|caching', {
 const trackingInfo = localCommand('client|trackinginfo', {
   ...row,
   since: '6.2.0',
-  summary: 'How this connection is told of changed keys.',
+  summary: 'Returns the client-side caching settings of this connection.',
   run: (client, _args, frontend) => {
     const state = frontend.pushes.tracking.of(client)
     const options = state?.options
@@ -106,7 +106,7 @@ const trackingInfo = localCommand('client|trackinginfo', {
 
 const getRedir = localCommand('client|getredir', {
   ...row,
-  summary: 'Which connection is told of changed keys: -1 = none, 0 = this one.',
+  summary: 'Returns the ID of the client that receives invalidation messages: 0 for this connection, -1 if tracking is off.',
   run: (client, _args, frontend) => integerReply(frontend.pushes.tracking.of(client)?.options.redirect ?? -1),
 })
 

@@ -31,7 +31,7 @@ const BAD_PAUSE_MODE = errorReply('ERR CLIENT PAUSE mode must be WRITE or ALL')
 const id = localCommand('client|id', {
   ...row,
   since: '5.0.0',
-  summary: 'The number of this connection.',
+  summary: 'Returns the ID of this connection.',
   run: (client) => integerReply(client.id),
 })
 
@@ -39,7 +39,7 @@ const setName = localCommand('client|setname', {
   ...row,
   syntax: 'connection-name:string',
   since: '2.6.9',
-  summary: 'Names this connection.',
+  summary: 'Sets the name of this connection.',
   run: (client, args) => {
     const name = args[0] as Buffer
     if (!isClientName(name)) return NAME_ERROR
@@ -51,7 +51,7 @@ const setName = localCommand('client|setname', {
 const getName = localCommand('client|getname', {
   ...row,
   since: '2.6.9',
-  summary: 'The name of this connection.',
+  summary: 'Returns the name of this connection.',
   run: (client) => (client.name === '' ? NULL_REPLY : bulkReply(Buffer.from(client.name, 'latin1'))),
 })
 
@@ -59,7 +59,7 @@ const setInfo = localCommand('client|setinfo', {
   ...row,
   syntax: '( LIB-NAME libname:string | LIB-VER libver:string )',
   since: '7.2.0',
-  summary: 'Tells which library the client uses.',
+  summary: 'Sets the name or version of the client library.',
   run: (client, args) => {
     const option = (args[0] as Buffer).toString('latin1')
     const value = args[1] as Buffer
@@ -82,7 +82,7 @@ function wordsOf(name: string, args: readonly Buffer[]): Buffer[] {
 const info = localCommand('client|info', {
   ...row,
   since: '6.2.0',
-  summary: 'This connection in one line.',
+  summary: 'Returns information about this connection.',
   run: (client, _args, frontend) =>
     verbatimReply('txt', `${describeClient(client, frontend, wordsOf('info', []))}\n`),
 })
@@ -91,8 +91,8 @@ const list = localCommand('client|list', {
   ...adminRow,
   syntax: '[TYPE ( NORMAL | MASTER | REPLICA | PUBSUB )] [ID client-id:integer...]',
   since: '2.4.0',
-  summary: 'All connections of clients to this node, one line each.',
-  note: "fields of Redis' buffers are 0; `consistency=` and `speaks=` (resp, json, plain, http) are added",
+  summary: 'Lists the client connections of this node.',
+  note: 'Fields that describe Redis buffers are 0. Adds the fields `consistency` and `speaks` (resp, json, plain or http).',
   run: (client, args, frontend) => {
     const clients = chooseClients(args, frontend)
     if (Buffer.isBuffer(clients)) return clients
@@ -108,8 +108,8 @@ const reply = localCommand('client|reply', {
   syntax: '( ON | OFF | SKIP )',
   since: '3.2.0',
   inTransaction: 'refuse',
-  summary: 'Turns replies of this connection off and on.',
-  note: 'not within `MULTI`',
+  summary: 'Turns replies on or off for this connection.',
+  note: 'Not allowed inside `MULTI`.',
   run: (client, args) => {
     switch ((args[0] as Buffer).toString('latin1').toLowerCase()) {
       case 'on':
@@ -140,8 +140,8 @@ const noEvict = localCommand('client|no-evict', {
   ...adminRow,
   syntax: '( ON | OFF )',
   since: '7.0.0',
-  summary: 'Accepted: no client is ever evicted.',
-  note: 'accepted: no client is ever evicted',
+  summary: 'Has no effect, because clients are never evicted.',
+  note: 'Has no effect, because clients are never evicted.',
   run: onOff((client, isOn) => {
     client.noEvict = isOn
   }),
@@ -151,8 +151,8 @@ const noTouch = localCommand('client|no-touch', {
   ...row,
   syntax: '( ON | OFF )',
   since: '7.2.0',
-  summary: 'Accepted: reads never touch a key.',
-  note: 'accepted: reads never touch a key',
+  summary: 'Has no effect, because reads never update the access time of a key.',
+  note: 'Has no effect, because reads never update the access time of a key.',
   run: onOff((client, isOn) => {
     client.noTouch = isOn
   }),
@@ -164,7 +164,7 @@ const kill = localCommand('client|kill', {
     '( ip:port:string | [ID client-id:integer]... [TYPE ( NORMAL | MASTER | REPLICA | PUBSUB )] [USER username:string] [ADDR ip:port:string] [LADDR ip:port:string] [SKIPME ( YES | NO )] [MAXAGE seconds:integer] )',
   arity: -3,
   since: '2.4.0',
-  summary: 'Closes connections of clients to this node.',
+  summary: 'Closes client connections on this node.',
   run: killClients,
 })
 
@@ -172,8 +172,8 @@ const pause = localCommand('client|pause', {
   ...adminRow,
   syntax: 'timeout:integer [( WRITE | ALL )]',
   since: '3.0.0',
-  summary: 'Holds back commands of RESP clients at this node for a while.',
-  note: 'per node; `CLIENT` commands still run, so that `UNPAUSE` always works',
+  summary: 'Suspends commands from Redis clients on this node for the given time.',
+  note: 'Affects only this node. `CLIENT` commands still run, so `CLIENT UNPAUSE` always works.',
   run: (_client, args, frontend) => {
     const ms = parseInteger(args[0] as Buffer)
     const mode = (args[1]?.toString('latin1') ?? 'all').toLowerCase()
@@ -189,7 +189,7 @@ const pause = localCommand('client|pause', {
 const unpause = localCommand('client|unpause', {
   ...adminRow,
   since: '6.2.0',
-  summary: 'Ends CLIENT PAUSE.',
+  summary: 'Resumes the clients that CLIENT PAUSE suspended.',
   run: (_client, _args, frontend) => {
     frontend.gate.pause.end()
     return OK_REPLY
@@ -200,7 +200,7 @@ const unblock = localCommand('client|unblock', {
   ...adminRow,
   syntax: 'client-id:integer [( TIMEOUT | ERROR )]',
   since: '5.0.0',
-  summary: 'Ends the command that another connection waits in.',
+  summary: 'Unblocks a client that is waiting in a blocking command.',
   run: (_client, args, frontend) => {
     const number = parseInteger(args[0] as Buffer)
     const how = (args[1]?.toString('latin1') ?? 'timeout').toLowerCase()
@@ -219,11 +219,11 @@ const consistency = localCommand('client|consistency', {
   syntax: '( LINEARIZABLE | LEADER | STALE )',
   since: '0.1.0',
   summary:
-    'Chooses what reads of this connection are: linearizable, leader, or stale (of this node, at once).',
-  note: "Kvorum only: consistency of this connection's reads",
+    'Sets the read consistency of this connection: linearizable, leader or stale.',
+  note: 'Kvorum only. Sets the read consistency of this connection.',
   run: (client, args) => {
     const level = CONSISTENCIES.find((one) => one === (args[0] as Buffer).toString('latin1').toLowerCase())
-    if (level === undefined) return errorReply('ERR consistency is one of linearizable, leader, stale')
+    if (level === undefined) return errorReply('ERR consistency must be linearizable, leader or stale')
     client.setConsistency(level)
     return OK_REPLY
   },

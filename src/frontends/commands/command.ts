@@ -29,7 +29,7 @@ const row = { group: 'server', flags: ['loading', 'stale'], categories: ['@slow'
 const count = localCommand('command|count', {
   ...row,
   since: '2.8.13',
-  summary: 'How many commands there are.',
+  summary: 'Returns the number of commands.',
   run: (_client, _args, frontend) => integerReply(frontend.commands.supported.length),
 })
 
@@ -37,7 +37,7 @@ const info = localCommand('command|info', {
   ...row,
   syntax: '[command-name:string]...',
   since: '2.8.13',
-  summary: 'Facts of the named commands, or of all.',
+  summary: 'Returns information about the given commands, or about all commands.',
   run: (_client, args, frontend) =>
     args.length === 0 ? allCommands(frontend) : infoOf(args, frontend.commands),
 })
@@ -46,7 +46,7 @@ const docs = localCommand('command|docs', {
   ...row,
   syntax: '[command-name:string]...',
   since: '7.0.0',
-  summary: 'Documentation of the named commands, or of all.',
+  summary: 'Returns the documentation of the given commands, or of all commands.',
   run: (_client, args, frontend) => {
     const all =
       args.length === 0 ? frontend.commands.supported : args.map((name) => find(frontend.commands, name))
@@ -59,7 +59,7 @@ const list = localCommand('command|list', {
   ...row,
   syntax: '[FILTERBY ( MODULE module-name:string | ACLCAT category:string | PATTERN pattern:pattern )]',
   since: '7.0.0',
-  summary: 'Names of commands.',
+  summary: 'Lists command names.',
   run: (_client, args, frontend) => {
     const words = args.map((arg) => arg.toString('latin1').toLowerCase())
     const filter = listFilter(words)
@@ -75,7 +75,7 @@ const getKeys = localCommand('command|getkeys', {
   ...row,
   syntax: 'command:string [arg:string]...',
   since: '2.8.13',
-  summary: 'The keys of a whole command.',
+  summary: 'Extracts the key names from a command.',
   run: (_client, args, frontend) => {
     const found = keysOf(args, frontend)
     return Buffer.isBuffer(found) ? found : arrayReply(found.map(({ key }) => bulkReply(key)))
@@ -86,7 +86,7 @@ const getKeysAndFlags = localCommand('command|getkeysandflags', {
   ...row,
   syntax: 'command:string [arg:string]...',
   since: '7.0.0',
-  summary: 'The keys of a whole command, and what it does with each.',
+  summary: 'Extracts the key names and their access flags from a command.',
   run: (_client, args, frontend) => {
     const found = keysOf(args, frontend)
     if (Buffer.isBuffer(found)) return found
@@ -116,8 +116,8 @@ export const command = localCommand('command', {
   ...row,
   arity: -1,
   since: '2.8.13',
-  summary: 'Facts of all commands.',
-  note: 'only commands that are served; no tips',
+  summary: 'Returns information about all commands.',
+  note: 'Lists only supported commands. Command tips are not included.',
   run: (_client, _args, frontend) => allCommands(frontend),
   subcommands: [count, info, docs, list, getKeys, getKeysAndFlags, helpOf('command', '5.0.0', '@connection')],
 })

@@ -25,7 +25,7 @@ const get = localCommand('config|get', {
   ...row,
   syntax: 'parameter:string...',
   since: '2.0.0',
-  summary: 'Settings whose names match one of the patterns.',
+  summary: 'Returns the configuration parameters that match the patterns.',
   run: (_client, args, frontend) => {
     const patterns = args.map((arg) => Buffer.from(arg.toString('latin1').toLowerCase(), 'latin1'))
     const found = metered((meter) =>
@@ -50,8 +50,8 @@ const set = localCommand('config|set', {
   ...row,
   syntax: '( parameter:string value:string )...',
   since: '2.0.0',
-  summary: 'Changes settings of this node until it ends, or of the cluster for good.',
-  note: 'what cannot change is refused with the reason, unless it is so already; of this node, but for `notify-keyspace-events`',
+  summary: 'Changes configuration parameters. Node parameters last until a restart, and cluster-wide parameters are permanent.',
+  note: 'Affects only this node, except for `notify-keyspace-events`. Setting a fixed parameter returns an error with the reason, unless it already has that value.',
   run: (client, args, frontend) => {
     const changes = parseChanges(args, frontend)
     if (Buffer.isBuffer(changes)) return changes
@@ -66,7 +66,7 @@ const set = localCommand('config|set', {
 const resetStat = localCommand('config|resetstat', {
   ...row,
   since: '2.0.0',
-  summary: 'Sets the counters of INFO, commands and errors to zero.',
+  summary: 'Resets the statistics that INFO reports.',
   run: (_client, _args, frontend) => {
     frontend.stats.reset()
     for (const entry of frontend.commands.byName.values()) {
@@ -80,8 +80,8 @@ const resetStat = localCommand('config|resetstat', {
 const rewrite = localCommand('config|rewrite', {
   ...row,
   since: '2.8.0',
-  summary: 'Writes what CONFIG SET changed at this node into its configuration file.',
-  note: 'changes only the keys that `CONFIG SET` changed at this node; comments stay',
+  summary: 'Saves the changes made with CONFIG SET to the configuration file of this node.',
+  note: 'Writes only the parameters that `CONFIG SET` changed on this node. Comments are preserved.',
   run: (client, _args, frontend) => {
     if (frontend.config.configFile === '') return NO_FILE
     const done = blockUntilReply(client)

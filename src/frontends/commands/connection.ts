@@ -13,7 +13,7 @@ const RESET_REPLY = simpleReply('RESET')
 export const select = localCommand('select', {
   syntax: 'index:integer',
   flags: ['loading', 'stale', 'fast'],
-  summary: 'Chooses the logical database of the connection.',
+  summary: 'Selects the logical database for this connection.',
   run: (client, args) => {
     const database = parseDatabase(args[0] as Buffer)
     if (Buffer.isBuffer(database)) return database
@@ -34,7 +34,7 @@ export const quit = localCommand('quit', {
   flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth', 'allow_busy'],
   inTransaction: 'now',
   isOpen: true,
-  summary: 'Closes the connection after everything before is answered.',
+  summary: 'Closes the connection after all pending replies are sent.',
   run: (client, _args, frontend) =>
     afterOwnMessages(client, frontend, () => {
       client.closeAfterReply()
@@ -50,7 +50,7 @@ export const reset = localCommand('reset', {
   inTransaction: 'now',
   isOpen: true,
   since: '6.2.0',
-  summary: 'Sets the connection back to how it was when it was opened.',
+  summary: 'Resets the connection to its initial state.',
   run: (client, _args, frontend) =>
     afterOwnMessages(client, frontend, () => {
       resetClient(client)

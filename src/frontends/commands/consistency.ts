@@ -9,8 +9,8 @@ const row = { flags: ['loading', 'stale', 'fast'], group: 'cluster', since: '3.0
 
 export const readonly = localCommand('readonly', {
   ...row,
-  summary: "Reads of this connection are served from this node's state at once; they may be stale.",
-  note: 'reads of this connection are served at once from this node, perhaps stale',
+  summary: 'Enables stale reads, which this node serves locally, for this connection.',
+  note: 'Switches this connection to stale reads, which this node serves locally.',
   run: (client) => {
     client.setConsistency('stale')
     return OK_REPLY
@@ -19,8 +19,8 @@ export const readonly = localCommand('readonly', {
 
 export const readwrite = localCommand('readwrite', {
   ...row,
-  summary: 'Reads of this connection are linearizable again.',
-  note: 'reads of this connection are linearizable again',
+  summary: 'Switches this connection back to linearizable reads.',
+  note: 'Switches this connection back to linearizable reads.',
   run: (client) => {
     client.setConsistency('linearizable')
     return OK_REPLY

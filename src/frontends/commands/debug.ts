@@ -14,8 +14,8 @@ const SECONDS_MAX = (2 ** 31 - 1) / 1000
 const sleep = localCommand('debug|sleep', {
   ...row,
   syntax: 'seconds:double',
-  summary: 'Lets this connection wait; the node and other connections go on.',
-  note: 'only this connection waits; the node goes on',
+  summary: 'Blocks this connection for the given time. Other connections are not affected.',
+  note: 'Blocks only this connection, not the node.',
   run: (client, args, frontend) => {
     const seconds = Number((args[0] as Buffer).toString('latin1'))
     if (!(seconds >= 0 && seconds <= SECONDS_MAX)) return errorReply('ERR value is not a valid float')
@@ -27,6 +27,6 @@ const sleep = localCommand('debug|sleep', {
 
 export const debug = localCommand('debug', {
   ...row,
-  summary: 'A container for debugging commands; only SLEEP exists here.',
+  summary: 'A container for debugging commands. Only SLEEP is supported.',
   subcommands: [sleep, helpOf('debug', '1.0.0')],
 })

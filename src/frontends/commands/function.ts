@@ -37,7 +37,7 @@ const whileBusy = { ...row, flags: ['noscript', 'allow_busy'], categories: ['@sl
 const list = localCommand('function|list', {
   ...reads,
   syntax: '[LIBRARYNAME library-name-pattern:string] [WITHCODE]',
-  summary: 'Always an empty list.',
+  summary: 'Returns an empty list, because functions are not supported.',
   run: (_client, args) => {
     const words = args.map((arg) => arg.toString('latin1'))
     // Each may be given once.
@@ -54,7 +54,7 @@ const list = localCommand('function|list', {
 const flush = localCommand('function|flush', {
   ...writes,
   syntax: '[( ASYNC | SYNC )]',
-  summary: 'Does away with all functions: there are none.',
+  summary: 'Has no effect, because functions are not supported.',
   run: (_client, args) => {
     if (args.length > 1) return wrongSubcommand('function', 'flush')
     const option = args[0]?.toString('latin1').toLowerCase() ?? 'sync'
@@ -64,21 +64,21 @@ const flush = localCommand('function|flush', {
 
 const stats = localCommand('function|stats', {
   ...whileBusy,
-  summary: 'No function runs, and none is there.',
+  summary: 'Returns empty statistics, because functions are not supported.',
   run: () => STATS,
 })
 
 const remove = localCommand('function|delete', {
   ...writes,
   syntax: 'library-name:string',
-  summary: 'Always an error: there is no library.',
-  note: 'always an error: there are no functions',
+  summary: 'Returns an error, because functions are not supported.',
+  note: 'Always returns an error, because functions are not supported.',
   run: () => NO_LIBRARY,
 })
 
 const kill = localCommand('function|kill', {
   ...whileBusy,
-  summary: 'Always an error: no function runs.',
+  summary: 'Returns an error, because functions are not supported.',
   run: () => NOT_BUSY,
 })
 

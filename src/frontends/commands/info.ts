@@ -27,8 +27,8 @@ export const info = localCommand('info', {
   flags: ['loading', 'stale'],
   group: 'server',
   categories: ['@slow', '@dangerous'],
-  summary: 'Facts about this node, in sections.',
-  note: 'fields that describe parts which do not exist here are left out; section `raft` is added',
+  summary: 'Returns information and statistics about this node.',
+  note: 'Omits fields that do not apply to Kvorum. Adds a `raft` section.',
   run: (_client, args, frontend) => {
     const status = frontend.executor.status()
     const texts = chosenSections(args).map((name) => sectionText(name, frontend, status))

@@ -14,7 +14,7 @@ import { type DeferredReply, localCommand, type RedisClient } from '../local-com
 const FIRST_PAGE = Buffer.from(CURSOR_END)
 const COUNT = [Buffer.from('COUNT'), Buffer.from(String(limits.scanRows))]
 const MATCH = Buffer.from('MATCH')
-const TOO_MANY = errorReply(`ERR the keys are more than ${limits.replyQueueBytesMax} bytes: use SCAN`)
+const TOO_MANY = errorReply(`ERR the matching keys exceed ${limits.replyQueueBytesMax} bytes; use SCAN`)
 const spec = must(commandTable.get('keys'), 'KEYS')
 const scanSpec = must(commandTable.get('scan'), 'SCAN')
 

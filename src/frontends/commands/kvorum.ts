@@ -25,17 +25,17 @@ const row = { group: 'server', flags: ['admin', 'noscript', 'loading', 'stale'],
 const categories = ['@admin', '@slow', '@dangerous']
 
 const NODE_HELP = errorReply(
-  'ERR wanted KVORUM NODE LIST | ADD name host:port [WAIT ms] | REMOVE name | REPLACE old name host:port [WAIT ms]',
+  'ERR usage: KVORUM NODE LIST | ADD name host:port [WAIT ms] | REMOVE name | REPLACE old name host:port [WAIT ms]',
 )
 /** Clients repeat a request to poll its progress; it is logged only once. */
 const lastAsked = new WeakMap<RedisClient, string>()
-const TOKENS_HELP = errorReply('ERR wanted KVORUM TOKENS ROTATE')
-const LEADER_HELP = errorReply('ERR wanted KVORUM LEADER TRANSFER [name]')
+const TOKENS_HELP = errorReply('ERR usage: KVORUM TOKENS ROTATE')
+const LEADER_HELP = errorReply('ERR usage: KVORUM LEADER TRANSFER [name]')
 
 const status = localCommand('kvorum|status', {
   ...row,
   categories,
-  summary: 'Everything this node says of itself and its cluster, as JSON.',
+  summary: 'Returns the status of this node and its cluster as JSON.',
   run: (client, _args, frontend) => textReply(JSON.stringify(statusFor(client, frontend))),
 })
 
@@ -46,7 +46,7 @@ const node = localCommand('kvorum|node', {
     '( LIST | ADD name:string address:string [WAIT milliseconds:integer] | REMOVE name:string | REPLACE old:string name:string address:string [WAIT milliseconds:integer] )',
   inTransaction: 'refuse',
   summary:
-    'Lists the members, or adds, removes or replaces one. With WAIT the reply may be how much the new one has learned.',
+    'Lists, adds, removes or replaces cluster members. If WAIT times out, returns the catch-up progress of the new node.',
   run: (client, args, frontend) => {
     const [subcommand = '', ...words] = args.map((arg) => arg.toString())
     if (subcommand.toUpperCase() === 'LIST' && words.length === 0)
@@ -61,7 +61,7 @@ const leader = localCommand('kvorum|leader', {
   categories,
   syntax: 'TRANSFER [node:string]',
   inTransaction: 'refuse',
-  summary: 'Hands leadership to a node, or to the one that is furthest.',
+  summary: 'Transfers leadership to the given node, or to the most up-to-date one.',
   run: (client, args, frontend) => {
     const [subcommand = '', to, ...rest] = args.map((arg) => arg.toString())
     if (subcommand.toUpperCase() !== 'TRANSFER' || rest.length > 0) return LEADER_HELP
@@ -74,7 +74,7 @@ const tokens = localCommand('kvorum|tokens', {
   categories,
   syntax: 'ROTATE',
   inTransaction: 'refuse',
-  summary: 'Ends the tokens of all users but root: they log in again.',
+  summary: 'Invalidates the tokens of all users except root. Those users must log in again.',
   run: (client, [subcommand], frontend) => {
     if (subcommand?.toString('latin1').toUpperCase() !== 'ROTATE') return TOKENS_HELP
     const { executor, gate, clock } = frontend
@@ -90,7 +90,7 @@ const tokens = localCommand('kvorum|tokens', {
 export const kvorum = localCommand('kvorum', {
   ...row,
   categories: ['@slow'],
-  summary: 'A container for commands about the cluster.',
+  summary: 'A container for cluster administration commands.',
   subcommands: [backup, leader, node, status, tokens],
 })
 
@@ -126,7 +126,7 @@ function administer(client: RedisClient, frontend: FrontendContext, request: Adm
   const wantsProgress = isJoin(request) && request.waitMs !== undefined
   const text = JSON.stringify(request)
   if (lastAsked.get(client) !== text)
-    frontend.log('info', 'A client asks for a change of the cluster', { client: client.peer, ...request })
+    frontend.log('info', 'Client requested a cluster change', { event: 'cluster_change_requested', client: client.peer, ...request })
   if (wantsProgress) lastAsked.set(client, text)
   frontend.executor.admin(request, (error) => {
     const learning = wantsProgress ? learningIn(error) : null

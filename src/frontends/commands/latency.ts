@@ -23,8 +23,8 @@ const BAR_WIDTH = 60
 
 const latest = localCommand('latency|latest', {
   ...row,
-  summary: 'The last and the longest time of each slow event.',
-  note: 'events: `command`, `fast-command`, `event-loop`',
+  summary: 'Returns the latest and the highest latency of each event.',
+  note: 'The events are `command`, `fast-command` and `event-loop`.',
   run: (_client, _args, frontend) => {
     const { latency } = frontend.slow
     return arrayReply(
@@ -40,7 +40,7 @@ const latest = localCommand('latency|latest', {
 const history = localCommand('latency|history', {
   ...row,
   syntax: 'event:string',
-  summary: 'The longest time of each second in which the event was slow.',
+  summary: 'Returns the latency samples of an event, at most one per second.',
   run: (_client, args, frontend) => {
     const samples = frontend.slow.latency.history((args[0] as Buffer).toString('latin1'))
     return arrayReply(samples.map(({ atSeconds, ms }) => arrayReply([atSeconds, ms].map(integerReply))))
@@ -50,7 +50,7 @@ const history = localCommand('latency|history', {
 const reset = localCommand('latency|reset', {
   ...row,
   syntax: '[event:string]...',
-  summary: 'Forgets the samples of the events, or of all.',
+  summary: 'Deletes the latency samples of the given events, or of all events.',
   run: (_client, args, frontend) =>
     integerReply(frontend.slow.latency.reset(args.map((event) => event.toString('latin1')))),
 })
@@ -58,7 +58,7 @@ const reset = localCommand('latency|reset', {
 const graph = localCommand('latency|graph', {
   ...row,
   syntax: 'event:string',
-  summary: 'Draws the history of an event.',
+  summary: 'Returns a latency graph for an event.',
   run: (_client, args, frontend) => {
     const event = (args[0] as Buffer).toString('latin1')
     const samples = frontend.slow.latency.history(event)
@@ -74,8 +74,8 @@ const graph = localCommand('latency|graph', {
 
 const doctor = localCommand('latency|doctor', {
   ...row,
-  summary: 'Says what the slow events mean.',
-  note: 'own words',
+  summary: 'Returns a readable report on latency events.',
+  note: 'The report has different wording.',
   run: (_client, _args, frontend) => verbatimReply('txt', diagnosis(frontend.slow.latency)),
 })
 
@@ -83,8 +83,8 @@ const histogram = localCommand('latency|histogram', {
   ...row,
   syntax: '[command:string]...',
   since: '7.0.0',
-  summary: 'How long the calls of the commands, or of all, took: calls by power of two of microseconds.',
-  note: 'times from reading a command to knowing its reply',
+  summary: 'Returns latency histograms for the given commands, or for all commands. Buckets are powers of two, in microseconds.',
+  note: 'Latency is measured from when a command is read until its reply is ready.',
   run: (_client, args, frontend) => {
     const measured = chosen(args, frontend).filter(({ stats }) => stats.micros !== null)
     return mapReply(measured.flatMap(({ spec, stats }) => [textReply(spec.name), bucketsReply(stats.micros)]))
@@ -127,16 +127,16 @@ function diagnosis(monitor: LatencyMonitor): string {
   if (events.length === 0) return `No event took ${monitor.thresholdMs} ms or more.\n`
   const lines = events.map((event) => {
     const samples = monitor.history(event)
-    return `- ${event}: ${samples.length} slow seconds, longest ${monitor.maxMs(event)} ms. ${MEANING[event]}`
+    return `- ${event}: ${samples.length} latency spikes, highest ${monitor.maxMs(event)} ms. ${MEANING[event]}`
   })
   return `${lines.join('\n')}\n`
 }
 
 const MEANING: Readonly<Record<(typeof LATENCY_EVENTS)[number], string>> = {
   command:
-    'Time from reading a command to knowing its reply; for writes it holds the log writes of a majority. ' +
-    'See SLOWLOG GET for the commands, and the disk and network stages in /metrics.',
-  'fast-command': 'The same for commands that need little work themselves: look at disks, network and load.',
+    'This is the time from when a command is read until its reply is ready. For writes, it includes replication ' +
+    'to a quorum. Check SLOWLOG GET for slow commands, and /metrics for disk and network latency.',
+  'fast-command': 'Commands that need little CPU time were slow. Check the disks, the network and the load.',
   'event-loop':
-    'The process was busy or not scheduled: look at its CPU, very large values, KEYS, long SCAN pages.',
+    'The process was busy or was not scheduled. Check CPU usage, and look for very large values, KEYS and large SCAN pages.',
 }

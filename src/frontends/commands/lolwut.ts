@@ -16,7 +16,7 @@ export const lolwut = localCommand('lolwut', {
   group: 'server',
   since: '5.0.0',
   categories: ['@read', '@fast'],
-  summary: 'Draws something, and tells the version.',
+  summary: 'Displays computer art and the version.',
   run: (_client, args, frontend) => {
     // Redis picks a drawing by version; here the argument is only validated.
     const isVersion = args.length > 1 && args[0]?.toString('latin1').toLowerCase() === 'version'

@@ -15,8 +15,8 @@ const MiB = 1024 * 1024
 
 const stats = localCommand('memory|stats', {
   ...row,
-  summary: 'What the memory of this process is used for.',
-  note: 'figures of this process',
+  summary: 'Returns details about the memory usage of this process.',
+  note: 'Reports the memory of the Kvorum process.',
   run: (_client, _args, frontend) => {
     const { rss, heapTotal, heapUsed, external, arrayBuffers } = process.memoryUsage()
     const keys = frontend.executor.status().keyspace.reduce((sum, database) => sum + database.keys, 0)
@@ -37,19 +37,19 @@ const stats = localCommand('memory|stats', {
 
 const doctor = localCommand('memory|doctor', {
   ...row,
-  summary: 'Says whether the memory of this process looks well.',
+  summary: 'Reports memory problems of this process.',
   run: (_client, _args, frontend) => verbatimReply('txt', diagnosis(frontend)),
 })
 
 const purge = localCommand('memory|purge', {
   ...row,
-  summary: 'Accepted: the runtime collects garbage by itself.',
+  summary: 'Has no effect, because the runtime collects garbage automatically.',
   run: () => OK_REPLY,
 })
 
 const mallocStats = localCommand('memory|malloc-stats', {
   ...row,
-  summary: 'The figures of the runtime, as it gives them.',
+  summary: 'Returns the memory statistics of the Node.js runtime.',
   run: () => {
     const lines = Object.entries(process.memoryUsage()).map(([name, bytes]) => `${name}: ${bytes}`)
     return verbatimReply('txt', `${lines.join('\n')}\n`)
@@ -72,13 +72,13 @@ function diagnosis(frontend: FrontendContext): string {
   const { rss } = process.memoryUsage()
   const found: string[] = []
   if (rss > totalmem() / 2) {
-    found.push(`This process holds ${Math.round(rss / MiB)} MiB, more than half of the machine's memory.`)
+    found.push(`This process uses ${Math.round(rss / MiB)} MiB, more than half of the machine's memory.`)
   }
   const waiting = repliesWaiting(frontend)
   if (waiting > 64 * MiB) {
     found.push(
-      `${Math.round(waiting / MiB)} MiB of replies wait for clients that read slowly: see CLIENT LIST, omem.`,
+      `${Math.round(waiting / MiB)} MiB of replies are queued for slow clients. See the omem field of CLIENT LIST.`,
     )
   }
-  return `${found.length === 0 ? 'Nothing to report about memory here.' : found.join('\n')}\n`
+  return `${found.length === 0 ? 'No memory problems were found.' : found.join('\n')}\n`
 }

@@ -8,8 +8,8 @@ export const monitor = localCommand('monitor', {
   since: '1.0.0',
   categories: ['@admin', '@slow', '@dangerous'],
   inTransaction: 'refuse',
-  summary: 'Shows every command that arrives at this node or is called by a script of it, secrets left out.',
-  note: 'per node, in order of arrival, names in small letters; transactions are shown when queued, what scripts call when they have run',
+  summary: 'Streams every command that this node receives, including the calls made by its scripts. Secrets are redacted.',
+  note: 'Shows only this node, in order of arrival, with command names in lowercase. Commands in a transaction appear when they are queued. Commands called by a script appear after they have run.',
   run: (client, _args, frontend) => {
     frontend.pushes.monitors.add(client, frontend.executor)
     return OK_REPLY

@@ -9,7 +9,7 @@ const NO_MESSAGE = Buffer.alloc(0)
 export const ping = localCommand('ping', {
   syntax: '[message:string]',
   flags: ['fast'],
-  summary: 'Answers PONG, or the message it was given.',
+  summary: 'Returns PONG, or the given message.',
   run: (client, args, frontend) => {
     if (args.length > 1) return wrongArity({ name: 'ping' })
     const message = args[0]
@@ -24,7 +24,7 @@ export const ping = localCommand('ping', {
 export const echo = localCommand('echo', {
   syntax: 'message:string',
   flags: ['loading', 'stale', 'fast'],
-  summary: 'Answers the message it was given.',
+  summary: 'Returns the given message.',
   run: (_client, args) => bulkReply(args[0] as Buffer),
 })
 
@@ -33,7 +33,7 @@ export const time = localCommand('time', {
   group: 'server',
   since: '2.6.0',
   categories: ['@fast'],
-  summary: "This node's wall clock: seconds and microseconds.",
+  summary: 'Returns the current time of this node in seconds and microseconds.',
   run: (_client, _args, frontend) => {
     const nowMs = frontend.clock.wallMs()
     const seconds = Math.floor(nowMs / 1000)

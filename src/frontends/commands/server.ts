@@ -26,7 +26,7 @@ export const role = localCommand('role', {
   ...row,
   since: '2.8.12',
   flags: ['noscript', 'loading', 'stale', 'fast'],
-  summary: 'Is this node the leader, and where are the others?',
+  summary: 'Returns the replication role of this node.',
   run: (_client, _args, frontend) => {
     const status = frontend.executor.status()
     return status.role === 'leader' ? leaderRole(status) : followerRole(status)
@@ -57,8 +57,8 @@ function followerRole(status: NodeStatus): Buffer {
 
 export const status = localCommand('status', {
   ...row,
-  summary: "This node's name and role, the term and the leader.",
-  note: 'Kvorum only: name, role, term, leader',
+  summary: 'Returns the name and role of this node, the Raft term and the leader.',
+  note: 'Kvorum only. Returns the name and role of this node, the Raft term and the leader.',
   run: (_client, _args, frontend) => {
     const now = frontend.executor.status()
     return mapReply([
@@ -81,12 +81,12 @@ export const shutdown = localCommand('shutdown', {
   categories: ['@admin', '@slow', '@dangerous'],
   inTransaction: 'refuse',
   summary:
-    'Ends this node: leadership is handed over first, unless NOW is given. Nothing is lost either way.',
-  note: 'hands leadership over first; nothing is lost whatever the options',
+    'Shuts down this node. A leader first transfers leadership, unless NOW is given. No acknowledged write is lost.',
+  note: 'A leader first transfers leadership. No acknowledged write is lost, regardless of the options.',
   run: (client, args, frontend) => {
     const words = args.map((arg) => arg.toString('latin1').toUpperCase())
     if (words.some((word) => !['NOSAVE', 'SAVE', 'NOW', 'FORCE'].includes(word))) return SYNTAX_ERROR
-    frontend.log('info', 'SHUTDOWN by a client', { client: client.peer })
+    frontend.log('info', 'Client requested a shutdown', { event: 'shutdown_requested', client: client.peer })
     frontend.executor.shutdown(words.includes('NOW'))
     client.closeAfterReply()
     return OK_REPLY
@@ -97,7 +97,7 @@ export const lastsave = localCommand('lastsave', {
   ...row,
   flags: ['loading', 'stale', 'fast'],
   summary:
-    'The time of the newest backup that this node knows of, else now: every acknowledged write is durable.',
+    'Returns the time of the latest backup known to this node, or the current time if there is none.',
   run: (_client, _args, frontend) => integerReply(lastSaveSeconds(frontend)),
 })
 
@@ -113,7 +113,7 @@ export const module = localCommand('module', {
       since: '4.0.0',
       flags: ['admin', 'noscript'],
       categories: ['@admin', '@slow', '@dangerous'],
-      summary: 'There are no modules.',
+      summary: 'Returns an empty list, because modules are not supported.',
       run: () => EMPTY_ARRAY_REPLY,
     }),
     ...unsupportedSubcommands('module'),

@@ -20,8 +20,8 @@ const DEFAULT_COUNT = 10
 const get = localCommand('slowlog|get', {
   ...row,
   syntax: '[count:integer]',
-  summary: 'The newest slow commands: 10, or as many as are asked for; -1 = all.',
-  note: 'times of execution on this node: neither queues nor the log writes of a majority are in them',
+  summary: 'Returns the latest slow log entries. The default count is 10, and -1 returns all entries.',
+  note: 'Records the execution time on this node, which excludes queueing and replication.',
   run: ({ principal }, args, frontend) => {
     const count = args.length === 0 ? DEFAULT_COUNT : parseInteger(args[0] as Buffer)
     if (count === null || count < -1 || args.length > 1) {
@@ -35,13 +35,13 @@ const get = localCommand('slowlog|get', {
 
 const len = localCommand('slowlog|len', {
   ...row,
-  summary: 'How many slow commands are kept.',
+  summary: 'Returns the number of entries in the slow log.',
   run: (_client, _args, frontend) => integerReply(frontend.slow.log.entries.length),
 })
 
 const reset = localCommand('slowlog|reset', {
   ...row,
-  summary: 'Forgets the slow commands.',
+  summary: 'Clears the slow log.',
   run: (_client, _args, frontend) => {
     frontend.slow.log.clear()
     return OK_REPLY

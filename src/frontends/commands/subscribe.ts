@@ -24,7 +24,7 @@ const NAMES = {
 } as const
 
 const TOO_MANY = errorReply(
-  `ERR too many subscriptions: a connection has at most ${limits.subscriptions}, all of a node share ${limits.subscriptionBytes} bytes`,
+  `ERR too many subscriptions: the limits are ${limits.subscriptions} per connection and ${limits.subscriptionBytes} bytes per node`,
 )
 
 /** Read barrier: an empty read, answered once this node has applied everything committed before it. */
@@ -99,7 +99,7 @@ export const subscriptionCommands: readonly LocalCommand[] = [
   subscribing('subscribe', 'channel', '2.0.0', 'Subscribes to channels.'),
   subscribing('psubscribe', 'pattern', '2.0.0', 'Subscribes to the channels that match patterns.'),
   subscribing('ssubscribe', 'shard', '7.0.0', 'Subscribes to shard channels.'),
-  unsubscribing('unsubscribe', 'channel', '2.0.0', 'Ends subscriptions to channels, or all of them.'),
-  unsubscribing('punsubscribe', 'pattern', '2.0.0', 'Ends subscriptions to patterns, or all of them.'),
-  unsubscribing('sunsubscribe', 'shard', '7.0.0', 'Ends subscriptions to shard channels, or all of them.'),
+  unsubscribing('unsubscribe', 'channel', '2.0.0', 'Unsubscribes from the given channels, or from all channels.'),
+  unsubscribing('punsubscribe', 'pattern', '2.0.0', 'Unsubscribes from the given patterns, or from all patterns.'),
+  unsubscribing('sunsubscribe', 'shard', '7.0.0', 'Unsubscribes from the given shard channels, or from all shard channels.'),
 ]

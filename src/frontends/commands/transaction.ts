@@ -41,7 +41,7 @@ const row = {
 export const multi = localCommand('multi', {
   ...row,
   inTransaction: 'now',
-  summary: 'Starts a transaction: commands are queued until EXEC.',
+  summary: 'Starts a transaction. Commands are queued until EXEC.',
   run: (client) => {
     const state = multiOf(client)
     if (state.transaction !== null) return NESTED_MULTI
@@ -54,7 +54,7 @@ export const discard = localCommand('discard', {
   ...row,
   since: '2.0.0',
   inTransaction: 'now',
-  summary: 'Forgets the transaction and the watched keys.',
+  summary: 'Discards the transaction and unwatches all keys.',
   run: (client) => {
     if (multiOf(client).transaction === null) return errorReply('ERR DISCARD without MULTI')
     multiOf(client).end()
@@ -65,7 +65,7 @@ export const discard = localCommand('discard', {
 export const unwatch = localCommand('unwatch', {
   ...row,
   since: '2.2.0',
-  summary: 'Forgets the watched keys.',
+  summary: 'Unwatches all keys.',
   run: (client) => {
     multiOf(client).watched.clear()
     return OK_REPLY
@@ -77,14 +77,14 @@ export const watch = localCommand('watch', {
   syntax: 'key:key...',
   since: '2.2.0',
   inTransaction: 'now',
-  summary: 'Makes the next EXEC fail when one of the keys has changed until then.',
-  note: 'an absent key counts as changed once its database was swapped',
+  summary: 'Watches keys, so that the next EXEC aborts if any of them has changed.',
+  note: 'A key that does not exist counts as changed if its database is swapped.',
   uses: 'RO',
   run: (client, args) => {
     const { transaction, watched } = multiOf(client)
     if (transaction !== null) return errorReply('ERR WATCH inside MULTI is not allowed')
     if (watched.size + args.length > limits.watchedKeys) {
-      return errorReply(`ERR more than ${limits.watchedKeys} watched keys`)
+      return errorReply(`ERR a connection can watch at most ${limits.watchedKeys} keys`)
     }
     const keys = args.map((key) => Buffer.from(key))
     const database = client.database
@@ -106,8 +106,8 @@ export const exec = localCommand('exec', {
   inTransaction: 'now',
   flags: ['noscript', 'loading', 'stale', 'skip_slowlog'],
   categories: ['@slow', '@transaction'],
-  summary: 'Executes the queued commands as one, if no watched key has changed.',
-  note: 'one entry of the log: all of it or nothing, durable on a majority',
+  summary: 'Executes the queued commands atomically, unless a watched key has changed.',
+  note: 'The transaction is replicated as one log entry, so it is atomic and durable on a quorum.',
   run: (client, _args, frontend) => {
     const state = multiOf(client)
     const { transaction } = state
@@ -161,7 +161,7 @@ function chooseTracking(tracking: ClientTracking, queued: readonly QueuedCommand
 /** The first WATCH of a key counts: a second one must not hide a change between the two. */
 function remember(client: RedisClient, database: number, keys: readonly Buffer[], reply: Buffer): void {
   const revisions = must(arrayElements(reply), 'revisions of watched keys')
-  assert(revisions.length === keys.length, 'WATCH gave another number of revisions than keys')
+  assert(revisions.length === keys.length, 'WATCH did not return one revision per key')
   const { watched } = multiOf(client)
   keys.forEach((key, i) => {
     const id = `${database}:${key.toString('latin1')}`

@@ -11,7 +11,7 @@ function refusal(name: string, reply: Buffer): LocalCommand {
     categories: ['@slow'],
     refusal: reply,
     inTransaction: 'refuse',
-    summary: 'Refused.',
+    summary: 'Not supported.',
     run: () => reply,
   })
 }

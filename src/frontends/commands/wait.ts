@@ -24,8 +24,8 @@ export const wait = localCommand('wait', {
   group: 'generic',
   since: '3.0.0',
   categories: ['@slow', '@blocking', '@connection'],
-  summary: 'The number of other members that hold everything this connection wrote.',
-  note: 'other members that surely hold the writes; a majority does before it is even asked',
+  summary: 'Returns the number of other nodes that have stored all writes of this connection.',
+  note: 'Counts the other nodes that are known to have the writes. Acknowledged writes are already on a quorum without `WAIT`.',
   ...waiting((args) => {
     const replicas = parseInteger(args[0] as Buffer)
     const timeoutMs = parseInteger(args[1] as Buffer)
@@ -40,8 +40,8 @@ export const waitaof = localCommand('waitaof', {
   group: 'generic',
   since: '7.2.0',
   categories: ['@slow', '@blocking', '@connection'],
-  summary: 'Like WAIT; the local count is 1, since what was acknowledged is on the disks of a majority.',
-  note: 'local is always 1: what was acknowledged is on the disks of a majority',
+  summary: 'Works like WAIT. The local count is always 1, because acknowledged writes are already on disk on a quorum.',
+  note: 'The local count is always 1, because acknowledged writes are already on disk on a quorum.',
   ...waiting((args) => {
     const [local, replicas, timeoutMs] = args.map(parseInteger) as (number | bigint | null)[]
     if (local === null || local === undefined || local < 0 || local > 1) return BAD_LOCAL

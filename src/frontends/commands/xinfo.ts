@@ -7,6 +7,6 @@ export const xinfo = localCommand('xinfo', {
   since: '5.0.0',
   flags: [],
   categories: ['@slow'],
-  summary: 'A container for commands that tell about streams.',
+  summary: 'A container for stream introspection commands.',
   subcommands: unsupportedSubcommands('xinfo'),
 })

@@ -60,8 +60,8 @@ export class ClientLimit {
     if (this.#room >= this.#configured) return
     this.#log(
       'warn',
-      'Fewer clients are taken than --max-clients says: raise the limit on open files (ulimit -n)',
-      {
+      'The open file limit is too low for --max-clients, so fewer clients are accepted; raise it with ulimit -n',
+      { event: 'max_clients_lowered',
         maxClients: this.clients,
         wanted: this.#configured,
         openFilesMax: this.#filesMax,

@@ -80,10 +80,10 @@ export function parseOutputLimits(text: string): Map<OutputClass, OutputLimit> |
 
 function refusalOf(name: OutputClass | 'replica', hardBytes: number, softBytes: number): string | null {
   if (name === 'replica') {
-    return hardBytes === 0 && softBytes === 0 ? null : 'there are no replicas here: replica must be 0 0 0'
+    return hardBytes === 0 && softBytes === 0 ? null : 'the replica class does not apply to Kvorum and must be 0 0 0'
   }
   if (hardBytes >= 1 && hardBytes <= limits.replyQueueBytesMax) return null
-  return `every client is bounded here: a hard limit is 1 to ${limits.replyQueueBytesMax} bytes`
+  return `the hard limit must be between 1 and ${limits.replyQueueBytesMax} bytes; it cannot be disabled`
 }
 
 /** Parses a number with a Redis unit into bytes. Returns null if it is invalid. */

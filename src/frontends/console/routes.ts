@@ -134,7 +134,7 @@ class ConsoleFiles {
 
   async send(reply: FastifyReply, name: string): Promise<void> {
     const asset = (await this.#read()).assets.get(name)
-    if (asset === undefined) throw new ProblemError('NOT_FOUND', 'the console has no such file')
+    if (asset === undefined) throw new ProblemError('NOT_FOUND', 'the console file does not exist')
     const isGzipped = TAKES_GZIP.test(reply.request.headers['accept-encoding'] ?? '')
     if (isGzipped) reply.header('content-encoding', 'gzip')
     if (HASHED.test(name)) reply.header('cache-control', 'public, max-age=31536000, immutable')
@@ -145,7 +145,7 @@ class ConsoleFiles {
   #read(): Promise<Files> {
     this.#files ??= readFiles(this.#directory).catch((error: NodeJS.ErrnoException) => {
       this.#files = null
-      throw error.code === 'ENOENT' ? new ProblemError('NOT_FOUND', 'this build has no console') : error
+      throw error.code === 'ENOENT' ? new ProblemError('NOT_FOUND', 'this build does not include the console') : error
     })
     return this.#files
   }

@@ -48,7 +48,7 @@ export async function takeOver(call: HttpCall): Promise<string | null> {
     const login = await authenticateTicket(call, ticket, 'handover')
     await setCookie(call, login)
     const client = peerOf(call.request.raw.socket)
-    call.frontend.log('info', 'A console has moved here', { client, user: login.principal.name })
+    call.frontend.log('info', 'Console session moved to this node', { event: 'console_session_moved', client, user: login.principal.name })
     return new URLSearchParams(call.body.toString()).get('carried') || null
   } catch (error) {
     if (error instanceof ProblemError) return null
@@ -73,5 +73,5 @@ async function authenticateTicket(
     frontend.consoleSessions.check(request.raw, ticket, kind, done),
   )
   if (login.session.origin === call.header('origin')) return login
-  throw new ProblemError('CROSS_SITE', 'the ticket was given to another page')
+  throw new ProblemError('CROSS_SITE', 'the ticket was issued to a different origin')
 }

@@ -10,7 +10,7 @@ import { errorCodeReply, integerReply, isErrorReply } from '../../protocol/reply
 
 const BATCH_KEYS = 20_000
 const PARTLY_DELETED: ExecuteResult = {
-  reply: errorCodeReply('UNKNOWN_OUTCOME', 'some of the keys may have been deleted: repeat the command'),
+  reply: errorCodeReply('UNKNOWN_OUTCOME', 'some of the keys may have been deleted; retry the command'),
   error: 'UNKNOWN_OUTCOME',
 }
 

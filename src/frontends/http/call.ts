@@ -24,8 +24,8 @@ import { EMPTY_QUERY } from './v1/query.ts'
 
 /** Commands that touch more values than this run one at a time. */
 const MANY_VALUES = 16
-export const NO_ROOM = 'too many large answers wait for their clients at this node'
-const BUSY = 'too much is in execution at this node'
+export const NO_ROOM = 'too many large responses are queued for clients on this node'
+const BUSY = 'too many commands are in progress on this node'
 
 /** The consistency requirements of a read. */
 export type ReadConsistency = Pick<ExecuteOptions, 'consistency' | 'minRevision'>

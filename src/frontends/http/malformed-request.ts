@@ -15,7 +15,7 @@ const LF = 0x0a
 const REQUEST_LINE = /^[!#$%&'*+.^`|~\w-]+ \S+ HTTP\/1\.\d\r?\n$/
 const SPACE_IN_TARGET = /^[A-Z]+ \S+ .*HTTP\/1\.\d\r?\n$/
 const ENCODE =
-  'a URL is written in ASCII without spaces: everything else in percent encoding, such as %E2%82%AC for € and %20 for a space'
+  'the URL must be ASCII without spaces; percent-encode other characters, such as %E2%82%AC for € and %20 for a space'
 
 /** Returns the raw response, after which the connection is closed. */
 export function malformedRequestResponse(error: ParserError): string {

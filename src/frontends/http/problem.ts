@@ -50,7 +50,7 @@ export class ProblemError extends Error {
 
 /** A 400 error that names the given value and the expected one. */
 export function badRequest(what: string, given: string, expected: string): ProblemError {
-  return new ProblemError('BAD_REQUEST', `${what} is ${quoted(given)}; wanted ${expected}`)
+  return new ProblemError('BAD_REQUEST', `${what} is ${quoted(given)}; expected ${expected}`)
 }
 
 /** Quotes and truncates client input for an error message. */
@@ -118,6 +118,6 @@ export function rawProblem(code: ErrorCode, reason: string, detail = ''): string
 /** Logs an error thrown by a route, unless the client merely disconnected before a large response began. */
 export function logFailure({ log }: { readonly log: LogFunction }, error: Error & { code?: string }): void {
   if (error.code !== 'ERR_STREAM_PREMATURE_CLOSE') {
-    log('error', 'HTTP route failed', { error: error.stack })
+    log('error', 'HTTP route failed', { event: 'http_route_failed', error: error.stack })
   }
 }

@@ -28,7 +28,7 @@ export function hasUnsupportedFraming({ headers, httpVersion }: IncomingMessage)
 
 export const UNSUPPORTED_FRAMING: RequestRejection = {
   code: 'PROTOCOL',
-  detail: 'Transfer-Encoding is taken in HTTP/1.1, and only when it is chunked',
+  detail: 'the only supported Transfer-Encoding is chunked, and it requires HTTP/1.1',
 }
 
 /** Host names under which this node may be called, in lower case, without ports. */
@@ -58,8 +58,8 @@ export function isKnownHost(header: string | undefined, known: ReadonlySet<strin
 /** The error text for an unknown host. Behind a proxy, the proxy's configuration sets the header. */
 export function unknownHost(header: string | undefined): string {
   return (
-    `the Host header is ${quoted(header ?? '')}, which is no name of this node: start it with that name in ` +
-    '--allowed-hosts, or let the proxy in front of it send one that it knows'
+    `the Host header ${quoted(header ?? '')} is not a known name of this node; add the name to ` +
+    '--allowed-hosts, or configure your proxy to send an allowed name'
   )
 }
 

@@ -86,7 +86,7 @@ export class RequestGuard {
   #requestRefusal(request: IncomingMessage, config: FastifyContextConfig): RequestRejection | null {
     const { isForOwnPages = false, takesTicket = false } = config
     const { headers, method = '' } = request
-    if (hasTwoHosts(request.rawHeaders)) return { code: 'BAD_REQUEST', detail: 'there are two Host headers' }
+    if (hasTwoHosts(request.rawHeaders)) return { code: 'BAD_REQUEST', detail: 'the request has more than one Host header' }
     if (!this.#isKnown(headers.host)) {
       return { code: 'UNKNOWN_HOST', detail: unknownHost(headers.host) }
     }
@@ -98,7 +98,7 @@ export class RequestGuard {
       return { code: 'CROSS_SITE', detail: isForOwnPages ? 'Origin not allowed' : '' }
     }
     if ((headers['content-encoding'] ?? 'identity') !== 'identity') {
-      return { code: 'UNSUPPORTED_TYPE', detail: 'bodies are taken as they are, without Content-Encoding' }
+      return { code: 'UNSUPPORTED_TYPE', detail: 'Content-Encoding is not supported; send the body uncompressed' }
     }
     return null
   }
@@ -155,5 +155,5 @@ function accessRefusal(
   }
   return access?.isTrusted === true
     ? null
-    : { code: 'DENIED', detail: 'set a password, or start with --insecure' }
+    : { code: 'DENIED', detail: 'start the node with --password or --insecure' }
 }

@@ -113,7 +113,7 @@ export class HttpFrontend {
     this.#server.timeout = 12 * headersTimeout
     this.#server.on('connect', (request: IncomingMessage) => {
       request.socket.on('error', () => request.socket.destroy())
-      this.#breakOff(request.socket, rawProblem('PROTOCOL', 'Bad Request', 'this is not a proxy'))
+      this.#breakOff(request.socket, rawProblem('PROTOCOL', 'Bad Request', 'CONNECT is not supported'))
     })
     this.#server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
       this.#upgrade(request, socket, head)
@@ -298,7 +298,7 @@ export class HttpFrontend {
       if (isRefused) this.#sendsNoBody(request, reply)
       else if (this.#expecting.has(request.raw)) reply.raw.writeContinue()
       if (isAdmitted) return next()
-      sendProblem(reply, 'OVERLOADED', 'too many large requests are under way at this node')
+      sendProblem(reply, 'OVERLOADED', 'too many large requests are in progress on this node')
     })
   }
 
@@ -306,7 +306,7 @@ export class HttpFrontend {
   #send(reply: FastifyReply, payload: unknown, next: (error: null, payload?: unknown) => void): void {
     const isTaken = this.#frontend.responseBudget.send(reply.raw, payload, isSafe(reply.request.method))
     if (isTaken) return next(null, payload)
-    next(null, prepareProblem(reply, 'OVERLOADED', 'too many answers wait for their clients at this node'))
+    next(null, prepareProblem(reply, 'OVERLOADED', 'too many responses are queued for clients on this node'))
   }
 
   /** No route matched, but the path may support another method. */
@@ -317,12 +317,12 @@ export class HttpFrontend {
     if (!this.#methods.isKnown(request.method)) return sendProblem(reply, 'UNKNOWN_METHOD')
     const allowed = this.#methods.allowed(path)
     if (allowed.length === 0)
-      return sendProblem(reply, 'NOT_FOUND', `there is nothing at ${request.method} ${path}`)
+      return sendProblem(reply, 'NOT_FOUND', `no route matches ${request.method} ${path}`)
     reply.header('allow', allowed.join(', '))
     const patches = this.#methods.patchTypes(path)
     if (patches !== '') reply.header('accept-patch', patches)
     if (request.method === 'OPTIONS') return reply.code(204).send()
-    return sendProblem(reply, 'METHOD_NOT_ALLOWED', `${path} takes ${allowed.join(', ')}`)
+    return sendProblem(reply, 'METHOD_NOT_ALLOWED', `${path} allows only ${allowed.join(', ')}`)
   }
 
   /** Handles errors thrown by fastify or by a route. */

@@ -15,18 +15,18 @@ export interface RefusedCommands {
   readonly literal?: string
 }
 
-const NO_SUCH_TYPE = 'is not supported yet: COMMAND LIST tells what is'
+const NO_SUCH_TYPE = 'is not supported yet: use COMMAND LIST to see the supported commands'
 const NO_FUNCTIONS = 'is not supported yet: send the script with EVAL, or load it with SCRIPT LOAD'
-const RAFT = "is not used here: replication is Raft; see 'kvorum node --help'"
-const DURABLE = 'is not used here: every acknowledged write is on the disks of a majority already'
-const ONE_GROUP = 'is not used here: one group holds all keys, and every node takes every command'
-const NO_MODULES = 'is not used here: there are no modules to load'
+const RAFT = "is not supported: Kvorum replicates with Raft; see 'kvorum node --help'"
+const DURABLE = 'is not needed: every acknowledged write is already on disk on a majority of the nodes'
+const ONE_GROUP = 'Kvorum does not shard data, and every node accepts every command'
+const NO_MODULES = 'is not supported: Kvorum has no modules'
 const IN_THE_LOG =
-  'is not used here: users are part of the replicated state, on every disk as soon as they are changed'
+  'is not needed: users are replicated and saved to disk automatically'
 
 export const refusedCommands: readonly RefusedCommands[] = [
   {
-    topic: 'Consumer groups of streams',
+    topic: 'Stream consumer groups',
     names: GROUP_COMMANDS,
     reason: NO_GROUPS,
   },
@@ -55,8 +55,8 @@ export const refusedCommands: readonly RefusedCommands[] = [
   {
     topic: 'Redis Cluster and Sentinel',
     names: 'sentinel',
-    reason: 'must fail on a data port: clients take a node that answers it for a Sentinel',
-    literal: 'ERR this is no Sentinel: every node takes every command and forwards it to the leader',
+    reason: 'the command must fail, or clients would mistake the node for a Sentinel',
+    literal: 'ERR Sentinel is not supported or needed: every node accepts every command and forwards writes to the leader',
   },
   { topic: 'Modules', names: 'module|load module|loadex module|unload', reason: NO_MODULES },
   {

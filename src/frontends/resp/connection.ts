@@ -146,7 +146,7 @@ export class RespConnection implements RedisClient {
   push(bytes: Buffer): void {
     if (this.#stage !== 'open') return
     this.#replies.push(bytes)
-    this.#closeIfOverLimit('pubsub', 'client does not take what it subscribed to: closed')
+    this.#closeIfOverLimit('pubsub', 'Subscriber disconnected: output buffer limit exceeded')
   }
 
   review(): void {
@@ -359,7 +359,7 @@ export class RespConnection implements RedisClient {
   #refuseStream(): void {
     const { error, hasHttp } = this.#parser
     if (hasHttp) this.#frontend.refused(this.peer, HTTP_AMONG_COMMANDS)
-    else this.#frontend.log('debug', 'A client sent what is not RESP', { client: this.peer, error })
+    else this.#frontend.log('debug', 'Client sent invalid RESP', { event: 'protocol_error', client: this.peer, error })
     this.#replies.reply(errorReply(`ERR ${error}`), this.protocol, false)
     this.#stage = 'finishing'
   }
@@ -370,7 +370,7 @@ export class RespConnection implements RedisClient {
     if (
       this.#closeIfOverLimit(
         this.isListening ? 'pubsub' : 'normal',
-        'A client does not take its replies: closed',
+        'Client disconnected: output buffer limit exceeded',
       )
     )
       return
@@ -381,7 +381,7 @@ export class RespConnection implements RedisClient {
   /** Disconnects the client and returns true if its unsent output exceeds the limit. */
   #closeIfOverLimit(as: OutputClass, why: string): boolean {
     if (this.#output.allows(this.#replies.bytes, this.#frontend.tuning.output[as])) return false
-    this.#frontend.log('warn', why, { client: this.peer })
+    this.#frontend.log('warn', why, { event: 'output_limit_exceeded', client: this.peer })
     this.destroy()
     return true
   }

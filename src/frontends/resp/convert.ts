@@ -126,7 +126,7 @@ function lineEnd(reply: Buffer, from: number): number {
   let at = from
   while (reply[at] !== CR) {
     at++
-    assert(at < reply.length, () => `Reply has an open line at ${from}`)
+    assert(at < reply.length, () => `Reply has an unterminated line at ${from}`)
   }
   return at
 }

@@ -40,7 +40,7 @@ export class NameTable<T> {
 
   #insert(name: Uint8Array, value: T): void {
     assert(name.length <= LONGEST_NAME, () => `Command name of ${name.length} bytes`)
-    assert(this.find(name, 0, name.length) === null, () => `Command ${name} is there twice`)
+    assert(this.find(name, 0, name.length) === null, () => `Command ${name} is registered twice`)
     let at = hash(name, 0, name.length) & this.#mask
     while (this.#slots[at] !== null) at = (at + 1) & this.#mask
     this.#slots[at] = { name, value }

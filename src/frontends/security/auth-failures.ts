@@ -18,7 +18,7 @@ export interface RequestRejection {
   readonly auth?: AuthFailure
 }
 
-const FORMS = "Authorization wants 'Basic' with name and password, or 'Bearer' with one"
+const FORMS = "the Authorization header must be 'Basic' with a user name and password, or 'Bearer' with a token or password"
 
 const ROWS: Readonly<Record<AuthFailure, readonly [code: ErrorCode, detail: string]>> = {
   MISSING_AUTHORIZATION: ['UNAUTHENTICATED', FORMS],
@@ -27,8 +27,8 @@ const ROWS: Readonly<Record<AuthFailure, readonly [code: ErrorCode, detail: stri
   ACCOUNT_LOCKED: ['ACCOUNT_LOCKED', ''],
   RATE_LIMIT_EXCEEDED: ['TOO_MANY_ATTEMPTS', ''],
   INVALID_SIGNATURE: ['WRONG_PASSWORD', 'the token was not signed by this cluster'],
-  UNTRUSTED_ISSUER: ['WRONG_PASSWORD', 'the token was issued by somebody else'],
-  MISSING_CLAIM: ['WRONG_PASSWORD', 'the token lacks a claim'],
+  UNTRUSTED_ISSUER: ['WRONG_PASSWORD', 'the token has an untrusted issuer'],
+  MISSING_CLAIM: ['WRONG_PASSWORD', 'the token is missing a required claim'],
   TOKEN_EXPIRED: ['WRONG_PASSWORD', 'the token has expired: log in again'],
   USER_NOT_FOUND: ['WRONG_PASSWORD', 'the token is for an unknown account'],
 }

@@ -45,7 +45,7 @@ export function logIn(
 ): void {
   const address = hostOf(peer)
   const noteWrong = (): void => {
-    frontend.log('warn', 'Wrong password', { client: peer })
+    frontend.log('warn', 'Wrong password', { event: 'wrong_password', client: peer })
     frontend.gate.aclLog.add({ reason: 'auth', context: 'toplevel', object: 'AUTH', user, peer })
   }
   const refuse = (code: ErrorCode): void => {

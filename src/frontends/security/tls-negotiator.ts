@@ -12,7 +12,7 @@ import { rawProblem } from '../http/problem.ts'
 import { sniff } from '../sniffer.ts'
 import type { TlsPort } from './tls-port.ts'
 
-const REQUIRES_TLS = 'this port speaks TLS'
+const REQUIRES_TLS = 'this port requires TLS'
 
 export class TlsNegotiator {
   readonly #frontend: FrontendContext
@@ -57,7 +57,7 @@ export class TlsNegotiator {
 
   /** Rejects a TLS handshake on a plaintext port, or inside a TLS connection. */
   refuseTls(socket: Socket): void {
-    const reason = 'it speaks TLS, which is not spoken here: give the node --tls-cert and --tls-key'
+    const reason = 'the client uses TLS, but TLS is not enabled; start the node with --tls-cert and --tls-key'
     this.#refuse(socket, reason, '')
   }
 
@@ -66,7 +66,7 @@ export class TlsNegotiator {
     const text = isHttp
       ? rawProblem('PROTOCOL', 'Bad Request', `${REQUIRES_TLS}: use https://`)
       : `-ERR ${REQUIRES_TLS}: connect with rediss:// (redis-cli --tls)\r\n`
-    this.#refuse(socket, 'it speaks plain text to a port with TLS', text)
+    this.#refuse(socket, 'the client sent plaintext to a TLS port', text)
   }
 
   #refuse(socket: Socket, reason: string, answer: string): void {

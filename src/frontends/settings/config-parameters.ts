@@ -19,9 +19,9 @@ const ownLevels = { debug: 'debug', verbose: 'info', notice: 'info', warning: 'w
 const redisLevels = { debug: 'debug', info: 'notice', warn: 'warning', error: 'warning' } as const
 const WRONG_LEVEL = 'argument must be one of the following: debug, verbose, notice, warning'
 
-const AT_START = 'it is given when the node starts (kvorum start --help)'
-const NO_EVICTION = 'Kvorum evicts nothing: data is on disk, and caches and buffers are bounded by --memory'
-const ALWAYS_DURABLE = 'every acknowledged write is on the disks of a majority; that cannot be turned off'
+const AT_START = "it can be set only at startup (see 'kvorum start --help')"
+const NO_EVICTION = 'Kvorum never evicts keys; data is stored on disk, and --memory limits caches and buffers'
+const ALWAYS_DURABLE = 'every acknowledged write is always on disk on a majority of the nodes'
 
 /** Redis rejects these too, even with their current value. */
 const ALWAYS_IMMUTABLE = new Set(['daemonize', 'enable-debug-command', 'io-threads', 'logfile', 'pidfile'])
@@ -91,11 +91,11 @@ function replicated(name: SettingName, fallback: (frontend: FrontendContext) => 
 
 const parameters: readonly ConfigParameter[] = [
   ...encodingParameters,
-  fixed('activedefrag', 'no', 'the runtime moves memory by itself'),
+  fixed('activedefrag', 'no', 'the runtime defragments memory automatically'),
   fixed('aof-use-rdb-preamble', 'no', ALWAYS_DURABLE),
   fixed('appendfsync', 'always', ALWAYS_DURABLE),
   fixed('appendonly', 'yes', ALWAYS_DURABLE),
-  fixed('auto-aof-rewrite-percentage', '0', 'the log is compacted by itself'),
+  fixed('auto-aof-rewrite-percentage', '0', 'the log is compacted automatically'),
   fixed('bind', (frontend) => frontend.config.host),
   {
     name: 'client-output-buffer-limit',
@@ -111,13 +111,13 @@ const parameters: readonly ConfigParameter[] = [
       setting: (frontend) => String(frontend.tuning.output),
     },
   },
-  fixed('cluster-enabled', 'no', 'every node takes every command: no client needs to know slots'),
-  fixed('daemonize', 'no', 'a service manager does it (docs/operations/deployment.md)'),
-  fixed('databases', '16', 'there are 16'),
-  fixed('dbfilename', '', 'there is no such file; data is in the folder --data'),
-  fixed('dir', '', 'data is in the folder that --data names'),
-  fixed('enable-debug-command', 'no', 'DEBUG has only SLEEP'),
-  fixed('hz', '10', 'there is no such timer'),
+  fixed('cluster-enabled', 'no', 'Kvorum has no hash slots, and every node accepts every command'),
+  fixed('daemonize', 'no', 'use a service manager to run in the background (see docs/operations/deployment.md)'),
+  fixed('databases', '16', 'the number of databases is fixed at 16'),
+  fixed('dbfilename', '', 'Kvorum has no RDB file; data is stored in the --data directory'),
+  fixed('dir', '', 'the data directory is set at startup with --data'),
+  fixed('enable-debug-command', 'no', 'only DEBUG SLEEP is supported'),
+  fixed('hz', '10', 'Kvorum has no equivalent timer'),
   fixed('io-threads', '1', 'one thread serves all clients'),
   number(
     'latency-monitor-threshold',
@@ -127,9 +127,9 @@ const parameters: readonly ConfigParameter[] = [
       frontend.slow.latencyMs = value
     },
   ),
-  fixed('latency-tracking', 'yes', 'the cost is too small to turn it off'),
-  fixed('latency-tracking-info-percentiles', '50 99 99.9', 'these are fixed'),
-  fixed('logfile', '', 'the log goes to the standard output'),
+  fixed('latency-tracking', 'yes', 'latency tracking is always on, because its overhead is negligible'),
+  fixed('latency-tracking-info-percentiles', '50 99 99.9', 'the percentiles are fixed'),
+  fixed('logfile', '', 'logs are written to standard output'),
   {
     name: 'loglevel',
     get: (frontend) => redisLevels[frontend.logLevel.level],
@@ -146,7 +146,7 @@ const parameters: readonly ConfigParameter[] = [
   fixed(
     'lua-time-limit',
     '0',
-    'scripts are limited by their computed cost, not by the clock (docs/guides/scripts.md)',
+    'scripts are limited by their computed cost, not by elapsed time (see docs/guides/scripts.md)',
   ),
   number(
     'maxclients',
@@ -158,24 +158,24 @@ const parameters: readonly ConfigParameter[] = [
     'max-clients',
   ),
   fixed('maxmemory', '0', NO_EVICTION),
-  fixed('maxmemory-clients', '0', 'buffers of each client are bounded (docs/reference/limits.md)'),
+  fixed('maxmemory-clients', '0', 'client buffers have their own limits (see docs/reference/limits.md)'),
   fixed('maxmemory-policy', 'noeviction', NO_EVICTION),
   fixed('maxmemory-samples', '5', NO_EVICTION),
   fixed('min-replicas-max-lag', '10', 'writes always need a majority of the voters'),
   fixed('min-replicas-to-write', '0', 'writes always need a majority of the voters'),
   replicated('notify-keyspace-events', (frontend) => frontend.config.notifyKeyspaceEvents),
-  fixed('pidfile', '', 'there is no such file'),
+  fixed('pidfile', '', 'Kvorum does not write a PID file'),
   fixed('port', (frontend) => String(frontend.redisPort)),
   fixed(
     'proto-max-bulk-len',
     String(limits.valueBytes),
-    'it is the largest value (docs/reference/limits.md)',
+    'the maximum value size is fixed (see docs/reference/limits.md)',
   ),
   fixed('protected-mode', (frontend) => (frontend.config.insecure ? 'no' : 'yes')),
-  fixed('rdbcompression', 'no', 'there are no RDB files'),
-  fixed('repl-backlog-size', String(limits.trailingLogBytes), 'start with --trailing-log-bytes'),
+  fixed('rdbcompression', 'no', 'Kvorum does not write RDB files'),
+  fixed('repl-backlog-size', String(limits.trailingLogBytes), 'it is set at startup with --trailing-log-bytes'),
   fixed('replica-read-only', 'no', 'followers forward writes to the leader'),
-  fixed('replicaof', '', "replication is Raft; see 'kvorum node --help'"),
+  fixed('replicaof', '', "Kvorum replicates with Raft (see 'kvorum node --help')"),
   {
     name: 'requirepass',
     // Never shown, even to clients that know it.
@@ -183,7 +183,7 @@ const parameters: readonly ConfigParameter[] = [
     change: {
       kind: 'refused',
       literal: null,
-      why: 'every node has it: put the new one and previous_password where each node reads them, then kill -HUP (docs/operations/security.md)',
+      why: "set password and previous_password in each node's configuration, then send SIGHUP (see docs/operations/security.md)",
       isAlready: (frontend, value) => value === '' && !frontend.hasPassword,
     },
   },
@@ -206,8 +206,8 @@ const parameters: readonly ConfigParameter[] = [
     },
   ),
   fixed('supervised', 'no'),
-  fixed('tcp-backlog', '511', 'it is fixed'),
-  fixed('tcp-keepalive', '300', 'it is fixed'),
+  fixed('tcp-backlog', '511', 'the value is fixed'),
+  fixed('tcp-keepalive', '300', 'the value is fixed'),
   number(
     'timeout',
     { from: 0, to: 2 ** 31 - 1 },
@@ -220,7 +220,7 @@ const parameters: readonly ConfigParameter[] = [
   fixed(
     'tls-port',
     (frontend) => String(frontend.hasRedisTls ? frontend.redisPort : 0),
-    'TLS is set up at start, by --tls-cert',
+    'TLS is configured at startup with --tls-cert',
   ),
   number(
     'tracking-table-max-keys',
@@ -248,6 +248,6 @@ export function findParameter(name: string): ConfigParameter | null {
 /** Validates `value` for a mutable parameter. Returns the error text, or null. */
 export function parameterProblem(name: string, value: string): string | null {
   const change = findParameter(name)?.change
-  if (change === undefined || change.kind === 'refused') return 'there is no such parameter'
+  if (change === undefined || change.kind === 'refused') return 'unknown parameter'
   return change.check(value)
 }

@@ -147,7 +147,7 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
         'Too many messages per second. Please slow down.',
       )
     }
-    if (isBinary) return this.#refuse('protocol', 'UNSUPPORTED_DATA', 'Messages are JSON in text frames')
+    if (isBinary) return this.#refuse('protocol', 'UNSUPPORTED_DATA', 'Messages must be JSON in text frames')
     try {
       this.#answer(data.toString())
     } catch (error) {
@@ -159,7 +159,7 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
 
   #hold(data: Buffer, isBinary: boolean): void {
     const waiting = this.#held?.push([data, isBinary]) ?? 0
-    if (waiting > HELD_MAX) this.close(1008, 'Too many messages before it is known who you are')
+    if (waiting > HELD_MAX) this.close(1008, 'Too many messages before authentication')
   }
 
   #answer(text: string): void {

@@ -55,6 +55,6 @@ export class SocketSubscription implements LiveOutput {
   over(code: LiveError, message: Buffer): void {
     this.#connection.send(message)
     this.close()
-    if (code === 'SLOW_CLIENT') this.#connection.close(1013, 'Too slow: come back and resume')
+    if (code === 'SLOW_CLIENT') this.#connection.close(1013, 'Client is too slow: reconnect and resume')
   }
 }

@@ -70,7 +70,7 @@ export function readRequest(text: string): SocketRequest {
     case 'ping':
       return { kind: 'nothing' }
   }
-  throw new UnreadableMessage('type is none that is known here')
+  throw new UnreadableMessage('unknown message type')
 }
 
 /**
@@ -86,13 +86,13 @@ function parsed(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {
-    throw new UnreadableMessage('it is no JSON')
+    throw new UnreadableMessage('not valid JSON')
   }
 }
 
 function authorizationOf({ method, token, username, user, password }: Members): string {
   if (method === 'jwt') return `Bearer ${textOf(token, 'token')}`
-  if (method !== 'basic') throw new UnreadableMessage("method is 'jwt' or 'basic'")
+  if (method !== 'basic') throw new UnreadableMessage("method must be 'jwt' or 'basic'")
   const pair = `${textOf(username ?? user, 'username')}:${textOf(password, 'password')}`
   return `Basic ${Buffer.from(pair).toString('base64')}`
 }
@@ -111,7 +111,7 @@ function parametersIn(id: string, message: string): LiveRequest['parameters'] {
   } catch {
     // Nested too deep.
   }
-  throw new RefusedSubscription(id, 'INVALID_SQL', 'params is an array')
+  throw new RefusedSubscription(id, 'INVALID_SQL', 'params must be an array')
 }
 
 function subscriptionOf({ id: given, sql, params, options }: Members, message: string): SubscribeRequest {
@@ -122,7 +122,7 @@ function subscriptionOf({ id: given, sql, params, options }: Members, message: s
     if (value === undefined || value === null) return null
     const count = typeof value === 'string' && DIGITS.test(value) ? Number(value) : value
     if (Number.isSafeInteger(count) && (count as number) >= least) return count as number
-    throw new RefusedSubscription(id, 'INVALID_SQL', `${name} is a whole number of at least ${least}`)
+    throw new RefusedSubscription(id, 'INVALID_SQL', `${name} must be an integer of at least ${least}`)
   }
   return {
     id,
@@ -136,10 +136,10 @@ function subscriptionOf({ id: given, sql, params, options }: Members, message: s
 
 function objectOf(value: unknown, what: string): Members {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Members
-  throw new UnreadableMessage(`${what} is an object`)
+  throw new UnreadableMessage(`${what} must be an object`)
 }
 
 function textOf(value: unknown, what: string): string {
   if (typeof value === 'string') return value
-  throw new UnreadableMessage(`${what} is a text`)
+  throw new UnreadableMessage(`${what} must be a string`)
 }

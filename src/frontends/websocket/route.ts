@@ -15,11 +15,11 @@ export const socketConfig: FastifyContextConfig = {
 
 export function socketRoute(app: FastifyInstance): void {
   app.get(SOCKET_PATH, { config: socketConfig }, (_request, reply) => {
-    const message = 'Live queries are asked for by a WebSocket'
+    const message = 'This endpoint requires a WebSocket connection'
     const error = {
       code: 'INVALID_INPUT',
       message,
-      hint: 'GET /v1/live tells the same as server-sent events',
+      hint: 'use GET /v1/live to receive the same messages as server-sent events',
       effect: 'none',
     } as const
     reply.header('upgrade', 'websocket').header('connection', 'upgrade')

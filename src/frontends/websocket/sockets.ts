@@ -62,7 +62,7 @@ export class WebSockets {
     this.#unauthenticated.add(connection)
     if (this.#unauthenticated.size <= limits.socketStrangers) return
     for (const oldest of this.#unauthenticated)
-      return oldest.close(1013, 'Too many connections have not logged in')
+      return oldest.close(1013, 'Too many unauthenticated connections')
   }
 
   #delete(connection: SocketConnection): void {

@@ -159,7 +159,7 @@ class PageRun {
       await waitForTerminal(terminal, listening, async () => (await this.#shell.run(listening)).status === 0)
     }
     if (!/\bkvorum start\b/.test(terminal.script)) return
-    await waitForTerminal(terminal, `${where}: open doors`, () => readyUrl(terminal) !== null)
+    await waitForTerminal(terminal, `${where}: a listening node`, () => readyUrl(terminal) !== null)
     const look = `curl -sSk --max-time 5 ${readyUrl(terminal)}`
     await waitForTerminal(
       terminal,
@@ -171,10 +171,10 @@ class PageRun {
 
 /** Reads a node's readiness URL from its log. Returns null until the node is listening. */
 function readyUrl(terminal: BackgroundShell): string | null {
-  const [, line] = /^(\{.*"message":"Doors are open".*\})$/m.exec(terminal.output) ?? []
+  const [, line] = /^(\{.*"event":"listening".*\})$/m.exec(terminal.output) ?? []
   if (line === undefined) return null
   const { host, httpPort } = JSON.parse(line) as { host: string; httpPort: number }
-  const scheme = terminal.output.includes('"message":"TLS is on"') ? 'https' : 'http'
+  const scheme = terminal.output.includes('"event":"tls_enabled"') ? 'https' : 'http'
   return `${scheme}://${host}:${httpPort}/readyz`
 }
 

@@ -67,7 +67,7 @@ export class AclRules {
     if (typeof made === 'string') return made
     const size = this.#size + word.length + (isSelector ? EMPTY_SIZE : 1)
     const rules = new AclRules(isSelector ? [first, ...others, made] : [made, ...others], size)
-    return rules.#isTooLong ? `the rules of a user have ${limits.aclBytes} bytes at most` : rules
+    return rules.#isTooLong ? `the rules of a user may not exceed ${limits.aclBytes} bytes` : rules
   }
 
   /** Builds the text only if the bound exceeds the limit, because there may be thousands of words. */

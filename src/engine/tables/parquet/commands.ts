@@ -35,7 +35,7 @@ const changeStorage = internalCommand(36, 'internal|storage', {
   syntax: 'change:string',
   does: 'write',
   level: SQL_LEVEL,
-  summary: 'Makes, changes or removes a storage.',
+  summary: 'Creates, changes or drops a Parquet export destination.',
   execute: (context, args) => {
     const { parquet, catalogue } = context.tables
     const reader = new ByteReader(args[0] as Buffer)
@@ -71,7 +71,7 @@ const beginFlushes = internalCommand(37, 'internal|flush', {
   syntax: 'tables:string [DUE]',
   does: 'grow',
   level: SQL_LEVEL,
-  summary: 'Begins to write tables to files.',
+  summary: 'Starts a Parquet export of tables.',
   execute: (context, args) => {
     const ids = args[0] as Buffer
     const isOnlyDue = args.length > 1
@@ -124,7 +124,7 @@ const stepJob = internalCommand(38, 'internal|job', {
   does: 'write',
   isNeverRefused: true,
   level: SQL_LEVEL,
-  summary: 'Carries a job on, or ends it.',
+  summary: 'Advances or finishes a job.',
   execute: (context, args) => integerReply(applyStep(context, decodeStep(args[0] as Buffer)) ? 1 : 0),
 })
 

@@ -346,6 +346,6 @@ export class ExportState {
     if (this.#directories.size - this.#pathByTable.size <= limits.formerFolders) return
     const former = [...this.#directories.values()].filter(({ tableId }) => tableId === 0)
     former.sort((a, b) => a.updatedMs - b.updatedMs || (a.folder < b.folder ? -1 : 1))
-    this.#directories.delete(must(former[0], 'folder without a table').folder)
+    this.#directories.delete(must(former[0], 'directory without a table').folder)
   }
 }

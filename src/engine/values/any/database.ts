@@ -14,8 +14,8 @@ export const dbsize = command(950, 'dbsize', {
   does: 'read',
   isFast: true,
   since: '1.0.0',
-  summary: 'Counts the keys of the database.',
-  note: 'a key whose time is over counts until its removal is applied',
+  summary: 'Returns the number of keys in the database.',
+  note: 'An expired key is counted until its deletion has been applied.',
   categories: ['@keyspace', '@read', '@fast'],
   execute: (context) => integerReply(context.keyCount),
 })
@@ -30,7 +30,7 @@ const flush = {
 
 export const flushdb = command(952, 'flushdb', {
   ...flush,
-  summary: 'Deletes every key of the database.',
+  summary: 'Deletes all keys in the current database.',
   execute: (context, args) => {
     if (!isFlushMode(args)) return SYNTAX_ERROR
     context.flush(context.database)
@@ -40,7 +40,7 @@ export const flushdb = command(952, 'flushdb', {
 
 export const flushall = command(951, 'flushall', {
   ...flush,
-  summary: 'Deletes every key of every database.',
+  summary: 'Deletes all keys in all databases.',
   execute: (context, args) => {
     if (!isFlushMode(args)) return SYNTAX_ERROR
     for (let database = 0; database < DATABASE_COUNT; database++) context.flush(database)
@@ -54,8 +54,8 @@ export const swapdb = command(953, 'swapdb', {
   does: 'write',
   isFast: true,
   since: '4.0.0',
-  summary: 'Exchanges two databases.',
-  note: "`EXEC` fails when a watched key's revision differs afterwards",
+  summary: 'Swaps two databases.',
+  note: '`EXEC` aborts if a watched key has a different revision after the swap.',
   categories: ['@keyspace', '@write', '@fast', '@dangerous'],
   execute: (context, args) => {
     const [one, other] = args as [Buffer, Buffer]

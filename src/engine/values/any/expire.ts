@@ -23,8 +23,8 @@ export const expire = command(103, 'expire', {
   ...row,
   syntax: 'key:key seconds:integer [( NX | XX | GT | LT )]',
   since: '1.0.0',
-  summary: 'Sets the seconds that a key has left.',
-  note: 'times beyond 2^53 ms since 1970 are refused',
+  summary: 'Sets the TTL of a key in seconds.',
+  note: 'Expiry times later than 2^53 ms after the Unix epoch are rejected.',
   execute: (context, args) => setExpiry(context, args, SECOND_MS, context.nowMs),
 })
 
@@ -32,7 +32,7 @@ export const pexpire = command(104, 'pexpire', {
   ...row,
   syntax: 'key:key milliseconds:integer [( NX | XX | GT | LT )]',
   since: '2.6.0',
-  summary: 'Sets the milliseconds that a key has left.',
+  summary: 'Sets the TTL of a key in milliseconds.',
   execute: (context, args) => setExpiry(context, args, MILLISECOND_MS, context.nowMs),
 })
 
@@ -40,7 +40,7 @@ export const expireat = command(111, 'expireat', {
   ...row,
   syntax: 'key:key unix-time-seconds:unix-time [( NX | XX | GT | LT )]',
   since: '1.2.0',
-  summary: 'Sets the time in seconds at which a key goes.',
+  summary: 'Sets the expiry time of a key as a Unix timestamp in seconds.',
   execute: (context, args) => setExpiry(context, args, SECOND_MS, context.wallTime.offsetMs),
 })
 
@@ -48,7 +48,7 @@ export const pexpireat = command(112, 'pexpireat', {
   ...row,
   syntax: 'key:key unix-time-milliseconds:unix-time [( NX | XX | GT | LT )]',
   since: '2.6.0',
-  summary: 'Sets the time in ms at which a key goes.',
+  summary: 'Sets the expiry time of a key as a Unix timestamp in milliseconds.',
   execute: (context, args) => setExpiry(context, args, MILLISECOND_MS, context.wallTime.offsetMs),
 })
 

@@ -22,7 +22,7 @@ const deleting = {
   does: 'write',
   uses: 'RM delete',
   isNeverRefused: true,
-  note: `more than ${grouped(limits.atomicDeleteKeys)} keys are deleted in batches, not atomically`,
+  note: `With more than ${grouped(limits.atomicDeleteKeys)} keys, the keys are deleted in batches, not atomically.`,
   execute: del,
 } as const
 
@@ -31,14 +31,14 @@ export const delCommands: readonly CommandRow[] = [
   command(101, 'delete', {
     ...deleting,
     since: '1.0.0',
-    summary: 'Deletes keys; another name of DEL.',
-    note: 'Kvorum only: another name of `DEL`',
+    summary: 'Deletes keys. An alias for DEL.',
+    note: 'Kvorum only. An alias for `DEL`.',
   }),
   command(109, 'unlink', {
     ...deleting,
     isFast: true,
     since: '4.0.0',
-    summary: 'Deletes keys; the space is freed later.',
+    summary: 'Deletes keys. Their space is reclaimed later.',
   }),
 ]
 
@@ -53,7 +53,7 @@ const looking = { group: 'generic', does: 'read', isFast: true, uses: 'RO' } as 
 const counting = {
   ...looking,
   syntax: 'key:key...',
-  summary: 'Counts the given keys that exist.',
+  summary: 'Returns how many of the given keys exist.',
   execute: exists,
 }
 
@@ -66,6 +66,6 @@ export const type = command(108, 'type', {
   ...looking,
   syntax: 'key:key',
   since: '1.0.0',
-  summary: 'Tells the type of a key.',
+  summary: 'Returns the type of the value stored at a key.',
   execute: (context, args) => simpleReply(context.header(args[0] as Buffer)?.typeName ?? 'none'),
 })

@@ -118,7 +118,7 @@ function putInto(
   return true
 }
 
-const REBUILT = 'a collection is rewritten, within the [cost limit](#cost-limit)'
+const REBUILT = 'A collection is rewritten in full, subject to the [cost limit](#cost-limit).'
 
 export const renameCommands: readonly CommandRow[] = [
   command(115, 'rename', {
@@ -126,7 +126,7 @@ export const renameCommands: readonly CommandRow[] = [
     group: 'generic',
     does: 'write',
     since: '1.0.0',
-    summary: 'Gives a key another name.',
+    summary: 'Renames a key.',
     uses: 'RW access delete, OW update',
     execute: rename,
   }),
@@ -136,7 +136,7 @@ export const renameCommands: readonly CommandRow[] = [
     does: 'write',
     isFast: true,
     since: '1.0.0',
-    summary: 'Gives a key another name that is free.',
+    summary: 'Renames a key only if the new name does not exist.',
     uses: 'RW access delete, OW insert',
     execute: renamenx,
   }),
@@ -145,7 +145,7 @@ export const renameCommands: readonly CommandRow[] = [
     group: 'generic',
     does: 'grow',
     since: '6.2.0',
-    summary: 'Copies a key, also to another database.',
+    summary: 'Copies a key, optionally to another database.',
     note: REBUILT,
     uses: 'RO access, OW update',
     execute: copy,

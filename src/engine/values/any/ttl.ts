@@ -12,14 +12,14 @@ const NO_EXPIRY = integerReply(-1)
 export const ttl = command(105, 'ttl', {
   ...row,
   since: '1.0.0',
-  summary: 'Tells the seconds that a key has left.',
+  summary: 'Returns the remaining TTL of a key in seconds.',
   execute: (context, args) => timeLeft(context, args[0] as Buffer, toSeconds),
 })
 
 export const pttl = command(106, 'pttl', {
   ...row,
   since: '2.6.0',
-  summary: 'Tells the milliseconds that a key has left.',
+  summary: 'Returns the remaining TTL of a key in milliseconds.',
   execute: (context, args) => timeLeft(context, args[0] as Buffer, Math.floor),
 })
 
@@ -27,14 +27,14 @@ export const pttl = command(106, 'pttl', {
 export const expiretime = command(113, 'expiretime', {
   ...row,
   since: '7.0.0',
-  summary: 'Tells the time in seconds at which a key goes.',
+  summary: 'Returns the expiry time of a key as a Unix timestamp in seconds.',
   execute: (context, args) => expiryTime(context, args[0] as Buffer, toSeconds),
 })
 
 export const pexpiretime = command(114, 'pexpiretime', {
   ...row,
   since: '7.0.0',
-  summary: 'Tells the time in ms at which a key goes.',
+  summary: 'Returns the expiry time of a key as a Unix timestamp in milliseconds.',
   execute: (context, args) => expiryTime(context, args[0] as Buffer, Math.floor),
 })
 
@@ -43,7 +43,7 @@ export const persist = command(107, 'persist', {
   ...row,
   does: 'write',
   since: '2.2.0',
-  summary: 'Removes the expiry of a key.',
+  summary: 'Removes the TTL of a key.',
   uses: 'RW update',
   execute: (context, args) => {
     const key = args[0] as Buffer

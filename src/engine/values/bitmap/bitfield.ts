@@ -40,7 +40,7 @@ export const bitfield = command(305, 'bitfield', {
   group: 'bitmap',
   does: 'grow',
   since: '3.2.0',
-  summary: 'Reads and writes integers of any width.',
+  summary: 'Reads and writes integer bit fields in a string.',
   uses: 'RW access update if SET or INCRBY, else RO access',
   execute: (context, args) => {
     const operations = parseOperations(args)
@@ -70,7 +70,7 @@ export const bitfieldRo = command(306, 'bitfield_ro', {
   does: 'read',
   isFast: true,
   since: '6.0.0',
-  summary: 'Reads integers of any width.',
+  summary: 'Reads integer bit fields from a string.',
   execute: (context, args) => {
     const operations = parseOperations(args)
     if (Buffer.isBuffer(operations)) return operations

@@ -32,7 +32,7 @@ export const bitop = command(304, 'bitop', {
   group: 'bitmap',
   does: 'grow',
   since: '2.6.0',
-  summary: 'Combines the bits of strings.',
+  summary: 'Performs a bitwise operation on strings and stores the result.',
   uses: 'OW update, RO access',
   execute: (context, args) => {
     const [name, target] = args as [Buffer, Buffer]

@@ -61,7 +61,7 @@ export const getbit = command(301, 'getbit', {
   does: 'read',
   isFast: true,
   since: '2.2.0',
-  summary: 'Gives one bit of a string.',
+  summary: 'Returns one bit of a string.',
   execute: (context, args) => {
     const [key, position] = args as [Buffer, Buffer]
     const offset = parseBitOffset(position)
@@ -76,7 +76,7 @@ export const bitcount = command(302, 'bitcount', {
   group: 'bitmap',
   does: 'read',
   since: '2.6.0',
-  summary: 'Counts the bits of a string that are 1.',
+  summary: 'Counts the set bits in a string.',
   execute: (context, args) => {
     if (args.length === 2) return SYNTAX_ERROR
     const range = parseRange(args, 1, false)
@@ -98,7 +98,7 @@ export const bitpos = command(303, 'bitpos', {
   group: 'bitmap',
   does: 'read',
   since: '2.8.7',
-  summary: 'Finds the first bit that is 1, or 0.',
+  summary: 'Finds the first set or clear bit in a string.',
   execute: (context, args) => {
     const [key, bitArg] = args as [Buffer, Buffer]
     const bit = parseInteger(bitArg)

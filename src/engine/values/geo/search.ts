@@ -150,7 +150,7 @@ export const searchCommands = [
     ...row,
     syntax: `key:key ${FROM} ${BY} ${ORDER} ${WITH_OPTIONS}`,
     does: 'read',
-    summary: 'Gives the members within a circle or a box.',
+    summary: 'Returns the members within a circle or a box.',
     execute: geosearch,
   }),
   command(905, 'geosearchstore', {
@@ -165,7 +165,7 @@ export const searchCommands = [
     ...older,
     syntax: `key:key longitude:double latitude:double radius:double ${UNIT} ${WITH_OPTIONS} ${ORDER} ${TARGET}`,
     ...storing,
-    summary: 'Gives or stores the members around a place.',
+    summary: 'Returns or stores the members within a radius of a point.',
     execute: aroundPoint(true),
   }),
   command(907, 'georadius_ro', {
@@ -173,14 +173,14 @@ export const searchCommands = [
     syntax: `key:key longitude:double latitude:double radius:double ${UNIT} ${WITH_OPTIONS} ${ORDER}`,
     does: 'read',
     since: '3.2.10',
-    summary: 'Gives the members around a place.',
+    summary: 'Returns the members within a radius of a point.',
     execute: aroundPoint(false),
   }),
   command(908, 'georadiusbymember', {
     ...older,
     syntax: `key:key member:string radius:double ${UNIT} ${WITH_OPTIONS} ${ORDER} ${TARGET}`,
     ...storing,
-    summary: 'Gives or stores the members around another one.',
+    summary: 'Returns or stores the members within a radius of a member.',
     execute: aroundMember(true),
   }),
   command(909, 'georadiusbymember_ro', {
@@ -188,7 +188,7 @@ export const searchCommands = [
     syntax: `key:key member:string radius:double ${UNIT} ${WITH_OPTIONS} ${ORDER}`,
     does: 'read',
     since: '3.2.10',
-    summary: 'Gives the members around another one.',
+    summary: 'Returns the members within a radius of a member.',
     execute: aroundMember(false),
   }),
 ]

@@ -40,7 +40,7 @@ export const expireFields = internalCommand(23, 'internal|expirefields', {
   syntax: 'due:string...',
   does: 'write',
   level: COLLECTIONS_LEVEL,
-  summary: 'Removes due fields of hashes.',
+  summary: 'Removes expired hash fields.',
   execute: removeDue,
 })
 

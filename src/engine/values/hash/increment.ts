@@ -68,14 +68,14 @@ export const incrementCommands = [
     ...row,
     syntax: 'key:key field:string increment:integer',
     since: '2.0.0',
-    summary: 'Adds an integer to that of a field.',
+    summary: 'Increments a hash field by an integer.',
     execute: hincrby,
   }),
   command(413, 'hincrbyfloat', {
     ...row,
     syntax: 'key:key field:string increment:double',
     since: '2.6.0',
-    summary: 'Adds a decimal number to that of a field.',
+    summary: 'Increments a hash field by a floating-point number.',
     execute: hincrbyfloat,
   }),
 ]

@@ -49,8 +49,8 @@ export const randomCommands = [
     does: 'read',
     since: '6.2.0',
     level: COLLECTIONS_LEVEL,
-    note: 'a count below -65 536 is refused',
-    summary: 'Gives some fields of a hash.',
+    note: 'A negative count can select at most 65,536 fields.',
+    summary: 'Returns random fields from a hash.',
     execute: hrandfield,
   }),
 ]

@@ -80,14 +80,14 @@ export const readCommands = [
     ...row,
     syntax: 'key:key field:string',
     since: '2.0.0',
-    summary: 'Gives the value of a field.',
+    summary: 'Returns the value of a hash field.',
     execute: hget,
   }),
   command(402, 'hmget', {
     ...row,
     syntax: 'key:key field:string...',
     since: '2.0.0',
-    summary: 'Gives the values of several fields.',
+    summary: 'Returns the values of several hash fields.',
     execute: hmget,
   }),
   command(406, 'hexists', {
@@ -95,7 +95,7 @@ export const readCommands = [
     syntax: 'key:key field:string',
     since: '2.0.0',
     uses: 'RO',
-    summary: 'Tells whether a hash has a field.',
+    summary: 'Checks whether a hash field exists.',
     execute: hexists,
   }),
   command(407, 'hlen', {
@@ -103,7 +103,7 @@ export const readCommands = [
     syntax: 'key:key',
     since: '2.0.0',
     uses: 'RO',
-    summary: 'Counts the fields of a hash.',
+    summary: 'Returns the number of fields in a hash.',
     execute: hlen,
   }),
   command(408, 'hstrlen', {
@@ -111,7 +111,7 @@ export const readCommands = [
     syntax: 'key:key field:string',
     since: '3.2.0',
     uses: 'RO',
-    summary: 'Tells the length of the value of a field.',
+    summary: 'Returns the length of the value of a hash field.',
     execute: hstrlen,
   }),
 ]

@@ -58,16 +58,16 @@ const row = {
 } as const
 
 export const ttlCommands = [
-  command(420, 'httl', { ...row, summary: 'Tells the seconds that fields have left.', execute: httl }),
-  command(421, 'hpttl', { ...row, summary: 'Tells the milliseconds that fields have left.', execute: hpttl }),
+  command(420, 'httl', { ...row, summary: 'Returns the remaining TTL of hash fields in seconds.', execute: httl }),
+  command(421, 'hpttl', { ...row, summary: 'Returns the remaining TTL of hash fields in milliseconds.', execute: hpttl }),
   command(422, 'hexpiretime', {
     ...row,
-    summary: 'Tells the time in seconds at which fields go.',
+    summary: 'Returns the expiry time of hash fields as a Unix timestamp in seconds.',
     execute: hexpiretime,
   }),
   command(423, 'hpexpiretime', {
     ...row,
-    summary: 'Tells the time in ms at which fields go.',
+    summary: 'Returns the expiry time of hash fields as a Unix timestamp in milliseconds.',
     execute: hpexpiretime,
   }),
 ]

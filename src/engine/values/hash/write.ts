@@ -113,7 +113,7 @@ export const writeCommands = [
     syntax: PAIRS,
     since: '2.0.0',
     uses: 'RW update',
-    summary: 'Sets fields of a hash; old form of HSET.',
+    summary: 'Sets fields of a hash. An older form of HSET.',
     execute: hmset,
   }),
   command(405, 'hdel', {
@@ -130,7 +130,7 @@ export const writeCommands = [
     syntax: 'key:key field:string value:string',
     since: '2.0.0',
     uses: 'RW insert',
-    summary: 'Sets a field that is absent.',
+    summary: 'Sets a hash field only if it does not exist.',
     execute: hsetnx,
   }),
 ]

@@ -68,14 +68,14 @@ export const moveCommands = [
     ...row,
     syntax: 'source:key destination:key ( LEFT | RIGHT ) ( LEFT | RIGHT )',
     since: '6.2.0',
-    summary: 'Moves an element from an end of one list to an end of another.',
+    summary: 'Pops an element from one list and pushes it to another.',
     execute: lmove,
   }),
   command(515, 'rpoplpush', {
     ...row,
     syntax: 'source:key destination:key',
     since: '1.2.0',
-    summary: 'Moves the last element of one list to the front of another.',
+    summary: 'Moves the last element of one list to the head of another.',
     execute: rpoplpush,
   }),
 ]

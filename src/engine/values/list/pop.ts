@@ -87,7 +87,7 @@ export const popCommands = [
     syntax: 'key:key [count:integer]',
     isFast: true,
     since: '1.0.0',
-    summary: 'Removes the first elements of a list and gives them.',
+    summary: 'Removes and returns the first elements of a list.',
     execute: pop('LEFT'),
   }),
   command(505, 'rpop', {
@@ -95,14 +95,14 @@ export const popCommands = [
     syntax: 'key:key [count:integer]',
     isFast: true,
     since: '1.0.0',
-    summary: 'Removes the last elements of a list and gives them.',
+    summary: 'Removes and returns the last elements of a list.',
     execute: pop('RIGHT'),
   }),
   command(516, 'lmpop', {
     ...row,
     syntax: 'numkeys:integer key:key... ( LEFT | RIGHT ) [COUNT count:integer]',
     since: '7.0.0',
-    summary: 'Removes elements of the first list that there is and gives them.',
+    summary: 'Removes and returns elements from the first non-empty list.',
     execute: lmpop,
   }),
 ]

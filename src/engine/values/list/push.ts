@@ -36,25 +36,25 @@ export const pushCommands = [
   command(500, 'lpush', {
     ...row,
     since: '1.0.0',
-    summary: 'Puts elements in front of a list.',
+    summary: 'Prepends elements to a list.',
     execute: push('LEFT', true),
   }),
   command(501, 'rpush', {
     ...row,
     since: '1.0.0',
-    summary: 'Puts elements behind a list.',
+    summary: 'Appends elements to a list.',
     execute: push('RIGHT', true),
   }),
   command(502, 'lpushx', {
     ...row,
     since: '2.2.0',
-    summary: 'Puts elements in front of a list that there is.',
+    summary: 'Prepends elements to a list only if the list exists.',
     execute: push('LEFT', false),
   }),
   command(503, 'rpushx', {
     ...row,
     since: '2.2.0',
-    summary: 'Puts elements behind a list that there is.',
+    summary: 'Appends elements to a list only if the list exists.',
     execute: push('RIGHT', false),
   }),
 ]

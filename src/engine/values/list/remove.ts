@@ -89,13 +89,13 @@ export const removeCommands = [
   command(511, 'lrem', {
     ...row,
     syntax: 'key:key count:integer element:string',
-    summary: 'Removes elements that equal another one.',
+    summary: 'Removes matching elements from a list.',
     execute: lrem,
   }),
   command(512, 'ltrim', {
     ...row,
     syntax: 'key:key start:integer stop:integer',
-    summary: 'Removes all elements but those of a range.',
+    summary: 'Trims a list to the given range.',
     execute: ltrim,
   }),
 ]

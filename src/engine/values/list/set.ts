@@ -60,7 +60,7 @@ export const setCommands = [
     syntax: 'key:key index:integer element:string',
     uses: 'RW update',
     since: '1.0.0',
-    summary: 'Replaces the element at a place.',
+    summary: 'Sets the list element at an index.',
     execute: lset,
   }),
   command(510, 'linsert', {
@@ -68,7 +68,7 @@ export const setCommands = [
     syntax: 'key:key ( BEFORE | AFTER ) pivot:string element:string',
     uses: 'RW insert',
     since: '2.2.0',
-    summary: 'Puts an element beside the first one that equals another.',
+    summary: 'Inserts an element before or after another element in a list.',
     execute: linsert,
   }),
 ]

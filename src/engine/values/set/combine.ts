@@ -202,21 +202,21 @@ const storing = {
 } as const
 
 export const combineCommands = [
-  command(609, 'sinter', { ...read, summary: 'Gives what all sets have.', execute: sinter }),
-  command(610, 'sinterstore', { ...storing, summary: 'Stores what all sets have.', execute: sinterstore }),
+  command(609, 'sinter', { ...read, summary: 'Returns the intersection of sets.', execute: sinter }),
+  command(610, 'sinterstore', { ...storing, summary: 'Stores the intersection of sets in a key.', execute: sinterstore }),
   command(611, 'sintercard', {
     ...read,
     syntax: 'numkeys:integer key:key... [LIMIT limit:integer]',
     since: '7.0.0',
-    summary: 'Counts what all sets have.',
+    summary: 'Returns the number of members in the intersection of sets.',
     execute: sintercard,
   }),
-  command(612, 'sunion', { ...read, summary: 'Gives what any set has.', execute: sunion }),
-  command(613, 'sunionstore', { ...storing, summary: 'Stores what any set has.', execute: sunionstore }),
-  command(614, 'sdiff', { ...read, summary: 'Gives what the first set has and no other.', execute: sdiff }),
+  command(612, 'sunion', { ...read, summary: 'Returns the union of sets.', execute: sunion }),
+  command(613, 'sunionstore', { ...storing, summary: 'Stores the union of sets in a key.', execute: sunionstore }),
+  command(614, 'sdiff', { ...read, summary: 'Returns the difference between the first set and the others.', execute: sdiff }),
   command(615, 'sdiffstore', {
     ...storing,
-    summary: 'Stores what the first set has and no other.',
+    summary: 'Stores the difference between the first set and the others in a key.',
     execute: sdiffstore,
   }),
 ]

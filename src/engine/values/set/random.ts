@@ -96,15 +96,15 @@ export const randomCommands = [
     does: 'write',
     isFast: true,
     uses: 'RW access delete',
-    summary: 'Removes members by chance and gives them.',
+    summary: 'Removes and returns random members of a set.',
     execute: spop,
   }),
   command(607, 'srandmember', {
     ...row,
     syntax: 'key:key [count:integer]',
     does: 'read',
-    summary: 'Gives members by chance.',
-    note: 'with a negative count 65 536 members at most',
+    summary: 'Returns random members of a set.',
+    note: 'A negative count can select at most 65,536 members.',
     execute: srandmember,
   }),
 ]

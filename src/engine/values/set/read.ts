@@ -86,7 +86,7 @@ export const readCommands = [
     syntax: 'key:key',
     isFast: true,
     uses: 'RO',
-    summary: 'Counts the members of a set.',
+    summary: 'Returns the number of members in a set.',
     execute: scard,
   }),
   command(603, 'sismember', {
@@ -94,7 +94,7 @@ export const readCommands = [
     syntax: 'key:key member:string',
     isFast: true,
     uses: 'RO',
-    summary: 'Tells whether a set has a member.',
+    summary: 'Checks whether a value is a member of a set.',
     execute: sismember,
   }),
   command(604, 'smismember', {
@@ -102,20 +102,20 @@ export const readCommands = [
     syntax: 'key:key member:string...',
     isFast: true,
     since: '6.2.0',
-    summary: 'Tells for each of several members whether a set has it.',
+    summary: 'Checks whether each of several values is a member of a set.',
     execute: smismember,
   }),
   command(605, 'smembers', {
     ...row,
     syntax: 'key:key',
-    summary: 'Gives all members of a set.',
+    summary: 'Returns all members of a set.',
     execute: smembers,
   }),
   command(616, 'sscan', {
     ...row,
     syntax: 'key:key cursor:integer [MATCH pattern:pattern] [COUNT count:integer]',
     since: '2.8.0',
-    summary: 'Goes through the members of a set in pages.',
+    summary: 'Iterates over the members of a set.',
     execute: sscan,
   }),
 ]

@@ -338,7 +338,7 @@ function isSpace(byte: number): boolean {
 const row = {
   group: 'generic',
   level: ORDERS_LEVEL,
-  note: '`ALPHA` compares bytes; equal weights leave the order as it is',
+  note: '`ALPHA` compares bytes. Elements with equal weights keep their order.',
 } as const
 const SORTING =
   '[BY by-pattern:pattern] [LIMIT offset:integer count:integer] [GET get-pattern:pattern]... [ASC | DESC] [ALPHA]'
@@ -353,7 +353,7 @@ export const sortCommands: readonly CommandRow[] = [
     flags: ['write', 'denyoom', 'movablekeys'],
     categories: ['@write', ...ABOUT],
     since: '1.0.0',
-    summary: 'Sorts a list, a set or a sorted set, and may store the result.',
+    summary: 'Sorts a list, set or sorted set, and optionally stores the result.',
     execute: sort,
   }),
   command(132, 'sort_ro', {
@@ -363,7 +363,7 @@ export const sortCommands: readonly CommandRow[] = [
     flags: ['readonly', 'movablekeys'],
     categories: ['@read', ...ABOUT],
     since: '7.0.0',
-    summary: 'Sorts a list, a set or a sorted set.',
+    summary: 'Returns the sorted elements of a list, set or sorted set.',
     execute: sortRo,
   }),
 ]

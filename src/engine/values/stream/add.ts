@@ -61,7 +61,7 @@ export const xaddCommand = command(800, 'xadd', {
   level: ORDERS_LEVEL,
   syntax: `key:key [NOMKSTREAM] [ ${TRIM_SYNTAX}] ( * | id:string ) ( field:string value:string )...`,
   uses: 'RW update',
-  summary: 'Adds an entry to a stream.',
-  note: 'an entry takes up to 16 MiB',
+  summary: 'Appends an entry to a stream.',
+  note: 'An entry can be at most 16 MiB.',
   execute: xadd,
 })

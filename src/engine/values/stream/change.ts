@@ -113,7 +113,7 @@ export const changeCommands = [
       'key:key last-id:string [ENTRIESADDED entries-added:integer] [MAXDELETEDID max-deleted-id:string]',
     does: 'grow',
     uses: 'RW update',
-    summary: 'Sets the last id of a stream.',
+    summary: 'Sets the last ID of a stream.',
     execute: xsetid,
   }),
 ]

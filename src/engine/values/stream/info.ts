@@ -100,8 +100,8 @@ export const infoCommands = [
   command(808, 'xinfo|stream', {
     ...row,
     syntax: 'key:key [FULL [COUNT count:integer]]',
-    summary: 'Tells what is known of a stream.',
-    note: 'the numbers of the radix tree are what Redis would have, about',
+    summary: 'Returns information about a stream.',
+    note: 'The radix tree statistics are estimates of what Redis would report.',
     execute: xinfoStream,
   }),
   command(809, 'xinfo|help', {
@@ -109,7 +109,7 @@ export const infoCommands = [
     syntax: '',
     flags: ['loading', 'stale'],
     categories: ['@stream', '@slow'],
-    summary: 'Explains the subcommands of XINFO.',
+    summary: 'Lists the subcommands of XINFO.',
     execute: () => arrayReply(HELP.map(simpleReply)),
   }),
 ]

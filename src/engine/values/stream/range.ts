@@ -84,19 +84,19 @@ export const rangeCommands = [
     syntax: 'key:key',
     isFast: true,
     uses: 'RO',
-    summary: 'Counts the entries of a stream.',
+    summary: 'Returns the number of entries in a stream.',
     execute: xlen,
   }),
   command(804, 'xrange', {
     ...row,
     syntax: 'key:key start:string end:string [COUNT count:integer]',
-    summary: 'Gives the entries of a stream between two ids.',
+    summary: 'Returns the stream entries in a range of IDs.',
     execute: xrange,
   }),
   command(805, 'xrevrange', {
     ...row,
     syntax: 'key:key end:string start:string [COUNT count:integer]',
-    summary: 'Gives the entries of a stream between two ids, the last one first.',
+    summary: 'Returns the stream entries in a range of IDs, in reverse order.',
     execute: xrevrange,
   }),
 ]

@@ -79,11 +79,11 @@ export const xreadCommand = command(806, 'xread', {
   does: 'read',
   since: '5.0.0',
   level: ORDERS_LEVEL,
-  note: 'waits for 1 024 streams at most',
+  note: 'Can block on at most 1,024 streams.',
   syntax: '[COUNT count:integer] [BLOCK milliseconds:integer] STREAMS ( key:key... id:string... )',
   flags: ['readonly', 'blocking'],
   categories: ['@read', '@stream', '@slow', '@blocking'],
-  summary: 'Gives the entries of streams behind an id of each.',
+  summary: 'Returns the entries after the given IDs from one or more streams.',
   execute: xread,
   waitsFor,
 })

@@ -74,7 +74,7 @@ export const xtrimCommand = command(801, 'xtrim', {
   level: ORDERS_LEVEL,
   syntax: `key:key ${TRIM_SYNTAX}`,
   uses: 'RW delete',
-  summary: 'Removes the first entries of a stream.',
-  note: 'with `~` up to 10 000 entries a call; the number may differ a little',
+  summary: 'Removes the oldest entries of a stream.',
+  note: 'With `~`, a call removes at most 10,000 entries, and the number removed may differ slightly from Redis.',
   execute: xtrim,
 })

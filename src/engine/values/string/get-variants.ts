@@ -19,7 +19,7 @@ interface GetexOptions extends ExpiryOption {
 export const getdel = command(212, 'getdel', {
   ...row,
   syntax: 'key:key',
-  summary: 'Gives the string of a key and deletes the key.',
+  summary: 'Returns the string value of a key and deletes the key.',
   uses: 'RW access delete',
   execute: (context, args) => {
     const key = args[0] as Buffer
@@ -37,7 +37,7 @@ export const getex = command(213, 'getex', {
   ...row,
   syntax:
     'key:key [( EX seconds:integer | PX milliseconds:integer | EXAT unix-time-seconds:unix-time | PXAT unix-time-milliseconds:unix-time | PERSIST )]',
-  summary: 'Gives a string and changes its expiry.',
+  summary: 'Returns the string value of a key and changes its TTL.',
   execute: (context, args) => {
     const options = parseOptions(args)
     if (options === null) return SYNTAX_ERROR

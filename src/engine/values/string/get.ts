@@ -10,7 +10,7 @@ export const get = command(200, 'get', {
   does: 'read',
   isFast: true,
   since: '1.0.0',
-  summary: 'Gives the string of a key.',
+  summary: 'Returns the string value of a key.',
   execute: (context, args) => {
     const record = context.read(args[0] as Buffer)
     if (record === null) return NULL_REPLY

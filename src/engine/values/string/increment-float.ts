@@ -34,7 +34,7 @@ export const incrbyfloat = command(220, 'incrbyfloat', {
   does: 'grow',
   isFast: true,
   since: '2.6.0',
-  summary: 'Adds a decimal number to that of a key.',
+  summary: 'Increments the value of a key by a floating-point number.',
   execute: (context, args) => {
     const [key, increment] = args as [Buffer, Buffer]
     const record = readString(context, key)

@@ -14,21 +14,21 @@ const DECREMENT_OVERFLOW = errorReply('ERR decrement would overflow')
 export const incr = command(202, 'incr', {
   ...row,
   syntax: 'key:key',
-  summary: 'Adds one to the integer of a key.',
+  summary: 'Increments the integer value of a key by one.',
   execute: (context, args) => add(context, args[0] as Buffer, 1),
 })
 
 export const decr = command(204, 'decr', {
   ...row,
   syntax: 'key:key',
-  summary: 'Subtracts one from the integer of a key.',
+  summary: 'Decrements the integer value of a key by one.',
   execute: (context, args) => add(context, args[0] as Buffer, -1),
 })
 
 export const incrby = command(203, 'incrby', {
   ...row,
   syntax: 'key:key increment:integer',
-  summary: 'Adds an integer to the integer of a key.',
+  summary: 'Increments the integer value of a key by the given amount.',
   execute: (context, args) => {
     const amount = parseInteger(args[1] as Buffer)
     return amount === null ? NOT_AN_INTEGER : add(context, args[0] as Buffer, amount)
@@ -38,7 +38,7 @@ export const incrby = command(203, 'incrby', {
 export const decrby = command(205, 'decrby', {
   ...row,
   syntax: 'key:key decrement:integer',
-  summary: 'Subtracts an integer from the integer of a key.',
+  summary: 'Decrements the integer value of a key by the given amount.',
   execute: (context, args) => {
     const amount = parseInteger(args[1] as Buffer)
     if (amount === null) return NOT_AN_INTEGER

@@ -16,7 +16,7 @@ export const mget = command(206, 'mget', {
   does: 'read',
   isFast: true,
   since: '1.0.0',
-  summary: 'Gives the strings of several keys.',
+  summary: 'Returns the string values of several keys.',
   execute: (context, args) => {
     const values: (Buffer | null)[] = []
     let bytes = 0
@@ -44,7 +44,7 @@ export const mset = command(207, 'mset', {
   group: 'string',
   does: 'grow',
   since: '1.0.1',
-  summary: 'Sets the strings of several keys in one step.',
+  summary: 'Sets the string values of several keys atomically.',
   uses: 'OW update',
   execute: (context, args) => {
     if (args.length % 2 !== 0) return wrongArity(context.spec)
@@ -59,7 +59,7 @@ export const msetnx = command(214, 'msetnx', {
   group: 'string',
   does: 'grow',
   since: '1.0.1',
-  summary: 'Sets several strings when all keys are absent.',
+  summary: 'Sets the string values of several keys only if none of them exists.',
   uses: 'OW insert',
   execute: (context, args) => {
     if (args.length % 2 !== 0) return wrongArity(context.spec)

@@ -26,7 +26,7 @@ export const append = command(215, 'append', {
   does: 'grow',
   isFast: true,
   since: '2.0.0',
-  summary: 'Adds bytes to the end of a string.',
+  summary: 'Appends a value to a string.',
   uses: 'RW insert',
   execute: (context, args) => {
     const [key, value] = args as [Buffer, Buffer]
@@ -47,7 +47,7 @@ export const strlen = command(216, 'strlen', {
   does: 'read',
   isFast: true,
   since: '2.2.0',
-  summary: 'Tells the length of a string.',
+  summary: 'Returns the length of a string.',
   uses: 'RO',
   execute: (context, args) => {
     const record = context.header(args[0] as Buffer)
@@ -79,11 +79,11 @@ const part = {
 } as const
 
 export const getrangeCommands: readonly CommandRow[] = [
-  command(217, 'getrange', { ...part, since: '2.4.0', summary: 'Gives a part of a string.' }),
+  command(217, 'getrange', { ...part, since: '2.4.0', summary: 'Returns a substring of a string.' }),
   command(218, 'substr', {
     ...part,
     since: '1.0.0',
-    summary: 'Gives a part of a string; old name of GETRANGE.',
+    summary: 'Returns a substring of a string. An older name for GETRANGE.',
   }),
 ]
 
@@ -93,7 +93,7 @@ export const setrange = command(219, 'setrange', {
   group: 'string',
   does: 'grow',
   since: '2.2.0',
-  summary: 'Overwrites a part of a string.',
+  summary: 'Overwrites part of a string, starting at an offset.',
   uses: 'RW update',
   execute: (context, args) => {
     const [key, position, value] = args as [Buffer, Buffer, Buffer]

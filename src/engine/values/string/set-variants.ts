@@ -15,7 +15,7 @@ export const setnx = command(208, 'setnx', {
   syntax: 'key:key value:string',
   isFast: true,
   since: '1.0.0',
-  summary: 'Sets the string of a key that is absent.',
+  summary: 'Sets the string value of a key only if the key does not exist.',
   uses: 'OW insert',
   execute: (context, args) => {
     const [key, value] = args as [Buffer, Buffer]
@@ -30,7 +30,7 @@ export const setex = command(209, 'setex', {
   ...row,
   syntax: 'key:key seconds:integer value:string',
   since: '2.0.0',
-  summary: 'Sets a string and the seconds it has left.',
+  summary: 'Sets the string value of a key and its TTL in seconds.',
   uses: 'OW update',
   execute: (context, args) => setWithExpiry(context, args, 'EX'),
 })
@@ -39,7 +39,7 @@ export const psetex = command(210, 'psetex', {
   ...row,
   syntax: 'key:key milliseconds:integer value:string',
   since: '2.6.0',
-  summary: 'Sets a string and the milliseconds it has left.',
+  summary: 'Sets the string value of a key and its TTL in milliseconds.',
   uses: 'OW update',
   execute: (context, args) => setWithExpiry(context, args, 'PX'),
 })
@@ -50,7 +50,7 @@ export const getset = command(211, 'getset', {
   syntax: 'key:key value:string',
   isFast: true,
   since: '1.0.0',
-  summary: 'Sets a string and gives the one before.',
+  summary: 'Sets the string value of a key and returns the previous value.',
   execute: (context, args) => {
     const [key, value] = args as [Buffer, Buffer]
     const record = readString(context, key)

@@ -21,7 +21,7 @@ export const set = command(201, 'set', {
   group: 'string',
   does: 'grow',
   since: '1.0.0',
-  summary: 'Sets the string of a key, whatever it held before.',
+  summary: 'Sets the string value of a key, replacing a value of any type.',
   uses: 'RW access update if GET, else OW update',
   execute: (context, args) => {
     const key = args[0] as Buffer

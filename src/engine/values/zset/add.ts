@@ -139,13 +139,13 @@ export const addCommands = [
     ...row,
     syntax: 'key:key [( NX | XX )] [( GT | LT )] [CH] [INCR] ( score:double member:string )...',
     uses: 'RW update',
-    summary: 'Adds members to a sorted set, or gives them other scores.',
+    summary: 'Adds members to a sorted set, or updates their scores.',
     execute: zadd,
   }),
   command(701, 'zincrby', {
     ...row,
     syntax: 'key:key increment:double member:string',
-    summary: 'Adds a number to the score of a member.',
+    summary: 'Increments the score of a member of a sorted set.',
     execute: zincrby,
   }),
 ]

@@ -69,7 +69,7 @@ const row = {
   level: ORDERS_LEVEL,
   does: 'write',
   uses: 'RW access delete',
-  note: 'waits for 1 024 keys at most',
+  note: 'Can block on at most 1,024 keys.',
 } as const
 const fast = {
   ...row,
@@ -84,12 +84,12 @@ export const blockingCommands = [
   command(740, 'bzpopmin', {
     ...fast,
     ...popping('MIN'),
-    summary: 'Removes the member of the lowest score and gives it, or waits for one.',
+    summary: 'Removes and returns the member with the lowest score. Blocks until one is available.',
   }),
   command(741, 'bzpopmax', {
     ...fast,
     ...popping('MAX'),
-    summary: 'Removes the member of the highest score and gives it, or waits for one.',
+    summary: 'Removes and returns the member with the highest score. Blocks until one is available.',
   }),
   command(742, 'bzmpop', {
     ...row,
@@ -97,7 +97,7 @@ export const blockingCommands = [
     since: '7.0.0',
     flags: ['write', 'blocking'],
     categories: ['@write', '@sortedset', '@slow', '@blocking'],
-    summary: 'Removes members of the first sorted set that there is and gives them, or waits for one.',
+    summary: 'Removes and returns members from the first non-empty sorted set. Blocks until one is available.',
     execute: bzmpop,
     waitsFor: waitsForMany,
   }),

@@ -99,7 +99,7 @@ export const popCommands = [
     syntax: 'key:key [count:integer]',
     isFast: true,
     since: '5.0.0',
-    summary: 'Removes members of the lowest scores and gives them.',
+    summary: 'Removes and returns the members with the lowest scores.',
     execute: pop('MIN'),
   }),
   command(721, 'zpopmax', {
@@ -107,14 +107,14 @@ export const popCommands = [
     syntax: 'key:key [count:integer]',
     isFast: true,
     since: '5.0.0',
-    summary: 'Removes members of the highest scores and gives them.',
+    summary: 'Removes and returns the members with the highest scores.',
     execute: pop('MAX'),
   }),
   command(722, 'zmpop', {
     ...row,
     syntax: 'numkeys:integer key:key... ( MIN | MAX ) [COUNT count:integer]',
     since: '7.0.0',
-    summary: 'Removes members of the first sorted set that there is, and gives them.',
+    summary: 'Removes and returns members from the first non-empty sorted set.',
     execute: zmpop,
   }),
 ]

@@ -55,8 +55,8 @@ export const randomCommands = [
     does: 'read',
     since: '6.2.0',
     level: ORDERS_LEVEL,
-    note: 'with a negative count 65 536 members at most',
-    summary: 'Gives members by chance.',
+    note: 'A negative count can select at most 65,536 members.',
+    summary: 'Returns random members of a sorted set.',
     execute: zrandmember,
   }),
 ]

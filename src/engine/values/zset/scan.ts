@@ -69,7 +69,7 @@ export const scanCommands = [
     does: 'read',
     since: '2.8.0',
     level: ORDERS_LEVEL,
-    summary: 'Goes through the members of a sorted set in pages.',
+    summary: 'Iterates over the members of a sorted set.',
     execute: zscan,
   }),
 ]

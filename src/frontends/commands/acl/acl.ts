@@ -25,8 +25,8 @@ const DEFAULT_COUNT = 10
 const log = localCommand('acl|log', {
   ...adminRow,
   syntax: '[( count:integer | RESET )]',
-  summary: 'What users were refused at this node, the newest first: 10 entries, or as many as are asked for.',
-  note: 'what scripts were refused is not in it; `client-info` names address and user',
+  summary: 'Lists the ACL denials on this node, newest first. The default count is 10.',
+  note: 'Denials inside scripts are not logged. `client-info` contains only the address and the user.',
   run: (_client, [word], { gate: { aclLog }, clock }) => {
     if (word?.toString('latin1').toLowerCase() === 'reset') {
       aclLog.clear()
@@ -45,15 +45,15 @@ const PASSWORD_BITS_MAX = 4096
 
 const whoami = localCommand('acl|whoami', {
   ...row,
-  summary: 'The user of this connection.',
+  summary: 'Returns the user name of this connection.',
   run: (client) => textReply(client.principal.name),
 })
 
 const cat = localCommand('acl|cat', {
   ...row,
   syntax: '[category:string]',
-  summary: 'The categories of commands, or the commands of one.',
-  note: 'categories of the commands that exist here',
+  summary: 'Lists the ACL categories, or the commands in one category.',
+  note: 'Covers only the commands that Kvorum supports.',
   run: (_client, args, frontend) => {
     const [category] = args
     if (category === undefined) return arrayReply([...categoriesOf(frontend).keys()].sort().map(textReply))
@@ -67,7 +67,7 @@ const cat = localCommand('acl|cat', {
 const genpass = localCommand('acl|genpass', {
   ...row,
   syntax: '[bits:integer]',
-  summary: 'Makes a random password: hexadecimal digits of 256 bits, or of as many as are asked for.',
+  summary: 'Generates a random password in hexadecimal. The default length is 256 bits.',
   run: (_client, args) => {
     const bits = args.length === 0 ? PASSWORD_BITS : parseInteger(args[0] as Buffer)
     if (bits === null) return NOT_AN_INTEGER

@@ -15,7 +15,7 @@ interface State {
   removed: Buffer[]
 }
 
-const NO_HASHES = 'a hash of a password is not taken here: give the password itself, with >'
+const NO_HASHES = 'password hashes are not supported; use >password to set the password itself'
 
 /** Returns the changed account, or the error text. */
 export function changedUser(

@@ -34,13 +34,13 @@ import { adminRow } from './options.ts'
 /** Placeholder for a password. Password hashes are never shown. */
 const HIDDEN = '(hidden)'
 const EVERYTHING = AclRules.of(ALL_PRIVILEGES)
-const NOT_THERE = 'there is no such user'
+const NOT_THERE = 'the user does not exist'
 
 const setUser = localCommand('acl|setuser', {
   ...adminRow,
   syntax: 'username:string [rule:string]...',
-  summary: 'Makes a user, or changes what he may do and how he logs in.',
-  note: 'takes no hashes of passwords; `default` is changed where the nodes are configured',
+  summary: 'Creates a user, or changes the permissions and passwords of a user.',
+  note: 'Password hashes are not accepted. The `default` user can be changed only in the node configuration.',
   run: (client, [nameBytes, ...rules], frontend) => {
     const words = joinSelectors(rules.map(toByteString))
     if (typeof words === 'string') return errorReply(`ERR ${words}`)
@@ -58,7 +58,7 @@ const setUser = localCommand('acl|setuser', {
 const delUser = localCommand('acl|deluser', {
   ...adminRow,
   syntax: 'username:string...',
-  summary: 'Drops users; their connections are closed.',
+  summary: 'Deletes users and closes their connections.',
   run: (client, names, frontend) => {
     if (names.some((name) => String(name) === ROOT.name)) {
       return errorReply("ERR The 'default' user cannot be removed")
@@ -87,8 +87,8 @@ const delUser = localCommand('acl|deluser', {
 const getUser = localCommand('acl|getuser', {
   ...adminRow,
   syntax: 'username:string',
-  summary: 'What a user may do; null when there is no such user.',
-  note: 'a password is never shown, not even its hash',
+  summary: 'Returns the ACL rules of a user, or null if the user does not exist.',
+  note: 'Passwords and password hashes are never shown.',
   run: (client, args, frontend) => {
     const name = String(args[0])
     if (name === ROOT.name) return userReply(EVERYTHING, rootFlags(frontend), frontend.hasPassword ? 1 : 0)
@@ -105,8 +105,8 @@ const getUser = localCommand('acl|getuser', {
 
 const list = localCommand('acl|list', {
   ...adminRow,
-  summary: 'What each user may do, one line for each.',
-  note: 'wants a majority; a password is never shown, not even its hash',
+  summary: 'Lists all users with their ACL rules.',
+  note: 'Requires a quorum. Passwords and password hashes are never shown.',
   run: (client, _args, frontend) => {
     const root = lineOf(ROOT.name, rootFlags(frontend), frontend.hasPassword ? 1 : 0, EVERYTHING)
     return listed(client, frontend, root, (account) => {
@@ -117,8 +117,8 @@ const list = localCommand('acl|list', {
 
 const users = localCommand('acl|users', {
   ...adminRow,
-  summary: 'The names of all users.',
-  note: 'wants a majority',
+  summary: 'Lists the names of all users.',
+  note: 'Requires a quorum.',
   run: (client, _args, frontend) => listed(client, frontend, ROOT.name, ({ name }) => name),
 })
 
@@ -126,7 +126,7 @@ const dryRun = localCommand('acl|dryrun', {
   ...adminRow,
   syntax: 'username:string command:string [arg:string]...',
   since: '7.0.0',
-  summary: 'Whether a user may run a command, without running it.',
+  summary: 'Checks whether a user may run a command, without running it.',
   run: (client, [nameBytes, ...words], frontend) => {
     const name = String(nameBytes)
     const authorize = (rules: AclRules): Buffer => dryRunReply(frontend, name, rules, words)
@@ -165,7 +165,7 @@ function change(client: RedisClient, frontend: FrontendContext, what: Change, ed
   const answer = blockUntilReply(client)
   changeAs(client, frontend, what, edit, (failure) => {
     if (failure === null && !frontend.hasPassword) {
-      frontend.log('warn', 'There are users, and root has no password: set --password', { user: what.name })
+      frontend.log('warn', 'User accounts exist, but root has no password; set one with --password', { event: 'root_password_missing', user: what.name })
     }
     answer(failure === null ? OK_REPLY : failureReply(failure))
   })
@@ -183,7 +183,7 @@ function changeAs(
   const role = principal.account === null ? 'system' : (principal.account.now?.role ?? 'user')
   const within: EditAccount = (before) => {
     const isAbove = before !== null && before.droppedMs === 0 && !isAtLeast(role, before.role)
-    return isAbove ? `a ${role} cannot change users of role ${before.role}` : edit(before)
+    return isAbove ? `a user with role ${role} cannot change users with role ${before.role}` : edit(before)
   }
   const actor = principal.account === null ? 'root' : principal.name
   const about = { subject: name, target: name, address: hostOf(peer) }
@@ -213,7 +213,7 @@ function listed(
   }
   frontend.executor.accounts.list(visit, optionsOf(client, frontend), (error) => {
     if (error !== null) answer(errorCodeReply(error))
-    else if (bytes > limits.replyQueueBytesMax) answer(errorCodeReply('TOO_LARGE', 'ask for single users'))
+    else if (bytes > limits.replyQueueBytesMax) answer(errorCodeReply('TOO_LARGE', `the list exceeds ${limits.replyQueueBytesMax} bytes; use ACL GETUSER`))
     else answer(arrayReply(lines))
   })
   return null

@@ -27,7 +27,7 @@ const SINCE = "SELECT created_at FROM system.users WHERE user_id = 'root'"
 /** How long a login waits for that date. */
 const SINCE_WAIT_MS = 1_000
 const ROOT_FIELDS = { id: ROOT_USER.name, username: ROOT_USER.name, role: ROOT_USER.role, email: null }
-const CONFIGURED = 'the password of root is set where the nodes are configured (--password)'
+const CONFIGURED = 'the root password is set in the node configuration (--password)'
 /** Root's creation time from system.users, cached per node. */
 const sinceMs = new WeakMap<FrontendContext, number>()
 /** The pending query for it, shared by all logins on the node. */
@@ -62,7 +62,7 @@ export function authRoutes(app: FastifyInstance, frontend: FrontendContext, call
 async function logIn(call: HttpCall): Promise<void> {
   const fields = new JsonFields('the body', jsonBody(call), ['user', 'username', 'password'])
   const user = fields.text('user') ?? fields.text('username')
-  if (user === null) throw new ProblemError('BAD_REQUEST', 'the body wants user and password')
+  if (user === null) throw new ProblemError('BAD_REQUEST', 'the body must contain user and password')
   const password = Buffer.from(fields.text('password') ?? '')
   const peer = peerOf(call.request.raw.socket)
   const who = await new Promise<Identity | RequestRejection>((resolve) =>

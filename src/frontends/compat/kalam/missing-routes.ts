@@ -10,10 +10,10 @@ import { refuse, sendFailure } from '../../http/sql/failures.ts'
 const MISSING: Readonly<Record<string, readonly [what: string, hint: string]>> = {
   '/v1/files/*': [
     'Files in tables are',
-    'keep the file elsewhere and its address in a TEXT column, or small ones as BYTES',
+    'store the file elsewhere and keep its URL in a TEXT column, or store small files in a BYTES column',
   ],
-  '/v1/exports/*': ['Exports are', 'FLUSH TABLE writes Parquet files'],
-  '/v1/api/topics/*': ['Topics are', 'publish and subscribe on channels, as Redis clients do'],
+  '/v1/exports/*': ['Exports are', 'use FLUSH TABLE to write Parquet files'],
+  '/v1/api/topics/*': ['Topics are', 'use the Redis commands PUBLISH and SUBSCRIBE'],
 }
 
 export function missingRoutes(app: FastifyInstance): void {

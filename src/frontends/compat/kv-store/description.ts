@@ -16,7 +16,7 @@ export const schemas = {
   KeyValue: object({
     key,
     value,
-    version: { type: 'integer', minimum: 1, description: 'One more with every change.' },
+    version: { type: 'integer', minimum: 1, description: 'Increases by one with every change.' },
     updated_at: time,
     created_at: time,
   }),
@@ -30,7 +30,7 @@ export const schemas = {
       count,
       results: { type: 'array', items: reference('KeyValue') },
       has_more: { type: 'boolean' },
-      next_cursor: { ...text, description: 'The last key of this page, when there is more.' },
+      next_cursor: { ...text, description: 'The last key of this page, if more pages follow.' },
     },
     ['count', 'results', 'has_more'],
   ),
@@ -55,21 +55,21 @@ function json(description: string, schema: JsonSchema, example?: unknown): ApiCo
 const detail = (description: string): ApiContent => json(description, reference('Detail'))
 const entry = (description: string): ApiContent => json(description, reference('KeyValue'))
 /** Validation messages, by field. */
-const invalid = json('What is wrong, by field.', { type: 'object' })
+const invalid = json('Validation errors, by field.', { type: 'object' })
 
-const busy = { 429: detail('Too many requests at a time: not executed.') }
+const busy = { 429: detail('Too many concurrent requests. The request was not executed.') }
 const written = {
   ...busy,
-  500: detail('No majority of the nodes can be reached: not applied.'),
-  503: detail('The node starts or stops: not applied.'),
-  504: detail('The outcome is not known: read before you repeat it.'),
-  507: detail('A disk is full: not applied.'),
+  500: detail('No quorum is reachable. The write was not applied.'),
+  503: detail('The node is starting or shutting down. The write was not applied.'),
+  504: detail('The outcome is unknown. Read the key before you retry.'),
+  507: detail('A disk is full. The write was not applied.'),
 }
 
 const keyInPath: ApiParameter = {
   name: 'key',
   in: 'path',
-  description: 'Text without a slash, percent-encoded.',
+  description: 'The key, percent-encoded. It cannot contain a slash.',
   schema: key,
 }
 
@@ -88,7 +88,7 @@ export const operations: readonly RouteDoc[] = [
     tag: KEYS_TAG,
     summary: 'Read a key/value pair',
     parameters: [keyInPath],
-    replies: { 200: entry('The pair.'), 404: detail('There is no such key.'), ...busy },
+    replies: { 200: entry('The pair.'), 404: detail('The key does not exist.'), ...busy },
   },
   {
     ...noDescription,
@@ -111,7 +111,7 @@ export const operations: readonly RouteDoc[] = [
     parameters: [keyInPath],
     replies: {
       204: { description: 'Deleted.', media: {} },
-      404: detail('There is no such key.'),
+      404: detail('The key does not exist.'),
       ...written,
     },
   },
@@ -121,17 +121,17 @@ export const operations: readonly RouteDoc[] = [
     id: 'read_key_range',
     tag: KEYS_TAG,
     summary: 'Read key/value pairs in a range',
-    description: 'Both ends belong to it. In the order of the bytes of the keys.',
+    description: 'Both ends are inclusive. Keys are returned in byte order.',
     parameters: [
       inQuery('start', 'The first key. Required.', text),
       inQuery('end', 'The last key. Required.', text),
-      inQuery('limit', 'Pairs at most.', { type: 'integer', minimum: 1, default: PAGE_MAX }),
-      inQuery('cursor', 'The next_cursor of the page before.', text),
+      inQuery('limit', 'The maximum number of pairs to return.', { type: 'integer', minimum: 1, default: PAGE_MAX }),
+      inQuery('cursor', 'The next_cursor of the previous page.', text),
     ],
     body: null,
     replies: {
       200: json('One page.', reference('KeyValueRangeResponse')),
-      400: detail('What is wrong with the range.'),
+      400: detail('The range is invalid.'),
       ...busy,
     },
   },
@@ -141,7 +141,7 @@ export const operations: readonly RouteDoc[] = [
     id: 'batch_put',
     tag: KEYS_TAG,
     summary: 'Batch create or update key/value pairs',
-    description: 'All of them or none; each key once.',
+    description: 'The batch is atomic. Each key may appear only once.',
     parameters: [],
     body: json('The pairs.', reference('BatchPutRequest'), {
       items: [
@@ -150,7 +150,7 @@ export const operations: readonly RouteDoc[] = [
       ],
     }),
     replies: {
-      200: json('The pairs as they are now.', { type: 'array', items: reference('KeyValue') }),
+      200: json('The pairs after the write.', { type: 'array', items: reference('KeyValue') }),
       400: invalid,
       ...written,
     },
@@ -162,6 +162,6 @@ export const operations: readonly RouteDoc[] = [
     id: 'health_check',
     tag: 'Health & Monitoring',
     summary: 'Health check and cluster status',
-    replies: { 200: json('Always; what matters is in `cluster`.', { type: 'object' }) },
+    replies: { 200: json('The status is always 200. The `cluster` field shows the health of the cluster.', { type: 'object' }) },
   },
 ]

@@ -16,8 +16,8 @@ export function documentRoutes(app: FastifyInstance, version: string): void {
   const schema = JSON.stringify(schemaOf(version))
   const page = htmlPage(
     TITLE,
-    `<p>Every node answers every request. The same as a machine reads it: <a href="${SCHEMA}">${SCHEMA}</a>.
-Kvorum's own API is at <a href="/docs">/docs</a>.</p>
+    `<p>You can send any request to any node. The OpenAPI document is at <a href="${SCHEMA}">${SCHEMA}</a>.
+Kvorum's native API is described at <a href="/docs">/docs</a>.</p>
 ${routeSections(operations)}`,
   )
   const options = { config: { privilege: 'own' } }
@@ -40,7 +40,7 @@ function schemaOf(version: string): Record<string, unknown> {
     info: {
       title: TITLE,
       version,
-      description: 'Single operations, ranges and batches on text, at any node of the cluster.',
+      description: 'Single-key, range and batch operations on text values. You can send any request to any node.',
     },
     servers: [{ url: '/', description: 'This node.' }],
     security: [{}, { bearer: [] }, { basic: [] }],

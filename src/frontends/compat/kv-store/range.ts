@@ -117,6 +117,6 @@ async function pageOf(
 ): Promise<ListingPage> {
   const page = await readPage(snapshot, { from, to, reverse: false, ...size, keysOnly })
   if (page === 'gone') throw detail(503, 'The state of this node was replaced; try again')
-  if (page === 'damaged') throw detail(500, 'Stored data is damaged and is not served')
+  if (page === 'damaged') throw detail(500, 'The stored data is corrupt and cannot be read')
   return page
 }

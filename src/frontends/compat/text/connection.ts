@@ -268,7 +268,7 @@ export class TextConnection implements TextClient, ConnectedClient, BudgetHolder
     // Release the partial line now, instead of when the connection has closed.
     this.#lines.takeRest()
     lines.hold(this, 0)
-    const limit = `a line may have ${limits.textLineBytes} bytes`
+    const limit = `the line exceeds ${limits.textLineBytes} bytes`
     this.reply(isTooLong ? this.#protocol.failure('TOO_LARGE', limit) : this.#protocol.failure('OVERLOADED'))
     this.#stage = 'finishing'
     return false
@@ -278,7 +278,7 @@ export class TextConnection implements TextClient, ConnectedClient, BudgetHolder
   #flushed(): void {
     if (this.#stage === 'closed' || this.#isPumping) return
     if (!this.#output.allows(this.#replies.bytes, this.frontend.tuning.output.normal)) {
-      this.frontend.log('warn', 'A client does not take its replies: closed', { client: this.peer })
+      this.frontend.log('warn', 'Client disconnected: output buffer limit exceeded', { event: 'output_limit_exceeded', client: this.peer })
       this.destroy()
       return
     }

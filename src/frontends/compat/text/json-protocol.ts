@@ -38,7 +38,7 @@ function line(client: TextClient, bytes: Buffer, isWhole: boolean): void {
   if (handler === undefined) return client.reply(error(`Unknown command: ${shownCommandName(first)}`))
   // A truncated line from a client that died must not be applied as if it were complete.
   if (!isWhole && (handler === set || handler === remove))
-    return client.reply(error('The line has no end: not applied'))
+    return client.reply(error('The line does not end with a newline; the command was not applied'))
   const privilege = REQUIRED_PRIVILEGES[name]
   const isDenied = privilege !== undefined && client.frontend.authorize(client, privilege) !== null
   if (isDenied) client.reply(failure('FORBIDDEN'))
@@ -101,7 +101,7 @@ function remove(client: TextClient, words: readonly Buffer[]): void {
 }
 
 function shutdown(client: TextClient): void {
-  client.frontend.log('info', 'SHUTDOWN by a client', { client: client.peer })
+  client.frontend.log('info', 'Client requested a shutdown', { event: 'shutdown_requested', client: client.peer })
   client.reply(ok({ message: 'Server shutting down' }))
   client.closeAfterReplies()
   client.frontend.executor.shutdown(false)

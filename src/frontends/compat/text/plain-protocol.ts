@@ -42,7 +42,7 @@ function line(client: TextClient, bytes: Buffer, isWhole: boolean): void {
   if (handler === undefined) return client.reply(`Unknown command: ${shownCommandName(first)}`)
   // A truncated line from a client that died must not be applied as if it were complete.
   if (!isWhole && (handler === set || handler === remove))
-    return client.reply('Error: the line has no end: not applied')
+    return client.reply('Error: the line does not end with a newline; the command was not applied')
   handler(client, words)
 }
 
@@ -83,7 +83,7 @@ function get(client: TextClient, words: readonly Buffer[]): void {
 function valueReply(reply: Buffer): string | Buffer {
   const value = bulkBytes(reply)
   if (value === null) return 'Key not found'
-  return value.includes(LF) ? 'Error: the value has more than one line: read it with Redis or HTTP' : value
+  return value.includes(LF) ? 'Error: the value contains a newline; read it with a Redis or HTTP client' : value
 }
 
 /** A linearizable read that cannot be confirmed is retried as a stale read. */

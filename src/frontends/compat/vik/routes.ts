@@ -224,13 +224,13 @@ function decodeBody(body: Buffer): Fields {
     throw invalid((error as Error).message)
   }
   if (value === null) return {}
-  if (typeof value !== 'object' || Array.isArray(value)) throw invalid('wanted an object')
+  if (typeof value !== 'object' || Array.isArray(value)) throw invalid('expected an object')
   return value as Fields
 }
 
 function textField(fields: Fields, name: string): string {
   const value = fieldOf(fields, name) ?? ''
-  if (typeof value !== 'string') throw invalid(`field ${name}: wanted a string`)
+  if (typeof value !== 'string') throw invalid(`field ${name}: expected a string`)
   return value
 }
 
@@ -242,7 +242,7 @@ function decodeBatch(body: Buffer): { readonly keys: Buffer[]; readonly values: 
   if (keys.length !== values.length) {
     throw new FormError(400, 'keys and values arrays must have the same length')
   }
-  if (keys.length > MAX_ITEMS) throw new FormError(413, `a batch has at most ${MAX_ITEMS} keys`)
+  if (keys.length > MAX_ITEMS) throw new FormError(413, `a batch may contain at most ${MAX_ITEMS} keys`)
   const decode = (what: string) => (text: string, at: number) => bytesOf(text, `${what} at index ${at}`)
   return { keys: keys.map(decode('key')), values: values.map(decode('value')) }
 }
@@ -265,7 +265,7 @@ function bytesOf(text: string, what: string): Buffer {
 function listField(fields: Fields, name: string): readonly string[] {
   const value = fieldOf(fields, name) ?? []
   if (!Array.isArray(value) || !value.every((item) => typeof item === 'string')) {
-    throw invalid(`field ${name}: wanted an array of strings`)
+    throw invalid(`field ${name}: expected an array of strings`)
   }
   return value
 }

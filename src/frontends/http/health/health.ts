@@ -44,7 +44,7 @@ function sendReport(reply: FastifyReply, { isOk, text }: HealthReport, { verbose
 function sendLeadership(reply: FastifyReply, frontend: FrontendContext): FastifyReply {
   const { role, leader, leaderHttpAddress } = frontend.executor.status()
   if (role !== 'leader') {
-    const known = leader === '' ? 'no leader is known' : `${leader} leads, at ${leaderHttpAddress}`
+    const known = leader === '' ? 'no leader is known' : `the leader is ${leader} at ${leaderHttpAddress}`
     return sendText(reply, 503, `not the leader: ${known}\n`)
   }
   const report = readinessReport(frontend)

@@ -22,9 +22,9 @@ export function readinessReport(frontend: FrontendContext, excluded: readonly st
   const status = frontend.executor.status()
   const isLeaving =
     frontend.isDraining || status.checks.some(({ name, failure }) => name === NODE && failure !== null)
-  const node: HealthCheck = { name: NODE, failure: isLeaving ? 'it is shutting down' : null }
+  const node: HealthCheck = { name: NODE, failure: isLeaving ? 'the node is shutting down' : null }
   const checks = [node, ...status.checks.filter(({ name }) => name !== NODE)]
-  const space = status.space === 'ok' ? null : `disk ${status.space}: writes that grow data are refused`
+  const space = status.space === 'ok' ? null : `disk ${status.space}: writes that add data are refused`
   const notes = [space === null ? '[+]disk ok' : `[!]${space}`, ...clockNotes(frontend)]
   return report('readyz', checks, excluded, notes)
 }
@@ -35,7 +35,7 @@ function clockNotes(frontend: FrontendContext): string[] {
   if (Math.abs(seconds) <= CLOCK_SECONDS) return []
   const direction = seconds > 0 ? 'ahead of' : 'behind'
   return [
-    `[!]clock ${Math.abs(seconds).toFixed(1)} s ${direction} those of the cluster: set this machine's time`,
+    `[!]clock ${Math.abs(seconds).toFixed(1)} s ${direction} the cluster: synchronize this machine's clock`,
   ]
 }
 
@@ -55,7 +55,7 @@ function report(
   lines.push(...notes)
   for (const name of excluded) {
     if (!checks.some((check) => check.name === name))
-      lines.push(`[!]no check is named ${JSON.stringify(name)}`)
+      lines.push(`[!]unknown check ${JSON.stringify(name)}`)
   }
   const isOk = checks.every((check) => {
     return check.failure === null || check.isWarning === true || isExcluded(check)

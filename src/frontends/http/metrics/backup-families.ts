@@ -4,32 +4,32 @@ import { counter, gauge, type MetricFamily } from './family.ts'
 export const backupFamilies: readonly MetricFamily[] = [
   gauge(
     'kvorum_backup_interval_seconds',
-    'How often the leader makes a backup by itself (--backup-every); 0: none are made.',
+    'Interval between scheduled backups (--backup-every). 0 if they are disabled.',
     ({ measured }) => measured.backups.everyMs / 1000,
   ),
   gauge(
     'kvorum_backup_last_success_timestamp_seconds',
-    'When the newest backup was begun that this node knows of; absent while it knows of none.',
+    'Start time of the latest backup known to this node. Absent if there is none.',
     ({ measured }) => secondsOf(measured.backups.lastMs),
   ),
   gauge(
     'kvorum_backup_duration_seconds',
-    'How long the last backup took that this node made; absent before.',
+    'Duration of the last backup that this node took. Absent until it has taken one.',
     ({ measured }) => secondsOf(measured.backups.durationMs),
   ),
   counter(
     'kvorum_backup_failures_total',
-    'Attempts that failed: to make a backup, to archive log, to remove what is old. Each is tried again.',
+    'Failed attempts to take a backup, archive the log or delete old backups. Each is retried.',
     ({ measured }) => measured.backups.failures,
   ),
   gauge(
     'kvorum_backup_damaged_files',
-    'Files in the place for backups that the leader found damaged and that are still there.',
+    'Corrupt files that the leader found in the backup destination and that are still there.',
     ({ measured }) => measured.backups.damaged,
   ),
   gauge(
     'kvorum_backup_log_timestamp_seconds',
-    'All writes before then are in the archive of the log; 0 where this node has archived none, absent without --backup-log.',
+    'Time up to which all writes are in the log archive. 0 if this node has archived nothing. Absent without --backup-log.',
     ({ measured: { backups } }) => (backups.logMs === null ? Number.NaN : backups.logMs / 1000),
   ),
 ]

@@ -16,12 +16,12 @@ export interface FamilyGroup {
 
 export const familyGroups: readonly FamilyGroup[] = [
   { title: 'Raft and replication', families: raftFamilies },
-  { title: 'Log, store, disk, keyspace', families: storageFamilies },
+  { title: 'Write-ahead log, storage and keyspace', families: storageFamilies },
   { title: 'Leader jobs', families: jobFamilies },
   { title: 'Backups', families: backupFamilies },
-  { title: 'Front doors', families: frontendFamilies },
+  { title: 'Clients and requests', families: frontendFamilies },
   { title: 'Process', families: runtimeFamilies },
-  { title: 'The names of redis_exporter', families: redisFamilies },
+  { title: 'Metrics compatible with redis_exporter', families: redisFamilies },
 ]
 
 export const families: readonly MetricFamily[] = familyGroups.flatMap((group) => group.families)

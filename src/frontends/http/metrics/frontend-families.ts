@@ -15,7 +15,7 @@ import {
 export const frontendFamilies: readonly MetricFamily[] = [
   gauge(
     'kvorum_connections',
-    'Open client connections on all ports, of every kind.',
+    'Open client connections, across all ports and protocols.',
     ({ frontend }) => frontend.sockets.size,
   ),
   gauge('kvorum_clients', 'Connected Redis clients.', ({ frontend }) => frontend.clients.resp.size),
@@ -26,7 +26,7 @@ export const frontendFamilies: readonly MetricFamily[] = [
   ),
   gauge(
     'kvorum_text_connections',
-    'Open connections that speak lines of text (--inline json or plain).',
+    'Open text protocol connections (--inline json or plain).',
     ({ frontend }) => frontend.stats.textConnections,
   ),
   counter(
@@ -36,7 +36,7 @@ export const frontendFamilies: readonly MetricFamily[] = [
   ),
   counter(
     'kvorum_connections_rejected_total',
-    'Connections refused: too many, strangers without a password set, or HTTP among commands.',
+    'Connections rejected because of the client limit, because the client is remote and no password is set, or because HTTP was sent as a command.',
     ({ frontend }) => frontend.stats.connectionsRejected,
   ),
   counter(
@@ -51,13 +51,13 @@ export const frontendFamilies: readonly MetricFamily[] = [
   ),
   counters(
     'kvorum_commands_total',
-    'Commands of clients of every door by outcome: ok, failed (error reply), rejected (not executed).',
+    'Client commands over all protocols, by outcome: ok, failed (error reply) or rejected (not executed).',
     ['command', 'outcome'],
     commandOutcomes,
   ),
   histograms(
     'kvorum_command_duration_seconds',
-    'Time from the turn of the event loop that read a command to the one that knew its reply, by kind.',
+    'Command latency by kind, from the event-loop iteration that read the command to the one that produced its reply.',
     ['kind'],
     ({ frontend }) => {
       const { read, write, local } = frontend.commands.durations
@@ -66,12 +66,12 @@ export const frontendFamilies: readonly MetricFamily[] = [
   ),
   gauge(
     'kvorum_commands_in_flight',
-    'Commands of clients in execution.',
+    'Client commands in progress.',
     ({ frontend }) => frontend.gate.inFlight.commands,
   ),
   gauges(
     'kvorum_client_held_bytes',
-    'Bytes that the node holds for clients, by share.',
+    'Memory used for client requests and replies, by buffer type.',
     ['share'],
     ({ frontend }) => [...frontend.gate.budget.shares].map(([name, { bytes }]) => [[name], bytes]),
   ),
@@ -89,12 +89,12 @@ export const frontendFamilies: readonly MetricFamily[] = [
   gauge('kvorum_watchers', 'Open watches over HTTP.', ({ measured }) => measured.watches.open),
   gauge(
     'kvorum_watch_history_bytes',
-    'Bytes of recent changes kept for watches.',
+    'Size of the recent changes that are retained for watches.',
     ({ measured }) => measured.watches.historyBytes,
   ),
   gauge(
     'kvorum_watch_oldest_revision',
-    'The revision from which on changes are kept: a watch that is behind it must begin anew.',
+    'Oldest revision from which a watch can resume. A watch at an older revision must start over.',
     ({ measured }) => measured.watches.oldestRevision,
   ),
   gauge('kvorum_websockets', 'Open WebSockets.', ({ frontend }) => frontend.stats.live.sockets),
@@ -105,13 +105,13 @@ export const frontendFamilies: readonly MetricFamily[] = [
   ),
   counters(
     'kvorum_live_changes_total',
-    'Changes of rows told to live queries, by what became of the row: insert, update, delete.',
+    'Row changes sent to live queries, by type: insert, update or delete.',
     ['kind'],
     ({ frontend }) => Object.entries(frontend.stats.live.changes).map(([kind, count]) => [[kind], count]),
   ),
   counters(
     'kvorum_live_errors_total',
-    'Live queries that the node refused or ended, and messages of their clients that it refused, by code.',
+    'Live queries that were rejected or terminated, and client messages that were rejected, by error code.',
     ['code'],
     ({ frontend }) => [...frontend.stats.live.errors.counts].map(([code, count]) => [[code], count]),
   ),
@@ -123,7 +123,7 @@ export const frontendFamilies: readonly MetricFamily[] = [
   ),
   histograms(
     'kvorum_http_request_duration_seconds',
-    'Time from an HTTP request to the end of its response, by route.',
+    'HTTP request latency up to the end of the response, by route.',
     ['route'],
     ({ frontend }) => frontend.stats.http.durations(),
   ),

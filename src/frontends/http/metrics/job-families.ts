@@ -7,7 +7,7 @@ export const jobFamilies: readonly MetricFamily[] = [
   perJob('kvorum_leader_job_commands_total', 'Commands that the background job has proposed.', 'commands'),
   perJob(
     'kvorum_leader_job_failures_total',
-    'Reads and commands of the background job that failed. The job tries again.',
+    'Failed reads and commands of the background job. The job retries them.',
     'failures',
   ),
 ]

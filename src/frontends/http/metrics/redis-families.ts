@@ -33,22 +33,22 @@ const INSTANCE = [
 ]
 
 const server: readonly MetricFamily[] = [
-  gauge('redis_up', '1: the node answers.', () => 1),
-  gauges('redis_instance_info', 'What INFO says of the server.', INSTANCE, instanceInfo),
+  gauge('redis_up', 'Always 1 while the node responds.', () => 1),
+  gauges('redis_instance_info', 'Server information from INFO, as labels.', INSTANCE, instanceInfo),
   gauge(
     'redis_uptime_in_seconds',
-    'Time since the doors opened.',
+    'Time since the node started listening for clients.',
     ({ frontend }) => (frontend.clock.monotonicMs() - frontend.startedAtMs) / 1000,
   ),
   gauge(
     'redis_connected_clients',
-    'Connected clients, whatever they speak.',
+    'Connected clients, across all protocols.',
     ({ frontend }) => frontend.clients.all.size,
   ),
-  gauge('redis_blocked_clients', 'Clients that wait in a blocking command.', ({ frontend }) =>
+  gauge('redis_blocked_clients', 'Clients waiting in a blocking command.', ({ frontend }) =>
     blockedClients(frontend),
   ),
-  gauge('redis_config_maxclients', 'The setting max-clients.', ({ frontend }) => frontend.tuning.maxClients),
+  gauge('redis_config_maxclients', 'Value of the max-clients setting.', ({ frontend }) => frontend.tuning.maxClients),
   counter(
     'redis_connections_received_total',
     'Connections accepted.',
@@ -69,24 +69,24 @@ const server: readonly MetricFamily[] = [
 const memory: readonly MetricFamily[] = [
   gauge('redis_memory_used_bytes', 'Heap and buffers in use.', () => usedMemory()),
   gauge('redis_memory_used_rss_bytes', 'Resident memory of the process.', () => process.memoryUsage.rss()),
-  gauge('redis_memory_max_bytes', 'The limit of memory; 0: data lives on disk, none is set.', () => 0),
-  gauge('redis_memory_fragmentation_ratio', 'Resident memory by memory in use.', () => {
+  gauge('redis_memory_max_bytes', 'Always 0. Data is stored on disk, so there is no maxmemory limit.', () => 0),
+  gauge('redis_memory_fragmentation_ratio', 'Ratio of resident memory to memory in use.', () => {
     return process.memoryUsage.rss() / usedMemory()
   }),
-  gauge('redis_total_system_memory_bytes', 'Memory of the machine.', () => totalmem()),
+  gauge('redis_total_system_memory_bytes', 'Total memory of the machine.', () => totalmem()),
 ]
 
 const traffic: readonly MetricFamily[] = [
   counter(
     'redis_commands_processed_total',
-    'Commands of Redis clients.',
+    'Commands processed for Redis clients.',
     ({ frontend }) => frontend.stats.commands,
   ),
   counters('redis_commands_total', 'Executed commands by name.', ['cmd'], callsByCommand),
   counters('redis_command_calls_total', 'Executed commands by name.', ['cmd'], callsByCommand),
   counters(
     'redis_commands_duration_seconds_total',
-    'Time from reading a command to knowing its reply, by name.',
+    'Total time from reading a command until its reply is ready, by command name.',
     ['cmd'],
     (scrape) => scrape.frontend.commands.called.map(({ spec, stats }) => [[spec.name], stats.seconds]),
   ),
@@ -103,37 +103,37 @@ const traffic: readonly MetricFamily[] = [
 ]
 
 const keyspace: readonly MetricFamily[] = [
-  counter('redis_keyspace_hits_total', 'Lookups of reads that found their key.', counted('keyspace_hits')),
-  counter('redis_keyspace_misses_total', 'Lookups of reads that found no key.', counted('keyspace_misses')),
+  counter('redis_keyspace_hits_total', 'Key lookups by read commands that found the key.', counted('keyspace_hits')),
+  counter('redis_keyspace_misses_total', 'Key lookups by read commands that did not find the key.', counted('keyspace_misses')),
   gauges('redis_db_keys', 'Keys by database.', ['db'], ({ status }) =>
     databases(status).map(({ database, keys }) => [[`db${database}`], keys]),
   ),
-  gauges('redis_db_keys_expiring', 'Keys that have a time to live, by database.', ['db'], ({ status }) =>
+  gauges('redis_db_keys_expiring', 'Keys with a TTL, by database.', ['db'], ({ status }) =>
     databases(status).map(({ database, expires }) => [[`db${database}`], expires]),
   ),
-  counter('redis_expired_keys_total', 'Keys deleted because their time had come.', counted('expired_keys')),
-  counter('redis_evicted_keys_total', 'Keys evicted; none ever is.', () => 0),
+  counter('redis_expired_keys_total', 'Keys deleted because they expired.', counted('expired_keys')),
+  counter('redis_evicted_keys_total', 'Always 0. Keys are never evicted.', () => 0),
 ]
 
 const replication: readonly MetricFamily[] = [
-  gauge('redis_connected_slaves', 'Followers that the leader reaches; 0 elsewhere.', ({ status }) =>
+  gauge('redis_connected_slaves', 'Followers that the leader can reach. 0 on other nodes.', ({ status }) =>
     redisRole(status) === 'master' ? followersOf(status).length : 0,
   ),
   gauge(
     'redis_master_last_io_seconds_ago',
-    'Time since the leader was last heard; only on followers.',
+    'Time since the last message from the leader. Reported only by followers.',
     sinceLeaderHeard,
   ),
   gauge(
     'redis_rdb_last_save_timestamp_seconds',
-    'The newest backup that this node knows of; without one it is now: every acknowledged write is on disk.',
+    'Time of the latest backup known to this node, or the current time if there is none.',
     ({ frontend }) => lastSaveSeconds(frontend),
   ),
-  gauge('redis_cluster_state', '1 while a leader and a majority are known.', ({ status }) =>
+  gauge('redis_cluster_state', '1 if this node knows the leader and can reach a quorum.', ({ status }) =>
     flag(status.quorum && status.leader !== ''),
   ),
-  gauge('redis_cluster_slots_fail', 'Always 0: there are no slots.', () => 0),
-  gauge('redis_cluster_slots_pfail', 'Always 0: there are no slots.', () => 0),
+  gauge('redis_cluster_slots_fail', 'Always 0. Kvorum has no hash slots.', () => 0),
+  gauge('redis_cluster_slots_pfail', 'Always 0. Kvorum has no hash slots.', () => 0),
 ]
 
 export const redisFamilies: readonly MetricFamily[] = [

@@ -9,51 +9,51 @@ const fileLimit = openFilesLimit()
 export const runtimeFamilies: readonly MetricFamily[] = [
   gauges(
     'kvorum_build_info',
-    'The versions of the program and of Node.js.',
+    'Versions of Kvorum and Node.js, as labels.',
     ['version', 'node_version'],
     ({ status }) => [[[status.version, process.version], 1]],
   ),
-  gauges('kvorum_node_info', 'This node and its cluster.', ['node', 'cluster_id'], ({ status }) => [
+  gauges('kvorum_node_info', 'Identity of this node and its cluster, as labels.', ['node', 'cluster_id'], ({ status }) => [
     [[status.name, status.clusterId], 1],
   ]),
   gauge(
     'kvorum_tls_certificate_expiry_timestamp_seconds',
-    'When the TLS certificate of this node ends, in seconds since 1970; absent without TLS.',
+    "Expiry time of this node's TLS certificate, as a Unix timestamp. Absent without TLS.",
     ({ frontend }) => frontend.certificateEndsMs() / 1000,
   ),
-  counter('process_cpu_seconds_total', 'CPU time, user and system.', () => {
+  counter('process_cpu_seconds_total', 'Total user and system CPU time.', () => {
     const { user, system } = process.cpuUsage()
     return (user + system) / 1e6
   }),
-  counter('process_cpu_user_seconds_total', 'CPU time in the program.', () => process.cpuUsage().user / 1e6),
+  counter('process_cpu_user_seconds_total', 'User CPU time.', () => process.cpuUsage().user / 1e6),
   counter(
     'process_cpu_system_seconds_total',
-    'CPU time in the kernel.',
+    'System CPU time.',
     () => process.cpuUsage().system / 1e6,
   ),
   gauge('process_resident_memory_bytes', 'Resident memory.', () => process.memoryUsage.rss()),
   gauges(
     'kvorum_memory_bytes',
-    'Resident memory by what it is used for (docs/operations/sizing.md).',
+    'Resident memory, by use (see docs/operations/sizing.md).',
     ['part'],
     ({ frontend, status, measured }) =>
       memoryParts(frontend, status, measured, process.memoryUsage.rss()).map(
         ([part, bytes]) => [[part], bytes] as const,
       ),
   ),
-  gauge('process_start_time_seconds', 'When the process started, in seconds since 1970.', ({ frontend }) => {
+  gauge('process_start_time_seconds', 'Start time of the process, as a Unix timestamp.', ({ frontend }) => {
     return Math.round(frontend.clock.wallMs() / 1000 - process.uptime())
   }),
   gauge(
     'process_open_fds',
-    'Open file descriptors; absent where the system does not tell.',
+    'Open file descriptors. Absent if the operating system does not report them.',
     ({ openFiles }) => {
       return openFiles ?? Number.NaN
     },
   ),
   gauge(
     'process_max_fds',
-    'The limit of open file descriptors; absent where the system does not tell.',
+    'Limit on open file descriptors. Absent if the operating system does not report it.',
     () => fileLimit,
   ),
   gauge('nodejs_heap_size_used_bytes', 'Heap in use.', () => process.memoryUsage().heapUsed),
@@ -61,20 +61,20 @@ export const runtimeFamilies: readonly MetricFamily[] = [
   gauge('nodejs_external_memory_bytes', 'Buffers outside the heap.', () => process.memoryUsage().external),
   gauge(
     'nodejs_eventloop_lag_seconds',
-    'By how much the newest timer of the event loop was late.',
+    'Latest sample of the event-loop delay.',
     ({ frontend }) => {
       return frontend.runtime.lastDelaySeconds
     },
   ),
   histograms(
     'kvorum_event_loop_delay_seconds',
-    'By how much timers of the event loop were late, one measured every 100 ms.',
+    'Event-loop delay, sampled every 100 ms.',
     [],
     ({ frontend }) => [[[], frontend.runtime.loopDelay]],
   ),
   histograms(
     'nodejs_gc_duration_seconds',
-    'How long garbage collections took, by kind.',
+    'Duration of garbage collections, by kind.',
     ['kind'],
     ({ frontend }) =>
       [...frontend.runtime.collections].map(([kind, histogram]) => [[kind], histogram] as const),

@@ -4,69 +4,69 @@ import { counted, counter, databases, flag, gauge, gauges, histograms, type Metr
 const SPACE_STATES = ['ok', 'low', 'full'] as const
 
 const log: readonly MetricFamily[] = [
-  gauge('kvorum_log_segments', 'Segment files of the log, prepared ones included.', counted('log_segments')),
+  gauge('kvorum_log_segments', 'Segment files of the write-ahead log, including preallocated ones.', counted('log_segments')),
   gauge('kvorum_log_bytes', 'Bytes of entries in the log.', counted('log_bytes')),
   counter('kvorum_log_written_bytes_total', 'Bytes written to the log.', counted('log_bytes_written')),
   counter(
     'kvorum_log_batches_total',
-    'Batches written to the log: one write and one sync each.',
+    'Batches written to the log. Each batch takes one write and one sync.',
     counted('log_syncs'),
   ),
   histograms(
     'kvorum_log_sync_duration_seconds',
-    'How long a write of a batch and its fdatasync took.',
+    'Time to write a batch to the log, including fdatasync.',
     [],
     ({ measured }) => [[[], measured.logSync]],
   ),
   gauge(
     'kvorum_log_sync_age_seconds',
-    'Age of the write that is under way now; 0 when there is none.',
+    'Age of the log write in progress. 0 if there is none.',
     ({ status }) => (status.counters.log_sync_age_ms ?? 0) / 1000,
   ),
 ]
 
 const store: readonly MetricFamily[] = [
   gauge('kvorum_store_memtable_bytes', 'Bytes in memtables.', counted('memtable_bytes')),
-  gauge('kvorum_store_tables', 'Table files.', counted('tables')),
-  gauge('kvorum_store_table_bytes', 'Bytes in table files.', counted('table_bytes')),
+  gauge('kvorum_store_tables', 'Number of SSTables.', counted('tables')),
+  gauge('kvorum_store_table_bytes', 'Total size of the SSTables.', counted('table_bytes')),
   gauge(
     'kvorum_store_table_entries',
-    'Records in table files, outdated ones and deletions included.',
+    'Records in SSTables, including obsolete versions and tombstones.',
     counted('table_entries'),
   ),
-  gauge('kvorum_store_cache_bytes', 'Bytes of blocks in the cache.', counted('cache_bytes')),
-  counter('kvorum_store_cache_hits_total', 'Blocks found in the cache.', counted('cache_hits')),
-  counter('kvorum_store_cache_misses_total', 'Blocks not found in the cache.', counted('cache_misses')),
+  gauge('kvorum_store_cache_bytes', 'Bytes in the block cache.', counted('cache_bytes')),
+  counter('kvorum_store_cache_hits_total', 'Block cache hits.', counted('cache_hits')),
+  counter('kvorum_store_cache_misses_total', 'Block cache misses.', counted('cache_misses')),
   counter(
     'kvorum_store_warm_reads_total',
-    'Blocks that were read without a trip through the thread pool.',
+    'Blocks read synchronously, without the thread pool.',
     counted('warm_reads'),
   ),
   counter(
     'kvorum_store_cold_reads_total',
-    'Those of them that took long: the next ones go through the thread pool.',
+    'Synchronous block reads that were slow. The reads that follow one use the thread pool.',
     counted('cold_reads'),
   ),
-  counter('kvorum_store_flushes_total', 'Memtables written to tables.', counted('flushes')),
+  counter('kvorum_store_flushes_total', 'Memtables flushed to SSTables.', counted('flushes')),
   counter(
     'kvorum_store_flushed_bytes_total',
-    'Bytes of tables written by flushes.',
+    'SSTable bytes written by flushes.',
     counted('bytes_flushed'),
   ),
-  counter('kvorum_store_compactions_total', 'Compactions done.', counted('compactions')),
+  counter('kvorum_store_compactions_total', 'Completed compactions.', counted('compactions')),
   counter(
     'kvorum_store_compacted_bytes_total',
-    'Bytes of tables written by compactions.',
+    'SSTable bytes written by compactions.',
     counted('bytes_compacted'),
   ),
   counter(
     'kvorum_store_job_failures_total',
-    'Flushes and compactions that failed and were tried again.',
+    'Flushes and compactions that failed and were retried.',
     counted('job_failures'),
   ),
   gauge(
     'kvorum_damaged_places',
-    "Places in this node's files that were found damaged since it started; above 0 the node is to be replaced.",
+    "Corrupt locations found in this node's files since it started. Replace the node if this is above 0.",
     counted('damaged_places'),
   ),
 ]
@@ -74,23 +74,23 @@ const store: readonly MetricFamily[] = [
 const keyspace: readonly MetricFamily[] = [
   gauge(
     'kvorum_revision',
-    'The revision of the keyspace: one per write that changed something.',
+    'Current revision of the keyspace. It increases by one with each write that changes data.',
     ({ status }) => status.revision,
   ),
   gauges('kvorum_keys', 'Keys by database.', ['db'], ({ status }) =>
     databases(status).map(({ database, keys }) => [[`db${database}`], keys]),
   ),
-  gauges('kvorum_expiring_keys', 'Keys that have a time to live, by database.', ['db'], ({ status }) =>
+  gauges('kvorum_expiring_keys', 'Keys with a TTL, by database.', ['db'], ({ status }) =>
     databases(status).map(({ database, expires }) => [[`db${database}`], expires]),
   ),
   counter(
     'kvorum_expired_keys_total',
-    'Keys deleted here because their time had come.',
+    'Keys deleted on this node because they expired.',
     counted('expired_keys'),
   ),
   gauge(
     'kvorum_sessions',
-    'Open sessions of nodes in the replicated table of duplicates.',
+    'Open node sessions in the replicated table that deduplicates retried writes.',
     counted('sessions'),
   ),
 ]
@@ -102,7 +102,7 @@ export const storageFamilies: readonly MetricFamily[] = [
   // Unknown until the first disk space check.
   gauge(
     'kvorum_disk_free_bytes',
-    'Free bytes where the data folder is; absent until known.',
+    'Free space on the file system of the data directory. Absent until it has been measured.',
     ({ status }) => {
       const free = status.counters.disk_free_bytes ?? Number.NaN
       return free === Number.MAX_SAFE_INTEGER ? Number.NaN : free
@@ -110,7 +110,7 @@ export const storageFamilies: readonly MetricFamily[] = [
   ),
   gauges(
     'kvorum_disk_space_state',
-    'Room on the disk: 1 for the present state; low and full refuse writes that grow data.',
+    'Disk space state: 1 for the current state. In the states low and full, writes that add data are refused.',
     ['state'],
     ({ status }) => SPACE_STATES.map((state) => [[state], flag(status.space === state)] as const),
   ),

@@ -44,9 +44,9 @@ const problem: JsonSchema = {
 export const sqlSchemas = {
   SqlRequest: object(
     {
-      sql: { type: 'string', description: 'One statement or many, with semicolons between them.' },
-      params: { type: ['array', 'null'], description: 'What $1, $2 … stand for; one statement only.' },
-      namespace_id: { type: ['string', 'null'], description: 'Where tables are that are named without one.' },
+      sql: { type: 'string', description: 'One or more statements, separated by semicolons.' },
+      params: { type: ['array', 'null'], description: 'Values for $1, $2 and so on. Allowed only with a single statement.' },
+      namespace_id: { type: ['string', 'null'], description: 'The default namespace for unqualified table names.' },
     },
     ['sql'],
   ),
@@ -54,7 +54,7 @@ export const sqlSchemas = {
     {
       status: { enum: ['success', 'error'] },
       results: { type: 'array', items: result },
-      took: { type: 'number', description: 'In milliseconds.' },
+      took: { type: 'number', description: 'Elapsed time in milliseconds.' },
       error: problem,
     },
     ['status', 'results', 'took'],
@@ -72,7 +72,7 @@ export const sqlOperations: readonly RouteDoc[] = [
     id: 'sql',
     tag: 'sql',
     summary: 'SQL',
-    description: 'Statements run in their order, up to the first that fails.',
+    description: 'Statements run in order. Execution stops at the first error.',
     parameters: [consistency, minRevision, idempotencyKey],
     body: {
       description: 'The statements.',
@@ -80,14 +80,14 @@ export const sqlOperations: readonly RouteDoc[] = [
       example: { sql: 'SELECT 1 AS n' },
     },
     replies: {
-      200: answer('What each statement did.'),
-      400: answer('A statement was refused, or the body is none; those before it have taken effect.'),
-      401: answer('Credentials are missing or wrong.'),
-      403: answer('Not permitted.'),
-      429: answer('Too much is under way at this node: not executed.'),
-      503: answer('No leader or no majority: not executed.'),
+      200: answer('The result of each statement.'),
+      400: answer('The body is invalid, or a statement failed. Statements before the failed one have taken effect.'),
+      401: answer('Credentials are missing or invalid.'),
+      403: answer('Permission denied.'),
+      429: answer('The node is overloaded. The request was not executed.'),
+      503: answer('There is no leader or no quorum. The request was not executed.'),
       504: answer(
-        'The outcome is not known: read before you repeat it, or repeat it with its Idempotency-Key.',
+        'The outcome is unknown. Retry with the same Idempotency-Key, or check the data before you retry.',
       ),
     },
   },

@@ -21,12 +21,12 @@ export function sqlBodyOf(call: HttpCall): SqlBody {
   if (/^\s*multipart\//i.test(call.header('content-type') ?? '')) {
     throw new ProblemError(
       'UNSUPPORTED_TYPE',
-      'multipart/form-data, which uploads files, is not supported: send application/json',
+      'file uploads (multipart/form-data) are not supported; send application/json',
     )
   }
   const fields = new JsonFields('the body', jsonBody(call), MEMBERS)
   const text = fields.text('sql')
-  if (text === null) throw new ProblemError('BAD_REQUEST', 'the body wants sql, a string')
+  if (text === null) throw new ProblemError('BAD_REQUEST', 'the body must contain the string field sql')
   const parameters = fields.list('params', Number.POSITIVE_INFINITY)
   const namespace = fields.text('namespace_id') ?? ''
   return {

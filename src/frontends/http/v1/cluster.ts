@@ -25,8 +25,8 @@ export const clusterRoutes: readonly ApiRoute[] = [
     path: '/v1/cluster',
     id: 'getCluster',
     tag: 'cluster',
-    summary: 'The cluster as this node sees it',
-    description: 'Answered by the node alone: also without a leader.',
+    summary: 'Get the cluster status',
+    description: 'Returns the view of the node that receives the request. Works without a leader.',
     parameters: [],
     body: null,
     replies: { 200: json('The cluster and its members.', reference('Cluster')) },
@@ -40,7 +40,7 @@ export const clusterRoutes: readonly ApiRoute[] = [
     path: '/v1/cluster/nodes',
     id: 'listNodes',
     tag: 'cluster',
-    summary: 'The members',
+    summary: 'List the cluster members',
     description: '',
     parameters: [],
     body: null,
@@ -55,11 +55,11 @@ export const clusterRoutes: readonly ApiRoute[] = [
     path: '/v1/cluster/nodes',
     id: 'addNode',
     tag: 'cluster',
-    summary: 'Adds a node',
-    description: 'It is started first, without data, and waits to be added. Answered when it is a voter.',
+    summary: 'Add a node',
+    description: 'First start the new node with an empty data directory, so that it waits to be added. The request returns once the node is a voter.',
     parameters: [],
-    body: { ...json('Its name and the address of its peer port.', reference('NewNode')) },
-    replies: { 204: { description: 'It is a member.', media: {} } },
+    body: { ...json('The name and peer address of the new node.', reference('NewNode')) },
+    replies: { 204: { description: 'The node was added.', media: {} } },
     problems: ['COMMAND_FAILED', 'UNSUPPORTED_TYPE'],
     bodyBytes: BODY_BYTES,
     privilege: 'kvorum|node',
@@ -70,11 +70,11 @@ export const clusterRoutes: readonly ApiRoute[] = [
     path: '/v1/cluster/nodes/{name}',
     id: 'removeNode',
     tag: 'cluster',
-    summary: 'Removes a member',
+    summary: 'Remove a node',
     description: '',
     parameters: [nodeName],
     body: null,
-    replies: { 204: { description: 'It is no member any more.', media: {} } },
+    replies: { 204: { description: 'The node was removed.', media: {} } },
     problems: ['COMMAND_FAILED'],
     bodyBytes: 0,
     privilege: 'kvorum|node',
@@ -85,11 +85,11 @@ export const clusterRoutes: readonly ApiRoute[] = [
     path: '/v1/cluster/nodes/{name}/replace',
     id: 'replaceNode',
     tag: 'cluster',
-    summary: 'Lets a new or wiped node take over from a member',
+    summary: 'Replace a member with a new or wiped node',
     description: '',
     parameters: [nodeName],
-    body: json('The node that takes over; it may have the same name.', reference('Replacement')),
-    replies: { 204: { description: 'It has taken over.', media: {} } },
+    body: json('The replacement node. It may have the same name as the old one.', reference('Replacement')),
+    replies: { 204: { description: 'The member was replaced.', media: {} } },
     problems: ['COMMAND_FAILED', 'UNSUPPORTED_TYPE'],
     bodyBytes: BODY_BYTES,
     privilege: 'kvorum|node',
@@ -100,11 +100,11 @@ export const clusterRoutes: readonly ApiRoute[] = [
     path: '/v1/cluster/leader',
     id: 'transferLeader',
     tag: 'cluster',
-    summary: 'Hands leadership to a member, or to the one that is furthest',
+    summary: 'Transfer leadership',
     description: '',
     parameters: [],
-    body: json('`to`: the name of a member.', reference('Transfer')),
-    replies: { 204: { description: 'It leads.', media: {} } },
+    body: json('`to` is the name of the new leader. The default is the most up-to-date member.', reference('Transfer')),
+    replies: { 204: { description: 'Leadership was transferred.', media: {} } },
     problems: ['COMMAND_FAILED', 'UNSUPPORTED_TYPE'],
     bodyBytes: BODY_BYTES,
     privilege: 'kvorum|leader',
@@ -122,7 +122,7 @@ function nodeOf(call: HttpCall): { name: string; peerAddress: string } {
 
 function required(fields: JsonFields, name: string): string {
   const text = fields.text(name) ?? ''
-  if (text === '') throw new ProblemError('BAD_REQUEST', `the body wants ${name}`)
+  if (text === '') throw new ProblemError('BAD_REQUEST', `the body must contain ${name}`)
   return text
 }
 
@@ -133,7 +133,7 @@ function nameOf(call: HttpCall): string {
 async function administer(call: HttpCall, request: AdminRequest): Promise<void> {
   const { executor, log } = call.frontend
   if (executor.position().leader === '') throw new ProblemError('NO_LEADER', '')
-  log('info', 'A client asks for a change of the cluster', { client: call.request.ip, ...request })
+  log('info', 'Client requested a cluster change', { event: 'cluster_change_requested', client: call.request.ip, ...request })
   const error = await new Promise<string | null>((resolve) => executor.admin(request, resolve))
   if (error !== null) throw new ProblemError('COMMAND_FAILED', error)
   sendEmpty(call, 204)

@@ -144,7 +144,7 @@ async function runHere(
   { database, args }: Command,
 ): Promise<Buffer> {
   if (call.header('idempotency-key') !== null && (!isForWrites(call) || isUnrepeatable(spec.name))) {
-    throw new ProblemError('BAD_REQUEST', `${spec.name.toUpperCase()} takes no Idempotency-Key`)
+    throw new ProblemError('BAD_REQUEST', `${spec.name.toUpperCase()} does not support Idempotency-Key`)
   }
   const { frontend } = call
   const sinceMs = frontend.loopClock.nowMs()
@@ -181,7 +181,7 @@ function words(body: Json, textOf: (number: JsonNumber) => string): Buffer[] {
   if (!Array.isArray(body) || body.length === 0) {
     throw badRequest('the body', shown(body), 'an array such as ["SET", "key", "value"]')
   }
-  if (body.length > limits.requestArguments) throw new ProblemError('TOO_LARGE', 'too many arguments')
+  if (body.length > limits.requestArguments) throw new ProblemError('TOO_LARGE', `the command has more than ${limits.requestArguments} arguments`)
   return body.map((word: unknown, index) => {
     if (typeof word === 'string') return Buffer.from(word)
     if (typeof word === 'number') return Buffer.from(String(word))
@@ -204,13 +204,13 @@ function base64Of(index: number, word: unknown): string {
 function find(call: HttpCall, [name, ...rest]: readonly Buffer[]): ResolvedCommand {
   const word = name?.toString('latin1').toLowerCase() ?? ''
   const top = call.frontend.commands.byName.get(word)
-  if (top === undefined) throw badRequest('the command', word, 'a command that COMMAND LIST names')
+  if (top === undefined) throw badRequest('the command', word, 'a command listed by COMMAND LIST')
   const subName = rest[0]?.toString('latin1').toLowerCase()
   const isConnectionless = CONNECTIONLESS.has(word) || CONNECTIONLESS.has(`${word}|${subName}`)
   if (top.local !== null && top.local.refusal === null && !isConnectionless) {
     throw new ProblemError(
       'COMMAND_FAILED',
-      `${word.toUpperCase()} belongs to a connection, and a request has none: use the Redis port`,
+      `${word.toUpperCase()} requires a persistent connection and is not available over HTTP; use the Redis port`,
     )
   }
   if (top.subcommands === null || subName === undefined) return { entry: top, args: rest }
@@ -219,7 +219,7 @@ function find(call: HttpCall, [name, ...rest]: readonly Buffer[]): ResolvedComma
     throw badRequest(
       `the subcommand of ${word.toUpperCase()}`,
       subName,
-      [...top.subcommands.keys()].join(', '),
+      `one of ${[...top.subcommands.keys()].join(', ')}`,
     )
   }
   return { entry, args: rest.slice(1) }

@@ -16,11 +16,12 @@ td,th{text-align:left;vertical-align:top;padding:.25rem .75rem .25rem 0;border-b
 export function docsPage(routes: readonly ApiRoute[]): string {
   return htmlPage(
     'Kvorum HTTP API',
-    `<p>Every node answers every request. The same as a machine reads it: <a href="/openapi.json">/openapi.json</a>.</p>
-${routeSections(routes, (route) => `<p>Refuses with ${refusals(route)}.</p>`)}
+    `<p>You can send any request to any node. The OpenAPI document is at <a href="/openapi.json">/openapi.json</a>.</p>
+${routeSections(routes, (route) => `<p>Errors: ${refusals(route)}.</p>`)}
 ${routeSections(sqlOperations)}
 <h2 id="errors">Errors</h2>
-<p>As <code>application/problem+json</code> (RFC 9457). <em>Effect</em> says whether the request took effect.</p>
+<p>Errors are returned as <code>application/problem+json</code> (RFC 9457).
+<em>Effect</em> shows whether the request took effect.</p>
 <table><tr><th>Code</th><th>Status</th><th>Effect</th><th>Retry</th><th>Meaning</th></tr>${errorRows()}</table>`,
   )
 }
@@ -71,7 +72,7 @@ ${body}${example}<table><tr><th>Status</th><th>Type</th><th></th></tr>${replies.
 }
 
 function refusals({ problems }: ApiRoute): string {
-  return problems.map((code) => `<a href="#${code}">${code}</a>`).join(', ') || 'nothing of its own'
+  return problems.map((code) => `<a href="#${code}">${code}</a>`).join(', ') || 'none specific to this route'
 }
 
 function errorRows(): string {

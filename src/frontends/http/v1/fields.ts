@@ -14,7 +14,7 @@ export function shown(value: unknown): string {
   try {
     return JSON.stringify(value) ?? 'nothing'
   } catch {
-    return 'nested too deep to be shown'
+    return 'nested too deeply to show'
   }
 }
 
@@ -28,7 +28,7 @@ export class JsonFields {
     this.#path = path
     this.#members = new Map(Object.entries(value))
     for (const name of this.#members.keys()) {
-      if (!known.includes(name)) throw badRequest(`a member of ${path}`, name, known.join(', '))
+      if (!known.includes(name)) throw badRequest(`a field name in ${path}`, name, `one of ${known.join(', ')}`)
     }
   }
 
@@ -46,7 +46,7 @@ export class JsonFields {
   choice<Choice extends string>(name: string, choices: readonly Choice[]): Choice {
     const value = this.#members.get(name)
     const found = choices.find((choice) => choice === value)
-    if (found === undefined) throw badRequest(this.#name(name), shown(value), choices.join(', '))
+    if (found === undefined) throw badRequest(this.#name(name), shown(value), `one of ${choices.join(', ')}`)
     return found
   }
 
@@ -69,7 +69,7 @@ export class JsonFields {
     const value = this.#members.get(name) ?? []
     if (!Array.isArray(value)) throw badRequest(this.#name(name), shown(value), 'an array')
     if (value.length > most) {
-      throw new ProblemError('TOO_LARGE', `${this.#name(name)} has ${value.length} elements; at most ${most}`)
+      throw new ProblemError('TOO_LARGE', `${this.#name(name)} has ${value.length} elements; the limit is ${most}`)
     }
     return value
   }
@@ -78,14 +78,14 @@ export class JsonFields {
   bytes(name: string): Buffer {
     const bytes = this.optionalBytes(name)
     if (bytes !== null) return bytes
-    throw new ProblemError('BAD_REQUEST', `${this.#path} wants ${name} (text) or ${name}_base64`)
+    throw new ProblemError('BAD_REQUEST', `${this.#path} must contain ${name} (a string) or ${name}_base64`)
   }
 
   optionalBytes(name: string): Buffer | null {
     const text = this.text(name)
     const encoded = this.text(`${name}_base64`)
     if (text !== null && encoded !== null) {
-      throw new ProblemError('BAD_REQUEST', `${this.#path} has both ${name} and ${name}_base64`)
+      throw new ProblemError('BAD_REQUEST', `${this.#path} cannot contain both ${name} and ${name}_base64`)
     }
     if (text !== null) return Buffer.from(text)
     if (encoded === null) return null

@@ -35,7 +35,7 @@ export function keyOf(call: HttpCall): Buffer {
   const end = url.indexOf('?')
   const text = url.slice(KEY_PATH.length, end < 0 ? undefined : end)
   const key = decodePercent(text, false)
-  if (key === null) throw badRequest('the key', text, 'every % followed by two hexadecimal digits')
+  if (key === null) throw badRequest('the key', text, 'two hexadecimal digits after every %')
   if (key.length > limits.keyBytes) {
     throw new ProblemError('TOO_LARGE', `the key is ${key.length} bytes, limit is ${limits.keyBytes}`)
   }
@@ -62,7 +62,7 @@ export async function getKey(call: HttpCall): Promise<void> {
 
 /** The error for reading a collection as a plain body, with a hint. */
 export function noBytes({ type, members }: KvCollection): ProblemError {
-  const way = 'ask with ?format=json what is known of it, and read it with POST /v1/command'
+  const way = 'use ?format=json for its metadata, or POST /v1/command to read it'
   const detail = `the key holds a ${type}, not a string: ${way}`
   return new ProblemError('WRONG_TYPE', detail, { holds: type, members })
 }
@@ -120,7 +120,7 @@ export async function change(call: HttpCall, operation: KvOperation): Promise<Kv
 }
 
 export function noSuchKey(): ProblemError {
-  return new ProblemError('NOT_FOUND', 'there is no such key')
+  return new ProblemError('NOT_FOUND', 'the key does not exist')
 }
 
 /** `revision` is the key's current revision, or 0 if it does not exist. */
@@ -161,7 +161,7 @@ export function expiryOf(call: HttpCall, fallback: 'none' | 'keep'): KvExpiry {
   const ms = call.query.duration('ttl')
   const keeps = call.query.flag('keep_ttl')
   if (ms === null) return { kind: keeps ? 'keep' : fallback }
-  if (keeps) throw new ProblemError('BAD_REQUEST', '?ttl and ?keep_ttl cannot stand together')
+  if (keeps) throw new ProblemError('BAD_REQUEST', '?ttl and ?keep_ttl cannot be combined')
   return { kind: 'ttl', ms }
 }
 

@@ -25,7 +25,7 @@ const { grantLease, renewLease, revokeLease, readLease } = leaseCommands
 const ofOne = {
   tag: 'leases',
   parameters: [
-    { name: 'id', in: 'path', description: 'Of the lease.', schema: { type: 'integer', minimum: 1 } },
+    { name: 'id', in: 'path', description: 'The lease ID.', schema: { type: 'integer', minimum: 1 } },
   ],
   body: null,
   problems: ['LEASE_GONE', 'NODE_DISK_FULL'],
@@ -38,10 +38,10 @@ export const leaseRoutes: readonly ApiRoute[] = [
     path: '/v1/leases',
     id: 'grantLease',
     tag: 'leases',
-    summary: 'Makes a lease',
-    description: 'Keys that are written with it are deleted together when it ends.',
+    summary: 'Create a lease',
+    description: 'When the lease expires or is revoked, all keys attached to it are deleted atomically.',
     parameters: [],
-    body: json('How long it lasts from each renewal.', reference('LeaseRequest'), { ttl: '10s' }),
+    body: json('The TTL of the lease. Each renewal restarts it.', reference('LeaseRequest'), { ttl: '10s' }),
     replies: { 200: json('The lease.', reference('Lease')) },
     problems: ['UNSUPPORTED_TYPE', 'DISK_FULL', 'NODE_DISK_FULL'],
     bodyBytes: BODY_BYTES,
@@ -54,9 +54,9 @@ export const leaseRoutes: readonly ApiRoute[] = [
     id: 'getLease',
     parameters: [...ofOne.parameters, consistency, minRevision],
     problems: ['LEASE_GONE'],
-    summary: 'A lease and its keys',
+    summary: 'Get a lease and its keys',
     description: '',
-    replies: { 200: json('The lease, with what is left of its time.', reference('Lease')) },
+    replies: { 200: json('The lease, with its remaining time.', reference('Lease')) },
     handle: getLease,
   },
   {
@@ -64,8 +64,8 @@ export const leaseRoutes: readonly ApiRoute[] = [
     method: 'POST',
     path: '/v1/leases/{id}/renew',
     id: 'renewLease',
-    summary: 'Lets the time of a lease begin anew',
-    description: 'Its keys do not change, and watches hear nothing.',
+    summary: 'Renew a lease',
+    description: 'Restarts the TTL of the lease. Its keys do not change, and watches receive no event.',
     replies: { 200: json('The lease.', reference('Lease')) },
     handle: async (call) =>
       sendJson(call, { id: idOf(call), ttl_ms: await run(call, renewLease, idOf(call)) }),
@@ -75,9 +75,9 @@ export const leaseRoutes: readonly ApiRoute[] = [
     method: 'DELETE',
     path: '/v1/leases/{id}',
     id: 'revokeLease',
-    summary: 'Ends a lease now',
-    description: 'Its keys are deleted at one revision.',
-    replies: { 204: { description: 'It has ended.', media: {} } },
+    summary: 'Revoke a lease',
+    description: 'Deletes all keys attached to the lease in a single revision.',
+    replies: { 204: { description: 'The lease was revoked.', media: {} } },
     handle: async (call) => {
       call.reply.header('x-kvorum-revision', await run(call, revokeLease, idOf(call)))
       sendEmpty(call, 204)
@@ -112,7 +112,7 @@ async function getLease(call: HttpCall): Promise<void> {
 
 function idOf(call: HttpCall): number {
   const { id } = call.request.params as { id: string }
-  return parseInteger('the id of the lease', id, 1, Number.MAX_SAFE_INTEGER)
+  return parseInteger('the lease ID', id, 1, Number.MAX_SAFE_INTEGER)
 }
 
 async function run(call: HttpCall, spec: CommandSpec, number: number): Promise<unknown> {

@@ -54,7 +54,7 @@ function resolveCursor(
   limit: number,
 ): PagePosition {
   const extra = FIXED.find((name) => call.query.has(name))
-  if (extra !== undefined) throw new ProblemError('BAD_REQUEST', `?${extra} cannot stand beside ?cursor`)
+  if (extra !== undefined) throw new ProblemError('BAD_REQUEST', `?${extra} cannot be combined with ?cursor`)
   const found = cursors.find(nodeOf(call), cursor)
   switch (found.kind) {
     case 'malformed':
@@ -63,7 +63,7 @@ function resolveCursor(
       throw new ProblemError('CURSOR_EXPIRED', '')
     case 'elsewhere': {
       const { node } = found
-      const detail = `the cursor belongs to node ${JSON.stringify(node)}: ask that one`
+      const detail = `the cursor belongs to node ${JSON.stringify(node)}; send the request to that node`
       throw new ProblemError('CURSOR_EXPIRED', detail, { node })
     }
     case 'found':

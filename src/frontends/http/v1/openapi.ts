@@ -34,7 +34,7 @@ export function openApiOf(routes: readonly ApiRoute[], version: string): Record<
     info: {
       title: 'Kvorum',
       version,
-      description: 'A durable, replicated key-value database. Every node answers every request.',
+      description: 'A durable, replicated key-value database. You can send any request to any node.',
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
     servers: [{ url: '/', description: 'This node.' }],
@@ -46,8 +46,8 @@ export function openApiOf(routes: readonly ApiRoute[], version: string): Record<
 }
 
 export const securitySchemes = {
-  bearer: { type: 'http', scheme: 'bearer', description: 'The password, or a token of /v1/api/auth/login.' },
-  basic: { type: 'http', scheme: 'basic', description: "User 'default' and the password." },
+  bearer: { type: 'http', scheme: 'bearer', description: 'The password, or a token from /v1/api/auth/login.' },
+  basic: { type: 'http', scheme: 'basic', description: "The user name 'default' and the password." },
 } as const
 
 /** Builds the `paths` object. `further` adds responses to those in a route's row. */

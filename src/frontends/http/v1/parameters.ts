@@ -18,10 +18,10 @@ function header(name: string, description: string, schema: JsonSchema = text): A
 export const key: ApiParameter = {
   name: 'key',
   in: 'path',
-  description: 'The rest of the path, in percent encoding: any bytes, slashes too.',
+  description: 'The key, percent-encoded. It is the rest of the path and may contain any bytes, including slashes.',
   schema: text,
 }
-export const db = query('db', 'The database, as SELECT numbers them.', {
+export const db = query('db', 'The logical database number, as in the Redis command SELECT.', {
   type: 'integer',
   minimum: 0,
   maximum: 15,
@@ -29,63 +29,63 @@ export const db = query('db', 'The database, as SELECT numbers them.', {
 })
 export const consistency = query(
   'consistency',
-  'linearizable: as if there were one copy. leader: the state of the leader. stale: what this node has, at once.',
+  "Read consistency. linearizable sees every acknowledged write. leader reads the leader's state. stale reads this node's local state.",
   { enum: ['linearizable', 'leader', 'stale'], default: 'linearizable' },
 )
 export const minRevision = header(
   'X-Kvorum-Min-Revision',
-  'A stale read waits until this node has reached this revision.',
+  'Makes a stale read wait until the node has reached this revision.',
   revision,
 )
 export const idempotencyKey = header(
   'Idempotency-Key',
-  'A request with the same key takes effect once: later ones get the first answer, with Idempotency-Replayed.',
+  'Requests with the same key take effect only once. A retry receives the original response, with the header Idempotency-Replayed.',
   { type: 'string', minLength: 1, maxLength: IDEMPOTENCY_KEY_BYTES },
 )
 export const once = query(
   'once',
-  'writes: the Idempotency-Key is for commands that write; others ignore it, so that reads stay out of the log.',
+  'If set to writes, the Idempotency-Key applies only to write commands. Reads ignore it and are not written to the log.',
   { enum: ['all', 'writes'], default: 'all' },
 )
 export const condition: readonly ApiParameter[] = [
-  header('If-Match', '"<revision>", a list of them, or * for any key that exists.'),
-  header('If-None-Match', '"<revision>", a list of them, or * for a key that does not exist.'),
+  header('If-Match', 'Requires the key to have one of the listed ETags ("<revision>"). * requires the key to exist.'),
+  header('If-None-Match', 'Requires the key to have none of the listed ETags ("<revision>"). * requires the key not to exist.'),
 ]
 /** Date preconditions, for reads only. */
 export const since: readonly ApiParameter[] = [
-  header('If-Modified-Since', 'The Last-Modified of what the client has; counts without If-None-Match.'),
-  header('If-Unmodified-Since', 'The same, for whom wants nothing newer; counts without If-Match.'),
+  header('If-Modified-Since', 'Returns 304 if the key has not changed since this time. Ignored if If-None-Match is present.'),
+  header('If-Unmodified-Since', 'Returns 412 if the key has changed since this time. Ignored if If-Match is present.'),
 ]
 export const cas = query(
   'cas',
-  'Only when the key is at this revision; 0 = only when it does not exist.',
+  'Compare-and-set: requires the key to be at this revision. 0 requires the key not to exist.',
   revision,
 )
 export const format = query(
   'format',
-  'raw: the bytes. json: with all that is known of the key. base64: as text.',
+  'raw returns the bytes of the value. json returns the value with its metadata. base64 returns the value as Base64 text.',
   {
     enum: ['raw', 'json', 'base64'],
     default: 'raw',
   },
 )
-export const ttl = query('ttl', 'Time to live: 90, 90s, 1500ms, 5m, 2h, 1d.', {
+export const ttl = query('ttl', 'The TTL, such as 90 (seconds), 90s, 1500ms, 5m, 2h or 1d.', {
   type: 'string',
   pattern: '^\\d{1,15}(ms|s|m|h|d)?$',
 })
-export const keepTtl = query('keep_ttl', 'The key keeps the time to live it has.', flag)
-export const lease = query('lease', 'The key ends with this lease, unless it is written again without.', {
+export const keepTtl = query('keep_ttl', 'Keeps the current TTL of the key.', flag)
+export const lease = query('lease', 'Attaches the key to this lease. The key is deleted when the lease ends, unless it is overwritten without the lease.', {
   type: 'integer',
   minimum: 1,
 })
-export const persist = query('persist', 'The key never expires from now on.', flag)
+export const persist = query('persist', 'Removes the TTL of the key.', flag)
 export const range: readonly ApiParameter[] = [
-  query('key', 'This key alone.', text),
-  query('prefix', 'Keys that begin with it.', text),
-  query('start', 'The first key, included.', text),
-  query('end', 'The end of the range, not included.', text),
+  query('key', 'Selects only this key.', text),
+  query('prefix', 'Selects the keys that start with this prefix.', text),
+  query('start', 'The start of the key range (inclusive).', text),
+  query('end', 'The end of the key range (exclusive).', text),
 ]
-export const limit = query('limit', 'Items in a page; a page of large values ends earlier.', {
+export const limit = query('limit', 'The maximum number of items per page. A page with large values may have fewer.', {
   type: 'integer',
   minimum: 1,
   maximum: limits.pageKeys,
@@ -93,33 +93,33 @@ export const limit = query('limit', 'Items in a page; a page of large values end
 })
 export const cursor = query(
   'cursor',
-  'next_cursor of the page before; stands alone, with ?limit at most.',
+  'The next_cursor of the previous page. It can be combined only with ?limit.',
   text,
 )
-export const reverse = query('reverse', 'From the highest key down.', flag)
-export const keysOnly = query('keys_only', 'Items without values.', flag)
+export const reverse = query('reverse', 'Lists keys in descending order.', flag)
+export const keysOnly = query('keys_only', 'Omits the values.', flag)
 export const after = query(
   'after',
-  'The id of the last event that was seen, or a revision: what is newer comes. Without it: from now on.',
+  'Resumes after this event ID or revision. By default, only new changes are sent.',
   { type: 'string', pattern: '^\\d{1,16}(-\\d{1,10})?$' },
 )
-export const lastEventId = header('Last-Event-ID', 'As ?after; browsers send it when they connect again.')
+export const lastEventId = header('Last-Event-ID', 'Same as ?after. Browsers send this header when they reconnect.')
 export const live: readonly ApiParameter[] = [
-  query('sql', 'SELECT … FROM namespace.table [WHERE …].', text),
+  query('sql', 'The query: SELECT … FROM namespace.table [WHERE …].', text),
   query('params', 'A JSON array with the values of $1, $2 and so on.', text),
-  query('from', 'What has changed behind this `_seq`, and no rows before it.', {
+  query('from', 'Sends only the changes after this `_seq`, without the initial rows.', {
     type: 'integer',
     minimum: 0,
   }),
-  query('last_rows', 'Begins with so many of the newest rows, instead of all.', {
+  query('last_rows', 'Limits the initial rows to this many of the newest rows.', {
     type: 'integer',
     minimum: 0,
   }),
-  query('batch_size', 'Rows of one message.', {
+  query('batch_size', 'The number of rows per message.', {
     type: 'integer',
     minimum: 1,
     maximum: 1_000,
     default: 1_000,
   }),
 ]
-export const streamFormat = query('format', 'Instead of the Accept header.', { enum: ['sse', 'ndjson'] })
+export const streamFormat = query('format', 'The stream format. Overrides the Accept header.', { enum: ['sse', 'ndjson'] })

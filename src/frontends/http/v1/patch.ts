@@ -30,7 +30,7 @@ export async function patchKey(call: HttpCall): Promise<void> {
 /** Without a body: ?ttl or ?persist. */
 async function changeExpiry(call: HttpCall, key: Buffer): Promise<number> {
   const expiry = newExpiryOf(call)
-  if (expiry.kind === 'keep') throw new ProblemError('BAD_REQUEST', 'a patch wants a body, ?ttl or ?persist')
+  if (expiry.kind === 'keep') throw new ProblemError('BAD_REQUEST', 'PATCH requires a body, ?ttl or ?persist')
   const { results } = await change(call, { kind: 'update', key, contentType: 'keep', expiry })
   const item = results[0]?.item ?? null
   if (item === null) throw noSuchKey()
@@ -73,12 +73,12 @@ function patchOf(call: HttpCall): Json {
   const type = (call.header('content-type') ?? '').split(';')[0]?.trim().toLowerCase()
   if (!PATCH_TYPES.some((known) => known === type)) {
     call.reply.header('accept-patch', PATCH_TYPES.join(', '))
-    throw new ProblemError('UNSUPPORTED_TYPE', `wanted ${PATCH_TYPES.join(' or ')}`)
+    throw new ProblemError('UNSUPPORTED_TYPE', `expected ${PATCH_TYPES.join(' or ')}`)
   }
   const patch = parseJson(call.body)
   if (patch === undefined) throw new ProblemError('BAD_REQUEST', 'the body is not JSON')
   if (isTooDeep(patch))
-    throw new ProblemError('BAD_REQUEST', `the patch is nested deeper than ${PATCH_DEPTH}`)
+    throw new ProblemError('BAD_REQUEST', `the patch is nested more than ${PATCH_DEPTH} levels deep`)
   return patch
 }
 

@@ -45,7 +45,7 @@ export class QueryParams {
     const text = this.text(name)
     if (text === null) return fallback
     const found = choices.find((choice) => choice === text)
-    if (found === undefined) throw badRequest(`?${name}`, text, choices.join(', '))
+    if (found === undefined) throw badRequest(`?${name}`, text, `one of ${choices.join(', ')}`)
     return found
   }
 
@@ -82,7 +82,7 @@ export function parseQuery(url: string, known: ReadonlySet<string>): QueryParams
     const equals = pair.indexOf('=')
     const name = decoded(equals < 0 ? pair : pair.slice(0, equals), 'a name').toString()
     if (!known.has(name)) throw unknownParameter(name, known)
-    if (values.has(name)) throw new ProblemError('BAD_REQUEST', `?${name} is given twice`)
+    if (values.has(name)) throw new ProblemError('BAD_REQUEST', `?${name} is given more than once`)
     values.set(name, decoded(equals < 0 ? '' : pair.slice(equals + 1), `?${name}`))
   }
   return new QueryParams(values)
@@ -90,13 +90,13 @@ export function parseQuery(url: string, known: ReadonlySet<string>): QueryParams
 
 function decoded(text: string, what: string): Buffer {
   const bytes = decodePercent(text, true)
-  if (bytes === null) throw badRequest(what, text, 'every % followed by two hexadecimal digits')
+  if (bytes === null) throw badRequest(what, text, 'two hexadecimal digits after every %')
   return bytes
 }
 
 function unknownParameter(name: string, known: ReadonlySet<string>): ProblemError {
-  const expected = known.size === 0 ? 'no parameters' : [...known].sort().join(', ')
-  return badRequest('a parameter', name, expected)
+  const expected = known.size === 0 ? 'no parameters' : `one of ${[...known].sort().join(', ')}`
+  return badRequest('a parameter name', name, expected)
 }
 
 export function parseInteger(what: string, text: string, low: number, high: number): number {
@@ -110,7 +110,7 @@ export function parseDuration(what: string, text: string): number {
   const match = DURATION.exec(text)
   const ms = match === null ? 0 : Number(match[1]) * (UNIT_MS[match[2] ?? 's'] as number)
   if (ms < 1 || !Number.isSafeInteger(ms)) {
-    throw badRequest(what, text, 'a time above zero such as 90, 90s, 1500ms, 5m, 2h or 1d')
+    throw badRequest(what, text, 'a positive duration such as 90, 90s, 1500ms, 5m, 2h or 1d')
   }
   return ms
 }
@@ -123,7 +123,7 @@ export function rangeOf(query: QueryParams): KeyBounds {
   const end = query.bytes('end')
   const isRange = start !== null || end !== null
   if ([key !== null, prefix !== null, isRange].filter(Boolean).length > 1) {
-    throw new ProblemError('BAD_REQUEST', 'wanted one of ?key, ?prefix, and ?start with ?end')
+    throw new ProblemError('BAD_REQUEST', 'use only one of ?key, ?prefix or a range (?start and ?end)')
   }
   if (key !== null) return { from: key, to: Buffer.concat([key, ZERO]) }
   if (prefix !== null) return { from: prefix, to: prefixEnd(prefix) }

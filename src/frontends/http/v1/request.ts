@@ -59,7 +59,7 @@ export function leaseOwnerOf({ account }: Principal): string {
 /** The lease of a put. `others` is the request's TTL option, which must not be set as well. */
 export function leaseOf({ principal }: Pick<HttpCall, 'principal'>, id: number, others: KvExpiry): KvLease {
   if (others.kind !== 'none')
-    throw new ProblemError('BAD_REQUEST', 'lease cannot stand beside ttl or keep_ttl')
+    throw new ProblemError('BAD_REQUEST', 'lease cannot be combined with ttl or keep_ttl')
   return { kind: 'lease', id, asker: leaseOwnerOf(principal) }
 }
 

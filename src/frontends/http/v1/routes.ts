@@ -40,16 +40,16 @@ const keyRoutes: readonly ApiRoute[] = [
     path: '/v1/kv/{key}',
     id: 'getKey',
     tag: 'keys',
-    summary: 'The value of a key',
-    description: 'Byte for byte, with the media type it was stored with. HEAD gives the headers alone.',
+    summary: 'Get the value of a key',
+    description: 'Returns the exact bytes, with the media type that they were stored with. HEAD returns only the headers.',
     parameters: [key, parameters.format, ...reading, ...condition, ...since],
     body: null,
     replies: {
       200: {
-        description: 'The value; ETag is the revision of its last change.',
+        description: 'The value. The ETag is the revision of its last change.',
         media: { '*/*': ANY_BYTES, [JSON_TYPE]: reference('Item') },
       },
-      304: empty('It is what If-None-Match names, or no newer than If-Modified-Since.'),
+      304: empty('The key matches If-None-Match, or has not changed since If-Modified-Since.'),
     },
     problems: ['NOT_FOUND', 'PRECONDITION_FAILED', 'CORRUPT'],
     bodyBytes: 0,
@@ -60,8 +60,8 @@ const keyRoutes: readonly ApiRoute[] = [
     path: '/v1/kv/{key}',
     id: 'putKey',
     tag: 'keys',
-    summary: 'Creates or replaces a key',
-    description: 'The body is the value. Without ?ttl, ?keep_ttl and ?lease the key never expires.',
+    summary: 'Create or replace a key',
+    description: 'The body is the value. The key does not expire unless you set ?ttl, ?keep_ttl or ?lease.',
     parameters: [
       key,
       parameters.ttl,
@@ -89,9 +89,9 @@ const keyRoutes: readonly ApiRoute[] = [
     path: '/v1/kv/{key}',
     id: 'patchKey',
     tag: 'keys',
-    summary: 'Changes a part of a JSON value, or the time to live',
+    summary: 'Update part of a JSON value, or change the TTL',
     description:
-      'With a body: a JSON merge patch (RFC 7396). Without: ?ttl or ?persist alone. The rest stays.',
+      'The body is a JSON merge patch (RFC 7396). To change only the TTL, send no body and set ?ttl or ?persist.',
     parameters: [
       key,
       parameters.ttl,
@@ -102,7 +102,7 @@ const keyRoutes: readonly ApiRoute[] = [
       ...condition,
     ],
     body: {
-      description: 'The merge patch, or nothing.',
+      description: 'The merge patch (optional).',
       media: Object.fromEntries(PATCH_TYPES.map((type) => [type, ANY_BYTES])),
     },
     replies: { 204: empty('Changed.') },
@@ -125,7 +125,7 @@ const keyRoutes: readonly ApiRoute[] = [
     path: '/v1/kv/{key}',
     id: 'deleteKey',
     tag: 'keys',
-    summary: 'Deletes a key',
+    summary: 'Delete a key',
     description: '',
     parameters: [key, parameters.cas, ...writing, ...condition],
     body: null,
@@ -139,9 +139,9 @@ const keyRoutes: readonly ApiRoute[] = [
     path: '/v1/kv',
     id: 'listKeys',
     tag: 'keys',
-    summary: 'Keys by prefix or range, in byte order',
+    summary: 'List keys by prefix or range, in byte order',
     description:
-      'All pages of one listing show one moment. A cursor lives 60 s from its last use, at the node that gave it.',
+      'All pages of a listing come from the same snapshot. A cursor is valid only on the node that issued it, and expires 60 seconds after its last use.',
     parameters: [
       ...range.filter((row) => row.name !== 'key'),
       parameters.limit,
@@ -151,7 +151,7 @@ const keyRoutes: readonly ApiRoute[] = [
       ...reading,
     ],
     body: null,
-    replies: { 200: json('A page; `Link: rel="next"` leads to the next one.', reference('Page')) },
+    replies: { 200: json('One page. The `Link: rel="next"` header points to the next page.', reference('Page')) },
     problems: ['CURSOR_EXPIRED', 'CORRUPT'],
     bodyBytes: 0,
     handle: listKeys,
@@ -164,16 +164,16 @@ const otherRoutes: readonly ApiRoute[] = [
     path: '/v1/batch',
     id: 'batch',
     tag: 'transactions',
-    summary: 'Many operations at one moment',
-    description: 'All of them take effect, at one revision, or none does.',
+    summary: 'Run several operations atomically',
+    description: 'Either all operations take effect, in a single revision, or none does.',
     parameters: [...reading, idempotencyKey],
-    body: json('In the order in which they run.', reference('BatchRequest'), {
+    body: json('The operations, in execution order.', reference('BatchRequest'), {
       ops: [
         { op: 'set', key: 'user:1', value: 'Ada', ttl: '1h' },
         { op: 'get', key: 'user:2' },
       ],
     }),
-    replies: { 200: json('What each did.', reference('BatchReply')) },
+    replies: { 200: json('The result of each operation.', reference('BatchReply')) },
     problems: atomicProblems,
     bodyBytes: limits.jsonBodyBytes,
     handle: batch,
@@ -183,15 +183,15 @@ const otherRoutes: readonly ApiRoute[] = [
     path: '/v1/txn',
     id: 'transact',
     tag: 'transactions',
-    summary: 'Compares, then one of two lists of operations',
-    description: '`then` runs when every compare holds, else `else`; all at one moment.',
+    summary: 'Run a conditional transaction',
+    description: 'If every comparison in `compare` is true, the operations in `then` run. Otherwise, those in `else` run. The whole transaction is atomic.',
     parameters: [...reading, idempotencyKey],
-    body: json('Any of the three may be left out.', reference('TxnRequest'), {
+    body: json('The lists `compare`, `then` and `else`. At least one must be given.', reference('TxnRequest'), {
       compare: [{ key: 'seat:12', exists: false }],
       then: [{ op: 'set', key: 'seat:12', value: 'Ada' }],
       else: [{ op: 'get', key: 'seat:12' }],
     }),
-    replies: { 200: json('Which list ran, and what it did.', reference('TxnReply')) },
+    replies: { 200: json('Which branch ran, and the results of its operations.', reference('TxnReply')) },
     problems: atomicProblems,
     bodyBytes: limits.jsonBodyBytes,
     handle: transact,
@@ -201,10 +201,10 @@ const otherRoutes: readonly ApiRoute[] = [
     path: '/v1/watch',
     id: 'watch',
     tag: 'watch',
-    summary: 'Changes as they happen',
+    summary: 'Watch keys for changes',
     description:
-      'In order, without gaps, resumable at any node by the id of the last event. Ends with the event `compacted` ' +
-      'when the client falls too far behind.',
+      'Events arrive in order and without gaps. You can resume on any node with the ID of the last event. If the ' +
+      'client falls too far behind, the stream ends with a `compacted` event.',
     parameters: [...range, parameters.after, parameters.lastEventId, parameters.streamFormat, db],
     body: null,
     replies: {
@@ -222,10 +222,11 @@ const otherRoutes: readonly ApiRoute[] = [
     path: '/v1/live',
     id: 'live',
     tag: 'watch',
-    summary: 'The rows of a query, and every change of them',
+    summary: 'Run a live query',
     description:
-      'The messages of KalamDB: `subscription_ack`, the rows in batches, then each change with old and new values. ' +
-      'Resumable at any node by the id of the last event. `/v1/ws` tells the same over a WebSocket.',
+      "Sends KalamDB's messages: `subscription_ack`, the initial rows in batches, then each change with its old and " +
+      'new values. You can resume on any node with the ID of the last event. `/v1/ws` sends the same messages ' +
+      'over a WebSocket.',
     parameters: [
       ...parameters.live,
       parameters.lastEventId,
@@ -249,17 +250,17 @@ const otherRoutes: readonly ApiRoute[] = [
     path: '/v1/command',
     id: 'command',
     tag: 'commands',
-    summary: 'A Redis command',
+    summary: 'Run a Redis command',
     description:
-      'Commands that belong to a connection (MULTI, SUBSCRIBE, SELECT…) are refused. What the cluster executes takes ' +
-      'an Idempotency-Key; errors are not kept under it.',
+      'Commands that need a persistent connection, such as MULTI, SUBSCRIBE and SELECT, are rejected. Commands that ' +
+      'the cluster executes accept an Idempotency-Key. Error replies are not stored for retries.',
     parameters: [...reading, idempotencyKey, parameters.once],
-    body: json('The command and its arguments: text, numbers, or {"base64": …}.', reference('Command'), [
+    body: json('The command and its arguments, as strings, numbers or {"base64": …}.', reference('Command'), [
       'SET',
       'greeting',
       'hello',
     ]),
-    replies: { 200: json('Its reply, as JSON.', reference('CommandReply')) },
+    replies: { 200: json('The reply, as JSON.', reference('CommandReply')) },
     problems: [
       'COMMAND_FAILED',
       'WRONG_TYPE',

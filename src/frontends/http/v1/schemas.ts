@@ -8,7 +8,7 @@ const base64: JsonSchema = { type: 'string', contentEncoding: 'base64' }
 const revision: JsonSchema = { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER }
 const time: JsonSchema = { type: 'string', format: 'date-time' }
 const ttl: JsonSchema = {
-  description: 'Time to live: a number of seconds, or text such as 90s, 1500ms, 5m, 2h, 1d.',
+  description: 'The TTL, as a number of seconds or a string such as 90s, 1500ms, 5m, 2h or 1d.',
   oneOf: [
     { type: 'number', exclusiveMinimum: 0 },
     { type: 'string', pattern: '^\\d{1,15}(ms|s|m|h|d)?$' },
@@ -55,7 +55,7 @@ export const schemas = {
     description: 'RFC 9457.',
     required: ['type', 'title', 'status', 'code', 'effect', 'retryable'],
     properties: {
-      type: { type: 'string', description: 'Where this node explains the code.' },
+      type: { type: 'string', description: "A link to this node's documentation of the error code." },
       title: text,
       status: { type: 'integer' },
       detail: text,
@@ -66,14 +66,14 @@ export const schemas = {
       },
       retryable: {
         type: 'boolean',
-        description: 'Sending it again may help and cannot apply it twice.',
+        description: 'Whether a retry may succeed and cannot apply the request twice.',
       },
     },
   },
   Item: {
     type: 'object',
     description:
-      'What is known of a key, which stands in it or above it. What is not UTF-8 comes as …_base64.',
+      'The value and metadata of a key. The key name is in this object or in its parent. Data that is not UTF-8 is returned in a field with the suffix _base64.',
     required: [
       'type',
       'revision',
@@ -90,16 +90,16 @@ export const schemas = {
       type: {
         type: ['string', 'null'],
         description:
-          'The media type that the value was stored with; what TYPE says when there are `members`.',
+          'The media type that the value was stored with. For a collection, its Redis type as reported by TYPE.',
       },
       members: {
         type: 'integer',
         minimum: 0,
-        description: 'Of a collection, which has no value here: its own commands tell what it holds.',
+        description: 'The number of elements in a collection. Collections have no value field. Read them with Redis commands.',
       },
-      revision: { ...revision, description: 'Of its last change: its ETag.' },
+      revision: { ...revision, description: 'The revision of the last change, which is also the ETag.' },
       create_revision: revision,
-      version: { ...revision, description: 'Changes since its creation; 1 = created.' },
+      version: { ...revision, description: 'Starts at 1 when the key is created and increases with each change.' },
       created_at: time,
       updated_at: time,
       expires_at: { ...time, type: ['string', 'null'] },
@@ -107,7 +107,7 @@ export const schemas = {
     },
   },
   Compare: {
-    description: 'Holds or does not; an absent key has the revision 0 and the version 0.',
+    description: 'A condition on a key. A key that does not exist has revision 0 and version 0.',
     oneOf: [
       compareOf('exists', { exists: { type: 'boolean' } }),
       compareOf('revision', { revision, operator: { enum: ['=', '!=', '<', '>'] } }),
@@ -136,12 +136,12 @@ export const schemas = {
   },
   Result: {
     type: 'object',
-    description: 'What one operation did.',
+    description: 'The result of one operation.',
     required: ['op', 'found'],
     properties: {
       op: { enum: ['get', 'set', 'delete'] },
       ...key,
-      found: { type: 'boolean', description: 'The key was there when the operation came to it.' },
+      found: { type: 'boolean', description: 'Whether the key existed when the operation ran.' },
       item: { oneOf: [{ $ref: '#/components/schemas/Item' }, { type: 'null' }] },
       previous: { oneOf: [{ $ref: '#/components/schemas/Item' }, { type: 'null' }] },
     },
@@ -174,8 +174,8 @@ export const schemas = {
     type: 'object',
     required: ['succeeded', 'failed_compare', 'revision', 'results'],
     properties: {
-      succeeded: { type: 'boolean', description: 'Every compare held, and `then` ran; else `else` did.' },
-      failed_compare: { type: ['integer', 'null'], description: 'The first compare that did not hold.' },
+      succeeded: { type: 'boolean', description: 'True if all comparisons were true and `then` ran. False if `else` ran.' },
+      failed_compare: { type: ['integer', 'null'], description: 'The index of the first comparison that was false.' },
       revision,
       results: { type: 'array', items: { $ref: '#/components/schemas/Result' } },
     },
@@ -185,7 +185,7 @@ export const schemas = {
     required: ['items', 'revision', 'next_cursor'],
     properties: {
       items: { type: 'array', items: { $ref: '#/components/schemas/Item' } },
-      revision: { ...revision, description: 'Of the snapshot: all pages of a listing have the same.' },
+      revision: { ...revision, description: 'The revision of the snapshot. It is the same for all pages of a listing.' },
       next_cursor: { type: ['string', 'null'], description: 'Null on the last page.' },
     },
   },
@@ -195,7 +195,7 @@ export const schemas = {
     required: ['id', 'ttl_ms'],
     properties: {
       id: revision,
-      ttl_ms: { type: 'integer', description: 'How long it lasts from each renewal.' },
+      ttl_ms: { type: 'integer', description: 'The TTL of the lease. Each renewal restarts it.' },
       remaining_ms: { type: 'integer' },
       keys: { type: 'array', items: object({ db: { type: 'integer' }, ...key }, ['db'], oneForm('key')) },
     },
@@ -203,10 +203,10 @@ export const schemas = {
   WatchEvent: {
     type: 'object',
     description:
-      'One change, or what the stream says of itself (progress, compacted). `id` is what ?after takes.',
+      'A change, or a status event of the stream (progress or compacted). To resume, pass `id` as ?after.',
     required: ['id', 'event', 'revision'],
     properties: {
-      id: { type: 'string', description: 'The revision, a hyphen, and the place among its changes.' },
+      id: { type: 'string', description: 'The revision, a hyphen, and the position of the change within that revision.' },
       event: { enum: ['put', 'delete', 'expire', 'flush', 'swap', 'progress', 'compacted'] },
       revision,
       ...key,
@@ -214,9 +214,9 @@ export const schemas = {
       database: { type: 'integer' },
       leader: {
         type: ['string', 'null'],
-        description: 'progress: whom the node takes for the leader; null = nobody.',
+        description: 'In progress events, the leader known to this node, or null if there is none.',
       },
-      other_database: { type: 'integer', description: 'swap: with which it was exchanged.' },
+      other_database: { type: 'integer', description: 'In swap events, the other database.' },
     },
   },
   Command: {
@@ -229,7 +229,7 @@ export const schemas = {
     required: ['type', 'result'],
     properties: {
       type: { enum: ['status', 'string', 'integer', 'double', 'boolean', 'null', 'array', 'set', 'map'] },
-      result: { description: 'Bytes that are not UTF-8 stand as {"base64": …}, large integers as text.' },
+      result: { description: 'Bytes that are not UTF-8 are returned as {"base64": …}. Large integers are returned as strings.' },
     },
   },
   Cluster: {
@@ -237,11 +237,11 @@ export const schemas = {
     required: ['cluster_id', 'node', 'leader', 'term', 'revision', 'quorum', 'nodes'],
     properties: {
       cluster_id: text,
-      node: { type: 'string', description: 'The node that answers.' },
+      node: { type: 'string', description: 'The node that sent this response.' },
       leader: { type: ['string', 'null'] },
       term: { type: 'integer' },
       revision,
-      quorum: { type: 'boolean', description: 'A majority of the voters is reachable from here.' },
+      quorum: { type: 'boolean', description: 'Whether the responding node can reach a majority of the voters.' },
       nodes: { type: 'array', items: { $ref: '#/components/schemas/Node' } },
     },
   },
@@ -251,13 +251,13 @@ export const schemas = {
     properties: {
       name: text,
       role: { enum: ['leader', 'follower', 'learner'] },
-      reachable: { type: 'boolean', description: 'From the node that answers, within the last second.' },
+      reachable: { type: 'boolean', description: 'Whether the responding node heard from this member within the last second.' },
       peer_address: text,
       redis_address: text,
       http_address: text,
       match_index: {
         type: ['integer', 'null'],
-        description: 'What is known to be in its log; null when the node that answers cannot know.',
+        description: "The last index known to be in this member's log. Null if the responding node does not know it.",
       },
     },
   },

@@ -34,7 +34,7 @@ const COMPARE = [...KEY, ...TARGETS, 'operator']
 /** Parses the body as JSON, preserving all digits of numbers. */
 export function jsonBody(call: HttpCall): Json {
   const type = (call.header('content-type') ?? '').split(';')[0]?.trim().toLowerCase()
-  if (type !== 'application/json') throw new ProblemError('UNSUPPORTED_TYPE', 'wanted application/json')
+  if (type !== 'application/json') throw new ProblemError('UNSUPPORTED_TYPE', 'expected application/json')
   if (!isUtf8(call.body)) throw new ProblemError('BAD_REQUEST', 'the body is not UTF-8')
   try {
     return readJson(call.body.toString())
@@ -55,7 +55,7 @@ function operationsOf(call: HttpCall): KvOperation[] {
   const then = fields
     .list('ops', limits.kvOperations)
     .map((value, i) => parseOperation(call, `ops[${i}]`, value))
-  if (then.length === 0) throw new ProblemError('BAD_REQUEST', 'ops wants at least one operation')
+  if (then.length === 0) throw new ProblemError('BAD_REQUEST', 'ops must contain at least one operation')
   return then
 }
 
@@ -79,7 +79,7 @@ function transactionOf(call: HttpCall): Omit<KvRequest, 'idempotency'> {
   const then = parse('then', operation)
   const otherwise = parse('else', operation)
   if (compares.length + then.length + otherwise.length === 0) {
-    throw new ProblemError('BAD_REQUEST', 'wanted at least one of compare, then and else')
+    throw new ProblemError('BAD_REQUEST', 'the body must contain at least one of compare, then and else')
   }
   return { compares, then, otherwise }
 }
@@ -105,7 +105,7 @@ export function parseOperation(call: Pick<HttpCall, 'principal'>, path: string, 
 function expiryOf(path: string, fields: JsonFields): KvExpiry {
   const ms = fields.duration('ttl')
   if (!fields.flag('keep_ttl')) return ms === null ? { kind: 'none' } : { kind: 'ttl', ms }
-  if (ms !== null) throw new ProblemError('BAD_REQUEST', `${path} has both ttl and keep_ttl`)
+  if (ms !== null) throw new ProblemError('BAD_REQUEST', `${path} cannot contain both ttl and keep_ttl`)
   return { kind: 'keep' }
 }
 
@@ -116,10 +116,10 @@ export function parseCompare(path: string, value: unknown): KvCompare {
   const targets = TARGETS.filter((name) => fields.has(name))
   const [target] = targets
   if (target === undefined || targets.length > 1) {
-    throw new ProblemError('BAD_REQUEST', `${path} wants exactly one of ${TARGETS.join(', ')}`)
+    throw new ProblemError('BAD_REQUEST', `${path} must contain exactly one of ${TARGETS.join(', ')}`)
   }
   if (target === 'exists') {
-    if (fields.has('operator')) throw new ProblemError('BAD_REQUEST', `${path} has an operator beside exists`)
+    if (fields.has('operator')) throw new ProblemError('BAD_REQUEST', `${path} cannot combine operator with exists`)
     return { target, key, exists: fields.flag('exists') }
   }
   const number = NUMBERS[target]

@@ -104,7 +104,7 @@ export async function openWatch(
   const { executor, gate } = frontend
   const oldest = executor.oldestWatchRevision
   if (request.after < oldest) {
-    throw new ProblemError('COMPACTED', `this node's history begins behind ${oldest}`, { oldest })
+    throw new ProblemError('COMPACTED', `the oldest revision from which this node can resume is ${oldest}`, { oldest })
   }
   if (request.after > executor.position().revision) await refuseForeign(watcher, request.after)
   if (watcher.isGone()) return null
@@ -113,7 +113,7 @@ export async function openWatch(
   })
   if (opened === 'forbidden') throw new ProblemError('FORBIDDEN', '')
   if (opened === null)
-    throw new ProblemError('OVERLOADED', `${limits.watchers} watches are open at this node`)
+    throw new ProblemError('OVERLOADED', `this node has reached its limit of ${limits.watchers} watches`)
   return opened
 }
 
@@ -126,5 +126,5 @@ async function refuseForeign(watcher: WatchCaller, after: number): Promise<void>
   const state = result === null || result.error !== null ? null : decodeKvReply(result.reply)
   if (state === null || isKvFailure(state) || state.revision >= after) return
   const newest = state.revision
-  throw new ProblemError('COMPACTED', `the last change of this cluster is ${newest}`, { newest })
+  throw new ProblemError('COMPACTED', `the requested revision is newer than the latest revision of this cluster, ${newest}`, { newest })
 }

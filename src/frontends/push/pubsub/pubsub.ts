@@ -174,7 +174,7 @@ export class PubSub implements EffectsListener {
     this.#selectNotifications()
     const clients = this.subscriptions.clients()
     if (clients.length === 0) return
-    this.#options.log('warn', 'Subscribers are cut off: a snapshot passed over messages', {
+    this.#options.log('warn', 'Subscribers disconnected: this node installed a snapshot and may have skipped messages', { event: 'subscribers_reset',
       clients: clients.length,
     })
     for (const client of clients) client.destroy()
@@ -225,7 +225,7 @@ export class PubSub implements EffectsListener {
       audience === undefined ? 0 : this.#pushAll(audience, messageFrame('message', channel, payload))
     for (const followers of this.subscriptions.pattern.values()) {
       const matches = this.#matcher.matches(followers.name, channel)
-      if (matches === null) this.#disconnect(followers, 'their pattern takes too long to match')
+      if (matches === null) this.#disconnect(followers, 'their pattern took too long to match')
       else if (matches) count += this.#pushAll(followers, patternFrame(followers.name, channel, payload))
     }
     return count
@@ -234,7 +234,7 @@ export class PubSub implements EffectsListener {
   /** A client that exceeds its output limit is removed from the set during the loop. */
   #pushAll(audience: Audience, frame: PushFrame): number {
     if (audience.clients.size > this.#deliveriesLeft) {
-      this.#disconnect(audience, 'one command sends too many messages to too many subscribers')
+      this.#disconnect(audience, 'one command sent too many messages to too many subscribers')
       return 0
     }
     let count = 0
@@ -260,7 +260,7 @@ export class PubSub implements EffectsListener {
 
   /** They may miss a message, and a closed connection is how subscribers learn of that. */
   #disconnect({ clients }: Audience, reason: string): void {
-    this.#options.log('warn', `Subscribers are disconnected: ${reason}`, {
+    this.#options.log('warn', `Subscribers disconnected: ${reason}`, { event: 'subscribers_disconnected',
       clients: clients.size,
     })
     for (const client of [...clients]) {
