@@ -49,7 +49,7 @@ test('it asks again until the node is a member, also when the server that it ask
   assert.equal(end, 'joined')
   assert.deepEqual(asked, Array(4).fill('KVORUM NODE ADD n4 n4:9090 WAIT 1000'))
   const [copying = '', ...rest] = written
-  assert.match(copying, /Copying \[#{12}\.{12}\] 50 % of 1\.0 GB/)
+  assert.match(copying, /Copying \[#{12}\.{12}\] 50% of 1\.0 GB/)
   assert.match(rest.join(''), /Catching up \[.*\] 99% of 1000 entries/)
   assert.equal(rest.at(-1), '\r\x1b[K')
 })
