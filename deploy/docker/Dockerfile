@@ -1,14 +1,14 @@
-# The image of one Kvorum node. Build it from the repository's root:
+# The image of a Kvorum node. Build it from the repository root:
 #   docker build -f deploy/docker/Dockerfile -t kvorum .
-# The first stage compiles and packs what `npm publish` would; the second holds that package, its locked run-time
-# dependencies and the program nc. Only /data is written; /data/storage is there for volumes that nodes share.
+# The first stage builds the package that `npm publish` would publish. The second contains that package, its locked
+# runtime dependencies and nc. The node writes only to /data. /data/storage is a mount point for a shared volume.
 
 FROM node:24-bookworm-slim AS build
 WORKDIR /src
 COPY package.json package-lock.json ./
 RUN npm ci --include=dev --no-audit --no-fund
 COPY . .
-# When the sources were written, in seconds since 1970: --build-arg SOURCE_DATE_EPOCH="$(git log -1 --format=%ct)".
+# The build date, in Unix time: --build-arg SOURCE_DATE_EPOCH="$(git log -1 --format=%ct)".
 ARG SOURCE_DATE_EPOCH
 RUN npm run build \
  && npm pack --ignore-scripts --pack-destination /tmp \
@@ -25,13 +25,13 @@ LABEL org.opencontainers.image.title="Kvorum" \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.version="0.1.0" \
       org.opencontainers.image.base.name="docker.io/library/node:24-bookworm-slim"
-# Pieces of memory from this size on go back to the system when they are free; by itself glibc raises the size.
+# A fixed mmap threshold makes glibc return large freed blocks to the system. By default, glibc keeps raising it.
 ENV NODE_ENV=production \
     MALLOC_MMAP_THRESHOLD_=131072 \
     KVORUM_HOST=0.0.0.0 \
     KVORUM_DATA=/data
-# As in the images of earlier stores: `echo "GET k" | nc localhost 8080` ends when it is answered. Debian's own goes on
-# waiting unless it is told -N.
+# Wrap nc with -N, so that `echo "GET k" | nc localhost 8080` exits after the reply, as it does in the images of the
+# systems that Kvorum replaces.
 RUN apt-get update \
  && apt-get install -y --no-install-recommends netcat-openbsd \
  && rm -rf /var/lib/apt/lists/* \
@@ -44,7 +44,7 @@ RUN ln -s /app/bin/kvorum.js /usr/local/bin/kvorum \
 USER 1000:1000
 WORKDIR /data
 VOLUME /data
-# Redis clients and text, HTTP (and everything else), the other nodes.
+# The Redis port, the HTTP port (which also accepts the other client protocols) and the peer port.
 EXPOSE 6379 8080 9090
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=10s --timeout=10s --start-period=30s --retries=3 CMD ["node", "/app/bin/kvorum.js", "health"]

@@ -1,13 +1,13 @@
-# Three nodes on this machine: `docker compose up -d` in this folder, then ./kv-cli.sh, nc, curl and redis-cli on
-# localhost. Data lives in the named volumes and survives `down`; `down -v` removes it.
+# A three-node cluster on one machine. Run `docker compose up -d` in this directory, then connect to localhost with
+# ./kv-cli.sh, nc, curl or redis-cli. Data is stored in named volumes, which `down` keeps and `down -v` deletes.
 #
-# Nodes talk to each other over kv-cluster alone, by container name, which resolves there however a container was
-# (re)connected. Each node has a network of its own besides, which carries its published ports: a container that is cut
-# off from kv-cluster can still be asked from the host.
+# Nodes communicate only over the kv-cluster network, by container name, which still resolves after a container is
+# reconnected. Each node also has its own network for its published ports, so the host can still reach a container that
+# is disconnected from kv-cluster.
 #
-# KVORUM_PUBLISH          address that ports are published on; 127.0.0.1 when not set
-# KVORUM_PASSWORD         password for clients; none when not set: then keep the ports on 127.0.0.1
-# KVORUM_CLUSTER_SECRET   file with the secret of the nodes, which user 1000 can read; a development default when not set
+# KVORUM_PUBLISH          address to publish ports on (default: 127.0.0.1)
+# KVORUM_PASSWORD         client password (default: none; in that case, publish ports only on 127.0.0.1)
+# KVORUM_CLUSTER_SECRET   file with the cluster secret, readable by user 1000 (default: a development secret)
 
 x-node: &node
   image: ${KVORUM_IMAGE:-kvorum:latest}
@@ -26,7 +26,7 @@ x-node: &node
     - no-new-privileges:true
   secrets:
     - cluster-secret
-  # Without a limit Docker keeps every line for as long as the container exists.
+  # By default, Docker keeps a container's whole log.
   logging:
     driver: json-file
     options:
@@ -43,9 +43,9 @@ x-environment: &environment
   KVORUM_CLUSTER: node1=simple-kv-node1:9090,node2=simple-kv-node2:9090,node3=simple-kv-node3:9090
   KVORUM_CLUSTER_SECRET_FILE: /run/secrets/cluster-secret
   KVORUM_PASSWORD: ${KVORUM_PASSWORD:-}
-  # Without a password, who reaches a published port may read and change everything.
+  # Without a password, anyone who can reach a published port can read and change all data.
   KVORUM_INSECURE: "true"
-  # Lines of text that are not RESP get the answers of the line protocol: OK, the value, DELETED.
+  # Answer inline (non-RESP) commands in the plain line protocol: OK, the value, or DELETED.
   KVORUM_INLINE: plain
 
 services:

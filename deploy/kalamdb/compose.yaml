@@ -1,12 +1,13 @@
-# Three nodes under the names, ports and folders of a KalamDB cluster: ./cluster.sh start in this folder, then curl on
-# localhost. Data lives in the named volumes and survives `stop` and `down`; `./cluster.sh clean` removes it.
+# A three-node cluster with the names, ports and directories of a KalamDB cluster. Run ./cluster.sh start in this
+# directory, then connect to localhost with curl. Data is stored in named volumes, which `stop` and `down` keep and
+# `./cluster.sh clean` deletes.
 #
-# Nodes talk to each other over kalamdb-cluster alone, by container name. Each node has a network of its own besides,
-# which carries its published ports: a container that is cut off from kalamdb-cluster can still be asked from the host.
+# Nodes communicate only over the kalamdb-cluster network, by container name. Each node also has its own network for its
+# published ports, so the host can still reach a container that is disconnected from kalamdb-cluster.
 #
-# KVORUM_PUBLISH    address that ports are published on; 127.0.0.1 when not set
-# KVORUM_PASSWORD   password for clients; none when not set: then keep the ports on 127.0.0.1
-# RUST_LOG          what is logged, e.g. info,kalamdb_raft=debug
+# KVORUM_PUBLISH    address to publish ports on (default: 127.0.0.1)
+# KVORUM_PASSWORD   client password (default: none; in that case, publish ports only on 127.0.0.1)
+# RUST_LOG          log level, e.g. info,kalamdb_raft=debug
 
 x-node: &node
   image: ${KVORUM_IMAGE:-kvorum:latest}
@@ -27,10 +28,10 @@ x-node: &node
     KVORUM_CONFIG: /data/server.toml
     KVORUM_DATA: /data/rocksdb
     KVORUM_PASSWORD: ${KVORUM_PASSWORD:-}
-    # Without a password, who reaches a published port may read and change everything.
+    # Without a password, anyone who can reach a published port can read and change all data.
     KVORUM_INSECURE: "true"
     RUST_LOG: ${RUST_LOG:-info}
-  # Without a limit Docker keeps every line for as long as the container exists.
+  # By default, Docker keeps a container's whole log.
   logging:
     driver: json-file
     options:

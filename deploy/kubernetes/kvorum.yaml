@@ -1,9 +1,10 @@
-# Three nodes on Kubernetes. docs/operations/kubernetes.md has the commands: first a secret, then this file.
+# A three-node cluster on Kubernetes. Create the Secret first, then apply this file. See docs/operations/kubernetes.md.
 #
-# What a pod runs is the image of deploy/docker, which listens at all addresses (KVORUM_HOST), as user 1000. Every KVORUM_ variable is a setting of docs/reference/configuration.md.
+# The pods run the image built from deploy/docker, which listens on all interfaces (KVORUM_HOST) and runs as user 1000.
+# The KVORUM_ variables are described in docs/reference/configuration.md.
 
-# Where the nodes find each other: DNS has a name for each pod, before it is ready too. The port's name is part of the
-# record that is asked for, _peer._tcp.kvorum-peers.
+# The headless Service for peer discovery. It publishes a DNS name for each pod, even before the pod is ready. Keep the
+# port name: nodes look up the SRV record _peer._tcp.kvorum-peers.
 apiVersion: v1
 kind: Service
 metadata:
@@ -20,7 +21,7 @@ spec:
       port: 9090
       targetPort: peer
 ---
-# For clients: any ready node takes reads and writes.
+# The Service for clients. Any ready node accepts reads and writes.
 apiVersion: v1
 kind: Service
 metadata:
@@ -38,7 +39,7 @@ spec:
       port: 8080
       targetPort: http
 ---
-# Drained machines take one node at a time: two of three are a majority.
+# Evict at most one pod at a time, so that two of the three nodes remain as a quorum.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -60,7 +61,8 @@ metadata:
 spec:
   serviceName: kvorum-peers
   replicas: 3
-  # No node is ready before all have met. Updates go on one pod at a time.
+  # Start all pods at once, because none is ready until the cluster has bootstrapped. Updates still replace one pod at a
+  # time.
   podManagementPolicy: Parallel
   selector:
     matchLabels:
@@ -72,7 +74,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # A leader hands leadership over, and what was read is answered: that takes up to 8 s.
+      # A graceful shutdown transfers leadership and answers pending requests, which takes up to 8 s.
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
@@ -82,7 +84,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # "required..." keeps two nodes off one machine for certain; then there must be as many machines as nodes.
+      # Use "required..." to guarantee that no two pods share a machine. You then need as many machines as pods.
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -101,35 +103,36 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-            # A folder of the volume, so that it can be put aside as a whole.
+            # A subdirectory of the volume, so that it can be moved aside as a whole.
             - name: KVORUM_DATA
               value: /data/kvorum
             - name: KVORUM_CLUSTER
               value: dns:kvorum-peers
-            # How many nodes found the cluster. It means nothing later, whatever the number of replicas is then.
+            # The number of nodes required to bootstrap the cluster. It has no effect afterward, even if you change the
+            # number of replicas.
             - name: KVORUM_EXPECT
               value: "3"
             - name: KVORUM_PASSWORD_FILE
               value: /etc/kvorum/password
             - name: KVORUM_CLUSTER_SECRET_FILE
               value: /etc/kvorum/cluster-secret
-            # The leader makes a backup every hour, on the volume that it has for them. More of it: [backup] in the
-            # reference. With a claim that all pods share (ReadWriteMany) in its place, all are in one folder.
+            # The leader takes a backup every hour, on its own backup volume. To keep all backups in one directory, use
+            # a claim that all pods share (ReadWriteMany) instead. See docs/operations/backup.md.
             - name: KVORUM_BACKUP_TO
               value: /backup
             - name: KVORUM_BACKUP_EVERY
               value: 1h
             - name: KVORUM_BACKUP_KEEP
               value: "24"
-            # Every write between them, too: a restore can go to any moment.
+            # Also archive the log between backups, for point-in-time recovery.
             - name: KVORUM_BACKUP_LOG
               value: "true"
-            # Caches and buffers are fitted to the limit of memory below.
+            # Size the caches and buffers to fit the memory limit below.
             - name: KVORUM_MEMORY
               valueFrom:
                 resourceFieldRef:
                   resource: limits.memory
-            # Names by which HTTP clients call the service; others are refused.
+            # The host names that HTTP clients may use for the Service. Requests for other names are rejected.
             - name: POD_NAMESPACE
               valueFrom:
                 fieldRef:
@@ -143,7 +146,7 @@ spec:
               containerPort: 8080
             - name: peer
               containerPort: 9090
-          # The ports open when the log has been read, which takes a minute at most on a slow disk.
+          # The ports open after the log has been read, which can take up to a minute on a slow disk.
           startupProbe:
             httpGet:
               path: /livez
@@ -168,7 +171,7 @@ spec:
           lifecycle:
             preStop:
               exec:
-                # Until the service sends no new clients here.
+                # Wait until the Service stops routing new clients to this pod.
                 command: [sleep, "3"]
           securityContext:
             allowPrivilegeEscalation: false
@@ -199,9 +202,9 @@ spec:
           secret:
             secretName: kvorum
             defaultMode: 0440
-  # docs/operations/sizing.md has what both need. Kubernetes does not let these change once the object is there.
+  # See docs/operations/sizing.md for both sizes. Kubernetes does not allow changing these templates later.
   volumeClaimTemplates:
-    # Twice the data fits here: after a loss, what is restored lies beside what was there.
+    # Allow for twice the size of the data, because a restore keeps the old data directory next to the new one.
     - metadata:
         name: data
       spec:
@@ -209,7 +212,8 @@ spec:
         resources:
           requests:
             storage: 10Gi
-    # The data, and all that is written while the oldest backup is kept, a day here: in tables and as log.
+    # Allow for the data plus everything written during the retention period (one day here), both as SSTables and as
+    # archived log.
     - metadata:
         name: backup
       spec:

@@ -1,5 +1,5 @@
-# A patch for the StatefulSet: its pods have their volumes, and run nothing. For kvorum inspect, recover and restore, as
-# docs/operations/kubernetes.md says.
+# A StatefulSet patch that keeps the pods and their volumes but does not start Kvorum. Use it to run kvorum inspect,
+# recover and restore, as described in docs/operations/kubernetes.md.
 spec:
   template:
     spec:

@@ -1,4 +1,4 @@
-# promtool test rules: each alert of alerts.yml is silent first and fires later.
+# Unit tests for `promtool test rules`. Each checks that an alert in alerts.yml is inactive at first and fires later.
 rule_files:
   - alerts.yml
 
@@ -22,8 +22,8 @@ tests:
               instance: 'n1:8080'
               job: 'kvorum'
             exp_annotations:
-              summary: 'n1:8080 does not answer.'
-              description: 'Prometheus could not scrape this node for a minute.'
+              summary: 'n1:8080 is down.'
+              description: 'Prometheus has been unable to scrape this node for a minute.'
               runbook: docs/runbooks/KvorumDown.md
   - name: KvorumNoLeader
     interval: 1m
@@ -46,7 +46,7 @@ tests:
               job: 'kvorum'
             exp_annotations:
               summary: 'The cluster has no leader.'
-              description: 'No node that answers has known a leader for a minute: nothing can be written, and only stale reads are served.'
+              description: 'No reachable node has had a leader for a minute. Writes fail, and only stale reads are served.'
               runbook: docs/runbooks/KvorumNoLeader.md
   - name: KvorumInsufficientMembers
     interval: 1m
@@ -68,8 +68,8 @@ tests:
               severity: critical
               job: 'kvorum'
             exp_annotations:
-              summary: 'Fewer than a majority of the nodes answer.'
-              description: 'Only 1 nodes answer: the cluster cannot accept writes.'
+              summary: 'Too few nodes are up to form a quorum.'
+              description: 'The cluster cannot accept writes. Nodes up: 1.'
               runbook: docs/runbooks/KvorumInsufficientMembers.md
   - name: KvorumMemberUnreachable
     interval: 1m
@@ -93,7 +93,7 @@ tests:
               peer: 'n3'
             exp_annotations:
               summary: 'No node can reach n3.'
-              description: 'Nothing was heard of the member n3 for 20 minutes.'
+              description: 'The member n3 has been unreachable for 20 minutes.'
               runbook: docs/runbooks/KvorumMemberUnreachable.md
   - name: KvorumSeveralLeaders
     interval: 1m
@@ -113,8 +113,8 @@ tests:
               severity: critical
               job: 'kvorum'
             exp_annotations:
-              summary: 'More than one node says that it leads.'
-              description: '2 nodes of the job say that they lead.'
+              summary: 'More than one node reports being the leader.'
+              description: '2 nodes in this job report being the leader.'
               runbook: docs/runbooks/KvorumSeveralLeaders.md
   - name: KvorumManyLeaderChanges
     interval: 1m
@@ -133,7 +133,7 @@ tests:
               job: 'kvorum'
             exp_annotations:
               summary: 'The leader changed 15 times in 15 minutes.'
-              description: 'Each change costs clients a pause of some tens of milliseconds up to a second.'
+              description: 'Each leader change pauses clients for tens of milliseconds to a second.'
               runbook: docs/runbooks/KvorumManyLeaderChanges.md
   - name: KvorumSlowLogSync
     interval: 1m
@@ -157,7 +157,7 @@ tests:
               job: 'kvorum'
             exp_annotations:
               summary: 'The log disk of n1:8080 is slow.'
-              description: 'The 99th percentile of write and fdatasync is 995ms.'
+              description: 'The p99 latency of a log write and fdatasync is 995ms.'
               runbook: docs/runbooks/KvorumSlowLogSync.md
   - name: KvorumVerySlowLogSync
     interval: 1m
@@ -181,7 +181,7 @@ tests:
               job: 'kvorum'
             exp_annotations:
               summary: 'The log disk of n1:8080 is very slow.'
-              description: 'The 99th percentile of write and fdatasync is 2.485s.'
+              description: 'The p99 latency of a log write and fdatasync is 2.485s.'
               runbook: docs/runbooks/KvorumVerySlowLogSync.md
   - name: KvorumSlowCommits
     interval: 1m
@@ -204,8 +204,8 @@ tests:
               instance: 'n1:8080'
               job: 'kvorum'
             exp_annotations:
-              summary: 'Entries take long to commit on n1:8080.'
-              description: 'The 99th percentile from append to commit is 497.5ms.'
+              summary: 'Commits are slow on n1:8080.'
+              description: 'The p99 latency from append to commit is 497.5ms.'
               runbook: docs/runbooks/KvorumSlowCommits.md
   - name: KvorumSlowPeer
     interval: 1m
@@ -225,8 +225,8 @@ tests:
               job: 'kvorum'
               peer: 'n2'
             exp_annotations:
-              summary: 'Round trips to n2 take long.'
-              description: 'From n1:8080 the smoothed round trip is 600ms.'
+              summary: 'Network latency to n2 is high.'
+              description: 'The smoothed round-trip time from n1:8080 is 600ms.'
               runbook: docs/runbooks/KvorumSlowPeer.md
   - name: KvorumUnknownOutcomes
     interval: 1m
@@ -246,8 +246,8 @@ tests:
               job: 'kvorum'
               code: 'UNKNOWN'
             exp_annotations:
-              summary: 'Clients of n1:8080 were told that an outcome is unknown.'
-              description: '20 writes within an hour may or may not have been applied.'
+              summary: 'Writes on n1:8080 ended with an unknown outcome.'
+              description: '20 writes in the last hour may or may not have been applied.'
               runbook: docs/runbooks/KvorumUnknownOutcomes.md
   - name: KvorumNotReady
     interval: 1m
@@ -267,7 +267,7 @@ tests:
               job: 'kvorum'
             exp_annotations:
               summary: 'n1:8080 is not ready.'
-              description: 'The node answers, but not its default consistency.'
+              description: 'The node is up but fails its readiness check. Its /readyz endpoint reports the reason.'
               runbook: docs/runbooks/KvorumNotReady.md
   - name: KvorumFollowerLag
     interval: 1m
@@ -288,7 +288,7 @@ tests:
               peer: 'n2'
             exp_annotations:
               summary: 'n2 is 20k entries behind.'
-              description: 'The leader does not know of these entries on the disk of n2.'
+              description: 'n2 has not acknowledged these log entries to the leader.'
               runbook: docs/runbooks/KvorumFollowerLag.md
   - name: KvorumApplyLag
     interval: 1m
@@ -309,8 +309,8 @@ tests:
               instance: 'n1:8080'
               job: 'kvorum'
             exp_annotations:
-              summary: 'n1:8080 applies too slowly.'
-              description: '20k committed entries are not applied.'
+              summary: 'n1:8080 is falling behind in applying the log.'
+              description: '20k committed entries have not been applied yet.'
               runbook: docs/runbooks/KvorumApplyLag.md
   - name: KvorumDiskLow
     interval: 1m
@@ -330,8 +330,8 @@ tests:
               job: 'kvorum'
               state: 'low'
             exp_annotations:
-              summary: 'The disk of n1:8080 is low.'
-              description: 'Below the reserve; when a majority is low, writes that grow data are refused.'
+              summary: 'n1:8080 is low on disk space.'
+              description: 'Free space is below the reserve. If a majority of nodes is low on space, writes that add data are rejected.'
               runbook: docs/runbooks/KvorumDiskLow.md
   - name: KvorumDiskFull
     interval: 1m
@@ -352,7 +352,7 @@ tests:
               state: 'full'
             exp_annotations:
               summary: 'The disk of n1:8080 is full.'
-              description: 'The reserve is nearly spent.'
+              description: 'The reserved disk space is almost used up.'
               runbook: docs/runbooks/KvorumDiskFull.md
   - name: KvorumDiskFillsUp
     interval: 1m
@@ -371,8 +371,8 @@ tests:
               instance: 'n1:8080'
               job: 'kvorum'
             exp_annotations:
-              summary: 'The disk of n1:8080 fills up within a day.'
-              description: 'At the pace of the last six hours nothing is left tomorrow.'
+              summary: 'The disk of n1:8080 is predicted to fill up within a day.'
+              description: 'At the rate of the last six hours, free space will run out within 24 hours.'
               runbook: docs/runbooks/KvorumDiskFillsUp.md
   - name: KvorumMemoryHigh
     interval: 1m
@@ -393,8 +393,8 @@ tests:
               instance: 'n1:8080'
               job: 'kvorum'
             exp_annotations:
-              summary: 'n1:8080 uses nearly all memory of its machine.'
-              description: '95% of the memory is resident in this process.'
+              summary: 'n1:8080 is using almost all of the memory on its machine.'
+              description: 'The resident memory of the process is 95% of the total.'
               runbook: docs/runbooks/KvorumMemoryHigh.md
   - name: KvorumConnectionsHigh
     interval: 1m
@@ -415,8 +415,8 @@ tests:
               instance: 'n1:8080'
               job: 'kvorum'
             exp_annotations:
-              summary: 'n1:8080 is nearly out of connections.'
-              description: '95% of max-clients are in use.'
+              summary: 'n1:8080 is close to its connection limit.'
+              description: '95% of the connections allowed by --max-clients are in use.'
               runbook: docs/runbooks/KvorumConnectionsHigh.md
   - name: KvorumRejectedConnections
     interval: 1m
@@ -436,7 +436,7 @@ tests:
               job: 'kvorum'
             exp_annotations:
               summary: 'n1:8080 refused connections.'
-              description: '5 connections within five minutes.'
+              description: '5 connections were refused in the last five minutes.'
               runbook: docs/runbooks/KvorumRejectedConnections.md
   - name: KvorumOpenFilesHigh
     interval: 1m
@@ -458,7 +458,7 @@ tests:
               job: 'kvorum'
             exp_annotations:
               summary: 'n1:8080 is nearly out of file descriptors.'
-              description: '95% are in use.'
+              description: '95% of the available file descriptors are in use.'
               runbook: docs/runbooks/KvorumOpenFilesHigh.md
   - name: KvorumEventLoopSlow
     interval: 1m
@@ -482,7 +482,7 @@ tests:
               job: 'kvorum'
             exp_annotations:
               summary: 'The event loop of n1:8080 is slow.'
-              description: 'The 99th percentile of its delay is 248.5ms.'
+              description: 'The p99 event loop delay is 248.5ms.'
               runbook: docs/runbooks/KvorumEventLoopSlow.md
   - name: KvorumClockSkew
     interval: 1m
@@ -501,8 +501,8 @@ tests:
               instance: 'n1:8080'
               job: 'kvorum'
             exp_annotations:
-              summary: 'The clock of n1:8080 disagrees with the others.'
-              description: 'By 1.7s.'
+              summary: 'The clock of n1:8080 is out of sync with the other nodes.'
+              description: 'The clock skew is 1.7s.'
               runbook: docs/runbooks/KvorumClockSkew.md
   - name: KvorumCertificateExpires
     interval: 1m
@@ -521,8 +521,8 @@ tests:
               instance: 'n1:8080'
               job: 'kvorum'
             exp_annotations:
-              summary: 'The TLS certificate of n1:8080 ends soon.'
-              description: 'In 11d 12h 6m 40s.'
+              summary: 'The TLS certificate of n1:8080 expires soon.'
+              description: 'The certificate expires in 11d 12h 6m 40s.'
               runbook: docs/runbooks/KvorumCertificateExpires.md
   - name: KvorumDataDamaged
     interval: 1m
@@ -541,8 +541,8 @@ tests:
               instance: 'n1:8080'
               job: 'kvorum'
             exp_annotations:
-              summary: 'Files of n1:8080 are damaged.'
-              description: '3 places so far: replace this node while the others are whole.'
+              summary: 'Data files on n1:8080 are damaged.'
+              description: 'Replace this node while the other nodes are intact. Damaged locations found so far: 3.'
               runbook: docs/runbooks/KvorumDataDamaged.md
   - name: KvorumStoreJobFailures
     interval: 1m
@@ -561,8 +561,8 @@ tests:
               instance: 'n1:8080'
               job: 'kvorum'
             exp_annotations:
-              summary: 'Flushes or compactions fail on n1:8080.'
-              description: '15 failures within 15 minutes.'
+              summary: 'Flushes or compactions are failing on n1:8080.'
+              description: 'Failures in the last 15 minutes: 15.'
               runbook: docs/runbooks/KvorumStoreJobFailures.md
   - name: KvorumBackupOld
     interval: 1m
@@ -586,8 +586,8 @@ tests:
               severity: warning
               job: 'kvorum'
             exp_annotations:
-              summary: 'The newest backup is too old, or there is none.'
-              description: 'One is to be made every 10m 0s, and twice that has passed.'
+              summary: 'There is no recent backup.'
+              description: 'Backups are scheduled every 10m 0s, but none has succeeded for twice that long.'
               runbook: docs/runbooks/KvorumBackupOld.md
   - name: KvorumBackupDamaged
     interval: 1m
@@ -607,8 +607,8 @@ tests:
               severity: warning
               job: 'kvorum'
             exp_annotations:
-              summary: 'Files of the backups are damaged.'
-              description: '3 files so far: backups that need them cannot be restored.'
+              summary: 'Backup files are damaged.'
+              description: 'Backups that need these files cannot be restored. Damaged files found so far: 3.'
               runbook: docs/runbooks/KvorumBackupDamaged.md
   - name: KvorumBackupLogOld
     interval: 1m
@@ -628,6 +628,6 @@ tests:
               severity: warning
               job: 'kvorum'
             exp_annotations:
-              summary: 'Nothing comes to the archive of the log.'
-              description: 'A restore can go to the backups, and to no moment of the last while.'
+              summary: 'Log archiving has stopped.'
+              description: 'Point-in-time recovery cannot reach recent writes. Existing backups can still be restored.'
               runbook: docs/runbooks/KvorumBackupLogOld.md

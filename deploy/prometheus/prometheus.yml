@@ -1,5 +1,5 @@
-# Scrapes the three nodes of a local cluster or of deploy/docker/compose.yaml. For other nodes change the targets: the
-# HTTP port of each node, or its Redis port.
+# Scrapes the three nodes of a local cluster or of deploy/docker/compose.yaml. For other nodes, change the targets to
+# each node's HTTP port or Redis port.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -9,7 +9,7 @@ rule_files:
 
 scrape_configs:
   - job_name: kvorum
-    # With a password set on the nodes (or start them with --metrics-open):
+    # If the nodes have a password, uncomment these lines or start the nodes with --metrics-open:
     # authorization:
     #   credentials_file: /etc/prometheus/kvorum-password
     static_configs:

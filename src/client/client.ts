@@ -6,7 +6,7 @@ import type { Addresses, ClientOptions } from './link/settings.ts'
 import { Subscriptions } from './link/subscriptions.ts'
 import { type SqlClient, sqlClient } from './sql/sql-client.ts'
 
-/** A client for a whole application. It uses any node, fails over, and never applies a write twice. */
+/** A client to share across an application. It can use any node, fails over, and never applies a write twice. */
 export interface Client extends KeyClient, Coordination, SqlClient {}
 
 /** Connects to a cluster. Resolves once one of the nodes has authenticated the client. */

@@ -12,7 +12,7 @@ export interface Leader<T> {
   readonly token: number
 }
 
-/** An election: one of the candidates that campaign under a name leads until it resigns or dies. */
+/** A leader election. One of the candidates for a name is the leader until it resigns or its lease expires. */
 export class Election<T> {
   readonly #line: LockQueue<T>
   readonly #take: (value: T, options: LockOptions) => Promise<Lock>

@@ -10,7 +10,7 @@ import type { CallOptions } from '../link/settings.ts'
 
 /** Options for a new lease. */
 export interface LeaseOptions extends CallOptions {
-  /** How long the lease outlives its holder, from a second to a day. Default 10 s. */
+  /** How long the lease lasts without a renewal, from 1 second to 1 day. Default 10 s. */
   readonly ttlMs?: number | undefined
 }
 
@@ -82,7 +82,7 @@ export class Lease {
     }
   }
 
-  /** `await using` releases it. */
+  /** Releases the lease at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.release()
   }

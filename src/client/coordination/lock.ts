@@ -8,7 +8,7 @@ import type { LockQueue } from './lock-queue.ts'
 
 /** Options for a lock or a campaign. */
 export interface LockOptions {
-  /** How long the lock outlives its holder, from a second to a day. Default 10 s. */
+  /** How long the lock lasts if its holder stops renewing it, from 1 second to 1 day. Default 10 s. */
   readonly ttlMs?: number | undefined
   /** Cancels the wait with `ABORTED` and leaves the queue. */
   readonly signal?: AbortSignal | undefined
@@ -43,7 +43,7 @@ export class Lock {
     return this.lease.release()
   }
 
-  /** `await using` releases it. */
+  /** Releases the lock at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.release()
   }

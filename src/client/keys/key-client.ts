@@ -20,7 +20,7 @@ declare global {
 
 /** Keys, watches, transactions and commands. */
 export interface KeyClient {
-  /** Returns a key's value, or undefined. Text is returned as text, bytes as bytes, the rest as parsed JSON. */
+  /** Returns a key's value, or undefined. Strings and bytes are returned as stored, other values as parsed JSON. */
   get<T = unknown>(key: Key, options?: ReadOptions): Promise<T | undefined>
   /** Like get(), but also returns the key's revision and TTL. */
   entry<T = unknown>(key: Key, options?: ReadOptions): Promise<Entry<T> | undefined>
@@ -37,7 +37,7 @@ export interface KeyClient {
   expire(key: Key, ttlMs: number | null, options?: CallOptions): Promise<boolean>
   /** Lists keys in byte order, each once, from one snapshot. */
   list<T = unknown>(options?: ListOptions): AsyncGenerator<Entry<T>>
-  /** Yields every change to some keys, in order and exactly once, until the loop ends. Survives any outage. */
+  /** Yields every change to the watched keys, in order and exactly once, until the loop ends. Resumes after outages. */
   watch<T = unknown>(options?: WatchOptions): Watch<T>
   /** Begins a transaction: `await client.transaction().if(…).then(…).else(…).commit()`. */
   transaction<T = unknown>(options?: ReadOptions): Transaction<T>
@@ -45,7 +45,7 @@ export interface KeyClient {
   command<T = unknown>(words: readonly Word[], options?: ReadOptions): Promise<T>
   /** Releases leases and locks, and ends watches and live queries. Calls in flight still complete. */
   close(): Promise<void>
-  /** `await using` closes it. */
+  /** Closes the client at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void>
 }
 

@@ -6,7 +6,7 @@ import type { Link } from '../link/link.ts'
 import type { ReadOptions } from '../link/settings.ts'
 import { type Condition, type Operation, type Steps, type TransactionResult, transact } from './operations.ts'
 
-/** An atomic transaction: conditions, and two lists of operations of which one runs. */
+/** An atomic transaction: it checks conditions, then runs either the `then` or the `else` operations. */
 export class Transaction<T> {
   readonly #link: Link
   readonly #steps: Required<Steps>

@@ -18,7 +18,7 @@ export interface ErrorFacts {
 export class KvorumError extends Error {
   override readonly name = 'KvorumError'
   /**
-   * A node's code, or the client's: `UNREACHABLE`, `TIMEOUT`, `ABORTED`, `CLOSED`, `BAD_ANSWER`, `BAD_VALUE`,
+   * A server error code, or one of `UNREACHABLE`, `TIMEOUT`, `ABORTED`, `CLOSED`, `BAD_ANSWER`, `BAD_VALUE`,
    * `NO_TOKEN`.
    */
   readonly code: string

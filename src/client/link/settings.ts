@@ -18,7 +18,7 @@ export interface ClientOptions {
   readonly database?: number | undefined
   /** The timeout of a call, including all retries. Default 10 s, or 60 s for SQL. */
   readonly timeoutMs?: number | undefined
-  /** Aborts connect() itself, but no later call. */
+  /** Aborts connect() only. It has no effect on later calls. */
   readonly signal?: AbortSignal | undefined
   /** Called for each failure that the client retries. Exceptions that it throws are ignored. */
   readonly onRetry?: ((error: KvorumError, address: string) => void) | undefined

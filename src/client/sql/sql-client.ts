@@ -14,7 +14,7 @@ export interface SqlClient {
   ): Promise<Rows<Row>>
   /** Runs a statement with options, or a string of one or more statements. */
   query<Row = Record<string, unknown>>(statement: Query, options?: QueryOptions): Promise<Rows<Row>>
-  /** Yields the rows of `SELECT … FROM namespace.table [WHERE …]`, then every change. Survives any outage. */
+  /** Yields the rows of `SELECT … FROM namespace.table [WHERE …]`, then every change. Resumes after outages. */
   live<Row = Record<string, unknown>>(statement: Query, options?: LiveOptions): AsyncGenerator<LiveEvent<Row>>
 }
 
