@@ -8,7 +8,6 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { refusedCommands } from '../frontends/registry/redis-commands.ts'
-import { grouped } from '../lib/grouped.ts'
 import { keysWithFlags } from '../protocol/command-keys.ts'
 import { limits } from '../protocol/limits.ts'
 import { REDIS_VERSION } from '../protocol/redis-version.ts'
@@ -98,11 +97,11 @@ test('docs/guides/scripts.md has the limits of the program', () => {
   const mebibytes = (bytes: number): string => `${bytes / 2 ** 20} MiB`
   const text = page('guides/scripts.md')
   for (const row of [
-    `| text of a script | ${limits.scriptBytes / 1024} KiB |`,
-    `| scripts known to \`EVALSHA\` | ${grouped(limits.scripts)} or ${mebibytes(limits.scriptCacheBytes)};`,
-    `or of a whole \`MULTI\` | about ${limits.commandCost / 1e9} seconds |`,
-    `reads or writes | ${mebibytes(limits.commandMemoryBytes)} |`,
-    `| reply | ${mebibytes(limits.scriptReplyBytes)} |`,
+    `| Script source | ${limits.scriptBytes / 1024} KiB |`,
+    `| Script cache | ${limits.scripts.toLocaleString('en-US')} scripts or ${mebibytes(limits.scriptCacheBytes)};`,
+    `or a whole \`MULTI\` | about ${limits.commandCost / 1e9} seconds |`,
+    `read and written | ${mebibytes(limits.commandMemoryBytes)} |`,
+    `| Reply | ${mebibytes(limits.scriptReplyBytes)} |`,
   ]) {
     assert.ok(text.includes(row), row)
   }

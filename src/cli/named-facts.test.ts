@@ -60,7 +60,7 @@ const REPEATED: readonly (readonly [keyof typeof limits, RegExp])[] = [
   ['keyBytes', /\bkeys (?:of|have up to) (\d+ KiB)/gi],
   ['valueBytes', /\bvalues? (?:of up to|up to|of|over|beyond) (\d+ MiB)/gi],
   ['jsonBodyBytes', /\b(?:JSON over|bodies of|requests of) (\d+ MiB)/g],
-  ['trackedKeys', /\bremembers (\d[\d ]*) keys/g],
+  ['trackedKeys', /\bremembers (\d[\d,]*) keys/g],
 ]
 const UNITS: Readonly<Record<string, number>> = { KiB: 1024, MiB: 1024 ** 2, million: 1e6 }
 
@@ -100,8 +100,8 @@ test('every engine level has a row in docs/operations/upgrade.md', () => {
   )
 })
 
-/** '4 000 000', '10 million', '64 KiB'. */
+/** '4,000,000', '10 million', '64 KiB'. */
 function numberOf(text: string): number {
-  const [, digits = '', unit = ''] = /^([\d ]*\d) ?(\w*)$/.exec(text) ?? []
-  return Number(digits.replaceAll(' ', '')) * (UNITS[unit] ?? 1)
+  const [, digits = '', unit = ''] = /^([\d,]*\d) ?(\w*)$/.exec(text) ?? []
+  return Number(digits.replaceAll(',', '')) * (UNITS[unit] ?? 1)
 }

@@ -33,6 +33,8 @@ const EXECUTABLES = [
 export const TOGETHER: readonly (readonly string[])[] = [
   [
     'docs/guides/http-api.md',
+    'docs/guides/consistency.md',
+    'docs/guides/retries.md',
     'docs/guides/pubsub.md',
     'docs/guides/scripts.md',
     'docs/guides/queues.md',
