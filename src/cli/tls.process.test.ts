@@ -211,7 +211,7 @@ describe('TLS on every port', () => {
 describe('refused', () => {
   test('plain text on a port with TLS gets an answer that says so, and a line in the log', async () => {
     const { redisPort, httpPort, peerPort } = cluster.node(0).options
-    assert.match(await plain(redisPort, '*1\r\n$4\r\nPING\r\n'), /^-ERR this port speaks TLS: .*rediss/)
+    assert.match(await plain(redisPort, '*1\r\n$4\r\nPING\r\n'), /^-ERR this port requires TLS: .*rediss/)
     const status = await new Promise((resolve, reject) => {
       httpGet({ host: '127.0.0.1', port: httpPort, path: '/readyz', agent: false }, (response) => {
         response.resume()
@@ -220,7 +220,7 @@ describe('refused', () => {
     })
     assert.equal(status, 400)
     assert.doesNotMatch(await plain(peerPort, 'hello, here is a stranger'), /KVRM/)
-    await logged(cluster.node(0), /plain text to a port with TLS/)
+    await logged(cluster.node(0), /plaintext to a TLS port/)
     await logged(cluster.node(0), /it does not speak TLS/)
   })
 

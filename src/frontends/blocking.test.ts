@@ -78,7 +78,7 @@ test('wrong arguments are refused as Redis refuses them', async () => {
     ['BLPOP k', "-ERR wrong number of arguments for 'blpop' command\r\n"],
     [
       `BLPOP ${'k '.repeat(1_025)}0`,
-      '-ERR request is larger than the limit: a client waits for 1024 keys at most\r\n',
+      '-ERR request is larger than the limit: a client can block on at most 1024 keys\r\n',
     ],
   ] as const)
     await ask(client, line, reply)

@@ -76,7 +76,7 @@ describe('both ports', () => {
       assert.equal((await httpRequest(httpPort, path, { method: 'HEAD' })).status, 200, path)
     }
     assert.match((await httpRequest(redisPort, '/v1/kv/a')).text, /serves health and metrics only/)
-    assert.match((await httpRequest(httpPort, '/nothing')).text, /there is nothing at GET \/nothing/)
+    assert.match((await httpRequest(httpPort, '/nothing')).text, /no route matches GET \/nothing/)
   })
 
   test('R20: connections beyond the limit are refused, and served again when one leaves', async (t) => {
@@ -127,7 +127,7 @@ describe('readiness', () => {
     fixture.frontends.drain()
     const { status, text } = await fixture.http('/readyz')
     assert.equal(status, 503)
-    assert.ok(text.startsWith('[-]node failed: it is shutting down\n'))
+    assert.ok(text.startsWith('[-]node failed: the node is shutting down\n'))
     const client = await fixture.client()
     client.command('PING')
     assert.equal(await client.take(7), '+PONG\r\n')

@@ -176,7 +176,7 @@ describe('CLIENT', () => {
     await client.replies('READONLY', 'GET a', 'READWRITE', 'GET a', 'READONLY', 'RESET', 'GET a')
     const levels = executor.seen.map(({ options }) => options.consistency)
     assert.deepEqual(levels, ['linearizable', 'stale', 'leader', 'stale', 'linearizable', 'linearizable'])
-    assert.match(await client.replies('CLIENT CONSISTENCY strong'), /^-ERR consistency is one of/)
+    assert.match(await client.replies('CLIENT CONSISTENCY strong'), /^-ERR consistency must be/)
   })
 })
 
@@ -207,7 +207,7 @@ describe('SLOWLOG and LATENCY', () => {
     assert.match(await client.replies('LATENCY LATEST'), /\*4\r\n\$7\r\ncommand\r\n:\d+\r\n:\d+\r\n:\d+\r\n/)
     assert.match(await client.replies('LATENCY HISTORY command'), /^\*\d\r\n\*2\r\n:\d+\r\n:\d+\r\n/)
     assert.match(await client.replies('LATENCY GRAPH command'), /command - high \d+ ms/)
-    assert.match(await client.replies('LATENCY DOCTOR'), /command: \d+ slow seconds/)
+    assert.match(await client.replies('LATENCY DOCTOR'), /command: \d+ latency spikes/)
     assert.equal(await client.replies('LATENCY RESET command'), ':1\r\n')
     assert.equal(await client.replies('LATENCY HISTORY command'), '*0\r\n')
     assert.match(

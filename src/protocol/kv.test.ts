@@ -68,12 +68,12 @@ test('requests beyond a limit are refused with the reason', () => {
   const many = Array.from({ length: limits.kvOperations + 1 }, () => kvPut('k', 'v'))
   const key = Buffer.from('k')
   const cases: [Parameters<typeof kvRequest>[0], RegExp][] = [
-    [{ then: many }, /10001 compares and operations/],
+    [{ then: many }, /10001 comparisons and operations/],
     [
       { then: [{ kind: 'delete', key: Buffer.alloc(limits.keyBytes + 1), previous: false }] },
       /key is 65537 bytes/,
     ],
-    [{ compares: [{ target: 'version', key, operator: '<', values: [1, 2] }] }, /wants one number/],
+    [{ compares: [{ target: 'version', key, operator: '<', values: [1, 2] }] }, /requires exactly one number/],
     [{ compares: [{ target: 'version', key, operator: '=', values: [-1] }] }, /out of range/],
     [{ compares: [{ target: 'version', key, operator: '=', values: [] }] }, /1 to 255/],
     [{ then: [kvPut('k', 'v', { expiry: { kind: 'ttl', ms: 0 } })] }, /invalid expire time/],

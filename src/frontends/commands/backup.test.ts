@@ -61,12 +61,12 @@ test('a backup is begun, read and ended in the order of the commands', async (t)
   await client.expect(expected)
   assert.equal(node.open, 1)
   client.send('KVORUM BACKUP END 1\r\nKVORUM BACKUP READ 1 t 0 1\r\n')
-  assert.match(await client.takeUntil('ended\r\n'), /^\+OK\r\n-ERR there is no backup 1 on this connection/)
+  assert.match(await client.takeUntil('ended\r\n'), /^\+OK\r\n-ERR backup 1 does not exist on this connection/)
   assert.equal(node.open, 0)
   const messages = fixture.logs.map(({ message }) => message)
   assert.deepEqual(
     messages.filter((message) => message.includes('backup')),
-    ['A client takes a backup', 'A backup has ended'],
+    ['Client started a backup', 'Client backup ended'],
   )
 })
 
@@ -76,7 +76,7 @@ test('a backup belongs to its connection, and ends with it', async (t) => {
   owner.send('KVORUM BACKUP BEGIN\r\n')
   await owner.takeUntil('manifest\r\n')
   other.send('KVORUM BACKUP READ 1 t 0 1\r\nKVORUM BACKUP END 1\r\nPING\r\n')
-  assert.equal((await other.takeUntil('PONG\r\n')).match(/-ERR there is no backup 1/g)?.length, 2)
+  assert.equal((await other.takeUntil('PONG\r\n')).match(/-ERR backup 1 does not exist/g)?.length, 2)
   assert.equal(node.open, 1)
   owner.destroy()
   await until('it is released', () => node.open === 0)
@@ -92,7 +92,7 @@ test('a client that is gone when its backup is open holds none', async (t) => {
   await until('it is asked for', () => opened.length === 1)
   client.destroy()
   opened[0]?.()
-  await until('it ends', () => fixture.logs.some(({ message }) => message === 'A backup has ended'))
+  await until('it ends', () => fixture.logs.some(({ message }) => message === 'Client backup ended'))
   assert.equal(node.open, 0)
 })
 
@@ -118,14 +118,14 @@ test('what is not a read of a piece is refused, and damage is told without the p
   client.send(`${lines.map((line) => `KVORUM ${line}\r\n`).join('')}PING\r\n`)
   const refused = await client.takeUntil('PONG\r\n')
   assert.equal(refused.match(/-ERR wrong number/g)?.length, 1)
-  assert.equal(refused.match(/-ERR wanted KVORUM BACKUP BEGIN \|/g)?.length, 4)
+  assert.equal(refused.match(/-ERR usage: KVORUM BACKUP BEGIN \|/g)?.length, 4)
   client.send('KVORUM BACKUP BEGIN\r\n')
   await client.takeUntil('manifest\r\n')
   client.send(
     `KVORUM BACKUP READ 1 t 0 ${limits.backupReadBytes + 1}\r\nKVORUM BACKUP READ 1 t 0 0\r\nPING\r\n`,
   )
   assert.equal(
-    (await client.takeUntil('PONG\r\n')).match(/-ERR one read gives 1 to 1048576 bytes/g)?.length,
+    (await client.takeUntil('PONG\r\n')).match(/-ERR length must be between 1 and 1048576 bytes/g)?.length,
     2,
   )
   node.isDamaged = true
@@ -138,6 +138,6 @@ test('a single request over HTTP begins none: nobody could read or end it', asyn
   const { node, fixture } = await open(t)
   const body = ['KVORUM', 'BACKUP', 'BEGIN']
   const { text } = await fixture.http('/v1/command', { method: 'POST', body })
-  assert.match(text, /KVORUM BACKUP belongs to a connection/)
+  assert.match(text, /KVORUM BACKUP is not available over HTTP/)
   assert.equal(node.open, 0)
 })

@@ -80,7 +80,7 @@ for (const inline of ['resp', 'plain', 'json'] as const) {
               client.send(packet)
               await new Promise((resolve) => setImmediate(resolve))
             }
-            assert.match(await client.rest(), /HTTP among commands[^\n]*\n$/)
+            assert.match(await client.rest(), /HTTP request line or header was sent as a command[^\n]*\n$/)
           }
         }
         const names = fixture.executor.seen.map(({ command }) => command.spec.name)
@@ -100,7 +100,7 @@ test('as redis-server: POST and host: end the connection as names in arrays, too
     client.send('SET note "Host: example"\r\n')
     client.command(name, 'x')
     client.command('SET', 'evil', '1')
-    assert.match(await client.rest(), /^\+OK\r\n\+OK\r\n-ERR [^\n]*HTTP among commands[^\n]*\r\n$/)
+    assert.match(await client.rest(), /^\+OK\r\n\+OK\r\n-ERR [^\n]*HTTP request line or header was sent as a command[^\n]*\r\n$/)
   }
 })
 

@@ -38,7 +38,7 @@ test('what is no limit is refused in words of Redis, and so is a client without 
     ['normal 1 0 1.5', /^Error in hard, soft/],
     ['normal 0 0 0', /bounded/],
     [`pubsub ${limits.replyQueueBytesMax + 1} 0 0`, /bounded/],
-    ['slave 256mb 64mb 60', /no replicas/],
+    ['slave 256mb 64mb 60', /replica class does not apply/],
   ] as const) {
     assert.match(String(parseOutputLimits(text)), why, text)
   }
@@ -68,5 +68,5 @@ test('a client that takes too little for too long is closed, though nothing more
   stalled.socket.pause()
   for (let i = 0; i < 8; i++) stalled.command('GET', 'large')
   await eventually(() => fixture.frontends.frontend.clients.all.size === 1)
-  assert.ok(fixture.logs.some(({ message }) => message.includes('does not take its replies')))
+  assert.ok(fixture.logs.some(({ message }) => message.includes('output buffer limit exceeded')))
 })

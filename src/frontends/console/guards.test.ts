@@ -121,7 +121,7 @@ test('no refusal makes a browser ask for a password in front of the console; pro
   const headers = { authorization: `Bearer ${PASSWORD}`, cookie: 'kvorum_console_c1=stale' }
   assert.equal((await node.ask('/v1/kv/k', { headers })).status, 404)
   const naming = await node.ask('/v1/command', { method: 'POST', body: ['CLIENT', 'SETNAME', 'a'], headers })
-  assert.match(naming.text, /belongs to a connection/)
+  assert.match(naming.text, /not available over HTTP/)
 })
 
 // --- The cookie ---

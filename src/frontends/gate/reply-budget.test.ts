@@ -71,7 +71,7 @@ test('R20: deaf clients cannot fill the memory together: some are closed, and th
   await eventually(() => frontend.clients.resp.size < SUBSCRIBERS + 1)
   assert.ok(frontend.clients.resp.size > SUBSCRIBERS / 2)
   assert.ok(frontend.gate.replies.isTight && frontend.gate.replies.bytes <= limits.unsentBytes)
-  assert.ok(fixture.logs.some(({ message }) => message.includes('does not take its replies')))
+  assert.ok(fixture.logs.some(({ message }) => message.includes('output buffer limit exceeded')))
 
   const { commands } = frontend.stats
   for (const client of stalled) client.send('PING\r\n')

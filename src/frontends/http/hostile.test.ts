@@ -138,7 +138,7 @@ const framing: readonly Case[] = [
   {
     name: 'a tunnel',
     bytes: 'CONNECT elsewhere.example:443 HTTP/1.1\r\nHost: elsewhere.example:443\r\n\r\n',
-    expected: says('PROTOCOL', 'not a proxy'),
+    expected: says('PROTOCOL', 'CONNECT is not supported'),
     ends: true,
   },
   {
@@ -249,7 +249,7 @@ const framing: readonly Case[] = [
   {
     name: 'HTTP/2 without asking',
     bytes: 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n',
-    expected: /^-ERR (?:unknown command 'PRI'|Protocol error: HTTP among commands)/,
+    expected: /^-ERR (?:unknown command 'PRI'|Protocol error: an HTTP request line)/,
   },
   {
     name: 'rubbish behind a request',
@@ -373,7 +373,7 @@ const values: readonly Case[] = [
   {
     name: 'a parameter twice',
     bytes: get('/v1/kv?limit=1&limit=2'),
-    expected: says('BAD_REQUEST', 'given twice'),
+    expected: says('BAD_REQUEST', 'given more than once'),
   },
   {
     name: 'a cursor that is none',
@@ -398,7 +398,7 @@ const values: readonly Case[] = [
   {
     name: 'a cursor with another range',
     bytes: get(`/v1/kv?cursor=${unknownHere}&prefix=x`),
-    expected: says('BAD_REQUEST', 'cannot stand beside'),
+    expected: says('BAD_REQUEST', 'cannot be combined with'),
   },
   { name: 'no items', bytes: get('/v1/kv?limit=0'), expected: says('BAD_REQUEST', 'from 1 to 10000') },
   {
@@ -423,7 +423,7 @@ const values: readonly Case[] = [
       '/v1/kv/h',
       'If-Unmodified-Since: Sat, 29 Oct 1994 19:43:31 GMT\r\nContent-Length: 0\r\n',
     ),
-    expected: says('BAD_REQUEST', 'wanted If-Match'),
+    expected: says('BAD_REQUEST', 'expected If-Match'),
   },
   {
     name: 'a thousand tags',

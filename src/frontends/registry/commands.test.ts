@@ -90,7 +90,7 @@ describe('MULTI and EXEC', () => {
     await client.exchange(['MULTI', 'MULTI', 'WATCH a', 'DISCARD'], `+OK\r\n${nested}${watch}+OK\r\n`)
     await client.exchange(
       ['MULTI', 'CLIENT REPLY OFF', 'DISCARD'],
-      '+OK\r\n-ERR CLIENT REPLY is not allowed inside a transaction here: send it before MULTI or after EXEC\r\n+OK\r\n',
+      '+OK\r\n-ERR CLIENT REPLY is not allowed inside a transaction; send it before MULTI or after EXEC\r\n+OK\r\n',
     )
   })
 
@@ -190,7 +190,7 @@ describe('WATCH', () => {
   test('the number of watched keys is limited (R20)', async () => {
     const client = await fixture.client()
     const keys = Array.from({ length: limits.watchedKeys + 1 }, (_, i) => `k${i}`).join(' ')
-    await client.exchange([`WATCH ${keys}`], `-ERR more than ${limits.watchedKeys} watched keys\r\n`)
+    await client.exchange([`WATCH ${keys}`], `-ERR a connection can watch at most ${limits.watchedKeys} keys\r\n`)
   })
 })
 

@@ -214,6 +214,6 @@ describe('limits of a connection (R20)', () => {
     await eventually(() => executor.held === 20)
     executor.release()
     await eventually(() => fixture.frontends.frontend.clients.resp.size === 0)
-    assert.ok(fixture.logs.some(({ message }) => message.includes('does not take its replies')))
+    assert.ok(fixture.logs.some(({ message }) => message.includes('output buffer limit exceeded')))
   })
 })

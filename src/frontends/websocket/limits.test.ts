@@ -56,7 +56,7 @@ test('what comes with a login waits until it is checked, but not any number of m
     return client.received
   }
   assert.match(await talk(10), /Invalid credentials/)
-  assert.match(await talk(40), /Too many messages before it is known/)
+  assert.match(await talk(40), /Too many messages before authentication/)
 })
 
 test('a client that takes nothing is told no more than fits, and then what it missed', async (t) => {

@@ -118,7 +118,7 @@ describe('a node without a password', () => {
     client.close()
     const rude = await LiveSocket.in(fixture.frontends.httpPort)
     rude.send('{"type":')
-    assert.equal(await rude.end(), '1011 Invalid message: it is no JSON')
+    assert.equal(await rude.end(), '1011 Invalid message: not valid JSON')
     const large = await LiveSocket.in(fixture.frontends.httpPort)
     large.send('x'.repeat(64 * 1024 + 1))
     assert.match(await large.end(), /^1009/)

@@ -33,7 +33,7 @@ test('R20: clients beyond the limit on open files are told so, counted and logge
     const rejected = clients.length + 1 - served
     assert.match(await witness.text('INFO', 'stats'), new RegExp(`rejected_connections:${rejected}\r`))
     assert.match(await witness.text('INFO', 'clients'), new RegExp(`maxclients:${shown}\r`))
-    assert.match(node?.output ?? '', /ulimit -n[\s\S]*A client is refused/)
+    assert.match(node?.output ?? '', /ulimit -n[\s\S]*Client connection refused/)
     for (const client of clients) client.destroy()
     witness.close()
   }))

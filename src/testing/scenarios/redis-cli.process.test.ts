@@ -119,9 +119,9 @@ async function interactive(port: string): Promise<void> {
 async function refused(cli: Cli, folder: string, port: string): Promise<void> {
   assert.match(
     (await cli(['--rdb', join(folder, 'dump.rdb')])).text,
-    /SYNC is not used here: replication is Raft/,
+    /SYNC is not supported: Kvorum replicates with Raft/,
   )
-  assert.match((await cli(['--replica'])).text, /SYNC is not used here/)
+  assert.match((await cli(['--replica'])).text, /SYNC is not supported/)
   const cluster = ['--cluster', 'info', `127.0.0.1:${port}`, '-a', PASSWORD, '--no-auth-warning']
   assert.match((await runTool('redis-cli', cluster)).text, /not configured as a cluster node/)
   assert.doesNotMatch((await cli(['--hotkeys'])).text, /unknown command/)

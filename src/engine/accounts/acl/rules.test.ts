@@ -72,5 +72,5 @@ test('the rules of one user are bounded (R20)', () => {
     assert.ok(rules.text.length <= limits.aclBytes)
     rules = rules.changed(`~${String(i).padStart(1_000, 'x')}`, () => null)
   }
-  assert.match(rules, /bytes at most/)
+  assert.match(rules, /may not exceed \d+ bytes/)
 })

@@ -130,7 +130,7 @@ describe('ACL', () => {
     await new Promise((done) =>
       accounts.change('chief', chief, { ...asRoot, deadlineMs: Number.POSITIVE_INFINITY }, done),
     )
-    const below = 'a user cannot change users of role dba'
+    const below = 'a user with role user cannot change users with role dba'
     for (const words of [
       ['SETUSER', 'chief', 'off'],
       ['DELUSER', 'nobody', 'chief'],
@@ -138,7 +138,7 @@ describe('ACL', () => {
       assert.equal(await kit.text('ACL', ...words), `-ERR ${below}\r\n`)
     assert.equal(await kit.text('ACL', 'DELUSER', 'nobody', 'no name', 'root'), ':0\r\n')
     assert.match(await client.text('ACL', 'SETUSER', 'default', 'off'), /^-ERR the name 'default'/)
-    assert.match(await client.text('ACL', 'SETUSER', 'kit', `#${'a'.repeat(64)}`), /give the password itself/)
+    assert.match(await client.text('ACL', 'SETUSER', 'kit', `#${'a'.repeat(64)}`), /use >password to set the password itself/)
     kit.close()
   })
 })

@@ -53,7 +53,7 @@ describe('framing', () => {
     }))
 
   for (const [inline, expected] of [
-    ['plain', /^Error: .* more than one line.*\nKey not found\n$/],
+    ['plain', /^Error: .* contains a newline.*\nKey not found\n$/],
     ['json', /^\{"status": "OK", "value": "a\\nb"\}\n\{"status": "ERROR", .*\}\n$/],
   ] as const) {
     test(`a value with a line feed does not break the replies in ${inline} form`, async (t) => {

@@ -52,7 +52,7 @@ describe('health', () => {
     assert.equal(
       await ask('/readyz?exclude=leader&exclude=nonsense&verbose'),
       '200 [+]node ok\n[+]leader excluded: ok\n[+]quorum ok\n[+]disk ok\n' +
-        '[!]no check is named "nonsense"\nreadyz check passed\n',
+        '[!]unknown check "nonsense"\nreadyz check passed\n',
     )
     assert.match(await ask('/readyz?exclude=quorum'), /^503 /)
   })
@@ -62,7 +62,7 @@ describe('health', () => {
     executor.clockSkewMs = -86_400_000
     assert.match(
       await ask('/readyz?verbose'),
-      /^200 .*\n\[!\]clock 86400\.0 s behind those of the cluster: set this machine's time\nreadyz check passed/s,
+      /^200 .*\n\[!\]clock 86400\.0 s behind the cluster: synchronize this machine's clock\nreadyz check passed/s,
     )
     executor.clockSkewMs = 0
   })
@@ -78,7 +78,7 @@ describe('health', () => {
     assert.equal(await ask('/readyz'), '200 ok\n')
     assert.match(
       await ask('/readyz?verbose'),
-      /\n\[!\]disk low: writes that grow data are refused\nreadyz check passed/s,
+      /\n\[!\]disk low: writes that add data are refused\nreadyz check passed/s,
     )
   })
 
@@ -86,7 +86,7 @@ describe('health', () => {
     executor.overrides = { checks: OK }
     assert.equal(await ask('/readyz/leader'), '200 leader\n')
     executor.overrides = { checks: OK, role: 'follower', leader: 'node2', leaderHttpAddress: 'node2:8080' }
-    assert.equal(await ask('/readyz/leader'), '503 not the leader: node2 leads, at node2:8080\n')
+    assert.equal(await ask('/readyz/leader'), '503 not the leader: the leader is node2 at node2:8080\n')
     executor.overrides = { checks: NO_LEADER, role: 'follower', leader: '' }
     assert.equal(await ask('/readyz/leader'), '503 not the leader: no leader is known\n')
     executor.overrides = { checks: [{ name: 'term', failure: 'it has not committed yet' }], ready: false }

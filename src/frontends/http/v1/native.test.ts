@@ -97,7 +97,7 @@ describe('/v1/kv/{key}', () => {
     assert.equal((await http('GET', '/v1/kv/f%FF?format=base64')).text, '/wE=')
     assert.equal(
       problem(await http('GET', '/v1/kv/f?format=xml')).detail,
-      '?format is "xml"; wanted raw, json, base64',
+      '?format is "xml"; expected one of raw, json, base64',
     )
   })
 
@@ -368,7 +368,7 @@ describe('Idempotency-Key', () => {
       ['/v1/command', ['CONFIG', 'RESETSTAT']],
       ['/v1/cluster/leader', {}],
     ] as const) {
-      assert.match(problem(await http('POST', path, { body, headers })).detail, /takes no Idempotency-Key/)
+      assert.match(problem(await http('POST', path, { body, headers })).detail, /does not support Idempotency-Key/)
     }
   })
 })
@@ -474,7 +474,7 @@ describe('/v1/command', () => {
     )
     assert.match(problem(await http('POST', '/v1/command', { body: ['NOPE'] })).detail, /"nope"/)
     assert.match(problem(await http('POST', '/v1/command', { body: ['GET', {}] })).detail, /argument 1/)
-    assert.match(problem(await http('POST', '/v1/command', { body: {} })).detail, /wanted an array/)
+    assert.match(problem(await http('POST', '/v1/command', { body: {} })).detail, /expected an array/)
   })
 
   for (const name of [
@@ -492,7 +492,7 @@ describe('/v1/command', () => {
       const { code, detail } = problem(await http('POST', '/v1/command', { body: [name, 'x'] }))
       if (fixture.frontends.frontend.commands.find(name) === null) return assert.equal(code, 'BAD_REQUEST')
       assert.equal(code, 'COMMAND_FAILED')
-      return assert.match(detail, /belongs to a connection/)
+      return assert.match(detail, /requires a persistent connection/)
     })
   }
 })
@@ -547,7 +547,7 @@ describe('cross-origin pages', () => {
 test('a command that Kvorum does not have says so in its own words', async () => {
   const { code, detail } = problem(await http('POST', '/v1/command', { body: ['PFADD', 'a', 'b'] }))
   assert.equal(code, 'COMMAND_FAILED')
-  assert.doesNotMatch(detail, /belongs to a connection/)
+  assert.doesNotMatch(detail, /requires a persistent connection/)
 })
 
 test('without a leader a change of the cluster is 503, and nothing is tried', async () => {

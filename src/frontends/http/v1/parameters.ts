@@ -29,7 +29,7 @@ export const db = query('db', 'The logical database number, as in the Redis comm
 })
 export const consistency = query(
   'consistency',
-  "Read consistency. linearizable sees every acknowledged write. leader reads the leader's state. stale reads this node's local state.",
+  "Read consistency. linearizable sees every acknowledged write. leader reads the leader's state without confirming leadership. stale reads this node's local state.",
   { enum: ['linearizable', 'leader', 'stale'], default: 'linearizable' },
 )
 export const minRevision = header(

@@ -70,19 +70,19 @@ describe('queries', () => {
   })
 
   const refused: [string, (text: string) => unknown, RegExp][] = [
-    ['limt=1', parse, /"limt"; wanted a, flag, limit, ttl/],
-    ['a=1&a=2', parse, /\?a is given twice/],
-    ['a=%g0', parse, /\?a is "%g0"; wanted every %/],
+    ['limt=1', parse, /"limt"; expected one of a, flag, limit, ttl/],
+    ['a=1&a=2', parse, /\?a is given more than once/],
+    ['a=%g0', parse, /\?a is "%g0"; expected two hexadecimal digits after every %/],
     ['a=%ff', (text) => parse(text).text('a'), /UTF-8/],
     [
       'limit=0',
       (text) => parse(text).integer('limit', 1, 9, 5),
-      /\?limit is "0"; wanted an integer from 1 to 9/,
+      /\?limit is "0"; expected an integer from 1 to 9/,
     ],
     ['limit=1e3', (text) => parse(text).integer('limit', 1, 9_999, 5), /"1e3"/],
-    ['flag=maybe', (text) => parse(text).flag('flag'), /wanted true or false/],
-    ['a=x', (text) => parse(text).choice('a', ['raw', 'json'], 'raw'), /wanted raw, json/],
-    ['ttl=-1', (text) => parse(text).duration('ttl'), /wanted a time above zero/],
+    ['flag=maybe', (text) => parse(text).flag('flag'), /expected true or false/],
+    ['a=x', (text) => parse(text).choice('a', ['raw', 'json'], 'raw'), /expected one of raw, json/],
+    ['ttl=-1', (text) => parse(text).duration('ttl'), /expected a positive duration/],
   ]
   for (const [text, run, expected] of refused) {
     test(`?${text} is refused, saying what was wanted`, () =>
@@ -105,7 +105,7 @@ describe('queries', () => {
     for (const text of ['', '0', '0s', '1w', '1.5s', '-1s', '999999999999999d']) {
       assert.match(
         refusal(() => parseDuration('ttl', text)),
-        /wanted a time/,
+        /expected a positive duration/,
       )
     }
   })
@@ -128,7 +128,7 @@ describe('ranges', () => {
     assert.deepEqual(range(''), { from: Buffer.alloc(0), to: null })
     assert.match(
       refusal(() => range('key=a&prefix=b')),
-      /wanted one of/,
+      /use only one of/,
     )
   })
 })
@@ -156,7 +156,7 @@ describe('conditions', () => {
     const since = { 'if-unmodified-since': 'Sat, 29 Oct 1994 19:43:31 GMT' }
     assert.match(
       refusal(() => conditionsOf(since)),
-      /If-Match instead/,
+      /If-Match with the ETag/,
     )
     assert.ok(isMatch(conditionsOf({ ...since, 'if-match': '"3"' }).ifMatch, 3))
   })
@@ -259,15 +259,15 @@ describe('operations and compares', () => {
   })
 
   const refused: [unknown, RegExp][] = [
-    [7, /ops\[0\] is "7"; wanted an object/],
-    [{ op: 'put', key: 'a' }, /ops\[0\]\.op is "put"; wanted get, set, delete/],
-    [{ op: 'get' }, /wants key \(text\) or key_base64/],
-    [{ op: 'get', key: 'a', key_base64: 'YQ==' }, /has both/],
-    [{ op: 'get', key_base64: 'a' }, /ops\[0\]\.key_base64 is "a"; wanted base64/],
-    [{ op: 'get', key: 'a', value: 'b' }, /a member of ops\[0\] is "value"; wanted op, key/],
-    [{ op: 'set', key: 'a' }, /wants value/],
-    [{ op: 'set', key: 'a', value: 5 }, /ops\[0\]\.value is "5"; wanted a string/],
-    [{ op: 'set', key: 'a', value: '', ttl: 0 }, /wanted a time above zero/],
+    [7, /ops\[0\] is "7"; expected an object/],
+    [{ op: 'put', key: 'a' }, /ops\[0\]\.op is "put"; expected one of get, set, delete/],
+    [{ op: 'get' }, /must contain key \(a string\) or key_base64/],
+    [{ op: 'get', key: 'a', key_base64: 'YQ==' }, /cannot contain both/],
+    [{ op: 'get', key_base64: 'a' }, /ops\[0\]\.key_base64 is "a"; expected base64/],
+    [{ op: 'get', key: 'a', value: 'b' }, /a field name in ops\[0\] is "value"; expected one of op, key/],
+    [{ op: 'set', key: 'a' }, /must contain value/],
+    [{ op: 'set', key: 'a', value: 5 }, /ops\[0\]\.value is "5"; expected a string/],
+    [{ op: 'set', key: 'a', value: '', ttl: 0 }, /expected a positive duration/],
     [{ op: 'set', key: 'a', value: '', ttl: 5, keep_ttl: true }, /both ttl and keep_ttl/],
   ]
   for (const [value, expected] of refused) {
@@ -302,11 +302,11 @@ describe('operations and compares', () => {
     )
     assert.match(
       refusal(() => parseCompare('c', { key: 'a', exists: true, operator: '=' })),
-      /operator beside exists/,
+      /cannot combine operator with exists/,
     )
     assert.match(
       refusal(() => parseCompare('c', { key: 'a', revision: -1 })),
-      /wanted a revision/,
+      /expected a revision/,
     )
   })
 })
