@@ -273,7 +273,7 @@ const web: readonly Case[] = [
   {
     name: 'two hosts',
     bytes: 'GET /v1/kv/a HTTP/1.1\r\nHost: localhost\r\nHost: evil.test\r\n\r\n',
-    expected: says('BAD_REQUEST', 'two Host headers'),
+    expected: says('BAD_REQUEST', 'more than one Host header'),
   },
   {
     name: 'another host in the address than in the header',
