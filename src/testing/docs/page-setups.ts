@@ -14,7 +14,18 @@ const OLD_NODE = `echo '10.0.0.2 old' >> /etc/hosts
 
 /** Keyed by page. A page without an entry gets the nodes of `kvorum cluster start`, and says that it assumes them. */
 export const PAGE_SETUPS: Readonly<Record<string, PageRunOptions>> = {
-  'docs/operations/backup.md': disasters('/var/backups/kvorum', serviceMachines()),
+  'docs/operations/backup.md': {
+    before: `${LOCAL_CLUSTER}; kvorum set greeting hello`,
+    happens: {
+      'Point-in-time recovery': 'until ls archive/*.backup; do sleep 0.1; done > /run/ls.log 2>&1',
+    },
+  },
+  'docs/operations/cluster.md': {
+    before: 'ip address add 10.0.0.4/32 dev lo',
+    elsewhere: otherMembers,
+    happens: { 'Replace a failed node': killed('10.0.0.3') },
+  },
+  'docs/operations/disaster-recovery.md': disasters('/var/backups/kvorum', serviceMachines()),
   'README.md': { before: secrets('/run/secrets', 'password', 'cluster'), elsewhere: otherFlags },
   'docs/operations/deployment.md': { before: `${LOCAL_CLUSTER}; mkdir -p /etc/kvorum` },
   'docs/operations/docker.md': { before: `${LOCAL_CLUSTER} --compat s2; cd deploy/docker` },
@@ -59,13 +70,13 @@ function disasters(destination: string, before: string): PageRunOptions {
     before,
     hasUsers: true,
     happens: {
-      'One node is lost': destroyed('n3'),
-      'Keys or tables were removed by mistake': `${saveTimestamp}
+      'Loss of one node': destroyed('n3'),
+      'Deleted keys or tables': `${saveTimestamp}
         REDISCLI_AUTH=$(cat /run/password) redis-cli -h 10.0.0.1 flushall`,
-      'Back to yesterday, 14:05': saveTimestamp,
-      'Most nodes are lost': `${formerRemoved}\n${destroyed('n2', 'n3')}`,
-      'Everything is lost': `${formerRemoved}\n${destroyed('n1', 'n2', 'n3')}\n${setUpAgain}`,
-      'Backups of a former cluster': former,
+      'Point-in-time recovery': saveTimestamp,
+      'Loss of quorum': `${formerRemoved}\n${destroyed('n2', 'n3')}`,
+      'Loss of all nodes': `${formerRemoved}\n${destroyed('n1', 'n2', 'n3')}\n${setUpAgain}`,
+      "Remove the old cluster's backups": former,
     },
     examples: {
       '2026-12-23T14:05+01:00': '$(cat /run/moment)',
@@ -143,7 +154,19 @@ function otherFlags(script: string): string[] {
   )
 }
 
-/** The same for a node with a configuration file, and with certificates next to it if there are any. */
+/** Starts n2 and n3 along with n1. Their terminals stay open if the page kills the node. */
+function otherMembers(script: string): string[] {
+  if (!script.includes('--node-id n1')) return []
+  return otherFlags(script).map((other) => `${other.trimEnd()} || [ $? != 137 ] || sleep infinity`)
+}
+
+/** Kills the node at `host`, and waits until its ports are free. */
+function killed(host: string): string {
+  return `kill -9 $(ss -ltnpH src ${host}:9090 | grep -oP 'pid=\\K\\d+')
+    while ss -ltnH src ${host} | grep -q .; do sleep 0.1; done`
+}
+
+/** Like otherFlags(), for a node with a configuration file, and with certificates next to it if there are any. */
 function otherConfig(script: string): string[] {
   const own = /--config (\S+)/.exec(script)?.[1] ?? ''
   return [2, 3].map((n) => {

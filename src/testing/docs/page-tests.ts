@@ -15,7 +15,7 @@ import { lacksSandbox, Sandbox } from './sandbox.ts'
 /** Each part has its own test file, so that they run in parallel. */
 export type DocsPart = 'manual' | 'migration' | 'disasters'
 
-const DISASTERS = 'docs/operations/backup.md'
+const DISASTERS = 'docs/operations/disaster-recovery.md'
 const EXECUTABLES = [
   'redis-cli',
   'redis-server',
