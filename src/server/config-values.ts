@@ -80,7 +80,7 @@ export const date: ValueKind<number> = {
 
 /** A backup destination, or '' for none. */
 export const backupDestination: ValueKind<string> = {
-  placeholder: 'DEST',
+  placeholder: 'DESTINATION',
   wanted: 'a directory path or s3://BUCKET/PREFIX',
   parse: (text) => (/\0|^(?!s3:)[a-z][a-z\d+.-]*:\/\/|^s3:.*@/i.test(text) ? undefined : text),
   format: String,

@@ -29,8 +29,8 @@ export interface KeyClient {
   /** Deletes a key. Resolves with whether it existed. */
   delete(key: Key, options?: CallOptions): Promise<boolean>
   /**
-   * Sets a key to `change(value)`, and retries if another write intervenes. Keeps the TTL; a lease must be passed
-   * again.
+   * Sets a key to `change(value)`, and retries if another write intervenes. Keeps the TTL, but not the lease
+   * unless it is passed again.
    */
   update<T>(key: Key, change: Change<T>, options?: Lifetime & CallOptions): Promise<T>
   /** Sets a key's TTL, or removes it if `ttlMs` is null. Resolves with whether anything changed. */

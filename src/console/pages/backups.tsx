@@ -53,7 +53,7 @@ function Unplanned() {
         </p>
         <pre>kvorum start --backup-to /var/backups/kvorum --backup-every 1h</pre>
         <p>Or take a backup manually:</p>
-        <pre>kvorum backup --to DEST</pre>
+        <pre>kvorum backup --to DESTINATION</pre>
       </Empty>
     </div>
   )
@@ -109,7 +109,7 @@ function Planned({
         )}
       </Card>
       <small>
-        <code>kvorum backup --to DEST</code> takes a backup now, <code>kvorum backup verify DEST</code> checks all backups, and <code>kvorum restore DEST</code> restores one.
+        <code>kvorum backup --to DESTINATION</code> takes a backup now, <code>kvorum backup verify DEST</code> checks all backups, and <code>kvorum restore DEST</code> restores one.
       </small>
     </>
   )

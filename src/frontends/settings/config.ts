@@ -3,6 +3,7 @@
  * validates the values before they get here.
  */
 
+import type { LogFields } from '../../lib/logger.ts'
 import type { Socket } from 'node:net'
 import type { BackupPlan } from '../../api/backup-plan.ts'
 import type { Executor } from '../../api/execute.ts'
@@ -63,7 +64,7 @@ export interface FrontendConfig {
 }
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
-export type LogFunction = (level: LogLevel, message: string, fields?: Record<string, unknown>) => void
+export type LogFunction = (level: LogLevel, message: string, fields: LogFields) => void
 
 /** The minimum log level. */
 export interface LevelSwitch {
