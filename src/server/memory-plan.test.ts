@@ -81,19 +81,17 @@ test('docs/operations/sizing.md says what comes out', () => {
   const rows: Readonly<Record<string, (sizes: MemorySizes) => number>> = {
     '`program`': () => BASELINE_BYTES,
     '`memtables`': ({ memtableBytes }) => 3 * memtableBytes,
-    'a flush or merge': ({ memtableBytes }) => 1.4 * memtableBytes,
+    'Flush or compaction': ({ memtableBytes }) => 1.4 * memtableBytes,
     '`blocks`': ({ blockCacheBytes }) => blockCacheBytes,
     '`history`': ({ watchHistoryBytes }) => watchHistoryBytes,
     '`entries`': ({ entryCacheBytes }) => entryCacheBytes,
     '`snapshots`': ({ snapshotMemoryBytes }) => snapshotMemoryBytes,
     '`clients`': ({ clientBytes }) => clientBytes,
-    'copies for clients': ({ clientBytes }) => 0.7 * clientBytes,
-    together: plannedBytes,
+    'Copies of client data': ({ clientBytes }) => 0.7 * clientBytes,
+    Total: plannedBytes,
   }
   for (const [part, bytesOf] of Object.entries(rows)) {
-    const cells = columns.map((sizes) =>
-      String(Math.round(bytesOf(sizes) / MiB)).replace(/(?<=\d)(?=\d{3}$)/, ' '),
-    )
+    const cells = columns.map((sizes) => Math.round(bytesOf(sizes) / MiB).toLocaleString('en-US'))
     assert.match(page, new RegExp(`^\\| ${part} \\|.*\\| ${cells.join(' \\| ')} \\|$`, 'm'))
   }
 })

@@ -19,9 +19,9 @@ const PAGE = 'docs/operations/kubernetes.md'
 /** The incidents that the page assumes, and this run's replacements for the page's example values. */
 const EVENTS = {
   happens: {
-    'Keys or tables were removed by mistake': `export MOMENT=$(${newestOf('.time')})
+    'Restore deleted keys or tables': `export MOMENT=$(${newestOf('.time')})
       kubectl exec kvorum-0 -- kvorum del greeting`,
-    'Most nodes are lost, or all data': `export FORMER=$(${newestOf('.clusterId[:8]')})`,
+    'Disaster recovery': `export FORMER=$(${newestOf('.clusterId[:8]')})`,
   },
   examples: { '14:04+01:00': '$MOMENT', '0123abcd': '$FORMER' },
 }

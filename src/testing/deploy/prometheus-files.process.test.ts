@@ -85,16 +85,19 @@ describe('the alert rules', () => {
     }
   })
 
-  test('lead to a page that says where to look and what to do, in lines that nodes really log', () => {
+  test('have runbooks with meaning, impact and steps, which name only events that nodes log', () => {
     const sources = readSources(root)
       .filter(({ isTest }) => !isTest)
       .map(({ text }) => text)
       .join('')
+    let events = 0
     for (const name of alerts) {
       const page = readFileSync(join(root, 'docs', 'runbooks', `${name}.md`), 'utf8')
-      assert.match(page, /\n## Look\n\n- [\s\S]+\n## Do\n\n- /, name)
-      for (const line of loggedLines(page)) assert.match(sources, line, `${name}: ${line}`)
+      assert.match(page, /\n## Meaning\n\n[\s\S]+\n## Impact\n\n[\s\S]+\n## What to do\n\n- /, name)
+      for (const event of loggedEvents(page)) assert.ok(eventPattern(event).test(sources), `${name}: ${event}`)
+      events += loggedEvents(page).length
     }
+    assert.ok(events > 10)
   })
 
   test('are each unit-tested, silent and then firing, by their own name', () => {
@@ -202,12 +205,15 @@ describe('the Grafana dashboard', () => {
   })
 })
 
-/** Patterns that find a page's quoted log lines in the source. An interpolated word matches anything. */
-function loggedLines(page: string): RegExp[] {
-  const named = page.replaceAll('\n  ', ' ').match(/log lines? .*|node's log: .*/gi) ?? []
-  return named
-    .flatMap((text) => [...text.matchAll(/`([A-Z][^`]*)`/g)])
-    .map(([, line = '']) => new RegExp(line.replace(/^A (?:flush|compaction) /, 'A \\$\\{kind\\} ')))
+/** The names in phrases such as "the log events `a` and `b`". */
+function loggedEvents(page: string): string[] {
+  const named = page.replace(/\s+/g, ' ').match(/log events? `\w+`(?: and `\w+`)?/g) ?? []
+  return named.flatMap((text) => [...text.matchAll(/`(\w+)`/g)]).map(([, event = '']) => event)
+}
+
+/** Matches an event's name in the source. Backup jobs derive `<task>_failed` from the name of their task. */
+function eventPattern(event: string): RegExp {
+  return new RegExp(`'${event}'|task: '${event.replace(/_failed$/, '')}'`)
 }
 
 /** Substitutes the variables as Grafana does for one job and all nodes. */

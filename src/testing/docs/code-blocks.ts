@@ -22,6 +22,7 @@ const LANGUAGES: Readonly<Record<string, string>> = {
 /** The permitted marks of console and sh blocks. */
 export const MARKS: Readonly<Record<string, string>> = {
   terminal: 'goes on in a terminal of its own: one for the script, or one for each $',
+  joining: 'with terminal: starts a node that becomes ready only when a later command adds it',
   deploy: 'takes longer: run by npm run test:deploy',
   checkout: 'installs things or takes minutes: that the npm scripts and their arguments exist is checked',
   install: 'installs the package from a checkout in the home folder: run by src/cli/install.process.test.ts',

@@ -132,7 +132,7 @@ class PageRun {
     }
   }
 
-  async #open({ language, text }: CodeBlock, where: string): Promise<void> {
+  async #open({ language, marks, text }: CodeBlock, where: string): Promise<void> {
     const steps = language === 'console' ? stepsOf(text) : [{ command: text, wanted: '' }]
     const first = this.#shown.length
     for (const { command, wanted } of steps) {
@@ -142,6 +142,7 @@ class PageRun {
         if (wanted !== '') await this.#shows({ ...shown, wanted: wanted.split('\n...\n')[0] ?? '' })
       }
     }
+    if (marks.includes('joining')) return
     for (const { terminal } of this.#shown.slice(first)) await this.#ready(terminal, where)
   }
 

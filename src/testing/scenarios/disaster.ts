@@ -1,7 +1,7 @@
 /**
- * Disaster recovery scenario, using the commands of docs/operations/backup.md. One cluster recovers from three disasters in a row:
- * the permanent loss of a majority, the accidental deletion of keys and tables, and total loss followed by
- * point-in-time recovery to a time between two backups.
+ * Disaster recovery scenario, using the commands of docs/operations/disaster-recovery.md. One cluster recovers from
+ * three disasters in a row: the permanent loss of a majority, the accidental deletion of keys and tables, and total
+ * loss followed by point-in-time recovery to a time between two backups.
  */
 import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
