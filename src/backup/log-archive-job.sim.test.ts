@@ -91,7 +91,7 @@ describe('the archive of the log', () => {
     const startMs = cluster.world.nowMs
     shutDown(cluster, [leader])
     assert.ok(cluster.world.nowMs - startMs < FLUSH_MS + 1_000)
-    assert.equal(fixture.notes('The end of the log was not archived').length, 1)
+    assert.equal(fixture.notes('log_archive_incomplete').length, 1)
   })
 
   test('has a gap when the log went before it was archived: a new backup is made at once', () => {

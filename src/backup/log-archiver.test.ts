@@ -236,7 +236,7 @@ test('log of a history that ended stays as it is, and runs on no backup of the n
   assert.deepEqual(fixture.pieces(), ['2-20'])
   assert.equal(fixture.replayed(fixture.headAt(2)), 'a'.repeat(18))
   assert.equal(fixture.replayed(old), 'a'.repeat(8))
-  assert.throws(() => fixture.replayed(fixture.headAt(12)), /another history/)
+  assert.throws(() => fixture.replayed(fixture.headAt(12)), /diverges from the backup's history/)
   // Once this log has compacted its own entry 20, it must not continue from the old one.
   fixture.log.settle()
   fixture.log.group.compact(20)

@@ -173,7 +173,7 @@ describe('a place that does not work', () => {
     for (const path of [name(), '20260101T000000Z-1-01234567-00000000.backup'])
       shared.jobDisk().open(`${FOLDER}/${path}`, 'create').write(0, Buffer.from('damaged'))
     const counts = (): number[] => {
-      const notes = fixture.notes('A file of the backups is damaged').length
+      const notes = fixture.notes('backup_damaged').length
       return [metrics().damaged, notes, fixture.times.length]
     }
     fixture.pass(STEP_MS)
@@ -198,12 +198,12 @@ describe('a place that does not work', () => {
       fixture.pass(EVERY_MS)
     }
     assert.equal(fixture.ids().length, 1)
-    assert.equal(fixture.notes('A backup failed and will be tried again').length, 1)
+    assert.equal(fixture.notes('backup_failed').length, 1)
     const { failures, isFailing } = must(cluster.leader.node, 'node').measurements().backups
     assert.ok(isFailing && failures >= 3, `${failures} failures`)
     disk.setCapacity(2 ** 40)
     fixture.pass(EVERY_MS + 5_000)
-    assert.equal(fixture.notes('Backups are made again').length, 1)
+    assert.equal(fixture.notes('backup_recovered').length, 1)
     assert.ok(fixture.ids().length >= 2)
   })
 
@@ -223,7 +223,7 @@ describe('a place that does not work', () => {
     fixture.untilCreated(isSSTableObject)
     disk.setCapacity(disk.usedBytes())
     const copied = tables().filter((name) => !before.includes(name))
-    cluster.until('it fails', () => fixture.notes('A backup failed and will be tried again').length > 0)
+    cluster.until('it fails', () => fixture.notes('backup_failed').length > 0)
     assert.ok(copied.length > 0)
     for (const name of copied) assert.ok(tables().includes(name), name)
   })
@@ -235,7 +235,7 @@ describe('a place that does not work', () => {
     fixture.shared.stallSyncs()
     fixture.pass(EVERY_MS + 70_000)
     fixture.write(cluster.leader, 10)
-    assert.equal(fixture.notes('has not answered for a minute').length, 1)
+    assert.equal(fixture.notes('has not responded for a minute').length, 1)
     fixture.shared.releaseSyncs()
     fixture.pass(5_000)
     assert.equal(fixture.ids().length, 3, 'that one, and one that is new')
@@ -245,7 +245,7 @@ describe('a place that does not work', () => {
     const fixture = new BackupScheduleFixture()
     fixture.isKeyFileHanging = true
     fixture.pass(70_000)
-    assert.equal(fixture.notes('has not answered for a minute').length, 1)
+    assert.equal(fixture.notes('has not responded for a minute').length, 1)
   })
 
   test('on the disk of the data takes nothing of what the node needs itself', () => {
@@ -258,6 +258,6 @@ describe('a place that does not work', () => {
       fixture.pass(STEP_MS)
     }
     assert.equal(fixture.ids(disk).length, 1)
-    assert.equal(fixture.notes('needs the last').length, 1)
+    assert.equal(fixture.notes('are reserved for the node').length, 1)
   })
 })

@@ -214,7 +214,7 @@ test('R6: backups end when disk space becomes short; one that is begun then goes
   const { disk } = leader.sim
   disk.setCapacity(disk.usedBytes() + LOW_SPACE_BYTES / 2)
   cluster.until('space is low', () => cluster.notes.some((note) => note.includes('Disk space is low')))
-  assert.match(String(read(cluster, leader, source, name)), /short of disk space/)
+  assert.match(String(read(cluster, leader, source, name)), /low on disk space/)
   assert.equal(contentOf(cluster, leader, open(cluster, leader)).read('get', 'k'), '$1\r\nv\r\n')
 })
 

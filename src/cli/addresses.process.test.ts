@@ -68,7 +68,7 @@ test('one member comes back at another address; the others were told nothing', a
   await isKnown()
   await isWritable('one')
   const { output } = cluster.node(0)
-  assert.match(output, /n2 does not answer at 127\.0\.0\.12:\d+ and was found at 127\.0\.0\.22:/)
+  assert.match(output, /n2 does not respond at 127\.0\.0\.12:\d+ but was found at 127\.0\.0\.22:/)
 })
 
 test('each member comes back at the address that another had', async () => {
@@ -113,7 +113,7 @@ test('without a leader node list says so, and who cannot be reached', async () =
   assert.match(seen.stderr, /no leader is known/)
   await until('a line that says what to do', () =>
     Promise.resolve(
-      /n2 does not answer at \[::1\]:\d+: start it; when members have other addresses/.test(n1.output),
+      /n2 does not respond at \[::1\]:\d+\. Start it if it is down\. If member addresses have changed/.test(n1.output),
     ),
   )
 })

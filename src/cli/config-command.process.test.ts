@@ -60,11 +60,11 @@ test('names everything that is wrong, as a start would, with exit status 2', asy
   writeFileSync(join(folder, 'bad.toml'), 'host = 127.0.0.1\nlog_level: warn\n')
   const broken = await check(['--config', 'bad.toml'])
   assert.equal(broken.status, 2)
-  assert.match(broken.stderr, /bad\.toml: line 1, .*this is TOML: put text in quotes.*\n.*line 2, /)
+  assert.match(broken.stderr, /bad\.toml: line 1, .*TOML requires quotes around strings.*\n.*line 2, /)
 
   const unread = await check(['--config', '.'], { KVORUM_PASSWORD_FILE: 'nothing' })
-  assert.match(unread.stderr, /Cannot read the configuration file \.: it is a folder, and a file is wanted/)
-  assert.match(unread.stderr, /Cannot read nothing \(KVORUM_PASSWORD_FILE\): there is no such file/)
+  assert.match(unread.stderr, /Cannot read the configuration file \.: it is a directory, not a file/)
+  assert.match(unread.stderr, /Cannot read nothing \(KVORUM_PASSWORD_FILE\): the file does not exist/)
 
   writeFileSync(join(folder, 'file'), '')
   const tls = ['--tls-cert', 'file', '--tls-key', 'nothing', '--tls-peer', 'off']
@@ -81,7 +81,7 @@ test('names everything that is wrong, as a start would, with exit status 2', asy
   assert.match(stdout, /^host +--host +0\.0\.0\.0$/m, 'what is wrong can be seen')
   assert.match(stderr, /warning: The password is empty/)
   assert.match(stderr, /Refusing to listen on 0\.0\.0\.0 without --password/)
-  assert.match(stderr, /no certificate in PEM form in file \(--tls-cert\): it is empty/)
+  assert.match(stderr, /No certificate in PEM format found in file \(--tls-cert\): it is empty/)
   assert.match(stderr, /Cannot read nothing \(--tls-key\)/)
   assert.match(stderr, /Cannot use file\/x \(--data\): a file is in its place/)
 })
@@ -94,6 +94,6 @@ test('warns of backups that would fail: a start does not', async () => {
   assert.match(stderr, /warning: Backups will fail: Cannot use s3:\/\/bucket\/kvorum for backups: /)
   assert.match(
     (await check(['--backup-to', 'new/folder'])).stderr,
-    /there is no folder \S+folder: make it, once/,
+    /the directory \S+folder does not exist; create it first/,
   )
 })

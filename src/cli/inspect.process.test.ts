@@ -126,7 +126,7 @@ test('an unfinished restore is named, and nothing else of it', async () => {
   writeFileSync(join(directory, 'IDENTITY'), encodeIdentity(identity))
   const { status, stdout } = await inspect(directory)
   assert.equal(status, 1)
-  assert.match(stdout, /'kvorum restore' has not come to its end\n.*\n +Run the interrupted command again\.\n$/)
+  assert.match(stdout, /'kvorum restore' did not finish\n.*\n +Run the interrupted command again\.\n$/)
 })
 
 test('a cluster’s folder: each node by itself; names in files stay text, a newer format is no damage', async () => {
@@ -141,7 +141,7 @@ test('a cluster’s folder: each node by itself; names in files stay text, a new
   assert.equal(status, 1)
   assert.match(stdout, /n1: a node\n/)
   assert.match(stdout, /✗ IDENTITY at offset 0: its checksum does not match/)
-  assert.match(stdout, /✗ IDENTITY at offset 0: format version 3 is not known\n.*no data is lost/)
+  assert.match(stdout, /✗ IDENTITY at offset 0: unknown format version 3\n.*no data is lost/)
   assert.ok(!stdout.includes('\u001b'))
   assert.match(stderr, /2 of 2 folders/)
 })

@@ -95,7 +95,7 @@ async function rotate(cluster: TestCluster): Promise<void> {
   const workers = [1, 2, 3].map((i) => new Worker([n1, n2], `rotated:${i}`, () => password))
   const change = async (node: NodeProcess, settings: Record<string, string>): Promise<void> => {
     configure(node.name, { ...settings, ...tlsSettings(node.name) })
-    assert.match(await reload(node), /Reload: changed/)
+    assert.match(await reload(node), /reload_applied/)
   }
   await change(n3, secrets(NEW, OLD))
   // Only this node uses the new secret. The others must still accept it.
@@ -164,7 +164,7 @@ async function certificates(node: NodeProcess): Promise<void> {
   const standing = await node.connect(NEW.password)
   const before = await shown(node)
   authority.replace(node.name)
-  assert.match(await reload(node), /Reload: changed/)
+  assert.match(await reload(node), /reload_applied/)
   const renewed = await shown(node)
   assert.notEqual(renewed, before)
   assert.equal(replyText(await standing.command('PING')), 'PONG')
@@ -173,15 +173,15 @@ async function certificates(node: NodeProcess): Promise<void> {
   const goodKey = readFileSync(key)
   for (const bad of [Buffer.from('no key'), readFileSync(join(authority.folder, 'ca.key'))]) {
     writeFileSync(key, bad)
-    assert.match(await reload(node), /Reload: nothing was changed/)
+    assert.match(await reload(node), /reload_failed/)
     assert.equal(await shown(node), renewed)
   }
-  assert.match(node.output, /does not belong to the certificate/)
+  assert.match(node.output, /does not match the certificate/)
   writeFileSync(key, goodKey)
-  assert.match(await reload(node), /Reload: changed/)
+  assert.match(await reload(node), /reload_applied/)
   assert.notEqual(await shown(node), renewed)
   authority.expired(node.name)
-  assert.match(await reload(node), /Reload: nothing was changed/)
+  assert.match(await reload(node), /reload_failed/)
   assert.match(node.output, /expired on/)
   assert.equal(replyText(await standing.command('PING')), 'PONG')
   standing.close()
@@ -191,15 +191,15 @@ async function certificates(node: NodeProcess): Promise<void> {
 /** A reload names settings that need a restart, ignores an invalid file, and reports when nothing has changed. */
 async function settings(node: NodeProcess): Promise<void> {
   const present = { ...secrets(NEW), ...tlsSettings(node.name) }
-  assert.match(await reload(node), /Reload: nothing has changed/)
+  assert.match(await reload(node), /reload_unchanged/)
   configure(node.name, { ...present, max_clients: '77', log_level: 'debug' })
-  assert.match(await reload(node), /change only with a restart/)
+  assert.match(await reload(node), /take effect only after a restart/)
   await until('the log line', () => node.output.includes('"settings":["--max-clients"]'))
   await until('the log line', () => node.output.includes('"changed":["--log-level"]'))
   const path = configure(node.name, { ...present, password: 'x', log_level: 'loud' })
-  assert.match(await reload(node), /Reload: nothing was changed/)
+  assert.match(await reload(node), /reload_failed/)
   writeFileSync(path, readFileSync(path, 'utf8').replace('loud', 'warn'), 'utf16le')
-  assert.match(await reload(node), /Reload: nothing was changed/)
+  assert.match(await reload(node), /reload_failed/)
   await until('the reason', () => /UTF-16 without a byte order mark/.test(node.output))
   const connection = await node.connect(NEW.password)
   connection.close()
@@ -209,7 +209,7 @@ describe('a password', () => {
   test('is not seen in the list of processes once the node runs, and guessing it is slow', async () => {
     await withCluster({ size: 1, flags: { password: 'hunter2' } }, async (cluster) => {
       const node = cluster.node(0)
-      assert.match(node.output, /--password on the command line can be seen/)
+      assert.match(node.output, /--password on the command line is visible/)
       if (process.platform === 'linux') {
         assert.doesNotMatch(readFileSync(`/proc/${node.pid}/cmdline`, 'latin1'), /hunter2/)
       }
@@ -287,14 +287,14 @@ describe('--tls-crl', () => {
       const session = await standing.session
 
       configure('crl', { ...present, tls_crl: revoke(authority.folder, ['lost', 'stolen'], Date.now()) })
-      assert.match(await reload(node), /Reload: changed/)
+      assert.match(await reload(node), /reload_applied/)
       for (const [port, options] of [
         [redisPort, lost],
         [redisPort, { ...lost, session }],
         [httpPort, lost],
         [httpPort, stolen],
       ] as const) {
-        assert.match(await (await handshake(port, options)).rest, /wants a client certificate/)
+        assert.match(await (await handshake(port, options)).rest, /requires a client certificate/)
       }
       assert.equal(await (await handshake(peerPort, stolen)).rest, '')
       await until('the log to say why', () => node.output.split('its certificate is revoked').length > 2)
@@ -343,10 +343,10 @@ describe('--tls-clients required', () => {
           { cert: strange.cert, key: strange.key },
           { cert: late.cert, key: late.key },
         ]) {
-          assert.match(await answer(port, options), /wants a client certificate/)
+          assert.match(await answer(port, options), /requires a client certificate/)
         }
       }
-      for (const reason of [/it showed no certificate/, /not signed by the authority/, /has expired/]) {
+      for (const reason of [/it presented no certificate/, /not signed by the CA/, /has expired/]) {
         await until(`the log to say ${reason}`, () => reason.test(node.output))
       }
     })

@@ -88,12 +88,12 @@ describe('what cannot be used is told by its file, and by what it is', () => {
     const text = refused({ cert: paths.key, key: paths.cert })
     assert.match(
       text,
-      /n1\.key \(--tls-cert\): it holds a private key; .*n1\.crt \(--tls-key\): it holds a certificate/,
+      /n1\.key \(--tls-cert\): it contains a private key; .*n1\.crt \(--tls-key\): it contains a certificate/,
     )
     const request = '-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----\n'
     assert.match(
       refused({ cert: authority.write('n1.csr', request) }),
-      /a request, which an authority has yet to sign/,
+      /a certificate signing request, which a CA must sign first/,
     )
     assert.match(refused({ ca: authority.write('empty.crt', '\n') }), /empty\.crt \(--tls-ca\): it is empty/)
   })
@@ -101,8 +101,8 @@ describe('what cannot be used is told by its file, and by what it is', () => {
   test('a certificate among others that is damaged or cut off: authorities go on without it, a chain does not', () => {
     const damaged = `-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n`
     const cases: readonly (readonly [string, RegExp])[] = [
-      [damaged + ca, /^Certificate 1 of 2 in .*b\.crt \(--tls-ca\) is damaged\. It is left out$/],
-      [ca + ca.slice(0, 200), /^A certificate in .*b\.crt \(--tls-ca\) is cut off: .* It is left out$/],
+      [damaged + ca, /^Certificate 1 of 2 in .*b\.crt \(--tls-ca\) is damaged\. It is skipped$/],
+      [ca + ca.slice(0, 200), /^A certificate in .*b\.crt \(--tls-ca\) is truncated: .* It is skipped$/],
     ]
     for (const [bundle, wanted] of cases) {
       const { options, warnings } = loadMaterial({ ...paths, ca: authority.write('b.crt', bundle) }, '')

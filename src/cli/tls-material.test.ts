@@ -50,10 +50,10 @@ describe('an encrypted private key', () => {
   })
 
   test('without it, or with another, the node says what to do, and never the passphrase', () => {
-    assert.throws(() => loadMaterial(encrypted, ''), /is encrypted: .*KVORUM_TLS_KEY_PASSPHRASE_FILE/)
+    assert.throws(() => loadMaterial(encrypted, ''), /is encrypted\. .*KVORUM_TLS_KEY_PASSPHRASE_FILE/)
     assert.throws(
       () => loadMaterial(encrypted, 'wrong battery'),
-      (error: Error) => /does not open the private key/.test(error.message) && !/battery/.test(error.message),
+      (error: Error) => /Wrong passphrase for the private key/.test(error.message) && !/battery/.test(error.message),
     )
   })
 })
@@ -98,7 +98,7 @@ describe('a revocation list', () => {
     const crl = authority.write('strange.crl', otherCa.list(Date.now()))
     assert.throws(
       () => loadMaterial({ ...paths, crl }, ''),
-      /no list in .*strange\.crl .* of an authority in/,
+      /strange\.crl .* contains no revocation list issued by a CA in/,
     )
   })
 
@@ -128,6 +128,6 @@ describe('a revocation list', () => {
     assert.equal(tls.renew(config), false, 'what is in use is what was before')
     assert.deepEqual(logged, [])
     new NodeTls({ ...config, tlsCrl: expired }, clock, logger)
-    assert.match(logged.join(), /expired\.crl expired on .*: every certificate is refused/)
+    assert.match(logged.join(), /expired\.crl expired on .*, so all certificates are rejected/)
   })
 })

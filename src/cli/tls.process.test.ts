@@ -116,7 +116,7 @@ describe('TLS on every port', () => {
   test('R19: three nodes form a cluster over mutual TLS; a write at one is read at another', async () => {
     await cluster.node(0).command('SET', 'over', 'tls')
     assert.equal(replyText(await cluster.node(2).command('GET', 'over')), 'tls')
-    for (const node of cluster.nodes) assert.match(node.output, /TLS is on/)
+    for (const node of cluster.nodes) assert.match(node.output, /tls_enabled/)
   })
 
   test('redis-cli --tls sets and gets', async (t) => {
@@ -178,7 +178,7 @@ describe('TLS on every port', () => {
       })
     await runs([...words, 'set', 'shell', 'x'], 0, /^OK\n$/)
     await runs([...words, 'get', 'shell'], 0, /^x\n$/)
-    await runs(['-u', url, 'get', 'shell'], 6, /not signed by an authority that is trusted here/)
+    await runs(['-u', url, 'get', 'shell'], 6, /not signed by a trusted CA/)
   })
 
   test('TLS 1.1 is refused', async () => {
@@ -221,7 +221,7 @@ describe('refused', () => {
     assert.equal(status, 400)
     assert.doesNotMatch(await plain(peerPort, 'hello, here is a stranger'), /KVRM/)
     await logged(cluster.node(0), /plaintext to a TLS port/)
-    await logged(cluster.node(0), /it does not speak TLS/)
+    await logged(cluster.node(0), /it does not use TLS/)
   })
 
   test('a client that trusts another authority refuses every port', async () => {
@@ -237,8 +237,8 @@ describe('refused', () => {
     assert.notEqual(await handshake(peerPort, { ca }), 'secure')
     const outsider = foreign.pem(foreign.make('node', 'n2'))
     assert.notEqual(await handshake(peerPort, { ...outsider, ca }), 'secure')
-    await logged(cluster.node(0), /it showed no certificate/)
-    await logged(cluster.node(0), /not signed by the authority/)
+    await logged(cluster.node(0), /it presented no certificate/)
+    await logged(cluster.node(0), /not signed by the CA/)
   })
 
   test('an expired certificate is refused at the peer port', async () => {
@@ -280,7 +280,7 @@ describe('a node that may not join', () => {
     await refusedBy(
       'x3',
       authority.flags(client),
-      /the certificate of x3 is not that of a node|for another purpose/,
+      /the certificate of x3 is not a node certificate|not valid for this purpose/,
     )
   })
 
@@ -300,7 +300,7 @@ describe('a node that may not join', () => {
         const added = connection.send(['KVORUM', 'NODE', 'ADD', 'x4', `${host}:${peerPort}`])
         added.catch(() => {})
         await until('the other cluster to be refused', () =>
-          [lone, ...cluster.nodes].some((node) => /other cluster: /.test(node.output)),
+          [lone, ...cluster.nodes].some((node) => /different cluster: /.test(node.output)),
         )
       } finally {
         connection.close()
@@ -388,7 +388,7 @@ describe('the loss of a leader', () => {
       await leader.kill()
       const next = await cluster.leader(cluster.others(leader), leader)
       const news = next.output.slice(said[cluster.nodes.indexOf(next)])
-      wasNoticed = news.includes(`the leader ${leader.name} counts as lost: its connection broke`)
+      wasNoticed = news.includes(`lost contact with the leader ${leader.name}: the connection was closed`)
       await next.command('SET', 'after', 'loss')
       await leader.restart()
     }

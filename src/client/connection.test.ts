@@ -127,6 +127,6 @@ describe('Connection', () => {
   test('bytes that are no RESP close the connection', async () => {
     const { url } = await serve(HELLO, 'HTTP/1.1 400 Bad Request\r\n\r\n')
     const connection = await Connection.open(url)
-    await assert.rejects(connection.command('PING'), /A reply begins with "HTTP/)
+    await assert.rejects(connection.command('PING'), /A reply has an unknown type: "HTTP/)
   })
 })

@@ -77,7 +77,7 @@ describe('parseServerUrl', () => {
 
   test('refuses what is no server and never repeats a password', () => {
     for (const text of ['http://h', 'redis://', 'redis://h/x', 'redisss://h']) {
-      assert.throws(() => parseServerUrl(text), /wanted redis\[s\]:\/\//)
+      assert.throws(() => parseServerUrl(text), /expected redis\[s\]:\/\//)
     }
     assert.throws(
       () => parseServerUrl('redis://u:secret@h/x'),

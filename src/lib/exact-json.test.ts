@@ -87,7 +87,7 @@ test('members named __proto__ are members, and of two with one name the last one
 test('depth is bounded', () => {
   const deep = (levels: number): string => `${'['.repeat(levels)}1.0${']'.repeat(levels)}`
   assert.equal(writeJson(readJson(deep(1_000))), deep(1_000))
-  assert.throws(() => readJson(deep(100_000)), /nested deeper/)
+  assert.throws(() => readJson(deep(100_000)), /nested more than/)
 })
 
 test('a double is given where it says exactly the same number', () => {

@@ -74,12 +74,12 @@ class KilledNode {
 const SEGMENTS = /\/log\/.*\.seg$/
 const losses: readonly (readonly ['young' | 'old', string, (node: KilledNode) => string[], RegExp])[] = [
   ['young', 'the first segment', (node) => node.paths(SEGMENTS).slice(0, 1), /log-\d+\.seg|\/data\/log: /],
-  ['young', 'the whole log', (node) => node.paths(SEGMENTS), /\/data\/log: this node is a member/],
+  ['young', 'the whole log', (node) => node.paths(SEGMENTS), /\/data\/log: this node is a cluster member/],
   ['young', 'the formation file', (node) => node.paths(/formation$/), /\/data\/formation: /],
   ['young', 'the identity', (node) => node.paths(/IDENTITY$/), /IDENTITY is missing/],
   ['old', 'the oldest segment', (node) => node.paths(SEGMENTS).slice(0, 1), /log-\d+\.seg|\/data\/log: /],
   ['old', 'the whole log', (node) => node.paths(SEGMENTS), /\/data\/log: /],
-  ['old', 'the manifest', (node) => node.paths(/manifest$/), /\/data\/store\/manifest: the log begins with/],
+  ['old', 'the manifest', (node) => node.paths(/manifest$/), /\/data\/store\/manifest: the log starts at/],
   ['old', 'the whole store', (node) => node.paths(/\/store\//), /\/data\/store\/manifest: /],
 ]
 
@@ -132,9 +132,9 @@ test('what the parts say of each other', () => {
   assert.equal(validate({}, 4), null)
   assert.equal(validate({}, 9), null)
   assert.match(validate({}, 3) ?? '', /^store\/manifest: /)
-  assert.match(validate({}, 10) ?? '', /^log: it ends with entry 9/)
-  assert.match(validate({}, 9, 4) ?? '', /^log: it knows of term 3/)
-  assert.match(validate({ lastTerm: 4 }, 9) ?? '', /^log: it knows of term 3/)
+  assert.match(validate({}, 10) ?? '', /^log: the log ends at entry 9/)
+  assert.match(validate({}, 9, 4) ?? '', /^log: the log records term 3/)
+  assert.match(validate({ lastTerm: 4 }, 9) ?? '', /^log: the log records term 3/)
   const install = { index: 4, term: 3, manifest: Buffer.alloc(0) }
   assert.equal(validate({ install }, 0, 0), null, 'an install is redone')
   const log = { ...whole, firstIndex: 1, lastIndex: 0, lastTerm: 0, hasBegun: false }

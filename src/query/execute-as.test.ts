@@ -110,7 +110,7 @@ test('what it may not be is refused before anything is done', async () => {
     "EXECUTE AS USER 'alice' (SELECT 1; SELECT 2)": /syntax error/,
     "EXECUTE AS USER 'alice' SELECT 1": /syntax error/,
     "EXECUTE AS USER 'alice' (ALTER USER alice SET PASSWORD 'y')": /takes|not supported/,
-    "EXECUTE AS USER 'alice\x011' (SELECT 1)": /no control characters/,
+    "EXECUTE AS USER 'alice\x011' (SELECT 1)": /cannot contain spaces or control characters/,
     "EXECUTE AS USER 'sys' (SELECT 1)": /not authorized/,
     "BEGIN; EXECUTE AS USER 'alice' (DELETE FROM notes); COMMIT": /cannot run inside a transaction block/,
   }

@@ -80,9 +80,9 @@ test('a conflict with something committed is a bug and ends the process', () => 
   assert.throws(() => log.appendAfter(1, 1, [entry(2, 2)]), /conflicts with committed/)
 })
 
-test('a commit index beyond the log says that acknowledged data was lost', () => {
+test('a commit index beyond the log says that lost acknowledged data', () => {
   const { log } = new Fixture([entry(1, 1)])
-  assert.throws(() => log.commitTo(2), /acknowledged data was lost/)
+  assert.throws(() => log.commitTo(2), /lost acknowledged data/)
 })
 
 test('findConflict() skips a term at a time', () => {

@@ -39,7 +39,7 @@ test('a node that lacks a single committed entry for more than 5 s is not ready'
   cluster.pass(4_000)
   assert.equal(node.status().ready, true)
   cluster.pass(2_000)
-  assert.match(node.status().reasons.join(), /^this node lacks \d committed entries and is 6 s behind$/)
+  assert.match(node.status().reasons.join(), /^this node has \d committed entries left to apply and is 6 s behind$/)
 })
 
 for (const [way, trailingLogBytes] of Object.entries({ 'the log': 2 ** 26, 'a snapshot': 0 })) {
@@ -54,7 +54,7 @@ for (const [way, trailingLogBytes] of Object.entries({ 'the log': 2 ** 26, 'a sn
     network.heal()
     network.setLink(leader.name, follower.name, { bytesPerMs: 50 })
     cluster.pass(8_000)
-    assert.match(node.status().reasons.join(), /lacks \d+ committed entries and is \d+ s behind/)
+    assert.match(node.status().reasons.join(), /has \d+ committed entries left to apply and is \d+ s behind/)
     cluster.until('it is ready', () => node.status().ready)
     assert.equal(node.group.replica?.installer.receiver.received, way === 'the log' ? 0 : 1)
   })

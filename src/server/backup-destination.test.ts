@@ -58,9 +58,9 @@ test('a key file means the same key however it was saved', async () => {
 test('what is no key file is refused with its name and a way to make one', async () => {
   mkdirSync(join(folder, 'keys'))
   const cases: [string, RegExp][] = [
-    [keyFile(''), /it is empty, and a key needs 32 or more/],
-    [join(folder, 'keys'), /it is a folder/],
-    [join(folder, 'none'), /there is no such file/],
+    [keyFile(''), /it is empty, but a key must have at least 32 characters/],
+    [join(folder, 'keys'), /it is a directory/],
+    [join(folder, 'none'), /the file does not exist/],
   ]
   for (const [path, message] of cases) {
     await assert.rejects(open(path), (error: Error) => {
@@ -73,7 +73,7 @@ test('what is no key file is refused with its name and a way to make one', async
   const contents: [string | Buffer, RegExp][] = [
     [' \r\n', /it is empty/],
     ['secret\n', /it has 6 characters/],
-    [Buffer.alloc(40, 0), /it looks like UTF-16|zero bytes/],
+    [Buffer.alloc(40, 0), /it looks like UTF-16|NUL bytes/],
     [Buffer.alloc(40, 0xe4), /not UTF-8/],
     [Buffer.alloc(100_000, 'a'), /too large/],
   ]
@@ -89,6 +89,6 @@ test('a folder that does not exist is empty; something that is no folder is refu
   const options = { disk, clock: new RealClock(), random: new RealRandom(), keyFile: null }
   await assert.rejects(
     call<BackupTarget>((done) => openDestination('ftp://example.org/x', options, done)),
-    /wanted a folder, or s3:/,
+    /expected a directory or s3:/,
   )
 })

@@ -35,7 +35,7 @@ describe('--addr', () => {
   test('without a host is loopback, and says so', () => {
     const { config, warnings } = resolve({ addr: ':8080' })
     assert.equal(config.host, '127.0.0.1')
-    assert.match(warnings.join(), /--addr :8080 names no host: listening on 127\.0\.0\.1 only/)
+    assert.match(warnings.join(), /--addr :8080 has no host, so this node listens on 127\.0\.0\.1 only/)
   })
 
   test('without a host is all addresses when other nodes are on other machines, with the secrets (R19)', () => {
@@ -47,13 +47,13 @@ describe('--addr', () => {
       assert.match(problem(flags, { REPLICA_NODES: replicas }), /Refusing to listen on 0\.0\.0\.0/)
       const { config, warnings } = resolve({ ...flags, insecure: 'true' }, { REPLICA_NODES: replicas })
       assert.equal(config.host, '0.0.0.0')
-      assert.match(warnings.join(), /other nodes are on other machines: listening on all addresses/)
+      assert.match(warnings.join(), /has remote nodes, so this node listens on all interfaces/)
     }
   })
 
   test('contradicts host and ports; beyond loopback it wants the secrets (R19)', () => {
-    assert.match(problem({ addr: ':8080', 'http-port': '1' }), /leave out --host and the ports/)
-    assert.match(problem({ addr: 'nonsense' }), /wanted \[host\]:port/)
+    assert.match(problem({ addr: ':8080', 'http-port': '1' }), /cannot be combined with --host/)
+    assert.match(problem({ addr: 'nonsense' }), /expected \[host\]:port/)
     assert.match(problem({ addr: '0.0.0.0:8080' }), /Refusing to listen on 0\.0\.0\.0/)
   })
 })
@@ -95,7 +95,7 @@ describe('REPLICA_NODES', () => {
       { name: '', address: 'http://node3:8000' },
     ])
     assert.deepEqual([config.hasPeerPort, config.nodeId], [false, ''])
-    assert.match(warnings.join(), /listens on 127\.0\.0\.1 only: they will not reach it/)
+    assert.match(warnings.join(), /listens only on 127\.0\.0\.1, so they cannot reach it/)
     const ports = resolve({ 'http-port': '8000', 'node-id': 'a' }, { REPLICA_NODES: OTHERS }).config
     assert.deepEqual([ports.redisPort, ports.hasPeerPort, ports.nodeId], [6379, false, 'a'])
   })
@@ -113,8 +113,8 @@ describe('REPLICA_NODES', () => {
       '[{"url":"https://a:1"}]',
       '[null]',
     ])
-      assert.match(problem({}, { REPLICA_NODES: text }), /for REPLICA_NODES: wanted the other nodes as JSON/)
-    assert.match(problem({ cluster: 'node1=a:1' }, { REPLICA_NODES: OTHERS }), /keep one/)
+      assert.match(problem({}, { REPLICA_NODES: text }), /for REPLICA_NODES: expected a JSON array of the other nodes/)
+    assert.match(problem({ cluster: 'node1=a:1' }, { REPLICA_NODES: OTHERS }), /use only one/)
   })
 
   test('a URL without a port means port 80', () => {
@@ -143,24 +143,24 @@ describe('--cluster dns:NAME', () => {
 
   test('wants the number of nodes, best an odd one; with a list the number means nothing', () => {
     const { expect: _, ...without } = found
-    assert.match(problem(without), /--cluster dns:… wants --expect/)
+    assert.match(problem(without), /--cluster dns:… requires --expect/)
     assert.match(
       problem({ ...found, expect: '0' }),
-      /Cannot use '0' for --expect: wanted a whole number from 1/,
+      /Invalid value '0' for --expect: expected an integer from 1/,
     )
     assert.match(
       resolve({ ...found, expect: '4' }).warnings.join(),
-      /A cluster of 4 survives no more failures/,
+      /A cluster of 4 nodes tolerates no more failures/,
     )
     const listed = { ...found, cluster: 'a:9090,b:9090,c:9090' }
-    assert.match(resolve(listed).warnings.join(), /--expect means something with --cluster dns:NAME only/)
+    assert.match(resolve(listed).warnings.join(), /--expect is ignored without --cluster dns:NAME/)
     assert.match(resolve({ ...found, host: '127.0.0.1' }).warnings.join(), /listens on 127\.0\.0\.1 only/)
   })
 
   test('is one name; a host may be called dns', () => {
     for (const cluster of ['dns:', 'dns:a b', 'dns:kv:0', 'dns:kv:70000', 'dns:kv,dns:kw', 'dns:kv,a:9090'])
-      assert.match(problem({ ...found, cluster }), /for --cluster: wanted .*or dns:name/, cluster)
+      assert.match(problem({ ...found, cluster }), /for --cluster: expected .*or dns:name/, cluster)
     assert.equal(dnsNameIn(resolve({ ...found, cluster: 'dns:9090' }).config.cluster), null)
-    assert.match(problem({ 'dns-servers': 'ns.example.com' }), /wanted IP addresses/)
+    assert.match(problem({ 'dns-servers': 'ns.example.com' }), /expected IP addresses/)
   })
 })

@@ -83,12 +83,12 @@ test('without it, and with 0, each part has its default', () => {
 test('too little is refused with what would be enough', () => {
   assert.equal(
     problem({ flags: { memory: '100mb' } }),
-    "Cannot use '100mb' for --memory: wanted at least 471mb",
+    "Invalid value '100mb' for --memory: expected at least 471mb",
   )
   assert.equal(
     problem({ env: { KVORUM_MEMORY: '300mb' }, file: 'memtable_bytes = "64mb"' }),
-    "Cannot use '300mb' for KVORUM_MEMORY: wanted at least 735mb, for it holds memtable_bytes (k.toml:1) as well",
+    "Invalid value '300mb' for KVORUM_MEMORY: expected at least 735mb, because it must also cover memtable_bytes (k.toml:1)",
   )
-  assert.match(problem({ flags: { memory: 'much' } }), /'much' for --memory: wanted a size from 0 to 1tb/)
+  assert.match(problem({ flags: { memory: 'much' } }), /'much' for --memory: expected a size from 0 to 1tb/)
   resolve({ flags: { memory: '471mb' } })
 })

@@ -58,7 +58,7 @@ describe('withValues', () => {
 
   test('a file that cannot be changed safely is left alone', () => {
     for (const text of ['"timeout" = 1\n', 'timeout = """\n1"""\n', 'a = """\ntimeout = 1\n"""\n']) {
-      assert.throws(() => withValues(text, new Map([['timeout', 5]])), /without changing more/)
+      assert.throws(() => withValues(text, new Map([['timeout', 5]])), /without changing other settings/)
     }
   })
 

@@ -41,7 +41,7 @@ describe('the configuration file', () => {
 
   test('in another one is named, with the line', () => {
     const { config, warnings } = resolve(Buffer.from(`# f\u00FCr alle\n${FILE}`, 'latin1'))
-    assert.match(warnings.join(), / k\.toml: line 1 is not UTF-8: .*Latin-1.*counts as U\+FFFD/)
+    assert.match(warnings.join(), / k\.toml, line 1 is not UTF-8: .*Latin-1.*is read as U\+FFFD/)
     assert.deepEqual(
       [config.nodeId, config.password, config.previousPassword],
       ['n1', 'pässword', 'p\uFFFDssword'],
@@ -51,22 +51,22 @@ describe('the configuration file', () => {
 
   test('of another format is told what TOML wants, every line of it, without what is in it', () => {
     const cases: readonly (readonly [string, RegExp])[] = [
-      ['host = 127.0.0.1', /this is TOML: put text in quotes, e\.g\. host = "127\.0\.0\.1"/],
-      ['host: 127.0.0.1', /this is TOML: put text in quotes.*with = behind the name/],
-      ['---', /this is TOML/],
-      ['{ "host": "127.0.0.1" }', /this is JSON, and TOML is wanted/],
+      ['host = 127.0.0.1', /TOML requires quotes around strings, e\.g\. host = "127\.0\.0\.1"/],
+      ['host: 127.0.0.1', /TOML requires = after the name and quotes around strings/],
+      ['---', /TOML requires/],
+      ['{ "host": "127.0.0.1" }', /must be TOML, not JSON/],
       ['host = “127.0.0.1”', /typographic quotes/],
       ["host = ‘127.0.0.1'", /typographic quotes/],
-      ['host "127.0.0.1"', /wanted a name, = and a value/],
-      ['host = "127.0.0.1";', /take the last character away/],
+      ['host "127.0.0.1"', /expected name = value/],
+      ['host = "127.0.0.1";', /remove the comma or semicolon/],
       ['; mine', /comments begin with #/],
-      ['--redis-port 7000', /wanted a name, = and a value/],
-      ['host =', /a value is missing behind the =/],
-      ['host = "127.0.0.1', /the quote at the end of the value is missing/],
-      ['insecure = True', /small letters/],
-      ['data = "C:\\kvorum"', /a \\ begins an escape: put paths in '\.\.\.'/],
-      ['host\u00A0= "127.0.0.1"', /only looks like one/],
-      ['redis_port = 1\nredis_port = 1', /in the file already/],
+      ['--redis-port 7000', /expected name = value/],
+      ['host =', /the value after = is missing/],
+      ['host = "127.0.0.1', /the closing quote is missing/],
+      ['insecure = True', /lowercase/],
+      ['data = "C:\\kvorum"', /a backslash starts an escape sequence in double quotes; put paths in single quotes/],
+      ['host\u00A0= "127.0.0.1"', /non-breaking or invisible space/],
+      ['redis_port = 1\nredis_port = 1', /already defined/],
     ]
     for (const [line, wanted] of cases) {
       const found = problems(`# a comment\n${line}\npassword = "hunter2"\n`)
@@ -86,9 +86,9 @@ describe('the configuration file', () => {
     const found = problems(
       '\nredis_port = 70000\nKVORUM_HTTP_PORT = 1\nHost_ = "x"\n[servers]\nhost = "x"\n',
     ).join('\n')
-    assert.match(found, /Cannot use '70000' for redis_port \(k\.toml:2\): wanted a port/)
-    assert.match(found, /no setting KVORUM_HTTP_PORT \(k\.toml:3\) \(did you mean http_port\?\)/)
-    assert.match(found, /no setting Host_ \(k\.toml:4\) \(did you mean host\?\)/)
+    assert.match(found, /Invalid value '70000' for redis_port \(k\.toml:2\): expected a port/)
+    assert.match(found, /Unknown setting KVORUM_HTTP_PORT \(k\.toml:3\) \(did you mean http_port\?\)/)
+    assert.match(found, /Unknown setting Host_ \(k\.toml:4\) \(did you mean host\?\)/)
     assert.match(found, /servers \(k\.toml:5\): there is no such section; settings stand above/)
   })
 
@@ -105,22 +105,22 @@ describe('the configuration file', () => {
     }
     assert.equal(resolve('backup_to = "/b"').config.backupTo, '/b')
     assert.equal(resolve('backup = { to = "/b" }').config.backupTo, '/b')
-    assert.equal(resolve('[server]\nhost = "::1"\n[backup]\nto = "/b"').config.backupTo, '/b', "in KalamDB's")
+    assert.equal(resolve('[server]\nhost = "::1"\n[backup]\nto = "/b"').config.backupTo, '/b', 'KalamDB configuration')
   })
 
   test('says where a wrong setting of [backup] stands', () => {
     const found = problems('keep = 1\n[backup]\nto = "/b"\nevery = "1"\nkep = 2\nlog = "perhaps"\n').join(
       '\n',
     )
-    assert.match(found, /no setting keep \(k\.toml:1\)/)
+    assert.match(found, /Unknown setting keep \(k\.toml:1\)/)
     assert.match(
       found,
-      /Cannot use '1' for \[backup\] every \(k\.toml:4\): wanted a time from 1s to 366d, e\.g\. 90s/,
+      /Invalid value '1' for \[backup\] every \(k\.toml:4\): expected a duration from 1s to 366d, e\.g\. 90s/,
     )
-    assert.match(found, /no setting \[backup\] kep \(k\.toml:5\) \(did you mean backup_keep\?\)/)
-    assert.match(found, /Cannot use 'perhaps' for \[backup\] log \(k\.toml:6\): wanted true or false/)
+    assert.match(found, /Unknown setting \[backup\] kep \(k\.toml:5\) \(did you mean backup_keep\?\)/)
+    assert.match(found, /Invalid value 'perhaps' for \[backup\] log \(k\.toml:6\): expected true or false/)
     const twice = problems('backup_to = "/a"\n[backup]\nto = "/b"\n').join()
-    assert.equal(twice, 'Both backup_to (k.toml:1) and [backup] to (k.toml:3) are set: keep one')
+    assert.equal(twice, 'Both backup_to (k.toml:1) and [backup] to (k.toml:3) are set: use only one')
   })
 
   test('a setting below [cluster] is no member, and its value is not told', () => {
@@ -128,7 +128,7 @@ describe('the configuration file', () => {
     assert.match(problems(`${members}password = "hunter2"\n`).join(), /password stands below \[cluster\]/)
     assert.doesNotMatch(problems(`${members}password = "hunter2"\n`).join(), /hunter2/)
     const misspelled = problems(`${members}pasword = "hunter2"\n`).join()
-    assert.match(misspelled, /^Cannot use cluster \(k\.toml:1\): wanted "host:port" for pasword$/)
+    assert.match(misspelled, /^Cannot use cluster \(k\.toml:1\): expected "host:port" for pasword$/)
     assert.match(problems(`${members}advertise_http = "db1:8080"\n`).join(), /advertise_http stands below/)
     const { config } = resolve('node_id = "data"\n[cluster]\ndata = "10.0.0.1:9090"\n')
     assert.equal(config.cluster[0]?.name, 'data', 'a node may be called as a setting')
@@ -139,9 +139,9 @@ describe('the configuration file', () => {
     for (const [line, text] of Object.entries(cases)) {
       const { config, warnings } = resolve(`${line}\n`)
       assert.equal(line.startsWith('node') ? config.nodeId : config.password, text)
-      assert.match(warnings.join(), /^\w+ \(k\.toml:1\) counts as a number, .*: put in quotes what is meant$/)
+      assert.match(warnings.join(), /^\w+ \(k\.toml:1\) is read as a number, .*\. Put it in quotes to keep it as written$/)
     }
-    assert.match(problems('data = 2026-12-23').join(), /^Cannot use data \(k\.toml:1\): put it in quotes$/)
+    assert.match(problems('data = 2026-12-23').join(), /^Cannot use data \(k\.toml:1\): put the value in quotes$/)
     for (const line of ['password = 1234', 'redis_port = 7_000', 'segment_bytes = 64e6'])
       assert.deepEqual(resolve(line).warnings, [], line)
   })
@@ -179,12 +179,12 @@ describe("a secret's file", () => {
     const { warnings } = read(Buffer.from('p\u00E4ssword', 'latin1'))
     assert.match(
       warnings.join(),
-      /^p \(KVORUM_PASSWORD_FILE\): line 1 is not UTF-8: .*Latin-1 or Windows-1252.*counts as U\+FFFD/,
+      /^p \(KVORUM_PASSWORD_FILE\): line 1 is not UTF-8: .*Latin-1 or Windows-1252.*is read as U\+FFFD/,
     )
     assert.match(problems('', { env, password: Buffer.from('secret', 'utf16le') }).join(), /UTF-16 without/)
     assert.match(problems('', { env, password: Buffer.from('\uFEFF\r\n') }).join(), /it is empty/)
     const two = problems('', { env, password: Buffer.from('hunter2\nhunter3') }).join()
-    assert.match(two, /^Cannot use the given text for p \(KVORUM_PASSWORD_FILE\): wanted one line/)
+    assert.match(two, /^Invalid value \(not shown\) for p \(KVORUM_PASSWORD_FILE\): expected one line/)
   })
 
   test('nodes that take the byte order mark for a part of the cluster secret are still understood', () => {
@@ -195,9 +195,9 @@ describe("a secret's file", () => {
   test('with blanks or quotes around the secret is warned of', () => {
     assert.match(
       read(Buffer.from('secret \r\n')).warnings.join(),
-      /^p \(KVORUM_PASSWORD_FILE\) has blanks or quotes/,
+      /^p \(KVORUM_PASSWORD_FILE\) has surrounding spaces or quotes/,
     )
-    assert.match(read(Buffer.from('"secret"\n')).warnings.join(), /^p \(KVORUM_PASSWORD_FILE\) has blanks/)
+    assert.match(read(Buffer.from('"secret"\n')).warnings.join(), /^p \(KVORUM_PASSWORD_FILE\) has surrounding spaces/)
     assert.deepEqual(read(Buffer.from('se cret\n')).warnings, [])
   })
 })
@@ -210,18 +210,18 @@ test('values are taken in any case, in other usual words, and with blanks or quo
   assert.equal(resolve('tls_redis = false').config.tlsRedis, 'off')
   assert.equal(resolve('insecure = "Yes"').config.insecure, true)
   for (const line of ['data = "C:\\temp"', 'password = "hunter\u00A02"']) {
-    assert.match(resolve(line).warnings.join(), /\(k\.toml:1\) has .* letters in it that cannot be seen/)
+    assert.match(resolve(line).warnings.join(), /\(k\.toml:1\) has .* invisible characters/)
   }
 })
 
 test('an empty password is warned of, wherever it comes from; an unset one is not', () => {
-  const empty = /The password is empty: everyone/
+  const empty = /The password is empty: anyone/
   assert.match(resolve('password = ""').warnings.join(), empty)
   assert.match(resolve('', { flags: { password: '' } }).warnings.join(), empty)
   assert.match(resolve('', { env: { KVORUM_PASSWORD: '' } }).warnings.join(), empty)
   assert.match(resolve('', { env: { KVORUM_CLUSTER_SECRET: '' } }).warnings.join(), /cluster secret is empty/)
   assert.deepEqual(resolve('# nothing').warnings, [])
-  assert.match(resolve(' \n').warnings.join(), /k\.toml is empty: nothing is set by it/)
+  assert.match(resolve(' \n').warnings.join(), /k\.toml is empty$/)
   assert.deepEqual(resolve('password = "p"', { env: { KVORUM_PASSWORD: '' } }).warnings, [])
 })
 

@@ -60,7 +60,7 @@ describe('resolveConfig', () => {
   test('unknown names are refused with the one that was meant', () => {
     assert.match(
       problems({ flags: { 'reddis-port': '1' } }),
-      /no flag --reddis-port \(did you mean --redis-port\?\)/,
+      /Unknown flag --reddis-port \(did you mean --redis-port\?\)/,
     )
     assert.match(problems({ env: { KVORUM_NODEID: 'x' } }), /KVORUM_NODEID .*did you mean KVORUM_NODE_ID\?/)
     const files = { f: 'redis-port = 1' }
@@ -69,13 +69,13 @@ describe('resolveConfig', () => {
       /redis-port \(f:1\) \(did you mean redis_port\?\)/,
     )
     // The common prefix must not make names look similar.
-    assert.equal(problems({ env: { KVORUM_FOO: 'x' } }), 'There is no setting KVORUM_FOO (environment)')
+    assert.equal(problems({ env: { KVORUM_FOO: 'x' } }), 'Unknown environment variable KVORUM_FOO')
   })
 
   test('values that do not go together are named with both', () => {
     assert.match(
       problems({ flags: { 'election-timeout-ms': '100', 'heartbeat-ms': '60' } }),
-      /Cannot use 100ms for --election-timeout-ms: wanted at least twice --heartbeat-ms, which is 60ms/,
+      /Invalid value 100ms for --election-timeout-ms: expected at least twice --heartbeat-ms, which is 60ms/,
     )
   })
 
@@ -87,9 +87,9 @@ describe('resolveConfig', () => {
 
   test('a wrong value is named together with what was wanted; all problems come at once', () => {
     const text = problems({ flags: { 'redis-port': '70000', data: '' }, env: { KVORUM_LOG_LEVEL: 'loud' } })
-    assert.match(text, /Cannot use '70000' for --redis-port: wanted a port from 0/)
-    assert.match(text, /Cannot use '' for --data: wanted the path of a folder/)
-    assert.match(text, /Cannot use 'loud' for KVORUM_LOG_LEVEL: wanted one of debug, info, warn, error/)
+    assert.match(text, /Invalid value '70000' for --redis-port: expected a port from 1/)
+    assert.match(text, /Invalid value '' for --data: expected a directory path/)
+    assert.match(text, /Invalid value 'loud' for KVORUM_LOG_LEVEL: expected one of debug, info, warn, error/)
   })
 
   test('secrets come from files too, and never show up in a message', () => {
@@ -111,7 +111,7 @@ describe('resolveConfig', () => {
     assert.deepEqual(config.cluster[1], { name: 'n2', address: '[fd00::2]:9090' })
     assert.equal(warnings.length, 2)
     for (const cluster of ['node1', 'node1=h', 'node1=h:1,node1=h:2', 'node1=h:1,n2=h:1']) {
-      assert.match(problems({ flags: { cluster } }), /wanted name=host:port pairs/)
+      assert.match(problems({ flags: { cluster } }), /expected name=host:port pairs/)
     }
     assert.match(
       problems({ flags: { cluster: 'n2=h:1' } }),
@@ -122,7 +122,7 @@ describe('resolveConfig', () => {
   test('a host is one without its port, an IPv6 address with or without brackets', () => {
     assert.equal(resolve({ flags: { host: '[::1]' } }).config.host, '::1')
     for (const host of ['127.0.0.1:6379', 'http://127.0.0.1', '[::1]:6379', 'fe80::1%eth0']) {
-      assert.match(problems({ flags: { host } }), /wanted a host name or an IP address, without a port/)
+      assert.match(problems({ flags: { host } }), /expected a host name or an IP address, without a port/)
     }
   })
 
@@ -143,31 +143,31 @@ describe('resolveConfig', () => {
       assert.equal(config.backupEvery, seconds * 1000, text)
     }
     for (const text of ['', '60', 'h', '1.5h', '0s', '400d', '1w', '-1h', '1h30']) {
-      assert.match(problems({ flags: { 'backup-every': text } }), /wanted a time from 1s to 366d/, text)
+      assert.match(problems({ flags: { 'backup-every': text } }), /expected a duration from 1s to 366d/, text)
     }
   })
 
   test('backups do not lie in the folder that they are to survive', () => {
     for (const to of ['d', './d/', 'd/backups', 'x/../d/y']) {
       const text = problems({ flags: { data: './d', 'backup-to': to } })
-      assert.match(text, /for --backup-to: it lies in the data folder \.\/d, and whatever destroys that/, to)
+      assert.match(text, /for --backup-to: it is inside the data directory \.\/d, so the backups would be lost/, to)
     }
     for (const to of ['.', 'dd', '..d', '/d', 's3://d/y'])
       resolve({ flags: { data: './d', 'backup-to': to } })
     assert.match(
       problems({ flags: { 'backup-to': 'ftp://d/y' } }),
-      /'ftp:\/\/d\/y' for --backup-to: wanted the path/,
+      /'ftp:\/\/d\/y' for --backup-to: expected a directory path/,
     )
     assert.match(
       problems({ flags: { 'backup-to': 's3://key:hid/den@bucket/y' } }),
-      /'s3:\/\/\*\*\*@bucket\/y' for --backup-to: wanted the path/,
+      /'s3:\/\/\*\*\*@bucket\/y' for --backup-to: expected a directory path/,
     )
   })
 
   test('settings of backups that are not made are warned of', () => {
     const { warnings } = resolve({ flags: { 'backup-keep': '3' }, env: { KVORUM_BACKUP_LOG: 'on' } })
     assert.deepEqual(warnings, [
-      'No backups are made without --backup-to: --backup-keep, KVORUM_BACKUP_LOG has no effect',
+      'Scheduled backups are off because --backup-to is not set. Ignoring --backup-keep, KVORUM_BACKUP_LOG',
     ])
   })
 
@@ -194,12 +194,12 @@ describe('TLS settings', () => {
   const pair = { 'tls-cert': 'c', 'tls-key': 'k' }
 
   test('certificate and key belong together; what verifies others wants an authority', () => {
-    assert.match(problems({ flags: { 'tls-cert': 'c' } }), /belong together/)
-    assert.match(problems({ flags: { 'tls-key': 'k' } }), /belong together/)
-    assert.match(problems({ flags: pair }), /TLS between nodes wants --tls-ca.*or --tls-peer off/)
+    assert.match(problems({ flags: { 'tls-cert': 'c' } }), /must be set together/)
+    assert.match(problems({ flags: { 'tls-key': 'k' } }), /must be set together/)
+    assert.match(problems({ flags: pair }), /TLS between nodes requires --tls-ca.*or use --tls-peer off/)
     assert.match(
       problems({ flags: { ...pair, 'tls-peer': 'off', 'tls-clients': 'optional' } }),
-      /--tls-clients optional wants --tls-ca/,
+      /--tls-clients optional requires --tls-ca/,
     )
     resolve({ flags: { ...pair, 'tls-peer': 'off' } })
     const { config } = resolve({ flags: { ...pair, 'tls-ca': 'a' } })

@@ -76,9 +76,9 @@ describe("KalamDB's server.toml", () => {
   })
 
   test('names once what has no meaning here', () => {
-    const named = resolve(FILE).warnings.filter((text) => text.includes('Without a meaning'))
+    const named = resolve(FILE).warnings.filter((text) => text.includes('These settings are ignored'))
     assert.deepEqual(named, [
-      "server1.toml is in KalamDB's form. Without a meaning here: transaction_timeout_secs, [server] workers, " +
+      "server1.toml is a KalamDB configuration file. These settings are ignored: transaction_timeout_secs, [server] workers, " +
         '[storage.rocksdb] block_cache_size, [cluster] user_shards',
     ])
   })
@@ -99,11 +99,11 @@ describe("KalamDB's server.toml", () => {
     }
     assert.match(
       problems(FILE.replace('8080', '80800')),
-      /Cannot use '80800' for server\.port \(server1\.toml\)/,
+      /Invalid value '80800' for server\.port \(server1\.toml\)/,
     )
     assert.match(problems('[server]\nhost = "0.0.0.0"\n'), /Refusing to listen on 0\.0\.0\.0/)
     const wrong = problems(FILE.replace('"hunter2"', '"hunter2\\nhunter3"'))
-    assert.match(wrong, /Cannot use the given text for authentication\.root_password/)
+    assert.match(wrong, /Invalid value \(not shown\) for authentication\.root_password/)
   })
 
   test('stands in deploy/kalamdb for each of three nodes, all of it with a meaning', () => {

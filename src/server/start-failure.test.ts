@@ -33,7 +33,7 @@ test('a port in use is reported with its setting and the way out', async (t) => 
   const { port } = holder.address() as AddressInfo
   const error = await listen('127.0.0.1', port)
   const text = (config: Partial<FailingConfig>): string => startFailure(error, { ...usual, ...config })
-  const inUse = `another process uses that port; stop it, or take another port (EADDRINUSE)`
+  const inUse = `the port is in use by another process; stop that process, or choose another port (EADDRINUSE)`
   assert.equal(text({ redisPort: port }), `Cannot listen on 127.0.0.1:${port} (--redis-port): ${inUse}`)
   assert.equal(text({ httpPort: port }), `Cannot listen on 127.0.0.1:${port} (--http-port): ${inUse}`)
   assert.equal(text({ peerPort: port }), `Cannot listen on 127.0.0.1:${port} (--peer-port): ${inUse}`)
@@ -45,7 +45,7 @@ test('an address that is not of this machine is reported as --host', async () =>
   const error = await listen('192.0.2.1', 0)
   assert.match(
     startFailure(error, { ...usual, host: '192.0.2.1' }),
-    /^Cannot listen on 192.0.2.1.* \(--host\): it is no/,
+    /^Cannot listen on 192.0.2.1.* \(--host\): the address does not belong/,
   )
 })
 
@@ -54,7 +54,7 @@ test('a data folder that cannot be made is reported with what is in its way', as
   writeFileSync(join(folder, 'file'), '')
   for (const data of [join(folder, 'file'), join(folder, 'file', 'deep')]) {
     const text = startFailure(await makeFolder(data), { ...usual, data })
-    assert.ok(text.startsWith(`Cannot use ${data} (--data): a file is in its place (`), text)
+    assert.ok(text.startsWith(`Cannot use ${data} (--data): the path is not a directory (`), text)
   }
 })
 
@@ -65,7 +65,7 @@ test('below a folder that takes no folders, making one ends', {
   const text = startFailure(await makeFolder(data), { ...usual, data })
   assert.match(
     text,
-    /^Cannot use \/proc\/kvorum\/data \(--data\): it does not exist and cannot be made there/,
+    /^Cannot use \/proc\/kvorum\/data \(--data\): it does not exist and cannot be created/,
   )
 })
 

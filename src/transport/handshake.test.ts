@@ -211,7 +211,7 @@ test('R7: nodes without a common protocol version refuse each other', () => {
     side('accepted', hello('node2', { versionMin: 2, versionMax: 2 })),
   )
   const reason =
-    'no common protocol version: 2 here, 3-5 at node1; stop all nodes and start them with one version of kvorum'
+    'no common protocol version: 2 here, 3-5 at node1; stop all nodes and start them with the same version of Kvorum'
   assert.deepEqual(outcome.acceptor, { kind: 'refuse', reason })
 })
 
@@ -224,7 +224,7 @@ test('R8: who is refused, and why', () => {
     [{ name: 'node3' }, 'node2', 'expected node2, found node3'],
     [{ name: 'node1', bootId: 'another' }, '', 'two nodes are named node1'],
     [{ name: 'node9', bootId: own.bootId }, '', 'node1 reached itself'],
-    [{ name: 'node2', hasSecret: true }, '', 'node2 wants a cluster secret'],
+    [{ name: 'node2', hasSecret: true }, '', 'node2 requires a cluster secret'],
   ]
   for (const [changes, expectedName, reason] of cases) {
     assert.equal(refusalOf(own, hello(changes.name, changes), expectedName), reason)

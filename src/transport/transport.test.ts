@@ -334,7 +334,7 @@ test('R7: programs whose protocol versions overlap talk to each other; those wit
   world.world.runUntil(() => old.refusals.length > 0 && next.refusals.length > 0, 'both are told')
   assert.match(
     old.refusals.join(),
-    /no common protocol version: .*3-4.*; stop all nodes and start them with one version/,
+    /no common protocol version: .*3-4.*; stop all nodes and start them with the same version/,
   )
   assert.ok(!old.reaches(next) && !next.reaches(old))
 })

@@ -188,8 +188,8 @@ async function listen(t: TestContext, use: (socket: Socket) => void): Promise<nu
 test('what is wrong is named, and nothing is made there', async (t) => {
   writeFileSync(join(folder, 'file'), 'text')
   for (const [args, status, said] of [
-    [['--to', 'file'], 2, /Cannot use .*\/file: a file is in its place/],
-    [['--to', 'file/below'], 2, /Cannot use .*\/file\/below: a file is in its place/],
+    [['--to', 'file'], 2, /Cannot use .*\/file: the path is not a directory/],
+    [['--to', 'file/below'], 2, /Cannot use .*\/file\/below: the path is not a directory/],
     [['--to', ''], 2, /No backup destination was given\n {2}try: kvorum backup --to DIR/],
     [[], 2, /No backup destination was given/],
     [['--to', 'none', '--key-file', 'missing'], 2, /Cannot use the key file missing: /],

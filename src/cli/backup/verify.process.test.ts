@@ -80,10 +80,10 @@ test('a missing, wrong or needless key is told with the name of a file', async (
   const other = join(folder, 'other')
   writeFileSync(other, KEY.toUpperCase())
   const cases = [
-    ['secret', [], /backup is encrypted: name its key file/],
-    ['secret', ['--key-file', other], /backup is encrypted with another key/],
-    ['plain', ['--key-file', keyFile], /backup is not encrypted: leave out the key file/],
-    ['plain', ['--key-file', join(folder, 'plain')], /Cannot use the key file .*: it is a folder/],
+    ['secret', [], /backup is encrypted: specify its key file/],
+    ['secret', ['--key-file', other], /backup is encrypted with a different key/],
+    ['plain', ['--key-file', keyFile], /backup is not encrypted: omit the key file/],
+    ['plain', ['--key-file', join(folder, 'plain')], /Cannot use the key file .*: it is a directory/],
   ] as const
   for (const [name, flags, message] of cases) {
     for (const subcommand of ['list', 'verify'] as const) {

@@ -125,8 +125,8 @@ test('an authority that was put there by hand is looked at before it signs', asy
       rsa.export({ type: 'pkcs8', format: 'pem' }),
       /ca\.key has type rsa, but an elliptic-curve \(EC\) key is required/,
     ],
-    [newKey(), /ca\.key does not belong to the certificate/],
-    [cert, /no private key in PEM form in ca\.key: it holds a certificate/],
+    [newKey(), /ca\.key does not match the certificate/],
+    [cert, /No private key in PEM format found in ca\.key: it contains a certificate/],
   ] as const
   for (const [content, wanted] of refusals) {
     writeFileSync(join(own, 'ca.key'), content)

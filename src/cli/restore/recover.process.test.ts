@@ -40,7 +40,7 @@ test('two of three are lost under load: the third goes on with every write that 
     assert.match(survivor.output, /--cluster names n\d, n\d, which are not members/)
 
     for (const node of [leader, other]) node.start()
-    await until('the old members to be told', () => /other cluster: /.test(survivor.output + other.output))
+    await until('the old members to be told', () => /different cluster: /.test(survivor.output + other.output))
     await cluster.leader([leader, other])
     const { peers, clusterId } = await survivor.status()
     assert.equal(peers.length, 1)

@@ -148,7 +148,7 @@ test('damaged, cut and encrypted backups are refused by the name of the file, an
     assert.match((await restore(destination, letters)).stderr, /is not empty: it holds letter.txt/)
     assert.deepEqual(readdirSync(letters), ['letter.txt'])
     truncateSync(table, 1_000)
-    assert.match(await refused(), new RegExp(`${table} at offset 1000: .*cut short`))
+    assert.match(await refused(), new RegExp(`${table} at offset 1000: .*truncated`))
     writeFileSync(table, Buffer.alloc(1_000_000))
     assert.match(await refused(), new RegExp(`${table} at offset \\d+: `))
     const backup = join(destination, must(readdirSync(destination).find(isBackup), 'backup'))

@@ -29,7 +29,7 @@ test('a reply that does not come in time gives the connection up', async (t) => 
   const { lines, asked, close } = await openPair()
   t.mock.timers.enable({ apis: ['setTimeout'] })
   const late = assert.rejects(lines.ask('STATUS', LIMIT_MS), (error) => {
-    return error instanceof LineError && error.sent && /no answer within/.test(error.message)
+    return error instanceof LineError && error.sent && /no response within/.test(error.message)
   })
   await asked
   t.mock.timers.tick(LIMIT_MS - 1)

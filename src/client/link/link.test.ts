@@ -161,7 +161,7 @@ test('addresses are read as people write them, and their passwords are shown now
   ]) {
     assert.throws(
       () => settingsOf(wrong, {}),
-      (error: Error) => /HTTP port/.test(error.message) && !/secret/.test(error.message),
+      (error: Error) => /HTTP address/.test(error.message) && !/secret/.test(error.message),
     )
   }
   assert.throws(() => settingsOf([], {}), TypeError)

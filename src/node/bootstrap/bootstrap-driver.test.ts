@@ -58,7 +58,7 @@ test('R8: nodes that start within 2 s of each other warn of nobody; one that sta
   world.world.runFor(600)
   for (const node of [first, second]) {
     assert.equal(node.warnings.length, 1)
-    assert.match(node.warnings[0] ?? '', /^node3 at .* has not answered; start it/)
+    assert.match(node.warnings[0] ?? '', /^node3 at .* has not responded; start it/)
   }
 })
 
@@ -148,7 +148,7 @@ test('R8: nodes with different lists never form, and each says why', () => {
     assert.equal(node.result, null)
     assert.ok(node.driver.status().reasons.length > 0)
   }
-  assert.match(one.driver.status().reasons[0] ?? '', /another --cluster list/)
+  assert.match(one.driver.status().reasons[0] ?? '', /a different --cluster list/)
 })
 
 test('R8: a disk that fails delays formation and nothing else', () => {

@@ -297,7 +297,7 @@ test('R8: while one is missing nothing forms; it is named with the remedy', () =
     state: 'gathering',
     waitingFor: ['node3'],
     reasons: [
-      "node3 at node3:9090 has not answered; start it, or start with fewer nodes and use 'kvorum node add'",
+      "node3 at node3:9090 has not responded; start it, or bootstrap with fewer nodes and add it later with 'kvorum node add'",
     ],
   })
   assert.deepEqual(bootstrapStatus(formation, 60_000).waitingFor, ['node2', 'node3'])
@@ -311,7 +311,7 @@ test('R8: nodes started with different lists say so and do not form', () => {
   formation.receive(infoOf(member('node3')), said({ list: listOf('node2', 'node3') }), 0)
   const { waitingFor, reasons } = bootstrapStatus(formation, 0)
   assert.deepEqual(waitingFor, ['node3'])
-  assert.match(reasons[0] ?? '', /another --cluster list \(node2=node2:9090,node3=node3:9090\)/)
+  assert.match(reasons[0] ?? '', /a different --cluster list \(node2=node2:9090,node3=node3:9090\)/)
 })
 
 test('R8: a node that finds its cluster formed without it waits to be added, or replaced', () => {
@@ -369,7 +369,7 @@ test('R8: a node does not agree to a set when another has agreed to a different 
   formation.receive(infoOf(member('node2')), said({ state: 'accepted', clusterId }), 0)
   formation.receive(infoOf(member('node3')), said({}), 0)
   assert.ok(formation.takeOutputs().every((output) => output.kind === 'announce'))
-  assert.match(bootstrapStatus(formation, 0).reasons[0] ?? '', /empty their data folders/)
+  assert.match(bootstrapStatus(formation, 0).reasons[0] ?? '', /empty their data directories/)
 })
 
 test('R8: a founder that lost its data before the cluster formed is named, and so is the way out', () => {
@@ -380,7 +380,7 @@ test('R8: a founder that lost its data before the cluster formed is named, and s
   formation.receive(infoOf(member('node3', 'wiped')), said({}), 0)
   const { state, waitingFor, reasons } = bootstrapStatus(formation, 0)
   assert.deepEqual([state, waitingFor], ['accepted', ['node3']])
-  assert.match(reasons[0] ?? '', /empty their data folders and start them again/)
+  assert.match(reasons[0] ?? '', /empty their data directories and start them again/)
 })
 
 test('R8: a --cluster list is compared with the configuration', () => {
@@ -392,9 +392,9 @@ test('R8: a --cluster list is compared with the configuration', () => {
   assert.deepEqual(compareClusterFlag(listOf('node9'), [], self), none)
   const unknown = compareClusterFlag(listOf(...three, 'node4'), members, self)
   assert.equal(unknown.refusal, null)
-  assert.match(unknown.warnings[0] ?? '', /node4, which is not a member; use 'kvorum node add'/)
+  assert.match(unknown.warnings[0] ?? '', /node4, which is not a member; run 'kvorum node add'/)
   const moved = compareClusterFlag([{ name: 'node2', address: 'elsewhere:1' }], members, self)
-  assert.match(moved.warnings[0] ?? '', /knows it at node2:9090/)
+  assert.match(moved.warnings[0] ?? '', /registered address is node2:9090/)
   const removed = compareClusterFlag(listOf(...three), members, member('node1', 'wiped'))
   assert.match(
     removed.refusal ?? '',
@@ -403,7 +403,7 @@ test('R8: a --cluster list is compared with the configuration', () => {
   const gone = compareClusterFlag(listOf(...three), [member('node2'), member('node3')], self)
   assert.match(gone.refusal ?? '', /'kvorum node add node1 HOST:PORT'/)
   const single = compareClusterFlag(listOf(...three), [self], self)
-  assert.match(single.refusal ?? '', /single-node database.*'kvorum node add'/)
+  assert.match(single.refusal ?? '', /single-node cluster.*'kvorum node add'/)
   assert.deepEqual(compareClusterFlag(listOf('node1'), [self], self), none)
   const former = [{ name: 'node2' }]
   const alone = compareClusterFlag(listOf(...three), [self], self, former)

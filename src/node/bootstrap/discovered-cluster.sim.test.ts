@@ -107,7 +107,7 @@ test('R8: more nodes than expected form nothing, and say so; the right number do
   assert.ok(!nodes.some(isFormed))
   assert.match(
     nodes[0]?.reasons ?? '',
-    /4 nodes are at kv \(node-a, node-b, node-c, node-d\) and --expect says 3: stop those that are too many/,
+    /found 4 nodes at kv \(node-a, node-b, node-c, node-d\), but --expect is 3; stop the extra nodes/,
   )
   world.host('d').crash()
   world.world.runUntil(() => nodes.slice(0, 3).every(isFormed), 'formed')
@@ -120,7 +120,7 @@ test('R8: a node that is missing is told by number, with what DNS has', () => {
   world.world.runFor(3_000)
   assert.match(
     first.reasons,
-    /1 of 3 nodes were found at kv \(node-a\); start the others; DNS has no record of kv yet/,
+    /found 1 of 3 nodes at kv \(node-a\); start the others; DNS has no record for kv yet/,
   )
   assert.deepEqual(first.warnings, [], 'records take their time')
   world.network.names.set('kv', { hosts: three })
@@ -129,7 +129,7 @@ test('R8: a node that is missing is told by number, with what DNS has', () => {
   for (const node of [first, second])
     assert.match(
       node.reasons,
-      /^2 of 3 nodes were found at kv \(node-a, node-b\); nobody answers at c:9090; start/,
+      /^found 2 of 3 nodes at kv \(node-a, node-b\); no node responds at c:9090; start/,
     )
   assert.ok(first.warnings.length > 0)
 })
@@ -145,7 +145,7 @@ test('R8: nodes for which DNS has different nodes form nothing, and name each ot
   assert.ok(!nodes.some(isFormed))
   assert.match(
     nodes[0]?.reasons ?? '',
-    /node-c finds other nodes at kv than node-a \(node-a, node-b, node-c\)/,
+    /node-c found a different set of nodes at kv than node-a did \(node-a, node-b, node-c\)/,
   )
 })
 
@@ -207,7 +207,7 @@ test('R8: one expected node forms its cluster as soon as DNS has it', () => {
   assert.ok(!node.isBootstrapped)
   assert.match(
     node.reasons,
-    /^no address at kv leads to node-a: its record is missing, or .*; DNS has no record of kv/,
+    /^no address at kv leads to node-a: its record is missing, or .*; DNS has no record for kv/,
   )
   world.network.names.set('kv', { hosts: ['a'] })
   world.world.runUntil(() => node.isBootstrapped, 'formed')

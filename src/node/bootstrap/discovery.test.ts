@@ -41,7 +41,7 @@ test('while a service cannot be asked for, its hosts do not take its place', () 
   pass(1_000)
   names.failure = 'ETIMEOUT'
   assert.deepEqual(pass(120_000), ['kv-1.kv:9090'], 'a failure is no answer')
-  assert.match(discovery.problem, /DNS failed \(ETIMEOUT\) when it was asked for kv: .*name servers/)
+  assert.match(discovery.problem, /the DNS lookup of kv failed \(ETIMEOUT\) .*DNS servers/)
   names.failure = ''
   pass(10_000)
   assert.equal(discovery.problem, '')
@@ -50,7 +50,7 @@ test('while a service cannot be asked for, its hosts do not take its place', () 
 test('an address that is not named any more is kept for a while; a name without records is normal', () => {
   const { names, pass, discovery } = fixture()
   assert.deepEqual(pass(1_000), [])
-  assert.match(discovery.problem, /no record of kv yet/)
+  assert.match(discovery.problem, /no record for kv yet/)
   names.set('kv', { hosts: ['10.0.0.1', '10.0.0.2'] })
   assert.equal(pass(6_000).length, 2)
   names.set('kv', { hosts: ['10.0.0.3'] })

@@ -76,7 +76,7 @@ test('R8: nothing forms while an address does not answer, and the address is nam
   world.world.runFor(8_000)
   for (const node of nodes) {
     assert.equal(node.result, null)
-    assert.match(node.reasons, /nobody has answered at c:9090/)
+    assert.match(node.reasons, /no node has responded at c:9090/)
   }
   const last = launch(world, 'c', others('c'))
   world.world.runUntil(() => [...nodes, last].every(isFormed), 'formed')
@@ -91,7 +91,7 @@ test('R8: nodes whose lists name other nodes never form, and say so', () => {
   ]
   world.world.runFor(10_000)
   assert.ok(!nodes.some(isFormed))
-  assert.match(nodes[0]?.reasons ?? '', /node-c was started with a list of other nodes/)
+  assert.match(nodes[0]?.reasons ?? '', /node-c was started with a different list of nodes/)
 })
 
 test('R8: with two nodes of one name nothing forms, and each node says what it waits for', () => {
@@ -102,8 +102,8 @@ test('R8: with two nodes of one name nothing forms, and each node says what it w
   // Expensive to simulate: the two keep displacing each other's connections.
   world.world.runFor(1_500)
   assert.ok(!nodes.some(isFormed))
-  assert.match(nodes[0]?.reasons ?? '', /node-b has not found all nodes of its list yet/)
-  assert.match(nodes[1]?.reasons ?? '', /nobody has answered at c:9090/)
+  assert.match(nodes[0]?.reasons ?? '', /node-b has not yet found all nodes in its list/)
+  assert.match(nodes[1]?.reasons ?? '', /no node has responded at c:9090/)
 })
 
 test('R8: nodes that crash while they learn and agree form one cluster in the end', () => {

@@ -161,9 +161,9 @@ test('a backup cannot lead out of the folder, and one of a later version is refu
   const nodes = [{ name: '', folder: '/data', peerAddress: '' }]
   const { head } = backup
   backup.head = { ...head, node: '../../etc/x' }
-  assert.throws(() => restoreOn(machine, backup, { nodes }), /it names no node that could be/)
+  assert.throws(() => restoreOn(machine, backup, { nodes }), /it contains an invalid node name/)
   backup.head = { ...head, engineLevel: 99, version: '9.0' }
-  assert.throws(() => restoreOn(machine, backup, { nodes }), /made by kvorum 9.0 and has engine level 99/)
+  assert.throws(() => restoreOn(machine, backup, { nodes }), /taken by Kvorum 9.0 at cluster version 99/)
   assert.deepEqual(machine.sim.disk.folders.paths(), [])
 })
 
@@ -187,7 +187,7 @@ test('what an interrupted restore has left takes no room from the next one', () 
     assert.throws(
       () => restoreOn(machine, backup, { nodes }),
       ({ message }: Error) => {
-        wanted = Number(/ENOSPC: .* and the backup needs (\d+)/.exec(message)?.[1])
+        wanted = Number(/ENOSPC: .* but the backup needs (\d+)/.exec(message)?.[1])
         return wanted > 0
       },
     )

@@ -81,7 +81,7 @@ test('the survivor of three goes on with all that was acknowledged, and starts w
   assert.equal(clusterId, must(recovered, 'answer').clusterId)
   assert.notEqual(clusterId, surveys[0]?.clusterId)
   assertWhole(cluster, survivor)
-  assert.match(cluster.notes.join('\n'), /--cluster names .*, which are not members/)
+  assert.match(cluster.notes.join('\n'), /--cluster lists .*, which are not members/)
 })
 
 test('R8: old members that start again neither reach the new cluster nor are reached; emptied they join', () => {
@@ -99,7 +99,7 @@ test('R8: old members that start again neither reach the new cluster nor are rea
     'two of three are a majority of the old cluster',
   )
   assert.match(cluster.run(survivor, ['get', 'k0']), /0 0 new/)
-  assert.match(cluster.notes.join('\n'), /other cluster: /)
+  assert.match(cluster.notes.join('\n'), /different cluster: /)
   for (const machine of [first, second]) {
     machine.wipe()
     machine.start()

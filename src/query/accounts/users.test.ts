@@ -43,7 +43,7 @@ test('mistakes are named', async () => {
     'CREATE USER ann': /PASSWORD .* is missing/,
     "CREATE USER ann PASSWORD ''": /not empty/,
     "CREATE USER ann PASSWORD 'x' ROLE king": /Unknown role 'king'/,
-    "CREATE USER 'a b' PASSWORD 'x'": /no spaces/,
+    "CREATE USER 'a b' PASSWORD 'x'": /cannot contain spaces/,
     "CREATE USER root PASSWORD 'x'": /--password/,
     "CREATE USER ann WITH OAUTH '{}'": /WITH OAUTH is not supported/,
     "ALTER USER root SET PASSWORD 'x'": /--password/,

@@ -85,6 +85,6 @@ test('an older program is told both levels and the remedy', () => {
   assert.equal(olderBinaryError(peer, 1), null)
   assert.match(
     olderBinaryError(peer, 2) ?? '',
-    /level 1, the cluster is at 2: start n2 with the version of the other/,
+    /up to 1, but the cluster is at version 2; upgrade n2 to the Kvorum version of the other/,
   )
 })

@@ -137,7 +137,7 @@ test('leadership is not handed to a member that does not answer, and writes do n
   perform({ kind: 'transferLeader', to: 'node3' })
   for (let nowMs = 0; nowMs <= 2_100; nowMs += 50) membership.tick(nowMs)
   assert.deepEqual(steps, [])
-  assert.match(results[0] ?? '', /^node3 must be up to date, reachable/)
+  assert.match(results[0] ?? '', /^leadership was not transferred in time; node3 must be up to date, be reachable/)
 })
 
 test('a moment without a sign of life does not refuse a transfer', () => {
@@ -171,8 +171,8 @@ test('stepping down is no transfer: another one must lead', () => {
   }
   assert.equal(ends('node2', 2), null)
   assert.equal(ends(null, 2), null)
-  assert.match(ends('node2', 3) ?? '', /^node3 leads now, and not node2/)
-  assert.match(ends(null, 0) ?? '', /no other leader is known/)
+  assert.match(ends('node2', 3) ?? '', /^node3 became the leader instead of node2/)
+  assert.match(ends(null, 0) ?? '', /no new leader is known/)
 })
 
 test('a learner can be removed even when there is only one voter, which cannot', () => {
@@ -189,7 +189,7 @@ test('a request that comes again while it is carried out is answered with the fi
   perform({ kind: 'removeNode', name: 'node3' })
   perform({ kind: 'removeNode', name: 'node2' })
   assert.equal(results.length, 1)
-  assert.match(results[0] ?? '', /^another membership change is under way/)
+  assert.match(results[0] ?? '', /^another membership change is in progress/)
   configuration.applied({ steps: [{ kind: 'remove', peer: 3 }], members: [] }, confState(1, 2))
   membership.tick(0)
   assert.deepEqual(results.slice(1), [null, null])
@@ -203,7 +203,7 @@ test('a new leader is asked again for all nodes that learn already, and takes no
     membership.request({ kind: 'addNode', name, peerAddress: `${name}:9090` }, (answer) =>
       answers.push(`${name}: ${answer}`),
     )
-  assert.deepEqual(answers, ['node6: another membership change is under way; try again when it is done'])
+  assert.deepEqual(answers, ['node6: another membership change is in progress; try again when it has finished'])
 })
 
 test('a removal that is done is not done again; one of a name that never was a member is a mistake', () => {
@@ -243,8 +243,8 @@ test('a node is waited for as long as it gets more of the snapshot, and no longe
   })
   assert.deepEqual(end, [
     661_000,
-    'node4 at node4:9090 did not become a member: it has 200000 of 1000000 bytes and got no more for a minute; ' +
-      'its log may say why',
+    'node4 at node4:9090 did not become a member: it received 200000 of 1000000 bytes and then made no progress for a minute; ' +
+      'check its log',
   ])
 })
 
@@ -275,7 +275,7 @@ test('while a node learns, other changes are made; one that is removed is not wa
   connected.length = 0
   configuration.applied({ steps: [], members: [] }, confState(1, 2, 3))
   run(3_000)
-  assert.deepEqual([others, answers], [[null], ['node4 was removed before it had learned all data']])
+  assert.deepEqual([others, answers], [[null], ['node4 was removed before it had caught up']])
 })
 
 test('who says how long it waits is told by then how much the node has', () => {
@@ -302,11 +302,11 @@ test('a join that cannot begin ends after a minute, and says why', () => {
   }
   assert.match(
     ends(null),
-    /^node5 at there:9090 did not become a member: no node of that name answers there;/,
+    /^node5 at there:9090 did not become a member: no node with that name responds;/,
   )
   assert.match(
     ends({ name: 'node5', peerId: 5, clusterId: '', engineLevel: 1 }),
-    /: it was invited and does not come;/,
+    /: it was invited but has not joined;/,
   )
   assert.match(
     ends({ name: 'node3', peerId: 3, clusterId: 'cluster', engineLevel: 1 }),

@@ -254,18 +254,18 @@ test('uploads that were left behind are ended by their age, and only those of th
 test('what is missing or wrong in the settings is named', () => {
   const keys = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' }
   const cases = [
-    ['s3://bucket', { ...keys }, /AWS_ENDPOINT_URL_S3 .* or AWS_REGION .* neither is set/],
+    ['s3://bucket', { ...keys }, /set AWS_REGION .* or AWS_ENDPOINT_URL_S3/],
     ['s3://bucket', { AWS_REGION: 'eu-west-1', AWS_ACCESS_KEY_ID: 'id' }, /AWS_SECRET_ACCESS_KEY is not set/],
     ['s3://bucket', { AWS_REGION: 'eu-west-1' }, /AWS_ACCESS_KEY_ID is not set/],
-    ['s3://bucket', { ...keys, AWS_ENDPOINT_URL: 'store:9000' }, /wants an address such as/],
+    ['s3://bucket', { ...keys, AWS_ENDPOINT_URL: 'store:9000' }, /must be a URL without credentials/],
     [
       's3://bucket',
       { ...keys, AWS_ENDPOINT_URL: 'http://id:hidden@store' },
-      /^(?!.*hidden).*wants an address such as/,
+      /^(?!.*hidden).*must be a URL without credentials/,
     ],
-    ['s3://id:hid/den@bucket', { ...keys }, /^(?!.*den).*wanted s3:\/\/BUCKET\/PREFIX/],
-    ['s3://', { ...keys, AWS_REGION: 'x' }, /wanted s3:\/\/BUCKET\/PREFIX/],
-    ['s3://bucket/a/../b', { ...keys, AWS_REGION: 'x' }, /wanted s3:\/\/BUCKET\/PREFIX/],
+    ['s3://id:hid/den@bucket', { ...keys }, /^(?!.*den).*expected s3:\/\/BUCKET\/PREFIX/],
+    ['s3://', { ...keys, AWS_REGION: 'x' }, /expected s3:\/\/BUCKET\/PREFIX/],
+    ['s3://bucket/a/../b', { ...keys, AWS_REGION: 'x' }, /expected s3:\/\/BUCKET\/PREFIX/],
   ] as const
   for (const [url, environment, message] of cases)
     assert.throws(() => s3Settings(url, environment), message, url)

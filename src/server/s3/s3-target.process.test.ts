@@ -137,18 +137,18 @@ describe('backups in a bucket', { skip: skipWithoutS3() }, () => {
     const wrong = { ...server.environment, AWS_SECRET_ACCESS_KEY: 'wrong' }
     await assert.rejects(names(open('s3://backups', undefined, wrong), ''), {
       code: 'REFUSED',
-      message: /refuses the request for backups: SignatureDoesNotMatch\. /,
+      message: /rejected the request for bucket backups: SignatureDoesNotMatch\. /,
     })
     await assert.rejects(names(open('s3://none'), ''), {
       code: 'NO_BUCKET',
-      message: /^There is no bucket none at /,
+      message: /^Bucket none does not exist at /,
     })
     await assert.rejects(write(open('s3://none'), 'a', Buffer.from('x')), { code: 'NO_BUCKET' })
     const nobody = `http://127.0.0.1:${await freePorts(1)}`
     const away = { ...server.environment, AWS_ENDPOINT_URL_S3: nobody }
     await assert.rejects(names(open('s3://backups', HASTE, away), ''), {
       code: 'UNREACHABLE',
-      message: /^No answer from http:\/\/127\.0\.0\.1:\d+: .*ECONNREFUSED/,
+      message: /^No response from http:\/\/127\.0\.0\.1:\d+: .*ECONNREFUSED/,
     })
   })
 

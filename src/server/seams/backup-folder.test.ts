@@ -64,7 +64,7 @@ test('nothing is read, written or removed behind a link that leads out of the pl
   symlinkSync(`${root}/other/secret`, `${root}/place/link`)
   symlinkSync(`${root}/other`, `${root}/place/tables`)
   assert.deepEqual(await list(''), ['a 1'])
-  const refusal = { code: 'LINK', message: /is a link to/ }
+  const refusal = { code: 'LINK', message: /is a symbolic link to/ }
   await assert.rejects(list('tables/'), refusal)
   for (const name of ['link', 'tables/secret'])
     await assert.rejects(
@@ -86,7 +86,7 @@ test('nothing is read, written or removed behind a link that leads out of the pl
 test('a place that must exist is not made', async () => {
   const options = { disk, clock: new RealClock(), random: new RealRandom(), mustExist: true }
   target = directoryTarget({ ...options, folder: `${root}/mount/backups` })
-  const refusal = { code: 'ENOENT', message: /^There is no folder .*backups: make it/ }
+  const refusal = { code: 'ENOENT', message: /^The directory .*backups does not exist: create it/ }
   await assert.rejects(list(''), refusal)
   await assert.rejects(write('tables/a', 'x'), refusal)
   assert.deepEqual(readdirSync(root), [])

@@ -95,7 +95,7 @@ test('a process that stands still keeps its folder', async (t) => {
   const holder = new Rival(t, folder)
   assert.equal(await holder.answer, 'locked')
   holder.process.kill('SIGSTOP')
-  await assert.rejects(lockDirectory(folder), { code: 'LOCKED', message: /a process that does not answer/ })
+  await assert.rejects(lockDirectory(folder), { code: 'LOCKED', message: /an unresponsive process/ })
 })
 
 test('a folder is released although somebody who asked for it stands still', async (t) => {
@@ -132,7 +132,7 @@ test('a socket gets the shortest way to it that needs no cut', () => {
 test('where there are no sockets, what is not protected is said, and the rest is', async (t) => {
   const folder = temporaryFolder(t)
   const holder = new Rival(t, folder, { hasSockets: false, title: 'kvorum n1' })
-  assert.match(await holder.answer, /^locked.* takes no sockets .*but not against those of other containers/)
+  assert.match(await holder.answer, /^locked.*Cannot create a lock socket .*but not against processes in other containers/)
   const refusal = new RegExp(`${folder} is in use by process ${holder.process.pid};`)
   assert.match(await new Rival(t, folder, { hasSockets: false }).answer, refusal)
   await holder.kill()
@@ -214,11 +214,11 @@ test('a folder of another user is reported as such', { skip: !isRoot }, async (t
     const error = JSON.parse(await new Rival(t, folder, { uid: NOBODY }).answer) as Error
     return startFailure(Object.assign(new Error(error.message), error), config)
   }
-  assert.match(await failure(), /^Cannot use .* \(--data\): this user may not read and write there/)
+  assert.match(await failure(), /^Cannot use .* \(--data\): this user has no read and write permission/)
   // The lock of another user's killed node: there is no way to ask whether it is alive.
   const holder = new Rival(t, folder)
   await holder.answer
   await holder.kill()
   chownSync(folder, NOBODY, NOBODY)
-  assert.match(await failure(), /^Cannot use .* \(--data\): this user may not read and write there/)
+  assert.match(await failure(), /^Cannot use .* \(--data\): this user has no read and write permission/)
 })

@@ -31,7 +31,7 @@ test('R4: a read that does not end ends the process; those that end do not', () 
     process.stdout.write(', went on')`
   const { signal, stdout, stderr } = spawnSync(process.execPath, script(readWatch, 'ReadWatchdog', text))
   assert.deepEqual([signal, String(stdout)], ['SIGKILL', 'true'])
-  assert.match(String(stderr), /has not ended for 1 s: the process ends/)
+  assert.match(String(stderr), /"event":"disk_read_hung".*has not completed for 1 s; exiting/)
 })
 
 test('R4: a read that ends after all, when its process is being ended, ends it at once', () => {

@@ -87,7 +87,7 @@ test('passwords are added and removed beside each other; who came by another one
   assert.equal(first.account.now, null)
   assert.equal(second.account.now?.verifiers.length, 1)
   assert.deepEqual(await node.edit('ann', {}, { removedPasswords: [Buffer.from('first')] }), {
-    text: 'the user does not have the password that is to be removed',
+    text: 'the password to remove is not set for this user',
   })
 })
 

@@ -107,11 +107,11 @@ test('who waits for many keys takes no more memory than there is for all, howeve
     )
   }
   wait(5_000)
-  assert.match(String(replies.pop()), / what one client waits for takes 1 MiB at most/)
+  assert.match(String(replies.pop()), / the blocking request of one client can use at most 1 MiB/)
   for (let i = 0; i < 65; i++) wait(4_000)
   assert.deepEqual(replies, [])
   wait(4_000)
-  assert.match(String(replies), /^-TRYAGAIN .* too much waits at it/)
+  assert.match(String(replies), /^-TRYAGAIN .* blocked clients have reached their memory limit/)
   const lines = new KeyQueues()
   const waiters = [['a', 'b', 'a'], ['b']].map(
     (keys) => new BlockedClient(requestOf(newSession(), keys, 1), () => {}, 0),

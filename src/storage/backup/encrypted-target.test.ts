@@ -119,9 +119,9 @@ test('a place has one key, or none: everything else is refused and changes nothi
   store.flush(1)
   const keys = { none: null, one: KEY, other: deriveBackupKey('another key that is long enough for all') }
   const messages = {
-    none: /backup is encrypted: name its key file/,
-    one: /backup is not encrypted: leave out the key file/,
-    other: /backup is encrypted with another key/,
+    none: /backup is encrypted: specify its key file/,
+    one: /backup is not encrypted: omit the key file/,
+    other: /backup is encrypted with a different key/,
   }
   for (const first of ['none', 'one'] as const) {
     const destination = new DestinationFixture(world)

@@ -166,7 +166,7 @@ describe('archived log', () => {
       const entries = readArchive({ target, head: { clusterId: CLUSTER, index: 5, ...last } })
       await assert.rejects(
         call((done) => entries.next(done)),
-        /OTHER_LOG: The log in \/backups behind entry 5 is of another history than the backup/,
+        /OTHER_LOG: The archived log in \/backups diverges from the backup's history after entry 5/,
       )
     }
   })
@@ -192,7 +192,7 @@ describe('archived log', () => {
   test('of another cluster is not taken, though its id begins alike', async () => {
     const target = new MemoryTarget()
     await archive(target, 1, 5, OTHER)
-    assert.match((await restored(target, 1)).error, /has log of 0123456789abcdeff+, not of/)
+    assert.match((await restored(target, 1)).error, /belongs to cluster 0123456789abcdeff+, not /)
   })
 
   test('every damaged byte is noticed, with its file and offset, and so is every cut', async () => {
@@ -207,7 +207,7 @@ describe('archived log', () => {
       // A damaged length may cause further errors after it.
       const [first = ''] = await damages(target)
       const offset = Number(first.slice(`/backups/${name} `.length).split(':')[0])
-      const isNamed = offset <= at || first.endsWith('the checksum of the whole piece does not match')
+      const isNamed = offset <= at || first.endsWith('segment checksum mismatch')
       assert.ok(first.startsWith(`/backups/${name} `) && isNamed, `byte ${at}: ${first}`)
     }
     for (let size = 0; size < whole.length; size += 13) {
@@ -225,12 +225,12 @@ describe('archived log', () => {
     for (const offset of offsets) bytes[offset + 45] = 0xff
     const file = `/backups/${archiveSegmentName(CLUSTER, 1, 9)}`
     assert.deepEqual(await damages(target), [
-      `${file} ${offsets[0]}: no valid entry 3`,
-      `${file} ${offsets[1]}: no valid entry 8`,
+      `${file} ${offsets[0]}: entry 3 is missing or invalid`,
+      `${file} ${offsets[1]}: entry 8 is missing or invalid`,
     ])
     assert.deepEqual(await restored(target, 1), {
       indices: [],
-      error: `Cannot read ${file} at offset ${offsets[0]}: no valid entry 3`,
+      error: `Cannot read ${file} at offset ${offsets[0]}: entry 3 is missing or invalid`,
     })
   })
 

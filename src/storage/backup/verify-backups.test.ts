@@ -88,11 +88,11 @@ test('a table that is cut short, too long, unreadable or gone is told', () => {
   const whole = destination.disk.peek(path) ?? Buffer.alloc(0)
   destination.disk.damage(path, table.size, Buffer.from('more'))
   assert.deepEqual(locations(destination.verify()), [
-    `${table.size} the file is too long: it should have ${table.size} bytes`,
+    `${table.size} the file is too long: expected ${table.size} bytes`,
   ])
   destination.disk.truncateToHalf(path)
   assert.deepEqual(locations(destination.verify()), [
-    `${(table.size + 4) >> 1} the file is cut short: it should have ${table.size} bytes`,
+    `${(table.size + 4) >> 1} the file is truncated: expected ${table.size} bytes`,
   ])
   destination.disk.damage(path, 0, whole)
   destination.disk.lose(path)

@@ -259,7 +259,7 @@ export class CompactionRunner {
   #retryLater(kind: JobKind, error: Error): void {
     this.jobFailures++
     const delayMs = backoffMs(BACKOFF[kind], this.#failures[kind]++)
-    this.#options.warn(`A ${kind === 'flush' ? 'flush' : 'compaction'} failed and will be retried`, {
+    this.#options.warn(kind === 'flush' ? 'A flush failed and will be retried' : 'A compaction failed and will be retried', {
       event: kind === 'flush' ? 'flush_failed' : 'compaction_failed',
       job: kind,
       error: error.message,

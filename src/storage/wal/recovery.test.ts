@@ -158,7 +158,7 @@ test('R5: a missing last segment is refused when one was prepared since', () => 
   fixture.disk.folders.remove(last)
   const error = refusal(fixture)
   assert.equal(error.code, 'CORRUPT')
-  assert.match(error.message, /the log ends with batch \d+, but had batch 60 when this was prepared/)
+  assert.match(error.message, /the log ends at batch \d+, but it had reached batch 60 when this segment was prepared/)
   assert.notEqual(error.file, last)
 })
 
@@ -167,7 +167,7 @@ test('R5: segments in each other’s place, and a damaged header, are refused', 
   const [first, second] = [must(used[0], 'segment'), must(used[1], 'segment')]
   const bytes = must(fixture.disk.peek(first), 'bytes')
   fixture.disk.damage(first, 0, must(fixture.disk.peek(second), 'bytes'))
-  assert.match(refusal(fixture).message, /the header is that of segment 2/)
+  assert.match(refusal(fixture).message, /the header belongs to segment 2/)
   fixture.kill()
   fixture.disk.damage(first, 0, bytes)
   fixture.disk.flipBit(first, 24)
@@ -212,7 +212,7 @@ test('R7: a segment of a newer format is refused as such', () => {
   fixture.disk.damage(path(1), 0, header)
   const error = refusal(fixture)
   assert.equal(error.code, 'UNSUPPORTED')
-  assert.match(error.message, /format version 2 is newer than this program, which reads up to 1/)
+  assert.match(error.message, /format version 2 is too new for this binary, which supports versions up to 1/)
 })
 
 test('R5: a value made of copies of frames, or of forged ones, never passes for frames', () => {

@@ -110,8 +110,8 @@ test('an append may not leave a gap, go back in term, or replace a committed ent
   assert.throws(() => group.append([textEntry(2, 4, 'd')], null, done), /Entry 4 follows 2/)
   assert.throws(() => group.append([textEntry(1, 3, 'c')], null, done), /term 1 after term 2/)
   assert.throws(() => group.append([textEntry(3, 1, 'A')], null, done), /committed up to 1/)
-  assert.throws(() => group.append([textEntry(2, 3, 'c', 9)], null, done), /log of its group/)
-  assert.throws(() => group.append([], hardState(1), done), /Term falls/)
+  assert.throws(() => group.append([textEntry(2, 3, 'c', 9)], null, done), /log of its own group/)
+  assert.throws(() => group.append([], hardState(1), done), /Term would decrease/)
 })
 
 test('groups share the log and not their state', () => {
@@ -313,7 +313,7 @@ test('R7: the engine level is remembered, repeated in new segments, and refused 
   }
   fixture.close()
   const refusal = fixture.tryOpen({ engineLevelMax: 2 })
-  assert.match(String(refusal), /engine level 3 is newer than this program, which knows up to 2/)
+  assert.match(String(refusal), /cluster version 3 is too new for this binary, which supports versions up to 2/)
   fixture.kill()
   fixture.open({ engineLevelMax: 3 })
   assert.equal(fixture.log.engineLevel, 3)

@@ -36,7 +36,7 @@ function countedDays(cluster: SmallCluster): number {
 }
 
 function warnings(cluster: SmallCluster): string[] {
-  return cluster.notes.filter((note) => note.includes('The outage is not counted'))
+  return cluster.notes.filter((note) => note.includes('outage_not_counted'))
 }
 
 function reportedDays({ machines }: SmallCluster): number[] {

@@ -7,13 +7,13 @@ import { originOf, PASSWORD } from './console-driver.ts'
 
 export const PAGES: Readonly<Record<string, RegExp>> = {
   overview: /resident/,
-  members: /Applied entry/,
+  members: /Applied index/,
   'keys?key=user:1': /London/,
   sql: /items/,
   accounts: /~cart:\*/,
-  backups: /In the place/,
+  backups: /Stored backups/,
   slow: /HSET user:1/i,
-  clients: /connections? at n/,
+  clients: /connections? to n/,
 }
 
 export interface SampleCluster {

@@ -56,7 +56,7 @@ describe('a session of the console', { skip: skipWithoutBrowser }, () => {
       await visit.go('sql')
       await page.getByRole('textbox', { name: 'SQL' }).fill("SELECT '\"><b>' AS typed")
       await cluster.node(0).kill()
-      await page.getByText('n1 stopped answering').waitFor()
+      await page.getByText('n1 stopped responding').waitFor()
       assert.ok(
         cluster.running.some((node) => page.url() === `${originOf(node)}/console#/sql`),
         page.url(),

@@ -97,9 +97,9 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
 
   test('several statements have their results, and large ones come part by part', async () => {
     await give(`SELECT repeat('a', 3000) AS plan; SELECT id FROM shop."order"`)
-    await sees('200 of 450 are shown')
+    await sees('200 of 450 shown')
     await page.getByText('Show more').click()
-    await sees('400 of 450 are shown')
+    await sees('400 of 450 shown')
     await page.getByText('Show all 3,000 characters').click()
     await sees('a'.repeat(3_000))
   })
@@ -153,7 +153,7 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     try {
       await give('UPDATE shop."order" SET note = \'late\' WHERE id = 500')
       await press('Stop')
-      await sees('It may or may not have taken effect')
+      await sees('The change may or may not have been applied')
     } finally {
       cluster.node(0).signal('SIGCONT')
     }
@@ -178,7 +178,7 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
 
   test('a password in SQL reaches no URL, no storage and no draft', async () => {
     await give("CREATE USER bob WITH PASSWORD 'hush hush'", 'Live')
-    await sees('Live is for a SELECT')
+    await sees('Live works only with a SELECT')
     await press('Run')
     await sees("User 'bob' created")
     assert.deepEqual(await ask('SELECT 1', 'bob:hush hush'), [[1]])
@@ -233,7 +233,7 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
       [true, false, false],
     )
     await press(`Password: ${ANN}`)
-    await submit({ 'New password': `>${SECRET}`, 'Once more': `>${SECRET}` })
+    await submit({ 'New password': `>${SECRET}`, 'Confirm password': `>${SECRET}` })
     assert.equal(await ask('SELECT 1', `${ANN}:${SECRET}`), 401)
     assert.deepEqual(await ask('SELECT 1', `${ANN}:>${SECRET}`), [[1]])
     await press(`Role: ${ANN}`)
@@ -264,9 +264,9 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     await sees('Requested table is not available')
     assert.doesNotMatch(await alert(), /committed/)
     await visit.go('accounts')
-    await sees('This account may not see this')
+    await sees('This account does not have permission')
     await press('Change my password')
-    await submit({ 'New password': 'another one', 'Once more': 'another one' })
+    await submit({ 'New password': 'another one', 'Confirm password': 'another one' })
     await visit.logIn('another one', 'bob')
     await visit.end()
   })

@@ -115,7 +115,7 @@ describe('R12: wrong clocks', () => {
     leader.sim.time.jump(-DAY)
     cluster.pass(10 * SECOND)
     assert.equal(cluster.leader, leader)
-    const warnings = cluster.notes.filter((note) => note.includes('clock of this machine disagrees'))
+    const warnings = cluster.notes.filter((note) => note.includes('clock_skewed'))
     assert.equal(warnings.length, 1)
     assert.ok(warnings[0]?.startsWith(leader.name))
   })

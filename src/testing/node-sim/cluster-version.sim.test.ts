@@ -79,7 +79,7 @@ test('R7: the level is kept over the loss of every process, and an older program
   const exits = cluster.notes.filter((note) => note.startsWith('n1 ended itself'))
   assert.match(
     exits.join(),
-    /engine level \d+ is newer than this program.*start the node with the version that wrote/,
+    /cluster version \d+ is too new for this binary.*start the node with the Kvorum version that wrote/,
   )
   for (const machine of cluster.machines) machine.start()
   cluster.until('all are ready', () =>
@@ -97,7 +97,7 @@ test('R7: an older program cannot join a cluster above its level; the operator i
     cluster.ask<string>(cluster.leader, (node, answer) =>
       node.admin(request, (error) => answer(error ?? 'done')),
     )
-  assert.match(add(), /n4 runs a version .* level 1, the cluster is at \d+: start n4 with the version of/)
+  assert.match(add(), /n4 supports cluster versions up to 1, but the cluster is at version \d+; upgrade n4 to/)
   n4.version = ENGINE_LEVEL
   n4.kill()
   n4.start()

@@ -108,7 +108,7 @@ test('with nobody else to ask, a follower asks a damaged leader now and then', (
   third.kill()
   damage(leader)
   follower.start()
-  const tries = (): number => sim.notes.filter((note) => note.includes('Receiving a snapshot failed')).length
+  const tries = (): number => sim.notes.filter((note) => note.includes('snapshot_receive_failed')).length
   sim.until('three tries', () => tries() === 3)
   const startMs = sim.world.nowMs
   sim.until('another', () => tries() === 4)
@@ -171,7 +171,7 @@ test('a node without others goes on leading and serving what is whole', () => {
   const { whole, refused } = readAll(sim, alone)
   assert.ok(whole > 0 && refused > 0)
   const { ready, reasons } = statusOf(alone)
-  assert.match(reasons.join(), /a node without others: /)
+  assert.match(reasons.join(), /In a single-node cluster, first copy/)
   assert.ok(ready, 'a balancer that took it away would take everything')
   alone.kill()
   alone.start()

@@ -135,7 +135,7 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
     {
       tornTailTaken: /[Dd]amaged|Cannot read/,
       shorterAppendTruncates:
-        /which its leader n\d has|committed entry \d+: voters|acknowledged data was lost/,
+        /which its leader n\d has|committed entry \d+: voters|lost acknowledged data/,
       learnersCommit: /committed entry \d+: voters/,
       readAcksKept: /Answered without a majority/,
     },

@@ -12,7 +12,7 @@ function administer(cluster: SmallCluster, machine: Machine, request: AdminReque
     const answer = cluster.ask<string>(machine, (node, done) =>
       node.admin(request, (error) => done(error ?? 'done')),
     )
-    if (!/no leader|does not lead|cannot be reached|was lost/.test(answer)) return answer
+    if (!/no leader|does not lead|no longer the leader|cannot be reached|was lost/.test(answer)) return answer
     const restMs = cluster.world.nowMs + 100
     cluster.until('a moment', () => cluster.world.nowMs >= restMs)
   }
@@ -81,6 +81,6 @@ test('a member that was emptied is not taken for one that was added', () => {
   cluster.until('it is seen', () => cluster.world.nowMs > sinceMs + 1_000)
   assert.match(
     administer(cluster, n1, add),
-    /to give its place to a wiped node of that name use 'node replace'/,
+    /to replace it with an empty node of the same name, use 'kvorum node replace'/,
   )
 })

@@ -49,7 +49,7 @@ for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
       await httpRequest(node.options.httpPort, path, { method: 'PUT', body: 'value' })
       if (level < ENGINE_LEVEL)
         await until('the highest engine level', () =>
-          /engine level of the cluster is raised/.test(node.output),
+          /cluster_version_raised/.test(node.output),
         )
       const { created_at } = (await httpRequest(node.options.httpPort, `${path}?format=json`)).json<{
         created_at: string

@@ -9,7 +9,7 @@ import { askKvorum, type KvorumResult, peerAddress, runKvorum } from '../process
 import { FAULTY_APPLY_ENTRY, type NodeProcess } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
 
-const ALARM = 'This node keeps crashing or hanging at one log entry'
+const ALARM = 'This node repeatedly crashes or hangs on the same log entry'
 
 const runFaulty = (...words: string[]): Promise<KvorumResult> =>
   runExecutable(process.execPath, [FAULTY_APPLY_ENTRY, ...words])

@@ -48,7 +48,7 @@ test('two containers with the same process id do not get one data folder', { ski
     const { data } = first.options
     assert.match(
       second.output,
-      new RegExp(`data folder ${data} is in use by process 1 on \\S+; stop that node`),
+      new RegExp(`data directory ${data} is in use by process 1 on \\S+; stop that node`),
     )
     await first.command('SET', 'b', '2')
     await first.kill()
@@ -96,7 +96,7 @@ test('a member that lost its log does not vote away what it had acknowledged', a
     await loseLog(n2)
     n3.start()
     await refused(n2)
-    assert.match(n2.output, /INCOMPLETE: a part of the data folder is missing: \S+\/log: /)
+    assert.match(n2.output, /INCOMPLETE: part of the data directory is missing: \S+\/log: /)
     assert.match(n2.output, /kvorum node replace n2 n2 127\.0\.0\.1:\d+/)
     n1.start()
     await cluster.ready([n1, n3])
@@ -107,12 +107,12 @@ test('a member that lost its log does not vote away what it had acknowledged', a
 test('a single node that lost its log does not begin anew by itself', async () => {
   await withCluster({ size: 1 }, async (cluster) => {
     const node = cluster.node(0)
-    assert.match(node.output, /The data folder is new/)
+    assert.match(node.output, /data_directory_created/)
     await node.command('SET', 'a', '1')
     await node.kill()
     const putBack = await loseLog(node)
     for (let i = 0; i < 2; i++) await refused(node)
-    assert.match(node.output, /a node without others begins anew, without its data, in an empty folder/)
+    assert.match(node.output, /A single-node cluster can instead start over in an empty directory, without its data/)
     await putBack()
     await node.restart()
     assert.equal(await textOf(node, 'a'), '1')

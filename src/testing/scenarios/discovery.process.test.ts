@@ -71,8 +71,8 @@ test('R8: nodes that DNS names one by one form a cluster, and find each other wh
       const text = await readiness(first)
       saw(text)
       return (
-        text.includes('1 of 3 nodes were found at kv.test (kv-0)') &&
-        text.includes('no record of kv.test yet')
+        text.includes('found 1 of 3 nodes at kv.test (kv-0)') &&
+        text.includes('no record for kv.test yet')
       )
     })
     dns.set('kv.test', { hosts: hosts.slice(0, 2) })
@@ -80,7 +80,7 @@ test('R8: nodes that DNS names one by one form a cluster, and find each other wh
     await until('one more', async (saw) => {
       const text = await readiness(first)
       saw(text)
-      return text.includes('2 of 3 nodes were found at kv.test (kv-0, kv-1); start the others')
+      return text.includes('found 2 of 3 nodes at kv.test (kv-0, kv-1); start the others')
     })
     third.start()
     dns.set('kv.test', { hosts })

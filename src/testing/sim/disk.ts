@@ -198,7 +198,7 @@ export class SimDisk {
     this.folders.list(folder)
     const holder = this.#locks.get(folder)
     if (holder?.alive === true)
-      throw codedError('LOCKED', `data folder ${folder} is in use by process ${holder.id}`)
+      throw codedError('LOCKED', `data directory ${folder} is in use by process ${holder.id}`)
     this.#locks.set(folder, process)
   }
 
