@@ -49,7 +49,7 @@ async function reload(node: NodeProcess): Promise<string> {
   node.signal('SIGHUP')
   return await until(
     `${node.name} to reload`,
-    () => /"message":"Reload: [^"]+"/.exec(node.output.slice(from))?.[0] ?? null,
+    () => /"event":"reload_\w+"/.exec(node.output.slice(from))?.[0] ?? null,
   )
 }
 
@@ -143,9 +143,21 @@ describe('SIGHUP', () => {
       }
       await certificates(cluster.node(0))
       await settings(cluster.node(1))
+      cluster.nodes.forEach(assertEvents)
     })
   })
 })
+
+/** Every line that the node wrote is a log record with a snake_case `event`. */
+function assertEvents({ output }: NodeProcess): void {
+  // The last line may be incomplete.
+  const lines = output.split('\n').slice(0, -1)
+  const events = lines.map((line) => JSON.parse(line).event)
+  for (const [at, event] of events.entries()) assert.match(event ?? '', /^[a-z]+(_[a-z]+)*$/, lines[at])
+  for (const event of ['tls_enabled', 'listening', 'node_started', 'console_url']) {
+    assert.ok(events.includes(event), event)
+  }
+}
 
 /** SHA-256 of the certificate that a node currently presents. */
 function shown(node: NodeProcess): Promise<string> {
@@ -193,7 +205,7 @@ async function settings(node: NodeProcess): Promise<void> {
   const present = { ...secrets(NEW), ...tlsSettings(node.name) }
   assert.match(await reload(node), /reload_unchanged/)
   configure(node.name, { ...present, max_clients: '77', log_level: 'debug' })
-  assert.match(await reload(node), /take effect only after a restart/)
+  assert.match(await reload(node), /reload_needs_restart/)
   await until('the log line', () => node.output.includes('"settings":["--max-clients"]'))
   await until('the log line', () => node.output.includes('"changed":["--log-level"]'))
   const path = configure(node.name, { ...present, password: 'x', log_level: 'loud' })

@@ -27,33 +27,33 @@ async function written(format: 'pretty' | 'json', use: (logger: Logger) => void)
   }
 }
 
-test('a line is one JSON object with time, level, node, message and fields', async () => {
-  const text = await written('json', (logger) => logger.warn('became leader', { term: 7 }))
+test('a line is one JSON object with time, level, node, event, message and fields', async () => {
+  const text = await written('json', (logger) => logger.warn('became leader', { event: 'led', term: 7 }))
   const { time, ...rest } = JSON.parse(text)
   assert.ok(!Number.isNaN(Date.parse(time)))
-  assert.deepEqual(rest, { level: 'warn', node: 'n1', message: 'became leader', term: 7 })
+  assert.deepEqual(rest, { level: 'warn', node: 'n1', event: 'led', message: 'became leader', term: 7 })
 })
 
 test('lines below the level are not written', async () => {
   const text = await written('json', (logger) => {
-    logger.debug('noise')
-    logger.info('kept')
+    logger.debug('noise', { event: 'noise' })
+    logger.info('kept', { event: 'kept' })
   })
   assert.equal(JSON.parse(text).message, 'kept')
 })
 
 test('fields named like secrets never reach the log', async () => {
   const text = await written('json', (logger) => {
-    logger.info('configured', { password: 'hunter2', config: { clusterSecret: 'hunter2', host: 'h' } })
+    logger.info('configured', { event: 'configured', password: 'hunter2', config: { clusterSecret: 'hunter2', host: 'h' } })
   })
   assert.ok(!text.includes('hunter2') && text.includes('"host":"h"'), text)
 })
 
 test('the readable form shows time, level, node, message, then the fields', async () => {
   const text = await written('pretty', (logger) =>
-    logger.info('election', { term: 7, reason: 'no heartbeat' }),
+    logger.info('election', { event: 'vote', term: 7, reason: 'no heartbeat' }),
   )
-  assert.match(text, /^\d\d:\d\d:\d\d\.\d{3} INFO {2}n1 election term=7 reason="no heartbeat"\n$/)
+  assert.match(text, /^\d\d:\d\d:\d\d\.\d{3} INFO {2}n1 election event=vote term=7 reason="no heartbeat"\n$/)
 })
 
 test('a line that is not ours is shown as it is', () => {

@@ -328,8 +328,8 @@ export class Machine {
   }
 
   #logger(): Logger {
-    const line = (message: string, fields?: object): void =>
-      this.#options.note(`${this.name}: ${message} ${fields === undefined ? '' : JSON.stringify(fields)}`)
+    const line = (message: string, fields: object): void =>
+      this.#options.note(`${this.name}: ${message} ${JSON.stringify(fields)}`)
     return { debug() {}, info: line, warn: line, error: line }
   }
 }
