@@ -304,7 +304,7 @@ main() {
   done
   if [[ "$MODE" == docker ]]; then
     command -v docker >/dev/null || die 'Docker is not installed; to run without it, use scripts/cluster.sh --local'
-    docker info >/dev/null 2>&1 || die 'cannot reach the Docker engine; to run without it, use scripts/cluster.sh --local'
+    docker info >/dev/null 2>&1 || die 'cannot reach the Docker engine; start it, or use scripts/cluster.sh --local'
     docker compose version >/dev/null 2>&1 || die 'Docker Compose is not installed (docker compose version)'
     find_containers
     HTTP_PORT=8081

@@ -100,7 +100,8 @@ function runCompiler(project, ...flags) {
 
 /**
  * Brings dist/ up to date: strips the types from each changed source file, writes the client's declarations and bundles
- * the server. dist/.built.json holds the hash of every input of the last complete build. Returns whether anything changed.
+ * the server. dist/.built.json holds the hash of every input of the last complete build. Returns whether anything
+ * changed.
  */
 export async function ensureBuilt() {
   const inputs = [

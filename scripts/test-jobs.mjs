@@ -14,7 +14,7 @@ const JOB_TIMEOUT_MS = 600_000
  * Larger groups would leave a core idle at the end of a run.
  */
 const GROUP_SIZE = { fast: 56, sim: 8 }
-/** A file with a top-level await cannot be loaded by require(), and one that sets a variable would affect the others. */
+/** A file with a top-level await cannot be loaded by require(), and one that sets a variable affects the others. */
 const CANNOT_SHARE = /^((const|let) [^=]+= )?await |^process\.env\./m
 /** These start first, each in its own process, so that no run ends with one long file. See .tmp/test-durations. */
 const LONGEST = [
@@ -46,7 +46,7 @@ export function tierOf(file) {
   return /\.(process|docs|sim|timing)\.test\.ts$/.exec(file)?.[1] ?? 'fast'
 }
 
-/** Divides test files (paths below src/) into jobs, in the order in which they should start. A job is a list of files. */
+/** Divides test files (paths below src/) into jobs, in starting order. A job is a list of files. */
 export function planJobs(files) {
   const missing = LONGEST.find((file) => !existsSync(join(ROOT, file)))
   if (missing !== undefined)
