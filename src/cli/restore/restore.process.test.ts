@@ -79,7 +79,7 @@ test('a node starts from a restored folder under another name, and others join i
       node.options.data,
     )
     assert.equal(again.status, 2)
-    assert.match(again.stderr, /is not empty: it holds IDENTITY/)
+    assert.match(again.stderr, /is not empty: it contains IDENTITY/)
   }))
 
 test('a whole cluster is restored for kvorum cluster start', () =>
@@ -145,7 +145,7 @@ test('damaged, cut and encrypted backups are refused by the name of the file, an
     const letters = join(cluster.folder, 'letters')
     mkdirSync(letters)
     writeFileSync(join(letters, 'letter.txt'), 'dear')
-    assert.match((await restore(destination, letters)).stderr, /is not empty: it holds letter.txt/)
+    assert.match((await restore(destination, letters)).stderr, /is not empty: it contains letter.txt/)
     assert.deepEqual(readdirSync(letters), ['letter.txt'])
     truncateSync(table, 1_000)
     assert.match(await refused(), new RegExp(`${table} at offset 1000: .*truncated`))
