@@ -111,6 +111,7 @@ const NAME_PATTERN = /^[^\s\p{C}]+$/u
 export function nameProblem(name: string): string | null {
   if (RESERVED.includes(name))
     return `the name '${name}' is reserved for the administrator, whose password is set with --password`
-  if (name === '' || Buffer.byteLength(name) > NAME_BYTES) return `a user name must be 1 to ${NAME_BYTES} bytes long`
+  if (name === '' || Buffer.byteLength(name) > NAME_BYTES)
+    return `a user name must be 1 to ${NAME_BYTES} bytes long`
   return NAME_PATTERN.test(name) ? null : 'a user name cannot contain spaces or control characters'
 }

@@ -227,7 +227,13 @@ export class BackupJob {
         this.hasGap = false
         this.durationMs = clock.monotonicMs() - begunMs
         const { id, bytes, copiedBytes } = taken
-        logger.info('Backup completed', { event: 'backup_completed', place: plan.destination, id, bytes, copiedBytes })
+        logger.info('Backup completed', {
+          event: 'backup_completed',
+          place: plan.destination,
+          id,
+          bytes,
+          copiedBytes,
+        })
         end(null)
       })
     })

@@ -63,7 +63,13 @@ export class LeaderDestination implements BackupTarget {
     const untilMs = isSSTableObject(name) ? clock.monotonicMs() + REMOVAL_WAIT_MS : Number.POSITIVE_INFINITY
     this.#call((next) => {
       if (clock.monotonicMs() <= untilMs) target.remove(name, next)
-      else next(codedError('BUSY', 'the backup destination was busy for too long; the next backup will remove the remaining files'))
+      else
+        next(
+          codedError(
+            'BUSY',
+            'the backup destination was busy for too long; the next backup will remove the remaining files',
+          ),
+        )
     }, done)
   }
 

@@ -254,8 +254,8 @@ interface ArchiveEnd {
 function otherLog(target: BackupTarget, segment: ArchiveSegment): Error {
   const what =
     `${pathIn(target, segment.name)} contains log entries that this cluster does not have. Either its machines were ` +
- 'rolled back to an earlier state, or a copy of the cluster uses the same destination. This may be the only ' +
- 'copy of those entries. Set another backup destination soon: log archiving will then resume, and new backups ' +
- 'will no longer replace the old ones here'
+    'rolled back to an earlier state, or a copy of the cluster uses the same destination. This may be the only ' +
+    'copy of those entries. Set another backup destination soon: log archiving will then resume, and new backups ' +
+    'will no longer replace the old ones here'
   return codedError('OTHER_LOG', what)
 }

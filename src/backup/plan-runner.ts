@@ -91,7 +91,11 @@ export class BackupPlanRunner {
       this.#flush = state
       timer.cancel()
       if (error !== null)
-        logger.warn('The last log entries could not be archived', { event: 'log_archive_incomplete', location: plan.destination, error })
+        logger.warn('The last log entries could not be archived', {
+          event: 'log_archive_incomplete',
+          location: plan.destination,
+          error,
+        })
       done()
     }
     const timer = clock.setTimer(FLUSH_MS, () => end('late', `not finished within ${FLUSH_MS / 1000} s`))

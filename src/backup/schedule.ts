@@ -140,7 +140,10 @@ export class BackupSchedule {
 
   #refusal(): Error | null {
     if (this.#former.filter(({ holdsThread }) => holdsThread).length < HANGING_MAX) return null
-    return codedError('ETIMEDOUT', 'previous backup destinations are still not responding; fix those mounts first')
+    return codedError(
+      'ETIMEDOUT',
+      'previous backup destinations are still not responding; fix those mounts first',
+    )
   }
 
   #confirm(done: Callback): void {

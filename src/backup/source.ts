@@ -41,7 +41,8 @@ export class BackupSources implements BackupApi {
   }
 
   open(options: ExecuteOptions, done: Callback<BackupSource>): void {
-    if (this.#open >= limits.openBackups) return refuse('OVERLOADED', 'too many backups are in progress', done)
+    if (this.#open >= limits.openBackups)
+      return refuse('OVERLOADED', 'too many backups are in progress', done)
     this.#open++
     const refused = (code: ErrorCode, detail: string): void => {
       this.#open--

@@ -113,7 +113,9 @@ test('without a leader node list says so, and who cannot be reached', async () =
   assert.match(seen.stderr, /no leader is known/)
   await until('a line that says what to do', () =>
     Promise.resolve(
-      /n2 does not respond at \[::1\]:\d+\. Start it if it is down\. If member addresses have changed/.test(n1.output),
+      /n2 does not respond at \[::1\]:\d+\. Start it if it is down\. If member addresses have changed/.test(
+        n1.output,
+      ),
     ),
   )
 })

@@ -53,7 +53,8 @@ describe('an encrypted private key', () => {
     assert.throws(() => loadMaterial(encrypted, ''), /is encrypted\. .*KVORUM_TLS_KEY_PASSPHRASE_FILE/)
     assert.throws(
       () => loadMaterial(encrypted, 'wrong battery'),
-      (error: Error) => /Wrong passphrase for the private key/.test(error.message) && !/battery/.test(error.message),
+      (error: Error) =>
+        /Wrong passphrase for the private key/.test(error.message) && !/battery/.test(error.message),
     )
   })
 })

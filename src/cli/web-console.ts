@@ -17,6 +17,12 @@ export function printConsoleUrl(config: NodeConfig): void {
   const address = config.advertiseHttp || formatHostPort(hostFromHere(config.host), config.httpPort)
   const message = `Web console: ${consoleUrl(address, config.tlsCert !== '' && config.tlsHttp === 'on')}`
   const isForPeople = config.logFormat === 'pretty' || (config.logFormat === 'auto' && process.stderr.isTTY)
-  const record = { level: 'info', time: new Date().toISOString(), node: config.nodeId || hostname(), event: 'console_url', message }
+  const record = {
+    level: 'info',
+    time: new Date().toISOString(),
+    node: config.nodeId || hostname(),
+    event: 'console_url',
+    message,
+  }
   note(isForPeople ? message : JSON.stringify(record))
 }

@@ -154,12 +154,14 @@ function toPairs(items: readonly Reply[]): [Reply, Reply][] {
 }
 
 function toLength(text: string): number {
-  if (!/^(-1|\d{1,10})$/.test(text)) throw new ProtocolError(`A reply has an invalid length: ${JSON.stringify(text)}`)
+  if (!/^(-1|\d{1,10})$/.test(text))
+    throw new ProtocolError(`A reply has an invalid length: ${JSON.stringify(text)}`)
   return Number(text)
 }
 
 function toInteger(text: string): number | bigint {
-  if (!/^[-+]?\d+$/.test(text)) throw new ProtocolError(`A reply has an invalid integer: ${JSON.stringify(text)}`)
+  if (!/^[-+]?\d+$/.test(text))
+    throw new ProtocolError(`A reply has an invalid integer: ${JSON.stringify(text)}`)
   const value = Number(text)
   return Number.isSafeInteger(value) ? value : BigInt(text)
 }

@@ -48,7 +48,10 @@ export class ByteReader {
 
   /** Asserts that everything was read. */
   end(): void {
-    assert(this.#at === this.#bytes.length, () => `Message has ${this.#bytes.length - this.#at} trailing bytes`)
+    assert(
+      this.#at === this.#bytes.length,
+      () => `Message has ${this.#bytes.length - this.#at} trailing bytes`,
+    )
   }
 
   #take(size: number): number {

@@ -31,7 +31,10 @@ describe('decodeText', () => {
     for (const end of [0x50, 0xff]) {
       assert.throws(() => decodeText(Buffer.from([0x50, 0x4b, 3, 0, 0, 0, 0, 0, 0, end])), /not a text file/)
     }
-    assert.throws(() => decodeText(Buffer.from([0xff, 0xfe, 0x61])), /starts with a UTF-16 byte order mark but is not valid/)
+    assert.throws(
+      () => decodeText(Buffer.from([0xff, 0xfe, 0x61])),
+      /starts with a UTF-16 byte order mark but is not valid/,
+    )
   })
 })
 

@@ -59,6 +59,7 @@ export function missingPart({ bootstrap, stored, log }: DirectoryParts): string 
   const term = Math.max(stored.term, lastTerm)
   if (hardState.term < term)
     return `log: the log records term ${hardState.term}, but there are entries from term ${term}`
-  if (!isFormed && hardState.term > 0) return 'formation: the log belongs to a cluster member, but the bootstrap state is missing'
+  if (!isFormed && hardState.term > 0)
+    return 'formation: the log belongs to a cluster member, but the bootstrap state is missing'
   return null
 }

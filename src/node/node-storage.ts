@@ -73,7 +73,8 @@ export function openNodeStorage(options: NodeStorageOptions, done: Callback<Node
     if (error !== null) return fail(error)
     const { lock } = dataFolder
     if (lock.gap !== '') options.logger.warn(lock.gap, { event: 'data_directory_lock_limited' })
-    if (dataFolder.isNew) options.logger.info('Starting with a new, empty data directory', { event: 'data_directory_created' })
+    if (dataFolder.isNew)
+      options.logger.info('Starting with a new, empty data directory', { event: 'data_directory_created' })
     openParts(options, dataFolder, (failure, storage) => {
       if (failure !== null) return lock.release(() => fail(failure))
       done(null, storage)
@@ -167,10 +168,19 @@ function reportFailure(trace: ApplyTrace, logger: Logger): void {
   if (failure === null) return
   const { index: entry, command, count } = failure
   if (!isCrashLoop(failure))
-    return logger.info('The previous process exited while applying a log entry', { event: 'apply_interrupted', entry })
+    return logger.info('The previous process exited while applying a log entry', {
+      event: 'apply_interrupted',
+      entry,
+    })
   const advice =
     "stop the node and run 'kvorum inspect' on its data directory; see docs/runbooks/crash-loop.md"
-  logger.error('This node repeatedly crashes or hangs on the same log entry', { event: 'crash_loop', entry, command, count, advice })
+  logger.error('This node repeatedly crashes or hangs on the same log entry', {
+    event: 'crash_loop',
+    entry,
+    command,
+    count,
+    advice,
+  })
 }
 
 /** An error if parts of the directory are missing or the manifest is damaged. */
@@ -184,8 +194,8 @@ function checkParts(
   if (missing === null || missing instanceof Error) return missing
   const what =
     `part of the data directory is missing: ${folder}/${missing}. Restore the missing files, or ` +
- `${replacement(dataFolder, peerAddress)}. A single-node cluster can instead start over in an empty ` +
- 'directory, without its data'
+    `${replacement(dataFolder, peerAddress)}. A single-node cluster can instead start over in an empty ` +
+    'directory, without its data'
   return codedError('INCOMPLETE', what)
 }
 
@@ -198,7 +208,7 @@ function adviceFor(dataFolder: DataDirectory, peerAddress: string): string {
 function replacement({ identity: { node } }: DataDirectory, peerAddress: string): string {
   return (
     `replace this node: stop it, move its data directory aside, start it again and run ` +
- `'kvorum node replace ${node} ${node} ${peerAddress}' against another member`
+    `'kvorum node replace ${node} ${node} ${peerAddress}' against another member`
   )
 }
 

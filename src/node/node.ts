@@ -111,7 +111,11 @@ export class Node implements Executor {
       watchHistoryBytes: settings.watchHistoryBytes,
       status: () => this.status(),
       files: () => this.files,
-      onBug: (error) => logger.error('Internal error while executing a SQL statement', { event: 'sql_internal_error', stack: error.stack }),
+      onBug: (error) =>
+        logger.error('Internal error while executing a SQL statement', {
+          event: 'sql_internal_error',
+          stack: error.stack,
+        }),
     })
     this.sql = this.#services.sql
     this.accounts = this.#services.accounts
@@ -348,7 +352,10 @@ export class Node implements Executor {
   #onInvitation(payload: Buffer): void {
     const invitation = decodeInvitation(payload)
     if (invitation === null || !this.#bootstrap.join(invitation.clusterId, invitation.founders)) {
-      this.#options.logger.warn('Refused an invitation to join a cluster', { event: 'invitation_refused', clusterId: invitation?.clusterId })
+      this.#options.logger.warn('Refused an invitation to join a cluster', {
+        event: 'invitation_refused',
+        clusterId: invitation?.clusterId,
+      })
     }
   }
 

@@ -57,7 +57,11 @@ function openPeers(
         onRefused: (remote, reason) => {
           // With a fixed list of addresses, a refusal means that the list is wrong.
           const isUsual = settings.discovery != null && isExpectedRefusal(reason)
-          logger[isUsual ? 'debug' : 'warn']('Refused a peer connection', { event: 'peer_refused', remote, reason })
+          logger[isUsual ? 'debug' : 'warn']('Refused a peer connection', {
+            event: 'peer_refused',
+            remote,
+            reason,
+          })
         },
       },
     },

@@ -146,7 +146,10 @@ function receiveReject(state: CoreState, progress: Progress, message: AppendResp
 
 function receiveAcknowledgement(state: CoreState, progress: Progress, message: AppendResponse): void {
   const { index } = message
-  assert(index <= state.log.lastIndex, () => `Peer ${progress.peer} acknowledged entry ${index}, which was never sent`)
+  assert(
+    index <= state.log.lastIndex,
+    () => `Peer ${progress.peer} acknowledged entry ${index}, which was never sent`,
+  )
   const news = progress.acknowledge(index)
   if (!news && !(progress.state === 'probe' && index === progress.match)) return
   if (progress.state === 'replicate') progress.inflights.freeTo(index)

@@ -73,7 +73,10 @@ export class Progress {
   }
 
   becomeSnapshot(index: Index): void {
-    assert(index >= this.match, () => `Snapshot ${index} is older than the follower's match index ${this.match}`)
+    assert(
+      index >= this.match,
+      () => `Snapshot ${index} is older than the follower's match index ${this.match}`,
+    )
     this.#enter('snapshot')
     this.pendingSnapshot = index
     this.next = index + 1

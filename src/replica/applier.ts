@@ -174,7 +174,10 @@ export class Applier {
   }
 
   #finishEntry(entry: Entry): void {
-    assert(entry.index === this.#index + 1, () => `Entry ${entry.index} is applied out of order, after ${this.#index}`)
+    assert(
+      entry.index === this.#index + 1,
+      () => `Entry ${entry.index} is applied out of order, after ${this.#index}`,
+    )
     this.#cursor = null
     this.#releasePin()
     this.#next++

@@ -39,7 +39,10 @@ test('a node that lacks a single committed entry for more than 5 s is not ready'
   cluster.pass(4_000)
   assert.equal(node.status().ready, true)
   cluster.pass(2_000)
-  assert.match(node.status().reasons.join(), /^this node has \d committed entries left to apply and is 6 s behind$/)
+  assert.match(
+    node.status().reasons.join(),
+    /^this node has \d committed entries left to apply and is 6 s behind$/,
+  )
 })
 
 for (const [way, trailingLogBytes] of Object.entries({ 'the log': 2 ** 26, 'a snapshot': 0 })) {

@@ -42,7 +42,10 @@ export class ClusterEntries {
   persistLevel(): void {
     const { engine, log, logger } = this.#options
     if (engine.engineLevel <= log.engineLevel) return
-    logger.info('The cluster version was raised', { event: 'cluster_version_raised', engineLevel: engine.engineLevel })
+    logger.info('The cluster version was raised', {
+      event: 'cluster_version_raised',
+      engineLevel: engine.engineLevel,
+    })
     log.raiseEngineLevel(engine.engineLevel)
   }
 

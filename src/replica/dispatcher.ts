@@ -49,7 +49,10 @@ export class Dispatcher {
       return this.#read(repeat, session, { ...options, consistency: 'linearizable' }, deadlineMs, answer)
     }
     const previous = session.newestWrite
-    assert(previous?.done !== null, "A client's newest write was answered while other requests still wait for it")
+    assert(
+      previous?.done !== null,
+      "A client's newest write was answered while other requests still wait for it",
+    )
     const write: PendingWrite = {
       session,
       encoded: encodeWrite(command, options, this.#options.engine.engineLevel),

@@ -391,7 +391,11 @@ export class Replica {
       onApplied: (index) => this.#applied(index),
       mustWait: () => this.installer.isInstalling || this.#retention.mustWait(),
       onCrash: (error, { index, command }) => {
-        logger.error('Applying a log entry threw an exception', { event: 'apply_failed', entry: index, command })
+        logger.error('Applying a log entry threw an exception', {
+          event: 'apply_failed',
+          entry: index,
+          command,
+        })
         throw error
       },
       onOverrun: (ms) => {

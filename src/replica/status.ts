@@ -139,8 +139,16 @@ function healthChecks(sources: StatusSources): HealthCheck[] {
     ),
     check('leader', core.leader === 0, 'no leader is known'),
     check('quorum', !replica.reachability.isHeard(), 'a majority of the voters is not reachable'),
-    check('term', core.role === 'leader' && !replica.leading, 'the leader has not yet committed an entry in its term'),
-    check('session', replica.clients.forwarder.session === 0, 'this node has not yet opened its write session with the leader'),
+    check(
+      'term',
+      core.role === 'leader' && !replica.leading,
+      'the leader has not yet committed an entry in its term',
+    ),
+    check(
+      'session',
+      replica.clients.forwarder.session === 0,
+      'this node has not yet opened its write session with the leader',
+    ),
     check(
       'applied',
       lagMs > READY_LAG_MS,

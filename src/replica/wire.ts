@@ -140,7 +140,10 @@ export class Wire {
   }
 
   #drop(from: PeerInfo): void {
-    this.#options.logger.warn('Dropped a malformed frame from another node', { event: 'frame_dropped', from: from.name })
+    this.#options.logger.warn('Dropped a malformed frame from another node', {
+      event: 'frame_dropped',
+      from: from.name,
+    })
   }
 
   #send(to: PeerId, lane: Lane, type: FrameType, chunks: readonly Buffer[]): boolean {

@@ -95,7 +95,8 @@ async function firstBytes(path: string): Promise<Buffer> {
     let size = 0
     for (let count = -1; count !== 0 && size < bytes.length; size += count)
       count = (await file.read(bytes, size, bytes.length - size, null)).bytesRead
-    if (size > KEY_FILE_BYTES) throw new Error(`it is too large for a key file (the limit is ${KEY_FILE_BYTES / 1024} KiB)`)
+    if (size > KEY_FILE_BYTES)
+      throw new Error(`it is too large for a key file (the limit is ${KEY_FILE_BYTES / 1024} KiB)`)
     return bytes.subarray(0, size)
   } finally {
     await file.close()

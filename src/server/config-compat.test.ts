@@ -113,7 +113,10 @@ describe('REPLICA_NODES', () => {
       '[{"url":"https://a:1"}]',
       '[null]',
     ])
-      assert.match(problem({}, { REPLICA_NODES: text }), /for REPLICA_NODES: expected a JSON array of the other nodes/)
+      assert.match(
+        problem({}, { REPLICA_NODES: text }),
+        /for REPLICA_NODES: expected a JSON array of the other nodes/,
+      )
     assert.match(problem({ cluster: 'node1=a:1' }, { REPLICA_NODES: OTHERS }), /use only one/)
   })
 

@@ -62,7 +62,7 @@ function readReplicaNodes(input: CompatInput, problems: string[]): readonly Clus
   if (nodes === null) {
     problems.push(
       `Invalid value '${text}' for REPLICA_NODES: expected a JSON array of the other nodes, e.g. ` +
- '[{"url":"http://node2:8000/kv-store/v1"},{"url":"http://node3:8000/kv-store/v1"}]',
+        '[{"url":"http://node2:8000/kv-store/v1"},{"url":"http://node3:8000/kv-store/v1"}]',
     )
     return null
   }
@@ -101,8 +101,7 @@ function readAddr(
 ): Pick<NodeConfig, 'host' | 'redisPort' | 'httpPort'> | null {
   if (values.addr === '') return null
   const others = (['host', 'redisPort', 'httpPort'] as const).filter(isGiven)
-  if (others.length > 0)
-    problems.push('--addr cannot be combined with --host, --redis-port or --http-port')
+  if (others.length > 0) problems.push('--addr cannot be combined with --host, --redis-port or --http-port')
   const colon = values.addr.lastIndexOf(':')
   const port = Number(values.addr.slice(colon + 1))
   const named = values.addr.slice(0, colon).replace(/^\[|\]$/g, '')
@@ -112,7 +111,7 @@ function readAddr(
       host === '0.0.0.0'
         ? `--addr ${values.addr} has no host and the cluster has remote nodes, so this node listens on all interfaces`
         : `--addr ${values.addr} has no host, so this node listens on 127.0.0.1 only. To accept remote connections, use ` +
- `0.0.0.0:${port} with --password and --cluster-secret`,
+            `0.0.0.0:${port} with --password and --cluster-secret`,
     )
   }
   return { host, redisPort: port, httpPort: port }

@@ -54,7 +54,12 @@ export const settings = {
     '',
     'Serve all client protocols on this one address. Replaces --host, --redis-port and --http-port.',
   ),
-  data: visible('data', values.directory, './kvorum-data', 'Data directory. It is created if it does not exist.'),
+  data: visible(
+    'data',
+    values.directory,
+    './kvorum-data',
+    'Data directory. It is created if it does not exist.',
+  ),
   storageRoot: visible(
     'storage-root',
     values.file,
@@ -66,14 +71,14 @@ export const settings = {
     values.members,
     [],
     'Peer addresses of all members, including this node (names are optional), or dns:NAME to discover them ' +
- 'through DNS. If empty, the node runs as a single-node cluster.',
+      'through DNS. If empty, the node runs as a single-node cluster.',
   ),
   expect: visible(
     'expect',
     values.countOrNone(limits.discoveredAddresses),
     0,
     'Number of nodes required to bootstrap the cluster with --cluster dns:NAME. Use the same number on every node. ' +
- 'It has no effect after bootstrap.',
+      'It has no effect after bootstrap.',
   ),
   advertiseRedis: visible(
     'advertise-redis',
@@ -105,8 +110,14 @@ export const settings = {
     [],
     'Origins whose web pages may call the HTTP API (CORS). By default, only pages served by this node may.',
   ),
-  password: secret('password', 'Password that clients must authenticate with (AUTH, HTTP Bearer or HTTP Basic).'),
-  clusterSecret: secret('cluster-secret', 'Shared secret with which nodes authenticate each other. Use the same value on every node.'),
+  password: secret(
+    'password',
+    'Password that clients must authenticate with (AUTH, HTTP Bearer or HTTP Basic).',
+  ),
+  clusterSecret: secret(
+    'cluster-secret',
+    'Shared secret with which nodes authenticate each other. Use the same value on every node.',
+  ),
   previousPassword: secret(
     'previous-password',
     'Old password that is still accepted during a password rotation.',
@@ -129,13 +140,13 @@ export const settings = {
     '',
     'CA certificate used to verify the certificates of nodes and clients (PEM).',
   ),
-  tlsCrl: visible(
-    'tls-crl',
-    values.file,
-    '',
-    'Certificate revocation list (CRL) issued by the CA (PEM).',
+  tlsCrl: visible('tls-crl', values.file, '', 'Certificate revocation list (CRL) issued by the CA (PEM).'),
+  tlsRedis: visible(
+    'tls-redis',
+    values.tlsPort,
+    'on',
+    'TLS on the Redis port. "both" also accepts plaintext.',
   ),
-  tlsRedis: visible('tls-redis', values.tlsPort, 'on', 'TLS on the Redis port. "both" also accepts plaintext.'),
   tlsHttp: visible('tls-http', values.tlsPort, 'on', 'TLS on the HTTP port. "both" also accepts plaintext.'),
   tlsPeer: visible(
     'tls-peer',
@@ -214,7 +225,7 @@ export const settings = {
     values.backupDestination,
     '',
     'Destination for scheduled backups, which the leader takes. It must already exist and be outside the data ' +
- 'directory. Nodes may share it. If empty, no backups are scheduled.',
+      'directory. Nodes may share it. If empty, no backups are scheduled.',
   ),
   backupEvery: visible(
     'backup-every',
@@ -283,7 +294,7 @@ export const settings = {
     values.bytes(0, TiB),
     0,
     'Memory budget of the process, such as its container limit. Caches and buffers without an explicit size are ' +
- 'sized to fit. With 0, each has its default size.',
+      'sized to fit. With 0, each has its default size.',
   ),
   watchHistoryBytes: visible(
     'watch-history-bytes',

@@ -64,7 +64,10 @@ describe('the configuration file', () => {
       ['host =', /the value after = is missing/],
       ['host = "127.0.0.1', /the closing quote is missing/],
       ['insecure = True', /lowercase/],
-      ['data = "C:\\kvorum"', /a backslash starts an escape sequence in double quotes; put paths in single quotes/],
+      [
+        'data = "C:\\kvorum"',
+        /a backslash starts an escape sequence in double quotes; put paths in single quotes/,
+      ],
       ['host\u00A0= "127.0.0.1"', /non-breaking or invisible space/],
       ['redis_port = 1\nredis_port = 1', /already defined/],
     ]
@@ -105,7 +108,11 @@ describe('the configuration file', () => {
     }
     assert.equal(resolve('backup_to = "/b"').config.backupTo, '/b')
     assert.equal(resolve('backup = { to = "/b" }').config.backupTo, '/b')
-    assert.equal(resolve('[server]\nhost = "::1"\n[backup]\nto = "/b"').config.backupTo, '/b', 'KalamDB configuration')
+    assert.equal(
+      resolve('[server]\nhost = "::1"\n[backup]\nto = "/b"').config.backupTo,
+      '/b',
+      'KalamDB configuration',
+    )
   })
 
   test('says where a wrong setting of [backup] stands', () => {
@@ -139,9 +146,15 @@ describe('the configuration file', () => {
     for (const [line, text] of Object.entries(cases)) {
       const { config, warnings } = resolve(`${line}\n`)
       assert.equal(line.startsWith('node') ? config.nodeId : config.password, text)
-      assert.match(warnings.join(), /^\w+ \(k\.toml:1\) is read as a number, .*\. Put it in quotes to keep it as written$/)
+      assert.match(
+        warnings.join(),
+        /^\w+ \(k\.toml:1\) is read as a number, .*\. Put it in quotes to keep it as written$/,
+      )
     }
-    assert.match(problems('data = 2026-12-23').join(), /^Cannot use data \(k\.toml:1\): put the value in quotes$/)
+    assert.match(
+      problems('data = 2026-12-23').join(),
+      /^Cannot use data \(k\.toml:1\): put the value in quotes$/,
+    )
     for (const line of ['password = 1234', 'redis_port = 7_000', 'segment_bytes = 64e6'])
       assert.deepEqual(resolve(line).warnings, [], line)
   })
@@ -197,7 +210,10 @@ describe("a secret's file", () => {
       read(Buffer.from('secret \r\n')).warnings.join(),
       /^p \(KVORUM_PASSWORD_FILE\) has surrounding spaces or quotes/,
     )
-    assert.match(read(Buffer.from('"secret"\n')).warnings.join(), /^p \(KVORUM_PASSWORD_FILE\) has surrounding spaces/)
+    assert.match(
+      read(Buffer.from('"secret"\n')).warnings.join(),
+      /^p \(KVORUM_PASSWORD_FILE\) has surrounding spaces/,
+    )
     assert.deepEqual(read(Buffer.from('se cret\n')).warnings, [])
   })
 })

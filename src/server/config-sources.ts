@@ -63,7 +63,7 @@ const SERVICE_LINK = /_(SERVICE_(HOST|PORT)(_\w+)?|PORT(_\d+_(TCP|UDP)(_(PROTO|P
  */
 const NON_UTF8_NOTE =
   'Until then, each invalid character is read as U+FFFD, even in paths and the cluster secret. Only the ' +
- 'password is read as Windows-1252'
+  'password is read as Windows-1252'
 
 const KEYS = settingRows().map(([, row]) => fileKey(row.flag))
 const SECRET_KEYS = settingRows().flatMap(([, row]) => (row.secret ? [fileKey(row.flag)] : []))
@@ -142,7 +142,9 @@ function readConfigFile(
       problems.push(`Cannot use ${name}: ${messageOf(error)}`)
     }
     if (isReadOtherwise(key, value, written)) {
-      warnings.push(`${name} is read as a number, which changes its text. Put it in quotes to keep it as written`)
+      warnings.push(
+        `${name} is read as a number, which changes its text. Put it in quotes to keep it as written`,
+      )
     }
     if (!KEYS.includes(key) && !isTable(value)) problems.push(`Unknown setting ${name}${suggestKey(key)}`)
   }
@@ -162,7 +164,9 @@ function readKalam(
     found.set(key, { text, name: `${name} (${path})`, from: `${path}: ${name}` })
   }
   if (ignored.length > 0) {
-    warnings.push(`${path} is a KalamDB configuration file. These settings are ignored: ${ignored.join(', ')}`)
+    warnings.push(
+      `${path} is a KalamDB configuration file. These settings are ignored: ${ignored.join(', ')}`,
+    )
   }
 }
 

@@ -117,7 +117,7 @@ export const members: ValueKind<readonly ClusterMember[]> = {
   placeholder: 'N1=HOST:PORT,...|dns:NAME[:PORT]',
   wanted:
     'name=host:port pairs with unique names and addresses, e.g. n1=10.0.0.1:9090,n2=10.0.0.2:9090, ' +
- 'or dns:name[:port]',
+    'or dns:name[:port]',
   parse: parseMembers,
   format: (value) =>
     value.map(({ name, address }) => (name === '' ? address : `${name}=${address}`)).join(','),

@@ -150,7 +150,11 @@ describe('resolveConfig', () => {
   test('backups do not lie in the folder that they are to survive', () => {
     for (const to of ['d', './d/', 'd/backups', 'x/../d/y']) {
       const text = problems({ flags: { data: './d', 'backup-to': to } })
-      assert.match(text, /for --backup-to: it is inside the data directory \.\/d, so the backups would be lost/, to)
+      assert.match(
+        text,
+        /for --backup-to: it is inside the data directory \.\/d, so the backups would be lost/,
+        to,
+      )
     }
     for (const to of ['.', 'dd', '..d', '/d', 's3://d/y'])
       resolve({ flags: { data: './d', 'backup-to': to } })

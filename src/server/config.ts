@@ -167,7 +167,7 @@ function readValue(
   if (typeof value === 'string' && (withoutWrapping(value) !== value || INVISIBLE.test(value))) {
     warnings.push(
       `${name} has surrounding spaces or quotes, or contains invisible characters. They are part of the value, ` +
- 'so remove them if they are unintended',
+        'so remove them if they are unintended',
     )
   }
   return value
@@ -195,13 +195,13 @@ function checkTogether(config: NodeConfig, problems: string[]): void {
   if (dnsNameIn(config.cluster) !== null && config.expect === 0) {
     problems.push(
       '--cluster dns:… requires --expect, the number of nodes needed to bootstrap the cluster. Use the same number ' +
- 'on every node, e.g. --expect 3',
+        'on every node, e.g. --expect 3',
     )
   }
   if (config.heartbeatMs * 2 > config.electionTimeoutMs) {
     problems.push(
       `Invalid value ${config.electionTimeoutMs}ms for --election-timeout-ms: ` +
- `expected at least twice --heartbeat-ms, which is ${config.heartbeatMs}ms`,
+        `expected at least twice --heartbeat-ms, which is ${config.heartbeatMs}ms`,
     )
   }
   checkBackups(config, problems)
@@ -217,15 +217,18 @@ function checkTls(config: NodeConfig, problems: string[]): void {
   if (!config.hasPeerPort && (config.tlsPeer !== 'off' || config.tlsHttp === 'on')) {
     problems.push(
       'Nodes that connect to each other through the HTTP port cannot use TLS. Add --tls-peer off and ' +
- '--tls-http both (or off), or give them a separate port with --peer-port',
+        '--tls-http both (or off), or give them a separate port with --peer-port',
     )
   }
   if (config.tlsCa !== '') return
   if (config.tlsPeer !== 'off') {
-    problems.push('TLS between nodes requires --tls-ca to verify their certificates. Set it, or use --tls-peer off')
+    problems.push(
+      'TLS between nodes requires --tls-ca to verify their certificates. Set it, or use --tls-peer off',
+    )
   }
   if (config.tlsClients !== 'none') problems.push(`--tls-clients ${config.tlsClients} requires --tls-ca`)
-  if (config.tlsCrl !== '') problems.push('--tls-crl requires --tls-ca, the CA that issued the revocation list')
+  if (config.tlsCrl !== '')
+    problems.push('--tls-crl requires --tls-ca, the CA that issued the revocation list')
 }
 
 /** R19. */
@@ -240,8 +243,8 @@ function checkExposure(config: NodeConfig, problems: string[]): void {
   if (missing.length === 0) return
   problems.push(
     `Refusing to listen on ${config.host} without ${missing.join(' and ')}: anyone who can reach this machine ` +
- 'could read and change the data. Set the missing values, listen on 127.0.0.1, or pass --insecure if the ' +
- 'network is trusted',
+      'could read and change the data. Set the missing values, listen on 127.0.0.1, or pass --insecure if the ' +
+      'network is trusted',
   )
 }
 
@@ -251,7 +254,7 @@ function exposedSecrets(sources: ConfigSources): string[] {
   return given.map(
     ([, row]) =>
       `--${row.flag} on the command line is visible in the process list. ` +
- `Use ${envName(row.flag)}_FILE or the configuration file instead`,
+      `Use ${envName(row.flag)}_FILE or the configuration file instead`,
   )
 }
 
@@ -274,12 +277,11 @@ function warningsOf(config: NodeConfig): string[] {
   if (isLoopbackHost(config.host) && config.cluster.some(isRemote)) {
     warnings.push(
       `The cluster has nodes on other machines, but this node listens only on ${config.host}, so they cannot ` +
- 'reach it. Set --host',
+        'reach it. Set --host',
     )
   }
   const isFound = dnsNameIn(config.cluster) !== null
-  if (config.expect > 0 && !isFound)
-    warnings.push('--expect is ignored without --cluster dns:NAME')
+  if (config.expect > 0 && !isFound) warnings.push('--expect is ignored without --cluster dns:NAME')
   // Without a peer port, each node lists only the other nodes.
   const listed = config.cluster.length + (config.cluster.length > 0 && !config.hasPeerPort ? 1 : 0)
   const size = isFound ? config.expect : listed
@@ -297,7 +299,7 @@ function checkBackups({ backupTo, data }: NodeConfig, problems: string[]): void 
   if (way === '..' || way.startsWith(`..${sep}`)) return
   problems.push(
     `Invalid value '${backupTo}' for --backup-to: it is inside the data directory ${data}, so the backups would ` +
- 'be lost with the data. Use a directory on another disk or machine',
+      'be lost with the data. Use a directory on another disk or machine',
   )
 }
 

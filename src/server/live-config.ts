@@ -50,9 +50,13 @@ export class LiveConfig {
     try {
       const { config, warnings } = read()
       this.#apply(config)
-      for (const warning of warnings) logger.warn(`Configuration warning: ${warning}`, { event: 'reload_warning' })
+      for (const warning of warnings)
+        logger.warn(`Configuration warning: ${warning}`, { event: 'reload_warning' })
     } catch (error) {
-      logger.error('Configuration reload failed; no settings were changed', { event: 'reload_failed', error: (error as Error).message })
+      logger.error('Configuration reload failed; no settings were changed', {
+        event: 'reload_failed',
+        error: (error as Error).message,
+      })
     }
   }
 
@@ -76,7 +80,9 @@ export class LiveConfig {
     this.#config = { ...before, ...Object.fromEntries(names.map((name) => [name, next[name]])) }
     credentials()?.change(next.password, next.previousPassword)
     if (before.password !== '' && next.password === '') {
-      logger.warn('The password was removed: anyone who can reach this node can read and change the data', { event: 'password_removed' })
+      logger.warn('The password was removed: anyone who can reach this node can read and change the data', {
+        event: 'password_removed',
+      })
     }
     setLogLevel(next.logLevel)
     const live = changed.filter((name) => names.includes(name))
@@ -91,10 +97,14 @@ function logReload(
 ): void {
   const changed = [...live.map(flagOf), ...(isRenewed ? ['certificate'] : [])]
   if (fixed.length > 0) {
-    logger.warn('Some changed settings take effect only after a restart', { event: 'reload_needs_restart', settings: fixed.map(flagOf) })
+    logger.warn('Some changed settings take effect only after a restart', {
+      event: 'reload_needs_restart',
+      settings: fixed.map(flagOf),
+    })
   }
   if (changed.length > 0) logger.info('Configuration reloaded', { event: 'reload_applied', changed })
-  else if (fixed.length === 0) logger.info('Configuration reloaded with no changes', { event: 'reload_unchanged' })
+  else if (fixed.length === 0)
+    logger.info('Configuration reloaded with no changes', { event: 'reload_unchanged' })
 }
 
 function changedSettings(before: NodeConfig, next: NodeConfig): NodeSettingName[] {

@@ -44,7 +44,11 @@ test('lines below the level are not written', async () => {
 
 test('fields named like secrets never reach the log', async () => {
   const text = await written('json', (logger) => {
-    logger.info('configured', { event: 'configured', password: 'hunter2', config: { clusterSecret: 'hunter2', host: 'h' } })
+    logger.info('configured', {
+      event: 'configured',
+      password: 'hunter2',
+      config: { clusterSecret: 'hunter2', host: 'h' },
+    })
   })
   assert.ok(!text.includes('hunter2') && text.includes('"host":"h"'), text)
 })

@@ -183,7 +183,10 @@ class NodeProcess {
         peer: node.peerPort,
         pid: process.pid,
       })
-      if (password === '') warnOfPasswordlessRoot(node, this.#clock, (message) => logger.warn(message, { event: 'root_password_missing' }))
+      if (password === '')
+        warnOfPasswordlessRoot(node, this.#clock, (message) =>
+          logger.warn(message, { event: 'root_password_missing' }),
+        )
     } catch (error) {
       this.#failToStart(error as Error)
     }

@@ -24,7 +24,9 @@ export function warnOfPasswordlessRoot(
       if (error !== null) return void clock.setTimer(RETRY_MS, check)
       node.closeSession(session)
       if (hasUsers)
-        warn('User accounts exist, but root has no password: anyone who can reach this node is root. Set --password')
+        warn(
+          'User accounts exist, but root has no password: anyone who can reach this node is root. Set --password',
+        )
     })
   }
   check()

@@ -63,10 +63,7 @@ test('below a folder that takes no folders, making one ends', {
 }, async () => {
   const data = '/proc/kvorum/data'
   const text = startFailure(await makeFolder(data), { ...usual, data })
-  assert.match(
-    text,
-    /^Cannot use \/proc\/kvorum\/data \(--data\): it does not exist and cannot be created/,
-  )
+  assert.match(text, /^Cannot use \/proc\/kvorum\/data \(--data\): it does not exist and cannot be created/)
 })
 
 test('an IPv6 address has its brackets', () => {

@@ -36,7 +36,8 @@ export const DIRECTORY_REASONS: Readonly<Record<string, string>> = {
 export function startFailure(error: Error, config: FailingConfig): string {
   const { syscall = '', path, port } = error as SystemError
   const code = errorCode(error)
-  if (syscall === 'getaddrinfo') return `Cannot listen on ${config.host} (--host): the name cannot be resolved (${code})`
+  if (syscall === 'getaddrinfo')
+    return `Cannot listen on ${config.host} (--host): the name cannot be resolved (${code})`
   if (syscall === 'listen' && LISTEN_REASONS[code] !== undefined) {
     const flag = code === 'EADDRNOTAVAIL' ? '--host' : flagOfPort(port, config)
     const where = port === undefined ? config.host : `${bracketed(config.host)}:${port}`

@@ -13,7 +13,10 @@ const PROBLEMS_MAX = 10
 const COMMON_ERRORS: readonly (readonly [RegExp, string])[] = [
   [/^\s*\{/, `the file must be TOML, not JSON, ${EXAMPLE}`],
   [/[\u2018-\u201F\u00AB\u00BB]/, `replace the typographic quotes with straight quotes, ${EXAMPLE}`],
-  [/^[^#]*[\u00A0\u2000-\u200D\u2060\u3000]/, 'the line contains a non-breaking or invisible space; retype it'],
+  [
+    /^[^#]*[\u00A0\u2000-\u200D\u2060\u3000]/,
+    'the line contains a non-breaking or invisible space; retype it',
+  ],
   [/^\s*(?:;|\/\/|--\s)/, 'comments begin with #'],
   [/^\s*(?:---|- |[\w-]+\s*:)/, `TOML requires = after the name and quotes around strings, ${EXAMPLE}`],
   [/^\s*[^=[\]\s][^=[\]]*$/, `expected name = value, ${EXAMPLE}`],
@@ -41,9 +44,7 @@ export function parseToml(text: string): Record<string, unknown> {
   } catch (error) {
     if (!(error instanceof TomlError)) throw error
     const what = error.message.split('\n')[0]?.replace(/^Invalid TOML document: /, '')
-    const advice = /redefine/.test(what ?? '')
-      ? 'this key is already defined'
-      : adviceFor(text, error.line)
+    const advice = /redefine/.test(what ?? '') ? 'this key is already defined' : adviceFor(text, error.line)
     const position = `line ${error.line}, column ${error.column}`
     throw new TomlProblem(error.line, `${position}: ${advice ?? what}`)
   }

@@ -70,7 +70,14 @@ export class DamageRegistry {
     if (this.count === 1) this.#first = location
     if (this.count > LINES_MAX) return
     const rest = this.count === LINES_MAX ? { more: 'further damage is counted but not logged' } : {}
-    this.#logger.error('Stored data is damaged', { event: 'data_damaged', file, offset, reason: what, advice: this.advice, ...rest })
+    this.#logger.error('Stored data is damaged', {
+      event: 'data_damaged',
+      file,
+      offset,
+      reason: what,
+      advice: this.advice,
+      ...rest,
+    })
   }
 
   /** Reports a CORRUPT error that has a file and offset, like those of the store and the log. */

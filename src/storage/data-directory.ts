@@ -100,7 +100,7 @@ function makeIdentity(options: DataDirectoryOptions, path: string, done: Callbac
     if (error !== null || present.length > 0) {
       const what =
         `${path} is missing, but ${folder} contains ${present.join(' and ')}: ` +
- 'restore the file, or start with an empty directory'
+        'restore the file, or start with an empty directory'
       done(error ?? codedError('CORRUPT', what), null)
       return
     }

@@ -77,7 +77,8 @@ export async function acquireLock<T>(
       : (await queue.read({ signal })).entries[0]?.key === key
     if (signal.aborted || lease.signal.aborted) throw signal.reason
     if (isFirst) lock = new Lock(lease, key, revision)
-    else if (request.waits) throw new KvorumError('LEASE_GONE', `The lock queue entry ${key} no longer exists`)
+    else if (request.waits)
+      throw new KvorumError('LEASE_GONE', `The lock queue entry ${key} no longer exists`)
     if (lock !== undefined) monitorLock(link, lock)
     return lock
   } catch (error) {

@@ -49,7 +49,8 @@ export function changesOf(
   options: WatchOptions,
 ): { readonly ready: Promise<void>; readonly changes: AsyncGenerator<ChangeJson> } {
   const { key, after, initial, signal } = options
-  if (initial === true && after !== undefined) throw new TypeError("The watch options 'initial' and 'after' cannot be used together")
+  if (initial === true && after !== undefined)
+    throw new TypeError("The watch options 'initial' and 'after' cannot be used together")
   const range = key === undefined ? rangeQuery(options) : { ...rangeQuery(options), key: wireKey(key) }
   const untimed = { ...options, timeoutMs: Number.POSITIVE_INFINITY }
   const pages = initial === true && key === undefined ? pagesOf(link, untimed) : onePage(link, untimed)

@@ -103,5 +103,9 @@ async function update<T>(
     if ((await transact(link, { conditions, then }, options)).succeeded) return value
     await link.nodes.pause(tries, link.closed)
   }
-  throw new KvorumError('CONTENDED', 'The update gave up because other clients changed the key on every attempt', { retryable: true })
+  throw new KvorumError(
+    'CONTENDED',
+    'The update gave up because other clients changed the key on every attempt',
+    { retryable: true },
+  )
 }

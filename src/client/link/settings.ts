@@ -70,7 +70,9 @@ function urlOf(given: string): URL {
     // Reported below, without the password that the runtime's error would show.
   }
   const shown = text.replace(/^(\w+:\/\/)?.*@/s, '$1***@')
-  throw new TypeError(`Invalid address '${shown}': expected the HTTP address of a node, as http[s]://host:port`)
+  throw new TypeError(
+    `Invalid address '${shown}': expected the HTTP address of a node, as http[s]://host:port`,
+  )
 }
 
 export async function tokenOf({ token }: ClientSettings): Promise<string | undefined> {
@@ -84,7 +86,10 @@ export async function authorizationOf(
 ): Promise<Record<string, string>> {
   const { user, password } = settings
   const token = await unlessAborted(tokenOf(settings), signal).catch((cause: unknown) => {
-    throw new KvorumError('NO_TOKEN', 'The token function failed to provide a token', { retryable: true, cause })
+    throw new KvorumError('NO_TOKEN', 'The token function failed to provide a token', {
+      retryable: true,
+      cause,
+    })
   })
   if (token !== undefined) return { authorization: `Bearer ${token}` }
   if (user === undefined && password === undefined) return {}

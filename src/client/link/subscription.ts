@@ -27,7 +27,8 @@ const RETRYABLE_CODES = /^(SLOW_CLIENT|SUBSCRIPTION_FAILED|SUBSCRIPTION_LIMIT_EX
 
 /** Throws if the message ends the subscription. */
 export function checkMessage({ type, event, code = '', message = '' }: SubscriptionEnd): void {
-  if (event === 'compacted') throw new KvorumError('COMPACTED', 'The requested changes are no longer in the history')
+  if (event === 'compacted')
+    throw new KvorumError('COMPACTED', 'The requested changes are no longer in the history')
   if (type === 'error')
     throw new KvorumError(CODES[code] ?? code, message, { retryable: RETRYABLE_CODES.test(code) })
 }

@@ -74,7 +74,9 @@ export class Subscriptions {
     // Probing must stop on abort even while this generator is suspended.
     onAbort(
       scope.signal,
-      this.#link.nodes.guard(address, PROBE_INTERVAL_MS, () => scope.abort(new Error('the node is not ready'))),
+      this.#link.nodes.guard(address, PROBE_INTERVAL_MS, () =>
+        scope.abort(new Error('the node is not ready')),
+      ),
     )
     try {
       const socket = fitsSocket(subscription) ? this.#socketAt(address) : null

@@ -36,7 +36,8 @@ export class Statement {
  */
 export function sql(template: TemplateStringsArray, ...values: readonly unknown[]): Statement {
   // Calling sql() with a concatenated string would look safe but allow SQL injection.
-  if (!Array.isArray(template?.raw)) throw new TypeError('sql is a template tag and cannot be called as a function')
+  if (!Array.isArray(template?.raw))
+    throw new TypeError('sql is a template tag and cannot be called as a function')
   return new Statement(template, values)
 }
 

@@ -46,9 +46,12 @@ export function healthOf(view: PolledCluster): HealthSummary {
   const majority = Math.floor(voters.length / 2) + 1
   const standing = `${up} of ${counted(voters.length, 'voter')} ${up === 1 ? 'is' : 'are'} up`
   const say = (tone: Tone, title: string, text: string): HealthSummary => ({ tone, title, text, warnings })
-  if (best.role === 'forming') return say('warn', 'Bootstrapping', 'The cluster is waiting for its initial members.')
-  if (!best.quorum) return say('bad', 'No quorum', `${standing}. Writes are rejected until ${majority} are up.`)
-  if (best.leader === '') return say('warn', 'Electing a leader', `${standing}. Writes wait until a leader is elected.`)
+  if (best.role === 'forming')
+    return say('warn', 'Bootstrapping', 'The cluster is waiting for its initial members.')
+  if (!best.quorum)
+    return say('bad', 'No quorum', `${standing}. Writes are rejected until ${majority} are up.`)
+  if (best.leader === '')
+    return say('warn', 'Electing a leader', `${standing}. Writes wait until a leader is elected.`)
   const margin = faultTolerance(up - majority, voters.length)
   const text = `${best.leader} is the leader and ${standing}. ${margin}`
   const down = best.peers.filter(({ isUp }) => !isUp).map(({ name }) => name)

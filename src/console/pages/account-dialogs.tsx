@@ -8,7 +8,8 @@ import { literal } from '../text/statements.ts'
 import { ConfirmDialog, Field, FormDialog } from '../ui/dialog.tsx'
 
 const ROLES = ['user', 'service', 'dba', 'system']
-const ROLE_HINT = 'The user and service roles can access keys only through ACL rules. The dba and system roles can access all keys.'
+const ROLE_HINT =
+  'The user and service roles can access keys only through ACL rules. The dba and system roles can access all keys.'
 /** Revokes all privileges but keeps the passwords. */
 const NO_PRIVILEGES = ['resetkeys', 'resetchannels', 'clearselectors', '-@all']
 
@@ -112,7 +113,8 @@ function Drop({ name, onClose, onDone }: DialogCallbacks & { name: string }) {
   const drop = () => runSql(`DROP USER ${literal(name)}`).then(onDone)
   return (
     <ConfirmDialog title="Drop an account" name={name} submitLabel="Drop" onClose={onClose} onSubmit={drop}>
-      The account loses access immediately. You can undo this for 30 days with <code>ALTER USER … RESTORE</code>. After that, the rows that it owns are erased.
+      The account loses access immediately. You can undo this for 30 days with{' '}
+      <code>ALTER USER … RESTORE</code>. After that, the rows that it owns are erased.
     </ConfirmDialog>
   )
 }

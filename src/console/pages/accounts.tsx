@@ -39,7 +39,10 @@ export function Accounts() {
   }
   return (
     <>
-      <PageHead title="Accounts" text="The role controls SQL privileges. The ACL rules control access to keys and commands.">
+      <PageHead
+        title="Accounts"
+        text="The role controls SQL privileges. The ACL rules control access to keys and commands."
+      >
         {user !== ROOT && (
           <Button onClick={() => setTask({ kind: 'password', name: user })}>Change my password</Button>
         )}
@@ -53,7 +56,8 @@ export function Accounts() {
       </PageHead>
       {!hasPassword && (
         <p class="notice warn">
-          root has no password, so anyone who can reach this cluster has full access. Set --password on every node.
+          root has no password, so anyone who can reach this cluster has full access. Set --password on every
+          node.
         </p>
       )}
       <div class="card">

@@ -49,7 +49,8 @@ function Unplanned() {
     <div class="card">
       <Empty title="No backups are scheduled">
         <p>
-          Replication protects against losing a node, but not against accidental changes. To schedule backups, start the nodes with a directory or an S3 bucket:
+          Replication protects against losing a node, but not against accidental changes. To schedule backups,
+          start the nodes with a directory or an S3 bucket:
         </p>
         <pre>kvorum start --backup-to /var/backups/kvorum --backup-every 1h</pre>
         <p>Or take a backup manually:</p>
@@ -69,13 +70,7 @@ function Planned({
   const { place, everyMs, keep, log, backups, unreadable } = listing
   const newest = backups.find(isOwn)
   const state =
-    metrics === undefined
-      ? NONE
-      : metrics.isFailing
-        ? 'Failing'
-        : metrics.isRunning
-          ? 'Running'
-          : 'Idle'
+    metrics === undefined ? NONE : metrics.isFailing ? 'Failing' : metrics.isRunning ? 'Running' : 'Idle'
   const logged = metrics?.logMs ? `${span(Date.now() - metrics.logMs)} behind` : 'On'
   return (
     <>
@@ -109,7 +104,8 @@ function Planned({
         )}
       </Card>
       <small>
-        <code>kvorum backup --to DESTINATION</code> takes a backup now, <code>kvorum backup verify DEST</code> checks all backups, and <code>kvorum restore DEST</code> restores one.
+        <code>kvorum backup --to DESTINATION</code> takes a backup now, <code>kvorum backup verify DEST</code>{' '}
+        checks all backups, and <code>kvorum restore DEST</code> restores one.
       </small>
     </>
   )

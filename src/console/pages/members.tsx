@@ -28,7 +28,8 @@ export function Members() {
         ))}
       </div>
       <small>
-        To add a member, start it with an empty data directory and run <code>kvorum node add NAME HOST:PORT</code>
+        To add a member, start it with an empty data directory and run{' '}
+        <code>kvorum node add NAME HOST:PORT</code>
       </small>
     </>
   )
@@ -78,7 +79,8 @@ function Member({ row }: { row: MemberRow }) {
           onClose={close}
           onSubmit={() => command('KVORUM', 'NODE', 'REMOVE', name)}
         >
-          The node will stop receiving data and lose its vote. To rejoin, it must be added again with an empty data directory.
+          The node will stop receiving data and lose its vote. To rejoin, it must be added again with an empty
+          data directory.
         </ConfirmDialog>
       )}
     </Card>

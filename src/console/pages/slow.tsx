@@ -47,7 +47,9 @@ export function Slow() {
   const micros = Number(setting.value?.[THRESHOLD])
   const long = Number.isNaN(micros) ? 'a long time' : `${latency(micros / 1_000)} or more`
   const text =
-    micros < 0 ? `The slow log is off because ${THRESHOLD} is negative.` : `Commands that took ${long} to execute on ${own}.`
+    micros < 0
+      ? `The slow log is off because ${THRESHOLD} is negative.`
+      : `Commands that took ${long} to execute on ${own}.`
   return (
     <>
       <PageHead title="Slow commands" text={text}>

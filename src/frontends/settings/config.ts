@@ -3,11 +3,11 @@
  * validates the values before they get here.
  */
 
-import type { LogFields } from '../../lib/logger.ts'
 import type { Socket } from 'node:net'
 import type { BackupPlan } from '../../api/backup-plan.ts'
 import type { Executor } from '../../api/execute.ts'
 import type { Clock } from '../../lib/clock.ts'
+import type { LogFields } from '../../lib/logger.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { TlsPorts } from '../security/tls-port.ts'
 

@@ -236,7 +236,10 @@ export class BootstrapDriver {
     writeFileAtomically(disk, fileIn(dataFolder), encodeBootstrapFile(record), (error) => {
       if (this.#isStopped) return
       if (error !== null) {
-        logger.error('Cannot save the bootstrap state; retrying', { event: 'bootstrap_save_failed', error: error.message })
+        logger.error('Cannot save the bootstrap state; retrying', {
+          event: 'bootstrap_save_failed',
+          error: error.message,
+        })
         this.#timer?.cancel()
         this.#timer = clock.setTimer(TICK_MS, () => {
           this.#write(record)

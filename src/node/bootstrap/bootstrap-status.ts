@@ -21,7 +21,8 @@ export interface BootstrapStatus {
   readonly reasons: readonly string[]
 }
 
-const START_AGAIN = 'no data has been stored yet, so stop these nodes, empty their data directories and start them again'
+const START_AGAIN =
+  'no data has been stored yet, so stop these nodes, empty their data directories and start them again'
 
 /** `nowMs` is on the clock that receive() was given. `discovery` is the source of the seed addresses. */
 export function bootstrapStatus(
@@ -92,7 +93,7 @@ function outsideStatus(bootstrap: Bootstrap, existing: HeardNode): BootstrapStat
   }
   const reason =
     `${where} knows ${name} with a different data directory. Start ${name} with that directory, ` +
- `or run 'kvorum node replace ${name} ${name} ${address}' against a member to replace it with this node`
+    `or run 'kvorum node replace ${name} ${name} ${address}' against a member to replace it with this node`
   return { state: 'notMember', waitingFor: [], reasons: [reason] }
 }
 
@@ -140,7 +141,9 @@ function discoveringStatus(
   const lost = `${name} does not resolve to ${directory.self}: its DNS record is missing, or it does not listen on that address`
   const reasons = [
     ...(directory.ownAddress === '' ? [lost, ...(problem === '' ? [] : [problem])] : []),
-    ...others.map((node) => `${node} found a different set of nodes at ${name} than ${directory.self} did (${names})`),
+    ...others.map(
+      (node) => `${node} found a different set of nodes at ${name} than ${directory.self} did (${names})`,
+    ),
     ...directory.silent().map((node) => `${node} has not yet found all nodes at ${name}; see its log`),
   ]
   return waiting([...others, ...directory.silent()], reasons)
@@ -221,7 +224,10 @@ export function compareClusterFlag(
     const hasNamesake = members.some(({ name }) => name === self.name)
     const change = hasNamesake ? `replace ${self.name} ${self.name}` : `add ${self.name}`
     const remedy = `empty its data directory, start it, and run 'kvorum node ${change} HOST:PORT' against a member`
-    return { warnings: [], refusal: `${self.name} is no longer a member of its cluster. To rejoin, ${remedy}` }
+    return {
+      warnings: [],
+      refusal: `${self.name} is no longer a member of its cluster. To rejoin, ${remedy}`,
+    }
   }
   const isOwn = (node: ListedNode): boolean =>
     node.name === self.name ||

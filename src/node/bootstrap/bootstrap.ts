@@ -295,14 +295,20 @@ export class Bootstrap {
     )
     const old = this.#record
     const isFirst = old === null
-    assert(isFirst || clusterIdIn(old) === clusterIdIn(record), 'R8: a node must not accept a second set of initial members')
+    assert(
+      isFirst || clusterIdIn(old) === clusterIdIn(record),
+      'R8: a node must not accept a second set of initial members',
+    )
     this.#persisting = record
     this.#outputs.push({ kind: 'persist', record })
   }
 
   #reportFormed(): void {
     const record = this.#record
-    assert(record !== null && record.state !== 'accepted', 'A bootstrapped node must have a durable bootstrap record')
+    assert(
+      record !== null && record.state !== 'accepted',
+      'A bootstrapped node must have a durable bootstrap record',
+    )
     const { members } = record
     if (this.#members.length === 0) this.#members = members
     this.#outputs.push({ kind: 'formed', result: { clusterId: record.clusterId, members } })

@@ -70,7 +70,8 @@ function readSegment(disk: InspectedDisk, path: string): Buffer {
   const file = disk.open(path, 'read')
   try {
     const size = file.size()
-    if (size > SEGMENT_BYTES_MAX) throw new LogError('CORRUPT', path, 0, `invalid segment size of ${size} bytes`)
+    if (size > SEGMENT_BYTES_MAX)
+      throw new LogError('CORRUPT', path, 0, `invalid segment size of ${size} bytes`)
     return file.read(0, size)
   } finally {
     file.close()

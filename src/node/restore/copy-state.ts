@@ -45,8 +45,7 @@ function copySSTable(copy: StateCopy, table: SSTableInfo, offset: number, done: 
   if (offset === size) return done(null)
   from.read(name, offset, Math.min(CHUNK_BYTES, size - offset), (error, bytes) => {
     if (error !== null) return done(error)
-    if (bytes.length === 0)
-      return done(new CorruptError(fileOf(from, name), offset, 'the file is truncated'))
+    if (bytes.length === 0) return done(new CorruptError(fileOf(from, name), offset, 'the file is truncated'))
     to.receive(name, offset, bytes, (failure) => {
       if (failure !== null) return done(failure)
       onBytes(bytes.length)

@@ -3,10 +3,11 @@
  * same entry. Job and file errors are fatal at once, where a node would retry: an operator is waiting and can free
  * space.
  */
-import type { LogFields } from '../../lib/logger.ts'
+
 import { KvEngine } from '../../engine/engine.ts'
 import { CollectionIds, type CollectionShape } from '../../engine/keyspace/collections/collection-ids.ts'
 import type { Clock } from '../../lib/clock.ts'
+import type { LogFields } from '../../lib/logger.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Member } from '../../protocol/members.ts'
 import { confOfVoters } from '../../raft/membership.ts'

@@ -137,7 +137,9 @@ export class EntryReplay {
     this.#timer = clock.setTimer(POLL_MS, () => {
       if (!this.#applier.isStuck) return this.#watchForStuck()
       fail(
-        new Error(`Cannot apply entry ${this.index + 1}: ${state.damage[0] ?? 'the data that it reads is damaged'}`),
+        new Error(
+          `Cannot apply entry ${this.index + 1}: ${state.damage[0] ?? 'the data that it reads is damaged'}`,
+        ),
       )
     })
   }

@@ -201,7 +201,9 @@ class UnsafeRecovery {
       )
     const isFormed = bootstrappedClusterId(this.#parts.bootstrap) !== ''
     if (isFormed && found.lastIndex > 0) return null
-    const what = isFormed ? 'has not received any data from its cluster' : 'has never been a member of a cluster'
+    const what = isFormed
+      ? 'has not received any data from its cluster'
+      : 'has never been a member of a cluster'
     return codedError('NO_DATA', `the node in ${folder} ${what}, so there is nothing to recover`)
   }
 

@@ -279,7 +279,10 @@ export class WriteForwarder {
   /** Starts a new stream: everything unresolved goes again, in order, before anything newer. */
   #openStream(nowMs: number): void {
     const next = this.#nextSequence
-    assert(this.#sentBelow <= next, () => `Sequences below ${this.#sentBelow} were sent, but the next sequence is ${next}`)
+    assert(
+      this.#sentBelow <= next,
+      () => `Sequences below ${this.#sentBelow} were sent, but the next sequence is ${next}`,
+    )
     this.#stream++
     this.#nextFrame = 0
     this.#streamOpen = true

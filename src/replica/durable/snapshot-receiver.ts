@@ -3,9 +3,10 @@
  * synced set to the installer (R10 step 1). Received bytes are kept across interruptions. File names are unique across
  * nodes, so any later transfer with the same file resumes it.
  */
-import type { LogFields } from '../../lib/logger.ts'
+
 import { assert, must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
+import type { LogFields } from '../../lib/logger.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { SnapshotFile, Store } from '../../storage/lsm/types.ts'
 import { ChunkSizer } from '../../transport/chunk-sizer.ts'
@@ -179,7 +180,10 @@ export class SnapshotReceiver {
   }
 
   #begin(from: PeerId, nowMs: number): void {
-    assert(this.#state !== 'finishing', () => `A snapshot was requested from ${from} while another is being installed`)
+    assert(
+      this.#state !== 'finishing',
+      () => `A snapshot was requested from ${from} while another is being installed`,
+    )
     this.#state = 'asking'
     this.#transfer = null
     this.#noteAsked(from, nowMs)
@@ -194,7 +198,12 @@ export class SnapshotReceiver {
   ): void {
     if (this.#state !== 'asking') return
     const { index, term, transfer: id, files } = reply
-    this.#options.log('Receiving a snapshot', { event: 'snapshot_receiving', index, term, files: files.length })
+    this.#options.log('Receiving a snapshot', {
+      event: 'snapshot_receiving',
+      index,
+      term,
+      files: files.length,
+    })
     this.#state = 'pulling'
     this.#leftoverIndex = index
     this.#noteAsked(from, nowMs)
@@ -285,7 +294,10 @@ export class SnapshotReceiver {
 
   /** The data is damaged or cannot be written, so it is not used. The leader will offer again. */
   #failed(error: Error): void {
-    this.#options.log('Failed to receive a snapshot', { event: 'snapshot_receive_failed', error: error.message })
+    this.#options.log('Failed to receive a snapshot', {
+      event: 'snapshot_receive_failed',
+      error: error.message,
+    })
     this.finished(false)
     this.#options.abandoned()
   }

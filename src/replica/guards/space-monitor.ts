@@ -37,7 +37,10 @@ export class SpaceMonitor {
 
   constructor(options: SpaceMonitorOptions) {
     const { lowBytes, fullBytes } = options
-    assert(fullBytes < lowBytes, () => `The full-disk threshold (${fullBytes} bytes) must be below the low-disk threshold (${lowBytes})`)
+    assert(
+      fullBytes < lowBytes,
+      () => `The full-disk threshold (${fullBytes} bytes) must be below the low-disk threshold (${lowBytes})`,
+    )
     this.#options = options
   }
 

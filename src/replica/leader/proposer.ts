@@ -219,7 +219,10 @@ export class Proposer {
     this.commandsCut += commands
     if (this.#queue.length === 0) {
       const left = this.#bytes + this.#commands
-      assert(left === 0, () => `The queue is empty, but ${this.#bytes} bytes and ${this.#commands} commands are accounted for`)
+      assert(
+        left === 0,
+        () => `The queue is empty, but ${this.#bytes} bytes and ${this.#commands} commands are accounted for`,
+      )
     }
     return true
   }

@@ -182,14 +182,19 @@ export class AddressBook {
       const taken = this.#isUsableByAll(name, entry.configured, at)
         ? 'The new address will be reported to the leader'
         : 'Only this node will use the new address'
-      logger.info(`${name} does not respond at ${entry.configured} but was found at ${at}. ${taken}`, { event: 'member_found' })
+      logger.info(`${name} does not respond at ${entry.configured} but was found at ${at}. ${taken}`, {
+        event: 'member_found',
+      })
     }
     if (nowMs < entry.reportMs || !hasLeader() || !this.#isUsableByAll(name, entry.configured, at)) return
     const delayMs = backoffMs(REPORT_BACKOFF, entry.reportsSent++)
     const isOld = delayMs >= REFUSED_MS
     entry.reportMs = nowMs + delayMs
     reportMove({ kind: 'moveNode', name, peerId, peerAddress: at }, (error) => {
-      if (error !== null && isOld) logger.info(`The address of ${name} could not be changed to ${at}: ${error}`, { event: 'member_address_rejected' })
+      if (error !== null && isOld)
+        logger.info(`The address of ${name} could not be changed to ${at}: ${error}`, {
+          event: 'member_address_rejected',
+        })
     })
   }
 
@@ -213,7 +218,7 @@ export class AddressBook {
     const isConnected = transport.peers().some(({ info }) => info.peerId === peerId)
     const remedy = isConnected
       ? `It has connected to this node, so that connection is used. Restart ${name} with a --cluster list that ` +
- 'contains an address at which the other nodes can reach it'
+        'contains an address at which the other nodes can reach it'
       : `Start it if it is down. ${movedRemedy()}`
     logger.warn(`${name} does not respond at ${tried}. ${remedy}`, { event: 'member_unreachable' })
   }

@@ -90,7 +90,9 @@ export class AdminService {
     if (to === self) return perform(request, done)
     const number = this.#nextNumber++
     if (!send(to, frame(number, JSON.stringify(request)))) return done(UNREACHED)
-    const timer = clock.setTimer(DEADLINE_MS, () => this.#answer(number, 'the leader did not respond in time'))
+    const timer = clock.setTimer(DEADLINE_MS, () =>
+      this.#answer(number, 'the leader did not respond in time'),
+    )
     const answer = (error: string | null): void => {
       timer.cancel()
       done(error)

@@ -137,7 +137,10 @@ test('leadership is not handed to a member that does not answer, and writes do n
   perform({ kind: 'transferLeader', to: 'node3' })
   for (let nowMs = 0; nowMs <= 2_100; nowMs += 50) membership.tick(nowMs)
   assert.deepEqual(steps, [])
-  assert.match(results[0] ?? '', /^leadership was not transferred in time; node3 must be up to date, be reachable/)
+  assert.match(
+    results[0] ?? '',
+    /^leadership was not transferred in time; node3 must be up to date, be reachable/,
+  )
 })
 
 test('a moment without a sign of life does not refuse a transfer', () => {
@@ -203,7 +206,9 @@ test('a new leader is asked again for all nodes that learn already, and takes no
     membership.request({ kind: 'addNode', name, peerAddress: `${name}:9090` }, (answer) =>
       answers.push(`${name}: ${answer}`),
     )
-  assert.deepEqual(answers, ['node6: another membership change is in progress; try again when it has finished'])
+  assert.deepEqual(answers, [
+    'node6: another membership change is in progress; try again when it has finished',
+  ])
 })
 
 test('a removal that is done is not done again; one of a name that never was a member is a mistake', () => {
@@ -300,10 +305,7 @@ test('a join that cannot begin ends after a minute, and says why', () => {
     run(61_500)
     return results[0] ?? ''
   }
-  assert.match(
-    ends(null),
-    /^node5 at there:9090 did not become a member: no node with that name responds;/,
-  )
+  assert.match(ends(null), /^node5 at there:9090 did not become a member: no node with that name responds;/)
   assert.match(
     ends({ name: 'node5', peerId: 5, clusterId: '', engineLevel: 1 }),
     /: it was invited but has not joined;/,

@@ -105,7 +105,12 @@ export class Membership {
     const kind = configuration.isVoter(peerId) ? 'addVoter' : 'addLearner'
     if (!this.#propose([{ kind, peer: peerId }], [{ ...member, peerAddress }]))
       return 'another membership change is in progress'
-    logger.info('A member has a new address', { event: 'member_address_changed', name: member.name, from, to: peerAddress })
+    logger.info('A member has a new address', {
+      event: 'member_address_changed',
+      name: member.name,
+      from,
+      to: peerAddress,
+    })
     return null
   }
 
@@ -342,7 +347,10 @@ export class Membership {
     assert(unnamed === undefined, () => `Peer ${unnamed?.peer} has no name and address`)
     const outcome = this.#options.core.proposeConfChange({ steps, members })
     if (outcome === 'ok')
-      this.#options.logger.info('Membership change proposed', { event: 'membership_change_proposed', steps: JSON.stringify(steps) })
+      this.#options.logger.info('Membership change proposed', {
+        event: 'membership_change_proposed',
+        steps: JSON.stringify(steps),
+      })
     this.#options.schedule()
     return outcome === 'ok'
   }
@@ -366,7 +374,11 @@ export class Membership {
     if (leader === null && !operation.isLate(nowMs)) return
     if (leader === null)
       this.#finish(operation, 'this node is no longer the leader, and no new leader is known')
-    else this.#finish(operation, to === null || to === leader ? null : `${leader} became the leader instead of ${to}`)
+    else
+      this.#finish(
+        operation,
+        to === null || to === leader ? null : `${leader} became the leader instead of ${to}`,
+      )
   }
 
   #finish(operation: MembershipOperation, error: string | null): void {

@@ -262,7 +262,15 @@ export class LogTime {
     this.#isWrong = !this.#isWrong
     const { logger } = this.#options
     const fields = { skewMs: Math.round(skewMs) }
-    if (this.#isWrong) logger.warn("This machine's clock differs from the clocks of the other nodes", { event: 'clock_skewed', ...fields })
-    else logger.info("This machine's clock agrees with the other nodes again", { event: 'clock_recovered', ...fields })
+    if (this.#isWrong)
+      logger.warn("This machine's clock differs from the clocks of the other nodes", {
+        event: 'clock_skewed',
+        ...fields,
+      })
+    else
+      logger.info("This machine's clock agrees with the other nodes again", {
+        event: 'clock_recovered',
+        ...fields,
+      })
   }
 }

@@ -113,10 +113,14 @@ export class S3Client {
     if (code === 'NoSuchBucket')
       return new DestinationError('NO_BUCKET', `Bucket ${bucket} does not exist at ${endpoint}`)
     if (code === 'NoSuchUpload')
-      return new DestinationError('NO_UPLOAD', `The multipart upload of ${key} was aborted or completed by another client`)
+      return new DestinationError(
+        'NO_UPLOAD',
+        `The multipart upload of ${key} was aborted or completed by another client`,
+      )
     if (status === 404 && key !== '')
       return new DestinationError('ENOENT', `Object ${key} does not exist in bucket ${bucket}`)
-    if (status === RANGE_NOT_SATISFIABLE) return new DestinationError('BEHIND_END', `The requested range is past the end of ${key}`)
+    if (status === RANGE_NOT_SATISFIABLE)
+      return new DestinationError('BEHIND_END', `The requested range is past the end of ${key}`)
     const home = headers.get('x-amz-bucket-region') ?? xmlText(text, 'Region')
     if (home !== '' && home !== region)
       return new DestinationError(

@@ -43,9 +43,7 @@ export function s3Settings(destination: string, environment: NodeJS.ProcessEnv):
   const region = value('AWS_REGION') || value('AWS_DEFAULT_REGION')
   const endpoint = value('AWS_ENDPOINT_URL_S3') || value('AWS_ENDPOINT_URL')
   if (endpoint === '' && region === '')
-    throw refuse(
-      'set AWS_REGION for Amazon S3, or AWS_ENDPOINT_URL_S3 for another object store',
-    )
+    throw refuse('set AWS_REGION for Amazon S3, or AWS_ENDPOINT_URL_S3 for another object store')
   const accessKeyId = value('AWS_ACCESS_KEY_ID')
   const secretAccessKey = value('AWS_SECRET_ACCESS_KEY')
   const missing =

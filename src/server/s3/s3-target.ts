@@ -232,7 +232,11 @@ class S3Writer implements ObjectWriter {
     } as const
     const { body } = await this.#client.call(request)
     const id = xmlText(body.toString(), 'UploadId')
-    if (id === '') throw new DestinationError('REFUSED', `The object store did not start a multipart upload for ${this.#key}`)
+    if (id === '')
+      throw new DestinationError(
+        'REFUSED',
+        `The object store did not start a multipart upload for ${this.#key}`,
+      )
     return id
   }
 

@@ -132,7 +132,10 @@ test('a socket gets the shortest way to it that needs no cut', () => {
 test('where there are no sockets, what is not protected is said, and the rest is', async (t) => {
   const folder = temporaryFolder(t)
   const holder = new Rival(t, folder, { hasSockets: false, title: 'kvorum n1' })
-  assert.match(await holder.answer, /^locked.*Cannot create a lock socket .*but not against processes in other containers/)
+  assert.match(
+    await holder.answer,
+    /^locked.*Cannot create a lock socket .*but not against processes in other containers/,
+  )
   const refusal = new RegExp(`${folder} is in use by process ${holder.process.pid};`)
   assert.match(await new Rival(t, folder, { hasSockets: false }).answer, refusal)
   await holder.kill()

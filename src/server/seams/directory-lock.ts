@@ -102,7 +102,7 @@ class SocketClaim {
       if (TRANSIENT_ERRORS.has(errorCode(error))) throw error
       return (
         `Cannot create a lock socket in ${this.#folder} (${errorCode(error)}). The data directory is locked against ` +
- 'processes visible to this one, but not against processes in other containers'
+        'processes visible to this one, but not against processes in other containers'
       )
     }
     await rename(join(this.#folder, unfinished), join(this.#folder, this.#name))

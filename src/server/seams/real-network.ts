@@ -138,7 +138,8 @@ class Dial {
   #upgrade(socket: Socket): void {
     const { host, port } = this.#address
     const failed = (error: Error): void => this.#fail(error)
-    const ended = (): void => this.#fail(codedError('ECONNRESET', `${bracketed(host)}:${port} closed the connection`))
+    const ended = (): void =>
+      this.#fail(codedError('ECONNRESET', `${bracketed(host)}:${port} closed the connection`))
     socket.once('error', failed)
     socket.once('end', ended)
     askForUpgrade(socket, `${bracketed(host)}:${port}`, (error) => {

@@ -2,10 +2,7 @@
 import type { TLSSocket } from 'node:tls'
 
 const REASONS: readonly (readonly [RegExp, string])[] = [
-  [
-    /WRONG_VERSION_NUMBER|HTTP_REQUEST|UNKNOWN_PROTOCOL|PACKET_LENGTH|BAD_RECORD_TYPE/,
-    'it does not use TLS',
-  ],
+  [/WRONG_VERSION_NUMBER|HTTP_REQUEST|UNKNOWN_PROTOCOL|PACKET_LENGTH|BAD_RECORD_TYPE/, 'it does not use TLS'],
   [/DID_NOT_RETURN_A_CERTIFICATE/, 'it presented no certificate'],
   [
     /ALERT_UNKNOWN_CA|ALERT_BAD_CERT|ALERT_CERT|CERTIFICATE_UNKNOWN/,

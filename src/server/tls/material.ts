@@ -50,7 +50,9 @@ export function loadMaterial(paths: TlsPaths, passphrase: string): TlsMaterial {
   if (key === null || problems.length > 0) throw new Error(problems.join('; '))
   const endAtMs = ca.length === 0 || crl.length === 0 ? Number.POSITIVE_INFINITY : listsEndAtMs(crl, ca)
   if (endAtMs === null) {
-    throw new Error(`${paths.crl} (--tls-crl) contains no revocation list issued by a CA in ${paths.ca} (--tls-ca)`)
+    throw new Error(
+      `${paths.crl} (--tls-crl) contains no revocation list issued by a CA in ${paths.ca} (--tls-ca)`,
+    )
   }
   const own = chain.find((pem) => new X509Certificate(pem).checkPrivateKey(key.opened))
   if (own === undefined) {
@@ -85,11 +87,10 @@ function privateKeyIn(path: string, passphrase: string): { pem: string; opened: 
     return { pem, opened: createPrivateKey(passphrase === '' ? pem : { key: pem, passphrase }) }
   } catch {
     if (!pem.includes('ENCRYPTED')) throw new Error(`The private key in ${path} (--tls-key) is damaged`)
-    if (passphrase !== '')
-      throw new Error(`Wrong passphrase for the private key in ${path} (--tls-key)`)
+    if (passphrase !== '') throw new Error(`Wrong passphrase for the private key in ${path} (--tls-key)`)
     throw new Error(
       `The private key in ${path} (--tls-key) is encrypted. Put its passphrase in a file and set ` +
- "KVORUM_TLS_KEY_PASSPHRASE_FILE to that file's path",
+        "KVORUM_TLS_KEY_PASSPHRASE_FILE to that file's path",
     )
   }
 }

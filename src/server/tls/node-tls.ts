@@ -18,8 +18,7 @@ import type { PeerTls } from './peer-tls.ts'
 /** Warnings start this many days before a certificate expires. */
 const WARN_DAYS = 30
 const DAY_MS = 86_400_000
-const CERTIFICATE_REQUIRED =
-  "this port requires a client certificate signed by the cluster's CA"
+const CERTIFICATE_REQUIRED = "this port requires a client certificate signed by the cluster's CA"
 
 export class NodeTls {
   readonly ports: TlsPorts
@@ -121,23 +120,35 @@ export class NodeTls {
   #logValidity(): void {
     const days = this.daysLeft
     const fields = { file: this.#material.paths.cert, until: this.#material.notAfter.toISOString() }
-    if (days < 0) this.#logger.error('The TLS certificate has expired', { event: 'tls_certificate_expired', ...fields })
-    else if (days < WARN_DAYS) this.#logger.warn(`The TLS certificate expires in ${days} days`, { event: 'tls_certificate_expiring', ...fields })
+    if (days < 0)
+      this.#logger.error('The TLS certificate has expired', { event: 'tls_certificate_expired', ...fields })
+    else if (days < WARN_DAYS)
+      this.#logger.warn(`The TLS certificate expires in ${days} days`, {
+        event: 'tls_certificate_expiring',
+        ...fields,
+      })
     else this.#logger.info('TLS is enabled', { event: 'tls_enabled', ...fields })
     this.#logCrlExpiry()
-    for (const warning of this.#material.warnings) this.#logger.warn(warning, { event: 'tls_certificate_skipped' })
+    for (const warning of this.#material.warnings)
+      this.#logger.warn(warning, { event: 'tls_certificate_skipped' })
   }
 
   #logCrlExpiry(): void {
     const { listsEndAtMs } = this.#material
     const days = Math.floor((listsEndAtMs - this.#clock.wallMs()) / DAY_MS)
-    if (days < 0) this.#logger.error(`${crlExpiredMessage(this.#material)}, so all certificates are rejected`, { event: 'tls_crl_expired' })
-    else if (days < WARN_DAYS) {
-      this.#logger.warn(`The revocation list expires in ${days} days. After that, all certificates will be rejected`, {
-        event: 'tls_crl_expiring',
-        file: this.#material.paths.crl,
-        until: new Date(listsEndAtMs).toISOString(),
+    if (days < 0)
+      this.#logger.error(`${crlExpiredMessage(this.#material)}, so all certificates are rejected`, {
+        event: 'tls_crl_expired',
       })
+    else if (days < WARN_DAYS) {
+      this.#logger.warn(
+        `The revocation list expires in ${days} days. After that, all certificates will be rejected`,
+        {
+          event: 'tls_crl_expiring',
+          file: this.#material.paths.crl,
+          until: new Date(listsEndAtMs).toISOString(),
+        },
+      )
     }
   }
 }

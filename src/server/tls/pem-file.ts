@@ -99,7 +99,8 @@ function binaryReason(bytes: Buffer, path: string, expected: PemContent): string
     const part = expected === 'private key' ? '-nocerts -nodes' : '-nokeys'
     return `it is a PKCS#12 container (.pfx, .p12). ${convert(`pkcs12 ${part}`)}`
   }
-  if (certificateIn(bytes) !== null) return `it is a certificate in DER format. ${convert('x509 -inform der')}`
+  if (certificateIn(bytes) !== null)
+    return `it is a certificate in DER format. ${convert('x509 -inform der')}`
   const isKey = (['pkcs8', 'sec1', 'pkcs1'] as const).some((type) =>
     succeeds(() => createPrivateKey({ key: bytes, format: 'der', type })),
   )
@@ -116,7 +117,8 @@ function textReason(text: string, path: string, expected: PemContent): string {
   const label = /-----BEGIN ([A-Z0-9 ]+)-----/.exec(text)?.[1] ?? ''
   if (label === '') return ''
   if (new RegExp(`^${LABELS[expected]}$`).test(label)) return 'it is truncated (the END line is missing)'
-  if (label.endsWith('CERTIFICATE REQUEST')) return 'it is a certificate signing request, which a CA must sign first'
+  if (label.endsWith('CERTIFICATE REQUEST'))
+    return 'it is a certificate signing request, which a CA must sign first'
   if (label === 'PKCS7')
     return `it is PKCS#7. Convert it: openssl pkcs7 -print_certs -in ${path} -out ${path}.pem`
   if (label === 'OPENSSH PRIVATE KEY')

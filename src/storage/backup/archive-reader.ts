@@ -152,6 +152,9 @@ class ArchiveReader implements ArchivedEntries {
   #foreign(piece: ArchiveSegmentReader): Error {
     const { target, head } = this.#options
     const found = piece.summary?.clusterId
-    return codedError('FOREIGN', `The archived log in ${target.location} belongs to cluster ${found}, not ${head.clusterId}`)
+    return codedError(
+      'FOREIGN',
+      `The archived log in ${target.location} belongs to cluster ${found}, not ${head.clusterId}`,
+    )
   }
 }

@@ -80,8 +80,7 @@ export class ArchiveSegmentReader {
     const wanted = Math.min(length, this.#end - at)
     this.#target.read(this.piece.name, at, wanted, (error, bytes) => {
       if (error !== null) return done(error, [])
-      if (bytes.length < wanted)
-        return done(this.#corrupt(at + bytes.length, 'the segment is truncated'), [])
+      if (bytes.length < wanted) return done(this.#corrupt(at + bytes.length, 'the segment is truncated'), [])
       this.#take(bytes, done)
     })
   }

@@ -59,7 +59,13 @@ export function readCheckedSummary(
     if (found === null) return fail(new CorruptError(file, offset, 'the segment is truncated or damaged'))
     const { first, last, clusterId } = found.summary
     if (first !== segment.first || last !== segment.last || shortClusterId(clusterId) !== segment.cluster) {
-      return fail(new CorruptError(file, offset, `it unexpectedly contains entries ${first} to ${last} of cluster ${clusterId}`))
+      return fail(
+        new CorruptError(
+          file,
+          offset,
+          `it unexpectedly contains entries ${first} to ${last} of cluster ${clusterId}`,
+        ),
+      )
     }
     done(null, found)
   })

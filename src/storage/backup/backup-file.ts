@@ -62,13 +62,15 @@ export function encodeBackup(head: BackupHeader, manifest: Buffer, tables: reado
 
 /** `bytes` is the whole file or at least its first HEAD_BYTES. Throws CORRUPT or WRONG_KEY, naming `file`. */
 export function decodeSummary(bytes: Buffer, file: string): BackupSummary {
-  if (isEncrypted(bytes)) throw new DestinationError('WRONG_KEY', `${file} is encrypted: specify its key file`)
+  if (isEncrypted(bytes))
+    throw new DestinationError('WRONG_KEY', `${file} is encrypted: specify its key file`)
   if (!isBackupFile(bytes)) throw new CorruptError(file, 0, 'not a backup file')
   const length = bytes.length < HEAD_OFFSET ? Number.POSITIVE_INFINITY : readU32(bytes, 12)
   const end = HEAD_OFFSET + length
   if (length > HEAD_LENGTH_MAX || bytes.length < end + 4)
     throw new CorruptError(file, Math.min(bytes.length, 12), 'the header is truncated')
-  if (crc32(bytes.subarray(0, end)) !== readU32(bytes, end)) throw new CorruptError(file, 0, 'header checksum mismatch')
+  if (crc32(bytes.subarray(0, end)) !== readU32(bytes, end))
+    throw new CorruptError(file, 0, 'header checksum mismatch')
   const version = readU32(bytes, 8)
   if (version !== FORMAT_VERSION)
     throw new CorruptError(file, 8, `format version ${version} requires a newer version of Kvorum`)

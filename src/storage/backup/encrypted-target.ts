@@ -84,10 +84,7 @@ class EncryptedTarget implements BackupTarget {
       if (error !== null) return done(error, none)
       const path = pathIn(this, name)
       if (isBackupFile(head))
-        return done(
-          new DestinationError('WRONG_KEY', `${path} is not encrypted: omit the key file`),
-          none,
-        )
+        return done(new DestinationError('WRONG_KEY', `${path} is not encrypted: omit the key file`), none)
       const open = (): Buffer => openHead(head, this.#key, name, path)
       decodeInto<Buffer>(open, (failure, key) => {
         if (failure !== null) return done(failure, none)
@@ -127,7 +124,11 @@ class EncryptedTarget implements BackupTarget {
       if (opened === null) {
         const isCut = isLast && openChunk(key, index, false, chunk) !== null
         const offset = (index + (isCut ? 1 : 0)) * CHUNK_BYTES
-        throw new CorruptError(path, offset, isCut ? 'the file is truncated' : 'the file is damaged or truncated')
+        throw new CorruptError(
+          path,
+          offset,
+          isCut ? 'the file is truncated' : 'the file is damaged or truncated',
+        )
       }
       plain.push(opened)
     }

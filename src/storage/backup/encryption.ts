@@ -52,7 +52,8 @@ export function encodeHead({ mark }: BackupKey, salt: Buffer): Buffer {
 
 /** Checks a header and derives the object's key. `path` is for messages. Throws CORRUPT or WRONG_KEY. */
 export function openHead(head: Buffer, key: BackupKey, name: string, path: string): Buffer {
-  if (!isEncrypted(head)) throw new CorruptError(path, 0, 'the file is not encrypted, or its header is damaged')
+  if (!isEncrypted(head))
+    throw new CorruptError(path, 0, 'the file is not encrypted, or its header is damaged')
   if (head.length < HEAD_SIZE || crc32(head.subarray(0, 36)) !== readU32(head, 36))
     throw new CorruptError(path, 0, 'header checksum mismatch')
   const version = readU32(head, 8)

@@ -73,7 +73,8 @@ function readObject(target: BackupTarget, name: string, done: Callback<Buffer>):
       size += bytes.length
       if (bytes.length < READ_BYTES) done(null, Buffer.concat(chunks))
       else if (size <= limits.backupFileBytes) more()
-      else done(new CorruptError(pathIn(target, name), size, 'the file is too large to be a backup file'), bytes)
+      else
+        done(new CorruptError(pathIn(target, name), size, 'the file is too large to be a backup file'), bytes)
     })
   more()
 }

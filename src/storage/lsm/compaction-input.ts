@@ -51,7 +51,8 @@ export class CompactionInputReader implements RunPart {
     const tableIndex = this.#open()
     const offset = tableIndex.offset(index)
     const bytes = this.#read(index, offset, tableIndex.blockSize(index))
-    if (blockChecksum(bytes) !== tableIndex.crc(index)) throw new CorruptError(path, offset, 'block checksum mismatch')
+    if (blockChecksum(bytes) !== tableIndex.crc(index))
+      throw new CorruptError(path, offset, 'block checksum mismatch')
     this.#input.bytes += bytes.length
     return new SSTableBlock(bytes)
   }

@@ -5,11 +5,11 @@
  * only that step, whose files are removed before it is retried.
  */
 
-import type { LogFields } from '../../lib/logger.ts'
 import { assert } from '../../lib/assert.ts'
 import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
 import { errorCode } from '../../lib/coded-error.ts'
+import type { LogFields } from '../../lib/logger.ts'
 import type { Disk } from '../disk.ts'
 import type { JobHandle, Jobs } from '../jobs.ts'
 import type { CompactOutput, DamagedInput, FlushOutput } from './compaction.ts'
@@ -259,13 +259,16 @@ export class CompactionRunner {
   #retryLater(kind: JobKind, error: Error): void {
     this.jobFailures++
     const delayMs = backoffMs(BACKOFF[kind], this.#failures[kind]++)
-    this.#options.warn(kind === 'flush' ? 'A flush failed and will be retried' : 'A compaction failed and will be retried', {
-      event: kind === 'flush' ? 'flush_failed' : 'compaction_failed',
-      job: kind,
-      error: error.message,
-      code: errorCode(error),
-      delayMs,
-    })
+    this.#options.warn(
+      kind === 'flush' ? 'A flush failed and will be retried' : 'A compaction failed and will be retried',
+      {
+        event: kind === 'flush' ? 'flush_failed' : 'compaction_failed',
+        job: kind,
+        error: error.message,
+        code: errorCode(error),
+        delayMs,
+      },
+    )
     this.#retry[kind] = this.#options.clock.setTimer(delayMs, () => {
       this.#retry[kind] = null
       this.kick()

@@ -6,11 +6,11 @@
  * it.
  */
 
-import type { LogFields } from '../../lib/logger.ts'
 import type { BlockingReads, FetchPlan } from '../../engine/state/store.ts'
 import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import type { LogFields } from '../../lib/logger.ts'
 import { Scheduler } from '../../lib/scheduler.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Callback } from '../disk.ts'

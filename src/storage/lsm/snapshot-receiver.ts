@@ -60,7 +60,9 @@ export class SnapshotFileReceiver {
     })
     const clash = infos.find(({ name, crc }) => (tables.byName.get(name)?.info.crc ?? crc) !== crc)
     const error =
-      clash === undefined ? null : new CorruptError(clash.name, 0, 'a different file with that name already exists')
+      clash === undefined
+        ? null
+        : new CorruptError(clash.name, 0, 'a different file with that name already exists')
     clock.defer(() => done(error, error === null ? present.map(({ name, size }) => ({ name, size })) : []))
   }
 

@@ -81,7 +81,8 @@ export function decodeFooter(bytes: Buffer, file: string, size: number): SSTable
   const at = size - FOOTER_SIZE
   if (bytes.length !== FOOTER_SIZE) throw new CorruptError(file, at, `footer has ${bytes.length} bytes`)
   if (!bytes.subarray(0, 8).equals(MAGIC)) throw new CorruptError(file, at, 'not an SSTable')
-  if (crc32(bytes.subarray(0, 60)) !== readU32(bytes, 60)) throw new CorruptError(file, at, 'footer checksum mismatch')
+  if (crc32(bytes.subarray(0, 60)) !== readU32(bytes, 60))
+    throw new CorruptError(file, at, 'footer checksum mismatch')
   const version = readU32(bytes, 8)
   if (version !== SSTABLE_FORMAT_VERSION)
     throw new CorruptError(file, at, `unknown format version ${version}`, true)

@@ -1,6 +1,7 @@
 /** The set of open SSTables, by name. It opens those that a manifest lists and deletes unreferenced files. */
-import type { LogFields } from '../../lib/logger.ts'
+
 import { errorCode } from '../../lib/coded-error.ts'
+import type { LogFields } from '../../lib/logger.ts'
 import type { Callback } from '../disk.ts'
 import { openSSTable, type SSTable, type SSTableContext } from './sstable.ts'
 import type { SSTableInfo } from './sstable-format.ts'
@@ -108,7 +109,11 @@ export class SSTableSet {
     disk.remove(`${folder}/${name}`, (error) => {
       this.#removing--
       if (error !== null && errorCode(error) !== 'ENOENT') {
-        warn('Cannot remove an obsolete file', { event: 'file_removal_failed', file: name, error: error.message })
+        warn('Cannot remove an obsolete file', {
+          event: 'file_removal_failed',
+          file: name,
+          error: error.message,
+        })
       }
       if (this.#removing > 0) return
       const waiting = this.#waiting

@@ -3,11 +3,11 @@
  * shard. Its write-ahead log is the Raft log. Keys are ByteStrings (one code unit per byte, compared as bytes).
  */
 
-import type { LogFields } from '../../lib/logger.ts'
 import type { BlockingReads, FetchPlan, Row, RowRange } from '../../engine/state/store.ts'
 import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
+import type { LogFields } from '../../lib/logger.ts'
 import type { Priority, Scheduler } from '../../lib/scheduler.ts'
 import type { Slice } from '../../lib/slice.ts'
 import type { OnDamage } from '../damage.ts'

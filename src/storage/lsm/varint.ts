@@ -131,7 +131,8 @@ export class VarintReader {
 
   #take(size: number): number {
     const start = this.#at
-    if (size > this.#end - start) throw new RangeError(`Buffer ends at ${this.#end}, expected at least ${start + size}`)
+    if (size > this.#end - start)
+      throw new RangeError(`Buffer ends at ${this.#end}, expected at least ${start + size}`)
     this.#at = start + size
     return start
   }

@@ -158,7 +158,10 @@ test('R5: a missing last segment is refused when one was prepared since', () => 
   fixture.disk.folders.remove(last)
   const error = refusal(fixture)
   assert.equal(error.code, 'CORRUPT')
-  assert.match(error.message, /the log ends at batch \d+, but it had reached batch 60 when this segment was prepared/)
+  assert.match(
+    error.message,
+    /the log ends at batch \d+, but it had reached batch 60 when this segment was prepared/,
+  )
   assert.notEqual(error.file, last)
 })
 

@@ -229,7 +229,7 @@ export class LogRecovery {
       path,
       end,
       `batch ${this.#lastSequence + 1} is damaged: batch ${later.sequence} was written after it, ` +
- `with its commit frame at offset ${later.offset}`,
+        `with its commit frame at offset ${later.offset}`,
     )
   }
 

@@ -313,7 +313,10 @@ test('R7: the engine level is remembered, repeated in new segments, and refused 
   }
   fixture.close()
   const refusal = fixture.tryOpen({ engineLevelMax: 2 })
-  assert.match(String(refusal), /cluster version 3 is too new for this binary, which supports versions up to 2/)
+  assert.match(
+    String(refusal),
+    /cluster version 3 is too new for this binary, which supports versions up to 2/,
+  )
   fixture.kill()
   fixture.open({ engineLevelMax: 3 })
   assert.equal(fixture.log.engineLevel, 3)

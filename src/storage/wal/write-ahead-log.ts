@@ -151,7 +151,10 @@ class WriteAheadLog implements Log, GroupLogHost {
   }
 
   raiseEngineLevel(level: number): void {
-    assert(level >= this.#engineLevel, () => `Cluster version would decrease from ${this.#engineLevel} to ${level}`)
+    assert(
+      level >= this.#engineLevel,
+      () => `Cluster version would decrease from ${this.#engineLevel} to ${level}`,
+    )
     if (level === this.#engineLevel) return
     this.#engineLevel = level
     const batch = this.#writer.batchFor(0)

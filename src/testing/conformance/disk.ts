@@ -248,7 +248,10 @@ function lockTests(withDisk: WithDisk): void {
   withDisk('R8: a locked folder is refused with its name, until it is released', async (f) => {
     const { disk, otherDisk, folder } = f.on
     const first = await lock(f, disk)
-    const refusal = { code: 'LOCKED', message: new RegExp(`data directory ${folder} is in use by process \\d+`) }
+    const refusal = {
+      code: 'LOCKED',
+      message: new RegExp(`data directory ${folder} is in use by process \\d+`),
+    }
     await assert.rejects(lock(f, otherDisk), refusal)
     await assert.rejects(lock(f, otherDisk), refusal)
     await release(f, first)

@@ -97,7 +97,10 @@ test('R7: an older program cannot join a cluster above its level; the operator i
     cluster.ask<string>(cluster.leader, (node, answer) =>
       node.admin(request, (error) => answer(error ?? 'done')),
     )
-  assert.match(add(), /n4 supports cluster versions up to 1, but the cluster is at version \d+; upgrade n4 to/)
+  assert.match(
+    add(),
+    /n4 supports cluster versions up to 1, but the cluster is at version \d+; upgrade n4 to/,
+  )
   n4.version = ENGINE_LEVEL
   n4.kill()
   n4.start()

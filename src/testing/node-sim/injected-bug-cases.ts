@@ -134,8 +134,7 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
     { collectors: 0, tellers: 0, people: 0, workers: 0 },
     {
       tornTailTaken: /[Dd]amaged|Cannot read/,
-      shorterAppendTruncates:
-        /which its leader n\d has|committed entry \d+: voters|lost acknowledged data/,
+      shorterAppendTruncates: /which its leader n\d has|committed entry \d+: voters|lost acknowledged data/,
       learnersCommit: /committed entry \d+: voters/,
       readAcksKept: /Answered without a majority/,
     },

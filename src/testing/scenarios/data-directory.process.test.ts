@@ -112,7 +112,10 @@ test('a single node that lost its log does not begin anew by itself', async () =
     await node.kill()
     const putBack = await loseLog(node)
     for (let i = 0; i < 2; i++) await refused(node)
-    assert.match(node.output, /A single-node cluster can instead start over in an empty directory, without its data/)
+    assert.match(
+      node.output,
+      /A single-node cluster can instead start over in an empty directory, without its data/,
+    )
     await putBack()
     await node.restart()
     assert.equal(await textOf(node, 'a'), '1')

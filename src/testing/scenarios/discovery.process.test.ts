@@ -71,8 +71,7 @@ test('R8: nodes that DNS names one by one form a cluster, and find each other wh
       const text = await readiness(first)
       saw(text)
       return (
-        text.includes('found 1 of 3 nodes at kv.test (kv-0)') &&
-        text.includes('no record for kv.test yet')
+        text.includes('found 1 of 3 nodes at kv.test (kv-0)') && text.includes('no record for kv.test yet')
       )
     })
     dns.set('kv.test', { hosts: hosts.slice(0, 2) })

@@ -77,9 +77,7 @@ export function Detail({ keyRef, changes, onRead }: DetailProps) {
 
 function Content({ keyRef, item, reload }: { keyRef: KeyRef; item: LoadedKey | null; reload: () => void }) {
   if (item === null)
-    return (
-      <Empty title="Key not found">The key was deleted, has expired, or never existed.</Empty>
-    )
+    return <Empty title="Key not found">The key was deleted, has expired, or never existed.</Empty>
   const type = typeOf(item)
   const collection = COLLECTIONS[type]
   return (

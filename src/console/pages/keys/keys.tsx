@@ -93,7 +93,8 @@ function Unchosen() {
   return (
     <div class="card unchosen">
       <Empty title="Select a key">
-        Press <kbd>/</kbd> to search, then <kbd>↓</kbd> and <kbd>Enter</kbd> to open a key. Select Watch to see changes as they happen.
+        Press <kbd>/</kbd> to search, then <kbd>↓</kbd> and <kbd>Enter</kbd> to open a key. Select Watch to
+        see changes as they happen.
       </Empty>
     </div>
   )

@@ -81,7 +81,9 @@ export function Value({ keyRef, item, reload }: { keyRef: KeyRef; item: LoadedKe
       <Problem error={action.error} />
       <footer class="actions">
         <small>
-          {isLarge ? `This value is too large to edit. Showing the first ${size(EDITED_BYTES)}.` : noteOn(text)}
+          {isLarge
+            ? `This value is too large to edit. Showing the first ${size(EDITED_BYTES)}.`
+            : noteOn(text)}
         </small>
         <Button onClick={() => download(item.bytes)}>Download</Button>
         {!isLarge && /^\s*[[{]/.test(text) && isJson(text) && (

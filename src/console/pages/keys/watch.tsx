@@ -106,7 +106,9 @@ export function Watch({ search, onReady, onChanges }: WatchProps) {
       aside={isOn && <small class="dot good">Watching · {counted(feed.total, 'change')}</small>}
     >
       {isForbidden(error) ? (
-        <Empty title="This account cannot watch all of these keys">Enter a key prefix that the account's ACL rules allow.</Empty>
+        <Empty title="This account cannot watch all of these keys">
+          Enter a key prefix that the account's ACL rules allow.
+        </Empty>
       ) : (
         <Problem error={error} isRead>
           <Button onClick={() => setRound(round + 1)}>Watch again</Button>

@@ -68,7 +68,8 @@ export function Sql() {
           onClose={runner.forget}
           onSubmit={async () => runner.send(unconfirmed)}
         >
-          This SQL drops or truncates an object, deletes rows, or updates every row of a table. The data can be recovered only from a backup.
+          This SQL drops or truncates an object, deletes rows, or updates every row of a table. The data can
+          be recovered only from a backup.
         </ConfirmDialog>
       )}
     </>
