@@ -131,7 +131,11 @@ export function authorizeStatement(
 /** R20: ordinary users may fill only half of the schema limits, which leaves room for operators. */
 function checkSchemaQuota({ tableCount, bytes }: Catalogue, at: number): void {
   if (tableCount < limits.sqlTables / 2 && bytes < limits.sqlSchemaBytes / 2) return
-  const half = ['tables or schema bytes for role user', 'half of the cluster limit', 'sqlTables, sqlSchemaBytes']
+  const half = [
+    'tables or schema bytes for role user',
+    'half of the cluster limit',
+    'sqlTables, sqlSchemaBytes',
+  ]
   throw new SqlFailure('SCHEMA_LIMIT', half, at)
 }
 

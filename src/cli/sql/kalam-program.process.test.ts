@@ -100,7 +100,10 @@ describe('kalam-cli', () => {
       writeFileSync(settings, text)
       const unknown = await run([])
       assert.equal(unknown.status, 2, 'statements must not reach another server than the file means')
-      assert.match(unknown.stderr, /Cannot determine the server, because the configuration file is unreadable or invalid/)
+      assert.match(
+        unknown.stderr,
+        /Cannot determine the server, because the configuration file is unreadable or invalid/,
+      )
     }
   })
 

@@ -54,7 +54,9 @@ export function buildKalamProgram(version: string): Command {
       '--config <file>',
       'Configuration file. Only server.url, server.timeout, auth.jwt_token (sent only to server.url) and ui.format are used. [~/.kalam/config.toml]',
     )
-    .addOption(new Option('--instance <name>', `Instance name. Only '${INSTANCE}' is accepted.`).default(INSTANCE))
+    .addOption(
+      new Option('--instance <name>', `Instance name. Only '${INSTANCE}' is accepted.`).default(INSTANCE),
+    )
     .option(
       '--loading-threshold-ms <ms>',
       'Show the progress indicator once a request has run this long.',
@@ -68,10 +70,16 @@ export function buildKalamProgram(version: string): Command {
       ).conflicts(['command', 'file']),
     )
     .addOption(
-      seconds('--subscription-timeout', 'End the live query this long after its initial rows arrive (0 = never).'),
+      seconds(
+        '--subscription-timeout',
+        'End the live query this long after its initial rows arrive (0 = never).',
+      ),
     )
     .addOption(
-      new Option('--list-subscriptions', 'List the live queries on the server.').conflicts(['command', 'file']),
+      new Option('--list-subscriptions', 'List the live queries on the server.').conflicts([
+        'command',
+        'file',
+      ]),
     )
     .addOption(new Option('--unsubscribe <live_id>', 'End a live query.').conflicts(['command', 'file']))
   // Scripts use all of them, so the help hides none.
@@ -100,20 +108,10 @@ function withTimeoutOptions(program: Command): Command {
       ),
     )
     .addOption(
-      seconds(
-        '--connection-timeout',
-        `Timeout for connecting. Default: ${DEFAULT_TIMEOUTS.connection}.`,
-      ),
+      seconds('--connection-timeout', `Timeout for connecting. Default: ${DEFAULT_TIMEOUTS.connection}.`),
     )
-    .addOption(
-      seconds(
-        '--receive-timeout',
-        'Timeout for each part of a response. Default: none.',
-      ),
-    )
-    .addOption(
-      new Option('--fast-timeouts', `Same as ${timeoutsText(FAST)}.`).conflicts('relaxedTimeouts'),
-    )
+    .addOption(seconds('--receive-timeout', 'Timeout for each part of a response. Default: none.'))
+    .addOption(new Option('--fast-timeouts', `Same as ${timeoutsText(FAST)}.`).conflicts('relaxedTimeouts'))
     .option('--relaxed-timeouts', `Same as ${timeoutsText(RELAXED)}.`)
 }
 
@@ -136,7 +134,10 @@ async function runKalam(options: KalamOptions): Promise<void> {
   const isNamed = options.host !== undefined || options.port !== undefined
   const url = options.url ?? (isNamed ? undefined : defaultUrl(config))
   if (config.isServerUnknown && url === undefined && !isNamed && !process.env.KVORUM_NODE) {
-    throw usageError('Cannot determine the server, because the configuration file is unreadable or invalid', '-u http://host:port')
+    throw usageError(
+      'Cannot determine the server, because the configuration file is unreadable or invalid',
+      '-u http://host:port',
+    )
   }
   const isVerbose = options.verbose === true
   if (isVerbose && config.path !== '') note(describeConfig(config))
@@ -207,5 +208,7 @@ function timeoutsOf(options: KalamOptions, { timeoutSeconds }: KalamConfig): Sql
 }
 
 function describeConfig({ path, ignored }: KalamConfig): string {
-  return ignored.length === 0 ? `Using settings from ${path}` : `Using settings from ${path} (ignored: ${ignored.join(', ')})`
+  return ignored.length === 0
+    ? `Using settings from ${path}`
+    : `Using settings from ${path} (ignored: ${ignored.join(', ')})`
 }

@@ -23,7 +23,8 @@ export const unsupportedKalamFeatures: readonly UnsupportedKalamFeature[] = [
   },
   {
     why: 'a live query ends with its connection',
-    instead: 'press Ctrl-C; to end the live query of another client, find it in system.live and run KILL LIVE QUERY',
+    instead:
+      'press Ctrl-C; to end the live query of another client, find it in system.live and run KILL LIVE QUERY',
     flags: [],
     commands: ['unsubscribe', 'unwatch', 'pause', 'continue'],
   },
@@ -33,5 +34,10 @@ export const unsupportedKalamFeatures: readonly UnsupportedKalamFeature[] = [
     flags: ['--consume', '--topic', '--group', '--from', '--consume-limit', '--consume-timeout'],
     commands: ['consume'],
   },
-  { why: 'the shell cannot switch users', instead: "use EXECUTE AS USER 'name' (statement)", flags: [], commands: ['as'] },
+  {
+    why: 'the shell cannot switch users',
+    instead: "use EXECUTE AS USER 'name' (statement)",
+    flags: [],
+    commands: ['as'],
+  },
 ]

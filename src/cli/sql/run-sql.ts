@@ -108,7 +108,10 @@ function formatOf({ format, json, csv }: SqlOptions): OutputFormat {
 /** Reads from the terminal without echo. */
 async function askPassword(): Promise<string> {
   if (process.stdin.isTTY !== true) {
-    throw usageError('Cannot prompt for a password, because standard input is not a terminal', 'KVORUM_PASSWORD_FILE')
+    throw usageError(
+      'Cannot prompt for a password, because standard input is not a terminal',
+      'KVORUM_PASSWORD_FILE',
+    )
   }
   process.stderr.write('Password: ')
   const silent = new Writable({ write: (_chunk, _encoding, done) => done() })

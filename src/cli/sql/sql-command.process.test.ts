@@ -135,10 +135,7 @@ describe('SQL on the command line', () => {
   test('backslash commands tell of the node and of the shell itself', async () => {
     const { status, stdout } = await run([], { input: '\\health\n\\config\n\\history\n\\refresh-tables\n' })
     assert.equal(status, 0)
-    assert.match(
-      stdout,
-      /^\[\+\]node ok\n[\s\S]*readyz check passed\nformat table; no client timeout\n$/,
-    )
+    assert.match(stdout, /^\[\+\]node ok\n[\s\S]*readyz check passed\nformat table; no client timeout\n$/)
   })
 
   test('what a node says of its health cannot move the cursor', async () => {

@@ -60,5 +60,7 @@ export function withSqlOptions(command: Command): Command {
     .option('--json', "Same as --format json: print the server's responses, one per line.")
     .option('--csv', 'Same as --format csv: print a header line, then the rows.')
     .option('--no-spinner', 'Do not show the elapsed time while a statement runs.')
-    .addOption(new Option('--no-color', 'Accepted for compatibility. The output is never colored.').hideHelp())
+    .addOption(
+      new Option('--no-color', 'Accepted for compatibility. The output is never colored.').hideHelp(),
+    )
 }

@@ -104,7 +104,8 @@ export class ClusterLink {
     if (aborted || this.#isClosed) {
       throw new CliError(exitCodes.interrupted, `Interrupted while waiting for the cluster: ${reason}`)
     }
-    if (isLate) throw new CliError(exitCodes.noQuorum, `The cluster accepted no request for two minutes: ${reason}`)
+    if (isLate)
+      throw new CliError(exitCodes.noQuorum, `The cluster accepted no request for two minutes: ${reason}`)
     if (!this.#wasReached && failures.count >= this.#pool.failover.all.length) {
       const remedy = 'use -u http://HOST:PORT with a node whose HTTP port is reachable from this machine'
       throw new CliError(exitCodes.unreachable, `Cannot connect to ${reason}`, remedy)
@@ -137,8 +138,11 @@ export class ClusterLink {
 }
 
 function remedyOf(path: string): string {
-  if (path.startsWith('/v1/kv')) return "use --match 'PREFIX*' if the user may only read keys with that prefix"
-  return path.startsWith('/v1/api/sql') ? '' : 'connect as a user with +@read +@write +@scripting +time and access to these keys'
+  if (path.startsWith('/v1/kv'))
+    return "use --match 'PREFIX*' if the user may only read keys with that prefix"
+  return path.startsWith('/v1/api/sql')
+    ? ''
+    : 'connect as a user with +@read +@write +@scripting +time and access to these keys'
 }
 
 const REASON_LENGTH = 1_000

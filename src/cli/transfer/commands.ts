@@ -27,7 +27,10 @@ function addImportCommand(program: Command): void {
       const { importCommand } = await import('./console.ts')
       await importCommand(source, options, targetOf(given))
     })
-  withSharedOptions(command, 'Import rows into this table, such as shop.items. By default, keys are imported.')
+  withSharedOptions(
+    command,
+    'Import rows into this table, such as shop.items. By default, keys are imported.',
+  )
     .option('--dry-run', 'Validate the input without writing anything.')
     .addOption(
       new Option(
@@ -35,24 +38,41 @@ function addImportCommand(program: Command): void {
         'What to do if a key or row already exists. Default: replace for keys, error for rows.',
       ).choices(CONFLICT_RULES),
     )
-    .option('--max-errors <number>', 'Skip up to this many invalid records. Default: 0, or unlimited with --dry-run.', wholeNumber(0))
     .option(
-      '--resume-at <number>',
-      'Resume a stopped import at this line, row or offset.',
-      inputPosition,
+      '--max-errors <number>',
+      'Skip up to this many invalid records. Default: 0, or unlimited with --dry-run.',
+      wholeNumber(0),
     )
+    .option('--resume-at <number>', 'Resume a stopped import at this line, row or offset.', inputPosition)
     .option('--create', 'Create the table from the columns of the file if it does not exist.')
     .option('--primary-key <columns>', 'Primary key of the table that --create creates. Default: id.', names)
-    .option('--columns <columns>', 'Import only these columns. With --no-header, name the columns of the file.', names)
+    .option(
+      '--columns <columns>',
+      'Import only these columns. With --no-header, name the columns of the file.',
+      names,
+    )
     .option('--key-column <name>', 'Column that contains the keys. Default: key.')
     .option('--value-column <name>', 'Column that contains the values. Default: value.')
     .option('--key-prefix <text>', 'Add this prefix to every key.')
     .option('--no-header', 'CSV: treat the first line as data, not as a header.')
-    .option('--header-line <number>', 'CSV: line number of the header. Earlier lines are skipped.', wholeNumber(1))
+    .option(
+      '--header-line <number>',
+      'CSV: line number of the header. Earlier lines are skipped.',
+      wholeNumber(1),
+    )
     .option('--null <text>', 'CSV: treat cells with this text as NULL, like empty cells.')
     .option('--encoding <name>', 'Encoding of a file that is not UTF-8 or UTF-16, such as windows-1252.')
-    .addOption(new Option('--decimal <mark>', 'Decimal separator of the numbers in the file.').choices(['point', 'comma']))
-    .addOption(new Option('--date-order <order>', 'Order of day and month in dates such as 01/02/2024.').choices(DATE_ORDERS))
+    .addOption(
+      new Option('--decimal <mark>', 'Decimal separator of the numbers in the file.').choices([
+        'point',
+        'comma',
+      ]),
+    )
+    .addOption(
+      new Option('--date-order <order>', 'Order of day and month in dates such as 01/02/2024.').choices(
+        DATE_ORDERS,
+      ),
+    )
     .option('--follow', 'Redis: after the initial copy, keep applying changes until Ctrl-C.')
     .option('--scan', 'Redis: read the keys with SCAN instead of requesting a snapshot.')
     .option('--source-cacert <FILE>', 'Redis: CA certificate for verifying the source (PEM).')
@@ -94,7 +114,12 @@ function addExportCommand(program: Command): void {
 
 function withSharedOptions(command: Command, table: string): Command {
   return command
-    .addOption(new Option('--format <format>', 'File format. By default, it is inferred from the file extension.').choices(FORMATS))
+    .addOption(
+      new Option(
+        '--format <format>',
+        'File format. By default, it is inferred from the file extension.',
+      ).choices(FORMATS),
+    )
     .option('--table <name>', table)
     .option('--match <pattern>', 'Include only keys that match this glob pattern, such as user:*.')
     .option(

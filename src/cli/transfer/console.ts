@@ -65,7 +65,10 @@ async function withConsole<T>(isJson: boolean, run: (context: TransferContext) =
     if (stop.signal.aborted) removeHandlers()
     else
       timer = setTimeout(
-        () => listener.note('Waiting for the work in progress to finish. Press Ctrl-C again to stop immediately.'),
+        () =>
+          listener.note(
+            'Waiting for the work in progress to finish. Press Ctrl-C again to stop immediately.',
+          ),
         SLOW_END_MS,
       )
     ;(stop.signal.aborted ? abort : stop).abort()

@@ -143,5 +143,8 @@ function failureOf(error: unknown, loader: Loader): CliError {
   }
   const { message } = error as Error
   if (!(error instanceof UnknownOutcome)) return new CliError(exitCodeOf(error), message)
-  return new CliError(exitCodes.unknownOutcome, `The last request may or may not have been applied: ${message}`)
+  return new CliError(
+    exitCodes.unknownOutcome,
+    `The last request may or may not have been applied: ${message}`,
+  )
 }

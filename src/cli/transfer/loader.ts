@@ -135,7 +135,11 @@ export class Loader {
     this.next = error.position
     if (this.errors > errorsMax) {
       const what = errorsMax === 0 ? 'Stopped at the first error' : `Stopped after ${this.errors} errors`
-      throw new CliError(exitCodes.failed, what, 'use --dry-run to list all errors, or --max-errors N to skip up to N invalid records')
+      throw new CliError(
+        exitCodes.failed,
+        what,
+        'use --dry-run to list all errors, or --max-errors N to skip up to N invalid records',
+      )
     }
     this.next++
   }

@@ -66,7 +66,8 @@ export function formatOf(path: string, { format }: SharedOptions): TransferForma
   }
   const found = format ?? EXTENSIONS.get(extensionOf(path))
   if (found !== undefined) return found
-  if (/^(xlsx?|ods)$/.test(extensionOf(path))) throw usageError('Spreadsheet files are not supported: use CSV')
+  if (/^(xlsx?|ods)$/.test(extensionOf(path)))
+    throw usageError('Spreadsheet files are not supported: use CSV')
   const what = path === '-' ? 'standard input or output' : path
   throw usageError(`Cannot infer the format of ${what}`, `--format ${FORMATS.join('|')}`)
 }
@@ -98,20 +99,29 @@ type Flag = keyof ImportOptions | keyof ExportOptions
 const FLAG_SCOPES: readonly (readonly [readonly Flag[], RegExp, string])[] = [
   [['match', 'database', 'type', 'keyPrefix'], /keys/, 'keys'],
   [['keyColumn', 'valueColumn'], /(csv|jsonl) keys/, 'keys in CSV or JSON Lines'],
-  [['create', 'primaryKey', 'columns', 'decimal', 'dateOrder'], /(csv|jsonl|parquet) rows/, 'CSV, JSON Lines or Parquet files with --table'],
+  [
+    ['create', 'primaryKey', 'columns', 'decimal', 'dateOrder'],
+    /(csv|jsonl|parquet) rows/,
+    'CSV, JSON Lines or Parquet files with --table',
+  ],
   [['delimiter', 'headerLine'], /csv/, 'CSV'],
   [['null'], /csv rows/, 'CSV with --table'],
   [['encoding'], /csv|jsonl|sql/, 'text files'],
   [['onConflict'], /^(?!sql)/, 'formats other than SQL; in a SQL file, use ON CONFLICT'],
   [['resumeAt', 'format'], /^(?!redis)/, 'files'],
-  [['follow', 'scan', 'sourceCacert', 'sourceCert', 'sourceKey'], /redis/, 'imports from a running Redis server'],
+  [
+    ['follow', 'scan', 'sourceCacert', 'sourceCert', 'sourceKey'],
+    /redis/,
+    'imports from a running Redis server',
+  ],
 ]
 
 export function checkFlags(work: TransferKind, options: ImportOptions & ExportOptions): void {
   if (options.header === false && !work.startsWith('csv')) throw usageError('--no-header applies only to CSV')
   for (const [flags, pattern, what] of FLAG_SCOPES) {
     const given = flags.find((flag) => options[flag] !== undefined)
-    if (given !== undefined && !pattern.test(work)) throw usageError(`${flagText(given)} applies only to ${what}`)
+    if (given !== undefined && !pattern.test(work))
+      throw usageError(`${flagText(given)} applies only to ${what}`)
   }
 }
 

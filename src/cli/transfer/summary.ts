@@ -67,7 +67,9 @@ function stopText({ stopped, dry_run, written, skipped, errors }: ImportSummary)
   const hasGaps = errors.some((error) => (error[unit] ?? Number.NaN) < (resume_at ?? 0))
   const before = `Everything before ${unit} ${resume_at} was imported${hasGaps ? ', except for the records with errors' : ''}`
   if (unknown_to !== null) {
-    return [`${before}. Records from there to ${unit} ${unknown_to} may or may not have been imported, and later ones were not.`]
+    return [
+      `${before}. Records from there to ${unit} ${unknown_to} may or may not have been imported, and later ones were not.`,
+    ]
   }
   return written + skipped === 0 ? [] : [`${before}. To continue from there, use --resume-at ${resume_at}.`]
 }

@@ -86,7 +86,10 @@ describe('export, then import', () => {
       INSERT INTO k.notes VALUES (1); INSERT INTO k."Order" (n) VALUES (1)`)
     await bench.sql('INSERT INTO k."Order" ("select") VALUES ($1)', "it's;\n".repeat(200_000))
     const wanted = await everything('t.every')
-    assert.match((await bench.export('all.sql')).warnings.join(), /Only the current user's rows are exported .*: k.notes/)
+    assert.match(
+      (await bench.export('all.sql')).warnings.join(),
+      /Only the current user's rows are exported .*: k.notes/,
+    )
     assert.match(bench.read('all.sql'), /id BIGINT NOT NULL GENERATED ALWAYS AS IDENTITY/)
     await bench.sql('DROP NAMESPACE k CASCADE; DROP NAMESPACE t CASCADE')
     for (const dryRun of [true, false]) {

@@ -57,7 +57,8 @@ const alterUser: SchemaRunner<'alter user'> = (host, call, { name, changes }, do
       throw new SqlFailure('USER_NOT_FOUND', [name.text], name.at)
     }
     if (isRestored && before.droppedMs === 0) throw new SqlFailure('USER_NOT_DROPPED', [name.text], name.at)
-    if (before.isErased) throw new SqlFailure('INVALID_USER', [name.text, 'the user was dropped permanently'], name.at)
+    if (before.isErased)
+      throw new SqlFailure('INVALID_USER', [name.text, 'the user was dropped permanently'], name.at)
     checkRank(before, role, name.at)
     return applyChanges({ ...before, droppedMs: 0 }, changes, role)
   })
@@ -130,12 +131,17 @@ function applyChanges(before: Account, changes: readonly UserChange[], actor: Ac
   let addedPasswords: readonly Buffer[] = []
   for (const { kind, value, at } of changes) {
     if (kind === 'password') {
-      if (value === '') throw new SqlFailure('INVALID_USER', [before.name, 'the password must not be empty'], at)
+      if (value === '')
+        throw new SqlFailure('INVALID_USER', [before.name, 'the password must not be empty'], at)
       account = { ...account, verifiers: [], needsNoPassword: false }
       addedPasswords = [Buffer.from(value)]
     } else if (kind === 'email') {
       if (Buffer.byteLength(value) > EMAIL_BYTES) {
-        throw new SqlFailure('INVALID_USER', [before.name, `the email address must be at most ${EMAIL_BYTES} bytes long`], at)
+        throw new SqlFailure(
+          'INVALID_USER',
+          [before.name, `the email address must be at most ${EMAIL_BYTES} bytes long`],
+          at,
+        )
       }
       account = { ...account, email: value }
     } else if (kind === 'role') account = withRole(account, value, actor, at)

@@ -118,7 +118,10 @@ export class LivePlans {
     context.beginRow?.()
     const values = evaluateHoisted(form.taken, { values: inputs.values, context })
     if (values.reduce<number>((sum, value) => sum + extentOf(value), 0) > CONSTANT_BYTES) {
-      throw new LiveFailure('INVALID_SQL', `the constants in a live query must total at most ${CONSTANT_BYTES} bytes`)
+      throw new LiveFailure(
+        'INVALID_SQL',
+        `the constants in a live query must total at most ${CONSTANT_BYTES} bytes`,
+      )
     }
     const writer = new ByteWriter()
     for (const value of values) writeValue(writer, value)
@@ -139,7 +142,8 @@ export class LivePlans {
     if (plan.grouping !== null || plan.isVolatile) throw new LiveFailure('INVALID_SQL', SYNTAX_HINT)
     if (source.kind !== 'table')
       throw new LiveFailure('UNSUPPORTED', 'Live queries on system tables are not supported')
-    if (source.isDeleted) throw new LiveFailure('UNSUPPORTED', 'Live queries on deleted rows are not supported')
+    if (source.isDeleted)
+      throw new LiveFailure('UNSUPPORTED', 'Live queries on deleted rows are not supported')
     const { table } = source
     if (table.primaryKey.length === 0 && table.kind !== 'stream') {
       throw new LiveFailure('UNSUPPORTED', `Table '${table.namespace}.${table.name}' has no primary key`)

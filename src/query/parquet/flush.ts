@@ -271,7 +271,11 @@ export class SharedFlush {
   #fail({ file, table }: TableSnapshot, error: Error): void {
     if (this.#lease.job === null) return this.#done()
     const name = `${table.namespace}.${table.name}`
-    this.#host.logger.warn('Parquet flush failed', { event: 'parquet_flush_failed', table: name, error: error.message })
+    this.#host.logger.warn('Parquet flush failed', {
+      event: 'parquet_flush_failed',
+      table: name,
+      error: error.message,
+    })
     const step = {
       kind: 'end',
       job: this.#lease.number,

@@ -69,7 +69,8 @@ export function fileNumber(name: string): number {
 
 /** Validates a directory that is relative to the root. Returns the problem, or null. */
 export function directoryProblem(folder: string): string | null {
-  if (folder.length > DIRECTORY_LENGTH_MAX) return `the path is longer than ${DIRECTORY_LENGTH_MAX} characters`
+  if (folder.length > DIRECTORY_LENGTH_MAX)
+    return `the path is longer than ${DIRECTORY_LENGTH_MAX} characters`
   const part = folder.split('/').find((each) => !PART.test(each))
   if (folder === '' || part === undefined) return null
   return `'${part}' is not a valid directory name (use letters, digits, '_', '-' and '.', and do not start with '.')`

@@ -145,7 +145,11 @@ const VERSION_MAX = 65_000
 /** Copies a definition with the next version number, to be modified. */
 export function nextVersion(table: TableDefinition): TableDefinition {
   if (table.version < VERSION_MAX) return { ...table, version: table.version + 1 }
-  throw new SqlFailure('SCHEMA_LIMIT', ['schema changes to one table', `${VERSION_MAX}`, 'of the storage format'])
+  throw new SqlFailure('SCHEMA_LIMIT', [
+    'schema changes to one table',
+    `${VERSION_MAX}`,
+    'of the storage format',
+  ])
 }
 
 /** Replaces `table` with a new definition, or drops it if `after` is null. */

@@ -171,7 +171,8 @@ describe('CREATE TABLE', () => {
     const columns = Array.from({ length: limits.sqlColumns }, (_, i) => `c${i} INT`)
     await expect(new SqlNode(), {
       [`CREATE TABLE t (${columns.join(', ')}, PRIMARY KEY (c0))`]: /created/,
-      'ALTER TABLE t ADD COLUMN more INT': 'too many columns in a table: the maximum is 1000 (limit sqlColumns)',
+      'ALTER TABLE t ADD COLUMN more INT':
+        'too many columns in a table: the maximum is 1000 (limit sqlColumns)',
       [`CREATE NAMESPACE n WITH (note = '${'x'.repeat(limits.sqlOptionBytes)}')`]:
         'too many options on a namespace: the maximum is 4096 bytes (limit sqlOptionBytes)',
     })

@@ -27,6 +27,9 @@ test('SUBSCRIBE TO answers with the SELECT that it means, and opens nothing', as
   }
   assert.equal(node.executor.live.list().length, 0)
   await assert.rejects(node.rows('SUBSCRIBE TO default.missing'), /not found/)
-  await assert.rejects(node.rows('SUBSCRIBE TO SELECT count(*) FROM default.t'), /a live query must have the form SELECT/)
+  await assert.rejects(
+    node.rows('SUBSCRIBE TO SELECT count(*) FROM default.t'),
+    /a live query must have the form SELECT/,
+  )
   await assert.rejects(node.rows('SUBSCRIBE TO default.t OPTIONS (limit=1)'), /last_rows, batch_size, from/)
 })

@@ -18,7 +18,11 @@ export const subscribe: SchemaRunner<'subscribe'> = (host, call, { sql, options:
   for (const { name, value, at: optionAt } of given) {
     const count = Number(value)
     if (!OPTIONS.includes(name) || !Number.isSafeInteger(count) || count < 0) {
-      throw new SqlFailure('INVALID_OPTION', [`OPTIONS accepts only ${OPTIONS.join(', ')}, each with an integer of 0 or more`], optionAt)
+      throw new SqlFailure(
+        'INVALID_OPTION',
+        [`OPTIONS accepts only ${OPTIONS.join(', ')}, each with an integer of 0 or more`],
+        optionAt,
+      )
     }
     options[name] = count
   }

@@ -57,6 +57,9 @@ export class GatewayContext implements StatementContext {
 
   #requireIds(): NodeIds {
     if (this.#ids !== null) return this.#ids
-    throw new SqlFailure('NOT_SUPPORTED', ['Generating an id in RETURNING', 'store the id in a column and return that column'])
+    throw new SqlFailure('NOT_SUPPORTED', [
+      'Generating an id in RETURNING',
+      'store the id in a column and return that column',
+    ])
   }
 }

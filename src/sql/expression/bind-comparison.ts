@@ -81,7 +81,11 @@ function compareRows(
   if (number === FUNCTION.equal) return joined(FUNCTION.and, each(number))
   if (number === FUNCTION.notEqual || number === FUNCTION.isDistinct) return joined(FUNCTION.or, each(number))
   if (pairs.length > ORDERED_MAX) {
-    throw new SqlFailure('NOT_SUPPORTED', [`an ordering comparison of rows with more than ${ORDERED_MAX} values`, ''], at)
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      [`an ordering comparison of rows with more than ${ORDERED_MAX} values`, ''],
+      at,
+    )
   }
   const first = STRICT.get(number) as number
   // Built from the last pair to the first: a < x OR (a = x AND rest).

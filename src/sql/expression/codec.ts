@@ -67,10 +67,7 @@ class ExpressionReader {
   }
 
   read(depth: number): Expression {
-    assert(
-      depth <= MAX_DEPTH && ++this.#nodes <= MAX_NODES,
-      'A stored expression exceeds the size limit',
-    )
+    assert(depth <= MAX_DEPTH && ++this.#nodes <= MAX_NODES, 'A stored expression exceeds the size limit')
     const kind = this.#reader.u8()
     const type = readType(this.#reader)
     switch (kind) {

@@ -110,7 +110,10 @@ export const contextFunctions: readonly SqlFunction[] = [
     'current_schema',
     '-> text',
     fromContext(() => {
-      throw new SqlFailure('NOT_SUPPORTED', ['CURRENT_SCHEMA outside a query', 'write the name of the namespace instead'])
+      throw new SqlFailure('NOT_SUPPORTED', [
+        'CURRENT_SCHEMA outside a query',
+        'write the name of the namespace instead',
+      ])
     }),
     { ...stable, isFrozen: false },
   ),

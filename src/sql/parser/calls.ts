@@ -179,7 +179,8 @@ function parseFrame(reader: TokenReader): string {
 
 function parseExtract(reader: TokenReader, at: number): ExpressionSyntax {
   const field = reader.at
-  const text = reader.kind === TEXT ? reader.quoted().toLowerCase() : reader.anyName('a field such as YEAR').text
+  const text =
+    reader.kind === TEXT ? reader.quoted().toLowerCase() : reader.anyName('a field such as YEAR').text
   reader.expect('from')
   return plainCall('extract', [{ kind: 'symbol', text, at: field }, reader.expression()], at)
 }

@@ -83,8 +83,7 @@ function parseColumnPart(
       parseCollation(reader)
       return true
   }
-  if (name !== '')
-    reader.fail('PRIMARY KEY, UNIQUE, CHECK or NOT NULL is expected after the constraint name')
+  if (name !== '') reader.fail('PRIMARY KEY, UNIQUE, CHECK or NOT NULL is expected after the constraint name')
   return false
 }
 

@@ -213,8 +213,7 @@ export class SqlTokens {
       if (letter === 101) return this.#add(TEXT, this.#quoted(end, true))
       if (letter === 110) return this.#add(TEXT, this.#quoted(end, false))
       if (letter === 120) return this.#add(BYTES, this.#quoted(end, false))
-      if (letter === 98)
-        throw new SqlFailure('NOT_SUPPORTED', ['BIT', "write bytes as X'DEAD'"], this.count)
+      if (letter === 98) throw new SqlFailure('NOT_SUPPORTED', ['BIT', "write bytes as X'DEAD'"], this.count)
     }
     if (this.#hasNonAscii) this.#checkLookalikes(from, end)
     return this.#add(WORD, end)
@@ -227,7 +226,11 @@ export class SqlTokens {
     if (found === null) return
     this.#begin(from + found.index)
     const number = found[0].charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')
-    this.#fail('SYNTAX', found[0], `U+${number} only looks like a space or a quote; replace it with the ASCII character`)
+    this.#fail(
+      'SYNTAX',
+      found[0],
+      `U+${number} only looks like a space or a quote; replace it with the ASCII character`,
+    )
   }
 
   #wordEnd(from: number): number {
@@ -337,8 +340,7 @@ export class SqlTokens {
     const { text } = this
     let end = from + 1
     for (;;) {
-      if (end - from > OPERATOR_MAX)
-        this.#fail('MALFORMED', 'operator too long', text.slice(from, end), '')
+      if (end - from > OPERATOR_MAX) this.#fail('MALFORMED', 'operator too long', text.slice(from, end), '')
       const code = text.charCodeAt(end)
       if (!(code < 128) || classes[code] !== OPERATOR) break
       const next = text.charCodeAt(end + 1)

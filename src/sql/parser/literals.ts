@@ -66,7 +66,12 @@ function characterOf(escaped: string, token: number): string {
     ? Number.parseInt(escaped.slice(2), 16)
     : Number.parseInt(escaped.slice(1), 8)
   if (isByte && code > 127)
-    fail('invalid byte escape', escaped, 'bytes above 127 cannot be escaped; write the character itself', token)
+    fail(
+      'invalid byte escape',
+      escaped,
+      'bytes above 127 cannot be escaped; write the character itself',
+      token,
+    )
   if (code > 0x10ffff || (code >= 0xd800 && code < 0xe000))
     fail('invalid Unicode code point', escaped, '', token)
   return String.fromCodePoint(code)

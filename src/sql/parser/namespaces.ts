@@ -39,6 +39,10 @@ export function parseDropNamespace(reader: TokenReader, at: number): StatementSy
   reader.expectOne(['namespace', 'schema'])
   const ifExists = reader.takeAll('if exists')
   const name = reader.namespace()
-  if (reader.word === ',') reader.unsupported('dropping several namespaces at once', 'use one DROP NAMESPACE statement for each namespace')
+  if (reader.word === ',')
+    reader.unsupported(
+      'dropping several namespaces at once',
+      'use one DROP NAMESPACE statement for each namespace',
+    )
   return { kind: 'drop namespace', name, ifExists, isCascade: parseCascade(reader), at }
 }

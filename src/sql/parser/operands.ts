@@ -120,7 +120,8 @@ function parseNamed(reader: TokenReader): ExpressionSyntax {
     if (reader.take('*')) return { kind: 'star', table: name, at }
     table = name
     name = reader.anyName('a column name').text
-    if (reader.is('(')) reader.unsupported(`the function ${table}.${name}`, 'call the function without a namespace', at)
+    if (reader.is('('))
+      reader.unsupported(`the function ${table}.${name}`, 'call the function without a namespace', at)
   }
   return { kind: 'column', table, name, isQuoted: table === '' && kind === QUOTED_NAME, at }
 }

@@ -13,7 +13,8 @@ const shapes = new ParseCache()
 
 /** Parses the statements of `text`, skipping empty ones. Throws SqlFailure. */
 export function parse(text: string): readonly ParsedStatement[] {
-  if (!isWellFormed(text)) throw new SqlFailure('MALFORMED', ['unpaired UTF-16 surrogate in the SQL text', '', ''])
+  if (!isWellFormed(text))
+    throw new SqlFailure('MALFORMED', ['unpaired UTF-16 surrogate in the SQL text', '', ''])
   tokens.read(text)
   const key = ParseCache.isCacheable(tokens) ? ParseCache.keyOf(tokens) : null
   const known = key === null ? undefined : shapes.find(key)

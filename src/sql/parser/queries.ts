@@ -203,7 +203,8 @@ function parseDistinct(reader: TokenReader): SelectSyntax['distinct'] {
 /** Parses a select list or a RETURNING list. */
 export function parseItems(reader: TokenReader): SelectItem[] {
   const items: SelectItem[] = []
-  if (reader.isEnd() || reader.word === 'from') reader.fail('the select list is missing; use SELECT * FROM … to select all columns')
+  if (reader.isEnd() || reader.word === 'from')
+    reader.fail('the select list is missing; use SELECT * FROM … to select all columns')
   do {
     const { at } = reader
     if (reader.take('*')) items.push({ expression: { kind: 'star', table: '', at }, alias: '' })
@@ -286,7 +287,10 @@ function parseEnd(reader: TokenReader, query: QuerySyntax): QuerySyntax {
       offset = reader.expression()
       if (!reader.take('rows')) reader.take('row')
     } else if (word === 'for' && reader.kindAt() !== END) {
-      reader.unsupported('SELECT … FOR UPDATE', 'omit the locking clause; a transaction runs atomically and needs no locks')
+      reader.unsupported(
+        'SELECT … FOR UPDATE',
+        'omit the locking clause; a transaction runs atomically and needs no locks',
+      )
     } else break
   }
   if (order === query.order && limit === query.limit && offset === query.offset) return query

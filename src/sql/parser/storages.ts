@@ -46,7 +46,8 @@ export function parseStorageWork(reader: TokenReader): StatementSyntax {
   reader.expect('storage')
   const work = reader.expectOne(['flush', 'check', 'compact'])
   if (work === 'flush') return parseFlushed(reader, false, at)
-  if (work === 'compact') reader.unsupported('STORAGE COMPACT', 'use STORAGE FLUSH to export the changed rows', at)
+  if (work === 'compact')
+    reader.unsupported('STORAGE COMPACT', 'use STORAGE FLUSH to export the changed rows', at)
   const storage = parseId(reader).text
   return { kind: 'check storage', storage, isExtended: reader.take('extended'), at }
 }

@@ -24,7 +24,8 @@ export function parseCreateTable(reader: TokenReader, at: number): CreateTableSy
   const columns: ColumnSyntax[] = []
   const constraints: ConstraintSyntax[] = []
   if (reader.word === 'as') refuseAs(reader)
-  if (reader.word !== '(') reader.fail('a column list in parentheses is expected, such as (id BIGINT PRIMARY KEY, …)')
+  if (reader.word !== '(')
+    reader.fail('a column list in parentheses is expected, such as (id BIGINT PRIMARY KEY, …)')
   reader.advance()
   if (!reader.take(')')) {
     do {
@@ -120,7 +121,8 @@ export function parseDropIndex(reader: TokenReader, at: number): StatementSyntax
   reader.take('concurrently')
   const ifExists = reader.takeAll('if exists')
   const index = reader.qualified('an index name')
-  if (reader.word === ',') reader.unsupported('dropping several indexes at once', 'use one DROP INDEX statement for each index')
+  if (reader.word === ',')
+    reader.unsupported('dropping several indexes at once', 'use one DROP INDEX statement for each index')
   parseCascade(reader)
   return { kind: 'drop index', index, ifExists, at }
 }

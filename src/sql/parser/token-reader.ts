@@ -336,7 +336,8 @@ export class TokenReader {
   /** A hint for the most common causes of an unexpected token, or '' if none applies. */
   #commonErrorHint(): string {
     const { kind, word } = this
-    if (kind === MEASURE) return 'a number cannot be followed directly by letters, and a name cannot start with a digit'
+    if (kind === MEASURE)
+      return 'a number cannot be followed directly by letters, and a name cannot start with a digit'
     if (word === '`') return 'use double quotes for names, not backticks'
     if (word === '==') return 'use a single = to compare values'
     const before = this.at > 0 ? this.kindAt(-1) : END

@@ -5,7 +5,8 @@ import type { TokenReader } from './token-reader.ts'
 
 type Hints = Readonly<Record<string, string>>
 
-const ACCOUNTS = 'set roles with CREATE USER or ALTER USER … SET ROLE, and grant access to keys with ACL SETUSER'
+const ACCOUNTS =
+  'set roles with CREATE USER or ALTER USER … SET ROLE, and grant access to keys with ACL SETUSER'
 const VIEWS = "run the view's SELECT directly"
 const CODE = 'implement the logic in your application'
 const TOPICS = 'use Redis pub/sub channels'

@@ -48,5 +48,8 @@ function planningContext({ meter }: StatementInputs): StatementContext {
 
 function both(): SqlFailure {
   const hint = 'query the deleted rows separately, with … AND _deleted = true'
-  return new SqlFailure('NOT_SUPPORTED', ['a condition on _deleted that matches both live and deleted rows', hint])
+  return new SqlFailure('NOT_SUPPORTED', [
+    'a condition on _deleted that matches both live and deleted rows',
+    hint,
+  ])
 }

@@ -208,7 +208,10 @@ class KeyReader {
       case 'embedding':
         return decodeEmbedding(this.#terminated(isLast))
       default:
-        assert(type.kind !== 'interval', 'An interval cannot be decoded from a key, because 1 month and 30 days encode identically')
+        assert(
+          type.kind !== 'interval',
+          'An interval cannot be decoded from a key, because 1 month and 30 days encode identically',
+        )
         return decodeText(this.#terminated(isLast))
     }
   }

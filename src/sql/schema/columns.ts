@@ -82,7 +82,11 @@ export function keyColumn(columns: readonly ColumnDefinition[], name: Name): Col
 export function columnType(name: Name, syntax: ColumnSyntax['type']): SqlType {
   const type = namedType(syntax)
   if (type.kind !== 'interval') return type
-  throw new SqlFailure('INVALID_COLUMN_TYPE', [name.text, 'INTERVAL', 'store durations in a BIGINT column'], syntax.at)
+  throw new SqlFailure(
+    'INVALID_COLUMN_TYPE',
+    [name.text, 'INTERVAL', 'store durations in a BIGINT column'],
+    syntax.at,
+  )
 }
 
 /** Throws SqlFailure if `value` exceeds the column's maximum length. */

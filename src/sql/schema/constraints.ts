@@ -40,7 +40,11 @@ export function withConstraint(
       if (name !== '') checkName({ text: name, at })
       if (findNamed(table.checks, name) !== null) throw new SqlFailure('CONSTRAINT_EXISTS', [name], at)
       if (table.checks.length >= limits.sqlChecks) {
-        throw new SqlFailure('SCHEMA_LIMIT', ['CHECK constraints on a table', `${limits.sqlChecks}`, 'sqlChecks'], at)
+        throw new SqlFailure(
+          'SCHEMA_LIMIT',
+          ['CHECK constraints on a table', `${limits.sqlChecks}`, 'sqlChecks'],
+          at,
+        )
       }
       return withCheck(table, constraint, ddl)
     }
@@ -63,7 +67,8 @@ export function withIndex(
   ending: 'key' | 'idx',
 ): TableDefinition {
   const ids = columns.map((column) => keyColumn(table.columns, column).id)
-  if (new Set(ids).size < ids.length) throw new SqlFailure('INVALID_OPTION', ['a column is listed more than once'], at)
+  if (new Set(ids).size < ids.length)
+    throw new SqlFailure('INVALID_OPTION', ['a column is listed more than once'], at)
   if (table.indexes.length >= limits.sqlIndexes) {
     throw new SqlFailure('SCHEMA_LIMIT', ['indexes on a table', `${limits.sqlIndexes}`, 'sqlIndexes'], at)
   }

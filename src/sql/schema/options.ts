@@ -117,7 +117,8 @@ function tableOption(
     case 'deleted_retention_hours':
       if (kind === 'stream') return fail('DELETED_RETENTION_HOURS is not supported for STREAM tables')
       return {
-        deletedRetentionHours: whole(value, HOURS_MAX) ?? fail(`${name} must be between 0 and ${HOURS_MAX} hours`),
+        deletedRetentionHours:
+          whole(value, HOURS_MAX) ?? fail(`${name} must be between 0 and ${HOURS_MAX} hours`),
       }
     case 'access_level':
       if (kind !== 'shared') return fail('ACCESS_LEVEL is only supported for SHARED tables')
@@ -139,7 +140,9 @@ function tableOption(
     case 'ttl': {
       if (kind !== 'stream') return fail('TTL_SECONDS is only supported for STREAM tables')
       const ttlSeconds = whole(value, TTL_MAX) ?? 0
-      return ttlSeconds > 0 ? { ttlSeconds } : fail(`${name.toUpperCase()} must be between 1 and ${TTL_MAX} seconds`)
+      return ttlSeconds > 0
+        ? { ttlSeconds }
+        : fail(`${name.toUpperCase()} must be between 1 and ${TTL_MAX} seconds`)
     }
     default:
       return fail(`Unknown table option '${name.toUpperCase()}'`)

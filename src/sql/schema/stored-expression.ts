@@ -46,7 +46,11 @@ export function storedCheck(
   const bound = bindCondition(syntax, own, 'CHECK')
   if (usesStatementContext(bound)) {
     const hint = 'a CHECK constraint must always give the same result for the same row'
-    throw new SqlFailure('NOT_SUPPORTED', ['a function that depends on the time, the session or random numbers in CHECK', hint], syntax.at)
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      ['a function that depends on the time, the session or random numbers in CHECK', hint],
+      syntax.at,
+    )
   }
   return keep(bound, ddl, 'CHECK', syntax.at)
 }

@@ -37,7 +37,11 @@ const kinds: ReadonlyMap<string, PlainKind> = new Map(
 /** Throws SqlFailure when there is no such type. */
 export function namedType({ name, parameters, isArray, at }: TypeSyntax): SqlType {
   if (isArray) {
-    throw new SqlFailure('NOT_SUPPORTED', [`type ${name}[]`, 'use EMBEDDING(n) for an array of numbers, or JSON for any array'], at)
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      [`type ${name}[]`, 'use EMBEDDING(n) for an array of numbers, or JSON for any array'],
+      at,
+    )
   }
   if (name === 'decimal' || name === 'numeric' || name === 'dec') {
     // As in PostgreSQL, a precision alone means whole numbers.

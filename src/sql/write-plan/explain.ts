@@ -44,7 +44,9 @@ export function explainWrite(explained: ExplainWriteInput): readonly string[] {
 function contentOf({ access, computed }: PreparedWrite): string {
   if (computed !== null) {
     const given = 'that contains the rows returned by the query'
-    return computed.table === null ? given : `${given}; the statement restarts if the source table changes before the write`
+    return computed.table === null
+      ? given
+      : `${given}; the statement restarts if the source table changes before the write`
   }
   if (access === null) return 'that contains the rows'
   if (access.keys !== null) return 'that looks up the rows by primary key'

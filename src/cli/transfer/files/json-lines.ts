@@ -19,7 +19,11 @@ async function* rowsOf(lines: RecordBatches<InputLine>): RecordBatches<FileRow> 
       if (line === '') continue
       if (names === null && (line.startsWith('[') || line === '{')) {
         const remedy = `jq -c '${line === '{' ? '.' : '.[]'}' FILE | kvorum import - --format jsonl`
-        throw new BadInput('the file is a JSON document, not JSON Lines (one object per line)', remedy, position)
+        throw new BadInput(
+          'the file is a JSON document, not JSON Lines (one object per line)',
+          remedy,
+          position,
+        )
       }
       const row = rowOf(line, position, names ?? [])
       if (!(row instanceof BadInput)) names = row.names
@@ -34,7 +38,11 @@ function rowOf(line: string, position: number, before: readonly string[]): FileR
     JSON.parse(line)
   } catch (error) {
     const remedy = 'put one complete object on each line, without a trailing comma'
-    return new BadInput(`${quoteValue(line)} is not valid JSON: ${(error as Error).message}`, remedy, position)
+    return new BadInput(
+      `${quoteValue(line)} is not valid JSON: ${(error as Error).message}`,
+      remedy,
+      position,
+    )
   }
   if (!line.startsWith('{'))
     return new BadInput(`${quoteValue(line)} is not a JSON object`, '{"name": value, …}', position)
@@ -85,5 +93,8 @@ export function jsonText(json: string): string {
 /** JSON can escape a lone surrogate, which has no UTF-8 encoding. */
 export function requireWellFormed(text: string): string {
   if (!LONE_SURROGATE.test(text)) return text
-  throw new BadInput(`${quoteValue(text)} contains an unpaired surrogate (\\ud800 to \\udfff)`, 'encode binary data as base64')
+  throw new BadInput(
+    `${quoteValue(text)} contains an unpaired surrogate (\\ud800 to \\udfff)`,
+    'encode binary data as base64',
+  )
 }

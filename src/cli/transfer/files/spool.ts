@@ -61,7 +61,10 @@ export class Spool {
   write(bytes: Buffer): void {
     if (this.#isEnded) return
     if (this.waiting > WAITING_BYTES_MAX) {
-      throw new CliError(exitCodes.failed, `The data waiting to be written exceeds the limit of ${bytesText(WAITING_BYTES_MAX)}`)
+      throw new CliError(
+        exitCodes.failed,
+        `The data waiting to be written exceeds the limit of ${bytesText(WAITING_BYTES_MAX)}`,
+      )
     }
     if ((this.#files.at(-1)?.size ?? FILE_BYTES) >= FILE_BYTES) this.#files.push(new TemporaryFile())
     this.#files.at(-1)?.append(bytes)

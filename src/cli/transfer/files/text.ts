@@ -109,8 +109,7 @@ export async function* linesOf(texts: AsyncIterable<string>): RecordBatches<Inpu
     for await (const text of texts) {
       const lines = text.split('\n')
       lines[0] = rest + lines[0]
-      if (lines[0].length > RECORD_LENGTH_MAX)
-        throw new BadInput(TOO_LONG, 'put each record on its own line')
+      if (lines[0].length > RECORD_LENGTH_MAX) throw new BadInput(TOO_LONG, 'put each record on its own line')
       rest = lines.pop() ?? ''
       yield lines.map((line) => ({ position: position++, text: line }))
     }

@@ -67,7 +67,10 @@ export async function loadKeys(
       return null
     }
     if (record.type === 'string' && isHyperLogLog(record.value)) {
-      tally.warn('HyperLogLogs are imported as plain strings, because Kvorum has no HyperLogLog commands', `key ${quoteValue(key)}`)
+      tally.warn(
+        'HyperLogLogs are imported as plain strings, because Kvorum has no HyperLogLog commands',
+        `key ${quoteValue(key)}`,
+      )
     }
     const named =
       keyPrefix === undefined ? record : { ...record, key: Buffer.concat([keyPrefix, key].map(bytesOf)) }

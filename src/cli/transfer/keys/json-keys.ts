@@ -78,7 +78,13 @@ class LineReader {
     const { parts, lines } = this.#open
     this.#open = null
     const what = `key ${quoteValue(parts.head.key)} is incomplete: part ${lines + 1} is missing`
-    return [new BadInput(what, 'check that the file is not truncated and that its lines were not reordered', parts.head.position)]
+    return [
+      new BadInput(
+        what,
+        'check that the file is not truncated and that its lines were not reordered',
+        parts.head.position,
+      ),
+    ]
   }
 
   #recordsOf(row: FileRow, columns: KeyColumns, part: number): TransferKey[] {
@@ -146,7 +152,8 @@ function streamMetadataIn(
 
 function idOf(text: string): Buffer {
   const id = parseId(Buffer.from(text))
-  if (id === null) throw new BadInput(`${quoteValue(text)} is not a valid stream ID`, 'use an ID such as 1700000000000-0')
+  if (id === null)
+    throw new BadInput(`${quoteValue(text)} is not a valid stream ID`, 'use an ID such as 1700000000000-0')
   return id
 }
 

@@ -98,7 +98,10 @@ export class KeyColumns {
   #check(isChosen: boolean, known: readonly string[]): void {
     const { keyColumn = 'key', valueColumn } = this.#options
     const missing = (name: string, remedy: string): BadInput =>
-      new BadInput(`column ${quoteValue(name)} not found; the columns are ${quoteValue(this.names.join(', '))}`, remedy)
+      new BadInput(
+        `column ${quoteValue(name)} not found; the columns are ${quoteValue(this.names.join(', '))}`,
+        remedy,
+      )
     if (!this.#has('key')) {
       throw missing(
         keyColumn,
@@ -109,10 +112,14 @@ export class KeyColumns {
     // Suggesting --value-column would import the base64 text as the values.
     if (!isChosen && `${this.names}` === 'key,flags,value') {
       const remedy = "jq -c '.[] | {key, value_base64: .value}' FILE | kvorum import - --format jsonl"
-      throw new BadInput('the file is the output of consul kv export, whose values are base64-encoded', remedy)
+      throw new BadInput(
+        'the file is the output of consul kv export, whose values are base64-encoded',
+        remedy,
+      )
     }
     if (!isChosen && other !== undefined) {
-      const remedy = 'use --value-column NAME to import one column, or --key-column key to import all columns as a hash'
+      const remedy =
+        'use --value-column NAME to import one column, or --key-column key to import all columns as a hash'
       throw new BadInput(`unknown column ${quoteValue(other)}${suggestion(other, known)}`, remedy)
     }
     if (!this.#has('value') && (valueColumn !== undefined || other === undefined)) {

@@ -31,7 +31,8 @@ end
 return dumps`
 /** XINFO needs a connection or a script. */
 const STREAM_INFO = "return redis.call('XINFO', 'STREAM', KEYS[1])"
-const SNAPSHOT_LOST = 'The export is not a consistent snapshot: a node lost the snapshot, so the remaining keys were read from a newer one'
+const SNAPSHOT_LOST =
+  'The export is not a consistent snapshot: a node lost the snapshot, so the remaining keys were read from a newer one'
 
 export async function* listedKeys(
   task: TransferTask,

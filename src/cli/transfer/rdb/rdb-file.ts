@@ -127,7 +127,8 @@ class FileReader {
     const computed = this.#source.endChecksum()
     if (this.#version < FIRST_WITH_CHECKSUM) return
     const stored = await this.#source.take(CHECKSUM_BYTES)
-    if (stored.every((byte) => byte === 0)) this.#tally.warn('The RDB data has no checksum (rdbchecksum no), so it was not verified')
+    if (stored.every((byte) => byte === 0))
+      this.#tally.warn('The RDB data has no checksum (rdbchecksum no), so it was not verified')
     else if (computed?.equals(stored) !== true) throw damaged('checksum mismatch')
   }
 

@@ -73,7 +73,10 @@ async function* body(
 
 function warnOfLosses(record: TransferKey, tally: TransferStats): void {
   if (record.type === 'string' && record.mediaType !== null) {
-    tally.warn('RDB files cannot store media types (use JSON Lines to keep them)', `key ${quoteValue(record.key)}`)
+    tally.warn(
+      'RDB files cannot store media types (use JSON Lines to keep them)',
+      `key ${quoteValue(record.key)}`,
+    )
   }
   if (record.type === 'hash' && record.entries.some(({ length }) => length > 2)) {
     tally.warn('Some hash fields have a TTL, so only Redis 7.4 or later can load this file')

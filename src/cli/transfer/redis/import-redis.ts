@@ -22,7 +22,8 @@ const REQUEST_BYTES = 512 * 1024
 
 /** The replication stream covers all keys, under their original names. */
 const NOT_WITH_FOLLOW = ['scan', 'dryRun', 'match', 'database', 'keyPrefix'] as const
-const KEY_BY_KEY = 'The keys were read with SCAN, not from a snapshot, so writes made during the import may be missing'
+const KEY_BY_KEY =
+  'The keys were read with SCAN, not from a snapshot, so writes made during the import may be missing'
 
 interface Migration {
   readonly task: TransferTask
@@ -41,7 +42,9 @@ export async function importRedis(
   const commands = new KeyCommands(task.link)
   const only = /\/\d+$/.test(text) && { database: url.database }
   if (only !== false && (options.database ?? url.database) !== url.database) {
-    throw usageError('The source and the target specify different databases, but an import cannot move keys between databases')
+    throw usageError(
+      'The source and the target specify different databases, but an import cannot move keys between databases',
+    )
   }
   const keyOptions = { ...options, ...only, nowMs: await commands.clock() }
   if (options.follow === true) await checkFollowing(keyOptions, commands)
@@ -50,8 +53,13 @@ export async function importRedis(
     const refusal = await withSource(migration, true, (source) => replicate(migration, source))
     if (refusal === null) return
     if (options.follow === true) {
-      const remedy = 'connect as a user that may run PSYNC and REPLCONF, or stop all writes to the source and import without --follow'
-      throw new CliError(exitCodes.failed, `Cannot use --follow, because the source refused replication: ${refusal}`, remedy)
+      const remedy =
+        'connect as a user that may run PSYNC and REPLCONF, or stop all writes to the source and import without --follow'
+      throw new CliError(
+        exitCodes.failed,
+        `Cannot use --follow, because the source refused replication: ${refusal}`,
+        remedy,
+      )
     }
     task.listener.note(`Falling back to SCAN, because the source refused to send a snapshot: ${refusal}`)
   }
@@ -63,7 +71,8 @@ async function checkFollowing(options: ImportOptions, commands: KeyCommands): Pr
   if (other !== undefined)
     throw usageError(`--follow copies all keys unchanged and cannot be combined with ${flagText(other)}`)
   if (options.onConflict === 'replace') return
-  if (options.onConflict !== undefined) throw usageError('--follow always replaces existing keys, so --on-conflict must be replace')
+  if (options.onConflict !== undefined)
+    throw usageError('--follow always replaces existing keys, so --on-conflict must be replace')
   if ((await commands.sizes()).size > 0) {
     const what =
       'The cluster is not empty, and changes from the source (including FLUSHALL) could replace or delete its keys'
@@ -105,7 +114,8 @@ async function scan(migration: Migration, source: RedisSource): Promise<void> {
   if (/^# Raft/im.test(await source.info('raft')))
     task.tally.warn('Media types are not copied; to keep them, export to a JSON Lines file and import that')
   const libraries = await source.ask(['FUNCTION', 'LIST'])
-  if (libraries.kind === 'array' && libraries.items.length > 0) task.tally.warn('Redis functions are not imported')
+  if (libraries.kind === 'array' && libraries.items.length > 0)
+    task.tally.warn('Redis functions are not imported')
   const databases = database === undefined ? databasesIn(keyspace) : [database]
   const keys = scannedKeys(source, task.tally, { databases, match, nowMs })
   await loadKeys(task, loader, withProgress(task, keys, total), keyOptions)
@@ -144,7 +154,9 @@ async function replicate(migration: Migration, source: RedisSource): Promise<str
 async function withSuspendedTtls(task: TransferTask, run: () => Promise<void>): Promise<void> {
   const release = (): Promise<void> =>
     resumeTtls(task).catch((error) => {
-      task.tally.warn('TTLs could not be restored, so some keys will not expire: run FLUSHALL and import again')
+      task.tally.warn(
+        'TTLs could not be restored, so some keys will not expire: run FLUSHALL and import again',
+      )
       throw error
     })
   try {

@@ -58,7 +58,10 @@ export class RedisSource {
     const tls = tlsOptions({ cacert: sourceCacert, cert: sourceCert, key: sourceKey })
     const { socket, readyEvent } = beginConnection(url, tls)
     const source = new RedisSource(formatServerUrl(url), socket, isReplica)
-    const timer = setTimeout(() => socket.destroy(new Error(`no response within ${CONNECT_MS} ms`)), CONNECT_MS)
+    const timer = setTimeout(
+      () => socket.destroy(new Error(`no response within ${CONNECT_MS} ms`)),
+      CONNECT_MS,
+    )
     try {
       const ready = once(socket, readyEvent).catch((error) => {
         const why = describeSocketError(error).replace('--cacert', '--source-cacert')
@@ -138,7 +141,10 @@ export class RedisSource {
       return { kind: 'bulk', bytes: (await this.bytes.take(number + 2)).subarray(0, number) }
     }
     if (kind !== '*' || !(number >= 0) || depth > DEPTH_MAX) {
-      throw new CliError(exitCodes.failed, `${this.name} sent a reply that is not valid RESP: ${quoteValue(line)}`)
+      throw new CliError(
+        exitCodes.failed,
+        `${this.name} sent a reply that is not valid RESP: ${quoteValue(line)}`,
+      )
     }
     const items: Reply[] = []
     while (items.length < number) items.push(await this.reply(depth + 1))
@@ -174,7 +180,10 @@ export class RedisSource {
 
   /** Never reports the end of the stream, because a closed connection is always an error. */
   async #next(chunks: AsyncIterator<Buffer>): Promise<IteratorResult<Buffer>> {
-    const timer = setTimeout(() => this.#socket.destroy(new Error(`no data received for ${SILENCE_MS} ms`)), SILENCE_MS)
+    const timer = setTimeout(
+      () => this.#socket.destroy(new Error(`no data received for ${SILENCE_MS} ms`)),
+      SILENCE_MS,
+    )
     try {
       const result = await chunks.next()
       if (result.done === true) throw new Error('closed by the server')

@@ -89,12 +89,18 @@ export function normalizeLiteral(
   if (decimal === 'comma') {
     if (WITH_COMMA.test(text)) text = text.replace(/[.'\s]/g, '').replace(',', '.')
     else if (text.includes('.'))
-      throw new BadInput(`${quoteValue(given)} contains a point that is not a thousands separator`, '--decimal point')
+      throw new BadInput(
+        `${quoteValue(given)} contains a point that is not a thousands separator`,
+        '--decimal point',
+      )
   } else if (decimal === 'point') {
     if (WITH_POINT.test(text)) text = text.replace(/[,'\s]/g, '')
   } else if (POINT_OR_THOUSANDS.test(text) && (hasSemicolons === true || INTEGER_KINDS.has(kind))) {
     const both = `${Number(text)} or ${text.replace('.', '')}`
-    throw new BadInput(`${quoteValue(given)} is ambiguous: it could be ${both}`, 'use --decimal point or --decimal comma')
+    throw new BadInput(
+      `${quoteValue(given)} is ambiguous: it could be ${both}`,
+      'use --decimal point or --decimal comma',
+    )
   }
   // Data frames write integers like 1.0 once a column has missing values.
   return INTEGER_KINDS.has(kind) ? text.replace(/(?<=\d)\.0+$/, '') : text
@@ -117,6 +123,8 @@ function remedyFor(text: string, { kind }: SqlType): string {
   if (DATE_KINDS.has(kind) && YEAR_LAST.test(text)) return 'use --date-order dmy or --date-order mdy'
   if (NUMBER_KINDS.has(kind) && /\d[,'\s]\d/.test(text))
     return 'use --decimal comma for 1.234,5 or --decimal point for 1,234.5'
-  const number = INTEGER_KINDS.has(kind) ? "an integer within the type's range" : 'a plain number such as 1234.5'
+  const number = INTEGER_KINDS.has(kind)
+    ? "an integer within the type's range"
+    : 'a plain number such as 1234.5'
   return `write it as ${EXAMPLES[kind] ?? number}`
 }

@@ -170,7 +170,9 @@ async function readGroup(
     return columns
   } catch (error) {
     const { message } = error as Error
-    const remedy = /codec/.test(message) ? 'rewrite the file with snappy, gzip, brotli or zstd compression' : 'copy the file again'
+    const remedy = /codec/.test(message)
+      ? 'rewrite the file with snappy, gzip, brotli or zstd compression'
+      : 'copy the file again'
     throw new BadInput(`cannot read the file past this row (${message})`, remedy, rowStart + 1)
   }
 }

@@ -64,10 +64,14 @@ export class RowMapper {
     const columnIndexes = names.map((name) => this.#columnIndexOf(name, names))
     const given = columnIndexes.filter((index) => index >= 0)
     const twice = columns[given.find((index, at) => given.indexOf(index) < at) ?? -1]
-    if (twice !== undefined) throw new BadInput(`column ${twice.name} appears more than once`, 'rename or remove one of them')
+    if (twice !== undefined)
+      throw new BadInput(`column ${twice.name} appears more than once`, 'rename or remove one of them')
     const required = columns.find((column, index) => !given.includes(index) && isRequired(column))
     if (required !== undefined)
-      throw new BadInput(`column ${required.name} is missing`, 'add it to the file, because it is NOT NULL and has no default')
+      throw new BadInput(
+        `column ${required.name} is missing`,
+        'add it to the file, because it is NOT NULL and has no default',
+      )
     if (given.length === 0) throw new BadInput("the record has none of the table's columns")
     this.#layout = { names, columnIndexes, given, deletedAt: names.indexOf(DELETED) }
     return this.#layout
@@ -79,10 +83,7 @@ export class RowMapper {
     const { columns } = this.#table
     const deleted = cells[deletedAt] ?? null
     if ((isJsonCell(deleted) ? deleted.json : deleted) === 'true') {
-      this.#tally.warn(
-        `Skipped rows marked ${DELETED} (an import never deletes rows)`,
-        `${position}`,
-      )
+      this.#tally.warn(`Skipped rows marked ${DELETED} (an import never deletes rows)`, `${position}`)
       return null
     }
     const values = new Array<SqlText | undefined>(columns.length)

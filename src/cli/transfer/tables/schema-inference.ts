@@ -258,6 +258,8 @@ export async function createTable(
   const { refusal } = await runSql(link, { sql: `CREATE TABLE IF NOT EXISTS ${definition}` }, 'read')
   if (refusal === null) return listener.note(`Created table ${definition}`)
   const remedy =
-    primaryKey.length === 0 ? 'use --primary-key COLUMN, or create the table in a new namespace' : refusal.hint
+    primaryKey.length === 0
+      ? 'use --primary-key COLUMN, or create the table in a new namespace'
+      : refusal.hint
   throw new CliError(exitCodes.failed, `Cannot create the table: ${refusal.message}`, remedy)
 }

@@ -30,7 +30,10 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
   const { link } = task
   if (query !== undefined) {
     if (table === undefined)
-      throw usageError('Exporting a query as SQL requires a table name for the INSERT statements', 'use --table together with --query')
+      throw usageError(
+        'Exporting a query as SQL requires a table name for the INSERT statements',
+        'use --table together with --query',
+      )
     return yield* insertsOf(tableNamed(table), await queryRows(task, query), false)
   }
   const tables: TransferTable[] = []
@@ -74,7 +77,8 @@ async function definitionOf(
   const [kind, storage, options] = (await textsOf(link, query, table.namespace, table.name))[0] ?? []
   if (kind !== 'shared')
     tally.warn("Only the current user's rows are exported from tables with per-user rows", name)
-  if (storage !== 'local') tally.warn('Storages are not exported, so create them before importing these tables', name)
+  if (storage !== 'local')
+    tally.warn('Storages are not exported, so create them before importing these tables', name)
   const { rows = [] } = await resultOf(link, { sql: `SHOW INDEXES FROM ${name}` })
   const indexes = rows
     .filter(([, , , state]) => state === 'ready' || state === 'filling')

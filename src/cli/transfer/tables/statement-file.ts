@@ -85,7 +85,11 @@ export async function* statementsIn(lines: RecordBatches<InputLine>): RecordBatc
 function checkDialect(firstLine: string): void {
   const [, system, tool] = OTHER_DUMPS.find(([pattern]) => pattern.test(firstLine)) ?? []
   if (system !== undefined)
-    throw new BadInput(`${system} dumps are not supported, because their SQL dialect differs`, `use ${tool} to ${BY_CSV}`, 1)
+    throw new BadInput(
+      `${system} dumps are not supported, because their SQL dialect differs`,
+      `use ${tool} to ${BY_CSV}`,
+      1,
+    )
 }
 
 function tooLong(position: number): BadInput {

@@ -92,7 +92,8 @@ function checkQuery(sql: string): void {
   } catch (error) {
     throw usageError(`--query: ${(error as Error).message}`)
   }
-  if (kinds.length !== 1 || !READS.has(kinds[0] ?? '')) throw usageError('--query requires a single SELECT statement')
+  if (kinds.length !== 1 || !READS.has(kinds[0] ?? ''))
+    throw usageError('--query requires a single SELECT statement')
 }
 
 function textIn(cell: Json, type: SqlType): SqlText {

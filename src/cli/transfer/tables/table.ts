@@ -32,7 +32,8 @@ const OF_TABLE = 'lower(table_schema) = lower($1) AND lower(table_name) = lower(
 
 export function tableNamed(text: string): TransferTableName {
   const [, namespace = 'default', name] = /^(?:(\w+)\.)?(\w+)$/.exec(text.replaceAll('"', '')) ?? []
-  if (name === undefined) throw usageError(`${quoteValue(text)} is not a valid table name`, '--table shop.items')
+  if (name === undefined)
+    throw usageError(`${quoteValue(text)} is not a valid table name`, '--table shop.items')
   return { namespace, name }
 }
 

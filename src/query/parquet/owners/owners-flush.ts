@@ -139,7 +139,10 @@ export class OwnersFlush {
     this.#host.markDirty(ownerDirectory(archive.folder, read.owner.name))
     if (++this.#failures <= LOGGED_MAX) {
       const fields = { table: `${table.namespace}.${table.name}`, user: read.owner.name, error: failure }
-      this.#host.logger.warn("Cannot write a user's Parquet files", { event: 'parquet_user_flush_failed', ...fields })
+      this.#host.logger.warn("Cannot write a user's Parquet files", {
+        event: 'parquet_user_flush_failed',
+        ...fields,
+      })
     }
     return false
   }
@@ -172,7 +175,8 @@ export class OwnersFlush {
     if (job === null) return this.#done()
     const { logger, submit } = this.#host
     const name = `${job.namespace}.${job.table}`
-    if (reason !== '') logger.warn('Parquet flush failed', { event: 'parquet_flush_failed', table: name, error: reason })
+    if (reason !== '')
+      logger.warn('Parquet flush failed', { event: 'parquet_flush_failed', table: name, error: reason })
     const summary = `Wrote ${job.rows} row(s) to ${job.files} file(s)`
     const owners = `${summary}; the rows of ${this.#failures} user(s) could not be written: see the log of ${job.node}`
     const message = reason === '' ? owners : reason

@@ -113,8 +113,13 @@ export class OwnersReconciler {
   #logFailures(folder: string, folders: TableDirectories, error: Error | null): void {
     const count = folders.failed.size + (error === null ? 0 : 1)
     if (count > folders.loggedFailures) {
-      const reason = error?.message ?? `the directories of ${folders.failed.size} user(s) could not be updated`
-      this.#options.logger.warn('Cannot bring the Parquet directories of a table up to date', { event: 'parquet_reconcile_failed', folder, error: reason })
+      const reason =
+        error?.message ?? `the directories of ${folders.failed.size} user(s) could not be updated`
+      this.#options.logger.warn('Cannot bring the Parquet directories of a table up to date', {
+        event: 'parquet_reconcile_failed',
+        folder,
+        error: reason,
+      })
     }
     folders.loggedFailures = count
   }

@@ -130,8 +130,7 @@ function withOption(
       throw new SqlFailure('NOT_SUPPORTED', [`storage type '${value}'`, FILESYSTEM_ONLY], at)
     case 'path':
     case 'base_directory': {
-      const folder =
-        relativeTo(root, value) ?? fail(`'${value}' is outside the storage root ${root}`)
+      const folder = relativeTo(root, value) ?? fail(`'${value}' is outside the storage root ${root}`)
       const problem = directoryProblem(folder)
       return problem === null ? { ...storage, folder } : fail(`invalid path '${value}': ${problem}`)
     }
