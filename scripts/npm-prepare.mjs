@@ -16,6 +16,8 @@ function tellWhatToDo() {
     return
   }
   // A global install from git has no dependencies here, and npm would link to a clone that it then deletes.
-  say('a global install requires a built package. In a checkout, run npm pack, then npm install -g ./kvorum-*.tgz')
+  say(
+    'a global install requires a built package. In a checkout, run npm pack, then npm install -g ./kvorum-*.tgz',
+  )
   process.exitCode = 1
 }

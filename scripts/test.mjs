@@ -111,5 +111,7 @@ function reportDurations(outcomes) {
     .sort((one, other) => other[1] - one[1])
     .map(([file, ms]) => `${(ms / 1_000).toFixed(1).padStart(7)} s  ${file}\n`)
   writeFileSync(join(ROOT, DURATIONS), lines.join(''))
-  say(`slowest files (the full list is in ${DURATIONS}):\n${lines.slice(0, SHOWN_DURATIONS).join('').trimEnd()}`)
+  say(
+    `slowest files (the full list is in ${DURATIONS}):\n${lines.slice(0, SHOWN_DURATIONS).join('').trimEnd()}`,
+  )
 }

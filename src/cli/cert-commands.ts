@@ -38,7 +38,11 @@ export function addCertCommands(program: Command): void {
     .action((options: Options) => makeCa(options))
   common(cert.command('node <name>'), CERTIFICATE_DAYS)
     .description('Create a certificate for a node. The name must be its --node-id.')
-    .option('--host <HOST,...>', 'Host names and IP addresses that are used to connect to the node.', hostList)
+    .option(
+      '--host <HOST,...>',
+      'Host names and IP addresses that are used to connect to the node.',
+      hostList,
+    )
     .option('--renew', 'Replace the certificate, keeping its key and host names.')
     .action((name: string, options: Options) => makeNode(name, options))
   common(cert.command('client <name>'), CERTIFICATE_DAYS)
@@ -46,7 +50,9 @@ export function addCertCommands(program: Command): void {
     .option('--renew', 'Replace the certificate, keeping its key.')
     .action((name: string, options: Options) => makeClient(name, options))
   withJson(cert.command('revoke [names...]'), 'the path of the revocation list (crl)')
-    .description('Revoke all certificates issued to these names. Without names, write the current revocation list.')
+    .description(
+      'Revoke all certificates issued to these names. Without names, write the current revocation list.',
+    )
     .option('--out <DIR>', 'Directory that holds the CA and its certificates.', DEFAULT_DIRECTORY)
     .action((names: readonly string[], options: Options) => revokeNames(names, options))
 }

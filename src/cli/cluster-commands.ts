@@ -38,13 +38,22 @@ export function addClusterCommands(program: Command): void {
     subcommand(cluster, 'stop', 'Stop all nodes. Their data is kept.'),
     'the nodes that were stopped',
   ).action(({ data }) => withLock(data, () => stopCluster(data)))
-  subcommand(cluster, 'status', 'Show the role and state of each node. Exits with status 7 if there is no leader.')
+  subcommand(
+    cluster,
+    'status',
+    'Show the role and state of each node. Exits with status 7 if there is no leader.',
+  )
     .option('--json', 'Print JSON.')
     .action(({ data, json }) => showStatus(data, json === true))
   addLogs(cluster)
-  withJson(subcommand(cluster, 'kill <node>', 'Kill a node with SIGKILL. Give its name or number, such as node2 or 2.'), 'the name (killed) and process ID (pid) of the node').action(
-    (node, { data }) => killOne(data, node),
-  )
+  withJson(
+    subcommand(
+      cluster,
+      'kill <node>',
+      'Kill a node with SIGKILL. Give its name or number, such as node2 or 2.',
+    ),
+    'the name (killed) and process ID (pid) of the node',
+  ).action((node, { data }) => killOne(data, node))
   withJson(
     subcommand(cluster, 'clean', 'Delete the data of a stopped cluster.'),
     'the directory and the nodes that were removed',
@@ -64,9 +73,16 @@ function subcommand(cluster: Command, name: string, description: string): Comman
 }
 
 function addStart(cluster: Command): void {
-  const start = subcommand(cluster, 'start', 'Start the nodes that are not running. Creates the cluster if it does not exist.')
+  const start = subcommand(
+    cluster,
+    'start',
+    'Start the nodes that are not running. Creates the cluster if it does not exist.',
+  )
   withLaunchOptions(start)
-    .option('--foreground', 'Stay in the foreground and stop the nodes on Ctrl-C. Returns after the start if some nodes were already running.')
+    .option(
+      '--foreground',
+      'Stay in the foreground and stop the nodes on Ctrl-C. Returns after the start if some nodes were already running.',
+    )
     .action(async (nodeArguments: string[], _options: StartOptions, command: Command) => {
       const options: StartOptions = startOptionsOf(command)
       const launch = () => withLock(options.data, () => launchCluster(options.data, options, nodeArguments))
@@ -134,5 +150,8 @@ function addLogs(cluster: Command): void {
       const nodes = nodeName === undefined ? layout.nodes : [findNode(layout, nodeName)]
       await showLogs(layout, { nodes, lines, follow: follow === true })
     })
-  withExamples(withJson(logs, 'one log record per line'), ['kvorum cluster logs', 'kvorum cluster logs 2 --follow'])
+  withExamples(withJson(logs, 'one log record per line'), [
+    'kvorum cluster logs',
+    'kvorum cluster logs 2 --follow',
+  ])
 }

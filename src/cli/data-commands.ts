@@ -78,7 +78,10 @@ function addDelete(program: Command): void {
       const count = replyText(await sendCommand(targetOf(command), 'DEL', ...keys)) ?? ''
       printResult({ deleted: Number(count) }, count)
     })
-  withExamples(withJson(del, 'the number of deleted keys (deleted)'), ['kvorum del greeting', 'kvorum del a b c'])
+  withExamples(withJson(del, 'the number of deleted keys (deleted)'), [
+    'kvorum del greeting',
+    'kvorum del a b c',
+  ])
 }
 
 /** Runs one command on a new connection. */

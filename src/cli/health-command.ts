@@ -27,9 +27,14 @@ interface Options {
 export function addHealthCommand(program: Command): void {
   const health = program
     .command('health')
-    .description('Check whether the node on this machine is ready. Exits with status 0 if it is and 7 if it is not.')
+    .description(
+      'Check whether the node on this machine is ready. Exits with status 0 if it is and 7 if it is not.',
+    )
     .addOption(
-      new Option('--check <what>', 'What to check: live (the process responds), ready (it can serve requests) or leader (it is the leader).')
+      new Option(
+        '--check <what>',
+        'What to check: live (the process responds), ready (it can serve requests) or leader (it is the leader).',
+      )
         .choices(Object.keys(paths))
         .default('ready'),
     )
@@ -49,7 +54,11 @@ async function checkHealth(options: Options): Promise<void> {
   const answer = await get(pageOf(options.httpUrl ?? urlOf(own), paths[options.check]), tlsOf(own))
   const text = answer.text.trimEnd()
   printResult({ check: options.check, ok: answer.status === 200, lines: text.split('\n') }, text)
-  if (answer.status !== 200) throw new CliError(exitCodes.noQuorum, `The node is not ${options.check === 'leader' ? 'the leader' : options.check}`)
+  if (answer.status !== 200)
+    throw new CliError(
+      exitCodes.noQuorum,
+      `The node is not ${options.check === 'leader' ? 'the leader' : options.check}`,
+    )
 }
 
 function pageOf(server: string, path: string): URL {

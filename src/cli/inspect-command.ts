@@ -54,11 +54,13 @@ function nodesIn(directory: string): readonly string[] {
   const shown = visibleText(directory)
   if (isNode(directory, names)) return [directory]
   if (names.some((name) => name.endsWith('.backup')))
-    throw usageError(`${shown} is a backup destination, not a data directory`, visibleText(`kvorum backup verify ${shellQuote(directory)}`))
+    throw usageError(
+      `${shown} is a backup destination, not a data directory`,
+      visibleText(`kvorum backup verify ${shellQuote(directory)}`),
+    )
   const nodes = names.map((name) => `${directory}/${name}`).filter((path) => isNode(path, listOrEmpty(path)))
   if (nodes.length > 0) return nodes.toSorted()
-  if (names.length === 0)
-    throw usageError(`${shown} is empty. A node that starts with it has no data`)
+  if (names.length === 0) throw usageError(`${shown} is empty. A node that starts with it has no data`)
   const some = names.toSorted().slice(0, NAMES_SHOWN).join(', ')
   throw usageError(
     `${shown} is not a Kvorum data directory. It contains ${visibleText(some)}${names.length > NAMES_SHOWN ? ', …' : ''}`,
@@ -72,7 +74,8 @@ function namesIn(directory: string): readonly string[] {
     const code = errorCode(error)
     const shown = visibleText(directory)
     if (code === 'ENOENT') throw usageError(`Directory ${shown} does not exist`)
-    if (code === 'ENOTDIR') throw usageError(`${shown} is a file. Give the path of the data directory instead`)
+    if (code === 'ENOTDIR')
+      throw usageError(`${shown} is a file. Give the path of the data directory instead`)
     throw error
   }
 }

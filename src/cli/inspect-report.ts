@@ -52,15 +52,20 @@ function factsOf(facts: NodeReport): readonly (readonly [string, string])[] {
   const entries = lastIndex < firstIndex ? 'no entries' : `entries ${firstIndex} to ${lastIndex}`
   const state = `term ${hardState.term}, committed at least up to entry ${hardState.commitIndex}`
   const level = `cluster version ${log.engineLevel}`
-  rows.push(['log', `${entries}, ${isWhole ? `${state}; ${level}` : 'followed by damage'}; ${segments} segments`])
+  rows.push([
+    'log',
+    `${entries}, ${isWhole ? `${state}; ${level}` : 'followed by damage'}; ${segments} segments`,
+  ])
   rows.push(['last', `entry ${lastIndex} of term ${lastTerm}`])
   if (facts.applyFailure?.count === 1)
     rows.push([
       '',
       `the process exited once while applying entry ${facts.applyFailure.index}; this can happen whenever a node is killed`,
     ])
-  if (isTorn) rows.push(['', 'the log ends with an incomplete write that was never acknowledged; this is harmless'])
-  if (install !== null) rows.push(['', 'a snapshot is partly installed; the next start completes the installation'])
+  if (isTorn)
+    rows.push(['', 'the log ends with an incomplete write that was never acknowledged; this is harmless'])
+  if (install !== null)
+    rows.push(['', 'a snapshot is partly installed; the next start completes the installation'])
   return rows
 }
 
@@ -107,7 +112,8 @@ function meaningOf({ kind, part }: InspectionFinding, { log, store }: NodeReport
     case 'table':
       return 'this node has lost keys or rows'
     case 'log':
-      if (kind === 'missing') return 'this node has lost its record of the votes and log entries that it acknowledged'
+      if (kind === 'missing')
+        return 'this node has lost its record of the votes and log entries that it acknowledged'
       return lostAfter(Math.max(store?.index ?? 0, log.lastIndex))
   }
 }
@@ -139,7 +145,10 @@ function adviceFor(facts: NodeReport): readonly Advice[] {
   }
   const advice: Advice[] = []
   if (kinds.has('missing'))
-    advice.push({ text: 'If you still have the missing files, put them back. Nothing else was changed.', command: '' })
+    advice.push({
+      text: 'If you still have the missing files, put them back. Nothing else was changed.',
+      command: '',
+    })
   return [...advice, ...replacement(facts)]
 }
 

@@ -107,7 +107,10 @@ test('whatever else it is given, it says what that is', async () => {
   }
   const cases: [string, RegExp][] = [
     [make('empty'), /empty is empty\. A node that starts with it has no data/],
-    [make('backups', '20261224T011100Z-7.backup'), /is a backup destination, not a data directory\n {2}try: kvorum backup verify \//],
+    [
+      make('backups', '20261224T011100Z-7.backup'),
+      /is a backup destination, not a data directory\n {2}try: kvorum backup verify \//,
+    ],
     [make('other', 'a\u001b[31mb', 'c'), /is not a Kvorum data directory\. It contains a\\x1b\[31mb, c\n/],
     [join(folder, 'none'), /Directory .* does not exist/],
     [join(folder, 'other', 'c'), /is a file/],

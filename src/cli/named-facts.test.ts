@@ -81,7 +81,8 @@ test('limits that documents repeat are those of the table', () => {
 test('checks of readiness are explained in the metrics, and those in the runbook exist', () => {
   const source = readFileSync(join(root, 'src/replica/status.ts'), 'utf8')
   const checks = [...source.matchAll(/(?:\bcheck\(\s*|\{ name: )'(\w+)'/g)].map((match) => match[1] ?? '')
-  const [, table = ''] = /^\| Check \|.*\n.*\n((?:\|.*\n)+)/m.exec(textOf('docs/operations/monitoring.md')) ?? []
+  const [, table = ''] =
+    /^\| Check \|.*\n.*\n((?:\|.*\n)+)/m.exec(textOf('docs/operations/monitoring.md')) ?? []
   const explained = [...table.matchAll(/^\| `(\w+)`/gm)].map((match) => match[1] ?? '')
   assert.deepEqual(explained.sort(), [...checks].sort())
   const lines = textOf('docs/runbooks/KvorumNotReady.md').match(/^- `\w+`[^:]*:/gm) ?? []

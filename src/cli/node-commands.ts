@@ -41,7 +41,9 @@ export function addNodeCommands(program: Command): void {
 function addStatus(program: Command): void {
   const status = program
     .command('status')
-    .description('Show the state of the cluster as seen by one node. Exits with status 7 if there is no leader.')
+    .description(
+      'Show the state of the cluster as seen by one node. Exits with status 7 if there is no leader.',
+    )
     .option('--json', 'Print the full status report as JSON.')
     .action(async (options: { json?: boolean }, command: Command) => {
       const report = await statusOf(targetOf(command))
@@ -95,13 +97,16 @@ function addList(node: Command): void {
     .action(async (options: { json?: boolean }, command: Command) => {
       const report = await statusOf(targetOf(command))
       print(options.json === true ? JSON.stringify(report.peers, null, 2) : memberTable(report))
-      if (report.leader === '') note(`no leader: ${report.reasons.join('; ') || 'an election is in progress'}`)
+      if (report.leader === '')
+        note(`no leader: ${report.reasons.join('; ') || 'an election is in progress'}`)
     })
 }
 
 function addChanges(node: Command): void {
   withJson(node.command('add <name> <address>'), 'the field ok')
-    .description('Add a node to the cluster. It joins as a learner and becomes a voter once it has caught up.')
+    .description(
+      'Add a node to the cluster. It joins as a learner and becomes a voter once it has caught up.',
+    )
     .action((name: string, address: string, _options: object, command: Command) =>
       join(command, ['NODE', 'ADD', name, peerAddress(address)], { name, address }),
     )

@@ -8,7 +8,8 @@ export function projectRoot(): string {
   let directory = dirname(fileURLToPath(import.meta.url))
   while (!existsSync(join(directory, 'package.json')) || !existsSync(join(directory, 'src'))) {
     const parent = dirname(directory)
-    if (parent === directory) throw new Error('Cannot find the Kvorum source directory above the compiled code')
+    if (parent === directory)
+      throw new Error('Cannot find the Kvorum source directory above the compiled code')
     directory = parent
   }
   return directory

@@ -104,7 +104,9 @@ function commandSection(command: Command, path: string): string {
     ? command.options.filter(({ long }) => !SETTING_FLAGS.has(long))
     : command.options
   const lines = options.filter((option) => !option.hidden).map(optionLine)
-  const more = takesNodeSettings ? ['- Accepts every node setting as a flag. See [configuration](configuration.md).'] : []
+  const more = takesNodeSettings
+    ? ['- Accepts every node setting as a flag. See [configuration](configuration.md).']
+    : []
   const text = isRoot ? 'These options can appear before or after the subcommand.' : command.description()
   return [`### ${title}`, '', text, ...(lines.length + more.length > 0 ? ['', ...lines, ...more] : [])].join(
     '\n',

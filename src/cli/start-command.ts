@@ -20,7 +20,9 @@ import { printConsoleUrl } from './web-console.ts'
 export function addStartCommand(program: Command): void {
   const start = program
     .command('start')
-    .description('Run one node in the foreground. Flags override KVORUM_* environment variables, which override the configuration file.')
+    .description(
+      'Run one node in the foreground. Flags override KVORUM_* environment variables, which override the configuration file.',
+    )
     .action(({ json, ...flags }: Record<string, string | boolean>) =>
       startNode(json === true ? { logFormat: 'json', ...flags } : flags),
     )

@@ -24,8 +24,15 @@ export function addBackupCommands(program: Command): void {
       '--to <DESTINATION>',
       'Backup destination: a directory (created if needed) or s3://BUCKET/PREFIX. Later backups copy only new files.',
     )
-    .option('--key-file <FILE>', 'Encrypt the backup with the key in this file. You need the same key to restore it.')
-    .option('--keep <N>', 'After the backup, keep the N newest backups of this cluster and delete the rest.', wholeNumber(1))
+    .option(
+      '--key-file <FILE>',
+      'Encrypt the backup with the key in this file. You need the same key to restore it.',
+    )
+    .option(
+      '--keep <N>',
+      'After the backup, keep the N newest backups of this cluster and delete the rest.',
+      wholeNumber(1),
+    )
     .option('--json', 'Print JSON.')
     .action(take)
   addBackupList(backup)
@@ -94,7 +101,10 @@ function addBackupRemove(backup: Command): void {
       'Delete all backups and the archived log of an old cluster, for example after a restore or recovery has ' +
         'replaced it. Shows what will be deleted and asks for confirmation.',
     )
-    .option('--cluster <ID>', 'First 8 digits of the old cluster ID. They are the third part of its backup names.')
+    .option(
+      '--cluster <ID>',
+      'First 8 digits of the old cluster ID. They are the third part of its backup names.',
+    )
     .option('--key-file <FILE>', 'File with the key that the backups are encrypted with.')
     .option('-y, --yes', 'Do not ask for confirmation.')
     .action(async (destination: string, _options: RemoveOptions, command: Command) => {
@@ -105,7 +115,10 @@ function addBackupRemove(backup: Command): void {
         ...server
       } = command.optsWithGlobals<RemoveOptions>()
       if (!/^[0-9a-f]{8}$/.test(cluster))
-        throw usageError('--cluster must be the first 8 hexadecimal digits of a cluster ID', '--cluster 0123abcd')
+        throw usageError(
+          '--cluster must be the first 8 hexadecimal digits of a cluster ID',
+          '--cluster 0123abcd',
+        )
       const { removeFormer } = await import('./remove-former.ts')
       await removeFormer({ destination, keyFile, former: cluster, isSure: yes, server })
     })

@@ -62,10 +62,16 @@ export async function runList(text: string, options: BackupReadOptions): Promise
     else note(`There are no backups in ${visibleText(target.location)}`)
     for (const { clusterId, fromMs, toMs } of log) {
       const range = `${exactTime(fromMs)} to ${exactTime(toMs)}`
-      print(visibleText(`archived log of cluster ${clusterId}: ${range}; you can restore to any time in this range`))
+      print(
+        visibleText(
+          `archived log of cluster ${clusterId}: ${range}; you can restore to any time in this range`,
+        ),
+      )
     }
     for (const { clusterId, entry, timeMs } of newest)
-      print(visibleText(`latest restorable state of cluster ${clusterId}: ${exactTime(timeMs)}, entry ${entry}`))
+      print(
+        visibleText(`latest restorable state of cluster ${clusterId}: ${exactTime(timeMs)}, entry ${entry}`),
+      )
     for (const { problem } of unreadable) note(`✗ ${visibleText(problem)}`)
   }
   if (unreadable.length > 0) process.exitCode = exitCodes.failed

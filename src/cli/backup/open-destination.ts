@@ -41,7 +41,8 @@ export async function openForReading(text: string, keyFile: string | null): Prom
   const { destination, id } = parseBackupName(text)
   const target = await openForWriting(destination, keyFile, new RealClock())
   const path = target.location
-  if (!isS3Url(destination) && !existsSync(path)) throw usageError(`Directory ${visibleText(path)} does not exist`)
+  if (!isS3Url(destination) && !existsSync(path))
+    throw usageError(`Directory ${visibleText(path)} does not exist`)
   if (!isS3Url(destination) && !statSync(path).isDirectory())
     throw usageError(`${visibleText(path)} is not a directory`)
   return { target, id }

@@ -91,5 +91,7 @@ export class RemoteSource implements BackupSource {
 
 function bytesOf(reply: Reply | undefined): Buffer {
   if (reply?.kind === 'bulk') return reply.bytes
-  throw new ReplyError(`ERR unexpected reply from the node: expected a bulk string, got ${reply?.kind ?? 'nothing'}`)
+  throw new ReplyError(
+    `ERR unexpected reply from the node: expected a bulk string, got ${reply?.kind ?? 'nothing'}`,
+  )
 }

@@ -43,7 +43,11 @@ export async function removeFormer({
     throw usageError(`Cannot remove the backups of ${former}: it is the running cluster`)
   const { target, id } = await openForReading(destination, keyFile)
   const shown = visibleText(target.location)
-  if (id !== null) throw usageError('Cannot remove a single backup: this command removes all backups of a cluster', `give the destination instead of the file: ${shown}`)
+  if (id !== null)
+    throw usageError(
+      'Cannot remove a single backup: this command removes all backups of a cluster',
+      `give the destination instead of the file: ${shown}`,
+    )
   const list = await fromCallback<BackupListing>((done) => listBackups(target, done))
   const ids = [...list.backups, ...list.unreadable]
     .map((backup) => backup.id)

@@ -120,7 +120,10 @@ test('what a former cluster has goes when somebody says so, and nothing of the o
     [[], /--cluster must be the first 8 hexadecimal digits/],
     [['--cluster', 'fedcba98'], /backups of fedcba98: it is the running cluster/],
     [['--cluster', '0123abcd'], /former has no backups or archived log of cluster 0123abcd/],
-    [['--cluster', '01234567'], /1 backup \(the newest is from 2.*\n.*cluster is fedcba9876543210 .*\n.*add --yes/s],
+    [
+      ['--cluster', '01234567'],
+      /1 backup \(the newest is from 2.*\n.*cluster is fedcba9876543210 .*\n.*add --yes/s,
+    ],
   ] as const) {
     const { status, stderr } = await remove(...args)
     assert.notEqual(status, 0)

@@ -19,18 +19,30 @@ export function addBenchCommand(program: Command): void {
     )
     .addOption(number('-c, --clients <COUNT>', 'Number of connections.', 1, CLIENTS_MAX).default(50))
     .addOption(
-      number('-P, --pipeline <COUNT>', 'Number of requests that each client sends at once.', 1, PIPELINE_MAX).default(1),
+      number(
+        '-P, --pipeline <COUNT>',
+        'Number of requests that each client sends at once.',
+        1,
+        PIPELINE_MAX,
+      ).default(1),
     )
     .addOption(number('-d, --value-size <BYTES>', 'Size of each value.', 0, limits.valueBytes).default(100))
-    .addOption(number('--reads <PERCENT>', 'Percentage of requests that are reads. The rest are writes.', 0, 100).default(50))
+    .addOption(
+      number(
+        '--reads <PERCENT>',
+        'Percentage of requests that are reads. The rest are writes.',
+        0,
+        100,
+      ).default(50),
+    )
     .addOption(number('--keys <COUNT>', 'Number of distinct keys.', 1, KEYS_MAX).default(10_000))
     .addOption(number('--duration <SECONDS>', 'How long to run.', 1).default(10))
-    .addOption(number('--requests <COUNT>', 'Total number of requests to send, instead of --duration.', 1).conflicts('duration'))
-    .option(
-      '--prefix <TEXT>',
-      'Prefix of the keys. Each run appends a random ID to it.',
-      'kvorum-bench:',
+    .addOption(
+      number('--requests <COUNT>', 'Total number of requests to send, instead of --duration.', 1).conflicts(
+        'duration',
+      ),
     )
+    .option('--prefix <TEXT>', 'Prefix of the keys. Each run appends a random ID to it.', 'kvorum-bench:')
     .action(async (options: BenchOptions, command: Command) => {
       const { runBench } = await import('./bench.ts')
       await runBench(targetOf(command), options)

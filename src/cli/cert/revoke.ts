@@ -40,7 +40,10 @@ function listIn(path: string): ReturnType<typeof readRevocationList> {
     return readRevocationList(readFileSync(path, 'utf8'))
   } catch (error) {
     const reason = (error as Error).message
-    throw new CliError(exitCodes.failed, `Nothing was revoked: ${path} is not a valid revocation list (${reason})`)
+    throw new CliError(
+      exitCodes.failed,
+      `Nothing was revoked: ${path} is not a valid revocation list (${reason})`,
+    )
   }
 }
 

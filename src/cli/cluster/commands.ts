@@ -92,7 +92,11 @@ export async function cleanCluster(folder: string, yes: boolean): Promise<void> 
   const running = runningNodes(layout)
   if (running.length > 0) {
     const names = running.map((node) => node.name).join(', ')
-    throw new CliError(exitCodes.failed, `Cannot clean while nodes are running: ${names}`, 'kvorum cluster stop')
+    throw new CliError(
+      exitCodes.failed,
+      `Cannot clean while nodes are running: ${names}`,
+      'kvorum cluster stop',
+    )
   }
   if (
     !yes &&

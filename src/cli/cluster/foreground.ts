@@ -84,7 +84,9 @@ function reportChanges(layout: ClusterLayout, up: Map<LocalNode, boolean>): void
     up.set(node, runs)
     printResult(
       { event: runs ? 'up' : 'down', node: node.name },
-      runs ? `${node.name} is running again.` : `${node.name} is down. To restart it, run: kvorum cluster start`,
+      runs
+        ? `${node.name} is running again.`
+        : `${node.name} is down. To restart it, run: kvorum cluster start`,
     )
   }
 }

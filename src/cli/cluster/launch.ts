@@ -148,7 +148,9 @@ async function requireFreePorts(nodes: readonly LocalNode[]): Promise<void> {
   }
   if (problems.length === 0) return
   const stop =
-    pids.size > 0 ? `stop the processes that use the ports: kill ${[...pids].join(' ')}` : 'find the process that uses the port: lsof -i'
+    pids.size > 0
+      ? `stop the processes that use the ports: kill ${[...pids].join(' ')}`
+      : 'find the process that uses the port: lsof -i'
   // A fresh checkout has no `kvorum` command yet.
   const start = process.env.npm_lifecycle_event === 'start' ? 'npm start --' : 'kvorum cluster start'
   const move = `or use other ports: ${start} ${[...remedies].join(' ')}`

@@ -150,7 +150,10 @@ export function adaptLayout(saved: ClusterLayout, options: LayoutOptions): Clust
   }
   if (options.peerPort !== undefined && options.peerPort !== saved.nodes[0]?.peerPort) {
     const message = `Cannot change the peer ports of the cluster in ${saved.folder}`
-    throw usageError(`${message}: its members use them to find each other`, 'create a new cluster with another --data DIR')
+    throw usageError(
+      `${message}: its members use them to find each other`,
+      'create a new cluster with another --data DIR',
+    )
   }
   const nodes = saved.nodes.map((node, index) => ({
     ...node,

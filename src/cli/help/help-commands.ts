@@ -27,11 +27,10 @@ export function addHelpCommands(program: Command): void {
       'Show help for a subcommand or a Redis command. A name in capitals always means the Redis command.',
     )
     .action((words: string[]) => printHelp(program, words))
-  withExamples(withJson(help, 'the subcommand with its flags and subcommands, or the matching Redis commands'), [
-    'kvorum help cluster start',
-    'kvorum help HSET',
-    'kvorum help @list',
-  ])
+  withExamples(
+    withJson(help, 'the subcommand with its flags and subcommands, or the matching Redis commands'),
+    ['kvorum help cluster start', 'kvorum help HSET', 'kvorum help @list'],
+  )
 }
 
 async function printHelp(program: Command, words: readonly string[]): Promise<void> {

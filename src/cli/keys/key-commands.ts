@@ -36,7 +36,9 @@ function addScan(program: Command): void {
 function addWatch(program: Command): void {
   const watch = program
     .command('watch [key]')
-    .description('Print each change to a key, or to all keys. Changes arrive in order and exactly once, even if nodes fail.')
+    .description(
+      'Print each change to a key, or to all keys. Changes arrive in order and exactly once, even if nodes fail.',
+    )
     .option('--prefix', 'Watch all keys that start with the given key.')
     .option('--after <ID>', 'Start after this revision or change ID.', parseChangeId)
     .addOption(new Option('--initial', 'First print a put event for each existing key.').conflicts('after'))

@@ -27,7 +27,8 @@ export async function openLink(target: TargetOptions, onRetry?: (error: Error) =
     onRetry,
     fetch: (url, init) => {
       const server = servers.find((one) => url.startsWith(`${one.url.origin}/`))
-      if (server === undefined) throw usageError(`Cannot send a request to ${url}: it is not one of the configured servers`)
+      if (server === undefined)
+        throw usageError(`Cannot send a request to ${url}: it is not one of the configured servers`)
       const { tls, authorization } = server
       return fetchOver(tls, url, {
         ...init,

@@ -42,7 +42,9 @@ export async function runScan(target: TargetOptions, options: ScanOptions): Prom
       const isLater = revision !== undefined && page.revision !== revision
       if (isLater || (items.length > 0 && process.stdout.isTTY)) bar.clear()
       if (isLater)
-        note(`warning: the listing was interrupted and continues at revision ${page.revision} instead of ${revision}`)
+        note(
+          `warning: the listing was interrupted and continues at revision ${page.revision} instead of ${revision}`,
+        )
       revision = page.revision
       show(items, options)
       count.seen += page.items.length

@@ -48,7 +48,8 @@ export class EtcdctlParser {
     const { part } = this
     this.#line++
     if (line.toString().trim() === '') return void this.#at++
-    if (part === null) throw this.#syntaxError('unexpected input after the third empty line, which ends the transaction')
+    if (part === null)
+      throw this.#syntaxError('unexpected input after the third empty line, which ends the transaction')
     const element = part === 'compare' ? this.#compare(line) : this.#operation(line)
     this.#lines.set(`${part}[${this.#parts[part].push(element) - 1}]`, this.#line)
   }
@@ -80,7 +81,8 @@ export class EtcdctlParser {
     const [key, value, ...more] = words.filter((word, at) => !isOption(word, at))
     const isPut = operation === 'put' || operation === 'set'
     const unknown = options.find((option) => !isPut || !option.startsWith('--ttl='))
-    if (unknown !== undefined) throw this.#syntaxError(`unknown option ${unknown}; the only option is --ttl=SECONDS, for put`)
+    if (unknown !== undefined)
+      throw this.#syntaxError(`unknown option ${unknown}; the only option is --ttl=SECONDS, for put`)
     if (key !== undefined && value !== undefined && isPut && more.length === 0) {
       const ttl = options.at(-1)?.slice('--ttl='.length)
       return { op: 'set', ...bytesJson('key', key), ...bytesJson('value', value), ttl }
@@ -114,7 +116,8 @@ export function parseTransaction(input: Buffer): ParsedTransaction {
 /** JSON is sent unchanged. The node validates its fields. */
 function parseJson(input: Buffer): ParsedTransaction {
   const body = input.toString()
-  if (!Buffer.from(body).equals(input)) throw usageError('JSON must be UTF-8', 'use key_base64 and value_base64 for binary data')
+  if (!Buffer.from(body).equals(input))
+    throw usageError('JSON must be UTF-8', 'use key_base64 and value_base64 for binary data')
   try {
     return { body, isRead: onlyReads(JSON.parse(body)), lines: linesOfElements(body) }
   } catch (error) {

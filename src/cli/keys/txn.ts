@@ -67,7 +67,8 @@ async function readInput(): Promise<Buffer> {
   let size = 0
   for await (const chunk of process.stdin) {
     size += chunk.length
-    if (size > INPUT_BYTES) throw usageError(`The transaction exceeds the size limit of ${bytesText(INPUT_BYTES)}`)
+    if (size > INPUT_BYTES)
+      throw usageError(`The transaction exceeds the size limit of ${bytesText(INPUT_BYTES)}`)
     chunks.push(chunk)
   }
   return Buffer.concat(chunks)

@@ -39,7 +39,10 @@ export async function runWatch(target: TargetOptions, options: WatchFlags): Prom
     }
   } catch (error) {
     if (!hasCode(error, 'COMPACTED')) throw error
-    throw new KvorumError('COMPACTED', 'The requested changes are no longer retained on any node. Start again with --initial')
+    throw new KvorumError(
+      'COMPACTED',
+      'The requested changes are no longer retained on any node. Start again with --initial',
+    )
   }
 }
 

@@ -25,7 +25,9 @@ const LOG_AGE_SECONDS = 600
 
 const members: DoctorCheck = ({ nodes }) => {
   const results = nodes.flatMap((node) => memberProblem(node, nodes) ?? [])
-  return results.length > 0 ? results : [pass(`${nodes.length} of ${nodes.length} members respond: ${namesOf(nodes)}`)]
+  return results.length > 0
+    ? results
+    : [pass(`${nodes.length} of ${nodes.length} members respond: ${namesOf(nodes)}`)]
 }
 
 function memberProblem(
@@ -78,12 +80,22 @@ const leader: DoctorCheck = ({ nodes }) => {
   const up = voters.filter(({ status }) => status !== null)
   const needed = Math.floor(voters.length / 2) + 1
   if (voters.length === 0)
-    return [fail('the cluster has not been bootstrapped', 'Start all nodes with the same --cluster', 'KvorumNotReady')]
+    return [
+      fail(
+        'the cluster has not been bootstrapped',
+        'Start all nodes with the same --cluster',
+        'KvorumNotReady',
+      ),
+    ]
   if (up.length >= needed) {
     const remedy =
       'An election may be in progress, so check again. If this persists, check the network between the peer ports'
     return [
-      fail(`there is no leader, although ${up.length} of ${voters.length} voters are running`, remedy, 'KvorumNoLeader'),
+      fail(
+        `there is no leader, although ${up.length} of ${voters.length} voters are running`,
+        remedy,
+        'KvorumNoLeader',
+      ),
     ]
   }
   const missing = namesOf(voters.filter(({ status }) => status === null))
@@ -103,16 +115,23 @@ function isolationOf(leader: string, { name, status }: NodeDiagnostics): CheckRe
     (check) => check.failure !== null && LEADER_CHECKS.has(check.name),
   )?.failure
   if (!failure) return null
-  const remedy = 'The node may have just started, so check again. If this persists, check the network between the peer ports'
-  return fail(`${leader} is the leader, but ${name} cannot serve requests: ${failure}`, remedy, 'KvorumNotReady')
+  const remedy =
+    'The node may have just started, so check again. If this persists, check the network between the peer ports'
+  return fail(
+    `${leader} is the leader, but ${name} cannot serve requests: ${failure}`,
+    remedy,
+    'KvorumNotReady',
+  )
 }
 
 const commit: DoctorCheck = ({ commitMs }) => {
-  if (typeof commitMs === 'number')
-    return [pass(`a test write committed in ${commitMs.toFixed(1)} ms`)]
+  if (typeof commitMs === 'number') return [pass(`a test write committed in ${commitMs.toFixed(1)} ms`)]
   if (exitCodeOf(commitMs) === exitCodes.forbidden) return [unchecked(commitMs.message)]
   return [
-    fail(`a test write was not acknowledged: ${commitMs.message}`, 'Fix the other failed checks, starting with the leader check'),
+    fail(
+      `a test write was not acknowledged: ${commitMs.message}`,
+      'Fix the other failed checks, starting with the leader check',
+    ),
   ]
 }
 
@@ -128,9 +147,14 @@ const voters: DoctorCheck = ({ nodes }) => {
   if (count === 0) return [unchecked('there are no voters yet')]
   if (count % 2 === 0) {
     const message = `${count} voters tolerate ${counted(spare, 'failure')}, the same as ${counted(count - 1, 'voter')}`
-    return [warn(message, 'Use an odd number of voters: run kvorum node add or kvorum node remove'), ...learners]
+    return [
+      warn(message, 'Use an odd number of voters: run kvorum node add or kvorum node remove'),
+      ...learners,
+    ]
   }
-  return learners.length > 0 ? learners : [pass(`${counted(count, 'voter')}; the cluster tolerates ${counted(spare, 'node failure')}`)]
+  return learners.length > 0
+    ? learners
+    : [pass(`${counted(count, 'voter')}; the cluster tolerates ${counted(spare, 'node failure')}`)]
 }
 
 const lag: DoctorCheck = ({ nodes }) => {
@@ -139,7 +163,8 @@ const lag: DoctorCheck = ({ nodes }) => {
   const results = nodes.flatMap((node) => {
     const entries = lagOf(node, first) ?? 0
     const unapplied = (node.status?.commitIndex ?? 0) - (node.status?.appliedIndex ?? 0)
-    const remedy = 'Unless it is catching up after downtime, check whether its disk, CPU or network is overloaded'
+    const remedy =
+      'Unless it is catching up after downtime, check whether its disk, CPU or network is overloaded'
     if (entries > LAG_ENTRIES)
       return warn(`${node.name} is ${entries} entries behind the leader`, remedy, 'KvorumFollowerLag')
     return unapplied > LAG_ENTRIES
@@ -157,7 +182,12 @@ const versions: DoctorCheck = ({ nodes }) => {
   const all = new Set(seen.map(({ status }) => status?.version))
   const each = seen.map(({ name, status }) => `${name} ${status?.version}`).join(', ')
   if (all.size > 1)
-    return [warn(`the nodes run different versions: ${each}`, 'Finish the rolling upgrade (see docs/operations/upgrade.md)')]
+    return [
+      warn(
+        `the nodes run different versions: ${each}`,
+        'Finish the rolling upgrade (see docs/operations/upgrade.md)',
+      ),
+    ]
   if (seen.length === nodes.length) return [pass(`all nodes run ${[...all].join()}`)]
   return [
     unchecked(
@@ -173,7 +203,12 @@ const level: DoctorCheck = ({ nodes }) => {
   if (highest >= ENGINE_LEVEL) return [pass(`the cluster version is ${highest}`)]
   const remedy =
     'The cluster version rises once all members are running the new release. Upgrade, start or remove the others'
-  return [warn(`the cluster version is ${highest}, but this release supports ${ENGINE_LEVEL}; newer commands are rejected`, remedy)]
+  return [
+    warn(
+      `the cluster version is ${highest}, but this release supports ${ENGINE_LEVEL}; newer commands are rejected`,
+      remedy,
+    ),
+  ]
 }
 
 const backups: DoctorCheck = ({ nodes, nowMs }) => {
@@ -192,13 +227,19 @@ const backups: DoctorCheck = ({ nodes, nowMs }) => {
       ? "Look for the cause in the leader's log. To back up now, run kvorum backup --to DESTINATION"
       : 'Start every node with --backup-to DESTINATION. To back up now, run kvorum backup --to DESTINATION'
   if (most('damaged_files') > 0)
-    return [warn('some backup files are damaged', 'Run kvorum backup verify DESTINATION', 'KvorumBackupDamaged')]
+    return [
+      warn('some backup files are damaged', 'Run kvorum backup verify DESTINATION', 'KvorumBackupDamaged'),
+    ]
   if (last === 0 && seen.length < nodes.length)
     return [
-      unchecked(`could not check ${namesOf(nodes.filter((node) => !isMeasured(node)))}; the other nodes report no backup`),
+      unchecked(
+        `could not check ${namesOf(nodes.filter((node) => !isMeasured(node)))}; the other nodes report no backup`,
+      ),
     ]
   const none =
-    every > 0 ? 'no node reports a successful backup' : 'no backups are scheduled (this check does not see manual backups)'
+    every > 0
+      ? 'no node reports a successful backup'
+      : 'no backups are scheduled (this check does not see manual backups)'
   if (last === 0) return [warn(none, remedy, 'KvorumBackupOld')]
   if (age > (2 * every || BACKUP_AGE_SECONDS))
     return [warn(`the newest backup is ${ageText(age)} old`, remedy, 'KvorumBackupOld')]

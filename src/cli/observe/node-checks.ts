@@ -91,7 +91,12 @@ const eventLoop = perNodeCheck(
 function slowness({ metrics, earlier }: MeasuredNode, name: string, seconds: number): string | null {
   const spans = [
     { buckets: metrics.buckets(name), share: 0.01, least: SLOW_COUNT, when: 'since the node started' },
-    { buckets: metrics.buckets(name, {}, earlier ?? metrics), share: 0.5, least: 1, when: 'during this check' },
+    {
+      buckets: metrics.buckets(name, {}, earlier ?? metrics),
+      share: 0.5,
+      least: 1,
+      when: 'during this check',
+    },
   ]
   for (const { buckets, share, least, when } of spans) {
     const [slow, all] = [slowerThan(buckets, seconds), observations(buckets)]
@@ -160,7 +165,11 @@ const certificates = perNodeCheck(
     if (days <= 0) return fail('the certificate has expired', remedy, 'KvorumCertificateExpires')
     return days > CERTIFICATE_DAYS
       ? null
-      : warn(`the certificate expires within ${counted(Math.ceil(days), 'day')}`, remedy, 'KvorumCertificateExpires')
+      : warn(
+          `the certificate expires within ${counted(Math.ceil(days), 'day')}`,
+          remedy,
+          'KvorumCertificateExpires',
+        )
   },
   (nodes) => {
     const ends = gauges(nodes, EXPIRY)

@@ -9,7 +9,9 @@ const DEFAULT_TIMEOUT_MS = { top: 1_500, doctor: 5_000 }
 export function addObserveCommands(program: Command): void {
   const top = program
     .command('top')
-    .description('Show live statistics for all nodes: role, lag, throughput, latency, memory, clients and disk. Prints one sample if the output is not a terminal.')
+    .description(
+      'Show live statistics for all nodes: role, lag, throughput, latency, memory, clients and disk. Prints one sample if the output is not a terminal.',
+    )
     .option('--interval <ms>', 'Sampling interval.', wholeNumber(100), 1_000)
     .action(async ({ interval }: { interval: number }, command: Command) => {
       const { runTop } = await import('./top.ts')

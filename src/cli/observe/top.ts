@@ -52,7 +52,8 @@ export async function runTop(target: TargetOptions, intervalMs: number): Promise
   }
   if (process.stdout.isTTY && !isJsonOutput()) {
     const draw = openScreen()
-    for (let sample = sampleOf([], before); ; sample = await next()) draw(linesOf(sample, '; press q to quit'))
+    for (let sample = sampleOf([], before); ; sample = await next())
+      draw(linesOf(sample, '; press q to quit'))
   }
   const sample = await next()
   observer.close()

@@ -52,7 +52,11 @@ export async function awaitReplies(
   })
   const lost = wire.ended.then(
     ({ message }) =>
-      new ConnectionError('lost', `Lost the connection to ${formatServerUrl(route.server)}: ${message}`, !isStream),
+      new ConnectionError(
+        'lost',
+        `Lost the connection to ${formatServerUrl(route.server)}: ${message}`,
+        !isStream,
+      ),
   )
   const failure = await Promise.race([done, lost])
   socket.destroy()

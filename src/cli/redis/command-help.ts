@@ -20,7 +20,10 @@ export function printCommandHelp(words: readonly string[]): void {
   if (found.length > 0) return printResult({ commands: found.map(factsOf) }, found.map(textOf).join('\n\n'))
   const refusal = refusedCommands.find((row) => row.names.split(' ').includes(first))
   if (refusal !== undefined) throw usageError(`${first.toUpperCase()} ${refusal.reason}`)
-  throw usageError(`Unknown command '${words.join(' ')}'`, `help followed by a command group: ${groups.join(' ')}`)
+  throw usageError(
+    `Unknown command '${words.join(' ')}'`,
+    `help followed by a command group: ${groups.join(' ')}`,
+  )
 }
 
 function factsOf({ name, syntax, summary, group, since, note }: CommandSpec) {

@@ -97,7 +97,8 @@ function tablesOf(node: OfflineNode, name: string | undefined): readonly TableDe
   const table = rest.length === 0 ? catalogue.table('default', first) : catalogue.table(first, rest.join('.'))
   if (table !== null) return [table]
   const known = catalogue.tables.slice(0, 10).map((one) => `${one.namespace}.${one.name}`)
-  const remedy = known.length === 0 ? 'the backup contains no tables' : `use one of its tables: ${known.join(', ')}`
+  const remedy =
+    known.length === 0 ? 'the backup contains no tables' : `use one of its tables: ${known.join(', ')}`
   throw usageError(`The backup has no table '${name}'`, remedy)
 }
 

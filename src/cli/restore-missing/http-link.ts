@@ -73,11 +73,15 @@ async function answerOf(server: SqlServer, exchange: HttpExchange): Promise<Json
   const { status, text } = response
   const { host } = server.url
   if (RETRYABLE_STATUSES.has(status)) return retryableFailure(server, reasonIn(text), !statesNoEffect(text))
-  if (status === 401 || status === 403) throw new CliError(exitCodes.forbidden, `${host} requires a valid password`)
+  if (status === 401 || status === 403)
+    throw new CliError(exitCodes.forbidden, `${host} requires a valid password`)
   try {
     return { status, body: JSON.parse(text) }
   } catch {
-    throw new CliError(exitCodes.failed, `${host} responded with status ${status} and a body that is not JSON`)
+    throw new CliError(
+      exitCodes.failed,
+      `${host} responded with status ${status} and a body that is not JSON`,
+    )
   }
 }
 

@@ -127,13 +127,16 @@ export class LargeCollections {
       return 'present'
     }
     const failure = failureIn(value)
-    if (failure?.reason !== NO_SUCH_KEY) return failure ?? { reason: 'the temporary key could not be renamed' }
+    if (failure?.reason !== NO_SUCH_KEY)
+      return failure ?? { reason: 'the temporary key could not be renamed' }
     // An earlier attempt, whose reply was lost, has renamed it.
     return isRepeated ? 'brought' : LEASE_EXPIRED
   }
 }
 
-const LEASE_EXPIRED = { reason: 'the temporary key expired while it was being written; run the command again' } as const
+const LEASE_EXPIRED = {
+  reason: 'the temporary key expired while it was being written; run the command again',
+} as const
 const NO_SUCH_KEY = 'ERR no such key'
 
 /** Splits the entries, in order, into parts small enough for one command. */

@@ -164,7 +164,10 @@ test('an index whose name another table has now is left out and named', async ()
   await running.rows('CREATE INDEX by_name ON shop.other (n)')
   const { made, notes, counts } = await bring()
   assert.deepEqual([made, counts.brought], [['table shop.items'], 3])
-  assert.match(notes.join(), /^Recreated table shop\.items without one of its indexes: .*by_name.*already exists/)
+  assert.match(
+    notes.join(),
+    /^Recreated table shop\.items without one of its indexes: .*by_name.*already exists/,
+  )
 })
 
 test('who is absent is made again with all but a password, and has his rows', async () => {

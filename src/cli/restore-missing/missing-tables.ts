@@ -128,7 +128,10 @@ export class MissingTables {
     }
     await this.#fill(table, first, false, true)
     const refusal = isWhole ? null : await unfinished.finish(first, table)
-    if (refusal !== null) notes.push(`The rows of ${nameOf(table)} were restored into ${nameOf(first)}, which could not be renamed: ${refusal}`)
+    if (refusal !== null)
+      notes.push(
+        `The rows of ${nameOf(table)} were restored into ${nameOf(first)}, which could not be renamed: ${refusal}`,
+      )
   }
 
   /**

@@ -90,7 +90,9 @@ export class MissingUsers {
     if (names.length === 0) return
     const restore =
       'If the name has not been reused, restore the user with ALTER USER … RESTORE and run this command again'
-    this.#task.notes.push(`Skipped the rows of users who were dropped after the backup: ${listOf(names)}. ${restore}`)
+    this.#task.notes.push(
+      `Skipped the rows of users who were dropped after the backup: ${listOf(names)}. ${restore}`,
+    )
   }
 
   async #users(): Promise<ReadonlyMap<string, RunningUser>> {

@@ -33,7 +33,10 @@ export class RowMultiset {
       rows += page.length
       if (page.length < limit) return
       if (rows > ROWS_MAX)
-        throw new CliError(exitCodes.failed, `${table} has no primary key and too many rows to compare (the limit is ${ROWS_MAX.toLocaleString('en')})`)
+        throw new CliError(
+          exitCodes.failed,
+          `${table} has no primary key and too many rows to compare (the limit is ${ROWS_MAX.toLocaleString('en')})`,
+        )
       after = page.at(-1)?.[0] ?? after
     }
   }

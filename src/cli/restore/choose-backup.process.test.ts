@@ -144,7 +144,10 @@ test('an empty cluster that was saved to the same place is left out, until somet
   assert.match(stderr, /Ignoring the backups of cluster eeeeeeee, which never had any data/)
   assert.doesNotMatch(stdout, /Restored 0 keys/)
   await log(7, encodeStamp(2), EntryKind.commands)
-  assert.match((await restore(destination, 'unsaid too')).stderr, /contains backups of 2 clusters\. Choose one/)
+  assert.match(
+    (await restore(destination, 'unsaid too')).stderr,
+    /contains backups of 2 clusters\. Choose one/,
+  )
 })
 
 test('a cleaner that runs between the copy and the log takes nothing of either', async () => {

@@ -106,7 +106,9 @@ function isOwnedByOtherUser({ location }: BackupTarget): boolean {
   const owner = isS3Url(location) ? null : otherOwner(location)
   if (owner === null) return false
   const what = `${location} belongs to user ${owner.uid}, so root cannot protect this backup from deletion`
-  note(`warning: ${visibleText(what)} during the restore. To protect it, run as that user (kvorum-admin does)`)
+  note(
+    `warning: ${visibleText(what)} during the restore. To protect it, run as that user (kvorum-admin does)`,
+  )
   return true
 }
 
@@ -158,7 +160,8 @@ async function newestOf(
     own.length > 0 ? { meant: own, empty: [] } : await partitionByData(target, list, inTime)
   const chosen = meant.at(-1)
   await requireOneCluster(target, meant)
-  for (const id of empty) note(`Ignoring the backups of cluster ${clusterDigits(id)}, which never had any data`)
+  for (const id of empty)
+    note(`Ignoring the backups of cluster ${clusterDigits(id)}, which never had any data`)
   for (const { id, error } of unreadable)
     if (chosen === undefined || compareIds(id, chosen.id) > 0) note(`warning: ${visibleText(error.message)}`)
   if (chosen !== undefined) return chosen
@@ -260,8 +263,11 @@ function tooLate(
       ? `No archived log follows ${file}, which contains data as of ${exactTime(chosen.head.timeMs)}`
       : `The archived log after ${file} ends at ${exactTime(last.toMs)}`
   const next =
-    later === undefined ? 'there is no later backup' : `the next backup contains data as of ${exactTime(later.head.timeMs)}`
-  const nearest = last === null ? `restore without --until: ${shellQuote(file)}` : `--until ${exactTime(last.toMs)}`
+    later === undefined
+      ? 'there is no later backup'
+      : `the next backup contains data as of ${exactTime(later.head.timeMs)}`
+  const nearest =
+    last === null ? `restore without --until: ${shellQuote(file)}` : `--until ${exactTime(last.toMs)}`
   const others = later === undefined ? '' : `, or ${shellQuote(fileOf(target, later))}`
   return usageError(`${what}, and ${next}`, nearest + others)
 }

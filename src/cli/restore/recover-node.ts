@@ -99,12 +99,16 @@ function printRecovered(
     `Recovered ${self.name} as the new cluster ${clusterId}, with all data up to entry ${index} (revision ${revision}).`,
   )
   if (filesIn !== '')
-    narrate(`The Parquet files of flushed tables were moved to ${visibleText(filesIn)}. FLUSH TABLE writes new ones.`)
+    narrate(
+      `The Parquet files of flushed tables were moved to ${visibleText(filesIn)}. FLUSH TABLE writes new ones.`,
+    )
   for (const location of damage.slice(0, DAMAGE_SHOWN)) note(`warning: damaged: ${visibleText(location)}`)
   if (damage.length > 0) note(`warning: for details, run kvorum inspect ${shellQuote(folder)}`)
   narrate('Next: start this node with kvorum start and the same flags as before.')
   narrate('Never start the other nodes with their old data directories.')
-  narrate(`To add each one back, start it with an empty data directory and run: kvorum node add ${other} HOST:PORT`)
+  narrate(
+    `To add each one back, start it with an empty data directory and run: kvorum node add ${other} HOST:PORT`,
+  )
 }
 
 /** Turns a recovery error into a message with a suggested fix. */

@@ -27,7 +27,10 @@ test('two of three are lost under load: the third goes on with every write that 
     const data = ['--data', survivor.options.data]
     const unsure = await runKvorum(['recover', ...data])
     assert.equal(unsure.status, 2, unsure.stderr)
-    assert.match(unsure.stderr, /n\d is a voting member\. The cluster is \w+, and its other members are n\d and n\d\.(.|\n)*try: add --yes/)
+    assert.match(
+      unsure.stderr,
+      /n\d is a voting member\. The cluster is \w+, and its other members are n\d and n\d\.(.|\n)*try: add --yes/,
+    )
     const { status, stdout, stderr } = await runKvorum(['recover', ...data, '--yes'])
     assert.equal(status, 0, stderr)
     assert.match(stdout, /Recovered n\d as the new cluster \w+, with all data up to entry \d+/)
@@ -40,7 +43,9 @@ test('two of three are lost under load: the third goes on with every write that 
     assert.match(survivor.output, /--cluster names n\d, n\d, which are not members/)
 
     for (const node of [leader, other]) node.start()
-    await until('the old members to be told', () => /different cluster: /.test(survivor.output + other.output))
+    await until('the old members to be told', () =>
+      /different cluster: /.test(survivor.output + other.output),
+    )
     await cluster.leader([leader, other])
     const { peers, clusterId } = await survivor.status()
     assert.equal(peers.length, 1)

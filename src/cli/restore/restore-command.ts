@@ -31,11 +31,20 @@ export function addRestoreCommand(program: Command): void {
         'or the path of one .backup file.',
     )
     .option('--data <DIR>', 'Data directory to restore into. It must be empty or not exist yet.')
-    .option('--node-id <NAME>', 'Name of the restored node (default: the node that the backup was taken from).')
+    .option(
+      '--node-id <NAME>',
+      'Name of the restored node (default: the node that the backup was taken from).',
+    )
     .option('--key-file <FILE>', 'File with the key that the backups are encrypted with.')
-    .option('--until <TIME>', `Restore to a point in time, using the archived log. Takes ${TIMESTAMP_FORMATS}.`)
+    .option(
+      '--until <TIME>',
+      `Restore to a point in time, using the archived log. Takes ${TIMESTAMP_FORMATS}.`,
+    )
     .addOption(skipOption())
-    .option('--cluster', 'Restore into a local cluster, which you start with kvorum cluster start --data DIR.')
+    .option(
+      '--cluster',
+      'Restore into a local cluster, which you start with kvorum cluster start --data DIR.',
+    )
     .option('--nodes <COUNT>', 'With --cluster: the number of nodes (default: 3).', wholeNumber(1, NODES_MAX))
     .option(
       '--peer-port <PORT>',
@@ -55,11 +64,18 @@ export function addRestoreCommand(program: Command): void {
 async function restoreBackup(backup: string, options: Options, command: Command): Promise<void> {
   const { data = '', nodeId = '', keyFile = null, until, cluster = false, nodes, peerPort } = options
   const missing = missingFilterOf(options)
-  if (data === '' && missing === null) throw usageError('No restore target was given', 'add --data DIR to restore into a new data directory, or --missing to restore into the running cluster')
+  if (data === '' && missing === null)
+    throw usageError(
+      'No restore target was given',
+      'add --data DIR to restore into a new data directory, or --missing to restore into the running cluster',
+    )
   if (nodeId !== '' && nodeName.parse(nodeId) === undefined)
     throw usageError(`Cannot use '${nodeId}' as a name: expected ${nodeName.wanted}`)
   if (!cluster && (nodes ?? peerPort) !== undefined)
-    throw usageError('--nodes and --peer-port require --cluster', 'add --cluster, or restore one node and add the others later with kvorum node add')
+    throw usageError(
+      '--nodes and --peer-port require --cluster',
+      'add --cluster, or restore one node and add the others later with kvorum node add',
+    )
   if (cluster && nodeId !== '')
     throw usageError('--node-id cannot be used with --cluster, which names the nodes node1, node2 and so on')
   const untilMs = until === undefined ? null : parseTimestampFlag(until, Date.now())
@@ -111,7 +127,10 @@ function missingFilterOf(options: MissingOptions): MissingFilter | null {
   const { missing, dryRun, ...filter } = options
   const foreign = missing === true ? DIRECTORY_OPTIONS : MISSING_OPTIONS
   if (foreign.some(isGiven)) {
-    const what = missing === true ? '--missing restores into the running cluster and cannot be used with --data, --node-id, --cluster, --nodes or --peer-port' : ''
+    const what =
+      missing === true
+        ? '--missing restores into the running cluster and cannot be used with --data, --node-id, --cluster, --nodes or --peer-port'
+        : ''
     throw usageError(what || '--dry-run, --match, --database and --table require --missing')
   }
   return missing === true ? { ...filter, isDryRun: dryRun === true } : null

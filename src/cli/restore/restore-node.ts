@@ -30,7 +30,9 @@ export async function restoreNode(request: RestoreRequest, data: string, name: s
   const restored = await restoreDirectories(request, folder, [{ name, folder, peerAddress: '' }])
   printRestored(restored, folder, `node ${restored.names.join()}`)
   narrate(`To start the node, run: kvorum start --data ${shellQuote(folder)}`)
-  narrate('To add another node, start it with an empty data directory and run: kvorum node add NAME HOST:PORT')
+  narrate(
+    'To add another node, start it with an empty data directory and run: kvorum node add NAME HOST:PORT',
+  )
 }
 
 /** `data` is the directory that the user named. It contains all the nodes' directories. */
@@ -58,12 +60,16 @@ async function restoreChosen(
   const stop = (): void =>
     exitInterrupted(() => {
       clear()
-      note(`Interrupted: ${visibleText(data)} contains an unfinished restore. Run the same command to start over`)
+      note(
+        `Interrupted: ${visibleText(data)} contains an unfinished restore. Run the same command to start over`,
+      )
     })
   process.once('SIGINT', stop)
   note(`Restoring ${path}`)
   if (entries === null && logEnd !== null)
-    note(`The archived log after this backup is not replayed. To include it, add --until ${exactTime(logEnd.toMs)}`)
+    note(
+      `The archived log after this backup is not replayed. To include it, add --until ${exactTime(logEnd.toMs)}`,
+    )
   try {
     const restored = await withOfflineSeams<RestoreResult>((seams, done) =>
       restoreInto(
@@ -114,9 +120,7 @@ export function printRestored(restored: RestoreResult, folder: string, forWhom: 
 }
 
 function summary({ index, timeMs, revision, keys, rows, clusterId }: RestoreResult, where: string): string {
-  const when = Number.isNaN(timeMs)
-    ? ' by finishing an earlier restore'
-    : ` as of ${exactTime(timeMs)}`
+  const when = Number.isNaN(timeMs) ? ' by finishing an earlier restore' : ` as of ${exactTime(timeMs)}`
   const what = `${keys} keys and ${rows} rows${when}`
   return `Restored ${what} (entry ${index}, revision ${revision}) into ${where}. The new cluster ID is ${clusterId}.`
 }
@@ -156,7 +160,10 @@ function toCliError(error: Error, data: string, backup: string): Error {
   const text = visibleText(error.message.replace(`${code}: `, ''))
   const shown = visibleText(data)
   if (error instanceof TooLateError)
-    return usageError(`The archived log ends at ${exactTime(error.timeMs)}`, `--until ${exactTime(error.timeMs)}`)
+    return usageError(
+      `The archived log ends at ${exactTime(error.timeMs)}`,
+      `--until ${exactTime(error.timeMs)}`,
+    )
   const path = (error as NodeJS.ErrnoException).path ?? ''
   if (SYSTEM_ERRORS.has(code) && path !== '' && (path.startsWith(data) || data.startsWith(path)))
     return usageError(directoryFailure(shown, code, text))
@@ -165,6 +172,10 @@ function toCliError(error: Error, data: string, backup: string): Error {
   if (code === 'OTHER_LOG')
     return new CliError(exitCodes.failed, text, `restore the backup without the log: ${shellQuote(backup)}`)
   if (code === 'CORRUPT')
-    return new CliError(exitCodes.failed, text, 'restore another backup; kvorum backup verify shows which ones are intact')
+    return new CliError(
+      exitCodes.failed,
+      text,
+      'restore another backup; kvorum backup verify shows which ones are intact',
+    )
   return new CliError(exitCodes.failed, `Cannot restore to ${shown}: ${text}`)
 }
