@@ -134,7 +134,8 @@ export class FrontendContext {
     this.credentials = new Credentials(options.clock, password, previousPassword)
     this.streamChecks = new StreamChecks(this.clock)
     this.tokens = new AuthTokens(options.clock, this.credentials, () => this.executor.status().clusterId)
-    this.rewriteConfig = options.rewriteConfig ?? (() => Promise.reject(new Error('rewriting is not supported on this node')))
+    this.rewriteConfig =
+      options.rewriteConfig ?? (() => Promise.reject(new Error('rewriting is not supported on this node')))
     this.#sampledAtMs = this.startedAtMs
     this.#sample()
   }

@@ -56,7 +56,8 @@ export async function openFrontends(options: FrontendOptions): Promise<Frontends
     frontend.stop()
     throw error
   }
-  log('info', 'Listening', { event: 'listening',
+  log('info', 'Listening', {
+    event: 'listening',
     host: config.host,
     redisPort: frontend.redisPort,
     httpPort: frontend.httpPort,
@@ -88,7 +89,11 @@ function closeFrontends({ frontend, listeners, http, sockets }: Parts, done: () 
   http.finish()
   // No reply would be true for blocked clients, so their connections are closed.
   const { waiting } = frontend.executor
-  if (waiting.count > 0) frontend.log('info', 'Disconnecting blocked clients for shutdown', { event: 'blocked_clients_disconnected', clients: waiting.count })
+  if (waiting.count > 0)
+    frontend.log('info', 'Disconnecting blocked clients for shutdown', {
+      event: 'blocked_clients_disconnected',
+      clients: waiting.count,
+    })
   waiting.close(() => {})
   const cut = setPauseTolerantTimer(frontend.clock, CLOSE_MS, () => {
     for (const socket of sockets) socket.destroy()

@@ -109,7 +109,10 @@ export class Listener {
   }
 
   #refuseTooMany(socket: Socket): void {
-    this.#frontend.refused(peerOf(socket), 'the maximum number of clients is reached (see CONFIG GET maxclients)')
+    this.#frontend.refused(
+      peerOf(socket),
+      'the maximum number of clients is reached (see CONFIG GET maxclients)',
+    )
     refuseConnection(this.#frontend.clock, socket, TOO_MANY)
     this.#refused.add(socket)
     socket.on('close', () => this.#refused.delete(socket))

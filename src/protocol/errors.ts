@@ -229,7 +229,13 @@ export const errors = {
     http: 422,
     exit: 2,
   },
-  DENIED: { effect: 'none', retryable: false, resp: 'DENIED access from this address is not allowed', http: 403, exit: 5 },
+  DENIED: {
+    effect: 'none',
+    retryable: false,
+    resp: 'DENIED access from this address is not allowed',
+    http: 403,
+    exit: 5,
+  },
   FORBIDDEN: {
     effect: 'none',
     retryable: false,

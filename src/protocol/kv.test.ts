@@ -73,7 +73,10 @@ test('requests beyond a limit are refused with the reason', () => {
       { then: [{ kind: 'delete', key: Buffer.alloc(limits.keyBytes + 1), previous: false }] },
       /key is 65537 bytes/,
     ],
-    [{ compares: [{ target: 'version', key, operator: '<', values: [1, 2] }] }, /requires exactly one number/],
+    [
+      { compares: [{ target: 'version', key, operator: '<', values: [1, 2] }] },
+      /requires exactly one number/,
+    ],
     [{ compares: [{ target: 'version', key, operator: '=', values: [-1] }] }, /out of range/],
     [{ compares: [{ target: 'version', key, operator: '=', values: [] }] }, /1 to 255/],
     [{ then: [kvPut('k', 'v', { expiry: { kind: 'ttl', ms: 0 } })] }, /invalid expire time/],

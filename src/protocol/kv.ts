@@ -111,7 +111,8 @@ const CONTENT_TYPE_BYTES_MAX = 255
 /** Validates the counts, sizes and ranges of a client's request (R20). Returns the problem, or null. */
 export function checkKv({ compares, then, otherwise, idempotency }: KvRequest): string | null {
   const count = compares.length + then.length + otherwise.length
-  if (count > limits.kvOperations) return `the request has ${count} comparisons and operations; the limit is ${limits.kvOperations}`
+  if (count > limits.kvOperations)
+    return `the request has ${count} comparisons and operations; the limit is ${limits.kvOperations}`
   for (const compare of compares) {
     const problem = checkKey(compare.key) ?? checkCompare(compare)
     if (problem !== null) return problem

@@ -46,7 +46,14 @@ export class BackupLeases {
       const sinceMs = clock.monotonicMs()
       this.#leases.set(id, { id, client, source, sinceMs, bytes: 0, idle: this.#idleTimer(id) })
       const { revision, keys, rows } = source.head
-      log('info', 'Client started a backup', { event: 'client_backup_started', client: client.peer, backup: id, revision, keys, rows })
+      log('info', 'Client started a backup', {
+        event: 'client_backup_started',
+        client: client.peer,
+        backup: id,
+        revision,
+        keys,
+        rows,
+      })
       // The client may have disconnected meanwhile.
       if (client.session.closed) this.forget(client)
       done(null, { id, head: source.head, manifest: source.manifest })
@@ -103,7 +110,14 @@ export class BackupLeases {
     idle.cancel()
     source.release()
     const seconds = Math.round((clock.monotonicMs() - sinceMs) / 100) / 10
-    log('info', 'Client backup ended', { event: 'client_backup_ended', client: client.peer, backup: id, reason, bytes, seconds })
+    log('info', 'Client backup ended', {
+      event: 'client_backup_ended',
+      client: client.peer,
+      backup: id,
+      reason,
+      bytes,
+      seconds,
+    })
   }
 }
 

@@ -61,7 +61,10 @@ test('a backup is begun, read and ended in the order of the commands', async (t)
   await client.expect(expected)
   assert.equal(node.open, 1)
   client.send('KVORUM BACKUP END 1\r\nKVORUM BACKUP READ 1 t 0 1\r\n')
-  assert.match(await client.takeUntil('ended\r\n'), /^\+OK\r\n-ERR backup 1 does not exist on this connection/)
+  assert.match(
+    await client.takeUntil('ended\r\n'),
+    /^\+OK\r\n-ERR backup 1 does not exist on this connection/,
+  )
   assert.equal(node.open, 0)
   const messages = fixture.logs.map(({ message }) => message)
   assert.deepEqual(

@@ -20,9 +20,7 @@ import type { FrontendContext } from '../context.ts'
 import { blockUntilReply, localCommand, type RedisClient } from '../local-command.ts'
 
 const HELP = errorReply('ERR usage: KVORUM BACKUP BEGIN | READ id table offset length | END id | LIST')
-const NO_CONNECTION = errorReply(
-  'ERR KVORUM BACKUP is not available over HTTP; use the Redis port',
-)
+const NO_CONNECTION = errorReply('ERR KVORUM BACKUP is not available over HTTP; use the Redis port')
 const BAD_LENGTH = errorReply(`ERR length must be between 1 and ${limits.backupReadBytes} bytes`)
 
 export const backup = localCommand('kvorum|backup', {

@@ -23,7 +23,9 @@ const row = { since: '6.0.0', flags: ['noscript', 'loading', 'stale'], categorie
 
 const SECOND_REDIRECT = errorReply('ERR A client can only redirect to a single other client')
 const NO_SUCH_CLIENT = errorReply('ERR The client ID you want redirect to does not exist')
-const TOO_MANY_PREFIXES = errorReply(`ERR too many tracking prefixes; the limit is ${limits.subscriptions} per node`)
+const TOO_MANY_PREFIXES = errorReply(
+  `ERR too many tracking prefixes; the limit is ${limits.subscriptions} per node`,
+)
 const PREFIX_ALONE = errorReply('ERR PREFIX option requires BCAST mode to be enabled')
 const OTHER_MODE = 'before disabling tracking for this client, and then re-enabling it with a different mode.'
 const SWITCHED_BCAST = errorReply(`ERR You can't switch BCAST mode on/off ${OTHER_MODE}`)
@@ -106,7 +108,8 @@ const trackingInfo = localCommand('client|trackinginfo', {
 
 const getRedir = localCommand('client|getredir', {
   ...row,
-  summary: 'Returns the ID of the client that receives invalidation messages: 0 for this connection, -1 if tracking is off.',
+  summary:
+    'Returns the ID of the client that receives invalidation messages: 0 for this connection, -1 if tracking is off.',
   run: (client, _args, frontend) => integerReply(frontend.pushes.tracking.of(client)?.options.redirect ?? -1),
 })
 

@@ -218,8 +218,7 @@ const consistency = localCommand('client|consistency', {
   ...row,
   syntax: '( LINEARIZABLE | LEADER | STALE )',
   since: '0.1.0',
-  summary:
-    'Sets the read consistency of this connection: linearizable, leader or stale.',
+  summary: 'Sets the read consistency of this connection: linearizable, leader or stale.',
   note: 'Kvorum only. Sets the read consistency of this connection.',
   run: (client, args) => {
     const level = CONSISTENCIES.find((one) => one === (args[0] as Buffer).toString('latin1').toLowerCase())

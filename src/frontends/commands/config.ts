@@ -50,7 +50,8 @@ const set = localCommand('config|set', {
   ...row,
   syntax: '( parameter:string value:string )...',
   since: '2.0.0',
-  summary: 'Changes configuration parameters. Node parameters last until a restart, and cluster-wide parameters are permanent.',
+  summary:
+    'Changes configuration parameters. Node parameters last until a restart, and cluster-wide parameters are permanent.',
   note: 'Affects only this node, except for `notify-keyspace-events`. Setting a fixed parameter returns an error with the reason, unless it already has that value.',
   run: (client, args, frontend) => {
     const changes = parseChanges(args, frontend)

@@ -126,7 +126,11 @@ function administer(client: RedisClient, frontend: FrontendContext, request: Adm
   const wantsProgress = isJoin(request) && request.waitMs !== undefined
   const text = JSON.stringify(request)
   if (lastAsked.get(client) !== text)
-    frontend.log('info', 'Client requested a cluster change', { event: 'cluster_change_requested', client: client.peer, ...request })
+    frontend.log('info', 'Client requested a cluster change', {
+      event: 'cluster_change_requested',
+      client: client.peer,
+      ...request,
+    })
   if (wantsProgress) lastAsked.set(client, text)
   frontend.executor.admin(request, (error) => {
     const learning = wantsProgress ? learningIn(error) : null

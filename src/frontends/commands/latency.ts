@@ -83,7 +83,8 @@ const histogram = localCommand('latency|histogram', {
   ...row,
   syntax: '[command:string]...',
   since: '7.0.0',
-  summary: 'Returns latency histograms for the given commands, or for all commands. Buckets are powers of two, in microseconds.',
+  summary:
+    'Returns latency histograms for the given commands, or for all commands. Buckets are powers of two, in microseconds.',
   note: 'Latency is measured from when a command is read until its reply is ready.',
   run: (_client, args, frontend) => {
     const measured = chosen(args, frontend).filter(({ stats }) => stats.micros !== null)

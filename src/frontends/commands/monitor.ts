@@ -8,7 +8,8 @@ export const monitor = localCommand('monitor', {
   since: '1.0.0',
   categories: ['@admin', '@slow', '@dangerous'],
   inTransaction: 'refuse',
-  summary: 'Streams every command that this node receives, including the calls made by its scripts. Secrets are redacted.',
+  summary:
+    'Streams every command that this node receives, including the calls made by its scripts. Secrets are redacted.',
   note: 'Shows only this node, in order of arrival, with command names in lowercase. Commands in a transaction appear when they are queued. Commands called by a script appear after they have run.',
   run: (client, _args, frontend) => {
     frontend.pushes.monitors.add(client, frontend.executor)

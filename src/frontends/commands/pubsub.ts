@@ -100,7 +100,12 @@ export const pubsub = localCommand('pubsub', {
       summary: 'Returns the number of patterns that have subscribers on this node.',
       run: (_client, _args, frontend) => integerReply(frontend.pushes.pubsub.subscriptions.pattern.size),
     }),
-    listing('shardchannels', 'shard', '7.0.0', 'Lists the shard channels that have subscribers on this node.'),
+    listing(
+      'shardchannels',
+      'shard',
+      '7.0.0',
+      'Lists the shard channels that have subscribers on this node.',
+    ),
     counting(
       'shardnumsub',
       'shard',

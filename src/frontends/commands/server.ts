@@ -96,8 +96,7 @@ export const shutdown = localCommand('shutdown', {
 export const lastsave = localCommand('lastsave', {
   ...row,
   flags: ['loading', 'stale', 'fast'],
-  summary:
-    'Returns the time of the latest backup known to this node, or the current time if there is none.',
+  summary: 'Returns the time of the latest backup known to this node, or the current time if there is none.',
   run: (_client, _args, frontend) => integerReply(lastSaveSeconds(frontend)),
 })
 

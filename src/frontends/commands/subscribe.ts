@@ -99,7 +99,22 @@ export const subscriptionCommands: readonly LocalCommand[] = [
   subscribing('subscribe', 'channel', '2.0.0', 'Subscribes to channels.'),
   subscribing('psubscribe', 'pattern', '2.0.0', 'Subscribes to the channels that match patterns.'),
   subscribing('ssubscribe', 'shard', '7.0.0', 'Subscribes to shard channels.'),
-  unsubscribing('unsubscribe', 'channel', '2.0.0', 'Unsubscribes from the given channels, or from all channels.'),
-  unsubscribing('punsubscribe', 'pattern', '2.0.0', 'Unsubscribes from the given patterns, or from all patterns.'),
-  unsubscribing('sunsubscribe', 'shard', '7.0.0', 'Unsubscribes from the given shard channels, or from all shard channels.'),
+  unsubscribing(
+    'unsubscribe',
+    'channel',
+    '2.0.0',
+    'Unsubscribes from the given channels, or from all channels.',
+  ),
+  unsubscribing(
+    'punsubscribe',
+    'pattern',
+    '2.0.0',
+    'Unsubscribes from the given patterns, or from all patterns.',
+  ),
+  unsubscribing(
+    'sunsubscribe',
+    'shard',
+    '7.0.0',
+    'Unsubscribes from the given shard channels, or from all shard channels.',
+  ),
 ]

@@ -40,7 +40,8 @@ export const waitaof = localCommand('waitaof', {
   group: 'generic',
   since: '7.2.0',
   categories: ['@slow', '@blocking', '@connection'],
-  summary: 'Works like WAIT. The local count is always 1, because acknowledged writes are already on disk on a quorum.',
+  summary:
+    'Works like WAIT. The local count is always 1, because acknowledged writes are already on disk on a quorum.',
   note: 'The local count is always 1, because acknowledged writes are already on disk on a quorum.',
   ...waiting((args) => {
     const [local, replicas, timeoutMs] = args.map(parseInteger) as (number | bigint | null)[]

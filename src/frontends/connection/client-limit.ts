@@ -61,7 +61,8 @@ export class ClientLimit {
     this.#log(
       'warn',
       'The open file limit is too low for --max-clients, so fewer clients are accepted; raise it with ulimit -n',
-      { event: 'max_clients_lowered',
+      {
+        event: 'max_clients_lowered',
         maxClients: this.clients,
         wanted: this.#configured,
         openFilesMax: this.#filesMax,

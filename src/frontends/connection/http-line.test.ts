@@ -100,7 +100,10 @@ test('as redis-server: POST and host: end the connection as names in arrays, too
     client.send('SET note "Host: example"\r\n')
     client.command(name, 'x')
     client.command('SET', 'evil', '1')
-    assert.match(await client.rest(), /^\+OK\r\n\+OK\r\n-ERR [^\n]*HTTP request line or header was sent as a command[^\n]*\r\n$/)
+    assert.match(
+      await client.rest(),
+      /^\+OK\r\n\+OK\r\n-ERR [^\n]*HTTP request line or header was sent as a command[^\n]*\r\n$/,
+    )
   }
 })
 

@@ -24,7 +24,8 @@ const TARGET = /^(?:\/\S*|\*|[a-z][a-z0-9+.-]*:\/\/\S*)$/i
 /** The first word of a request or a response, or the rest of a request line split by a line feed. */
 const WORD = /^(?:post$|HTTP\/)/i
 /** The error sent before the connection is closed. */
-export const HTTP_AMONG_COMMANDS = 'an HTTP request line or header was sent as a command; the remaining input was discarded'
+export const HTTP_AMONG_COMMANDS =
+  'an HTTP request line or header was sent as a command; the remaining input was discarded'
 /** Longer first words are neither a method nor the name of a header. */
 const WORD_BYTES = 64
 

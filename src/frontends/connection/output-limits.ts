@@ -80,7 +80,9 @@ export function parseOutputLimits(text: string): Map<OutputClass, OutputLimit> |
 
 function refusalOf(name: OutputClass | 'replica', hardBytes: number, softBytes: number): string | null {
   if (name === 'replica') {
-    return hardBytes === 0 && softBytes === 0 ? null : 'the replica class does not apply to Kvorum and must be 0 0 0'
+    return hardBytes === 0 && softBytes === 0
+      ? null
+      : 'the replica class does not apply to Kvorum and must be 0 0 0'
   }
   if (hardBytes >= 1 && hardBytes <= limits.replyQueueBytesMax) return null
   return `the hard limit must be between 1 and ${limits.replyQueueBytesMax} bytes; it cannot be disabled`

@@ -145,7 +145,9 @@ class ConsoleFiles {
   #read(): Promise<Files> {
     this.#files ??= readFiles(this.#directory).catch((error: NodeJS.ErrnoException) => {
       this.#files = null
-      throw error.code === 'ENOENT' ? new ProblemError('NOT_FOUND', 'this build does not include the console') : error
+      throw error.code === 'ENOENT'
+        ? new ProblemError('NOT_FOUND', 'this build does not include the console')
+        : error
     })
     return this.#files
   }

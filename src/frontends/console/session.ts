@@ -46,7 +46,11 @@ export async function logOut(call: HttpCall): Promise<void> {
   if (login !== null && call.frontend.hasPassword) {
     await new Promise<void>((resolve) => consoleSessions.endEverywhere(login, resolve))
     const client = peerOf(call.request.raw.socket)
-    call.frontend.log('info', 'Logged out of the console', { event: 'console_logout', client, user: login.principal.name })
+    call.frontend.log('info', 'Logged out of the console', {
+      event: 'console_logout',
+      client,
+      user: login.principal.name,
+    })
   }
   call.reply.header('set-cookie', consoleSessions.cookie('', isSecure(call)))
   sendEmpty(call, 204)
@@ -102,7 +106,8 @@ async function loginOf(call: HttpCall): Promise<ConsoleIdentity | null> {
 
 /** Rejects other origins, even those in --cors-origins. */
 function requireOwnPage({ request }: HttpCall): void {
-  if (!isFromConsole(request.headers)) throw new ProblemError('CROSS_SITE', 'this endpoint accepts requests only from the console')
+  if (!isFromConsole(request.headers))
+    throw new ProblemError('CROSS_SITE', 'this endpoint accepts requests only from the console')
 }
 
 /** Also true if a proxy in front of the node terminates TLS. */

@@ -48,7 +48,11 @@ export async function takeOver(call: HttpCall): Promise<string | null> {
     const login = await authenticateTicket(call, ticket, 'handover')
     await setCookie(call, login)
     const client = peerOf(call.request.raw.socket)
-    call.frontend.log('info', 'Console session moved to this node', { event: 'console_session_moved', client, user: login.principal.name })
+    call.frontend.log('info', 'Console session moved to this node', {
+      event: 'console_session_moved',
+      client,
+      user: login.principal.name,
+    })
     return new URLSearchParams(call.body.toString()).get('carried') || null
   } catch (error) {
     if (error instanceof ProblemError) return null

@@ -86,7 +86,8 @@ export class RequestGuard {
   #requestRefusal(request: IncomingMessage, config: FastifyContextConfig): RequestRejection | null {
     const { isForOwnPages = false, takesTicket = false } = config
     const { headers, method = '' } = request
-    if (hasTwoHosts(request.rawHeaders)) return { code: 'BAD_REQUEST', detail: 'the request has more than one Host header' }
+    if (hasTwoHosts(request.rawHeaders))
+      return { code: 'BAD_REQUEST', detail: 'the request has more than one Host header' }
     if (!this.#isKnown(headers.host)) {
       return { code: 'UNKNOWN_HOST', detail: unknownHost(headers.host) }
     }
@@ -98,7 +99,10 @@ export class RequestGuard {
       return { code: 'CROSS_SITE', detail: isForOwnPages ? 'Origin not allowed' : '' }
     }
     if ((headers['content-encoding'] ?? 'identity') !== 'identity') {
-      return { code: 'UNSUPPORTED_TYPE', detail: 'Content-Encoding is not supported; send the body uncompressed' }
+      return {
+        code: 'UNSUPPORTED_TYPE',
+        detail: 'Content-Encoding is not supported; send the body uncompressed',
+      }
     }
     return null
   }

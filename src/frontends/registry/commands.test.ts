@@ -190,7 +190,10 @@ describe('WATCH', () => {
   test('the number of watched keys is limited (R20)', async () => {
     const client = await fixture.client()
     const keys = Array.from({ length: limits.watchedKeys + 1 }, (_, i) => `k${i}`).join(' ')
-    await client.exchange([`WATCH ${keys}`], `-ERR a connection can watch at most ${limits.watchedKeys} keys\r\n`)
+    await client.exchange(
+      [`WATCH ${keys}`],
+      `-ERR a connection can watch at most ${limits.watchedKeys} keys\r\n`,
+    )
   })
 })
 

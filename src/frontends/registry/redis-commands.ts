@@ -21,8 +21,7 @@ const RAFT = "is not supported: Kvorum replicates with Raft; see 'kvorum node --
 const DURABLE = 'is not needed: every acknowledged write is already on disk on a majority of the nodes'
 const ONE_GROUP = 'Kvorum does not shard data, and every node accepts every command'
 const NO_MODULES = 'is not supported: Kvorum has no modules'
-const IN_THE_LOG =
-  'is not needed: users are replicated and saved to disk automatically'
+const IN_THE_LOG = 'is not needed: users are replicated and saved to disk automatically'
 
 export const refusedCommands: readonly RefusedCommands[] = [
   {
@@ -56,7 +55,8 @@ export const refusedCommands: readonly RefusedCommands[] = [
     topic: 'Redis Cluster and Sentinel',
     names: 'sentinel',
     reason: 'the command must fail, or clients would mistake the node for a Sentinel',
-    literal: 'ERR Sentinel is not supported or needed: every node accepts every command and forwards writes to the leader',
+    literal:
+      'ERR Sentinel is not supported or needed: every node accepts every command and forwards writes to the leader',
   },
   { topic: 'Modules', names: 'module|load module|loadex module|unload', reason: NO_MODULES },
   {

@@ -359,7 +359,12 @@ export class RespConnection implements RedisClient {
   #refuseStream(): void {
     const { error, hasHttp } = this.#parser
     if (hasHttp) this.#frontend.refused(this.peer, HTTP_AMONG_COMMANDS)
-    else this.#frontend.log('debug', 'Client sent invalid RESP', { event: 'protocol_error', client: this.peer, error })
+    else
+      this.#frontend.log('debug', 'Client sent invalid RESP', {
+        event: 'protocol_error',
+        client: this.peer,
+        error,
+      })
     this.#replies.reply(errorReply(`ERR ${error}`), this.protocol, false)
     this.#stage = 'finishing'
   }

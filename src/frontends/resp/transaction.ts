@@ -40,7 +40,10 @@ export class QueuedTransaction {
     if (refusal !== null) return refusal
     this.#bytes += bytes
     if (this.#bytes > limits.multiBytes || this.commands.length >= limits.multiCommands) {
-      return errorCodeReply('TOO_LARGE', `a transaction may contain at most ${limits.multiCommands} commands and ${limits.multiBytes} bytes`)
+      return errorCodeReply(
+        'TOO_LARGE',
+        `a transaction may contain at most ${limits.multiCommands} commands and ${limits.multiBytes} bytes`,
+      )
     }
     // Copied: a transaction may stay open for long, and views would keep whole chunks of the stream.
     this.commands.push({ entry, args: args.map((arg) => Buffer.from(arg)) })
@@ -51,7 +54,5 @@ export class QueuedTransaction {
 function notInside({ name, flags }: CommandSpec): Buffer {
   if (flags.includes('no_multi')) return NOT_ALLOWED
   const words = name.toUpperCase().replace('|', ' ')
-  return errorReply(
-    `ERR ${words} is not allowed inside a transaction; send it before MULTI or after EXEC`,
-  )
+  return errorReply(`ERR ${words} is not allowed inside a transaction; send it before MULTI or after EXEC`)
 }

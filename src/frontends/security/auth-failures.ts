@@ -18,7 +18,8 @@ export interface RequestRejection {
   readonly auth?: AuthFailure
 }
 
-const FORMS = "the Authorization header must be 'Basic' with a user name and password, or 'Bearer' with a token or password"
+const FORMS =
+  "the Authorization header must be 'Basic' with a user name and password, or 'Bearer' with a token or password"
 
 const ROWS: Readonly<Record<AuthFailure, readonly [code: ErrorCode, detail: string]>> = {
   MISSING_AUTHORIZATION: ['UNAUTHENTICATED', FORMS],

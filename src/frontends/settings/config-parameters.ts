@@ -112,7 +112,11 @@ const parameters: readonly ConfigParameter[] = [
     },
   },
   fixed('cluster-enabled', 'no', 'Kvorum has no hash slots, and every node accepts every command'),
-  fixed('daemonize', 'no', 'use a service manager to run in the background (see docs/operations/deployment.md)'),
+  fixed(
+    'daemonize',
+    'no',
+    'use a service manager to run in the background (see docs/operations/deployment.md)',
+  ),
   fixed('databases', '16', 'the number of databases is fixed at 16'),
   fixed('dbfilename', '', 'Kvorum has no RDB file; data is stored in the --data directory'),
   fixed('dir', '', 'the data directory is set at startup with --data'),
@@ -173,7 +177,11 @@ const parameters: readonly ConfigParameter[] = [
   ),
   fixed('protected-mode', (frontend) => (frontend.config.insecure ? 'no' : 'yes')),
   fixed('rdbcompression', 'no', 'Kvorum does not write RDB files'),
-  fixed('repl-backlog-size', String(limits.trailingLogBytes), 'it is set at startup with --trailing-log-bytes'),
+  fixed(
+    'repl-backlog-size',
+    String(limits.trailingLogBytes),
+    'it is set at startup with --trailing-log-bytes',
+  ),
   fixed('replica-read-only', 'no', 'followers forward writes to the leader'),
   fixed('replicaof', '', "Kvorum replicates with Raft (see 'kvorum node --help')"),
   {

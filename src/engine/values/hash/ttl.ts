@@ -58,8 +58,16 @@ const row = {
 } as const
 
 export const ttlCommands = [
-  command(420, 'httl', { ...row, summary: 'Returns the remaining TTL of hash fields in seconds.', execute: httl }),
-  command(421, 'hpttl', { ...row, summary: 'Returns the remaining TTL of hash fields in milliseconds.', execute: hpttl }),
+  command(420, 'httl', {
+    ...row,
+    summary: 'Returns the remaining TTL of hash fields in seconds.',
+    execute: httl,
+  }),
+  command(421, 'hpttl', {
+    ...row,
+    summary: 'Returns the remaining TTL of hash fields in milliseconds.',
+    execute: hpttl,
+  }),
   command(422, 'hexpiretime', {
     ...row,
     summary: 'Returns the expiry time of hash fields as a Unix timestamp in seconds.',

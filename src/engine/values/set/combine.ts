@@ -203,7 +203,11 @@ const storing = {
 
 export const combineCommands = [
   command(609, 'sinter', { ...read, summary: 'Returns the intersection of sets.', execute: sinter }),
-  command(610, 'sinterstore', { ...storing, summary: 'Stores the intersection of sets in a key.', execute: sinterstore }),
+  command(610, 'sinterstore', {
+    ...storing,
+    summary: 'Stores the intersection of sets in a key.',
+    execute: sinterstore,
+  }),
   command(611, 'sintercard', {
     ...read,
     syntax: 'numkeys:integer key:key... [LIMIT limit:integer]',
@@ -212,8 +216,16 @@ export const combineCommands = [
     execute: sintercard,
   }),
   command(612, 'sunion', { ...read, summary: 'Returns the union of sets.', execute: sunion }),
-  command(613, 'sunionstore', { ...storing, summary: 'Stores the union of sets in a key.', execute: sunionstore }),
-  command(614, 'sdiff', { ...read, summary: 'Returns the difference between the first set and the others.', execute: sdiff }),
+  command(613, 'sunionstore', {
+    ...storing,
+    summary: 'Stores the union of sets in a key.',
+    execute: sunionstore,
+  }),
+  command(614, 'sdiff', {
+    ...read,
+    summary: 'Returns the difference between the first set and the others.',
+    execute: sdiff,
+  }),
   command(615, 'sdiffstore', {
     ...storing,
     summary: 'Stores the difference between the first set and the others in a key.',

@@ -97,7 +97,8 @@ export const blockingCommands = [
     since: '7.0.0',
     flags: ['write', 'blocking'],
     categories: ['@write', '@sortedset', '@slow', '@blocking'],
-    summary: 'Removes and returns members from the first non-empty sorted set. Blocks until one is available.',
+    summary:
+      'Removes and returns members from the first non-empty sorted set. Blocks until one is available.',
     execute: bzmpop,
     waitsFor: waitsForMany,
   }),

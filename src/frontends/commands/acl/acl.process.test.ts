@@ -138,7 +138,10 @@ describe('ACL', () => {
       assert.equal(await kit.text('ACL', ...words), `-ERR ${below}\r\n`)
     assert.equal(await kit.text('ACL', 'DELUSER', 'nobody', 'no name', 'root'), ':0\r\n')
     assert.match(await client.text('ACL', 'SETUSER', 'default', 'off'), /^-ERR the name 'default'/)
-    assert.match(await client.text('ACL', 'SETUSER', 'kit', `#${'a'.repeat(64)}`), /use >password to set the password itself/)
+    assert.match(
+      await client.text('ACL', 'SETUSER', 'kit', `#${'a'.repeat(64)}`),
+      /use >password to set the password itself/,
+    )
     kit.close()
   })
 })

@@ -165,7 +165,10 @@ function change(client: RedisClient, frontend: FrontendContext, what: Change, ed
   const answer = blockUntilReply(client)
   changeAs(client, frontend, what, edit, (failure) => {
     if (failure === null && !frontend.hasPassword) {
-      frontend.log('warn', 'User accounts exist, but root has no password; set one with --password', { event: 'root_password_missing', user: what.name })
+      frontend.log('warn', 'User accounts exist, but root has no password; set one with --password', {
+        event: 'root_password_missing',
+        user: what.name,
+      })
     }
     answer(failure === null ? OK_REPLY : failureReply(failure))
   })
@@ -213,7 +216,10 @@ function listed(
   }
   frontend.executor.accounts.list(visit, optionsOf(client, frontend), (error) => {
     if (error !== null) answer(errorCodeReply(error))
-    else if (bytes > limits.replyQueueBytesMax) answer(errorCodeReply('TOO_LARGE', `the list exceeds ${limits.replyQueueBytesMax} bytes; use ACL GETUSER`))
+    else if (bytes > limits.replyQueueBytesMax)
+      answer(
+        errorCodeReply('TOO_LARGE', `the list exceeds ${limits.replyQueueBytesMax} bytes; use ACL GETUSER`),
+      )
     else answer(arrayReply(lines))
   })
   return null

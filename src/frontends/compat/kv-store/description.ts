@@ -125,7 +125,11 @@ export const operations: readonly RouteDoc[] = [
     parameters: [
       inQuery('start', 'The first key. Required.', text),
       inQuery('end', 'The last key. Required.', text),
-      inQuery('limit', 'The maximum number of pairs to return.', { type: 'integer', minimum: 1, default: PAGE_MAX }),
+      inQuery('limit', 'The maximum number of pairs to return.', {
+        type: 'integer',
+        minimum: 1,
+        default: PAGE_MAX,
+      }),
       inQuery('cursor', 'The next_cursor of the previous page.', text),
     ],
     body: null,
@@ -162,6 +166,10 @@ export const operations: readonly RouteDoc[] = [
     id: 'health_check',
     tag: 'Health & Monitoring',
     summary: 'Health check and cluster status',
-    replies: { 200: json('The status is always 200. The `cluster` field shows the health of the cluster.', { type: 'object' }) },
+    replies: {
+      200: json('The status is always 200. The `cluster` field shows the health of the cluster.', {
+        type: 'object',
+      }),
+    },
   },
 ]

@@ -40,7 +40,8 @@ function schemaOf(version: string): Record<string, unknown> {
     info: {
       title: TITLE,
       version,
-      description: 'Single-key, range and batch operations on text values. You can send any request to any node.',
+      description:
+        'Single-key, range and batch operations on text values. You can send any request to any node.',
     },
     servers: [{ url: '/', description: 'This node.' }],
     security: [{}, { bearer: [] }, { basic: [] }],

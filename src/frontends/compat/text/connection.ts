@@ -278,7 +278,10 @@ export class TextConnection implements TextClient, ConnectedClient, BudgetHolder
   #flushed(): void {
     if (this.#stage === 'closed' || this.#isPumping) return
     if (!this.#output.allows(this.#replies.bytes, this.frontend.tuning.output.normal)) {
-      this.frontend.log('warn', 'Client disconnected: output buffer limit exceeded', { event: 'output_limit_exceeded', client: this.peer })
+      this.frontend.log('warn', 'Client disconnected: output buffer limit exceeded', {
+        event: 'output_limit_exceeded',
+        client: this.peer,
+      })
       this.destroy()
       return
     }

@@ -101,7 +101,10 @@ function remove(client: TextClient, words: readonly Buffer[]): void {
 }
 
 function shutdown(client: TextClient): void {
-  client.frontend.log('info', 'Client requested a shutdown', { event: 'shutdown_requested', client: client.peer })
+  client.frontend.log('info', 'Client requested a shutdown', {
+    event: 'shutdown_requested',
+    client: client.peer,
+  })
   client.reply(ok({ message: 'Server shutting down' }))
   client.closeAfterReplies()
   client.frontend.executor.shutdown(false)

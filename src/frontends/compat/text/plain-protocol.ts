@@ -83,7 +83,9 @@ function get(client: TextClient, words: readonly Buffer[]): void {
 function valueReply(reply: Buffer): string | Buffer {
   const value = bulkBytes(reply)
   if (value === null) return 'Key not found'
-  return value.includes(LF) ? 'Error: the value contains a newline; read it with a Redis or HTTP client' : value
+  return value.includes(LF)
+    ? 'Error: the value contains a newline; read it with a Redis or HTTP client'
+    : value
 }
 
 /** A linearizable read that cannot be confirmed is retried as a stale read. */

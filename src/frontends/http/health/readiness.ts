@@ -54,8 +54,7 @@ function report(
   const lines = checks.map((check) => (isExcluded(check) ? `[+]${check.name} excluded: ok` : lineOf(check)))
   lines.push(...notes)
   for (const name of excluded) {
-    if (!checks.some((check) => check.name === name))
-      lines.push(`[!]unknown check ${JSON.stringify(name)}`)
+    if (!checks.some((check) => check.name === name)) lines.push(`[!]unknown check ${JSON.stringify(name)}`)
   }
   const isOk = checks.every((check) => {
     return check.failure === null || check.isWarning === true || isExcluded(check)

@@ -20,7 +20,9 @@ export const raftFamilies: readonly MetricFamily[] = [
   gauge('kvorum_raft_has_leader', '1 if this node knows the current leader.', ({ status }) =>
     flag(status.leader !== ''),
   ),
-  gauge('kvorum_raft_is_leader', '1 if this node is the leader.', ({ status }) => flag(status.role === 'leader')),
+  gauge('kvorum_raft_is_leader', '1 if this node is the leader.', ({ status }) =>
+    flag(status.role === 'leader'),
+  ),
   gauge('kvorum_raft_is_learner', '1 if this node is a learner (a non-voting member).', ({ status }) =>
     flag(status.role === 'learner'),
   ),
@@ -37,14 +39,22 @@ export const raftFamilies: readonly MetricFamily[] = [
     flag(status.ready && !frontend.isDraining),
   ),
   gauge('kvorum_raft_term', 'Current Raft term.', ({ status }) => status.term),
-  gauge('kvorum_raft_first_index', 'Index of the oldest entry in the log.', ({ status }) => status.firstIndex),
+  gauge(
+    'kvorum_raft_first_index',
+    'Index of the oldest entry in the log.',
+    ({ status }) => status.firstIndex,
+  ),
   gauge('kvorum_raft_last_index', 'Index of the latest entry in the log.', ({ status }) => status.lastIndex),
   gauge(
     'kvorum_raft_commit_index',
     'Index of the latest entry known to be committed.',
     ({ status }) => status.commitIndex,
   ),
-  gauge('kvorum_raft_applied_index', 'Index of the latest entry applied on this node.', ({ status }) => status.appliedIndex),
+  gauge(
+    'kvorum_raft_applied_index',
+    'Index of the latest entry applied on this node.',
+    ({ status }) => status.appliedIndex,
+  ),
   gauge('kvorum_raft_voters', 'Number of voters.', ({ status }) => status.confState.voters.length),
   gauge('kvorum_raft_learners', 'Number of learners.', ({ status }) => status.confState.learners.length),
   counter('kvorum_raft_elections_total', 'Elections started by this node.', counted('elections')),
@@ -63,7 +73,11 @@ export const raftFamilies: readonly MetricFamily[] = [
     'Commands that this node proposed as leader.',
     counted('commands_proposed'),
   ),
-  counter('kvorum_raft_commands_applied_total', 'Commands applied on this node.', counted('commands_applied')),
+  counter(
+    'kvorum_raft_commands_applied_total',
+    'Commands applied on this node.',
+    counted('commands_applied'),
+  ),
   counter(
     'kvorum_raft_apply_misses_total',
     'Commands that had to wait for a disk read before they could be applied.',
@@ -117,7 +131,11 @@ export const raftFamilies: readonly MetricFamily[] = [
     'Snapshots received and installed.',
     counted('snapshots_received'),
   ),
-  counter('kvorum_snapshot_sent_bytes_total', 'Snapshot bytes sent to other nodes.', counted('snapshot_bytes_sent')),
+  counter(
+    'kvorum_snapshot_sent_bytes_total',
+    'Snapshot bytes sent to other nodes.',
+    counted('snapshot_bytes_sent'),
+  ),
   gauge(
     'kvorum_clock_skew_seconds',
     "Offset of this node's wall clock from the clocks of the cluster. Positive if this node is ahead.",

@@ -48,7 +48,11 @@ const server: readonly MetricFamily[] = [
   gauge('redis_blocked_clients', 'Clients waiting in a blocking command.', ({ frontend }) =>
     blockedClients(frontend),
   ),
-  gauge('redis_config_maxclients', 'Value of the max-clients setting.', ({ frontend }) => frontend.tuning.maxClients),
+  gauge(
+    'redis_config_maxclients',
+    'Value of the max-clients setting.',
+    ({ frontend }) => frontend.tuning.maxClients,
+  ),
   counter(
     'redis_connections_received_total',
     'Connections accepted.',
@@ -69,7 +73,11 @@ const server: readonly MetricFamily[] = [
 const memory: readonly MetricFamily[] = [
   gauge('redis_memory_used_bytes', 'Heap and buffers in use.', () => usedMemory()),
   gauge('redis_memory_used_rss_bytes', 'Resident memory of the process.', () => process.memoryUsage.rss()),
-  gauge('redis_memory_max_bytes', 'Always 0. Data is stored on disk, so there is no maxmemory limit.', () => 0),
+  gauge(
+    'redis_memory_max_bytes',
+    'Always 0. Data is stored on disk, so there is no maxmemory limit.',
+    () => 0,
+  ),
   gauge('redis_memory_fragmentation_ratio', 'Ratio of resident memory to memory in use.', () => {
     return process.memoryUsage.rss() / usedMemory()
   }),
@@ -103,8 +111,16 @@ const traffic: readonly MetricFamily[] = [
 ]
 
 const keyspace: readonly MetricFamily[] = [
-  counter('redis_keyspace_hits_total', 'Key lookups by read commands that found the key.', counted('keyspace_hits')),
-  counter('redis_keyspace_misses_total', 'Key lookups by read commands that did not find the key.', counted('keyspace_misses')),
+  counter(
+    'redis_keyspace_hits_total',
+    'Key lookups by read commands that found the key.',
+    counted('keyspace_hits'),
+  ),
+  counter(
+    'redis_keyspace_misses_total',
+    'Key lookups by read commands that did not find the key.',
+    counted('keyspace_misses'),
+  ),
   gauges('redis_db_keys', 'Keys by database.', ['db'], ({ status }) =>
     databases(status).map(({ database, keys }) => [[`db${database}`], keys]),
   ),

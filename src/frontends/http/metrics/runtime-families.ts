@@ -13,9 +13,12 @@ export const runtimeFamilies: readonly MetricFamily[] = [
     ['version', 'node_version'],
     ({ status }) => [[[status.version, process.version], 1]],
   ),
-  gauges('kvorum_node_info', 'Identity of this node and its cluster, as labels.', ['node', 'cluster_id'], ({ status }) => [
-    [[status.name, status.clusterId], 1],
-  ]),
+  gauges(
+    'kvorum_node_info',
+    'Identity of this node and its cluster, as labels.',
+    ['node', 'cluster_id'],
+    ({ status }) => [[[status.name, status.clusterId], 1]],
+  ),
   gauge(
     'kvorum_tls_certificate_expiry_timestamp_seconds',
     "Expiry time of this node's TLS certificate, as a Unix timestamp. Absent without TLS.",
@@ -26,11 +29,7 @@ export const runtimeFamilies: readonly MetricFamily[] = [
     return (user + system) / 1e6
   }),
   counter('process_cpu_user_seconds_total', 'User CPU time.', () => process.cpuUsage().user / 1e6),
-  counter(
-    'process_cpu_system_seconds_total',
-    'System CPU time.',
-    () => process.cpuUsage().system / 1e6,
-  ),
+  counter('process_cpu_system_seconds_total', 'System CPU time.', () => process.cpuUsage().system / 1e6),
   gauge('process_resident_memory_bytes', 'Resident memory.', () => process.memoryUsage.rss()),
   gauges(
     'kvorum_memory_bytes',
@@ -59,13 +58,9 @@ export const runtimeFamilies: readonly MetricFamily[] = [
   gauge('nodejs_heap_size_used_bytes', 'Heap in use.', () => process.memoryUsage().heapUsed),
   gauge('nodejs_heap_size_total_bytes', 'Heap reserved.', () => process.memoryUsage().heapTotal),
   gauge('nodejs_external_memory_bytes', 'Buffers outside the heap.', () => process.memoryUsage().external),
-  gauge(
-    'nodejs_eventloop_lag_seconds',
-    'Latest sample of the event-loop delay.',
-    ({ frontend }) => {
-      return frontend.runtime.lastDelaySeconds
-    },
-  ),
+  gauge('nodejs_eventloop_lag_seconds', 'Latest sample of the event-loop delay.', ({ frontend }) => {
+    return frontend.runtime.lastDelaySeconds
+  }),
   histograms(
     'kvorum_event_loop_delay_seconds',
     'Event-loop delay, sampled every 100 ms.',

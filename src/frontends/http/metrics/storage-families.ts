@@ -4,7 +4,11 @@ import { counted, counter, databases, flag, gauge, gauges, histograms, type Metr
 const SPACE_STATES = ['ok', 'low', 'full'] as const
 
 const log: readonly MetricFamily[] = [
-  gauge('kvorum_log_segments', 'Segment files of the write-ahead log, including preallocated ones.', counted('log_segments')),
+  gauge(
+    'kvorum_log_segments',
+    'Segment files of the write-ahead log, including preallocated ones.',
+    counted('log_segments'),
+  ),
   gauge('kvorum_log_bytes', 'Bytes of entries in the log.', counted('log_bytes')),
   counter('kvorum_log_written_bytes_total', 'Bytes written to the log.', counted('log_bytes_written')),
   counter(
@@ -48,11 +52,7 @@ const store: readonly MetricFamily[] = [
     counted('cold_reads'),
   ),
   counter('kvorum_store_flushes_total', 'Memtables flushed to SSTables.', counted('flushes')),
-  counter(
-    'kvorum_store_flushed_bytes_total',
-    'SSTable bytes written by flushes.',
-    counted('bytes_flushed'),
-  ),
+  counter('kvorum_store_flushed_bytes_total', 'SSTable bytes written by flushes.', counted('bytes_flushed')),
   counter('kvorum_store_compactions_total', 'Completed compactions.', counted('compactions')),
   counter(
     'kvorum_store_compacted_bytes_total',

@@ -45,8 +45,14 @@ export const sqlSchemas = {
   SqlRequest: object(
     {
       sql: { type: 'string', description: 'One or more statements, separated by semicolons.' },
-      params: { type: ['array', 'null'], description: 'Values for $1, $2 and so on. Allowed only with a single statement.' },
-      namespace_id: { type: ['string', 'null'], description: 'The default namespace for unqualified table names.' },
+      params: {
+        type: ['array', 'null'],
+        description: 'Values for $1, $2 and so on. Allowed only with a single statement.',
+      },
+      namespace_id: {
+        type: ['string', 'null'],
+        description: 'The default namespace for unqualified table names.',
+      },
     },
     ['sql'],
   ),
@@ -81,7 +87,9 @@ export const sqlOperations: readonly RouteDoc[] = [
     },
     replies: {
       200: answer('The result of each statement.'),
-      400: answer('The body is invalid, or a statement failed. Statements before the failed one have taken effect.'),
+      400: answer(
+        'The body is invalid, or a statement failed. Statements before the failed one have taken effect.',
+      ),
       401: answer('Credentials are missing or invalid.'),
       403: answer('Permission denied.'),
       429: answer('The node is overloaded. The request was not executed.'),

@@ -56,7 +56,8 @@ export const clusterRoutes: readonly ApiRoute[] = [
     id: 'addNode',
     tag: 'cluster',
     summary: 'Add a node',
-    description: 'First start the new node with an empty data directory, so that it waits to be added. The request returns once the node is a voter.',
+    description:
+      'First start the new node with an empty data directory, so that it waits to be added. The request returns once the node is a voter.',
     parameters: [],
     body: { ...json('The name and peer address of the new node.', reference('NewNode')) },
     replies: { 204: { description: 'The node was added.', media: {} } },
@@ -103,7 +104,10 @@ export const clusterRoutes: readonly ApiRoute[] = [
     summary: 'Transfer leadership',
     description: '',
     parameters: [],
-    body: json('`to` is the name of the new leader. The default is the most up-to-date member.', reference('Transfer')),
+    body: json(
+      '`to` is the name of the new leader. The default is the most up-to-date member.',
+      reference('Transfer'),
+    ),
     replies: { 204: { description: 'Leadership was transferred.', media: {} } },
     problems: ['COMMAND_FAILED', 'UNSUPPORTED_TYPE'],
     bodyBytes: BODY_BYTES,
@@ -133,7 +137,11 @@ function nameOf(call: HttpCall): string {
 async function administer(call: HttpCall, request: AdminRequest): Promise<void> {
   const { executor, log } = call.frontend
   if (executor.position().leader === '') throw new ProblemError('NO_LEADER', '')
-  log('info', 'Client requested a cluster change', { event: 'cluster_change_requested', client: call.request.ip, ...request })
+  log('info', 'Client requested a cluster change', {
+    event: 'cluster_change_requested',
+    client: call.request.ip,
+    ...request,
+  })
   const error = await new Promise<string | null>((resolve) => executor.admin(request, resolve))
   if (error !== null) throw new ProblemError('COMMAND_FAILED', error)
   sendEmpty(call, 204)

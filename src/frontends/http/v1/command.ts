@@ -181,7 +181,8 @@ function words(body: Json, textOf: (number: JsonNumber) => string): Buffer[] {
   if (!Array.isArray(body) || body.length === 0) {
     throw badRequest('the body', shown(body), 'an array such as ["SET", "key", "value"]')
   }
-  if (body.length > limits.requestArguments) throw new ProblemError('TOO_LARGE', `the command has more than ${limits.requestArguments} arguments`)
+  if (body.length > limits.requestArguments)
+    throw new ProblemError('TOO_LARGE', `the command has more than ${limits.requestArguments} arguments`)
   return body.map((word: unknown, index) => {
     if (typeof word === 'string') return Buffer.from(word)
     if (typeof word === 'number') return Buffer.from(String(word))

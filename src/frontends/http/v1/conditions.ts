@@ -38,7 +38,11 @@ export function conditionsOf(headers: IncomingHttpHeaders): Preconditions {
   const since = headers['if-unmodified-since']
   // Ignoring it could lose an update, and one second is too coarse to evaluate it (RFC 9110, 13.1.4).
   if (since !== undefined && headers['if-match'] === undefined) {
-    throw badRequest('If-Unmodified-Since', since, 'If-Match with the ETag, because writes do not support If-Unmodified-Since')
+    throw badRequest(
+      'If-Unmodified-Since',
+      since,
+      'If-Match with the ETag, because writes do not support If-Unmodified-Since',
+    )
   }
   return tagConditionsOf(headers)
 }

@@ -28,7 +28,8 @@ export class JsonFields {
     this.#path = path
     this.#members = new Map(Object.entries(value))
     for (const name of this.#members.keys()) {
-      if (!known.includes(name)) throw badRequest(`a field name in ${path}`, name, `one of ${known.join(', ')}`)
+      if (!known.includes(name))
+        throw badRequest(`a field name in ${path}`, name, `one of ${known.join(', ')}`)
     }
   }
 
@@ -69,7 +70,10 @@ export class JsonFields {
     const value = this.#members.get(name) ?? []
     if (!Array.isArray(value)) throw badRequest(this.#name(name), shown(value), 'an array')
     if (value.length > most) {
-      throw new ProblemError('TOO_LARGE', `${this.#name(name)} has ${value.length} elements; the limit is ${most}`)
+      throw new ProblemError(
+        'TOO_LARGE',
+        `${this.#name(name)} has ${value.length} elements; the limit is ${most}`,
+      )
     }
     return value
   }

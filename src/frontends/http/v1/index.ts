@@ -28,7 +28,8 @@ function register(app: FastifyInstance, calls: HttpCalls, native: NativeApiState
   const known = queryNames(route)
   const handle = async (call: HttpCall): Promise<void> => {
     call.query = parseQuery(call.request.originalUrl, known)
-    if (!isTaken(call, route)) throw new ProblemError('BAD_REQUEST', 'this route does not support Idempotency-Key')
+    if (!isTaken(call, route))
+      throw new ProblemError('BAD_REQUEST', 'this route does not support Idempotency-Key')
     await route.handle(call, native)
   }
   const isEventStream = route.replies[200]?.media?.['text/event-stream'] !== undefined

@@ -368,7 +368,10 @@ describe('Idempotency-Key', () => {
       ['/v1/command', ['CONFIG', 'RESETSTAT']],
       ['/v1/cluster/leader', {}],
     ] as const) {
-      assert.match(problem(await http('POST', path, { body, headers })).detail, /does not support Idempotency-Key/)
+      assert.match(
+        problem(await http('POST', path, { body, headers })).detail,
+        /does not support Idempotency-Key/,
+      )
     }
   })
 })

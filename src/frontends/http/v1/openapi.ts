@@ -46,7 +46,11 @@ export function openApiOf(routes: readonly ApiRoute[], version: string): Record<
 }
 
 export const securitySchemes = {
-  bearer: { type: 'http', scheme: 'bearer', description: 'The password, or a token from /v1/api/auth/login.' },
+  bearer: {
+    type: 'http',
+    scheme: 'bearer',
+    description: 'The password, or a token from /v1/api/auth/login.',
+  },
   basic: { type: 'http', scheme: 'basic', description: "The user name 'default' and the password." },
 } as const
 

@@ -18,7 +18,8 @@ function header(name: string, description: string, schema: JsonSchema = text): A
 export const key: ApiParameter = {
   name: 'key',
   in: 'path',
-  description: 'The key, percent-encoded. It is the rest of the path and may contain any bytes, including slashes.',
+  description:
+    'The key, percent-encoded. It is the rest of the path and may contain any bytes, including slashes.',
   schema: text,
 }
 export const db = query('db', 'The logical database number, as in the Redis command SELECT.', {
@@ -48,13 +49,25 @@ export const once = query(
   { enum: ['all', 'writes'], default: 'all' },
 )
 export const condition: readonly ApiParameter[] = [
-  header('If-Match', 'Requires the key to have one of the listed ETags ("<revision>"). * requires the key to exist.'),
-  header('If-None-Match', 'Requires the key to have none of the listed ETags ("<revision>"). * requires the key not to exist.'),
+  header(
+    'If-Match',
+    'Requires the key to have one of the listed ETags ("<revision>"). * requires the key to exist.',
+  ),
+  header(
+    'If-None-Match',
+    'Requires the key to have none of the listed ETags ("<revision>"). * requires the key not to exist.',
+  ),
 ]
 /** Date preconditions, for reads only. */
 export const since: readonly ApiParameter[] = [
-  header('If-Modified-Since', 'Returns 304 if the key has not changed since this time. Ignored if If-None-Match is present.'),
-  header('If-Unmodified-Since', 'Returns 412 if the key has changed since this time. Ignored if If-Match is present.'),
+  header(
+    'If-Modified-Since',
+    'Returns 304 if the key has not changed since this time. Ignored if If-None-Match is present.',
+  ),
+  header(
+    'If-Unmodified-Since',
+    'Returns 412 if the key has changed since this time. Ignored if If-Match is present.',
+  ),
 ]
 export const cas = query(
   'cas',
@@ -74,10 +87,14 @@ export const ttl = query('ttl', 'The TTL, such as 90 (seconds), 90s, 1500ms, 5m,
   pattern: '^\\d{1,15}(ms|s|m|h|d)?$',
 })
 export const keepTtl = query('keep_ttl', 'Keeps the current TTL of the key.', flag)
-export const lease = query('lease', 'Attaches the key to this lease. The key is deleted when the lease ends, unless it is overwritten without the lease.', {
-  type: 'integer',
-  minimum: 1,
-})
+export const lease = query(
+  'lease',
+  'Attaches the key to this lease. The key is deleted when the lease ends, unless it is overwritten without the lease.',
+  {
+    type: 'integer',
+    minimum: 1,
+  },
+)
 export const persist = query('persist', 'Removes the TTL of the key.', flag)
 export const range: readonly ApiParameter[] = [
   query('key', 'Selects only this key.', text),
@@ -85,12 +102,16 @@ export const range: readonly ApiParameter[] = [
   query('start', 'The start of the key range (inclusive).', text),
   query('end', 'The end of the key range (exclusive).', text),
 ]
-export const limit = query('limit', 'The maximum number of items per page. A page with large values may have fewer.', {
-  type: 'integer',
-  minimum: 1,
-  maximum: limits.pageKeys,
-  default: 100,
-})
+export const limit = query(
+  'limit',
+  'The maximum number of items per page. A page with large values may have fewer.',
+  {
+    type: 'integer',
+    minimum: 1,
+    maximum: limits.pageKeys,
+    default: 100,
+  },
+)
 export const cursor = query(
   'cursor',
   'The next_cursor of the previous page. It can be combined only with ?limit.',
@@ -103,7 +124,10 @@ export const after = query(
   'Resumes after this event ID or revision. By default, only new changes are sent.',
   { type: 'string', pattern: '^\\d{1,16}(-\\d{1,10})?$' },
 )
-export const lastEventId = header('Last-Event-ID', 'Same as ?after. Browsers send this header when they reconnect.')
+export const lastEventId = header(
+  'Last-Event-ID',
+  'Same as ?after. Browsers send this header when they reconnect.',
+)
 export const live: readonly ApiParameter[] = [
   query('sql', 'The query: SELECT … FROM namespace.table [WHERE …].', text),
   query('params', 'A JSON array with the values of $1, $2 and so on.', text),
@@ -122,4 +146,6 @@ export const live: readonly ApiParameter[] = [
     default: 1_000,
   }),
 ]
-export const streamFormat = query('format', 'The stream format. Overrides the Accept header.', { enum: ['sse', 'ndjson'] })
+export const streamFormat = query('format', 'The stream format. Overrides the Accept header.', {
+  enum: ['sse', 'ndjson'],
+})

@@ -41,7 +41,8 @@ const keyRoutes: readonly ApiRoute[] = [
     id: 'getKey',
     tag: 'keys',
     summary: 'Get the value of a key',
-    description: 'Returns the exact bytes, with the media type that they were stored with. HEAD returns only the headers.',
+    description:
+      'Returns the exact bytes, with the media type that they were stored with. HEAD returns only the headers.',
     parameters: [key, parameters.format, ...reading, ...condition, ...since],
     body: null,
     replies: {
@@ -151,7 +152,9 @@ const keyRoutes: readonly ApiRoute[] = [
       ...reading,
     ],
     body: null,
-    replies: { 200: json('One page. The `Link: rel="next"` header points to the next page.', reference('Page')) },
+    replies: {
+      200: json('One page. The `Link: rel="next"` header points to the next page.', reference('Page')),
+    },
     problems: ['CURSOR_EXPIRED', 'CORRUPT'],
     bodyBytes: 0,
     handle: listKeys,
@@ -184,13 +187,18 @@ const otherRoutes: readonly ApiRoute[] = [
     id: 'transact',
     tag: 'transactions',
     summary: 'Run a conditional transaction',
-    description: 'If every comparison in `compare` is true, the operations in `then` run. Otherwise, those in `else` run. The whole transaction is atomic.',
+    description:
+      'If every comparison in `compare` is true, the operations in `then` run. Otherwise, those in `else` run. The whole transaction is atomic.',
     parameters: [...reading, idempotencyKey],
-    body: json('The lists `compare`, `then` and `else`. At least one must be given.', reference('TxnRequest'), {
-      compare: [{ key: 'seat:12', exists: false }],
-      then: [{ op: 'set', key: 'seat:12', value: 'Ada' }],
-      else: [{ op: 'get', key: 'seat:12' }],
-    }),
+    body: json(
+      'The lists `compare`, `then` and `else`. At least one must be given.',
+      reference('TxnRequest'),
+      {
+        compare: [{ key: 'seat:12', exists: false }],
+        then: [{ op: 'set', key: 'seat:12', value: 'Ada' }],
+        else: [{ op: 'get', key: 'seat:12' }],
+      },
+    ),
     replies: { 200: json('Which branch ran, and the results of its operations.', reference('TxnReply')) },
     problems: atomicProblems,
     bodyBytes: limits.jsonBodyBytes,

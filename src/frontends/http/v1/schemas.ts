@@ -95,11 +95,15 @@ export const schemas = {
       members: {
         type: 'integer',
         minimum: 0,
-        description: 'The number of elements in a collection. Collections have no value field. Read them with Redis commands.',
+        description:
+          'The number of elements in a collection. Collections have no value field. Read them with Redis commands.',
       },
       revision: { ...revision, description: 'The revision of the last change, which is also the ETag.' },
       create_revision: revision,
-      version: { ...revision, description: 'Starts at 1 when the key is created and increases with each change.' },
+      version: {
+        ...revision,
+        description: 'Starts at 1 when the key is created and increases with each change.',
+      },
       created_at: time,
       updated_at: time,
       expires_at: { ...time, type: ['string', 'null'] },
@@ -174,8 +178,14 @@ export const schemas = {
     type: 'object',
     required: ['succeeded', 'failed_compare', 'revision', 'results'],
     properties: {
-      succeeded: { type: 'boolean', description: 'True if all comparisons were true and `then` ran. False if `else` ran.' },
-      failed_compare: { type: ['integer', 'null'], description: 'The index of the first comparison that was false.' },
+      succeeded: {
+        type: 'boolean',
+        description: 'True if all comparisons were true and `then` ran. False if `else` ran.',
+      },
+      failed_compare: {
+        type: ['integer', 'null'],
+        description: 'The index of the first comparison that was false.',
+      },
       revision,
       results: { type: 'array', items: { $ref: '#/components/schemas/Result' } },
     },
@@ -185,7 +195,10 @@ export const schemas = {
     required: ['items', 'revision', 'next_cursor'],
     properties: {
       items: { type: 'array', items: { $ref: '#/components/schemas/Item' } },
-      revision: { ...revision, description: 'The revision of the snapshot. It is the same for all pages of a listing.' },
+      revision: {
+        ...revision,
+        description: 'The revision of the snapshot. It is the same for all pages of a listing.',
+      },
       next_cursor: { type: ['string', 'null'], description: 'Null on the last page.' },
     },
   },
@@ -206,7 +219,10 @@ export const schemas = {
       'A change, or a status event of the stream (progress or compacted). To resume, pass `id` as ?after.',
     required: ['id', 'event', 'revision'],
     properties: {
-      id: { type: 'string', description: 'The revision, a hyphen, and the position of the change within that revision.' },
+      id: {
+        type: 'string',
+        description: 'The revision, a hyphen, and the position of the change within that revision.',
+      },
       event: { enum: ['put', 'delete', 'expire', 'flush', 'swap', 'progress', 'compacted'] },
       revision,
       ...key,
@@ -229,7 +245,10 @@ export const schemas = {
     required: ['type', 'result'],
     properties: {
       type: { enum: ['status', 'string', 'integer', 'double', 'boolean', 'null', 'array', 'set', 'map'] },
-      result: { description: 'Bytes that are not UTF-8 are returned as {"base64": …}. Large integers are returned as strings.' },
+      result: {
+        description:
+          'Bytes that are not UTF-8 are returned as {"base64": …}. Large integers are returned as strings.',
+      },
     },
   },
   Cluster: {
@@ -241,7 +260,10 @@ export const schemas = {
       leader: { type: ['string', 'null'] },
       term: { type: 'integer' },
       revision,
-      quorum: { type: 'boolean', description: 'Whether the responding node can reach a majority of the voters.' },
+      quorum: {
+        type: 'boolean',
+        description: 'Whether the responding node can reach a majority of the voters.',
+      },
       nodes: { type: 'array', items: { $ref: '#/components/schemas/Node' } },
     },
   },
@@ -251,13 +273,17 @@ export const schemas = {
     properties: {
       name: text,
       role: { enum: ['leader', 'follower', 'learner'] },
-      reachable: { type: 'boolean', description: 'Whether the responding node heard from this member within the last second.' },
+      reachable: {
+        type: 'boolean',
+        description: 'Whether the responding node heard from this member within the last second.',
+      },
       peer_address: text,
       redis_address: text,
       http_address: text,
       match_index: {
         type: ['integer', 'null'],
-        description: "The last index known to be in this member's log. Null if the responding node does not know it.",
+        description:
+          "The last index known to be in this member's log. Null if the responding node does not know it.",
       },
     },
   },

@@ -119,7 +119,8 @@ export function parseCompare(path: string, value: unknown): KvCompare {
     throw new ProblemError('BAD_REQUEST', `${path} must contain exactly one of ${TARGETS.join(', ')}`)
   }
   if (target === 'exists') {
-    if (fields.has('operator')) throw new ProblemError('BAD_REQUEST', `${path} cannot combine operator with exists`)
+    if (fields.has('operator'))
+      throw new ProblemError('BAD_REQUEST', `${path} cannot combine operator with exists`)
     return { target, key, exists: fields.flag('exists') }
   }
   const number = NUMBERS[target]

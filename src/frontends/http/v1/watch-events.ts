@@ -104,7 +104,9 @@ export async function openWatch(
   const { executor, gate } = frontend
   const oldest = executor.oldestWatchRevision
   if (request.after < oldest) {
-    throw new ProblemError('COMPACTED', `the oldest revision from which this node can resume is ${oldest}`, { oldest })
+    throw new ProblemError('COMPACTED', `the oldest revision from which this node can resume is ${oldest}`, {
+      oldest,
+    })
   }
   if (request.after > executor.position().revision) await refuseForeign(watcher, request.after)
   if (watcher.isGone()) return null
@@ -126,5 +128,9 @@ async function refuseForeign(watcher: WatchCaller, after: number): Promise<void>
   const state = result === null || result.error !== null ? null : decodeKvReply(result.reply)
   if (state === null || isKvFailure(state) || state.revision >= after) return
   const newest = state.revision
-  throw new ProblemError('COMPACTED', `the requested revision is newer than the latest revision of this cluster, ${newest}`, { newest })
+  throw new ProblemError(
+    'COMPACTED',
+    `the requested revision is newer than the latest revision of this cluster, ${newest}`,
+    { newest },
+  )
 }

@@ -174,9 +174,11 @@ export class PubSub implements EffectsListener {
     this.#selectNotifications()
     const clients = this.subscriptions.clients()
     if (clients.length === 0) return
-    this.#options.log('warn', 'Subscribers disconnected: this node installed a snapshot and may have skipped messages', { event: 'subscribers_reset',
-      clients: clients.length,
-    })
+    this.#options.log(
+      'warn',
+      'Subscribers disconnected: this node installed a snapshot and may have skipped messages',
+      { event: 'subscribers_reset', clients: clients.length },
+    )
     for (const client of clients) client.destroy()
   }
 
@@ -260,7 +262,8 @@ export class PubSub implements EffectsListener {
 
   /** They may miss a message, and a closed connection is how subscribers learn of that. */
   #disconnect({ clients }: Audience, reason: string): void {
-    this.#options.log('warn', `Subscribers disconnected: ${reason}`, { event: 'subscribers_disconnected',
+    this.#options.log('warn', `Subscribers disconnected: ${reason}`, {
+      event: 'subscribers_disconnected',
       clients: clients.size,
     })
     for (const client of [...clients]) {
