@@ -26,7 +26,7 @@ export const PAGE_SETUPS: Readonly<Record<string, PageRunOptions>> = {
     happens: { 'Replace a failed node': killed('10.0.0.3') },
   },
   'docs/operations/disaster-recovery.md': disasters('/var/backups/kvorum', serviceMachines()),
-  'README.md': { before: secrets('/run/secrets', 'password', 'cluster'), elsewhere: otherFlags },
+  'README.md': {},
   'docs/operations/deployment.md': { before: `${LOCAL_CLUSTER}; mkdir -p /etc/kvorum` },
   'docs/operations/docker.md': { before: `${LOCAL_CLUSTER} --compat s2; cd deploy/docker` },
   'docs/operations/monitoring.md': {
