@@ -110,7 +110,8 @@ function readAddr(
     warnings.push(
       host === '0.0.0.0'
         ? `--addr ${values.addr} has no host and the cluster has remote nodes, so this node listens on all interfaces`
-        : `--addr ${values.addr} has no host, so this node listens on 127.0.0.1 only. To accept remote connections, use ` +
+        : `--addr ${values.addr} has no host, so this node listens on 127.0.0.1 only. ` +
+            'To accept remote connections, use ' +
             `0.0.0.0:${port} with --password and --cluster-secret`,
     )
   }

@@ -78,7 +78,8 @@ describe("KalamDB's server.toml", () => {
   test('names once what has no meaning here', () => {
     const named = resolve(FILE).warnings.filter((text) => text.includes('These settings are ignored'))
     assert.deepEqual(named, [
-      'server1.toml is a KalamDB configuration file. These settings are ignored: transaction_timeout_secs, [server] workers, ' +
+      'server1.toml is a KalamDB configuration file. ' +
+        'These settings are ignored: transaction_timeout_secs, [server] workers, ' +
         '[storage.rocksdb] block_cache_size, [cluster] user_shards',
     ])
   })

@@ -201,7 +201,9 @@ function newerFormat({ formatVersion }: DirectoryIdentity, folder: string): Erro
 /** Returns null if the directory is complete. */
 export function unfinishedError({ unfinished }: DirectoryIdentity, folder: string): Error | null {
   if (unfinished === null) return null
-  const what = `data directory ${folder} contains an unfinished 'kvorum ${unfinished.command}': run the same command again`
+  const what =
+    `data directory ${folder} contains an unfinished 'kvorum ${unfinished.command}': ` +
+    'run the same command again'
   return codedError('UNFINISHED', what)
 }
 

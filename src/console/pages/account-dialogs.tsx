@@ -93,7 +93,9 @@ function Password({ name, onClose, onDone }: DialogCallbacks & { name: string })
   const [password, setPassword] = useState('')
   const [again, setAgain] = useState('')
   const save = () => runSql(`ALTER USER ${literal(name)} SET PASSWORD ${literal(password)}`).then(onDone)
-  const cut = `Clients that logged in with the old password are disconnected${name === session.value?.user ? ', including this console' : ''}.`
+  const cut =
+    'Clients that logged in with the old password are ' +
+    `disconnected${name === session.value?.user ? ', including this console' : ''}.`
   const hint = password.startsWith(again) ? cut : 'The passwords do not match.'
   return (
     <FormDialog

@@ -138,7 +138,9 @@ function discoveringStatus(
     return waiting(unanswered, [missing, ...(problem === '' ? [] : [problem])])
   }
   const others = directory.disagreeing()
-  const lost = `${name} does not resolve to ${directory.self}: its DNS record is missing, or it does not listen on that address`
+  const lost =
+    `${name} does not resolve to ${directory.self}: ` +
+    'its DNS record is missing, or it does not listen on that address'
   const reasons = [
     ...(directory.ownAddress === '' ? [lost, ...(problem === '' ? [] : [problem])] : []),
     ...others.map(

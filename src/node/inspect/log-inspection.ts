@@ -130,7 +130,9 @@ class LogWalk {
   finish(group: number): LogReport {
     const { sequence, path } = this.#known
     if (sequence > this.#sequence && !this.#isLost) {
-      const what = `the log ends at batch ${this.#sequence}, but it had reached batch ${sequence} when this segment was prepared`
+      const what =
+        `the log ends at batch ${this.#sequence}, ` +
+        `but it had reached batch ${sequence} when this segment was prepared`
       this.#damaged(path, 0, `${what}: the next segment is missing or damaged`)
     }
     if (this.#isWhole) this.#guarded(path, 0, () => this.#replay.finish())

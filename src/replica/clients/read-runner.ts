@@ -224,7 +224,9 @@ export class ReadRunner {
   #chargeReply(read: PendingRead, ownBytes: number, moreBytes: number): boolean {
     const limit = this.#options.slicedReplyBytes
     if (ownBytes > limit) {
-      const text = `the reply exceeds the ${limit} bytes that --memory allows for client buffers; read the data in smaller parts`
+      const text =
+        `the reply exceeds the ${limit} bytes that --memory allows for client buffers; ` +
+        'read the data in smaller parts'
       answerRead(read, errorCodeReply('TOO_LARGE', text), 'TOO_LARGE')
     } else if (this.#slicedBytes + moreBytes > limit) {
       refuseRead(read, 'OVERLOADED')

@@ -248,7 +248,8 @@ test('a node is waited for as long as it gets more of the snapshot, and no longe
   })
   assert.deepEqual(end, [
     661_000,
-    'node4 at node4:9090 did not become a member: it received 200000 of 1000000 bytes and then made no progress for a minute; ' +
+    'node4 at node4:9090 did not become a member: ' +
+      'it received 200000 of 1000000 bytes and then made no progress for a minute; ' +
       'check its log',
   ])
 })

@@ -153,7 +153,8 @@ export class Membership {
         return configuration.named(request.name) === undefined ||
           memberThere(request, configuration, this.#connected(0)) !== undefined
           ? null
-          : `${request.name} is already a member; to replace it with an empty node of the same name, use 'kvorum node replace'`
+          : `${request.name} is already a member; ` +
+              "to replace it with an empty node of the same name, use 'kvorum node replace'"
       case 'replaceNode':
         if (!isConnectable(request.peerAddress)) return unusable(request.peerAddress)
         return configuration.named(request.old) === undefined ? this.#unknown(request.old) : null
@@ -255,7 +256,8 @@ export class Membership {
     const sinceMs = this.#options.clock.monotonicMs() - ALIVE_MS
     return this.#connected(sinceMs).some((peer) => peer.name === name && peer.isHeard)
       ? 'it is still running with its old data; stop it, empty its data directory, and start it again'
-      : `no node with that name responds; check that it is running and that ${this.#options.self.name} can reach ${peerAddress}`
+      : 'no node with that name responds; ' +
+          `check that it is running and that ${this.#options.self.name} can reach ${peerAddress}`
   }
 
   #catchUpProgress(peer: PeerId): Learning {

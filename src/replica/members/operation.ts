@@ -64,7 +64,10 @@ export class MembershipOperation {
   get timeoutText(): string {
     const { request, timeoutReason } = this
     if (request.kind === 'transferLeader')
-      return `leadership was not transferred in time; ${request.to ?? 'another member'} must be up to date, be reachable and have free disk space`
+      return (
+        'leadership was not transferred in time; ' +
+        `${request.to ?? 'another member'} must be up to date, be reachable and have free disk space`
+      )
     return isJoin(request)
       ? `${request.name} at ${request.peerAddress} did not become a member: ${timeoutReason}`
       : timeoutReason

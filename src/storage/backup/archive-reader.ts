@@ -117,13 +117,17 @@ class ArchiveReader implements ArchivedEntries {
 
   #shortened(last: number): Error {
     const { location } = this.#options.target
-    const what = `The archived log in ${location} ends at entry ${last}, but was earlier listed up to entry ${this.#lastListed}`
+    const what =
+      `The archived log in ${location} ends at entry ${last}, ` +
+      `but was earlier listed up to entry ${this.#lastListed}`
     return new DestinationError('INCOMPLETE', `${what}: files were deleted, or the listing is incomplete`)
   }
 
   #otherHistory(): Error {
     const { target } = this.#options
-    const what = `The archived log in ${target.location} diverges from the backup's history after entry ${this.#last.index}`
+    const what =
+      `The archived log in ${target.location} diverges from ` +
+      `the backup's history after entry ${this.#last.index}`
     return codedError('OTHER_LOG', what)
   }
 

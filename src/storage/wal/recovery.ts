@@ -214,7 +214,9 @@ export class LogRecovery {
   #finish(): void {
     const { sequence, path } = this.#known
     if (sequence > this.#lastSequence) {
-      const what = `the log ends at batch ${this.#lastSequence}, but it had reached batch ${sequence} when this segment was prepared`
+      const what =
+        `the log ends at batch ${this.#lastSequence}, ` +
+        `but it had reached batch ${sequence} when this segment was prepared`
       throw new LogError('CORRUPT', path, 0, `${what}: the next segment is missing or damaged`)
     }
     this.#replay.finish()

@@ -38,7 +38,9 @@ export function openLog(options: WalOptions, done: Callback<Log>): void {
 
 function tooNew({ engineLevelMax, folder }: WalOptions, { engineLevel }: RecoveredLog): Error | null {
   if (engineLevel <= (engineLevelMax ?? Number.POSITIVE_INFINITY)) return null
-  const what = `cluster version ${engineLevel} is too new for this binary, which supports versions up to ${engineLevelMax}`
+  const what =
+    `cluster version ${engineLevel} is too new for this binary, ` +
+    `which supports versions up to ${engineLevelMax}`
   return new LogError('UNSUPPORTED', folder, 0, `${what}: ${REMEDY}`)
 }
 
