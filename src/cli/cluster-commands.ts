@@ -118,10 +118,11 @@ function startOptionsOf(command: Command): StartOptions {
 }
 
 function withLaunchOptions(command: Command): Command {
-  const port = (flag: string, what: string) =>
-    new Option(`${flag} <PORT>`, `${what} of node1. The other nodes use the ports that follow it.`).argParser(
-      wholeNumber(1, PORT_MAX),
-    )
+  const port = (flag: string, what: string, fallback: number) =>
+    new Option(
+      `${flag} <PORT>`,
+      `${what} of node1 (default: ${fallback}). The other nodes use the next ports.`,
+    ).argParser(wholeNumber(1, PORT_MAX))
   return withJson(command, 'the leader, the console URL, and the nodes with their ports')
     .argument('[flags...]', 'Flags of kvorum start to pass to every node. Put them after --.')
     .option('--nodes <COUNT>', 'Number of nodes in a new cluster (default: 3).', wholeNumber(1, NODES_MAX))
@@ -132,9 +133,9 @@ function withLaunchOptions(command: Command): Command {
       ).choices(Object.keys(compatInline)),
     )
     .option('--tls', 'Use TLS on all ports, with automatically generated certificates.')
-    .addOption(port('--redis-port', 'Redis port (default: 6379)'))
-    .addOption(port('--http-port', 'HTTP port (default: 8081)'))
-    .addOption(port('--peer-port', 'Peer port (default: 9091)'))
+    .addOption(port('--redis-port', 'Redis port', 6379))
+    .addOption(port('--http-port', 'HTTP port', 8081))
+    .addOption(port('--peer-port', 'Peer port', 9091))
 }
 
 function addLogs(cluster: Command): void {

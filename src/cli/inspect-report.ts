@@ -162,7 +162,9 @@ function skipping({ folder: directory, identity }: NodeReport, position: LogPosi
       command: '',
     },
     {
-      text: 'If no node can apply it, stop all nodes and create a new cluster without it (see docs/runbooks/crash-loop.md):',
+      text:
+        'If no node can apply it, stop all nodes and create a new cluster without it ' +
+        '(see docs/runbooks/crash-loop.md):',
       command: `kvorum recover --data ${shellQuote(directory)} ${flag}`,
     },
   ]
@@ -181,7 +183,7 @@ function replacement(facts: NodeReport): readonly Advice[] {
   return [
     {
       text:
-        `${who} have all acknowledged writes. Move this directory away, start the node with an empty one, and ` +
+        `${who} have every acknowledged write. Move this directory away, start the node with an empty one, and ` +
         'run this against another member:',
       command: `kvorum node replace ${name} ${name} ${shellQuote(self?.peerAddress ?? 'HOST:PORT')}`,
     },

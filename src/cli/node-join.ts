@@ -99,7 +99,10 @@ class CatchUpDisplay {
 
   get timeoutMessage(): string {
     const { name } = this.#member
-    return `${name} is still catching up and will become a voter automatically. Run the same command again to keep waiting`
+    return (
+      `${name} is still catching up and will become a voter automatically. ` +
+      'Run the same command again to keep waiting'
+    )
   }
 
   /** `progress` holds the unit ('bytes' or 'entries'), the amount done and the total. */

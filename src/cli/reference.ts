@@ -208,7 +208,7 @@ const WORDS: Readonly<Partial<Record<ParameterType, string>>> = {
   same: 'SAME',
 }
 
-/** The tables of docs/reference/sql-functions.md. Special syntax forms have no function name and are documented separately. */
+/** The tables of docs/reference/sql-functions.md. Special syntax has no function name and is documented elsewhere. */
 function functionTables(): string {
   return functionGroups
     .map(({ title, functions }) => {

@@ -82,7 +82,10 @@ function describeRemoval(former: string, ids: readonly string[]): string {
 
 /** Other clusters may also be running and backing up to the same destination. */
 function describeSurvivor({ clusterId, name, redisAddress }: StatusReport): string {
-  return `The running cluster is ${clusterId} (node ${name} at ${redisAddress}), and its backups are kept. Make sure that the cluster you are removing is no longer in use.`
+  return (
+    `The running cluster is ${clusterId} (node ${name} at ${redisAddress}), and its backups are kept. ` +
+    'Make sure that the cluster you are removing is no longer in use.'
+  )
 }
 
 /** Other writers date unfinished work by their own clocks. A fast local clock must not make it look abandoned. */

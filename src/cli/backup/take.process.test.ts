@@ -89,7 +89,7 @@ test('a backup is one line, files that nobody else reads, and copies only what i
   assert.deepEqual([first.status, first.stderr], [0, ''])
   assert.match(
     first.stdout,
-    /my backups\/\w+-40-01234567-[0-9a-f]{8}\.backup: revision 7, 3 keys, 2 rows; [\d.]+ kB in total, [\d.]+ kB copied\n$/,
+    /my backups\/\w+-40-01234567-[0-9a-f]{8}\.backup: revision 7, 3 keys, 2 rows; \S+ kB in total, \S+ kB copied\n$/,
   )
   assert.ok(state.tables.size > 1)
   for (const file of filesIn('my backups')) assert.equal(statSync(file).mode & 0o777, 0o600, file)

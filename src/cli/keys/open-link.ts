@@ -61,7 +61,9 @@ function refuseForwarded({ redisAddress, httpAddress }: StatusReport, { port }: 
     !advertised.every((address) => address !== null && isLoopbackHost(address.host) && address.port !== port)
   )
     return
-  const message = `This command requires the HTTP port, but port ${port} is forwarded and the node advertises only its local address ${httpAddress}`
+  const message =
+    `This command requires the HTTP port, but port ${port} is forwarded ` +
+    `and the node advertises only its local address ${httpAddress}`
   throw new CliError(exitCodes.unreachable, message, HTTP_PORT_HINT)
 }
 

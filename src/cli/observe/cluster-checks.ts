@@ -43,11 +43,13 @@ function memberProblem(
   if (status === null && isHeard)
     return warn(`${name} is running but cannot be reached from this machine: ${failure}`, advertise)
   if (status === null) {
-    const remedy = `Start it with its existing data directory (kill it first if it hangs). If it is permanently lost, run ${removal(name)}`
+    const remedy =
+      'Start it with its existing data directory (kill it first if it hangs). ' +
+      `If it is permanently lost, run ${removal(name)}`
     return fail(`${name} is down: ${failure}`, remedy, 'KvorumDown')
   }
   if (own.length > 0 && !isHeard) {
-    const remedy = `Check its log and the network between the peer ports (its peer address is ${peer.member.peerAddress})`
+    const remedy = `Check its log and the network between the peer ports (it uses ${peer.member.peerAddress})`
     return fail(`${name} is running, but no other member can reach it`, remedy, 'KvorumMemberUnreachable')
   }
   if (deadAddresses.length === 0) return null
@@ -99,7 +101,9 @@ const leader: DoctorCheck = ({ nodes }) => {
     ]
   }
   const missing = namesOf(voters.filter(({ status }) => status === null))
-  const remedy = `Start ${missing} with the existing data directories, not empty ones. If the data is lost, use kvorum recover`
+  const remedy =
+    `Start ${missing} with the existing data directories, not empty ones. ` +
+    'If the data is lost, use kvorum recover'
   return [
     fail(
       `no quorum: ${up.length} of ${voters.length} voters respond, but ${needed} are required`,
@@ -130,7 +134,7 @@ const commit: DoctorCheck = ({ commitMs }) => {
   return [
     fail(
       `a test write was not acknowledged: ${commitMs.message}`,
-      'Fix the other failed checks, starting with the leader check',
+      'Resolve the other failed checks, starting with the leader check',
     ),
   ]
 }
@@ -174,7 +178,7 @@ const lag: DoctorCheck = ({ nodes }) => {
   const most = Math.max(...nodes.map((node) => lagOf(node, first) ?? 0))
   const unseen = nodes.filter(({ status }) => status === null)
   if (unseen.length > 0) return [...results, unchecked(`could not check ${namesOf(unseen)}`)]
-  return results.length > 0 ? results : [pass(`followers are at most ${most} entries behind the leader`)]
+  return results.length > 0 ? results : [pass(`the largest replication lag is ${most} entries`)]
 }
 
 const versions: DoctorCheck = ({ nodes }) => {

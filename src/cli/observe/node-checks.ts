@@ -55,7 +55,8 @@ const disk = perNodeCheck(
   ({ status, metrics }) => {
     const free = metrics.value('kvorum_disk_free_bytes')
     const remedy = 'Enlarge the file system or delete keys. Never delete files from the data directory'
-    const message = `disk space is ${status.space === 'low' ? 'low' : 'exhausted'} (${bytesText(free ?? 0)} free); writes that add data are rejected`
+    const state = status.space === 'low' ? 'low' : 'exhausted'
+    const message = `disk space is ${state} (${bytesText(free ?? 0)} free); writes that add data are rejected`
     if (status.space === 'ok') return free === null ? unchecked('free disk space is unknown') : null
     return status.space === 'low'
       ? warn(message, remedy, 'KvorumDiskLow')

@@ -133,7 +133,7 @@ export class ClusterObserver {
     if (open?.closed === false) return open
     const { server, caFile } = this.#first
     const address = member.name === this.#firstStatus.name ? server : resolveAdvertised(redisAddress, server)
-    if (address === null) throw new Error('no node knows its client address')
+    if (address === null) throw new Error('its client address is unknown')
     const connection = await connectCandidate({ server: { ...server, ...address }, caFile }, this.#target)
     this.#connections.set(member.name, connection)
     return connection

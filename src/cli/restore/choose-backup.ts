@@ -187,7 +187,9 @@ async function requireOneCluster(target: BackupTarget, backups: readonly StoredB
       `${shellQuote(fileOf(target, backup))}${until}   ${keys} keys, ${rows} rows, as of ${exactTime(timeMs)}`,
     )
   }
-  const what = `${visibleText(target.location)} contains backups of ${newest.size} clusters. Choose one by giving its file`
+  const what =
+    `${visibleText(target.location)} contains backups of ${newest.size} clusters. ` +
+    'Choose one by giving its file'
   throw usageError(what, lines.join('\n'))
 }
 
@@ -242,7 +244,9 @@ async function offeredLog(target: BackupTarget, backup: StoredBackup): Promise<A
 
 /** The error for a corrupt archived log. The backup itself may be intact. */
 export function damagedLog(error: CorruptError, backup: string): CliError {
-  const remedy = `restore the backup without the log: ${shellQuote(backup)}\nor use --until with a time before the damage`
+  const remedy =
+    `restore the backup without the log: ${shellQuote(backup)}\n` +
+    'or use --until with a time before the damage'
   return new CliError(
     exitCodes.failed,
     `The archived log after the backup is damaged. ${visibleText(error.message)}`,
