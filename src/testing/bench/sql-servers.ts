@@ -23,7 +23,7 @@ export interface SqlRow extends SqlStats {
   readonly load1: number
 }
 
-export interface SqlLoad {
+export interface SqlWorkload {
   readonly operation: string
   readonly connections: number
   readonly count: number
@@ -36,7 +36,7 @@ export interface SqlLoad {
 interface SqlServer {
   readonly name: string
   sql(text: string): unknown
-  load(load: SqlLoad): Promise<SqlStats>
+  load(load: SqlWorkload): Promise<SqlStats>
   cpuUs(): number
 }
 
@@ -45,7 +45,7 @@ export interface SqlServers {
   sql(text: string): Promise<void>
   /** Inserts `rows` rows into a table on each server. `rowOf` returns the VALUES tuple of a row. */
   fill(table: string, rowOf: (n: number) => string): Promise<void>
-  compare(load: SqlLoad): Promise<void>
+  compare(load: SqlWorkload): Promise<void>
 }
 
 export interface SqlBenchOptions {
@@ -102,7 +102,12 @@ export function withSqlServers(
   })
 }
 
-async function compare(rounds: number, servers: SqlServer[], load: SqlLoad, print: Print): Promise<SqlRow[]> {
+async function compare(
+  rounds: number,
+  servers: SqlServer[],
+  load: SqlWorkload,
+  print: Print,
+): Promise<SqlRow[]> {
   const results = await interleave(rounds, servers, async (server) => {
     const before = server.cpuUs()
     const stats = await server.load(load)
