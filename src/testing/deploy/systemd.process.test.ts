@@ -1,6 +1,6 @@
 /**
- * Tests of deploy/systemd. systemd itself analyzes the unit. The service is then started as docs/operations/deployment.md describes,
- * by a fake systemctl that follows the unit except for its sandbox.
+ * Tests of deploy/systemd. systemd itself analyzes the unit. The service is then started as
+ * docs/operations/deployment.md describes, by a fake systemctl that follows the unit except for its sandbox.
  */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'

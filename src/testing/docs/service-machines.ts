@@ -1,7 +1,7 @@
 /**
  * Three simulated machines, n1 to n3, inside the test's sandbox. Each has its own /etc/kvorum, /var/lib and /var/tmp,
- * and the `kvorum` service set up as docs/operations/deployment.md describes. They share a /var/backups that only they can see. The
- * fake ssh does only what the pages need, and passes on no environment variables.
+ * and the `kvorum` service set up as docs/operations/deployment.md describes. They share a /var/backups that only they
+ * can see. The fake ssh does only what the pages need, and passes on no environment variables.
  */
 import { SYSTEMCTL } from './systemctl.ts'
 
