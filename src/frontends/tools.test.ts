@@ -428,7 +428,7 @@ describe('the others', () => {
 
   test('other types, functions and replication are refused with a reason, and break a MULTI', async () => {
     const client = await fixture.client()
-    assert.match(await client.replies('PFADD a b'), /^-ERR PFADD is not supported yet: COMMAND LIST/)
+    assert.match(await client.replies('PFADD a b'), /^-ERR PFADD is not supported yet: use COMMAND LIST/)
     assert.match(
       await client.replies('FCALL x 0'),
       /^-ERR FCALL is not supported yet: send the script with EVAL/,

@@ -36,8 +36,8 @@ test('what is no limit is refused in words of Redis, and so is a client without 
     ['normal x 0 0', /^Error in hard, soft/],
     ['normal 1 -1 0', /^Error in hard, soft/],
     ['normal 1 0 1.5', /^Error in hard, soft/],
-    ['normal 0 0 0', /bounded/],
-    [`pubsub ${limits.replyQueueBytesMax + 1} 0 0`, /bounded/],
+    ['normal 0 0 0', /hard limit must be between/],
+    [`pubsub ${limits.replyQueueBytesMax + 1} 0 0`, /hard limit must be between/],
     ['slave 256mb 64mb 60', /replica class does not apply/],
   ] as const) {
     assert.match(String(parseOutputLimits(text)), why, text)

@@ -368,7 +368,7 @@ const values: readonly Case[] = [
   {
     name: 'an unknown parameter',
     bytes: get('/v1/kv/a?ttl=5'),
-    expected: says('BAD_REQUEST', 'a parameter is'),
+    expected: says('BAD_REQUEST', 'a parameter name is'),
   },
   {
     name: 'a parameter twice',
