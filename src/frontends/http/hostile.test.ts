@@ -1,6 +1,6 @@
 /**
- * Tests of hostile and malformed HTTP requests: each gets its documented response (docs/guides/http-api.md), and affects only its
- * own connection.
+ * Tests of hostile and malformed HTTP requests: each gets its documented response (docs/guides/http-api.md), and
+ * affects only its own connection.
  */
 import assert from 'node:assert/strict'
 import type { Socket } from 'node:net'

@@ -131,7 +131,10 @@ describe('MULTI and EXEC', () => {
     const count = limits.multiCommands
     client.send(`MULTI\r\n${'INCR n\r\n'.repeat(count)}INCR n\r\nEXEC\r\n`)
     const reply = await client.takeUntil('errors.\r\n')
-    assert.match(reply, /-ERR request is larger than the limit: a transaction may contain at most 10000 commands and \d+ bytes\r\n-EXECABORT/)
+    assert.match(
+      reply,
+      /-ERR request is larger than the limit: a transaction may contain at most 10000 commands and \d+ bytes\r\n-EXECABORT/,
+    )
     assert.equal(executor.seen.length, 0)
     client.send(`MULTI\r\n${'INCR n\r\n'.repeat(count)}EXEC\r\n`)
     await client.takeUntil(`:${count}\r\n`)

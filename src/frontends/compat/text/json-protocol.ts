@@ -1,6 +1,6 @@
 /**
- * The line protocol of KV-Store (docs/migration/primary-secondary.md). SET, GET and DELETE are answered in JSON, and only
- * by the primary, which is the leader while it has a majority. Values are stored as sent and shown as JSON.
+ * The line protocol of KV-Store (docs/migration/primary-secondary.md). SET, GET and DELETE are answered in JSON, and
+ * only by the primary, which is the leader while it has a majority. Values are stored as sent and shown as JSON.
  */
 import type { ExecuteResult, NodeStatus } from '../../../api/execute.ts'
 import { parseJsonObject } from '../../../lib/json.ts'

@@ -1,6 +1,6 @@
 /**
- * The line protocol of simple-kv (docs/migration/simple-kv.md): OK, the value, DELETED, 'Key not found'. Any node accepts
- * any command. Reads are linearizable while a majority is reachable, and otherwise served locally at once.
+ * The line protocol of simple-kv (docs/migration/simple-kv.md): OK, the value, DELETED, 'Key not found'. Any node
+ * accepts any command. Reads are linearizable while a majority is reachable, and otherwise served locally at once.
  */
 import type { Consistency, ExecuteResult } from '../../../api/execute.ts'
 import type { Listing, ListingEntry, ListingPage } from '../../../api/listing.ts'
