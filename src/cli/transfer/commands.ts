@@ -73,11 +73,7 @@ function addImportCommand(program: Command): void {
         DATE_ORDERS,
       ),
     )
-    .option('--follow', 'Redis: after the initial copy, keep applying changes until Ctrl-C.')
-    .option('--scan', 'Redis: read the keys with SCAN instead of requesting a snapshot.')
-    .option('--source-cacert <FILE>', 'Redis: CA certificate for verifying the source (PEM).')
-    .option('--source-cert <FILE>', 'Redis: client certificate to present to the source (PEM).')
-    .option('--source-key <FILE>', 'Redis: private key of the client certificate (PEM).')
+  withRedisSourceOptions(command)
   withExamples(command, [
     'kvorum import keys.csv                                  columns: key, value, ttl (optional)',
     'kvorum import items.csv --table shop.items --dry-run    list every error with its line number',
@@ -85,6 +81,15 @@ function addImportCommand(program: Command): void {
     'kvorum import dump.rdb',
     'kvorum import redis://old:6379 --follow                 password in KVORUM_SOURCE_PASSWORD',
   ])
+}
+
+function withRedisSourceOptions(command: Command): Command {
+  return command
+    .option('--follow', 'Redis: after the initial copy, keep applying changes until Ctrl-C.')
+    .option('--scan', 'Redis: read the keys with SCAN instead of requesting a snapshot.')
+    .option('--source-cacert <FILE>', 'Redis: CA certificate for verifying the source (PEM).')
+    .option('--source-cert <FILE>', 'Redis: client certificate to present to the source (PEM).')
+    .option('--source-key <FILE>', 'Redis: private key of the client certificate (PEM).')
 }
 
 function addExportCommand(program: Command): void {
