@@ -1,11 +1,11 @@
 /**
- * Tests of the install commands in README.md. They use a repository with this one's package.json, scripts and bin/, but
- * one-line sources and no dependencies, so npm needs no registry and the build is fast.
+ * Tests of the packed package, and of the install commands in README.md. Those commands use a repository with this
+ * one's package.json, scripts and bin/, but one-line sources and no dependencies, so npm needs no registry.
  */
 
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, test } from 'node:test'
 import { blocksOfPage } from '../testing/docs/code-blocks.ts'
@@ -79,6 +79,33 @@ describe('npm installs the program', { skip: lacksExecutables('npm', 'git') ?? f
     assert.notEqual(status, 0)
     assert.match(stderr, /npm pack, then npm install -g/)
   })
+})
+
+test('the real package runs with only the files that it ships', {
+  skip: lacksExecutables('npm', 'tar') ?? false,
+}, () => {
+  const project = testDirectory()
+  const modules = join(project, 'node_modules')
+  const run = (command: string, ...args: string[]) =>
+    execFileSync(command, args, {
+      cwd: project,
+      env: withoutNpm(process.env),
+      encoding: 'utf8',
+      stdio: 'pipe',
+    })
+  run('npm', 'pack', '--ignore-scripts', '--offline', root)
+  mkdirSync(join(modules, 'kvorum'), { recursive: true })
+  run('tar', '-xzf', `kvorum-${version}.tgz`, '-C', join(modules, 'kvorum'), '--strip-components=1')
+  for (const name of Object.keys(manifest.dependencies)) {
+    mkdirSync(dirname(join(modules, name)), { recursive: true })
+    symlinkSync(join(root, 'node_modules', name), join(modules, name))
+  }
+  assert.equal(run(process.execPath, join(modules, 'kvorum/bin/kvorum.js'), '--version').trim(), version)
+  const imports = Object.keys(manifest.exports)
+    .filter((entry) => !entry.endsWith('.json'))
+    .map((entry) => `import 'kvorum${entry.slice(1)}'`)
+  for (const condition of ['node', 'browser'])
+    run(process.execPath, `--conditions=${condition}`, '--input-type=module', '-e', imports.join('\n'))
 })
 
 test('types are found without "exports", too, as moduleResolution node10 looks for them', () => {
