@@ -81,7 +81,7 @@ test('every damage is told of, with what it means and what to do', async () => {
   for (const name of tables.slice(0, 2))
     assert.match(
       stdout,
-      new RegExp(`✗ store/${name} at offset 0: block checksum\n +this node has lost keys or rows`),
+      new RegExp(`✗ store/${name} at offset 0: block checksum mismatch\n +this node has lost keys or rows`),
     )
   assert.match(stdout, /kvorum restore BACKUP --data NEW-DIR/)
   assert.match(stderr, /Found problems in 1 of 1 data directories/)
@@ -142,7 +142,7 @@ test('a cluster’s folder: each node by itself; names in files stay text, a new
   writeFileSync(join(directory, 'n2', 'IDENTITY'), JSON.stringify(newer))
   const { status, stdout, stderr } = await inspect(directory)
   assert.equal(status, 1)
-  assert.match(stdout, /n1: a node\n/)
+  assert.match(stdout, /n1: unknown node\n/)
   assert.match(stdout, /✗ IDENTITY at offset 0: its checksum does not match/)
   assert.match(stdout, /✗ IDENTITY at offset 0: unknown format version 3\n.*no data is lost/)
   assert.ok(!stdout.includes('\u001b'))

@@ -105,7 +105,7 @@ test('every damage is told, and what it means', async () => {
   const { status, stdout, stderr } = await backup('verify', 'plain')
   assert.equal(status, 1)
   for (const path of tables)
-    assert.ok(stdout.includes(`✗ ${path} at offset 0: block checksum; needed by 2026`), stdout)
+    assert.ok(stdout.includes(`✗ ${path} at offset 0: block checksum mismatch; needed by 2026`), stdout)
   assert.match(stderr, /^Found 2 problems; 2 of 2 backups cannot be restored/)
   const json = await backup('verify', 'plain', '--json')
   assert.equal(json.status, 1)

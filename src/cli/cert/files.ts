@@ -87,7 +87,7 @@ export function loadCa(folder: string): CertificateIssuer {
   if (!cert.checkPrivateKey(createPrivateKey(key))) {
     throw new CliError(
       exitCodes.failed,
-      `The key in ${paths.key} does not belong to the certificate in ${paths.cert}`,
+      `The key in ${paths.key} does not match the certificate in ${paths.cert}`,
     )
   }
   return { name, key }
