@@ -49,7 +49,7 @@ export function findImpersonatedUsers(
     accounts.read(name, options, (account, error) => {
       if (error !== null) return done(targets, clusterError(error))
       // The next user with this name will have a different set of rows.
-      if (account !== null && account.droppedMs > 0) return fail(name, 'the user was dropped')
+      if (account !== null && account.droppedMs > 0) return fail(name, 'was dropped')
       const owner = account === null ? name : ownerOf(account)
       targets.set(name, { owner, role: account?.role ?? 'user', account })
       steps.next()

@@ -68,7 +68,7 @@ test('what streams cannot do is refused by name', async () => {
     "CREATE STREAM TABLE s (id INT) WITH (TTL_SECONDS = 1, FLUSH_POLICY = 'rows:5')": /FLUSH_POLICY is not/,
     'CREATE STREAM TABLE s (id INT) WITH (TTL_SECONDS = 1, DELETED_RETENTION_HOURS = 5)':
       /DELETED_RETENTION_HOURS is not/,
-    'ALTER TABLE t SET TBLPROPERTIES (TTL_SECONDS = 0)': /must be 1 to/,
+    'ALTER TABLE t SET TBLPROPERTIES (TTL_SECONDS = 0)': /must be between 1 and/,
   }
   for (const [text, expected] of Object.entries(refused)) {
     await assert.rejects(node.rows(text), (error) => {

@@ -39,9 +39,12 @@ describe('kalam-cli', () => {
     }
     assert.match(
       (await refused('--save-credentials')).stderr,
-      /no --save-credentials here.*\n {2}try: KVORUM_PASS/,
+      /--save-credentials is not supported.*\n {2}try: use KVORUM_PASS/,
     )
-    assert.match((await refused('--topic', 'a.t', '--consume')).stderr, /no --consume here: topics/)
+    assert.match(
+      (await refused('--topic', 'a.t', '--consume')).stderr,
+      /--consume is not supported: Kvorum has no topics/,
+    )
     assert.match((await refused('--instance', 'prod')).stderr, /Unknown instance 'prod'/)
     assert.match((await refused('--fast-timeouts', '--relaxed-timeouts')).stderr, /cannot be used with/)
   })
@@ -62,7 +65,7 @@ describe('kalam-cli', () => {
     writeFileSync(settings, `${server}[auth]\njwt_token = "secret"\n[ui]\nformat = "csv"\n`)
     const { status, stdout, stderr } = await run(['-v'], {})
     assert.deepEqual([status, stdout], [0, 'id\n7\n'])
-    assert.match(stderr, /^settings of \S+config\.toml, without server\.http_version\n/)
+    assert.match(stderr, /^Using settings from \S+config\.toml \(ignored: server\.http_version\)\n/)
     assert.match((await run(['--json'], {})).stdout, /^\{"status"/)
     assert.equal((await run(['--password', 'wrong'], {})).status, 5)
     const nobody = `http://127.0.0.1:${await freePorts(1)}`
@@ -110,7 +113,7 @@ describe('kalam-cli', () => {
   test('a file that cannot be used is named without what it says', async () => {
     assert.match(
       (await run(['--config', join(home, 'none')])).stderr,
-      /Cannot read \S+none: there is no such file/,
+      /Cannot read \S+none: the file does not exist/,
     )
     writeFileSync(settings, '[auth]\njwt_token = 12345\n')
     const { status, stderr } = await run(['--config', '~/.kalam/config.toml'])

@@ -38,7 +38,7 @@ test('\\subscribe shows rows and changes until it is ended, and goes on at anoth
   // The name is only known to a node that had the subscription at the time.
   assert.match(gone, /^delete {2}id=1(?: {2}name=a)?$/)
   assert(session.cancel())
-  assert.match((await ended).message, /^Cancelled/)
+  assert.match((await ended).message, /^Canceled/)
   const wrong = new LiveQueryFollower(session, { sql: 'SELECT 1' }, showJson, () => {}).run()
   await assert.rejects(wrong, /a live query must have the form SELECT/)
   session.close()

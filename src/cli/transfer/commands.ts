@@ -54,6 +54,19 @@ function addImportCommand(program: Command): void {
     .option('--key-column <name>', 'Column that contains the keys. Default: key.')
     .option('--value-column <name>', 'Column that contains the values. Default: value.')
     .option('--key-prefix <text>', 'Add this prefix to every key.')
+  withTextFileOptions(command)
+  withRedisSourceOptions(command)
+  withExamples(command, [
+    'kvorum import keys.csv                                  columns: key, value, ttl (optional)',
+    'kvorum import items.csv --table shop.items --dry-run    list every error with its line number',
+    'kvorum import items.parquet --table shop.items --create',
+    'kvorum import dump.rdb',
+    'kvorum import redis://old:6379 --follow                 password in KVORUM_SOURCE_PASSWORD',
+  ])
+}
+
+function withTextFileOptions(command: Command): Command {
+  return command
     .option('--no-header', 'CSV: treat the first line as data, not as a header.')
     .option(
       '--header-line <number>',
@@ -73,14 +86,6 @@ function addImportCommand(program: Command): void {
         DATE_ORDERS,
       ),
     )
-  withRedisSourceOptions(command)
-  withExamples(command, [
-    'kvorum import keys.csv                                  columns: key, value, ttl (optional)',
-    'kvorum import items.csv --table shop.items --dry-run    list every error with its line number',
-    'kvorum import items.parquet --table shop.items --create',
-    'kvorum import dump.rdb',
-    'kvorum import redis://old:6379 --follow                 password in KVORUM_SOURCE_PASSWORD',
-  ])
 }
 
 function withRedisSourceOptions(command: Command): Command {

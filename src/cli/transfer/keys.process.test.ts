@@ -175,7 +175,7 @@ describe('an import of keys', () => {
 
   test('stops at the first error, with all in front of it written, and goes on there', async () => {
     const first = await bench.import(bench.write('bad.csv', BAD))
-    assert.deepEqual(errorsOf(first), ['3: ttl is "soon"'])
+    assert.deepEqual(errorsOf(first), ['3: invalid ttl "soon"'])
     assert.deepEqual([first.stopped?.resume_at, first.exit_status, await size()], [3, 1, 1])
     const rest = await bench.import(bench.path('bad.csv'), { resumeAt: 4, maxErrors: 1 })
     assert.deepEqual([errorsOf(rest), rest.stopped, rest.exit_status], [['5: the key is missing'], null, 1])
@@ -187,7 +187,7 @@ describe('an import of keys', () => {
     await node.command('SET', 'c', 'old')
     const summary = await bench.import(bench.write('bad.csv', BAD), { dryRun: true, onConflict: 'error' })
     assert.deepEqual(errorsOf(summary), [
-      '3: ttl is "soon"',
+      '3: invalid ttl "soon"',
       '4: key "c" already exists',
       '5: the key is missing',
     ])
@@ -264,7 +264,7 @@ describe('an import of keys', () => {
       input: 'key,value,ttl\nx,1,\ny,2,\x1b[2J',
     })
     assert.equal(status, 1)
-    assert.match(stderr, /^error: stdin:3: ttl is "\\x1b\[2J"\n {2}try: /)
+    assert.match(stderr, /^error: stdin:3: invalid ttl "\\x1b\[2J"\n {2}try: /)
     assert.match(stdout, /Everything before line 3 was imported\. To continue from there/)
   })
 })

@@ -156,9 +156,9 @@ describe('an import of rows', () => {
       'id;price;day\n1;;\n2;1,5;\n3;1.234;\n4;;01/02/2024\n5;-1;\n;;2024-01-01\n6;2;2024-01-01\n'
     assert.deepEqual(await load('items.csv', content, { dryRun: true }), [
       "2: Primary key violation: value '1' already exists in column 'id'",
-      '3: column price: "1,5" is no DOUBLE',
-      '4: column price: "1.234" may be 1.234 or 1234',
-      '5: column day: "01/02/2024" is no DATE',
+      '3: column price: "1,5" is not a valid DOUBLE',
+      '4: column price: "1.234" is ambiguous: it could be 1.234 or 1234',
+      '5: column day: "01/02/2024" is not a valid DATE',
       "6: CHECK constraint violation: a row of 'items' violates 'items_price_check'",
       '7: column id is NOT NULL but has no value',
     ])
@@ -222,7 +222,7 @@ describe('an import of rows', () => {
     const errors = (await Readable.from(rows).toArray()).flat().filter((row) => row instanceof BadInput)
     assert.match(
       errors.map(({ position, message }) => `${position}: ${message}`).join(),
-      /^3: column n: "007" is no BIGINT[^,]*$/,
+      /^3: column n: "007" does not fit BIGINT, the type inferred from the first rows$/,
     )
   })
 

@@ -40,8 +40,8 @@ test('users are made, changed and dropped in the words of KalamDB', async () => 
 test('mistakes are named', async () => {
   const sql = new SqlNode()
   const expected = {
-    'CREATE USER ann': /PASSWORD .* is missing/,
-    "CREATE USER ann PASSWORD ''": /not empty/,
+    'CREATE USER ann': /PASSWORD .* is required/,
+    "CREATE USER ann PASSWORD ''": /must not be empty/,
     "CREATE USER ann PASSWORD 'x' ROLE king": /Unknown role 'king'/,
     "CREATE USER 'a b' PASSWORD 'x'": /cannot contain spaces/,
     "CREATE USER root PASSWORD 'x'": /--password/,
@@ -73,7 +73,7 @@ test('who may change whom', async () => {
     'DBA cannot grant System role',
   )
   for (const text of ['DROP USER sys', "ALTER USER sys SET PASSWORD 'y'"])
-    assert.equal(await sql.message(text, dan), 'DBA cannot change users of System role')
+    assert.equal(await sql.message(text, dan), 'DBA cannot change users with the System role')
 })
 
 test('whoever gets a dropped name is somebody else', async () => {

@@ -330,7 +330,7 @@ describe('what there is', () => {
     assert.deepEqual(await node.rows('SHOW timezone'), [['UTC']])
     await expect(node, {
       "SET timezone = 'UTC'": 'SET',
-      "SET timezone = 'Europe/Vienna'": 'timezone is always UTC',
+      "SET timezone = 'Europe/Vienna'": 'timezone cannot be changed; it is always UTC',
       'SHOW nonsense': 'unrecognized setting "nonsense"',
       'SHOW constructor': 'unrecognized setting "constructor"',
       'DESCRIBE nothing': "Table 'nothing' not found in namespace 'default'",

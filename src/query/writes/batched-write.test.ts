@@ -108,7 +108,7 @@ test('what cannot be done in steps is refused by name', async () => {
     String(await run(node, `${WIDE}BEGIN; DELETE FROM plain.t; COMMIT`)),
     /^the statement would change/,
   )
-  assert.match(String(await run(node, "SET wide_statements = 'yes'")), /is 'refuse' or 'batches'$/)
+  assert.match(String(await run(node, "SET wide_statements = 'yes'")), /must be 'refuse' or 'batches'$/)
   assert.deepEqual(await node.rows(`${WIDE}SHOW wide_statements`), [['batches']])
   assert.deepEqual(await node.rows('SELECT COUNT(*) FROM plain.t'), [[ROWS]])
 })

@@ -162,7 +162,7 @@ test('a transaction sees what it did, and does all of it or nothing', async () =
   const counting = "BEGIN; DELETE FROM people; INSERT INTO people SELECT COUNT(*), 'n', 1 FROM people; COMMIT"
   assert.match(
     String(await run(node, counting)),
-    /error: Computing rows .* cannot run inside a transaction block/,
+    /error: INSERT … SELECT from .* already changed cannot run inside a transaction block/,
   )
   const open = "BEGIN; INSERT INTO people VALUES (3, 'Carol', 1)"
   assert.deepEqual(await run(node, open), [
