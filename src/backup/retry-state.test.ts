@@ -21,6 +21,7 @@ class Fixture {
       maxPauseMs: longestMs,
       failed: 'failed',
       works: 'works',
+      task: 'backup',
     })
   }
 

@@ -71,13 +71,13 @@ describe('what cannot be used is told by its file, and by what it is', () => {
     const der = authority.write('n1.der', new X509Certificate(cert).raw)
     assert.equal(
       refused({ key: der }),
-      `There is no private key in PEM form in ${der} (--tls-key): it is a certificate in DER form. ` +
+      `No private key in PEM format found in ${der} (--tls-key): it is a certificate in DER format. ` +
         `Convert it: openssl x509 -inform der -in ${der} -out ${der}.pem`,
     )
     const derKey = authority.write('key.der', open.export({ type: 'pkcs8', format: 'der' }))
     assert.match(
       refused({ key: derKey }),
-      /key\.der \(--tls-key\): it is a private key in DER form.*openssl pkey/,
+      /key\.der \(--tls-key\): it is a private key in DER format.*openssl pkey/,
     )
     const container = authority.write('n1.pfx', Buffer.from('3082010002010330820100', 'hex'))
     assert.match(refused({ cert: container }), /PKCS#12.*openssl pkcs12 -nokeys/)

@@ -157,7 +157,7 @@ describe('--cluster dns:NAME', () => {
     )
     const listed = { ...found, cluster: 'a:9090,b:9090,c:9090' }
     assert.match(resolve(listed).warnings.join(), /--expect is ignored without --cluster dns:NAME/)
-    assert.match(resolve({ ...found, host: '127.0.0.1' }).warnings.join(), /listens on 127\.0\.0\.1 only/)
+    assert.match(resolve({ ...found, host: '127.0.0.1' }).warnings.join(), /listens only on 127\.0\.0\.1/)
   })
 
   test('is one name; a host may be called dns', () => {

@@ -92,7 +92,7 @@ describe('the configuration file', () => {
     assert.match(found, /Invalid value '70000' for redis_port \(k\.toml:2\): expected a port/)
     assert.match(found, /Unknown setting KVORUM_HTTP_PORT \(k\.toml:3\) \(did you mean http_port\?\)/)
     assert.match(found, /Unknown setting Host_ \(k\.toml:4\) \(did you mean host\?\)/)
-    assert.match(found, /servers \(k\.toml:5\): there is no such section; settings stand above/)
+    assert.match(found, /servers \(k\.toml:5\): unknown section; settings belong above/)
   })
 
   test('[backup] has its settings in a table, above all others or below them', () => {
@@ -132,7 +132,7 @@ describe('the configuration file', () => {
 
   test('a setting below [cluster] is no member, and its value is not told', () => {
     const members = '[cluster]\nnode1 = "10.0.0.1:9090"\n'
-    assert.match(problems(`${members}password = "hunter2"\n`).join(), /password stands below \[cluster\]/)
+    assert.match(problems(`${members}password = "hunter2"\n`).join(), /password is inside the \[cluster\]/)
     assert.doesNotMatch(problems(`${members}password = "hunter2"\n`).join(), /hunter2/)
     const misspelled = problems(`${members}pasword = "hunter2"\n`).join()
     assert.match(misspelled, /^Cannot use cluster \(k\.toml:1\): expected "host:port" for pasword$/)

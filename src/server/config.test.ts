@@ -115,7 +115,7 @@ describe('resolveConfig', () => {
     }
     assert.match(
       problems({ flags: { cluster: 'n2=h:1' } }),
-      /names n2 but not this node: add node1=host:port/,
+      /lists n2 but not this node: add node1=host:port/,
     )
   })
 

@@ -220,7 +220,7 @@ test('R8: who is refused, and why', () => {
   const cases: [Partial<Hello> & { name: string }, string, string | null][] = [
     [{ name: 'node2', clusterId: 'A' }, 'node2', null],
     [{ name: 'node2', clusterId: '' }, '', null],
-    [{ name: 'node2', clusterId: 'B' }, '', 'other cluster: node1 belongs to A, node2 to B'],
+    [{ name: 'node2', clusterId: 'B' }, '', 'different cluster: node1 belongs to A, node2 to B'],
     [{ name: 'node3' }, 'node2', 'expected node2, found node3'],
     [{ name: 'node1', bootId: 'another' }, '', 'two nodes are named node1'],
     [{ name: 'node9', bootId: own.bootId }, '', 'node1 reached itself'],

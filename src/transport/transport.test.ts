@@ -348,7 +348,7 @@ test('R8: nodes of different clusters refuse each other, from the start or after
   world.world.runUntil(() => !one.reaches(two) && !two.reaches(one), 'parted')
   world.world.runFor(10_000)
   assert.ok(!one.reaches(two) && !two.reaches(one))
-  const reason = 'other cluster: node2 belongs to B, node1 to A'
+  const reason = 'different cluster: node2 belongs to B, node1 to A'
   assert.ok(two.refusals.includes(reason) || two.refusals.some((text) => text.includes('node1 belongs to A')))
   assert.ok(one.refusals.length > 0 && one.refusals.length < 10, one.refusals.join('\n'))
   assert.deepEqual([one.controlLost, two.controlLost], [[], []])

@@ -398,7 +398,7 @@ test('R8: a --cluster list is compared with the configuration', () => {
   const removed = compareClusterFlag(listOf(...three), members, member('node1', 'wiped'))
   assert.match(
     removed.refusal ?? '',
-    /not a member .*empty its data .*'kvorum node replace node1 node1 HOST:PORT'/,
+    /no longer a member .*empty its data .*'kvorum node replace node1 node1 HOST:PORT'/,
   )
   const gone = compareClusterFlag(listOf(...three), [member('node2'), member('node3')], self)
   assert.match(gone.refusal ?? '', /'kvorum node add node1 HOST:PORT'/)

@@ -313,6 +313,6 @@ test('a join that cannot begin ends after a minute, and says why', () => {
   )
   assert.match(
     ends({ name: 'node3', peerId: 3, clusterId: 'cluster', engineLevel: 1 }),
-    /: it runs with the data/,
+    /: it is still running with its old data/,
   )
 })

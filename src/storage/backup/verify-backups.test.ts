@@ -67,8 +67,8 @@ test('each damaged block and part of a table is told, with the backups that need
   destination.disk.flipBit(path, layout.filterOffset)
   const found = destination.verify()
   assert.deepEqual(locations(found), [
-    `${layout.filterOffset} filter checksum`,
-    ...blocks.map((block) => `${index.offset(block)} block checksum`),
+    `${layout.filterOffset} filter checksum mismatch`,
+    ...blocks.map((block) => `${index.offset(block)} block checksum mismatch`),
   ])
   for (const { file, backups } of found.damages) {
     assert.equal(file, path)
@@ -76,7 +76,7 @@ test('each damaged block and part of a table is told, with the backups that need
   }
   destination.disk.flipBit(path, layout.indexOffset + 5)
   assert.deepEqual(locations(destination.verify()), [
-    `${layout.filterOffset} filter checksum`,
+    `${layout.filterOffset} filter checksum mismatch`,
     `${layout.indexOffset} index checksum`,
   ])
   destination.disk.flipBit(path, table.size - FOOTER_SIZE + 17)

@@ -100,7 +100,7 @@ test('runs give the value of the last start at or before an index', () => {
     [5, 6, 8].map((index) => runs.at(index)),
     [1, 9, 9],
   )
-  assert.throws(() => runs.set(8, 2), /grow/)
+  assert.throws(() => runs.set(8, 2), /must increase/)
   runs.dropBefore(6)
   assert.deepEqual(
     [5, 6].map((index) => runs.at(index)),

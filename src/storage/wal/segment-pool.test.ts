@@ -162,7 +162,7 @@ test('a segment that is being read is kept until the read is done', () => {
   group.compact(60)
   fixture.settle()
   fixture.world.runUntil(() => error !== undefined)
-  assert.match(String(error), /is gone/)
+  assert.match(String(error), /has been compacted/)
   assert.deepEqual(fixture.fatals, [])
   fixture.world.runFor(5000)
   assert(fixture.log.status().segments <= 5)
