@@ -136,7 +136,7 @@ describe('the configuration file', () => {
     assert.doesNotMatch(problems(`${members}password = "hunter2"\n`).join(), /hunter2/)
     const misspelled = problems(`${members}pasword = "hunter2"\n`).join()
     assert.match(misspelled, /^Cannot use cluster \(k\.toml:1\): expected "host:port" for pasword$/)
-    assert.match(problems(`${members}advertise_http = "db1:8080"\n`).join(), /advertise_http stands below/)
+    assert.match(problems(`${members}advertise_http = "db1:8080"\n`).join(), /advertise_http is inside the/)
     const { config } = resolve('node_id = "data"\n[cluster]\ndata = "10.0.0.1:9090"\n')
     assert.equal(config.cluster[0]?.name, 'data', 'a node may be called as a setting')
   })

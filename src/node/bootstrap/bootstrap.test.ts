@@ -408,7 +408,7 @@ test('R8: a --cluster list is compared with the configuration', () => {
   const former = [{ name: 'node2' }]
   const alone = compareClusterFlag(listOf(...three), [self], self, former)
   assert.equal(alone.refusal, null)
-  assert.match(alone.warnings.join(), /names node2, node3, which are not members.*'kvorum node add'/)
+  assert.match(alone.warnings.join(), /lists node2, node3, which are not members.*'kvorum node add'/)
   const nameless = [{ name: '', address: 'node2:9090' }]
   assert.equal(compareClusterFlag(nameless, [self], self, former).refusal, null)
 })

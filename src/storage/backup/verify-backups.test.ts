@@ -77,10 +77,10 @@ test('each damaged block and part of a table is told, with the backups that need
   destination.disk.flipBit(path, layout.indexOffset + 5)
   assert.deepEqual(locations(destination.verify()), [
     `${layout.filterOffset} filter checksum mismatch`,
-    `${layout.indexOffset} index checksum`,
+    `${layout.indexOffset} index checksum mismatch`,
   ])
   destination.disk.flipBit(path, table.size - FOOTER_SIZE + 17)
-  assert.deepEqual(locations(destination.verify()), [`${table.size - FOOTER_SIZE} footer checksum`])
+  assert.deepEqual(locations(destination.verify()), [`${table.size - FOOTER_SIZE} footer checksum mismatch`])
 })
 
 test('a table that is cut short, too long, unreadable or gone is told', () => {
