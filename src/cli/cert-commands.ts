@@ -40,7 +40,8 @@ export function addCertCommands(program: Command): void {
     .description('Create a certificate for a node. The name must be its --node-id.')
     .option(
       '--host <HOST,...>',
-      'Host names and IP addresses that are used to connect to the node.',
+      'Host names and IP addresses that are used to connect to the node. The name of the node, localhost, ' +
+        '127.0.0.1, ::1 and the host name of this machine are always included.',
       hostList,
     )
     .option('--renew', 'Replace the certificate, keeping its key and host names.')
@@ -49,7 +50,7 @@ export function addCertCommands(program: Command): void {
     .description('Create a certificate for a client.')
     .option('--renew', 'Replace the certificate, keeping its key.')
     .action((name: string, options: Options) => makeClient(name, options))
-  withJson(cert.command('revoke [names...]'), 'the path of the revocation list (crl)')
+  withJson(cert.command('revoke [names...]'), 'Print the path of the revocation list as JSON.')
     .description(
       'Revoke all certificates issued to these names. Without names, write the current revocation list.',
     )
@@ -68,7 +69,7 @@ async function revokeNames(names: readonly string[], options: Pick<Options, 'out
 }
 
 function common(command: Command, days: number): Command {
-  return withJson(command, 'the paths of the files that were written')
+  return withJson(command, 'Print the paths of the new files as JSON.')
     .option('--out <DIR>', 'Directory that holds the CA and its certificates.', DEFAULT_DIRECTORY)
     .option('--days <COUNT>', 'Number of days that the certificate is valid.', wholeNumber(1, DAYS_MAX), days)
 }

@@ -36,7 +36,7 @@ export function addClusterCommands(program: Command): void {
   addRestart(cluster)
   withJson(
     subcommand(cluster, 'stop', 'Stop all nodes. Their data is kept.'),
-    'the nodes that were stopped',
+    'Print the nodes that were stopped as JSON.',
   ).action(({ data }) => withLock(data, () => stopCluster(data)))
   subcommand(
     cluster,
@@ -52,11 +52,11 @@ export function addClusterCommands(program: Command): void {
       'kill <node>',
       'Kill a node with SIGKILL. Give its name or number, such as node2 or 2.',
     ),
-    'the name (killed) and process ID (pid) of the node',
+    'Print the name and process ID of the node as JSON.',
   ).action((node, { data }) => killOne(data, node))
   withJson(
     subcommand(cluster, 'clean', 'Delete the data of a stopped cluster.'),
-    'the directory and the nodes that were removed',
+    'Print the directory and the nodes that were removed as JSON.',
   )
     .option('-y, --yes', 'Do not ask for confirmation.')
     .action(async ({ data, yes }) => {
@@ -123,7 +123,7 @@ function withLaunchOptions(command: Command): Command {
       `${flag} <PORT>`,
       `${what} of node1 (default: ${fallback}). The other nodes use the next ports.`,
     ).argParser(wholeNumber(1, PORT_MAX))
-  return withJson(command, 'the leader, the console URL, and the nodes with their ports')
+  return withJson(command, 'Print the leader, the console URL, and the nodes and their ports as JSON.')
     .argument('[flags...]', 'Flags of kvorum start to pass to every node. Put them after --.')
     .option('--nodes <COUNT>', 'Number of nodes in a new cluster (default: 3).', wholeNumber(1, NODES_MAX))
     .addOption(
@@ -151,7 +151,7 @@ function addLogs(cluster: Command): void {
       const nodes = nodeName === undefined ? layout.nodes : [findNode(layout, nodeName)]
       await showLogs(layout, { nodes, lines, follow: follow === true })
     })
-  withExamples(withJson(logs, 'one log record per line'), [
+  withExamples(withJson(logs, 'Print each log record as one line of JSON.'), [
     'kvorum cluster logs',
     'kvorum cluster logs 2 --follow',
   ])

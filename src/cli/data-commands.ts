@@ -26,7 +26,7 @@ function addGet(program: Command): void {
       if (isJsonOutput()) printResult({ key, ...bytesJson('value', value) })
       else printBytes(value, options.raw === true ? '' : '\n')
     })
-  withExamples(withJson(get, 'the fields key and value (or value_base64)'), [
+  withExamples(withJson(get, 'Print a JSON object with the fields key and value (or value_base64).'), [
     'kvorum get greeting',
     'kvorum -n node3 get greeting',
     'kvorum get picture --raw > picture.png',
@@ -55,7 +55,7 @@ function addSet(program: Command): void {
       const state = options.nx === true ? 'already exists' : 'does not exist'
       throw new CliError(exitCodes.precondition, `Nothing was written: '${key}' ${state}`)
     })
-  withExamples(withJson(set, 'the fields key and written'), [
+  withExamples(withJson(set, 'Print a JSON object with the fields key and written.'), [
     'kvorum set greeting "hello, world"',
     'kvorum set session:42 data --ttl 3600',
     'kvorum set picture - < picture.png',
@@ -78,7 +78,7 @@ function addDelete(program: Command): void {
       const count = replyText(await sendCommand(targetOf(command), 'DEL', ...keys)) ?? ''
       printResult({ deleted: Number(count) }, count)
     })
-  withExamples(withJson(del, 'the number of deleted keys (deleted)'), [
+  withExamples(withJson(del, 'Print the number of deleted keys as JSON.'), [
     'kvorum del greeting',
     'kvorum del a b c',
   ])

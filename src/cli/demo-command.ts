@@ -27,7 +27,7 @@ export function addDemoCommand(program: Command): void {
       const chosen = ['host', 'port'].some((name) => command.getOptionValueSource(name) === 'cli')
       return runDemo(scene, options, chosen)
     })
-  withExamples(withJson(demo, 'one line for each reply that is checked'), [
+  withExamples(withJson(demo, 'Print each checked reply as one line of JSON.'), [
     'kvorum demo                       run all scenes; starts a temporary cluster when needed',
     'kvorum demo tour                  write, watch a key, kill the leader, and check that nothing is lost',
     'kvorum demo restrictions',

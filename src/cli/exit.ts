@@ -101,6 +101,9 @@ function codeOf(error: unknown, status: number): string {
 }
 
 function messageOf(error: unknown): string {
+  // Redis's text for this case explains HELLO, which the CLI sent and the user did not.
+  if (error instanceof ReplyError && error.message.startsWith('NOAUTH HELLO '))
+    return 'The server requires a password. Set KVORUM_PASSWORD_FILE or KVORUM_PASSWORD'
   if (error instanceof ReplyError) return error.message.replace(/^ERR /, '')
   if (error instanceof KvorumError && error.outcome !== 'none')
     return `${error.message}; ${OUTCOME_TEXTS[error.outcome]}`

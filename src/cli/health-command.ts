@@ -43,7 +43,7 @@ export function addHealthCommand(program: Command): void {
       'HTTP address of the node, as http[s]://host:port (default: from KVORUM_HOST and KVORUM_HTTP_PORT).',
     )
     .action((options: Options) => checkHealth(options))
-  withExamples(withJson(health, 'the fields check, ok and lines (the response of the node)'), [
+  withExamples(withJson(health, 'Print the result and the response of the node as JSON.'), [
     'kvorum health',
     'kvorum health --check leader --http-url http://127.0.0.1:8081',
   ])

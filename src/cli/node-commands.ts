@@ -31,7 +31,7 @@ export function addNodeCommands(program: Command): void {
   addChanges(node)
   const leader = program.command('leader').description('Transfer leadership to another node.')
   withExamples(leader, ['kvorum leader transfer', 'kvorum leader transfer node2'])
-  withJson(leader.command('transfer [node]'), 'the field ok')
+  withJson(leader.command('transfer [node]'), 'Print the result as JSON.')
     .description('Transfer leadership to the given node, or to the most up-to-date follower.')
     .action((to: string | undefined, _options: object, command: Command) =>
       change(command, ['LEADER', 'TRANSFER', ...(to === undefined ? [] : [to])], 'the new leader'),
@@ -103,23 +103,39 @@ function addList(node: Command): void {
 }
 
 function addChanges(node: Command): void {
-  withJson(node.command('add <name> <address>'), 'the field ok')
+  const add = withJson(node.command('add <name> <address>'), 'Print the result as JSON.')
     .description(
-      'Add a node to the cluster. It joins as a learner and becomes a voter once it has caught up.',
+      'Add a node to the cluster. First start the new node with an empty data directory and a --cluster list that ' +
+        'names the existing members and the new node. <address> is its peer address (host:port). The cluster must ' +
+        'have a quorum. The command returns when the node has copied the data and become a voter.',
     )
     .action((name: string, address: string, _options: object, command: Command) =>
       join(command, ['NODE', 'ADD', name, peerAddress(address)], { name, address }),
     )
-  withJson(node.command('remove <name>'), 'the field ok')
-    .description('Remove a member from the cluster. Its data directory is not deleted.')
+  withExamples(add, ['kvorum -u redis://10.0.0.1 node add n4 10.0.0.4:9090'])
+  const remove = withJson(node.command('remove <name>'), 'Print the result as JSON.')
+    .description(
+      'Remove a member from the cluster. The cluster must have a quorum. The data directory of the member is not ' +
+        'deleted. For a failed node, use kvorum node replace instead, which keeps the number of voters.',
+    )
     .action((name: string, _options: object, command: Command) =>
       change(command, ['NODE', 'REMOVE', name], 'a majority of the members'),
     )
-  withJson(node.command('replace <old> <name> <address>'), 'the field ok')
-    .description('Replace a member with a new or wiped node in one step.')
+  withExamples(remove, ['kvorum -u redis://10.0.0.1 node remove n4'])
+  const replace = withJson(node.command('replace <old> <name> <address>'), 'Print the result as JSON.')
+    .description(
+      'Replace the member <old> with a new node. First stop the old node, and start the new one with an empty data ' +
+        'directory and a --cluster list that names the other members and the new node. <name> and <address> are the ' +
+        'name and peer address (host:port) of the new node, and may be the same as before. The cluster must have a ' +
+        'quorum. The command returns when the node has copied the data and become a voter.',
+    )
     .action((old: string, name: string, address: string, _options: object, command: Command) =>
       join(command, ['NODE', 'REPLACE', old, name, peerAddress(address)], { name, address }),
     )
+  withExamples(replace, [
+    'kvorum -u redis://10.0.0.1 node replace n3 n3 10.0.0.3:9090    n3 has lost its data',
+    'kvorum -u redis://10.0.0.1 node replace n3 n4 10.0.0.4:9090    n4 takes over from n3',
+  ])
 }
 
 function peerAddress(text: string): string {

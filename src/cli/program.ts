@@ -24,6 +24,10 @@ import { addStartCommand } from './start-command.ts'
 import { wholeNumber, withExamples } from './subcommand.ts'
 import { addTransferCommands } from './transfer/commands.ts'
 
+const CONNECTION_HELP = `Connecting:
+  Use -u redis://HOST:PORT where redis-cli takes -h and -p.
+  The password is read from the URL, KVORUM_PASSWORD_FILE, KVORUM_PASSWORD or REDISCLI_AUTH, in that order.`
+
 export function buildProgram(): Command {
   const program = new Command('kvorum')
     .description('A durable, replicated key-value database.')
@@ -81,7 +85,7 @@ export function buildProgram(): Command {
   addHealthCommand(program)
   addDemoCommand(program)
   addHelpCommands(program)
-  program.addHelpText('after', `\n${exitStatusHelp()}`)
+  program.addHelpText('after', `\n${CONNECTION_HELP}\n\n${exitStatusHelp()}`)
   return inheritSettings(program)
 }
 

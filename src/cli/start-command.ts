@@ -27,7 +27,7 @@ export function addStartCommand(program: Command): void {
       startNode(json === true ? { logFormat: 'json', ...flags } : flags),
     )
   addSettingOptions(start)
-  withExamples(withJson(start, 'the log, even on a terminal'), [
+  withExamples(withJson(start, 'Write the log as JSON, even on a terminal.'), [
     'kvorum start',
     'kvorum start --data /var/lib/kvorum --redis-port 7000',
     'kvorum start --node-id n1 --host 10.0.0.1 --cluster n1=10.0.0.1:9090,n2=10.0.0.2:9090,n3=10.0.0.3:9090',

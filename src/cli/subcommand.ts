@@ -8,8 +8,8 @@ export function withExamples(command: Command, examples: readonly string[]): Com
 }
 
 /** Adds --json with a description of its output. The flag may also precede the subcommand. */
-export function withJson(command: Command, what: string): Command {
-  return command.option('--json', `Print JSON: ${what}.`)
+export function withJson(command: Command, description: string): Command {
+  return command.option('--json', description)
 }
 
 /** Whether --timeout was given. Without it, commands that wait by design use their own limit or none. */

@@ -33,10 +33,12 @@ export function beginConnection(server: ServerUrl, tls: TlsOptions): PendingSock
   return { socket, readyEvent: 'secureConnect' }
 }
 
+const UNTRUSTED =
+  "the server's certificate is not signed by a trusted CA. Pass the CA certificate with --cacert FILE"
 const REASONS: Readonly<Record<string, string>> = {
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: 'its certificate is not signed by a trusted CA (--cacert)',
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: 'its certificate is not signed by a trusted CA (--cacert)',
-  SELF_SIGNED_CERT_IN_CHAIN: 'its certificate is not signed by a trusted CA (--cacert)',
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNTRUSTED,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNTRUSTED,
+  SELF_SIGNED_CERT_IN_CHAIN: UNTRUSTED,
   CERT_HAS_EXPIRED: 'its certificate has expired',
   ERR_SSL_WRONG_VERSION_NUMBER: 'it does not use TLS on that port',
 }

@@ -250,7 +250,8 @@ export const settings = {
     'confirm-outage-until',
     values.date,
     0,
-    "If all nodes were stopped for more than 366 days, set this to today's date so that the outage counts toward TTLs.",
+    "After an outage of all nodes for more than 366 days, set this to today's date to confirm that the clock is " +
+      'right. Keys whose TTLs ended during the outage then expire.',
   ),
   logLevel: visible('log-level', values.logLevel, 'info', 'Minimum severity of the messages to log.'),
   logFormat: visible(
@@ -293,8 +294,8 @@ export const settings = {
     'memory',
     values.bytes(0, TiB),
     0,
-    'Memory budget of the process, such as its container limit. Caches and buffers without an explicit size are ' +
-      'sized to fit. With 0, each has its default size.',
+    'Memory budget for the runtime, caches and buffers. Set it to at most 75% of the memory of the machine or ' +
+      'container. Caches and buffers without an explicit size are sized to fit. With 0, each has its default size.',
   ),
   watchHistoryBytes: visible(
     'watch-history-bytes',

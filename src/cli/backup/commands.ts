@@ -122,7 +122,7 @@ function addBackupRemove(backup: Command): void {
       const { removeFormer } = await import('./remove-former.ts')
       await removeFormer({ destination, keyFile, former: cluster, isSure: yes, server })
     })
-  withExamples(withJson(remove, 'the cluster and the deleted backups'), [
+  withExamples(withJson(remove, 'Print the cluster ID and the deleted backups as JSON.'), [
     'kvorum -u redis://10.0.0.1 backup remove /backups/orders --cluster 0123abcd',
   ])
 }

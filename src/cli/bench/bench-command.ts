@@ -47,7 +47,7 @@ export function addBenchCommand(program: Command): void {
       const { runBench } = await import('./bench.ts')
       await runBench(targetOf(command), options)
     })
-  withExamples(withJson(bench, 'throughput, latencies and errors'), [
+  withExamples(withJson(bench, 'Print the throughput, latencies and errors as JSON.'), [
     'kvorum bench',
     'kvorum bench --clients 10 --pipeline 16 --reads 0 --requests 100000',
   ])

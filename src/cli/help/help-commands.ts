@@ -17,7 +17,7 @@ export function addHelpCommands(program: Command): void {
       const script = completions[shell](commandTree(program))
       printResult({ shell, script }, script)
     })
-  withExamples(withJson(completion, 'the fields shell and script'), [
+  withExamples(withJson(completion, 'Print a JSON object with the fields shell and script.'), [
     'kvorum completion bash > ~/.local/share/bash-completion/completions/kvorum',
     'kvorum completion fish > ~/.config/fish/completions/kvorum.fish',
   ])
@@ -27,10 +27,11 @@ export function addHelpCommands(program: Command): void {
       'Show help for a subcommand or a Redis command. A name in capitals always means the Redis command.',
     )
     .action((words: string[]) => printHelp(program, words))
-  withExamples(
-    withJson(help, 'the subcommand with its flags and subcommands, or the matching Redis commands'),
-    ['kvorum help cluster start', 'kvorum help HSET', 'kvorum help @list'],
-  )
+  withExamples(withJson(help, 'Print the help as JSON.'), [
+    'kvorum help cluster start',
+    'kvorum help HSET',
+    'kvorum help @list',
+  ])
 }
 
 async function printHelp(program: Command, words: readonly string[]): Promise<void> {

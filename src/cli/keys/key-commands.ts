@@ -26,7 +26,7 @@ function addScan(program: Command): void {
       const { runScan } = await import('./scan.ts')
       await runScan(targetOf(command), { ...options, prefix: prefix ?? '' })
     })
-  withExamples(withJson(scan, 'one key per line, with its type, revision and TTL'), [
+  withExamples(withJson(scan, 'Print each key as one line of JSON, with its type, revision and TTL.'), [
     'kvorum scan user:',
     "kvorum scan --pattern '*:session' --type string --values --limit 10",
     'kvorum scan config/ --values --json',
@@ -47,7 +47,7 @@ function addWatch(program: Command): void {
       const { runWatch } = await import('./watch.ts')
       await runWatch(targetOf(command), { ...options, key })
     })
-  withExamples(withJson(watch, 'one change per line, in the format of /v1/watch'), [
+  withExamples(withJson(watch, 'Print each change as one line of JSON, in the format of /v1/watch.'), [
     'kvorum watch greeting',
     'kvorum watch config/ --prefix --initial',
     'kvorum watch config/ --prefix --after 42-0 --json',
@@ -71,7 +71,7 @@ function addTransaction(program: Command): void {
       const { runTransaction } = await import('./txn.ts')
       await runTransaction(targetOf(command), interactive === true || process.stdin.isTTY === true)
     })
-  withExamples(withJson(txn, 'the response of /v1/txn'), [
+  withExamples(withJson(txn, 'Print the result as JSON, in the format of /v1/txn.'), [
     'kvorum txn',
     `printf 'version("seat") = "0"\\n\\nput seat Ada\\n\\nget seat\\n' | kvorum txn`,
     'kvorum txn --json < transaction.json',

@@ -1,5 +1,6 @@
 /** Cluster-wide checks of `kvorum doctor`. The thresholds match deploy/prometheus/alerts.yml. */
 import { ENGINE_LEVEL } from '../../engine/level.ts'
+import type { Member } from '../../protocol/members.ts'
 import { exitCodeOf, exitCodes } from '../exit.ts'
 import { counted } from '../progress.ts'
 import { shellQuote } from '../shell-quote.ts'
@@ -15,7 +16,7 @@ import {
   unchecked,
   warn,
 } from './findings.ts'
-import { isMaxClientsError, lagOf, leaderOf } from './observer.ts'
+import { isMaxClientsError, lagOf, leaderOf, UNKNOWN_ADDRESS } from './observer.ts'
 
 const LAG_ENTRIES = 10_000
 const DAY_SECONDS = 86_400
@@ -45,8 +46,9 @@ function memberProblem(
   if (status === null) {
     const remedy =
       'Start it with its existing data directory (kill it first if it hangs). ' +
-      `If it is permanently lost, run ${removal(name)}`
-    return fail(`${name} is down: ${failure}`, remedy, 'KvorumDown')
+      `If its data is lost, start it with an empty data directory and run ${replacement(peer.member)}`
+    const state = failure === UNKNOWN_ADDRESS ? 'down or not connected to the cluster' : `down: ${failure}`
+    return fail(`${name} is ${state}`, remedy, 'KvorumDown')
   }
   if (own.length > 0 && !isHeard) {
     const remedy = `Check its log and the network between the peer ports (it uses ${peer.member.peerAddress})`
@@ -204,7 +206,8 @@ const level: DoctorCheck = ({ nodes }) => {
   const levels = nodes.flatMap(({ status }) => (status === null ? [] : (status.engineLevel ?? 0)))
   if (levels.length === 0) return [unchecked('no node responds')]
   const highest = Math.max(...levels)
-  if (highest >= ENGINE_LEVEL) return [pass(`the cluster version is ${highest}`)]
+  if (highest >= ENGINE_LEVEL)
+    return [pass(`the cluster version is ${highest} (the feature set in use, not the release number)`)]
   const remedy =
     'The cluster version rises once all members are running the new release. Upgrade, start or remove the others'
   return [
@@ -256,6 +259,10 @@ const backups: DoctorCheck = ({ nodes, nowMs }) => {
 
 function removal(name: string): string {
   return `kvorum node remove ${shellQuote(name)}`
+}
+
+function replacement({ name, peerAddress }: Member): string {
+  return `kvorum node replace ${[name, name, peerAddress].map((word) => shellQuote(word)).join(' ')}`
 }
 
 function ageText(seconds: number): string {

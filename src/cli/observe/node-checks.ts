@@ -76,7 +76,7 @@ const fsync = perNodeCheck(
     const slow = slowness(node, SYNCS, SYNC_SECONDS.slow)
     return slow === null ? null : warn(`slow log fsyncs: ${slow}`, remedy, 'KvorumSlowLogSync')
   },
-  (nodes) => worstText(nodes, SYNCS),
+  (nodes) => `${worstText(nodes, SYNCS)} (warns if fsyncs repeatedly exceed ${SYNC_SECONDS.slow * 1000} ms)`,
 )
 
 const eventLoop = perNodeCheck(

@@ -17,7 +17,10 @@ export function addObserveCommands(program: Command): void {
       const { runTop } = await import('./top.ts')
       await runTop(withDefaultTimeout(command, DEFAULT_TIMEOUT_MS.top), interval)
     })
-  withExamples(withJson(top, 'one sample'), ['kvorum top', 'kvorum top --interval 5000 --json'])
+  withExamples(withJson(top, 'Print one sample as JSON.'), [
+    'kvorum top',
+    'kvorum top --interval 5000 --json',
+  ])
   const doctor = program
     .command('doctor')
     .description(
@@ -27,7 +30,7 @@ export function addObserveCommands(program: Command): void {
       const { runDoctor } = await import('./doctor.ts')
       await runDoctor(withDefaultTimeout(command, DEFAULT_TIMEOUT_MS.doctor))
     })
-  withExamples(withJson(doctor, 'the fields ok and findings'), [
+  withExamples(withJson(doctor, 'Print a JSON object with the fields ok and findings.'), [
     'kvorum doctor',
     'kvorum -u redis://10.0.0.1 doctor --json',
   ])

@@ -20,6 +20,9 @@ import {
 } from '../target.ts'
 import { MetricsScrape } from './metrics.ts'
 
+/** The failure for a member that has not reported its client address to the queried node. */
+export const UNKNOWN_ADDRESS = 'its client address is unknown'
+
 /** The result of polling one member. */
 export interface MemberSnapshot {
   readonly name: string
@@ -133,7 +136,7 @@ export class ClusterObserver {
     if (open?.closed === false) return open
     const { server, caFile } = this.#first
     const address = member.name === this.#firstStatus.name ? server : resolveAdvertised(redisAddress, server)
-    if (address === null) throw new Error('its client address is unknown')
+    if (address === null) throw new Error(UNKNOWN_ADDRESS)
     const connection = await connectCandidate({ server: { ...server, ...address }, caFile }, this.#target)
     this.#connections.set(member.name, connection)
     return connection

@@ -14,7 +14,7 @@ export function addRedisCommands(program: Command): void {
       const { runCall } = await import('./call.ts')
       await runCall(targetOf(command), words, isTimeoutGiven(command))
     })
-  withExamples(withJson(call, 'the fields type and result, in the format of /v1/command'), [
+  withExamples(withJson(call, 'Print the reply as JSON, in the format of /v1/command.'), [
     'kvorum -- HSET user:1 name Ada',
     'kvorum -n node2 -- LRANGE queue 0 -1',
     'kvorum -- SUBSCRIBE news',
@@ -28,7 +28,7 @@ export function addRedisCommands(program: Command): void {
       const { runShell } = await import('./shell.ts')
       await runShell(targetOf(command))
     })
-  withExamples(withJson(shell, 'one reply per line, with the fields type and result'), [
+  withExamples(withJson(shell, 'Print each reply as one line of JSON, with the fields type and result.'), [
     'kvorum shell',
     'kvorum -n node2 shell',
     'echo "GET greeting" | kvorum shell',

@@ -133,7 +133,8 @@ async function chooseBackup({
   const logEnd = isBackupOnly
     ? await offeredLog(target, chosen)
     : await logAfter(target, chosen, untilMs === null)
-  if (untilMs !== null && untilMs > (logEnd?.toMs ?? head.timeMs)) throw tooLate(target, list, chosen, logEnd)
+  if (untilMs !== null && untilMs > (logEnd?.toMs ?? head.timeMs))
+    throw tooLate(target, list, { chosen, last: logEnd, untilMs })
   if (logEnd === null && !isBackupOnly)
     note('No archived log follows the backup, so later writes are not restored')
   return {
@@ -257,8 +258,7 @@ export function damagedLog(error: CorruptError, backup: string): CliError {
 function tooLate(
   target: BackupTarget,
   { backups }: BackupListing,
-  chosen: StoredBackup,
-  last: ArchiveSummary | null,
+  { chosen, last, untilMs }: { chosen: StoredBackup; last: ArchiveSummary | null; untilMs: number },
 ): Error {
   const later = backups[backups.indexOf(chosen) + 1]
   const file = fileOf(target, chosen)
@@ -273,7 +273,11 @@ function tooLate(
   const nearest =
     last === null ? `restore without --until: ${shellQuote(file)}` : `--until ${exactTime(last.toMs)}`
   const others = later === undefined ? '' : `, or ${shellQuote(fileOf(target, later))}`
-  return usageError(`${what}, and ${next}`, nearest + others)
+  const wait =
+    later === undefined && last !== null
+      ? '\nor, if the cluster is running, wait a minute for newer writes to be archived'
+      : ''
+  return usageError(`Cannot restore to ${exactTime(untilMs)}. ${what}, and ${next}`, nearest + others + wait)
 }
 
 function fileOf(target: BackupTarget, { id }: Pick<StoredBackup, 'id'>): string {

@@ -30,7 +30,7 @@ export function addRecoverCommand(program: Command): void {
       const { recoverNode } = await import('./recover-node.ts')
       await recoverNode(resolve(data), yes, skip)
     })
-  withExamples(withJson(recover, 'the new cluster and its last log entry'), [
+  withExamples(withJson(recover, 'Print the new cluster ID and its last log entry as JSON.'), [
     'kvorum recover --data /var/lib/kvorum/data',
     'kvorum recover --data /var/lib/kvorum/data --skip 4711:3     skip the command that crashes the nodes',
     'kvorum inspect /var/lib/kvorum/data     compare survivors first: choose the last entry with the highest term, then number',

@@ -27,8 +27,8 @@ export function addRestoreCommand(program: Command): void {
     .command('restore <backup>')
     .description(
       'Restore a backup into a new data directory. The node starts as a new cluster, and you then add the other ' +
-        'nodes. <backup> is a backup destination (a directory or s3://BUCKET/PREFIX) to restore its latest state, ' +
-        'or the path of one .backup file.',
+        'nodes. <backup> is a directory, s3://BUCKET/PREFIX or a .backup file. Without --until, a directory or S3 ' +
+        'destination is restored to its latest state, and a .backup file is restored without the archived log.',
     )
     .option('--data <DIR>', 'Data directory to restore into. It must be empty or not exist yet.')
     .option(
@@ -53,7 +53,7 @@ export function addRestoreCommand(program: Command): void {
     )
     .action((backup: string, options: Options, command: Command) => restoreBackup(backup, options, command))
   addMissingOptions(restore)
-  withExamples(withJson(restore, 'what was restored'), [
+  withExamples(withJson(restore, 'Print a summary of the restore as JSON.'), [
     'kvorum restore /backups/orders --data /var/lib/kvorum/data',
     "kvorum restore /backups/orders --data /var/lib/kvorum/data --until '2026-12-24 14:03'",
     'kvorum restore /backups/orders --missing      restore deleted data, for example after an accidental FLUSHALL',

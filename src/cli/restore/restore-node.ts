@@ -29,7 +29,9 @@ export async function restoreNode(request: RestoreRequest, data: string, name: s
   const folder = resolve(data)
   const restored = await restoreDirectories(request, folder, [{ name, folder, peerAddress: '' }])
   printRestored(restored, folder, `node ${restored.names.join()}`)
-  narrate(`To start the node, run: kvorum start --data ${shellQuote(folder)}`)
+  narrate(
+    `To start the node, add its usual settings to this command: kvorum start --data ${shellQuote(folder)}`,
+  )
   narrate(
     'To add another node, start it with an empty data directory and run: kvorum node add NAME HOST:PORT',
   )

@@ -92,7 +92,8 @@ function outsideStatus(bootstrap: Bootstrap, existing: HeardNode): BootstrapStat
     return { state: 'waiting', waitingFor: [], reasons: [reason] }
   }
   const reason =
-    `${where} knows ${name} with a different data directory. Start ${name} with that directory, ` +
+    `${name} is already a member of ${where}, but it joined with a different data directory. ` +
+    `Start ${name} with that directory, ` +
     `or run 'kvorum node replace ${name} ${name} ${address}' against a member to replace it with this node`
   return { state: 'notMember', waitingFor: [], reasons: [reason] }
 }
@@ -195,8 +196,9 @@ function isPresent(heard: HeardNode, nowMs: number): boolean {
   return nowMs - heard.heardMs <= PRESENT_MS
 }
 
+/** A replacement for a lost member also gets here until a member responds, so this must not suggest a bootstrap. */
 function notAnswered(node: ListedNode): string {
-  const remedy = "start it, or bootstrap with fewer nodes and add it later with 'kvorum node add'"
+  const remedy = 'start it if it is not running, or check that its peer port is reachable'
   return `${node.name} at ${node.address} has not responded; ${remedy}`
 }
 

@@ -297,7 +297,7 @@ test('R8: while one is missing nothing forms; it is named with the remedy', () =
     state: 'gathering',
     waitingFor: ['node3'],
     reasons: [
-      "node3 at node3:9090 has not responded; start it, or bootstrap with fewer nodes and add it later with 'kvorum node add'",
+      'node3 at node3:9090 has not responded; start it if it is not running, or check that its peer port is reachable',
     ],
   })
   assert.deepEqual(bootstrapStatus(formation, 60_000).waitingFor, ['node2', 'node3'])
