@@ -151,7 +151,10 @@ describe('SIGHUP', () => {
 /** Every line that the node wrote is a log record with a snake_case `event`. */
 function assertEvents({ output }: NodeProcess): void {
   // The last line may be incomplete, and the test harness adds a line in parentheses when the process ends.
-  const lines = output.split('\n').slice(0, -1)
+  const lines = output
+    .split('\n')
+    .slice(0, -1)
+    .filter((line) => !/^\(\w+ ended: /.test(line))
   const events = lines.map((line) => JSON.parse(line).event)
   for (const [at, event] of events.entries()) assert.match(event ?? '', /^[a-z]+(_[a-z]+)*$/, lines[at])
   for (const event of ['tls_enabled', 'listening', 'node_started', 'console_url']) {

@@ -134,7 +134,7 @@ test('a backup that has gone before is no longer to be read', () => {
   const { random } = on.world
   assert.throws(
     () => on.destination.wait<BackupHold>((done) => holdBackup({ target, clock, random, id, backup }, done)),
-    { code: 'ENOENT', message: new RegExp(`${backupName(id)} was removed`) },
+    { code: 'ENOENT', message: new RegExp(`${backupName(id)} has just been removed`) },
   )
   on.world.runFor(1_000)
   assert.deepEqual(on.marks, [])
