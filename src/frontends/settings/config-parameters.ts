@@ -168,7 +168,7 @@ const parameters: readonly ConfigParameter[] = [
   fixed('min-replicas-max-lag', '10', 'writes always need a majority of the voters'),
   fixed('min-replicas-to-write', '0', 'writes always need a majority of the voters'),
   replicated('notify-keyspace-events', (frontend) => frontend.config.notifyKeyspaceEvents),
-  fixed('pidfile', '', 'Kvorum does not write a PID file'),
+  fixed('pidfile', '', 'the location of the PID file cannot be configured'),
   fixed('port', (frontend) => String(frontend.redisPort)),
   fixed(
     'proto-max-bulk-len',

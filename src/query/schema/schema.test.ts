@@ -174,7 +174,7 @@ describe('CREATE TABLE', () => {
       'ALTER TABLE t ADD COLUMN more INT':
         'too many columns in a table: the maximum is 1000 (limit sqlColumns)',
       [`CREATE NAMESPACE n WITH (note = '${'x'.repeat(limits.sqlOptionBytes)}')`]:
-        'too many options on a namespace: the maximum is 4096 bytes (limit sqlOptionBytes)',
+        'too many bytes in the options of a namespace: the maximum is 4096 (limit sqlOptionBytes)',
     })
   })
 

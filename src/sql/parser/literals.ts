@@ -33,7 +33,7 @@ function digitsOf(text: string): string {
 function bytesOf(text: string, token: number): Buffer {
   const digits = piecesOf(text, 1)
   if (!/^(?:[\da-f]{2})*$/i.test(digits)) {
-    throw new SqlFailure('MALFORMED', ['odd number of hexadecimal digits', digits, ''], token)
+    throw new SqlFailure('MALFORMED', ['expected an even number of hexadecimal digits', digits, ''], token)
   }
   return Buffer.from(digits, 'hex')
 }

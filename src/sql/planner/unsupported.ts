@@ -8,7 +8,7 @@ type ValuesSyntax = Extract<QuerySyntax['body'], { readonly kind: 'values' }>
 const ONE_TABLE = 'a query can read only one table; query each table separately'
 
 const TOPICS = 'use Redis pub/sub channels'
-const LOG = 'every node writes its log to standard error'
+const LOG = 'every node writes its log to standard output'
 /** KalamDB system tables that do not exist here, with a hint for each. */
 const ABSENT: ReadonlyMap<string, string> = new Map([
   ['topics', TOPICS],

@@ -43,8 +43,8 @@ export function namespaceOptions(
   const entries = [...all].sort(([a], [b]) => (a < b ? -1 : 1))
   if (Buffer.byteLength(JSON.stringify(entries)) > limits.sqlOptionBytes) {
     throw new SqlFailure('SCHEMA_LIMIT', [
-      'options on a namespace',
-      `${limits.sqlOptionBytes} bytes`,
+      'bytes in the options of a namespace',
+      `${limits.sqlOptionBytes}`,
       'sqlOptionBytes',
     ])
   }

@@ -280,7 +280,8 @@ export class Machine {
   }
 
   #checkExit(error: Error | null): void {
-    const isRemoval = error !== null && /not (a )?member|no member|not in/i.test(error.message)
+    const isRemoval =
+      error !== null && /no longer a member|not (a )?member|no member|not in/i.test(error.message)
     if (isRemoval && this.removing) return
     const code = errorCode(error)
     // A binary older than the one that wrote the directory refuses it, and the operator upgrades again.

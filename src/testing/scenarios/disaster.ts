@@ -81,7 +81,7 @@ async function staysOut(cluster: TestCluster, former: NodeProcess): Promise<void
   former.start()
   try {
     await until(`${former.name} to be refused`, () =>
-      /refused by the peer: other cluster/.test(former.output),
+      /refused by the peer: different cluster/.test(former.output),
     )
     assert.equal(await former.isReady(), false)
     for (const { name, peers } of await Promise.all(cluster.running.map((node) => node.status())))
