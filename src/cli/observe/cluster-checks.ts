@@ -261,7 +261,7 @@ function removal(name: string): string {
   return `kvorum node remove ${shellQuote(name)}`
 }
 
-function replacement({ name, peerAddress }: Member): string {
+function replacement({ name, peerAddress }: Pick<Member, 'name' | 'peerAddress'>): string {
   return `kvorum node replace ${[name, name, peerAddress].map((word) => shellQuote(word)).join(' ')}`
 }
 
