@@ -117,7 +117,7 @@ describe('kalam-cli', () => {
     )
     writeFileSync(settings, '[auth]\njwt_token = 12345\n')
     const { status, stderr } = await run(['--config', '~/.kalam/config.toml'])
-    assert.deepEqual([status, stderr], [2, `error: Cannot use auth.jwt_token of ${settings}\n`])
+    assert.deepEqual([status, stderr], [2, `error: Invalid value for auth.jwt_token in ${settings}\n`])
   })
 
   test('a server that does not agree to a connection, or falls silent, is given up', async () => {
