@@ -131,7 +131,10 @@ describe('framing', () => {
   })
 
   stablePrimaryTest('a write without the end of its line is not applied, a read is answered', async () => {
-    assert.match(await exchangeLines(primary.options.redisPort, 'SET half valu'), /no end/)
+    assert.match(
+      await exchangeLines(primary.options.redisPort, 'SET half valu'),
+      /does not end with a newline/,
+    )
     assert.match(await exchangeLines(primary.options.redisPort, 'GET half'), /not found/)
   })
 })

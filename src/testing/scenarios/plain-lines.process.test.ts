@@ -111,7 +111,7 @@ describe('framing', () => {
   })
 
   test('a write without the end of its line is not applied', async () => {
-    assert.match(await exchangeLines(port(0), 'SET half valu'), /^Error: .*no end/)
+    assert.match(await exchangeLines(port(0), 'SET half valu'), /^Error: .*does not end with a newline/)
     assert.equal(await ask(0, 'GET half'), 'Key not found')
   })
 
