@@ -146,5 +146,5 @@ test('a cluster’s folder: each node by itself; names in files stay text, a new
   assert.match(stdout, /✗ IDENTITY at offset 0: its checksum does not match/)
   assert.match(stdout, /✗ IDENTITY at offset 0: unknown format version 3\n.*no data is lost/)
   assert.ok(!stdout.includes('\u001b'))
-  assert.match(stderr, /2 of 2 folders/)
+  assert.match(stderr, /2 of 2 data directories/)
 })
