@@ -40,7 +40,7 @@ test('two of three are lost under load: the third goes on with every write that 
     const { host, httpPort } = survivor.options
     const resumed = await httpRequest(httpPort, `/v1/watch?after=${revision}`, { host })
     assert.deepEqual([resumed.status, resumed.json().code], [410, 'COMPACTED'], resumed.text)
-    assert.match(survivor.output, /--cluster names n\d, n\d, which are not members/)
+    assert.match(survivor.output, /--cluster lists n\d, n\d, which are not members/)
 
     for (const node of [leader, other]) node.start()
     await until('the old members to be told', () =>
