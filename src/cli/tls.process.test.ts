@@ -273,7 +273,11 @@ describe('a node that may not join', () => {
   test('R19: with the secret, but a certificate of another member', async () => {
     // The hosts of this certificate are not this machine's.
     const files = authority.make('node', 'x2', ['somebody', '10.9.9.9'])
-    await refusedBy('x2', authority.flags(files), /the certificate of x2 is not that of a node with its name/)
+    await refusedBy(
+      'x2',
+      authority.flags(files),
+      /the certificate of x2 is not a node certificate for its name/,
+    )
   })
 
   test('R19: with the secret, but the certificate of a client', async () => {
