@@ -16,16 +16,18 @@ const program = buildProgram()
 const settings = ['config', ...settingRows().map(([, setting]) => setting.flag)]
 const flagsOf = (command: Command): string[] => command.options.flatMap(({ long }) => long?.slice(2) ?? [])
 
-/** Flags of npm, redis-cli, Prometheus and scripts/cluster.sh that the docs mention. */
+/** Flags of npm, redis-cli, etcdctl, Prometheus and scripts/cluster.sh that the docs mention. */
 const OTHER_FLAGS = [
   'ignore-scripts',
   'engine-strict',
+  'rdb',
   'replica',
   'functions-rdb',
   'hotkeys',
   'eval',
   'ldb',
   'web.listen-address',
+  'from-key',
   'docker',
   'wait',
 ]
