@@ -1,4 +1,13 @@
-/** Serialization of the engine's in-memory state, in a format that every binary at the cluster's version reads (R7). */
+/**
+ * Serialization of the engine's in-memory state, in a format that every binary at the cluster's version reads (R7).
+ * Little-endian. Each named part is written by its own save():
+ *
+ *   u32 state version, u32 cluster version, u64 stamp, wall time (from 5), u64 revision, u8 growth refused,
+ *   databases, deletions, creations (from 4), idempotency keys and settings (from 2), collections (from 6),
+ *   tables (from 7), sessions
+ *
+ * A newer version is refused as too new. Missing or extra bytes mean corruption.
+ */
 
 import { assert } from '../lib/assert.ts'
 import { ByteReader } from '../lib/byte-reader.ts'

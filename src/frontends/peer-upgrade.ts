@@ -1,6 +1,9 @@
 /**
  * Peer connections through a client port (transport/upgrade.ts): reads the upgrade request, accepts it and hands the
  * socket to the transport, whose handshake identifies the peer. Without `acceptPeer`, it is rejected.
+ *
+ * The request is recognized by its first line. A listener for the HTTP server's 'upgrade' event would receive every
+ * request that has an Upgrade header, including those of `curl --http2`.
  */
 import type { Socket } from 'node:net'
 import { setPauseTolerantTimer } from '../lib/pause-tolerant-timer.ts'

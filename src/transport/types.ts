@@ -119,7 +119,10 @@ export interface PeerTraffic {
 export interface Transport {
   /** Replaces the set of peers to stay connected to. An address whose node is unknown (bootstrap) has the name ''. */
   setPeers(peers: readonly DialledPeer[]): void
-  /** Queues a frame until the end of the event-loop iteration. False if there is no connection or its queue is full. */
+  /**
+   * Queues a frame until the end of the event-loop iteration. False if there is no connection or its queue is full.
+   * Large chunks are sent by reference, so the caller must not change them afterward.
+   */
   send(to: PeerId, lane: Lane, type: FrameType, group: number, chunks: readonly Buffer[]): boolean
   /** Sends the queued frames now, for a caller with more work to do in this event-loop iteration. */
   flush(): void

@@ -7,6 +7,9 @@
  *   12 16  random salt            28  8  key fingerprint, which reveals nothing about the key
  *   36  4  CRC-32 of the preceding bytes
  *   40  -  one or more chunks: 64 KiB of the object (less in the last one) and a 16-byte authentication tag
+ *
+ * Keys are derived with HKDF-SHA-256. A chunk's nonce holds its number and whether it is the last, so chunks cannot be
+ * reordered.
  */
 import { createCipheriv, createDecipheriv, hkdfSync } from 'node:crypto'
 import { readU32, writeU32, writeU64 } from '../../lib/bytes.ts'

@@ -16,7 +16,7 @@
  *        -    4  form 2 of hashes, sets and sorted sets: buckets
  *        -    6  load of all buckets (dictionary.ts)
  *        -    6  form 2 of sorted sets, lists and streams: number of the root, 0 = there is no tree
- * (ordered-collection.ts)
+ *                (ordered-collection.ts)
  *        -    4  size of the front end, which follows; then the back end
  */
 import { assert } from '../../../lib/assert.ts'

@@ -1,4 +1,9 @@
-/** Removal marks (C10): rows that record which collections await GC and how far it has progressed. */
+/**
+ * Removal marks (C10): rows that record which collections await GC and how far it has progressed. row-keys.ts has the
+ * key. The value is little-endian, and its layout is final:
+ *
+ *   u48 rows, u8 kind and u48 number of the next row to remove, u8 1 if the hash has field TTLs
+ */
 
 import type { Rows } from '../../state/rows.ts'
 import { readU48, writeU48 } from '../records.ts'
