@@ -62,7 +62,7 @@ describe('KVORUM', () => {
     ])
   })
 
-  test('who says how long it waits for a node hears how much that has, others hear it as a text', async () => {
+  test('a join with WAIT returns its progress as numbers, and one without returns it as an error', async () => {
     const text = learningText('n7', { done: 5, total: 20, unit: 'bytes' })
     const { admin } = executor
     executor.admin = (request, done) => {
@@ -72,7 +72,7 @@ describe('KVORUM', () => {
     requests.length = 0
     await ask(
       ['KVORUM NODE ADD n7 n7:9090 wait 1000', 'KVORUM NODE ADD n7 n7:9090'],
-      `*3\r\n+bytes\r\n:5\r\n:20\r\n-ERR ${text}\r\n`,
+      '*3\r\n+bytes\r\n:5\r\n:20\r\n-ERR n7 is still catching up (5 of 20 bytes) and will finish joining automatically; repeat the request to wait for it\r\n',
     )
     executor.admin = admin
     const request = { kind: 'addNode', name: 'n7', peerAddress: 'n7:9090' }

@@ -1,14 +1,13 @@
 /**
- * What is said about a membership change that is neither done nor refused. Nodes of several versions tell it each other
- * as sentences, and an older one shows them to its client as they are: so they are true as they stand, and never
- * change.
+ * Answers to a membership change that has neither finished nor been refused. Nodes of different versions recognize
+ * these by their text, so the texts must never change. Clients get the wording of explainAnswer().
  */
 
-/** How much of all data a node that joins has. */
+/** The catch-up progress of a joining node. */
 export interface Learning {
   readonly done: number
   readonly total: number
-  /** Files are copied first; then entries follow that came meanwhile. */
+  /** Files are copied first; then the entries that were written meanwhile. */
   readonly unit: 'bytes' | 'entries'
 }
 
@@ -34,7 +33,7 @@ export const NOT_LEADER = 'that node does not lead any more; try again'
 export const LEADS_NO_MORE = 'this node does not lead any more; try again'
 export const LEADER_CHANGED = 'leadership changed during the change; look at the members and try again'
 
-/** Another leader takes the same request, or soon will. */
+/** Answers after which the request can be repeated with the next leader. */
 const LEADERLESS: readonly (string | null)[] = [
   NO_LEADER,
   UNREACHED,
@@ -46,4 +45,22 @@ const LEADERLESS: readonly (string | null)[] = [
 
 export function isLeaderless(answer: string | null): boolean {
   return LEADERLESS.includes(answer)
+}
+
+const EXPLANATIONS = new Map([
+  [LOST, 'the leader failed before it answered; repeat the request, which skips any completed steps'],
+  [NOT_LEADER, 'that node is no longer the leader; try again'],
+  [LEADS_NO_MORE, 'this node is no longer the leader; try again'],
+  [LEADER_CHANGED, "the leader changed during the operation; check 'kvorum node list' and try again"],
+])
+
+/** The text that a client gets for an answer. */
+export function explainAnswer(answer: string): string {
+  return (
+    EXPLANATIONS.get(answer) ??
+    answer.replace(
+      / learns all data: (.*) so far\. It becomes a member by itself; .*/,
+      ' is still catching up ($1) and will finish joining automatically; repeat the request to wait for it',
+    )
+  )
 }

@@ -4,7 +4,7 @@
  */
 import { type AdminRequest, isJoin, type JoinRequest, type NodeStatus } from '../../api/execute.ts'
 import { parseInteger } from '../../protocol/integers.ts'
-import { type Learning, learningIn } from '../../protocol/membership-answers.ts'
+import { explainAnswer, type Learning, learningIn } from '../../protocol/membership-answers.ts'
 import {
   arrayReply,
   errorCodeReply,
@@ -135,7 +135,7 @@ function administer(client: RedisClient, frontend: FrontendContext, request: Adm
   frontend.executor.admin(request, (error) => {
     const learning = wantsProgress ? learningIn(error) : null
     if (learning !== null) answer(learningReply(learning))
-    else answer(error === null ? OK_REPLY : errorReply(`ERR ${error}`))
+    else answer(error === null ? OK_REPLY : errorReply(`ERR ${explainAnswer(error)}`))
   })
   return null
 }

@@ -1,5 +1,7 @@
 /** /v1/cluster: cluster status and membership changes. Any node accepts a change, and the leader performs it. */
+
 import type { AdminRequest, NodeStatus, PeerStatus } from '../../../api/execute.ts'
+import { explainAnswer } from '../../../protocol/membership-answers.ts'
 import { asSeenFrom } from '../../replication.ts'
 import type { HttpCall } from '../call.ts'
 import { ProblemError } from '../problem.ts'
@@ -143,7 +145,7 @@ async function administer(call: HttpCall, request: AdminRequest): Promise<void> 
     ...request,
   })
   const error = await new Promise<string | null>((resolve) => executor.admin(request, resolve))
-  if (error !== null) throw new ProblemError('COMMAND_FAILED', error)
+  if (error !== null) throw new ProblemError('COMMAND_FAILED', explainAnswer(error))
   sendEmpty(call, 204)
 }
 
