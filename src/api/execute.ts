@@ -171,7 +171,7 @@ export interface NodeMetrics extends GroupMetrics {
 }
 
 export interface GroupMetrics {
-  /** The latency of log entries in seconds, by stage (docs/operations/monitoring.md): queued, synced, committed, applied, replied. */
+  /** The latency of log entries in seconds, by stage: queued, synced, committed, applied, replied. */
   readonly stages: Readonly<Record<string, Histogram>>
   /** This node's wall clock minus what the cluster's show, in ms (R12); 0 while that is not known. */
   readonly clockSkewMs: number

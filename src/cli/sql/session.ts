@@ -100,7 +100,7 @@ export class SqlSession {
     } catch {
       // It is reported below, like JSON of another form.
     }
-    const problem = `${this.host} returned status ${status} without a SQL response. Check that it is a Kvorum HTTP port.`
+    const problem = `${this.host} returned status ${status} without a SQL response. Is it Kvorum's HTTP port?`
     // A proxy may have passed the request on.
     if (outcomeOf(null, sql) === 'none') throw new CliError(exitCodes.failed, problem)
     throw new CliError(exitCodes.unknownOutcome, `${problem} The request may or may not have been applied`)

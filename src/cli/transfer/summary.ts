@@ -65,7 +65,8 @@ function stopText({ stopped, dry_run, written, skipped, errors }: ImportSummary)
   const { place: unit, resume_at, unknown_to } = stopped
   if (unit === null) return written > 0 || unknown_to !== null ? ['The import is incomplete.'] : []
   const hasGaps = errors.some((error) => (error[unit] ?? Number.NaN) < (resume_at ?? 0))
-  const before = `Everything before ${unit} ${resume_at} was imported${hasGaps ? ', except for the records with errors' : ''}`
+  const exception = hasGaps ? ', except for the records with errors' : ''
+  const before = `Everything before ${unit} ${resume_at} was imported${exception}`
   if (unknown_to !== null) {
     return [
       `${before}. Records from there to ${unit} ${unknown_to} may or may not have been imported, and later ones were not.`,

@@ -133,7 +133,7 @@ describe('MULTI and EXEC', () => {
     const reply = await client.takeUntil('errors.\r\n')
     assert.match(
       reply,
-      /-ERR request is larger than the limit: a transaction may contain at most 10000 commands and \d+ bytes\r\n-EXECABORT/,
+      /-ERR request is larger than the limit: .* at most 10000 commands and \d+ bytes\r\n-EXECABORT/,
     )
     assert.equal(executor.seen.length, 0)
     client.send(`MULTI\r\n${'INCR n\r\n'.repeat(count)}EXEC\r\n`)

@@ -32,7 +32,8 @@ export function explainRunner(host: QueryHost, reads: SqlReads, plans: SelectPla
     const run = new SelectRun(measured, prepared, frame, reads.memory.open())
     executeSelect(host, reads, run, (outcome) => {
       if (outcome.kind !== 'result') return done(outcome)
-      const summary = `Returned ${rowsText(run.resultRows)}, read ${rowsText(run.read)}, execution time ${workMs.toFixed(3)} ms`
+      const counts = `Returned ${rowsText(run.resultRows)}, read ${rowsText(run.read)}`
+      const summary = `${counts}, execution time ${workMs.toFixed(3)} ms`
       done(explainResult(call, [...lines, summary]))
     })
   }

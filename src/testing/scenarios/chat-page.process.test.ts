@@ -1,4 +1,4 @@
-/** Browser test of the chat in docs/guides/live-queries.md: it sends and shows messages while its node, the leader, is killed. */
+/** Browser test of the chat in docs/guides/live-queries.md: it keeps working when its node is killed. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
