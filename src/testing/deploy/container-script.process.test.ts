@@ -45,8 +45,7 @@ describe('scripts/cluster.sh --docker', () => {
   })
 
   test('goes on with those of deploy/docker where there are any, and says so', async () => {
-    const docker =
-      /^cluster\.sh: using deploy\/docker.*\n.*\/deploy\/docker\/compose\.yaml stop\n$/
+    const docker = /^cluster\.sh: using deploy\/docker.*\n.*\/deploy\/docker\/compose\.yaml stop\n$/
     assert.match(await stop(own, 'other\\nsimple-kv-node2\\n', ''), docker)
     assert.match(await stop(own, '', 'simple-kv_node1-data\\n'), docker)
     assert.match(await stop(own, 'kalamdb-node1\\n', 'simple-kv_node1-data\\n'), kalamdb)

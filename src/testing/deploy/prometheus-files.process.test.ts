@@ -94,7 +94,8 @@ describe('the alert rules', () => {
     for (const name of alerts) {
       const page = readFileSync(join(root, 'docs', 'runbooks', `${name}.md`), 'utf8')
       assert.match(page, /\n## Meaning\n\n[\s\S]+\n## Impact\n\n[\s\S]+\n## What to do\n\n- /, name)
-      for (const event of loggedEvents(page)) assert.ok(eventPattern(event).test(sources), `${name}: ${event}`)
+      for (const event of loggedEvents(page))
+        assert.ok(eventPattern(event).test(sources), `${name}: ${event}`)
       events += loggedEvents(page).length
     }
     assert.ok(events > 10)

@@ -29,11 +29,16 @@ test('systemd understands the unit, and finds it well protected', { skip }, asyn
   assert.equal(status, 0, output)
 })
 
-test('the service starts as docs/operations/deployment.md says', { skip: !isRoot && 'needs root' }, async () => {
+test('the service starts as docs/operations/deployment.md says', {
+  skip: !isRoot && 'needs root',
+}, async () => {
   const dist = fileURLToPath(new URL('../..', import.meta.url))
   const machine = await Sandbox.start({ root: ROOT, dist, hasUsers: true })
   try {
-    const blocks = [...blocksOfPage(ROOT, 'docs/operations/deployment.md'), ...blocksOf('kvorum-admin', BUCKET)]
+    const blocks = [
+      ...blocksOfPage(ROOT, 'docs/operations/deployment.md'),
+      ...blocksOf('kvorum-admin', BUCKET),
+    ]
     await runPage(machine, blocks, {
       before: WITH_SYSTEMCTL,
       isRunnable: ({ marks, language, text }) => marks.includes('systemd') || isConfiguration(language, text),

@@ -48,9 +48,7 @@ for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
       const path = '/v1/kv/new'
       await httpRequest(node.options.httpPort, path, { method: 'PUT', body: 'value' })
       if (level < ENGINE_LEVEL)
-        await until('the highest engine level', () =>
-          /cluster_version_raised/.test(node.output),
-        )
+        await until('the highest engine level', () => /cluster_version_raised/.test(node.output))
       const { created_at } = (await httpRequest(node.options.httpPort, `${path}?format=json`)).json<{
         created_at: string
       }>()

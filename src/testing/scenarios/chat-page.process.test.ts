@@ -29,7 +29,8 @@ write()
 test('the chat of the documents goes on through a killed leader', {
   skip: lacksExecutables('chromium') ?? false,
 }, async () => {
-  const html = blocksOfPage(ROOT, 'docs/guides/live-queries.md').find(({ language }) => language === 'html')?.text ?? ''
+  const html =
+    blocksOfPage(ROOT, 'docs/guides/live-queries.md').find(({ language }) => language === 'html')?.text ?? ''
   const page = await BrowserPage.serve()
   await withCluster({ flags: { 'cors-origins': page.origin } }, async (cluster) => {
     const leader = await cluster.leader()
