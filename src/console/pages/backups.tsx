@@ -104,8 +104,9 @@ function Planned({
         )}
       </Card>
       <small>
-        <code>kvorum backup --to DEST</code> takes a backup now, <code>kvorum backup verify DEST</code> checks
-        all backups, and <code>kvorum restore DEST</code> restores one.
+        <code>kvorum backup --to DESTINATION</code> takes a backup now,{' '}
+        <code>kvorum backup verify DESTINATION</code> checks all backups, and{' '}
+        <code>kvorum restore DESTINATION</code> restores one.
       </small>
     </>
   )

@@ -207,7 +207,7 @@ test('R8: one expected node forms its cluster as soon as DNS has it', () => {
   assert.ok(!node.isBootstrapped)
   assert.match(
     node.reasons,
-    /^no address at kv leads to node-a: its record is missing, or .*; DNS has no record for kv/,
+    /^kv does not resolve to node-a: its DNS record is missing, or .*; DNS has no record for kv/,
   )
   world.network.names.set('kv', { hosts: ['a'] })
   world.world.runUntil(() => node.isBootstrapped, 'formed')
