@@ -62,7 +62,7 @@ export const directory: ValueKind<string> = {
 /** The path of a file, or '' for none. */
 export const file: ValueKind<string> = {
   placeholder: 'FILE',
-  wanted: 'a file path',
+  wanted: 'a path',
   parse: (text) => (text.includes('\0') ? undefined : text),
   format: String,
 }

@@ -14,6 +14,7 @@ const PLANS = 'plans are cached automatically; send the statement with parameter
 const SAVEPOINTS = 'a transaction can only be committed or rolled back as a whole, in one request'
 const HOUSEKEEPING = 'the storage engine needs no manual maintenance'
 const BACKUPS = 'use the commands kvorum backup and kvorum restore'
+const EXPORTS = 'use the command kvorum export'
 const CURSORS = 'run the SELECT directly, and use LIMIT to read it in pages'
 const LISTS = 'use a CHECK constraint to restrict a column to a list of values'
 
@@ -65,8 +66,8 @@ const OBJECTS: Hints = {
 }
 /** Other statements, by their first words. */
 const STATEMENTS: Hints = {
-  'export user data': ACCOUNTS,
-  'show export': ACCOUNTS,
+  'export user data': EXPORTS,
+  'show export': EXPORTS,
   reassign: ACCOUNTS,
   grant: ACCOUNTS,
   revoke: ACCOUNTS,
