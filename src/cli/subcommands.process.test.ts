@@ -174,7 +174,7 @@ test('sql logs in with its own flags beside the login of a URL, and --tls holds 
   const url = urlOf(cluster.node(0), 'https').replace('https', 'http')
   assert.equal((await run(['--tls', 'scan', 'few:a'], { url })).stdout, 'few:a\n')
   const mistyped = await run(['sql', '-c', 'SELECT 1'], { url: `${url}00000` })
-  assert.match(mistyped.stderr, /^error: Cannot use 'http:\/\/\*\*\*@127/)
+  assert.match(mistyped.stderr, /^error: Invalid server URL 'http:\/\/\*\*\*@127/)
 })
 
 test('the 127.0.0.1 that a node tells is not taken for this machine when the node was found elsewhere', async () => {

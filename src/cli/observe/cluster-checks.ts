@@ -160,7 +160,7 @@ const voters: DoctorCheck = ({ nodes }) => {
   }
   return learners.length > 0
     ? learners
-    : [pass(`${counted(count, 'voter')}; the cluster tolerates ${counted(spare, 'node failure')}`)]
+    : [pass(`configured with ${counted(count, 'voter')}, of which a quorum requires ${count - spare}`)]
 }
 
 const lag: DoctorCheck = ({ nodes }) => {
