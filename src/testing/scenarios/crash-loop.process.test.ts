@@ -1,7 +1,9 @@
 /** Tests of the runbook for a log entry that crashes nodes, on real processes with an injected bug. */
 import assert from 'node:assert/strict'
 import { rm } from 'node:fs/promises'
+import { connect } from 'node:net'
 import { test } from 'node:test'
+import { encodeWords } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
 import { NO_REFUSALS, withCluster } from '../processes/cluster.ts'
 import { runExecutable } from '../processes/executables.ts'
@@ -17,13 +19,15 @@ const runFaulty = (...words: string[]): Promise<KvorumResult> =>
 /** Sends three commands in one write, so that they share an entry or follow each other closely. */
 async function poison(node: NodeProcess, key: string): Promise<void> {
   await node.command('SET', 'acknowledged', 'yes')
-  const connection = await node.connect()
   const commands = [
     ['SET', 'before', 'yes'],
     ['SET', key, 'secret-value'],
     ['SET', 'after', 'yes'],
   ]
-  void Promise.allSettled(commands.map((words) => connection.send(words)))
+  const socket = connect(node.options.redisPort, '127.0.0.1')
+  // The node is about to crash or be killed.
+  socket.on('error', () => {}).unref()
+  socket.write(Buffer.concat(commands.map((words) => encodeWords(words))))
 }
 
 /** Runs the command that `kvorum inspect` advises. */
