@@ -83,7 +83,7 @@ test('names everything that is wrong, as a start would, with exit status 2', asy
   assert.match(stderr, /Refusing to listen on 0\.0\.0\.0 without --password/)
   assert.match(stderr, /No certificate in PEM format found in file \(--tls-cert\): it is empty/)
   assert.match(stderr, /Cannot read nothing \(--tls-key\)/)
-  assert.match(stderr, /Cannot use file\/x \(--data\): a file is in its place/)
+  assert.match(stderr, /Cannot use file\/x \(--data\): the path is not a directory/)
 })
 
 test('warns of backups that would fail: a start does not', async () => {
@@ -96,4 +96,12 @@ test('warns of backups that would fail: a start does not', async () => {
     (await check(['--backup-to', 'new/folder'])).stderr,
     /the directory \S+folder does not exist; create it first/,
   )
+})
+
+test('kvorum start warns that --tls does not enable TLS', async () => {
+  // The node cannot use this data directory, so it exits after its warnings.
+  writeFileSync(join(folder, 'plain-file'), '')
+  const start = (...flags: string[]) => runCli(['start', '--data', 'plain-file/x', ...flags], { cwd: folder })
+  assert.match((await start('--tls')).stderr, /warning: TLS is OFF.*--tls-cert/)
+  assert.doesNotMatch((await start()).stderr, /TLS is OFF/)
 })

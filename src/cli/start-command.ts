@@ -24,7 +24,7 @@ export function addStartCommand(program: Command): void {
       'Run one node in the foreground. Flags override KVORUM_* environment variables, which override the configuration file.',
     )
     .action(({ json, ...flags }: Record<string, string | boolean>) =>
-      startNode(json === true ? { logFormat: 'json', ...flags } : flags),
+      startNode(json === true ? { logFormat: 'json', ...flags } : flags, program.opts().tls === true),
     )
   addSettingOptions(start)
   withExamples(withJson(start, 'Write the log as JSON, even on a terminal.'), [
@@ -32,7 +32,6 @@ export function addStartCommand(program: Command): void {
     'kvorum start --data /var/lib/kvorum --redis-port 7000',
     'kvorum start --node-id n1 --host 10.0.0.1 --cluster n1=10.0.0.1:9090,n2=10.0.0.2:9090,n3=10.0.0.3:9090',
     'kvorum start --host 0.0.0.0 --cluster dns:kvorum.example.com --expect 3',
-    'kvorum start -addr :8080 -node-id node1 -cluster localhost:8081,localhost:8083,localhost:8085',
   ])
 }
 
@@ -61,9 +60,14 @@ function optionOf(setting: Setting<unknown>): Option {
   return setting.hidden ? option.hideHelp() : option
 }
 
-async function startNode(options: Readonly<Record<string, string | boolean>>): Promise<void> {
+async function startNode(
+  options: Readonly<Record<string, string | boolean>>,
+  hasClientTlsFlag: boolean,
+): Promise<void> {
   const flags = flagsOf(options)
   const config = configure(flags)
+  if (hasClientTlsFlag && config.tlsCert === '')
+    note('warning: TLS is OFF. --tls is a client option; a node requires --tls-cert, --tls-key and --tls-ca')
   const { runNode } = await import('../server/main.ts')
   runNode(config, () => resolve(flags), flags.config ?? process.env.KVORUM_CONFIG ?? '')
   printConsoleUrl(config)
