@@ -97,7 +97,7 @@ async function makeNode(name: string, options: Options): Promise<void> {
     { cert: made.cert, key: made.key, ca, hosts },
     `Created ${made.cert} and ${made.key} for ${hosts.join(', ')}.`,
   )
-  narrate(`Next: kvorum start --node-id ${name} ${flagsOf(made, ca)}`)
+  narrate(`Next: add these flags to the node's kvorum start command: --node-id ${name} ${flagsOf(made, ca)}`)
 }
 
 async function makeClient(name: string, options: Options): Promise<void> {

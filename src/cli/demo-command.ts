@@ -13,9 +13,7 @@ import { PORT_MAX, wholeNumber, withExamples, withJson } from './subcommand.ts'
 export function addDemoCommand(program: Command): void {
   const demo = program
     .command('demo')
-    .description(
-      'Run a demonstration of writes on any node, a watch and a leader failover, followed by the JSON line protocol.',
-    )
+    .description('Run a demo that shows writes, a watch, a leader failover and the JSON line protocol.')
     .addArgument(
       new Argument('[scene]', 'Part of the demo to run.')
         .choices(['tour', ...Object.keys(scenes), 'all', 'interactive'])

@@ -44,10 +44,7 @@ export function buildProgram(): Command {
     .addOption(
       new Option('-n, --node <name>', 'Node of the local cluster to connect to, such as node2 or 2.'),
     )
-    .option(
-      '--user <name>',
-      'User to log in as. The password comes from the URL or the environment. [KVORUM_PASSWORD]',
-    )
+    .option('--user <name>', 'User to log in as. Give the password in the URL or in KVORUM_PASSWORD.')
     .option('--timeout <ms>', 'How long to wait for a reply. 0 means no limit.', wholeNumber(0), 10_000)
     .option('--tls', 'Connect over TLS, as with rediss://.')
     .option('--cacert <FILE>', 'CA certificate for verifying the server (PEM). [KVORUM_CACERT]')

@@ -367,7 +367,7 @@ export class Node implements Executor {
     )
     const { logger } = this.#options
     this.#bootstrapped = result
-    logger.info('The cluster is bootstrapped', {
+    logger.info('This node belongs to a cluster', {
       event: 'cluster_bootstrapped',
       clusterId: result.clusterId,
       founders: result.members.map((member) => member.name).join(','),

@@ -62,7 +62,7 @@ export const settings = {
   ),
   storageRoot: visible(
     'storage-root',
-    values.file,
+    { ...values.file, placeholder: 'DIR' },
     '',
     'Directory for Parquet exports, which nodes may share. Defaults to storage/ in the data directory.',
   ),

@@ -22,7 +22,7 @@ describe('kvorum cert', () => {
     const node = await cert('node', 'n1', '--host', '10.0.0.1,db.example.com', '--days', '90')
     assert.match(
       node.stdout,
-      /Next: kvorum start --node-id n1 --tls-cert \S+n1.crt --tls-key \S+n1.key --tls-ca/,
+      /kvorum start command: --node-id n1 --tls-cert \S+n1.crt --tls-key \S+n1.key --tls-ca/,
     )
     assert.match((await cert('client', 'app')).stdout, /Next: redis-cli --tls/)
 

@@ -83,7 +83,9 @@ export async function acquireLock<T>(
     return lock
   } catch (error) {
     if (request.signal?.aborted)
-      throw new KvorumError('ABORTED', 'The wait was aborted', { cause: signal.reason })
+      throw new KvorumError('ABORTED', 'Stopped waiting, because the signal was aborted', {
+        cause: signal.reason,
+      })
     if (link.closed.aborted) throw closedError()
     throw signal.aborted ? signal.reason : error
   } finally {

@@ -88,7 +88,8 @@ export function networkError(address: string, cause: unknown): KvorumError {
   } = cause as Error & { code?: string; cause?: Error & { code?: string } }
   const outcome = NOT_CONNECTED.test(`${inner?.code ?? code ?? message}`) ? 'none' : 'unknown'
   const reason = inner?.code ?? inner?.message ?? message
-  return new KvorumError('UNREACHABLE', `No response from ${address}: ${reason}`, {
+  const hint = /SELF_SIGNED|UNABLE_TO_/.test(reason) ? '. To trust its CA, set NODE_EXTRA_CA_CERTS' : ''
+  return new KvorumError('UNREACHABLE', `Cannot reach ${address}: ${reason}${hint}`, {
     outcome,
     retryable: true,
     cause,

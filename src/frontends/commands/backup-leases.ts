@@ -80,7 +80,7 @@ export class BackupLeases {
   end(client: RedisClient, id: number): Error | null {
     const lease = this.#of(client, id)
     if (lease === null) return missing(id)
-    this.#end(lease, 'the client ended it')
+    this.#end(lease, 'the client finished')
     return null
   }
 

@@ -140,7 +140,7 @@ test('what cannot be recovered is refused by name, and left as it was', () => {
     }
     return 'done'
   }
-  assert.match(refusal(cluster.machine('fresh', [])), /^NO_NODE .*\/data does not hold the data of a node/)
+  assert.match(refusal(cluster.machine('fresh', [])), /^NO_NODE .*\/data is not the data directory of a node/)
   const [damaged, cut] = others as [Machine, Machine]
   const segment = must(
     damaged.sim.disk.folders.paths().find((path) => path.endsWith('.seg')),

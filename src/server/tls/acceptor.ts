@@ -83,7 +83,8 @@ export class TlsAcceptor {
     this.#makeRoom()
     const remote = remoteOf(socket)
     const timer = this.setHandshakeTimer(() => {
-      this.#refuse(key, `the TLS handshake did not complete within ${this.#options.handshakeMs} ms`)
+      const hint = "the other side may not trust this node's certificate"
+      this.#refuse(key, `the TLS handshake did not complete within ${this.#options.handshakeMs} ms; ${hint}`)
     })
     this.#pending.set(key, { socket, remote, timer, done })
     socket.on('error', () => socket.destroy())
