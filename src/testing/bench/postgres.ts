@@ -83,5 +83,13 @@ function cpuOf(first: number): number {
     .trim()
     .split(' ')
     .filter(Boolean)
-  return cpuUs([first, ...children.map(Number)]) + exitedChildrenUs(first)
+  try {
+    const exited = exitedChildrenUs(first)
+    const running = cpuUs([first, ...children.map(Number)])
+    if (exited === exitedChildrenUs(first)) return running + exited
+  } catch (error) {
+    if (!['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error
+  }
+  // A backend exited meanwhile, which moves its time from one sum to the other.
+  return cpuOf(first)
 }
