@@ -68,7 +68,7 @@ export async function cachesBench(rounds: number, ms: number, print: Print): Pro
       `× ${row.rateRatio.toFixed(2)}`,
     ])
     printTable(
-      ['', 'keys', 'rate', 'p50, p99 ms', 'CPU us', 'cache misses', 'beside data that fits'],
+      ['', 'keys', 'rate', 'p50, p99 ms', 'CPU us', 'cache misses', 'relative to data that fits'],
       cells,
       print,
     )
