@@ -329,7 +329,7 @@ test('R13: a state that is cut off, too long, or of another version is refused',
   const { engine } = open()
   const state = engine.save()
   assert.throws(() => engine.load(state.subarray(0, state.length - 1)), /truncated/)
-  assert.throws(() => engine.load(Buffer.concat([state, Buffer.from([0])])), /stray/)
+  assert.throws(() => engine.load(Buffer.concat([state, Buffer.from([0])])), /trailing/)
   const other = Buffer.from(state)
   other[0] = 9
   assert.throws(() => engine.load(other), /version 9/)
