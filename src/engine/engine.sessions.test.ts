@@ -335,7 +335,7 @@ test('R13: a state that is cut off, too long, or of another version is refused',
   assert.throws(() => engine.load(other), /version 9/)
   const above = Buffer.from(state)
   above[4] = 200
-  assert.throws(() => engine.load(above), /level 200/)
+  assert.throws(() => engine.load(above), /cluster version 200/)
 })
 
 test('R7: the engine level is raised, never lowered, saved with the state, and refused when it is not known', () => {
