@@ -133,7 +133,12 @@ describe('MULTI and EXEC', () => {
     const reply = await client.takeUntil('errors.\r\n')
     assert.match(
       reply,
-      /-ERR request is larger than the limit: .* at most 10000 commands and \d+ bytes\r\n-EXECABORT/,
+      new RegExp(
+        [
+          '-ERR request is larger than the limit:',
+          'a transaction may contain at most 10000 commands and \\d+ bytes\r\n-EXECABORT',
+        ].join(' '),
+      ),
     )
     assert.equal(executor.seen.length, 0)
     client.send(`MULTI\r\n${'INCR n\r\n'.repeat(count)}EXEC\r\n`)

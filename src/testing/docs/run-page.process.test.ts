@@ -92,12 +92,10 @@ test('a program in a page is checked, and its comments are compared', () => {
 test('the other machines of a cluster have names, addresses and folders of their own', () => {
   const { elsewhere } = PAGE_SETUPS['docs/operations/cluster.md'] ?? {}
   assert.deepEqual(
-    elsewhere?.('kvorum start --node-id n1 --host 10.0.0.1 --data /d --cluster n1=10.0.0.1:1')?.map(
-      (script) => script.split(' || ')[0],
-    ),
+    elsewhere?.('kvorum start --node-id n1 --host 10.0.0.1 --data /d --cluster n1=10.0.0.1:1'),
     [
-      'kvorum start --node-id n2 --host 10.0.0.2 --data /d-n2 --cluster n1=10.0.0.1:1',
-      'kvorum start --node-id n3 --host 10.0.0.3 --data /d-n3 --cluster n1=10.0.0.1:1',
+      'kvorum start --node-id n2 --host 10.0.0.2 --data /d-n2 --cluster n1=10.0.0.1:1 || [ $? != 137 ] || sleep infinity',
+      'kvorum start --node-id n3 --host 10.0.0.3 --data /d-n3 --cluster n1=10.0.0.1:1 || [ $? != 137 ] || sleep infinity',
     ],
   )
 })
