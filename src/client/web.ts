@@ -14,7 +14,7 @@ export type { Condition, Lifetime, Operation, TransactionResult } from './keys/o
 export type { Transaction } from './keys/transaction.ts'
 export type { Watch, WatchEvent } from './keys/watch.ts'
 export { KvorumError, type Outcome } from './link/error.ts'
-export type { Addresses, CallOptions, ClientOptions, ReadOptions } from './link/settings.ts'
+export type { Addresses, CallOptions, ClientOptions, ReadOptions, Serializer } from './link/settings.ts'
 export type { Column } from './sql/cells.ts'
 export type { LiveEvent, LiveOptions } from './sql/live.ts'
 export type { QueryOptions, Rows } from './sql/query.ts'

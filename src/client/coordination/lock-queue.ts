@@ -36,7 +36,9 @@ export class LockQueue<T> {
     let revision = 0
     for await (const page of pagesOf(this.#link, { ...options, prefix: this.#prefix, oneMoment: true })) {
       entries.push(
-        ...page.items.map((item) => entryOf<T>(item, item)).filter(({ key }) => this.#isQueueKey(key)),
+        ...page.items
+          .map((item) => entryOf<T>(item, item, this.#link.settings))
+          .filter(({ key }) => this.#isQueueKey(key)),
       )
       revision = page.revision
     }

@@ -1,15 +1,17 @@
 /**
  * Value encoding. Text is stored as text, bytes as bytes and everything else as JSON, so that Redis clients and curl
- * can read it. The media type stored with a value says how to decode it.
+ * can read it. The media type stored with a value says how to decode it. A serializer gets only the values that
+ * JSON would change, so all others stay readable by every client, and equal in a transaction's conditions.
  */
 import { fromBase64, toBase64, utf8 } from '../link/bytes.ts'
 import { KvorumError } from '../link/error.ts'
+import type { ClientOptions } from '../link/settings.ts'
 import { isText, type KeyJson, keyIn } from './key.ts'
 
 /** A key with its value and metadata. */
 export interface Entry<T> {
   readonly key: string
-  /** The value; undefined for a collection or if not requested. Throws `BAD_VALUE` if stored JSON is invalid. */
+  /** The value; undefined for a collection or if not requested. Throws `BAD_VALUE` if it cannot be decoded. */
   readonly value: T
   /** The value's media type, if any. For a collection: `hash`, `set`, `list`, `zset` or `stream`. */
   readonly type: string | null
@@ -47,11 +49,37 @@ const BYTES = 'application/octet-stream'
 const JSON_TYPE = 'application/json'
 const ANY_JSON = /^application\/([^;]*\+)?json\s*(;|$)/i
 
-export function valueJson(value: unknown): ValueJson {
+/**
+ * A serializer's text is stored under this type, after a `!`. A reader that does not know the type takes it for JSON
+ * and fails on the `!`, rather than return the serializer's encoding as if it were the value.
+ */
+const SERIALIZED = 'application/x.serialized+json'
+
+export function valueJson(value: unknown, { serializer }: ClientOptions): ValueJson {
   if (typeof value === 'string' && isText(value)) return { value, type: TEXT }
   const bytes = bytesIn(value)
   if (bytes !== undefined) return { value_base64: toBase64(bytes), type: BYTES }
+  if (serializer && value !== undefined && !isPlainJson(value))
+    return { value: `!${serializer.stringify(value)}`, type: SERIALIZED }
   return { value: losslessJson(value), type: JSON_TYPE }
+}
+
+/** Whether JSON.parse() would give the value back. */
+function isPlainJson(value: unknown): boolean {
+  try {
+    JSON.stringify(value, function (this: Record<string, unknown>, name, made) {
+      const isPlain =
+        typeof made === 'number'
+          ? Number.isFinite(made) && !Object.is(made, -0)
+          : made === null ||
+            [Object, Array, String, Boolean].some((kind) => kind.prototype === Object.getPrototypeOf(made))
+      if (!isPlain || made !== this[name]) throw made
+      return made
+    })
+    return true
+  } catch {
+    return false
+  }
 }
 
 /** Returns the bytes of an ArrayBuffer or a view of one. */
@@ -81,7 +109,7 @@ export function losslessJson(value: unknown): string {
   return text
 }
 
-export function entryOf<T>(named: KeyJson, item: ItemJson): Entry<T> {
+export function entryOf<T>(named: KeyJson, item: ItemJson, options: ClientOptions): Entry<T> {
   const key = keyIn(named)
   const entry = {
     key,
@@ -95,19 +123,21 @@ export function entryOf<T>(named: KeyJson, item: ItemJson): Entry<T> {
     ttlMs: item.ttl_ms,
   }
   try {
-    entry.value = valueIn(item) as T
+    entry.value = valueIn(item, options) as T
   } catch (cause) {
     // One bad value must not end a whole listing or watch.
     const get = (): never => {
-      throw new KvorumError('BAD_VALUE', `The value of ${JSON.stringify(key)} is not valid JSON`, { cause })
+      const problem = item.type === SERIALIZED ? 'requires the serializer that wrote it' : 'is not valid JSON'
+      throw new KvorumError('BAD_VALUE', `The value of ${JSON.stringify(key)} ${problem}`, { cause })
     }
     Object.defineProperty(entry, 'value', { get })
   }
   return entry
 }
 
-function valueIn({ value, value_base64, type }: ValueJson): unknown {
+function valueIn({ value, value_base64, type }: ValueJson, { serializer }: ClientOptions): unknown {
   if (value === undefined) return value_base64 === undefined ? undefined : fromBase64(value_base64)
   if (type === BYTES) return utf8(value)
+  if (type === SERIALIZED && serializer) return serializer.parse(value.slice(1))
   return ANY_JSON.test(type ?? '') ? JSON.parse(value) : value
 }

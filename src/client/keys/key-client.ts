@@ -69,7 +69,7 @@ export function keyClient(link: Link, subscriptions: Subscriptions): KeyClient {
       1,
     async *list<T>(options: ListOptions = {}) {
       for await (const { items } of pagesOf(link, options))
-        for (const item of items) yield entryOf<T>(item, item)
+        for (const item of items) yield entryOf<T>(item, item, link.settings)
     },
     watch: (options = {}) => watch(link, subscriptions, options),
     transaction: (options = {}) => new Transaction(link, options),

@@ -1,7 +1,7 @@
 /** Transaction conditions and operations, and the request that evaluates and runs them in the cluster. */
 import { queryOf } from '../link/bytes.ts'
 import type { Link } from '../link/link.ts'
-import type { ReadOptions } from '../link/settings.ts'
+import type { ClientOptions, ReadOptions } from '../link/settings.ts'
 import { type Entry, entryOf, type ItemJson, valueJson } from './entry.ts'
 import { type Key, type KeyJson, keyJson } from './key.ts'
 
@@ -61,9 +61,9 @@ export async function transact<T>(
   const isRead = [...then, ...otherwise].every((operation) => 'get' in operation)
   const query = queryOf({ db: link.settings.database, consistency: options.consistency })
   const body = JSON.stringify({
-    compare: conditions.map(conditionJson),
-    then: then.map(operationJson),
-    else: otherwise.map(operationJson),
+    compare: conditions.map((condition) => conditionJson(condition, link.settings)),
+    then: then.map((operation) => operationJson(operation, link.settings)),
+    else: otherwise.map((operation) => operationJson(operation, link.settings)),
   })
   const request = { path: `/v1/txn?${query}`, body, kind: isRead ? 'read' : 'once' } as const
   const { succeeded, revision, results } = await link.ask<ReplyJson>(request, options)
@@ -72,24 +72,31 @@ export async function transact<T>(
     revision,
     results: results.map((result) => ({
       found: result.found,
-      entry: result.item ? entryOf<T>(result, result.item) : undefined,
+      entry: result.item ? entryOf<T>(result, result.item, link.settings) : undefined,
     })),
   }
 }
 
 /** Unknown fields are passed on, so that the node rejects them by name. */
-function conditionJson({ key, ...said }: Condition): object {
+function conditionJson({ key, ...said }: Condition, options: ClientOptions): object {
   const { createRevision, value, ...rest } = said as { createRevision?: number; value?: unknown }
-  const compared = 'value' in said ? { ...valueJson(value), type: undefined } : {}
+  const compared = 'value' in said ? { ...valueJson(value, options), type: undefined } : {}
   return { ...keyJson(key), ...rest, ...compared, create_revision: createRevision }
 }
 
-function operationJson(operation: Operation): object {
+function operationJson(operation: Operation, options: ClientOptions): object {
   if ('get' in operation) return { op: 'get', ...keyJson(operation.get) }
   if ('delete' in operation) return { op: 'delete', ...keyJson(operation.delete) }
   const { set, value, ttlMs, keepTtl, lease } = operation
   const ttl = ttlMs === undefined ? undefined : `${wholeMs(ttlMs)}ms`
-  return { op: 'set', ...keyJson(set), ...valueJson(value), ttl, keep_ttl: keepTtl, lease: lease?.id }
+  return {
+    op: 'set',
+    ...keyJson(set),
+    ...valueJson(value, options),
+    ttl,
+    keep_ttl: keepTtl,
+    lease: lease?.id,
+  }
 }
 
 /** Validates a TTL and rounds it up, so that it never ends early. */

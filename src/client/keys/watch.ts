@@ -24,7 +24,7 @@ export function watch<T>(link: Link, subscriptions: Subscriptions, options: Watc
   const { ready, changes } = changesOf(link, subscriptions, { ...options, signal: scope.signal })
   async function* events(): AsyncGenerator<WatchEvent<T>> {
     try {
-      for await (const change of changes) yield eventOf<T>(change)
+      for await (const change of changes) yield eventOf<T>(change, link)
     } catch (error) {
       if (!scope.signal.aborted) throw error
     } finally {
@@ -35,10 +35,16 @@ export function watch<T>(link: Link, subscriptions: Subscriptions, options: Watc
   return { ready, [Symbol.asyncIterator]: () => iterator }
 }
 
-function eventOf<T>(json: ChangeJson): WatchEvent<T> {
+function eventOf<T>(json: ChangeJson, link: Link): WatchEvent<T> {
   const { id, revision, event: type } = json
   if (type === 'put')
-    return { type, id, revision, key: keyIn(json), entry: entryOf(json, json.item as ItemJson) }
+    return {
+      type,
+      id,
+      revision,
+      key: keyIn(json),
+      entry: entryOf(json, json.item as ItemJson, link.settings),
+    }
   if (type === 'delete' || type === 'expire') return { type, id, revision, key: keyIn(json) }
   return { type: type as 'flush' | 'swap', id, revision }
 }

@@ -26,6 +26,21 @@ export interface ClientOptions {
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined
   /** Whether watches and live queries share a WebSocket, if available. Default true, unless `fetch` is given. */
   readonly webSocket?: boolean | undefined
+  /** Stores the values that JSON would change or reject, such as a `Date`, `bigint` or `Map`. */
+  readonly serializer?: Serializer | undefined
+  /**
+   * The type of SQL's BIGINT values. Default `bigint`, which JSON.stringify() rejects. With `number`, a value past
+   * ±(2^53 − 1) is returned as a string, so it is never rounded.
+   */
+  readonly bigint?: 'bigint' | 'number' | 'string' | undefined
+}
+
+/** Converts values to text and back. The `superjson` and `devalue` packages fit as they are. */
+export interface Serializer {
+  /** Encodes a value. The text must have no lone surrogates. */
+  stringify(value: unknown): string
+  /** Decodes what stringify() returned. */
+  parse(text: string): unknown
 }
 
 /** Options for every call. */
