@@ -3,7 +3,7 @@
  * is thrown as a ProblemError; errors of the cluster are returned in the result.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import type { ExecuteDone, ExecuteOptions, ExecuteResult, Principal } from '../../api/execute.ts'
+import type { ExecuteDone, ExecuteOptions, ExecuteResult, Principal, Session } from '../../api/execute.ts'
 import type { Listing, ListingPage, PageOptions } from '../../api/listing.ts'
 import type { SqlRequest, SqlRunResult } from '../../api/sql.ts'
 import type { Command } from '../../protocol/commands.ts'
@@ -14,6 +14,7 @@ import { peerOf } from '../connection/addresses.ts'
 import type { FrontendContext } from '../context.ts'
 import type { KeyBounds } from '../gate/authorization.ts'
 import { AdmissionQueue } from './admission-queue.ts'
+import type { CallReply } from './exchange.ts'
 import { ProblemError } from './problem.ts'
 import { type PageSize, pageMemoryOf, shortened } from './responses/page-memory.ts'
 import { LARGE_BYTES } from './responses/response-budget.ts'
@@ -62,8 +63,8 @@ export class HttpCalls {
    * watch the end of every response.
    */
   handler(handle: Handle, fail: Fail): (request: FastifyRequest, reply: FastifyReply) => void {
-    return (request, reply) => {
-      const call = new HttpCall(this, request, reply)
+    return (_request, reply) => {
+      const call = new HttpCall(this, reply)
       handle(call).catch((error: Error) => {
         // The client has disconnected, so there is no point in sending the error.
         if (!(call.isGone && error instanceof ProblemError)) fail(call, error)
@@ -72,17 +73,23 @@ export class HttpCalls {
   }
 }
 
-export class HttpCall {
-  readonly request: FastifyRequest
-  readonly reply: FastifyReply
+/** A call that may have arrived on a multiplexed connection. */
+export type ApiCall = HttpCall<CallReply>
+
+export class HttpCall<Reply extends CallReply = FastifyReply> {
+  readonly request: Reply['request']
+  readonly reply: Reply
   /** The parsed query string of the native API. Other APIs parse their own. */
   query = EMPTY_QUERY
   readonly #calls: HttpCalls
+  readonly #session: Session | undefined
 
-  constructor(calls: HttpCalls, request: FastifyRequest, reply: FastifyReply) {
+  /** `session` defaults to that of the connection. */
+  constructor(calls: HttpCalls, reply: Reply, session?: Session) {
     this.#calls = calls
-    this.request = request
+    this.request = reply.request
     this.reply = reply
+    this.#session = session
   }
 
   get frontend(): FrontendContext {
@@ -104,15 +111,15 @@ export class HttpCall {
     return typeof value === 'string' ? value : null
   }
 
-  /** The client has closed the connection: nobody reads the answer. */
+  /** The client has closed the connection or canceled the call: nobody reads the answer. */
   get isGone(): boolean {
-    return this.request.raw.socket.destroyed
+    return this.request.raw.socket.destroyed || this.#session?.closed === true
   }
 
   /** Builds the options for a command submitted now. */
   options({ consistency, minRevision = 0 }: ReadConsistency): ExecuteOptions {
     const { frontend, sessions } = this.#calls
-    const session = sessions.of(this.request.raw.socket)
+    const session = this.#session ?? sessions.of(this.request.raw.socket)
     return {
       ...frontend.gate.executeOptions(session, this.principal, frontend.clock.monotonicMs(), consistency),
       minRevision,

@@ -2,9 +2,9 @@
  * HTTP error responses: application/problem+json (RFC 9457), generated from the error table (R16). No other code writes
  * error responses in this format.
  */
-import type { FastifyReply } from 'fastify'
 import { type ErrorCode, errorMeaning, errors } from '../../protocol/errors.ts'
 import type { LogFunction } from '../settings/config.ts'
+import type { CallReply } from './exchange.ts'
 
 export const PROBLEM_TYPE = 'application/problem+json'
 
@@ -65,18 +65,19 @@ export function problemOf(code: ErrorCode, detail = '', extra: Record<string, un
 }
 
 /** Answers with the status, headers and body of `code`. `extra` adds members to the body. */
-export function sendProblem(
-  reply: FastifyReply,
+export function sendProblem<Reply extends CallReply>(
+  reply: Reply,
   code: ErrorCode,
   detail = '',
   extra: Record<string, unknown> = {},
-): FastifyReply {
-  return reply.send(prepareProblem(reply, code, detail, extra))
+): Reply {
+  reply.send(prepareProblem(reply, code, detail, extra))
+  return reply
 }
 
 /** Like sendProblem(), but returns the body instead of sending it. */
 export function prepareProblem(
-  reply: FastifyReply,
+  reply: CallReply,
   code: ErrorCode,
   detail: string,
   extra: Record<string, unknown> = {},
@@ -96,12 +97,12 @@ export function prepareProblem(
 }
 
 /** An EventSource never retries after a status other than 200, but reconnects when a stream ends. */
-function isFromEventSource({ request }: FastifyReply): boolean {
+function isFromEventSource({ request }: CallReply): boolean {
   return request.routeOptions.config.isEventStream === true && request.headers.accept === 'text/event-stream'
 }
 
 /** The console is not offered Basic, which would make the browser show its own password dialog. */
-function challengeFor({ request }: FastifyReply): string {
+function challengeFor({ request }: CallReply): string {
   const isConsole = CONSOLE_HEADER in request.headers || request.routeOptions.config.takesTicket === true
   return isConsole ? 'Bearer' : 'Bearer, Basic realm="kvorum"'
 }

@@ -2,11 +2,11 @@
  * Memory budget for a node's HTTP responses (R20). It has two shares, so that small responses are served however many
  * large ones are unread. The smallest are not counted, because the connection limit bounds them.
  */
-import type { ServerResponse } from 'node:http'
 import type { Clock } from '../../../lib/clock.ts'
 import type { Scheduler } from '../../../lib/scheduler.ts'
 import type { ByteBudget } from '../../gate/byte-budget.ts'
 import type { FrontendConfig } from '../../settings/config.ts'
+import type { PendingResponse } from './response-end.ts'
 import { type MemoryClaim, ResponseShare } from './response-share.ts'
 import { SerialQueue } from './serial-queue.ts'
 
@@ -27,7 +27,7 @@ export class ResponseBudget {
   /** The share of listings, watches and large responses. */
   readonly large: ResponseShare
   readonly small: ResponseShare
-  readonly #claims = new WeakMap<ServerResponse, MemoryClaim>()
+  readonly #claims = new WeakMap<PendingResponse, MemoryClaim>()
   readonly scheduler: Scheduler
   readonly manyValues: SerialQueue
 
@@ -47,7 +47,7 @@ export class ResponseBudget {
    * Replaces the response's claim with one for `bytes`. Returns false if there is no room. A write that has already
    * taken effect may exceed the budget by `overdraft`.
    */
-  admit(response: ServerResponse, bytes: number, overdraft = 0): boolean {
+  admit(response: PendingResponse, bytes: number, overdraft = 0): boolean {
     this.#claims.get(response)?.release()
     if (bytes < COUNTED_BYTES) return true
     const share = bytes < LARGE_BYTES ? this.small : this.large
@@ -58,7 +58,7 @@ export class ResponseBudget {
 
   /** Reserves `bytes` for a large response that is not built yet; see ResponseShare.reserve(). */
   reserve(
-    response: ServerResponse,
+    response: PendingResponse,
     bytes: number,
     waitMs: number,
     done: (claim: MemoryClaim | null) => void,
@@ -74,7 +74,7 @@ export class ResponseBudget {
    * clients cannot keep others from listing.
    */
   reservePage(
-    response: ServerResponse,
+    response: PendingResponse,
     { bytes, shortBytes }: PageMemory,
     waitMs: number,
     done: (claim: MemoryClaim | null, isShort: boolean) => void,
@@ -87,12 +87,12 @@ export class ResponseBudget {
   }
 
   /** Records that part of the response was sent. */
-  sent(response: ServerResponse): void {
+  sent(response: PendingResponse): void {
     this.#claims.get(response)?.sent()
   }
 
   /** Accounts for a whole response. Returns false if it is refusable, has no claim and does not fit. */
-  send(response: ServerResponse, payload: unknown, isRefusable: boolean): boolean {
+  send(response: PendingResponse, payload: unknown, isRefusable: boolean): boolean {
     const isWhole = typeof payload === 'string' || Buffer.isBuffer(payload)
     if (!isWhole || payload.length < COUNTED_BYTES) return true
     const overdraft = isRefusable ? 0 : payload.length

@@ -2,16 +2,21 @@
  * Completion callbacks for HTTP responses. When a connection dies, Node.js notifies only the response being sent.
  * Pipelined responses queued after it get no event, and would leak what they hold.
  */
-import type { ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 
 type Run = () => void
 
-const runsOf = new WeakMap<ServerResponse, Run[]>()
+/** A response that is not completely sent yet, such as a ServerResponse. */
+export interface PendingResponse {
+  readonly req: { readonly socket: Socket }
+  once(event: 'close', listener: Run): unknown
+}
+
+const runsOf = new WeakMap<PendingResponse, Run[]>()
 const responsesOf = new WeakMap<Socket, Set<Run>>()
 
 /** Calls `run` once, when the response has been sent or its connection has closed. */
-export function onResponseEnd(response: ServerResponse, run: Run): void {
+export function onResponseEnd(response: PendingResponse, run: Run): void {
   if (response.req.socket.closed) return run()
   const runs = runsOf.get(response)
   if (runs === undefined) watch(response, [run])
@@ -19,7 +24,7 @@ export function onResponseEnd(response: ServerResponse, run: Run): void {
 }
 
 /** One listener per response, however many callbacks it has. */
-function watch(response: ServerResponse, runs: Run[]): void {
+function watch(response: PendingResponse, runs: Run[]): void {
   const { socket } = response.req
   const responses = responsesOf.get(socket) ?? watched(socket)
   const finish = (): void => {

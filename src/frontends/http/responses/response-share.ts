@@ -3,12 +3,11 @@
  * client has read it or disconnected, and releases it exactly once. Responses that find no room queue up, with a
  * timeout. Meanwhile stalled clients are disconnected, so that they cannot starve the others.
  */
-import type { ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Clock, Timer } from '../../../lib/clock.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { BudgetHolder, BudgetShare } from '../../gate/byte-budget.ts'
-import { onResponseEnd } from './response-end.ts'
+import { onResponseEnd, type PendingResponse } from './response-end.ts'
 
 /** How often clients are checked while memory is tight. */
 export const CHECK_MS = 250
@@ -107,7 +106,7 @@ export class ResponseShare {
   }
 
   /** Opens an empty claim, which is released when the response ends at the latest. */
-  open(response: ServerResponse): MemoryClaim {
+  open(response: PendingResponse): MemoryClaim {
     // Destroy the socket, not the response: a pipelined response would stay queued and keep its memory.
     const claim = new MemoryClaim(this, () => response.req.socket.destroy())
     onResponseEnd(response, () => claim.release())
@@ -122,7 +121,7 @@ export class ResponseShare {
   }
 
   /** Claims `bytes` now, or returns null. The budget may be exceeded by `overdraft`. */
-  claim(response: ServerResponse, bytes: number, overdraft = 0): MemoryClaim | null {
+  claim(response: PendingResponse, bytes: number, overdraft = 0): MemoryClaim | null {
     if (!this.makeRoom(bytes - overdraft)) return null
     const claim = this.open(response)
     claim.resize(bytes)
@@ -134,7 +133,7 @@ export class ResponseShare {
    * at all if the response has ended.
    */
   reserve(
-    response: ServerResponse,
+    response: PendingResponse,
     bytes: number,
     waitMs: number,
     done: (claim: MemoryClaim | null) => void,
@@ -146,7 +145,7 @@ export class ResponseShare {
   }
 
   #queue(
-    response: ServerResponse,
+    response: PendingResponse,
     bytes: number,
     waitMs: number,
     done: (claim: MemoryClaim | null) => void,

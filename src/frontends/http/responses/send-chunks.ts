@@ -1,18 +1,16 @@
 /** Sends large responses in chunks, at the pace of the client. */
 import { Readable } from 'node:stream'
 import type { FastifyReply } from 'fastify'
+import type { CallReply } from '../exchange.ts'
 import { LARGE_BYTES, type ResponseBudget } from './response-budget.ts'
 
 /** A single chunk is sent whole, with a Content-Length. `chunks` must yield at least one. */
-export function sendChunks(
-  budget: ResponseBudget,
-  reply: FastifyReply,
-  chunks: Iterator<Buffer>,
-): FastifyReply {
+export function sendChunks(budget: ResponseBudget, reply: CallReply, chunks: Iterator<Buffer>): void {
   const first = chunks.next()
   const second = chunks.next()
-  if (second.done === true) return reply.send(first.value)
-  return reply.send(streamOf(budget, reply, [first.value, second.value], chunks))
+  reply.send(
+    second.done === true ? first.value : streamOf(budget, reply, [first.value, second.value], chunks),
+  )
 }
 
 /** Sends raw bytes. */
@@ -25,7 +23,7 @@ export function sendBytes(budget: ResponseBudget, reply: FastifyReply, bytes: Bu
 /** One chunk per event-loop iteration, so that a client that reads quickly does not hold up the others. */
 function streamOf(
   budget: ResponseBudget,
-  reply: FastifyReply,
+  reply: CallReply,
   made: Buffer[],
   chunks: Iterator<Buffer>,
 ): Readable {

@@ -2,12 +2,12 @@
  * Error mapping to the codes and statuses of KalamDB. Errors without a KalamDB code keep their own. An unknown outcome
  * is never reported as a retryable rejection (R16).
  */
-import type { FastifyReply } from 'fastify'
 import type { RequestEffect, StatementError } from '../../../api/sql.ts'
 import { type ErrorCode, errorMeaning, errors } from '../../../protocol/errors.ts'
 import type { SqlErrorName, SqlFailure } from '../../../sql/errors/failure.ts'
 import { sourcePositionOf } from '../../../sql/parser/source-position.ts'
 import type { RequestRejection } from '../../security/auth-failures.ts'
+import type { CallReply } from '../exchange.ts'
 import type { EnvelopeError } from './envelope.ts'
 import { errorEnvelope } from './envelope.ts'
 
@@ -129,7 +129,7 @@ function codeOf({ code, form }: SqlFailure): string {
 
 /** Sends an error response in KalamDB's envelope. */
 export function sendFailure(
-  reply: FastifyReply,
+  reply: CallReply,
   { status, isRetryable, error }: SqlHttpFailure,
   tookMs: number,
 ): void {
@@ -139,6 +139,6 @@ export function sendFailure(
 }
 
 /** Sends a rejection from before the route, usually an authentication failure. */
-export function refuse(reply: FastifyReply, refusal: RequestRejection): void {
+export function refuse(reply: CallReply, refusal: RequestRejection): void {
   sendFailure(reply, refusalFailure(refusal), 0)
 }

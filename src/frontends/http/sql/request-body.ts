@@ -2,7 +2,7 @@
 
 import type { ParameterValue } from '../../../api/sql.ts'
 import { type Json, JsonNumber, writeJson } from '../../../lib/exact-json.ts'
-import type { HttpCall } from '../call.ts'
+import type { ApiCall } from '../call.ts'
 import { ProblemError } from '../problem.ts'
 import { JsonFields } from '../v1/fields.ts'
 import { jsonBody } from '../v1/txn.ts'
@@ -17,7 +17,7 @@ export interface SqlBody {
 }
 
 /** Throws ProblemError. */
-export function sqlBodyOf(call: HttpCall): SqlBody {
+export function sqlBodyOf(call: ApiCall): SqlBody {
   if (/^\s*multipart\//i.test(call.header('content-type') ?? '')) {
     throw new ProblemError(
       'UNSUPPORTED_TYPE',

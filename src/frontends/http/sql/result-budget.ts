@@ -1,23 +1,23 @@
 /** Memory accounting for the rows of one SQL response, claimed as they are produced (R20). */
-import type { ServerResponse } from 'node:http'
 import type { SqlRunResult } from '../../../api/sql.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { NO_ROOM } from '../call.ts'
 import type { ResponseBudget } from '../responses/response-budget.ts'
+import type { PendingResponse } from '../responses/response-end.ts'
 import { failureOf, type SqlHttpFailure, statementFailure } from './failures.ts'
 
 const TOO_LARGE = `the results exceed ${limits.queriesBytes} bytes (limit queriesBytes): split the request`
 
 export class ResultBudget {
   readonly #budget: ResponseBudget
-  readonly #response: ServerResponse
+  readonly #response: PendingResponse
   /** A statement that has already taken effect may exceed the budget by this much. */
   readonly #overdraft: number
   readonly #text: string
   #bytes = 0
   #isFull = false
 
-  constructor(budget: ResponseBudget, response: ServerResponse, text: string) {
+  constructor(budget: ResponseBudget, response: PendingResponse, text: string) {
     this.#budget = budget
     this.#response = response
     this.#text = text

@@ -3,7 +3,7 @@
  * /openapi.json. There is no other list of routes.
  */
 import type { ErrorCode } from '../../../protocol/errors.ts'
-import type { HttpCall } from '../call.ts'
+import type { ApiCall, HttpCall } from '../call.ts'
 import type { NativeApiState } from './native.ts'
 
 /** A JSON Schema (2020-12), as OpenAPI 3.1 has it. */
@@ -45,7 +45,16 @@ export interface RouteDoc {
   readonly replies: Readonly<Record<number, ApiContent>>
 }
 
-export interface ApiRoute extends RouteDoc {
+type RouteHandler<Call> = (call: Call, native: NativeApiState) => Promise<void>
+
+/** A multiplexed route takes and returns only JSON, needs no response headers, and is not an endless stream. */
+export type ApiRoute = RouteRow &
+  (
+    | { readonly isMultiplexed?: false; readonly handle: RouteHandler<HttpCall> }
+    | { readonly isMultiplexed: true; readonly handle: RouteHandler<ApiCall> }
+  )
+
+interface RouteRow extends RouteDoc {
   readonly tag: 'keys' | 'transactions' | 'leases' | 'watch' | 'cluster' | 'commands' | 'about'
   /** Its error codes, in addition to those of every route. */
   readonly problems: readonly ErrorCode[]
@@ -53,7 +62,6 @@ export interface ApiRoute extends RouteDoc {
   readonly bodyBytes: number
   /** The required privilege, as in the route config of http/server.ts. The default is 'own'. */
   readonly privilege?: string
-  readonly handle: (call: HttpCall, native: NativeApiState) => Promise<void>
 }
 
 /** The names of a route's query parameters. */

@@ -15,7 +15,7 @@ import type { DeferredReply, RedisClient } from '../../connection/client.ts'
 import type { FrontendContext } from '../../context.ts'
 import type { LocalCommand } from '../../local-command.ts'
 import type { CommandEntry } from '../../registry/commands.ts'
-import { errorText, type HttpCall } from '../call.ts'
+import { type ApiCall, errorText } from '../call.ts'
 import { badRequest, type Problem, ProblemError } from '../problem.ts'
 import { JsonFields, shown } from './fields.ts'
 import { replyJson } from './reply-json.ts'
@@ -68,7 +68,7 @@ interface Outcome {
   readonly effect?: Problem['effect']
 }
 
-export async function command(call: HttpCall): Promise<void> {
+export async function command(call: ApiCall): Promise<void> {
   const { given, plain } = wordsOf(call)
   const isOnce = given === plain || ONCE.test(given[0]?.toString('latin1') ?? '')
   let outcome = await run(call, isOnce ? plain : given)
@@ -83,7 +83,7 @@ export async function command(call: HttpCall): Promise<void> {
 }
 
 /** The words as given, and with integers as plain digits. If nothing differs, both are the same array. */
-function wordsOf(call: HttpCall): { readonly given: readonly Buffer[]; readonly plain: readonly Buffer[] } {
+function wordsOf(call: ApiCall): { readonly given: readonly Buffer[]; readonly plain: readonly Buffer[] } {
   const body = jsonBody(call)
   const given = words(body, (number) => number.text)
   const isPlain = !Array.isArray(body) || body.every((word) => wholeText(word) === null)
@@ -96,7 +96,7 @@ function wholeText(word: Json): string | null {
   return Number.isSafeInteger(value) ? String(value) : null
 }
 
-async function run(call: HttpCall, given: readonly Buffer[]): Promise<Outcome> {
+async function run(call: ApiCall, given: readonly Buffer[]): Promise<Outcome> {
   const { entry, args } = find(call, given)
   const { frontend } = call
   const command = { spec: entry.spec, database: databaseOf(call), args }
@@ -114,7 +114,7 @@ async function run(call: HttpCall, given: readonly Buffer[]): Promise<Outcome> {
 }
 
 /** With an Idempotency-Key, the command takes effect once, and retries get its reply. */
-async function execute(call: HttpCall, command: Command): Promise<Outcome> {
+async function execute(call: ApiCall, command: Command): Promise<Outcome> {
   const given = isForWrites(call) && command.spec.kind === 'read' ? null : idempotencyOf(call)
   // R16: a script's writes before an error persist, and `once` reports whether there were any.
   const isScript = SCRIPT.test(command.spec.name)
@@ -134,12 +134,12 @@ async function execute(call: HttpCall, command: Command): Promise<Outcome> {
 }
 
 /** ?once */
-function isForWrites({ query }: HttpCall): boolean {
+function isForWrites({ query }: ApiCall): boolean {
   return query.choice('once', ['all', 'writes'], 'all') === 'writes'
 }
 
 async function runHere(
-  call: HttpCall,
+  call: ApiCall,
   { spec, local, stats }: CommandEntry & { local: LocalCommand },
   { database, args }: Command,
 ): Promise<Buffer> {
@@ -202,7 +202,7 @@ function base64Of(index: number, word: unknown): string {
   return text
 }
 
-function find(call: HttpCall, [name, ...rest]: readonly Buffer[]): ResolvedCommand {
+function find(call: ApiCall, [name, ...rest]: readonly Buffer[]): ResolvedCommand {
   const word = name?.toString('latin1').toLowerCase() ?? ''
   const top = call.frontend.commands.byName.get(word)
   if (top === undefined) throw badRequest('the command', word, 'a command listed by COMMAND LIST')

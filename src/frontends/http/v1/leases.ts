@@ -7,7 +7,7 @@ import type { CommandSpec } from '../../../protocol/commands.ts'
 import { errorCodeOf } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { isErrorReply } from '../../../protocol/reply.ts'
-import { errorText, type HttpCall } from '../call.ts'
+import { type ApiCall, errorText } from '../call.ts'
 import { badRequest, ProblemError } from '../problem.ts'
 import { type ApiRoute, json } from './api.ts'
 import { JsonFields } from './fields.ts'
@@ -30,6 +30,7 @@ const ofOne = {
   body: null,
   problems: ['LEASE_GONE', 'NODE_DISK_FULL'],
   bodyBytes: 0,
+  isMultiplexed: true,
 } as const
 
 export const leaseRoutes: readonly ApiRoute[] = [
@@ -45,6 +46,7 @@ export const leaseRoutes: readonly ApiRoute[] = [
     replies: { 200: json('The lease.', reference('Lease')) },
     problems: ['UNSUPPORTED_TYPE', 'DISK_FULL', 'NODE_DISK_FULL'],
     bodyBytes: BODY_BYTES,
+    isMultiplexed: true,
     handle: grant,
   },
   {
@@ -67,7 +69,7 @@ export const leaseRoutes: readonly ApiRoute[] = [
     summary: 'Renew a lease',
     description: 'Restarts the TTL of the lease. Its keys do not change, and watches receive no event.',
     replies: { 200: json('The lease.', reference('Lease')) },
-    handle: async (call) =>
+    handle: async (call: ApiCall) =>
       sendJson(call, { id: idOf(call), ttl_ms: await run(call, renewLease, idOf(call)) }),
   },
   {
@@ -78,14 +80,14 @@ export const leaseRoutes: readonly ApiRoute[] = [
     summary: 'Revoke a lease',
     description: 'Deletes all keys attached to the lease in a single revision.',
     replies: { 204: { description: 'The lease was revoked.', media: {} } },
-    handle: async (call) => {
+    handle: async (call: ApiCall) => {
       call.reply.header('x-kvorum-revision', await run(call, revokeLease, idOf(call)))
       sendEmpty(call, 204)
     },
   },
 ]
 
-async function grant(call: HttpCall): Promise<void> {
+async function grant(call: ApiCall): Promise<void> {
   const ttlMs = new JsonFields('the body', jsonBody(call), ['ttl']).duration('ttl')
   if (ttlMs === null || ttlMs < limits.shortestLeaseMs || ttlMs > limits.longestLeaseMs) {
     throw badRequest(
@@ -100,7 +102,7 @@ async function grant(call: HttpCall): Promise<void> {
 /** A key is a string, or an object with its base64. */
 type LeaseReply = [ttlMs: number, leftMs: number, keys: [database: number, key: string | object][]]
 
-async function getLease(call: HttpCall): Promise<void> {
+async function getLease(call: ApiCall): Promise<void> {
   const id = idOf(call)
   const [ttl_ms, remaining_ms, pairs] = (await run(call, readLease, id)) as LeaseReply
   const keys = pairs.map(([db, key]) => ({
@@ -110,12 +112,12 @@ async function getLease(call: HttpCall): Promise<void> {
   sendJson(call, { id, ttl_ms, remaining_ms, keys })
 }
 
-function idOf(call: HttpCall): number {
+function idOf(call: ApiCall): number {
   const { id } = call.request.params as { id: string }
   return parseInteger('the lease ID', id, 1, Number.MAX_SAFE_INTEGER)
 }
 
-async function run(call: HttpCall, spec: CommandSpec, number: number): Promise<unknown> {
+async function run(call: ApiCall, spec: CommandSpec, number: number): Promise<unknown> {
   const args = [Buffer.from(String(number)), Buffer.from(leaseOwnerOf(call.principal))]
   const { reply } = await call.execute({ spec, database: 0, args }, readConsistencyOf(call))
   if (!isErrorReply(reply)) return replyParts(reply)

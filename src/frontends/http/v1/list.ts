@@ -5,7 +5,7 @@
 import type { ListingEntry, PageOptions } from '../../../api/listing.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { mayReadRange } from '../../gate/authorization.ts'
-import { type HttpCall, type ReservedPage, readPage } from '../call.ts'
+import { type ApiCall, type ReservedPage, readPage } from '../call.ts'
 import { badRequest, ProblemError } from '../problem.ts'
 import { JsonList } from '../responses/json-chunks.ts'
 import { sizeOf } from '../responses/page-memory.ts'
@@ -20,7 +20,7 @@ const DEFAULT_LIMIT = 100
 /** The cursor fixes these parameters, so repeating them could only contradict it. */
 const FIXED = ['prefix', 'start', 'end', 'reverse', 'keys_only', 'db', 'consistency'] as const
 
-export async function listKeys(call: HttpCall, native: NativeApiState): Promise<void> {
+export async function listKeys(call: ApiCall, native: NativeApiState): Promise<void> {
   const { query } = call
   const cursor = query.text('cursor')
   const limit = query.integer('limit', 1, limits.pageKeys, DEFAULT_LIMIT)
@@ -48,7 +48,7 @@ export async function listKeys(call: HttpCall, native: NativeApiState): Promise<
 
 /** Resolves the cursor from an earlier page. */
 function resolveCursor(
-  call: HttpCall,
+  call: ApiCall,
   { cursors }: NativeApiState,
   cursor: string,
   limit: number,
@@ -75,7 +75,7 @@ function resolveCursor(
 
 /** Items are encoded as the client reads them, so only the raw entries are held in memory. */
 async function sendPage(
-  call: HttpCall,
+  call: ApiCall,
   native: NativeApiState,
   position: PagePosition,
   room: ReservedPage,
@@ -102,7 +102,7 @@ function* itemsOf(entries: readonly ListingEntry[], timeMs: number): Generator<u
   for (const { key, item } of entries) yield itemJson(key, item, timeMs)
 }
 
-function nodeOf(call: HttpCall): string {
+function nodeOf(call: ApiCall): string {
   return call.frontend.executor.position().node
 }
 

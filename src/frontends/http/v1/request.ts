@@ -14,7 +14,7 @@ import {
 } from '../../../protocol/kv.ts'
 import { decodeKvReply, isKvFailure, type KvReply } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
-import type { HttpCall, ReadConsistency } from '../call.ts'
+import type { ApiCall, ReadConsistency } from '../call.ts'
 import { badRequest, ProblemError } from '../problem.ts'
 import { parseInteger } from './query.ts'
 
@@ -23,12 +23,12 @@ const CONSISTENCIES: readonly Consistency[] = ['linearizable', 'leader', 'stale'
 export const IDEMPOTENCY_KEY_BYTES = limits.idempotencyKeyBytes - 15
 
 /** Parses ?db. */
-export function databaseOf({ query }: Pick<HttpCall, 'query'>): number {
+export function databaseOf({ query }: Pick<ApiCall, 'query'>): number {
   return query.integer('db', 0, DATABASE_COUNT - 1, 0)
 }
 
 /** Parses ?consistency and X-Kvorum-Min-Revision. */
-export function readConsistencyOf(call: HttpCall): ReadConsistency {
+export function readConsistencyOf(call: ApiCall): ReadConsistency {
   const consistency = call.query.choice('consistency', CONSISTENCIES, 'linearizable')
   const text = call.header('x-kvorum-min-revision')
   if (text === null) return { consistency }
@@ -37,7 +37,7 @@ export function readConsistencyOf(call: HttpCall): ReadConsistency {
 }
 
 /** Parses Idempotency-Key, and binds it to a fingerprint of the request. */
-export function idempotencyOf(call: HttpCall): KvIdempotency | null {
+export function idempotencyOf(call: ApiCall): KvIdempotency | null {
   const text = call.header('idempotency-key')
   if (text === null) return null
   const key = Buffer.from(text, 'latin1')
@@ -57,7 +57,7 @@ export function leaseOwnerOf({ account }: Principal): string {
 }
 
 /** The lease of a put. `others` is the request's TTL option, which must not be set as well. */
-export function leaseOf({ principal }: Pick<HttpCall, 'principal'>, id: number, others: KvExpiry): KvLease {
+export function leaseOf({ principal }: Pick<ApiCall, 'principal'>, id: number, others: KvExpiry): KvLease {
   if (others.kind !== 'none')
     throw new ProblemError('BAD_REQUEST', 'lease cannot be combined with ttl or keep_ttl')
   return { kind: 'lease', id, asker: leaseOwnerOf(principal) }
@@ -71,7 +71,7 @@ function ownKey({ account }: Principal, key: Buffer): Buffer {
 }
 
 /** Runs a KV command whose omitted parts are empty. Throws on failure. */
-export async function kv(call: HttpCall, parts: Partial<KvRequest>): Promise<KvReply> {
+export async function kv(call: ApiCall, parts: Partial<KvRequest>): Promise<KvReply> {
   const request = { compares: [], then: [], otherwise: [], idempotency: null, ...parts }
   const problem = checkKv(request)
   if (problem !== null) throw new ProblemError('BAD_REQUEST', problem)

@@ -1,13 +1,13 @@
 /** Responses of the native API: JSON, empty or an error, with headers that identify the node. */
 import type { OutgoingHttpHeaders } from 'node:http'
 import type { ErrorCode } from '../../../protocol/errors.ts'
-import type { HttpCall } from '../call.ts'
+import type { ApiCall, HttpCall } from '../call.ts'
 import { logFailure, ProblemError, sendProblem } from '../problem.ts'
 import { jsonChunks } from '../responses/json-chunks.ts'
 import { sendChunks } from '../responses/send-chunks.ts'
 
 /** Sets the headers that name this node, the leader that it knows, and the term. */
-export function setNodeHeaders({ frontend, reply }: HttpCall): void {
+export function setNodeHeaders({ frontend, reply }: ApiCall): void {
   const { node, leader, term } = frontend.executor.position()
   reply.header('x-kvorum-node', node)
   reply.header('x-kvorum-leader', leader)
@@ -15,13 +15,13 @@ export function setNodeHeaders({ frontend, reply }: HttpCall): void {
 }
 
 /** `body` may hold LongText and JsonList. */
-export function sendJson(call: HttpCall, body: unknown): void {
+export function sendJson(call: ApiCall, body: unknown): void {
   setNodeHeaders(call)
   call.reply.code(200).type('application/json; charset=utf-8')
   sendChunks(call.frontend.responseBudget, call.reply, jsonChunks(body))
 }
 
-export function sendEmpty(call: HttpCall, status: number): void {
+export function sendEmpty(call: ApiCall, status: number): void {
   setNodeHeaders(call)
   call.reply.code(status).send()
 }
@@ -34,7 +34,7 @@ export function sendNotModified(call: HttpCall): void {
 }
 
 export function refuse(
-  call: HttpCall,
+  call: ApiCall,
   code: ErrorCode,
   detail = '',
   extra: Record<string, unknown> = {},
@@ -44,7 +44,7 @@ export function refuse(
 }
 
 /** Responds to an error thrown by a route. A bug fails only its own request. */
-export function fail(call: HttpCall, error: Error): void {
+export function fail(call: ApiCall, error: Error): void {
   if (error instanceof ProblemError) return refuse(call, error.code, error.message, error.extra)
   logFailure(call.frontend, error)
   if (!call.reply.sent) refuse(call, 'INTERNAL')

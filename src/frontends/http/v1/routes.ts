@@ -157,6 +157,7 @@ const keyRoutes: readonly ApiRoute[] = [
     },
     problems: ['CURSOR_EXPIRED', 'CORRUPT'],
     bodyBytes: 0,
+    isMultiplexed: true,
     handle: listKeys,
   },
 ]
@@ -179,6 +180,7 @@ const otherRoutes: readonly ApiRoute[] = [
     replies: { 200: json('The result of each operation.', reference('BatchReply')) },
     problems: atomicProblems,
     bodyBytes: limits.jsonBodyBytes,
+    isMultiplexed: true,
     handle: batch,
   },
   {
@@ -202,6 +204,7 @@ const otherRoutes: readonly ApiRoute[] = [
     replies: { 200: json('Which branch ran, and the results of its operations.', reference('TxnReply')) },
     problems: atomicProblems,
     bodyBytes: limits.jsonBodyBytes,
+    isMultiplexed: true,
     handle: transact,
   },
   {
@@ -280,6 +283,7 @@ const otherRoutes: readonly ApiRoute[] = [
       'REPLY_NOT_KEPT',
     ],
     bodyBytes: limits.jsonBodyBytes,
+    isMultiplexed: true,
     handle: command,
   },
 ]

@@ -4,7 +4,7 @@ import { type Json, readJson } from '../../../lib/exact-json.ts'
 import type { KvCompare, KvExpiry, KvNumber, KvOperation, KvRequest } from '../../../protocol/kv.ts'
 import type { KvReply, KvResult } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
-import type { HttpCall } from '../call.ts'
+import type { ApiCall } from '../call.ts'
 import { ProblemError } from '../problem.ts'
 import { JsonList } from '../responses/json-chunks.ts'
 import { JsonFields } from './fields.ts'
@@ -32,7 +32,7 @@ const NUMBERS: Readonly<Record<string, KvNumber>> = {
 const TARGETS = ['exists', ...Object.keys(NUMBERS), 'value', 'value_base64'] as const
 const COMPARE = [...KEY, ...TARGETS, 'operator']
 /** Parses the body as JSON, preserving all digits of numbers. */
-export function jsonBody(call: HttpCall): Json {
+export function jsonBody(call: ApiCall): Json {
   const type = (call.header('content-type') ?? '').split(';')[0]?.trim().toLowerCase()
   if (type !== 'application/json') throw new ProblemError('UNSUPPORTED_TYPE', 'expected application/json')
   if (!isUtf8(call.body)) throw new ProblemError('BAD_REQUEST', 'the body is not UTF-8')
@@ -44,13 +44,13 @@ export function jsonBody(call: HttpCall): Json {
 }
 
 /** Applies all operations at one revision, or none if one fails. */
-export async function batch(call: HttpCall): Promise<void> {
+export async function batch(call: ApiCall): Promise<void> {
   const then = operationsOf(call)
   const reply = await kv(call, { then, idempotency: idempotencyOf(call) })
   sendJson(call, { revision: reply.revision, results: resultsJson(then, reply) })
 }
 
-function operationsOf(call: HttpCall): KvOperation[] {
+function operationsOf(call: ApiCall): KvOperation[] {
   const fields = new JsonFields('the body', jsonBody(call), ['ops'])
   const then = fields
     .list('ops', limits.kvOperations)
@@ -59,7 +59,7 @@ function operationsOf(call: HttpCall): KvOperation[] {
   return then
 }
 
-export async function transact(call: HttpCall): Promise<void> {
+export async function transact(call: ApiCall): Promise<void> {
   const { compares, then, otherwise } = transactionOf(call)
   const reply = await kv(call, { compares, then, otherwise, idempotency: idempotencyOf(call) })
   sendJson(call, {
@@ -70,7 +70,7 @@ export async function transact(call: HttpCall): Promise<void> {
   })
 }
 
-function transactionOf(call: HttpCall): Omit<KvRequest, 'idempotency'> {
+function transactionOf(call: ApiCall): Omit<KvRequest, 'idempotency'> {
   const fields = new JsonFields('the body', jsonBody(call), ['compare', 'then', 'else'])
   const parse = <T>(name: string, one: (path: string, value: unknown) => T): T[] =>
     fields.list(name, limits.kvOperations).map((value, i) => one(`${name}[${i}]`, value))
@@ -85,7 +85,7 @@ function transactionOf(call: HttpCall): Omit<KvRequest, 'idempotency'> {
 }
 
 /** Parses one element of `ops`, `then` or `else`. `path` locates it in errors. */
-export function parseOperation(call: Pick<HttpCall, 'principal'>, path: string, value: unknown): KvOperation {
+export function parseOperation(call: Pick<ApiCall, 'principal'>, path: string, value: unknown): KvOperation {
   const kind = new JsonFields(path, value, ANY_OPERATION).choice('op', KINDS)
   const fields = new JsonFields(path, value, KNOWN[kind])
   const key = fields.bytes('key')
