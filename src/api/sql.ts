@@ -28,9 +28,17 @@ export interface RowSink {
 /** A parameter as the frontend received it. Text converts to any type, like a quoted literal. */
 export type ParameterValue = null | boolean | number | string | JsonNumber | readonly number[]
 
-export interface SqlRequest {
+export interface ParameterizedSql {
   readonly text: string
   readonly parameters: readonly ParameterValue[]
+}
+
+export interface SqlRequest extends ParameterizedSql {
+  /**
+   * Statements to run as one transaction, with one result each. `text` is then their equivalent from BEGIN to COMMIT,
+   * which is used for accounting and logs but never run.
+   */
+  readonly batch?: readonly ParameterizedSql[] | undefined
   /** The namespace of unqualified names. */
   readonly namespace: string
   /** The idempotency key under which each statement or transaction takes effect once, or null. */
@@ -91,9 +99,9 @@ export interface SqlRunResult {
   readonly error: StatementError | null
   /** What the request left behind. After a success it is `applied`, or `none` if nothing was changed. */
   readonly effect: RequestEffect
-  /** The index of the statement that failed, counted from 0. */
+  /** The index of the statement that failed, counted from 0. It is -1 if a batch failed as a whole. */
   readonly failed: number
-  /** The number of statements in the text; 0 if it could not be parsed. */
+  /** The number of statements in `text`; 0 if the request could not be parsed. */
   readonly statements: number
   /** An earlier request with the same idempotency key had already executed some of it. */
   readonly isReplay: boolean

@@ -7,12 +7,9 @@ import type { ExecuteOptions } from '../api/execute.ts'
 import type { SqlExecutor, SqlRequest, SqlRunResult, StatementError } from '../api/sql.ts'
 import { clusterError } from '../api/sql.ts'
 import { SQL_LEVEL } from '../engine/level.ts'
-import { limits } from '../protocol/limits.ts'
-import { SqlFailure } from '../sql/errors/failure.ts'
-import { parse } from '../sql/parser/parse.ts'
-import type { ParsedStatement } from '../sql/parser/syntax.ts'
-import { errorOf } from './effect.ts'
+import { outcomeOfThrown } from './effect.ts'
 import type { QueryHost } from './host.ts'
+import { parseRequest, type RequestStatement } from './parse-request.ts'
 import { type AnswerCallback, RequestRun } from './request-run.ts'
 import { makeRunners, type Runners } from './runners.ts'
 
@@ -35,7 +32,7 @@ export class QueryService implements SqlExecutor {
       if (group.state.engineLevel >= SQL_LEVEL) return this.#begin(request, options, done)
       // R7: this node may lag. After the barrier, the cluster version that all members support follows shortly.
       group.readBarrier(options, (error) => {
-        if (error !== null) return done(refused(clusterError(error)))
+        if (error !== null) return done(refused(request, clusterError(error)))
         this.#whenSupported(clock.monotonicMs() + VERSION_WAIT_MS, () => this.#begin(request, options, done))
       })
     })
@@ -49,43 +46,28 @@ export class QueryService implements SqlExecutor {
 
   #begin(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback): void {
     const { clock, group } = this.#host
-    if (group.state.engineLevel < SQL_LEVEL) return done(refused(clusterError('UPGRADING')))
+    if (group.state.engineLevel < SQL_LEVEL) return done(refused(request, clusterError('UPGRADING')))
     const beganMs = clock.monotonicMs()
-    let statements: readonly ParsedStatement[]
+    let statements: readonly RequestStatement[]
     try {
       statements = parseRequest(request)
-    } catch (error) {
-      return done(refused(errorOf(this.#host, error)))
+    } catch (thrown) {
+      const { error, statement } = outcomeOfThrown(this.#host, thrown)
+      return done(refused(request, error, statement))
     }
     new RequestRun(this.#host, this.#runners, request, options, statements, done).begin(beganMs)
   }
 }
 
-function refused(error: StatementError): SqlRunResult {
+function refused({ batch }: SqlRequest, error: StatementError, statement = -1): SqlRunResult {
   return {
     results: [],
     users: [],
     error,
     effect: 'none',
-    failed: 0,
+    failed: batch === undefined ? 0 : statement,
     statements: 0,
     isReplay: false,
     workMs: 0,
   }
-}
-
-/** Parses a request into statements. Throws SqlFailure. */
-function parseRequest({ text, parameters }: SqlRequest): readonly ParsedStatement[] {
-  if (Buffer.byteLength(text) > limits.sqlBytes)
-    throw new SqlFailure('STATEMENT_TOO_LONG', [`${limits.sqlBytes}`])
-  if (parameters.length > limits.sqlParameters) {
-    throw new SqlFailure('TOO_MANY_PARAMETERS', [`${limits.sqlParameters}`])
-  }
-  const statements = parse(text)
-  if (statements.length > 1 && parameters.length > 0) throw new SqlFailure('PARAMETERS_WITH_BATCH')
-  for (const { parameters: highest } of statements) {
-    if (highest > parameters.length)
-      throw new SqlFailure('MISSING_PARAMETER', [`${highest}`, `${parameters.length}`])
-  }
-  return statements
 }

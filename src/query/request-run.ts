@@ -15,7 +15,16 @@ import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import { auditNoteOf } from './accounts/audit-notes.ts'
 import { type Actor, actorOf } from './actor.ts'
 import { authorizeStatement, checkOwned, redactFailure } from './authorization.ts'
-import { effectOfError, effectOfRequest, errorOf, hasChanged, isDdl, mayChange, writeOf } from './effect.ts'
+import {
+  atStatement,
+  effectOfError,
+  effectOfRequest,
+  hasChanged,
+  isDdl,
+  mayChange,
+  outcomeOfThrown,
+  writeOf,
+} from './effect.ts'
 import {
   denialNoteOf,
   type EffectiveStatement,
@@ -33,13 +42,13 @@ import {
   type StepOutcome,
   type TransactionOutcome,
 } from './host.ts'
+import { ENDS, type RequestStatement } from './parse-request.ts'
 import type { Runners } from './runners.ts'
 import { StepLoop } from './step-loop.ts'
 import { StepRecord } from './step-record.ts'
 
 /** A statement that has to be planned this often is racing with a loop of schema changes. */
 const PLANS_MAX = 32
-const ENDS: ReadonlySet<string> = new Set(['commit', 'rollback'])
 /** Read-only statements. Their results are withheld if the account's privileges have changed meanwhile. */
 const READS: ReadonlySet<string> = new Set(['select', 'show', 'describe', 'explain'])
 
@@ -52,7 +61,7 @@ export class RequestRun {
   readonly #runners: Runners
   readonly #request: SqlRequest
   readonly #options: ExecuteOptions
-  readonly #statements: readonly ParsedStatement[]
+  readonly #statements: readonly RequestStatement[]
   readonly #done: AnswerCallback
   readonly #results: StatementResult[] = []
   /** The user that each statement ran as. */
@@ -83,7 +92,7 @@ export class RequestRun {
     runners: Runners,
     request: SqlRequest,
     options: ExecuteOptions,
-    statements: readonly ParsedStatement[],
+    statements: readonly RequestStatement[],
     done: AnswerCallback,
   ) {
     this.#host = host
@@ -106,7 +115,7 @@ export class RequestRun {
     const refused = this.#statements.findIndex(({ statement }) => statement.kind === 'unsupported')
     this.#at = Math.max(0, refused)
     if (refused >= 0)
-      return this.#run(this.#statements[refused] as ParsedStatement, (outcome) => this.#refuse(outcome))
+      return this.#run(this.#statements[refused] as RequestStatement, (outcome) => this.#refuse(outcome))
     const begin = (outcome: StepOutcome): void =>
       outcome.kind === 'error' ? this.#refuseUnlessBegun(outcome) : this.#steps.next()
     this.#findImpersonated(this.#statements, begin, () =>
@@ -127,7 +136,7 @@ export class RequestRun {
 
   #refuse(outcome: StepOutcome): void {
     assert(outcome.kind === 'error', 'A rejected request must not have results')
-    this.#end(outcome.error)
+    this.#end(outcome.error, outcome.statement)
   }
 
   #findImpersonated(statements: readonly ParsedStatement[], fail: OnOutcome, then: () => void): void {
@@ -144,13 +153,16 @@ export class RequestRun {
     this.#attempt((actor, done) => {
       let namespace = this.#namespace
       let isTransaction = false
-      for (const parsed of this.#statements) {
+      for (const [index, parsed] of this.#statements.entries()) {
         const { statement } = parsed
-        const { note } = this.#authorize(parsed, actor, namespace)
-        // A write plan covers the rows of only one owner.
-        if (isTransaction && note !== null) {
-          throw new SqlFailure('NOT_IN_TRANSACTION', ['EXECUTE AS USER'], statement.at)
-        }
+        // Statements are counted from the second, as those of a transaction are.
+        atStatement(index - 1, () => {
+          const { note } = this.#authorize(parsed, actor, namespace)
+          // A write plan covers the rows of only one owner.
+          if (isTransaction && note !== null) {
+            throw new SqlFailure('NOT_IN_TRANSACTION', ['EXECUTE AS USER'], statement.at)
+          }
+        })
         if (statement.kind === 'use namespace') namespace = statement.name.text
         isTransaction = statement.kind === 'begin' || (isTransaction && !ENDS.has(statement.kind))
       }
@@ -159,7 +171,7 @@ export class RequestRun {
   }
 
   /** For a transaction that is never ended, the step is just its BEGIN. */
-  #stepAt(at: number): readonly ParsedStatement[] {
+  #stepAt(at: number): readonly RequestStatement[] {
     const statements = this.#statements
     let end = at
     if (statements[at]?.statement.kind === 'begin') {
@@ -189,8 +201,8 @@ export class RequestRun {
     })
   }
 
-  #execute(step: readonly ParsedStatement[], onOutcome: OnOutcome): void {
-    const parsed = step[0] as ParsedStatement
+  #execute(step: readonly RequestStatement[], onOutcome: OnOutcome): void {
+    const parsed = step[0] as RequestStatement
     const { statement } = parsed
     switch (statement.kind) {
       case 'begin':
@@ -235,7 +247,7 @@ export class RequestRun {
     this.#steps.next()
   }
 
-  #run(parsed: ParsedStatement, onOutcome: OnOutcome): void {
+  #run(parsed: RequestStatement, onOutcome: OnOutcome): void {
     const { statement } = parsed
     this.#attempt((actor, done) => {
       const effective = this.#authorize(parsed, actor, this.#namespace)
@@ -244,7 +256,7 @@ export class RequestRun {
       if (run === undefined) {
         throw new SqlFailure('NOT_SUPPORTED', [kind.toUpperCase(), ''], statement.at)
       }
-      run(this.#call(effective), (outcome) => {
+      run(this.#call(effective, parsed), (outcome) => {
         if (outcome.kind !== 'result') return done(outcome)
         const results = { kind: 'results', results: [outcome.result] } as const
         if (!READS.has(kind)) return done(results)
@@ -257,11 +269,13 @@ export class RequestRun {
     }, onOutcome)
   }
 
-  #runTransaction(step: readonly ParsedStatement[], onOutcome: OnOutcome): void {
+  #runTransaction(step: readonly RequestStatement[], onOutcome: OnOutcome): void {
     const inner = step.slice(1, -1)
     const isKept = step.at(-1)?.statement.kind === 'commit'
     this.#attempt((actor, done) => {
-      const calls = inner.map((parsed) => this.#call(this.#authorize(parsed, actor, this.#namespace)))
+      const calls = inner.map((parsed, index) =>
+        atStatement(index, () => this.#call(this.#authorize(parsed, actor, this.#namespace), parsed)),
+      )
       this.#runners.transaction(calls, isKept, done)
     }, onOutcome)
   }
@@ -291,8 +305,8 @@ export class RequestRun {
         run(actor, onOutcome)
         this.#workMs += this.#host.clock.monotonicMs() - beganMs
       } catch (error) {
-        const failure = errorOf(this.#host, error)
-        if (isConfirmed) return end({ kind: 'error', error: failure })
+        const failure = outcomeOfThrown(this.#host, error)
+        if (isConfirmed) return end(failure)
         isConfirmed = true
         this.#readBarrier(end, plan)
       }
@@ -330,14 +344,14 @@ export class RequestRun {
     return effective
   }
 
-  #call({ parsed, actor, note: acting }: EffectiveStatement): StatementCall {
+  #call({ parsed, actor, note: acting }: EffectiveStatement, { values }: RequestStatement): StatementCall {
     const { catalogue } = this.#host.group.state.tables
     const { address = '', isRootOpen = false, isSecure = false } = this.#request
     const about = { actor: actor.user, namespace: this.#namespace, address }
     const note = acting === null ? auditNoteOf(parsed.statement, about) : encodeNote(acting)
     return {
       parsed,
-      parameters: this.#request.parameters,
+      parameters: values,
       catalogue,
       namespace: this.#namespace,
       actor,
@@ -353,22 +367,21 @@ export class RequestRun {
     }
   }
 
-  /** `inner` is the failed statement within a transaction. Without it, the error's source position decides. */
+  /** `inner` is the failed statement within a transaction. */
   #end(ended: StatementError | null, inner?: number): void {
     const role = this.#actor?.role ?? 'user'
     const lost = this.#lostAt < 0 ? null : clusterError('REPLY_NOT_KEPT')
     const error =
       ended?.kind === 'sql' ? { ...ended, failure: redactFailure(role, ended.failure) } : (ended ?? lost)
-    const position = error?.kind === 'sql' ? error.failure.at : -1
-    const before = this.#statements.findLastIndex(({ statement }) => statement.at <= position)
     const at = ended === null && lost !== null ? this.#lostAt : this.#at
-    const failed = inner === undefined ? Math.max(at, before) : at + 1 + inner
+    const isBatch = this.#request.batch !== undefined
     const answer = {
-      results: this.#results,
-      users: this.#users,
+      // The caller of a batch did not write its BEGIN and COMMIT.
+      results: isBatch ? this.#results.slice(1, -1) : this.#results,
+      users: isBatch ? this.#users.slice(1, -1) : this.#users,
       error,
       effect: this.#effect(ended),
-      failed,
+      failed: this.#failedIndex(error, at, inner),
       statements: this.#statements.length,
       isReplay: this.#isReplay,
       workMs: this.#workMs,
@@ -376,6 +389,18 @@ export class RequestRun {
     const denial = denialNoteOf(error, this.#options, this.#request.address ?? '')
     if (denial === null) this.#done(answer)
     else this.#host.accounts.audit(denial, this.#options, () => this.#done(answer))
+  }
+
+  /** `at` is where the failed step begins. */
+  #failedIndex(error: StatementError | null, at: number, inner: number | undefined): number {
+    // An error of the cluster, such as a lost leader, is not the fault of any statement in a batch.
+    if (this.#request.batch !== undefined) return error?.kind === 'sql' ? (inner ?? at - 1) : -1
+    if (inner !== undefined) return at + 1 + inner
+    const position = error?.kind === 'sql' ? error.failure.at : -1
+    return Math.max(
+      at,
+      this.#statements.findLastIndex(({ statement }) => statement.at <= position),
+    )
   }
 
   #effect(error: StatementError | null): RequestEffect {

@@ -72,7 +72,9 @@ export async function refusalOf(response: Response): Promise<KvorumError> {
     const message = `${response.url} returned status ${status}, and the response is not from a Kvorum node`
     return new KvorumError('BAD_ANSWER', message, { outcome: 'unknown', retryable: isTransient })
   }
-  const { code, message, effect = 'unknown' } = body.error
+  // An invalid body is refused before any statement runs. The error of a statement has its text in `details`.
+  const isUnread = body.error.code === 'INVALID_INPUT' && !('details' in body.error)
+  const { code, message, effect = isUnread ? 'none' : 'unknown' } = body.error
   return new KvorumError(code, message, { outcome: effect, retryable: isTransient, details: body.error })
 }
 

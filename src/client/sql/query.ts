@@ -1,5 +1,7 @@
 /** SQL queries: one request, which takes effect once however often it is retried. */
 import { queryOf } from '../link/bytes.ts'
+import { KvorumError } from '../link/error.ts'
+import type { RequestKind } from '../link/failover.ts'
 import type { Link } from '../link/link.ts'
 import type { ReadOptions } from '../link/settings.ts'
 import { type Column, type ColumnJson, columnsOf, rowOf } from './cells.ts'
@@ -18,6 +20,13 @@ export interface Rows<Row> extends Array<Row> {
   readonly columns: readonly Column[]
 }
 
+/** The results of a batch: one for each statement, in order. A row of unspecified type is a record. */
+export type BatchRows<RowTypes extends readonly unknown[]> = {
+  -readonly [At in keyof RowTypes]: Rows<
+    unknown extends RowTypes[At] ? Record<string, unknown> : RowTypes[At]
+  >
+}
+
 interface ResultJson {
   readonly schema?: readonly ColumnJson[]
   readonly rows?: readonly (readonly unknown[])[]
@@ -32,6 +41,8 @@ const CHANGED = /^(Inserted|Updated|Deleted) /
 const ONLY_READS = /^\s*(select|show|describe)\b[^;]*;?\s*$/i
 /** A change that is applied in several steps cannot have an idempotency key. */
 const IN_STEPS = /(^|;)\s*set\s+wide_statements\b/i
+/** How a node without batches rejects the field that holds one. */
+const NO_BATCHES = /the body is .statements.; .* sql, params, namespace_id$/
 
 /** Returns false when in doubt. */
 export function onlyReads(text: string): boolean {
@@ -40,14 +51,59 @@ export function onlyReads(text: string): boolean {
 
 export async function query<Row>(link: Link, given: Query, options: QueryOptions = {}): Promise<Rows<Row>> {
   const { text, params } = partsOf(given)
-  const members = JSON.stringify({ sql: text, namespace_id: options.namespace }).slice(0, -1)
+  const kind = onlyReads(text) ? 'read' : IN_STEPS.test(text) ? 'risky' : 'once'
+  return rowsOf(await send(link, `"sql":${JSON.stringify(text)},"params":${params}`, kind, options))
+}
+
+export async function batch(
+  link: Link,
+  given: readonly Query[],
+  options: QueryOptions = {},
+): Promise<Rows<unknown>[]> {
+  if (!Array.isArray(given)) throw new TypeError('batch() takes an array of statements')
+  const items = Array.from(given, itemOf)
+  if (items.length === 0) return []
+  const statements = items.map(({ text, params }) => `{"sql":${JSON.stringify(text)},"params":${params}}`)
+  const kind = items.every(({ text }) => onlyReads(text)) ? 'read' : 'once'
+  const results = await send(link, `"statements":[${statements.join(',')}]`, kind, options).catch(
+    explainOlderNode,
+  )
+  return results.map((result) => rowsOf([result]))
+}
+
+function itemOf(item: Query, index: number): ReturnType<typeof partsOf> {
+  if (typeof item === 'string' || typeof item?.text === 'string') return partsOf(item)
+  throw new TypeError(
+    `Item ${index} of the batch is not a statement. Use the sql tag that kvorum exports: db.sql runs its statement at once`,
+  )
+}
+
+function explainOlderNode(error: unknown): never {
+  if (!(error instanceof KvorumError && NO_BATCHES.test(error.message))) throw error
+  throw new KvorumError(error.code, 'This node does not support batch(): upgrade it', {
+    ...error,
+    cause: error,
+  })
+}
+
+/** `members` are the JSON members of the body that hold the statements. */
+async function send(
+  link: Link,
+  members: string,
+  kind: RequestKind,
+  options: QueryOptions,
+): Promise<readonly ResultJson[]> {
+  const { namespace, consistency } = options
   const request = {
-    path: `/v1/api/sql?${queryOf({ consistency: options.consistency })}`,
-    body: `${members},"params":${params}}`,
-    kind: onlyReads(text) ? 'read' : IN_STEPS.test(text) ? 'risky' : 'once',
+    path: `/v1/api/sql?${queryOf({ consistency })}`,
+    body: `{${members}${namespace === undefined ? '' : `,"namespace_id":${JSON.stringify(namespace)}`}}`,
+    kind,
     timeoutMs: TIMEOUT_MS,
-  } as const
-  const { results } = await link.ask<{ results: readonly ResultJson[] }>(request, options)
+  }
+  return (await link.ask<{ results: readonly ResultJson[] }>(request, options)).results
+}
+
+function rowsOf<Row>(results: readonly ResultJson[]): Rows<Row> {
   const { schema = [], rows = [] } = results.findLast((result) => result.schema?.length) ?? {}
   const columns = columnsOf(schema)
   const changes = results.filter(({ message = '' }) => CHANGED.test(message))

@@ -2,7 +2,7 @@
 import type { Link } from '../link/link.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
 import { type LiveEvent, type LiveOptions, live } from './live.ts'
-import { type QueryOptions, query, type Rows } from './query.ts'
+import { type BatchRows, batch, type QueryOptions, query, type Rows } from './query.ts'
 import { type Query, sql } from './statement.ts'
 
 /** SQL and live queries. */
@@ -14,6 +14,15 @@ export interface SqlClient {
   ): Promise<Rows<Row>>
   /** Runs a statement with options, or a string of one or more statements. */
   query<Row = Record<string, unknown>>(statement: Query, options?: QueryOptions): Promise<Rows<Row>>
+  /**
+   * Runs statements as one transaction and returns the result of each. Every item is one `SELECT`, `INSERT`, `UPDATE`
+   * or `DELETE`, and sees the changes of the earlier ones. If one fails, nothing is changed, and the error's
+   * `details.statement_index` is its index.
+   */
+  batch<RowTypes extends readonly unknown[]>(
+    statements: readonly [...{ [At in keyof RowTypes]: Query }],
+    options?: QueryOptions,
+  ): Promise<BatchRows<RowTypes>>
   /** Yields the rows of `SELECT … FROM namespace.table [WHERE …]`, then every change. Resumes after outages. */
   live<Row = Record<string, unknown>>(statement: Query, options?: LiveOptions): AsyncGenerator<LiveEvent<Row>>
 }
@@ -22,6 +31,7 @@ export function sqlClient(link: Link, subscriptions: Subscriptions): SqlClient {
   return {
     sql: async (template, ...values) => query(link, sql(template, ...values)),
     query: (statement, options) => query(link, statement, options),
+    batch: (statements, options) => batch(link, statements, options) as Promise<never>,
     live: (statement, options) => live(subscriptions, statement, options),
   }
 }

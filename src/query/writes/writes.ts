@@ -10,7 +10,7 @@ import type { ResultsSection } from '../../sql/write-plan/codec.ts'
 import { failureOfRow, type PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import { encodeResultQuery } from '../../sql/write-plan/result-query.ts'
 import { NO_MEMO } from '../../sql/write-plan/results-reply.ts'
-import { errorOf } from '../effect.ts'
+import { atStatement, errorOf } from '../effect.ts'
 import type { QueryHost, RunStatement, RunTransaction, StatementCall, TransactionOutcome } from '../host.ts'
 import { encodeMemo, type MemoEntry } from '../memo.ts'
 import type { PlanCache } from '../plan-cache.ts'
@@ -89,14 +89,15 @@ export class SqlWrites {
     if (first === undefined) return done({ kind: 'results', results: messages })
     const context = new GatewayContext(this.#deps.host, first.actor.user)
     const written = new Set<number>()
-    const parts = calls.map((call) => {
-      try {
-        return this.#partOf(call, context, written)
-      } catch (error) {
-        // The source position identifies the failed statement.
-        throw error instanceof SqlFailure ? error.withPosition(call.parsed.statement.at) : error
-      }
-    })
+    const parts = calls.map((call, index) =>
+      atStatement(index, () => {
+        try {
+          return this.#partOf(call, context, written)
+        } catch (error) {
+          throw error instanceof SqlFailure ? error.withPosition(call.parsed.statement.at) : error
+        }
+      }),
+    )
     // A SELECT that reads no table runs first, so that its failure prevents the commit.
     const early = parts.filter(({ step }) => step === null)
     const makers = early.map(

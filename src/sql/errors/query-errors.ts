@@ -43,6 +43,24 @@ export const queryErrors = {
     number: 503,
     state: '0A000',
     text: 'Parameters not supported with multi-statement batches',
+    hint: 'put all the statements between BEGIN and COMMIT, or use batch() in the client (statements over HTTP)',
+  },
+  SHARED_PARAMETERS: {
+    number: 543,
+    state: '54000',
+    text: '{0} statements share {1} parameters of {2} bytes; counted once for each statement, the limits are {3} parameters and {4} bytes',
+    hint: 'give each statement its own parameters with batch() in the client (statements over HTTP)',
+  },
+  NOT_ONE_STATEMENT: {
+    number: 544,
+    state: '42601',
+    text: 'each item of a batch must contain exactly one statement, but this one contains {0}',
+  },
+  NOT_IN_BATCH: {
+    number: 545,
+    state: '25001',
+    text: '{0} cannot run inside a batch',
+    hint: 'a batch is already a transaction, and may contain only INSERT, UPDATE, DELETE and SELECT',
   },
   MISSING_PARAMETER: {
     number: 504,

@@ -25,6 +25,15 @@ export function parse(text: string): readonly ParsedStatement[] {
   return found.map((shape) => statementOf(shape, tokens, true))
 }
 
+/** Like parse(), for a request with several texts, whose tokens count toward one limit. */
+export function parseCounted(text: string): {
+  readonly statements: readonly ParsedStatement[]
+  readonly tokens: number
+} {
+  const statements = parse(text)
+  return { statements, tokens: tokens.count }
+}
+
 function countInputs({ literalTokens }: ParsedShape): number {
   return literalTokens.reduce((count, token) => (token < 0 ? count : count + 1), 0)
 }

@@ -34,6 +34,7 @@ const problem: JsonSchema = {
       sqlstate: text,
       line: count,
       column: count,
+      statement_index: { ...count, description: 'The index of the failed item of statements.' },
       effect: { enum: ['none', 'unknown', 'applied', 'partial'] },
     },
     ['code', 'message', 'effect'],
@@ -42,20 +43,39 @@ const problem: JsonSchema = {
 }
 
 export const sqlSchemas = {
-  SqlRequest: object(
-    {
-      sql: { type: 'string', description: 'One or more statements, separated by semicolons.' },
-      params: {
-        type: ['array', 'null'],
-        description: 'Values for $1, $2 and so on. Allowed only with a single statement.',
+  SqlRequest: {
+    ...object(
+      {
+        sql: { type: 'string', description: 'One or more statements, separated by semicolons.' },
+        params: {
+          type: ['array', 'null'],
+          description:
+            'Values for $1, $2 and so on. Allowed with a single statement or a single transaction.',
+        },
+        statements: {
+          type: 'array',
+          description:
+            'A batch, in place of sql and params. It runs as one transaction, and each item has one result.',
+          items: object(
+            {
+              sql: { type: 'string', description: 'One SELECT, INSERT, UPDATE or DELETE.' },
+              params: {
+                type: ['array', 'null'],
+                description: 'Values for $1, $2 and so on in this statement.',
+              },
+            },
+            ['sql'],
+          ),
+        },
+        namespace_id: {
+          type: ['string', 'null'],
+          description: 'The default namespace for unqualified table names.',
+        },
       },
-      namespace_id: {
-        type: ['string', 'null'],
-        description: 'The default namespace for unqualified table names.',
-      },
-    },
-    ['sql'],
-  ),
+      [],
+    ),
+    oneOf: [{ required: ['sql'] }, { required: ['statements'] }],
+  },
   SqlAnswer: object(
     {
       status: { enum: ['success', 'error'] },
@@ -78,7 +98,8 @@ export const sqlOperations: readonly RouteDoc[] = [
     id: 'sql',
     tag: 'sql',
     summary: 'SQL',
-    description: 'Statements run in order. Execution stops at the first error.',
+    description:
+      'Statements run in order. Execution stops at the first error. A batch (statements) is atomic.',
     parameters: [consistency, minRevision, idempotencyKey],
     body: {
       description: 'The statements.',
@@ -88,7 +109,7 @@ export const sqlOperations: readonly RouteDoc[] = [
     replies: {
       200: answer('The result of each statement.'),
       400: answer(
-        'The body is invalid, or a statement failed. Statements before the failed one have taken effect.',
+        'The body is invalid, or a statement failed. Earlier statements outside its transaction have taken effect.',
       ),
       401: answer('Credentials are missing or invalid.'),
       403: answer('Permission denied.'),

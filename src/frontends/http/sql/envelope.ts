@@ -22,6 +22,8 @@ export interface EnvelopeError {
   /** The position of the error in the text, 1-based. Columns count characters. */
   readonly line?: number | undefined
   readonly column?: number | undefined
+  /** The index of the failed statement of a batch, 0-based. `details`, `line` and `column` refer to its text. */
+  readonly statement_index?: number
   /** The effect of the request as a whole. */
   readonly effect: RequestEffect
 }
@@ -37,18 +39,19 @@ export function errorEnvelope(error: EnvelopeError, tookMs: number): string {
 
 /**
  * Yields one entry per statement. The counts of INSERTs, UPDATEs and DELETEs are summed into one entry per kind at the
- * end, except that a statement with RETURNING keeps its own entry in order.
+ * end, except that a statement with RETURNING keeps its own entry in order. So does every statement of a batch.
  */
 export function* successChunks(
   { results, users }: Pick<SqlRunResult, 'results' | 'users'>,
   tookMs: number,
+  isBatch = false,
 ): Generator<string | Buffer> {
   /** Keyed by the user who owns the rows. */
   const sums = new Map<string, Map<Verb, number>>()
   let before = '{"status":"success","results":['
   for (const [at, result] of results.entries()) {
     const user = users[at] as string
-    if (result.kind === 'changed' && result.returned === null) {
+    if (result.kind === 'changed' && result.returned === null && !isBatch) {
       const own = sums.get(user) ?? new Map<Verb, number>()
       sums.set(user, own.set(result.verb, (own.get(result.verb) ?? 0) + result.count))
       continue
@@ -56,6 +59,8 @@ export function* successChunks(
     yield before
     before = ','
     if (result.kind === 'done') yield entry(result.count, result.message, user)
+    else if (result.kind === 'changed' && result.returned === null)
+      yield countEntry(result.verb, result.count, user)
     else yield* rowsEntry(result.kind === 'rows' ? result : result.returned, result.count, user)
   }
   for (const [user, own] of sums) {
@@ -64,11 +69,15 @@ export function* successChunks(
       if (count === undefined) continue
       yield before
       before = ','
-      yield entry(count, `${DONE[verb]} ${count} row(s)`, user)
+      yield countEntry(verb, count, user)
     }
   }
   if (before !== ',') yield before
   yield `],"took":${tookOf(tookMs)},"error":null}`
+}
+
+function countEntry(verb: Verb, count: number, user: string): string {
+  return entry(count, `${DONE[verb]} ${count} row(s)`, user)
 }
 
 function entry(count: number, message: string, user: string): string {

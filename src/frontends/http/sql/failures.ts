@@ -2,7 +2,7 @@
  * Error mapping to the codes and statuses of KalamDB. Errors without a KalamDB code keep their own. An unknown outcome
  * is never reported as a retryable rejection (R16).
  */
-import type { RequestEffect, StatementError } from '../../../api/sql.ts'
+import type { ParameterizedSql, RequestEffect, SqlRunResult, StatementError } from '../../../api/sql.ts'
 import { type ErrorCode, errorMeaning, errors } from '../../../protocol/errors.ts'
 import type { SqlErrorName, SqlFailure } from '../../../sql/errors/failure.ts'
 import { sourcePositionOf } from '../../../sql/parser/source-position.ts'
@@ -43,6 +43,7 @@ const CODES: Readonly<Partial<Record<ErrorCode, string>>> = {
 const SQL_CODES: Readonly<Partial<Record<SqlErrorName, string>>> = {
   PARAMETERS_WITH_BATCH: 'PARAMS_WITH_BATCH',
   TOO_MANY_PARAMETERS: 'INVALID_PARAMETER',
+  SHARED_PARAMETERS: 'INVALID_PARAMETER',
   MISSING_PARAMETER: 'INVALID_PARAMETER',
   UNTERMINATED: 'BATCH_PARSE_ERROR',
 }
@@ -73,14 +74,14 @@ export function refusalFailure({ code, detail, auth }: RequestRejection): SqlHtt
   return { ...failure, status, error: { ...failure.error, code: auth } }
 }
 
-/** `failed` is the 0-based index of the statement. `text` and `effect` belong to the whole request. */
+/** `failed` is the 0-based index of the statement, or -1. `text` and `effect` belong to the whole request. */
 export function statementFailure(
   error: StatementError,
   failed: number,
   text: string,
   effect: RequestEffect,
 ): SqlHttpFailure {
-  const prefix = `Statement ${failed + 1} failed: `
+  const prefix = failed < 0 ? '' : `Statement ${failed + 1} failed: `
   if (error.kind === 'sql') return sqlFailure(error.failure, prefix, text, effect)
   const { status, isRetryable, error: own } = failureOf(error.code, error.detail)
   return {
@@ -89,6 +90,21 @@ export function statementFailure(
     isRetryable: isRetryable && effect === 'none',
     error: { code: own.code, message: `${prefix}${own.message}`, details: text, effect },
   }
+}
+
+/** Maps the error of a batch, if there is one. It names a statement only if that statement caused it. */
+export function batchFailure(
+  { error, failed, effect }: SqlRunResult,
+  batch: readonly ParameterizedSql[],
+): SqlHttpFailure | null {
+  if (error === null) return null
+  const item = batch[failed]
+  const failure = statementFailure(error, failed, item?.text ?? '', effect)
+  const about =
+    item === undefined
+      ? { details: undefined, line: undefined, column: undefined }
+      : { statement_index: failed }
+  return { ...failure, error: { ...failure.error, ...about } }
 }
 
 /** Maps an error from before the first statement started. */

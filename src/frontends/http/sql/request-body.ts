@@ -1,20 +1,18 @@
 /** Strict parser of the JSON body of /v1/api/sql. */
 
-import type { ParameterValue } from '../../../api/sql.ts'
+import type { ParameterizedSql, ParameterValue, SqlRequest } from '../../../api/sql.ts'
 import { type Json, JsonNumber, writeJson } from '../../../lib/exact-json.ts'
+import { limits } from '../../../protocol/limits.ts'
 import type { ApiCall } from '../call.ts'
 import { ProblemError } from '../problem.ts'
 import { JsonFields } from '../v1/fields.ts'
 import { jsonBody } from '../v1/txn.ts'
 
 const DEFAULT_NAMESPACE = 'default'
-const MEMBERS = ['sql', 'params', 'namespace_id']
+const MEMBERS = ['sql', 'params', 'statements', 'namespace_id']
+const STATEMENT_MEMBERS = ['sql', 'params']
 
-export interface SqlBody {
-  readonly text: string
-  readonly parameters: readonly ParameterValue[]
-  readonly namespace: string
-}
+export type SqlBody = Pick<SqlRequest, 'text' | 'parameters' | 'batch' | 'namespace'>
 
 /** Throws ProblemError. */
 export function sqlBodyOf(call: ApiCall): SqlBody {
@@ -24,16 +22,27 @@ export function sqlBodyOf(call: ApiCall): SqlBody {
       'file uploads (multipart/form-data) are not supported; send application/json',
     )
   }
-  const fields = new JsonFields('the body', jsonBody(call), MEMBERS)
+  const body = jsonBody(call)
+  const fields = new JsonFields('the body', body, MEMBERS)
+  const isGiven = (name: string): boolean => ((body as Record<string, unknown>)[name] ?? null) !== null
+  const namespace = fields.text('namespace_id') || DEFAULT_NAMESPACE
+  if (!isGiven('statements')) return { ...textOf('the body', fields), namespace }
+  if (isGiven('sql') || isGiven('params'))
+    throw new ProblemError('BAD_REQUEST', 'the body cannot contain sql or params together with statements')
+  const batch = fields.list('statements', limits.sqlStatements).map((item, index) => {
+    const path = `statements[${index}]`
+    return textOf(path, new JsonFields(path, item, STATEMENT_MEMBERS))
+  })
+  // The line break ends a trailing comment.
+  const text = `BEGIN; ${batch.map((item) => `${item.text}\n; `).join('')}COMMIT`
+  return { text, parameters: [], batch, namespace }
+}
+
+function textOf(path: string, fields: JsonFields): ParameterizedSql {
   const text = fields.text('sql')
-  if (text === null) throw new ProblemError('BAD_REQUEST', 'the body must contain the string field sql')
-  const parameters = fields.list('params', Number.POSITIVE_INFINITY)
-  const namespace = fields.text('namespace_id') ?? ''
-  return {
-    text,
-    parameters: (parameters as readonly Json[]).map(parameterOf),
-    namespace: namespace === '' ? DEFAULT_NAMESPACE : namespace,
-  }
+  if (text === null) throw new ProblemError('BAD_REQUEST', `${path} must contain the string field sql`)
+  const parameters = fields.list('params', Number.POSITIVE_INFINITY) as readonly Json[]
+  return { text, parameters: parameters.map(parameterOf) }
 }
 
 /** Numbers keep their digits. Arrays of numbers are embeddings, and other nested values become JSON text. */

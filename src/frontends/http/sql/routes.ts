@@ -13,6 +13,7 @@ import { parseQuery } from '../v1/query.ts'
 import { idempotencyOf, readConsistencyOf } from '../v1/request.ts'
 import { successChunks } from './envelope.ts'
 import {
+  batchFailure,
   failureOf,
   refuse,
   requestFailure,
@@ -42,7 +43,7 @@ async function query(call: HttpCall): Promise<void> {
   const tookMs = (): number => frontend.clock.monotonicMs() - sinceMs
   keepRequestId(call)
   call.query = parseQuery(call.request.originalUrl, PARAMETERS)
-  const { text, parameters, namespace } = sqlBodyOf(call)
+  const { text, parameters, batch, namespace } = sqlBodyOf(call)
   const budget = new ResultBudget(frontend.responseBudget, reply.raw, text)
   let last: JsonRows | null = null
   const rows = (columns: readonly ResultColumn[]): JsonRows => {
@@ -51,17 +52,23 @@ async function query(call: HttpCall): Promise<void> {
   }
   const answered = beginLongRequest(call)
   const answer = await call
-    .runSql({ text, parameters, namespace, idempotency: idempotencyOf(call), rows }, readConsistencyOf(call))
+    .runSql(
+      { text, parameters, batch, namespace, idempotency: idempotencyOf(call), rows },
+      readConsistencyOf(call),
+    )
     .finally(answered)
   const user = call.principal.name
-  frontend.slow.noteSql(text, { peer: peerOf(call.request.raw.socket), user }, answer.workMs)
+  // In a batch that did not parse, an open quote could hide the literals of later statements from redaction.
+  if (batch === undefined || answer.statements > 0)
+    frontend.slow.noteSql(text, { peer: peerOf(call.request.raw.socket), user }, answer.workMs)
   // The request's writes are applied here, so any node that has reached this revision sees them.
   reply.header('x-kvorum-revision', frontend.executor.position().revision)
   if (answer.isReplay) reply.header('idempotency-replayed', 'true')
-  const failure = budget.failure(answer) ?? failureIn(answer, text)
+  const failure =
+    budget.failure(answer) ?? (batch === undefined ? failureIn(answer, text) : batchFailure(answer, batch))
   if (failure !== null) return sendFailure(reply, failure, tookMs())
   reply.code(200).header('content-type', 'application/json')
-  sendChunks(frontend.responseBudget, reply, coalesce(successChunks(answer, tookMs())))
+  sendChunks(frontend.responseBudget, reply, coalesce(successChunks(answer, tookMs(), batch !== undefined)))
 }
 
 export function failureIn(
