@@ -26,6 +26,6 @@ export interface CallReply {
   readonly sent: boolean
   code(status: number): CallReply
   type(contentType: string): CallReply
-  header(name: string, value: string | number): CallReply
+  header(name: string, value: unknown): CallReply
   send(payload?: Buffer | Readable): unknown
 }
