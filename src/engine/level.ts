@@ -18,12 +18,13 @@
  *   9  leases (codes 53-58)
  *  10  one cost meter replaces the separate limits on rows, entries and steps; schema changes are atomic; an error in
  *      RETURNING or inside a transaction undoes it; error texts are rewritten
+ *  11  idempotency slots (kv/idempotency.ts)
  */
 
 /** The version of a new cluster, and of a node that reports none. */
 export const FIRST_LEVEL = 1
 /** The highest version that this binary can execute. */
-export const ENGINE_LEVEL = 10
+export const ENGINE_LEVEL = 11
 /** Adds scripts. */
 export const SCRIPTS_LEVEL = 2
 /** Adds the tracking of key creations. */
@@ -62,3 +63,5 @@ export const ATOMIC_SCHEMA_LEVEL = 10
 export const RESULTS_LEVEL = 10
 /** Replicated error texts have their current wording (protocol/legacy-errors.ts). */
 export const ERROR_TEXTS_LEVEL = 10
+/** An idempotency key can name a slot, which successive requests of one client reuse. */
+export const SLOTS_LEVEL = 11

@@ -327,13 +327,17 @@ describe('accounts', () => {
     const { next_cursor: cursor } = (await page.json()) as { next_cursor: string }
     assert.equal(await status(`/v1/kv?cursor=${cursor}&limit=1`, 'tim'), 410)
     assert.equal(await status(`/v1/kv?cursor=${cursor}&limit=1`, 'tom'), 200)
-    const write = async (user: string): Promise<string | null> => {
-      const headers = { authorization: BASIC(user), 'idempotency-key': 'same' }
+    const write = async (user: string, key: string): Promise<string | null> => {
+      const headers = { authorization: BASIC(user), 'idempotency-key': key }
       const response = await fetch(`${url}/t:4`, { method: 'PUT', body: 'v', headers })
       await response.body?.cancel()
       return response.headers.get('idempotency-replayed')
     }
-    assert.deepEqual([await write('tom'), await write('tim'), await write('tom')], [null, null, 'true'])
+    for (const key of ['same', 'kvorum-slot:5a:1'])
+      assert.deepEqual(
+        [await write('tom', key), await write('tim', key), await write('tom', key)],
+        [null, null, 'true'],
+      )
   })
 
   test('logs in over HTTP, and its tokens end with the password that they stand for', async () => {

@@ -13,6 +13,7 @@
 import { assert, must } from '../lib/assert.ts'
 import { ByteReader } from '../lib/byte-reader.ts'
 import { ByteWriter } from '../lib/byte-writer.ts'
+import { readU64, writeU64 } from '../lib/bytes.ts'
 import { limits } from './limits.ts'
 
 /** The numbers that a compare can test. All of them are 0 for a missing or expired key. */
@@ -81,8 +82,25 @@ export type KvOperation =
 export interface KvIdempotency {
   /** 1 to limits.idempotencyKeyBytes bytes. */
   readonly key: Buffer
-  /** Distinguishes one request from another, e.g. a SHA-256; at most limits.idempotencyKeyBytes bytes. */
+  /** Distinguishes one request from another: a SHA-256 or a slotFingerprint(). At most limits.idempotencyKeyBytes. */
   readonly fingerprint: Buffer
+}
+
+/** The fingerprint of a slot is this tag and a u64. Every other fingerprint is empty or has 32 bytes. */
+const SLOT_TAG = 0xff
+const SLOT_FINGERPRINT_BYTES = 9
+
+/** The fingerprint that makes a key a slot (R13), and identifies a request by its sequence number in that slot. */
+export function slotFingerprint(sequence: number): Buffer {
+  const fingerprint = Buffer.allocUnsafe(SLOT_FINGERPRINT_BYTES)
+  fingerprint[0] = SLOT_TAG
+  writeU64(fingerprint, 1, sequence)
+  return fingerprint
+}
+
+/** The sequence number in the fingerprint at `bytes[start, end)`, or -1 if it is not a slotFingerprint(). */
+export function slotSequenceOf(bytes: Buffer, start = 0, end = bytes.length): number {
+  return end - start === SLOT_FINGERPRINT_BYTES && bytes[start] === SLOT_TAG ? readU64(bytes, start + 1) : -1
 }
 
 /** `then` runs if every compare holds, else `otherwise`. The request is atomic and creates at most one revision. */

@@ -10,17 +10,14 @@ import { fileURLToPath } from 'node:url'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import type { FixtureContents } from './contents.ts'
-import { RELEASED } from './released-build.ts'
 import type { RecordedSession } from './replies.ts'
 import type { RecordedSqlSession } from './write-plans.ts'
 
 /** The source directory, because data files are not copied to dist/. */
 const FOLDER = fileURLToPath(new URL('../../../src/testing/released', import.meta.url))
 
-/** The newest cluster version with fixtures: the released one, or this build's once they are generated. */
-export const LAST_STORED_LEVEL = existsSync(pathOf('replies', ENGINE_LEVEL))
-  ? ENGINE_LEVEL
-  : RELEASED.engineLevel
+/** The newest cluster version with fixtures: this build's, or the one before while this build's is still open. */
+export const LAST_STORED_LEVEL = existsSync(pathOf('replies', ENGINE_LEVEL)) ? ENGINE_LEVEL : ENGINE_LEVEL - 1
 
 interface Kinds {
   readonly folder: {

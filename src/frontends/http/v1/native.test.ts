@@ -1,6 +1,7 @@
 /** Tests of the native API over a fake executor: the status, headers and body of each route. */
 import assert from 'node:assert/strict'
 import { after, describe, test } from 'node:test'
+import { must } from '../../../lib/assert.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
 import type { TestHttpOptions, TestHttpResponse } from '../../../testing/clients/http-client.ts'
@@ -278,6 +279,33 @@ describe('Idempotency-Key', () => {
     assert.deepEqual([again.status, again.headers.etag], [first.status, first.headers.etag])
     assert.equal(again.headers['idempotency-replayed'], 'true')
     assert.equal((await http('GET', '/v1/kv/once')).text, 'b')
+  })
+
+  test('a slot serves one request after another, on every route, and refuses late copies', async () => {
+    const requests: [string, string, NonNullable<TestHttpOptions['body']>][] = [
+      ['PUT', '/v1/kv/slot', '{}'],
+      ['PATCH', '/v1/kv/slot', '{"x":1}'],
+      ['PATCH', '/v1/kv/slot', '{"y":2}'],
+      ['POST', '/v1/command', ['INCR', 'slot:count']],
+      ['POST', '/v1/batch', { ops: [{ op: 'set', key: 'slot:other', value: '1' }] }],
+    ]
+    const send = (sequence: number): Promise<TestHttpResponse> => {
+      const [method, path, body] = must(requests[sequence], 'request')
+      const headers = { 'content-type': 'application/json', 'idempotency-key': `kvorum-slot:0aF:${sequence}` }
+      return http(method, path, { body, headers })
+    }
+    for (const sequence of requests.keys()) {
+      const [first, again] = [await send(sequence), await send(sequence)]
+      assert.ok(first.status < 300, first.text)
+      assert.deepEqual(
+        [first.headers['idempotency-replayed'], again.headers['idempotency-replayed']],
+        [undefined, 'true'],
+      )
+      assert.deepEqual([again.status, again.text], [first.status, first.text])
+    }
+    for (const late of [0, 1, 3]) assert.equal(problem(await send(late)).code, 'IDEMPOTENCY_REUSED')
+    assert.equal((await http('GET', '/v1/kv/slot')).text, '{"x":1,"y":2}')
+    assert.equal((await http('GET', '/v1/kv/slot:count')).text, '1')
   })
 
   test('with another request it is refused', async () => {

@@ -11,6 +11,7 @@ import {
   type KvLease,
   type KvOperation,
   type KvRequest,
+  slotFingerprint,
 } from '../../../protocol/kv.ts'
 import { decodeKvReply, isKvFailure, type KvReply } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -21,6 +22,8 @@ import { parseInteger } from './query.ts'
 const CONSISTENCIES: readonly Consistency[] = ['linearizable', 'leader', 'stale']
 /** Leaves room for the attempt number that PATCH appends. */
 export const IDEMPOTENCY_KEY_BYTES = limits.idempotencyKeyBytes - 15
+/** An Idempotency-Key that names a slot and a sequence number in it (R13). */
+const SLOT = /^kvorum-slot:([0-9a-fA-F]{1,64}):(\d{1,16})$/
 
 /** Parses ?db. */
 export function databaseOf({ query }: Pick<ApiCall, 'query'>): number {
@@ -40,6 +43,10 @@ export function readConsistencyOf(call: ApiCall): ReadConsistency {
 export function idempotencyOf(call: ApiCall): KvIdempotency | null {
   const text = call.header('idempotency-key')
   if (text === null) return null
+  const slot = SLOT.exec(text)
+  const sequence = Number(slot?.[2])
+  if (slot !== null && Number.isSafeInteger(sequence))
+    return { key: slotKey(call.principal, slot[1] as string), fingerprint: slotFingerprint(sequence) }
   const key = Buffer.from(text, 'latin1')
   if (key.length === 0 || key.length > IDEMPOTENCY_KEY_BYTES) {
     throw badRequest('Idempotency-Key', text, `1 to ${IDEMPOTENCY_KEY_BYTES} bytes`)
@@ -68,6 +75,15 @@ function ownKey({ account }: Principal, key: Buffer): Buffer {
   if (account === null) return key
   const owner = account.now === null ? '' : ownerOf(account.now)
   return createHash('sha256').update(`${owner}\0`).update(key).digest()
+}
+
+/**
+ * Scopes a slot to the account without hashing. No header starts with a zero byte, and the owner's length keeps the
+ * keys of two accounts apart, whatever suffix a step or an attempt appends.
+ */
+function slotKey(principal: Principal, id: string): Buffer {
+  const owner = leaseOwnerOf(principal)
+  return Buffer.from(`\0${owner.length}:${owner}${id}`)
 }
 
 /** Runs a KV command whose omitted parts are empty. Throws on failure. */
