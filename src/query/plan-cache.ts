@@ -23,6 +23,8 @@ interface CacheEntry<Plan> {
   readonly plan: Plan
   readonly namespace: string
   readonly key: InputsKey
+  /** The memory that planning was charged for. */
+  readonly bytes: number
 }
 
 /** The inputs of planning. */
@@ -67,13 +69,16 @@ export class PlanCache<Plan> {
       fitsInputs(cached.key, inputs) &&
       this.#isUsable(cached.plan)
     ) {
+      // Each statement of a transaction encodes its plan, so repeating a large one must not be free.
+      inputs.meter.hold(cached.bytes)
       return { plan: cached.plan, inputs }
     }
     const held = inputs.meter.heldBytes
     const plan = this.#make(call, inputs)
-    this.#bytes += inputs.meter.heldBytes - held
+    const bytes = inputs.meter.heldBytes - held
+    this.#bytes += bytes
     const key = keyOfInputs(inputs)
-    if (key.isCacheable) this.#entries.set(parsed.statement, { plan, namespace, key })
+    if (key.isCacheable) this.#entries.set(parsed.statement, { plan, namespace, key, bytes })
     return { plan, inputs }
   }
 }

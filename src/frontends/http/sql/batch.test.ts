@@ -132,6 +132,13 @@ describe('a batch', () => {
     assert.deepEqual(await table(), BEFORE)
   })
 
+  test('is charged for a plan each time that it uses it', async () => {
+    const columns = Array.from({ length: 990 }, (_, at) => `c${at} INT`)
+    await fixture.sql(`CREATE TABLE wide (id INT PRIMARY KEY, ${columns.join()})`)
+    const { error } = await batch(Array(500).fill('SELECT * FROM wide WHERE id = 1'))
+    assert.match(error?.message, /limit commandMemoryBytes/)
+  })
+
   test('needs a well-formed body', async () => {
     const cases: readonly [object, RegExp][] = [
       [{ statements: [], sql: 'SELECT 1' }, /together with statements/],
