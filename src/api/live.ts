@@ -9,6 +9,8 @@ export interface LiveRequest {
   readonly id: string
   readonly connection: string
   readonly sql: string
+  /** The namespace of an unqualified table name; `default` if it is missing or empty. */
+  readonly namespace?: string | undefined
   /** The values of $1, $2 and so on, and the size of the text in which they came. */
   readonly parameters?: { readonly values: readonly ParameterValue[]; readonly bytes: number } | undefined
   /**

@@ -26,7 +26,7 @@ export interface RowSink {
 }
 
 /** A parameter as the frontend received it. Text converts to any type, like a quoted literal. */
-export type ParameterValue = null | boolean | number | string | JsonNumber | readonly number[]
+export type ParameterValue = null | boolean | number | string | JsonNumber | { readonly json: string }
 
 export interface ParameterizedSql {
   readonly text: string

@@ -26,8 +26,6 @@ const IN_BATCH: ReadonlySet<string> = new Set([
   'execute as',
   'unsupported',
 ])
-/** The size of a number in an embedding, as text. */
-const NUMBER_BYTES = 20
 
 /** Throws SqlFailure, or a TransactionFailure for a statement of a batch. */
 export function parseRequest(request: SqlRequest): readonly RequestStatement[] {
@@ -67,7 +65,7 @@ function checkShared(statements: number, parameters: readonly ParameterValue[]):
 function sizeOf(value: ParameterValue): number {
   if (value instanceof JsonNumber) return value.text.length
   if (typeof value === 'string') return Buffer.byteLength(value)
-  return Array.isArray(value) ? value.length * NUMBER_BYTES : 0
+  return typeof value === 'object' && value !== null ? Buffer.byteLength(value.json) : 0
 }
 
 /** Each text is parsed alone, so a quote or a comment in one cannot reach into the next. */

@@ -1,5 +1,7 @@
 /** Cell formatting for display: times as times and bytes in hexadecimal, as PostgreSQL prints them. */
+import { exactInteger } from '../../client/sql/cells.ts'
 import { type Json, writeJson } from '../../lib/exact-json.ts'
+import { integerOf } from '../../sql/types/integer.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 
@@ -16,10 +18,8 @@ const NUMBERS = new Set(['SmallInt', 'Int', 'BigInt', 'Float', 'Double'])
 export function cellText(cell: Json, type: Json): string | null {
   if (cell === null) return null
   if (typeof cell === 'string') return cell
-  if (typeof type === 'string' && typeof cell === 'number') {
-    const time = TIMES[type]
-    if (time !== undefined) return printValue(cell, time)
-  }
+  const time = typeof type === 'string' ? TIMES[type] : undefined
+  if (time !== undefined) return printValue(integerOf(exactInteger(cell)), time)
   if (type === 'Bytes' && Array.isArray(cell)) return `\\x${Buffer.from(cell as number[]).toString('hex')}`
   return writeJson(cell)
 }

@@ -25,6 +25,8 @@ export interface LinkRequest {
   readonly address?: string
   /** Applies if neither the client nor the call sets a timeout. */
   readonly timeoutMs?: number
+  /** Replaces JSON.parse() for a successful response. */
+  readonly parse?: (text: string) => unknown
 }
 
 export interface LinkResponse<T> {
@@ -123,7 +125,7 @@ export class Link {
 
   async #attempt(
     address: string,
-    { method, path, body }: LinkRequest,
+    { method, path, body, parse }: LinkRequest,
     headers: Record<string, string>,
     signal: AbortSignal,
   ): Promise<LinkResponse<unknown> | KvorumError> {
@@ -135,7 +137,7 @@ export class Link {
       const init = body === undefined ? { method: method ?? 'GET' } : { method: 'POST', body }
       const response = await this.fetch(address + path, { ...init, headers, signal: scope.signal })
       if (!response.ok) return await refusalOf(response)
-      return answerOf(address, await response.text())
+      return answerOf(address, await response.text(), parse)
     } catch (error) {
       if (signal.aborted) return new KvorumError('ABORTED', '', { outcome: 'unknown' })
       return networkError(address, error)
@@ -146,9 +148,13 @@ export class Link {
   }
 }
 
-function answerOf(address: string, text: string): LinkResponse<unknown> | KvorumError {
+function answerOf(
+  address: string,
+  text: string,
+  parse: LinkRequest['parse'] = JSON.parse,
+): LinkResponse<unknown> | KvorumError {
   try {
-    return { json: text === '' ? null : JSON.parse(text), address }
+    return { json: text === '' ? null : parse(text), address }
   } catch {
     return new KvorumError('BAD_ANSWER', `The response from ${address} is not from a Kvorum node`, {
       outcome: 'unknown',

@@ -37,6 +37,7 @@ interface Message extends SubscriptionEnd {
 
 interface Inbox {
   readonly messages: Message[]
+  readonly parse: SubscriptionRequest['parse']
   size: number
   isSlow: boolean
   wake(): void
@@ -89,7 +90,7 @@ export class SharedSocket {
    */
   async *subscribe(subscription: SubscriptionRequest, signal: AbortSignal): AsyncGenerator<unknown, boolean> {
     const id = String(++this.#lastId)
-    const inbox: Inbox = { messages: [], size: 0, isSlow: false, wake: () => {} }
+    const inbox: Inbox = { messages: [], parse: subscription.parse, size: 0, isSlow: false, wake: () => {} }
     this.#inboxes.set(id, inbox)
     this.#send(id, subscription.message(`"${id}"`))
     const unsubscribe = onAbort(signal, () => this.#drop(id))
@@ -128,7 +129,7 @@ export class SharedSocket {
     const id = message.subscription_id ?? ''
     const inbox = this.#inboxes.get(id)
     if (inbox === undefined) return
-    inbox.messages.push(message)
+    inbox.messages.push((inbox.parse?.(text) as Message | undefined) ?? message)
     inbox.wake()
     inbox.isSlow = inbox.size > UNREAD_MAX
     inbox.size += text.length

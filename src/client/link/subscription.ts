@@ -6,6 +6,8 @@ export interface SubscriptionRequest {
   readonly path: string
   /** The same request as a WebSocket message in JSON. `id` is already JSON-encoded. */
   message(id: string): string
+  /** Replaces JSON.parse() for its messages. */
+  readonly parse?: (text: string) => unknown
 }
 
 /** The fields of a message with which a node ends a subscription. */

@@ -8,7 +8,7 @@ import type { Link } from './link.ts'
 import { onAbort, Scope } from './scope.ts'
 import { authorizationOf } from './settings.ts'
 import { fitsSocket, SharedSocket } from './shared-socket.ts'
-import { checkMessage, type SubscriptionRequest } from './subscription.ts'
+import { checkMessage, type SubscriptionEnd, type SubscriptionRequest } from './subscription.ts'
 
 /** How often a subscription's node is probed: a partitioned node sends neither changes nor errors. */
 const PROBE_INTERVAL_MS = 2_000
@@ -81,7 +81,7 @@ export class Subscriptions {
     try {
       const socket = fitsSocket(subscription) ? this.#socketAt(address) : null
       const wasServed = socket !== null && (yield* socket.subscribe(subscription, scope.signal))
-      if (!wasServed) yield* lineStream(this.#link, address, subscription.path, scope)
+      if (!wasServed) yield* lineStream(this.#link, address, subscription, scope)
     } finally {
       scope.abort()
       scope.close()
@@ -100,7 +100,12 @@ export class Subscriptions {
 }
 
 /** A subscription over an NDJSON response, read only as fast as its messages are consumed. Ends only by throwing. */
-async function* lineStream(link: Link, address: string, path: string, scope: Scope): AsyncGenerator<unknown> {
+async function* lineStream(
+  link: Link,
+  address: string,
+  { path, parse = JSON.parse }: SubscriptionRequest,
+  scope: Scope,
+): AsyncGenerator<unknown> {
   const headers = { accept: 'application/x-ndjson', ...(await authorizationOf(link.settings, scope.signal)) }
   const withIdleTimeout = <T>(answer: Promise<T>): Promise<T> =>
     answer.finally(scope.abortAfter(IDLE_TIMEOUT_MS, () => new Error('the stream timed out')))
@@ -120,7 +125,7 @@ async function* lineStream(link: Link, address: string, path: string, scope: Sco
       partial = lines.pop() as string
       for (const line of lines) {
         if (line === '') continue
-        const message = JSON.parse(line)
+        const message = parse(line) as SubscriptionEnd
         checkMessage(message)
         yield message
       }

@@ -1,4 +1,6 @@
 /** Conversion of SQL result cells to the JavaScript values that lose the least information. */
+import { type Json, readJson, writeJson } from '../../lib/exact-json.ts'
+import type { ClientOptions } from '../link/settings.ts'
 
 /** A column of a result. */
 export interface Column {
@@ -15,16 +17,46 @@ export interface ColumnJson {
 const DAY_MS = 86_400_000
 const MICROS_PER_SECOND = 1_000_000
 
-const dateOfMicros = (micros: number): Date => new Date(Math.floor(micros / 1_000))
+/** The Gregorian calendar repeats after 400 years. */
+const CYCLE_DAYS = 146_097
+/** Matches every integer past 2^53. A match inside a string only costs the slower parse. */
+const LONG_INTEGER = /[[,:]-?(?:9|\d\d)\d{15}/
 
-const READERS: Readonly<Record<string, (cell: never) => unknown>> = {
-  BigInt: (digits: string) => BigInt(digits),
+/** Parses a response with rows. JSON.parse() would round the timestamps before 1685 and after 2254. */
+export function parseRows(text: string): unknown {
+  return LONG_INTEGER.test(text) ? readJson(text) : JSON.parse(text)
+}
+
+/** The exact value of an integer cell. Past 2^53, the digits of a double count, not its binary value. */
+export function exactInteger(cell: Json): bigint {
+  return BigInt(Number.isSafeInteger(cell) ? (cell as number) : writeJson(cell))
+}
+
+function dateOfMicros(cell: Json): Date {
+  const micros = exactInteger(cell)
+  return new Date(Number((micros < 0n ? micros - 999n : micros) / 1_000n))
+}
+
+/** A SQL date can lie past the last Date, so it is formatted in an earlier cycle. */
+function dateText(days: number): string {
+  const cycles = Math.floor(days / CYCLE_DAYS)
+  const text = new Date((days - cycles * CYCLE_DAYS) * DAY_MS).toISOString()
+  const year = Number(text.slice(0, 4)) + 400 * cycles
+  const sign = year < 0 ? '-' : year > 9_999 ? '+' : ''
+  return sign + digits(Math.abs(year), sign === '' ? 4 : 6) + text.slice(4, 10)
+}
+
+const READERS: Readonly<Record<string, (cell: never, bigint: ClientOptions['bigint']) => unknown>> = {
+  BigInt: (digits: string, bigint = 'bigint') => {
+    if (bigint === 'bigint') return BigInt(digits)
+    return bigint === 'number' && Number.isSafeInteger(Number(digits)) ? Number(digits) : digits
+  },
   Json: (text: string) => JSON.parse(text),
   Bytes: (bytes: number[]) => Uint8Array.from(bytes),
   Timestamp: dateOfMicros,
   DateTime: dateOfMicros,
   // Dates and times of day stay strings: as a Date they would shift with the time zone.
-  Date: (days: number) => new Date(days * DAY_MS).toISOString().split('T')[0],
+  Date: dateText,
   Time: (micros: number) => {
     const seconds = Math.floor(micros / MICROS_PER_SECOND)
     const whole = [seconds / 3_600, (seconds / 60) % 60, seconds % 60].map((part) => digits(part, 2))
@@ -44,13 +76,17 @@ export function columnsOf(schema: readonly ColumnJson[]): Column[] {
 }
 
 /** `cellOf` returns undefined for a column that the row omits. */
-export function rowOf<Row>(columns: readonly Column[], cellOf: (name: string, at: number) => unknown): Row {
+export function rowOf<Row>(
+  columns: readonly Column[],
+  cellOf: (name: string, at: number) => unknown,
+  bigint?: ClientOptions['bigint'],
+): Row {
   const members = columns.flatMap(({ name, type }, at) => {
     const cell = cellOf(name, at)
     const read = READERS[type]
     return cell === undefined
       ? []
-      : [[name, cell === null || read === undefined ? cell : read(cell as never)]]
+      : [[name, cell === null || read === undefined ? cell : read(cell as never, bigint)]]
   })
   return Object.fromEntries(members)
 }

@@ -5,13 +5,18 @@
 import { queryOf } from '../link/bytes.ts'
 import { hasCode } from '../link/error.ts'
 import { endingWith, Scope } from '../link/scope.ts'
+import type { ClientOptions } from '../link/settings.ts'
 import type { SubscriptionRequest } from '../link/subscription.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
-import { type Column, type ColumnJson, columnsOf, rowOf } from './cells.ts'
+import { type Column, type ColumnJson, columnsOf, parseRows, rowOf } from './cells.ts'
 import { partsOf, type Query } from './statement.ts'
 
 /** Options for a live query. */
 export interface LiveOptions {
+  /** The namespace of an unqualified table name. Default `default`. */
+  readonly namespace?: string | undefined
+  /** Overrides the client's `bigint` option. */
+  readonly bigint?: ClientOptions['bigint']
   /** Starts with only this many of the newest rows instead of all. */
   readonly lastRows?: number | undefined
   /** Ends the loop without an error. */
@@ -49,7 +54,7 @@ export function live<Row>(
   const scope = new Scope(options.signal)
   /** Returns true if the query must restart. */
   async function* events(): AsyncGenerator<LiveEvent<Row>, boolean> {
-    const reader = new LiveReader<Row>(query, options.lastRows)
+    const reader = new LiveReader<Row>(query, options)
     try {
       for await (const message of subscriptions.follow<MessageJson>(() => reader.resume(), scope.signal)) {
         yield* reader.read(message)
@@ -72,28 +77,30 @@ export function live<Row>(
 
 class LiveReader<Row> {
   readonly #query: { readonly text: string; readonly params: string }
-  readonly #lastRows: number | undefined
+  readonly #options: LiveOptions
   #columns: readonly Column[] = []
   /** The `_seq` to resume after; undefined until all initial rows have arrived. */
   #from: number | undefined
   /** The initial rows, while they arrive. */
   #first: Row[] | null = null
 
-  constructor(query: Query, lastRows: number | undefined) {
+  constructor(query: Query, options: LiveOptions) {
     this.#query = partsOf(query)
-    this.#lastRows = lastRows
+    this.#options = options
   }
 
   resume(): SubscriptionRequest {
     const { text, params } = this.#query
+    const { lastRows, namespace: namespace_id } = this.#options
     const from = this.#from
     // A node that is asked to resume from 0 starts with all rows.
     this.#first = from ? null : []
-    const position = from === undefined ? { last_rows: this.#lastRows } : { from }
-    const members = `"sql":${JSON.stringify(text)},"params":${params},"options":${JSON.stringify(position)}`
+    const position = from === undefined ? { last_rows: lastRows } : { from }
+    const members = `"params":${params},${JSON.stringify({ sql: text, namespace_id, options: position }).slice(1, -1)}`
     return {
-      path: `/v1/live?${queryOf({ sql: text, params: params === '[]' ? undefined : params, ...position })}`,
+      path: `/v1/live?${queryOf({ sql: text, namespace_id, params: params === '[]' ? undefined : params, ...position })}`,
       message: (id) => `{"type":"subscribe","subscription":{"id":${id},${members}}}`,
+      parse: parseRows,
     }
   }
 
@@ -123,6 +130,10 @@ class LiveReader<Row> {
   }
 
   #rowOf(json: RowJson): Row {
-    return rowOf<Row>(this.#columns, (name) => (Object.hasOwn(json, name) ? json[name] : undefined))
+    return rowOf<Row>(
+      this.#columns,
+      (name) => (Object.hasOwn(json, name) ? json[name] : undefined),
+      this.#options.bigint,
+    )
   }
 }

@@ -3,14 +3,16 @@ import { queryOf } from '../link/bytes.ts'
 import { KvorumError } from '../link/error.ts'
 import type { RequestKind } from '../link/failover.ts'
 import type { Link } from '../link/link.ts'
-import type { ReadOptions } from '../link/settings.ts'
-import { type Column, type ColumnJson, columnsOf, rowOf } from './cells.ts'
-import { partsOf, type Query } from './statement.ts'
+import type { ClientOptions, ReadOptions } from '../link/settings.ts'
+import { type Column, type ColumnJson, columnsOf, parseRows, rowOf } from './cells.ts'
+import { arrayLists, partsOf, type Query } from './statement.ts'
 
 /** Options for a SQL query. */
 export interface QueryOptions extends ReadOptions {
   /** The namespace of unqualified table names. Default `default`. */
   readonly namespace?: string | undefined
+  /** Overrides the client's `bigint` option. */
+  readonly bigint?: ClientOptions['bigint']
 }
 
 /** The rows of the last statement that returns a result set. */
@@ -36,6 +38,7 @@ interface ResultJson {
 
 /** Matches the nodes' default request timeout. */
 const TIMEOUT_MS = 60_000
+const TYPE_MISMATCH = '42804'
 const CHANGED = /^(Inserted|Updated|Deleted) /
 /** Matches a single read-only statement: there is no semicolon, except at the end. */
 const ONLY_READS = /^\s*(select|show|describe)\b[^;]*;?\s*$/i
@@ -52,7 +55,44 @@ export function onlyReads(text: string): boolean {
 export async function query<Row>(link: Link, given: Query, options: QueryOptions = {}): Promise<Rows<Row>> {
   const { text, params } = partsOf(given)
   const kind = onlyReads(text) ? 'read' : IN_STEPS.test(text) ? 'risky' : 'once'
-  return rowsOf(await send(link, `"sql":${JSON.stringify(text)},"params":${params}`, kind, options))
+  const lists = arrayLists(given)
+  if (lists.length > 0) await checkArrayLists(link, lists, params, options)
+  return rowsOf(
+    await send(link, membersOf(text, params), kind, options),
+    options.bigint ?? link.settings.bigint,
+  )
+}
+
+/**
+ * Nodes refuse an array as a list of scalar values, but older ones compare with its JSON text. On such a node, the
+ * statement is sent only if EXPLAIN shows that a number does not fit in the array's place, as for JSON or EMBEDDING.
+ */
+async function checkArrayLists(
+  link: Link,
+  lists: readonly string[],
+  params: string,
+  options: QueryOptions,
+): Promise<void> {
+  const isMismatch = (text: string, values: string): Promise<boolean> =>
+    send(link, membersOf(text, values), 'read', options).then(
+      () => false,
+      (error: KvorumError) => {
+        const state = error.details?.sqlstate
+        if (state === undefined || error.retryable) throw error
+        return state === TYPE_MISMATCH
+      },
+    )
+  if (await isMismatch("SELECT '' IN ($1)", '[[]]')) return
+  for (const text of lists) {
+    if (!(await isMismatch(`EXPLAIN ${text}`, params)))
+      throw new TypeError(
+        'This node may take an array or object in IN (…) for one string: use sql.list(), or a cast',
+      )
+  }
+}
+
+function membersOf(text: string, params: string): string {
+  return `"sql":${JSON.stringify(text)},"params":${params}`
 }
 
 export async function batch(
@@ -63,12 +103,12 @@ export async function batch(
   if (!Array.isArray(given)) throw new TypeError('batch() takes an array of statements')
   const items = Array.from(given, itemOf)
   if (items.length === 0) return []
-  const statements = items.map(({ text, params }) => `{"sql":${JSON.stringify(text)},"params":${params}}`)
+  const statements = items.map(({ text, params }) => `{${membersOf(text, params)}}`)
   const kind = items.every(({ text }) => onlyReads(text)) ? 'read' : 'once'
   const results = await send(link, `"statements":[${statements.join(',')}]`, kind, options).catch(
     explainOlderNode,
   )
-  return results.map((result) => rowsOf([result]))
+  return results.map((result) => rowsOf([result], options.bigint ?? link.settings.bigint))
 }
 
 function itemOf(item: Query, index: number): ReturnType<typeof partsOf> {
@@ -99,17 +139,18 @@ async function send(
     body: `{${members}${namespace === undefined ? '' : `,"namespace_id":${JSON.stringify(namespace)}`}}`,
     kind,
     timeoutMs: TIMEOUT_MS,
+    parse: parseRows,
   }
   return (await link.ask<{ results: readonly ResultJson[] }>(request, options)).results
 }
 
-function rowsOf<Row>(results: readonly ResultJson[]): Rows<Row> {
+function rowsOf<Row>(results: readonly ResultJson[], bigint: QueryOptions['bigint']): Rows<Row> {
   const { schema = [], rows = [] } = results.findLast((result) => result.schema?.length) ?? {}
   const columns = columnsOf(schema)
   const changes = results.filter(({ message = '' }) => CHANGED.test(message))
   const count =
     changes.length === 0 ? rows.length : changes.reduce((sum, one) => sum + (one.row_count ?? 0), 0)
-  const made = rows.map((cells) => rowOf<Row>(columns, (_name, at) => cells[at]))
+  const made = rows.map((cells) => rowOf<Row>(columns, (_name, at) => cells[at], bigint))
   // Not enumerable, so that the result compares and prints as a plain array.
   return Object.defineProperties(made, { count: { value: count }, columns: { value: columns } }) as Rows<Row>
 }

@@ -23,7 +23,7 @@ export interface SqlClient {
     statements: readonly [...{ [At in keyof RowTypes]: Query }],
     options?: QueryOptions,
   ): Promise<BatchRows<RowTypes>>
-  /** Yields the rows of `SELECT … FROM namespace.table [WHERE …]`, then every change. Resumes after outages. */
+  /** Yields the rows of `SELECT … FROM table [WHERE …]`, then every change. Resumes after outages. */
   live<Row = Record<string, unknown>>(statement: Query, options?: LiveOptions): AsyncGenerator<LiveEvent<Row>>
 }
 
@@ -32,6 +32,7 @@ export function sqlClient(link: Link, subscriptions: Subscriptions): SqlClient {
     sql: async (template, ...values) => query(link, sql(template, ...values)),
     query: (statement, options) => query(link, statement, options),
     batch: (statements, options) => batch(link, statements, options) as Promise<never>,
-    live: (statement, options) => live(subscriptions, statement, options),
+    live: (statement, options) =>
+      live(subscriptions, statement, { ...options, bigint: options?.bigint ?? link.settings.bigint }),
   }
 }

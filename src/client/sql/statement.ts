@@ -2,6 +2,20 @@
 import { bytesIn, losslessJson } from '../keys/entry.ts'
 import { toHex } from '../link/bytes.ts'
 
+/** Comments, quoted strings and names, dollar-quoted strings, and words, which include parameters. */
+const TOKEN =
+  /--[^\n\r]*|\/\*.*?\*\/|e'(?:[^'\\]|\\.|'')*'|'[^']*'|"[^"]*"|(\$(?:[a-z_]\w*)?\$).*?\1|[\w$]+/gis
+/** `\_` or `\%`, whose backslash JavaScript drops. */
+const LOST_ESCAPE = /(?<!\\)(?:\\\\)*\\[_%]/
+
+interface CheckedTemplate {
+  readonly parts: readonly string[]
+  /** The indexes of the values whose `$n` would not be a token of its own, as in `'${name}'` or `${id}0`. */
+  readonly misplaced: readonly number[]
+}
+
+const checkedTemplates = new WeakMap<TemplateStringsArray, CheckedTemplate>()
+
 /** SQL text with parameters, built by `sql`. A statement can be nested in another's template. */
 export class Statement {
   /** The text between the values, so there is one more part than values. */
@@ -38,7 +52,36 @@ export function sql(template: TemplateStringsArray, ...values: readonly unknown[
   // Calling sql() with a concatenated string would look safe but allow SQL injection.
   if (!Array.isArray(template?.raw))
     throw new TypeError('sql is a template tag and cannot be called as a function')
-  return new Statement(template, values)
+  const { parts, misplaced } = checkedTemplates.get(template) ?? checkTemplate(template)
+  for (const at of misplaced) {
+    const value = values[at]
+    if (!(value instanceof Statement && value.params.length === 0))
+      throw new TypeError(
+        `Value ${at + 1} of the SQL template is inside quotes or touches a word, so it would be ignored`,
+      )
+  }
+  return new Statement(parts, values)
+}
+
+function checkTemplate(template: TemplateStringsArray): CheckedTemplate {
+  // The part with an invalid escape is undefined.
+  if (template.some((part, at) => part === undefined || LOST_ESCAPE.test(template.raw[at] ?? '')))
+    throw new TypeError('JavaScript would drop a backslash from this SQL template: write it twice')
+  const parts = [...template]
+  const text = parts.join('$1')
+  const misplaced: number[] = []
+  let index = 0
+  let offset = (parts[0] as string).length
+  for (const { 0: token, index: start } of text.matchAll(TOKEN)) {
+    const end = start + token.length
+    for (; index < parts.length - 1 && offset < end; offset += 2 + (parts[++index] as string).length)
+      if (token !== '$1' && !/^(--|\/\*)/.test(token)) misplaced.push(index)
+    // A comment at the end of a nested statement must not hide what follows it.
+    if (end === text.length && token.startsWith('--')) parts[parts.length - 1] += '\n'
+  }
+  const checked = { parts, misplaced }
+  checkedTemplates.set(template, checked)
+  return checked
 }
 
 sql.identifier = (...names: readonly string[]): Statement =>
@@ -53,15 +96,50 @@ export type Query = string | { readonly text: string; readonly params?: readonly
 /** Returns the query's text, and its parameters as a JSON array. */
 export function partsOf(query: Query): { readonly text: string; readonly params: string } {
   const { text, params = [] } = typeof query === 'string' ? { text: query } : query
-  return { text, params: `[${params.map(paramJson).join(',')}]` }
+  return { text, params: `[${Array.from(params, paramJson).join(',')}]` }
+}
+
+/** For each array or object that is the only item of an `IN (…)`, returns the text with a number in its place. */
+export function arrayLists(query: Query): string[] {
+  if (typeof query === 'string' || !query.params?.some(isStructured)) return []
+  const { text, params } = query
+  return [...text.matchAll(TOKEN)].flatMap(({ 0: token, index }) => {
+    if (token.toLowerCase() !== 'in') return []
+    const [list, number] = /^in\s*\(\s*\$(\d+)\s*\)/i.exec(text.slice(index)) ?? []
+    if (list === undefined || !isStructured(params[Number(number) - 1])) return []
+    return `${text.slice(0, index)}IN (0)${text.slice(index + list.length)}`
+  })
+}
+
+function isStructured(value: unknown): boolean {
+  return typeof value === 'object' && value !== null && !('toJSON' in value) && bytesIn(value) === undefined
 }
 
 function paramJson(value: unknown): string {
-  if (typeof value === 'bigint') return String(value)
   if (typeof value === 'number' && !Number.isFinite(value)) return `"${value}"`
   if (value instanceof Float32Array) return losslessJson([...value])
-  if (value instanceof Date) return `"${value.toISOString()}"`
-  if (value === undefined) throw new TypeError('Cannot use undefined as a SQL parameter: use null for NULL')
+  if (value instanceof Date) return `"${timestampText(value)}"`
   const bytes = bytesIn(value)
-  return bytes === undefined ? losslessJson(value) : `"\\\\x${toHex(bytes)}"`
+  return bytes === undefined ? itemJson(value) : `"\\\\x${toHex(bytes)}"`
+}
+
+/** An array can be the list of `= ANY(…)`, so its items are checked like parameters. */
+function itemJson(value: unknown): string {
+  if (typeof value === 'bigint') return String(value)
+  if (value === undefined) throw new TypeError('Cannot use undefined as a SQL parameter: use null for NULL')
+  if (value instanceof Statement)
+    throw new TypeError('Cannot use a statement as a SQL parameter: put it in a template')
+  if (Array.isArray(value)) return `[${Array.from(value, itemJson).join(',')}]`
+  const json = losslessJson(value)
+  // Iterators, Blobs and the like have no properties for JSON to keep.
+  const tag = {}.toString.call(value).slice('[object '.length, -1)
+  if (json === '{}' && tag !== 'Object') throw new TypeError(`Cannot use a ${tag} as a SQL parameter`)
+  return json
+}
+
+/** SQL has no signed years, and the year before 1 is 1 BC. */
+function timestampText(date: Date): string {
+  const year = date.getUTCFullYear()
+  const rest = date.toISOString().slice(-'-01-01T00:00:00.000Z'.length)
+  return `${String(year > 0 ? year : 1 - year).padStart(4, '0')}${rest}${year > 0 ? '' : ' BC'}`
 }

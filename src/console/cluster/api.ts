@@ -8,6 +8,7 @@ import { KvorumError } from '../../client/link/error.ts'
 import { Link } from '../../client/link/link.ts'
 import { settingsOf } from '../../client/link/settings.ts'
 import { Subscriptions } from '../../client/link/subscriptions.ts'
+import { parseRows } from '../../client/sql/cells.ts'
 import { type SqlClient, sqlClient } from '../../client/sql/sql-client.ts'
 import { consoleFetch, renewSession } from './session.ts'
 
@@ -36,7 +37,10 @@ export function command<T>(...words: readonly Word[]): Promise<T> {
 
 /** Yields the raw messages of a watch or a live query. `path` is called for each connection. */
 export function follow<Message>(path: () => string, signal: AbortSignal): AsyncGenerator<Message> {
-  return new Subscriptions(linkTo()).follow(() => ({ path: path(), message: () => '' }), signal)
+  return new Subscriptions(linkTo()).follow(
+    () => ({ path: path(), message: () => '', parse: parseRows }),
+    signal,
+  )
 }
 
 /** Wraps every change, so that a failover can warn about one that is in flight or has an unknown outcome. */

@@ -1,25 +1,20 @@
 /** SQL for the console: returns the result of every statement, and every cell at full precision. */
 import { toHex } from '../../client/link/bytes.ts'
-import { Link } from '../../client/link/link.ts'
-import { type Column, type ColumnJson, columnsOf, rowOf } from '../../client/sql/cells.ts'
+import {
+  type Column,
+  type ColumnJson,
+  columnsOf,
+  exactInteger,
+  parseRows,
+  rowOf,
+} from '../../client/sql/cells.ts'
+import { type Json, writeJson } from '../../lib/exact-json.ts'
 import { onlyReads, statementsOf } from '../text/statements.ts'
 import { linkTo, trackChange } from './api.ts'
 
 /** Matches the nodes' default request timeout. */
 const TIMEOUT_MS = 60_000
-const TEXT_OR_LONG_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|(?<=[[,])-?\d{16,}(?=[,\]])/g
-const MICROS = 1_000_000n
-
-/** Quotes long numbers before parsing: JSON.parse() rounds microsecond timestamps from the year 2255 on. */
-const link = new Link({
-  ...linkTo().settings,
-  async fetch(url, init) {
-    const response = await linkTo().fetch(url, init)
-    if (!response.ok) return response
-    const json = await response.text()
-    return new Response(json.replace(TEXT_OR_LONG_NUMBER, (one) => (one[0] === '"' ? one : `"${one}"`)))
-  },
-})
+const DAY_MICROS = 86_400_000_000n
 
 export interface ConsoleSqlResult {
   readonly columns: readonly Column[]
@@ -35,17 +30,23 @@ export interface ConsoleSqlResponse {
 }
 
 interface AnswerJson {
-  readonly took: number
+  readonly took: Json
   readonly results: readonly (Partial<ConsoleSqlResult> & { readonly schema?: readonly ColumnJson[] })[]
 }
 
 export async function runSql(sql: string, signal?: AbortSignal): Promise<ConsoleSqlResponse> {
   const kind = onlyReads(sql) ? 'read' : 'once'
-  const request = { path: '/v1/api/sql', body: JSON.stringify({ sql }), kind, timeoutMs: TIMEOUT_MS } as const
-  const ask = (): Promise<AnswerJson> => link.ask<AnswerJson>(request, { signal })
+  const request = {
+    path: '/v1/api/sql',
+    body: JSON.stringify({ sql }),
+    kind,
+    timeoutMs: TIMEOUT_MS,
+    parse: parseRows,
+  } as const
+  const ask = (): Promise<AnswerJson> => linkTo().ask<AnswerJson>(request, { signal })
   const { took, results } = await (kind === 'read' ? ask() : trackChange(ask))
   return {
-    tookMs: took,
+    tookMs: Number(writeJson(took)),
     hasPlan: statementsOf(sql).some(([keyword]) => keyword === 'explain'),
     results: results.map(({ schema = [], rows = [], message = '' }) => ({
       columns: columnsOf(schema),
@@ -61,10 +62,10 @@ export function cellText(column: Column, cell: unknown): string | null {
   switch (column.type) {
     case 'Timestamp':
     case 'DateTime':
-      return timestampText(cell as number | string)
+      return timestampText(exactInteger(cell as Json))
     case 'Date':
     case 'Time':
-      return rowOf<Record<string, string>>([column], () => cell)[column.name] as string
+      return calendarText(column.type, cell)
     case 'Bytes':
       return `0x${toHex(Uint8Array.from(cell as number[]))}`
     default:
@@ -72,12 +73,12 @@ export function cellText(column: Column, cell: unknown): string | null {
   }
 }
 
-function timestampText(cell: number | string): string {
-  // Live queries deliver timestamps as numbers, which may already be rounded.
-  const about = typeof cell === 'number' && !Number.isSafeInteger(cell) ? '≈ ' : ''
-  const micros = ((BigInt(cell) % MICROS) + MICROS) % MICROS
-  const whole = new Date(Number((BigInt(cell) - micros) / 1_000n))
-  if (Number.isNaN(whole.getTime())) return String(cell)
-  const fraction = `.${String(micros).padStart(6, '0')}`.replace(/\.?0*$/, '')
-  return about + whole.toISOString().replace('T', ' ').replace('.000Z', `${fraction}Z`)
+function timestampText(micros: bigint): string {
+  const time = ((micros % DAY_MICROS) + DAY_MICROS) % DAY_MICROS
+  const date = calendarText('Date', Number((micros - time) / DAY_MICROS))
+  return `${date} ${calendarText('Time', Number(time))}Z`
+}
+
+function calendarText(type: string, cell: unknown): string {
+  return rowOf<{ text: string }>([{ name: 'text', type }], () => cell).text
 }

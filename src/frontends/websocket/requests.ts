@@ -24,6 +24,7 @@ export type SocketRequest =
 export interface SubscribeRequest {
   readonly id: string
   readonly sql: string
+  readonly namespace: string
   readonly parameters: LiveRequest['parameters']
   readonly from: number | null
   readonly lastRows: number | null
@@ -114,7 +115,10 @@ function parametersIn(id: string, message: string): LiveRequest['parameters'] {
   throw new RefusedSubscription(id, 'INVALID_SQL', 'params must be an array')
 }
 
-function subscriptionOf({ id: given, sql, params, options }: Members, message: string): SubscribeRequest {
+function subscriptionOf(
+  { id: given, sql, namespace_id, params, options }: Members,
+  message: string,
+): SubscribeRequest {
   const id = idOf(textOf(given, 'subscription.id'))
   const said = options === undefined || options === null ? {} : objectOf(options, 'options')
   const number = (name: string, least: number): number | null => {
@@ -127,6 +131,7 @@ function subscriptionOf({ id: given, sql, params, options }: Members, message: s
   return {
     id,
     sql: textOf(sql, 'subscription.sql'),
+    namespace: textOf(namespace_id ?? '', 'subscription.namespace_id'),
     parameters: params === undefined || params === null ? undefined : parametersIn(id, message),
     from: number('from', 0) ?? number('from_seq_id', 0),
     lastRows: number('last_rows', 0),

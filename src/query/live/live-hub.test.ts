@@ -132,7 +132,6 @@ test('what is no live query, or none any more, is told by its code', async () =>
   await node.rows('CREATE NAMESPACE plain')
   const codes = {
     INVALID_SQL: [
-      'SELECT * FROM chat',
       'SELECT COUNT(*) FROM default.chat',
       'SELECT DISTINCT room FROM default.chat',
       'SELECT room FROM default.chat GROUP BY room',
@@ -144,7 +143,7 @@ test('what is no live query, or none any more, is told by its code', async () =>
       'SELECT',
       'SELECT * FROM default.chat WHERE id = $1',
     ],
-    NOT_FOUND: ['SELECT * FROM default.other', 'SELECT * FROM nowhere.chat'],
+    NOT_FOUND: ['SELECT * FROM other', 'SELECT * FROM default.other', 'SELECT * FROM nowhere.chat'],
     UNSUPPORTED: ['SELECT * FROM system.users'],
   }
   for (const [code, texts] of Object.entries(codes)) {

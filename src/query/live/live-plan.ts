@@ -1,4 +1,4 @@
-/** Live query planning: SELECT … FROM namespace.table [WHERE …], bound by the ordinary planner (Q19). */
+/** Live query planning: SELECT … FROM table [WHERE …], bound by the ordinary planner (Q19). */
 
 import type { LiveError, LiveRequest, LiveShape } from '../../api/live.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
@@ -58,8 +58,7 @@ export interface LivePlan {
   readonly identity: string
 }
 
-/** The namespace for unqualified tables, which live queries reject anyway. */
-const NAMESPACE = 'default'
+const DEFAULT_NAMESPACE = 'default'
 const CODES: Readonly<Partial<Record<SqlErrorName, LiveError>>> = {
   TABLE_NOT_FOUND: 'NOT_FOUND',
   TABLE_HIDDEN: 'UNAUTHORIZED',
@@ -69,12 +68,12 @@ const CODES: Readonly<Partial<Record<SqlErrorName, LiveError>>> = {
 }
 /** Each open query keeps the values of its constant expressions, which can be far longer than its text. */
 const CONSTANT_BYTES = 8 * limits.liveTextBytes
-const SYNTAX_HINT = 'a live query must have the form SELECT … FROM namespace.table [WHERE …]'
+const SYNTAX_HINT = 'a live query must have the form SELECT … FROM table [WHERE …]'
 
-type LiveText = Pick<LiveRequest, 'sql' | 'parameters'>
+type LiveText = Pick<LiveRequest, 'sql' | 'namespace' | 'parameters'>
 
-export function textBytesOf({ sql, parameters }: LiveText): number {
-  return Buffer.byteLength(sql) + (parameters?.bytes ?? 0)
+export function textBytesOf({ sql, namespace = '', parameters }: LiveText): number {
+  return Buffer.byteLength(sql) + Buffer.byteLength(namespace) + (parameters?.bytes ?? 0)
 }
 
 export class LivePlans {
@@ -112,7 +111,7 @@ export class LivePlans {
     if (parsed.parameters > parameters.length)
       throw new SqlFailure('MISSING_PARAMETER', [`${parsed.parameters}`, `${parameters.length}`])
     const { catalogue } = this.#host.group.state.tables
-    const resolution = { catalogue, namespace: NAMESPACE }
+    const resolution = { catalogue, namespace: requested.namespace || DEFAULT_NAMESPACE }
     authorizeStatement(actor, parsed.statement, resolution)
     const { plan: form, inputs } = this.#templates.get({ parsed, parameters, ...resolution })
     context.beginRow?.()
@@ -173,9 +172,6 @@ function simpleQuery(query: QuerySyntax): QuerySyntax {
   const { body } = query
   const isWhole = query.with.length === 0 && query.limit === null && query.offset === null
   if (!isWhole || body.kind !== 'select' || !isSimple(body)) throw new LiveFailure('INVALID_SQL', SYNTAX_HINT)
-  if (body.from?.kind === 'table' && body.from.table.namespace === '') {
-    throw new LiveFailure('INVALID_SQL', 'Query must use namespace.table format')
-  }
   return { ...query, order: [] }
 }
 

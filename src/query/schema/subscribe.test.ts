@@ -17,6 +17,10 @@ test('SUBSCRIBE TO answers with the SELECT that it means, and opens nothing', as
   })
   assert.equal(sqlOf(second), 'SELECT * FROM default.t WHERE a = 2')
   assert.equal(sqlOf(await ask('subscribe to select id from default.t')), 'select id from default.t')
+  await node.rows('CREATE NAMESPACE shop; CREATE TABLE shop.t (id INT PRIMARY KEY)')
+  const { results: inShop } = await node.answer('SUBSCRIBE TO t WHERE id = 1', [], {}, { namespace: 'shop' })
+  const message = inShop[0]?.kind === 'rows' ? (inShop[0].sink as RowList).rows[0]?.[2] : null
+  assert.equal(sqlOf(JSON.parse(`${message}`)), 'SELECT * FROM "shop".t WHERE id = 1')
   for (const [isSecure, scheme] of [
     [false, 'ws'],
     [true, 'wss'],

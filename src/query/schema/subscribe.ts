@@ -2,6 +2,8 @@
 
 import { crc32 } from '../../lib/crc32.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { SqlTokens } from '../../sql/parser/lexer.ts'
+import { parse } from '../../sql/parser/parse.ts'
 import { LiveFailure } from '../live/live-failure.ts'
 import { LivePlans } from '../live/live-plan.ts'
 import { answerOf, type ColumnSpec } from '../system/small-answer.ts'
@@ -13,7 +15,7 @@ const COLUMNS: ColumnSpec = { status: 'text', ws_url: 'text', subscription: 'jso
 const OPTIONS = ['last_rows', 'batch_size', 'from']
 const INSTRUCTIONS = 'Connect to ws_url, authenticate, and send {"type":"subscribe","subscription":…}'
 
-export const subscribe: SchemaRunner<'subscribe'> = (host, call, { sql, options: given, at }, done) => {
+export const subscribe: SchemaRunner<'subscribe'> = (host, call, { sql: text, options: given, at }, done) => {
   const options: Record<string, number> = {}
   for (const { name, value, at: optionAt } of given) {
     const count = Number(value)
@@ -27,10 +29,13 @@ export const subscribe: SchemaRunner<'subscribe'> = (host, call, { sql, options:
     options[name] = count
   }
   answerAfterBarrier(host, call, done, () => {
+    let sql: string
     try {
+      sql = withNamespace(text, call.namespace)
       new LivePlans(host).get({ sql }, new GatewayContext(host, call.actor.user), call.actor)
     } catch (error) {
-      if (error instanceof LiveFailure) throw new SqlFailure('INVALID_OPTION', [error.message], at)
+      if (error instanceof LiveFailure || error instanceof SqlFailure)
+        throw new SqlFailure('INVALID_OPTION', [error.message], at)
       throw error
     }
     const { httpAddress: address } = host.status()
@@ -38,4 +43,15 @@ export const subscribe: SchemaRunner<'subscribe'> = (host, call, { sql, options:
     const url = address === '' ? null : `${call.isSecure ? 'wss' : 'ws'}://${address}/v1/ws`
     return answerOf(call, COLUMNS, [['active', url, JSON.stringify({ id, sql, options }), INSTRUCTIONS]])
   })
+}
+
+/** Qualifies the table's name, because the client opens the live query without the namespace of this request. */
+function withNamespace(sql: string, namespace: string): string {
+  const statement = parse(sql)[0]?.statement
+  const body = statement?.kind === 'select' ? statement.query.body : null
+  if (body?.kind !== 'select' || body.from?.kind !== 'table' || body.from.table.namespace !== '') return sql
+  const tokens = new SqlTokens()
+  tokens.read(sql)
+  const start = tokens.starts[body.from.table.at]
+  return `${sql.slice(0, start)}"${namespace.replaceAll('"', '""')}".${sql.slice(start)}`
 }

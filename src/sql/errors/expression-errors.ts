@@ -82,4 +82,15 @@ export const expressionErrors = {
     state: '54000',
     text: '{0} accepts strings of at most {1} characters, but got {2} (limit sqlCallSteps)',
   },
+  ARRAY_IN_LIST: {
+    number: 223,
+    state: '42804',
+    text: 'an array or object cannot be one item of a list of {0} values: use sql.list(), or = ANY($1) and <> ALL($1)',
+  },
+  ORDER_BY_PARAMETER: {
+    number: 224,
+    state: '42601',
+    text: 'ORDER BY a parameter would not sort, because it is a value and not a column name',
+    hint: 'in the TypeScript client, use sql.identifier()',
+  },
 } as const satisfies SqlErrorSpecs

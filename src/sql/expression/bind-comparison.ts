@@ -5,10 +5,12 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { listOf } from '../functions/json-path.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
+import { typeText } from '../types/print.ts'
+import type { TypeKind } from '../types/sql-type.ts'
 import { coerceForComparison } from './call.ts'
-import { BOOLEAN, condition, UNKNOWN } from './coerce.ts'
+import { BOOLEAN, condition, resolveUnknown, UNKNOWN } from './coerce.ts'
 import type { Expression } from './expression.ts'
-import { assume } from './inputs.ts'
+import { assume, STRUCTURED } from './inputs.ts'
 import type { Binder } from './scope.ts'
 import { unsupportedExpression } from './unsupported.ts'
 
@@ -130,8 +132,22 @@ function isIn(
       items.map((item) => bindComparison(binder, FUNCTION.equal, operand, item, at)),
     )
   }
-  const args = [operand, ...items].map((each) => binder.bind(each))
-  return condition(FUNCTION.in, coerceForComparison(args, 'IN', at, binder.scope.inputs))
+  const value = binder.bind(operand)
+  const list = items.map((item) => binder.bind(item))
+  refuseStructured(value, list)
+  return condition(FUNCTION.in, coerceForComparison([value, ...list], 'IN', at, binder.scope.inputs))
+}
+
+/** The types in which an array or object is one value. */
+const STRUCTURED_KINDS: readonly TypeKind[] = ['json', 'file', 'embedding', 'bytes']
+
+/** An array that was meant as the whole list would be compared as JSON text, and NOT IN would match every row. */
+function refuseStructured(value: Expression, list: readonly Expression[]): void {
+  if (STRUCTURED_KINDS.includes(value.type.kind)) return
+  for (const item of list) {
+    if (item.kind === 'value' && item.type === STRUCTURED)
+      throw new SqlFailure('ARRAY_IN_LIST', [typeText(resolveUnknown(value).type)], item.at)
+  }
 }
 
 /** x = ANY (ARRAY[…]) is x IN (…), and so is x = ANY ($1) with a list. */
@@ -146,6 +162,7 @@ export function bindQuantified(
     throw new SqlFailure('NOT_SUPPORTED', [name, `${name} (ARRAY[1, 2]) works`], at)
   }
   const value = binder.bind(left)
+  refuseStructured(value, items)
   if (number === FUNCTION.equal && quantifier === 'any') {
     return condition(FUNCTION.in, coerceForComparison([value, ...items], 'IN', at, binder.scope.inputs))
   }

@@ -43,7 +43,10 @@ export interface InputsKey extends Pick<StatementInputs, 'types' | 'assumptions'
 }
 
 /** A parameter as a frontend receives it. A JsonNumber is a number that no double can represent. */
-export type ParameterInput = null | boolean | number | string | JsonNumber | readonly number[]
+export type ParameterInput = null | boolean | number | string | JsonNumber | { readonly json: string }
+
+/** The type of an array or object parameter. It is `unknown`, but a plan for strings is not reused for it. */
+export const STRUCTURED: SqlType = { kind: 'unknown' }
 
 interface Input {
   readonly type: SqlType
@@ -96,7 +99,11 @@ export function keyOfInputs({ types, assumptions }: StatementInputs): InputsKey 
 export function fitsInputs({ types, assumptions }: InputsKey, inputs: StatementInputs): boolean {
   return (
     types.length === inputs.types.length &&
-    types.every((type, at) => isSameType(type, inputs.types[at] as SqlType)) &&
+    types.every(
+      (type, at) =>
+        isSameType(type, inputs.types[at] as SqlType) &&
+        (type === STRUCTURED) === (inputs.types[at] === STRUCTURED),
+    ) &&
     assumptions.every(({ index, probe, found }) => probe(inputs.values[index] as Value) === found)
   )
 }
@@ -116,7 +123,7 @@ function literalInput(literal: Literal): Input {
   }
 }
 
-/** A string fits every type, like a quoted literal. An array becomes JSON text, for embeddings and JSON. */
+/** A string fits every type, like a quoted literal. So does the JSON text of an array or object. */
 function parameterInput(value: ParameterInput): Input {
   if (typeof value === 'boolean') return { type: BOOLEAN, value }
   if (typeof value === 'number') return numberInput(String(value))
@@ -124,7 +131,9 @@ function parameterInput(value: ParameterInput): Input {
   if (typeof value === 'string' && !isWellFormed(value)) {
     throw new SqlFailure('MALFORMED', ['unpaired UTF-16 surrogate in a parameter', '', ''])
   }
-  return { type: UNKNOWN, value: value === null || typeof value === 'string' ? value : JSON.stringify(value) }
+  return value === null || typeof value === 'string'
+    ? { type: UNKNOWN, value }
+    : { type: STRUCTURED, value: value.json }
 }
 
 /** Picks the first type that fits: INT, BIGINT, DECIMAL with exactly the digits given, or DOUBLE. */

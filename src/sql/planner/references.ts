@@ -29,6 +29,8 @@ export function groupKey(
 
 export function sortKey(order: OrderSyntax, items: readonly PlannedItem[], scope: NameScope): SortKey {
   const { isDescending } = order
+  if (order.expression.kind === 'parameter')
+    throw new SqlFailure('ORDER_BY_PARAMETER', [], order.expression.at)
   return {
     expression: bindOutputReference(order.expression, items, scope, 'ORDER BY'),
     isDescending,

@@ -174,6 +174,8 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     await ask('CREATE TABLE notes (id INT PRIMARY KEY, note TEXT)')
     await press('Live')
     await sees('No rows yet')
+    await give('SELECT sold FROM shop.items', 'Live')
+    await sees('9999-12-31 23:59:59.999999Z')
   })
 
   test('a password in SQL reaches no URL, no storage and no draft', async () => {

@@ -1,5 +1,6 @@
 /** The row source of an export, in SQL text form. A table is read in pages, and a query in one request. */
-import { type Json, JsonNumber, writeJson } from '../../../lib/exact-json.ts'
+import { exactInteger } from '../../../client/sql/cells.ts'
+import { type Json, writeJson } from '../../../lib/exact-json.ts'
 import { printName } from '../../../sql/expression/print.ts'
 import { parse } from '../../../sql/parser/parse.ts'
 import { integerOf } from '../../../sql/types/integer.ts'
@@ -100,5 +101,5 @@ function textIn(cell: Json, type: SqlType): SqlText {
   if (cell === null || typeof cell === 'string') return cell
   if (type.kind === 'bytes') return printValue(Buffer.from(cell as readonly number[]), type)
   if (!TIME_KINDS.has(type.kind)) return writeJson(cell)
-  return printValue(cell instanceof JsonNumber ? integerOf(BigInt(cell.text)) : (cell as number), type)
+  return printValue(integerOf(exactInteger(cell)), type)
 }

@@ -37,13 +37,14 @@ const PROBLEMS: Readonly<Partial<Record<LiveError, ErrorCode>>> = {
 export async function live(call: HttpCall, { streams }: NativeApiState): Promise<void> {
   const { query, frontend } = call
   const sql = query.text('sql')
-  if (sql === null) throw badRequest('?sql', '', 'SELECT … FROM namespace.table [WHERE …]')
+  if (sql === null) throw badRequest('?sql', '', 'SELECT … FROM table [WHERE …]')
   const count = (name: string, least: number): number | null =>
     query.has(name) ? query.integer(name, least, Number.MAX_SAFE_INTEGER, 0) : null
   const request = {
     id: ID,
     connection: peerOf(call.request.raw.socket),
     sql,
+    namespace: query.text('namespace_id') ?? undefined,
     parameters: parametersOf(call),
     from: resumePosition(call) ?? count('from', 0),
     lastRows: count('last_rows', 0),

@@ -45,9 +45,8 @@ function textOf(path: string, fields: JsonFields): ParameterizedSql {
   return { text, parameters: parameters.map(parameterOf) }
 }
 
-/** Numbers keep their digits. Arrays of numbers are embeddings, and other nested values become JSON text. */
+/** Numbers keep their digits. Arrays and objects become JSON text. */
 export function parameterOf(value: Json): ParameterValue {
   if (typeof value !== 'object' || value === null || value instanceof JsonNumber) return value
-  if (Array.isArray(value) && value.every((element) => typeof element === 'number')) return value
-  return writeJson(value)
+  return { json: writeJson(value) }
 }

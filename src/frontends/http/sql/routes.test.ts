@@ -160,9 +160,9 @@ describe('POST /v1/api/sql', () => {
       new JsonNumber('9007199254740993'),
       new JsonNumber('1.10'),
       'x',
-      [0.1, 2],
-      '{"a":1.0}',
-      '["b"]',
+      { json: '[0.1,2]' },
+      { json: '{"a":1.0}' },
+      { json: '["b"]' },
     ])
     assert.deepEqual([second?.namespace, second?.parameters], ['default', []])
   })

@@ -129,7 +129,11 @@ export const lastEventId = header(
   'Same as ?after. Browsers send this header when they reconnect.',
 )
 export const live: readonly ApiParameter[] = [
-  query('sql', 'The query: SELECT … FROM namespace.table [WHERE …].', text),
+  query('sql', 'The query: SELECT … FROM table [WHERE …].', text),
+  query('namespace_id', 'The namespace of an unqualified table name.', {
+    type: 'string',
+    default: 'default',
+  }),
   query('params', 'A JSON array with the values of $1, $2 and so on.', text),
   query('from', 'Sends only the changes after this `_seq`, without the initial rows.', {
     type: 'integer',

@@ -1,0 +1,64 @@
+/** Tests of SQL templates and parameter encoding: what would silently change its meaning is refused. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { arrayLists, partsOf, sql } from './statement.ts'
+
+test('a value inside quotes, or next to a word, is refused', () => {
+  for (const build of [
+    () => sql`DELETE FROM t WHERE a <> '${1}'`,
+    () => sql`SELECT ${1}, a LIKE '%${1}%'`,
+    () => sql`SELECT "${1}"`,
+    () => sql`SELECT E'\\' ${1}'`,
+    () => sql`SELECT $q$ ${1} $q$`,
+    () => sql`SELECT ${1}0`,
+    () => sql`SELECT a_${1}`,
+    () => sql`SELECT '${sql`${1}`}'`,
+  ]) {
+    assert.throws(build, /inside quotes or touches a word/, String(build))
+  }
+  assert.equal(
+    sql`SELECT 'it''s', "'", date'\\', ${1}::int /* ' */, t_${sql`a`} -- it's ${2}
+    ,${3}`.params.length,
+    3,
+  )
+})
+
+test('a comment at the end of a nested statement hides nothing', () => {
+  assert.equal(sql`${sql`DELETE FROM t -- old`} WHERE id = ${1}`.text, 'DELETE FROM t -- old\n WHERE id = $1')
+})
+
+test('a backslash that JavaScript would drop is refused', () => {
+  assert.throws(() => sql`a LIKE 'tmp\_%'`, /write it twice/)
+  assert.throws(() => sql`SELECT '\xZ'`, /write it twice/)
+  assert.equal(sql`a LIKE 'tmp\\_%'`.text, "a LIKE 'tmp\\_%'")
+})
+
+test('parameters that JSON would empty or turn into null are refused', () => {
+  const lost = [
+    undefined,
+    [undefined],
+    new Array(1),
+    [() => 1],
+    new Map().keys(),
+    new Blob([]),
+    Promise.resolve(),
+    sql`1`,
+    [sql`1`],
+    new Date(Number.NaN),
+  ]
+  for (const [at, value] of lost.entries())
+    assert.throws(() => partsOf({ text: '', params: [value] }), /Cannot|Invalid time/, `value ${at}`)
+  assert.throws(() => partsOf({ text: '', params: new Array(1) }), /undefined/)
+  assert.equal(
+    partsOf(sql`${[2n ** 62n, null, {}, new Date(0)]}`).params,
+    '[[4611686018427387904,null,{},"1970-01-01T00:00:00.000Z"]]',
+  )
+})
+
+test('arrays and objects that are alone in IN (…) are found', () => {
+  const text = "a in( $1 ) AND b IN ($2) AND c IN ($3) AND 'IN ($1)' = ANY($1)"
+  assert.deepEqual(arrayLists({ text, params: [[], new Date(), {}] }), [
+    text.replace('in( $1 )', 'IN (0)'),
+    text.replace('$3', '0'),
+  ])
+})

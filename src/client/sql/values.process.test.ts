@@ -1,0 +1,166 @@
+/** Tests of SQL values against a real node: arrays in lists, distant timestamps, BIGINT, and live query options. */
+import assert from 'node:assert/strict'
+import { after, before, test } from 'node:test'
+import { WebSocket } from 'undici'
+import { runCli } from '../../cli/testing/run-cli.ts'
+import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
+import { testDirectory } from '../../testing/test-directory.ts'
+import { type Client, type ClientOptions, connect, type LiveOptions, type Query, sql } from '../web.ts'
+
+const REFUSED = { message: /use sql\.list\(\)/ }
+/** A double rounds some of these, and holds the digits but not the value of others. */
+const TIMES = [
+  '0001-01-01 00:00:00.000999',
+  '1600-01-01 00:00:00.001',
+  '1969-12-31 23:59:59.999999',
+  '2255-06-06 00:00:00.000999',
+  '9999-12-31 23:59:59.001',
+  '9999-12-31 23:59:59.999999',
+]
+const home = testDirectory()
+let cluster: TestCluster
+let url: string
+let db: Client
+
+const another = (options: ClientOptions): Promise<Client> => connect(url, { timeoutMs: 100_000, ...options })
+
+before(async () => {
+  if (!('WebSocket' in globalThis)) Object.assign(globalThis, { WebSocket })
+  cluster = await openCluster({ size: 1 })
+  url = `http://127.0.0.1:${cluster.node(0).options.httpPort}`
+  db = await another({})
+  await db.query(`CREATE TABLE t (id BIGINT PRIMARY KEY, name TEXT, doc JSON, e EMBEDDING(2));
+    INSERT INTO t VALUES (1, 'a', '["a"]', '[1,2]'), (9007199254740992, 'b', '{}', '[3,4]');
+    CREATE NAMESPACE other; CREATE TABLE other.t (at TIMESTAMP PRIMARY KEY)`)
+  await db.sql`INSERT INTO other.t VALUES ${sql.list(TIMES.map((at) => sql`(${at})`))}`
+})
+
+after(async () => {
+  await db.close()
+  await cluster.close()
+})
+
+async function liveRows(client: Client, query: Query, options?: LiveOptions): Promise<unknown[]> {
+  for await (const event of client.live(query, options))
+    if (event.type === 'rows') return event.rows.map(({ _seq, ...row }) => row)
+  return assert.fail('the live query ended')
+}
+
+async function namesWhere(condition: unknown): Promise<string> {
+  return (await db.sql`SELECT name FROM t WHERE ${condition} ORDER BY id`).map(({ name }) => name).join()
+}
+
+test('an array or object is no item of a list of scalars, even with a cached plan', async () => {
+  const text = 'DELETE FROM t WHERE name NOT IN ($1) AND id < 0'
+  await db.query({ text, params: ['a'] })
+  for (const list of [['a', 'b'], [1, 2], [], { a: 1 }]) {
+    await assert.rejects(db.query({ text, params: [list] }), REFUSED)
+    await assert.rejects(db.batch([sql`DELETE FROM t WHERE name NOT IN ('c', ${list})`]), REFUSED)
+    await assert.rejects(db.sql`DELETE FROM t WHERE name <> ALL(ARRAY[${list}])`, REFUSED)
+    await assert.rejects(db.sql`DELETE FROM t WHERE id NOT IN (${list})`, REFUSED)
+    await assert.rejects(liveRows(db, sql`SELECT id FROM t WHERE name IN (${list})`), REFUSED)
+  }
+  assert.equal(await namesWhere(true), 'a,b')
+})
+
+test('arrays work as lists of ANY and ALL, and as JSON and EMBEDDING values', async () => {
+  for (const [condition, names] of [
+    [sql`name IN (${sql.list(['b', 'c'])})`, 'b'],
+    [sql`name <> ALL(${['b', 'c']})`, 'a'],
+    [sql`name IN (${sql.list([])})`, ''],
+    [sql`name NOT IN (${sql.list([])})`, 'a,b'],
+    [sql`name = ANY(${[]})`, ''],
+    [sql`name <> ALL(${[]})`, 'a,b'],
+    [sql`id = ANY(${[1n, 2n ** 53n + 1n]})`, 'a'],
+    [sql`doc IN (${['a']})`, 'a'],
+    [sql`doc IN (${{}})`, 'b'],
+    [sql`e IN (${[3, 4]})`, 'b'],
+    [sql`name NOT IN (${['a']}::text)`, 'a,b'],
+  ] as const) {
+    assert.equal(await namesWhere(condition), names, condition.text)
+  }
+})
+
+test('the client refuses the array itself if the node would take it for a string', async () => {
+  // An older node takes an array parameter exactly as this node takes its JSON text.
+  const older = await another({
+    fetch: (to, init) => {
+      if (!to.includes('/sql')) return fetch(to, init)
+      const body = JSON.parse(init.body as string)
+      body.params = body.params.map((value: unknown) => JSON.stringify(value))
+      return fetch(to, { ...init, body: JSON.stringify(body) })
+    },
+  })
+  await assert.rejects(older.sql`DELETE FROM t WHERE name NOT IN (${['a', 'b']})`, {
+    ...REFUSED,
+    name: 'TypeError',
+  })
+  assert.deepEqual(
+    await older.sql`SELECT name FROM t WHERE doc IN (${['a']}) OR e IN (${[3, 4]}) ORDER BY id`,
+    [{ name: 'a' }, { name: 'b' }],
+  )
+  await older.close()
+})
+
+test('ORDER BY a parameter is refused', async () => {
+  await assert.rejects(db.sql`SELECT name FROM t ORDER BY ${'name'} DESC`, /would not sort/)
+})
+
+test('timestamps are exact in queries, and in live queries of another namespace', async () => {
+  const rows = TIMES.map((at) => ({ at: new Date(`${at.replace(' ', 'T').slice(0, 23)}Z`) }))
+  assert.deepEqual(await db.sql`SELECT at FROM other.t ORDER BY at`, rows)
+  for (const webSocket of [false, true]) {
+    const client = await another({ webSocket })
+    assert.deepEqual(await liveRows(client, 'SELECT at FROM t', { namespace: 'other' }), rows)
+    assert.deepEqual(await liveRows(client, 'SELECT id FROM t WHERE id = 1'), [{ id: 1n }])
+    await client.close()
+  }
+})
+
+test('dates outside the years 1 to 9999 are kept, and other numbers next to them stay numbers', async () => {
+  const [early, late] = [new Date('-000043-03-15T01:02:03.004Z'), new Date(8.64e15)]
+  assert.deepEqual(
+    await db.sql`SELECT ${early}::timestamp AS early, ${late}::datetime AS late, ${early}::date AS ides,
+      DATE '294246-12-31' AS last, 1e18::double AS big, 12345678901234567890.10 AS exact`,
+    [
+      {
+        early,
+        late,
+        ides: '-000043-03-15',
+        last: '+294246-12-31',
+        big: 1e18,
+        exact: '12345678901234567890.10',
+      },
+    ],
+  )
+})
+
+test('the command line prints and exports timestamps exactly', async () => {
+  const select = 'SELECT at FROM other.t ORDER BY at'
+  for (const args of [
+    ['sql', select],
+    ['sql', '--csv', select],
+    ['export', '--query', select, '--format', 'csv', '-'],
+  ]) {
+    const { stdout, stderr } = await runCli(['-u', url, ...args], { cwd: home, env: { HOME: home } })
+    assert.deepEqual(stdout.match(/\d{4}-[\d-]+ [\d:.]+/g), TIMES, stderr)
+  }
+})
+
+test('BIGINT is a number where that is exact, or a string, for a client or one call', async () => {
+  const select = 'SELECT id FROM t ORDER BY id'
+  const numbers = [{ id: 1 }, { id: '9007199254740992' }]
+  const strings = [{ id: '1' }, { id: '9007199254740992' }]
+  const client = await another({ bigint: 'number' })
+  for (const [options, rows] of [
+    [{}, numbers],
+    [{ bigint: 'string' }, strings],
+  ] as const) {
+    assert.deepEqual(await client.query(select, options), rows)
+    assert.deepEqual(await client.batch([select], options), [rows])
+    assert.deepEqual(await liveRows(client, select, options), rows)
+  }
+  assert.deepEqual(await client.sql`SELECT -9007199254740991 AS n`, [{ n: Number.MIN_SAFE_INTEGER }])
+  assert.deepEqual(await client.query('SELECT COUNT(*) AS n FROM t', { bigint: 'bigint' }), [{ n: 2n }])
+  await client.close()
+})
