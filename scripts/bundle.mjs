@@ -2,14 +2,18 @@
  * Bundles the compiled modules into a few files in dist/program/, because loading a thousand modules would take most of
  * a node's start-up time. Packages stay in node_modules/. Modules that worker threads load by name are separate files
  * in the same directory, where siblingModule() finds them.
+ *
+ * It also writes a CommonJS copy of the public modules to dist/cjs/, for loaders such as Jest's whose require() cannot
+ * load ES modules. Node.js itself never uses the copy, because package.json lists "module-sync" first.
  */
-import { rmSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import { basename, isAbsolute, join } from 'node:path'
 import { build } from 'rolldown'
 import { bundleConsole } from './bundle-console.mjs'
 
 const ENTRIES = [
   'cli/main',
+  'server/embedded-main',
   'server/job-catalog',
   'server/file-job-catalog',
   'server/seams/jobs-worker',
@@ -37,3 +41,21 @@ await build({
   logLevel: 'warn',
 })
 await bundleConsole(join(outdir, 'console'))
+
+const { exports } = JSON.parse(readFileSync(join(dist, '..', 'package.json'), 'utf8'))
+const required = [...Object.values(exports), exports['.'].browser].filter((entry) => entry.require)
+rmSync(join(dist, 'cjs'), { recursive: true, force: true })
+await build({
+  input: Object.fromEntries(
+    required.map((entry) => [basename(entry.require, '.cjs'), join(dist, '..', entry.default)]),
+  ),
+  platform: 'node',
+  output: {
+    dir: join(dist, 'cjs'),
+    format: 'cjs',
+    entryFileNames: '[name].cjs',
+    chunkFileNames: '[name]-[hash].cjs',
+    comments: { jsdoc: false },
+  },
+  logLevel: 'warn',
+})

@@ -3,8 +3,8 @@
  * reference for replies), iproute2 (network namespaces), chromium (EventSource), prometheus, haproxy and systemd (to
  * test deploy/), and the tools that the docs use: curl, jq, nc, openssl. From conda-forge, into this checkout:
  * redis-server of the version that Kvorum reports, DuckDB, which reads the files of FLUSH TABLE, and an S3 server for
- * backups. From npm, into .tmp/: the packages listed in src/testing/programs/ and runtimes/. If something cannot be
- * installed, the script reports that, and the affected tests are skipped with a reason.
+ * backups. From npm, into .tmp/: the packages listed in src/testing/programs/, runners/ and runtimes/. If something
+ * cannot be installed, the script reports that, and the affected tests are skipped with a reason.
  *
  * `install-test-packages.mjs kubernetes` instead installs the Kubernetes servers (650 MB) for npm run test:deploy.
  * `programs` installs Celery, RQ and Sidekiq (450 MB) for npm run test:programs.
@@ -58,7 +58,7 @@ const SETS = {
 const { debian, conda, npm } = SETS[process.argv[2]] ?? {
   debian: WANTED,
   conda: FROM_CONDA,
-  npm: ['programs', 'runtimes'],
+  npm: ['programs', 'runners', 'runtimes'],
 }
 const missing = debian.filter((row) => !existsSync(row.file) && !existsSync(row.alternative ?? row.file))
 if (missing.length > 0) install(missing.map((row) => row.package))

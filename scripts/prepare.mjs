@@ -24,7 +24,7 @@ const BUILD_SETTINGS = [
   BUNDLER,
 ]
 /** The client's declarations depend on these. */
-const CLIENT_LAYERS = /^src\/(client|lib|protocol)\//
+const CLIENT_LAYERS = /^src\/(client|embedded|lib|protocol)\//
 /** The console runs in browsers, so it is type-checked separately and bundled from its sources. */
 const CONSOLE = 'src/console/'
 const NODE_WANTED = [20, 19]

@@ -47,7 +47,9 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
   server: [...CORE, ...NODE, 'frontends'],
   // The command line starts the server in its own process, so it may import it.
   cli: [...CORE, ...NODE, 'frontends', 'client', 'server'],
-  testing: [...CORE, ...NODE, 'frontends', 'client', 'console'],
+  // It runs in the application's process, so it shares only types with the server.
+  embedded: ['lib', 'client', 'cli'],
+  testing: [...CORE, ...NODE, 'frontends', 'client', 'console', 'embedded'],
 }
 /**
  * Imports of types that may cross layers: transport/network.ts uses the callback type of storage/disk.ts, and
@@ -56,6 +58,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
 const TYPES_BESIDE: Readonly<Record<string, readonly string[]>> = {
   transport: ['storage'],
   frontends: ['console'],
+  embedded: ['server'],
 }
 
 const PURE = ['lib', 'protocol', 'raft', 'lua', 'sql', 'engine']
@@ -240,6 +243,7 @@ describe('files', () => {
       'src/cli/main.ts',
       'src/client/index.ts',
       'src/client/compat/index.ts',
+      'src/embedded/index.ts',
       'src/console/main.tsx',
     ]
     const used = new Set(

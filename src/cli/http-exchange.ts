@@ -5,10 +5,9 @@
 import { type ClientRequest, type IncomingMessage, request as requestPlain } from 'node:http'
 import { type RequestOptions, request as requestSecure } from 'node:https'
 import { Readable } from 'node:stream'
-import type { TlsOptions } from '../client/socket.ts'
 
 export interface ExchangeOptions extends RequestOptions {
-  readonly body?: string | Buffer | undefined
+  readonly body?: string | Uint8Array | undefined
   /** Replaces the usual message when the connection has been idle for `timeout` ms. */
   readonly timeoutMessage?: string
 }
@@ -102,13 +101,13 @@ export class HttpExchange {
 /** Statuses for which `Response` refuses a body. */
 const BODILESS = new Set([204, 205, 304])
 
-/** fetch() with TLS options. Of `init` it supports the method, headers as an object, a text body and the signal. */
-export async function fetchOver(tls: TlsOptions, url: string, init: RequestInit = {}): Promise<Response> {
+/** fetch() with TLS options. Of `init` it supports the method, headers as an object, text or bytes, and the signal. */
+export async function fetchOver(tls: RequestOptions, url: string, init: RequestInit = {}): Promise<Response> {
   const exchange = new HttpExchange(new URL(url), {
     ...tls,
     method: init.method ?? 'GET',
     headers: (init.headers ?? {}) as Record<string, string>,
-    body: (init.body ?? undefined) as string | undefined,
+    body: (init.body ?? undefined) as string | Uint8Array | undefined,
     ...(init.signal && { signal: init.signal }),
   })
   const response = await exchange.response
@@ -118,5 +117,10 @@ export async function fetchOver(tls: TlsOptions, url: string, init: RequestInit 
     throw new Error(`the server responded with invalid HTTP status ${status}`)
   }
   if (BODILESS.has(status)) response.resume()
-  return new Response(BODILESS.has(status) ? null : (Readable.toWeb(response) as ReadableStream), { status })
+  const body = BODILESS.has(status) ? null : (Readable.toWeb(response) as ReadableStream)
+  const headers = Object.entries(response.headers).map(([name, value]): [string, string] => [
+    name,
+    String(value),
+  ])
+  return new Response(body, { status, headers })
 }

@@ -5,11 +5,12 @@
 
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, test } from 'node:test'
 import { blocksOfPage } from '../testing/docs/code-blocks.ts'
 import { lacksExecutables } from '../testing/processes/executables.ts'
+import { installPackage, withoutNpm } from '../testing/processes/installed-package.ts'
 import { testDirectory } from '../testing/test-directory.ts'
 import { projectRoot } from './project-root.ts'
 
@@ -22,6 +23,11 @@ const SOURCES = {
   'src/cli/main.ts': `export function runCli(words: string[]): void { console.log('runs', words.at(-1)) }\n`,
   'src/client/tsconfig.json': readFileSync(join(root, 'src/client/tsconfig.json'), 'utf8'),
   'src/client/index.ts': `export const installed = true\n`,
+  'src/client/web.ts': 'export const installed = true\n',
+  'src/client/keys/index.ts': 'export const installed = true\n',
+  'src/client/compat/index.ts': 'export const installed = true\n',
+  'src/embedded/index.ts': 'export const installed = true\n',
+  'src/server/embedded-main.ts': 'export {}\n',
   'src/server/job-catalog.ts': 'export {}\n',
   'src/server/file-job-catalog.ts': 'export {}\n',
   'src/server/seams/jobs-worker.ts': 'export {}\n',
@@ -93,19 +99,25 @@ test('the real package runs with only the files that it ships', {
       encoding: 'utf8',
       stdio: 'pipe',
     })
-  run('npm', 'pack', '--ignore-scripts', '--offline', root)
-  mkdirSync(join(modules, 'kvorum'), { recursive: true })
-  run('tar', '-xzf', `kvorum-${version}.tgz`, '-C', join(modules, 'kvorum'), '--strip-components=1')
-  for (const name of Object.keys(manifest.dependencies)) {
-    mkdirSync(dirname(join(modules, name)), { recursive: true })
-    symlinkSync(join(root, 'node_modules', name), join(modules, name))
-  }
+  installPackage(root, project)
   assert.equal(run(process.execPath, join(modules, 'kvorum/bin/kvorum.js'), '--version').trim(), version)
   const imports = Object.keys(manifest.exports)
     .filter((entry) => !entry.endsWith('.json'))
     .map((entry) => `import 'kvorum${entry.slice(1)}'`)
   for (const condition of ['node', 'browser'])
     run(process.execPath, `--conditions=${condition}`, '--input-type=module', '-e', imports.join('\n'))
+  // Node.js must load one copy for both forms, or instanceof would fail. Other loaders get the CommonJS copy.
+  const isSame = `import('kvorum').then((it) => console.log(it.KvorumError === require('kvorum').KvorumError))`
+  assert.equal(run(process.execPath, '-e', isSame), 'true\n')
+  const requires = imports.map((line) => line.replace(/import (.*)/, 'require($1)'))
+  for (const condition of ['node', 'browser'])
+    run(
+      process.execPath,
+      `--conditions=${condition}`,
+      '--no-experimental-require-module',
+      '-e',
+      requires.join('\n'),
+    )
 })
 
 test('types are found without "exports", too, as moduleResolution node10 looks for them', () => {
@@ -154,9 +166,4 @@ function makeRepository(folder: string): void {
   git('init', '-q')
   git('add', '-A')
   git('-c', 'user.name=test', '-c', 'user.email=test@localhost', 'commit', '-qm', `kvorum ${version}`)
-}
-
-/** Removes the settings of the npm that runs this test, which a user would not have. */
-function withoutNpm(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  return Object.fromEntries(Object.entries(env).filter(([name]) => !/^npm_/i.test(name)))
 }

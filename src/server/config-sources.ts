@@ -24,6 +24,8 @@ interface FileEntry {
 export interface ConfigSources {
   /** By flag name without dashes; 'config' names the file. A flag without a value is 'true'. */
   readonly flags: Readonly<Record<string, string>>
+  /** The flags did not come from a command line, so other users cannot see them. */
+  readonly areFlagsPrivate?: boolean
   readonly env: Readonly<Record<string, string | undefined>>
   /** Reads the --config file or a *_FILE variable's file, or throws. A string result is not decoded. */
   readonly readFile: (path: string) => Uint8Array | string

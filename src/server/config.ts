@@ -250,6 +250,7 @@ function checkExposure(config: NodeConfig, problems: string[]): void {
 
 /** Every user of the machine can see a process's arguments, at least until the process hides them. */
 function exposedSecrets(sources: ConfigSources): string[] {
+  if (sources.areFlagsPrivate === true) return []
   const given = settingRows().filter(([, row]) => row.secret && (sources.flags[row.flag] ?? '') !== '')
   return given.map(
     ([, row]) =>

@@ -16,6 +16,8 @@ export interface LogOptions {
   readonly node: string
   /** The file descriptor to write to; standard output by default. */
   readonly descriptor?: number
+  /** Receives the lines instead of the descriptor. It must not block. */
+  readonly write?: ((line: string) => void) | undefined
 }
 
 export interface NodeLog {
@@ -30,21 +32,15 @@ export interface NodeLog {
 }
 
 /** The most that is buffered for a slow reader; further lines are dropped. */
-const BUFFERED_BYTES_MAX = 8 * 1024 * 1024
+export const BUFFERED_BYTES_MAX = 8 * 1024 * 1024
 
 const SECRET_FIELDS = ['password', 'clusterSecret', 'secret', 'token', 'authorization']
 
 /** Opens the log. Levels below `level` cost one call and no formatting. */
 export function openLog(options: LogOptions): NodeLog {
   const descriptor = options.descriptor ?? 1
-  const destination = pino.destination({
-    dest: descriptor,
-    sync: false,
-    minLength: 0,
-    maxLength: BUFFERED_BYTES_MAX,
-  })
-  // A log that is no longer writable (a closed terminal) must not stop the node.
-  destination.on('error', () => {})
+  const { write } = options
+  const destination = write === undefined ? openDescriptor(descriptor) : { write, flushSync: () => {} }
   const pretty = options.format === 'pretty' || (options.format === 'auto' && isTerminal(descriptor))
   const sink = pretty
     ? { write: (line: string) => void destination.write(prettyLine(line, isTerminal(descriptor))) }
@@ -71,6 +67,13 @@ export function openLog(options: LogOptions): NodeLog {
     },
     flush: () => flushQuietly(destination),
   }
+}
+
+function openDescriptor(dest: number): { write(line: string): unknown; flushSync(): void } {
+  const destination = pino.destination({ dest, sync: false, minLength: 0, maxLength: BUFFERED_BYTES_MAX })
+  // A log that is no longer writable (a closed terminal) must not stop the node.
+  destination.on('error', () => {})
+  return destination
 }
 
 function adapt(target: PinoLogger): Logger {

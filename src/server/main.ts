@@ -14,6 +14,7 @@ import type { Credentials } from '../frontends/security/credentials.ts'
 import { defaultFrontendConfig } from '../frontends/settings/config.ts'
 import { errorCode } from '../lib/coded-error.ts'
 import { bracketed } from '../lib/host-port.ts'
+import type { Logger } from '../lib/logger.ts'
 import type { Node } from '../node/node.ts'
 import type { NodeSettings } from '../node/node-options.ts'
 import { openNode } from '../node/open-node.ts'
@@ -47,12 +48,31 @@ const LEADER_TRANSFER_MS = 1_000
 const SHUTDOWN_MS = 8_000
 const EXIT_FAILED = 1
 
+/** Hooks for a node that runs for a host application (embedded-main.ts). */
+export interface Embedding {
+  /** Receives the log instead of standard output. */
+  readonly writeLog: (line: string) => void
+  /** Called when all ports are open. */
+  readonly onListening: (node: Node, frontends: Frontends) => void
+}
+
+export interface RunningNode {
+  readonly logger: Logger
+  /** R17. With `now`, leadership is not transferred first. */
+  shutDown(reason: string, now: boolean): void
+}
+
 /**
  * Runs one node until the process exits. `read` reloads its configuration on SIGHUP (live-config.ts). `configFile` is
  * the file that CONFIG REWRITE changes, or ''. A startup error is logged, and the process exits with status 1.
  */
-export function runNode(config: NodeConfig, read: LiveParts['read'], configFile = ''): void {
-  new NodeProcess(config, read, configFile).start()
+export function runNode(
+  config: NodeConfig,
+  read: LiveParts['read'],
+  configFile = '',
+  embedding: Embedding | null = null,
+): RunningNode {
+  return new NodeProcess(config, read, configFile, embedding).start()
 }
 
 class NodeProcess {
@@ -60,6 +80,7 @@ class NodeProcess {
   readonly #read: LiveParts['read']
   /** An absolute path, or ''. */
   readonly #configFile: string
+  readonly #embedding: Embedding | null
   readonly #log: NodeLog
   readonly #clock = new RealClock()
   #node: Node | null = null
@@ -71,7 +92,8 @@ class NodeProcess {
   /** The log went to a terminal that has been closed. */
   #isLogLost = false
 
-  constructor(config: NodeConfig, read: LiveParts['read'], configFile: string) {
+  constructor(config: NodeConfig, read: LiveParts['read'], configFile: string, embedding: Embedding | null) {
+    this.#embedding = embedding
     this.#config = config
     this.#read = read
     this.#configFile = configFile === '' ? '' : resolve(configFile)
@@ -79,10 +101,11 @@ class NodeProcess {
       level: config.logLevel,
       format: config.logFormat,
       node: config.nodeId || hostname(),
+      write: embedding?.writeLog,
     })
   }
 
-  start(): void {
+  start(): RunningNode {
     process.title = `kvorum ${this.#config.nodeId}`.trim()
     // With --memory, accept more frequent garbage collections to use less memory.
     if (this.#config.memory === 0) letHeapGrow()
@@ -93,6 +116,7 @@ class NodeProcess {
     } catch (error) {
       this.#failToStart(error as Error)
     }
+    return { logger: this.#log.logger, shutDown: (reason, now) => this.#shutDown(reason, now) }
   }
 
   /** Throws if the certificate cannot be used. */
@@ -183,6 +207,7 @@ class NodeProcess {
         peer: node.peerPort,
         pid: process.pid,
       })
+      this.#embedding?.onListening(node, frontends)
       if (password === '')
         warnOfPasswordlessRoot(node, this.#clock, (message) =>
           logger.warn(message, { event: 'root_password_missing' }),
