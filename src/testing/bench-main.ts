@@ -83,7 +83,7 @@ function bench(): Promise<readonly object[]> {
   }
   if (waiting) return blockingBench(1_000, 15_000 * share, print)
   if (http) return httpBench(rounds, 15_000 * share, print)
-  if (values.client) return clientBench(4_000 * share, print)
+  if (values.client) return clientBench(1_000 * share, print)
   if (sql) return sqlBench({ rounds, statements: 12_800 * share, rows: MILLION * share }, print)
   if (live) return liveBench(2_000 * share, print)
   if (backup) return backupBench(500_000 * share, 200_000 * share, print)

@@ -59,8 +59,16 @@ interface ErrorBody {
 
 /** Converts a response with an error status. */
 export async function refusalOf(response: Response): Promise<KvorumError> {
-  const { status } = response
-  const body = (await response.json().catch(() => null)) as ErrorBody | null
+  return refusalIn(response.url, response.status, await response.text().catch(() => ''))
+}
+
+export function refusalIn(url: string, status: number, text: string): KvorumError {
+  let body: ErrorBody | null = null
+  try {
+    body = JSON.parse(text)
+  } catch {
+    // Reported below.
+  }
   const isTransient = status === 408 || status === 429 || (status >= 502 && status <= 504)
   if (typeof body?.code === 'string') {
     const message = body.detail ?? body.title ?? body.code
@@ -69,7 +77,7 @@ export async function refusalOf(response: Response): Promise<KvorumError> {
   }
   // Only the node knows the outcome. A proxy may have forwarded the request, and older nodes omit it.
   if (typeof body?.error?.code !== 'string') {
-    const message = `${response.url} returned status ${status}, and the response is not from a Kvorum node`
+    const message = `${url} returned status ${status}, and the response is not from a Kvorum node`
     return new KvorumError('BAD_ANSWER', message, { outcome: 'unknown', retryable: isTransient })
   }
   // An invalid body is refused before any statement runs. The error of a statement has its text in `details`.
@@ -81,14 +89,14 @@ export async function refusalOf(response: Response): Promise<KvorumError> {
 /** Node.js and Bun report a failure to connect. Browsers do not, and Deno may have tried another connection first. */
 const NOT_CONNECTED = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|ConnectionRefused|CERT|SELF_SIGNED/
 
-/** Converts an exception thrown by fetch. */
-export function networkError(address: string, cause: unknown): KvorumError {
+/** Converts an exception thrown by fetch, or the reason why a connection ended. */
+export function networkError(address: string, cause: unknown, isUnsent = false): KvorumError {
   const {
     message,
     code,
     cause: inner,
   } = cause as Error & { code?: string; cause?: Error & { code?: string } }
-  const outcome = NOT_CONNECTED.test(`${inner?.code ?? code ?? message}`) ? 'none' : 'unknown'
+  const outcome = isUnsent || NOT_CONNECTED.test(`${inner?.code ?? code ?? message}`) ? 'none' : 'unknown'
   const reason = inner?.code ?? inner?.message ?? message
   const hint = /SELF_SIGNED|UNABLE_TO_/.test(reason) ? '. To trust its CA, set NODE_EXTRA_CA_CERTS' : ''
   return new KvorumError('UNREACHABLE', `Cannot reach ${address}: ${reason}${hint}`, {

@@ -1,5 +1,5 @@
 /**
- * Failover: the retry loop of every HTTP request that the client library or the command line sends to a cluster. Any
+ * Failover: the retry loop of every request that the client library or the command line sends to a cluster. Any
  * node serves any request, so requests go to one node until it fails, and then to the next. The loop decides what is
  * safe to repeat; the caller decides how long to wait and when to give up.
  */
@@ -16,7 +16,7 @@ export type RequestKind = 'read' | 'once' | 'harmless' | 'risky'
 export interface FailoverRequest<Node, T> {
   readonly kind: RequestKind
   /** The key of a `once` request, if the caller has chosen it. */
-  readonly idempotencyKey?: string
+  readonly idempotencyKey?: string | undefined
   /** The only node that can answer. The request is then sent once. */
   readonly node?: Node | undefined
   /** Sends the request with these additional headers. A failure is returned; an exception ends the request. */

@@ -2,11 +2,13 @@
  * The client library's connection to a cluster. It sends each call through the failover loop until there is an answer
  * or the timeout has passed, and reports a failure together with what is known of its outcome.
  */
-import { closedError, KvorumError, networkError, refusalOf } from './error.ts'
+import { closedError, KvorumError, networkError, refusalIn } from './error.ts'
 import { Failures, type RequestKind } from './failover.ts'
+import type { RawResponse } from './multiplexed-connection.ts'
 import { Nodes } from './nodes.ts'
 import { Scope } from './scope.ts'
-import { authorizationOf, type CallOptions, type ClientSettings } from './settings.ts'
+import { authorizationOf, type CallOptions, type ClientSettings, currentAuthorization } from './settings.ts'
+import { type RawRequest, Transport } from './transport.ts'
 
 const TIMEOUT_MS = 10_000
 /** A node that has not responded for this long is probed. */
@@ -14,12 +16,7 @@ const PROBE_AFTER_MS = 500
 /** Temporary errors that outlast a call, or that every retry would prolong. */
 const PERSISTENT_ERRORS = ['DISK_FULL', 'TOO_MANY_ATTEMPTS']
 
-export interface LinkRequest {
-  /** Defaults to GET, or to POST if there is a body. */
-  readonly method?: 'DELETE' | 'POST'
-  readonly path: string
-  /** JSON. */
-  readonly body?: string
+export interface LinkRequest extends RawRequest {
   readonly kind: RequestKind
   /** Only this node can answer. */
   readonly address?: string
@@ -37,6 +34,9 @@ export interface LinkResponse<T> {
 export class Link {
   readonly settings: ClientSettings
   readonly nodes: Nodes
+  readonly #transport: Transport
+  /** Undefined if a token function provides it. */
+  readonly #authorization: string | undefined
   readonly #closeHooks = new Set<() => Promise<void>>()
   readonly #closing = new AbortController()
   /** Aborts when the client is closed. */
@@ -44,7 +44,10 @@ export class Link {
 
   constructor(settings: ClientSettings) {
     this.settings = settings
-    this.nodes = new Nodes(settings.addresses, (url, init) => this.fetch(url, init))
+    this.#transport = new Transport(settings)
+    this.nodes = new Nodes(settings.addresses, (address, scope) => this.#transport.probe(address, scope))
+    this.#authorization =
+      typeof settings.token === 'function' ? undefined : authorizationOf(settings, settings.token)
   }
 
   /** Registers a hook that may still start a request when the client closes. The result removes it. */
@@ -56,14 +59,12 @@ export class Link {
   async close(): Promise<void> {
     const begun = [...this.#closeHooks].map((hook) => hook())
     this.#closing.abort()
+    this.#transport.close()
     await Promise.allSettled(begun)
   }
 
-  /** Redirects are not followed: nodes send none on these routes, and credentials must go nowhere else. */
   fetch(url: string, init: RequestInit): Promise<Response> {
-    // A browser's fetch throws if it is called as a method of another object.
-    const send = this.settings.fetch ?? fetch
-    return send(url, { ...init, redirect: 'manual' })
+    return this.#transport.fetch(url, init)
   }
 
   retries(error: KvorumError, address: string): void {
@@ -84,8 +85,11 @@ export class Link {
     const scope = new Scope(options.signal)
     const cancel = scope.abortAfter(timeoutMs, () => undefined)
     const failures = new Failures()
+    const slot = request.kind === 'once' ? this.#transport.takeSlot(this.nodes.failover.current) : undefined
     try {
-      return (await this.#send(request, scope.signal, failures)) as LinkResponse<T>
+      const response = await this.#send(request, slot?.key, scope, failures)
+      if (failures.count === 0) slot?.release()
+      return response as LinkResponse<T>
     } catch (error) {
       if (!(error instanceof KvorumError)) throw error
     } finally {
@@ -102,57 +106,70 @@ export class Link {
     throw new KvorumError('TIMEOUT', `No response within ${timeoutMs} ms`, { outcome, retryable })
   }
 
-  #send(request: LinkRequest, signal: AbortSignal, failures: Failures): Promise<LinkResponse<unknown>> {
-    const contentType = request.body === undefined ? {} : { 'content-type': 'application/json' }
+  #send(
+    request: LinkRequest,
+    idempotencyKey: string | undefined,
+    call: Scope,
+    failures: Failures,
+  ): Promise<LinkResponse<unknown>> {
+    // A probe can be wrong, so each switch makes the call more patient, until even a slow one completes.
+    let probeAfterMs = PROBE_AFTER_MS
     return this.nodes.failover.send<LinkResponse<unknown>>(failures, {
       kind: request.kind,
       node: request.address,
+      idempotencyKey,
       attempt: async (address, headers) => {
-        if (signal.aborted) return new KvorumError('ABORTED', '')
-        return authorizationOf(this.settings, signal).then(
-          (credentials) =>
-            this.#attempt(address, request, { ...contentType, ...headers, ...credentials }, signal),
-          (error: KvorumError) => error,
-        )
+        if (call.aborted) return new KvorumError('ABORTED', '')
+        const authorization =
+          this.#authorization ??
+          (await currentAuthorization(this.settings, call.signal).catch((error: KvorumError) => error))
+        if (typeof authorization !== 'string') return authorization
+        const attempt = new Scope()
+        call.whenAborted(() => attempt.abort())
+        const stopProbing = this.nodes.guard(address, probeAfterMs, () => {
+          probeAfterMs *= 2
+          attempt.abort(new Error('the node is not ready'))
+        })
+        try {
+          const credentials = { authorization, idempotencyKey: headers['idempotency-key'] }
+          const result = await this.#transport.send(address, request, credentials, attempt)
+          if (typeof result !== 'string') return answerOf(address, request, result)
+          return failureOf(
+            address,
+            attempt.reason ?? new Error('the connection was closed'),
+            call,
+            result === 'unsent',
+          )
+        } catch (error) {
+          return failureOf(address, error, call, false)
+        } finally {
+          stopProbing()
+        }
       },
-      shouldRetry: ({ retryable, code }) => retryable && !PERSISTENT_ERRORS.includes(code),
+      shouldRetry,
       beforeRetry: (failure, address) => {
         this.retries(failure, address)
-        return this.nodes.pause(failures.count, signal)
+        return this.nodes.pause(failures.count, call.signal)
       },
     })
   }
+}
 
-  async #attempt(
-    address: string,
-    { method, path, body, parse }: LinkRequest,
-    headers: Record<string, string>,
-    signal: AbortSignal,
-  ): Promise<LinkResponse<unknown> | KvorumError> {
-    const scope = new Scope(signal)
-    const stopProbing = this.nodes.guard(address, PROBE_AFTER_MS, () =>
-      scope.abort(new Error('the node is not ready')),
-    )
-    try {
-      const init = body === undefined ? { method: method ?? 'GET' } : { method: 'POST', body }
-      const response = await this.fetch(address + path, { ...init, headers, signal: scope.signal })
-      if (!response.ok) return await refusalOf(response)
-      return answerOf(address, await response.text(), parse)
-    } catch (error) {
-      if (signal.aborted) return new KvorumError('ABORTED', '', { outcome: 'unknown' })
-      return networkError(address, error)
-    } finally {
-      stopProbing()
-      scope.close()
-    }
-  }
+function shouldRetry({ retryable, code }: KvorumError): boolean {
+  return retryable && !PERSISTENT_ERRORS.includes(code)
+}
+
+function failureOf(address: string, cause: unknown, call: Scope, isUnsent: boolean): KvorumError {
+  if (call.aborted) return new KvorumError('ABORTED', '', { outcome: isUnsent ? 'none' : 'unknown' })
+  return networkError(address, cause, isUnsent)
 }
 
 function answerOf(
   address: string,
-  text: string,
-  parse: LinkRequest['parse'] = JSON.parse,
+  { path, parse = JSON.parse }: LinkRequest,
+  { status, text }: RawResponse,
 ): LinkResponse<unknown> | KvorumError {
+  if (status < 200 || status > 299) return refusalIn(address + path, status, text)
   try {
     return { json: text === '' ? null : parse(text), address }
   } catch {

@@ -6,20 +6,22 @@
 import { type Backoff, backoffMs, withJitter } from '../../lib/backoff.ts'
 import { Failover } from './failover.ts'
 import { Scope, sleep } from './scope.ts'
-import type { ClientSettings } from './settings.ts'
 
 const PROBE_MS = 500
 const BACKOFF: Backoff = { initialMs: 25, maxMs: 500 }
 
+/** Asks a node whether it is ready. It never rejects, and ends when the scope aborts. */
+type Probe = (address: string, scope: Scope) => Promise<boolean>
+
 export class Nodes {
   readonly failover: Failover<string>
-  readonly #fetch: NonNullable<ClientSettings['fetch']>
+  readonly #ask: Probe
   /** Requests that wait for the same node share its probes. */
   readonly #probes = new Map<string, { readonly atMs: number; readonly isReady: Promise<boolean> }>()
 
-  constructor(addresses: readonly string[], fetcher: NonNullable<ClientSettings['fetch']>) {
+  constructor(addresses: readonly string[], probe: Probe) {
     this.failover = new Failover(addresses)
-    this.#fetch = fetcher
+    this.#ask = probe
   }
 
   /** Waits before the next attempt: not at all until every node has been tried, then with backoff and jitter. */
@@ -67,17 +69,8 @@ export class Nodes {
     return isReady
   }
 
-  async #probe(address: string): Promise<boolean> {
+  #probe(address: string): Promise<boolean> {
     const scope = new Scope()
-    const cancel = scope.abortAfter(PROBE_MS, () => undefined)
-    try {
-      const response = await this.#fetch(`${address}/readyz`, { signal: scope.signal })
-      await response.text()
-      return response.ok
-    } catch {
-      return false
-    } finally {
-      cancel()
-    }
+    return this.#ask(address, scope).finally(scope.abortAfter(PROBE_MS, () => undefined))
   }
 }

@@ -20,17 +20,38 @@ export function onAbort(signal: MaybeSignal, listener: () => void): () => void {
   return () => known.delete(listener)
 }
 
+/** An AbortController costs more than a whole call should, so a scope creates one only if its signal is used. */
 export class Scope {
-  readonly #controller = new AbortController()
-  readonly signal: AbortSignal = this.#controller.signal
-  readonly #cleanups: (() => void)[]
+  aborted = false
+  reason: unknown
+  #controller: AbortController | undefined
+  readonly #listeners: (() => void)[] = []
+  readonly #cleanups: (() => void)[] = []
 
   constructor(...parents: MaybeSignal[]) {
-    this.#cleanups = parents.map((parent) => onAbort(parent, () => this.abort(parent?.reason)))
+    for (const parent of parents)
+      if (parent) this.#cleanups.push(onAbort(parent, () => this.abort(parent.reason)))
+  }
+
+  get signal(): AbortSignal {
+    if (this.#controller === undefined) {
+      this.#controller = new AbortController()
+      this.whenAborted(() => this.#controller?.abort(this.reason))
+    }
+    return this.#controller.signal
+  }
+
+  /** Calls `listener` when the scope aborts, or at once if it has. It cannot be removed. */
+  whenAborted(listener: () => void): void {
+    if (this.aborted) listener()
+    else this.#listeners.push(listener)
   }
 
   abort(reason?: unknown): void {
-    this.#controller.abort(reason)
+    if (this.aborted) return
+    this.aborted = true
+    this.reason = reason
+    for (const listener of this.#listeners) listener()
   }
 
   /** Aborts after `ms`. Returns a function that cancels the timer. */

@@ -22,9 +22,12 @@ export interface ClientOptions {
   readonly signal?: AbortSignal | undefined
   /** Called for each failure that the client retries. Exceptions that it throws are ignored. */
   readonly onRetry?: ((error: KvorumError, address: string) => void) | undefined
-  /** Replaces the runtime's fetch, for example for certificates, proxies or tracing. */
+  /** Sends every call as an HTTP request through this function, for example for certificates, proxies or tracing. */
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined
-  /** Whether watches and live queries share a WebSocket, if available. Default true, unless `fetch` is given. */
+  /**
+   * Whether to use the runtime's WebSocket class: for watches and live queries, and in browsers also for calls. Default
+   * true, unless `fetch` is given.
+   */
   readonly webSocket?: boolean | undefined
   /** Stores the values that JSON would change or reject, such as a `Date`, `bigint` or `Map`. */
   readonly serializer?: Serializer | undefined
@@ -94,19 +97,21 @@ export async function tokenOf({ token }: ClientSettings): Promise<string | undef
   return typeof token === 'function' ? token() : token
 }
 
-/** Returns the Authorization header, or none if the cluster has no password or the browser has a cookie. */
-export async function authorizationOf(
-  settings: ClientSettings,
-  signal: AbortSignal,
-): Promise<Record<string, string>> {
-  const { user, password } = settings
+/** Returns the Authorization header, or '' if the cluster has no password or the browser has a cookie. */
+export function authorizationOf({ user, password }: ClientSettings, token: string | undefined): string {
+  // Header values are trimmed, and a token is often read from a file.
+  if (token !== undefined) return `Bearer ${token}`.trim()
+  if (user === undefined && password === undefined) return ''
+  return `Basic ${toBase64(utf8(`${user ?? 'default'}:${password ?? ''}`))}`
+}
+
+/** The same with the token function's current token. */
+export async function currentAuthorization(settings: ClientSettings, signal: AbortSignal): Promise<string> {
   const token = await unlessAborted(tokenOf(settings), signal).catch((cause: unknown) => {
     throw new KvorumError('NO_TOKEN', 'The token function failed to provide a token', {
       retryable: true,
       cause,
     })
   })
-  if (token !== undefined) return { authorization: `Bearer ${token}` }
-  if (user === undefined && password === undefined) return {}
-  return { authorization: `Basic ${toBase64(utf8(`${user ?? 'default'}:${password ?? ''}`))}` }
+  return authorizationOf(settings, token)
 }

@@ -7,6 +7,7 @@ import { networkError } from './error.ts'
 import { onAbort } from './scope.ts'
 import { type ClientSettings, tokenOf } from './settings.ts'
 import { checkMessage, type SubscriptionEnd, type SubscriptionRequest } from './subscription.ts'
+import { openStandardSocket, type StandardSocket } from './wire.ts'
 
 /** The limit on a subscription's unread messages, in characters. */
 const UNREAD_MAX = 4 * 1024 * 1024
@@ -18,16 +19,6 @@ const PING_MS = 10_000
 
 /** The close code of a node that is too old to support watches over a WebSocket. */
 const NOT_UNDERSTOOD = 1011
-
-/** The subset of the standard WebSocket API that is used here. */
-interface Socket {
-  onopen: () => void
-  onmessage: (event: { readonly data: string }) => void
-  onclose: (event: { readonly code: number }) => void
-  onerror: () => void
-  send(text: string): void
-  close(): void
-}
 
 interface Message extends SubscriptionEnd {
   readonly subscription_id?: string
@@ -50,7 +41,7 @@ export function fitsSocket(subscription: SubscriptionRequest): boolean {
 
 export class SharedSocket {
   readonly #address: string
-  readonly #socket: Socket | null = null
+  readonly #socket: StandardSocket | null = null
   readonly #inboxes = new Map<string, Inbox>()
   /** Messages held back by the rate limit, by subscription id. */
   readonly #outbox = new Map<string, string>()
@@ -64,9 +55,8 @@ export class SharedSocket {
 
   constructor(address: string, settings: ClientSettings) {
     this.#address = address
-    const { WebSocket } = globalThis as unknown as { WebSocket: new (url: string) => Socket }
     try {
-      const socket = new WebSocket(`${address.replace(/^http/, 'ws')}/v1/ws`)
+      const socket = openStandardSocket(`${address}/v1/ws`)
       socket.onopen = () => logIn(socket, settings).catch(() => this.#end())
       socket.onmessage = ({ data }) => this.#hear(data)
       socket.onclose = ({ code }) => {
@@ -181,7 +171,7 @@ function woken(inbox: Inbox): Promise<void> {
   })
 }
 
-async function logIn(socket: Socket, settings: ClientSettings): Promise<void> {
+async function logIn(socket: StandardSocket, settings: ClientSettings): Promise<void> {
   const { user: username = 'default', password = '' } = settings
   const token = await tokenOf(settings)
   const credentials = token === undefined ? { method: 'basic', username, password } : { method: 'jwt', token }

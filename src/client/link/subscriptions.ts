@@ -6,7 +6,7 @@
 import { KvorumError, networkError, refusalOf } from './error.ts'
 import type { Link } from './link.ts'
 import { onAbort, Scope } from './scope.ts'
-import { authorizationOf } from './settings.ts'
+import { currentAuthorization } from './settings.ts'
 import { fitsSocket, SharedSocket } from './shared-socket.ts'
 import { checkMessage, type SubscriptionEnd, type SubscriptionRequest } from './subscription.ts'
 
@@ -106,7 +106,8 @@ async function* lineStream(
   { path, parse = JSON.parse }: SubscriptionRequest,
   scope: Scope,
 ): AsyncGenerator<unknown> {
-  const headers = { accept: 'application/x-ndjson', ...(await authorizationOf(link.settings, scope.signal)) }
+  const authorization = await currentAuthorization(link.settings, scope.signal)
+  const headers = { accept: 'application/x-ndjson', ...(authorization && { authorization }) }
   const withIdleTimeout = <T>(answer: Promise<T>): Promise<T> =>
     answer.finally(scope.abortAfter(IDLE_TIMEOUT_MS, () => new Error('the stream timed out')))
   try {

@@ -16,7 +16,12 @@ const CHECK_MS = 500
 /** Counted in checks, not milliseconds, because a stalled node reads nothing itself. */
 const SILENT_CHECKS = 10
 
-interface Body extends BudgetHolder {
+export interface BodyHolder extends BudgetHolder {
+  /** Only for a body that was charged before it arrived. */
+  readonly upload?: Upload
+}
+
+interface Upload {
   readonly request: IncomingMessage
   /** The socket's bytes read at the last check, and for how many checks that has not changed. */
   seen: number
@@ -26,8 +31,8 @@ interface Body extends BudgetHolder {
 export class BodyBudget {
   readonly #clock: Clock
   readonly #queue: WaitQueue
-  readonly #share: BudgetShare<Body>
-  readonly #bodies = new WeakMap<IncomingMessage, Body>()
+  readonly #share: BudgetShare<BodyHolder>
+  readonly #bodies = new WeakMap<IncomingMessage, BodyHolder>()
   #checkTimer: Timer | null = null
 
   constructor(clock: Clock, waitMs: number, budget: ByteBudget) {
@@ -50,6 +55,15 @@ export class BodyBudget {
     this.#watch()
   }
 
+  get isFull(): boolean {
+    return this.#share.room <= 0
+  }
+
+  /** Charges bodies that have already arrived, whether there is room or not. */
+  hold(holder: BodyHolder, bytes: number): void {
+    this.#share.hold(holder, bytes)
+  }
+
   /** Reduces the charge to the actual size once the whole body has arrived. */
   arrived(request: IncomingMessage, bytes: number): void {
     const body = this.#bodies.get(request)
@@ -57,7 +71,7 @@ export class BodyBudget {
   }
 
   #add(request: IncomingMessage, response: ServerResponse, bytes: number): void {
-    const body: Body = { request, held: 0, seen: 0, silentChecks: 0 }
+    const body = { held: 0, upload: { request, seen: 0, silentChecks: 0 } }
     this.#share.hold(body, bytes)
     this.#bodies.set(request, body)
     onResponseEnd(response, () => this.#share.hold(body, 0))
@@ -68,13 +82,13 @@ export class BodyBudget {
     if (this.#checkTimer !== null || this.#queue.isEmpty) return
     this.#checkTimer = this.#clock.setTimer(CHECK_MS, () => {
       this.#checkTimer = null
-      for (const body of this.#share.holders) cutWhenSilent(body)
+      for (const { upload } of this.#share.holders) if (upload !== undefined) cutWhenSilent(upload)
       this.#watch()
     })
   }
 }
 
-function cutWhenSilent(body: Body): void {
+function cutWhenSilent(body: Upload): void {
   const { socket, complete } = body.request
   body.silentChecks = complete || socket.bytesRead > body.seen ? 0 : body.silentChecks + 1
   body.seen = socket.bytesRead

@@ -13,6 +13,7 @@ import { hostOf } from '../../transport/address.ts'
 import { peerOf } from '../connection/addresses.ts'
 import type { FrontendContext } from '../context.ts'
 import type { KeyBounds } from '../gate/authorization.ts'
+import { MultiplexedRoutes } from '../multiplex/routes.ts'
 import { AdmissionQueue } from './admission-queue.ts'
 import type { CallReply } from './exchange.ts'
 import { ProblemError } from './problem.ts'
@@ -46,11 +47,12 @@ export interface ReservedPage {
 type Handle = (call: HttpCall) => Promise<void>
 type Fail = (call: HttpCall, error: Error) => void
 
-/** State shared by a node's HTTP requests: the admission queue, and one session per connection. */
+/** State shared by a node's HTTP requests: the admission queue, one session per connection, and routes. */
 export class HttpCalls {
   readonly frontend: FrontendContext
   readonly queue: AdmissionQueue
   readonly sessions: ConnectionSessions
+  readonly multiplexed = new MultiplexedRoutes()
 
   constructor(frontend: FrontendContext) {
     this.frontend = frontend
@@ -98,7 +100,8 @@ export class HttpCall<Reply extends CallReply = FastifyReply> {
 
   /** The body, on an app with takeRawBodies(); empty when none came. */
   get body(): Buffer {
-    return Buffer.isBuffer(this.request.body) ? this.request.body : Buffer.alloc(0)
+    const { body } = this.request
+    return Buffer.isBuffer(body) ? body : Buffer.from(typeof body === 'string' ? body : '')
   }
 
   /** The authenticated user. */

@@ -14,6 +14,7 @@ export interface CallRequest {
   readonly originalUrl: string
   readonly headers: IncomingHttpHeaders
   readonly params: unknown
+  /** A Buffer, or text that is known to be well formed. */
   readonly body: unknown
   readonly identity: Identity
   readonly raw: { readonly socket: Socket }

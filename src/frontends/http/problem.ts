@@ -3,6 +3,7 @@
  * error responses in this format.
  */
 import { type ErrorCode, errorMeaning, errors } from '../../protocol/errors.ts'
+import type { RequestRejection } from '../security/auth-failures.ts'
 import type { LogFunction } from '../settings/config.ts'
 import type { CallReply } from './exchange.ts'
 
@@ -73,6 +74,11 @@ export function sendProblem<Reply extends CallReply>(
 ): Reply {
   reply.send(prepareProblem(reply, code, detail, extra))
   return reply
+}
+
+/** Sends a rejection from before the route. */
+export function refuseByProblem(reply: CallReply, { code, detail }: RequestRejection): void {
+  sendProblem(reply, code, detail)
 }
 
 /** Like sendProblem(), but returns the body instead of sending it. */

@@ -69,7 +69,7 @@ export class RequestGuard {
     if (refusal !== null || isOpen) return done(refusal, AS_UNAUTHENTICATED)
     this.#authenticate(request, config, (authFailure, who) => {
       const requester = { principal: who.principal, peer: peerOf(request.socket) }
-      done(authFailure ?? this.#authorize(requester, config), who)
+      done(authFailure ?? this.authorize(requester, config), who)
     })
   }
 
@@ -108,7 +108,7 @@ export class RequestGuard {
   }
 
   /** Root may use every route. Other accounts may use only routes that declare a privilege which they have. */
-  #authorize(
+  authorize(
     requester: Requester,
     { privilege, isLogin = false }: FastifyContextConfig,
   ): RequestRejection | null {
@@ -138,15 +138,27 @@ export class RequestGuard {
     done: GuardCallback,
   ): void {
     const { authorization } = request.headers
-    const { defaultIdentity } = this.#frontend
-    const isSilent = authorization === undefined || !hasCredentials(authorization)
-    if (isLogin || (defaultIdentity !== AS_UNAUTHENTICATED && isSilent)) return done(null, defaultIdentity)
-    const onAuthenticated: AuthCallback = (who) =>
-      'principal' in who ? done(null, who) : done(who, AS_UNAUTHENTICATED)
+    if (isLogin || this.#isDefault(authorization)) return done(null, this.#frontend.defaultIdentity)
     // A browser resends credentials that it cached for another page, so the console uses only its session.
-    if (isFromConsole(request.headers)) this.#frontend.consoleSessions.authenticate(request, onAuthenticated)
-    else authenticate(this.#frontend, authorization, peerOf(request.socket), 'access', onAuthenticated)
+    if (isFromConsole(request.headers)) this.#frontend.consoleSessions.authenticate(request, reporting(done))
+    else this.authenticateHeader(authorization, peerOf(request.socket), done)
   }
+
+  /** Authenticates the value of an Authorization header from the client at `peer`. */
+  authenticateHeader(authorization: string | undefined, peer: string, done: GuardCallback): void {
+    if (this.#isDefault(authorization)) done(null, this.#frontend.defaultIdentity)
+    else authenticate(this.#frontend, authorization, peer, 'access', reporting(done))
+  }
+
+  /** Whether the client sent no credentials, and needs none. */
+  #isDefault(authorization: string | undefined): boolean {
+    const isSilent = authorization === undefined || !hasCredentials(authorization)
+    return isSilent && this.#frontend.defaultIdentity !== AS_UNAUTHENTICATED
+  }
+}
+
+function reporting(done: GuardCallback): AuthCallback {
+  return (who) => ('principal' in who ? done(null, who) : done(who, AS_UNAUTHENTICATED))
 }
 
 /** Checks the port and the source address of the connection. */

@@ -13,7 +13,7 @@ import { consoleRoutes } from '../console/routes.ts'
 import type { FrontendContext } from '../context.ts'
 import { socketRoute } from '../websocket/route.ts'
 import type { HttpCalls } from './call.ts'
-import { healthRoutes } from './health/health.ts'
+import { healthRoutes, multiplexedProbe } from './health/health.ts'
 import { metricsRoutes } from './metrics/routes.ts'
 import { sqlRoutes } from './sql/routes.ts'
 import { nativeRoutes } from './v1/index.ts'
@@ -22,6 +22,7 @@ export type RoutePlugin = (app: FastifyInstance, frontend: FrontendContext, call
 
 export const routePlugins: readonly RoutePlugin[] = [
   healthRoutes,
+  multiplexedProbe,
   metricsRoutes,
   nativeRoutes,
   sqlRoutes,

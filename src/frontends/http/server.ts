@@ -22,7 +22,14 @@ import { Cors } from './cors.ts'
 import { HttpClient } from './http-client.ts'
 import { malformedRequestResponse, type ParserError } from './malformed-request.ts'
 import { Pipeline, type RequestHandler } from './pipeline.ts'
-import { logFailure, ProblemError, prepareProblem, rawProblem, sendProblem } from './problem.ts'
+import {
+  logFailure,
+  ProblemError,
+  prepareProblem,
+  rawProblem,
+  refuseByProblem,
+  sendProblem,
+} from './problem.ts'
 import { hasUnsupportedFraming, isSafe, toOriginForm, UNSUPPORTED_FRAMING } from './request-checks.ts'
 import { type ConnectionAccess, RequestGuard } from './request-guard.ts'
 import { onResponseEnd } from './responses/response-end.ts'
@@ -77,6 +84,7 @@ export class HttpFrontend {
   readonly #guard: RequestGuard
   readonly #cors: Cors
   readonly #bodies: BodyBudget
+  readonly #calls: HttpCalls
   readonly #sockets: WebSockets
   #handler: ((request: IncomingMessage, response: ServerResponse) => void) | null = null
   readonly #methods = new MethodTable()
@@ -93,7 +101,8 @@ export class HttpFrontend {
     this.#guard = new RequestGuard(frontend, this.#cors)
     // A body may wait for half of the request timeout, which leaves the other half for receiving it.
     this.#bodies = new BodyBudget(frontend.clock, 3 * config.httpHeadersMs, frontend.gate.budget)
-    this.#sockets = new WebSockets(frontend)
+    this.#calls = new HttpCalls(frontend)
+    this.#sockets = new WebSockets({ calls: this.#calls, guard: this.#guard, bodies: this.#bodies })
     const headersTimeout = config.httpHeadersMs
     const connectionsCheckingInterval = Math.min(CHECK_MS, headersTimeout)
     this.#server = createServer(
@@ -190,10 +199,9 @@ export class HttpFrontend {
     })
     app.setNotFoundHandler((request, reply) => this.#notFound(request, reply))
     app.setErrorHandler((error: FastifyError, _request, reply) => this.#failed(error, reply))
-    const calls = new HttpCalls(this.#frontend)
     for (const plugin of routePlugins) {
       app.register((scope, _options, done) => {
-        plugin(scope, this.#frontend, calls)
+        plugin(scope, this.#frontend, this.#calls)
         done()
       })
     }
@@ -333,10 +341,6 @@ export class HttpFrontend {
     logFailure(this.#frontend, error)
     return sendProblem(reply, 'INTERNAL')
   }
-}
-
-function refuseByProblem(reply: FastifyReply, { code, detail }: RequestRejection): void {
-  sendProblem(reply, code, detail)
 }
 
 function codeOfStatus(status: number): ErrorCode {

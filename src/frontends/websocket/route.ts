@@ -1,9 +1,14 @@
-/** GET /v1/ws without an accepted upgrade: explains the route, or why the upgrade was rejected. */
+/** The WebSocket paths without an accepted upgrade: explains the route, or why the upgrade was rejected. */
 import type { IncomingMessage } from 'node:http'
 import type { FastifyContextConfig, FastifyInstance } from 'fastify'
+import { MULTIPLEX_PATH } from '../../protocol/multiplex.ts'
 import { refuse, sendFailure } from '../http/sql/failures.ts'
 
-const SOCKET_PATH = '/v1/ws'
+/** What a client without WebSockets can use instead, by path. */
+const HINTS: ReadonlyMap<string, string> = new Map([
+  ['/v1/ws', 'use GET /v1/live to receive the same messages as server-sent events'],
+  [MULTIPLEX_PATH, 'send each call as an HTTP request instead'],
+])
 
 /** Clients log in later, by a message. */
 export const socketConfig: FastifyContextConfig = {
@@ -14,20 +19,25 @@ export const socketConfig: FastifyContextConfig = {
 }
 
 export function socketRoute(app: FastifyInstance): void {
-  app.get(SOCKET_PATH, { config: socketConfig }, (_request, reply) => {
-    const message = 'This endpoint requires a WebSocket connection'
-    const error = {
-      code: 'INVALID_INPUT',
-      message,
-      hint: 'use GET /v1/live to receive the same messages as server-sent events',
-      effect: 'none',
-    } as const
-    reply.header('upgrade', 'websocket').header('connection', 'upgrade')
-    sendFailure(reply, { status: 426, isRetryable: false, error }, 0)
-  })
+  for (const [path, hint] of HINTS)
+    app.get(path, { config: socketConfig }, (_request, reply) => {
+      const message = 'This endpoint requires a WebSocket connection'
+      const error = {
+        code: 'INVALID_INPUT',
+        message,
+        hint,
+        effect: 'none',
+      } as const
+      reply.header('upgrade', 'websocket').header('connection', 'upgrade')
+      sendFailure(reply, { status: 426, isRetryable: false, error }, 0)
+    })
 }
 
-export function isWebSocketUpgrade({ method, url = '', headers }: IncomingMessage): boolean {
-  const path = url.split('?', 1)[0]
-  return method === 'GET' && path === SOCKET_PATH && headers.upgrade?.toLowerCase() === 'websocket'
+export function isWebSocketUpgrade(request: IncomingMessage): boolean {
+  const { method, headers } = request
+  return method === 'GET' && HINTS.has(pathOf(request)) && headers.upgrade?.toLowerCase() === 'websocket'
+}
+
+export function pathOf({ url = '' }: IncomingMessage): string {
+  return url.split('?', 1)[0] as string
 }

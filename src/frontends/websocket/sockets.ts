@@ -1,16 +1,23 @@
 /**
- * The WebSocket frontend, /v1/ws: live queries in KalamDB's protocol, and watches. The `ws` package handles framing,
- * and is loaded with the first connection.
+ * The WebSocket frontend: /v1/ws for watches and for live queries in KalamDB's protocol, and /v1/calls for multiplexed
+ * calls. The `ws` package handles framing, and is loaded with the first connection.
  */
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import type { WebSocketServer } from 'ws'
 import { limits } from '../../protocol/limits.ts'
+import { MULTIPLEX_PATH } from '../../protocol/multiplex.ts'
 import type { FrontendContext } from '../context.ts'
 import type { HttpClient } from '../http/http-client.ts'
 import { ConnectionSessions } from '../http/sessions.ts'
+import {
+  MultiplexedConnection,
+  type MultiplexServices,
+  type UpgradedSocket,
+} from '../multiplex/connection.ts'
 import { SocketConnection } from './connection.ts'
 import { upgradeAuthorization } from './requests.ts'
+import { pathOf } from './route.ts'
 
 const OPTIONS = {
   noServer: true,
@@ -25,13 +32,17 @@ const OPTIONS = {
 
 export class WebSockets {
   readonly #frontend: FrontendContext
+  readonly #services: MultiplexServices
+  readonly #multiplexed = new Set<MultiplexedConnection>()
   readonly #sessions: ConnectionSessions
   readonly #open = new Set<SocketConnection>()
   /** Those that have not logged in yet, the oldest first. */
   readonly #unauthenticated = new Set<SocketConnection>()
   #server: Promise<WebSocketServer> | null = null
 
-  constructor(frontend: FrontendContext) {
+  constructor(services: MultiplexServices) {
+    const { frontend } = services.calls
+    this.#services = services
     this.#frontend = frontend
     this.#sessions = new ConnectionSessions(frontend.executor)
     frontend.closeHooks.push(() => this.#finish())
@@ -43,17 +54,28 @@ export class WebSockets {
     this.#server ??= import('ws').then((ws) => new ws.WebSocketServer(OPTIONS))
     this.#server.then((server) =>
       server.handleUpgrade(request, socket, head, (webSocket) => {
-        const session = this.#sessions.of(socket)
-        const connection = new SocketConnection(this.#frontend, { webSocket, socket, client, session })
-        this.#add(connection)
-        webSocket.once('close', () => this.#delete(connection))
-        connection.begin(upgradeAuthorization(request.headers), () =>
-          this.#unauthenticated.delete(connection),
-        )
+        const parts = { webSocket, socket, client, authorization: upgradeAuthorization(request.headers) }
+        if (pathOf(request) === MULTIPLEX_PATH) this.#multiplex(parts)
+        else this.#subscribe(parts)
         // The socket may have been paused while earlier pipelined requests were answered.
         socket.resume()
       }),
     )
+  }
+
+  #multiplex(parts: UpgradedSocket): void {
+    const connection = new MultiplexedConnection(this.#services, parts)
+    this.#multiplexed.add(connection)
+    parts.webSocket.once('close', () => this.#multiplexed.delete(connection))
+    if (this.#frontend.isClosing) connection.finish()
+  }
+
+  #subscribe({ webSocket, socket, client, authorization }: UpgradedSocket): void {
+    const session = this.#sessions.of(socket)
+    const connection = new SocketConnection(this.#frontend, { webSocket, socket, client, session })
+    this.#add(connection)
+    webSocket.once('close', () => this.#delete(connection))
+    connection.begin(authorization, () => this.#unauthenticated.delete(connection))
   }
 
   #add(connection: SocketConnection): void {
@@ -74,5 +96,6 @@ export class WebSockets {
   /** R17: clients resume at another node from their current position. */
   #finish(): void {
     for (const connection of this.#open) connection.close(1001, 'Server shutting down')
+    for (const connection of this.#multiplexed) connection.finish()
   }
 }

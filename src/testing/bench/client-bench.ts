@@ -1,39 +1,82 @@
-/** Client benchmark (`npm run bench -- --client`): call rates, and the pause when the client's node fails. */
+/**
+ * Client benchmark (`npm run bench -- --client`): call rates next to those of ioredis on the same cluster, and the pause
+ * when the client's node fails.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Client, connect } from '../../client/web.ts'
+import { Redis } from 'ioredis'
+import { type Client, type ClientOptions, connect } from '../../client/web.ts'
 import { RULE_TIMES, type TestCluster, withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { summarize } from '../processes/statistics.ts'
 import { type LoopStats, loopStats } from './closed-loop.ts'
+import { interleave } from './interleave.ts'
 import { type Print, printTable, withCommas } from './markdown-table.ts'
 
 const VALUE = 'v'.repeat(128)
+const CALLERS = [1, 64]
+const ROUNDS = 5
 const FAULTS = 5
 const WARM_MS = 300
 
-type Call = (client: Client, caller: number) => Promise<unknown>
+type Call = (caller: number) => Promise<unknown>
 
-const CALLS: Readonly<Record<string, Call>> = {
-  set: (client, caller) => client.set(`key:${caller}`, VALUE),
-  get: (client, caller) => client.get(`key:${caller}`),
-  'lock and release, uncontended': async (client, caller) => (await client.lock(`lock:${caller}`)).release(),
+interface Workload {
+  readonly name: string
+  readonly call: Call
+  /** The name of the workload that it is compared with. */
+  readonly peer?: string
+}
+
+function workloads(client: Client, overHttp: Client, redis: Redis): Workload[] {
+  const lock = (db: Client) => async (caller: number) => (await db.lock(`lock:${caller}`)).release()
+  return [
+    { name: 'ioredis set', call: (caller) => redis.set(`key:${caller}`, VALUE) },
+    { name: 'set', call: (caller) => client.set(`key:${caller}`, VALUE), peer: 'ioredis set' },
+    {
+      name: 'SQL UPDATE',
+      call: (id) => client.sql`UPDATE items SET v = ${VALUE} WHERE id = ${id}`,
+      peer: 'set',
+    },
+    { name: 'ioredis get', call: (caller) => redis.get(`key:${caller}`) },
+    { name: 'get', call: (caller) => client.get(`key:${caller}`), peer: 'ioredis get' },
+    { name: 'SQL SELECT', call: (id) => client.sql`SELECT v FROM items WHERE id = ${id}`, peer: 'get' },
+    { name: 'lock and release', call: lock(client), peer: 'set' },
+    { name: 'set over HTTP', call: (caller) => overHttp.set(`key:${caller}`, VALUE), peer: 'ioredis set' },
+    { name: 'get over HTTP', call: (caller) => overHttp.get(`key:${caller}`), peer: 'ioredis get' },
+  ]
+}
+
+async function measureRates(cluster: TestCluster, ms: number, print: Print): Promise<object[]> {
+  const [client, overHttp] = [await atLeader(cluster), await atLeader(cluster, { fetch })]
+  const redis = new Redis((await cluster.leader()).options.redisPort, '127.0.0.1')
+  await client.sql`CREATE TABLE items (id INT PRIMARY KEY, v TEXT)`
+  for (let id = 0; id < Math.max(...CALLERS); id++) await client.sql`INSERT INTO items VALUES (${id}, '')`
+  const all = workloads(client, overHttp, redis)
+  // One caller alone takes too long to warm up the compilers.
+  for (const { call } of all) await loop(call, Math.max(...CALLERS), 2 * ms)
+  const columns: Map<string, LoopStats>[] = []
+  for (const callers of CALLERS) {
+    const results = await interleave(ROUNDS, all, ({ call }) => loop(call, callers, ms))
+    columns.push(new Map(results.map(([{ name }, stats]) => [name, stats])))
+  }
+  redis.disconnect()
+  const lines = all.map(({ name, peer = '' }) => [
+    name,
+    peer,
+    ...columns.flatMap((column) => {
+      const [own, other] = [column.get(name) as LoopStats, column.get(peer)]
+      const ratio = other === undefined ? '' : (own.perSecond / other.perSecond).toFixed(2)
+      return [withCommas(own.perSecond), `${own.p99Ms}`, ratio]
+    }),
+  ])
+  const heads = CALLERS.flatMap((callers) => [`${callers} at once, per second`, 'p99, ms', 'ratio'])
+  printTable(['call', 'compared with', ...heads], lines, print)
+  return all.map(({ name }) => ({ name, one: columns[0]?.get(name), many: columns[1]?.get(name) }))
 }
 
 export function clientBench(ms: number, print: Print): Promise<object[]> {
   return withCluster({ flags: RULE_TIMES }, async (cluster) => {
-    const client = await atLeader(cluster)
-    const rates: object[] = []
-    const lines: string[][] = []
-    for (const [name, call] of Object.entries(CALLS)) {
-      await loop(client, call, 64, ms / 2)
-      const [one, many] = [await loop(client, call, 1, ms), await loop(client, call, 64, ms)]
-      rates.push({ name, one, many })
-      lines.push([
-        name,
-        ...[one, many].map(({ perSecond, p99Ms }) => `${withCommas(perSecond)}/s, ${p99Ms} ms`),
-      ])
-    }
-    printTable(['rate, p99', '1 caller', '64 callers'], lines, print)
+    const rates = await measureRates(cluster, ms, print)
     const pauses = []
     for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
       const all: number[] = []
@@ -53,18 +96,18 @@ export function clientBench(ms: number, print: Print): Promise<object[]> {
   })
 }
 
-async function atLeader(cluster: TestCluster): Promise<Client> {
+async function atLeader(cluster: TestCluster, options: ClientOptions = {}): Promise<Client> {
   const leader = await cluster.leader()
   const address = ({ options }: NodeProcess): string => `127.0.0.1:${options.httpPort}`
-  return connect([leader, ...cluster.others(leader)].map(address))
+  return connect([leader, ...cluster.others(leader)].map(address), options)
 }
 
-async function loop(client: Client, call: Call, callers: number, ms: number): Promise<LoopStats> {
+async function loop(call: Call, callers: number, ms: number): Promise<LoopStats> {
   const latencies: number[] = []
   const sinceMs = performance.now()
   const caller = async (_: unknown, number: number): Promise<void> => {
     for (let atMs = sinceMs; atMs < sinceMs + ms; atMs = performance.now()) {
-      await call(client, number)
+      await call(number)
       latencies.push(performance.now() - atMs)
     }
   }
@@ -75,7 +118,7 @@ async function loop(client: Client, call: Call, callers: number, ms: number): Pr
 /** The latency of the first write after the signal. */
 async function pauseMs(cluster: TestCluster, signal: 'SIGKILL' | 'SIGSTOP'): Promise<number> {
   const [client, leader] = [await atLeader(cluster), await cluster.leader()]
-  await loop(client, CALLS.set as Call, 1, WARM_MS)
+  await loop(() => client.set('key', VALUE), 1, WARM_MS)
   leader.signal(signal)
   const sinceMs = performance.now()
   await client.set('key', VALUE)

@@ -9,6 +9,9 @@ import { storeHealth } from '../../compat/kv-store/health.ts'
 import { roleOf } from '../../compat/vik/status.ts'
 import type { FrontendContext } from '../../context.ts'
 import { REDIS_VERSION } from '../../version.ts'
+import type { HttpCalls } from '../call.ts'
+import { refuseByProblem } from '../problem.ts'
+import { fail } from '../v1/response.ts'
 import { type HealthReport, livenessReport, readinessReport } from './readiness.ts'
 
 /** ?verbose has a value or none; ?exclude may come more than once. */
@@ -33,6 +36,18 @@ export function healthRoutes(app: FastifyInstance, frontend: FrontendContext): v
     )
   }
   app.get('/version', { config }, (_request, reply) => reply.send(version(frontend)))
+}
+
+/** The probe of a multiplexed connection. Only its status counts. */
+export function multiplexedProbe(_app: FastifyInstance, frontend: FrontendContext, calls: HttpCalls): void {
+  calls.multiplexed.add({
+    method: 'GET',
+    url: '/readyz',
+    config: { isOpen: true },
+    handle: async ({ reply }) => void reply.code(readinessReport(frontend).isOk ? 200 : 503).send(),
+    fail,
+    refuse: refuseByProblem,
+  })
 }
 
 /** The report is for people. A successful check returns just 'ok' unless ?verbose is given. */

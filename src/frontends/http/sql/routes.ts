@@ -1,10 +1,11 @@
 /** POST /v1/api/sql: the route for all SQL statements, in KalamDB's protocol. */
-import type { FastifyInstance, FastifyReply } from 'fastify'
+import type { FastifyInstance } from 'fastify'
 import type { ResultColumn, SqlRunResult } from '../../../api/sql.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { peerOf } from '../../connection/addresses.ts'
 import type { FrontendContext } from '../../context.ts'
-import { type HttpCall, type HttpCalls, takeRawBodies } from '../call.ts'
+import { type ApiCall, type HttpCall, type HttpCalls, takeRawBodies } from '../call.ts'
+import type { CallReply } from '../exchange.ts'
 import { beginLongRequest } from '../long-request.ts'
 import { logFailure, ProblemError } from '../problem.ts'
 import { coalesce } from '../responses/json-chunks.ts'
@@ -33,11 +34,15 @@ const REQUEST_ID = /^[\x21-\x7e]{1,128}$/
 export function sqlRoutes(app: FastifyInstance, frontend: FrontendContext, calls: HttpCalls): void {
   takeRawBodies(app)
   app.setErrorHandler((error, _request, reply) => fail(frontend, reply, error as Error))
-  const handler = calls.handler(query, ({ reply }, error) => fail(frontend, reply, error))
-  app.post(PATH, { bodyLimit: limits.jsonBodyBytes, config: { refuse, privilege: 'own' }, handler })
+  const failCall = ({ reply }: ApiCall, error: Error): void => fail(frontend, reply, error)
+  const config = { refuse, privilege: 'own' }
+  const overHttp = (call: HttpCall): Promise<void> => query(call, () => beginLongRequest(call))
+  app.post(PATH, { bodyLimit: limits.jsonBodyBytes, config, handler: calls.handler(overHttp, failCall) })
+  calls.multiplexed.add({ method: 'POST', url: PATH, config, handle: query, fail: failCall, refuse })
 }
 
-async function query(call: HttpCall): Promise<void> {
+/** `beginWait` is called before the statements run, and its result after them. */
+async function query(call: ApiCall, beginWait?: () => () => void): Promise<void> {
   const { frontend, reply } = call
   const sinceMs = frontend.clock.monotonicMs()
   const tookMs = (): number => frontend.clock.monotonicMs() - sinceMs
@@ -50,7 +55,7 @@ async function query(call: HttpCall): Promise<void> {
     last = last?.next(columns) ?? new JsonRows(columns, (bytes) => budget.grow(bytes))
     return last
   }
-  const answered = beginLongRequest(call)
+  const answered = beginWait?.()
   const answer = await call
     .runSql(
       { text, parameters, batch, namespace, idempotency: idempotencyOf(call), rows },
@@ -84,13 +89,13 @@ export function failureIn(
   return { status: 400, isRetryable: false, error: { code: 'EMPTY_SQL', message, effect } }
 }
 
-function keepRequestId(call: HttpCall): void {
+function keepRequestId(call: ApiCall): void {
   const id = call.header('x-request-id')
   if (id !== null && REQUEST_ID.test(id)) call.reply.header('x-request-id', id)
 }
 
 /** Handles errors thrown by the route, or by fastify for a body that is too large or truncated. */
-function fail(frontend: FrontendContext, reply: FastifyReply, error: Error & { statusCode?: number }): void {
+function fail(frontend: FrontendContext, reply: CallReply, error: Error & { statusCode?: number }): void {
   if (error instanceof ProblemError) return sendFailure(reply, failureOf(error.code, error.message), 0)
   const status = error.statusCode ?? 500
   if (status < 500) {

@@ -45,7 +45,7 @@ export interface RouteDoc {
   readonly replies: Readonly<Record<number, ApiContent>>
 }
 
-type RouteHandler<Call> = (call: Call, native: NativeApiState) => Promise<void>
+export type RouteHandler<Call> = (call: Call, native: NativeApiState) => Promise<void>
 
 /** A multiplexed route takes and returns only JSON, needs no response headers, and is not an endless stream. */
 export type ApiRoute = RouteRow &

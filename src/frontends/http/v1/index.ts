@@ -1,9 +1,9 @@
 /** Registers the native API: every row of its route table, /openapi.json and /docs. */
 import type { FastifyInstance } from 'fastify'
 import type { FrontendContext } from '../../context.ts'
-import { type HttpCall, type HttpCalls, takeRawBodies } from '../call.ts'
-import { ProblemError } from '../problem.ts'
-import { type ApiRoute, queryNames } from './api.ts'
+import { type ApiCall, type HttpCall, type HttpCalls, takeRawBodies } from '../call.ts'
+import { ProblemError, refuseByProblem } from '../problem.ts'
+import { type ApiRoute, queryNames, type RouteHandler } from './api.ts'
 import { DOCS_POLICY, docsPage } from './docs-page.ts'
 import { NativeApiState } from './native.ts'
 import { openApiOf } from './openapi.ts'
@@ -26,30 +26,34 @@ function routerPath(path: string): string {
 
 function register(app: FastifyInstance, calls: HttpCalls, native: NativeApiState, route: ApiRoute): void {
   const known = queryNames(route)
-  const handle = async (call: HttpCall): Promise<void> => {
-    call.query = parseQuery(call.request.originalUrl, known)
-    if (!isTaken(call, route))
-      throw new ProblemError('BAD_REQUEST', 'this route does not support Idempotency-Key')
-    await route.handle(call, native)
-  }
+  const checked =
+    <Call extends ApiCall>(handle: RouteHandler<Call>) =>
+    async (call: Call): Promise<void> => {
+      call.query = parseQuery(call.request.originalUrl, known)
+      if (!isTaken(call, route))
+        throw new ProblemError('BAD_REQUEST', 'this route does not support Idempotency-Key')
+      await handle(call, native)
+    }
   const isEventStream = route.replies[200]?.media?.['text/event-stream'] !== undefined
+  const config = {
+    privilege: route.privilege ?? 'own',
+    isEventStream,
+    ...(route.method === 'PATCH' ? { patchTypes: Object.keys(route.body?.media ?? {}).join(', ') } : {}),
+  }
+  const row = { method: route.method, url: routerPath(route.path), config }
+  if (route.isMultiplexed === true)
+    calls.multiplexed.add({ ...row, handle: checked(route.handle), fail, refuse: refuseByProblem })
   app.route({
-    method: route.method,
-    url: routerPath(route.path),
+    ...row,
     ...(route.bodyBytes > 0 ? { bodyLimit: route.bodyBytes } : {}),
     // HEAD makes no sense for an endless stream.
     exposeHeadRoute: !isEventStream,
-    config: {
-      privilege: route.privilege ?? 'own',
-      isEventStream,
-      ...(route.method === 'PATCH' ? { patchTypes: Object.keys(route.body?.media ?? {}).join(', ') } : {}),
-    },
-    handler: calls.handler(handle, fail),
+    handler: calls.handler(checked<HttpCall>(route.handle), fail),
   })
 }
 
 /** An Idempotency-Key must not be silently ignored, except on reads, which need none. */
-function isTaken(call: HttpCall, { method, parameters }: ApiRoute): boolean {
+function isTaken(call: ApiCall, { method, parameters }: ApiRoute): boolean {
   return method === 'GET' || call.header('idempotency-key') === null || parameters.includes(idempotencyKey)
 }
 

@@ -31,13 +31,17 @@ const NUMBERS: Readonly<Record<string, KvNumber>> = {
 
 const TARGETS = ['exists', ...Object.keys(NUMBERS), 'value', 'value_base64'] as const
 const COMPARE = [...KEY, ...TARGETS, 'operator']
+const JSON_TYPE = /^\s*application\/json\s*(;|$)/i
+
 /** Parses the body as JSON, preserving all digits of numbers. */
 export function jsonBody(call: ApiCall): Json {
-  const type = (call.header('content-type') ?? '').split(';')[0]?.trim().toLowerCase()
-  if (type !== 'application/json') throw new ProblemError('UNSUPPORTED_TYPE', 'expected application/json')
-  if (!isUtf8(call.body)) throw new ProblemError('BAD_REQUEST', 'the body is not UTF-8')
+  if (!JSON_TYPE.test(call.header('content-type') ?? ''))
+    throw new ProblemError('UNSUPPORTED_TYPE', 'expected application/json')
+  const { body } = call.request
+  if (typeof body !== 'string' && !isUtf8(call.body))
+    throw new ProblemError('BAD_REQUEST', 'the body is not UTF-8')
   try {
-    return readJson(call.body.toString())
+    return readJson(typeof body === 'string' ? body : call.body.toString())
   } catch (error) {
     throw new ProblemError('BAD_REQUEST', `the body is not JSON: ${(error as Error).message}`)
   }

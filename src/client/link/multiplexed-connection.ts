@@ -1,0 +1,192 @@
+/**
+ * The client's side of a multiplexed connection (protocol/multiplex.ts). Calls made in the same tick go out in one
+ * message. Calls beyond the window wait here, where they can still be withdrawn.
+ *
+ * It has no heartbeat. Instead it is retired when it may be dead: it then takes no new calls, and closes after the last.
+ */
+import {
+  CALL_WINDOW,
+  HTTP_ONLY_STATUS,
+  MESSAGE_CHARACTERS,
+  MULTIPLEX_PATH,
+} from '../../protocol/multiplex.ts'
+import type { Scope } from './scope.ts'
+import { Slots } from './slots.ts'
+import type { OpenWire, Wire } from './wire.ts'
+
+/** A proxy may neither accept nor refuse the upgrade. */
+const OPEN_TIMEOUT_MS = 3_000
+/** A connection that stays silent for this long before a call gives up may be dead. */
+const SUSPECT_MS = 400
+/** Nodes close a connection that is idle for a little longer, and firewalls may forget it. */
+const IDLE_MS = 60_000
+/** The node starts on the first calls of a tick while the client is still making the others. */
+const BATCH_CALLS = 16
+
+export interface RawResponse {
+  readonly status: number
+  readonly text: string
+}
+
+export interface CallLine {
+  readonly authorization: string
+  /** The line without its id. */
+  readonly text: string
+  /** Skips the queue, so that a backlog cannot delay a probe or a lease renewal. */
+  readonly isUrgent: boolean
+}
+
+/** `http`: the call had no effect, and should be sent over HTTP. `unsent`: it never left. `lost`: it may have run. */
+export type CallResult = RawResponse | 'http' | 'unsent' | 'lost'
+
+interface Call {
+  readonly line: CallLine
+  /** Undefined once it was called. */
+  resolve: ((result: CallResult) => void) | undefined
+  /** 0 until it is sent. */
+  id: number
+  sentMs: number
+  parts: string
+}
+
+export class MultiplexedConnection {
+  /** Undefined until the cluster supports slots. */
+  slots: Slots | undefined
+  isOpen = false
+  /** When the node last sent something. */
+  heardMs = 0
+  readonly #wire: Wire
+  readonly #onOpened: (isOpen: boolean) => void
+  readonly #timer: ReturnType<typeof setTimeout>
+  readonly #queued = new Set<Call>()
+  /** Includes canceled calls, which count against the window until they are answered. */
+  readonly #sent = new Map<number, Call>()
+  #lastId = 0
+  /** The calls that somebody waits for. */
+  #awaited = 0
+  #isRetired = false
+  #isOver = false
+  #message = ''
+  #authorization = ''
+  #batched = 0
+  #partialLine = ''
+
+  /** `onOpened` is called once, with whether the node has accepted the connection. */
+  constructor(address: string, open: OpenWire, onOpened: (isOpen: boolean) => void) {
+    this.#onOpened = onOpened
+    this.#wire = open(address + MULTIPLEX_PATH, {
+      onText: (text) => this.#read(text),
+      onClose: () => this.#end(),
+    })
+    this.#timer = setTimeout(() => this.#end(), OPEN_TIMEOUT_MS)
+  }
+
+  get takesCalls(): boolean {
+    if (this.isOpen && this.#awaited === 0 && Date.now() - this.heardMs > IDLE_MS) this.retire()
+    return !this.#isRetired
+  }
+
+  retire(): void {
+    this.#isRetired = true
+    if (this.#awaited === 0) this.#end()
+  }
+
+  call(line: CallLine, scope: Scope): Promise<CallResult> {
+    return new Promise((resolve) => {
+      const call = { line, resolve, id: 0, sentMs: 0, parts: '' }
+      this.#awaited++
+      const limit = line.isUrgent ? 2 * CALL_WINDOW : CALL_WINDOW
+      if (this.isOpen && this.#sent.size < limit) this.#send(call)
+      else this.#queued.add(call)
+      scope.whenAborted(() => this.#cancel(call))
+    })
+  }
+
+  #send(call: Call): void {
+    call.id = ++this.#lastId
+    call.sentMs = Date.now()
+    this.#sent.set(call.id, call)
+    this.#write(call.line.authorization, `${call.id} ${call.line.text}`)
+  }
+
+  #write(authorization: string, line: string): void {
+    const fits = this.#message.length + line.length <= MESSAGE_CHARACTERS
+    if (!fits || authorization !== this.#authorization) this.#flush()
+    if (this.#message === '') {
+      this.#authorization = authorization
+      this.#message = authorization
+      this.#wire.defer(this.#flush)
+    }
+    this.#message += `\n${line}`
+    if (++this.#batched === BATCH_CALLS) this.#flush()
+  }
+
+  readonly #flush = (): void => {
+    if (this.#message !== '' && !this.#isOver) this.#wire.send(this.#message)
+    this.#message = ''
+    this.#batched = 0
+  }
+
+  #cancel(call: Call): void {
+    if (call.resolve === undefined) return
+    if (this.#queued.delete(call)) return this.#settle(call, 'unsent')
+    if (this.heardMs <= call.sentMs && Date.now() - call.sentMs >= SUSPECT_MS) this.#isRetired = true
+    this.#write(call.line.authorization, `${call.id} CANCEL`)
+    this.#settle(call, 'lost')
+  }
+
+  #settle(call: Call, result: CallResult): void {
+    if (call.resolve === undefined) return
+    call.resolve(result)
+    call.resolve = undefined
+    if (--this.#awaited === 0 && this.#isRetired) this.#end()
+  }
+
+  #read(text: string): void {
+    this.heardMs = Date.now()
+    const lines = (this.#partialLine + text).split('\n')
+    this.#partialLine = lines.pop() as string
+    for (const line of lines) if (!this.#isOver) this.#readLine(line)
+    for (const call of this.#queued) {
+      if (!this.isOpen || this.#sent.size >= CALL_WINDOW) break
+      this.#queued.delete(call)
+      this.#send(call)
+    }
+  }
+
+  #readLine(line: string): void {
+    const [head, id, status] = /^(\d+) (\+|\d{3}) /.exec(line) ?? []
+    if (head === undefined) return this.#end()
+    const text = line.slice(head.length)
+    if (id === '0') return status === '200' ? this.#greeted(text) : this.#end('unsent')
+    const call = this.#sent.get(Number(id))
+    if (call === undefined) return this.#end()
+    call.parts += text
+    if (status === '+') return
+    this.#sent.delete(call.id)
+    this.#settle(
+      call,
+      Number(status) === HTTP_ONLY_STATUS ? 'http' : { status: Number(status), text: call.parts },
+    )
+  }
+
+  #greeted(greeting: string): void {
+    if (greeting.includes('"slots":true')) this.slots ??= new Slots()
+    clearTimeout(this.#timer)
+    if (!this.isOpen) this.#onOpened(true)
+    this.isOpen = true
+  }
+
+  /** `ofSent` is the result of the calls that were sent. */
+  #end(ofSent: CallResult = 'lost'): void {
+    if (this.#isOver) return
+    this.#isOver = true
+    clearTimeout(this.#timer)
+    if (!this.isOpen && !this.#isRetired) this.#onOpened(false)
+    this.#isRetired = true
+    this.#wire.close()
+    for (const call of this.#sent.values()) this.#settle(call, ofSent)
+    for (const call of this.#queued) this.#settle(call, this.isOpen ? 'unsent' : 'http')
+    this.#queued.clear()
+  }
+}

@@ -1,0 +1,112 @@
+/** One attempt of a call at one node: over the multiplexed connection if possible, and otherwise over HTTP. */
+import { CALL_WINDOW, MESSAGE_CHARACTERS } from '../../protocol/multiplex.ts'
+import { Connections } from './connections.ts'
+import type { CallResult, RawResponse } from './multiplexed-connection.ts'
+import { limited } from './request-limit.ts'
+import type { Scope } from './scope.ts'
+import type { ClientSettings } from './settings.ts'
+import type { SlotLease } from './slots.ts'
+import { isBrowser, wireOpener } from './wire.ts'
+
+/** See request-limit.ts. */
+const BROWSER_REQUESTS = 5
+const READY_PATH = '/readyz'
+
+export interface RawRequest {
+  /** Defaults to GET, or to POST if there is a body. */
+  readonly method?: 'DELETE' | 'POST'
+  readonly path: string
+  /** JSON, without line breaks. */
+  readonly body?: string
+  /** It must not wait for other calls. */
+  readonly isUrgent?: boolean
+}
+
+export interface Credentials {
+  /** The Authorization header, or ''. */
+  readonly authorization: string
+  readonly idempotencyKey?: string | undefined
+}
+
+export class Transport {
+  readonly #settings: ClientSettings
+  readonly #connections: Connections
+  readonly #requestLimit: number
+
+  constructor(settings: ClientSettings) {
+    const { fetch, webSocket = true, addresses } = settings
+    this.#settings = settings
+    this.#connections = new Connections(fetch === undefined ? wireOpener(webSocket) : undefined)
+    this.#requestLimit = isBrowser() && addresses.length > 1 ? BROWSER_REQUESTS : CALL_WINDOW
+  }
+
+  close(): void {
+    this.#connections.close()
+  }
+
+  /** Returns undefined unless the cluster is known to support slots. */
+  takeSlot(address: string): SlotLease | undefined {
+    return this.#connections.at(address)?.slots?.take()
+  }
+
+  /** Redirects are not followed: nodes send none on these routes, and credentials must go nowhere else. */
+  fetch(url: string, init: RequestInit): Promise<Response> {
+    // A browser's fetch throws if it is called as a method of another object.
+    const send = this.#settings.fetch ?? fetch
+    return send(url, { ...init, redirect: 'manual' })
+  }
+
+  /** Rejects with the error of a failed fetch. */
+  async send(
+    address: string,
+    request: RawRequest,
+    credentials: Credentials,
+    scope: Scope,
+  ): Promise<Exclude<CallResult, 'http'>> {
+    const { path, body = '', method = body === '' ? 'GET' : 'POST', isUrgent = false } = request
+    const { authorization, idempotencyKey = '-' } = credentials
+    const text = `${method} ${path} ${idempotencyKey} ${body}`
+    const fits = authorization.length + text.length <= MESSAGE_CHARACTERS && !authorization.includes('\n')
+    const connection = fits ? this.#connections.at(address) : undefined
+    const result = connection ? await connection.call({ authorization, text, isUrgent }, scope) : 'http'
+    if (result !== 'http') return result
+    const overHttp = (): Promise<RawResponse> => this.#overHttp(address, method, request, credentials, scope)
+    return path === READY_PATH ? overHttp() : limited(address, this.#requestLimit, scope, overHttp)
+  }
+
+  /** Whether the node is ready. A probe may wait behind large responses, so a node that sends those counts as ready. */
+  async probe(address: string, scope: Scope): Promise<boolean> {
+    const sinceMs = Date.now()
+    const connection = this.#connections.at(address)
+    const wasOpen = connection?.isOpen
+    const request = { path: READY_PATH, isUrgent: true }
+    const result = await this.send(address, request, { authorization: '' }, scope).catch(
+      () => 'lost' as const,
+    )
+    if (typeof result !== 'string') return result.status === 200
+    return scope.aborted && wasOpen === true && (connection?.heardMs ?? 0) > sinceMs
+  }
+
+  async #overHttp(
+    address: string,
+    method: string,
+    { path, body }: RawRequest,
+    { authorization, idempotencyKey }: Credentials,
+    { signal }: Scope,
+  ): Promise<RawResponse> {
+    const headers = {
+      ...(body && { 'content-type': 'application/json' }),
+      ...(idempotencyKey && { 'idempotency-key': idempotencyKey }),
+      ...(authorization && { authorization }),
+    }
+    try {
+      const response = await this.fetch(address + path, { method, headers, signal, ...(body && { body }) })
+      // The status of an error is informative even without its body.
+      const text = response.ok ? response.text() : response.text().catch(() => '')
+      return { status: response.status, text: await text }
+    } catch (error) {
+      if (!signal.aborted) this.#connections.unreachable(address)
+      throw error
+    }
+  }
+}

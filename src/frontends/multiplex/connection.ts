@@ -1,0 +1,255 @@
+/**
+ * A multiplexed connection (protocol/multiplex.ts). Each call is treated like an HTTP request on a connection of its
+ * own: it has its own session, and passes the same guard, route, admission queue and gate.
+ *
+ * Its memory is bounded (R20). It is not read while calls wait to start, and they wait while too many are unanswered or
+ * the client does not read. When the node's budgets are full it runs one call at a time, like an HTTP connection.
+ */
+import type { IncomingHttpHeaders } from 'node:http'
+import type { Socket } from 'node:net'
+import type { WebSocket } from 'ws'
+import type { Session } from '../../api/execute.ts'
+import { SLOTS_LEVEL } from '../../engine/level.ts'
+import type { Timer } from '../../lib/clock.ts'
+import type { Task, TaskSlice } from '../../lib/scheduler.ts'
+import { CALL_WINDOW, HTTP_ONLY_STATUS } from '../../protocol/multiplex.ts'
+import type { FrontendContext } from '../context.ts'
+import type { BodyBudget, BodyHolder } from '../http/body-budget.ts'
+import { HttpCall, type HttpCalls } from '../http/call.ts'
+import type { HttpClient } from '../http/http-client.ts'
+import { problemOf } from '../http/problem.ts'
+import type { RequestGuard } from '../http/request-guard.ts'
+import type { RequestRejection } from '../security/auth-failures.ts'
+import type { Identity } from '../security/identity.ts'
+import { LineOutput } from './output.ts'
+import { MultiplexedReply } from './reply.ts'
+
+/** The id, and for a call its method, URL and idempotency key. The body follows. */
+const LINE = /^([1-9]\d{0,15}) (?:CANCEL$|([A-Z]{3,6}) (\/[!-~]*) ([!-~]+) )/
+/** A connection that makes no progress for one to two of these periods is closed. */
+const IDLE_MS = 75_000
+/** How long calls are started in the socket's own callback. The scheduler runs the rest. */
+const DIRECT_MS = 2
+const JSON_TYPE = 'application/json'
+const JSON_HEADERS: IncomingHttpHeaders = { 'content-type': JSON_TYPE }
+const NOTHING = (): void => {}
+
+/** What all multiplexed connections of a node share with its HTTP requests. */
+export interface MultiplexServices {
+  readonly calls: HttpCalls
+  readonly guard: RequestGuard
+  readonly bodies: BodyBudget
+}
+
+export interface UpgradedSocket {
+  readonly webSocket: WebSocket
+  readonly socket: Socket
+  readonly client: HttpClient
+  /** From the upgrade request, where a proxy may have put it. It applies to messages that have none. */
+  readonly authorization: string | undefined
+}
+
+/** Calls hold slices of their message, so it is charged until the last of them ends. */
+interface Message {
+  readonly text: string
+  /** The offset of the next line. */
+  at: number
+  /** Its unanswered calls, plus one while it has unread lines. */
+  users: number
+  login: { readonly refusal: RequestRejection | null; readonly who: Identity } | 'pending' | null
+  releaseAccount: () => void
+}
+
+interface RunningCall {
+  readonly reply: MultiplexedReply
+  readonly session: Session
+}
+
+export class MultiplexedConnection implements Task {
+  readonly #frontend: FrontendContext
+  readonly #services: MultiplexServices
+  readonly #parts: UpgradedSocket
+  readonly #output: LineOutput
+  readonly #body: BodyHolder = { held: 0 }
+  readonly #messages: Message[] = []
+  readonly #running = new Map<string, RunningCall>()
+  #hasSlots = false
+  /** No more calls start, and the connection closes when those that run are answered. */
+  #isClosing = false
+  #isStepping = false
+  #hasProgressed = true
+  #idleTimer: Timer
+
+  constructor(services: MultiplexServices, parts: UpgradedSocket) {
+    const { webSocket, socket } = parts
+    this.#frontend = services.calls.frontend
+    this.#services = services
+    this.#parts = parts
+    this.#output = new LineOutput(this.#frontend, webSocket, socket)
+    this.#idleTimer = this.#frontend.clock.setTimer(IDLE_MS, this.#checkIdle)
+    webSocket.on('message', (data, isBinary) => this.#onMessage(data as Buffer, isBinary))
+    // `ws` answers protocol errors itself, and closes the connection.
+    webSocket.on('error', NOTHING)
+    webSocket.once('close', () => this.#end())
+    socket.on('drain', () => this.#onProgress())
+    this.#greet()
+  }
+
+  /** R17: answers the calls that have started, then closes. */
+  finish(): void {
+    this.#isClosing = true
+    if (this.#running.size > 0) return
+    this.#output.write(
+      `0 503 ${JSON.stringify(problemOf('SHUTTING_DOWN', 'the node closed the connection'))}\n`,
+    )
+    this.#close(1001, '')
+  }
+
+  step(slice: Pick<TaskSlice, 'hasTime'>): 'again' | 'waiting' {
+    const { webSocket } = this.#parts
+    let hasTime = true
+    this.#isStepping = true
+    while (hasTime && this.#startNext()) hasTime = slice.hasTime()
+    this.#isStepping = false
+    if (this.#messages.length > 0) webSocket.pause()
+    else if (webSocket.isPaused) webSocket.resume()
+    return hasTime ? 'waiting' : 'again'
+  }
+
+  #greet(): void {
+    this.#hasSlots = this.#frontend.executor.position().engineLevel >= SLOTS_LEVEL
+    this.#output.write(`0 200 {"slots":${this.#hasSlots}}\n`)
+  }
+
+  #onMessage(data: Buffer, isBinary: boolean): void {
+    if (this.#isClosing) return
+    if (isBinary) return this.#close(1003, 'Messages must be text')
+    const { clock, executor } = this.#frontend
+    if (!this.#hasSlots && executor.position().engineLevel >= SLOTS_LEVEL) this.#greet()
+    const text = data.toString()
+    this.#services.bodies.hold(this.#body, this.#body.held + text.length)
+    if (this.#messages.push({ text, at: 0, users: 1, login: null, releaseAccount: NOTHING }) > 1) return
+    const endMs = clock.monotonicMs() + DIRECT_MS
+    if (this.step({ hasTime: () => clock.monotonicMs() < endMs }) === 'again')
+      executor.scheduler.wake(this, 'high')
+  }
+
+  #onProgress(): void {
+    this.#hasProgressed = true
+    if (this.#messages.length > 0 && !this.#isStepping) this.#frontend.executor.scheduler.wake(this, 'high')
+  }
+
+  get #hasRoom(): boolean {
+    if (this.#isClosing || this.#output.isFull || this.#running.size >= 2 * CALL_WINDOW) return false
+    return (
+      this.#running.size === 0 ||
+      !(this.#services.bodies.isFull || this.#frontend.responseBudget.large.isFull)
+    )
+  }
+
+  /** Handles the next line. Returns false if there is none, or it has to wait. */
+  #startNext(): boolean {
+    const [message] = this.#messages
+    if (message === undefined || message.login === 'pending' || !this.#hasRoom) return false
+    const { text, at, login } = message
+    const found = text.indexOf('\n', at)
+    const end = found < 0 ? text.length : found
+    message.at = end + 1
+    if (login === null) this.#authenticate(message, text.slice(at, end))
+    else if (at < text.length) this.#handle(message, login.refusal, login.who, text.slice(at, end))
+    else this.#release(this.#messages.shift() as Message)
+    return true
+  }
+
+  #authenticate(message: Message, given: string): void {
+    const { client, authorization } = this.#parts
+    message.login = 'pending'
+    this.#services.guard.authenticateHeader(given || authorization, client.peer, (refusal, who) => {
+      message.login = { refusal, who }
+      client.principal = who.principal
+      // The node keeps an account up to date only while something holds it.
+      if (message.users > 0) message.releaseAccount = who.principal.account?.hold(NOTHING) ?? NOTHING
+      this.#onProgress()
+    })
+  }
+
+  #handle(message: Message, authFailure: RequestRejection | null, identity: Identity, line: string): void {
+    const [head, id = '', method, url = '', key] = LINE.exec(line) ?? []
+    if (head === undefined) return this.#close(1008, 'Malformed line')
+    const running = this.#running.get(id)
+    if (method === undefined) return running && this.#cancel(running)
+    if (running !== undefined) return this.#close(1008, 'The call ID is in use')
+    const { calls, guard } = this.#services
+    const found = calls.multiplexed.find(method, url)
+    if (found === null) return this.#output.write(`${id} ${HTTP_ONLY_STATUS} \n`)
+
+    const { route, params } = found
+    const { clock, executor, stats } = this.#frontend
+    const { client } = this.#parts
+    const request = {
+      method,
+      originalUrl: url,
+      headers: key === '-' ? JSON_HEADERS : { 'content-type': JSON_TYPE, 'idempotency-key': key },
+      params,
+      body: line.slice(head.length),
+      identity,
+      raw: this.#parts,
+      routeOptions: route,
+    }
+    const sinceMs = clock.monotonicMs()
+    const reply = new MultiplexedReply(id, request, this.#output, () => {
+      stats.http.answered(method, route.url, reply.status, (clock.monotonicMs() - sinceMs) / 1000)
+      this.#running.delete(id)
+      this.#release(message)
+      this.#onProgress()
+      if (this.#isClosing) this.finish()
+    })
+    const session = executor.openSession()
+    this.#running.set(id, { reply, session })
+    message.users++
+    stats.httpRequests++
+    client.onRequest(method)
+    const requester = { principal: identity.principal, peer: client.peer }
+    const refusal =
+      route.config.isOpen === true ? null : (authFailure ?? guard.authorize(requester, route.config))
+    if (refusal !== null) return route.refuse(reply, refusal)
+    const call = new HttpCall(calls, reply, session)
+    route.handle(call).catch((error: Error) => route.fail(call, error))
+  }
+
+  #cancel({ reply, session }: RunningCall): void {
+    this.#frontend.executor.closeSession(session)
+    reply.abandon()
+  }
+
+  #release(message: Message): void {
+    if (--message.users > 0) return
+    message.releaseAccount()
+    this.#services.bodies.hold(this.#body, this.#body.held - message.text.length)
+  }
+
+  /** A connection is not idle while it waits for a slow call, unless its client has stopped reading. */
+  readonly #checkIdle = (): void => {
+    const hasProgressed = this.#hasProgressed
+    this.#hasProgressed = false
+    this.#idleTimer = this.#frontend.clock.setTimer(IDLE_MS, this.#checkIdle)
+    if (hasProgressed) return
+    if (this.#output.isFull) this.#parts.socket.destroy()
+    else if (this.#running.size === 0) this.finish()
+  }
+
+  #close(code: number, reason: string): void {
+    const { webSocket } = this.#parts
+    this.#isClosing = true
+    this.#output.flush()
+    for (const message of this.#messages.splice(0)) this.#release(message)
+    webSocket.close(code, reason)
+    webSocket.resume()
+  }
+
+  #end(): void {
+    this.#idleTimer.cancel()
+    this.#close(1000, '')
+    for (const call of this.#running.values()) this.#cancel(call)
+  }
+}

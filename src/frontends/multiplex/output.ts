@@ -1,0 +1,61 @@
+/**
+ * The output of a multiplexed connection. Lines are batched into one message per event-loop callback, and what the
+ * client has not read yet is charged to the response budget (R20).
+ */
+import type { Socket } from 'node:net'
+import type { Readable } from 'node:stream'
+import type { WebSocket } from 'ws'
+import type { Flushable } from '../connection/flush-list.ts'
+import type { FrontendContext } from '../context.ts'
+import type { MemoryClaim } from '../http/responses/response-share.ts'
+
+/** With this much unsent output, no call starts and large bodies wait. */
+const ROOM_BYTES = 256 * 1024
+/** A longer batch is sent at once. */
+const BATCH_CHARACTERS = 32 * 1024
+
+export class LineOutput implements Flushable {
+  readonly #frontend: FrontendContext
+  readonly #webSocket: WebSocket
+  readonly #socket: Socket
+  readonly #claim: MemoryClaim
+  #paused: Readable[] = []
+  #batch = ''
+
+  constructor(frontend: FrontendContext, webSocket: WebSocket, socket: Socket) {
+    this.#frontend = frontend
+    this.#webSocket = webSocket
+    this.#socket = socket
+    this.#claim = frontend.responseBudget.large.openFor(socket)
+    socket.on('drain', () => {
+      this.#claim.sent()
+      this.#claim.resize(0)
+      for (const stream of this.#paused.splice(0)) stream.resume()
+    })
+  }
+
+  get isFull(): boolean {
+    return this.#socket.writableLength >= ROOM_BYTES
+  }
+
+  write(line: string): void {
+    if (this.#batch === '') this.#frontend.flushes.add(this)
+    this.#batch += line
+    if (this.#batch.length >= BATCH_CHARACTERS) this.flush()
+  }
+
+  pauseWhileFull(stream: Readable): void {
+    if (this.isFull) this.#paused.push(stream.pause())
+  }
+
+  flush(): void {
+    const batch = this.#batch
+    this.#batch = ''
+    if (batch === '' || this.#webSocket.readyState !== this.#webSocket.OPEN) return
+    this.#webSocket.send(batch)
+    const unsent = this.#socket.writableLength
+    if (unsent === 0 || !this.#socket.writableNeedDrain) return
+    if (this.#claim.bytes === 0) this.#claim.sent()
+    this.#claim.resize(unsent)
+  }
+}
