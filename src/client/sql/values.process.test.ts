@@ -57,6 +57,7 @@ test('an array or object is no item of a list of scalars, even with a cached pla
     await assert.rejects(db.query({ text, params: [list] }), REFUSED)
     await assert.rejects(db.batch([sql`DELETE FROM t WHERE name NOT IN ('c', ${list})`]), REFUSED)
     await assert.rejects(db.sql`DELETE FROM t WHERE name <> ALL(ARRAY[${list}])`, REFUSED)
+    await assert.rejects(db.sql`DELETE FROM t WHERE name <> ALL(${[list]})`, REFUSED)
     await assert.rejects(db.sql`DELETE FROM t WHERE id NOT IN (${list})`, REFUSED)
     await assert.rejects(liveRows(db, sql`SELECT id FROM t WHERE name IN (${list})`), REFUSED)
   }
@@ -73,6 +74,8 @@ test('arrays work as lists of ANY and ALL, and as JSON and EMBEDDING values', as
     [sql`name <> ALL(${[]})`, 'a,b'],
     [sql`id = ANY(${[1n, 2n ** 53n + 1n]})`, 'a'],
     [sql`doc IN (${['a']})`, 'a'],
+    [sql`doc = ANY(${[['a'], { b: 1 }]})`, 'a'],
+    [sql`name <> ALL(${['[1]', 'a']})`, 'b'],
     [sql`doc IN (${{}})`, 'b'],
     [sql`e IN (${[3, 4]})`, 'b'],
     [sql`name NOT IN (${['a']}::text)`, 'a,b'],

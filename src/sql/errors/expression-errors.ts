@@ -85,7 +85,7 @@ export const expressionErrors = {
   ARRAY_IN_LIST: {
     number: 223,
     state: '42804',
-    text: 'an array or object cannot be one item of a list of {0} values: use sql.list(), or = ANY($1) and <> ALL($1)',
+    text: 'an array or object cannot be one item of a list of {0} values: use sql.list(), or = ANY($1) with a flat array',
   },
   ORDER_BY_PARAMETER: {
     number: 224,

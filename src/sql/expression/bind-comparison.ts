@@ -4,6 +4,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { listOf } from '../functions/json-path.ts'
+import { membersOf, rootSpan } from '../functions/json-text.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { typeText } from '../types/print.ts'
 import type { TypeKind } from '../types/sql-type.ts'
@@ -145,8 +146,12 @@ const STRUCTURED_KINDS: readonly TypeKind[] = ['json', 'file', 'embedding', 'byt
 function refuseStructured(value: Expression, list: readonly Expression[]): void {
   if (STRUCTURED_KINDS.includes(value.type.kind)) return
   for (const item of list) {
-    if (item.kind === 'value' && item.type === STRUCTURED)
-      throw new SqlFailure('ARRAY_IN_LIST', [typeText(resolveUnknown(value).type)], item.at)
+    if (item.type === STRUCTURED)
+      throw new SqlFailure(
+        'ARRAY_IN_LIST',
+        [typeText(resolveUnknown(value).type)],
+        item.kind === 'value' ? item.at : -1,
+      )
   }
 }
 
@@ -182,5 +187,13 @@ function itemsOf(binder: Binder, list: ExpressionSyntax): Expression[] | null {
   binder.scope.inputs.meter.charge(LIST_CHARACTER_COST * text.length)
   const items = listOf(text)
   binder.countListed(items.length, list.at)
-  return items.map((value) => ({ kind: 'constant', type: UNKNOWN, value }))
+  const isNested = bound.type === STRUCTURED && hasNested(text)
+  return items.map((value) => ({ kind: 'constant', type: isNested ? STRUCTURED : UNKNOWN, value }))
+}
+
+/** Whether a JSON array contains an array or object, as the rows of an earlier query do. */
+function hasNested(json: string): boolean {
+  for (const { start } of membersOf(json, rootSpan(json)))
+    if (json[start] === '[' || json[start] === '{') return true
+  return false
 }
