@@ -24,9 +24,7 @@ export interface Rows<Row> extends Array<Row> {
 
 /** The results of a batch: one for each statement, in order. A row of unspecified type is a record. */
 export type BatchRows<RowTypes extends readonly unknown[]> = {
-  -readonly [At in keyof RowTypes]: Rows<
-    unknown extends RowTypes[At] ? Record<string, unknown> : RowTypes[At]
-  >
+  [At in keyof RowTypes]: Rows<unknown extends RowTypes[At] ? Record<string, unknown> : RowTypes[At]>
 }
 
 interface ResultJson {
