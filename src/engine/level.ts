@@ -18,7 +18,7 @@
  *   9  leases (codes 53-58)
  *  10  one cost meter replaces the separate limits on rows, entries and steps; schema changes are atomic; an error in
  *      RETURNING or inside a transaction undoes it; error texts are rewritten
- *  11  idempotency slots (kv/idempotency.ts)
+ *  11  idempotency slots (kv/idempotency.ts); a lock is acquired in one write (code 59)
  */
 
 /** The version of a new cluster, and of a node that reports none. */
@@ -65,3 +65,5 @@ export const RESULTS_LEVEL = 10
 export const ERROR_TEXTS_LEVEL = 10
 /** An idempotency key can name a slot, which successive requests of one client reuse. */
 export const SLOTS_LEVEL = 11
+/** Adds the command that joins the queue of a lock. */
+export const LOCKS_LEVEL = 11

@@ -30,8 +30,9 @@ export function liftMeterIfExempt({ meter }: CommandContext, row: CommandRow, ar
 /** Runs one command of a transaction. Its failure does not affect the others. */
 export function runInner(context: CommandContext, command: DecodedCommand): Buffer {
   const row = commandRow(command.code)
-  // SQL write plans can run under an idempotency key, just as client commands can.
-  const isClients = row.code > INTERNAL_CODE_MAX || WRITE_PLAN_CODES.includes(row.code)
+  // SQL write plans and the lock command can run under an idempotency key, just as client commands can.
+  const isClients =
+    row.code > INTERNAL_CODE_MAX || WRITE_PLAN_CODES.includes(row.code) || row === internalCommands.joinLock
   if (!isClients) return NOT_IN_TRANSACTION
   if (context.spec === internalCommands.once) liftMeterIfExempt(context, row, command.args)
   context.spec = row

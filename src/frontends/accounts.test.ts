@@ -340,6 +340,33 @@ describe('accounts', () => {
       )
   })
 
+  test('joining a lock requires SET on the key and GET on the whole queue, and the lease is private', async () => {
+    const key = `job#${'a'.repeat(32)}`
+    const join = async (name: string, acl: string): Promise<Response> => {
+      await set(name, acl)
+      return fetch(`http://127.0.0.1:${fixture.frontends.httpPort}/v1/locks`, {
+        method: 'POST',
+        headers: {
+          authorization: BASIC(name),
+          'content-type': 'application/json',
+          'idempotency-key': 'lock',
+        },
+        body: JSON.stringify({ key, value: '', ttl: '1h' }),
+      })
+    }
+    for (const acl of [
+      '~job#* +get',
+      '~job#* +set',
+      '~job#a* +get +set',
+      '%R~job#* +get +set',
+      '%W~job#* +get +set',
+    ])
+      assert.equal((await join('locker', acl)).status, 403, acl)
+    const { lease } = (await (await join('locker', '~job#* +get +set')).json()) as { lease: number }
+    assert.equal(await status(`/v1/leases/${lease}`, 'ann', { method: 'DELETE' }), 404)
+    assert.equal(await status(`/v1/leases/${lease}`, 'locker', { method: 'DELETE' }), 204)
+  })
+
   test('logs in over HTTP, and its tokens end with the password that they stand for', async () => {
     const base = `http://127.0.0.1:${fixture.frontends.httpPort}`
     const post = (path: string, body: unknown, headers: Record<string, string> = {}): Promise<Response> =>

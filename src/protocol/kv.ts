@@ -136,10 +136,15 @@ export function checkKv({ compares, then, otherwise, idempotency }: KvRequest): 
     if (problem !== null) return problem
   }
   for (const operation of [...then, ...otherwise]) {
-    const problem = checkKey(operation.key) ?? checkOperation(operation)
+    const problem = checkKvOperation(operation)
     if (problem !== null) return problem
   }
   return idempotency === null ? null : checkIdempotency(idempotency)
+}
+
+/** The same for one operation. */
+export function checkKvOperation(operation: KvOperation): string | null {
+  return checkKey(operation.key) ?? checkOperation(operation)
 }
 
 function checkKey(key: Buffer): string | null {

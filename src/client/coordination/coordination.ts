@@ -5,6 +5,7 @@ import { Election } from './election.ts'
 import { Lease, type LeaseOptions } from './lease.ts'
 import { acquireLock, type Lock, type LockOptions, type LockRequest } from './lock.ts'
 import { LockQueue } from './lock-queue.ts'
+import { QueueJoiner } from './queue-joiner.ts'
 
 /** Leases, locks and elections. */
 export interface Coordination {
@@ -19,10 +20,9 @@ export interface Coordination {
 }
 
 export function coordination(link: Link, subscriptions: Subscriptions): Coordination {
-  const take = async <T>(name: string, request: LockRequest<T>): Promise<Lock | undefined> => {
-    const line = new LockQueue<T>(link, subscriptions, name)
-    return acquireLock(link, line, await Lease.grant(link, request), request)
-  }
+  const joiner = new QueueJoiner(link)
+  const take = async (name: string, request: LockRequest): Promise<Lock | undefined> =>
+    acquireLock(link, joiner, new LockQueue(link, subscriptions, name), request)
   const waitFor = <T>(name: string, value: T, options?: LockOptions): Promise<Lock> =>
     take(name, { ...options, value, waits: true }) as Promise<Lock>
   return {

@@ -6,7 +6,6 @@
 import { type Entry, entryOf } from '../keys/entry.ts'
 import { pagesOf } from '../keys/list.ts'
 import { watch } from '../keys/watch.ts'
-import { randomId } from '../link/bytes.ts'
 import { hasCode, KvorumError } from '../link/error.ts'
 import type { Link } from '../link/link.ts'
 import type { CallOptions } from '../link/settings.ts'
@@ -17,24 +16,20 @@ const WAITER_ID = /^[0-9a-f]{32}$/
 export class LockQueue<T> {
   readonly #link: Link
   readonly #subscriptions: Subscriptions
-  readonly #prefix: string
+  readonly prefix: string
 
   constructor(link: Link, subscriptions: Subscriptions, name: string) {
     if (typeof name !== 'string') throw new TypeError(`Invalid name: expected a string, got ${typeof name}`)
     this.#link = link
     this.#subscriptions = subscriptions
-    this.#prefix = `${name}#`
-  }
-
-  newKey(): string {
-    return this.#prefix + randomId()
+    this.prefix = `${name}#`
   }
 
   /** Reads the waiters, oldest first, and the revision of that read. */
   async read(options: CallOptions): Promise<{ entries: Entry<T>[]; revision: number }> {
     const entries: Entry<T>[] = []
     let revision = 0
-    for await (const page of pagesOf(this.#link, { ...options, prefix: this.#prefix, oneMoment: true })) {
+    for await (const page of pagesOf(this.#link, { ...options, prefix: this.prefix, oneMoment: true })) {
       entries.push(
         ...page.items
           .map((item) => entryOf<T>(item, item, this.#link.settings))
@@ -65,7 +60,7 @@ export class LockQueue<T> {
     const { entries, revision } = await this.read({ signal })
     const line = new Map(entries.map((entry) => [entry.key, entry]))
     yield line
-    const range = { prefix: this.#prefix, after: revision, signal }
+    const range = { prefix: this.prefix, after: revision, signal }
     for await (const event of watch<T>(this.#link, this.#subscriptions, range)) {
       if (!('key' in event)) return
       if (!this.#isQueueKey(event.key)) continue
@@ -77,6 +72,6 @@ export class LockQueue<T> {
 
   /** Excludes the keys of another queue whose name starts with this queue's prefix. */
   #isQueueKey(key: string): boolean {
-    return WAITER_ID.test(key.slice(this.#prefix.length))
+    return WAITER_ID.test(key.slice(this.prefix.length))
   }
 }

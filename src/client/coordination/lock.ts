@@ -1,10 +1,12 @@
 /** Distributed lock: waits in a lock queue (lock-queue.ts), then holds the lock under a lease of its own. */
 import { type Condition, transact } from '../keys/operations.ts'
+import { randomId } from '../link/bytes.ts'
 import { closedError, KvorumError } from '../link/error.ts'
 import type { Link } from '../link/link.ts'
-import { Scope, sleep } from '../link/scope.ts'
-import { type Lease, RELEASE_TIMEOUT_MS, RENEWALS_PER_TTL } from './lease.ts'
+import { Scope } from '../link/scope.ts'
+import { Lease, RELEASE_TIMEOUT_MS } from './lease.ts'
 import type { LockQueue } from './lock-queue.ts'
+import type { JoinRequest, QueueJoiner } from './queue-joiner.ts'
 
 /** Options for a lock or a campaign. */
 export interface LockOptions {
@@ -49,37 +51,35 @@ export class Lock {
   }
 }
 
-export interface LockRequest<T> extends LockOptions {
-  /** The value that other clients see for the holder. */
-  readonly value: T
+export interface LockRequest extends JoinRequest {
   readonly waits: boolean
 }
 
 /** Returns undefined if another client is ahead in the queue and the request was not to wait. */
 export async function acquireLock<T>(
   link: Link,
+  joiner: QueueJoiner,
   queue: LockQueue<T>,
-  lease: Lease,
-  request: LockRequest<T>,
+  request: LockRequest,
 ): Promise<Lock | undefined> {
+  const waiter = await joiner.join(queue.prefix, request)
+  if (waiter?.isAlone && !request.signal?.aborted && !link.closed.aborted)
+    return monitored(link, new Lock(waiter.lease, waiter.key, waiter.token))
+  const lease = waiter?.lease ?? (await Lease.grant(link, request))
   const scope = new Scope(request.signal, lease.signal)
   const { signal } = scope
   let lock: Lock | undefined
   try {
-    const key = queue.newKey()
-    const { revision } = await transact(
-      link,
-      { then: [{ set: key, value: request.value, lease }] },
-      { signal },
-    )
+    const key = waiter?.key ?? queue.prefix + randomId()
+    const put = { set: key, value: request.value, lease }
+    const token = waiter?.token ?? (await transact(link, { then: [put] }, { signal })).revision
     const isFirst = request.waits
       ? await becomesFirst(queue, key, signal)
       : (await queue.read({ signal })).entries[0]?.key === key
     if (signal.aborted || lease.signal.aborted) throw signal.reason
-    if (isFirst) lock = new Lock(lease, key, revision)
+    if (isFirst) lock = monitored(link, new Lock(lease, key, token))
     else if (request.waits)
       throw new KvorumError('LEASE_GONE', `The lock queue entry ${key} no longer exists`)
-    if (lock !== undefined) monitorLock(link, lock)
     return lock
   } catch (error) {
     if (request.signal?.aborted)
@@ -95,13 +95,15 @@ export async function acquireLock<T>(
   }
 }
 
-/** Releases the lease if the lock's key is deleted or its database is flushed. Never rejects. */
-async function monitorLock(link: Link, { lease, held, signal }: Lock): Promise<void> {
-  while (!signal.aborted) {
-    await sleep(lease.ttlMs / RENEWALS_PER_TTL, signal)
-    const result = await transact(link, { conditions: [held] }, { signal }).catch(() => null)
-    if (result?.succeeded === false) await lease.release().catch(() => {})
-  }
+/** Releases the lease if, at a renewal, the lock's key has been deleted or its database flushed. */
+function monitored(link: Link, lock: Lock): Lock {
+  lock.lease.onRenewal(async () => {
+    const result = await transact(link, { conditions: [lock.held] }, { signal: lock.signal }).catch(
+      () => null,
+    )
+    if (result?.succeeded === false) await lock.release().catch(() => {})
+  })
+  return lock
 }
 
 async function becomesFirst<T>(queue: LockQueue<T>, key: string, signal: AbortSignal): Promise<boolean> {

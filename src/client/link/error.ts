@@ -78,7 +78,11 @@ export function refusalIn(url: string, status: number, text: string): KvorumErro
   // Only the node knows the outcome. A proxy may have forwarded the request, and older nodes omit it.
   if (typeof body?.error?.code !== 'string') {
     const message = `${url} returned status ${status}, and the response is not from a Kvorum node`
-    return new KvorumError('BAD_ANSWER', message, { outcome: 'unknown', retryable: isTransient })
+    return new KvorumError('BAD_ANSWER', message, {
+      outcome: 'unknown',
+      retryable: isTransient,
+      details: { status },
+    })
   }
   // An invalid body is refused before any statement runs. The error of a statement has its text in `details`.
   const isUnread = body.error.code === 'INVALID_INPUT' && !('details' in body.error)

@@ -22,6 +22,10 @@ export interface LinkRequest extends RawRequest {
   readonly address?: string
   /** Applies if neither the client nor the call sets a timeout. */
   readonly timeoutMs?: number
+  /** A temporary error that is not retried, because the caller has an alternative. */
+  readonly finalError?: string
+  /** The request releases something in the cluster, so it is sent even if the client is closed. */
+  readonly isCleanup?: boolean
   /** Replaces JSON.parse() for a successful response. */
   readonly parse?: (text: string) => unknown
 }
@@ -80,7 +84,7 @@ export class Link {
   }
 
   async answer<T>(request: LinkRequest, options: CallOptions = {}): Promise<LinkResponse<T>> {
-    if (this.closed.aborted) throw closedError()
+    if (this.closed.aborted && !request.isCleanup) throw closedError()
     const timeoutMs = options.timeoutMs ?? this.settings.timeoutMs ?? request.timeoutMs ?? TIMEOUT_MS
     const scope = new Scope(options.signal)
     const cancel = scope.abortAfter(timeoutMs, () => undefined)
@@ -146,7 +150,7 @@ export class Link {
           stopProbing()
         }
       },
-      shouldRetry,
+      shouldRetry: (failure) => failure.code !== request.finalError && shouldRetry(failure),
       beforeRetry: (failure, address) => {
         this.retries(failure, address)
         return this.nodes.pause(failures.count, call.signal)

@@ -280,6 +280,7 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     'internal|endleases': 58,
   },
   10: { 'internal|remember': 16 },
+  11: { 'internal|joinlock': 59 },
 }
 
 const rowOf = (name: string) => must(commandTable.get(name), name)

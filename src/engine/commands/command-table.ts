@@ -33,6 +33,7 @@ import { effectCommands } from '../effects/commands.ts'
 import { killLive } from '../effects/kill-live.ts'
 import { kvCommands } from '../kv/commands.ts'
 import { leaseCommands } from '../leases/commands.ts'
+import { joinLock } from '../leases/lock.ts'
 import { sweep } from '../owners/sweep.ts'
 import { scriptCommands } from '../scripts/commands.ts'
 import { schemaCommands } from '../tables/commands.ts'
@@ -64,6 +65,7 @@ export const internalCommands = {
   ...accountCommands,
   ...blockingCommands,
   ...leaseCommands,
+  joinLock,
   killLive,
   sweep,
 }

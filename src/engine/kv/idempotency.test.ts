@@ -51,7 +51,7 @@ class Host {
   }
 }
 
-test('a slot replays its sequence, accepts a higher one and refuses a lower one', () => {
+test('R13: a slot replays its sequence, accepts a higher one and refuses a lower one', () => {
   const host = new Host()
   assert.equal(host.send(slot('a', 0), 'first'), 'fresh')
   assert.equal(host.send(slot('a', 0)), 'first')

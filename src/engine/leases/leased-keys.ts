@@ -4,7 +4,7 @@ import { type ByteString, readU64, writeU64 } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import type { CommandContext } from '../context.ts'
-import { RECORD_PREFIX_SIZE, userKeyOf } from '../keyspace/keys.ts'
+import { RECORD_PREFIX_SIZE, recordKey, userKeyOf } from '../keyspace/keys.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { activeLease, LEASE_GONE, removeLease, type StoredLease, saveLease } from './lease.ts'
 
@@ -54,8 +54,7 @@ export function attachKeys(
   if (before === null) throw new CommandAborted(LEASE_GONE)
   const rows = keys.map((key) => prefixOf(id) + context.stored(key).physicalKey)
   context.rows.need(rows)
-  const revision = Buffer.alloc(REVISION_SIZE)
-  writeU64(revision, 0, context.revision)
+  const revision = revisionOf(context)
   let lease = before
   for (const row of rows) {
     if (context.rows.get(row) === null) lease = counted(lease, row, 1)
@@ -64,6 +63,26 @@ export function attachKeys(
   if (isOverfull(lease)) lease = withoutDetached(context, lease)
   if (isOverfull(lease)) throw new CommandAborted(TOO_MANY)
   saveLease(context, lease, before)
+}
+
+/** Creates a lease whose only key is one that this command wrote. Its id is the revision of the command. */
+export function grantWithKey(context: CommandContext, ttlMs: number, owner: string, key: Buffer): void {
+  const id = context.revision
+  context.rows.put(
+    prefixOf(id) + recordKey(context.databases.prefixOf(context.database), key),
+    revisionOf(context),
+  )
+  saveLease(
+    context,
+    { id, ttlMs, endsAt: context.stampMs + ttlMs, keys: 1, keyBytes: key.length, owner },
+    null,
+  )
+}
+
+function revisionOf(context: CommandContext): Buffer {
+  const revision = Buffer.allocUnsafe(REVISION_SIZE)
+  writeU64(revision, 0, context.revision)
+  return revision
 }
 
 /** The rows of detached keys are removed only when their space is needed. */

@@ -15,6 +15,7 @@ import { kvCommand } from '../kv/kv-command.ts'
 import { LEASES_LEVEL } from '../level.ts'
 import { endedFullBatch, leaseCommands } from './commands.ts'
 import { leaseEndsUntil, leaseOfEnd } from './lease.ts'
+import { joinLock } from './lock.ts'
 
 const { grantLease, renewLease, revokeLease, readLease, endLeases } = leaseCommands
 const GONE = /^-ERR the lease has ended/
@@ -114,6 +115,47 @@ describe('a lease', () => {
     const request = { compares: [], then: [], otherwise: [under(1, 'a')], idempotency: null }
     assert.equal(levelOf(kvCommand(0, request)), LEASES_LEVEL)
     for (const spec of Object.values(leaseCommands)) assert.equal(spec.level, LEASES_LEVEL)
+  })
+})
+
+describe('the lock command', () => {
+  const waiter = (name: string, digit = 'a'): string => `${name}#${digit.repeat(32)}`
+  const join = (client: EngineClient, key: string): string => ask(client, joinLock, key, 'v', 1_000, 'ann')
+
+  test('stores the same rows as a grant and a put, apart from the revisions', () => {
+    const [one, two] = [new EngineClient(), new EngineClient()]
+    assert.equal(join(one, waiter('job')), '*2\r\n:1\r\n:1\r\n')
+    runKv(two, { then: [under(grant(two, 1_000, 'ann'), waiter('job'), 'ann')] })
+    const rows = ({ store }: EngineClient) => store.range('', null, 10)
+    const revisionsAsOne = (value: Buffer): Buffer =>
+      Buffer.from(value.map((byte) => (byte === 2 ? 1 : byte)))
+    assert.deepEqual(
+      rows(one).map(({ key, value }) => [key, revisionsAsOne(value)]),
+      rows(two).map(({ key, value }) => [key, revisionsAsOne(value)]),
+    )
+    one.nowMs += 1_000
+    ask(one, endLeases, ...dueIds(one))
+    assert.deepEqual(rows(one), [])
+  })
+
+  test('sees the waiters of its own queue only, however they joined', () => {
+    const client = new EngineClient()
+    for (const key of ['job', 'job"', 'job$', waiter('jo'), waiter('jobs')]) client.run('SET', key, '')
+    const isAlone = (key: string): boolean => {
+      const [, id, alone] = join(client, key).split('\r\n:')
+      assert.match(ask(client, revokeLease, Number(id), 'ann'), /^:/)
+      return alone === '1\r\n'
+    }
+    assert.deepEqual([isAlone(waiter('job')), isAlone(waiter('job'))], [true, true])
+    for (const digit of ['0', 'f']) {
+      const id = grant(client, 1_000)
+      runKv(client, { then: [under(id, waiter('job', digit))] })
+      assert.equal(isAlone(waiter('job')), false)
+      const { revision } = client.engine
+      assert.match(join(client, waiter('job', digit)), /^-ERR the precondition failed/)
+      assert.equal(client.engine.revision, revision)
+      ask(client, revokeLease, id, '')
+    }
   })
 })
 

@@ -7,7 +7,9 @@ import type { ExecuteDone, ExecuteOptions, Principal } from '../../api/execute.t
 import { rulesOf } from '../../api/execute.ts'
 import { type Denial, denialText } from '../../engine/accounts/acl/denial.ts'
 import { commandRow, commandTable, internalCommands, KV_CODES } from '../../engine/commands/command-table.ts'
+import { queuePrefixOf } from '../../engine/leases/lock.ts'
 import { must } from '../../lib/assert.ts'
+import { toByteString } from '../../lib/bytes.ts'
 import type { Command, CommandSpec, DecodedCommand } from '../../protocol/commands.ts'
 import { decodeKv, type KvOperation } from '../../protocol/kv.ts'
 import { decodeOnce } from '../../protocol/once.ts'
@@ -18,6 +20,8 @@ import { decodeInner, decodeWatched } from '../../protocol/transaction.ts'
 interface RedisCommand {
   readonly spec: CommandSpec
   readonly args: readonly Buffer[]
+  /** The command must be allowed for every key that starts with this. */
+  readonly prefix?: Buffer
 }
 
 /** Keys in byte order: `from` included, `to` not; null = no bound. */
@@ -34,7 +38,7 @@ const NO_VALUE = Buffer.alloc(0)
 const EVERY_KEY: KeyBounds = { from: NO_VALUE, to: null }
 const CHANGED = errorCodeReply('ACCOUNT_CHANGED')
 const { once, exec, execRead, watch } = internalCommands
-const { grantLease, renewLease, revokeLease, readLease } = internalCommands
+const { grantLease, renewLease, revokeLease, readLease, joinLock } = internalCommands
 
 /** Returns the denial, or null if the command is allowed. `args` excludes the command name. */
 export function authorizeCommand(
@@ -59,6 +63,9 @@ export function authorizeClusterCommand(
   for (const equivalent of redisEquivalents({ code: spec.code, args })) {
     const denial = authorizeCommand(principal, equivalent.spec, equivalent.args)
     if (denial !== null) return denial
+    const { prefix } = equivalent
+    if (prefix !== undefined && rulesOf(principal)?.covers(equivalent.spec, prefix) === false)
+      return { what: 'key', name: toByteString(prefix), argumentIndex: 0 }
   }
   return null
 }
@@ -116,6 +123,11 @@ function* redisEquivalents({ code, args }: Pick<DecodedCommand, 'code' | 'args'>
     case readLease.code:
       // The engine checks who owns the lease. Its keys were authorized when they were put.
       return yield { spec: SET, args: [] }
+    case joinLock.code: {
+      const key = must(args[0], 'key of a waiter')
+      yield { spec: SET, args: [key, NO_VALUE] }
+      return yield { spec: GET, args: [key], prefix: queuePrefixOf(key) }
+    }
     case once.code:
       return yield* redisEquivalents(decodeOnce(args).command)
     case exec.code:

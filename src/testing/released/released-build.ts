@@ -26,7 +26,8 @@ export async function releasedEntry(): Promise<string | null> {
   const git = ['-C', ROOT]
   const known = await runExecutable('git', [...git, 'cat-file', '-e', `${RELEASED.commit}^{commit}`])
   if (known.status !== 0) return null
-  const staging = `${folder}.new`
+  // Several test processes may build it at the same time.
+  const staging = `${folder}.${process.pid}`
   await rm(staging, { recursive: true, force: true })
   await mkdir(staging, { recursive: true })
   const archive = join(staging, 'source.tar')
@@ -36,7 +37,9 @@ export async function releasedEntry(): Promise<string | null> {
   const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
   await runOrThrow(process.execPath, [compiler, '--pretty', 'false', '--noCheck', '--project', staging])
   await runOrThrow(process.execPath, [join(staging, 'scripts', 'bundle.mjs')])
-  await rm(folder, { recursive: true, force: true })
-  await rename(staging, folder)
+  await rename(staging, folder).catch(async (error) => {
+    if (!existsSync(entry)) throw error
+    await rm(staging, { recursive: true })
+  })
   return entry
 }

@@ -88,7 +88,13 @@ export const leaseRoutes: readonly ApiRoute[] = [
 ]
 
 async function grant(call: ApiCall): Promise<void> {
-  const ttlMs = new JsonFields('the body', jsonBody(call), ['ttl']).duration('ttl')
+  const ttlMs = leaseTtlOf(new JsonFields('the body', jsonBody(call), ['ttl']))
+  sendJson(call, { id: await run(call, grantLease, ttlMs), ttl_ms: ttlMs })
+}
+
+/** Parses the `ttl` of a new lease, in milliseconds. */
+export function leaseTtlOf(fields: JsonFields): number {
+  const ttlMs = fields.duration('ttl')
   if (ttlMs === null || ttlMs < limits.shortestLeaseMs || ttlMs > limits.longestLeaseMs) {
     throw badRequest(
       'ttl',
@@ -96,7 +102,7 @@ async function grant(call: ApiCall): Promise<void> {
       `${limits.shortestLeaseMs}ms to ${limits.longestLeaseMs}ms`,
     )
   }
-  sendJson(call, { id: await run(call, grantLease, ttlMs), ttl_ms: ttlMs })
+  return ttlMs
 }
 
 /** A key is a string, or an object with its base64. */
@@ -120,6 +126,11 @@ function idOf(call: ApiCall): number {
 async function run(call: ApiCall, spec: CommandSpec, number: number): Promise<unknown> {
   const args = [Buffer.from(String(number)), Buffer.from(leaseOwnerOf(call.principal))]
   const { reply } = await call.execute({ spec, database: 0, args }, readConsistencyOf(call))
+  return leaseReplyOf(reply)
+}
+
+/** Decodes the reply of a lease command. Throws if it is an error. */
+export function leaseReplyOf(reply: Buffer): unknown {
   if (!isErrorReply(reply)) return replyParts(reply)
   const text = errorText(reply)
   throw new ProblemError(errorCodeOf(text) ?? 'INTERNAL', text.slice(text.indexOf(' ') + 1))

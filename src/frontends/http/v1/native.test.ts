@@ -270,6 +270,48 @@ describe('PATCH', () => {
   })
 })
 
+describe('/v1/locks', () => {
+  const waiter = (digit: string): string => `door#${digit.repeat(32)}`
+  const join = (body: object, headers = {}): Promise<TestHttpResponse> =>
+    http('POST', '/v1/locks?db=4', { body: { key: waiter('a'), value: 'me', ttl: '1h', ...body }, headers })
+
+  test('creates a lease with a key, once, and reports whether the queue was empty', async () => {
+    const headers = { 'idempotency-key': 'lock' }
+    const first = await join({ type: 'text/x' }, headers)
+    const { lease } = first.json<{ lease: number }>()
+    assert.deepEqual(first.json(), { lease, ttl_ms: 3_600_000, alone: true })
+    const again = await join({ type: 'text/x' }, headers)
+    assert.deepEqual([again.text, again.headers['idempotency-replayed']], [first.text, 'true'])
+    assert.equal(problem(await join({})).code, 'PRECONDITION_FAILED')
+    assert.equal((await join({ key: waiter('0') })).json().alone, false)
+    const path = `/v1/kv/${encodeURIComponent(waiter('a'))}?db=4`
+    const { text, headers: stored } = await http('GET', path)
+    assert.deepEqual([text, stored['content-type'], stored.etag], ['me', 'text/x', `"${lease}"`])
+    assert.equal((await fixture.http(`/v1/leases/${lease}`, { method: 'DELETE' })).status, 204)
+    assert.equal((await http('GET', path)).status, 404)
+  })
+
+  test('refuses what is not a waiter, or is past a limit', async () => {
+    const keys = [
+      '',
+      'door',
+      'a'.repeat(32),
+      waiter('A'),
+      waiter('a').slice(0, -1),
+      'x'.repeat(limits.keyBytes) + waiter('b'),
+    ]
+    for (const body of [
+      ...keys.map((key) => ({ key })),
+      { ttl: '999ms' },
+      { ttl: null },
+      { type: 'x'.repeat(256) },
+      { lease: 1 },
+    ])
+      assert.equal(problem(await join(body)).code, 'BAD_REQUEST', JSON.stringify(body).slice(0, 80))
+    assert.equal(problem(await join({ value: 'x'.repeat(limits.valueBytes + 1) })).code, 'TOO_LARGE')
+  })
+})
+
 describe('Idempotency-Key', () => {
   test('a repeat gets the first answer and changes nothing', async () => {
     const headers = { 'idempotency-key': 'k1' }

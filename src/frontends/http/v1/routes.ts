@@ -7,6 +7,7 @@ import { command } from './command.ts'
 import { deleteKey, getKey, putKey } from './key.ts'
 import { leaseRoutes } from './leases.ts'
 import { listKeys } from './list.ts'
+import { lockRoute } from './locks.ts'
 import { reference } from './openapi.ts'
 import * as parameters from './parameters.ts'
 import { PATCH_TYPES, patchKey } from './patch.ts'
@@ -289,4 +290,10 @@ const otherRoutes: readonly ApiRoute[] = [
 ]
 
 /** Every route of the native API. */
-export const routes: readonly ApiRoute[] = [...keyRoutes, ...otherRoutes, ...leaseRoutes, ...clusterRoutes]
+export const routes: readonly ApiRoute[] = [
+  ...keyRoutes,
+  ...otherRoutes,
+  ...leaseRoutes,
+  lockRoute,
+  ...clusterRoutes,
+]

@@ -213,6 +213,23 @@ export const schemas = {
       keys: { type: 'array', items: object({ db: { type: 'integer' }, ...key }, ['db'], oneForm('key')) },
     },
   },
+  LockRequest: object({ ...key, ...value, type: text, ttl }, ['ttl'], oneForm('key'), oneForm('value')),
+  LockReply: {
+    type: 'object',
+    required: ['lease', 'ttl_ms', 'alone'],
+    properties: {
+      lease: {
+        ...revision,
+        description: 'The lease ID. It is also the create revision of the key, and so the fencing token.',
+      },
+      ttl_ms: { type: 'integer' },
+      alone: {
+        type: 'boolean',
+        description:
+          'True if the queue was empty, so the lock is acquired. Otherwise, list and watch the keys of the queue until this one is the oldest.',
+      },
+    },
+  },
   WatchEvent: {
     type: 'object',
     description:
