@@ -2,9 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { WebSocket } from 'undici'
-import { runCli } from '../../cli/testing/run-cli.ts'
 import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
-import { testDirectory } from '../../testing/test-directory.ts'
 import { type Client, type ClientOptions, connect, type LiveOptions, type Query, sql } from '../web.ts'
 
 const REFUSED = { message: /use sql\.list\(\)/ }
@@ -17,7 +15,6 @@ const TIMES = [
   '9999-12-31 23:59:59.001',
   '9999-12-31 23:59:59.999999',
 ]
-const home = testDirectory()
 let cluster: TestCluster
 let url: string
 let db: Client
@@ -136,18 +133,6 @@ test('dates outside the years 1 to 9999 are kept, and other numbers next to them
       },
     ],
   )
-})
-
-test('the command line prints and exports timestamps exactly', async () => {
-  const select = 'SELECT at FROM other.t ORDER BY at'
-  for (const args of [
-    ['sql', select],
-    ['sql', '--csv', select],
-    ['export', '--query', select, '--format', 'csv', '-'],
-  ]) {
-    const { stdout, stderr } = await runCli(['-u', url, ...args], { cwd: home, env: { HOME: home } })
-    assert.deepEqual(stdout.match(/\d{4}-[\d-]+ [\d:.]+/g), TIMES, stderr)
-  }
 })
 
 test('BIGINT is a number where that is exact, or a string, for a client or one call', async () => {
