@@ -123,16 +123,25 @@ export function entryOf<T>(named: KeyJson, item: ItemJson, options: ClientOption
     ttlMs: item.ttl_ms,
   }
   try {
-    entry.value = valueIn(item, options) as T
-  } catch (cause) {
+    entry.value = decodeValue(key, item, options) as T
+  } catch (error) {
     // One bad value must not end a whole listing or watch.
     const get = (): never => {
-      const problem = item.type === SERIALIZED ? 'requires the serializer that wrote it' : 'is not valid JSON'
-      throw new KvorumError('BAD_VALUE', `The value of ${JSON.stringify(key)} ${problem}`, { cause })
+      throw error
     }
     Object.defineProperty(entry, 'value', { get })
   }
   return entry
+}
+
+/** Decodes the value of `key`, or throws `BAD_VALUE`. */
+export function decodeValue(key: string, json: ValueJson, options: ClientOptions): unknown {
+  try {
+    return valueIn(json, options)
+  } catch (cause) {
+    const problem = json.type === SERIALIZED ? 'requires the serializer that wrote it' : 'is not valid JSON'
+    throw new KvorumError('BAD_VALUE', `The value of ${JSON.stringify(key)} ${problem}`, { cause })
+  }
 }
 
 function valueIn({ value, value_base64, type }: ValueJson, { serializer }: ClientOptions): unknown {

@@ -5,10 +5,10 @@ import type { CallOptions, ReadOptions } from '../link/settings.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
 import type { WatchOptions } from './changes.ts'
 import { command, type Word } from './command.ts'
-import { type Entry, entryOf } from './entry.ts'
-import type { Key } from './key.ts'
+import { decodeValue, type Entry, entryOf } from './entry.ts'
+import { type Key, keyIn, keyJson } from './key.ts'
 import { type ListOptions, pagesOf } from './list.ts'
-import { type Lifetime, transact, wholeMs } from './operations.ts'
+import { type Lifetime, sendSteps, transact, wholeMs } from './operations.ts'
 import { Transaction } from './transaction.ts'
 import { type Watch, watch } from './watch.ts'
 
@@ -57,12 +57,12 @@ const UPDATE_TRIES = 100
 
 export function keyClient(link: Link, subscriptions: Subscriptions): KeyClient {
   return {
-    get: async <T>(key: Key, options?: ReadOptions) => plainValue(await entryAt<T>(link, key, options)),
+    get: (key, options) => valueAt(link, key, options),
     entry: (key, options) => entryAt(link, key, options),
     set: async (key, value, options) =>
-      (await transact(link, { then: [{ ...options, set: key, value }] }, options)).revision,
+      (await sendSteps(link, { then: [{ ...options, set: key, value }] }, options, true)).revision,
     delete: async (key, options) =>
-      (await transact(link, { then: [{ delete: key }] }, options)).results[0]?.found === true,
+      (await sendSteps(link, { then: [{ delete: key }] }, options, true)).results[0]?.found === true,
     update: (key, change, options = {}) => update(link, key, change, options),
     expire: async (key, ttlMs, options) =>
       (await command(link, ttlMs === null ? ['PERSIST', key] : ['PEXPIRE', key, wholeMs(ttlMs)], options)) ===
@@ -83,9 +83,15 @@ async function entryAt<T>(link: Link, key: Key, options?: ReadOptions): Promise<
   return (await transact<T>(link, { then: [{ get: key }] }, options)).results[0]?.entry
 }
 
-function plainValue<T>(entry: Entry<T> | undefined): T | undefined {
-  if (entry?.members === undefined) return entry?.value
-  throw new KvorumError('WRONG_TYPE', `The key holds a ${entry.type}: read it with command()`)
+async function valueAt<T>(link: Link, key: Key, options?: ReadOptions): Promise<T | undefined> {
+  const item = (await sendSteps(link, { then: [{ get: key }] }, options, true)).results[0]?.item
+  refuseCollection(item)
+  return item ? (decodeValue(keyIn(keyJson(key)), item, link.settings) as T) : undefined
+}
+
+function refuseCollection(item: Pick<Entry<unknown>, 'type' | 'members'> | null | undefined): void {
+  if (item?.members !== undefined)
+    throw new KvorumError('WRONG_TYPE', `The key holds a ${item.type}: read it with command()`)
 }
 
 async function update<T>(
@@ -97,7 +103,8 @@ async function update<T>(
   const keepTtl = options.ttlMs === undefined && options.lease === undefined
   for (let tries = 0; tries < UPDATE_TRIES; tries++) {
     const entry = await entryAt<T>(link, key, options)
-    const value = await change(plainValue(entry))
+    refuseCollection(entry)
+    const value = await change(entry?.value)
     const conditions = [{ key, revision: entry?.revision ?? 0 }]
     const then = [{ keepTtl, ...options, set: key, value }]
     if ((await transact(link, { conditions, then }, options)).succeeded) return value

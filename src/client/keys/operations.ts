@@ -46,27 +46,43 @@ export interface Steps {
   readonly otherwise?: readonly Operation[]
 }
 
-interface ReplyJson {
+export interface TransactionJson {
   readonly succeeded: boolean
   readonly revision: number
   readonly results: readonly (KeyJson & { readonly found: boolean; readonly item?: ItemJson | null })[]
 }
 
-/** Sends keys in the body: a URL has no room for long ones, and treats `.` and `..` as path segments. */
-export async function transact<T>(
+/**
+ * Sends keys in the body: a URL has no room for long ones, and treats `.` and `..` as path segments. With `isMinimal`,
+ * an item may have only its value, type and number of members.
+ */
+export function sendSteps(
   link: Link,
   { conditions = [], then = [], otherwise = [] }: Steps,
   options: ReadOptions = {},
-): Promise<TransactionResult<T>> {
-  const isRead = [...then, ...otherwise].every((operation) => 'get' in operation)
-  const query = queryOf({ db: link.settings.database, consistency: options.consistency })
+  isMinimal = false,
+): Promise<TransactionJson> {
+  const { settings } = link
+  const isRead = then.every(isGet) && otherwise.every(isGet)
+  const query = queryOf({ db: settings.database, consistency: options.consistency })
   const body = JSON.stringify({
-    compare: conditions.map((condition) => conditionJson(condition, link.settings)),
-    then: then.map((operation) => operationJson(operation, link.settings)),
-    else: otherwise.map((operation) => operationJson(operation, link.settings)),
+    compare: conditions.length > 0 ? conditions.map((one) => conditionJson(one, settings)) : undefined,
+    then: then.map((one) => operationJson(one, settings)),
+    else: otherwise.length > 0 ? otherwise.map((one) => operationJson(one, settings)) : undefined,
   })
-  const request = { path: `/v1/txn?${query}`, body, kind: isRead ? 'read' : 'once' } as const
-  const { succeeded, revision, results } = await link.ask<ReplyJson>(request, options)
+  return link.ask({ path: `/v1/txn?${query}`, body, kind: isRead ? 'read' : 'once', isMinimal }, options)
+}
+
+function isGet(operation: Operation): boolean {
+  return 'get' in operation
+}
+
+export async function transact<T>(
+  link: Link,
+  steps: Steps,
+  options?: ReadOptions,
+): Promise<TransactionResult<T>> {
+  const { succeeded, revision, results } = await sendSteps(link, steps, options)
   return {
     succeeded,
     revision,

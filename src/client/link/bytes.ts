@@ -36,10 +36,10 @@ export type QueryValue = string | number | boolean | Uint8Array | undefined
 
 /** Builds a query string such as 'a=1&b=x', omitting undefined values. */
 export function queryOf(values: Readonly<Record<string, QueryValue>>): string {
-  return Object.entries(values)
-    .flatMap(([name, value]) => {
-      if (value === undefined) return []
-      return `${name}=${value instanceof Uint8Array ? toHex(value, '%') : encodeURIComponent(value)}`
-    })
-    .join('&')
+  let query = ''
+  for (const [name, value] of Object.entries(values)) {
+    if (value === undefined) continue
+    query += `${query && '&'}${name}=${value instanceof Uint8Array ? toHex(value, '%') : encodeURIComponent(value)}`
+  }
+  return query
 }

@@ -18,6 +18,8 @@ export interface RawRequest {
   readonly path: string
   /** JSON, without line breaks. */
   readonly body?: string
+  /** The node may omit metadata from the response. */
+  readonly isMinimal?: boolean
   /** It must not wait for other calls. */
   readonly isUrgent?: boolean
 }
@@ -65,7 +67,7 @@ export class Transport {
   ): Promise<Exclude<CallResult, 'http'>> {
     const { path, body = '', method = body === '' ? 'GET' : 'POST', isUrgent = false } = request
     const { authorization, idempotencyKey = '-' } = credentials
-    const text = `${method} ${path} ${idempotencyKey} ${body}`
+    const text = `${method} ${path} ${idempotencyKey} ${request.isMinimal ? 'return=minimal' : '-'} ${body}`
     const fits = authorization.length + text.length <= MESSAGE_CHARACTERS && !authorization.includes('\n')
     const connection = fits ? this.#connections.at(address) : undefined
     const result = connection ? await connection.call({ authorization, text, isUrgent }, scope) : 'http'

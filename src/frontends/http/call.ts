@@ -123,10 +123,13 @@ export class HttpCall<Reply extends CallReply = FastifyReply> {
   options({ consistency, minRevision = 0 }: ReadConsistency): ExecuteOptions {
     const { frontend, sessions } = this.#calls
     const session = this.#session ?? sessions.of(this.request.raw.socket)
-    return {
-      ...frontend.gate.executeOptions(session, this.principal, frontend.clock.monotonicMs(), consistency),
-      minRevision,
-    }
+    const options = frontend.gate.executeOptions(
+      session,
+      this.principal,
+      frontend.clock.monotonicMs(),
+      consistency,
+    )
+    return minRevision === 0 ? options : { ...options, minRevision }
   }
 
   /**

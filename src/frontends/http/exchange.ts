@@ -28,5 +28,5 @@ export interface CallReply {
   code(status: number): CallReply
   type(contentType: string): CallReply
   header(name: string, value: unknown): CallReply
-  send(payload?: Buffer | Readable): unknown
+  send(payload?: string | Buffer | Readable): unknown
 }

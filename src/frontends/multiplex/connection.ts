@@ -5,7 +5,6 @@
  * Its memory is bounded (R20). It is not read while calls wait to start, and they wait while too many are unanswered or
  * the client does not read. When the node's budgets are full it runs one call at a time, like an HTTP connection.
  */
-import type { IncomingHttpHeaders } from 'node:http'
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
 import type { Session } from '../../api/execute.ts'
@@ -24,14 +23,12 @@ import type { Identity } from '../security/identity.ts'
 import { LineOutput } from './output.ts'
 import { MultiplexedReply } from './reply.ts'
 
-/** The id, and for a call its method, URL and idempotency key. The body follows. */
-const LINE = /^([1-9]\d{0,15}) (?:CANCEL$|([A-Z]{3,6}) (\/[!-~]*) ([!-~]+) )/
+/** The id, and for a call its method, URL and two headers. The body follows. */
+const LINE = /^([1-9]\d{0,15}) (?:CANCEL$|([A-Z]{3,6}) (\/[!-~]*) ([!-~]+) ([!-~]+) )/
 /** A connection that makes no progress for one to two of these periods is closed. */
 const IDLE_MS = 75_000
 /** How long calls are started in the socket's own callback. The scheduler runs the rest. */
 const DIRECT_MS = 2
-const JSON_TYPE = 'application/json'
-const JSON_HEADERS: IncomingHttpHeaders = { 'content-type': JSON_TYPE }
 const NOTHING = (): void => {}
 
 /** What all multiplexed connections of a node share with its HTTP requests. */
@@ -174,7 +171,7 @@ export class MultiplexedConnection implements Task {
   }
 
   #handle(message: Message, authFailure: RequestRejection | null, identity: Identity, line: string): void {
-    const [head, id = '', method, url = '', key] = LINE.exec(line) ?? []
+    const [head, id = '', method, url = '', key, prefer] = LINE.exec(line) ?? []
     if (head === undefined) return this.#close(1008, 'Malformed line')
     const running = this.#running.get(id)
     if (method === undefined) return running && this.#cancel(running)
@@ -189,7 +186,11 @@ export class MultiplexedConnection implements Task {
     const request = {
       method,
       originalUrl: url,
-      headers: key === '-' ? JSON_HEADERS : { 'content-type': JSON_TYPE, 'idempotency-key': key },
+      headers: {
+        'content-type': 'application/json',
+        'idempotency-key': key === '-' ? undefined : key,
+        prefer,
+      },
       params,
       body: line.slice(head.length),
       identity,

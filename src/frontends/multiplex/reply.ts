@@ -43,10 +43,10 @@ export class MultiplexedReply implements CallReply, PendingResponse {
   }
 
   /** Each chunk of a stream must end with a whole character. */
-  send(payload?: Buffer | Readable): void {
+  send(payload: string | Buffer | Readable = ''): void {
     if (this.sent) return
     this.sent = true
-    if (payload === undefined || Buffer.isBuffer(payload)) return this.#end(payload?.toString() ?? '')
+    if (typeof payload === 'string' || Buffer.isBuffer(payload)) return this.#end(payload.toString())
     this.#stream = payload
     payload.on('data', (chunk: Buffer) => {
       this.#output.write(`${this.#id} + ${chunk}\n`)

@@ -96,7 +96,7 @@ export function* coalesce(parts: Iterable<string | Buffer>, tail = ''): Generato
 function* partsOf(value: unknown): Generator<string> {
   if (value instanceof LongText) return yield* value.chunks()
   if (value instanceof JsonList) return yield* listParts(value.elements)
-  if (!holdsMore(value)) return yield JSON.stringify(value)
+  if (!isLazy(value)) return yield JSON.stringify(value)
   if (Array.isArray(value)) return yield* listParts(value)
   let before = '{'
   for (const [name, member] of Object.entries(value as object)) {
@@ -123,11 +123,11 @@ function* elementParts(before: string, elements: Iterable<unknown>): Generator<s
 }
 
 /** Whether the value contains anything lazy. */
-function holdsMore(value: unknown): boolean {
+export function isLazy(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false
   if (value instanceof LongText || value instanceof JsonList) return true
   for (const member of Object.values(value)) {
-    if (holdsMore(member)) return true
+    if (isLazy(member)) return true
   }
   return false
 }

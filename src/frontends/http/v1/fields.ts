@@ -20,46 +20,46 @@ export function shown(value: unknown): string {
 
 export class JsonFields {
   readonly #path: string
-  readonly #members: ReadonlyMap<string, unknown>
+  readonly #members: Readonly<Record<string, unknown>>
 
   /** `path` names the object in messages, e.g. 'ops[3]'. */
   constructor(path: string, value: unknown, known: readonly string[]) {
     if (!isJsonObject(value)) throw badRequest(path, shown(value), 'an object')
     this.#path = path
-    this.#members = new Map(Object.entries(value))
-    for (const name of this.#members.keys()) {
+    this.#members = value
+    for (const name in value) {
       if (!known.includes(name))
         throw badRequest(`a field name in ${path}`, name, `one of ${known.join(', ')}`)
     }
   }
 
   has(name: string): boolean {
-    return this.#members.has(name)
+    return Object.hasOwn(this.#members, name)
   }
 
   /** Returns null if the member is absent or null. */
   text(name: string): string | null {
-    const value = this.#members.get(name) ?? null
+    const value = this.#members[name] ?? null
     if (value === null || typeof value === 'string') return value
     throw badRequest(this.#name(name), shown(value), 'a string')
   }
 
   choice<Choice extends string>(name: string, choices: readonly Choice[]): Choice {
-    const value = this.#members.get(name)
+    const value = this.#members[name]
     const found = choices.find((choice) => choice === value)
     if (found === undefined) throw badRequest(this.#name(name), shown(value), `one of ${choices.join(', ')}`)
     return found
   }
 
   flag(name: string): boolean {
-    const value = this.#members.get(name) ?? false
+    const value = this.#members[name] ?? false
     if (typeof value !== 'boolean') throw badRequest(this.#name(name), shown(value), 'true or false')
     return value
   }
 
   /** A non-negative integer. */
   revision(name: string): number {
-    const given = this.#members.get(name)
+    const given = this.#members[name]
     const value = exactNumber(given) ?? Number.NaN
     if (Number.isSafeInteger(value) && value >= 0) return value
     throw badRequest(this.#name(name), shown(given), 'a revision')
@@ -67,7 +67,7 @@ export class JsonFields {
 
   /** The elements of an array, at most `most`. An absent or null member counts as empty. */
   list(name: string, most: number): readonly unknown[] {
-    const value = this.#members.get(name) ?? []
+    const value = this.#members[name] ?? []
     if (!Array.isArray(value)) throw badRequest(this.#name(name), shown(value), 'an array')
     if (value.length > most) {
       throw new ProblemError(
@@ -100,7 +100,7 @@ export class JsonFields {
 
   /** A TTL in seconds or as text such as '90s'. Returns milliseconds, or null if it is absent. */
   duration(name: string): number | null {
-    const value = this.#members.get(name) ?? null
+    const value = this.#members[name] ?? null
     if (value === null) return null
     const seconds = exactNumber(value)
     const text = seconds === null ? shown(value) : `${Math.round(seconds * 1_000)}ms`

@@ -3,7 +3,7 @@ import type { OutgoingHttpHeaders } from 'node:http'
 import type { ErrorCode } from '../../../protocol/errors.ts'
 import type { ApiCall, HttpCall } from '../call.ts'
 import { logFailure, ProblemError, sendProblem } from '../problem.ts'
-import { jsonChunks } from '../responses/json-chunks.ts'
+import { isLazy, jsonChunks } from '../responses/json-chunks.ts'
 import { sendChunks } from '../responses/send-chunks.ts'
 
 /** Sets the headers that name this node, the leader that it knows, and the term. */
@@ -18,7 +18,8 @@ export function setNodeHeaders({ frontend, reply }: ApiCall): void {
 export function sendJson(call: ApiCall, body: unknown): void {
   setNodeHeaders(call)
   call.reply.code(200).type('application/json; charset=utf-8')
-  sendChunks(call.frontend.responseBudget, call.reply, jsonChunks(body))
+  if (isLazy(body)) sendChunks(call.frontend.responseBudget, call.reply, jsonChunks(body))
+  else call.reply.send(JSON.stringify(body))
 }
 
 export function sendEmpty(call: ApiCall, status: number): void {
