@@ -39,7 +39,7 @@ export class EmbeddedCluster {
       this.#layout.starts.map((_, index) => this.#listening(this.#launch(index))),
     )
     this.#isPartial = reports.length === 1 && reports.some(({ hasCluster }) => hasCluster)
-    if (!this.#isPartial) await this.#ready(this.#children)
+    if (!this.#isPartial) await this.#ready(this.#children, this.#children[0])
     return reports
   }
 
@@ -122,11 +122,13 @@ export class EmbeddedCluster {
     throw this.#timeout('The node has not opened its ports')
   }
 
-  async #ready(children: readonly NodeChild[]): Promise<void> {
+  /** A `candidate` campaigns as soon as it reaches a majority. */
+  async #ready(children: readonly NodeChild[], candidate?: NodeChild): Promise<void> {
     let reasons: string[] = []
     const isReady = await eventually(this.#options.timeoutMs, async () => {
       for (const { exit } of children) if (exit !== null) throw this.#failure(exit)
       const statuses = await Promise.all(children.map((child) => child.status()))
+      if (statuses[0]?.quorum && statuses[0].leader === '') candidate?.send({ kind: 'campaign' })
       reasons = statuses.flatMap((status) => {
         if (status === null) return ['a node does not respond']
         return status.ready ? [] : [`${status.name}: ${status.reasons.join(', ')}`]

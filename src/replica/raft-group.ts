@@ -237,6 +237,12 @@ export class RaftGroup implements Group {
     return must(this.#supervisor, 'started group')
   }
 
+  /** Campaigns at once if there is no leader, instead of after the election timeout. PreVote makes that harmless. */
+  campaign(): void {
+    this.replica?.core.campaignSoon(1)
+    this.#supervisor?.wake()
+  }
+
   /** R17: transfers leadership if another node can take it within `waitMs`, and never campaigns again. */
   leave(waitMs: number, done: () => void): void {
     if (this.#supervisor === null) done()

@@ -47,9 +47,10 @@ function onHostGone(): void {
 function onRequest(request: HostRequest): void {
   if (request.kind === 'start') start(request)
   else if (request.kind === 'stop') running?.shutDown('the host application stopped the node', false)
+  else if (request.kind === 'campaign') node?.group.campaign()
   else if (node !== null) {
-    const { name, ready, reasons, term, leader } = node.status()
-    report({ kind: 'status', name, ready, reasons, term, leader })
+    const { name, ready, reasons, quorum, term, leader } = node.status()
+    report({ kind: 'status', name, ready, reasons, quorum, term, leader })
   }
 }
 

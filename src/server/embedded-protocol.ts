@@ -15,7 +15,8 @@ export interface StartRequest {
   readonly isWholeCluster: boolean
 }
 
-export type HostRequest = StartRequest | { readonly kind: 'status' | 'stop' }
+/** `campaign` spares a cluster that has just started its first election timeout. */
+export type HostRequest = StartRequest | { readonly kind: 'status' | 'stop' | 'campaign' }
 
 /** What the host needs to connect. Paths are absolute, or ''. */
 export interface ListeningReport {
@@ -42,6 +43,8 @@ export interface ReadinessReport {
   readonly name: string
   readonly ready: boolean
   readonly reasons: readonly string[]
+  /** A majority is reachable. */
+  readonly quorum: boolean
   readonly term: number
   /** '' while none is known. */
   readonly leader: string

@@ -140,6 +140,7 @@ class NodeProcess {
       fileJobs: new RealJobs(fileJobCatalogModule),
       passwordWork: realPasswordWork(),
     }
+    seams.disk.prepare()
     const backupPlan = backupPlans(() => live.config, seams)
     openNode(
       {

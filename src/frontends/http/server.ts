@@ -176,6 +176,7 @@ export class HttpFrontend {
       exposeHeadRoutes: true,
       forceCloseConnections: false,
       rewriteUrl: (request) => routedUrl(request.url ?? '/'),
+      schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
       routerOptions: { maxParamLength: HEADER_BYTES },
       // Set through fastify, whose default handler would respond as well.
       clientErrorHandler: (error, socket) => this.#broken(error, socket),
@@ -341,6 +342,11 @@ export class HttpFrontend {
     logFailure(this.#frontend, error)
     return sendProblem(reply, 'INTERNAL')
   }
+}
+
+/** Replaces fastify's schema compilers, which are slow to load. Routes validate their own input. */
+function noSchemas(): never {
+  throw new Error('A route must not have a fastify schema')
 }
 
 function codeOfStatus(status: number): ErrorCode {

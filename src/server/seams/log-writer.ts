@@ -1,6 +1,6 @@
 /**
  * The main thread's side of the log-writer thread: write + fdatasync, in order, one at a time. Each Disk has one
- * thread, started by its first write. It is woken by Atomics.notify and responds with a posted message;
+ * thread, started by prepare() or a write. It is woken by Atomics.notify and responds with a posted message;
  * Atomics.waitAsync measured no faster. Syncing on the event loop makes a single client up to 1.5 times as fast if a
  * sync takes no time, but not if it takes 0.3 ms, and the loop would hang with the disk (R4).
  */
@@ -45,6 +45,12 @@ export class LogWriter {
   #closed = false
   /** Why the thread died. Its last write may be half done, so nothing is retried (R6). */
   #death: Error | null = null
+
+  /** Starts the thread now, so that the first write need not wait for it. */
+  prepare(): void {
+    this.#worker ??= this.#start()
+    if (this.#queue.length === 0) this.#worker.unref()
+  }
 
   /** The chunks must not change until `done`. */
   write(fd: number, offset: number, chunks: readonly Buffer[], done: Callback): void {

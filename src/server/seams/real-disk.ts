@@ -118,6 +118,11 @@ export class RealDisk implements Disk {
     toCallback(lockDirectory(folder), done)
   }
 
+  /** Starts the log's thread, which then loads while the caller opens its files. */
+  prepare(): void {
+    this.#logWriter.prepare()
+  }
+
   /** Stops the disk's threads. No log write may be in flight. */
   close(): void {
     this.#logWriter.close()

@@ -66,7 +66,9 @@ const upperLetters = lettersOf(TO_UPPER, 'a', -32)
 /** The ASCII letters start at `first`. */
 function lettersOf(runs: string, first: string, distance: number): CaseMapping {
   const mapping = mappingOf(runs)
-  const units = Uint16Array.from({ length: 0x10000 }, (_none, unit) => mapping.get(unit) ?? unit)
+  const units = new Uint16Array(0x10000)
+  for (let unit = 0; unit < units.length; unit++) units[unit] = unit
+  for (const [point, other] of mapping) if (point <= 0xffff) units[point] = other
   const from = first.charCodeAt(0)
   for (let unit = from; unit < from + 26; unit++) units[unit] = unit + distance
   return { units, pairs: new Map([...mapping].filter(([point]) => point > 0xffff)) }
