@@ -9,6 +9,7 @@
  *   npm run bench -- --waiting          1 000 workers blocked on an empty queue (blocking-bench.ts)
  *   npm run bench -- --http             the HTTP API, compared with etcd (http-bench.ts)
  *   npm run bench -- --client           the package's client, including failover (client-bench.ts)
+ *   npm run bench -- --embedded         the start of an embedded server (embedded-bench.ts)
  *   npm run bench -- --sql              SQL, compared with PostgreSQL (sql-bench.ts)
  *   npm run bench -- --live             live queries (live-bench.ts)
  *   npm run bench -- --backup           writes during backups (backup-bench.ts)
@@ -27,6 +28,7 @@ import { cachesBench } from './bench/caches-bench.ts'
 import { clientBench } from './bench/client-bench.ts'
 import { collectionsBench } from './bench/collections-bench.ts'
 import { commandsBench } from './bench/commands-bench.ts'
+import { embeddedBench } from './bench/embedded-bench.ts'
 import { growthBench } from './bench/growth-bench.ts'
 import { httpBench } from './bench/http-bench.ts'
 import { interleavedBench } from './bench/interleaved-bench.ts'
@@ -52,6 +54,7 @@ const { values } = parseArgs({
     waiting: { type: 'boolean', default: false },
     http: { type: 'boolean', default: false },
     client: { type: 'boolean', default: false },
+    embedded: { type: 'boolean', default: false },
     sql: { type: 'boolean', default: false },
     live: { type: 'boolean', default: false },
     backup: { type: 'boolean', default: false },
@@ -84,6 +87,7 @@ function bench(): Promise<readonly object[]> {
   if (waiting) return blockingBench(1_000, 15_000 * share, print)
   if (http) return httpBench(rounds, 15_000 * share, print)
   if (values.client) return clientBench(1_000 * share, print)
+  if (values.embedded) return embeddedBench(quick ? 1 : rounds, print)
   if (sql) return sqlBench({ rounds, statements: 12_800 * share, rows: MILLION * share }, print)
   if (live) return liveBench(2_000 * share, print)
   if (backup) return backupBench(500_000 * share, 200_000 * share, print)

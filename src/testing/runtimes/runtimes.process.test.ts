@@ -1,7 +1,6 @@
 /** Tests of the client in Node.js, Deno, Bun and Chromium at once, while each node in turn is killed or frozen. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { existsSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -14,14 +13,10 @@ import { NO_REFUSALS, type TestCluster, withCluster } from '../processes/cluster
 import { lacksExecutables } from '../processes/executables.ts'
 import { until } from '../processes/wait.ts'
 import { bundled } from './bundled.ts'
+import { BUN, DENO, lacksRuntimes, RUNTIME_VARIABLES } from './installed.ts'
 import type { JourneyPlan } from './journey.ts'
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
-const INSTALLED = here('../../../.tmp/runtimes/node_modules')
-const isArm = process.arch === 'arm64'
-const LIBRARY = process.platform === 'linux' ? '-glibc' : ''
-const DENO = `${INSTALLED}/@deno/${process.platform}-${process.arch}${LIBRARY}/deno`
-const BUN = `${INSTALLED}/@oven/bun-${process.platform}-${isArm ? 'aarch64' : 'x64'}/bin/bun`
 const PROGRAMS: Readonly<Record<string, readonly string[]>> = {
   node: [process.execPath],
   deno: [DENO, 'run', '--no-config', '--no-remote', '--allow-net=127.0.0.1'],
@@ -30,8 +25,6 @@ const PROGRAMS: Readonly<Record<string, readonly string[]>> = {
 const NAMES = [...Object.keys(PROGRAMS), 'chromium']
 const PASSWORD = 'pässword: of tests'
 const SIZES = { 'kvorum/keys': 10_000, kvorum: 12_000 }
-
-const lacksRuntimes = [DENO, BUN].every(existsSync) || process.env.CI ? null : 'deno, bun: not installed'
 
 for (const [entry, most] of Object.entries(SIZES)) {
   test(`a page that imports ${entry} gets less than ${most} bytes of it, and nothing of Node.js`, async (t) => {
@@ -107,9 +100,8 @@ async function injectFaults(cluster: TestCluster, client: Client, signal: AbortS
 
 async function inProgram(plan: JourneyPlan, signal: AbortSignal): Promise<number> {
   const [program = '', ...flags] = PROGRAMS[plan.name] ?? []
-  const env = { DENO_NO_UPDATE_CHECK: '1', DENO_DIR: `${INSTALLED}/.cache`, DO_NOT_TRACK: '1', NO_COLOR: '1' }
   const args = [...flags, here('./journey-main.js'), JSON.stringify(plan)]
-  const { stdout, stderr } = await promisify(execFile)(program, args, { env, signal })
+  const { stdout, stderr } = await promisify(execFile)(program, args, { env: RUNTIME_VARIABLES, signal })
   assert.equal(stderr, '')
   return Number(/^rounds (\d+)$/m.exec(stdout)?.[1])
 }
