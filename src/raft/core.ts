@@ -21,7 +21,13 @@ import * as leader from './leader.ts'
 import { changeConf } from './membership.ts'
 import type { Message } from './messages.ts'
 import { ReadyBuilder } from './ready.ts'
-import { broadcastCommitIndex, broadcastHeartbeats, commitIsBehind, sendDueAppends } from './replication.ts'
+import {
+  broadcastCommitIndex,
+  broadcastHeartbeats,
+  commitIsBehind,
+  commitIsUneven,
+  sendDueAppends,
+} from './replication.ts'
 import { type CoreOptions, CoreState } from './state.ts'
 import { type CoreStatus, coreStatus } from './status.ts'
 import { becomeFollower, campaignShortly } from './transitions.ts'
@@ -97,6 +103,11 @@ export class RaftCore {
   /** A follower lacks the newest commit index. Call broadcastCommit() if nothing else is sent within 1 ms. */
   get commitBroadcastDue(): boolean {
     return this.#state.isLeader && commitIsBehind(this.#state)
+  }
+
+  /** Only some followers were told to apply an entry that this leader has yet to apply. See broadcastCommit(). */
+  get commitIsUneven(): boolean {
+    return this.#state.isLeader && commitIsUneven(this.#state)
   }
 
   get heartbeatsWithheld(): boolean {

@@ -137,6 +137,16 @@ export function commitIsBehind(state: CoreState): boolean {
   return false
 }
 
+/** Whether one follower was sent the commit of an entry that is not applied here, and another could be but was not. */
+export function commitIsUneven(state: CoreState): boolean {
+  const { others } = state.tracker
+  let highest = 0
+  for (const progress of others) highest = Math.max(highest, progress.sentCommit)
+  if (highest <= state.log.appliedIndex) return false
+  for (const progress of others) if (progress.sentCommit < highest && owesCommit(state, progress)) return true
+  return false
+}
+
 function owesCommit(state: CoreState, progress: Progress): boolean {
   if (progress.state !== 'replicate') return false
   return progress.sentCommit < Math.min(state.log.commitIndex, progress.next - 1)

@@ -45,6 +45,11 @@ export class GroupCommit {
   #before = 0
   #hasSent = false
 
+  /** The number of commands that were sent and are not applied here yet. */
+  get inFlight(): number {
+    return this.#inFlight
+  }
+
   /** An event-loop iteration begins, so the replies of the previous one have been sent. */
   onIteration(nowMs: number): void {
     if (this.#isAnswering) this.#answeredMs = nowMs

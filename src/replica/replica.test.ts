@@ -3,10 +3,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
 import { command } from '../testing/node-sim/commands.ts'
+import type { Machine } from '../testing/node-sim/machine.ts'
 import { optionsOf, SmallCluster } from '../testing/node-sim/small-cluster.ts'
 import { intercept } from '../testing/patch.ts'
 import { SimConnection } from '../testing/sim/connection.ts'
 import { Applier } from './applier.ts'
+import { Wire } from './wire.ts'
 
 const WRITES = 200
 
@@ -50,4 +52,40 @@ test('R1: what a turn brings for others and for the log is on its way before any
   assert.ok(early > 0)
   assert.ok(sent > 0)
   assert.deepEqual([late, unsent], [0, 0])
+})
+
+test('R15: the first slow command, sent through a follower, does not make the other follower refuse', (t) => {
+  const cluster = new SmallCluster()
+  const { leader, follower } = cluster
+  const bystander = must(
+    cluster.machines.find((machine) => machine !== leader && machine !== follower),
+    'second follower',
+  )
+  assert.equal(cluster.run(follower, ['incr', 'n']), ':1\r\n')
+  cluster.pass(100)
+  // The next command blocks each node for 3 s when that node applies it.
+  const blocked = new Set<Machine>()
+  const undo = intercept(Applier.prototype, 'advance', ({ self, original }, index) => {
+    const before = self.commandsApplied
+    original(index)
+    const host = cluster.machines.find((machine) => machine.node?.group.replica?.applier === self)
+    if (host === undefined || self.commandsApplied === before || blocked.has(host)) return
+    blocked.add(host)
+    host.sim.process.pause()
+    cluster.world.schedule(3_000, 'slow command ends', () => host.sim.process.resume())
+  })
+  t.after(undo)
+  // A pause takes effect after the current event, so what the rest of the drain sends must be held back too.
+  t.after(
+    intercept(Wire.prototype, 'message', ({ original }, message) => {
+      const host = [...blocked].find(({ node }) => node?.group.replica?.core.peerId === message.from)
+      if (host?.sim.process.paused !== true) return original(message)
+      host.sim.process.schedule(0, 'send', () => original(message))
+      return true
+    }),
+  )
+  assert.equal(cluster.run(follower, ['incr', 'n']), ':2\r\n')
+  cluster.pass(1_500)
+  assert.equal(cluster.run(bystander, ['incr', 'n'], { deadlineMs: Number.POSITIVE_INFINITY }), ':3\r\n')
+  assert.equal(blocked.size, 3)
 })

@@ -179,12 +179,13 @@ export class Replica {
     this.#wait(this.clients.flush(nowMs), nowMs)
     this.#wait(this.leaderSide.cut(nowMs), nowMs)
     this.#pump(nowMs)
-    this.leaderSide.commitNotifier.notifyWaiting()
     this.leaderSide.commitNotifier.beforeApplying(!this.leading, nowMs)
     this.#options.transport.flush()
     this.#options.log.flush()
     this.applier.advance(this.#applyTo)
+    this.leaderSide.commitNotifier.notifyWaiting()
     this.leaderSide.commitNotifier.notifyIfDue()
+    this.#options.transport.flush()
     // An applied configuration change may have ended this node's leadership.
     this.#noteRole()
   }

@@ -13,16 +13,17 @@ function fixture() {
   script.elect(1)
   const writers: PeerId[] = []
   const sent: string[] = []
+  const proposer = { takeRemote: () => writers.splice(0), commandsInFlight: 1 }
   const news: CommitNotifier = new CommitNotifier({
     clock,
     core: script.core(1),
-    proposer: { takeRemote: () => writers.splice(0) },
+    proposer,
     pump: () => {
       for (const { kind, to } of script.ready(1).sent) sent.push(`${kind} ${to}`)
     },
     schedule: () => turn(news),
   })
-  return { clock, script, writers, sent, news }
+  return { clock, script, writers, sent, news, proposer }
 }
 
 function turn(news: CommitNotifier): void {
@@ -42,6 +43,12 @@ function commit(script: ScriptedCluster, ...followers: number[]): void {
     script.ready(id)
   }
   script.deliver(({ to }) => to === 1)
+}
+
+/** The leader applies what is committed. */
+function apply(script: ScriptedCluster): void {
+  script.ready(1)
+  script.apply(1)
 }
 
 test('R1: news that nobody waits for goes alone after 1 ms, once', () => {
@@ -75,12 +82,14 @@ test('R1: where commits follow each other, news waits 4 ms for an append', () =>
 test('R1: nodes whose clients wait for the news get it at once, the others when nothing follows', () => {
   const { clock, script, writers, sent, news } = fixture()
   commit(script, 2, 3)
+  apply(script)
   writers.push(2)
   turn(news)
   assert.deepEqual(sent, ['heartbeat 2'])
   clock.pass(1)
   assert.deepEqual(sent.splice(0), ['heartbeat 2', 'heartbeat 3'])
   commit(script, 2, 3)
+  apply(script)
   news.notifySoon(3)
   turn(news)
   assert.deepEqual(sent, ['heartbeat 3'])
@@ -109,4 +118,35 @@ test('R1: an append that one node gets does not stand for the news to another', 
   writers.push(2)
   turn(news)
   assert.deepEqual(sent, ['appendEntries 2'])
+})
+
+test('R15: a waiting node does not hear of a commit before the leader applies a few commands', () => {
+  const { script, writers, sent, news } = fixture()
+  commit(script, 2, 3)
+  writers.push(2)
+  news.beforeApplying(false, 0)
+  assert.deepEqual(sent, [])
+  apply(script)
+  turn(news)
+  assert.deepEqual(sent, ['heartbeat 2'])
+})
+
+test('R15: before the leader applies many commands, all followers hear of the commit if one is waiting', () => {
+  const { script, writers, sent, news, proposer } = fixture()
+  proposer.commandsInFlight = 9
+  commit(script, 2, 3)
+  news.beforeApplying(false, 0)
+  assert.deepEqual(sent, [])
+  writers.push(2)
+  news.beforeApplying(false, 0)
+  assert.deepEqual(sent, ['heartbeat 2', 'heartbeat 3'])
+})
+
+test('R15: a periodic heartbeat that announces a commit to only the faster follower is followed up', () => {
+  const { script, sent, news } = fixture()
+  commit(script, 2)
+  script.core(1).heartbeatNow()
+  script.ready(1)
+  news.beforeApplying(false, 0)
+  assert.deepEqual(sent, ['appendEntries 3'])
 })

@@ -2,6 +2,9 @@
  * Commit notifier (R1): decides when followers learn a new commit index. It normally goes with the next append. If this
  * iteration sent none, it goes alone to the nodes whose clients wait for it, and to the others after 1 ms without an
  * append (4 ms under a steady flow of commits). The Raft core tracks who has it.
+ *
+ * Invariant (R15): when the leader applies an entry, it has announced the commit to all followers or to none. Any entry
+ * may be slow. If it blocked the leader and only some followers, the rest would hear no majority and refuse commands.
  */
 import type { Clock, Timer } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -14,11 +17,13 @@ const DELAY_MS = 1
 const FLOW_MS = limits.entryDelayMs
 /** After a slow command, more of them are expected for this long. */
 const SLOW_PERIOD_MS = 60_000
+/** Up to this many commands are applied before the waiting nodes are notified, which saves notifying the others. */
+const FEW_COMMANDS = 8
 
 export interface CommitNotifierOptions {
   readonly clock: Clock
-  readonly core: Pick<RaftCore, 'commitIndex' | 'commitBroadcastDue' | 'broadcastCommit'>
-  readonly proposer: Pick<Proposer, 'takeRemote'>
+  readonly core: Pick<RaftCore, 'commitIndex' | 'commitBroadcastDue' | 'commitIsUneven' | 'broadcastCommit'>
+  readonly proposer: Pick<Proposer, 'takeRemote' | 'commandsInFlight'>
   /** Sends what broadcastCommit() made. */
   readonly pump: () => void
   /** Schedules another drain of the replica. */
@@ -41,13 +46,6 @@ export class CommitNotifier {
     this.#options = options
   }
 
-  /** Called after an iteration's appends, so that waiting nodes get the commit index together with them. */
-  notifyWaiting(): void {
-    const { proposer, core } = this.#options
-    for (const writer of proposer.takeRemote(core.commitIndex)) this.#waiting.push(writer)
-    if (this.#waiting.length > 0) this.#notify(this.#waiting.splice(0))
-  }
-
   /** A command has blocked this node. */
   expectSlowCommands(): void {
     this.#slowUntilMs = this.#options.clock.monotonicMs() + SLOW_PERIOD_MS
@@ -59,7 +57,17 @@ export class CommitNotifier {
    * would be blocked in turn. A new leader has to expect the entry that blocked its predecessor.
    */
   beforeApplying(isNewLeader: boolean, nowMs: number): void {
-    if ((isNewLeader || nowMs < this.#slowUntilMs) && this.#options.core.commitBroadcastDue) this.#notify()
+    const { core, proposer } = this.#options
+    if ((isNewLeader || nowMs < this.#slowUntilMs) && core.commitBroadcastDue) this.#notify()
+    else if (proposer.commandsInFlight > FEW_COMMANDS || core.commitIsUneven) this.notifyWaiting()
+  }
+
+  /** Notifies the nodes whose clients wait, and the other followers too unless this node has applied the entries. */
+  notifyWaiting(): void {
+    const { proposer, core } = this.#options
+    for (const writer of proposer.takeRemote(core.commitIndex)) this.#waiting.push(writer)
+    if (this.#waiting.length > 0) this.#notify(this.#waiting.splice(0))
+    if (core.commitIsUneven) this.#notify()
   }
 
   /** Called at the end of an iteration. Notifies the remaining followers if their delay is over. */

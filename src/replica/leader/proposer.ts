@@ -79,6 +79,11 @@ export class Proposer {
     return this.#bytes
   }
 
+  /** The number of commands that were proposed and are not applied here yet. */
+  get commandsInFlight(): number {
+    return this.#groupCommit.inFlight
+  }
+
   /**
    * A forward frame. Frames of one stream are taken in order without gaps, or the stream is refused from there on;
    * false for a frame that is refused.
