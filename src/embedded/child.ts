@@ -25,6 +25,10 @@ const LAST_EVENTS = ['start_failed', 'fatal_error', 'log_disk_hung']
 /** Variables that would put the host's debugger, loaders, watch mode or cluster module into the child. */
 const HOST_VARIABLES = /^(NODE_(?!EXTRA_CA_CERTS$|USE_SYSTEM_CA$)|KVORUM_|WATCH_REPORT_DEPENDENCIES$)/
 
+/** Removes the directory in its argument when its input ends. */
+const CLEANER =
+  "process.stdin.resume().on('close', () => fs.rmSync(process.argv[1], { recursive: true, force: true }))"
+
 export interface ChildOptions {
   readonly execPath: string
   readonly cwd: string
@@ -57,10 +61,14 @@ export class NodeChild {
   #reason = ''
   #stderr = ''
 
-  constructor({ execPath, cwd, temporary, onLog }: ChildOptions) {
-    const program = fileURLToPath(new URL('../program/embedded-main.js', import.meta.url))
+  /** A `cleaner` runs no node, and only removes the temporary directory. */
+  constructor(role: 'node' | 'cleaner', { execPath, cwd, temporary, onLog }: ChildOptions) {
+    const program =
+      role === 'cleaner'
+        ? ['-e', CLEANER]
+        : [fileURLToPath(new URL('../program/embedded-main.js', import.meta.url))]
     const inherited = Object.entries(process.env).filter(([name]) => !HOST_VARIABLES.test(name))
-    const child = spawn(execPath, temporary === null ? [program] : [program, temporary], {
+    const child = spawn(execPath, temporary === null ? program : [...program, temporary], {
       cwd,
       // spawn() would add the host's coverage directory if the variable were absent.
       env: { ...Object.fromEntries(inherited), NODE_V8_COVERAGE: '' },

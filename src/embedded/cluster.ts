@@ -46,7 +46,7 @@ export class EmbeddedCluster {
   /** Starts a node unless it is running. It can become ready only if a majority runs. */
   async start(index: number): Promise<void> {
     let child = this.#children[index] as NodeChild
-    if (child.isEnding) await child.end('stop')
+    if (child.isEnding && child.exit === null) await child.end('stop')
     this.#requireOpen()
     child = this.#children[index] as NodeChild
     if (child.exit !== null) child = this.#launch(index)
@@ -55,7 +55,9 @@ export class EmbeddedCluster {
   }
 
   async end(index: number, how: 'stop' | 'kill'): Promise<void> {
-    await this.#children[index]?.end(how)
+    const ended = this.#children[index]?.end(how)
+    this.#ensureCleanup()
+    await ended
   }
 
   /** Waits until every running node is ready. */
@@ -94,12 +96,14 @@ export class EmbeddedCluster {
     return this.#children.filter((child) => child.exit === null && !child.isEnding)
   }
 
-  #spawn(): NodeChild {
-    return new NodeChild({ ...this.#options, temporary: this.#layout.temporary })
+  #ensureCleanup(): void {
+    const { temporary } = this.#layout
+    if (this.#isClosed || temporary === null || this.#running.length > 0) return
+    this.#cleaner ??= new NodeChild('cleaner', { ...this.#options, temporary })
   }
 
   #launch(index: number): NodeChild {
-    const child = this.#spawn()
+    const child = new NodeChild('node', { ...this.#options, temporary: this.#layout.temporary })
     this.#children[index] = child
     child.send(this.#layout.starts[index] as StartRequest)
     let hasListened = false
@@ -107,9 +111,9 @@ export class EmbeddedCluster {
       hasListened = true
     })
     void child.exited.then((exit) => {
-      const isDown = !this.#isClosed && this.#children.every((other) => other.exit !== null)
-      if (isDown && hasListened && this.#layout.temporary !== null) this.#cleaner ??= this.#spawn()
-      if (hasListened && !child.isEnding) this.#options.onExit(index, exit)
+      if (!hasListened || child.isEnding) return
+      this.#ensureCleanup()
+      this.#options.onExit(index, exit)
     })
     return child
   }

@@ -58,7 +58,10 @@ const WAIT = "console.log('waiting'); setInterval(() => {}, 1_000)"
 const KILLED: Readonly<Record<string, string>> = {
   'a node starts': `open(); setTimeout(() => { ${WAIT} }, 100)`,
   'one of three members is down': `await (await open({ nodes: 3 })).members[1].kill(); ${WAIT}`,
-  'its only node is down': `await (await open()).members[0].stop(); ${WAIT}`,
+  'it kills its only node': `(await open()).members[0].kill(); ${WAIT}; process.kill(process.pid, 'SIGKILL')`,
+  'its only node has crashed': `const node = await open()
+    node.on('exit', () => console.log('waiting'))
+    process.kill(node.members[0].pid, 'SIGKILL'); setInterval(() => {}, 1_000)`,
 }
 for (const [state, script] of Object.entries(KILLED)) {
   test(`nothing is left of a host that is killed while ${state}`, async () => {

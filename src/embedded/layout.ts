@@ -51,16 +51,13 @@ export async function planLayout(options: OpenOptions): Promise<EmbeddedLayout> 
     return { starts: parts.map((part) => ({ ...common, ...part })), temporary, release }
   } catch (error) {
     await release()
-    throw error
+    throw new KvorumError('START_FAILED', `Cannot start: ${(error as Error).message}`, { cause: error })
   }
 }
 
-/** Port 0 counts as absent: a reserved port is free as well, and stays the same after a restart. */
 function textsOf(given: object): Texts {
-  const isGiven = ([name, value]: [string, unknown]): boolean =>
-    value !== undefined && !(PORTS.some((port) => port === name) && String(value) === '0')
   const texts = Object.entries(given)
-    .filter(isGiven)
+    .filter(([, value]) => value !== undefined)
     .map(([name, value]) => {
       const items: unknown[] = [value].flat()
       if (items.every((item) => ['string', 'number', 'boolean'].includes(typeof item)))
@@ -105,7 +102,7 @@ function firstBlockFor(directory: string | undefined): number {
 
 function portsOf(settings: Texts, { first }: PortBlock, index: number): Texts {
   const portOf = (given: string | undefined, offset: number): string => {
-    if (given === undefined) return String(first + offset)
+    if (given === undefined || given === '0') return String(first + offset)
     return /^\d+$/.test(given) ? String(Number(given) + index) : given
   }
   return Object.fromEntries(PORTS.map((name, offset) => [name, portOf(settings[name], offset)]))

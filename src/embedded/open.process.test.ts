@@ -106,6 +106,18 @@ test('members stop, crash and come back at their addresses, and only an unreques
   assert.deepEqual(exits, [`${frozen.name} SIGKILL The process was killed by SIGKILL`])
 })
 
+test('port 0 is free and stays the same, and the last of start() and stop() wins', async () => {
+  for (const options of [{ httpPort: 0 }, { addr: '127.0.0.1:0' }]) {
+    const node = await opened(options)
+    const [member] = node.members
+    await member.restart()
+    assert.equal((await fetch(`${node.urls.http}/readyz`)).status, 200)
+    await member.stop()
+    await Promise.all([assert.rejects(member.start(), { code: 'START_FAILED' }), member.kill()])
+    assert.equal(member.pid, null)
+  }
+})
+
 test('a node that cannot write its log (R6) gives the host an event with its reason, and can restart', async () => {
   const node = await opened()
   const [member] = node.members

@@ -1,7 +1,7 @@
 /**
  * Entry point of an embedded node: runs the node that a host application asks for (embedded-protocol.ts), and shuts it
  * down when the host is gone. The only argument is the host's temporary directory, if it has one, which this process
- * then removes. A process that is never asked to start a node does nothing but that.
+ * then removes.
  */
 import { readFileSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -24,6 +24,8 @@ const [temporary] = process.argv.slice(2)
 let running: RunningNode | null = null
 let node: Node | null = null
 let isWholeCluster = false
+/** Nobody can miss this node or its data once the host is gone, so it need not wait for its clients. */
+let isDisposable = false
 let isHostGone = false
 
 // A failed write means that the host is gone, which the end of the input reports as well.
@@ -41,6 +43,7 @@ createInterface({ input: process.stdin })
 
 function onHostGone(): void {
   isHostGone = true
+  if (isDisposable) process.exit(0)
   running?.shutDown('the host application closed the node or exited', isWholeCluster)
 }
 
@@ -62,6 +65,8 @@ function start(request: StartRequest): void {
   isWholeCluster = request.isWholeCluster
   const read = (): ResolvedConfig => configure(request)
   const { config, warnings } = orExit(read)
+  const isTemporary = temporary !== undefined && config.data.startsWith(temporary)
+  isDisposable = isTemporary && (isWholeCluster || config.cluster.length === 0)
   running = runNode({ ...config, logFormat: 'json' }, read, request.settings.config, {
     writeLog: (line) => {
       const isWanted = request.wantsLog || line.startsWith('{"level":"error"')
@@ -88,13 +93,21 @@ function orExit(read: () => ResolvedConfig): ResolvedConfig {
 /** The environment is no source, so that a test cannot join the cluster that its shell is set up for. */
 function configure({ settings, defaults }: StartRequest): ResolvedConfig {
   const own = examineConfig(sourcesOf(settings)).resolved
-  // The members of a listed cluster expect this node at the peer port of `kvorum start`.
-  const keepsPeerPort = own === null || own.config.cluster.length > 0 || !own.config.hasPeerPort
-  const applicable = Object.entries(defaults).filter(
-    ([name]) =>
-      own?.origins[name as NodeSettingName] === 'default' && !(name === 'peerPort' && keepsPeerPort),
-  )
+  const applicable = Object.entries(defaults).flatMap(([name, text]) => {
+    return own === null ? [] : defaultFor(own, name as NodeSettingName, text)
+  })
   return withStoredNodeId(resolveConfig(sourcesOf({ ...settings, ...Object.fromEntries(applicable) })))
+}
+
+/** Returns the setting that applies a default, if any. The host's ports also replace port 0, to survive a restart. */
+function defaultFor({ config, origins }: ResolvedConfig, name: NodeSettingName, text: string): string[][] {
+  const isZero = config[name] === 0
+  if (config.onePort && name === 'redisPort') return []
+  if (config.onePort && name === 'httpPort')
+    return isZero ? [['addr', config.addr.replace(/\d+$/, text)]] : []
+  // The members of a listed cluster expect this node at the peer port of `kvorum start`.
+  if (name === 'peerPort' && (config.cluster.length > 0 || !config.hasPeerPort)) return []
+  return isZero || origins[name] === 'default' ? [[name, text]] : []
 }
 
 function sourcesOf(settings: StartRequest['settings']): ConfigSources {

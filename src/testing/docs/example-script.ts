@@ -9,7 +9,7 @@ const SETTINGS = '--module nodenext --target es2023 --strict --skipLibCheck --ty
 export function exampleScript(text: string): string {
   const checked = text.replace(
     /^((?:await )?[\w.]+\(.*\)) +\/\/ (\{.*\}|'.*'|\d+)$/gm,
-    'deepEqual($1 as object, $2)',
+    'deepEqual($1 as unknown, $2)',
   )
   const source = `import { deepEqual } from 'node:assert/strict'\n${checked}`
   return `cat > example.mts <<'END-OF-FILE'

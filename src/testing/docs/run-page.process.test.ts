@@ -85,7 +85,7 @@ describe('running a page', () => {
 
 test('a program in a page is checked, and its comments are compared', () => {
   const script = exampleScript("const a = 1\nawait f('x')   // { ok: true }\ng() // said in words\n")
-  assert.match(script, /\ndeepEqual\(await f\('x'\) as object, \{ ok: true \}\)\n/)
+  assert.match(script, /\ndeepEqual\(await f\('x'\) as unknown, \{ ok: true \}\)\n/)
   assert.match(script, /\ng\(\) \/\/ said in words\n/)
 })
 
