@@ -157,7 +157,10 @@ export class Lease {
 
   async #renew(options: CallOptions): Promise<Stopwatch> {
     const sent = stopwatch()
-    await this.#link.ask({ method: 'POST', path: `/v1/leases/${this.id}/renew`, kind: 'harmless' }, options)
+    await this.#link.ask(
+      { method: 'POST', path: `/v1/leases/${this.id}/renew`, kind: 'harmless', isUrgent: true },
+      options,
+    )
     return sent
   }
 

@@ -2,7 +2,8 @@
  * The client's side of a multiplexed connection (protocol/multiplex.ts). Calls made in the same tick go out in one
  * message. Calls beyond the window wait here, where they can still be withdrawn.
  *
- * It has no heartbeat. Instead it is retired when it may be dead: it then takes no new calls, and closes after the last.
+ * It has no heartbeat. Instead it is retired when it may be dead: it then takes no new calls, and closes after
+ * its last one.
  */
 import {
   CALL_WINDOW,
@@ -158,7 +159,8 @@ export class MultiplexedConnection {
     const [head, id, status] = /^(\d+) (\+|\d{3}) /.exec(line) ?? []
     if (head === undefined) return this.#end()
     const text = line.slice(head.length)
-    if (id === '0') return status === '200' ? this.#greeted(text) : this.#end('unsent')
+    if (id === '0')
+      return status === '200' ? this.#greeted(text) : this.#end(status === '503' ? 'unsent' : 'lost')
     const call = this.#sent.get(Number(id))
     if (call === undefined) return this.#end()
     call.parts += text

@@ -1,6 +1,7 @@
 /**
  * A limit on concurrent HTTP requests to one node, shared by all clients in the process. A browser opens only six
- * connections to a host, and one must stay free for probes: a probe that waits in line makes a healthy node look frozen.
+ * connections to a host, and one must stay free for probes: a probe that waits in line makes a healthy node look
+ * frozen.
  */
 import type { Scope } from './scope.ts'
 

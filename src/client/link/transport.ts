@@ -2,11 +2,12 @@
 import { CALL_WINDOW, MESSAGE_CHARACTERS } from '../../protocol/multiplex.ts'
 import { Connections } from './connections.ts'
 import type { CallResult, RawResponse } from './multiplexed-connection.ts'
+import { openNodeSocket } from './node-socket.ts'
 import { limited } from './request-limit.ts'
 import type { Scope } from './scope.ts'
 import type { ClientSettings } from './settings.ts'
 import type { SlotLease } from './slots.ts'
-import { isBrowser, wireOpener } from './wire.ts'
+import { type OpenWire, openBrowserWire } from './wire.ts'
 
 /** See request-limit.ts. */
 const BROWSER_REQUESTS = 5
@@ -30,16 +31,32 @@ export interface Credentials {
   readonly idempotencyKey?: string | undefined
 }
 
+function hasNodeModules(): boolean {
+  return globalThis.process?.getBuiltinModule !== undefined
+}
+
+/** A page or one of its workers. */
+function isBrowser(): boolean {
+  return 'XMLHttpRequest' in globalThis && !hasNodeModules()
+}
+
+/** Returns undefined if calls must use HTTP. Outside browsers, a standard WebSocket would keep the process alive. */
+function wireOpener({ fetch, webSocket = true }: ClientSettings): OpenWire | undefined {
+  // Edge runtimes, which have one of these globals, do not let requests share a connection.
+  if (fetch || 'WebSocketPair' in globalThis || 'EdgeRuntime' in globalThis) return undefined
+  if (hasNodeModules()) return openNodeSocket
+  return webSocket && isBrowser() ? openBrowserWire : undefined
+}
+
 export class Transport {
   readonly #settings: ClientSettings
   readonly #connections: Connections
   readonly #requestLimit: number
 
   constructor(settings: ClientSettings) {
-    const { fetch, webSocket = true, addresses } = settings
     this.#settings = settings
-    this.#connections = new Connections(fetch === undefined ? wireOpener(webSocket) : undefined)
-    this.#requestLimit = isBrowser() && addresses.length > 1 ? BROWSER_REQUESTS : CALL_WINDOW
+    this.#connections = new Connections(wireOpener(settings))
+    this.#requestLimit = isBrowser() && settings.addresses.length > 1 ? BROWSER_REQUESTS : CALL_WINDOW
   }
 
   close(): void {

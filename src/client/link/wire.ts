@@ -1,5 +1,4 @@
-/** The transport of a multiplexed connection: a WebSocket, opened in the way that suits the runtime. */
-import { openNodeSocket } from './node-socket.ts'
+/** The WebSocket under a multiplexed connection, and its implementation for browsers. */
 
 export interface Wire {
   send(text: string): void
@@ -27,32 +26,12 @@ export interface StandardSocket {
   close(): void
 }
 
-const runtime = globalThis as unknown as {
-  readonly WebSocket: new (url: string) => StandardSocket
-  readonly process?: Partial<NodeJS.Process>
-}
-
 export function openStandardSocket(url: string): StandardSocket {
-  return new runtime.WebSocket(url.replace(/^http/, 'ws'))
+  const { WebSocket } = globalThis as unknown as { WebSocket: new (url: string) => StandardSocket }
+  return new WebSocket(url.replace(/^http/, 'ws'))
 }
 
-/** Edge runtimes, which have one of these globals, do not let requests share a connection. */
-function isEdge(): boolean {
-  return 'WebSocketPair' in runtime || 'EdgeRuntime' in runtime
-}
-
-/** A page or one of its workers. */
-export function isBrowser(): boolean {
-  return 'XMLHttpRequest' in runtime && runtime.process?.getBuiltinModule === undefined
-}
-
-/** Returns undefined if calls must use HTTP. Outside browsers, a standard WebSocket would keep the process alive. */
-export function wireOpener(allowsWebSocket: boolean): OpenWire | undefined {
-  if (isBrowser()) return allowsWebSocket ? openBrowserWire : undefined
-  return runtime.process?.getBuiltinModule === undefined || isEdge() ? undefined : openNodeSocket
-}
-
-function openBrowserWire(url: string, { onText, onClose }: WireEvents): Wire {
+export function openBrowserWire(url: string, { onText, onClose }: WireEvents): Wire {
   const socket = openStandardSocket(url)
   socket.onmessage = ({ data }) => onText(String(data))
   socket.onclose = onClose

@@ -13,7 +13,6 @@ import { hostOf } from '../../transport/address.ts'
 import { peerOf } from '../connection/addresses.ts'
 import type { FrontendContext } from '../context.ts'
 import type { KeyBounds } from '../gate/authorization.ts'
-import { MultiplexedRoutes } from '../multiplex/routes.ts'
 import { AdmissionQueue } from './admission-queue.ts'
 import type { CallReply } from './exchange.ts'
 import { ProblemError } from './problem.ts'
@@ -47,12 +46,11 @@ export interface ReservedPage {
 type Handle = (call: HttpCall) => Promise<void>
 type Fail = (call: HttpCall, error: Error) => void
 
-/** State shared by a node's HTTP requests: the admission queue, one session per connection, and routes. */
+/** State shared by a node's HTTP requests: the admission queue, and one session per connection. */
 export class HttpCalls {
   readonly frontend: FrontendContext
   readonly queue: AdmissionQueue
   readonly sessions: ConnectionSessions
-  readonly multiplexed = new MultiplexedRoutes()
 
   constructor(frontend: FrontendContext) {
     this.frontend = frontend

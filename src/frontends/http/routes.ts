@@ -11,6 +11,7 @@ import { vikRoutes } from '../compat/vik/routes.ts'
 import { clusterStatusRoutes } from '../compat/vik/status.ts'
 import { consoleRoutes } from '../console/routes.ts'
 import type { FrontendContext } from '../context.ts'
+import type { MultiplexedRoutes } from '../multiplex/routes.ts'
 import { socketRoute } from '../websocket/route.ts'
 import type { HttpCalls } from './call.ts'
 import { healthRoutes, multiplexedProbe } from './health/health.ts'
@@ -18,7 +19,12 @@ import { metricsRoutes } from './metrics/routes.ts'
 import { sqlRoutes } from './sql/routes.ts'
 import { nativeRoutes } from './v1/index.ts'
 
-export type RoutePlugin = (app: FastifyInstance, frontend: FrontendContext, calls: HttpCalls) => void
+export type RoutePlugin = (
+  app: FastifyInstance,
+  frontend: FrontendContext,
+  calls: HttpCalls,
+  multiplexed: MultiplexedRoutes,
+) => void
 
 export const routePlugins: readonly RoutePlugin[] = [
   healthRoutes,

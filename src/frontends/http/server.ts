@@ -12,6 +12,7 @@ import { limits } from '../../protocol/limits.ts'
 import { refuseConnection } from '../connection/lingering-close.ts'
 import type { FrontendContext } from '../context.ts'
 import type { HttpScope } from '../listener.ts'
+import { MultiplexedRoutes } from '../multiplex/routes.ts'
 import type { RequestRejection } from '../security/auth-failures.ts'
 import type { Identity } from '../security/identity.ts'
 import { isWebSocketUpgrade, socketConfig } from '../websocket/route.ts'
@@ -84,6 +85,7 @@ export class HttpFrontend {
   readonly #guard: RequestGuard
   readonly #cors: Cors
   readonly #bodies: BodyBudget
+  readonly #multiplexed = new MultiplexedRoutes()
   readonly #calls: HttpCalls
   readonly #sockets: WebSockets
   #handler: ((request: IncomingMessage, response: ServerResponse) => void) | null = null
@@ -102,7 +104,12 @@ export class HttpFrontend {
     // A body may wait for half of the request timeout, which leaves the other half for receiving it.
     this.#bodies = new BodyBudget(frontend.clock, 3 * config.httpHeadersMs, frontend.gate.budget)
     this.#calls = new HttpCalls(frontend)
-    this.#sockets = new WebSockets({ calls: this.#calls, guard: this.#guard, bodies: this.#bodies })
+    this.#sockets = new WebSockets({
+      calls: this.#calls,
+      routes: this.#multiplexed,
+      guard: this.#guard,
+      bodies: this.#bodies,
+    })
     const headersTimeout = config.httpHeadersMs
     const connectionsCheckingInterval = Math.min(CHECK_MS, headersTimeout)
     this.#server = createServer(
@@ -202,7 +209,7 @@ export class HttpFrontend {
     app.setErrorHandler((error: FastifyError, _request, reply) => this.#failed(error, reply))
     for (const plugin of routePlugins) {
       app.register((scope, _options, done) => {
-        plugin(scope, this.#frontend, this.#calls)
+        plugin(scope, this.#frontend, this.#calls, this.#multiplexed)
         done()
       })
     }

@@ -22,6 +22,7 @@ import type { RequestRejection } from '../security/auth-failures.ts'
 import type { Identity } from '../security/identity.ts'
 import { LineOutput } from './output.ts'
 import { MultiplexedReply } from './reply.ts'
+import type { MultiplexedRoutes } from './routes.ts'
 
 /** The id, and for a call its method, URL and two headers. The body follows. */
 const LINE = /^([1-9]\d{0,15}) (?:CANCEL$|([A-Z]{3,6}) (\/[!-~]*) ([!-~]+) ([!-~]+) )/
@@ -34,6 +35,7 @@ const NOTHING = (): void => {}
 /** What all multiplexed connections of a node share with its HTTP requests. */
 export interface MultiplexServices {
   readonly calls: HttpCalls
+  readonly routes: MultiplexedRoutes
   readonly guard: RequestGuard
   readonly bodies: BodyBudget
 }
@@ -94,7 +96,7 @@ export class MultiplexedConnection implements Task {
 
   /** R17: answers the calls that have started, then closes. */
   finish(): void {
-    this.#isClosing = true
+    this.#stopStarting()
     if (this.#running.size > 0) return
     this.#output.write(
       `0 503 ${JSON.stringify(problemOf('SHUTTING_DOWN', 'the node closed the connection'))}\n`,
@@ -137,7 +139,7 @@ export class MultiplexedConnection implements Task {
   }
 
   get #hasRoom(): boolean {
-    if (this.#isClosing || this.#output.isFull || this.#running.size >= 2 * CALL_WINDOW) return false
+    if (this.#output.isFull || this.#running.size >= 2 * CALL_WINDOW) return false
     return (
       this.#running.size === 0 ||
       !(this.#services.bodies.isFull || this.#frontend.responseBudget.large.isFull)
@@ -154,7 +156,8 @@ export class MultiplexedConnection implements Task {
     message.at = end + 1
     if (login === null) this.#authenticate(message, text.slice(at, end))
     else if (at < text.length) this.#handle(message, login.refusal, login.who, text.slice(at, end))
-    else this.#release(this.#messages.shift() as Message)
+    // A line can close the connection, which empties the queue.
+    if (login !== null && message.at >= text.length && this.#messages.shift()) this.#release(message)
     return true
   }
 
@@ -176,8 +179,8 @@ export class MultiplexedConnection implements Task {
     const running = this.#running.get(id)
     if (method === undefined) return running && this.#cancel(running)
     if (running !== undefined) return this.#close(1008, 'The call ID is in use')
-    const { calls, guard } = this.#services
-    const found = calls.multiplexed.find(method, url)
+    const { calls, routes, guard } = this.#services
+    const found = routes.find(method, url)
     if (found === null) return this.#output.write(`${id} ${HTTP_ONLY_STATUS} \n`)
 
     const { route, params } = found
@@ -198,14 +201,15 @@ export class MultiplexedConnection implements Task {
       routeOptions: route,
     }
     const sinceMs = clock.monotonicMs()
+    const session = executor.openSession()
     const reply = new MultiplexedReply(id, request, this.#output, () => {
       stats.http.answered(method, route.url, reply.status, (clock.monotonicMs() - sinceMs) / 1000)
       this.#running.delete(id)
+      if (!session.closed) executor.closeSession(session)
       this.#release(message)
       this.#onProgress()
       if (this.#isClosing) this.finish()
     })
-    const session = executor.openSession()
     this.#running.set(id, { reply, session })
     message.users++
     stats.httpRequests++
@@ -219,7 +223,7 @@ export class MultiplexedConnection implements Task {
   }
 
   #cancel({ reply, session }: RunningCall): void {
-    this.#frontend.executor.closeSession(session)
+    if (!session.closed) this.#frontend.executor.closeSession(session)
     reply.abandon()
   }
 
@@ -240,12 +244,15 @@ export class MultiplexedConnection implements Task {
   }
 
   #close(code: number, reason: string): void {
-    const { webSocket } = this.#parts
-    this.#isClosing = true
+    this.#stopStarting()
     this.#output.flush()
+    this.#parts.webSocket.close(code, reason)
+  }
+
+  #stopStarting(): void {
+    this.#isClosing = true
     for (const message of this.#messages.splice(0)) this.#release(message)
-    webSocket.close(code, reason)
-    webSocket.resume()
+    this.#parts.webSocket.resume()
   }
 
   #end(): void {

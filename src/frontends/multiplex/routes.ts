@@ -16,7 +16,8 @@ export interface MultiplexedRoute {
   refuse(reply: CallReply, refusal: RequestRejection): void
 }
 
-const ID = /(?<=\/)\d+/
+/** Also matches a literal ':id', which the route then rejects. */
+const ID = /(?<=\/)(?:\d+|:id)/
 const NO_PARAMS = {}
 
 export class MultiplexedRoutes {

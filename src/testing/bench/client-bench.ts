@@ -1,6 +1,6 @@
 /**
- * Client benchmark (`npm run bench -- --client`): call rates next to those of ioredis on the same cluster, and the pause
- * when the client's node fails.
+ * Client benchmark (`npm run bench -- --client`): call rates next to those of ioredis on the same cluster, and the
+ * pause when the client's node fails.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis } from 'ioredis'

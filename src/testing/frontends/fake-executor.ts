@@ -216,6 +216,7 @@ export class FakeExecutor implements Executor {
   }
 
   closeSession(session: Session): void {
+    session.closed = true
     this.openSessions--
     this.waiting.leave(session)
   }

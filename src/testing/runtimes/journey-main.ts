@@ -1,5 +1,5 @@
 /** Entry point that runs journey.ts in Node.js, Deno or Bun. Its argument is the plan, and it must exit by itself. */
 import process from 'node:process'
-import { journey } from './journey.ts'
+import { journeys } from './journey.ts'
 
-console.log(`rounds ${await journey(JSON.parse(process.argv[2] ?? ''))}`)
+console.log(`rounds ${await journeys(JSON.parse(process.argv[2] ?? ''))}`)

@@ -3,7 +3,7 @@
  * and takes a lock that all runtimes compete for. It throws as soon as anything is lost, duplicated or out of order. It
  * uses no Node.js API, and stops when the key `stop` is set.
  */
-import { type Client, connect, sql } from '../../client/web.ts'
+import { type Client, type ClientOptions, connect, sql } from '../../client/web.ts'
 
 export interface JourneyPlan {
   readonly name: string
@@ -19,16 +19,36 @@ function expect(what: string, got: unknown, expected: unknown): void {
   if (a !== b) throw new Error(`${what}: got ${a}, wanted ${b}`)
 }
 
-/** Resolves to the number of rounds completed. */
-export async function journey({ name, addresses, password }: JourneyPlan): Promise<number> {
-  const client = await connect(addresses, { password, timeoutMs: TIMEOUT_MS })
+/** Runs the workload on the multiplexed connection and over HTTP at once. Resolves to the rounds of each. */
+export function journeys(plan: JourneyPlan): Promise<number[]> {
+  const send = fetch
+  let calls = 0
+  globalThis.fetch = (url, init) => {
+    if (String(url).includes('/v1/txn')) calls++
+    return send(url, init)
+  }
+  const leavesFetch = async (client: Client): Promise<void> => {
+    for (let before = -1; before !== calls; await client.get('stop')) before = calls
+  }
+  const overHttp = { ...plan, name: `${plan.name}-http` }
+  return Promise.all([journey(plan, {}, leavesFetch), journey(overHttp, { fetch: send, webSocket: true })])
+}
+
+async function journey(
+  { name, addresses, password }: JourneyPlan,
+  options: ClientOptions,
+  check?: (client: Client) => Promise<void>,
+): Promise<number> {
+  const client = await connect(addresses, { ...options, password, timeoutMs: TIMEOUT_MS })
   try {
+    await check?.(client)
     const lease = await client.lease({ ttlMs: TIMEOUT_MS })
     await client.set(`alive/${name}`, true, { lease })
     const followed = Promise.all([followKeys(client, name), followRows(client, name)])
     const [rounds, notified] = await Promise.all([work(client, name), followed])
     expect('changes that were told', notified, [rounds, rounds])
     expect('the lease', [lease.signal.aborted, await client.get(`alive/${name}`)], [false, true])
+    await check?.(client)
     // Left open on purpose: the application must still exit once its client is closed.
     await client.live('SELECT round FROM default.rounds', { lastRows: 0 }).next()
     return rounds

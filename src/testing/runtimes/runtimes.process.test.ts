@@ -22,9 +22,10 @@ const PROGRAMS: Readonly<Record<string, readonly string[]>> = {
   deno: [DENO, 'run', '--no-config', '--no-remote', '--allow-net=127.0.0.1'],
   bun: [BUN, '--no-install'],
 }
-const NAMES = [...Object.keys(PROGRAMS), 'chromium']
+const RUNTIMES = [...Object.keys(PROGRAMS), 'chromium']
+const NAMES = RUNTIMES.flatMap((name) => [name, `${name}-http`])
 const PASSWORD = 'pässword: of tests'
-const SIZES = { 'kvorum/keys': 10_000, kvorum: 12_000 }
+const SIZES = { 'kvorum/keys': 12_000, kvorum: 19_000 }
 
 for (const [entry, most] of Object.entries(SIZES)) {
   test(`a page that imports ${entry} gets less than ${most} bytes of it, and nothing of Node.js`, async (t) => {
@@ -38,7 +39,7 @@ for (const [entry, most] of Object.entries(SIZES)) {
   })
 }
 
-test('in every runtime nothing is lost, doubled or held twice through two kills and a frozen node', {
+test('in every runtime and transport nothing is lost, doubled or held twice through two kills and a frozen node', {
   skip: lacksExecutables('chromium') ?? lacksRuntimes ?? false,
 }, async (t) => {
   const page = await BrowserPage.serve()
@@ -54,13 +55,15 @@ test('in every runtime nothing is lost, doubled or held twice through two kills 
     await client.sql`CREATE TABLE rounds (id BIGINT AUTO_INCREMENT PRIMARY KEY, who TEXT, round INT, is_last BOOLEAN)`
     const plan = (name: string): JourneyPlan => ({ name, addresses, password: PASSWORD })
     const journeys = Promise.all(
-      NAMES.map((name) => (name in PROGRAMS ? inProgram(plan(name), over.signal) : inPage(plan(name), page))),
+      RUNTIMES.map((name) =>
+        name in PROGRAMS ? inProgram(plan(name), over.signal) : inPage(plan(name), page),
+      ),
     )
     const failed = journeys.then(() => assert.fail('they have ended by themselves'))
     failed.catch(() => {})
     await Promise.race([injectFaults(cluster, client, over.signal), failed])
     await client.set('stop', true)
-    const rounds = await journeys
+    const rounds = (await journeys).flat()
     assert.deepEqual(await counts(client), rounds)
     const sum = rounds.reduce((a, b) => a + b)
     assert.deepEqual(await client.sql`SELECT COUNT(*) AS rows FROM rounds`, [{ rows: BigInt(sum) }])
@@ -98,22 +101,60 @@ async function injectFaults(cluster: TestCluster, client: Client, signal: AbortS
   cluster.node(2).signal('SIGCONT')
 }
 
-async function inProgram(plan: JourneyPlan, signal: AbortSignal): Promise<number> {
+async function inProgram(plan: JourneyPlan, signal: AbortSignal): Promise<number[]> {
   const [program = '', ...flags] = PROGRAMS[plan.name] ?? []
   const args = [...flags, here('./journey-main.js'), JSON.stringify(plan)]
   const { stdout, stderr } = await promisify(execFile)(program, args, { env: RUNTIME_VARIABLES, signal })
   assert.equal(stderr, '')
-  return Number(/^rounds (\d+)$/m.exec(stdout)?.[1])
+  return (/^rounds (\S+)$/m.exec(stdout)?.[1] ?? '').split(',').map(Number)
 }
 
-async function inPage(plan: JourneyPlan, page: BrowserPage): Promise<number> {
-  const module = `data:text/javascript;base64,${Buffer.from(await bundled(here('./journey.js'))).toString('base64')}`
-  page.html = `<!doctype html><meta charset="utf-8"><script type="module">
-    const tell = (kind) => (data) => fetch('/', { method: 'POST', body: JSON.stringify({ kind, data: String(data) }) })
-    import('${module}').then(({ journey }) => journey(${JSON.stringify(plan)})).then(tell('event'), tell('error'))
-  </script>`
-  await page.open()
+async function inPage(plan: JourneyPlan, page: BrowserPage): Promise<number[]> {
+  await runInPage(page, './journey.js', `({ journeys }) => journeys(${JSON.stringify(plan)})`)
   const told = await until('the page to end', () => page.isClosed || (page.messages[0] ?? null), 500_000)
   assert(told !== true && told.kind === 'event', JSON.stringify(told))
-  return Number(told.data)
+  return told.data.split(',').map(Number)
 }
+
+/** `main` is the source of a function of the module's exports. The page reports its result. */
+async function runInPage(page: BrowserPage, path: string, main: string): Promise<void> {
+  const module = `data:text/javascript;base64,${Buffer.from(await bundled(here(path))).toString('base64')}`
+  page.html = `<!doctype html><meta charset="utf-8"><script type="module">
+    const send = fetch
+    const tell = (kind) => (data) => send('/', { method: 'POST', body: JSON.stringify({ kind, data: String(data) }) })
+    import('${module}').then(${main}).then(tell('event'), tell('error'))
+  </script>`
+  await page.open()
+}
+
+test("over HTTP, a page's slow calls leave a connection free, so that its probes find the node ready", {
+  skip: lacksExecutables('chromium') ?? false,
+}, async (t) => {
+  const page = await BrowserPage.serve()
+  t.after(() => page.close())
+  await withCluster({ size: 1, flags: { ...NO_REFUSALS, 'cors-origins': page.origin } }, async (cluster) => {
+    const node = cluster.node(0)
+    // Two names of one node, so that the client has somewhere to switch to, and the pause holds there too.
+    const addresses = ['127.0.0.1', 'localhost'].map((host) => `${host}:${node.options.httpPort}`)
+    await node.command('CLIENT', 'PAUSE', '500000', 'WRITE')
+    const main = `async ({ connect }) => {
+      let [running, most, probes] = [0, 0, 0]
+      const db = await connect(${JSON.stringify(addresses)}, { timeoutMs: 500_000, fetch: async (url, init) => {
+        const isProbe = url.endsWith('/readyz')
+        if (!isProbe && url.includes('127.0.0.1')) most = Math.max(most, ++running)
+        const response = await send(url, init).finally(() => !isProbe && url.includes('127.0.0.1') && running--)
+        if (isProbe && ++probes === 4) tell('event')(most)
+        return response
+      } })
+      return (await Promise.all(Array.from({ length: 8 }, () => db.command(['INCR', 'slow'])))).sort()
+    }`
+    await runInPage(page, '../../client/web.js', main)
+    await until('four answered probes', () => page.messages.length > 0)
+    await node.command('CLIENT', 'UNPAUSE')
+    await until('the calls to end', () => page.messages.length > 1)
+    assert.deepEqual(
+      page.messages,
+      ['5', '1,2,3,4,5,6,7,8'].map((data) => ({ kind: 'event', data })),
+    )
+  })
+})

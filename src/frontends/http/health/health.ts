@@ -8,6 +8,7 @@ import { sendJson } from '../../compat/http.ts'
 import { storeHealth } from '../../compat/kv-store/health.ts'
 import { roleOf } from '../../compat/vik/status.ts'
 import type { FrontendContext } from '../../context.ts'
+import type { MultiplexedRoutes } from '../../multiplex/routes.ts'
 import { REDIS_VERSION } from '../../version.ts'
 import type { HttpCalls } from '../call.ts'
 import { refuseByProblem } from '../problem.ts'
@@ -39,8 +40,13 @@ export function healthRoutes(app: FastifyInstance, frontend: FrontendContext): v
 }
 
 /** The probe of a multiplexed connection. Only its status counts. */
-export function multiplexedProbe(_app: FastifyInstance, frontend: FrontendContext, calls: HttpCalls): void {
-  calls.multiplexed.add({
+export function multiplexedProbe(
+  _app: FastifyInstance,
+  frontend: FrontendContext,
+  _calls: HttpCalls,
+  multiplexed: MultiplexedRoutes,
+): void {
+  multiplexed.add({
     method: 'GET',
     url: '/readyz',
     config: { isOpen: true },

@@ -4,6 +4,7 @@ import type { ResultColumn, SqlRunResult } from '../../../api/sql.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { peerOf } from '../../connection/addresses.ts'
 import type { FrontendContext } from '../../context.ts'
+import type { MultiplexedRoutes } from '../../multiplex/routes.ts'
 import { type ApiCall, type HttpCall, type HttpCalls, takeRawBodies } from '../call.ts'
 import type { CallReply } from '../exchange.ts'
 import { beginLongRequest } from '../long-request.ts'
@@ -31,14 +32,19 @@ const PARAMETERS = new Set(['consistency'])
 /** Only request ids of this form are echoed. */
 const REQUEST_ID = /^[\x21-\x7e]{1,128}$/
 
-export function sqlRoutes(app: FastifyInstance, frontend: FrontendContext, calls: HttpCalls): void {
+export function sqlRoutes(
+  app: FastifyInstance,
+  frontend: FrontendContext,
+  calls: HttpCalls,
+  multiplexed: MultiplexedRoutes,
+): void {
   takeRawBodies(app)
   app.setErrorHandler((error, _request, reply) => fail(frontend, reply, error as Error))
   const failCall = ({ reply }: ApiCall, error: Error): void => fail(frontend, reply, error)
   const config = { refuse, privilege: 'own' }
   const overHttp = (call: HttpCall): Promise<void> => query(call, () => beginLongRequest(call))
   app.post(PATH, { bodyLimit: limits.jsonBodyBytes, config, handler: calls.handler(overHttp, failCall) })
-  calls.multiplexed.add({ method: 'POST', url: PATH, config, handle: query, fail: failCall, refuse })
+  multiplexed.add({ method: 'POST', url: PATH, config, handle: query, fail: failCall, refuse })
 }
 
 /** `beginWait` is called before the statements run, and its result after them. */

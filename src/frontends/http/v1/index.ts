@@ -1,6 +1,7 @@
 /** Registers the native API: every row of its route table, /openapi.json and /docs. */
 import type { FastifyInstance } from 'fastify'
 import type { FrontendContext } from '../../context.ts'
+import type { MultiplexedRoutes } from '../../multiplex/routes.ts'
 import { type ApiCall, type HttpCall, type HttpCalls, takeRawBodies } from '../call.ts'
 import { ProblemError, refuseByProblem } from '../problem.ts'
 import { type ApiRoute, queryNames, type RouteHandler } from './api.ts'
@@ -12,10 +13,15 @@ import { parseQuery } from './query.ts'
 import { fail } from './response.ts'
 import { routes } from './routes.ts'
 
-export function nativeRoutes(app: FastifyInstance, frontend: FrontendContext, calls: HttpCalls): void {
+export function nativeRoutes(
+  app: FastifyInstance,
+  frontend: FrontendContext,
+  calls: HttpCalls,
+  multiplexed: MultiplexedRoutes,
+): void {
   const native = new NativeApiState(frontend)
   takeRawBodies(app)
-  for (const route of routes) register(app, calls, native, route)
+  for (const route of routes) register(app, calls, multiplexed, native, route)
   documents(app, frontend)
 }
 
@@ -24,7 +30,13 @@ function routerPath(path: string): string {
   return path.replace(/\{key\}$/, '*').replace(/\{(\w+)\}/g, ':$1')
 }
 
-function register(app: FastifyInstance, calls: HttpCalls, native: NativeApiState, route: ApiRoute): void {
+function register(
+  app: FastifyInstance,
+  calls: HttpCalls,
+  multiplexed: MultiplexedRoutes,
+  native: NativeApiState,
+  route: ApiRoute,
+): void {
   const known = queryNames(route)
   const checked =
     <Call extends ApiCall>(handle: RouteHandler<Call>) =>
@@ -42,7 +54,7 @@ function register(app: FastifyInstance, calls: HttpCalls, native: NativeApiState
   }
   const row = { method: route.method, url: routerPath(route.path), config }
   if (route.isMultiplexed === true)
-    calls.multiplexed.add({ ...row, handle: checked(route.handle), fail, refuse: refuseByProblem })
+    multiplexed.add({ ...row, handle: checked(route.handle), fail, refuse: refuseByProblem })
   app.route({
     ...row,
     ...(route.bodyBytes > 0 ? { bodyLimit: route.bodyBytes } : {}),
