@@ -13,7 +13,6 @@ import { bundleConsole } from './bundle-console.mjs'
 
 const ENTRIES = [
   'cli/main',
-  'server/embedded-main',
   'server/job-catalog',
   'server/file-job-catalog',
   'server/seams/jobs-worker',
@@ -26,20 +25,9 @@ const dist = join(import.meta.dirname, '..', 'dist')
 const outdir = join(dist, 'program')
 
 rmSync(outdir, { recursive: true, force: true })
-await build({
-  input: Object.fromEntries(ENTRIES.map((name) => [basename(name), join(dist, `${name}.js`)])),
-  external: (name) => !name.startsWith('.') && !isAbsolute(name),
-  platform: 'node',
-  output: {
-    dir: outdir,
-    format: 'esm',
-    entryFileNames: '[name].js',
-    chunkFileNames: '[name]-[hash].js',
-    sourcemap: true,
-    comments: { jsdoc: false },
-  },
-  logLevel: 'warn',
-})
+await bundleProgram(ENTRIES)
+// On its own, the embedded node shares no chunks with the command line, so it has far fewer files to load.
+await bundleProgram(['server/embedded-main'])
 await bundleConsole(join(outdir, 'console'))
 
 const { exports } = JSON.parse(readFileSync(join(dist, '..', 'package.json'), 'utf8'))
@@ -59,3 +47,20 @@ await build({
   },
   logLevel: 'warn',
 })
+
+async function bundleProgram(entries) {
+  await build({
+    input: Object.fromEntries(entries.map((name) => [basename(name), join(dist, `${name}.js`)])),
+    external: (name) => !name.startsWith('.') && !isAbsolute(name),
+    platform: 'node',
+    output: {
+      dir: outdir,
+      format: 'esm',
+      entryFileNames: '[name].js',
+      chunkFileNames: '[name]-[hash].js',
+      sourcemap: true,
+      comments: { jsdoc: false },
+    },
+    logLevel: 'warn',
+  })
+}
