@@ -34,9 +34,9 @@ export function journeys(plan: JourneyPlan): Promise<number[]> {
   return Promise.all([journey(plan, {}, leavesFetch), journey(overHttp, { fetch: send, webSocket: true })])
 }
 
-async function journey(
+export async function journey(
   { name, addresses, password }: JourneyPlan,
-  options: ClientOptions,
+  options: ClientOptions = {},
   check?: (client: Client) => Promise<void>,
 ): Promise<number> {
   const client = await connect(addresses, { ...options, password, timeoutMs: TIMEOUT_MS })
