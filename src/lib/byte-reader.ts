@@ -33,6 +33,13 @@ export class ByteReader {
     return this.bytes().toString()
   }
 
+  /** Reads UTF-8 text prefixed with a u8 length. */
+  shortText(): string {
+    const size = this.u8()
+    const at = this.#take(size)
+    return size === 0 ? '' : this.#bytes.toString('utf8', at, at + size)
+  }
+
   /** Reads a u32 count, then calls `read` for each item. */
   list<T>(read: () => T): T[] {
     const items: T[] = []
@@ -44,6 +51,11 @@ export class ByteReader {
   raw(size: number): Buffer {
     const at = this.#take(size)
     return this.#bytes.subarray(at, at + size)
+  }
+
+  /** All bytes that have not been read. */
+  rest(): Buffer {
+    return this.raw(this.#bytes.length - this.#at)
   }
 
   /** Asserts that everything was read. */

@@ -1,12 +1,17 @@
 /** ByteWriter: builds little-endian messages of unknown length from fixed-width integers and length-prefixed bytes. */
-import { writeU32, writeU64 } from './bytes.ts'
+import { copyInto, writeU32, writeU64 } from './bytes.ts'
 
 const FIRST_SIZE = 256
 
 /** Grows as it is written to; what is written is never read back. */
 export class ByteWriter {
-  #bytes = Buffer.allocUnsafe(FIRST_SIZE)
+  #bytes: Buffer
   #size = 0
+
+  /** `memory` is used until it is too small. A caller that copies the result can pass the same buffer every time. */
+  constructor(memory: Buffer = Buffer.allocUnsafe(FIRST_SIZE)) {
+    this.#bytes = memory
+  }
 
   u8(value: number): void {
     const at = this.#grow(1)
@@ -34,6 +39,19 @@ export class ByteWriter {
     this.bytes(Buffer.from(value))
   }
 
+  /** Writes UTF-8 text of at most 255 bytes, prefixed with a u8 length. */
+  shortText(value: string): void {
+    const at = this.#grow(1 + 3 * value.length)
+    const bytes = this.#bytes
+    let length = 0
+    // For short ASCII text, a loop is faster than the native call.
+    for (; length < value.length && value.charCodeAt(length) < 0x80; length++)
+      bytes[at + 1 + length] = value.charCodeAt(length)
+    if (length < value.length) length = bytes.write(value, at + 1)
+    bytes[at] = length
+    this.#size = at + 1 + length
+  }
+
   /** Writes a u32 count, then calls `write` for each item. */
   list<T>(items: readonly T[], write: (item: T) => void): void {
     this.u32(items.length)
@@ -43,7 +61,7 @@ export class ByteWriter {
   /** Writes bytes without a length prefix. */
   raw(value: Buffer): void {
     const at = this.#grow(value.length)
-    value.copy(this.#bytes, at)
+    copyInto(this.#bytes, at, value)
   }
 
   /** Everything written; the writer must not be used afterwards. */

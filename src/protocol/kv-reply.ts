@@ -85,12 +85,14 @@ const HAS_CONTENT_TYPE = 1
 const HAS_VALUE = 2
 const IS_COLLECTION = 4
 const NOTHING = Buffer.alloc(0)
+/** Where a reply is built before it is copied into its bulk string. */
+const SCRATCH = Buffer.alloc(1024)
 /** The offset of the flags after the bulk string's header. */
 const FLAGS_AT = 1
 
 /** The RESP bytes of a reply. */
 export function encodeKvReply(reply: KvReply): Buffer {
-  const writer = new ByteWriter()
+  const writer = new ByteWriter(SCRATCH)
   writer.u8(FORMAT)
   writer.u8((reply.succeeded ? SUCCEEDED : 0) | (reply.replayed ? REPLAYED : 0))
   writer.u32(reply.failedCompare < 0 ? NO_COMPARE : reply.failedCompare)
@@ -120,12 +122,10 @@ function encodeItem(writer: ByteWriter, item: KvItem): void {
   writer.u64(item.createdAt)
   writer.u64(item.updatedAt)
   writer.u64(item.expiresAt)
-  const contentType = Buffer.from(item.contentType ?? '')
   const { value, collection } = item
   const hasContentType = item.contentType === null ? 0 : HAS_CONTENT_TYPE
   writer.u8(hasContentType | (value === null ? 0 : HAS_VALUE) | (collection === null ? 0 : IS_COLLECTION))
-  writer.u8(contentType.length)
-  writer.raw(contentType)
+  writer.shortText(item.contentType ?? '')
   writer.bytes(collection === null ? (value ?? NOTHING) : encodeCollection(collection))
 }
 
@@ -152,7 +152,7 @@ export function decodeKvReply(reply: Buffer): KvReply | KvFailure {
     failedCompare: failed === NO_COMPARE ? -1 : failed,
     revision: reader.u64(),
     timeMs: reader.u64(),
-    results: Array.from({ length: reader.u32() }, () => decodeResult(reader)),
+    results: reader.list(() => decodeResult(reader)),
   }
   return decoded
 }
@@ -170,19 +170,22 @@ function decodeResult(reader: ByteReader): KvResult {
 }
 
 function decodeItem(reader: ByteReader): KvItem {
-  const numbers = {
-    createRevision: reader.u64(),
-    modRevision: reader.u64(),
-    version: reader.u64(),
-    createdAt: reader.u64(),
-    updatedAt: reader.u64(),
-    expiresAt: reader.u64(),
-  }
+  const createRevision = reader.u64()
+  const modRevision = reader.u64()
+  const version = reader.u64()
+  const createdAt = reader.u64()
+  const updatedAt = reader.u64()
+  const expiresAt = reader.u64()
   const flags = reader.u8()
-  const text = reader.raw(reader.u8()).toString()
+  const text = reader.shortText()
   const value = reader.bytes()
   return {
-    ...numbers,
+    createRevision,
+    modRevision,
+    version,
+    createdAt,
+    updatedAt,
+    expiresAt,
     contentType: (flags & HAS_CONTENT_TYPE) === 0 ? null : text,
     value: (flags & HAS_VALUE) === 0 ? null : value,
     collection: (flags & IS_COLLECTION) === 0 ? null : decodeCollection(value),

@@ -121,6 +121,7 @@ const METADATA_ONLY = 1
 const PREVIOUS = 1
 const HAS_CONTENT_TYPE = 2
 const SETS_CONTENT_TYPE = 4
+const NOTHING = Buffer.alloc(0)
 const KEEP: KvExpiry = { kind: 'keep' }
 
 /** The longest content type, in bytes. */
@@ -186,10 +187,10 @@ function checkIdempotency({ key, fingerprint }: KvIdempotency): string | null {
 /** The arguments of the command for a request that checkKv() passed. */
 export function encodeKv({ compares, then, otherwise, idempotency }: KvRequest): Buffer[] {
   const writer = new ByteWriter()
-  const args: Buffer[] = [Buffer.alloc(0)]
+  const args: Buffer[] = [NOTHING]
   writer.u8(FORMAT)
-  writer.bytes(idempotency?.key ?? Buffer.alloc(0))
-  writer.bytes(idempotency?.fingerprint ?? Buffer.alloc(0))
+  writer.bytes(idempotency?.key ?? NOTHING)
+  writer.bytes(idempotency?.fingerprint ?? NOTHING)
   writer.u32(compares.length)
   for (const compare of compares) {
     encodeCompare(writer, compare)
@@ -229,9 +230,7 @@ function encodeOperation(writer: ByteWriter, operation: KvOperation): void {
   writer.u8(EXPIRIES.indexOf(expiry.kind))
   writer.u64('ms' in expiry ? expiry.ms : 'id' in expiry ? expiry.id : 0)
   const contentType = writes && operation.contentType !== 'keep' ? operation.contentType : null
-  const text = Buffer.from(contentType === null ? '' : contentTypeOf(contentType))
-  writer.u8(text.length)
-  writer.raw(text)
+  writer.shortText(contentType === null ? '' : contentTypeOf(contentType))
   if (expiry.kind === 'lease') writer.bytes(Buffer.from(expiry.asker))
 }
 
@@ -258,9 +257,9 @@ export function decodeKv(args: readonly Buffer[]): KvRequest {
   assert(reader.u8() === FORMAT, 'KV request has an unknown format')
   const key = reader.bytes()
   const fingerprint = reader.bytes()
-  const compares = Array.from({ length: reader.u32() }, () => decodeCompare(reader, rest))
-  const then = Array.from({ length: reader.u32() }, () => decodeOperation(reader, rest))
-  const otherwise = Array.from({ length: reader.u32() }, () => decodeOperation(reader, rest))
+  const compares = reader.list(() => decodeCompare(reader, rest))
+  const then = reader.list(() => decodeOperation(reader, rest))
+  const otherwise = reader.list(() => decodeOperation(reader, rest))
   reader.end()
   rest.end()
   return { compares, then, otherwise, idempotency: key.length === 0 ? null : { key, fingerprint } }
@@ -282,7 +281,7 @@ function decodeOperation(reader: ByteReader, rest: Arguments): KvOperation {
   const flags = reader.u8()
   const expiryKind = must(EXPIRIES[reader.u8()], 'kind of an expiry')
   const amount = reader.u64()
-  const text = reader.raw(reader.u8()).toString()
+  const text = reader.shortText()
   const expiry = decodeExpiry(reader, expiryKind, amount)
   const contentType = (flags & HAS_CONTENT_TYPE) === 0 ? null : text
   const key = rest.take()

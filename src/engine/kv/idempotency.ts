@@ -15,9 +15,18 @@
 import { bigEndian32, bigEndian64 } from '../../lib/big-endian.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
-import { type ByteString, readU32, readU64, toByteString, writeU32, writeU64 } from '../../lib/bytes.ts'
+import {
+  type ByteString,
+  copyInto,
+  readU32,
+  readU64,
+  toByteString,
+  writeU32,
+  writeU64,
+} from '../../lib/bytes.ts'
 import { type KvIdempotency, slotSequenceOf } from '../../protocol/kv.ts'
 import { limits } from '../../protocol/limits.ts'
+import { recordKey } from '../keyspace/keys.ts'
 import { SLOTS_LEVEL } from '../level.ts'
 import type { Rows } from '../state/rows.ts'
 
@@ -196,7 +205,7 @@ function isOld(context: IdempotencyHost, stampMs: number): boolean {
 }
 
 function keyRow(key: Buffer): ByteString {
-  return KEY_PREFIX + toByteString(key)
+  return recordKey(KEY_PREFIX, key)
 }
 
 function positionRow(position: number): ByteString {
@@ -208,7 +217,7 @@ function encodeKeyRow(stampMs: number, position: number, fingerprint: Buffer, re
   writeU64(row, 0, stampMs)
   writeU64(row, 8, position)
   writeU32(row, 16, fingerprint.length)
-  row.set(fingerprint, FINGERPRINT_AT)
+  copyInto(row, FINGERPRINT_AT, fingerprint)
   row.set(reply, FINGERPRINT_AT + fingerprint.length)
   return row
 }

@@ -204,11 +204,19 @@ function put(
     RecordType.string,
     value,
     expiresAt,
-    contentType === null ? null : Buffer.from(contentType),
+    contentType === null ? null : bytesOfType(contentType),
   )
   context.notify('$', 'set', key)
   if (expiry.kind === 'ttl' || expiry.kind === 'at') context.notify('g', 'expire', key)
   return itemOf(context.read(key), false, context.wallTime)
+}
+
+/** Most puts have the content type of the one before. */
+let lastType = { text: '', bytes: Buffer.alloc(0) }
+
+function bytesOfType(text: string): Buffer {
+  if (text !== lastType.text) lastType = { text, bytes: Buffer.from(text) }
+  return lastType.bytes
 }
 
 function update(

@@ -35,7 +35,15 @@ const grantLease = internalCommand(54, 'internal|grantlease', {
     const [id, ttlMs] = [context.revision, numberOf(ttl)]
     saveLease(
       context,
-      { id, ttlMs, endsAt: context.stampMs + ttlMs, keys: 0, keyBytes: 0, owner: String(caller) },
+      {
+        id,
+        ttlMs,
+        endsAt: context.stampMs + ttlMs,
+        keys: 0,
+        keyBytes: 0,
+        owner: String(caller),
+        firstKey: '',
+      },
       null,
     )
     return integerReply(id)

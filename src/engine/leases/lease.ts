@@ -3,14 +3,15 @@
  * key belongs to a lease as long as it has the revision at which it was attached. Any later write detaches it, so no
  * other command pays for leases.
  *
- *   lease   0 u32 | 0x0b | id u64 BE                  ->  u64 ttlMs, u64 endsAt, u32 keys, u32 their bytes, text owner
+ *   lease   0 u32 | 0x0b | id u64 BE                  ->  u64 ttlMs, u64 endsAt, u32 keys, u32 their bytes, text owner,
+ *                                                         and for a lock, its physical key
  *   key     0 u32 | 0x0c | id u64 BE | physical key   ->  u64 modRevision
  *   end     0 u32 | 0x0d | endsAt u64 BE | id u64 BE  ->  nothing
  */
 import { bigEndian32, bigEndian64, readBigEndian64 } from '../../lib/big-endian.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
-import type { ByteString } from '../../lib/bytes.ts'
+import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 import type { CommandContext } from '../context.ts'
@@ -33,6 +34,8 @@ export interface StoredLease {
   readonly keyBytes: number
   /** The account that it was granted to; '' is root. */
   readonly owner: string
+  /** The physical key that it was created with, or ''. This spares the release of a lock a range read. */
+  readonly firstKey: ByteString
 }
 
 /** The stored lease, expired or not. */
@@ -46,7 +49,8 @@ export function storedLease({ rows }: CommandContext, id: number): StoredLease |
     endsAt: reader.u64(),
     keys: reader.u32(),
     keyBytes: reader.u32(),
-    owner: reader.bytes().toString(),
+    owner: reader.text(),
+    firstKey: toByteString(reader.rest()),
   }
 }
 
@@ -64,7 +68,8 @@ export function saveLease({ rows }: CommandContext, lease: StoredLease, before: 
   writer.u64(lease.endsAt)
   writer.u32(lease.keys)
   writer.u32(lease.keyBytes)
-  writer.bytes(Buffer.from(lease.owner))
+  writer.text(lease.owner)
+  writer.raw(fromByteString(lease.firstKey))
   rows.put(LEASE + bigEndian64(lease.id), writer.finish())
   if (before?.endsAt === lease.endsAt) return
   if (before !== null) rows.putIndex(endRow(before), null)

@@ -6,10 +6,13 @@ import { errorCodeReply } from '../../protocol/reply.ts'
 import type { CommandContext } from '../context.ts'
 import { RECORD_PREFIX_SIZE, recordKey, userKeyOf } from '../keyspace/keys.ts'
 import { CommandAborted } from '../state/abort.ts'
+import type { Row } from '../state/store.ts'
 import { activeLease, LEASE_GONE, removeLease, type StoredLease, saveLease } from './lease.ts'
 
 const KEYS = `${bigEndian32(0)}\x0c`
 const REVISION_SIZE = 8
+/** A longer key is not copied into the lease's row, which every renewal rewrites. */
+const FIRST_KEY_BYTES = 256
 const TOO_MANY = errorCodeReply(
   'TOO_LARGE',
   `a lease may have at most ${limits.leaseKeys} keys, whose names total at most ${limits.leaseKeyBytes} bytes; use another lease`,
@@ -30,7 +33,7 @@ function prefixOf(id: number): ByteString {
 export function keysOf(context: CommandContext, lease: StoredLease): LeasedKey[] {
   if (lease.keys === 0) return []
   const prefix = prefixOf(lease.id)
-  const rows = context.rows.range(prefix, prefixOf(lease.id + 1), lease.keys, REVISION_SIZE)
+  const rows = keyRowsOf(context, lease, prefix)
   const found: LeasedKey[] = []
   // C2: all records that are not in memory cause a single miss.
   context.rows.needEach(rows, ({ key: row, value }) => {
@@ -41,6 +44,14 @@ export function keysOf(context: CommandContext, lease: StoredLease): LeasedKey[]
     found.push({ row, key, database: record?.modRevision === readU64(value, 0) ? database : -1 })
   })
   return found
+}
+
+function keyRowsOf({ rows }: CommandContext, lease: StoredLease, prefix: ByteString): readonly Row[] {
+  const key = prefix + lease.firstKey
+  const value = lease.keys === 1 && lease.firstKey !== '' ? rows.get(key) : null
+  return value === null
+    ? rows.range(prefix, prefixOf(lease.id + 1), lease.keys, REVISION_SIZE)
+    : [{ key, value }]
 }
 
 /** Attaches keys that this command wrote in the current database. Aborts the command if the lease is gone or full. */
@@ -68,15 +79,11 @@ export function attachKeys(
 /** Creates a lease whose only key is one that this command wrote. Its id is the revision of the command. */
 export function grantWithKey(context: CommandContext, ttlMs: number, owner: string, key: Buffer): void {
   const id = context.revision
-  context.rows.put(
-    prefixOf(id) + recordKey(context.databases.prefixOf(context.database), key),
-    revisionOf(context),
-  )
-  saveLease(
-    context,
-    { id, ttlMs, endsAt: context.stampMs + ttlMs, keys: 1, keyBytes: key.length, owner },
-    null,
-  )
+  const physicalKey = recordKey(context.databases.prefixOf(context.database), key)
+  context.rows.put(prefixOf(id) + physicalKey, revisionOf(context))
+  const firstKey = key.length <= FIRST_KEY_BYTES ? physicalKey : ''
+  const endsAt = context.stampMs + ttlMs
+  saveLease(context, { id, ttlMs, endsAt, keys: 1, keyBytes: key.length, owner, firstKey }, null)
 }
 
 function revisionOf(context: CommandContext): Buffer {

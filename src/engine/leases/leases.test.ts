@@ -122,20 +122,41 @@ describe('the lock command', () => {
   const waiter = (name: string, digit = 'a'): string => `${name}#${digit.repeat(32)}`
   const join = (client: EngineClient, key: string): string => ask(client, joinLock, key, 'v', 1_000, 'ann')
 
-  test('stores the same rows as a grant and a put, apart from the revisions', () => {
+  test('stores the rows of a grant and a put, and leaves none when the lease expires', () => {
     const [one, two] = [new EngineClient(), new EngineClient()]
     assert.equal(join(one, waiter('job')), '*2\r\n:1\r\n:1\r\n')
     runKv(two, { then: [under(grant(two, 1_000, 'ann'), waiter('job'), 'ann')] })
     const rows = ({ store }: EngineClient) => store.range('', null, 10)
-    const revisionsAsOne = (value: Buffer): Buffer =>
-      Buffer.from(value.map((byte) => (byte === 2 ? 1 : byte)))
     assert.deepEqual(
-      rows(one).map(({ key, value }) => [key, revisionsAsOne(value)]),
-      rows(two).map(({ key, value }) => [key, revisionsAsOne(value)]),
+      rows(one).map(({ key }) => key),
+      rows(two).map(({ key }) => key),
     )
+    assert.equal(ask(one, readLease, 1, 'ann'), ask(two, readLease, 1, 'ann'))
     one.nowMs += 1_000
     ask(one, endLeases, ...dueIds(one))
     assert.deepEqual(rows(one), [])
+  })
+
+  test('its lease deletes exactly the keys that are still attached, however long their names are', () => {
+    for (const key of [waiter('job'), waiter('x'.repeat(1_000))]) {
+      for (const [hasOther, isDetached] of [
+        [false, false],
+        [false, true],
+        [true, false],
+        [true, true],
+      ]) {
+        const client = new EngineClient()
+        join(client, key)
+        ask(client, renewLease, 1, 'ann')
+        if (hasOther) runKv(client, { then: [under(1, 'other')] })
+        if (isDetached) client.run('SET', key, 'mine')
+        ask(client, revokeLease, 1, 'ann')
+        assert.deepEqual(
+          [exists(client, key), exists(client, 'other'), leaseRows(client)],
+          [isDetached, false, 0],
+        )
+      }
+    }
   })
 
   test('sees the waiters of its own queue only, however they joined', () => {

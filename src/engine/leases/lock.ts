@@ -1,9 +1,9 @@
 /**
  * The lock command: joins the queue of a lock in one write. A queue is the keys `NAME#WAITER`, each under a lease of
- * its own, and the key that was created first holds the lock. Clients that join with a grant and a put store the same.
+ * its own, and the key that was created first holds the lock. Older clients join with a grant and a put.
  */
 import { toByteString } from '../../lib/bytes.ts'
-import { arrayReply, errorCodeReply, integerReply } from '../../protocol/reply.ts'
+import { errorCodeReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import { recordKey } from '../keyspace/keys.ts'
 import { RecordType } from '../keyspace/records.ts'
@@ -42,6 +42,6 @@ export const joinLock = internalCommand(59, 'internal|joinlock', {
     context.put(key, RecordType.string, value, 0, contentType)
     context.notify('$', 'set', key)
     grantWithKey(context, Number(toByteString(ttl)), owner.toString(), key)
-    return arrayReply([integerReply(context.revision), integerReply(isAlone ? 1 : 0)])
+    return Buffer.from(`*2\r\n:${context.revision}\r\n:${isAlone ? 1 : 0}\r\n`)
   },
 })

@@ -41,6 +41,17 @@ test('the runs for a range hold each of its keys once, wherever it begins and en
   }
 })
 
+test('keys that are added a few at a time between range reads stay in order', () => {
+  const memtable = new Memtable()
+  const keys: string[] = []
+  for (let n = 0; n < 600; n++) {
+    const key = `k${(n * 7919) % 601}`
+    keys.push(key)
+    memtable.put(key, hashKey(key), 1, null)
+    if (n % 7 < 2) assert.deepEqual(keysOf(memtable, 'k', null), keys.toSorted())
+  }
+})
+
 test('to look for what is due compares no keys of clients', (t) => {
   let compared = 0
   const count = (order: Arena['order']): Arena['order'] =>

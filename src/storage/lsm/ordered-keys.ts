@@ -13,6 +13,8 @@ import { sortKeys } from './key-sort.ts'
 const RUN_KEYS = 2048
 /** Runs are merged while there are more than this many. */
 const RUNS_TARGET = 4
+/** If fewer than one key in this many is new, a binary search for each compares less than a merge. */
+const FEW_SHARE = 16
 /** Keys moved by merging per call of runs(). */
 const MERGE_SLICE = 8192
 
@@ -94,6 +96,8 @@ export class OrderedKeys {
     this.#fresh = []
     if (this.#sorted === null) {
       this.#sorted = fresh
+    } else if (fresh.length * FEW_SHARE < this.#sorted.length) {
+      this.#sorted = new KeyRun(this.#arena, withInserted(this.#sorted, fresh))
     } else {
       const merge = startMerge(this.#sorted, fresh)
       this.#advance(merge, Number.POSITIVE_INFINITY)
@@ -135,6 +139,19 @@ export class OrderedKeys {
     merge.rightAt = r
     return end === merged.length
   }
+}
+
+function withInserted(sorted: KeyRun, few: KeyRun): Int32Array {
+  const merged = new Int32Array(sorted.length + few.length)
+  let from = 0
+  for (let at = 0; at < few.length; at++) {
+    const to = sorted.seek(few.key(at))
+    merged.set(sorted.addresses.subarray(from, to), from + at)
+    merged[to + at] = few.addresses[at] as number
+    from = to
+  }
+  merged.set(sorted.addresses.subarray(from), from + few.length)
+  return merged
 }
 
 function startMerge(left: KeyRun, right: KeyRun): Merge {
