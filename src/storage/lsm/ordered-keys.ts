@@ -97,7 +97,10 @@ export class OrderedKeys {
     if (this.#sorted === null) {
       this.#sorted = fresh
     } else if (fresh.length * FEW_SHARE < this.#sorted.length) {
-      this.#sorted = new KeyRun(this.#arena, withInserted(this.#sorted, fresh))
+      this.#sorted = new KeyRun(
+        this.#arena,
+        withInserted(this.#arena, this.#sorted.addresses, fresh.addresses),
+      )
     } else {
       const merge = startMerge(this.#sorted, fresh)
       this.#advance(merge, Number.POSITIVE_INFINITY)
@@ -141,16 +144,21 @@ export class OrderedKeys {
   }
 }
 
-function withInserted(sorted: KeyRun, few: KeyRun): Int32Array {
+function withInserted(arena: Arena, sorted: Int32Array, few: Int32Array): Int32Array {
   const merged = new Int32Array(sorted.length + few.length)
   let from = 0
-  for (let at = 0; at < few.length; at++) {
-    const to = sorted.seek(few.key(at))
-    merged.set(sorted.addresses.subarray(from, to), from + at)
-    merged[to + at] = few.addresses[at] as number
-    from = to
+  for (const [at, address] of few.entries()) {
+    let low = from
+    for (let high = sorted.length; low < high; ) {
+      const middle = (low + high) >>> 1
+      if (arena.order(sorted[middle] as number, address) < 0) low = middle + 1
+      else high = middle
+    }
+    merged.set(sorted.subarray(from, low), from + at)
+    merged[low + at] = address
+    from = low
   }
-  merged.set(sorted.addresses.subarray(from), from + few.length)
+  merged.set(sorted.subarray(from), from + few.length)
   return merged
 }
 
