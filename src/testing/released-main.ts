@@ -15,7 +15,7 @@ import assert from 'node:assert/strict'
 import { rm } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { LEASES_LEVEL, ORDERS_LEVEL } from '../engine/level.ts'
+import { LEASES_LEVEL, ORDERS_LEVEL, SLOTS_LEVEL } from '../engine/level.ts'
 import type * as clients from './engine/engine-client.ts'
 import type * as engines from './engine/sql-engine.ts'
 import { withCluster } from './processes/cluster.ts'
@@ -26,6 +26,7 @@ import { pack, writeFixture } from './released/fixtures.ts'
 import { fillLeases } from './released/leases.ts'
 import { fillOrderedCollections } from './released/ordered-collections.ts'
 import { play } from './released/replies.ts'
+import { fillSlotsAndLocks } from './released/slots-and-locks.ts'
 import { fillTables } from './released/tables.ts'
 import { playSql } from './released/write-plans.ts'
 
@@ -56,10 +57,12 @@ const kinds: Readonly<Record<string, () => Promise<void>>> = {
       const node = cluster.node(0)
       if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, 'table')
       if (level >= LEASES_LEVEL) await fillLeases(node, 'table')
+      if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(node, 'table')
       await fill(node, level)
       await fillTables(node, level)
       if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, 'log', 'table')
       if (level >= LEASES_LEVEL) await fillLeases(node, 'log')
+      if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(node, 'log')
       const held = await readNodeContents(node, level)
       assert.equal((await node.status()).counters.flushes, 1, 'only the first part is in tables')
       // Kill it without a clean shutdown, so that the newest writes are only in the log.

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { LEASES_LEVEL } from '../../engine/level.ts'
+import { LEASES_LEVEL, SLOTS_LEVEL } from '../../engine/level.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { runOrThrow } from '../processes/executables.ts'
 import { WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
@@ -15,6 +15,7 @@ import { BACKUP_LEVEL, readNodeContents } from './backups.ts'
 import { lastWriteMs, withoutFooters } from './contents.ts'
 import { LAST_STORED_LEVEL, readFixture, unpack } from './fixtures.ts'
 import { renewAndRevoke } from './leases.ts'
+import { useSlotsAndLocks } from './slots-and-locks.ts'
 
 const HOUR_MS = 3_600_000
 
@@ -44,6 +45,7 @@ async function restored(kind: 'backup' | 'encrypted', level: number): Promise<vo
       assert.deepEqual(found.orders, orders, `made by ${writtenBy}`)
       assert.deepEqual(found.leases, leases, `made by ${writtenBy}`)
       if (level >= LEASES_LEVEL) await renewAndRevoke(cluster.node(0), leases)
+      if (level >= SLOTS_LEVEL) await useSlotsAndLocks(cluster.node(0), ['table', 'later'])
     })
   })
 }

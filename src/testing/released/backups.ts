@@ -1,7 +1,7 @@
 /** Generator of the backup fixtures: a node takes a scheduled backup and archives the log of later writes. */
 import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { LEASES_LEVEL, ORDERS_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
+import { LEASES_LEVEL, ORDERS_LEVEL, SLOTS_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
 import { withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
@@ -10,6 +10,7 @@ import { contentsOf, type FixtureContents, fill, fillPart, SMALL_FILES } from '.
 import { pack, writeFixture } from './fixtures.ts'
 import { fillLeases, leasesOf } from './leases.ts'
 import { fillOrderedCollections, orderedCollectionsOf } from './ordered-collections.ts'
+import { fillSlotsAndLocks } from './slots-and-locks.ts'
 import { fillTables, tablesOf } from './tables.ts'
 
 const KEY = 'a key that everybody may know: it encrypts nothing of value'
@@ -40,6 +41,7 @@ export async function makeBackup(
     await withCluster({ ...node, flags: SMALL_FILES }, async (cluster) => {
       if (level >= ORDERS_LEVEL) await fillOrderedCollections(cluster.node(0), 'table')
       if (level >= LEASES_LEVEL) await fillLeases(cluster.node(0), 'table')
+      if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(cluster.node(0), 'table')
       await fill(cluster.node(0), level)
       if (level >= SQL_LEVEL) await fillTables(cluster.node(0), level)
     })
@@ -67,6 +69,7 @@ async function awaitBackupAndLog(
   await fillPart(node, level, 'later')
   if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, 'later', 'table')
   if (level >= LEASES_LEVEL) await fillLeases(node, 'later')
+  if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(node, 'later')
   const { commitIndex } = await node.status()
   await until('the log to be there', async (saw) => {
     const names = await filesIn(destination)

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ACCOUNTS_LEVEL, ENGINE_LEVEL, FIRST_LEVEL, LEASES_LEVEL } from '../../engine/level.ts'
+import { ACCOUNTS_LEVEL, ENGINE_LEVEL, FIRST_LEVEL, LEASES_LEVEL, SLOTS_LEVEL } from '../../engine/level.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { type NodeProcess, WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
@@ -15,6 +15,7 @@ import { FAR_MS, lastWriteMs, plain, withoutFooters } from './contents.ts'
 import { LAST_STORED_LEVEL, readFixture, unpack } from './fixtures.ts'
 import { leasedKeys, leasesOf, renewAndRevoke } from './leases.ts'
 import { RELEASED } from './released-build.ts'
+import { useSlotsAndLocks } from './slots-and-locks.ts'
 import { verifyReturningUser } from './users.ts'
 
 const HOUR_MS = 3_600_000
@@ -38,6 +39,7 @@ for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
       await node.restart()
       await verify(node)
       if (level >= LEASES_LEVEL) await renewAndRevoke(node, leases)
+      if (level >= SLOTS_LEVEL) await useSlotsAndLocks(node, ['table', 'log'])
     })
   })
 

@@ -6,16 +6,17 @@
  */
 import { createHash } from 'node:crypto'
 import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
-import { ACCOUNTS_LEVEL, FIRST_LEVEL, LEASES_LEVEL, ORDERS_LEVEL } from '../../engine/level.ts'
+import { ACCOUNTS_LEVEL, FIRST_LEVEL, LEASES_LEVEL, ORDERS_LEVEL, SLOTS_LEVEL } from '../../engine/level.ts'
 import { toByteString } from '../../lib/bytes.ts'
 import { CommandGenerator } from '../engine/command-generator.ts'
-import type { EngineClient, TestArgument } from '../engine/engine-client.ts'
+import { EngineClient, type TestArgument } from '../engine/engine-client.ts'
 import { HashGenerator } from '../engine/hash-generator.ts'
 import { LuaGenerator } from '../engine/lua-generator.ts'
 import { SetGenerator } from '../engine/set-generator.ts'
 import { StringGenerator } from '../engine/string-generator.ts'
 import { leaseSession } from './leases.ts'
 import { ORDER_OPTIONS, orderedSession } from './ordered-replies.ts'
+import { slotAndLockSession } from './slots-and-locks.ts'
 
 export interface RecordedSession {
   readonly level: number
@@ -45,8 +46,18 @@ const OPTIONS = `
 export function play(client: EngineClient, level: number): RecordedSession {
   const orders = level >= ORDERS_LEVEL ? orderedSession(level).map((words) => words.map(textOf)) : []
   const leases = level >= LEASES_LEVEL ? leaseSession() : []
-  const commands = [...leases, ...orders, ...optionCommands(level), ...randomCommands(level)]
+  const slots = level >= SLOTS_LEVEL ? slotAndLockSession(runnerAfter(leases)) : []
+  const commands = [...leases, ...slots, ...orders, ...optionCommands(level), ...randomCommands(level)]
   return { level, commands, ...run(client, commands) }
+}
+
+/** Runs single commands on a new engine that has executed `earlier`. */
+function runnerAfter(
+  earlier: readonly (readonly TestArgument[])[],
+): (words: readonly TestArgument[]) => string {
+  const client = new EngineClient()
+  run(client, earlier)
+  return (words) => run(client, [words]).replies.join()
 }
 
 export function run(
