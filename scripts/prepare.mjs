@@ -172,9 +172,9 @@ async function transpile(sources) {
   }
 }
 
-/** Removes the output of deleted sources from dist/, so that a deleted test no longer runs. */
+/** Removes the output of deleted sources from dist/, so that a deleted test no longer runs. Bundles stay. */
 function removeOrphans() {
-  for (const file of filesUnder('dist')) {
+  for (const file of filesUnder('dist').filter((path) => !path.startsWith('dist/program/'))) {
     const source = file.replace(/^dist/, 'src').replace(/(\.d\.ts|\.js|\.js\.map)$/, '.ts')
     if (source.endsWith('.ts') && !existsSync(join(ROOT, source))) rmSync(join(ROOT, file))
   }
