@@ -5,10 +5,10 @@
  * A client's message has the value of an Authorization header as its first line, which may be empty. It applies to the
  * calls of that message alone, so the connection has no login state.
  *
- *   ID METHOD URL KEY PREFER BODY   a call; ID is above 0, and BODY may be empty
+ *   ID METHOD URL KEY FORM BODY     a call; ID is above 0, and BODY may be empty
  *   ID CANCEL                       acts like closing an HTTP connection, but the call is still answered
  *
- * KEY and PREFER are the values of the headers Idempotency-Key and Prefer, or '-'.
+ * KEY is the Idempotency-Key or '-'. FORM is '-', or 'minimal' if /v1/txn may omit a key's metadata.
  *
  * The node answers every call exactly once, in any order. Lines end with '\n'; message boundaries mean nothing.
  *

@@ -84,7 +84,7 @@ export class Transport {
   ): Promise<Exclude<CallResult, 'http'>> {
     const { path, body = '', method = body === '' ? 'GET' : 'POST', isUrgent = false } = request
     const { authorization, idempotencyKey = '-' } = credentials
-    const text = `${method} ${path} ${idempotencyKey} ${request.isMinimal ? 'return=minimal' : '-'} ${body}`
+    const text = `${method} ${path} ${idempotencyKey} ${request.isMinimal ? 'minimal' : '-'} ${body}`
     const fits = authorization.length + text.length <= MESSAGE_CHARACTERS && !authorization.includes('\n')
     const connection = fits ? this.#connections.at(address) : undefined
     const result = connection ? await connection.call({ authorization, text, isUrgent }, scope) : 'http'

@@ -90,7 +90,7 @@ describe('a call', () => {
   test('may ask for a minimal response, and is sent back to HTTP for other routes', async (t) => {
     const caller = await Caller.open(t, await fixtureFor(t))
     const minimal = (operation: object): Promise<string> =>
-      caller.ask(`1 POST /v1/txn - return=minimal ${JSON.stringify({ then: [operation] })}`)
+      caller.ask(`1 POST /v1/txn - minimal ${JSON.stringify({ then: [operation] })}`)
     assert.match(await minimal({ op: 'set', key: 'k', value: 'v' }), /"results":\[\{"found":false\}\]\}$/)
     assert.match(await minimal({ op: 'get', key: 'k' }), /"item":\{"value":"v","type":null\}\}\]\}$/)
     for (const route of ['GET /v1/watch', 'GET /metrics', 'PUT /v1/kv/k', 'GET /v1/txn'])
@@ -235,7 +235,7 @@ describe('R20: limits', () => {
       'Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n'
     const inputs = [
       `${basic('root', '')}\n${command(1, 'INCR', 'n')}\n1 CANCEL\n2 GET /v1/kv?prefix=%00&limit=1 - - `,
-      '\n3 POST /v1/txn?db=1 kvorum-slot:ab:7 return=minimal {"then":[{"op":"set","key":"k","value":"v"}]}',
+      '\n3 POST /v1/txn?db=1 kvorum-slot:ab:7 minimal {"then":[{"op":"set","key":"k","value":"v"}]}',
       '\n4 POST /v1/api/sql key - {"sql":"SELECT $1","params":[1.50]}\n5 DELETE /v1/leases/3 - - ',
     ].map((text) => Buffer.from(text))
     const pick = (): Buffer => inputs[random.below(inputs.length)] as Buffer

@@ -24,8 +24,8 @@ import { LineOutput } from './output.ts'
 import { MultiplexedReply } from './reply.ts'
 import type { MultiplexedRoutes } from './routes.ts'
 
-/** The id, and for a call its method, URL and two headers. The body follows. */
-const LINE = /^([1-9]\d{0,15}) (?:CANCEL$|([A-Z]{3,6}) (\/[!-~]*) ([!-~]+) ([!-~]+) )/
+/** The id, and for a call its method, URL, idempotency key and form. The body follows. */
+const LINE = /^([1-9]\d{0,15}) (?:CANCEL$|([A-Z]{3,6}) (\/[!-~]*) ([!-~]+) (-|minimal) )/
 /** A connection that makes no progress for one to two of these periods is closed. */
 const IDLE_MS = 75_000
 /** How long calls are started in the socket's own callback. The scheduler runs the rest. */
@@ -174,7 +174,7 @@ export class MultiplexedConnection implements Task {
   }
 
   #handle(message: Message, authFailure: RequestRejection | null, identity: Identity, line: string): void {
-    const [head, id = '', method, url = '', key, prefer] = LINE.exec(line) ?? []
+    const [head, id = '', method, url = '', key, form] = LINE.exec(line) ?? []
     if (head === undefined) return this.#close(1008, 'Malformed line')
     const running = this.#running.get(id)
     if (method === undefined) return running && this.#cancel(running)
@@ -192,8 +192,8 @@ export class MultiplexedConnection implements Task {
       headers: {
         'content-type': 'application/json',
         'idempotency-key': key === '-' ? undefined : key,
-        prefer,
       },
+      isMinimal: form !== '-',
       params,
       body: line.slice(head.length),
       identity,

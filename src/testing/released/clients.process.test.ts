@@ -23,7 +23,8 @@ for (const older of ['client', 'server'] as const) {
       async (cluster) => {
         const addresses = cluster.nodes.map(({ options }) => `127.0.0.1:${options.httpPort}`)
         const client = await connect(addresses, { password, timeoutMs: 100_000 })
-        await client.sql`CREATE TABLE rounds (id BIGINT AUTO_INCREMENT PRIMARY KEY, who TEXT, round INT, is_last BOOLEAN)`
+        await client.sql`CREATE TABLE rounds (id BIGINT AUTO_INCREMENT PRIMARY KEY, who TEXT,
+          round INT, is_last BOOLEAN)`
         const count = async (): Promise<number> => Number((await client.get('count/one')) ?? 0)
         const faults = async (): Promise<void> => {
           await until('five rounds', async () => (await count()) >= 5)

@@ -97,7 +97,11 @@ export const frontendFamilies: readonly MetricFamily[] = [
     'Oldest revision from which a watch can resume. A watch at an older revision must start over.',
     ({ measured }) => measured.watches.oldestRevision,
   ),
-  gauge('kvorum_websockets', 'Open WebSockets.', ({ frontend }) => frontend.stats.live.sockets),
+  gauge(
+    'kvorum_websockets',
+    'Open WebSockets for watches and live queries.',
+    ({ frontend }) => frontend.stats.live.sockets,
+  ),
   gauge(
     'kvorum_live_queries',
     'Open live queries, over WebSockets and HTTP.',

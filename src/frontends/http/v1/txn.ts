@@ -68,7 +68,7 @@ export async function transact(call: ApiCall): Promise<void> {
   const reply = await kv(call, { compares, then, otherwise, idempotency: idempotencyOf(call) })
   const { succeeded, failedCompare, revision } = reply
   const operations = succeeded ? then : otherwise
-  if (operations.length === 1 && call.header('prefer') === 'return=minimal') {
+  if (operations.length === 1 && call.request.isMinimal === true) {
     const results = [minimalJson(operations[0] as KvOperation, reply.results[0] as KvResult)]
     return sendJson(call, { succeeded, revision, results })
   }
@@ -76,7 +76,7 @@ export async function transact(call: ApiCall): Promise<void> {
   sendJson(call, { succeeded, failed_compare: failedCompare < 0 ? null : failedCompare, revision, results })
 }
 
-/** RFC 7240. Formatting a key's metadata costs more than reading the key. */
+/** Formatting a key's metadata costs more than reading the key. */
 function minimalJson({ kind }: KvOperation, { found, item }: KvResult): object {
   return kind === 'get' && item !== null ? { found, item: contentJson(item) } : { found }
 }
