@@ -9,6 +9,8 @@ import type { Lane, PeerInfo, PeerTraffic } from './types.ts'
 
 /** The weight of a new round-trip sample in the smoothed one (RFC 6298). */
 const RTT_GAIN = 1 / 8
+/** Pongs that arrive within this time form one burst. It is shorter than the interval between pings. */
+const BURST_MS = 50
 
 export class Peer {
   readonly peerId: PeerId
@@ -29,6 +31,8 @@ export class Peer {
   /** The revision of the hello that `info` came from. */
   #revision = 0
   #clockOffsetMs = NaN
+  /** The latest burst of pongs: when it began, the smoothed round trip before it, and its shortest sample. */
+  #burst = { atMs: -Infinity, beforeMs: NaN, leastMs: Infinity }
   #connections = 0
   #framesDropped = 0
   /** Counters of links that are gone. */
@@ -118,8 +122,17 @@ export class Peer {
     )
   }
 
-  sample(rttMs: number, clockOffsetMs: number): void {
-    this.rttMs = Number.isNaN(this.rttMs) ? rttMs : this.rttMs + (rttMs - this.rttMs) * RTT_GAIN
+  /**
+   * A peer that was paused answers all waiting pings at once. Only the shortest sample of a burst counts, because the
+   * others measure the pause and would raise the election timeout.
+   */
+  sample(rttMs: number, clockOffsetMs: number, nowMs: number): void {
+    if (nowMs - this.#burst.atMs >= BURST_MS)
+      this.#burst = { atMs: nowMs, beforeMs: this.rttMs, leastMs: Infinity }
+    const { beforeMs, leastMs } = this.#burst
+    if (rttMs > leastMs) return
+    this.#burst.leastMs = rttMs
+    this.rttMs = Number.isNaN(beforeMs) ? rttMs : beforeMs + (rttMs - beforeMs) * RTT_GAIN
     this.#clockOffsetMs = clockOffsetMs
   }
 

@@ -64,3 +64,21 @@ test('the time in which this process stood still is no round trip', () => {
   }
   assert.ok(longestMs > 115 && longestMs < 135, `${longestMs} ms`)
 })
+
+test('the time in which a peer was paused is not taken for its round trip', () => {
+  const world = new TransportWorld(53, { link: { latencyMs: 0.5, jitterMs: 0 } })
+  const one = world.start('node1')
+  const two = world.start('node2')
+  one.transport.setPeers(peersOf(two))
+  two.transport.setPeers(peersOf(one))
+  world.world.runUntil(() => one.reaches(two) && two.reaches(one), 'both reach each other')
+  for (const pauseMs of [600, 1_200, 2_500]) {
+    world.world.runFor(1_000)
+    world.host('node2').pause()
+    world.world.runFor(pauseMs)
+    world.host('node2').resume()
+    world.world.runFor(20)
+    const rttMs = one.transport.rttMs(two.peerId)
+    assert.ok(rttMs < 30, `${rttMs} ms after a pause of ${pauseMs} ms`)
+  }
+})

@@ -349,7 +349,7 @@ class NodeTransport implements Transport, PeerLinkOwner {
   }
 
   linkPong(link: PeerLink, sample: { rttMs: number; clockOffsetMs: number }): void {
-    this.#peerOf.get(link)?.sample(sample.rttMs, sample.clockOffsetMs)
+    this.#peerOf.get(link)?.sample(sample.rttMs, sample.clockOffsetMs, this.#options.clock.monotonicMs())
   }
 
   linkRefused(link: PeerLink, reason: string, byPeer: boolean): void {
