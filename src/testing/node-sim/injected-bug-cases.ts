@@ -149,13 +149,26 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
   }),
   ...inNodes(LIVE, {
     memberTooLate: /A copy from|Row \d+ was/,
-    changesToldAgain: /is told behind/,
     oldImageNotJudged: /A copy from|Row \d+ was/,
     birthNotKept: /A copy from/,
     floorNotAsked: /A copy from/,
     oldestLost: /A copy from|Row \d+ was/,
     schemaNotTold: /A copy from|copies are whole/,
   }),
+  // A subscription must catch up while a broadcast is queued, which takes many subscriptions and frequent writes.
+  ...inNodes(
+    {
+      ...LIVE,
+      mirrors: 40,
+      nodes: 3,
+      thinkMs: 2,
+      faultyMs: 1_000,
+      valueBytes: 20,
+      latencyMs: 0.1,
+      syncMs: 0.1,
+    },
+    { changesToldAgain: /is told behind/ },
+  ),
   ...inNodes(USERS, {
     warrantsNotCompared: /took effect in/,
     namesOwnRows: /begins with the rows of another one/,
