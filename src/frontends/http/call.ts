@@ -114,7 +114,12 @@ export class HttpCall<Reply extends CallReply = FastifyReply> {
 
   /** The client has closed the connection or canceled the call: nobody reads the answer. */
   get isGone(): boolean {
-    return this.request.raw.socket.destroyed || this.#session?.closed === true
+    return this.request.raw.socket.destroyed || this.#isCanceled
+  }
+
+  /** The admission queue notices only closed connections, but a canceled write must not be applied much later. */
+  get #isCanceled(): boolean {
+    return this.#session?.closed === true
   }
 
   /** Builds the options for a command submitted now. */
@@ -182,7 +187,7 @@ export class HttpCall<Reply extends CallReply = FastifyReply> {
     return new Promise((resolve, reject) => {
       this.#calls.queue.enter(this.request.raw.socket, (isAdmitted) => {
         try {
-          if (!isAdmitted) throw new ProblemError('OVERLOADED', BUSY)
+          if (!isAdmitted || this.#isCanceled) throw new ProblemError('OVERLOADED', BUSY)
           if (!mayRun()) throw noRoom()
           // Submit synchronously, so that the next request in the queue sees this one counted.
           this.#run(command, reading, resolve)
@@ -202,7 +207,7 @@ export class HttpCall<Reply extends CallReply = FastifyReply> {
     const { clock, config, credentials, gate } = this.frontend
     return new Promise((resolve, reject) => {
       this.#calls.queue.enter(this.request.raw.socket, (isAdmitted) => {
-        if (!isAdmitted) return reject(new ProblemError('OVERLOADED', BUSY))
+        if (!isAdmitted || this.#isCanceled) return reject(new ProblemError('OVERLOADED', BUSY))
         // Submit synchronously, so that the next request in the queue sees this one counted.
         const deadlineMs = clock.monotonicMs() + config.sqlTimeoutMs
         const { socket } = this.request.raw

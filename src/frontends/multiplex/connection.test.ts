@@ -1,6 +1,7 @@
 /** Tests of /v1/calls on the wire: the same checks as HTTP, its limits (R20), shutdown (R17) and malformed input. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
+import { Socket } from 'node:net'
 import { describe, type TestContext, test } from 'node:test'
 import { WebSocket } from 'ws'
 import { SLOTS_LEVEL } from '../../engine/level.ts'
@@ -209,6 +210,42 @@ describe('R20: limits', () => {
     })
   }
 
+  test('while a budget is full, a call that waits for a slow one is refused, or starts once there is room', async (t) => {
+    const fixture = await fixtureFor(t, {}, new FakeExecutor({ isHolding: true }))
+    const { gate, responseBudget } = fixture.frontends.frontend
+    const caller = await Caller.open(t, fixture)
+    caller.send('', command(1, 'GET', 'slow'))
+    await eventually(() => gate.inFlight.commands === 1)
+    const claim = responseBudget.large.openFor(new Socket())
+    claim.resize(2 ** 40)
+    caller.send('', command(2, 'PING'))
+    await eventually(() => (gate.budget.shares.get('bodies')?.bytes ?? 0) > 60)
+    claim.resize(0)
+    await eventually(() => caller.answers.has(2))
+    claim.resize(2 ** 40)
+    assert.match(await caller.ask(command(3, 'INCR', 'n')), /^429 .*"effect":"none"/)
+    assert.equal(await caller.ask('4 GET /readyz - - '), '200 ')
+    claim.release()
+    assert.match(await caller.ask(command(5, 'PING')), /PONG/)
+    fixture.executor.release()
+  })
+
+  test('a write that is canceled while it waits for admission is never applied', async (t) => {
+    const fixture = await fixtureFor(t, {}, new FakeExecutor({ isHolding: true }))
+    const { executor, frontends } = fixture
+    const large = fixture.http('/v1/kv/large', { method: 'PUT', body: 'x'.repeat(9 * MiB) })
+    await eventually(() => frontends.frontend.gate.inFlight.commands === 1)
+    const caller = await Caller.open(t, fixture)
+    const sql = '2 POST /v1/api/sql - - {"sql":"CREATE TABLE t (id INT PRIMARY KEY)"}'
+    caller.send('', command(1, 'INCR', 'n'), sql, '1 CANCEL', '2 CANCEL')
+    await caller.ask('3 GET /readyz - - ')
+    executor.isHolding = false
+    executor.release()
+    await large
+    await eventually(() => caller.answers.size === 3)
+    for (const id of [1, 2]) assert.match(caller.answers.get(id) ?? '', /^429 .*"effect":"none"/)
+  })
+
   test('a malformed line, a reused id, a binary message and an oversized one close the connection', async (t) => {
     const fixture = await fixtureFor(t, {}, new FakeExecutor({ isHolding: true }))
     for (const [message, code] of [
@@ -263,7 +300,7 @@ describe('R20: limits', () => {
   })
 })
 
-test('R17: a node that stops answers the calls that have started, and says that it started no other', async (t) => {
+test('R17: a node that stops answers the calls that have started, and refuses the others at once', async (t) => {
   const fixture = await fixtureFor(t, {}, new FakeExecutor({ isHolding: true }))
   const { executor, frontends } = fixture
   executor.isRecording = true
@@ -271,14 +308,10 @@ test('R17: a node that stops answers the calls that have started, and says that 
   caller.send('', command(1, 'INCR', 'n'))
   await eventually(() => frontends.frontend.gate.inFlight.commands === 1)
   const closed = fixture.close()
-  caller.send('', command(2, 'INCR', 'n'))
-  caller.socket.ping()
-  await once(caller.socket, 'pong')
+  for (const line of [command(2, 'INCR', 'n'), '3 POST /v1/api/sql - - {"sql":"SELECT 1"}'])
+    assert.match(await caller.ask(line), /^503 .*"effect":"none"/)
   executor.release()
   await closed
-  assert.deepEqual(
-    [[...caller.answers], executor.seen.length],
-    [[[1, '200 {"type":"integer","result":1}']], 1],
-  )
+  assert.deepEqual([caller.answers.get(1), executor.seen.length], ['200 {"type":"integer","result":1}', 1])
   assert.match(caller.notices.at(-1) ?? '', /^503 .*"effect":"none"/)
 })

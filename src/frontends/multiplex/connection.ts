@@ -3,7 +3,8 @@
  * own: it has its own session, and passes the same guard, route, admission queue and gate.
  *
  * Its memory is bounded (R20). It is not read while calls wait to start, and they wait while too many are unanswered or
- * the client does not read. When the node's budgets are full it runs one call at a time, like an HTTP connection.
+ * the client does not read. When the node's budgets are full it runs one call at a time, like an HTTP connection,
+ * and refuses the calls that would wait long for a slow one.
  */
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
@@ -30,6 +31,11 @@ const LINE = /^([1-9]\d{0,15}) (?:CANCEL$|([A-Z]{3,6}) (\/[!-~]*) ([!-~]+) (-|mi
 const IDLE_MS = 75_000
 /** How long calls are started in the socket's own callback. The scheduler runs the rest. */
 const DIRECT_MS = 2
+/** A call that waits for a full budget checks it this often, and is refused after this many checks. */
+const BUDGET_CHECK_MS = 100
+const BUDGET_CHECKS = 10
+const OVER_BUDGET: RequestRejection = { code: 'OVERLOADED', detail: '' }
+const FINISHING: RequestRejection = { code: 'SHUTTING_DOWN', detail: '' }
 const NOTHING = (): void => {}
 
 /** What all multiplexed connections of a node share with its HTTP requests. */
@@ -73,8 +79,11 @@ export class MultiplexedConnection implements Task {
   readonly #messages: Message[] = []
   readonly #running = new Map<string, RunningCall>()
   #hasSlots = false
-  /** No more calls start, and the connection closes when those that run are answered. */
-  #isClosing = false
+  /** The answer to new calls. With FINISHING, the connection closes when those that run are answered. */
+  #refusal: RequestRejection | null = null
+  #budgetChecks = 0
+  #budgetTimer: Timer | null = null
+  #isClosed = false
   #isStepping = false
   #hasProgressed = true
   #idleTimer: Timer
@@ -94,10 +103,10 @@ export class MultiplexedConnection implements Task {
     this.#greet()
   }
 
-  /** R17: answers the calls that have started, then closes. */
+  /** R17: answers the calls that have started, then closes. Meanwhile it refuses others, which can go elsewhere. */
   finish(): void {
-    this.#stopStarting()
-    if (this.#running.size > 0) return
+    this.#refusal = FINISHING
+    if (this.#running.size > 0) return this.#wake()
     this.#output.write(
       `0 503 ${JSON.stringify(problemOf('SHUTTING_DOWN', 'the node closed the connection'))}\n`,
     )
@@ -121,7 +130,7 @@ export class MultiplexedConnection implements Task {
   }
 
   #onMessage(data: Buffer, isBinary: boolean): void {
-    if (this.#isClosing) return
+    if (this.#isClosed) return
     if (isBinary) return this.#close(1003, 'Messages must be text')
     const { clock, executor } = this.#frontend
     if (!this.#hasSlots && executor.position().engineLevel >= SLOTS_LEVEL) this.#greet()
@@ -135,21 +144,38 @@ export class MultiplexedConnection implements Task {
 
   #onProgress(): void {
     this.#hasProgressed = true
+    this.#wake()
+  }
+
+  #wake(): void {
     if (this.#messages.length > 0 && !this.#isStepping) this.#frontend.executor.scheduler.wake(this, 'high')
   }
 
-  get #hasRoom(): boolean {
+  /** Whether the next call can be started or refused now. */
+  #mayContinue(): boolean {
     if (this.#output.isFull || this.#running.size >= 2 * CALL_WINDOW) return false
-    return (
-      this.#running.size === 0 ||
-      !(this.#services.bodies.isFull || this.#frontend.responseBudget.large.isFull)
-    )
+    if (this.#refusal === FINISHING) return true
+    const { clock, responseBudget } = this.#frontend
+    if (this.#running.size === 0 || !(this.#services.bodies.isFull || responseBudget.large.isFull)) {
+      this.#budgetChecks = 0
+      this.#refusal = null
+      return true
+    }
+    // Other connections free the budget, and this one gets no event for that.
+    if (this.#refusal === null) this.#budgetTimer ??= clock.setTimer(BUDGET_CHECK_MS, this.#checkBudget)
+    return this.#refusal !== null
+  }
+
+  readonly #checkBudget = (): void => {
+    this.#budgetTimer = null
+    if (++this.#budgetChecks >= BUDGET_CHECKS) this.#refusal ??= OVER_BUDGET
+    this.#wake()
   }
 
   /** Handles the next line. Returns false if there is none, or it has to wait. */
   #startNext(): boolean {
     const [message] = this.#messages
-    if (message === undefined || message.login === 'pending' || !this.#hasRoom) return false
+    if (message === undefined || message.login === 'pending' || !this.#mayContinue()) return false
     const { text, at, login } = message
     const found = text.indexOf('\n', at)
     const end = found < 0 ? text.length : found
@@ -208,7 +234,7 @@ export class MultiplexedConnection implements Task {
       if (!session.closed) executor.closeSession(session)
       this.#release(message)
       this.#onProgress()
-      if (this.#isClosing) this.finish()
+      if (this.#refusal === FINISHING) this.finish()
     })
     this.#running.set(id, { reply, session })
     message.users++
@@ -216,7 +242,9 @@ export class MultiplexedConnection implements Task {
     client.onRequest(method)
     const requester = { principal: identity.principal, peer: client.peer }
     const refusal =
-      route.config.isOpen === true ? null : (authFailure ?? guard.authorize(requester, route.config))
+      route.config.isOpen === true
+        ? null
+        : (authFailure ?? this.#refusal ?? guard.authorize(requester, route.config))
     if (refusal !== null) return route.refuse(reply, refusal)
     const call = new HttpCall(calls, reply, session)
     route.handle(call).catch((error: Error) => route.fail(call, error))
@@ -244,15 +272,12 @@ export class MultiplexedConnection implements Task {
   }
 
   #close(code: number, reason: string): void {
-    this.#stopStarting()
-    this.#output.flush()
-    this.#parts.webSocket.close(code, reason)
-  }
-
-  #stopStarting(): void {
-    this.#isClosing = true
+    this.#isClosed = true
+    this.#budgetTimer?.cancel()
     for (const message of this.#messages.splice(0)) this.#release(message)
     this.#parts.webSocket.resume()
+    this.#output.flush()
+    this.#parts.webSocket.close(code, reason)
   }
 
   #end(): void {
