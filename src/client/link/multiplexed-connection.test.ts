@@ -189,6 +189,29 @@ describe('R13, R16: a write', () => {
   })
 })
 
+describe('a connection is replaced', () => {
+  test('if it stays silent through overlapping calls with short timeouts', async (t) => {
+    const node = await ScriptedNode.start(t)
+    const link = node.link()
+    await link.ask(READ)
+    node.onCall = () => {}
+    for (let round = 0; round < 40 && node.upgrades === 1; round++)
+      await Promise.allSettled([link.ask(READ, { timeoutMs: 50 }), link.ask(READ, { timeoutMs: 60 })])
+    assert.equal(node.upgrades, 2)
+  })
+
+  test('if its node is unavailable, so that a load balancer can choose another', async (t) => {
+    const node = await ScriptedNode.start(t)
+    const answer = node.onCall
+    node.onCall = (socket, id, rest) =>
+      socket === node.sockets[0]
+        ? socket.send(`${id} 503 {"code":"NO_QUORUM","effect":"none"}\n`)
+        : answer(socket, id, rest)
+    assert.equal(await node.link().ask(RISKY, { timeoutMs: 20_000 }), 'socket')
+    assert(node.lines.length > 2, 'a new connection is kept for a while')
+  })
+})
+
 describe('HTTP is used', () => {
   test('for a large call, for a route that the node sends back, and with a fetch function', async (t) => {
     const node = await ScriptedNode.start(t)

@@ -2,8 +2,8 @@
  * The client's side of a multiplexed connection (protocol/multiplex.ts). Calls made in the same tick go out in one
  * message. Calls beyond the window wait here, where they can still be withdrawn.
  *
- * It has no heartbeat. Instead it is retired when it may be dead: it then takes no new calls, and closes after
- * its last one.
+ * It has no heartbeat. Instead it is retired when it may be dead, or its node is unavailable: it then takes no new
+ * calls, and closes after its last one.
  */
 import {
   CALL_WINDOW,
@@ -19,6 +19,8 @@ import type { OpenWire, Wire } from './wire.ts'
 const OPEN_TIMEOUT_MS = 3_000
 /** A connection that stays silent for this long before a call gives up may be dead. */
 const SUSPECT_MS = 400
+/** After this time, a 503 retires the connection, because a load balancer may give the next one to a healthy node. */
+const SETTLED_MS = 1_000
 /** Nodes close a connection that is idle for a little longer, and firewalls may forget it. */
 const IDLE_MS = 60_000
 /** The node starts on the first calls of a tick while the client is still making the others. */
@@ -46,7 +48,6 @@ interface Call {
   resolve: ((result: CallResult) => void) | undefined
   /** 0 until it is sent. */
   id: number
-  sentMs: number
   parts: string
 }
 
@@ -62,6 +63,9 @@ export class MultiplexedConnection {
   readonly #queued = new Set<Call>()
   /** Includes canceled calls, which count against the window until they are answered. */
   readonly #sent = new Map<number, Call>()
+  readonly #createdMs = Date.now()
+  /** When the first call went out since the node last sent something, or 0. */
+  #askedMs = 0
   #lastId = 0
   /** The calls that somebody waits for. */
   #awaited = 0
@@ -94,7 +98,7 @@ export class MultiplexedConnection {
 
   call(line: CallLine, scope: Scope): Promise<CallResult> {
     return new Promise((resolve) => {
-      const call = { line, resolve, id: 0, sentMs: 0, parts: '' }
+      const call = { line, resolve, id: 0, parts: '' }
       this.#awaited++
       const limit = line.isUrgent ? 2 * CALL_WINDOW : CALL_WINDOW
       if (this.isOpen && this.#sent.size < limit) this.#send(call)
@@ -105,7 +109,7 @@ export class MultiplexedConnection {
 
   #send(call: Call): void {
     call.id = ++this.#lastId
-    call.sentMs = Date.now()
+    this.#askedMs ||= Date.now()
     this.#sent.set(call.id, call)
     this.#write(call.line.authorization, `${call.id} ${call.line.text}`)
   }
@@ -131,7 +135,7 @@ export class MultiplexedConnection {
   #cancel(call: Call): void {
     if (call.resolve === undefined) return
     if (this.#queued.delete(call)) return this.#settle(call, 'unsent')
-    if (this.heardMs <= call.sentMs && Date.now() - call.sentMs >= SUSPECT_MS) this.#isRetired = true
+    if (this.#askedMs > 0 && Date.now() - this.#askedMs >= SUSPECT_MS) this.#isRetired = true
     this.#write(call.line.authorization, `${call.id} CANCEL`)
     this.#settle(call, 'lost')
   }
@@ -145,6 +149,7 @@ export class MultiplexedConnection {
 
   #read(text: string): void {
     this.heardMs = Date.now()
+    this.#askedMs = 0
     const lines = (this.#partialLine + text).split('\n')
     this.#partialLine = lines.pop() as string
     for (const line of lines) if (!this.#isOver) this.#readLine(line)
@@ -165,6 +170,7 @@ export class MultiplexedConnection {
     if (call === undefined) return this.#end()
     call.parts += text
     if (status === '+') return
+    if (status === '503' && this.heardMs - this.#createdMs > SETTLED_MS) this.#isRetired = true
     this.#sent.delete(call.id)
     this.#settle(
       call,
