@@ -23,6 +23,23 @@ test('a value inside quotes, or next to a word, is refused', () => {
   )
 })
 
+test('a nested statement may touch a word, a value or another statement', () => {
+  const [where, limit] = [sql` WHERE id = ${1}`, sql` LIMIT ${2}`]
+  for (const built of [
+    sql`SELECT a FROM t${where}${limit}`,
+    sql`SELECT a FROM t WHERE id = ${1}${limit}`,
+    sql`SELECT a FROM t${where}${sql` LIMIT `}${2}`,
+  ]) {
+    assert.equal(built.text, 'SELECT a FROM t WHERE id = $1 LIMIT $2')
+  }
+  assert.equal(sql`VALUES${sql.list([sql`(${1})`])}`.text, 'VALUES($1)')
+})
+
+test('nothing in a comment is refused', () => {
+  assert.equal(sql`/* a /* b */ it's */ SELECT ${1}, 'a'`.params.length, 1)
+  assert.equal(sql`SELECT 1 /* \% */ -- \_, a${1}`.params.length, 1)
+})
+
 test('a comment at the end of a nested statement hides nothing', () => {
   assert.equal(sql`${sql`DELETE FROM t -- old`} WHERE id = ${1}`.text, 'DELETE FROM t -- old\n WHERE id = $1')
 })
@@ -36,8 +53,6 @@ test('a backslash that JavaScript would drop is refused', () => {
 test('parameters that JSON would empty or turn into null are refused', () => {
   const lost = [
     undefined,
-    [undefined],
-    new Array(1),
     [() => 1],
     new Map().keys(),
     new Blob([]),
@@ -53,6 +68,10 @@ test('parameters that JSON would empty or turn into null are refused', () => {
     partsOf(sql`${[2n ** 62n, null, {}, new Date(0)]}`).params,
     '[[4611686018427387904,null,{},"1970-01-01T00:00:00.000Z"]]',
   )
+})
+
+test('an undefined item of an array is null, as in JSON', () => {
+  assert.equal(partsOf(sql`${[1, undefined, new Array(1)]}`).params, '[[1,null,[null]]]')
 })
 
 test('arrays and objects that are alone in IN (…) are found', () => {

@@ -2,16 +2,18 @@
 import { bytesIn, losslessJson } from '../keys/entry.ts'
 import { toHex } from '../link/bytes.ts'
 
-/** Comments, quoted strings and names, dollar-quoted strings, and words, which include parameters. */
-const TOKEN =
-  /--[^\n\r]*|\/\*.*?\*\/|e'(?:[^'\\]|\\.|'')*'|'[^']*'|"[^"]*"|(\$(?:[a-z_]\w*)?\$).*?\1|[\w$]+/gis
+/** A block comment may contain others, but only one level deep. */
+const COMMENT = /--[^\n\r]*|\/\*(?:(?!\/\*).|\/\*(?:(?!\*\/).)*\*\/)*?\*\//
+const QUOTED = /e'(?:[^'\\]|\\.|'')*'|'[^']*'|"[^"]*"|(\$(?:[a-z_]\w*)?\$).*?\1/
+/** Comments, quoted strings and names, and words, which include parameters. */
+const TOKEN = new RegExp(`${COMMENT.source}|${QUOTED.source}|[\\w$]+`, 'gis')
 /** `\_` or `\%`, whose backslash JavaScript drops. */
 const LOST_ESCAPE = /(?<!\\)(?:\\\\)*\\[_%]/
 
 interface CheckedTemplate {
   readonly parts: readonly string[]
-  /** The indexes of the values whose `$n` would not be a token of its own, as in `'${name}'` or `${id}0`. */
-  readonly misplaced: readonly number[]
+  /** For each value whose `$n` would not be a token of its own: whether it is in quotes, or only next to a word. */
+  readonly misplaced: ReadonlyMap<number, boolean>
 }
 
 const checkedTemplates = new WeakMap<TemplateStringsArray, CheckedTemplate>()
@@ -53,9 +55,10 @@ export function sql(template: TemplateStringsArray, ...values: readonly unknown[
   if (!Array.isArray(template?.raw))
     throw new TypeError('sql is a template tag and cannot be called as a function')
   const { parts, misplaced } = checkedTemplates.get(template) ?? checkTemplate(template)
-  for (const at of misplaced) {
+  for (const [at, isQuoted] of misplaced) {
     const value = values[at]
-    if (!(value instanceof Statement && value.params.length === 0))
+    // A nested statement brings its own spaces, and may be part of a name.
+    if (!(value instanceof Statement) || (isQuoted && value.params.length > 0))
       throw new TypeError(
         `Value ${at + 1} of the SQL template is inside quotes or touches a word, so it would be ignored`,
       )
@@ -64,24 +67,33 @@ export function sql(template: TemplateStringsArray, ...values: readonly unknown[
 }
 
 function checkTemplate(template: TemplateStringsArray): CheckedTemplate {
-  // The part with an invalid escape is undefined.
-  if (template.some((part, at) => part === undefined || LOST_ESCAPE.test(template.raw[at] ?? '')))
-    throw new TypeError('JavaScript would drop a backslash from this SQL template: write it twice')
   const parts = [...template]
-  const text = parts.join('$1')
-  const misplaced: number[] = []
+  const written = template.raw.join('_').replace(TOKEN, (token) => (isComment(token) ? '' : token))
+  // The part with an invalid escape is undefined.
+  if (parts.some((part) => part === undefined) || LOST_ESCAPE.test(written))
+    throw new TypeError('JavaScript would drop a backslash from this SQL template: write it twice')
+  // With a letter in its place, each value is part of a token.
+  const text = parts.join('_')
+  const misplaced = new Map<number, boolean>()
   let index = 0
   let offset = (parts[0] as string).length
   for (const { 0: token, index: start } of text.matchAll(TOKEN)) {
     const end = start + token.length
-    for (; index < parts.length - 1 && offset < end; offset += 2 + (parts[++index] as string).length)
-      if (token !== '$1' && !/^(--|\/\*)/.test(token)) misplaced.push(index)
+    for (; index < parts.length - 1 && offset < end; offset += 1 + (parts[++index] as string).length) {
+      const isQuoted = /[^\w$]/.test(token)
+      const neighbors = `${parts[index]?.slice(-1)}${parts[index + 1]?.slice(0, 1)}`
+      if (!isComment(token) && (isQuoted || /[\w$]/.test(neighbors))) misplaced.set(index, isQuoted)
+    }
     // A comment at the end of a nested statement must not hide what follows it.
     if (end === text.length && token.startsWith('--')) parts[parts.length - 1] += '\n'
   }
   const checked = { parts, misplaced }
   checkedTemplates.set(template, checked)
   return checked
+}
+
+function isComment(token: string): boolean {
+  return token.startsWith('--') || token.startsWith('/*')
 }
 
 sql.identifier = (...names: readonly string[]): Statement =>
@@ -116,6 +128,7 @@ function isStructured(value: unknown): boolean {
 }
 
 function paramJson(value: unknown): string {
+  if (value === undefined) throw new TypeError('Cannot use undefined as a SQL parameter: use null for NULL')
   if (typeof value === 'number' && !Number.isFinite(value)) return `"${value}"`
   if (value instanceof Float32Array) return losslessJson([...value])
   if (value instanceof Date) return `"${timestampText(value)}"`
@@ -123,10 +136,9 @@ function paramJson(value: unknown): string {
   return bytes === undefined ? itemJson(value) : `"\\\\x${toHex(bytes)}"`
 }
 
-/** An array can be the list of `= ANY(…)`, so its items are checked like parameters. */
-function itemJson(value: unknown): string {
+/** An array can be the list of `= ANY(…)`, so its items are checked like parameters. Undefined is null there. */
+function itemJson(value: unknown = null): string {
   if (typeof value === 'bigint') return String(value)
-  if (value === undefined) throw new TypeError('Cannot use undefined as a SQL parameter: use null for NULL')
   if (value instanceof Statement)
     throw new TypeError('Cannot use a statement as a SQL parameter: put it in a template')
   if (Array.isArray(value)) return `[${Array.from(value, itemJson).join(',')}]`
