@@ -102,6 +102,13 @@ test('the client refuses the array itself if the node would take it for a string
   await older.close()
 })
 
+test('an array is no pattern, even with a cached plan', async () => {
+  assert.equal(await namesWhere(sql`name NOT LIKE ${'a%'}`), 'b')
+  await assert.rejects(namesWhere(sql`name NOT LIKE ${['a%', 'b%']}`), /cannot be the pattern of LIKE/)
+  await assert.rejects(db.sql`DELETE FROM t WHERE name NOT ILIKE ${['a%']}`, /cannot be the pattern of ILIKE/)
+  assert.equal(await namesWhere(sql`doc::text LIKE ${['%']}::text`), 'a')
+})
+
 test('ORDER BY a parameter is refused', async () => {
   await assert.rejects(db.sql`SELECT name FROM t ORDER BY ${'name'} DESC`, /would not sort/)
 })

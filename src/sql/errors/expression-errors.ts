@@ -93,4 +93,10 @@ export const expressionErrors = {
     text: 'ORDER BY a parameter would not sort, because it is a value and not a column name',
     hint: 'in the TypeScript client, use sql.identifier()',
   },
+  ARRAY_AS_PATTERN: {
+    number: 225,
+    state: '42804',
+    text: 'an array or object cannot be the pattern of {0}',
+    hint: 'write one condition for each pattern',
+  },
 } as const satisfies SqlErrorSpecs

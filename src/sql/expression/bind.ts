@@ -24,6 +24,7 @@ import {
 import { callNumber, callOperator, coerceForComparison, unifyTypes } from './call.ts'
 import { BOOLEAN, coerce, condition, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
+import { STRUCTURED } from './inputs.ts'
 import { chargeNodes, nodesOf } from './plan-size.ts'
 import type { Binder, NameScope } from './scope.ts'
 import { unsupportedExpression } from './unsupported.ts'
@@ -212,6 +213,8 @@ class ExpressionBinder implements Binder {
       throw new SqlFailure('NOT_SUPPORTED', ['SIMILAR TO', 'use LIKE with the wildcards % and _'], at)
     }
     const args = this.#all(syntax.escape === null ? [operand, pattern] : [operand, pattern, syntax.escape])
+    // Its JSON text would be one pattern, so NOT LIKE would match every row.
+    if (args[1]?.type === STRUCTURED) throw new SqlFailure('ARRAY_AS_PATTERN', [operator.toUpperCase()], at)
     const found = callNumber(FUNCTION[operator], args, at, this.scope.inputs)
     return isNegated ? negated(found) : found
   }
