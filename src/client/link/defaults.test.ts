@@ -35,9 +35,19 @@ async function pings(
 
 test('the local cluster comes before a single node, and a foreign server is not taken for it', async () => {
   const [single, first, second] = ['http://127.0.0.1:8080', 'http://127.0.0.1:8081', 'http://127.0.0.1:8082']
-  assert.deepEqual(await pings({ [single]: LIVE, [second]: LIVE }), [first, second])
+  assert.deepEqual(await pings({ [single]: LIVE, [second]: LIVE }), [second])
   assert.deepEqual(await pings({ [single]: LIVE }), [single])
   assert.deepEqual(await pings({ [single]: LIVE, [first]: '<html>' }), [single])
+})
+
+test('the password is sent only to a local port that has answered as a node', async () => {
+  process.env.KVORUM_PASSWORD = 'env'
+  const [first, second] = ['http://127.0.0.1:8081', 'http://127.0.0.1:8082']
+  assert.deepEqual(await pings({ [first]: '<html>', [second]: LIVE }), [`${second} default:env`])
+  await assert.rejects(pings({ 'http://127.0.0.1:8080': '<html>' }), {
+    code: 'UNREACHABLE',
+    message: /8080/,
+  })
 })
 
 test('KVORUM_URL and KVORUM_PASSWORD apply only where the caller says nothing', async () => {
@@ -57,5 +67,8 @@ test('a Redis address in KVORUM_URL, or an argument of another type, does not se
   for (const wrong of [null, new URL('http://a:1')])
     await assert.rejects(connect(wrong as never, { fetch }), TypeError)
   process.env.KVORUM_URL = 'redis://:secret@a:6379'
-  await assert.rejects(connect({ fetch }), { message: 'KVORUM_URL must name HTTP ports, not redis://' })
+  await assert.rejects(connect({ fetch }), {
+    message:
+      "Invalid address 'redis://***@a:6379': expected the HTTP address of a node, as http[s]://host:port",
+  })
 })

@@ -1,15 +1,11 @@
 /** The settings of a client that was given no address: from the environment, or a local cluster's default ports. */
+import { KvorumError } from './error.ts'
 import { type ClientOptions, type ClientSettings, settingsOf } from './settings.ts'
 
-/** `kvorum cluster start` and `kvorum start` create different clusters, so failover must never mix their ports. */
-const LOCAL_CLUSTER = [1, 2, 3].map((node) => `http://127.0.0.1:808${node}`)
-const LOCAL_NODE = '127.0.0.1'
 const PROBE_MS = 2_000
 
 export async function defaultSettings(options: ClientOptions): Promise<ClientSettings> {
-  const url = variable('KVORUM_URL')
-  if (/rediss?:\/\//i.test(url ?? '')) throw new TypeError('KVORUM_URL must name HTTP ports, not redis://')
-  const settings = settingsOf(url ?? (await localAddresses(options)), options)
+  const settings = settingsOf(variable('KVORUM_URL') ?? (await localAddresses(options)), options)
   return { ...settings, password: settings.password || variable('KVORUM_PASSWORD') }
 }
 
@@ -22,14 +18,21 @@ function variable(name: string): string | undefined {
   }
 }
 
-/** Development servers like these ports too, and may answer any path, so the probe checks the body. */
-function localAddresses({ fetch: send = fetch }: ClientOptions): Promise<string | string[]> {
-  const probes = LOCAL_CLUSTER.map(async (address) => {
+/**
+ * Development servers like these ports too, and must not get the password, so only ports that answer as nodes are used.
+ * `kvorum start` and `kvorum cluster start` create different clusters, so failover must never mix their ports.
+ */
+async function localAddresses({ fetch: send = fetch }: ClientOptions): Promise<string[]> {
+  const probes = [0, 1, 2, 3].map(async (node) => {
+    const address = `http://127.0.0.1:808${node}`
     const response = await send(`${address}/livez?verbose`, {
       signal: AbortSignal.timeout(PROBE_MS),
       redirect: 'manual',
     })
-    return (await response.text()).includes('livez check') ? LOCAL_CLUSTER : Promise.reject()
+    return (await response.text()).includes('livez check') ? [address] : []
   })
-  return Promise.any(probes).catch(() => LOCAL_NODE)
+  const [single, ...cluster] = await Promise.all(probes.map((probe) => probe.catch(() => [])))
+  const found = [cluster.flat(), single].find((addresses) => addresses?.length)
+  if (!found) throw new KvorumError('UNREACHABLE', 'No node on the local ports 8080 to 8083')
+  return found
 }
