@@ -143,6 +143,8 @@ export class EmbeddedCluster {
   }
 
   #failure({ reason, code, signal }: ChildExit): KvorumError {
+    // After close(), the exit is no failure of the node.
+    this.#requireOpen()
     return new KvorumError('START_FAILED', reason, { details: { code, signal } })
   }
 

@@ -31,6 +31,9 @@ export interface EmbeddedLayout {
 export async function planLayout(options: OpenOptions): Promise<EmbeddedLayout> {
   const { nodes = 1, log, client: _client, timeoutMs: _timeoutMs, execPath: _execPath, ...given } = options
   const settings = textsOf(given)
+  // `data: isKept && path` must not keep the data in a directory named 'false'.
+  if (given.data !== undefined && (typeof given.data !== 'string' || given.data === ''))
+    throw new TypeError('Invalid option data: expected a directory path')
   checkNodes(nodes, settings)
   const kept = settings.data === undefined ? null : directoriesIn(resolve(settings.data), nodes)
   const blocks: PortBlock[] = []
@@ -72,7 +75,6 @@ function textsOf(given: object): Texts {
 function checkNodes(nodes: number, settings: Texts): void {
   if (!Number.isInteger(nodes) || nodes < 1 || nodes > NODES_MAX)
     throw new TypeError(`Invalid option nodes: expected an integer from 1 to ${NODES_MAX}`)
-  if (settings.data === '') throw new TypeError('Invalid option data: expected a directory path')
   const single = SINGLE_NODE_SETTINGS.filter((name) => name in settings)
   if (nodes > 1 && single.length > 0)
     throw new TypeError(`The option nodes cannot be combined with ${single.join(', ')}`)

@@ -118,6 +118,13 @@ test('port 0 is free and stays the same, and the last of start() and stop() wins
   }
 })
 
+test('close() during start() rejects it as closed', async () => {
+  const node = await opened()
+  const [member] = node.members
+  await member.kill()
+  await Promise.all([assert.rejects(member.start(), { code: 'CLOSED' }), node.close()])
+})
+
 test('a node that cannot write its log (R6) gives the host an event with its reason, and can restart', async () => {
   const node = await opened()
   const [member] = node.members
@@ -160,6 +167,7 @@ test('a failed open gives the reason and leaves nothing behind', async () => {
   await fails({ host: '0.0.0.0' }, /^Refusing to listen on 0.0.0.0 without --password/)
   await fails({ execPath: join(root, 'absent') }, /^Cannot run Node.js as .*ENOENT/)
   await fails({ password: null }, /^Invalid option password/)
+  await fails({ data: false }, /^Invalid option data/)
   await fails({ nodes: 10 }, /^Invalid option nodes/)
   await fails({ nodes: 3, nodeId: 'a' }, /^The option nodes cannot be combined with nodeId$/)
   await fails({ timeoutMs: 1 }, /^The node has not opened its ports after 1 ms$/)
