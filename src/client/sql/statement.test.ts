@@ -70,6 +70,11 @@ test('parameters that JSON would empty or turn into null are refused', () => {
   )
 })
 
+test('a statement from another copy of the package is not sent as JSON', async () => {
+  const copy: { sql: typeof sql } = await import(`${import.meta.resolve('./statement.js')}?copy`)
+  assert.throws(() => partsOf(sql`name <> ${copy.sql`owner`}`), /same copy of kvorum/)
+})
+
 test('an undefined item of an array is null, as in JSON', () => {
   assert.equal(partsOf(sql`${[1, undefined, new Array(1)]}`).params, '[[1,null,[null]]]')
 })

@@ -10,6 +10,9 @@ const TOKEN = new RegExp(`${COMMENT.source}|${QUOTED.source}|[\\w$]+`, 'gis')
 /** `\_` or `\%`, whose backslash JavaScript drops. */
 const LOST_ESCAPE = /(?<!\\)(?:\\\\)*\\[_%]/
 
+/** Unlike instanceof, this also identifies a statement from another copy of the package, such as the CommonJS one. */
+const TAG = 'KvorumStatement'
+
 interface CheckedTemplate {
   readonly parts: readonly string[]
   /** For each value whose `$n` would not be a token of its own: whether it is in quotes, or only next to a word. */
@@ -38,6 +41,11 @@ export class Statement {
       this.#parts[this.#parts.length - 1] += parts[at + 1] as string
     }
     this.params = params
+  }
+
+  /** @internal */
+  get [Symbol.toStringTag](): string {
+    return TAG
   }
 
   /** The SQL text, with `$1`, `$2` and so on in place of the values. */
@@ -139,12 +147,14 @@ function paramJson(value: unknown): string {
 /** An array can be the list of `= ANY(…)`, so its items are checked like parameters. Undefined is null there. */
 function itemJson(value: unknown = null): string {
   if (typeof value === 'bigint') return String(value)
-  if (value instanceof Statement)
-    throw new TypeError('Cannot use a statement as a SQL parameter: put it in a template')
+  const tag = {}.toString.call(value).slice('[object '.length, -1)
+  if (tag === TAG)
+    throw new TypeError(
+      'Cannot use a statement as a SQL parameter: put it in a template of the same copy of kvorum',
+    )
   if (Array.isArray(value)) return `[${Array.from(value, itemJson).join(',')}]`
   const json = losslessJson(value)
   // Iterators, Blobs and the like have no properties for JSON to keep.
-  const tag = {}.toString.call(value).slice('[object '.length, -1)
   if (json === '{}' && tag !== 'Object') throw new TypeError(`Cannot use a ${tag} as a SQL parameter`)
   return json
 }
