@@ -6,6 +6,7 @@ import { describe, type TestContext, test } from 'node:test'
 import { WebSocket } from 'ws'
 import { SLOTS_LEVEL } from '../../engine/level.ts'
 import { SeededRandom } from '../../lib/random.ts'
+import { limits } from '../../protocol/limits.ts'
 import { CALL_WINDOW } from '../../protocol/multiplex.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { eventually, type FrontendFixture, fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
@@ -159,6 +160,17 @@ describe('R18, R19: access', () => {
     assert.match(await caller.ask(command(1, 'PING'), 'Bearer guess'), /^401/)
   })
 
+  test('a probe does not change the user of a connection, so CLIENT KILL USER finds it', async (t) => {
+    const fixture = await fixtureFor(t, { password: 'secret' })
+    const caller = await Caller.open(t, fixture)
+    const root = basic('root', 'secret')
+    await caller.ask(command(1, 'ACL', 'SETUSER', 'ann', 'on', '>her password', '+ping'), root)
+    await caller.ask(command(1, 'PING'), basic('ann', 'her password'))
+    await caller.ask('1 GET /readyz - - ')
+    const names = [...fixture.frontends.frontend.clients.all.values()].map(({ principal }) => principal.name)
+    assert.deepEqual(names, ['ann'])
+  })
+
   test('another origin or host name cannot connect, and neither can the Redis port', async (t) => {
     const fixture = await fixtureFor(t, { corsOrigins: ['https://app.example'] })
     await Caller.open(t, fixture, { origin: 'https://app.example' })
@@ -244,6 +256,48 @@ describe('R20: limits', () => {
     await large
     await eventually(() => caller.answers.size === 3)
     for (const id of [1, 2]) assert.match(caller.answers.get(id) ?? '', /^429 .*"effect":"none"/)
+  })
+
+  test('a large response is not sent if its call was canceled before it began', async (t) => {
+    const fixture = await fixtureFor(t)
+    const { executor, frontends } = fixture
+    await fixture.http('/v1/kv/k', { method: 'PUT', body: 'x'.repeat(MiB) })
+    const caller = await Caller.open(t, fixture)
+    executor.isHolding = true
+    caller.send('', command(1, 'GET', 'k'), '1 CANCEL')
+    await eventually(() => frontends.frontend.gate.inFlight.commands === 1)
+    await caller.ask('2 GET /readyz - - ')
+    executor.release()
+    await eventually(() => caller.answers.has(1))
+    assert.equal(caller.answers.get(1)?.slice(0, 100), '500 ')
+  })
+
+  test('an unauthenticated client that does not read takes nothing from the response budget', async (t) => {
+    const fixture = await fixtureFor(t, { password: 'secret' })
+    const { responseBudget, clients } = fixture.frontends.frontend
+    const stalled = await Caller.open(t, fixture)
+    stalled.socket.pause()
+    const [client] = clients.all.values()
+    const other = await Caller.open(t, fixture)
+    let charged = 0
+    for (let id = 1, stalls = 0; stalls < 10; id += 500) {
+      stalled.send('', ...gets(id, 500, 'k'))
+      await other.ask(command(1, 'PING'), 'Bearer secret')
+      stalls = client?.replyBytes ? stalls + 1 : 0
+      charged = Math.max(charged, responseBudget.large.bytes)
+    }
+    assert.equal(charged, 0)
+  })
+
+  test('of too many connections that never authenticated, the oldest is closed', async (t) => {
+    const fixture = await fixtureFor(t, { password: 'secret' })
+    const [known, oldest] = [await Caller.open(t, fixture), await Caller.open(t, fixture)]
+    await known.ask(command(1, 'PING'), 'Bearer secret')
+    await oldest.ask(command(1, 'PING'), 'Bearer guess')
+    for (let count = 0; count < limits.socketStrangers; count++) await Caller.open(t, fixture)
+    await eventually(() => oldest.closeCode !== 0)
+    assert.equal(oldest.closeCode, 1013)
+    assert.match(await known.ask(command(1, 'PING'), 'Bearer secret'), /PONG/)
   })
 
   test('a malformed line, a reused id, a binary message and an oversized one close the connection', async (t) => {

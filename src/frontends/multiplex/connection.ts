@@ -78,6 +78,7 @@ export class MultiplexedConnection implements Task {
   readonly #body: BodyHolder = { held: 0 }
   readonly #messages: Message[] = []
   readonly #running = new Map<string, RunningCall>()
+  readonly #onLogin: () => void
   #hasSlots = false
   /** The answer to new calls. With FINISHING, the connection closes when those that run are answered. */
   #refusal: RequestRejection | null = null
@@ -88,11 +89,13 @@ export class MultiplexedConnection implements Task {
   #hasProgressed = true
   #idleTimer: Timer
 
-  constructor(services: MultiplexServices, parts: UpgradedSocket) {
+  /** `onLogin` is called for the first message whose credentials are accepted. */
+  constructor(services: MultiplexServices, parts: UpgradedSocket, onLogin: () => void) {
     const { webSocket, socket } = parts
     this.#frontend = services.calls.frontend
     this.#services = services
     this.#parts = parts
+    this.#onLogin = onLogin
     this.#output = new LineOutput(this.#frontend, webSocket, socket)
     this.#idleTimer = this.#frontend.clock.setTimer(IDLE_MS, this.#checkIdle)
     webSocket.on('message', (data, isBinary) => this.#onMessage(data as Buffer, isBinary))
@@ -110,7 +113,7 @@ export class MultiplexedConnection implements Task {
     this.#output.write(
       `0 503 ${JSON.stringify(problemOf('SHUTTING_DOWN', 'the node closed the connection'))}\n`,
     )
-    this.#close(1001, '')
+    this.close(1001, '')
   }
 
   step(slice: Pick<TaskSlice, 'hasTime'>): 'again' | 'waiting' {
@@ -131,7 +134,7 @@ export class MultiplexedConnection implements Task {
 
   #onMessage(data: Buffer, isBinary: boolean): void {
     if (this.#isClosed) return
-    if (isBinary) return this.#close(1003, 'Messages must be text')
+    if (isBinary) return this.close(1003, 'Messages must be text')
     const { clock, executor } = this.#frontend
     if (!this.#hasSlots && executor.position().engineLevel >= SLOTS_LEVEL) this.#greet()
     const text = data.toString()
@@ -192,7 +195,10 @@ export class MultiplexedConnection implements Task {
     message.login = 'pending'
     this.#services.guard.authenticateHeader(given || authorization, client.peer, (refusal, who) => {
       message.login = { refusal, who }
-      client.principal = who.principal
+      if (refusal === null && !this.#output.isAuthenticated) {
+        this.#output.isAuthenticated = true
+        this.#onLogin()
+      }
       // The node keeps an account up to date only while something holds it.
       if (message.users > 0) message.releaseAccount = who.principal.account?.hold(NOTHING) ?? NOTHING
       this.#onProgress()
@@ -201,10 +207,10 @@ export class MultiplexedConnection implements Task {
 
   #handle(message: Message, authFailure: RequestRejection | null, identity: Identity, line: string): void {
     const [head, id = '', method, url = '', key, form] = LINE.exec(line) ?? []
-    if (head === undefined) return this.#close(1008, 'Malformed line')
+    if (head === undefined) return this.close(1008, 'Malformed line')
     const running = this.#running.get(id)
     if (method === undefined) return running && this.#cancel(running)
-    if (running !== undefined) return this.#close(1008, 'The call ID is in use')
+    if (running !== undefined) return this.close(1008, 'The call ID is in use')
     const { calls, routes, guard } = this.#services
     const found = routes.find(method, url)
     if (found === null) return this.#output.write(`${id} ${HTTP_ONLY_STATUS} \n`)
@@ -240,6 +246,8 @@ export class MultiplexedConnection implements Task {
     message.users++
     stats.httpRequests++
     client.onRequest(method)
+    // Probes carry no credentials.
+    if (route.config.isOpen !== true) client.principal = identity.principal
     const requester = { principal: identity.principal, peer: client.peer }
     const refusal =
       route.config.isOpen === true
@@ -271,7 +279,7 @@ export class MultiplexedConnection implements Task {
     else if (this.#running.size === 0) this.finish()
   }
 
-  #close(code: number, reason: string): void {
+  close(code: number, reason: string): void {
     this.#isClosed = true
     this.#budgetTimer?.cancel()
     for (const message of this.#messages.splice(0)) this.#release(message)
@@ -282,7 +290,7 @@ export class MultiplexedConnection implements Task {
 
   #end(): void {
     this.#idleTimer.cancel()
-    this.#close(1000, '')
+    this.close(1000, '')
     for (const call of this.#running.values()) this.#cancel(call)
   }
 }

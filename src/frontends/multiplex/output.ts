@@ -15,6 +15,8 @@ const ROOM_BYTES = 256 * 1024
 const BATCH_CHARACTERS = 32 * 1024
 
 export class LineOutput implements Flushable {
+  /** Until then it has only the socket's own buffer and is not charged, so that it cannot exhaust the budget. */
+  isAuthenticated = false
   readonly #frontend: FrontendContext
   readonly #webSocket: WebSocket
   readonly #socket: Socket
@@ -35,7 +37,7 @@ export class LineOutput implements Flushable {
   }
 
   get isFull(): boolean {
-    return this.#socket.writableLength >= ROOM_BYTES
+    return this.isAuthenticated ? this.#socket.writableLength >= ROOM_BYTES : this.#socket.writableNeedDrain
   }
 
   write(line: string): void {
@@ -54,7 +56,7 @@ export class LineOutput implements Flushable {
     if (batch === '' || this.#webSocket.readyState !== this.#webSocket.OPEN) return
     this.#webSocket.send(batch)
     const unsent = this.#socket.writableLength
-    if (unsent === 0 || !this.#socket.writableNeedDrain) return
+    if (unsent === 0 || !this.#socket.writableNeedDrain || !this.isAuthenticated) return
     if (this.#claim.bytes === 0) this.#claim.sent()
     this.#claim.resize(unsent)
   }

@@ -15,6 +15,7 @@ export class MultiplexedReply implements CallReply, PendingResponse {
   readonly #output: LineOutput
   readonly #onEnd: (() => void)[]
   #stream: Readable | null = null
+  #isAbandoned = false
 
   /** `onEnd` is called once the last line is written. */
   constructor(id: string, request: CallRequest, output: LineOutput, onEnd: () => void) {
@@ -55,11 +56,12 @@ export class MultiplexedReply implements CallReply, PendingResponse {
     // The body is incomplete, and the call may have taken effect.
     payload.on('error', () => {})
     payload.once('close', () => this.code(payload.readableEnded ? this.status : 500).#end(''))
-    if (this.req.socket.destroyed) this.abandon()
+    if (this.#isAbandoned || this.req.socket.destroyed) this.abandon()
   }
 
   /** Stops producing a large body that nobody will read. */
   abandon(): void {
+    this.#isAbandoned = true
     this.#stream?.destroy()
   }
 

@@ -37,7 +37,7 @@ export class WebSockets {
   readonly #sessions: ConnectionSessions
   readonly #open = new Set<SocketConnection>()
   /** Those that have not logged in yet, the oldest first. */
-  readonly #unauthenticated = new Set<SocketConnection>()
+  readonly #unauthenticated = new Set<SocketConnection | MultiplexedConnection>()
   #server: Promise<WebSocketServer> | null = null
 
   constructor(services: MultiplexServices) {
@@ -64,9 +64,15 @@ export class WebSockets {
   }
 
   #multiplex(parts: UpgradedSocket): void {
-    const connection = new MultiplexedConnection(this.#services, parts)
+    const connection: MultiplexedConnection = new MultiplexedConnection(this.#services, parts, () =>
+      this.#unauthenticated.delete(connection),
+    )
     this.#multiplexed.add(connection)
-    parts.webSocket.once('close', () => this.#multiplexed.delete(connection))
+    this.#addUnauthenticated(connection)
+    parts.webSocket.once('close', () => {
+      this.#multiplexed.delete(connection)
+      this.#unauthenticated.delete(connection)
+    })
     if (this.#frontend.isClosing) connection.finish()
   }
 
@@ -81,10 +87,16 @@ export class WebSockets {
   #add(connection: SocketConnection): void {
     this.#open.add(connection)
     this.#frontend.stats.live.sockets = this.#open.size
+    this.#addUnauthenticated(connection)
+  }
+
+  #addUnauthenticated(connection: SocketConnection | MultiplexedConnection): void {
     this.#unauthenticated.add(connection)
     if (this.#unauthenticated.size <= limits.socketStrangers) return
-    for (const oldest of this.#unauthenticated)
-      return oldest.close(1013, 'Too many unauthenticated connections')
+    const [oldest] = this.#unauthenticated
+    // Closing takes a while, and meanwhile the next connection must displace another.
+    if (oldest !== undefined && this.#unauthenticated.delete(oldest))
+      oldest.close(1013, 'Too many unauthenticated connections')
   }
 
   #delete(connection: SocketConnection): void {
