@@ -5,11 +5,12 @@ import type { CallOptions, ReadOptions } from '../link/settings.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
 import type { WatchOptions } from './changes.ts'
 import { command, type Word } from './command.ts'
-import { decodeValue, type Entry, entryOf } from './entry.ts'
-import { type Key, keyIn, keyJson } from './key.ts'
+import { type Entry, entryOf } from './entry.ts'
+import type { Key } from './key.ts'
 import { type ListOptions, pagesOf } from './list.ts'
-import { type Lifetime, sendSteps, transact, wholeMs } from './operations.ts'
+import { type Lifetime, transact, wholeMs } from './operations.ts'
 import { Transaction } from './transaction.ts'
+import { getValue, refuseCollection, setValue } from './value.ts'
 import { type Watch, watch } from './watch.ts'
 
 declare global {
@@ -57,12 +58,11 @@ const UPDATE_TRIES = 100
 
 export function keyClient(link: Link, subscriptions: Subscriptions): KeyClient {
   return {
-    get: (key, options) => valueAt(link, key, options),
+    get: (key, options) => getValue(link, key, options),
     entry: (key, options) => entryAt(link, key, options),
-    set: async (key, value, options) =>
-      (await sendSteps(link, { then: [{ ...options, set: key, value }] }, options, true)).revision,
+    set: (key, value, options) => setValue(link, key, value, options),
     delete: async (key, options) =>
-      (await sendSteps(link, { then: [{ delete: key }] }, options, true)).results[0]?.found === true,
+      (await transact(link, { then: [{ delete: key }] }, options)).results[0]?.found === true,
     update: (key, change, options = {}) => update(link, key, change, options),
     expire: async (key, ttlMs, options) =>
       (await command(link, ttlMs === null ? ['PERSIST', key] : ['PEXPIRE', key, wholeMs(ttlMs)], options)) ===
@@ -81,17 +81,6 @@ export function keyClient(link: Link, subscriptions: Subscriptions): KeyClient {
 
 async function entryAt<T>(link: Link, key: Key, options?: ReadOptions): Promise<Entry<T> | undefined> {
   return (await transact<T>(link, { then: [{ get: key }] }, options)).results[0]?.entry
-}
-
-async function valueAt<T>(link: Link, key: Key, options?: ReadOptions): Promise<T | undefined> {
-  const item = (await sendSteps(link, { then: [{ get: key }] }, options, true)).results[0]?.item
-  refuseCollection(item)
-  return item ? (decodeValue(keyIn(keyJson(key)), item, link.settings) as T) : undefined
-}
-
-function refuseCollection(item: Pick<Entry<unknown>, 'type' | 'members'> | null | undefined): void {
-  if (item?.members !== undefined)
-    throw new KvorumError('WRONG_TYPE', `The key holds a ${item.type}: read it with command()`)
 }
 
 async function update<T>(

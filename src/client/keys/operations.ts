@@ -2,7 +2,7 @@
 import { queryOf } from '../link/bytes.ts'
 import type { Link } from '../link/link.ts'
 import type { ClientOptions, ReadOptions } from '../link/settings.ts'
-import { type Entry, entryOf, type ItemJson, valueJson } from './entry.ts'
+import { type Entry, entryOf, type ItemJson, type ValueJson, valueJson } from './entry.ts'
 import { type Key, type KeyJson, keyJson } from './key.ts'
 
 /** When a key expires. By default it never does, even if it had a TTL before. */
@@ -46,6 +46,14 @@ export interface Steps {
   readonly otherwise?: readonly Operation[]
 }
 
+export interface OperationJson extends KeyJson, Partial<ValueJson> {
+  readonly op: string
+  /** Milliseconds, with their unit. */
+  readonly ttl?: string | undefined
+  readonly keep_ttl?: boolean | undefined
+  readonly lease?: number | undefined
+}
+
 export interface TransactionJson {
   readonly succeeded: boolean
   readonly revision: number
@@ -53,24 +61,30 @@ export interface TransactionJson {
 }
 
 /**
- * Sends keys in the body: a URL has no room for long ones, and treats `.` and `..` as path segments. With `isMinimal`,
- * an item may have only its value, type and number of members.
+ * Sends keys in the body: a URL has no room for long ones, and treats `.` and `..` as path segments. With `short`, the
+ * response may be that of the short call, and the body is built only if it is needed.
  */
-export function sendSteps(
+export function sendSteps<Short = never>(
   link: Link,
   { conditions = [], then = [], otherwise = [] }: Steps,
   options: ReadOptions = {},
-  isMinimal = false,
-): Promise<TransactionJson> {
+  short?: (operation: OperationJson, idempotencyKey: string) => string | undefined,
+): Promise<TransactionJson | Short> {
   const { settings } = link
-  const isRead = then.every(isGet) && otherwise.every(isGet)
-  const query = queryOf({ db: settings.database, consistency: options.consistency })
-  const body = JSON.stringify({
-    compare: conditions.length > 0 ? conditions.map((one) => conditionJson(one, settings)) : undefined,
+  const json = {
+    compare: conditions.map((one) => conditionJson(one, settings)),
     then: then.map((one) => operationJson(one, settings)),
-    else: otherwise.length > 0 ? otherwise.map((one) => operationJson(one, settings)) : undefined,
-  })
-  return link.ask({ path: `/v1/txn?${query}`, body, kind: isRead ? 'read' : 'once', isMinimal }, options)
+    else: otherwise.map((one) => operationJson(one, settings)),
+  }
+  return link.ask(
+    {
+      path: `/v1/txn?${queryOf({ db: settings.database, consistency: options.consistency })}`,
+      body: short ? () => JSON.stringify(json) : JSON.stringify(json),
+      kind: then.every(isGet) && otherwise.every(isGet) ? 'read' : 'once',
+      short: short && ((idempotencyKey) => short(json.then[0] as OperationJson, idempotencyKey)),
+    },
+    options,
+  )
 }
 
 function isGet(operation: Operation): boolean {
@@ -100,7 +114,7 @@ function conditionJson({ key, ...said }: Condition, options: ClientOptions): obj
   return { ...keyJson(key), ...rest, ...compared, create_revision: createRevision }
 }
 
-function operationJson(operation: Operation, options: ClientOptions): object {
+function operationJson(operation: Operation, options: ClientOptions): OperationJson {
   if ('get' in operation) return { op: 'get', ...keyJson(operation.get) }
   if ('delete' in operation) return { op: 'delete', ...keyJson(operation.delete) }
   const { set, value, ttlMs, keepTtl, lease } = operation

@@ -37,7 +37,8 @@ export type QueryValue = string | number | boolean | Uint8Array | undefined
 /** Builds a query string such as 'a=1&b=x', omitting undefined values. */
 export function queryOf(values: Readonly<Record<string, QueryValue>>): string {
   let query = ''
-  for (const [name, value] of Object.entries(values)) {
+  for (const name in values) {
+    const value = values[name]
     if (value === undefined) continue
     query += `${query && '&'}${name}=${value instanceof Uint8Array ? toHex(value, '%') : encodeURIComponent(value)}`
   }

@@ -83,7 +83,7 @@ describe('calls', () => {
     await Promise.all([link.ask(READ), link.ask(READ), link.ask(READ)])
     token = 'b\n'
     await link.ask(READ)
-    const line = (id: number): string => `\n${id} GET /read - - `
+    const line = (id: number): string => `\n${id} GET /read - `
     assert.deepEqual(node.messages.slice(1), [`Bearer a${line(2)}${line(3)}${line(4)}`, `Bearer b${line(5)}`])
   })
 

@@ -7,9 +7,9 @@
  */
 import {
   CALL_WINDOW,
-  HTTP_ONLY_STATUS,
   MESSAGE_CHARACTERS,
   MULTIPLEX_PATH,
+  OTHER_FORM_STATUS,
 } from '../../protocol/multiplex.ts'
 import type { Scope } from './scope.ts'
 import { Slots } from './slots.ts'
@@ -37,15 +37,17 @@ export interface CallLine {
   readonly text: string
   /** Skips the queue, so that a backlog cannot delay a probe or a lease renewal. */
   readonly isUrgent: boolean
+  /** Sends the call in another form, if the node declines this one or the connection. */
+  otherwise(): Promise<CallResult>
 }
 
-/** `http`: the call had no effect, and should be sent over HTTP. `unsent`: it never left. `lost`: it may have run. */
-export type CallResult = RawResponse | 'http' | 'unsent' | 'lost'
+/** `unsent`: it never left. `lost`: it may have run. */
+export type CallResult = RawResponse | 'unsent' | 'lost'
 
 interface Call {
   readonly line: CallLine
   /** Undefined once it was called. */
-  resolve: ((result: CallResult) => void) | undefined
+  resolve: ((result: CallResult | Promise<CallResult>) => void) | undefined
   /** 0 until it is sent. */
   id: number
   parts: string
@@ -140,10 +142,11 @@ export class MultiplexedConnection {
     this.#settle(call, 'lost')
   }
 
-  #settle(call: Call, result: CallResult): void {
-    if (call.resolve === undefined) return
-    call.resolve(result)
+  #settle(call: Call, result: CallResult | 'declined'): void {
+    const { resolve } = call
+    if (resolve === undefined) return
     call.resolve = undefined
+    resolve(result === 'declined' ? call.line.otherwise() : result)
     if (--this.#awaited === 0 && this.#isRetired) this.#end()
   }
 
@@ -174,7 +177,7 @@ export class MultiplexedConnection {
     this.#sent.delete(call.id)
     this.#settle(
       call,
-      Number(status) === HTTP_ONLY_STATUS ? 'http' : { status: Number(status), text: call.parts },
+      Number(status) === OTHER_FORM_STATUS ? 'declined' : { status: Number(status), text: call.parts },
     )
   }
 
@@ -194,7 +197,7 @@ export class MultiplexedConnection {
     this.#isRetired = true
     this.#wire.close()
     for (const call of this.#sent.values()) this.#settle(call, ofSent)
-    for (const call of this.#queued) this.#settle(call, this.isOpen ? 'unsent' : 'http')
+    for (const call of this.#queued) this.#settle(call, this.isOpen ? 'unsent' : 'declined')
     this.#queued.clear()
   }
 }

@@ -18,9 +18,9 @@ export interface RawRequest {
   readonly method?: 'DELETE' | 'POST'
   readonly path: string
   /** JSON, without line breaks. */
-  readonly body?: string
-  /** The node may omit metadata from the response. */
-  readonly isMinimal?: boolean
+  readonly body?: string | (() => string)
+  /** The same request as a short call, whose response has another shape. Returns undefined if there is none. */
+  readonly short?: ((idempotencyKey: string) => string | undefined) | undefined
   /** It must not wait for other calls. */
   readonly isUrgent?: boolean
 }
@@ -76,21 +76,40 @@ export class Transport {
   }
 
   /** Rejects with the error of a failed fetch. */
-  async send(
+  send(address: string, request: RawRequest, credentials: Credentials, scope: Scope): Promise<CallResult> {
+    const short = request.short?.(credentials.idempotencyKey ?? '-')
+    const inFull = (): Promise<CallResult> => this.#sendInFull(address, request, credentials, scope)
+    return this.#call(address, short, request, credentials, scope, inFull)
+  }
+
+  #sendInFull(
     address: string,
     request: RawRequest,
     credentials: Credentials,
     scope: Scope,
-  ): Promise<Exclude<CallResult, 'http'>> {
-    const { path, body = '', method = body === '' ? 'GET' : 'POST', isUrgent = false } = request
-    const { authorization, idempotencyKey = '-' } = credentials
-    const text = `${method} ${path} ${idempotencyKey} ${request.isMinimal ? 'minimal' : '-'} ${body}`
-    const fits = authorization.length + text.length <= MESSAGE_CHARACTERS && !authorization.includes('\n')
-    const connection = fits ? this.#connections.at(address) : undefined
-    const result = connection ? await connection.call({ authorization, text, isUrgent }, scope) : 'http'
-    if (result !== 'http') return result
-    const overHttp = (): Promise<RawResponse> => this.#overHttp(address, method, request, credentials, scope)
-    return path === READY_PATH ? overHttp() : limited(address, this.#requestLimit, scope, overHttp)
+  ): Promise<CallResult> {
+    const { path, body: given = '', method = given === '' ? 'GET' : 'POST' } = request
+    const body = typeof given === 'string' ? given : given()
+    const text = `${method} ${path} ${credentials.idempotencyKey ?? '-'} ${body}`
+    const overHttp = (): Promise<RawResponse> =>
+      this.#overHttp(address, { method, path, body }, credentials, scope)
+    return this.#call(address, text, request, credentials, scope, () =>
+      path === READY_PATH ? overHttp() : limited(address, this.#requestLimit, scope, overHttp),
+    )
+  }
+
+  #call(
+    address: string,
+    text: string | undefined,
+    { isUrgent = false }: RawRequest,
+    { authorization }: Credentials,
+    scope: Scope,
+    otherwise: () => Promise<CallResult>,
+  ): Promise<CallResult> {
+    const fits =
+      text && authorization.length + text.length <= MESSAGE_CHARACTERS && !authorization.includes('\n')
+    const connection = fits && this.#connections.at(address)
+    return connection ? connection.call({ authorization, text, isUrgent, otherwise }, scope) : otherwise()
   }
 
   /** Whether the node is ready. A probe may wait behind large responses, so a node that sends those counts as ready. */
@@ -108,8 +127,7 @@ export class Transport {
 
   async #overHttp(
     address: string,
-    method: string,
-    { path, body }: RawRequest,
+    { method, path, body }: Record<'method' | 'path' | 'body', string>,
     { authorization, idempotencyKey }: Credentials,
     { signal }: Scope,
   ): Promise<RawResponse> {

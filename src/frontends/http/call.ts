@@ -26,7 +26,7 @@ import { EMPTY_QUERY } from './v1/query.ts'
 /** Commands that touch more values than this run one at a time. */
 const MANY_VALUES = 16
 export const NO_ROOM = 'too many large responses are queued for clients on this node'
-const BUSY = 'too many commands are in progress on this node'
+export const BUSY = 'too many commands are in progress on this node'
 
 /** The consistency requirements of a read. */
 export type ReadConsistency = Pick<ExecuteOptions, 'consistency' | 'minRevision'>

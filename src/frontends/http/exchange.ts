@@ -16,8 +16,6 @@ export interface CallRequest {
   readonly params: unknown
   /** A Buffer, or text that is known to be well formed. */
   readonly body: unknown
-  /** Only on a multiplexed connection: the response may omit metadata. */
-  readonly isMinimal?: boolean
   readonly identity: Identity
   readonly raw: { readonly socket: Socket }
   readonly routeOptions: { readonly config: FastifyContextConfig }

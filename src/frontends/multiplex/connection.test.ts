@@ -15,7 +15,7 @@ import { chunks, mutate } from '../../testing/fuzz/mutate.ts'
 const MiB = 1024 * 1024
 const basic = (user: string, password: string): string => `Basic ${btoa(`${user}:${password}`)}`
 const command = (id: number, ...words: string[]): string =>
-  `${id} POST /v1/command - - ${JSON.stringify(words)}`
+  `${id} POST /v1/command - ${JSON.stringify(words)}`
 
 class Caller {
   readonly socket: WebSocket
@@ -77,10 +77,7 @@ describe('a call', () => {
       const sent = body === '' ? {} : { body, headers: { 'content-type': 'application/json' } }
       const { status, text } = await fixture.http(url, { method, ...sent })
       const timeless = (answer: string): string => answer.replace(/"took":[\d.]+/, '')
-      assert.equal(
-        timeless(await caller.ask(`1 ${method} ${url} - - ${body}`)),
-        timeless(`${status} ${text}`),
-      )
+      assert.equal(timeless(await caller.ask(`1 ${method} ${url} - ${body}`)), timeless(`${status} ${text}`))
     }
     const counts = [...fixture.frontends.frontend.stats.http.counts()]
     assert.deepEqual(
@@ -89,22 +86,42 @@ describe('a call', () => {
     )
   })
 
-  test('may ask for a minimal response, and is sent back to HTTP for other routes', async (t) => {
+  test('R13: in its short form reads and writes like /v1/txn, and shares its slot', async (t) => {
+    const fixture = await fixtureFor(t)
+    const caller = await Caller.open(t, fixture)
+    const set = (sequence: number, value: string): Promise<string> =>
+      caller.ask(`1 set 2 kvorum-slot:ab:${sequence} 60000 text/x\ta é\t${value}`)
+    const revision = Number((await set(1, 'one\t"')).slice(4))
+    assert.equal(await set(1, 'a repeat'), `200 ${revision}`)
+    const headers = { 'idempotency-key': 'kvorum-slot:ab:1' }
+    const body = { then: [{ op: 'set', key: 'a é', value: 'a repeat' }] }
+    const replay = await fixture.http('/v1/txn?db=2', { method: 'POST', headers, body })
+    assert.deepEqual(
+      [JSON.parse(replay.text).revision, JSON.parse(replay.text).results[0].item.ttl_ms],
+      [revision, 60_000],
+    )
+    assert.equal(await caller.ask('1 get 2 stale a é'), '200 {"value":"one\\t\\"","type":"text/x"}')
+    assert.equal(await caller.ask('1 get 0 linearizable a é'), '200 null')
+    assert.match(await set(0, 'a late copy'), /^422 .*IDEMPOTENCY_REUSED/)
+    await caller.ask(command(1, 'SADD', 's', 'x'))
+    assert.equal(await caller.ask('1 get 0 leader s'), '200 {"type":"set","members":1}')
+    await fixture.http('/v1/kv/large', { method: 'PUT', body: 'x'.repeat(20_000) })
+    for (const line of ['get 0 stale large', 'get 16 stale k', 'get 0 fresh k', 'set 0 no-slot 0 t\tk\tv'])
+      assert.equal(await caller.ask(`1 ${line}`), '421 ')
+  })
+
+  test('is sent back to HTTP for other routes', async (t) => {
     const caller = await Caller.open(t, await fixtureFor(t))
-    const minimal = (operation: object): Promise<string> =>
-      caller.ask(`1 POST /v1/txn - minimal ${JSON.stringify({ then: [operation] })}`)
-    assert.match(await minimal({ op: 'set', key: 'k', value: 'v' }), /"results":\[\{"found":false\}\]\}$/)
-    assert.match(await minimal({ op: 'get', key: 'k' }), /"item":\{"value":"v","type":null\}\}\]\}$/)
     for (const route of ['GET /v1/watch', 'GET /metrics', 'PUT /v1/kv/k', 'GET /v1/txn'])
-      assert.equal(await caller.ask(`2 ${route} - - `), '421 ')
-    assert.match(await caller.ask('3 GET /v1/leases/:id - - '), /^400/)
+      assert.equal(await caller.ask(`2 ${route} - `), '421 ')
+    assert.match(await caller.ask('3 GET /v1/leases/:id - '), /^400/)
   })
 
   test('R13: takes effect once under its key, and the greeting says when slots may be used', async (t) => {
     const fixture = await fixtureFor(t)
     fixture.executor.overrides = { engineLevel: SLOTS_LEVEL - 1 }
     const caller = await Caller.open(t, fixture)
-    const increment = '1 POST /v1/command key - ["INCR","n"]'
+    const increment = '1 POST /v1/command key ["INCR","n"]'
     assert.equal(await caller.ask(increment), '200 {"type":"integer","result":1}')
     fixture.executor.overrides = {}
     assert.equal(await caller.ask(increment), '200 {"type":"integer","result":1}')
@@ -141,14 +158,15 @@ describe('R18, R19: access', () => {
     assert.match(await setUser('on', '>her password', '~ann/*', '+@read'), /^200/)
     assert.match(await caller.ask(get), /^401 .*UNAUTHENTICATED/)
     assert.match(await caller.ask(get, basic('root', 'guess')), /^401 .*WRONG_PASSWORD/)
-    assert.match(
-      await caller.ask('1 POST /v1/api/sql - - {"sql":"SELECT 1"}'),
-      /^401 .*MISSING_AUTHORIZATION/,
-    )
-    assert.equal(await caller.ask('1 GET /readyz - - '), '200 ')
+    assert.match(await caller.ask('1 POST /v1/api/sql - {"sql":"SELECT 1"}'), /^401 .*MISSING_AUTHORIZATION/)
+    assert.equal(await caller.ask('1 GET /readyz - '), '200 ')
     assert.match(await caller.ask(get, ann), /^200/)
     assert.match(await caller.ask(command(1, 'GET', 'other'), ann), /^403/)
-    assert.match(await caller.ask('1 POST /v1/leases - - {"ttl":10}', ann), /^403/)
+    assert.match(await caller.ask('1 get 0 stale ann/1'), /^401/)
+    assert.match(await caller.ask('1 get 0 stale ann/1', ann), /^200/)
+    assert.match(await caller.ask('1 get 0 stale other', ann), /^403/)
+    assert.match(await caller.ask('1 set 0 kvorum-slot:ab:1 0 t\tann/1\tv', ann), /^403/)
+    assert.match(await caller.ask('1 POST /v1/leases - {"ttl":10}', ann), /^403/)
     await setUser('resetpass', '>another password')
     assert.match(await caller.ask(get, ann), /^401/)
   })
@@ -303,10 +321,10 @@ describe('R20: limits', () => {
   test('a malformed line, a reused id, a binary message and an oversized one close the connection', async (t) => {
     const fixture = await fixtureFor(t, {}, new FakeExecutor({ isHolding: true }))
     for (const [message, code] of [
-      ['\n0 GET /readyz - - ', 1008],
-      ['\n1 GET /é - - ', 1008],
+      ['\n0 GET /readyz - ', 1008],
+      ['\n1 GET /é - ', 1008],
       [`\n${command(1, 'GET', 'k')}\n${command(1, 'GET', 'k')}`, 1008],
-      [Buffer.from('\n1 GET /readyz - - '), 1003],
+      [Buffer.from('\n1 GET /readyz - '), 1003],
       ['x'.repeat(70_000), 1009],
     ] as const) {
       const caller = await Caller.open(t, fixture)
@@ -325,9 +343,10 @@ describe('R20: limits', () => {
       'GET /v1/calls HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n' +
       'Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n'
     const inputs = [
-      `${basic('root', '')}\n${command(1, 'INCR', 'n')}\n1 CANCEL\n2 GET /v1/kv?prefix=%00&limit=1 - - `,
-      '\n3 POST /v1/txn?db=1 kvorum-slot:ab:7 minimal {"then":[{"op":"set","key":"k","value":"v"}]}',
-      '\n4 POST /v1/api/sql key - {"sql":"SELECT $1","params":[1.50]}\n5 DELETE /v1/leases/3 - - ',
+      `${basic('root', '')}\n${command(1, 'INCR', 'n')}\n1 CANCEL\n2 GET /v1/kv?prefix=%00&limit=1 - `,
+      '\n3 POST /v1/txn?db=1 kvorum-slot:ab:7 {"then":[{"op":"set","key":"k","value":"v"}]}',
+      '\n6 set 1 kvorum-slot:cd:9 1000 text/plain\tk\tv\n7 get 1 stale k',
+      '\n4 POST /v1/api/sql key {"sql":"SELECT $1","params":[1.50]}\n5 DELETE /v1/leases/3 - ',
     ].map((text) => Buffer.from(text))
     const pick = (): Buffer => inputs[random.below(inputs.length)] as Buffer
     // The mask of zeros changes nothing.

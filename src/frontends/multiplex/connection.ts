@@ -12,7 +12,7 @@ import type { Session } from '../../api/execute.ts'
 import { SLOTS_LEVEL } from '../../engine/level.ts'
 import type { Timer } from '../../lib/clock.ts'
 import type { Task, TaskSlice } from '../../lib/scheduler.ts'
-import { CALL_WINDOW, HTTP_ONLY_STATUS } from '../../protocol/multiplex.ts'
+import { CALL_WINDOW, OTHER_FORM_STATUS } from '../../protocol/multiplex.ts'
 import type { FrontendContext } from '../context.ts'
 import type { BodyBudget, BodyHolder } from '../http/body-budget.ts'
 import { HttpCall, type HttpCalls } from '../http/call.ts'
@@ -21,12 +21,13 @@ import { problemOf } from '../http/problem.ts'
 import type { RequestGuard } from '../http/request-guard.ts'
 import type { RequestRejection } from '../security/auth-failures.ts'
 import type { Identity } from '../security/identity.ts'
+import { refuseKeyCall, runKeyCall } from './key-calls.ts'
 import { LineOutput } from './output.ts'
 import { MultiplexedReply } from './reply.ts'
 import type { MultiplexedRoutes } from './routes.ts'
 
-/** The id, and for a call its method, URL, idempotency key and form. The body follows. */
-const LINE = /^([1-9]\d{0,15}) (?:CANCEL$|([A-Z]{3,6}) (\/[!-~]*) ([!-~]+) (-|minimal) )/
+/** The id, then the name of a short call, or the method, URL and idempotency key of a full one. */
+const LINE = /^([1-9]\d{0,15}) (?:([gs]et) |([A-Z]{3,6}) (\/[!-~]*) ([!-~]+) |CANCEL$)/
 /** A connection that makes no progress for one to two of these periods is closed. */
 const IDLE_MS = 75_000
 /** How long calls are started in the socket's own callback. The scheduler runs the rest. */
@@ -36,6 +37,8 @@ const BUDGET_CHECK_MS = 100
 const BUDGET_CHECKS = 10
 const OVER_BUDGET: RequestRejection = { code: 'OVERLOADED', detail: '' }
 const FINISHING: RequestRejection = { code: 'SHUTTING_DOWN', detail: '' }
+/** Short calls are cheap, so the clock and the budgets are checked only once for this many. */
+const SHORT_CALLS = 16
 const NOTHING = (): void => {}
 
 /** What all multiplexed connections of a node share with its HTTP requests. */
@@ -54,6 +57,11 @@ export interface UpgradedSocket {
   readonly authorization: string | undefined
 }
 
+interface Login {
+  readonly refusal: RequestRejection | null
+  readonly who: Identity
+}
+
 /** Calls hold slices of their message, so it is charged until the last of them ends. */
 interface Message {
   readonly text: string
@@ -61,13 +69,24 @@ interface Message {
   at: number
   /** Its unanswered calls, plus one while it has unread lines. */
   users: number
-  login: { readonly refusal: RequestRejection | null; readonly who: Identity } | 'pending' | null
+  login: Login | 'pending' | null
   releaseAccount: () => void
 }
 
 interface RunningCall {
-  readonly reply: MultiplexedReply
+  readonly id: string
+  readonly message: Message
   readonly session: Session
+  readonly sinceMs: number
+  /** A short call has none. */
+  reply?: MultiplexedReply
+}
+
+interface RouteCall {
+  readonly method: string
+  readonly url: string
+  readonly key: string | undefined
+  readonly body: string
 }
 
 export class MultiplexedConnection implements Task {
@@ -86,6 +105,8 @@ export class MultiplexedConnection implements Task {
   #budgetTimer: Timer | null = null
   #isClosed = false
   #isStepping = false
+  /** The short calls started since the last check. */
+  #unchecked = 0
   #hasProgressed = true
   #idleTimer: Timer
 
@@ -120,7 +141,8 @@ export class MultiplexedConnection implements Task {
     const { webSocket } = this.#parts
     let hasTime = true
     this.#isStepping = true
-    while (hasTime && this.#startNext()) hasTime = slice.hasTime()
+    this.#unchecked = 0
+    while (hasTime && this.#startNext()) hasTime = this.#unchecked > 0 || slice.hasTime()
     this.#isStepping = false
     if (this.#messages.length > 0) webSocket.pause()
     else if (webSocket.isPaused) webSocket.resume()
@@ -157,7 +179,7 @@ export class MultiplexedConnection implements Task {
   /** Whether the next call can be started or refused now. */
   #mayContinue(): boolean {
     if (this.#output.isFull || this.#running.size >= 2 * CALL_WINDOW) return false
-    if (this.#refusal === FINISHING) return true
+    if (this.#refusal === FINISHING || this.#unchecked > 0) return true
     const { clock, responseBudget } = this.#frontend
     if (this.#running.size === 0 || !(this.#services.bodies.isFull || responseBudget.large.isFull)) {
       this.#budgetChecks = 0
@@ -183,8 +205,9 @@ export class MultiplexedConnection implements Task {
     const found = text.indexOf('\n', at)
     const end = found < 0 ? text.length : found
     message.at = end + 1
+    this.#unchecked = (this.#unchecked + 1) % SHORT_CALLS
     if (login === null) this.#authenticate(message, text.slice(at, end))
-    else if (at < text.length) this.#handle(message, login.refusal, login.who, text.slice(at, end))
+    else if (at < text.length) this.#handle(message, login, text.slice(at, end))
     // A line can close the connection, which empties the queue.
     if (login !== null && message.at >= text.length && this.#messages.shift()) this.#release(message)
     return true
@@ -193,6 +216,7 @@ export class MultiplexedConnection implements Task {
   #authenticate(message: Message, given: string): void {
     const { client, authorization } = this.#parts
     message.login = 'pending'
+    this.#unchecked = 0
     this.#services.guard.authenticateHeader(given || authorization, client.peer, (refusal, who) => {
       message.login = { refusal, who }
       if (refusal === null && !this.#output.isAuthenticated) {
@@ -205,62 +229,85 @@ export class MultiplexedConnection implements Task {
     })
   }
 
-  #handle(message: Message, authFailure: RequestRejection | null, identity: Identity, line: string): void {
-    const [head, id = '', method, url = '', key, form] = LINE.exec(line) ?? []
-    if (head === undefined) return this.close(1008, 'Malformed line')
+  #handle(message: Message, login: Login, line: string): void {
+    const found = LINE.exec(line)
+    if (found === null) return this.close(1008, 'Malformed line')
+    const [head, id = '', short, method, url = '', key] = found
     const running = this.#running.get(id)
-    if (method === undefined) return running && this.#cancel(running)
+    if (short === undefined && method === undefined) return running && this.#cancel(running)
     if (running !== undefined) return this.close(1008, 'The call ID is in use')
-    const { calls, routes, guard } = this.#services
-    const found = routes.find(method, url)
-    if (found === null) return this.#output.write(`${id} ${HTTP_ONLY_STATUS} \n`)
+    const { executor, loopClock, stats } = this.#frontend
+    const call = { id, message, session: executor.openSession(), sinceMs: loopClock.nowMs() }
+    this.#running.set(id, call)
+    message.users++
+    stats.httpRequests++
+    this.#parts.client.onRequest(method ?? 'POST')
+    const rest = line.slice(head.length)
+    if (method === undefined) this.#runShort(call, login, short as string, rest)
+    else this.#runRoute(call, login, { method, url, key: key === '-' ? undefined : key, body: rest })
+  }
 
+  #runShort(call: RunningCall, { refusal, who }: Login, name: string, fields: string): void {
+    const { socket, client } = this.#parts
+    const answer = (status: number, body: string): void => {
+      this.#output.write(`${call.id} ${status} ${body}\n`)
+      this.#answered(call, 'POST', '/v1/txn', status)
+    }
+    client.principal = who.principal
+    const caller = { socket, peer: client.peer, principal: who.principal, session: call.session, answer }
+    const rejection = refusal ?? this.#refusal
+    if (rejection === null) runKeyCall(this.#services.calls, caller, name, fields)
+    else refuseKeyCall(caller, rejection.code, rejection.detail)
+  }
+
+  #runRoute(running: RunningCall, { refusal, who }: Login, { method, url, key, body }: RouteCall): void {
+    const { calls, routes, guard } = this.#services
+    this.#unchecked = 0
+    const found = routes.find(method, url)
+    if (found === null) {
+      this.#output.write(`${running.id} ${OTHER_FORM_STATUS} \n`)
+      return this.#answered(running, method, undefined, OTHER_FORM_STATUS)
+    }
     const { route, params } = found
-    const { clock, executor, stats } = this.#frontend
-    const { client } = this.#parts
     const request = {
       method,
       originalUrl: url,
-      headers: {
-        'content-type': 'application/json',
-        'idempotency-key': key === '-' ? undefined : key,
-      },
-      isMinimal: form !== '-',
+      headers: { 'content-type': 'application/json', 'idempotency-key': key },
       params,
-      body: line.slice(head.length),
-      identity,
+      body,
+      identity: who,
       raw: this.#parts,
       routeOptions: route,
     }
-    const sinceMs = clock.monotonicMs()
-    const session = executor.openSession()
-    const reply = new MultiplexedReply(id, request, this.#output, () => {
-      stats.http.answered(method, route.url, reply.status, (clock.monotonicMs() - sinceMs) / 1000)
-      this.#running.delete(id)
-      if (!session.closed) executor.closeSession(session)
-      this.#release(message)
-      this.#onProgress()
-      if (this.#refusal === FINISHING) this.finish()
-    })
-    this.#running.set(id, { reply, session })
-    message.users++
-    stats.httpRequests++
-    client.onRequest(method)
+    const reply = new MultiplexedReply(running.id, request, this.#output, () =>
+      this.#answered(running, method, route.url, reply.status),
+    )
+    running.reply = reply
     // Probes carry no credentials.
-    if (route.config.isOpen !== true) client.principal = identity.principal
-    const requester = { principal: identity.principal, peer: client.peer }
-    const refusal =
-      route.config.isOpen === true
-        ? null
-        : (authFailure ?? this.#refusal ?? guard.authorize(requester, route.config))
-    if (refusal !== null) return route.refuse(reply, refusal)
-    const call = new HttpCall(calls, reply, session)
+    if (route.config.isOpen !== true) this.#parts.client.principal = who.principal
+    const requester = { principal: who.principal, peer: this.#parts.client.peer }
+    const rejection =
+      route.config.isOpen === true ? null : (refusal ?? this.#refusal ?? guard.authorize(requester, route.config))
+    if (rejection !== null) return route.refuse(reply, rejection)
+    const call = new HttpCall(calls, reply, running.session)
     route.handle(call).catch((error: Error) => route.fail(call, error))
+  }
+
+  #answered(call: RunningCall, method: string, route: string | undefined, status: number): void {
+    const { executor, loopClock, stats } = this.#frontend
+    // A declined call comes again in another form.
+    if (status !== OTHER_FORM_STATUS)
+      stats.http.answered(method, route, status, (loopClock.nowMs() - call.sinceMs) / 1000)
+    this.#running.delete(call.id)
+    if (!call.session.closed) executor.closeSession(call.session)
+    this.#release(call.message)
+    this.#onProgress()
+    if (this.#refusal === FINISHING) this.finish()
   }
 
   #cancel({ reply, session }: RunningCall): void {
     if (!session.closed) this.#frontend.executor.closeSession(session)
-    reply.abandon()
+    reply?.abandon()
   }
 
   #release(message: Message): void {

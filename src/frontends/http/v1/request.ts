@@ -43,10 +43,8 @@ export function readConsistencyOf(call: ApiCall): ReadConsistency {
 export function idempotencyOf(call: ApiCall): KvIdempotency | null {
   const text = call.header('idempotency-key')
   if (text === null) return null
-  const slot = SLOT.exec(text)
-  const sequence = Number(slot?.[2])
-  if (slot !== null && Number.isSafeInteger(sequence))
-    return { key: slotKey(call.principal, slot[1] as string), fingerprint: slotFingerprint(sequence) }
+  const slot = slotOf(call.principal, text)
+  if (slot !== null) return slot
   const key = Buffer.from(text, 'latin1')
   if (key.length === 0 || key.length > IDEMPOTENCY_KEY_BYTES) {
     throw badRequest('Idempotency-Key', text, `1 to ${IDEMPOTENCY_KEY_BYTES} bytes`)
@@ -55,6 +53,14 @@ export function idempotencyOf(call: ApiCall): KvIdempotency | null {
   const conditions = [headers['if-match'], headers['if-none-match'], headers['content-type']]
   const hash = createHash('sha256').update(JSON.stringify([method, originalUrl, ...conditions]))
   return { key: ownKey(call.principal, key), fingerprint: hash.update(call.body).digest() }
+}
+
+/** Returns null unless the idempotency key `text` names a slot. */
+export function slotOf(principal: Principal, text: string): KvIdempotency | null {
+  const slot = SLOT.exec(text)
+  const sequence = Number(slot?.[2])
+  if (slot === null || !Number.isSafeInteger(sequence)) return null
+  return { key: slotKey(principal, slot[1] as string), fingerprint: slotFingerprint(sequence) }
 }
 
 /** The lease owner's name in the engine. A dropped account matches no owner, and never root. */

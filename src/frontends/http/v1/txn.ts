@@ -10,7 +10,7 @@ import { JsonList } from '../responses/json-chunks.ts'
 import { JsonFields } from './fields.ts'
 import { idempotencyOf, kv, leaseOf } from './request.ts'
 import { sendJson } from './response.ts'
-import { bytesJson, contentJson, detailsJson } from './values.ts'
+import { bytesJson, detailsJson } from './values.ts'
 
 const KEY = ['key', 'key_base64'] as const
 const VALUE = ['value', 'value_base64'] as const
@@ -66,19 +66,12 @@ function operationsOf(call: ApiCall): KvOperation[] {
 export async function transact(call: ApiCall): Promise<void> {
   const { compares, then, otherwise } = transactionOf(call)
   const reply = await kv(call, { compares, then, otherwise, idempotency: idempotencyOf(call) })
-  const { succeeded, failedCompare, revision } = reply
-  const operations = succeeded ? then : otherwise
-  if (operations.length === 1 && call.request.isMinimal === true) {
-    const results = [minimalJson(operations[0] as KvOperation, reply.results[0] as KvResult)]
-    return sendJson(call, { succeeded, revision, results })
-  }
-  const results = resultsJson(operations, reply)
-  sendJson(call, { succeeded, failed_compare: failedCompare < 0 ? null : failedCompare, revision, results })
-}
-
-/** Formatting a key's metadata costs more than reading the key. */
-function minimalJson({ kind }: KvOperation, { found, item }: KvResult): object {
-  return kind === 'get' && item !== null ? { found, item: contentJson(item) } : { found }
+  sendJson(call, {
+    succeeded: reply.succeeded,
+    failed_compare: reply.failedCompare < 0 ? null : reply.failedCompare,
+    revision: reply.revision,
+    results: resultsJson(reply.succeeded ? then : otherwise, reply),
+  })
 }
 
 function transactionOf(call: ApiCall): Omit<KvRequest, 'idempotency'> {

@@ -1,0 +1,44 @@
+/** get() and set(). On a multiplexed connection, a plain key and a text value use a short call (protocol/multiplex.ts). */
+import { KvorumError } from '../link/error.ts'
+import type { Link } from '../link/link.ts'
+import type { CallOptions, ReadOptions } from '../link/settings.ts'
+import { decodeValue, type ItemJson } from './entry.ts'
+import { type Key, keyIn, keyJson } from './key.ts'
+import { type Lifetime, sendSteps } from './operations.ts'
+
+type Content = Pick<ItemJson, 'value' | 'type' | 'members'>
+
+function isPlain(key: string | undefined): boolean {
+  return key !== undefined && !/[\t\n]/.test(key)
+}
+
+export async function getValue<T>(link: Link, key: Key, options: ReadOptions = {}): Promise<T | undefined> {
+  const { consistency = 'linearizable' } = options
+  const json = await sendSteps<Content | null>(link, { then: [{ get: key }] }, options, ({ key }) =>
+    isPlain(key) ? `get ${link.settings.database ?? 0} ${consistency} ${key}` : undefined,
+  )
+  const item = json !== null && 'results' in json ? json.results[0]?.item : json
+  refuseCollection(item)
+  return item ? (decodeValue(keyIn(keyJson(key)), item, link.settings) as T) : undefined
+}
+
+export async function setValue(
+  link: Link,
+  key: Key,
+  value: unknown,
+  options?: Lifetime & CallOptions,
+): Promise<number> {
+  const then = [{ ...options, set: key, value }]
+  const json = await sendSteps<number>(link, { then }, options, (set, slot) => {
+    const { key, value, type, ttl = '0ms' } = set
+    const isShort = isPlain(key) && value?.includes('\n') === false && slot.includes(':')
+    if (!isShort || set.keep_ttl !== undefined || set.lease !== undefined) return undefined
+    return `set ${link.settings.database ?? 0} ${slot} ${ttl.slice(0, -2)} ${type}\t${key}\t${value}`
+  })
+  return typeof json === 'number' ? json : json.revision
+}
+
+export function refuseCollection(item: Omit<Content, 'value'> | null | undefined): void {
+  if (item?.members !== undefined)
+    throw new KvorumError('WRONG_TYPE', `The key holds a ${item.type}: read it with command()`)
+}
