@@ -24,7 +24,7 @@ const SETTLED_MS = 1_000
 /** Nodes close a connection that is idle for a little longer, and firewalls may forget it. */
 const IDLE_MS = 60_000
 /** The node starts on the first calls of a tick while the client is still making the others. */
-const BATCH_CALLS = 16
+const BATCH_CALLS = 32
 
 export interface RawResponse {
   readonly status: number

@@ -98,6 +98,7 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     'internal|once': 13,
     'internal|oncerefused': 14,
     'internal|kvrefused': 15,
+    'internal|kvget': 17,
     'internal|setting': 20,
   },
   2: {

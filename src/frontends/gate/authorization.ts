@@ -136,6 +136,7 @@ function* redisEquivalents({ code, args }: Pick<DecodedCommand, 'code' | 'args'>
       for (const command of decodeInner(args)) yield* redisEquivalents(command)
       return
     case watch.code:
+    case internalCommands.kvGet.code:
       for (const key of args) yield { spec: GET, args: [key] }
       return
     default:

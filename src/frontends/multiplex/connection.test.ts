@@ -104,9 +104,18 @@ describe('a call', () => {
     assert.equal(await caller.ask('1 get 0 linearizable a é'), '200 null')
     assert.match(await set(0, 'a late copy'), /^422 .*IDEMPOTENCY_REUSED/)
     await caller.ask(command(1, 'SADD', 's', 'x'))
-    assert.equal(await caller.ask('1 get 0 leader s'), '200 {"type":"set","members":1}')
+    await fixture.http('/v1/kv/bytes', { method: 'PUT', body: Buffer.of(0xff) })
+    assert.match(await caller.ask('1 get 0 leader bytes'), /^200 \{"value_base64":"\/w==",/)
+    await caller.ask(command(1, 'SET', 'odd', '\ufffd'))
+    assert.equal(await caller.ask('1 get 0 leader odd'), '200 {"value":"\ufffd","type":null}')
     await fixture.http('/v1/kv/large', { method: 'PUT', body: 'x'.repeat(20_000) })
-    for (const line of ['get 0 stale large', 'get 16 stale k', 'get 0 fresh k', 'set 0 no-slot 0 t\tk\tv'])
+    for (const line of [
+      'get 0 stale large',
+      'get 0 stale s',
+      'get 16 stale k',
+      'get 0 fresh k',
+      'set 0 no-slot 0 t\tk\tv',
+    ])
       assert.equal(await caller.ask(`1 ${line}`), '421 ')
   })
 

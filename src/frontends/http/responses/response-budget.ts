@@ -11,7 +11,7 @@ import { type MemoryClaim, ResponseShare } from './response-share.ts'
 import { SerialQueue } from './serial-queue.ts'
 
 /** Responses below this size are not counted. */
-export const COUNTED_BYTES = 16 * 1024
+const COUNTED_BYTES = 16 * 1024
 /** Responses of at least this size count as large, and are sent in chunks. */
 export const LARGE_BYTES = 256 * 1024
 

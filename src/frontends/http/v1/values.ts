@@ -21,7 +21,9 @@ export function itemJson(key: Buffer, item: KvItem, nowMs: number): ApiItemJson 
 
 /** The same without the key. It fills `json` in place, because spreading objects makes listings slow. */
 export function detailsJson(item: KvItem, nowMs: number, json: ApiItemJson = {}): ApiItemJson {
-  contentJson(item, json)
+  if (item.value !== null) withBytes(json, 'value', item.value)
+  json.type = item.collection?.type ?? item.contentType
+  if (item.collection !== null) json.members = item.collection.members
   json.revision = item.modRevision
   json.create_revision = item.createRevision
   json.version = item.version
@@ -29,14 +31,6 @@ export function detailsJson(item: KvItem, nowMs: number, json: ApiItemJson = {})
   json.updated_at = item.updatedAt === item.createdAt ? json.created_at : isoTime(item.updatedAt)
   json.expires_at = item.expiresAt === 0 ? null : isoTime(item.expiresAt)
   json.ttl_ms = item.expiresAt === 0 ? null : Math.max(0, item.expiresAt - nowMs)
-  return json
-}
-
-/** Only the value and its type. */
-export function contentJson(item: KvItem, json: ApiItemJson = {}): ApiItemJson {
-  if (item.value !== null) withBytes(json, 'value', item.value)
-  json.type = item.collection?.type ?? item.contentType
-  if (item.collection !== null) json.members = item.collection.members
   return json
 }
 
