@@ -263,7 +263,7 @@ describe('R20: limits', () => {
     await eventually(() => caller.answers.has(2))
     claim.resize(2 ** 40)
     assert.match(await caller.ask(command(3, 'INCR', 'n')), /^429 .*"effect":"none"/)
-    assert.equal(await caller.ask('4 GET /readyz - - '), '200 ')
+    assert.equal(await caller.ask('4 GET /readyz - '), '200 ')
     claim.release()
     assert.match(await caller.ask(command(5, 'PING')), /PONG/)
     fixture.executor.release()
@@ -275,9 +275,9 @@ describe('R20: limits', () => {
     const large = fixture.http('/v1/kv/large', { method: 'PUT', body: 'x'.repeat(9 * MiB) })
     await eventually(() => frontends.frontend.gate.inFlight.commands === 1)
     const caller = await Caller.open(t, fixture)
-    const sql = '2 POST /v1/api/sql - - {"sql":"CREATE TABLE t (id INT PRIMARY KEY)"}'
+    const sql = '2 POST /v1/api/sql - {"sql":"CREATE TABLE t (id INT PRIMARY KEY)"}'
     caller.send('', command(1, 'INCR', 'n'), sql, '1 CANCEL', '2 CANCEL')
-    await caller.ask('3 GET /readyz - - ')
+    await caller.ask('3 GET /readyz - ')
     executor.isHolding = false
     executor.release()
     await large
@@ -390,7 +390,7 @@ test('R17: a node that stops answers the calls that have started, and refuses th
   caller.send('', command(1, 'INCR', 'n'))
   await eventually(() => frontends.frontend.gate.inFlight.commands === 1)
   const closed = fixture.close()
-  for (const line of [command(2, 'INCR', 'n'), '3 POST /v1/api/sql - - {"sql":"SELECT 1"}'])
+  for (const line of [command(2, 'INCR', 'n'), '3 POST /v1/api/sql - {"sql":"SELECT 1"}'])
     assert.match(await caller.ask(line), /^503 .*"effect":"none"/)
   executor.release()
   await closed

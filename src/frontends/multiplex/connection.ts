@@ -287,7 +287,9 @@ export class MultiplexedConnection implements Task {
     if (route.config.isOpen !== true) this.#parts.client.principal = who.principal
     const requester = { principal: who.principal, peer: this.#parts.client.peer }
     const rejection =
-      route.config.isOpen === true ? null : (refusal ?? this.#refusal ?? guard.authorize(requester, route.config))
+      route.config.isOpen === true
+        ? null
+        : (refusal ?? this.#refusal ?? guard.authorize(requester, route.config))
     if (rejection !== null) return route.refuse(reply, rejection)
     const call = new HttpCall(calls, reply, running.session)
     route.handle(call).catch((error: Error) => route.fail(call, error))

@@ -43,7 +43,8 @@ export function runKeyCall(calls: HttpCalls, caller: KeyCaller, name: string, fi
   if (found === null || command === null || command.database >= DATABASE_COUNT)
     return caller.answer(OTHER_FORM_STATUS, '')
   calls.queue.enter(caller.socket, (isAdmitted) => {
-    if (!isAdmitted) return refuseKeyCall(caller, 'OVERLOADED', BUSY)
+    // A canceled write must not be applied much later.
+    if (!isAdmitted || caller.session.closed) return refuseKeyCall(caller, 'OVERLOADED', BUSY)
     const { gate, loopClock } = calls.frontend
     const consistency = isGet ? (found[2] as Consistency) : 'linearizable'
     const options = gate.executeOptions(caller.session, caller.principal, loopClock.nowMs(), consistency)
