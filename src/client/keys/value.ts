@@ -1,4 +1,4 @@
-/** get() and set(). On a multiplexed connection, a plain key and a text value use a short call (protocol/multiplex.ts). */
+/** get() and set(). A plain key and a text value can use a short call (protocol/multiplex.ts). */
 import { KvorumError } from '../link/error.ts'
 import type { Link } from '../link/link.ts'
 import type { CallOptions, ReadOptions } from '../link/settings.ts'

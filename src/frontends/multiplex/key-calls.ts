@@ -16,7 +16,7 @@ import { limits } from '../../protocol/limits.ts'
 import { OTHER_FORM_STATUS } from '../../protocol/multiplex.ts'
 import { isErrorReply, NULL_REPLY } from '../../protocol/reply.ts'
 import { BUSY, type HttpCalls } from '../http/call.ts'
-import { problemOf } from '../http/problem.ts'
+import { logFailure, problemOf } from '../http/problem.ts'
 import { slotOf } from '../http/v1/request.ts'
 
 const GET = /^(\d\d?) (linearizable|leader|stale) /
@@ -49,10 +49,14 @@ export function runKeyCall(calls: HttpCalls, caller: KeyCaller, name: string, fi
     const consistency = isGet ? (found[2] as Consistency) : 'linearizable'
     const options = gate.executeOptions(caller.session, caller.principal, loopClock.nowMs(), consistency)
     calls.queue.execute(command, options, caller.peer, ({ reply }) => {
-      if (isGet && !isErrorReply(reply)) return answerGet(caller, reply)
-      const decoded = decodeKvReply(reply)
-      if (isKvFailure(decoded)) refuseKeyCall(caller, decoded.error, decoded.text)
-      else caller.answer(200, `${decoded.revision}`)
+      try {
+        if (isGet && !isErrorReply(reply)) answerGet(caller, reply)
+        else answerKv(caller, reply)
+      } catch (error) {
+        // As in a route, a bug fails only its own call.
+        logFailure(calls.frontend, error as Error)
+        refuseKeyCall(caller, 'INTERNAL', '')
+      }
     })
   })
 }
@@ -82,13 +86,19 @@ function setOf(found: RegExpExecArray, fields: string, principal: Principal): Co
   return kvCommand(Number(database), { compares: NONE, then: [operation], otherwise: NONE, idempotency })
 }
 
+function answerKv(caller: KeyCaller, reply: Buffer): void {
+  const decoded = decodeKvReply(reply)
+  if (isKvFailure(decoded)) refuseKeyCall(caller, decoded.error, decoded.text)
+  else caller.answer(200, `${decoded.revision}`)
+}
+
 /** Most values have the type of the one before. */
 let lastType = { bytes: Buffer.alloc(0), json: 'null' }
 
 /** `reply` is that of engine/kv/get.ts. */
 function answerGet(caller: KeyCaller, reply: Buffer): void {
-  if (reply[0] !== BULK)
-    return reply.equals(NULL_REPLY) ? caller.answer(200, 'null') : caller.answer(OTHER_FORM_STATUS, '')
+  if (reply[0] !== BULK) return caller.answer(OTHER_FORM_STATUS, '')
+  if (reply.length === NULL_REPLY.length) return caller.answer(200, 'null')
   let typeAt = 1
   while (reply[typeAt - 1] !== LINE_FEED) typeAt++
   const valueAt = typeAt + 1 + (reply[typeAt] as number)
