@@ -193,7 +193,7 @@ describe('R18, R19: access', () => {
     const root = basic('root', 'secret')
     await caller.ask(command(1, 'ACL', 'SETUSER', 'ann', 'on', '>her password', '+ping'), root)
     await caller.ask(command(1, 'PING'), basic('ann', 'her password'))
-    await caller.ask('1 GET /readyz - - ')
+    await caller.ask('1 GET /readyz - ')
     const names = [...fixture.frontends.frontend.clients.all.values()].map(({ principal }) => principal.name)
     assert.deepEqual(names, ['ann'])
   })
@@ -249,7 +249,7 @@ describe('R20: limits', () => {
     })
   }
 
-  test('while a budget is full, a call that waits for a slow one is refused, or starts once there is room', async (t) => {
+  test('while a budget is full, a call behind a slow one is refused, or starts once there is room', async (t) => {
     const fixture = await fixtureFor(t, {}, new FakeExecutor({ isHolding: true }))
     const { gate, responseBudget } = fixture.frontends.frontend
     const caller = await Caller.open(t, fixture)
@@ -293,7 +293,7 @@ describe('R20: limits', () => {
     executor.isHolding = true
     caller.send('', command(1, 'GET', 'k'), '1 CANCEL')
     await eventually(() => frontends.frontend.gate.inFlight.commands === 1)
-    await caller.ask('2 GET /readyz - - ')
+    await caller.ask('2 GET /readyz - ')
     executor.release()
     await eventually(() => caller.answers.has(1))
     assert.equal(caller.answers.get(1)?.slice(0, 100), '500 ')
