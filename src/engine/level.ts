@@ -18,7 +18,7 @@
  *   9  leases (codes 53-58)
  *  10  one cost meter replaces the separate limits on rows, entries and steps; schema changes are atomic; an error in
  *      RETURNING or inside a transaction undoes it; error texts are rewritten
- *  11  idempotency slots (kv/idempotency.ts); a lock is acquired in one write (code 59)
+ *  11  idempotency slots (kv/idempotency.ts); a lock is acquired in one write (code 59); a KV put may omit its item
  */
 
 /** The version of a new cluster, and of a node that reports none. */

@@ -64,6 +64,8 @@ export type KvOperation =
       readonly contentType: string | null
       readonly expiry: KvExpiry | KvLease
       readonly previous: boolean
+      /** From cluster version 11, the reply then lacks the new item, which costs as much as the put. */
+      readonly omitsItem?: boolean
     }
   /** Changes a key's metadata and keeps its value. It does nothing if the key is missing. */
   | {
@@ -121,6 +123,7 @@ const METADATA_ONLY = 1
 const PREVIOUS = 1
 const HAS_CONTENT_TYPE = 2
 const SETS_CONTENT_TYPE = 4
+const OMITS_ITEM = 8
 const NOTHING = Buffer.alloc(0)
 const KEEP: KvExpiry = { kind: 'keep' }
 
@@ -239,7 +242,11 @@ function flagsOf(operation: KvOperation): number {
     case 'get':
       return operation.metadataOnly ? METADATA_ONLY : 0
     case 'put':
-      return (operation.previous ? PREVIOUS : 0) | (operation.contentType === null ? 0 : HAS_CONTENT_TYPE)
+      return (
+        (operation.previous ? PREVIOUS : 0) |
+        (operation.contentType === null ? 0 : HAS_CONTENT_TYPE) |
+        (operation.omitsItem === true ? OMITS_ITEM : 0)
+      )
     case 'update': {
       const { contentType } = operation
       if (contentType === 'keep') return 0
@@ -290,7 +297,9 @@ function decodeOperation(reader: ByteReader, rest: Arguments): KvOperation {
     case 'get':
       return { kind, key, metadataOnly: (flags & METADATA_ONLY) !== 0 }
     case 'put':
-      return { kind, key, value: rest.take(), contentType, expiry, previous }
+      return (flags & OMITS_ITEM) === 0
+        ? { kind, key, value: rest.take(), contentType, expiry, previous }
+        : { kind, key, value: rest.take(), contentType, expiry, previous, omitsItem: true }
     case 'update': {
       assert(expiry.kind !== 'lease', 'KV request updates a key under a lease')
       const sets = (flags & SETS_CONTENT_TYPE) !== 0

@@ -81,12 +81,12 @@ export function rowOf<Row>(
   cellOf: (name: string, at: number) => unknown,
   bigint?: ClientOptions['bigint'],
 ): Row {
-  const members = columns.flatMap(({ name, type }, at) => {
+  const members: [string, unknown][] = []
+  for (const [at, { name, type }] of columns.entries()) {
     const cell = cellOf(name, at)
     const read = READERS[type]
-    return cell === undefined
-      ? []
-      : [[name, cell === null || read === undefined ? cell : read(cell as never, bigint)]]
-  })
-  return Object.fromEntries(members)
+    if (cell !== undefined)
+      members.push([name, cell === null || read === undefined ? cell : read(cell as never, bigint)])
+  }
+  return Object.fromEntries(members) as Row
 }

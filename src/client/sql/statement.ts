@@ -136,8 +136,9 @@ function isStructured(value: unknown): boolean {
 }
 
 function paramJson(value: unknown): string {
+  if (typeof value === 'string' || Number.isFinite(value)) return JSON.stringify(value)
   if (value === undefined) throw new TypeError('Cannot use undefined as a SQL parameter: use null for NULL')
-  if (typeof value === 'number' && !Number.isFinite(value)) return `"${value}"`
+  if (typeof value === 'number') return `"${value}"`
   if (value instanceof Float32Array) return losslessJson([...value])
   if (value instanceof Date) return `"${timestampText(value)}"`
   const bytes = bytesIn(value)

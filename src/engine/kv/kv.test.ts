@@ -22,6 +22,7 @@ import {
 import { MapStore } from '../../testing/storage/map-store.ts'
 import type { CommandContext } from '../context.ts'
 import { KvEngine } from '../engine.ts'
+import { SLOTS_LEVEL } from '../level.ts'
 import { IdempotencyTable } from './idempotency.ts'
 import { kvCommand } from './kv-command.ts'
 
@@ -32,6 +33,18 @@ const SHORT = Buffer.from('-GONE\r\n')
 function itemOf(client: EngineClient, key: string): KvItem | null {
   return runKv(client, { then: [kvGet(key)] }).results[0]?.item ?? null
 }
+
+test('R7: a put omits its item on request only from version 11, because older nodes ignore the flag', () => {
+  const versions = [SLOTS_LEVEL - 1, SLOTS_LEVEL].map((level) => {
+    const client = new EngineClient(new MapStore(), 1_000, level)
+    const { results } = runKv(client, { then: [kvPut('k', 'v', { omitsItem: true })] })
+    return [results[0]?.item?.version, itemOf(client, 'k')?.version]
+  })
+  assert.deepEqual(versions, [
+    [1, 1],
+    [undefined, 1],
+  ])
+})
 
 test('a put answers with everything that is known of the key, and what it replaced', () => {
   const client = new EngineClient()

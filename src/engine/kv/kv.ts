@@ -20,7 +20,7 @@ import type { CommandContext } from '../context.ts'
 import { MILLISECOND_MS, positiveExpiry } from '../keyspace/expiry-time.ts'
 import { type KeyHeader, type KeyRecord, RecordType } from '../keyspace/records.ts'
 import { attachKeys } from '../leases/leased-keys.ts'
-import { LEASES_LEVEL } from '../level.ts'
+import { LEASES_LEVEL, SLOTS_LEVEL } from '../level.ts'
 import { itemOf } from './kv-item.ts'
 
 const TOO_LARGE = errorCodeReply(
@@ -208,6 +208,7 @@ function put(
   )
   context.notify('$', 'set', key)
   if (expiry.kind === 'ttl' || expiry.kind === 'at') context.notify('g', 'expire', key)
+  if (operation.omitsItem === true && context.engineLevel >= SLOTS_LEVEL) return null
   return itemOf(context.read(key), false, context.wallTime)
 }
 

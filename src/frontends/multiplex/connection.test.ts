@@ -97,10 +97,11 @@ describe('a call', () => {
     const body = { then: [{ op: 'set', key: 'a é', value: 'a repeat' }] }
     const replay = await fixture.http('/v1/txn?db=2', { method: 'POST', headers, body })
     assert.deepEqual(
-      [JSON.parse(replay.text).revision, JSON.parse(replay.text).results[0].item.ttl_ms],
-      [revision, 60_000],
+      [JSON.parse(replay.text).revision, JSON.parse(replay.text).results[0].item],
+      [revision, null],
     )
     assert.equal(await caller.ask('1 get 2 stale a é'), '200 {"value":"one\\t\\"","type":"text/x"}')
+    assert.match(await caller.ask('1 POST /v1/command?db=2 - ["PTTL","a é"]'), /:60000\}$/)
     assert.equal(await caller.ask('1 get 0 linearizable a é'), '200 null')
     assert.match(await set(0, 'a late copy'), /^422 .*IDEMPOTENCY_REUSED/)
     await caller.ask(command(1, 'SADD', 's', 'x'))

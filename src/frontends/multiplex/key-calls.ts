@@ -1,6 +1,6 @@
 /**
  * The short calls `get` and `set` (protocol/multiplex.ts). They exist because the JSON and promises of POST /v1/txn
- * cost three times as much as the command. `set` submits the same command as that route, so it can be retried in either
+ * cost three times as much as the command. `set` submits the KV command like that route, so it can be retried in either
  * form.
  */
 import { isUtf8 } from 'node:buffer'
@@ -81,6 +81,7 @@ function setOf(found: RegExpExecArray, fields: string, principal: Principal): Co
     contentType,
     expiry: ttlMs === '0' ? NO_EXPIRY : { kind: 'ttl', ms: Number(ttlMs) },
     previous: false,
+    omitsItem: true,
   }
   if (idempotency === null || checkKvOperation(operation) !== null) return null
   return kvCommand(Number(database), { compares: NONE, then: [operation], otherwise: NONE, idempotency })
