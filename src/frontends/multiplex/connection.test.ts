@@ -101,7 +101,7 @@ describe('a call', () => {
       [revision, null],
     )
     assert.equal(await caller.ask('1 get 2 stale a é'), '200 {"value":"one\\t\\"","type":"text/x"}')
-    assert.match(await caller.ask('1 POST /v1/command?db=2 - ["PTTL","a é"]'), /:60000\}$/)
+    assert.match(await caller.ask('1 POST /v1/command?db=2 - ["TTL","a é"]'), /:60\}$/)
     assert.equal(await caller.ask('1 get 0 linearizable a é'), '200 null')
     assert.match(await set(0, 'a late copy'), /^422 .*IDEMPOTENCY_REUSED/)
     await caller.ask(command(1, 'SADD', 's', 'x'))

@@ -157,12 +157,13 @@ export class MultiplexedConnection implements Task {
   #onMessage(data: Buffer, isBinary: boolean): void {
     if (this.#isClosed) return
     if (isBinary) return this.close(1003, 'Messages must be text')
-    const { clock, executor } = this.#frontend
+    const { clock, executor, loopClock } = this.#frontend
     if (!this.#hasSlots && executor.position().engineLevel >= SLOTS_LEVEL) this.#greet()
     const text = data.toString()
     this.#services.bodies.hold(this.#body, this.#body.held + text.length)
     if (this.#messages.push({ text, at: 0, users: 1, login: null, releaseAccount: NOTHING }) > 1) return
-    const endMs = clock.monotonicMs() + DIRECT_MS
+    // One read can bring thousands of messages, which share this time.
+    const endMs = loopClock.nowMs() + DIRECT_MS
     if (this.step({ hasTime: () => clock.monotonicMs() < endMs }) === 'again')
       executor.scheduler.wake(this, 'high')
   }

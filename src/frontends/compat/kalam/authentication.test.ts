@@ -5,6 +5,7 @@ import { after, afterEach, before, beforeEach, describe, test } from 'node:test'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
 import { column, FakeSql, found } from '../../../testing/frontends/fake-sql.ts'
 import { type FrontendFixture, fixtureFor, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
+import { ManualClock } from '../../../testing/frontends/manual-clock.ts'
 
 const JSON_TYPE = { 'content-type': 'application/json' }
 const BUILT = '2026-12-23T21:46:51.000Z'
@@ -209,7 +210,8 @@ describe('accounts of KalamDB', () => {
   })
 
   test('R20: wrong logins are slowed down, whatever they try', async (t) => {
-    const node = await fixtureFor(t, { password: 'secret' }, withSql())
+    // With a running clock, the limiter could allow another attempt just before the last request.
+    const node = await fixtureFor(t, { password: 'secret' }, withSql(), null, new ManualClock())
     let status = 401
     for (let tries = 0; tries < 100 && status === 401; tries++) {
       status = (await call('auth/login', { at: node, body: { user: 'root', password: 'x' } })).status
