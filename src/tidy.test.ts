@@ -243,6 +243,7 @@ describe('files', () => {
       'src/cli/main.ts',
       'src/client/index.ts',
       'src/client/compat/index.ts',
+      'src/client/link/node-socket-absent.ts',
       'src/embedded/index.ts',
       'src/console/main.tsx',
     ]
