@@ -42,6 +42,7 @@ export class LiveOracle {
     const { tables } = engine
     const put = store.put.bind(store)
     const endEntry = store.endEntry.bind(store)
+    const executeWrite = engine.executeWrite.bind(engine)
     const stored = new StoredRow()
     store.put = (storageKey, value) => {
       put(storageKey, value)
@@ -58,9 +59,14 @@ export class LiveOracle {
         written.set(row.seq, { key, row: [...columns, row.seq] })
       }
     }
-    store.endEntry = (index, term) => {
+    // Reads run between the commands of an entry, so they can see a truncation before the entry ends.
+    engine.executeWrite = (...write) => {
+      const reply = executeWrite(...write)
       const table = tables.catalogue.table('default', NAME)
       if (table !== null) this.#table(table)
+      return reply
+    }
+    store.endEntry = (index, term) => {
       this.#ends.add(tables.lastSeq)
       endEntry(index, term)
     }
