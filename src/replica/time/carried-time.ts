@@ -13,12 +13,20 @@ const SLOWDOWN = 1 / 1000
  */
 const DRIFT = 1 / 10
 const JITTER_MS = 50
+/**
+ * After a long interval, one report that lags by more than this may have either cause. It counts only if another lags
+ * too, CONFIRM_MS later, because the reports that waited arrive together.
+ */
+const DOUBTFUL_MS = 100
+const CONFIRM_MS = 250
 
 export class CarriedTime {
   readonly #elapsed: Pick<ElapsedTime, 'nowMs'>
   #atMs: number | null = null
   #elapsedMs = 0
   #term = 0
+  /** When the first doubtful report since the last accepted one arrived. */
+  #doubtedMs: number | null = null
 
   constructor(elapsed: Pick<ElapsedTime, 'nowMs'>) {
     this.#elapsed = elapsed
@@ -42,7 +50,12 @@ export class CarriedTime {
     if (carriedMs !== null && term === this.#term) {
       const lateMs = carriedMs - logMs
       if (lateMs > JITTER_MS + (elapsedMs - this.#elapsedMs) * DRIFT) return
+      if (lateMs > DOUBTFUL_MS) {
+        this.#doubtedMs ??= elapsedMs
+        if (elapsedMs - this.#doubtedMs < CONFIRM_MS) return
+      }
     }
+    this.#doubtedMs = null
     this.#atMs = logMs
     this.#elapsedMs = elapsedMs
     this.#term = term

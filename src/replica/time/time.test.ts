@@ -118,6 +118,17 @@ describe('R12: a member carries log time', () => {
     assert.ok((carried.nowMs() ?? 0) - (STAMP + 1_000_000) <= 50)
   })
 
+  test('R12: after a long sleep, reports that lag a little count only if they keep lagging', () => {
+    const { elapsed, carried } = fixture()
+    carried.update(STAMP, 1)
+    elapsed.ms = 20_000
+    for (const lateMs of [1_000, 500]) carried.update(STAMP + 20_000 - lateMs, 1)
+    assert.equal(carried.nowMs(), STAMP + 19_980)
+    elapsed.ms = 20_500
+    carried.update(STAMP + 20_000, 1)
+    assert.equal(carried.nowMs(), STAMP + 20_000)
+  })
+
   test('R12: what waited in a socket while this process stood still is no news', () => {
     const { elapsed, carried } = fixture()
     carried.update(STAMP, 1)
