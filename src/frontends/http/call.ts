@@ -212,13 +212,9 @@ export class HttpCall<Reply extends CallReply = FastifyReply> {
         const deadlineMs = clock.monotonicMs() + config.sqlTimeoutMs
         const { socket } = this.request.raw
         const isSecure = 'encrypted' in socket
-        const withClient = {
-          ...request,
-          address: hostOf(peerOf(socket)),
-          isSecure,
-          isRootOpen: !credentials.hasPassword,
-        }
-        gate.runSql(withClient, { ...this.options(reading), deadlineMs }, resolve)
+        // V8 is slow at a spread that is followed by new properties.
+        const client = { address: hostOf(peerOf(socket)), isSecure, isRootOpen: !credentials.hasPassword }
+        gate.runSql(Object.assign({}, request, client), { ...this.options(reading), deadlineMs }, resolve)
       })
     })
   }

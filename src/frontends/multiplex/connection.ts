@@ -13,6 +13,7 @@ import { SLOTS_LEVEL } from '../../engine/level.ts'
 import type { Timer } from '../../lib/clock.ts'
 import type { Task, TaskSlice } from '../../lib/scheduler.ts'
 import { CALL_WINDOW, OTHER_FORM_STATUS } from '../../protocol/multiplex.ts'
+import { readShared } from '../connection/shared-reads.ts'
 import type { FrontendContext } from '../context.ts'
 import type { BodyBudget, BodyHolder } from '../http/body-budget.ts'
 import { HttpCall, type HttpCalls } from '../http/call.ts'
@@ -124,6 +125,8 @@ export class MultiplexedConnection implements Task {
     webSocket.on('error', NOTHING)
     webSocket.once('close', () => this.#end())
     socket.on('drain', () => this.#onProgress())
+    // `ws` keeps the bytes of a partial frame, so it gets a copy.
+    readShared(socket, (length, bytes) => void socket.emit('data', Buffer.from(bytes.subarray(0, length))))
     this.#greet()
   }
 

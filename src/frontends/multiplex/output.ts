@@ -54,10 +54,23 @@ export class LineOutput implements Flushable {
     const batch = this.#batch
     this.#batch = ''
     if (batch === '' || this.#webSocket.readyState !== this.#webSocket.OPEN) return
-    this.#webSocket.send(batch)
+    this.#socket.write(textFrame(batch))
     const unsent = this.#socket.writableLength
     if (unsent === 0 || !this.#socket.writableNeedDrain || !this.isAuthenticated) return
     if (this.#claim.bytes === 0) this.#claim.sent()
     this.#claim.resize(unsent)
   }
+}
+
+/** A WebSocket frame (RFC 6455, 5.2) in one buffer, which is faster than the two writes of `ws`. */
+function textFrame(text: string): Buffer {
+  const length = Buffer.byteLength(text)
+  const start = length < 126 ? 2 : length < 2 ** 16 ? 4 : 10
+  const frame = Buffer.allocUnsafe(start + length)
+  frame[0] = 0x81
+  frame[1] = start === 2 ? length : start === 4 ? 126 : 127
+  if (start === 4) frame.writeUInt16BE(length, 2)
+  if (start === 10) frame.writeBigUInt64BE(BigInt(length), 2)
+  frame.write(text, start)
+  return frame
 }

@@ -26,7 +26,7 @@ export function sqlBodyOf(call: ApiCall): SqlBody {
   const fields = new JsonFields('the body', body, MEMBERS)
   const isGiven = (name: string): boolean => ((body as Record<string, unknown>)[name] ?? null) !== null
   const namespace = fields.text('namespace_id') || DEFAULT_NAMESPACE
-  if (!isGiven('statements')) return { ...textOf('the body', fields), namespace }
+  if (!isGiven('statements')) return { namespace, ...textOf('the body', fields) }
   if (isGiven('sql') || isGiven('params'))
     throw new ProblemError('BAD_REQUEST', 'the body cannot contain sql or params together with statements')
   const batch = fields.list('statements', limits.sqlStatements).map((item, index) => {
