@@ -23,6 +23,8 @@ const SUSPECT_MS = 400
 const SETTLED_MS = 1_000
 /** Nodes close a connection that is idle for a little longer, and firewalls may forget it. */
 const IDLE_MS = 60_000
+/** The node starts on the first calls of a tick while the client is still making the others. */
+const BATCH_CALLS = 32
 
 export interface RawResponse {
   readonly status: number
@@ -73,6 +75,7 @@ export class MultiplexedConnection {
   #isOver = false
   #message = ''
   #authorization = ''
+  #batched = 0
   #partialLine = ''
 
   /** `onOpened` is called once, with whether the node has accepted the connection. */
@@ -122,11 +125,13 @@ export class MultiplexedConnection {
       this.#wire.defer(this.#flush)
     }
     this.#message += `\n${line}`
+    if (++this.#batched === BATCH_CALLS) this.#flush()
   }
 
   readonly #flush = (): void => {
     if (this.#message !== '' && !this.#isOver) this.#wire.send(this.#message)
     this.#message = ''
+    this.#batched = 0
   }
 
   #cancel(call: Call): void {

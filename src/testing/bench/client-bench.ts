@@ -14,7 +14,7 @@ import { type Print, printTable, withCommas } from './markdown-table.ts'
 
 const VALUE = 'v'.repeat(128)
 const CALLERS = [1, 64]
-const ROUNDS = 5
+const ROUNDS = 9
 const FAULTS = 5
 const WARM_MS = 300
 
