@@ -111,6 +111,20 @@ describe('keys', () => {
     assert.deepEqual(await keysOf(own.list({ prefix: '\udcff' })), ['\udcff\0\udcc3\udca9'])
   })
 
+  test('an invalid option is rejected, and line breaks and tabs in keys and values stay text', async () => {
+    const injected = 'stale k\n999999 POST /v1/command - ["SET","injected","1"]\n999998 get 0 stale'
+    for (const consistency of [injected, 'stale other'])
+      await assert.rejects(client.get('k', { consistency: consistency as never }), { code: 'BAD_REQUEST' })
+    const wrong = await another({ database: `0 ${injected}` as never })
+    for (const call of [() => wrong.get('k'), () => wrong.set('k', 'v'), () => wrong.lock('k')])
+      await assert.rejects(call, { code: 'BAD_REQUEST' })
+    for (const text of [injected, 'a\tb', ' a \r']) {
+      await client.set(text, text)
+      assert.equal(await client.get(text), text)
+    }
+    assert.equal(await client.get('injected'), undefined)
+  })
+
   test('a listing shows one moment, and goes on behind its last key when that moment is gone', async () => {
     const keys = Array.from({ length: 2_100 }, (_, i) => `page/${10_000 + i}`)
     await client

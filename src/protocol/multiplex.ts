@@ -5,12 +5,10 @@
  * A client's message has the value of an Authorization header as its first line, which may be empty. It applies to the
  * calls of that message alone, so the connection has no login state.
  *
- *   ID METHOD URL KEY BODY          a call; ID is above 0, KEY is the Idempotency-Key or '-', and BODY may be empty
- *   ID get DB CONSISTENCY NAME      a short call; its answer is the value and type of the key NAME, or null
- *   ID set DB KEY TTL TYPE\tNAME\tVALUE
- *                                   a short call with tabs; KEY names a slot, TTL is in ms or 0
- *                                   for none, and the answer is the revision
- *   ID CANCEL                       acts like closing an HTTP connection, but the call is still answered
+ *   ID METHOD URL KEY BODY               a call; ID is above 0, KEY is the Idempotency-Key or '-', BODY may be empty
+ *   ID get DB CONSISTENCY NAME           a short call that returns the value and type of the key NAME, or null
+ *   ID set DB KEY TTL TYPE\tNAME\tVALUE  a short call that returns a revision; KEY names a slot, TTL is in ms or 0
+ *   ID CANCEL                            acts like closing an HTTP connection, but the call is still answered
  *
  * The node answers every call exactly once, in any order. Lines end with '\n'; message boundaries mean nothing.
  *

@@ -5,7 +5,7 @@
 import { valueJson } from '../keys/entry.ts'
 import { keyJson } from '../keys/key.ts'
 import { transact } from '../keys/operations.ts'
-import { randomId } from '../link/bytes.ts'
+import { queryOf, randomId } from '../link/bytes.ts'
 import { KvorumError } from '../link/error.ts'
 import type { Link } from '../link/link.ts'
 import { onAbort, Scope, sleep } from '../link/scope.ts'
@@ -74,7 +74,7 @@ export class QueueJoiner {
     const link = this.#link
     const { ttlMs, ttl } = ttlOf(request)
     const body = JSON.stringify({ ...keyJson(key), ...valueJson(request.value, link.settings), ttl })
-    const path = `/v1/locks?db=${link.settings.database ?? 0}`
+    const path = `/v1/locks?${queryOf({ db: link.settings.database ?? 0 })}`
     const sent = stopwatch()
     const grace = request.signal?.aborted === false ? delayedAbort(request.signal) : undefined
     let reply: { lease: number; alone: boolean } | undefined

@@ -12,10 +12,15 @@ function isPlain(key: string | undefined): boolean {
   return key !== undefined && !/[\t\n]/.test(key)
 }
 
+/** Options are escaped, so that an invalid one is rejected and cannot become other fields or calls. */
+function databaseOf({ settings }: Link): string {
+  return encodeURIComponent(settings.database ?? 0)
+}
+
 export async function getValue<T>(link: Link, key: Key, options: ReadOptions = {}): Promise<T | undefined> {
   const { consistency = 'linearizable' } = options
   const json = await sendSteps<Content | null>(link, { then: [{ get: key }] }, options, ({ key }) =>
-    isPlain(key) ? `get ${link.settings.database ?? 0} ${consistency} ${key}` : undefined,
+    isPlain(key) ? `get ${databaseOf(link)} ${encodeURIComponent(consistency)} ${key}` : undefined,
   )
   const item = json !== null && 'results' in json ? json.results[0]?.item : json
   refuseCollection(item)
@@ -33,7 +38,7 @@ export async function setValue(
     const { key, value, type, ttl = '0ms' } = set
     const isShort = isPlain(key) && value?.includes('\n') === false && slot.includes(':')
     if (!isShort || set.keep_ttl !== undefined || set.lease !== undefined) return undefined
-    return `set ${link.settings.database ?? 0} ${slot} ${ttl.slice(0, -2)} ${type}\t${key}\t${value}`
+    return `set ${databaseOf(link)} ${slot} ${ttl.slice(0, -2)} ${type}\t${key}\t${value}`
   })
   return typeof json === 'number' ? json : json.revision
 }
