@@ -2,6 +2,7 @@
 import { KvorumError } from '../link/error.ts'
 import type { Link } from '../link/link.ts'
 import type { CallOptions, ReadOptions } from '../link/settings.ts'
+import { isSlotKey } from '../link/slots.ts'
 import { decodeValue, type ItemJson } from './entry.ts'
 import { type Key, keyIn, keyJson } from './key.ts'
 import { type Lifetime, sendSteps } from './operations.ts'
@@ -36,7 +37,7 @@ export async function setValue(
   const then = [{ ...options, set: key, value }]
   const json = await sendSteps<number>(link, { then }, options, (set, slot) => {
     const { key, value, type, ttl = '0ms' } = set
-    const isShort = isPlain(key) && value?.includes('\n') === false && slot.includes(':')
+    const isShort = isPlain(key) && value?.includes('\n') === false && isSlotKey(slot)
     if (!isShort || set.keep_ttl !== undefined || set.lease !== undefined) return undefined
     return `set ${databaseOf(link)} ${slot} ${ttl.slice(0, -2)} ${type}\t${key}\t${value}`
   })

@@ -150,17 +150,14 @@ export class Link {
           stopProbing()
         }
       },
-      shouldRetry: (failure) => failure.code !== request.finalError && shouldRetry(failure),
+      shouldRetry: ({ retryable, code }) =>
+        retryable && code !== request.finalError && !PERSISTENT_ERRORS.includes(code),
       beforeRetry: (failure, address) => {
         this.retries(failure, address)
         return this.nodes.pause(failures.count, call.signal)
       },
     })
   }
-}
-
-function shouldRetry({ retryable, code }: KvorumError): boolean {
-  return retryable && !PERSISTENT_ERRORS.includes(code)
 }
 
 function failureOf(address: string, cause: unknown, call: Scope, isUnsent: boolean): KvorumError {

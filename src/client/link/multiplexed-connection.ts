@@ -1,6 +1,6 @@
 /**
- * The client's side of a multiplexed connection (protocol/multiplex.ts). Calls made in the same tick go out in one
- * message. Calls beyond the window wait here, where they can still be withdrawn.
+ * The client's side of a multiplexed connection (protocol/multiplex.ts). Calls made in the same tick share
+ * messages. Calls beyond the window wait here, where they can still be withdrawn.
  *
  * It has no heartbeat. Instead it is retired when it may be dead, or its node is unavailable: it then takes no new
  * calls, and closes after its last one.

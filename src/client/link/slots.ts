@@ -5,6 +5,12 @@
 import { CALL_WINDOW } from '../../protocol/multiplex.ts'
 import { randomId } from './bytes.ts'
 
+const PREFIX = 'kvorum-slot:'
+
+export function isSlotKey(idempotencyKey: string): boolean {
+  return idempotencyKey.startsWith(PREFIX)
+}
+
 export interface SlotLease {
   /** The call's idempotency key. */
   readonly key: string
@@ -17,7 +23,7 @@ export class Slots {
   readonly #free: { readonly prefix: string; sequence: number }[] = []
 
   take(): SlotLease {
-    const slot = this.#free.pop() ?? { prefix: `kvorum-slot:${randomId()}:`, sequence: 0 }
+    const slot = this.#free.pop() ?? { prefix: `${PREFIX}${randomId()}:`, sequence: 0 }
     return {
       key: slot.prefix + ++slot.sequence,
       release: () => {

@@ -1,13 +1,11 @@
 /** POST /v1/command: one Redis command as a JSON array, its reply as JSON. */
 import type { Consistency, ExecuteOptions, Principal, Session } from '../../../api/execute.ts'
-import { onceCommand } from '../../../engine/kv/once-command.ts'
 import { RESULTS_LEVEL } from '../../../engine/level.ts'
 import { exactNumber, type Json, JsonNumber } from '../../../lib/exact-json.ts'
 import { checkCommand } from '../../../protocol/check-command.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { errorCodeOf } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { decodeOnceReply } from '../../../protocol/once.ts'
 import { isErrorReply } from '../../../protocol/reply.ts'
 import { isUnrepeatable } from '../../../protocol/unrepeatable.ts'
 import { peerOf } from '../../connection/addresses.ts'
@@ -19,7 +17,7 @@ import { type ApiCall, errorText } from '../call.ts'
 import { badRequest, type Problem, ProblemError } from '../problem.ts'
 import { JsonFields, shown } from './fields.ts'
 import { replyJson } from './reply-json.ts'
-import { databaseOf, idempotencyOf, readConsistencyOf } from './request.ts'
+import { databaseOf, executeOnce, idempotencyOf, readConsistencyOf } from './request.ts'
 import { sendJson } from './response.ts'
 import { jsonBody } from './txn.ts'
 
@@ -126,10 +124,8 @@ async function execute(call: ApiCall, command: Command): Promise<Outcome> {
     const { reply, error } = await call.execute(command, reading, values)
     return isScript && error === null ? { reply, effect: 'unknown' } : { reply }
   }
-  const outer = await call.execute(onceCommand(idempotency, command), reading)
-  const { isReplay, reply } = decodeOnceReply(outer.reply)
-  if (isReplay) call.reply.header('idempotency-replayed', 'true')
-  if (isErrorReply(outer.reply)) return { reply }
+  const { reply, isWrapped } = await executeOnce(call, idempotency, command, reading)
+  if (!isWrapped) return { reply }
   return { reply, effect: reportsEffect ? 'partial' : 'unknown' }
 }
 

@@ -1,11 +1,9 @@
 /** POST /v1/locks: joins the queue of a lock in one write. The lease routes renew and release it. */
-import { onceCommand } from '../../../engine/kv/once-command.ts'
 import { isWaiterKey, joinLock } from '../../../engine/leases/lock.ts'
 import { checkCommand } from '../../../protocol/check-command.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { checkKvOperation } from '../../../protocol/kv.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { decodeOnceReply } from '../../../protocol/once.ts'
 import type { ApiCall } from '../call.ts'
 import { badRequest, ProblemError } from '../problem.ts'
 import { type ApiRoute, json } from './api.ts'
@@ -13,7 +11,7 @@ import { JsonFields } from './fields.ts'
 import { leaseReplyOf, leaseTtlOf } from './leases.ts'
 import { reference } from './openapi.ts'
 import { db, idempotencyKey } from './parameters.ts'
-import { databaseOf, idempotencyOf, leaseOwnerOf } from './request.ts'
+import { databaseOf, executeOnce, idempotencyOf, leaseOwnerOf } from './request.ts'
 import { sendJson } from './response.ts'
 import { jsonBody } from './txn.ts'
 
@@ -60,7 +58,7 @@ async function join(call: ApiCall): Promise<void> {
   const args = [key, value, Buffer.from(String(ttlMs)), Buffer.from(leaseOwnerOf(call.principal))]
   if (contentType !== null) args.push(Buffer.from(contentType))
   const command = { spec: joinLock, database: databaseOf(call), args }
-  const [lease, alone] = leaseReplyOf(checkCommand(command) ?? (await executeOnce(call, command))) as [
+  const [lease, alone] = leaseReplyOf(checkCommand(command) ?? (await execute(call, command))) as [
     number,
     number,
   ]
@@ -68,10 +66,8 @@ async function join(call: ApiCall): Promise<void> {
   sendJson(call, { lease, ttl_ms: ttlMs, alone: alone === 1 })
 }
 
-async function executeOnce(call: ApiCall, command: Command): Promise<Buffer> {
+async function execute(call: ApiCall, command: Command): Promise<Buffer> {
   const idempotency = idempotencyOf(call)
-  if (idempotency === null) return (await call.execute(command)).reply
-  const { isReplay, reply } = decodeOnceReply((await call.execute(onceCommand(idempotency, command))).reply)
-  if (isReplay) call.reply.header('idempotency-replayed', 'true')
-  return reply
+  return (await (idempotency === null ? call.execute(command) : executeOnce(call, idempotency, command)))
+    .reply
 }

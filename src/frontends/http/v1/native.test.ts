@@ -271,7 +271,7 @@ describe('PATCH', () => {
 })
 
 describe('/v1/locks', () => {
-  const waiter = (digit: string): string => `door#${digit.repeat(32)}`
+  const waiter = (digit: string): string => `jobs#${digit.repeat(32)}`
   const join = (body: object, headers = {}): Promise<TestHttpResponse> =>
     http('POST', '/v1/locks?db=4', { body: { key: waiter('a'), value: 'me', ttl: '1h', ...body }, headers })
 
@@ -294,7 +294,7 @@ describe('/v1/locks', () => {
   test('refuses what is not a waiter, or is past a limit', async () => {
     const keys = [
       '',
-      'door',
+      'jobs',
       'a'.repeat(32),
       waiter('A'),
       waiter('a').slice(0, -1),

@@ -3,7 +3,8 @@ import { createHash } from 'node:crypto'
 import type { Consistency, Principal } from '../../../api/execute.ts'
 import { ownerOf } from '../../../engine/accounts/account.ts'
 import { kvCommand } from '../../../engine/kv/kv-command.ts'
-import { DATABASE_COUNT } from '../../../protocol/commands.ts'
+import { onceCommand } from '../../../engine/kv/once-command.ts'
+import { type Command, DATABASE_COUNT } from '../../../protocol/commands.ts'
 import {
   checkKv,
   type KvExpiry,
@@ -15,6 +16,8 @@ import {
 } from '../../../protocol/kv.ts'
 import { decodeKvReply, isKvFailure, type KvReply } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
+import { decodeOnceReply } from '../../../protocol/once.ts'
+import { isErrorReply } from '../../../protocol/reply.ts'
 import type { ApiCall, ReadConsistency } from '../call.ts'
 import { badRequest, ProblemError } from '../problem.ts'
 import { parseInteger } from './query.ts'
@@ -90,6 +93,19 @@ function ownKey({ account }: Principal, key: Buffer): Buffer {
 function slotKey(principal: Principal, id: string): Buffer {
   const owner = leaseOwnerOf(principal)
   return Buffer.from(`\0${owner.length}:${owner}${id}`)
+}
+
+/** Runs a command under an idempotency key. `isWrapped` is false for an error that left nothing to remember. */
+export async function executeOnce(
+  call: ApiCall,
+  idempotency: KvIdempotency,
+  command: Command,
+  reading?: ReadConsistency,
+): Promise<{ readonly reply: Buffer; readonly isWrapped: boolean }> {
+  const outer = await call.execute(onceCommand(idempotency, command), reading)
+  const { isReplay, reply } = decodeOnceReply(outer.reply)
+  if (isReplay) call.reply.header('idempotency-replayed', 'true')
+  return { reply, isWrapped: !isErrorReply(outer.reply) }
 }
 
 /** Runs a KV command whose omitted parts are empty. Throws on failure. */
