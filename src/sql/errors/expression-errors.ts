@@ -99,4 +99,33 @@ export const expressionErrors = {
     text: 'an array or object cannot be the pattern of {0}',
     hint: 'write one condition for each pattern',
   },
+  NO_WINDOW_HERE: {
+    number: 260,
+    state: '42P20',
+    text: 'window function {0} is not allowed here',
+    hint: 'window functions cannot be nested, and belong in the select list or ORDER BY; to filter by one, use a subquery',
+  },
+  WINDOW_IN_AGGREGATE: {
+    number: 261,
+    state: '42803',
+    text: 'aggregate function calls cannot contain window function calls',
+  },
+  NEEDS_OVER: { number: 262, state: '42809', text: 'window function {0} requires an OVER clause' },
+  NOT_A_WINDOW_FUNCTION: {
+    number: 263,
+    state: '42809',
+    text: 'OVER specified, but {0} is not a window function nor an aggregate function',
+  },
+  UNKNOWN_WINDOW: { number: 264, state: '42704', text: 'window "{0}" does not exist' },
+  INVALID_WINDOW: { number: 265, state: '42P20', text: '{0}' },
+  FRAME_OFFSET_OF_ROW: { number: 266, state: '42P10', text: 'argument of {0} must not contain variables' },
+  NULL_FRAME_OFFSET: { number: 267, state: '22004', text: 'frame {0} offset must not be null' },
+  NEGATIVE_FRAME_OFFSET: { number: 268, state: '22013', text: 'frame {0} offset must not be negative' },
+  INVALID_NTILE: { number: 269, state: '22014', text: 'argument of ntile must be greater than zero' },
+  INVALID_NTH_VALUE: { number: 270, state: '22016', text: 'argument of nth_value must be greater than zero' },
+  FRAME_OFFSET_TYPE: {
+    number: 271,
+    state: '42804',
+    text: 'argument of {0} must be type bigint, not type {1}',
+  },
 } as const satisfies SqlErrorSpecs

@@ -2,7 +2,7 @@
 
 import { typeWords } from './keywords.ts'
 import { TEXT, WORD } from './lexer.ts'
-import type { ExpressionSyntax, OrderSyntax, WindowSyntax } from './query-syntax.ts'
+import type { ExpressionSyntax, FrameBound, OrderSyntax, WindowFrame, WindowSyntax } from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
 /** Builds a call without aggregate or window clauses. */
@@ -149,32 +149,47 @@ function parseOver(reader: TokenReader): WindowSyntax | null {
   }
   if (reader.kindAt() !== WORD && reader.peek() === '') return null
   reader.advance()
-  return { name: reader.name('a window name').text, partition: [], order: [], frame: '' }
+  const { text: name, at } = reader.name('a window name')
+  return { name, partition: [], order: [], frame: null, isReference: true, at }
 }
+
+const FRAME_UNITS = ['rows', 'range', 'groups'] as const
+const EXCLUSIONS = ['no others', 'current row', 'group', 'ties'] as const
+const CURRENT_ROW = { side: 'current row', offset: null } as const
 
 /** ([name] [PARTITION BY …] [ORDER BY …] [ROWS …]) */
 export function parseWindow(reader: TokenReader): WindowSyntax {
+  const { at } = reader
   reader.expect('(')
-  const isNamed = reader.isName() && !['partition', 'rows', 'range', 'groups'].includes(reader.word)
+  const isNamed = reader.isName() && !['partition', ...FRAME_UNITS].includes(reader.word)
   const name = isNamed ? reader.name().text : ''
   const partition = reader.takeAll('partition by') ? reader.expressions() : []
   const order = reader.word === 'order' ? reader.grammar.order(reader) : []
-  return { name, partition, order, frame: parseFrame(reader) }
+  const frame = reader.word === ')' ? null : parseFrame(reader)
+  reader.expect(')')
+  return { name, partition, order, frame, isReference: false, at }
 }
 
-/** Parses ROWS BETWEEN … AND …, through the closing parenthesis. */
-function parseFrame(reader: TokenReader): string {
-  const first = reader.at
-  if (reader.word !== ')') reader.expectOne(['rows', 'range', 'groups'])
-  while (reader.word !== ')') {
-    if (reader.isEnd()) reader.fail()
-    // Offsets are expressions, and may hold parentheses.
-    if (reader.word === '(') reader.expression()
-    else reader.advance()
+/** {ROWS | RANGE | GROUPS} {start | BETWEEN start AND end} [EXCLUDE …] */
+function parseFrame(reader: TokenReader): WindowFrame<ExpressionSyntax> {
+  const unit = reader.expectOne(FRAME_UNITS) as (typeof FRAME_UNITS)[number]
+  const isBetween = reader.take('between')
+  const start = parseFrameBound(reader)
+  if (isBetween) reader.expect('and')
+  const end = isBetween ? parseFrameBound(reader) : CURRENT_ROW
+  const exclude = reader.take('exclude') ? EXCLUSIONS.find((words) => reader.takeAll(words)) : 'no others'
+  return {
+    unit,
+    start,
+    end,
+    exclude: exclude ?? reader.fail('CURRENT ROW, GROUP, TIES or NO OTHERS is expected'),
   }
-  const frame = reader.at === first ? '' : reader.between(first, reader.at - 1)
-  reader.advance()
-  return frame
+}
+
+function parseFrameBound(reader: TokenReader): FrameBound<ExpressionSyntax> {
+  if (reader.takeAll('current row')) return CURRENT_ROW
+  const offset = reader.take('unbounded') ? null : reader.expression()
+  return { side: reader.expectOne(['preceding', 'following']) as 'preceding' | 'following', offset }
 }
 
 function parseExtract(reader: TokenReader, at: number): ExpressionSyntax {

@@ -146,8 +146,24 @@ export interface WindowSyntax {
   readonly name: string
   readonly partition: readonly ExpressionSyntax[]
   readonly order: readonly OrderSyntax[]
-  /** As written; '' when there is none. */
-  readonly frame: string
+  readonly frame: WindowFrame<ExpressionSyntax> | null
+  /** Whether this is OVER name, which uses the named window as it is. OVER (name) extends it. */
+  readonly isReference: boolean
+  readonly at: number
+}
+
+/** ROWS BETWEEN start AND end EXCLUDE …, with offsets of the type `Offset`. */
+export interface WindowFrame<Offset> {
+  readonly unit: 'rows' | 'range' | 'groups'
+  readonly start: FrameBound<Offset>
+  readonly end: FrameBound<Offset>
+  readonly exclude: 'no others' | 'current row' | 'group' | 'ties'
+}
+
+export interface FrameBound<Offset> {
+  readonly side: 'preceding' | 'current row' | 'following'
+  /** Null for UNBOUNDED and for CURRENT ROW. */
+  readonly offset: Offset | null
 }
 
 export interface OrderSyntax {
