@@ -1,12 +1,14 @@
 /** Grammar of the FROM clause: tables, subqueries, functions, their aliases, and joins. */
 
-import { isFunctionWord } from './keywords.ts'
-import { parseGroup } from './operands.ts'
-import type { ExpressionSyntax, Name, SourceSyntax } from './query-syntax.ts'
+import { isFunctionWord, STANDARD_FUNCTIONS } from './keywords.ts'
+import type { ExpressionSyntax, Name, SourceSyntax, TypeSyntax } from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
+import { parseType } from './types.ts'
 
 type Join = Extract<SourceSyntax, { readonly kind: 'join' }>['join']
 
+const NO_ALIAS = { alias: '', columns: [] } as const
+const AFTER_LATERAL = 'a subquery or a function call is expected after LATERAL'
 const JOIN_WORDS = new Set(['join', 'inner', 'left', 'right', 'full', 'cross', 'natural'])
 
 /** a, b JOIN c ON …: commas are cross joins. */
@@ -19,7 +21,17 @@ export function parseSources(reader: TokenReader): SourceSyntax {
     reader.enter()
     links++
     const right = parseJoins(reader, parseSource(reader))
-    left = { kind: 'join', join: 'cross', left, right, on: null, using: [], isNatural: false, at }
+    left = {
+      kind: 'join',
+      join: 'cross',
+      left,
+      right,
+      on: null,
+      using: [],
+      isNatural: false,
+      ...NO_ALIAS,
+      at,
+    }
   }
   reader.leave(links)
   return left
@@ -50,8 +62,9 @@ function parseJoin(reader: TokenReader, left: SourceSyntax): SourceSyntax {
     if (reader.take('on')) on = reader.expression()
     else if (reader.take('using')) using = reader.names()
     else reader.fail('a join needs ON or USING')
+    if (using.length > 0 && reader.word === 'as') reader.unsupported('an alias for USING')
   }
-  return { kind: 'join', join, left, right, on, using, isNatural, at }
+  return { kind: 'join', join, left, right, on, using, isNatural, ...NO_ALIAS, at }
 }
 
 function parseKind(reader: TokenReader): Join {
@@ -64,16 +77,12 @@ function parseKind(reader: TokenReader): Join {
 
 function parseSource(reader: TokenReader): SourceSyntax {
   const { at } = reader
-  if (reader.word === 'lateral') reader.unsupported('LATERAL')
-  if (reader.word === '(') return parseParentheses(reader)
-  if (isCallNext(reader)) {
-    const name = reader.anyName().text
-    reader.expect('(')
-    const args = reader.word === ')' ? [] : reader.expressions()
-    reader.expect(')')
-    if (reader.takeAll('with ordinality')) reader.unsupported('WITH ORDINALITY')
-    return { kind: 'function', name, args, ...parseAlias(reader), at }
-  }
+  const isLateral = reader.take('lateral')
+  if (reader.word === '(') return parseParentheses(reader, isLateral)
+  if (reader.word === 'rows' && reader.peek() === 'from') reader.unsupported('ROWS FROM')
+  if (reader.peek(3) === '(') reader.takeAll(`${STANDARD_FUNCTIONS} .`)
+  if (isCallNext(reader)) return parseFunction(reader)
+  if (isLateral) reader.fail(AFTER_LATERAL)
   reader.take('only')
   const table = reader.qualified()
   if (reader.word === '*') reader.advance()
@@ -86,25 +95,51 @@ function isCallNext(reader: TokenReader): boolean {
   return reader.peek() === '(' && (reader.word === '' || isFunctionWord(reader.word))
 }
 
-/** (SELECT …) AS alias, or a join in parentheses. */
-function parseParentheses(reader: TokenReader): SourceSyntax {
-  const { at } = reader
-  if (reader.isQueryNext()) {
-    const group = parseGroup(reader)
-    if (!('kind' in group)) reader.fail('a query or a join is expected in the parentheses')
-    return { kind: 'query', query: group, ...parseAlias(reader), at }
+/** name(…) [WITH ORDINALITY] [AS alias [(a, b)]], or with a column definition list: AS [alias] (a INT, b TEXT). */
+function parseFunction(reader: TokenReader): SourceSyntax {
+  const { at, text: name } = reader.anyName()
+  reader.expect('(')
+  const args = reader.word === ')' ? [] : reader.expressions()
+  reader.expect(')')
+  const hasOrdinality = reader.takeAll('with ordinality')
+  const hasAlias = reader.take('as') || reader.isName()
+  const alias = hasAlias && !reader.is('(') ? reader.name('an alias').text : ''
+  const columns: Name[] = []
+  const types: TypeSyntax[] = []
+  if (hasAlias && reader.take('(')) {
+    const hasTypes = alias === '' || (reader.peek() !== ',' && reader.peek() !== ')')
+    do {
+      columns.push(reader.name('a column name'))
+      if (hasTypes) types.push(parseType(reader))
+    } while (reader.take(','))
+    reader.expect(')')
   }
+  return { kind: 'function', name, args, hasOrdinality, alias, columns, types, at }
+}
+
+/** A query or a join in parentheses, and its alias. */
+function parseParentheses(reader: TokenReader, isLateral: boolean): SourceSyntax {
+  const { at } = reader
   reader.advance()
   reader.enter()
-  const source = parseJoins(reader, parseSource(reader))
+  const isQuery = reader.word !== '(' && reader.isQueryNext()
+  // In ((SELECT …) UNION …) and ((SELECT …) a JOIN …), only what follows the inner query tells the two apart.
+  const inner = isQuery ? null : parseJoins(reader, parseSource(reader))
+  if (inner === null || (inner.kind === 'query' && inner.alias === '')) {
+    const query =
+      inner === null ? reader.grammar.query(reader) : reader.grammar.queryRest(reader, inner.query)
+    reader.leave()
+    reader.expect(')')
+    return { kind: 'query', query, isLateral, ...parseAlias(reader), at }
+  }
+  if (isLateral) reader.fail(AFTER_LATERAL)
   reader.leave()
   reader.expect(')')
-  if (parseAlias(reader).alias !== '') reader.unsupported('an alias for a join')
-  return source
+  return inner.kind === 'join' && inner.alias === '' ? { ...inner, ...parseAlias(reader) } : inner
 }
 
 function parseAlias(reader: TokenReader): { alias: string; columns: readonly Name[] } {
-  if (!reader.take('as') && !reader.isName()) return { alias: '', columns: [] }
+  if (!reader.take('as') && !reader.isName()) return NO_ALIAS
   const alias = reader.name('an alias').text
   return { alias, columns: reader.word === '(' ? reader.names() : [] }
 }

@@ -34,6 +34,9 @@ const notBareAliases = wordsOf(
     'varying where window with within without year',
 )
 
+/** The schema with which tools qualify PostgreSQL's built-in functions. */
+export const STANDARD_FUNCTIONS = 'pg_catalog'
+
 /** All words that need quotes in at least one kind of name. */
 export const keywords: ReadonlySet<string> = new Set([...reserved, ...functionWords, ...typeWords])
 

@@ -1,7 +1,7 @@
 /** Grammar of operands: literals, names, calls, CASE and parenthesized expressions. */
 
 import { isFunctionCall, isSpecialCall, parseCall, parseSpecialCall } from './calls.ts'
-import { typeWords } from './keywords.ts'
+import { STANDARD_FUNCTIONS, typeWords } from './keywords.ts'
 import { BYTES, INTEGER, PARAMETER, QUOTED_NAME, TEXT, WORD } from './lexer.ts'
 import type { ExpressionSyntax, QuerySyntax } from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
@@ -98,9 +98,6 @@ function parseWord(reader: TokenReader): ExpressionSyntax {
   }
   return isSpecialCall(reader) ? parseSpecialCall(reader) : parseNamed(reader)
 }
-
-/** The schema with which tools qualify PostgreSQL's built-in functions. */
-const STANDARD_FUNCTIONS = 'pg_catalog'
 
 /** Parses a column, a call, or a typed literal such as DATE '2026-01-02'. */
 function parseNamed(reader: TokenReader): ExpressionSyntax {

@@ -210,7 +210,8 @@ describe('parsing of SQL', () => {
       'SELECT * FROM t LIMIT 5, 10': /LIMIT n OFFSET m/,
       'SELECT ‘a’': /U\+2018/,
       'SELECT * FROM t FOR UPDATE': /needs no locks/,
-      'SELECT COUNT(*) FROM t GROUP BY ()': /aggregate over all rows/,
+      'SELECT * FROM t FETCH FIRST ROW WITH TIES': /requires ORDER BY/,
+      'SELECT * FROM t, LATERAL u': /a subquery or a function call/,
       'SELECT * FROM t ORDER BY a COLLATE "de_DE"': /sorted by their bytes/,
     }
     for (const [text, hint] of Object.entries(cases)) assert.match(failureOf(text).hint, hint, text)

@@ -2,6 +2,7 @@
 
 import { parseWindow } from './calls.ts'
 import { parseSources } from './from-clause.ts'
+import { ordinalOf, parseGroupBy } from './group-by.ts'
 import { isBareAlias } from './keywords.ts'
 import { END, QUOTED_NAME, WORD } from './lexer.ts'
 import type {
@@ -19,6 +20,7 @@ import type { TokenReader } from './token-reader.ts'
 type With = Pick<QuerySyntax, 'with' | 'isRecursive'>
 
 const NO_TABLES: With = { with: [], isRecursive: false }
+const NO_GROUPS = { group: [], groupingSets: null } as const
 const CHANGE_WORDS = new Set(['insert', 'update', 'delete', 'merge'])
 const SET_WORDS = new Set(['union', 'intersect', 'except'])
 
@@ -30,22 +32,34 @@ export function parseQuery(reader: TokenReader): QuerySyntax {
   if (reader.take('(')) {
     const inner = parseQuery(reader)
     reader.expect(')')
-    if (tables !== NO_TABLES && inner.with.length > 0) reader.unsupported('WITH before another WITH', '', at)
-    query = parseQueryRest(reader, tables === NO_TABLES ? inner : { ...inner, ...tables })
+    query = parseQueryRest(reader, inner, tables)
   } else query = parseEnd(reader, queryOf(tables, parseUnion(reader, null), at))
   reader.leave()
   return query
 }
 
-/** Continues after a parenthesized query: ((SELECT 1) UNION …). */
-export function parseQueryRest(reader: TokenReader, first: QuerySyntax): QuerySyntax {
-  if (!SET_WORDS.has(reader.word)) return parseEnd(reader, first)
-  return parseEnd(reader, queryOf(NO_TABLES, parseUnion(reader, first), first.at))
+/** Continues after a parenthesized query: ((SELECT 1) UNION …). `tables` is the WITH before the parentheses. */
+export function parseQueryRest(reader: TokenReader, first: QuerySyntax, tables = NO_TABLES): QuerySyntax {
+  if (SET_WORDS.has(reader.word))
+    return parseEnd(reader, queryOf(tables, parseUnion(reader, first), first.at))
+  if (tables === NO_TABLES) return parseEnd(reader, first)
+  if (first.with.length > 0) reader.unsupported('WITH before another WITH', '', first.at)
+  return parseEnd(reader, { ...first, ...tables })
 }
 
 function queryOf(tables: With, body: QueryBody, at: number): QuerySyntax {
   const { with: names, isRecursive } = tables
-  return { kind: 'query', with: names, isRecursive, body, order: [], limit: null, offset: null, at }
+  return {
+    kind: 'query',
+    with: names,
+    isRecursive,
+    body,
+    order: [],
+    limit: null,
+    withTies: false,
+    offset: null,
+    at,
+  }
 }
 
 function parseWith(reader: TokenReader): With {
@@ -56,10 +70,10 @@ function parseWith(reader: TokenReader): With {
     const name = reader.name('a query name')
     const columns = reader.word === '(' ? reader.names() : []
     reader.expect('as')
-    if (!reader.take('materialized')) reader.takeAll('not materialized')
+    const isMaterialized = reader.take('materialized') || (reader.takeAll('not materialized') ? false : null)
     reader.expect('(')
     if (CHANGE_WORDS.has(reader.word)) reader.unsupported(`${reader.word.toUpperCase()} within WITH`)
-    tables.push({ name, columns, query: parseQuery(reader) })
+    tables.push({ name, columns, query: parseQuery(reader), isMaterialized })
     reader.expect(')')
   } while (reader.take(','))
   if (CHANGE_WORDS.has(reader.word)) reader.unsupported(`WITH before ${reader.word.toUpperCase()}`)
@@ -136,7 +150,7 @@ function bodyOf(query: QuerySyntax): QueryBody {
     query.with.length === 0 && query.order.length === 0 && query.limit === null && query.offset === null
   return isBody
     ? query.body
-    : selectAll({ kind: 'query', query, alias: '', columns: [], at: query.at }, query.at)
+    : selectAll({ kind: 'query', query, isLateral: false, alias: '', columns: [], at: query.at }, query.at)
 }
 
 function selectAll(from: SelectSyntax['from'], at: number): SelectSyntax {
@@ -147,7 +161,7 @@ function selectAll(from: SelectSyntax['from'], at: number): SelectSyntax {
     items,
     from,
     where: null,
-    group: [],
+    ...NO_GROUPS,
     having: null,
     windows: [],
     at,
@@ -175,7 +189,7 @@ function parseSelect(reader: TokenReader): SelectSyntax {
   if (reader.word === 'into') reader.unsupported('SELECT INTO', 'use CREATE TABLE, then INSERT … SELECT')
   const from = reader.take('from') ? parseSources(reader) : null
   const where = reader.take('where') ? reader.expression() : null
-  const group = reader.take('group') ? parseGroupBy(reader) : []
+  const group = reader.take('group') ? parseGroupBy(reader) : NO_GROUPS
   const having = reader.take('having') ? reader.expression() : null
   const windows: { name: string; window: WindowSyntax }[] = []
   if (reader.take('window')) {
@@ -185,7 +199,7 @@ function parseSelect(reader: TokenReader): SelectSyntax {
       windows.push({ name: text, window: parseWindow(reader) })
     } while (reader.take(','))
   }
-  return { kind: 'select', distinct, items, from, where, group, having, windows, at }
+  return { kind: 'select', distinct, items, from, where, ...group, having, windows, at }
 }
 
 function parseDistinct(reader: TokenReader): SelectSyntax['distinct'] {
@@ -221,45 +235,12 @@ function parseAlias(reader: TokenReader): string {
   return ''
 }
 
-function parseGroupBy(reader: TokenReader): ExpressionSyntax[] {
-  reader.expect('by')
-  if (!reader.take('all')) reader.take('distinct')
-  const found: ExpressionSyntax[] = []
-  do {
-    const isCall = reader.peek() === '('
-    if ((isCall && (reader.word === 'rollup' || reader.word === 'cube')) || reader.peek() === 'sets') {
-      reader.unsupported(reader.word === 'grouping' ? 'GROUPING SETS' : reader.word.toUpperCase())
-    }
-    if (reader.word === '(' && reader.peek() === ')') {
-      reader.unsupported('GROUP BY ()', 'omit GROUP BY to aggregate over all rows')
-    }
-    const key = parseOrdinal(reader)
-    // GROUP BY (a, b) is the same as GROUP BY a, b.
-    if (key.kind === 'row') found.push(...key.items)
-    else found.push(key)
-  } while (reader.take(','))
-  return found
-}
-
-/** Parses an expression or a select list position. A position is part of the statement's shape, not a literal. */
-function parseOrdinal(reader: TokenReader): ExpressionSyntax {
-  const { at } = reader
-  const expression = reader.expression()
-  const last = reader.literals.length - 1
-  const literal = reader.literals[last]
-  if (expression.kind !== 'literal' || expression.index !== last || literal?.kind !== 'integer')
-    return expression
-  reader.literals.pop()
-  reader.literalTokens.pop()
-  return { kind: 'ordinal', number: Number(literal.text), at }
-}
-
 /** Parses ORDER BY …, which must come next. */
 export function parseOrder(reader: TokenReader): OrderSyntax[] {
   reader.expect('order')
   reader.expect('by')
   const found: OrderSyntax[] = []
-  do found.push(parseOrderItem(reader, parseOrdinal(reader)))
+  do found.push(parseOrderItem(reader, ordinalOf(reader, reader.expression())))
   while (reader.take(','))
   return found
 }
@@ -273,16 +254,20 @@ export function parseOrderItem(reader: TokenReader, expression: ExpressionSyntax
   return { expression, isDescending, nullsFirst }
 }
 
-/** Parses ORDER BY, LIMIT and OFFSET after `query`. Each may appear once. */
+/**
+ * Parses ORDER BY, LIMIT and OFFSET after `query`. Each may appear once. As in PostgreSQL, they join the clauses inside
+ * the parentheses of `query`, so (SELECT … LIMIT 1) ORDER BY a sorts first.
+ */
 function parseEnd(reader: TokenReader, query: QuerySyntax): QuerySyntax {
-  let { order, limit, offset } = query
+  let { limit, withTies, offset } = query
+  const order = reader.word === 'order' && query.order.length === 0 ? parseOrder(reader) : query.order
   for (;;) {
     const { word } = reader
-    if (word === 'order' && order.length === 0 && limit === null && offset === null)
-      order = parseOrder(reader)
-    else if (word === 'limit' && limit === null) limit = parseLimit(reader)
-    else if (word === 'fetch' && limit === null) limit = parseFetch(reader)
-    else if (word === 'offset' && offset === null) {
+    if (word === 'limit' && limit === null) limit = parseLimit(reader)
+    else if (word === 'fetch' && limit === null) {
+      limit = parseFetch(reader)
+      withTies = parseWithTies(reader, order)
+    } else if (word === 'offset' && offset === null) {
       reader.advance()
       offset = reader.expression()
       if (!reader.take('rows')) reader.take('row')
@@ -294,7 +279,7 @@ function parseEnd(reader: TokenReader, query: QuerySyntax): QuerySyntax {
     } else break
   }
   if (order === query.order && limit === query.limit && offset === query.offset) return query
-  return { ...queryOf(query, query.body, query.at), order, limit, offset }
+  return { ...query, order, limit, withTies, offset }
 }
 
 /** LIMIT ALL and LIMIT NULL mean no limit. */
@@ -306,7 +291,7 @@ function parseLimit(reader: TokenReader): ExpressionSyntax | null {
   return limit
 }
 
-/** FETCH FIRST [n] ROWS ONLY */
+/** FETCH FIRST [n] ROWS */
 function parseFetch(reader: TokenReader): ExpressionSyntax {
   const { at } = reader
   reader.advance()
@@ -314,7 +299,13 @@ function parseFetch(reader: TokenReader): ExpressionSyntax {
   const isOne = reader.word === 'row' || reader.word === 'rows'
   const limit = isOne ? reader.constant({ kind: 'integer', text: '1' }, at) : reader.expression()
   reader.expectOne(['row', 'rows'])
-  if (reader.word === 'with') reader.unsupported('WITH TIES')
-  reader.expect('only')
   return limit
+}
+
+/** ONLY | WITH TIES */
+function parseWithTies(reader: TokenReader, order: readonly OrderSyntax[]): boolean {
+  if (reader.expectOne(['only', 'with']) === 'only') return false
+  if (order.length === 0) reader.fail('WITH TIES requires ORDER BY')
+  reader.expect('ties')
+  return true
 }

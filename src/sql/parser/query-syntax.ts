@@ -191,15 +191,20 @@ export type SourceSyntax = Positioned &
     | {
         readonly kind: 'query'
         readonly query: QuerySyntax
+        readonly isLateral: boolean
         readonly alias: string
         readonly columns: readonly Name[]
       }
+    /** A function is always lateral, with or without the keyword. */
     | {
         readonly kind: 'function'
         readonly name: string
         readonly args: readonly ExpressionSyntax[]
+        readonly hasOrdinality: boolean
         readonly alias: string
         readonly columns: readonly Name[]
+        /** The type of each of `columns` in a column definition list, AS alias (a INT, b TEXT); otherwise empty. */
+        readonly types: readonly TypeSyntax[]
       }
     | {
         readonly kind: 'join'
@@ -209,8 +214,22 @@ export type SourceSyntax = Positioned &
         readonly on: ExpressionSyntax | null
         readonly using: readonly Name[]
         readonly isNatural: boolean
+        readonly alias: string
+        readonly columns: readonly Name[]
       }
   )
+
+/** An element of GROUP BY. `keys` are indexes into `SelectSyntax.group`: one for a, two for (a, b), none for (). */
+export type GroupingElement =
+  | { readonly kind: 'keys'; readonly keys: readonly number[] }
+  | { readonly kind: 'rollup' | 'cube'; readonly items: readonly (readonly number[])[] }
+  | { readonly kind: 'sets'; readonly elements: readonly GroupingElement[] }
+
+export interface GroupingSetsSyntax extends Positioned {
+  readonly elements: readonly GroupingElement[]
+  /** GROUP BY DISTINCT removes duplicate grouping sets. */
+  readonly isDistinct: boolean
+}
 
 export interface SelectSyntax extends Positioned {
   readonly kind: 'select'
@@ -220,7 +239,10 @@ export interface SelectSyntax extends Positioned {
   /** Null without FROM; FROM a, b is a cross join. */
   readonly from: SourceSyntax | null
   readonly where: ExpressionSyntax | null
+  /** All expressions of GROUP BY in the order written, including those inside ROLLUP, CUBE and GROUPING SETS. */
   readonly group: readonly ExpressionSyntax[]
+  /** Null unless GROUP BY contains ROLLUP, CUBE, GROUPING SETS or (). */
+  readonly groupingSets: GroupingSetsSyntax | null
   readonly having: ExpressionSyntax | null
   /** WINDOW name AS (…). */
   readonly windows: readonly { readonly name: string; readonly window: WindowSyntax }[]
@@ -241,6 +263,8 @@ export interface CommonTable {
   readonly name: Name
   readonly columns: readonly Name[]
   readonly query: QuerySyntax
+  /** AS [NOT] MATERIALIZED; null if neither is written. */
+  readonly isMaterialized: boolean | null
 }
 
 export interface QuerySyntax extends Positioned {
@@ -250,5 +274,7 @@ export interface QuerySyntax extends Positioned {
   readonly body: QueryBody
   readonly order: readonly OrderSyntax[]
   readonly limit: ExpressionSyntax | null
+  /** FETCH FIRST … WITH TIES. If it is set, `order` is not empty and `limit` is not null. */
+  readonly withTies: boolean
   readonly offset: ExpressionSyntax | null
 }

@@ -38,6 +38,7 @@ export function planSelect(query: QuerySyntax, requested: PlanContext): SelectPl
     from: null,
     where: null,
     group: [],
+    groupingSets: null,
     having: null,
     windows: [],
   }

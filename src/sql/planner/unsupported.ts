@@ -22,6 +22,9 @@ export function checkedBody(query: QuerySyntax): SelectSyntax | ValuesSyntax {
   const { body } = query
   if (query.with.length > 0) throw unsupported('WITH', ONE_TABLE, query.at)
   if (body.kind === 'select' && body.windows.length > 0) throw unsupported('WINDOW', '', body.at)
+  if (query.withTies) throw unsupported('WITH TIES', '', query.at)
+  if (body.kind === 'select' && body.groupingSets !== null)
+    throw unsupported('GROUP BY with ROLLUP, CUBE, GROUPING SETS or ()', '', body.groupingSets.at)
   if (body.kind !== 'set') return body
   throw unsupported(body.operator.toUpperCase(), 'send each SELECT as a separate statement', body.at)
 }
