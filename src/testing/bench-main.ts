@@ -11,13 +11,14 @@
  *   npm run bench -- --client           the package's client, including failover (client-bench.ts)
  *   npm run bench -- --embedded         the start of an embedded server (embedded-bench.ts)
  *   npm run bench -- --sql              SQL, compared with PostgreSQL (sql-bench.ts)
+ *   npm run bench -- --scans            only the three queries of --sql over a million rows
  *   npm run bench -- --live             live queries (live-bench.ts)
  *   npm run bench -- --backup           writes during backups (backup-bench.ts)
  *   npm run bench -- --restore          a restore of ten million keys (restore-bench.ts)
  *
- * All take --quick (a short, rough run) and --json FILE. --turns may be repeated. It, --caches, --http, --sql and the
- * default take --rounds N. --growth takes --folder DIR, where the data is kept, and --minutes N, after which the next
- * run resumes. --collections takes --members N,N… and --types list,set,hash,zset.
+ * All take --quick (a short, rough run) and --json FILE. --turns may be repeated. It, --caches, --http, --sql, --scans
+ * and the default take --rounds N. --growth takes --folder DIR, where the data is kept, and --minutes N, after which
+ * the next run resumes. --collections takes --members N,N… and --types list,set,hash,zset.
  */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
@@ -34,7 +35,7 @@ import { httpBench } from './bench/http-bench.ts'
 import { interleavedBench } from './bench/interleaved-bench.ts'
 import { liveBench } from './bench/live-bench.ts'
 import { restoreBench } from './bench/restore-bench.ts'
-import { sqlBench } from './bench/sql-bench.ts'
+import { scanBench, sqlBench } from './bench/sql-bench.ts'
 
 const MILLION = 1_000_000
 
@@ -56,6 +57,7 @@ const { values } = parseArgs({
     client: { type: 'boolean', default: false },
     embedded: { type: 'boolean', default: false },
     sql: { type: 'boolean', default: false },
+    scans: { type: 'boolean', default: false },
     live: { type: 'boolean', default: false },
     backup: { type: 'boolean', default: false },
     restore: { type: 'boolean', default: false },
@@ -88,7 +90,9 @@ function bench(): Promise<readonly object[]> {
   if (http) return httpBench(rounds, 15_000 * share, print)
   if (values.client) return clientBench(1_000 * share, print)
   if (values.embedded) return embeddedBench(quick ? 1 : rounds, print)
-  if (sql) return sqlBench({ rounds, statements: 12_800 * share, rows: MILLION * share }, print)
+  const sqlOptions = { rounds, statements: 12_800 * share, rows: MILLION * share }
+  if (sql) return sqlBench(sqlOptions, print)
+  if (values.scans) return scanBench(sqlOptions, print)
   if (live) return liveBench(2_000 * share, print)
   if (backup) return backupBench(500_000 * share, 200_000 * share, print)
   if (restore) return restoreBench(quick ? 100_000 : 10 * MILLION, print)

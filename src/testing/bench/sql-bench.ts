@@ -1,7 +1,8 @@
 /**
  * SQL benchmark (`npm run bench -- --sql`): point INSERT, UPDATE and SELECT from 1 and 64 connections, queries over a
  * million rows, and updates of a table ten times the size of the cache. It interleaves runs on one Kvorum node, over
- * HTTP, and on one PostgreSQL node, through pgbench with prepared statements. Both sync every write.
+ * HTTP, and on one PostgreSQL node, through pgbench with prepared statements. Both sync every write, and both
+ * run a query on one core.
  */
 
 import type { Print } from './markdown-table.ts'
@@ -23,12 +24,19 @@ const QUERIES = {
   sort: 'SELECT id FROM facts ORDER BY n DESC, id LIMIT 10',
 } as const
 
+/** The scanned table fits into this much cache on both servers. */
+const SCAN_CACHE_BYTES = 512 * 1024 * 1024
+/** A run repeats its query, because a process's CPU time is counted in ticks of 10 ms. */
+const SCANS_PER_RUN = 5
+
 export async function sqlBench(options: SqlBenchOptions, print: Print): Promise<SqlRow[]> {
-  return [...(await pointsAndQueries(options, print)), ...(await largeTable(options, print))]
+  const rows: SqlRow[] = []
+  for (const part of [points, scanBench, largeTable]) rows.push(...(await part(options, print)))
+  return rows
 }
 
-function pointsAndQueries(options: SqlBenchOptions, print: Print): Promise<SqlRow[]> {
-  return withSqlServers(options, print, async ({ sql, compare, fill }) => {
+function points(options: SqlBenchOptions, print: Print): Promise<SqlRow[]> {
+  return withSqlServers(options, print, async ({ sql, compare }) => {
     await sql(TABLE)
     for (const connections of [64, 1]) {
       const count = connections === 1 ? Math.ceil(options.statements / 5) : options.statements
@@ -37,11 +45,21 @@ function pointsAndQueries(options: SqlBenchOptions, print: Print): Promise<SqlRo
       await compare({ ...load, operation: 'update', text: UPDATE })
       await compare({ ...load, operation: 'select', text: SELECT })
     }
-    await sql('CREATE TABLE facts (id BIGINT PRIMARY KEY, g INT, n INT, t TEXT)')
-    await fill('facts', (n) => `(${n}, ${n % 100}, ${(n * 7_919) % 1_000}, 'text of row ${n}')`)
-    for (const [operation, text] of Object.entries(QUERIES))
-      await compare({ operation, text, connections: 1, count: 1 })
   })
+}
+
+/** Only the queries (`npm run bench -- --scans`). */
+export function scanBench(options: SqlBenchOptions, print: Print): Promise<SqlRow[]> {
+  return withSqlServers(
+    { ...options, cacheBytes: SCAN_CACHE_BYTES },
+    print,
+    async ({ sql, compare, fill }) => {
+      await sql('CREATE TABLE facts (id BIGINT PRIMARY KEY, g INT, n INT, t TEXT)')
+      await fill('facts', (n) => `(${n}, ${n % 100}, ${(n * 7_919) % 1_000}, 'text of row ${n}')`)
+      for (const [operation, text] of Object.entries(QUERIES))
+        await compare({ operation, text, connections: 1, count: SCANS_PER_RUN })
+    },
+  )
 }
 
 function largeTable(options: SqlBenchOptions, print: Print): Promise<SqlRow[]> {

@@ -72,9 +72,10 @@ export function withSqlServers(
   return withCluster({ size: 1, flags }, async (cluster) => {
     const { options, pid } = await cluster.leader()
     const servers = [await kvorum(options.httpPort, pid)]
-    const postgres = await startPostgres(
-      cacheBytes ? [`shared_buffers=${Math.ceil(cacheBytes / 1024)}kB`] : [],
-    )
+    const postgres = await startPostgres([
+      'max_parallel_workers_per_gather=0',
+      ...(cacheBytes ? [`shared_buffers=${Math.ceil(cacheBytes / 1024)}kB`] : []),
+    ])
     const results: SqlRow[] = []
     const sql = async (text: string): Promise<void> => {
       for (const server of servers) await server.sql(text)
@@ -89,7 +90,7 @@ export function withSqlServers(
             const values = Array.from({ length: ROWS_PER_INSERT }, (_, i) => rowOf(from + i))
             await sql(`INSERT INTO ${table} VALUES ${values.join()}`)
           }
-          postgres?.sql('CHECKPOINT; ANALYZE')
+          postgres?.sql('VACUUM ANALYZE; CHECKPOINT')
         },
         compare: async (load) => {
           results.push(...(await compare(rounds, servers, load, print)))
