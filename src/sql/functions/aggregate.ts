@@ -36,6 +36,8 @@ export interface Accumulator {
 export interface Collector {
   /** `value` is NULL only if the aggregate sets `takesNulls`. */
   add(value: Value, second: Value): void
+  /** Adds all rows that `other` has received. It lets a sliding window frame reuse the states of blocks of rows. */
+  merge?(other: this): void
   result(): Value
   /** The approximate memory that it retains, beyond the object itself. */
   readonly heldBytes: number

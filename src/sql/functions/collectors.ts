@@ -20,6 +20,10 @@ export class Count implements Collector {
     this.#count++
   }
 
+  merge(other: this): void {
+    this.#count += other.#count
+  }
+
   result(): Value {
     return this.#count
   }
@@ -39,6 +43,10 @@ export class SumOfIntegers implements Collector {
     } else this.#sum = BigInt(this.#sum) + BigInt(next)
   }
 
+  merge(other: this): void {
+    if (other.#sum !== null) this.add(other.#sum)
+  }
+
   result(): Value {
     return this.#sum === null ? null : addIntegers(0, this.#sum)
   }
@@ -55,6 +63,10 @@ export class SumOfDoubles implements Collector {
 
   add(value: Value): void {
     this.#sum = (this.#sum ?? 0) + (value as number)
+  }
+
+  merge(other: this): void {
+    if (other.#sum !== null) this.add(other.#sum)
   }
 
   result(): Value {
@@ -79,6 +91,10 @@ export class SumOfDecimals implements Collector {
     this.#units = (this.#units ?? 0n) + (value as Decimal).units
   }
 
+  merge(other: this): void {
+    if (other.#units !== null) this.#units = (this.#units ?? 0n) + other.#units
+  }
+
   result(): Value {
     return this.#units === null
       ? null
@@ -99,6 +115,11 @@ export class Mean implements Collector {
   add(value: Value): void {
     this.#sum.add(value)
     this.#count++
+  }
+
+  merge(other: this): void {
+    if (other.#count > 0) this.#sum.add(other.#sum.total)
+    this.#count += other.#count
   }
 
   result(): Value {
@@ -123,6 +144,11 @@ export class MeanOfDecimals implements Collector {
     this.#count++
   }
 
+  merge(other: this): void {
+    this.#units += other.#units
+    this.#count += other.#count
+  }
+
   result(): Value {
     if (this.#count === 0n) return null
     const units = divideRounded(this.#units * powerOfTen(this.#to - this.#from), this.#count)
@@ -145,6 +171,11 @@ export class SumOfIntervals implements Collector {
     this.#count++
   }
 
+  merge(other: this): void {
+    this.#sum = addIntervals(this.#sum, other.#sum)
+    this.#count += other.#count
+  }
+
   result(): Value {
     if (this.#count === 0) return null
     return this.#isMean ? scaleInterval(this.#sum, (part) => part / this.#count) : this.#sum
@@ -162,6 +193,10 @@ export class Extreme implements Collector {
   add(value: Value): void {
     if (this.#best === null || this.#sign * compareValues(value, this.#best) > 0)
       this.#best = retainValue(value)
+  }
+
+  merge(other: this): void {
+    if (other.#best !== null) this.add(other.#best)
   }
 
   result(): Value {
@@ -248,6 +283,10 @@ export class Folded<Kind extends boolean | Integer> implements Collector {
 
   add(value: Value): void {
     this.#result = this.#result === null ? (value as Kind) : this.#join(this.#result, value as Kind)
+  }
+
+  merge(other: this): void {
+    if (other.#result !== null) this.add(other.#result)
   }
 
   result(): Value {

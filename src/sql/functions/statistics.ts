@@ -27,6 +27,16 @@ export class Variance implements Collector {
     this.#squares += (distance * distance) / (this.#count * (this.#count - 1))
   }
 
+  merge(other: this): void {
+    if (this.#count > 0 && other.#count > 0) {
+      const distance = this.#sum / this.#count - other.#sum / other.#count
+      this.#squares += (this.#count * other.#count * distance * distance) / (this.#count + other.#count)
+    }
+    this.#count += other.#count
+    this.#sum += other.#sum
+    this.#squares += other.#squares
+  }
+
   result(): Value {
     return this.#count === 0 ? null : this.#result(this.#squares, this.#count)
   }
