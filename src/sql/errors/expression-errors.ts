@@ -121,6 +121,11 @@ export const expressionErrors = {
   FRAME_OFFSET_OF_ROW: { number: 266, state: '42P10', text: 'argument of {0} must not contain variables' },
   NULL_FRAME_OFFSET: { number: 267, state: '22004', text: 'frame {0} offset must not be null' },
   NEGATIVE_FRAME_OFFSET: { number: 268, state: '22013', text: 'frame {0} offset must not be negative' },
+  INVALID_RANGE_OFFSET: {
+    number: 272,
+    state: '22013',
+    text: 'invalid preceding or following size in window function',
+  },
   INVALID_NTILE: { number: 269, state: '22014', text: 'argument of ntile must be greater than zero' },
   INVALID_NTH_VALUE: { number: 270, state: '22016', text: 'argument of nth_value must be greater than zero' },
   FRAME_OFFSET_TYPE: {
