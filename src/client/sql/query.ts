@@ -39,7 +39,9 @@ const TIMEOUT_MS = 60_000
 const TYPE_MISMATCH = '42804'
 const CHANGED = /^(Inserted|Updated|Deleted) /
 /** Matches a single read-only statement: there is no semicolon, except at the end. */
-const ONLY_READS = /^\s*(select|show|describe)\b[^;]*;?\s*$/i
+const ONLY_READS = /^[\s(]*(select|with|values|table|show|describe)\b[^;]*(;\s*)?$/i
+/** In PostgreSQL, a statement that starts with WITH can also write. */
+const WRITES_AFTER_WITH = /^[\s(]*with\b.*\b(insert|update|delete|merge)\b/is
 /** A change that is applied in several steps cannot have an idempotency key. */
 const IN_STEPS = /(^|;)\s*set\s+wide_statements\b/i
 /** How a node without batches rejects the field that holds one. */
@@ -47,7 +49,7 @@ const NO_BATCHES = /the body is .statements.; .* sql, params, namespace_id$/
 
 /** Returns false when in doubt. */
 export function onlyReads(text: string): boolean {
-  return ONLY_READS.test(text)
+  return ONLY_READS.test(text) && !WRITES_AFTER_WITH.test(text)
 }
 
 export async function query<Row>(link: Link, given: Query, options: QueryOptions = {}): Promise<Rows<Row>> {
@@ -144,11 +146,28 @@ async function send(
 
 function rowsOf<Row>(results: readonly ResultJson[], bigint: QueryOptions['bigint']): Rows<Row> {
   const { schema = [], rows = [] } = results.findLast((result) => result.schema?.length) ?? {}
-  const columns = columnsOf(schema)
+  const columns = withUniqueNames(columnsOf(schema))
   const changes = results.filter(({ message = '' }) => CHANGED.test(message))
   const count =
     changes.length === 0 ? rows.length : changes.reduce((sum, one) => sum + (one.row_count ?? 0), 0)
   const made = rows.map((cells) => rowOf<Row>(columns, (_name, at) => cells[at], bigint))
   // Not enumerable, so that the result compares and prints as a plain array.
   return Object.defineProperties(made, { count: { value: count }, columns: { value: columns } }) as Rows<Row>
+}
+
+/**
+ * A row is an object, so repeated names would lose values. The last column keeps the name, as in node-postgres, and the
+ * earlier ones are numbered: id_1, id_2, id.
+ */
+function withUniqueNames(columns: Column[]): Column[] {
+  const last = new Map(columns.map(({ name }, at) => [name, at]))
+  const numbers = new Map<string, number>()
+  return columns.map((column, at) => {
+    const { name } = column
+    if (last.get(name) === at) return column
+    let number = (numbers.get(name) ?? 0) + 1
+    while (last.has(`${name}_${number}`)) number++
+    numbers.set(name, number)
+    return { ...column, name: `${name}_${number}` }
+  })
 }

@@ -1,6 +1,7 @@
 /** Tests of SQL templates and parameter encoding: what would silently change its meaning is refused. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { onlyReads } from './query.ts'
 import { arrayLists, partsOf, sql } from './statement.ts'
 
 test('a value inside quotes, or next to a word, is refused', () => {
@@ -85,4 +86,14 @@ test('arrays and objects that are alone in IN (…) are found', () => {
     text.replace('in( $1 )', 'IN (0)'),
     text.replace('$3', '0'),
   ])
+})
+
+test('every form of query is retried as a read, unless it may write', () => {
+  for (const text of ['WITH a AS (SELECT 1) TABLE a;', ' (SELECT 1) UNION SELECT 2', 'VALUES (1)', 'TABLE t'])
+    assert.equal(onlyReads(text), true, text)
+  for (const text of [
+    'WITH a AS (SELECT 1)\nDELETE FROM t',
+    `SELECT 1${' '.repeat(1_000_000)}; DELETE FROM t`,
+  ])
+    assert.equal(onlyReads(text), false, text.slice(0, 40))
 })

@@ -47,6 +47,15 @@ async function namesWhere(condition: unknown): Promise<string> {
   return (await db.sql`SELECT name FROM t WHERE ${condition} ORDER BY id`).map(({ name }) => name).join()
 }
 
+test('columns with the same name all keep their values', async () => {
+  const rows = await db.query('SELECT 1 AS a, 2 AS a, 3 AS a_1, 4 AS a')
+  assert.deepEqual(rows, [{ a_2: 1, a_3: 2, a_1: 3, a: 4 }])
+  assert.deepEqual(
+    rows.columns.map(({ name }) => name),
+    ['a_2', 'a_3', 'a_1', 'a'],
+  )
+})
+
 test('an array or object is no item of a list of scalars, even with a cached plan', async () => {
   const text = 'DELETE FROM t WHERE name NOT IN ($1) AND id < 0'
   await db.query({ text, params: ['a'] })

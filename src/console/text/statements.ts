@@ -68,7 +68,9 @@ function isQuoted(word: string): boolean {
 }
 
 function isRead(words: readonly string[]): boolean {
-  return /^(select|values|table|show|describe|desc|use)$/.test(words[0] ?? '') || isPlan(words)
+  const first = words.find((word) => word !== '(') ?? ''
+  if (first === 'with') return !words.some((word) => /^(insert|update|delete|merge)$/.test(word))
+  return /^(select|values|table|show|describe|desc|use)$/.test(first) || isPlan(words)
 }
 
 /** With ANALYZE the statement runs. */

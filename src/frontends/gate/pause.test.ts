@@ -70,6 +70,23 @@ describe('CLIENT PAUSE', () => {
     assert.equal(fixture.frontends.frontend.gate.inFlight.commands, 0)
   })
 
+  test('WRITE lets every form of query through', async () => {
+    await resp('CLIENT', 'PAUSE', '100000', 'WRITE')
+    for (const sql of [
+      'SELECT 1;',
+      'WITH a AS (SELECT 1) TABLE a',
+      '(SELECT 1) UNION SELECT 2',
+      'VALUES (1)',
+    ]) {
+      assert.notEqual((await http('POST', '/v1/api/sql', { sql })).text, '', sql)
+    }
+  })
+
+  test('a long run of spaces in a SQL request is classified in linear time', async () => {
+    const sql = `SELECT 1${' '.repeat(1_000_000)}; SELECT 2`
+    assert.equal((await http('POST', '/v1/api/sql', { sql })).status, 200)
+  })
+
   test('ALL holds reads and listings too, and ends by itself; health goes on', async () => {
     await resp('CLIENT', 'PAUSE', '150', 'ALL')
     const { stats } = fixture.frontends.frontend
