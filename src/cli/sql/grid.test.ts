@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { formatGrid } from './grid.ts'
+import { formatPlan } from './plan-lines.ts'
 import { textWidth, truncateText, visibleLines, visibleText } from './text-width.ts'
 
 const ID = { name: 'id', isNumeric: true }
@@ -39,6 +40,16 @@ test('where columns cannot be cut any more, each row is a list', () => {
   const rows = [columns.map(({ name }) => `value of ${name}`)]
   assert.match(formatGrid(columns, rows, 80), /^─\[ row 1 \]─\ncolumn0 {2}│ value of column0\ncolumn1 /)
   assert.match(formatGrid([ID], [['1']], 80, true), /^─\[ row 1 \]─\nid │ 1$/)
+})
+
+test('a plan that is wider than the terminal is wrapped below the start of each operator', () => {
+  const plan = ['Hash join', '  -> Scan shop.orders where total > 10, about 4 rows', '  -> Scan shop.items']
+  assert.deepEqual(formatPlan(plan, 36).split('\n').slice(3, -1), [
+    '│ Hash join                       │',
+    '│   -> Scan shop.orders where     │',
+    '│        total > 10, about 4 rows │',
+    '│   -> Scan shop.items            │',
+  ])
 })
 
 test('what a terminal would obey is shown as text', () => {

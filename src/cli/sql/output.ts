@@ -4,6 +4,7 @@ import { note, OUTCOME_TEXTS, print } from '../exit.ts'
 import { cellText, isNumeric } from './cells.ts'
 import type { OutputFormat } from './formats.ts'
 import { formatGrid } from './grid.ts'
+import { formatPlan } from './plan-lines.ts'
 import { outcomeOf, type SqlApiColumn, type SqlApiError, type SqlApiResult } from './response.ts'
 import type { SessionResponse } from './session.ts'
 import type { SqlChunk } from './statements.ts'
@@ -27,18 +28,18 @@ export class ResultPrinter {
     const results = answer.results.map((result) => withColumns(result, columns))
     if (this.format === 'json') printData(text)
     else if (this.format === 'csv') for (const result of results) showCsv(result)
-    else this.#showTables(results, took)
+    else this.#showTables(results, took, /\bexplain\b/i.test(chunk.text))
     if (error !== null) note(describeError(error, chunk))
     return error === null
   }
 
-  #showTables(results: readonly SqlApiResult[], took: number): void {
-    for (const result of results) this.#showTable(result)
+  #showTables(results: readonly SqlApiResult[], took: number, hasPlan: boolean): void {
+    for (const result of results) this.#showTable(result, hasPlan)
     const [user] = results.map((result) => result.as_user)
     if (this.#isDetailed && user !== undefined) print(`\nAs: ${user}\nTook: ${took.toFixed(3)} ms`)
   }
 
-  #showTable({ schema, rows = [], row_count: count, message = '' }: SqlApiResult): void {
+  #showTable({ schema, rows = [], row_count: count, message = '' }: SqlApiResult, hasPlan: boolean): void {
     if (schema === undefined) {
       print(visibleText(message))
       if (this.#isDetailed) print(`Query OK, ${count} rows affected`)
@@ -46,7 +47,9 @@ export class ResultPrinter {
       const columns = schema.map(({ name, data_type }) => ({ name, isNumeric: isNumeric(data_type) }))
       const cells = rows.map((row) => row.map((cell, at) => cellText(cell, schema[at]?.data_type ?? null)))
       const width = process.stdout.isTTY ? process.stdout.columns : Number.POSITIVE_INFINITY
-      if (columns.length > 0) print(formatGrid(columns, cells, width, this.isExpanded))
+      if (hasPlan && columns.length === 1 && columns[0]?.name === 'plan')
+        print(formatPlan(cells.map(String), width))
+      else if (columns.length > 0) print(formatGrid(columns, cells, width, this.isExpanded))
       print(`(${count} ${count === 1 ? 'row' : 'rows'})`)
     }
   }

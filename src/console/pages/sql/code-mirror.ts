@@ -53,10 +53,12 @@ const DIALECT = SQLDialect.define({
   ...PostgreSQL.spec,
   keywords:
     'add all alter analyze and as asc begin between by cascade case cast check column commit conflict constraint ' +
-    'create default delete desc describe distinct do drop else end execute exists explain flush from group having ' +
-    'if ilike in index insert into is key like limit namespace namespaces not nothing offset on options or order ' +
-    'password primary rename returning role rollback schema select set shared show stream table tables then to ' +
-    'truncate unique update use user values when where with',
+    'create cross cube default delete desc describe distinct do drop else end except execute exists explain ' +
+    'filter flush following from full group grouping having if ilike in index inner insert intersect into is join ' +
+    'key lateral left like limit namespace namespaces natural not nothing offset on options or order outer over ' +
+    'partition password preceding primary recursive rename returning right role rollback rollup rows schema ' +
+    'select set sets shared show stream table tables then to truncate unbounded union unique update use user ' +
+    'using values when where window with',
   types:
     'bigint boolean bytes date datetime decimal double embedding float int json serial smallint text time timestamp uuid varchar',
   builtin:
@@ -177,7 +179,7 @@ function columnsOfNamedTables(catalog: CompletionCatalog): CompletionSource {
   return (context) => {
     const word = context.matchBefore(/[\w.]*/)
     if (word === null || word.text.includes('.') || (word.text === '' && !context.explicit)) return null
-    const named = context.state.doc.toString().matchAll(/\b(?:from|into|update)\s+(?:(\w+)\.)?(\w+)/gi)
+    const named = context.state.doc.toString().matchAll(/\b(?:from|join|into|update)\s+(?:(\w+)\.)?(\w+)/gi)
     const columns = [...named].flatMap(
       ([, namespace = 'default', table = '']) => catalog.get(namespace)?.get(table) ?? [],
     )

@@ -10,6 +10,7 @@ import { Table, type TableColumn } from '../../ui/table.tsx'
 const NUMBERS = /^(SmallInt|Int|BigInt|Float|Double|Decimal)$/
 /** Longer cells are truncated until the user expands them. */
 const CELL_CHARACTERS = 500
+const PLAN_LINE_CHARACTERS = 10_000
 
 export function Results({ answer }: { answer: ConsoleSqlResponse }) {
   const { results, tookMs } = answer
@@ -49,9 +50,11 @@ function Rows({
   return (
     <Card title={isPlan ? 'Plan' : counted(rows.length, 'row')} aside={<small>{latency(tookMs)}</small>}>
       {isPlan ? (
-        <pre class="plan">
-          <Text of={rows.join('\n')} hasLines max={100_000} />
-        </pre>
+        <div class="plan">
+          {rows.map(([line]) => (
+            <PlanLine line={String(line)} />
+          ))}
+        </div>
       ) : (
         <Table
           label={`Result ${number}`}
@@ -62,6 +65,16 @@ function Rows({
       )}
       {rows.length === 0 && <Empty title="No rows" />}
     </Card>
+  )
+}
+
+/** A line that wraps continues to the right of its start, so that the indentation still shows the tree. */
+function PlanLine({ line }: { line: string }) {
+  const hanging = line.search(/[^ >-]/) + 2
+  return (
+    <pre style={{ paddingLeft: `${hanging}ch`, textIndent: `-${hanging}ch` }}>
+      <Text of={line} max={PLAN_LINE_CHARACTERS} />
+    </pre>
   )
 }
 
