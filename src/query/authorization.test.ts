@@ -164,6 +164,76 @@ describe('what roles may do', () => {
     }
   })
 
+  test('a WITH name hides a table only where it is in scope', async () => {
+    const node = await nodeWithTables()
+    const { catalogue } = node.executor.engine.tables
+    const actor = { user: 'ann', owner: 'ann', role: 'user', revision: 1 } as const
+    const own = 'private_t AS (SELECT 7 AS n)'
+    const read = 'SELECT n FROM private_t'
+    const authorize = (text: string): void =>
+      authorizeStatement(actor, must(parse(text)[0], 'statement').statement, {
+        catalogue,
+        namespace: 'default',
+      })
+    for (const text of [
+      `WITH ${own} ${read}`,
+      `WITH "PRIVATE_T" AS (SELECT 7 AS n) ${read}`,
+      `WITH ${own} SELECT n FROM "Private_T"`,
+      `WITH ${own}, b AS (${read}) TABLE b`,
+      `WITH RECURSIVE b AS (${read}), ${own} TABLE b`,
+      `WITH RECURSIVE private_t AS (SELECT 7 AS n UNION ${read}) ${read}`,
+      `WITH ${own} SELECT (WITH private_t AS (${read}) ${read})`,
+      `WITH ${own} SELECT (WITH b AS (${read}), private_t AS (SELECT 8 AS n) TABLE b)`,
+      `WITH ${own} SELECT 7 UNION ${read} LIMIT (${read})`,
+      `WITH ${own} SELECT b.n FROM public_t, LATERAL (${read}) b`,
+    ]) {
+      authorize(text)
+    }
+    for (const text of [
+      `WITH private_t AS (${read}) ${read}`,
+      `WITH b AS (${read}), ${own} TABLE b`,
+      `WITH ${own} SELECT n FROM default.private_t`,
+      `WITH unused AS (${read}) SELECT 1`,
+      `SELECT * FROM (WITH ${own} ${read}) a, private_t`,
+      `SELECT (WITH ${own} ${read}), (${read})`,
+      `(WITH ${own} ${read}) UNION ${read}`,
+      `WITH b AS (WITH ${own} ${read}) ${read}`,
+      `WITH RECURSIVE b AS (WITH private_t AS (${read}) ${read}) TABLE b`,
+      'SELECT 1 FROM public_t private_t WHERE EXISTS (TABLE private_t)',
+      `SELECT 1 FROM generate_series(1, (${read}))`,
+      `SELECT SUM(n) OVER (ROWS (${read}) PRECEDING) FROM public_t`,
+      `SELECT COUNT(*) FILTER (WHERE n = ANY (${read})) FROM public_t`,
+      `SELECT 1 FROM public_t GROUP BY ROLLUP ((${read}))`,
+    ]) {
+      assert.throws(() => authorize(text), { message: HIDDEN }, text)
+    }
+  })
+
+  test('no other error in a statement tells a hidden table from a missing one', async () => {
+    const node = await nodeWithTables()
+    const { principal } = accountOf('user')
+    for (const text of [
+      'SELECT * FROM (SELECT nothing) a, private_t',
+      'SELECT nothing, (SELECT 1 FROM private_t) FROM public_t',
+      'SELECT * FROM missing, private_t',
+      'WITH unused AS (TABLE private_t) SELECT 1',
+      'INSERT INTO own (nothing) SELECT n FROM private_t',
+      'INSERT INTO missing SELECT n FROM private_t',
+      'DELETE FROM own WHERE id IN (SELECT n FROM private_t)',
+      'UPDATE private_t SET n = 1 FROM own',
+      'BEGIN; SELECT * FROM own, private_t; COMMIT',
+    ]) {
+      const [hidden, missing] = await Promise.all(
+        [text, text.replace('private_t', 'privata_t')].map(async (one) => {
+          const { error } = await node.answer(one, [], { principal })
+          return error?.kind === 'sql' ? [error.failure.message, error.failure.at] : []
+        }),
+      )
+      assert.equal(hidden?.[0], HIDDEN, text)
+      assert.deepEqual(missing, hidden, text)
+    }
+  })
+
   test('tells a user the same of tables that are hidden and of those that are not there', async () => {
     const node = await nodeWithTables()
     const user = accountOf('user')

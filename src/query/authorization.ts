@@ -9,7 +9,9 @@ import { limits } from '../protocol/limits.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { QualifiedName } from '../sql/parser/query-syntax.ts'
 import type { CreateTableSyntax, StatementSyntax, TableChange } from '../sql/parser/syntax.ts'
+import { tablesInFrom } from '../sql/parser/walk.ts'
 import type { AccessLevel, Catalogue, TableDefinition, TableKind } from '../sql/schema/definition.ts'
+import { findTable } from '../sql/schema/find-table.ts'
 import { requestedKind } from '../sql/schema/options.ts'
 import type { Actor } from './actor.ts'
 import { WIDE_STATEMENTS } from './schema/session-settings.ts'
@@ -92,13 +94,14 @@ export function newTableKind(
 }
 
 /**
- * Throws SqlFailure if the actor may not run the statement. Tables that do not exist are not checked: either the
- * statement fails on them, or an earlier statement creates them.
+ * Throws SqlFailure if the actor may not run the statement. `isEarly` means that earlier statements, which may create
+ * its tables, have yet to run.
  */
 export function authorizeStatement(
   actor: Actor,
   statement: StatementSyntax,
   resolution: NameResolution,
+  isEarly = false,
 ): void {
   const { role } = actor
   if (isAtLeast(role, 'dba')) return
@@ -125,6 +128,9 @@ export function authorizeStatement(
     const namespace = name.namespace === '' ? resolution.namespace : name.namespace
     const table = resolution.catalogue.table(namespace, name.name)
     if (table !== null) authorizeTableUse(role, table, use, name.at)
+    // A missing table must fail as early as a hidden one. Otherwise another error in the statement tells them apart.
+    else if (role === 'user' && !isEarly && (use === 'read' || use === 'write to'))
+      findTable(resolution.catalogue, namespace, name)
   }
 }
 
@@ -192,7 +198,7 @@ function usesOf(statement: StatementSyntax): readonly TableUse[] {
   const uses = usesCache.get(statement)
   if (uses !== undefined) return uses
   const found = ownUses(statement)
-  addSources(statement, found)
+  for (const name of tablesInFrom(statement)) found.push({ name, use: 'read' })
   usesCache.set(statement, found)
   return found
 }
@@ -223,15 +229,4 @@ function isExtension(change: TableChange): boolean {
   const isFree = isNullable !== false && !isPrimaryKey && !isUnique && !isGenerated && checks.length === 0
   const constant = value?.kind === 'unary' ? value.operand : value
   return isFree && (constant === null || constant.kind === 'literal')
-}
-
-/** Adds every table that a part of a statement reads, at any depth. */
-function addSources(part: object, uses: TableUse[]): void {
-  const { kind, table } = part as { readonly kind?: string; readonly table?: QualifiedName }
-  // Most nodes of a long statement are literals.
-  if (kind === 'literal') return
-  if (kind === 'table' && table !== undefined) uses.push({ name: table, use: 'read' })
-  for (const value of Object.values(part)) {
-    if (typeof value === 'object' && value !== null) addSources(value, uses)
-  }
 }

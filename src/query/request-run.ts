@@ -157,7 +157,7 @@ export class RequestRun {
         const { statement } = parsed
         // Statements are counted from the second, as those of a transaction are.
         atStatement(index - 1, () => {
-          const { note } = this.#authorize(parsed, actor, namespace)
+          const { note } = this.#authorize(parsed, actor, namespace, true)
           // A write plan covers the rows of only one owner.
           if (isTransaction && note !== null) {
             throw new SqlFailure('NOT_IN_TRANSACTION', ['EXECUTE AS USER'], statement.at)
@@ -335,12 +335,12 @@ export class RequestRun {
   }
 
   /** Resolves impersonation and authorizes the statement. Throws SqlFailure if it is denied. */
-  #authorize(given: ParsedStatement, caller: Actor, namespace: string): EffectiveStatement {
+  #authorize(given: ParsedStatement, caller: Actor, namespace: string, isEarly = false): EffectiveStatement {
     const { catalogue } = this.#host.group.state.tables
     const effective = effectiveStatement(given, caller, this.#impersonated, this.#request.address ?? '')
     const { statement } = effective.parsed
     if (effective.note !== null) checkOwned(statement, { catalogue, namespace })
-    authorizeStatement(effective.actor, statement, { catalogue, namespace })
+    authorizeStatement(effective.actor, statement, { catalogue, namespace }, isEarly)
     return effective
   }
 

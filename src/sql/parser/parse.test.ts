@@ -217,3 +217,16 @@ describe('parsing of SQL', () => {
     for (const [text, hint] of Object.entries(cases)) assert.match(failureOf(text).hint, hint, text)
   })
 })
+
+test('a chain counts toward the nesting of its first operand', () => {
+  for (const [first, link, before] of [
+    ['1', ' + 1', 'SELECT '],
+    ['SELECT 1', ' UNION SELECT 1', ''],
+    ['t JOIN t ON true', ' JOIN t ON true', 'SELECT 1 FROM '],
+  ] as const) {
+    const nested = (levels: number): string =>
+      `${before}${'('.repeat(levels)}${first}${`)${link.repeat(400)}`.repeat(levels)}`
+    assert.equal(parse(nested(2)).length, 1)
+    assert.throws(() => parse(nested(20)), { code: 'TOO_DEEP' }, link)
+  }
+})

@@ -1,5 +1,7 @@
 /** Statement grammar: dispatches on the first keywords of a statement. */
 
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../errors/failure.ts'
 import { parseAlterUser, parseCreateUser, parseDropUser } from './accounts.ts'
 import { parseAlterTable } from './alter-table.ts'
 import { parseDelete, parseInsert, parseUpdate } from './dml.ts'
@@ -19,6 +21,7 @@ import {
 } from './tables.ts'
 import type { Grammar, TokenReader } from './token-reader.ts'
 import { parseUnsupported } from './unsupported.ts'
+import { depthOfSyntax } from './walk.ts'
 
 type Read = (reader: TokenReader) => StatementSyntax
 
@@ -62,14 +65,20 @@ const STATEMENTS: ReadonlyMap<string, Read> = new Map<string, Read>([
   ['execute', parseExecuteAs],
 ])
 const EXPLAINED = new Set(['select', 'values', 'table', 'with', '(', 'insert', 'update', 'delete'])
+/** One level of nesting takes up to four nodes of the tree. */
+const TREE_DEPTH = 4 * limits.sqlNesting
 const TABLE_WORDS = ['table', 'user', 'shared', 'stream']
 
 /** Parses the next statement to its end. Throws SqlFailure. */
 export function parseStatement(reader: TokenReader): StatementSyntax {
   const isActing = reader.word === 'execute' && reader.peek() === 'as'
   const isKnown = isActing || EXPLAINED.has(reader.word)
+  reader.links = 0
   const statement = (isKnown ? null : parseUnsupported(reader)) ?? parseKnown(reader)
   if (!reader.isEnd()) reader.fail()
+  // In (a + b + …) + c + …, the second chain makes the first one deeper after its nesting has been checked.
+  if (reader.links > limits.sqlNesting && depthOfSyntax(statement) > TREE_DEPTH)
+    throw new SqlFailure('TOO_DEEP', [`${limits.sqlNesting}`], statement.at)
   return statement
 }
 

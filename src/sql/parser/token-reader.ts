@@ -86,6 +86,8 @@ export class TokenReader {
   literalTokens: number[] = []
   parameters = 0
   #depth = 0
+  /** The total length of the chains, such as a + b + c, in the current statement. */
+  links = 0
 
   constructor(tokens: SqlTokens, grammar: Grammar) {
     this.tokens = tokens
@@ -292,6 +294,7 @@ export class TokenReader {
 
   leave(levels = 1): void {
     this.#depth -= levels
+    if (levels > 1) this.links += levels
   }
 
   /** Throws a syntax error at the current token. */
