@@ -1,7 +1,7 @@
 /**
- * sqllogictest command (`npm run sqllogictest -- FOLDER [--only WORD] [--causes N] [--failures]`): runs the files in a
- * directory (.test or .slt, optionally gzipped) as 'postgresql' through the HTTP API of a fresh node. It prints how
- * many records passed and why the others failed.
+ * sqllogictest command (`npm run sqllogictest -- DIRECTORY [--only WORD] [--causes N] [--failures]`): runs the files in
+ * a directory (.test or .slt, optionally gzipped) as 'postgresql' through the HTTP API of a fresh node. It prints how
+ * many of the records that need no view passed and why the others failed, and exits with status 1 if too few passed.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -9,7 +9,7 @@ import { parseArgs } from 'node:util'
 import { gunzipSync } from 'node:zlib'
 import { withCluster } from './processes/cluster.ts'
 import { readRecords } from './sql/records.ts'
-import { causesOf, type FileOutcomes, markdownOf, rowOfFile } from './sql/report.ts'
+import { causesOf, failuresOf, type FileOutcomes, markdownOf, missedTargets, rowOfFile, TARGETS } from './sql/report.ts'
 import { runRecords } from './sql/run-records.ts'
 import { SqlHttp } from './sql/sql-http.ts'
 
@@ -25,7 +25,7 @@ const { values, positionals } = parseArgs({
 })
 const [folder] = positionals
 if (folder === undefined) {
-  console.error('usage: npm run sqllogictest -- FOLDER [--only WORD] [--causes N] [--failures]')
+  console.error('usage: npm run sqllogictest -- DIRECTORY [--only WORD] [--causes N] [--failures]')
   process.exit(2)
 }
 
@@ -54,23 +54,25 @@ await withCluster({ size: 1 }, async (cluster) => {
     const namespace = `file${index}`
     const made = await http.ask(`CREATE SCHEMA ${namespace}`, 'default')
     if (made.kind === 'error') throw new Error(made.message)
+    const beganMs = performance.now()
     const outcomes = await runRecords(file, (sql) => http.ask(sql, namespace))
     await http.ask(`DROP SCHEMA ${namespace} CASCADE`, 'default')
     const found = { name: name.replace(FILE, ''), skipped: file.skipped, outcomes }
     files.push(found)
-    process.stderr.write(`${index + 1} of ${names.length} ${rowOfFile(found)}\n`)
+    const seconds = ((performance.now() - beganMs) / 1000).toFixed(1)
+    process.stderr.write(`${index + 1} of ${names.length} ${rowOfFile(found)} ${seconds} s\n`)
   }
   http.close()
 })
 console.log(`${markdownOf(files)}\n`)
-const most = Number(values.causes)
-console.log(`One table, by cause:\n${causesOf(files, true, most)}\n`)
-console.log(`More than one table, by cause:\n${causesOf(files, false, most)}`)
+console.log(`Failures by cause:\n${causesOf(files, Number(values.causes)) || 'none'}\n`)
 if (values.failures === true) {
   for (const { name, outcomes } of files) {
-    for (const { record, subject, problem } of outcomes) {
-      if (subject === 'plain' && problem !== '')
-        console.log(`\n${name}:${record.line}: ${record.sql}\n${problem}`)
-    }
+    for (const { record, problem } of failuresOf(outcomes))
+      console.log(`${name}:${record.line}: ${record.sql}\n${problem}\n`)
   }
 }
+const missed = missedTargets(files)
+const met = `At least ${TARGETS.total}% of all records without views passed, and at least ${TARGETS.file}% in each file.`
+console.log(missed.join('\n') || met)
+if (missed.length > 0) process.exitCode = 1

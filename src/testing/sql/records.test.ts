@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { readRecords } from './records.ts'
-import { causesOf, markdownOf, shareOf } from './report.ts'
+import { causesOf, markdownOf, missedTargets, percentPassed } from './report.ts'
 import { type RecordAnswer, runRecords } from './run-records.ts'
 
 const VALUES = `hash-threshold 8
@@ -85,34 +85,44 @@ describe('sqllogictest', () => {
       return answer(['BigInt', 'Double', 'Text'], ['2', null, 'x'], ['1', 0.0625, ''])
     })
     assert.deepEqual(
-      outcomes.map(({ subject, problem }) => [subject, problem]),
-      [
-        ['plain', ''],
-        ['plain', ''],
-        ['plain', ''],
-        ['subquery', 'expected 3 values hashing to 1e6b86cfa4b0f9c8cdd60ffc4eb8b1a1, got 1 | 2 | 3'],
-        ['plain', ''],
-      ],
+      outcomes.map(({ problem }) => problem),
+      ['', '', '', 'expected 3 values hashing to 1e6b86cfa4b0f9c8cdd60ffc4eb8b1a1, got 1 | 2 | 3', ''],
     )
     const files = [{ name: 'x', skipped: 3, outcomes }]
-    assert.match(markdownOf(files), /\| x \| 4 \| 100\.0 % \| 5 \| 80\.0 % \| 3 \|/)
-    assert.equal(causesOf(files, true, 9), '')
-    assert.match(causesOf(files, false, 9), /^1 subquery: another answer\n {4}x:29: SELECT a/)
+    assert.match(markdownOf(files), /\| x \| 5 \| 1 \| 80\.00% \| 0 \| 3 \|/)
+    assert.match(causesOf(files, 9), /^1 different result\n {4}x:29: SELECT a/)
+    assert.deepEqual(missedTargets(files), [
+      'x: 80% passed; the target is 96%',
+      'All files: 80% passed; the target is 99.5%',
+    ])
   })
 
   test('records of newer projects: a row on each line, and files that name others', async () => {
     const file = readRecords(ROWS, true, 'postgresql', () => 'statement ok\ncreate table t (a text)')
     assert.equal(file.records.length, 2)
     const outcomes = await runRecords(file, async () => answer(['Text', 'Int'], ['a', 1], ['b', 2]))
-    assert.equal(shareOf(outcomes), '100.0 %')
+    assert.equal(percentPassed(outcomes), 100)
   })
 
   test('what is not supported is not the error that a record expects', async () => {
-    const file = readRecords('statement error\nDROP VIEW v', false, 'postgresql', none)
+    const file = readRecords('statement error\nDROP TRIGGER v', false, 'postgresql', none)
     const outcomes = await runRecords(file, async () => ({
       kind: 'error',
-      message: 'DROP VIEW is not supported',
+      message: 'DROP TRIGGER is not supported',
     }))
-    assert.equal(shareOf(outcomes), '0.0 %')
+    assert.equal(percentPassed(outcomes), 0)
+  })
+
+  test('only records that create, drop or name a view are left out of the percentage', async () => {
+    const statements = ['CREATE TEMP VIEW V1 AS SELECT 1', 'SELECT * FROM t, v1', 'SELECT v10', 'DROP VIEW v2']
+    const text = statements.map((sql) => `statement ok\n${sql}\n`).join('\n')
+    const outcomes = await runRecords(readRecords(text, false, 'postgresql', none), async (sql) =>
+      sql === 'SELECT v10' ? answer([]) : { kind: 'error', message: 'not supported' },
+    )
+    assert.deepEqual(
+      outcomes.map(({ needsView }) => needsView),
+      [true, true, false, true],
+    )
+    assert.deepEqual(missedTargets([{ name: 'x', skipped: 0, outcomes }]), [])
   })
 })

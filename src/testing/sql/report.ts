@@ -1,4 +1,4 @@
-/** sqllogictest report: a table of the outcomes of all files, and the causes of the failures. */
+/** sqllogictest report: a table of the outcomes of all files, the targets that were missed, and the failures by cause. */
 
 import type { RecordOutcome } from './run-records.ts'
 
@@ -9,40 +9,56 @@ export interface FileOutcomes {
   readonly outcomes: readonly RecordOutcome[]
 }
 
-const PLAIN = (outcome: RecordOutcome) => outcome.subject === 'plain'
+/** The percentages of records without views that must pass. */
+export const TARGETS = { total: 99.5, file: 96 } as const
+
+function totalOf(files: readonly FileOutcomes[]): FileOutcomes {
+  const skipped = files.reduce((sum, file) => sum + file.skipped, 0)
+  return { name: 'All files', skipped, outcomes: files.flatMap((file) => file.outcomes) }
+}
 
 /** Formats the outcomes as a Markdown table. */
 export function markdownOf(files: readonly FileOutcomes[]): string {
-  const lines = files.map(rowOfFile)
-  const skipped = files.reduce((sum, file) => sum + file.skipped, 0)
-  const all = files.flatMap((file) => file.outcomes)
   return [
-    '| file | one table | passed | all records | passed | left out by the file |',
+    '| File | Records without views | Failed | Passed | Records with views | Skipped by the file |',
     '|---|---:|---:|---:|---:|---:|',
-    ...lines,
-    rowOfFile({ name: '**all**', skipped, outcomes: all }),
+    ...[...files, totalOf(files)].map(rowOfFile),
   ].join('\n')
 }
 
 export function rowOfFile({ name, skipped, outcomes }: FileOutcomes): string {
-  const plain = outcomes.filter(PLAIN)
-  return `| ${[name, plain.length, shareOf(plain), outcomes.length, shareOf(outcomes), skipped].join(' | ')} |`
+  const counted = outcomes.filter(({ needsView }) => !needsView).length
+  const passed = `${percentPassed(outcomes).toFixed(2)}%`
+  const cells = [name, counted, failuresOf(outcomes).length, passed, outcomes.length - counted, skipped]
+  return `| ${cells.join(' | ')} |`
 }
 
-/** Rounded down, so that 100 % means all. */
-export function shareOf(outcomes: readonly RecordOutcome[]): string {
-  if (outcomes.length === 0) return '–'
-  const passed = outcomes.filter(({ problem }) => problem === '').length
-  return `${(Math.floor((passed / outcomes.length) * 1000) / 10).toFixed(1)} %`
+/** The failed records that need no view. */
+export function failuresOf(outcomes: readonly RecordOutcome[]): RecordOutcome[] {
+  return outcomes.filter(({ needsView, problem }) => !needsView && problem !== '')
+}
+
+/** Of the records that need no view. It is rounded down, so that 100 means all. */
+export function percentPassed(outcomes: readonly RecordOutcome[]): number {
+  const counted = outcomes.filter(({ needsView }) => !needsView).length
+  return counted === 0 ? 100 : Math.floor(((counted - failuresOf(outcomes).length) * 10_000) / counted) / 100
+}
+
+/** One line for each target that was missed. */
+export function missedTargets(files: readonly FileOutcomes[]): string[] {
+  const check = ({ name, outcomes }: FileOutcomes, target: number): string[] => {
+    const percent = percentPassed(outcomes)
+    return percent < target ? [`${name}: ${percent}% passed; the target is ${target}%`] : []
+  }
+  return [...files.flatMap((file) => check(file, TARGETS.file)), ...check(totalOf(files), TARGETS.total)]
 }
 
 /** Failures by cause, the most frequent first, each with its shortest example. */
-export function causesOf(files: readonly FileOutcomes[], isPlain: boolean, most: number): string {
+export function causesOf(files: readonly FileOutcomes[], most: number): string {
   const causes = new Map<string, { count: number; example: string; location: string; problem: string }>()
   for (const { name, outcomes } of files) {
-    for (const { record, subject, problem } of outcomes) {
-      if (problem === '' || (subject === 'plain') !== isPlain) continue
-      const cause = isPlain ? causeOf(problem) : `${subject}: ${causeOf(problem)}`
+    for (const { record, problem } of failuresOf(outcomes)) {
+      const cause = causeOf(problem)
       const known = causes.get(cause)
       const isShorter = known === undefined || record.sql.length < known.example.length
       causes.set(cause, {
@@ -65,8 +81,9 @@ export function causesOf(files: readonly FileOutcomes[], isPlain: boolean, most:
 
 /** The message with its names and numbers replaced by placeholders. */
 function causeOf(problem: string): string {
-  if (problem.startsWith('expected ')) return 'another answer'
+  if (problem.startsWith('expected ')) return 'different result'
   return problem
+    .replace(/^Statement \d+ failed: /, '')
     .replace(/'[^']*'|"[^"]*"/g, '…')
     .replace(/\d+/g, 'n')
     .slice(0, 120)

@@ -3,7 +3,6 @@
 import { must } from '../../lib/assert.ts'
 import type { RecordFile, SqlRecord } from './records.ts'
 import { type AnswerRows, difference } from './result-comparison.ts'
-import { FeatureClassifier, type StatementFeature, viewOf } from './statement-features.ts'
 
 export type RecordAnswer =
   | ({ readonly kind: 'done' } & AnswerRows)
@@ -14,7 +13,8 @@ export type StatementRunner = (sql: string) => Promise<RecordAnswer>
 
 export interface RecordOutcome {
   readonly record: SqlRecord
-  readonly subject: StatementFeature
+  /** It creates, drops or names a view. */
+  readonly needsView: boolean
   /** '' when the record passed. */
   readonly problem: string
 }
@@ -25,7 +25,7 @@ const QUERIES_MAX = 16
 const STATEMENTS_MAX = 50
 
 export async function runRecords(file: RecordFile, ask: StatementRunner): Promise<RecordOutcome[]> {
-  const subjects = new FeatureClassifier()
+  const views = new Set<string>()
   const outcomes: RecordOutcome[] = []
   const { records, hasRows } = file
   while (outcomes.length < records.length) {
@@ -40,10 +40,18 @@ export async function runRecords(file: RecordFile, ask: StatementRunner): Promis
         : await runStatements(alike(records, at, STATEMENTS_MAX), ask)
     for (const [index, problem] of problems.entries()) {
       const record = must(records[at + index], 'record')
-      outcomes.push({ record, subject: subjects.of(record.sql), problem })
+      const view = viewOf(record.sql)
+      if (view !== undefined) views.add(view.toLowerCase())
+      const words = views.size === 0 ? [] : record.sql.toLowerCase().split(/\W+/)
+      outcomes.push({ record, needsView: words.some((word) => views.has(word)), problem })
     }
   }
   return outcomes
+}
+
+/** The view that a statement creates or drops. */
+function viewOf(sql: string): string | undefined {
+  return /^\s*(?:create|drop)\s+(?:\w+\s+){0,2}view\s+(?:if\s+(?:not\s+)?exists\s+)?"?(\w+)/i.exec(sql)?.[1]
 }
 
 /** Whether it needs its own request, because one unsupported statement prevents a whole request from running. */
