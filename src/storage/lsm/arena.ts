@@ -1,9 +1,10 @@
 /**
  * Arena: append-only memory for the records of one memtable, shared with the thread that flushes it. A record never
- * moves or changes, so a view of it stays valid while it is referenced. Records are stored in write order, chunk after
+ * moves, and its key and value never change, so a view of them stays valid while it is referenced. Records are stored in write order, chunk after
  * chunk, so the later of two records with the same key is the newer one.
  *
- * Record (8-byte aligned):   0  8  version (log index of its entry)
+ * Record (8-byte aligned):   0  7  version (log index of its entry)
+ *                            7  1  1 once the memtable has a newer record of the key
  *                            8  4  key length
  *                           12  4  value length; 0xffffffff = tombstone
  *                           16  -  key, value, padding to 8
@@ -12,11 +13,13 @@
  */
 import { assert, must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { align8, readU32, readU64, writeU32, writeU64 } from '../../lib/bytes.ts'
+import { align8, readU32, writeU32, writeU64 } from '../../lib/bytes.ts'
+import type { RowView } from './row-view.ts'
 
 const HEADER_SIZE = 16
 /** The key length is stored this many bytes before the key. */
 const KEY_LENGTH_DISTANCE = 8
+const OVERWRITTEN_AT = 7
 const DELETED = 0xffffffff
 const ADDRESS_BITS = 22
 const ADDRESS_MASK = 2 ** ADDRESS_BITS - 1
@@ -69,7 +72,25 @@ export class Arena {
   }
 
   version(address: number): number {
-    return readU64(this.chunkOf(address), (address & ADDRESS_MASK) * 8)
+    return recordVersion(this.chunkOf(address), (address & ADDRESS_MASK) * 8)
+  }
+
+  markOverwritten(address: number): void {
+    this.chunkOf(address)[(address & ADDRESS_MASK) * 8 + OVERWRITTEN_AT] = 1
+  }
+
+  isOverwritten(address: number): boolean {
+    return this.chunkOf(address)[(address & ADDRESS_MASK) * 8 + OVERWRITTEN_AT] !== 0
+  }
+
+  /** Points `view` at the record. Returns false if it is a tombstone. */
+  view(address: number, view: RowView): boolean {
+    const chunk = this.chunkOf(address)
+    const offset = (address & ADDRESS_MASK) * 8
+    const start = offset + HEADER_SIZE + readU32(chunk, offset + 8)
+    const size = readU32(chunk, offset + 12)
+    view.point(chunk, offset + HEADER_SIZE, start, start, size === DELETED ? start : start + size)
+    return size !== DELETED
   }
 
   /** Whether the record has this key. */
@@ -170,7 +191,7 @@ export function recordSize(chunk: Buffer, offset: number): number {
 }
 
 export function recordVersion(chunk: Buffer, offset: number): number {
-  return readU64(chunk, offset)
+  return (readU32(chunk, offset + 4) & 0xff_ffff) * 2 ** 32 + readU32(chunk, offset)
 }
 
 export function recordKey(chunk: Buffer, offset: number): ByteString {

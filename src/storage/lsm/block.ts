@@ -11,6 +11,7 @@ import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { readU32 } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
+import { compareBytes, type SortedKeys, searchKeys } from './key-search.ts'
 import type { RowView } from './row-view.ts'
 import { VarintWriter } from './varint.ts'
 
@@ -65,7 +66,7 @@ export function blockChecksum(bytes: Buffer): number | null {
 }
 
 /** A verified block. A position is the index of a record: 0 <= position < count. */
-export class SSTableBlock {
+export class SSTableBlock implements SortedKeys {
   readonly bytes: Buffer
   readonly count: number
   readonly #offsets: number
@@ -98,15 +99,17 @@ export class SSTableBlock {
     return size === 0 ? null : this.bytes.subarray(this.#at, this.#at + size - 1)
   }
 
-  /** Points `view` at the record. For a tombstone, returns false and leaves `view` unchanged. */
+  /** Points `view` at the record. Returns false if it is a tombstone. */
   view(position: number, view: RowView): boolean {
+    const { bytes } = this
     const keySize = this.#varint(this.#offset(position))
     const keyStart = this.#at
-    this.#varint(keyStart + keySize)
-    const size = this.#varint(this.#at)
-    if (size === 0) return false
-    view.setInBlock(this.bytes, keyStart, keyStart + keySize, this.#at, this.#at + size - 1)
-    return true
+    let at = keyStart + keySize
+    // Skips the version.
+    while ((bytes[at++] as number) >= 128);
+    const size = this.#varint(at)
+    view.point(bytes, keyStart, keyStart + keySize, this.#at, this.#at + size - 1)
+    return size !== 0
   }
 
   /** First position whose key is >= `key`; `count` when there is none. */
@@ -117,16 +120,12 @@ export class SSTableBlock {
 
   /** Position of `key`; when it is absent, ~(position of the first key above it), which is negative. */
   find(key: ByteString): number {
-    let low = 0
-    let high = this.count
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      const order = this.#compare(middle, key)
-      if (order === 0) return middle
-      if (order < 0) low = middle + 1
-      else high = middle
-    }
-    return ~low
+    return searchKeys(this, 0, this.count, key)
+  }
+
+  compareKey(position: number, key: ByteString, shared: number): number {
+    const length = this.#varint(this.#offset(position))
+    return compareBytes(this.bytes, this.#at, this.#at + length, key, shared)
   }
 
   #offset(position: number): number {
@@ -138,12 +137,14 @@ export class SSTableBlock {
     return this.#at + length
   }
 
-  #compare(position: number, key: ByteString): number {
-    const length = this.#varint(this.#offset(position))
-    return compareBytes(this.bytes, this.#at, this.#at + length, key)
+  #varint(offset: number): number {
+    const first = this.bytes[offset] as number
+    if (first >= 128) return this.#longVarint(offset)
+    this.#at = offset + 1
+    return first
   }
 
-  #varint(offset: number): number {
+  #longVarint(offset: number): number {
     const { bytes } = this
     let at = offset
     let byte = bytes[at++] as number
@@ -155,15 +156,4 @@ export class SSTableBlock {
     this.#at = at
     return value
   }
-}
-
-/** Compares the bytes [start, end) with `key`: negative, 0 or positive. */
-export function compareBytes(bytes: Buffer, start: number, end: number, key: ByteString): number {
-  const length = end - start
-  const shared = Math.min(length, key.length)
-  for (let i = 0; i < shared; i++) {
-    const difference = (bytes[start + i] as number) - key.charCodeAt(i)
-    if (difference !== 0) return difference
-  }
-  return length - key.length
 }

@@ -44,8 +44,8 @@ export class MemtableSource implements MergeSource {
 export class PinnedMemtableSource {
   readonly age: number
   key: ByteString = ''
-  readonly #memtable: Memtable
-  readonly #keys: KeyRun
+  readonly memtable: Memtable
+  readonly keys: KeyRun
   readonly #index: number
   readonly #step: 1 | -1
   #at = 0
@@ -53,36 +53,49 @@ export class PinnedMemtableSource {
   /** `index` is the entry's index. A `step` of -1 scans in reverse. */
   constructor(age: number, memtable: Memtable, keys: KeyRun, index: number, step: 1 | -1) {
     this.age = age
-    this.#memtable = memtable
-    this.#keys = keys
+    this.memtable = memtable
+    this.keys = keys
     this.#index = index
     this.#step = step
   }
 
-  /** Seeks to the first key >= `bound`, or in reverse to the last key below it (null means no bound). */
-  seek(bound: ByteString | null): boolean {
-    const at = bound === null ? this.#keys.length : this.#keys.seek(bound)
-    this.#at = this.#step === 1 ? at - 1 : at
-    return this.next()
+  /**
+   * Seeks to the first key >= `bound`, or in reverse to the last key below it (null means no bound). Returns false if
+   * there is none in a range that ends at `to`.
+   */
+  seek(bound: ByteString | null, to: ByteString | null): boolean {
+    const keys = this.keys
+    const at = bound === null ? keys.length : keys.seek(bound)
+    if (this.#step === -1) return this.moveTo(at - 1)
+    return at < keys.length && (to === null || keys.compareKey(at, to, 0) < 0) && this.moveTo(at)
   }
 
   next(): boolean {
-    this.#at += this.#step
-    if (this.#at < 0 || this.#at >= this.#keys.length) return false
-    this.key = this.#keys.key(this.#at)
+    return this.moveTo(this.#at + this.#step)
+  }
+
+  get position(): number {
+    return this.#at
+  }
+
+  /** Returns false if there is no such position. */
+  moveTo(position: number): boolean {
+    this.#at = position
+    if (position < 0 || position >= this.keys.length) return false
+    this.key = this.keys.key(position)
     return true
   }
 
-  /** The address of the record as of the entry; undefined if the key was not in the memtable then. */
-  address(): number | undefined {
-    return this.#memtable.findAt(this.key, this.#index)
+  /** The address of a key's record as of the entry; undefined if the key was not in the memtable then. */
+  address(position = this.#at): number | undefined {
+    return this.memtable.resolveAt(this.keys.addresses[position] as number, this.#index)
   }
 
   version(address: number): number {
-    return this.#memtable.version(address)
+    return this.memtable.version(address)
   }
 
   value(address: number): Buffer | null {
-    return this.#memtable.value(address)
+    return this.memtable.value(address)
   }
 }

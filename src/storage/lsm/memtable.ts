@@ -8,6 +8,7 @@ import { Arena, type ArenaChunk } from './arena.ts'
 import { hashKey } from './hash.ts'
 import { KeyIndex } from './key-index.ts'
 import { type KeyRun, OrderedKeys } from './ordered-keys.ts'
+import type { RowView } from './row-view.ts'
 
 /** The memory charged per key besides its record: its index and order slots, and its cost during the flush. */
 const KEY_OVERHEAD = 96
@@ -54,8 +55,9 @@ export class Memtable {
       if (value === null) this.deletions++
       const ordered = key < LOW_END ? this.#low : this.#high
       ordered.add(address)
-    } else if (this.#older !== null) {
-      this.#keepOlder(key, before)
+    } else {
+      this.#arena.markOverwritten(before)
+      if (this.#older !== null) this.#keepOlder(key, before)
     }
     return address
   }
@@ -78,10 +80,23 @@ export class Memtable {
   }
 
   /** The address of the record of `key` as of a pinned entry, or undefined. */
-  findAt(key: ByteString, index: number): number | undefined {
-    const newest = this.find(key, hashKey(key))
+  findAt(key: ByteString, hash: number, index: number): number | undefined {
+    const newest = this.find(key, hash)
     if (newest === undefined || this.#arena.version(newest) <= index) return newest
     return this.#older?.get(key)?.findLast((address) => this.#arena.version(address) <= index)
+  }
+
+  /** Like findAt(), for the key of the record at `address`. It needs no lookup unless the key was overwritten. */
+  resolveAt(address: number, index: number): number | undefined {
+    const arena = this.#arena
+    if (!arena.isOverwritten(address)) return arena.version(address) <= index ? address : undefined
+    const key = arena.key(address)
+    return this.findAt(key, hashKey(key), index)
+  }
+
+  /** Points `view` at the record. Returns false if it is a tombstone. */
+  view(address: number, view: RowView): boolean {
+    return this.#arena.view(address, view)
   }
 
   version(address: number): number {

@@ -6,7 +6,7 @@
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import { type Arena, keyStart } from './arena.ts'
-import { compareBytes } from './block.ts'
+import { compareBytes, type SortedKeys, searchKeys, seekNear } from './key-search.ts'
 import { sortKeys } from './key-sort.ts'
 
 /** The keys sorted at a time, which takes well below a millisecond. */
@@ -19,9 +19,11 @@ const FEW_SHARE = 16
 const MERGE_SLICE = 8192
 
 /** Keys in order. */
-export class KeyRun {
+export class KeyRun implements SortedKeys {
   readonly #arena: Arena
   readonly addresses: Int32Array
+  /** A hint: scans resume, and joins read their ranges, in ascending order. */
+  #lastSeek = 0
 
   constructor(arena: Arena, addresses: Int32Array) {
     this.#arena = arena
@@ -39,18 +41,25 @@ export class KeyRun {
 
   /** Index of the first key >= `key`. */
   seek(key: ByteString): number {
-    let low = 0
-    let high = this.addresses.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.#compare(this.addresses[middle] as number, key) < 0) low = middle + 1
-      else high = middle
+    const last = this.#lastSeek
+    if (last > 0 && this.compareKey(last - 1, key, 0) >= 0) {
+      const at = searchKeys(this, 0, last, key)
+      this.#lastSeek = at >= 0 ? at : ~at
+    } else {
+      this.#lastSeek = seekNear(this, last, this.addresses.length, key)
     }
-    return low
+    return this.#lastSeek
   }
 
-  #compare(address: number, key: ByteString): number {
-    return compareBytes(this.#arena.chunkOf(address), keyStart(address), this.#arena.keyEnd(address), key)
+  compareKey(at: number, key: ByteString, shared: number): number {
+    const address = this.addresses[at] as number
+    return compareBytes(
+      this.#arena.chunkOf(address),
+      keyStart(address),
+      this.#arena.keyEnd(address),
+      key,
+      shared,
+    )
   }
 }
 

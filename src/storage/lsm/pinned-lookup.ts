@@ -70,14 +70,14 @@ export class PinnedLookup {
   #find(key: ByteString): Found {
     const { memtables, index, version, drops } = this.#pin
     const isDropped = (at: number): boolean => drops.size > 0 && drops.covers(key, at)
+    const hash = hashKey(key)
     for (let i = memtables.length - 1; i >= 0; i--) {
       const memtable = memtables[i] as (typeof memtables)[number]
-      const address = memtable.findAt(key, index)
+      const address = memtable.findAt(key, hash, index)
       if (address !== undefined) {
         return { value: isDropped(memtable.version(address)) ? null : memtable.value(address) }
       }
     }
-    const hash = hashKey(key)
     for (const run of version.runs) {
       let found = lookup(run, key, hash, null)
       if (found.kind === 'missing') {

@@ -5,6 +5,7 @@
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
 import type { SSTableBlock } from './block.ts'
+import { seekNear } from './key-search.ts'
 import { PinnedMemtableSource } from './memtable-source.ts'
 import { TRANSIENT_BYTES_MAX } from './page-cache-reader.ts'
 import { ReverseRunSource } from './reverse-run-source.ts'
@@ -140,18 +141,19 @@ export class PinnedScan {
     sources: AnySource[],
     slice: Slice,
   ): 'ended' | 'walked' {
-    let { key } = source
-    let hasMore = true
+    const { keys, memtable } = source
+    const view = this.#view
+    let at = source.position
+    const end = limit === null ? keys.length : seekNear(keys, at + 1, keys.length, limit)
     do {
-      key = source.key
-      const address = source.address()
-      const value = address === undefined ? undefined : source.value(address)
-      if (value === null) this.deleted++
-      else if (value !== undefined && !this.#visit(this.#view.set(key, value))) return 'ended'
-      hasMore = source.next()
-    } while (hasMore && (limit === null || source.key < limit) && slice.shouldContinue())
-    this.#cursor = `${key}\0`
-    if (!hasMore) sources.splice(sources.indexOf(source), 1)
+      const address = source.address(at++)
+      if (address === undefined) continue
+      if (!memtable.view(address, view)) this.deleted++
+      else if (!this.#visit(view)) return 'ended'
+    } while (at < end && slice.shouldContinue())
+    if (at === end && limit === this.#to) return 'ended'
+    this.#cursor = `${keys.key(at - 1)}\0`
+    if (!source.moveTo(at)) sources.splice(sources.indexOf(source), 1)
     return 'walked'
   }
 
@@ -162,14 +164,17 @@ export class PinnedScan {
     slice: Slice,
   ): 'ended' | 'walked' {
     const { block } = source
-    const end = limit === null || block.key(block.count - 1) < limit ? block.count : block.seek(limit)
+    const { count } = block
     const view = this.#view
     let at = source.position
+    const isWhole = limit === null || block.compareKey(count - 1, limit, 0) < 0
+    const end = isWhole ? count : seekNear(block, at + 1, count, limit)
     do {
       if (!block.view(at++, view)) this.deleted++
       else if (!this.#visit(view)) return 'ended'
     } while (at < end && slice.shouldContinue())
-    this.#cursor = `${block.key(at - 1)}\0`
+    if (at === end && !isWhole && limit === this.#to) return 'ended'
+    this.#cursor = `${view.key}\0`
     if (!source.moveTo(at)) sources.splice(sources.indexOf(source), 1)
     return 'walked'
   }
@@ -198,7 +203,7 @@ export class PinnedScan {
     memtables.forEach((memtable, i) => {
       for (const keys of memtable.orderedRuns(this.#from, this.#to)) {
         const source = new PinnedMemtableSource(-1 - i, memtable, keys, index, step)
-        if (source.seek(this.#cursor)) sources.push(source)
+        if (source.seek(this.#cursor, this.#to)) sources.push(source)
       }
     })
     version.runs.forEach((run, age) => {

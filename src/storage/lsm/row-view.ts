@@ -9,31 +9,28 @@ export class RowView implements BorrowedRow {
   bytes = NOTHING
   start = 0
   end = 0
-  #key: ByteString | null = ''
-  #keyStart = 0
+  keyStart = -1
   #keyEnd = 0
+  #key: ByteString | null = ''
 
   set(key: ByteString, value: Buffer): this {
+    this.point(value, -1, 0, 0, value.length)
     this.#key = key
-    this.bytes = value
-    this.start = 0
-    this.end = value.length
     return this
   }
 
-  /** Points the view at a key and a value within a block. */
-  setInBlock(bytes: Buffer, keyStart: number, keyEnd: number, start: number, end: number): this {
+  /** Points the view at a key and a value within a block or an arena chunk. */
+  point(bytes: Buffer, keyStart: number, keyEnd: number, start: number, end: number): void {
     this.#key = null
-    this.#keyStart = keyStart
+    this.keyStart = keyStart
     this.#keyEnd = keyEnd
     this.bytes = bytes
     this.start = start
     this.end = end
-    return this
   }
 
   get key(): ByteString {
-    this.#key ??= this.bytes.toString('latin1', this.#keyStart, this.#keyEnd)
+    this.#key ??= this.bytes.toString('latin1', this.keyStart, this.#keyEnd)
     return this.#key
   }
 

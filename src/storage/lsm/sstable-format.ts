@@ -18,8 +18,8 @@ import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { readU32, readU64 } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
-import { compareBytes } from './block.ts'
 import { CorruptError } from './errors.ts'
+import { compareBytes, type SortedKeys, searchKeys } from './key-search.ts'
 import { VarintReader, VarintWriter } from './varint.ts'
 
 const SSTABLE_FORMAT_VERSION = 1
@@ -148,12 +148,14 @@ export function readSummary(reader: VarintReader): SSTableSummary {
 }
 
 /** The block index: each block's offset and key range. It is kept in memory in its file encoding. */
-export class SSTableIndex {
+export class SSTableIndex implements SortedKeys {
   readonly count: number
   readonly #bytes: Buffer
   readonly #crcs: number
   readonly #separators: number
   readonly #keys: number
+  /** A search starts here, because consecutive lookups of a join or an index scan are often in one block. */
+  #lastFound = 0
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes
@@ -174,14 +176,17 @@ export class SSTableIndex {
 
   /** The only block that may hold `key`. */
   find(key: ByteString): number {
-    let low = 1
-    let high = this.count
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.#compareSeparator(middle, key) <= 0) low = middle + 1
-      else high = middle
-    }
-    return low - 1
+    const last = this.#lastFound
+    const isAbove = last + 1 < this.count && this.compareKey(last + 1, key, 0) <= 0
+    if (!isAbove && (last === 0 || this.compareKey(last, key, 0) <= 0)) return last
+    const block = isAbove ? searchKeys(this, last + 2, this.count, key) : searchKeys(this, 1, last, key)
+    this.#lastFound = block >= 0 ? block : ~block - 1
+    return this.#lastFound
+  }
+
+  /** Compares the block's separator. */
+  compareKey(block: number, key: ByteString, shared: number): number {
+    return compareBytes(this.#bytes, this.#separatorAt(block), this.#separatorAt(block + 1), key, shared)
   }
 
   offset(block: number): number {
@@ -215,10 +220,6 @@ export class SSTableIndex {
 
   #separatorAt(block: number): number {
     return this.#keys + readU32(this.#bytes, this.#separators + 4 * block)
-  }
-
-  #compareSeparator(block: number, key: ByteString): number {
-    return compareBytes(this.#bytes, this.#separatorAt(block), this.#separatorAt(block + 1), key)
   }
 }
 

@@ -187,13 +187,16 @@ export function runParts(
   to: ByteString | null,
   block: (table: SSTable, index: number) => SSTableBlock,
 ): RunPart[] {
-  const parts = run.parts.slice(run.firstFrom(from), to === null ? undefined : run.firstFrom(to) + 1)
-  return parts
-    .filter(({ start }) => to === null || start < to)
-    .map(({ table, lower }) => ({
+  const parts: RunPart[] = []
+  for (let at = run.firstFrom(from); at < run.parts.length; at++) {
+    const { table, lower, start } = run.parts[at] as SSTablePart
+    if (to !== null && start >= to) break
+    parts.push({
       lower,
       blockCount: to === null || to > table.info.largest ? table.blockCount : table.findBlock(to) + 1,
       findBlock: (key) => table.findBlock(key),
       block: (index) => block(table, index),
-    }))
+    })
+  }
+  return parts
 }

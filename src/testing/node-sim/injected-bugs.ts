@@ -21,7 +21,6 @@ import { CarriedTime } from '../../replica/time/carried-time.ts'
 import { LogTime } from '../../replica/time/log-time.ts'
 import { WatchHistory } from '../../services/watches/watch-history.ts'
 import type { SearchSnapshot } from '../../sql/write-plan/write-plan.ts'
-import { hashKey } from '../../storage/lsm/hash.ts'
 import { Memtable } from '../../storage/lsm/memtable.ts'
 import {
   COMMIT_MARK,
@@ -157,7 +156,7 @@ const BUGS = {
     intercept(WatchHistory.prototype, 'seek', ({ original }, revision) => original(revision + 1, -1)),
   /** Overwritten records of a pinned memtable are forgotten. */
   pinsForgetOverwritten: () =>
-    intercept(Memtable.prototype, 'findAt', ({ self }, key) => self.find(key, hashKey(key))),
+    intercept(Memtable.prototype, 'findAt', ({ self }, key, hash) => self.find(key, hash)),
   /** The script cache of EVALSHA is kept in each process instead of the replicated state. */
   scriptsNotInState: () => {
     const kept = new WeakMap<Rows, Map<string, Buffer | null>>()
