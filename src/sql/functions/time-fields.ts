@@ -124,7 +124,11 @@ function readerOf(name: string, type: SqlType): FieldReader {
   const ofInterval = Object.hasOwn(intervalFields, known) ? intervalFields[known] : undefined
   if (field !== undefined) {
     const { scale, of } = field
-    const read = (days: number, micros: number): Integer => of({ ...dateOf(days), days, micros })
+    const read = (days: number, micros: number): Integer => {
+      // Spreading the date would take ten times as long as computing it.
+      const { year, month, day } = dateOf(days)
+      return of({ year, month, day, days, micros })
+    }
     if (type.kind === 'interval') {
       if (ofInterval !== undefined) return { scale, read: (value) => ofInterval(value as Interval) }
     } else if (type.kind === 'time') {

@@ -249,8 +249,24 @@ class KeyReader {
 }
 
 export function decodeInteger(key: ByteString, at: number): Integer {
-  const high = readBigEndian32(key, at) - SIGN
-  const low = readBigEndian32(key, at + 4)
+  return joinWords(readBigEndian32(key, at) - SIGN, readBigEndian32(key, at + 4))
+}
+
+/** Like decodeInteger(), for a key in a buffer. */
+export function readKeyInteger(bytes: Buffer, at: number): Integer {
+  return joinWords(readWord(bytes, at) ^ SIGN, readWord(bytes, at + 4) >>> 0)
+}
+
+function readWord(bytes: Buffer, at: number): number {
+  return (
+    ((bytes[at] as number) << 24) |
+    ((bytes[at + 1] as number) << 16) |
+    ((bytes[at + 2] as number) << 8) |
+    (bytes[at + 3] as number)
+  )
+}
+
+function joinWords(high: number, low: number): Integer {
   const value = high * HIGH + low
   return Number.isSafeInteger(value) ? value : (BigInt(high) << 32n) | BigInt(low)
 }

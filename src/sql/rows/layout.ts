@@ -34,6 +34,8 @@ export interface ColumnSlot {
   /** The type of the value in rows of this version. */
   readonly type: SqlType
   readonly form: number
+  /** The scale of a stored decimal. */
+  readonly scale: number
   /**
    * The offset of the value, or of the u32 end offset of a variable-length value. For `keyInteger` it is the offset in
    * the key, and for `key` the index of the key column.
@@ -130,22 +132,26 @@ function makeLayout(table: TableDefinition, version: number): RowLayout {
     const form = FORMS[type.kind]
     const size = SIZES[form] as number
     const nulls = { nullAt: HEADER_SIZE + (i >> 3), nullBit: 1 << (i & 7) }
-    const slot: ColumnSlot = { column, type, form, at, size, before, ...nulls, fixed: null, written: null }
+    const scale = type.kind === 'decimal' ? type.scale : 0
+    const slot = slotOf(column, { type, form, scale, at, size, before, ...nulls })
     stored.push(slot)
     const isSame = types.every((each) => isReadAlike(type, each))
-    slots[column.id] = isSame ? slot : { ...slot, form: FORM.changed, written: { slot, types } }
+    slots[column.id] = isSame
+      ? slot
+      : slotOf(column, { ...slot, form: FORM.changed, written: { slot, types } })
     if (form >= FORM.text) before = at
     at += size
   })
-  for (const column of table.columns) slots[column.id] ??= absentSlot(column)
+  for (const column of table.columns) slots[column.id] ??= slotOf(column, { fixed: column.initial })
   for (const slot of keySlots(table)) slots[slot.column.id] = slot
   return { version, keyTypes: keyTypesOf(table), stored, slots, textsAt: at }
 }
 
-/** The slot of a column that rows of this version do not store. */
-function absentSlot(column: ColumnDefinition): ColumnSlot {
-  const noStorage = { at: 0, size: 0, before: 0, nullAt: 0, nullBit: 0 }
-  return { column, type: column.type, form: FORM.fixed, ...noStorage, fixed: column.initial, written: null }
+/** The defaults describe a column that is not stored. All slots have one hidden class, which keeps reads fast. */
+function slotOf(column: ColumnDefinition, slot: Partial<ColumnSlot>): ColumnSlot {
+  const { type = column.type, form = FORM.fixed, scale = 0, at = 0, size = 0, before = 0 } = slot
+  const { nullAt = 0, nullBit = 0, fixed = null, written = null } = slot
+  return { column, type, form, scale, at, size, before, nullAt, nullBit, fixed, written }
 }
 
 /** The types that `column` had from `version` on. */
@@ -166,11 +172,10 @@ function keySlots(table: TableDefinition): readonly ColumnSlot[] {
     const column = columnOf(table, id)
     const form = FORMS[column.type.kind]
     const hasFixedOffset = form === FORM.integer && !Number.isNaN(next)
-    const slot = {
-      ...absentSlot(column),
-      form: hasFixedOffset ? FORM.keyInteger : FORM.key,
-      at: hasFixedOffset ? next : i,
-    }
+    const slot = slotOf(
+      column,
+      hasFixedOffset ? { form: FORM.keyInteger, at: next } : { form: FORM.key, at: i },
+    )
     next += form < FORM.text ? (SIZES[form] as number) : Number.NaN
     return slot
   })

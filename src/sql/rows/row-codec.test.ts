@@ -76,6 +76,48 @@ describe('stored rows', () => {
     }
   })
 
+  test('read integer keys from the bytes before the row, whoever owns it', () => {
+    const random = new SeededRandom(4)
+    const type = { kind: 'bigint' } as const
+    for (const owner of ['', 'ann', 'a\0\x01b']) {
+      const definition = tableOf([{ type }, { type }], {
+        primaryKey: [1, 2],
+        kind: owner === '' ? 'shared' : 'user',
+      })
+      for (let i = 0; i < 200; i++) {
+        const values = [randomValue(random, type), randomValue(random, type)]
+        const key = TableKeyspace.of(definition, owner).row(encodeKey([type, type], values))
+        const bytes = Buffer.concat([
+          Buffer.from(`...${key}`, 'latin1'),
+          encodeRow(definition, () => null, 1, 1),
+        ])
+        const record = { key: '', keyStart: 3, bytes, start: 3 + key.length, end: bytes.length }
+        const row = new StoredRow().read(definition, record)
+        assert.deepEqual([row.at(1), row.at(2)], values)
+      }
+    }
+  })
+
+  test('do not confuse short texts that differ in one character', () => {
+    const definition = tableOf([{}], { primaryKey: [] })
+    const texts = [...'abcdefgh'].flatMap((_, at, all) =>
+      ['x', 'é', 'Ã©'].map((other) => all.with(at, other).join('')),
+    )
+    const row = new StoredRow()
+    for (const text of texts.flatMap((one) => new Array<string>(20).fill(one))) {
+      assert.equal(
+        row
+          .set(
+            definition,
+            '',
+            encodeRow(definition, () => text, 1, 1),
+          )
+          .at(1),
+        text,
+      )
+    }
+  })
+
   test('of a table without a primary key have a number as their key', () => {
     const definition = tableOf([{}], { primaryKey: [] })
     const storageKey = TableKeyspace.of(definition, '').row(encodeKey(keyTypesOf(definition), [42]))

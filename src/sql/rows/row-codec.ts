@@ -15,9 +15,10 @@ import { castValue } from '../types/cast.ts'
 import { rescale } from '../types/decimal.ts'
 import { readI128, readUuid, writeI128, writeUuid } from '../types/int128-codec.ts'
 import { type Decimal, extentOf, type Integer, type Tuple, type Value } from '../types/value.ts'
-import { decodeInteger, decodeKey } from './key-codec.ts'
+import { decodeInteger, decodeKey, readKeyInteger } from './key-codec.ts'
 import { type ColumnSlot, FORM, HEADER_SIZE, layoutOf, type RowLayout } from './layout.ts'
-import { SHARED_START, suffixStart } from './storage-keys.ts'
+import { readText } from './short-texts.ts'
+import { SHARED_START, suffixStart, suffixStartIn } from './storage-keys.ts'
 
 const FORMAT = 1
 const HIGH = 2 ** 32
@@ -129,7 +130,10 @@ function writeI64(bytes: Buffer, at: number, value: Integer): void {
 }
 
 function readI64(bytes: Buffer, at: number): Integer {
-  const value = (readU32(bytes, at + 4) | 0) * HIGH + readU32(bytes, at)
+  const low = readU32(bytes, at) | 0
+  const high = readU32(bytes, at + 4) | 0
+  if (high === low >> 31) return low
+  const value = high * HIGH + (low >>> 0)
   return Number.isSafeInteger(value) ? value : bytes.readBigInt64LE(at)
 }
 
@@ -166,6 +170,8 @@ export interface RowBytes {
   readonly bytes: Buffer
   readonly start: number
   readonly end: number
+  /** The offset of the storage key in `bytes`. Absent or -1 if it is not there. */
+  readonly keyStart?: number
 }
 
 const NO_ROW: RowBytes = { key: '', bytes: NOTHING, start: 0, end: HEADER_SIZE }
@@ -191,6 +197,7 @@ const OBJECT_BYTES = 64
 export class StoredRow implements Tuple {
   #table: TableDefinition | null = null
   #layout: RowLayout | null = null
+  #version = -1
   #row = NO_ROW
   #bytes = NOTHING
   #start = 0
@@ -213,18 +220,21 @@ export class StoredRow implements Tuple {
   read(table: TableDefinition, row: RowBytes): this {
     const { bytes, start } = row
     const version = readU16(bytes, start + 2)
-    if (this.#table !== table || this.#layout?.version !== version) {
-      assert(bytes[start] === FORMAT, () => `Unknown row format ${bytes[start]}`)
-      // The layout of an older version may have been evicted from the cache.
-      if (version !== table.version) this.#meter?.charge(READ.layoutColumn * table.columns.length)
-      this.#table = table
-      this.#layout = layoutOf(table, version)
-    }
+    if (this.#table !== table || this.#version !== version) this.#setLayout(table, version, bytes[start])
     this.#row = row
     this.#bytes = bytes
     this.#start = start
     this.#key = null
     return this
+  }
+
+  #setLayout(table: TableDefinition, version: number, format: number | undefined): void {
+    assert(format === FORMAT, () => `Unknown row format ${format}`)
+    // The layout of an older version may have been evicted from the cache.
+    if (version !== table.version) this.#meter?.charge(READ.layoutColumn * table.columns.length)
+    this.#table = table
+    this.#version = version
+    this.#layout = layoutOf(table, version)
   }
 
   /** Returns a copy that the caller may retain. */
@@ -295,11 +305,14 @@ export class StoredRow implements Tuple {
       case FORM.double:
         return bytes.readDoubleLE(start + slot.at)
       case FORM.keyInteger:
-        return decodeInteger(this.#row.key, this.#keyStart() + slot.at)
+        return this.#keyInteger(slot.at)
       case FORM.key:
         return this.key[slot.at] as Value
       case FORM.fixed:
         return slot.fixed
+      case FORM.decimal:
+        this.#charge(READ.object, OBJECT_BYTES)
+        return { units: readI128(bytes, start + slot.at), scale: slot.scale }
       case FORM.text:
         return this.#text(this.#begin(slot), this.#end(slot))
       default:
@@ -307,10 +320,16 @@ export class StoredRow implements Tuple {
     }
   }
 
+  #keyInteger(at: number): Integer {
+    const { keyStart = -1 } = this.#row
+    if (keyStart < 0) return decodeInteger(this.#row.key, this.#keyStart() + at)
+    return readKeyInteger(this.#bytes, suffixStartIn(this.#bytes, keyStart) + at)
+  }
+
   #text(begin: number, end: number): string {
     const size = end - begin
     this.#charge(READ.value + READ.byte * size, VALUE_BYTES + size)
-    const text = this.#bytes.toString('utf8', begin, end)
+    const text = readText(this.#bytes, begin, end)
     // Only now is it known not to be ASCII, which is slower to decode and may take two bytes for each character.
     if (text.length < size) this.#charge(READ.wideByte * size, Math.max(0, 2 * text.length - size))
     return text
@@ -354,9 +373,6 @@ export class StoredRow implements Tuple {
     this.#charge(READ.object, OBJECT_BYTES)
     const bytes = this.#bytes
     const at = this.#start + slot.at
-    if (slot.form === FORM.decimal) {
-      return { units: readI128(bytes, at), scale: slot.type.kind === 'decimal' ? slot.type.scale : 0 }
-    }
     if (slot.form === FORM.uuid) return readUuid(bytes, at)
     const tail = bytes.subarray(this.#begin(slot), this.#end(slot))
     if (slot.form === FORM.bytes) return tail

@@ -157,6 +157,13 @@ export function suffixStart(storageKey: ByteString): number {
   return storageKey.indexOf(OWNER_END, TABLE_SIZE) + OWNER_END.length + 1
 }
 
+/** Like suffixStart(), for the key at offset `start` of a buffer. The result is an offset in the buffer. */
+export function suffixStartIn(bytes: Buffer, start: number): number {
+  let at = start + TABLE_SIZE
+  while (at < bytes.length && (bytes[at] !== 0 || bytes[at + 1] !== 1)) at++
+  return at + OWNER_END.length + 1
+}
+
 /** The part after the kind. For rows and tombstones it is the primary key. */
 export function keySuffix(storageKey: ByteString): ByteString {
   return storageKey.slice(suffixStart(storageKey))

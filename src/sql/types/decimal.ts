@@ -8,6 +8,8 @@ export const MAX_PRECISION = 38
 const READ_DIGITS = MAX_PRECISION + 1
 
 const POWERS: readonly bigint[] = powers(2 * MAX_PRECISION + 2)
+/** Negating a bigint allocates another. */
+const NEGATED_POWERS: readonly bigint[] = POWERS.map((power) => -power)
 /** Powers of ten that are exact as doubles. */
 const EXACT_POWERS: readonly number[] = POWERS.slice(0, 23).map(Number)
 
@@ -29,8 +31,9 @@ export function divideRounded(a: bigint, b: bigint): bigint {
 
 /** Returns `value` if it fits DECIMAL(precision, value.scale), and throws otherwise. */
 export function checkPrecision(value: Decimal, precision: number): Decimal {
-  const bound = powerOfTen(precision)
-  if (value.units < bound && value.units > -bound) return value
+  const { units } = value
+  if (units < powerOfTen(precision) && units > (NEGATED_POWERS[precision] ?? -powerOfTen(precision)))
+    return value
   throw new SqlFailure('DECIMAL_OVERFLOW', [precision, value.scale, precision - value.scale].map(String))
 }
 
