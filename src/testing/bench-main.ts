@@ -12,13 +12,15 @@
  *   npm run bench -- --embedded         the start of an embedded server (embedded-bench.ts)
  *   npm run bench -- --sql              SQL, compared with PostgreSQL (sql-bench.ts)
  *   npm run bench -- --scans            only the three queries of --sql over a million rows
+ *   npm run bench -- --tpch             22 queries derived from TPC-H, compared with PostgreSQL (tpch/tpch-bench.ts)
  *   npm run bench -- --live             live queries (live-bench.ts)
  *   npm run bench -- --backup           writes during backups (backup-bench.ts)
  *   npm run bench -- --restore          a restore of ten million keys (restore-bench.ts)
  *
  * All take --quick (a short, rough run) and --json FILE. --turns may be repeated. It, --caches, --http, --sql, --scans
  * and the default take --rounds N. --growth takes --folder DIR, where the data is kept, and --minutes N, after which
- * the next run resumes. --collections takes --members N,N… and --types list,set,hash,zset.
+ * the next run resumes. --collections takes --members N,N… and --types list,set,hash,zset. --tpch takes --rounds N,
+ * --scale S,S…, --queries N,N… and --folder DIR, where the loaded data is kept for the next run.
  */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
@@ -36,6 +38,7 @@ import { interleavedBench } from './bench/interleaved-bench.ts'
 import { liveBench } from './bench/live-bench.ts'
 import { restoreBench } from './bench/restore-bench.ts'
 import { scanBench, sqlBench } from './bench/sql-bench.ts'
+import { tpchBench } from './bench/tpch/tpch-bench.ts'
 
 const MILLION = 1_000_000
 
@@ -58,6 +61,9 @@ const { values } = parseArgs({
     embedded: { type: 'boolean', default: false },
     sql: { type: 'boolean', default: false },
     scans: { type: 'boolean', default: false },
+    tpch: { type: 'boolean', default: false },
+    scale: { type: 'string' },
+    queries: { type: 'string' },
     live: { type: 'boolean', default: false },
     backup: { type: 'boolean', default: false },
     restore: { type: 'boolean', default: false },
@@ -93,6 +99,10 @@ function bench(): Promise<readonly object[]> {
   const sqlOptions = { rounds, statements: 12_800 * share, rows: MILLION * share }
   if (sql) return sqlBench(sqlOptions, print)
   if (values.scans) return scanBench(sqlOptions, print)
+  if (values.tpch) {
+    const scales = (values.scale ?? (quick ? '0.01' : '0.1')).split(',').map(Number)
+    return tpchBench({ scales, queries: values.queries?.split(',').map(Number), rounds, folder }, print)
+  }
   if (live) return liveBench(2_000 * share, print)
   if (backup) return backupBench(500_000 * share, 200_000 * share, print)
   if (restore) return restoreBench(quick ? 100_000 : 10 * MILLION, print)

@@ -4,20 +4,41 @@
  * account.
  */
 
-import { spawnSync } from 'node:child_process'
-import { chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { spawn, spawnSync } from 'node:child_process'
+import {
+  chownSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { createInterface } from 'node:readline'
 import { freePorts } from '../free-ports.ts'
 import { cpuUs, exitedChildrenUs } from '../processes/statistics.ts'
 
 const VERSIONS = '/usr/lib/postgresql'
+/** What psql prints for NULL, and after the last row of a result. */
+const NULL = '<null>'
+const END = '<end>'
+
+/** An open connection. Unlike a new one, it has warm catalog caches. */
+export interface PostgresSession {
+  /** Runs one statement and returns its rows as text. No value may contain a tab or a line break. */
+  rows(text: string): Promise<(string | null)[][]>
+  close(): void
+}
 
 export interface PostgresServer {
   readonly port: number
   readonly version: string
   /** Runs statements. On an error it throws psql's message. */
   sql(text: string): string
+  connect(): PostgresSession
   /** Runs a pgbench script and returns its rate and the mean latency of a statement in ms. */
   load(script: string, connections: number, statements: number): { perSecond: number; meanMs: number }
   /** CPU time of all its processes so far, including those that have exited, in microseconds. */
@@ -25,11 +46,15 @@ export interface PostgresServer {
   stop(): void
 }
 
-/** Starts a server with `settings` (`name=value`). Returns null if PostgreSQL is not installed. */
-export async function startPostgres(settings: readonly string[]): Promise<PostgresServer | null> {
+/**
+ * Starts a server with `settings` (`name=value`). Its data is temporary, unless `kept` names a directory for it, which
+ * may be left from an earlier run. Returns null if PostgreSQL is not installed.
+ */
+export async function startPostgres(settings: readonly string[], kept = ''): Promise<PostgresServer | null> {
   const version = existsSync(VERSIONS) ? readdirSync(VERSIONS).sort().at(-1) : undefined
   if (version === undefined || !existsSync(join(VERSIONS, version, 'bin', 'pgbench'))) return null
-  const folder = mkdtempSync(join(tmpdir(), 'kvorum-postgres-'))
+  const folder = kept === '' ? mkdtempSync(join(tmpdir(), 'kvorum-postgres-')) : kept
+  mkdirSync(folder, { recursive: true })
   const port = await freePorts(1)
   const isRoot = process.getuid?.() === 0
   if (isRoot) chownSync(folder, idOf('-u'), idOf('-g'))
@@ -42,14 +67,17 @@ export async function startPostgres(settings: readonly string[]): Promise<Postgr
   }
   const data = join(folder, 'data')
   const to = ['-h', '127.0.0.1', '-p', `${port}`, '-U', 'postgres']
-  run('initdb', ['-D', data, '-U', 'postgres', '--auth=trust', '--encoding=UTF8', '--locale=C'])
+  const psql = [...to, '-q', '-A', '-t', '-v', 'ON_ERROR_STOP=1', 'postgres']
+  if (!existsSync(data))
+    run('initdb', ['-D', data, '-U', 'postgres', '--auth=trust', '--encoding=UTF8', '--locale=C'])
   const own = ['listen_addresses=127.0.0.1', "unix_socket_directories=''", 'max_connections=200']
   const options = [`-p ${port}`, ...[...own, ...settings].map((setting) => `-c ${setting}`)].join(' ')
   run('pg_ctl', ['-D', data, '-w', '-l', join(folder, 'log'), '-o', options, 'start'])
   return {
     port,
     version,
-    sql: (text) => run('psql', [...to, '-q', '-A', '-t', '-v', 'ON_ERROR_STOP=1', 'postgres'], text),
+    sql: (text) => run('psql', psql, text),
+    connect: () => openSession(join(VERSIONS, version, 'bin', 'psql'), psql),
     load: (script, connections, statements) => {
       const each = Math.ceil(statements / connections)
       const file = join(folder, 'load.sql')
@@ -64,8 +92,27 @@ export async function startPostgres(settings: readonly string[]): Promise<Postgr
     cpuUs: () => cpuOf(Number(readFileSync(join(data, 'postmaster.pid'), 'utf8').split('\n')[0])),
     stop: () => {
       run('pg_ctl', ['-D', data, '-w', '-m', 'immediate', 'stop'])
-      rmSync(folder, { recursive: true, force: true })
+      if (kept === '') rmSync(folder, { recursive: true, force: true })
     },
+  }
+}
+
+function openSession(psql: string, args: readonly string[]): PostgresSession {
+  const child = spawn(psql, ['-F', '\t', '-P', `null=${NULL}`, ...args], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+  })
+  const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
+  return {
+    rows: async (text) => {
+      child.stdin.write(`${text};\n\\echo ${END}\n`)
+      const rows = []
+      for (let line = await lines.next(); line.done !== true; line = await lines.next()) {
+        if (line.value === END) return rows
+        rows.push(line.value.split('\t').map((cell) => (cell === NULL ? null : cell)))
+      }
+      throw new Error(`psql exited while it ran ${text.slice(0, 200)}`)
+    },
+    close: () => child.stdin.end(),
   }
 }
 

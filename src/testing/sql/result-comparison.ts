@@ -55,7 +55,7 @@ function compareText(a: string, b: string): number {
 }
 
 /** Formats a value as text. Dates and timestamps are numbers in JSON. */
-function plainCell(cell: unknown, type: unknown): string {
+export function plainCell(cell: unknown, type: unknown): string {
   if (cell === null) return 'NULL'
   if (typeof cell === 'number') {
     if (type === 'Date') return new Date(cell * 86_400_000).toISOString().slice(0, 10)
