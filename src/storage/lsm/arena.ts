@@ -14,6 +14,7 @@
 import { assert, must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { align8, readU32, writeU32, writeU64 } from '../../lib/bytes.ts'
+import type { RowSpan } from '../../lib/row-span.ts'
 import type { RowView } from './row-view.ts'
 
 const HEADER_SIZE = 16
@@ -91,6 +92,17 @@ export class Arena {
     const size = readU32(chunk, offset + 12)
     view.point(chunk, offset + HEADER_SIZE, start, start, size === DELETED ? start : start + size)
     return size !== DELETED
+  }
+
+  /** Adds the record to `span`, unless it is a tombstone or in another chunk. Returns whether more may be added. */
+  addTo(address: number, span: RowSpan): boolean {
+    const chunk = this.chunkOf(address)
+    const offset = (address & ADDRESS_MASK) * 8
+    const size = readU32(chunk, offset + 12)
+    if (span.count === 0) span.reset(chunk)
+    if (size === DELETED || chunk !== span.bytes) return false
+    const start = offset + HEADER_SIZE + readU32(chunk, offset + 8)
+    return span.add(offset + HEADER_SIZE, start, start, size)
   }
 
   /** Whether the record has this key. */

@@ -11,6 +11,7 @@ import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { readU32 } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
+import type { RowSpan } from '../../lib/row-span.ts'
 import { compareBytes, type SortedKeys, searchKeys } from './key-search.ts'
 import type { RowView } from './row-view.ts'
 import { VarintWriter } from './varint.ts'
@@ -110,6 +111,23 @@ export class SSTableBlock implements SortedKeys {
     const size = this.#varint(at)
     view.point(bytes, keyStart, keyStart + keySize, this.#at, this.#at + size - 1)
     return size !== 0
+  }
+
+  /** Fills `span` with the first rows in [from, to). It stops at a tombstone. */
+  fill(span: RowSpan, from: number, to: number): void {
+    const { bytes } = this
+    span.reset(bytes)
+    // Records are stored back to back.
+    let at = this.#offset(from)
+    for (let position = from; position < to; position++) {
+      const keySize = this.#varint(at)
+      const keyStart = this.#at
+      at = keyStart + keySize
+      while ((bytes[at++] as number) >= 128);
+      const size = this.#varint(at) - 1
+      if (size < 0 || !span.add(keyStart, keyStart + keySize, this.#at, size)) return
+      at = this.#at + size
+    }
   }
 
   /** First position whose key is >= `key`; `count` when there is none. */

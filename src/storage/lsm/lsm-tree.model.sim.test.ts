@@ -80,6 +80,23 @@ lives('a pinned state stays as it was, through writes, drops, flushes and compac
   assert(model.pages > 10 && model.lookups > 10)
 })
 
+lives(
+  'a walk gives the same rows in spans as one by one',
+  SEEDS,
+  (model) => {
+    for (let i = 0; i < STEPS; i++) {
+      model.entry()
+      if (i % 40 === 0) model.releaseState()
+      if (i % 20 === 0) model.pinState()
+      model.startPage()
+      model.fixture.world.runFor(model.random.below(5))
+    }
+    model.waitForScans()
+    assert(model.spanRows > 100)
+  },
+  { keys: 5_000, hasDrops: false },
+)
+
 lives('R9: after any crash the store is at a durable manifest, and replay gives the rest', SEEDS, (model) => {
   for (let i = 0; i < STEPS; i++) {
     step(model)

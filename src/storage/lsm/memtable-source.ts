@@ -1,9 +1,11 @@
 /** Merge source over one sorted run of a memtable's keys. */
 import type { ByteString } from '../../lib/bytes.ts'
+import type { RowSpan } from '../../lib/row-span.ts'
 import { hashKey } from './hash.ts'
 import type { Memtable } from './memtable.ts'
 import type { MergeSource } from './merge-iterator.ts'
 import type { KeyRun } from './ordered-keys.ts'
+import type { RowView } from './row-view.ts'
 
 export class MemtableSource implements MergeSource {
   readonly age: number
@@ -44,8 +46,8 @@ export class MemtableSource implements MergeSource {
 export class PinnedMemtableSource {
   readonly age: number
   key: ByteString = ''
-  readonly memtable: Memtable
-  readonly keys: KeyRun
+  readonly #memtable: Memtable
+  readonly #keys: KeyRun
   readonly #index: number
   readonly #step: 1 | -1
   #at = 0
@@ -53,8 +55,8 @@ export class PinnedMemtableSource {
   /** `index` is the entry's index. A `step` of -1 scans in reverse. */
   constructor(age: number, memtable: Memtable, keys: KeyRun, index: number, step: 1 | -1) {
     this.age = age
-    this.memtable = memtable
-    this.keys = keys
+    this.#memtable = memtable
+    this.#keys = keys
     this.#index = index
     this.#step = step
   }
@@ -64,7 +66,7 @@ export class PinnedMemtableSource {
    * there is none in a range that ends at `to`.
    */
   seek(bound: ByteString | null, to: ByteString | null): boolean {
-    const keys = this.keys
+    const keys = this.#keys
     const at = bound === null ? keys.length : keys.seek(bound)
     if (this.#step === -1) return this.moveTo(at - 1)
     return at < keys.length && (to === null || keys.compareKey(at, to, 0) < 0) && this.moveTo(at)
@@ -81,21 +83,48 @@ export class PinnedMemtableSource {
   /** Returns false if there is no such position. */
   moveTo(position: number): boolean {
     this.#at = position
-    if (position < 0 || position >= this.keys.length) return false
-    this.key = this.keys.key(position)
+    if (position < 0 || position >= this.#keys.length) return false
+    this.key = this.#keys.key(position)
     return true
   }
 
   /** The address of a key's record as of the entry; undefined if the key was not in the memtable then. */
   address(position = this.#at): number | undefined {
-    return this.memtable.resolveAt(this.keys.addresses[position] as number, this.#index)
+    return this.#memtable.resolveAt(this.#keys.addresses[position] as number, this.#index)
+  }
+
+  get count(): number {
+    return this.#keys.length
+  }
+
+  keyAt(position: number): ByteString {
+    return this.#keys.key(position)
+  }
+
+  compareKey(position: number, key: ByteString, shared: number): number {
+    return this.#keys.compareKey(position, key, shared)
+  }
+
+  /** Points `view` at a record. Returns false if it is a tombstone, and null if the key was put after the entry. */
+  view(position: number, view: RowView): boolean | null {
+    const address = this.address(position)
+    return address === undefined ? null : this.#memtable.view(address, view)
+  }
+
+  /** Fills `span` with the first rows in [from, to). It stops at a key that has no row. */
+  fill(span: RowSpan, from: number, to: number): void {
+    span.reset()
+    for (let position = from; position < to; position++) {
+      const address = this.address(position)
+      if (address === undefined || !this.#memtable.addTo(address, span)) return
+    }
   }
 
   version(address: number): number {
-    return this.memtable.version(address)
+    return this.#memtable.version(address)
   }
 
   value(address: number): Buffer | null {
-    return this.memtable.value(address)
+    return this.#memtable.value(address)
   }
 }

@@ -4,6 +4,7 @@
  * memtable is freed; the flush omits it.
  */
 import type { ByteString } from '../../lib/bytes.ts'
+import type { RowSpan } from '../../lib/row-span.ts'
 import { Arena, type ArenaChunk } from './arena.ts'
 import { hashKey } from './hash.ts'
 import { KeyIndex } from './key-index.ts'
@@ -97,6 +98,10 @@ export class Memtable {
   /** Points `view` at the record. Returns false if it is a tombstone. */
   view(address: number, view: RowView): boolean {
     return this.#arena.view(address, view)
+  }
+
+  addTo(address: number, span: RowSpan): boolean {
+    return this.#arena.addTo(address, span)
   }
 
   version(address: number): number {

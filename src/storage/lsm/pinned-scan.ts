@@ -3,6 +3,7 @@
  * The next slice resumes after the last visited row, so each row is visited once.
  */
 import type { ByteString } from '../../lib/bytes.ts'
+import { RowSpan } from '../../lib/row-span.ts'
 import type { Slice } from '../../lib/slice.ts'
 import type { SSTableBlock } from './block.ts'
 import { seekNear } from './key-search.ts'
@@ -22,6 +23,13 @@ const READ_AHEAD = 3
 const SHORT_LOADS = 8
 /** The blocks that a long scan reads in one request: 256 KiB. */
 const LONG_READ_AHEAD = 64
+
+/** Fewer rows are visited one by one. */
+const SPAN_MIN = 8
+const STOPPED = -1
+
+/** Shared by all scans, because allocating one would double the cost of a short scan. */
+const span = new RowSpan()
 
 type SSTableSource = RunSource | ReverseRunSource
 type AnySource = PinnedMemtableSource | SSTableSource
@@ -66,6 +74,7 @@ export class PinnedScan {
     } catch (error) {
       if (error !== MISS) throw error
     } finally {
+      span.reset()
       // A long scan keeps its blocks, because it holds more than one slice consumes.
       if (this.#cursor !== before && this.#loads <= SHORT_LOADS) this.#held = []
     }
@@ -131,52 +140,54 @@ export class PinnedScan {
       if (source !== top && (limit === null || source.key < limit)) limit = source.key
     }
     if (limit !== null && top.key >= limit) return 'shared'
-    if (top instanceof PinnedMemtableSource) return this.#walkKeys(top, limit, sources, slice)
-    return top instanceof RunSource ? this.#walkBlock(top, limit, sources, slice) : 'shared'
+    if (top instanceof ReverseRunSource) return 'shared'
+    for (;;) {
+      const records = top instanceof RunSource ? top.block : top
+      const { count } = records
+      const from = top.position
+      const isWhole = limit === null || records.compareKey(count - 1, limit, 0) < 0
+      const end = isWhole ? count : seekNear(records, from + 1, count, limit as ByteString)
+      const at = this.#visitRecords(records, from, end, slice)
+      if (at === STOPPED || (at === end && !isWhole && limit === this.#to)) return 'ended'
+      let staysAlone = false
+      try {
+        if (!top.moveTo(at)) sources.splice(sources.indexOf(top), 1)
+        else staysAlone = at === count && (limit === null || top.key < limit) && slice.shouldContinue()
+      } finally {
+        // The next block moves the cursor anyway, so its key is created only at the end or after a miss.
+        if (!staysAlone)
+          this.#cursor = `${records instanceof PinnedMemtableSource ? records.keyAt(at - 1) : records.key(at - 1)}\0`
+      }
+      if (!staysAlone) return 'walked'
+    }
   }
 
-  #walkKeys(
-    source: PinnedMemtableSource,
-    limit: ByteString | null,
-    sources: AnySource[],
+  /** Visits at least the first record in [from, end). Returns the position after the last one, or STOPPED. */
+  #visitRecords(
+    records: SSTableBlock | PinnedMemtableSource,
+    from: number,
+    end: number,
     slice: Slice,
-  ): 'ended' | 'walked' {
-    const { keys, memtable } = source
+  ): number {
+    const visit = this.#visit
     const view = this.#view
-    let at = source.position
-    const end = limit === null ? keys.length : seekNear(keys, at + 1, keys.length, limit)
+    let at = from
+    let singleUntil = visit.span === undefined || end - from < SPAN_MIN ? end : from
     do {
-      const address = source.address(at++)
-      if (address === undefined) continue
-      if (!memtable.view(address, view)) this.deleted++
-      else if (!this.#visit(view)) return 'ended'
+      if (at >= singleUntil) {
+        records.fill(span, at, end)
+        const { count } = span
+        const consumed = count === 0 ? 0 : (visit.span?.(span) ?? 0)
+        // Rows that the visitor declined are not offered again.
+        singleUntil = at + count
+        at += consumed
+        if (consumed > 0) continue
+      }
+      const isRow = records.view(at++, view)
+      if (isRow === false) this.deleted++
+      else if (isRow === true && !visit(view)) return STOPPED
     } while (at < end && slice.shouldContinue())
-    if (at === end && limit === this.#to) return 'ended'
-    this.#cursor = `${keys.key(at - 1)}\0`
-    if (!source.moveTo(at)) sources.splice(sources.indexOf(source), 1)
-    return 'walked'
-  }
-
-  #walkBlock(
-    source: RunSource,
-    limit: ByteString | null,
-    sources: AnySource[],
-    slice: Slice,
-  ): 'ended' | 'walked' {
-    const { block } = source
-    const { count } = block
-    const view = this.#view
-    let at = source.position
-    const isWhole = limit === null || block.compareKey(count - 1, limit, 0) < 0
-    const end = isWhole ? count : seekNear(block, at + 1, count, limit)
-    do {
-      if (!block.view(at++, view)) this.deleted++
-      else if (!this.#visit(view)) return 'ended'
-    } while (at < end && slice.shouldContinue())
-    if (at === end && !isWhole && limit === this.#to) return 'ended'
-    this.#cursor = `${view.key}\0`
-    if (!source.moveTo(at)) sources.splice(sources.indexOf(source), 1)
-    return 'walked'
+    return at
   }
 
   /** The source with the next key; the newest source if several have that key. */

@@ -8,6 +8,7 @@ import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { LogFields } from '../../lib/logger.ts'
+import type { RowSpan } from '../../lib/row-span.ts'
 import type { Priority, Scheduler } from '../../lib/scheduler.ts'
 import type { Slice } from '../../lib/slice.ts'
 import type { OnDamage } from '../damage.ts'
@@ -69,7 +70,14 @@ export interface BorrowedRow extends Row {
 }
 
 /** Receives each row of a walk(), and returns false to stop. */
-export type VisitBorrowedRow = (row: BorrowedRow) => boolean
+export interface VisitBorrowedRow {
+  (row: BorrowedRow): boolean
+  /**
+   * A faster way to receive rows, which a walk may use for any of them. It consumes the first rows of the span, perhaps
+   * none, and returns their number. The span is valid only during the call, which must not step another walk.
+   */
+  span?: ((rows: RowSpan) => number) | undefined
+}
 
 /** Receives each key's value (null if absent), and returns false to stop. A value stays valid and unchanged. */
 export type VisitValue = (value: Buffer | null, index: number) => boolean

@@ -7,7 +7,15 @@ import assert from 'node:assert/strict'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
-import { MISS, type Pin, type PinnedState, type Row, type StoreOptions } from '../../storage/lsm/types.ts'
+import {
+  MISS,
+  type Pin,
+  type PinnedState,
+  type Row,
+  type SlicedRead,
+  type StoreOptions,
+  type VisitBorrowedRow,
+} from '../../storage/lsm/types.ts'
 import { CountedSlice } from '../counted-slice.ts'
 import { StoreFixture, type StoreFixtureOptions } from './store-fixture.ts'
 
@@ -22,6 +30,8 @@ export interface StoreModelOptions extends StoreFixtureOptions {
   readonly keys?: number
   /** The usual maximum size of a value. An occasional one is up to 100 times larger. */
   readonly valueSize?: number
+  /** False leaves out range drops, which turn off the fast paths of scans. */
+  readonly hasDrops?: boolean
 }
 
 interface HeldPin {
@@ -53,6 +63,8 @@ export class StoreModel {
   pages = 0
   /** Lookups in pinned states that were compared. */
   lookups = 0
+  /** The rows that pages received in spans. */
+  spanRows = 0
 
   constructor(seed: number, options: StoreModelOptions = {}) {
     this.random = new SeededRandom(seed).fork('store model')
@@ -89,7 +101,7 @@ export class StoreModel {
       const value = this.random.below(4) === 0 ? null : this.value()
       changes.push({ kind: 'put', key: this.key(), value })
     }
-    if (this.random.below(60) === 0) {
+    if (this.random.below(60) === 0 && this.#options.hasDrops !== false) {
       const [from, to] = [this.key(), this.key()].sort() as [ByteString, ByteString]
       if (from < to) changes.push({ kind: 'drop', from, to })
     }
@@ -190,41 +202,59 @@ export class StoreModel {
     const reverse = this.random.below(2) === 0
     const limit = 1 + this.random.below(150)
     const rows: Row[] = []
-    this.#scans++
-    const visit = (row: Row): boolean => rows.push(row) < limit
-    state.pinned.scan({ from, to, reverse }, visit, (error) => {
-      this.#scans--
-      if (errorCode(error) === 'GONE') return
-      if (error !== null) throw error
-      const expected = rowsOf(state.map, from, to)
-      if (reverse) expected.reverse()
-      assert.deepEqual(rows.map(text), expected.slice(0, limit))
-      this.pages++
-    })
+    const visit: VisitBorrowedRow = ({ key, value }) => rows.push({ key, value }) < limit
+    if (this.random.below(2) === 0) {
+      visit.span = (span) => {
+        const count = Math.min(this.random.below(2 * span.count), span.count, limit - 1 - rows.length)
+        for (let i = 0; i < count; i++) {
+          rows.push({ key: span.key(i), value: span.bytes.subarray(span.starts[i], span.ends[i]) })
+        }
+        this.spanRows += count
+        return count
+      }
+    }
+    this.#read(
+      (ready) => state.pinned.walk({ from, to, reverse }, visit, ready),
+      () => {
+        const expected = rowsOf(state.map, from, to)
+        if (reverse) expected.reverse()
+        assert.deepEqual(rows.map(text), expected.slice(0, limit))
+        this.pages++
+      },
+    )
   }
 
   /** Looks up some keys of a pinned state, in slices, while writes continue. */
   startLookup(): void {
     const state = this.#states[this.random.below(Math.max(1, this.#states.length))]
     if (state === undefined) return
-    const { world } = this.fixture
-    const generation = this.#generation
     const keys = Array.from({ length: this.random.below(100) }, () => this.key())
     const stopAt = this.random.below(200)
     const found: (Buffer | null)[] = []
+    this.#read(
+      (ready) => state.pinned.get(keys, (value, at) => found.push(value) > 0 && at < stopAt, ready),
+      () => {
+        const expected = keys.slice(0, stopAt + 1).map((key) => state.map.get(key) ?? null)
+        assert.deepEqual(found, expected)
+        this.lookups++
+      },
+    )
+  }
+
+  /** Runs a read in short slices, and then `check`, unless the pin or the process ends first. */
+  #read(begin: (ready: () => void) => SlicedRead, check: () => void): void {
+    const { world } = this.fixture
+    const generation = this.#generation
     const slice = (): void => {
       if (generation !== this.#generation) return
-      const outcome = walk.step(new CountedSlice(1 + this.random.below(30)))
-      if (outcome === 'again') world.schedule(this.random.below(3), 'slice of a lookup', slice)
+      const outcome = read.step(new CountedSlice(1 + this.random.below(30)))
+      if (outcome === 'again') world.schedule(this.random.below(3), 'slice of a read', slice)
       if (outcome === 'again' || outcome === 'waiting') return
       this.#scans--
-      if (outcome !== 'done' && errorCode(outcome) === 'GONE') return
-      if (outcome !== 'done') throw outcome
-      const expected = keys.slice(0, stopAt + 1).map((key) => state.map.get(key) ?? null)
-      assert.deepEqual(found, expected)
-      this.lookups++
+      if (outcome === 'done') check()
+      else if (errorCode(outcome) !== 'GONE') throw outcome
     }
-    const walk = state.pinned.get(keys, (value, at) => found.push(value) > 0 && at < stopAt, slice)
+    const read = begin(slice)
     this.#scans++
     slice()
   }

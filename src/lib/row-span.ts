@@ -1,0 +1,43 @@
+/** Row span: the offsets of consecutive rows of a scan that lie in one buffer, so that a loop can process them all. */
+
+import type { ByteString } from './bytes.ts'
+
+export const SPAN_ROWS = 256
+/** A span ends once its values have this many bytes, which bounds the work of one step. */
+const SPAN_BYTES = 16 * 1024
+
+const NOTHING: Buffer = Buffer.alloc(0)
+
+export class RowSpan {
+  bytes = NOTHING
+  count = 0
+  /** The size of all values. */
+  size = 0
+  /** For each row, the offsets of its key and of its value. */
+  readonly keyStarts = new Int32Array(SPAN_ROWS)
+  readonly keyEnds = new Int32Array(SPAN_ROWS)
+  readonly starts = new Int32Array(SPAN_ROWS)
+  readonly ends = new Int32Array(SPAN_ROWS)
+
+  /** Empties the span. Without `bytes`, it keeps no buffer alive. */
+  reset(bytes = NOTHING): void {
+    this.bytes = bytes
+    this.count = 0
+    this.size = 0
+  }
+
+  /** Returns false if the span is now full. */
+  add(keyStart: number, keyEnd: number, start: number, size: number): boolean {
+    const at = this.count++
+    this.keyStarts[at] = keyStart
+    this.keyEnds[at] = keyEnd
+    this.starts[at] = start
+    this.ends[at] = start + size
+    this.size += size
+    return this.count < SPAN_ROWS && this.size < SPAN_BYTES
+  }
+
+  key(row: number): ByteString {
+    return this.bytes.toString('latin1', this.keyStarts[row], this.keyEnds[row])
+  }
+}
