@@ -157,6 +157,10 @@ export const limits = {
   sqlTokens: 250_000,
   /** Nesting depth of SQL expressions and queries. */
   sqlNesting: 500,
+  /** Tables and subqueries in one FROM clause. */
+  sqlJoinedTables: 100,
+  /** Relations in one SQL statement. Each table, subquery and SELECT counts as one or two. */
+  sqlRelations: 4_000,
   /** Parsed statements that a node caches. */
   sqlShapes: 2_048,
   /** Length of the longest statement that a node caches. */

@@ -26,7 +26,7 @@ test('a result query', () => {
   const memory = { take() {} }
   const result = open([])
   const context = { frame: { values, context: {} as StatementContext }, memory }
-  const input = new QueryPipeline(plan).open(context, new ResultSink(result, width, memory), false)
+  const input = new QueryPipeline(plan).open(context, new ResultSink(result, width, memory))
   for (const s of ['a', 'b', 'b']) input.add({ at: () => s })
   assert.ok(input.finish(new CountedSlice(1_000)))
   assert.deepEqual(result.rows, [[4]])

@@ -83,7 +83,7 @@ export class Results {
         !isArranged ? PROJECTED : expression.type.kind === 'embedding' ? PRINTED : ARRANGED,
       )
     const frame = { values, context: this.#context }
-    const input = new QueryPipeline(plan, compile).open({ frame, memory }, output, false)
+    const input = new QueryPipeline(plan, compile).open({ frame, memory }, output)
     const row = new StoredRow(meter)
     // Each group makes its own accumulators, also those that evaluate nothing, such as COUNT(*).
     const rowCost = ROW_COST * (1 + (plan.grouping?.aggregates.length ?? 0))

@@ -10,7 +10,7 @@ import type { ComputedRow, MemoryAccount, Operator } from '../../sql/executor/op
 import { QueryPipeline } from '../../sql/executor/pipeline.ts'
 import { retainValue, sizeOfValues } from '../../sql/executor/retained-values.ts'
 import type { Expression } from '../../sql/expression/expression.ts'
-import type { TableSource } from '../../sql/planner/plan.ts'
+import type { TableQuery } from '../../sql/planner/plan.ts'
 import { readChange } from '../../sql/rows/changes.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
@@ -50,7 +50,7 @@ export function initialScanOf(
   lastRows: number | null,
   memory: MemoryAccount,
 ): InitialScan | null {
-  const { source, table } = query.plan.form
+  const { select: source, table } = query.plan.form
   // An owner's row count is not known here, and most owners have few rows.
   if (tableRows <= SMALL_TABLE || (isOwned(table) && lastRows === null)) return null
   const scan = (): InitialScan => byAccess(query.plan, source, tableRows, lastRows, memory)
@@ -62,7 +62,7 @@ export function initialScanOf(
 
 function byAccess(
   { form, frame, keyspace }: LivePlan,
-  { table, access }: TableSource,
+  { table, access }: TableQuery,
   tableRows: number,
   lastRows: number | null,
   memory: MemoryAccount,
@@ -73,7 +73,6 @@ function byAccess(
     ...form.select,
     order: [{ expression: SEQ, isDescending, nullsFirst: false }],
     limit: lastRows === null ? null : { kind: 'constant', type: BIGINT, value: lastRows },
-    isInOrder: false,
   })
   const output: Operator<ComputedRow> = {
     add: (row) => {
@@ -87,7 +86,7 @@ function byAccess(
   return {
     begin: (state, ready) => {
       rows = []
-      const operators = pipeline.open({ frame, memory }, output, true)
+      const operators = pipeline.open({ frame, memory }, output)
       const stored = new StoredRow(frame.context.meter)
       const visit = (record: Parameters<StoredRow['read']>[1]): boolean => {
         frame.context.beginRow?.()

@@ -3,6 +3,8 @@
 import type { LiveError, LiveRequest, LiveShape } from '../../api/live.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { limits } from '../../protocol/limits.ts'
+import type { OutputColumn } from '../../sql/binder/bound-query.ts'
+import { tableColumns, type VisibleColumn } from '../../sql/binder/table-columns.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
 import { compile } from '../../sql/expression/compile.ts'
 import { comparisonOf, conjunctsOf } from '../../sql/expression/conditions.ts'
@@ -12,8 +14,7 @@ import type { StatementInputs } from '../../sql/expression/inputs.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { QuerySyntax, SelectSyntax } from '../../sql/parser/query-syntax.ts'
 import { fitsTableSize } from '../../sql/planner/access-path.ts'
-import type { OutputColumn, SelectPlan, TableSource } from '../../sql/planner/plan.ts'
-import { type RelationColumn, tableColumns } from '../../sql/planner/relation.ts'
+import type { TableQuery } from '../../sql/planner/plan.ts'
 import { planSelect } from '../../sql/planner/select.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { SEQ_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -33,8 +34,7 @@ export interface LiveTemplate {
   readonly table: TableDefinition
   readonly shape: LiveShape
   /** Produces the columns of `shape`. */
-  readonly select: SelectPlan
-  readonly source: TableSource
+  readonly select: TableQuery
   /** Compute the values of the columns of `shape`. */
   readonly items: readonly Evaluate[]
   /** Ids of the columns that it shows or filters by; null for SELECT *. */
@@ -87,7 +87,7 @@ export class LivePlans {
     const { tables } = host.group.state
     this.#templates = new PlanCache(
       (call, inputs) => this.#bind(call, inputs),
-      ({ source, table }) => fitsTableSize(source.access, tables.rowsOf(table.id)),
+      ({ select, table }) => fitsTableSize(select.access.tableRows, tables.rowsOf(table.id)),
     )
   }
 
@@ -137,17 +137,18 @@ export class LivePlans {
     const { tables } = this.#host.group.state
     const rowsOf = (table: number): number => tables.rowsOf(table)
     const plan = planSelect(simpleQuery(statement.query), { catalogue, namespace, inputs, rowsOf })
-    const { source, where, taken } = plan
-    if (plan.grouping !== null || plan.isVolatile) throw new LiveFailure('INVALID_SQL', SYNTAX_HINT)
-    if (source.kind !== 'table')
+    const { tableQuery: query, taken } = plan
+    if ([...plan.tables.keys()].some(({ kind }) => kind === 'system'))
       throw new LiveFailure('UNSUPPORTED', 'Live queries on system tables are not supported')
-    if (source.isDeleted)
+    if (query === null || query.grouping !== null || plan.isVolatile)
+      throw new LiveFailure('INVALID_SQL', SYNTAX_HINT)
+    if (query.isDeleted)
       throw new LiveFailure('UNSUPPORTED', 'Live queries on deleted rows are not supported')
-    const { table } = source
+    const { table, where } = query
     if (table.primaryKey.length === 0 && table.kind !== 'stream') {
       throw new LiveFailure('UNSUPPORTED', `Table '${table.namespace}.${table.name}' has no primary key`)
     }
-    const { shape, items } = withKey(table, plan.columns, plan.items)
+    const { shape, items } = withKey(table, plan.columns, query.items)
     const expressions = where === null ? items : [...items, where]
     const { body } = statement.query
     const hasStar = body.kind === 'select' && body.items.some(({ expression }) => expression.kind === 'star')
@@ -155,8 +156,7 @@ export class LivePlans {
       number: ++this.#lastNumber,
       table,
       shape,
-      select: { ...plan, columns: shape.columns, items },
-      source,
+      select: { ...query, items },
       items: items.map(compile),
       usedColumns: hasStar ? null : columnsIn(expressions),
       matches: where === null ? null : compile(where),
@@ -192,7 +192,7 @@ function withKey(
   const columnIndexOf = (column: number): number => {
     const at = items.findIndex((item) => item.kind === 'column' && item.column === column)
     if (at >= 0) return at
-    const missing = all.find((one) => one.column === column) as RelationColumn
+    const missing = all.find((one) => one.column === column) as VisibleColumn
     columns.push(missing)
     return items.push({ kind: 'column', type: missing.type, column }) - 1
   }

@@ -1,8 +1,10 @@
-/** EXPLAIN for queries. EXPLAIN ANALYZE also runs the query, and reports how many rows it read. */
+/** EXPLAIN for queries. EXPLAIN ANALYZE also runs the query, and reports the actual rows of each operator. */
 
 import { assert } from '../../lib/assert.ts'
+import type { NodeCounts } from '../../sql/executor/operators/operator-run.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { explainSelect, rowsText } from '../../sql/planner/explain.ts'
+import type { PlanNode } from '../../sql/planner/plan.ts'
 import type { QueryHost, RunStatement, StatementCall, StatementOutcome } from '../host.ts'
 import { answerOf } from '../system/small-answer.ts'
 import type { SqlReads } from './reads.ts'
@@ -18,8 +20,7 @@ export function explainRunner(host: QueryHost, reads: SqlReads, plans: SelectPla
     assert(statement.kind === 'select', () => `Expected SELECT, got ${statement.kind}`)
     const explained = { ...call, parsed: { ...call.parsed, statement } }
     const { prepared, frame } = prepare(host, reads, plans, explained)
-    const lines = explainSelect(prepared.plan, frame.values)
-    if (!isAnalyze) return done(explainResult(call, lines))
+    if (!isAnalyze) return done(explainResult(call, explainSelect(prepared.plan, frame.values)))
     let workMs = 0
     const measured: StatementCall = {
       ...explained,
@@ -29,12 +30,15 @@ export function explainRunner(host: QueryHost, reads: SqlReads, plans: SelectPla
         call.worked(ms)
       },
     }
-    const run = new SelectRun(measured, prepared, frame, reads.memory.open())
+    const run = new SelectRun(measured, prepared, frame, reads.memory)
+    const counted = new Map<PlanNode, NodeCounts>()
+    run.counts = counted
     executeSelect(host, reads, run, (outcome) => {
       if (outcome.kind !== 'result') return done(outcome)
-      const counts = `Returned ${rowsText(run.resultRows)}, read ${rowsText(run.read)}`
+      const read = [...counted.values()].reduce((sum, { read }) => sum + read, 0)
+      const counts = `Returned ${rowsText(run.resultRows)}, read ${rowsText(read)}`
       const summary = `${counts}, execution time ${workMs.toFixed(3)} ms`
-      done(explainResult(call, [...lines, summary]))
+      done(explainResult(call, [...explainSelect(prepared.plan, frame.values, counted), summary]))
     })
   }
 }

@@ -9,7 +9,7 @@ import type { Row } from '../../engine/state/store.ts'
 import { decodeRows, keysToRead, rangeToRead } from '../../engine/tables/read-rows.ts'
 import { isPointLookup, keyRanges } from '../../sql/executor/key-ranges.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
-import type { TableSource } from '../../sql/planner/plan.ts'
+import type { TableQuery } from '../../sql/planner/plan.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import type { QueryHost } from '../host.ts'
@@ -21,7 +21,7 @@ const ROWS_MAX = 256
 
 /** The arguments of the command that reads `owner`'s rows; null if there may be too many. */
 export function pointReadArgs(
-  source: TableSource,
+  source: TableQuery,
   owner: string,
   tableRows: number,
   frame: EvalFrame,
@@ -44,7 +44,7 @@ export function pointReadArgs(
 }
 
 /** The number of values between the bounds on the last key column, if that column is an integer. */
-function spanOf({ table, access }: TableSource, frame: EvalFrame): number {
+function spanOf({ table, access }: TableQuery, frame: EvalFrame): number {
   const { points, low, high } = access
   const last = table.columns.find(({ id }) => id === table.primaryKey.at(-1))
   const isLast = points.length === table.primaryKey.length - 1 && points.every(({ length }) => length === 1)
@@ -64,7 +64,7 @@ export type PointReadOutcome =
 
 export function pointRead(
   host: QueryHost,
-  { table }: TableSource,
+  { table }: TableQuery,
   args: readonly Buffer[],
   options: ExecuteOptions,
   done: (outcome: PointReadOutcome) => void,

@@ -79,7 +79,22 @@ export class SqlReads {
     begin: BeginRead,
     done: (outcome: SqlReadOutcome) => void,
   ): void {
-    this.#attempt({ caller, table, begin, done }, false)
+    this.pinnedTables(
+      caller,
+      table === null ? [] : [table],
+      (stateOf, ready) => begin(stateOf(table), ready),
+      done,
+    )
+  }
+
+  /** Like pinned(), for any number of stored tables. `stateOf` must be called at once; null gives the plain state. */
+  pinnedTables(
+    caller: ReadCaller,
+    tables: readonly TableDefinition[],
+    begin: PinnedRead['begin'],
+    done: (outcome: SqlReadOutcome) => void,
+  ): void {
+    this.#attempt({ caller, tables, begin, done }, false)
   }
 
   /** Runs in time slices on data that is already in memory. */
@@ -181,23 +196,30 @@ export class SqlReads {
     return clusterError('INTERNAL')
   }
 
-  #attempt(read: PinnedRead, wasEvicted: boolean): void {
-    const { caller, table, begin, done } = read
+  #attempt(read: PinnedRead, wasEvicted: boolean, settled = 0): void {
+    const { caller, tables, begin, done } = read
     const { clock, group } = this.#host
-    const barrier = table?.kind === 'stream' ? settledCommand(table, caller.actor.owner) : undefined
+    // Each STREAM table has its own barrier, which makes the expiry of its rows final (Q15).
+    const streams = tables.filter(({ kind }) => kind === 'stream')
+    const stream = streams[settled]
+    const barrier = stream && settledCommand(stream, caller.actor.owner)
+    if (barrier !== undefined && settled + 1 < streams.length) {
+      return group.execute(barrier, caller.options, ({ error }) =>
+        error === null ? this.#attempt(read, wasEvicted, settled + 1) : done(refusedWith(error)),
+      )
+    }
     group.snapshot({ ...caller.options, isProtected: true, barrier }, (snapshot) => {
       if (typeof snapshot === 'string') return done(refusedWith(snapshot))
-      if (table !== null && !isCurrent(table, group.state.tables.catalogue)) {
+      if (!tables.every((table) => isCurrent(table, group.state.tables.catalogue))) {
         snapshot.release()
         return done({ kind: 'again' })
       }
-      const state = this.#hideExpired(snapshot, table, caller.options)
       new QueryTask(this.#host.scheduler, clock, caller, (failure) => {
-        state.release()
+        snapshot.release()
         if (failure === null) done({ kind: 'done' })
         else if (errorCode(failure) === 'GONE' && !wasEvicted) this.#attempt(read, true)
         else done({ kind: 'error', error: this.#errorOf(failure) })
-      }).start((ready) => begin(state, ready))
+      }).start((ready) => begin((table) => this.#hideExpired(snapshot, table, caller.options), ready))
     })
   }
 
@@ -224,8 +246,11 @@ export type ReadCaller = QueryCaller & { readonly actor: Pick<Actor, 'owner'> }
 
 interface PinnedRead {
   readonly caller: ReadCaller
-  readonly table: TableDefinition | null
-  readonly begin: BeginRead
+  readonly tables: readonly TableDefinition[]
+  readonly begin: (
+    stateOf: (table: TableDefinition | null) => PinnedState,
+    ready: () => void,
+  ) => QueryExecution
   readonly done: (outcome: SqlReadOutcome) => void
 }
 

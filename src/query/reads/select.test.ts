@@ -67,8 +67,6 @@ for (const [text, rows] of Object.entries(answers)) {
 }
 
 const refusals: Readonly<Record<string, string>> = {
-  'SELECT * FROM sales JOIN sales b ON true': 'NOT_SUPPORTED',
-  'SELECT 1 UNION SELECT 2': 'NOT_SUPPORTED',
   'SELECT * FROM nowhere': 'TABLE_NOT_FOUND',
   'SELECT nothing FROM sales': 'UNKNOWN_COLUMN',
   'SELECT other.* FROM sales': 'UNKNOWN_SOURCE',
@@ -100,11 +98,11 @@ test('EXPLAIN says where rows come from and what is done with them', async () =>
     GROUP BY kind HAVING COUNT(*) > 1 ORDER BY 2 DESC LIMIT 3`
   const lines = await node.rows(text)
   assert.deepEqual(lines.flat(), [
-    'Limit 3',
-    '  -> Sort by COUNT(*) DESC',
-    '    -> Filter (COUNT(*) > 1)',
-    '      -> Group by kind',
-    '        -> Filter ((id > 2) AND (amount <> 40))',
+    'Limit 3, about 1 row',
+    '  -> Sort by COUNT(*) DESC, about 1 row',
+    '    -> Filter (COUNT(*) > 1), about 1 row',
+    '      -> Group by kind, about 1 row',
+    '        -> Filter ((id > 2) AND (amount <> 40)), about 2 rows',
     '          -> Read "default".sales where id > 2, about 2 rows',
   ])
   const analyzed = await node.rows('EXPLAIN ANALYZE SELECT * FROM sales WHERE id IN (1, 2, 9) LIMIT 1')

@@ -1,27 +1,24 @@
 /** Planning and execution of SELECT and VALUES. */
 
-import type { Row } from '../../engine/state/store.ts'
-import { assert } from '../../lib/assert.ts'
-import { ComputedRow } from '../../sql/executor/operator.ts'
-import { QueryPipeline } from '../../sql/executor/pipeline.ts'
-import { evaluateOnce } from '../../sql/expression/compile.ts'
-import type { EvalFrame, Expression } from '../../sql/expression/expression.ts'
+import { assert, must } from '../../lib/assert.ts'
+import { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
+import type { RowSource } from '../../sql/executor/operators/row-source.ts'
+import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { evaluateHoisted } from '../../sql/expression/hoist.ts'
 import { fitsTableSize } from '../../sql/planner/access-path.ts'
-import type { TableSource } from '../../sql/planner/plan.ts'
+import type { TableQuery } from '../../sql/planner/plan.ts'
 import { planSelect } from '../../sql/planner/select.ts'
-import { StoredRow } from '../../sql/rows/row-codec.ts'
-import type { Tuple } from '../../sql/types/value.ts'
-import { storedTables } from '../accounts/stored-tables.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { QueryHost, RunStatement, StatementCall, StatementOutcome } from '../host.ts'
 import { PlanCache } from '../plan-cache.ts'
-import { systemTuples, tupleOf } from '../system/rows.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
 import { pointRead, pointReadArgs } from './point-read.ts'
+import type { QueryExecution } from './query-task.ts'
 import { isCurrent, type SqlReadOutcome, type SqlReads } from './reads.ts'
-import { type PreparedSelect, SelectRun } from './select-run.ts'
+import { SelectRun } from './select-run.ts'
+import { fetchedSource, storedSource, storedSystemTable, systemSource } from './table-sources.ts'
 
-export type SelectPlans = PlanCache<PreparedSelect>
+export type SelectPlans = PlanCache<CompiledPlan>
 
 /** Creates the plan cache for SELECT statements. */
 export function selectPlans(host: QueryHost): SelectPlans {
@@ -29,11 +26,16 @@ export function selectPlans(host: QueryHost): SelectPlans {
   return new PlanCache(
     ({ parsed: { statement }, catalogue, namespace }, inputs) => {
       assert(statement.kind === 'select', () => `Expected SELECT, got ${statement.kind}`)
-      const plan = planSelect(statement.query, { catalogue, namespace, inputs, rowsOf })
-      return { plan, pipeline: new QueryPipeline(plan) }
+      return new CompiledPlan(
+        planSelect(statement.query, { catalogue, namespace, inputs, rowsOf }),
+        inputs.meter,
+      )
     },
-    ({ plan: { source } }) =>
-      source.kind !== 'table' || fitsTableSize(source.access, rowsOf(source.table.id)),
+    ({ plan }) => {
+      for (const [{ kind, id }, rows] of plan.tables)
+        if (kind !== 'system' && !fitsTableSize(rows, rowsOf(id))) return false
+      return true
+    },
   )
 }
 
@@ -43,7 +45,7 @@ export function prepare(
   reads: SqlReads,
   plans: SelectPlans,
   call: StatementCall,
-): { readonly prepared: PreparedSelect; readonly frame: EvalFrame } {
+): { readonly prepared: CompiledPlan; readonly frame: EvalFrame } {
   const context = new GatewayContext(host, call.actor.user, reads.ids)
   const { plan: prepared, inputs } = plans.get(call, context.meter)
   const values = evaluateHoisted(prepared.plan.taken, { values: inputs.values, context })
@@ -62,11 +64,11 @@ export function runSelect(
   host: QueryHost,
   reads: SqlReads,
   call: StatementCall,
-  prepared: PreparedSelect,
+  prepared: CompiledPlan,
   frame: EvalFrame,
   done: (outcome: StatementOutcome) => void,
 ): void {
-  executeSelect(host, reads, new SelectRun(call, prepared, frame, reads.memory.open()), done)
+  executeSelect(host, reads, new SelectRun(call, prepared, frame, reads.memory), done)
 }
 
 export function executeSelect(
@@ -88,63 +90,65 @@ function readSource(
   run: SelectRun,
   done: (outcome: StatementOutcome) => void,
 ): void {
-  const { call, frame } = run
-  const { source } = run.plan
   const end = (outcome: SqlReadOutcome): void => done(run.end(outcome))
-  if (source.kind === 'none') return reads.run(call, () => run.over([NO_COLUMNS]), end)
-  if (source.kind === 'values') return reads.run(call, () => run.over(valuesRows(source.rows, frame)), end)
-  const { table } = source
-  const stored = source.kind === 'system' ? storedTables[table.name as keyof typeof storedTables] : undefined
-  if (stored !== undefined) {
-    const first = stored.first(host).map((row) => tupleOf(table, row))
-    const tuple = (row: Row): Tuple => tupleOf(table, stored.rowOf(host, row))
-    return reads.pinned(
-      call,
-      null,
-      (state, ready) => run.overStored(first, stored.range, tuple, state, ready),
-      end,
-    )
+  const { tableQuery } = run.plan
+  if (tableQuery === null) readTables(host, reads, run, end)
+  else readOneTable(host, reads, run, tableQuery, end)
+}
+
+/** P10: all tables are read in one snapshot. */
+function readTables(
+  host: QueryHost,
+  reads: SqlReads,
+  run: SelectRun,
+  end: (outcome: SqlReadOutcome) => void,
+): void {
+  const { call } = run
+  const tables = [...run.plan.tables.keys()]
+  const stored = tables.filter(({ kind }) => kind !== 'system')
+  const over = (sourceOf: (table: TableDefinition) => RowSource): QueryExecution => {
+    const sources = new Map(tables.map((table) => [table, sourceOf(table)]))
+    return run.over((table) => must(sources.get(table), 'source of a table'))
   }
-  if (source.kind === 'system') {
-    return reads.confirm(call.options, (error) => {
-      if (error !== null) end({ kind: 'error', error })
-      else reads.run(call, () => run.over(systemTuples(table, host, call.actor)), end)
-    })
+  if (stored.length > 0 || tables.some(storedSystemTable)) {
+    const begin: Parameters<SqlReads['pinnedTables']>[2] = (stateOf, ready) =>
+      over((table) => {
+        const pinned = { state: stateOf(table), ready }
+        if (table.kind === 'system') return systemSource(table, host, call.actor, pinned)
+        return storedSource(table, call.actor.owner, host.group.state.tables.rowsOf(table.id), pinned)
+      })
+    return reads.pinnedTables(call, stored, begin, end)
   }
+  const begin = (): void =>
+    reads.run(call, () => over((table) => systemSource(table, host, call.actor, null)), end)
+  if (tables.length === 0) begin()
+  else reads.confirm(call.options, (error) => (error === null ? begin() : end({ kind: 'error', error })))
+}
+
+/** A count, or a few rows by key, needs no pinned state. */
+function readOneTable(
+  host: QueryHost,
+  reads: SqlReads,
+  run: SelectRun,
+  query: TableQuery,
+  end: (outcome: SqlReadOutcome) => void,
+): void {
+  const { call, frame } = run
+  const { table } = query
   const { tables } = host.group.state
-  if (source.isCounted) {
+  const answer = (source: RowSource): void => reads.runAtOnce(call, () => run.over(() => source), end)
+  if (query.isCounted) {
     return reads.confirm(call.options, (error) => {
       if (error !== null) end({ kind: 'error', error })
       else if (!isCurrent(table, tables.catalogue)) end({ kind: 'again' })
-      else reads.runAtOnce(call, () => run.overCount(tables.rowsOf(table.id)), end)
+      else answer(fetchedSource(table, [], tables.rowsOf(table.id)))
     })
   }
-  const tableRows = tables.rowsOf(table.id)
-  const readAll = (): void =>
-    reads.pinned(call, table, (state, ready) => run.overTable(source, tableRows, state, ready), end)
-  const pointArgs = pointReadArgs(source, call.actor.owner, tableRows, frame)
-  if (pointArgs === null) return readAll()
-  pointRead(host, source, pointArgs, call.options, (outcome) => {
-    if (outcome.kind === 'many') readAll()
-    else if (outcome.kind === 'rows') {
-      reads.runAtOnce(call, () => run.over(storedRows(source, outcome.rows, frame), true), end)
-    } else end(outcome)
+  const pointArgs = pointReadArgs(query, call.actor.owner, tables.rowsOf(table.id), frame)
+  if (pointArgs === null) return readTables(host, reads, run, end)
+  pointRead(host, query, pointArgs, call.options, (outcome) => {
+    if (outcome.kind === 'many') readTables(host, reads, run, end)
+    else if (outcome.kind === 'rows') answer(fetchedSource(table, outcome.rows))
+    else end(outcome)
   })
-}
-
-const NO_COLUMNS = new ComputedRow()
-
-function* valuesRows(rows: readonly (readonly Expression[])[], frame: EvalFrame): Iterable<Tuple> {
-  for (const row of rows) yield new ComputedRow(row.map((item) => evaluateOnce(item, frame)))
-}
-
-function* storedRows(
-  { table, access }: TableSource,
-  rows: readonly Row[],
-  frame: EvalFrame,
-): Iterable<Tuple> {
-  const stored = new StoredRow(frame.context.meter)
-  for (const { key, value } of access.isReverse ? rows.toReversed() : rows) {
-    yield stored.set(table, key, value)
-  }
 }

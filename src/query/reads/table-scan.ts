@@ -5,7 +5,7 @@ import { type AccessRange, isPointLookup, keyRanges } from '../../sql/executor/k
 import type { MemoryAccount } from '../../sql/executor/operator.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { LOOKUP_COST } from '../../sql/planner/access-path.ts'
-import type { TableSource } from '../../sql/planner/plan.ts'
+import type { ScanNode } from '../../sql/planner/plan.ts'
 import { kinds, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { PinnedState, ScanRange, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { lookUp, OrderedIndexScan, SortedKeyIndexScan } from './index-scan.ts'
@@ -13,7 +13,9 @@ import { guardKeyspace } from './keyspace-guard.ts'
 import type { QueryExecution } from './query-task.ts'
 import { RangeScan } from './range-scan.ts'
 
-export interface AccessRead extends Pick<TableSource, 'table' | 'access'> {
+export interface AccessRead extends Pick<ScanNode, 'table' | 'access'> {
+  /** If absent, they follow from `access` and `frame`. */
+  readonly ranges?: readonly AccessRange[] | undefined
   readonly keyspace: TableKeyspace
   /** If given, rows with lower primary keys are skipped. The scan must then be ascending. */
   readonly from?: ByteString
@@ -25,11 +27,10 @@ export interface AccessRead extends Pick<TableSource, 'table' | 'access'> {
 
 /** Scans the tombstones of deleted rows. */
 export function scanDeleted(
-  { table, keyspace, access, frame, visit }: AccessRead,
+  { table, keyspace, access, frame, visit, ranges = keyRanges(table, access, frame) }: AccessRead,
   state: PinnedState,
   ready: () => void,
 ): QueryExecution {
-  const ranges = keyRanges(table, access, frame)
   return new RangeScan(state, storageRanges(keyspace, kinds.deleted, ranges, access.isReverse), visit, ready)
 }
 
@@ -37,7 +38,7 @@ export function scanByAccess(read: AccessRead, pinned: PinnedState, ready: () =>
   const { table, keyspace, access, frame, memory, visit } = read
   const state = guardKeyspace(keyspace, pinned)
   const { index, isReverse } = access
-  const ranges = keyRanges(table, access, frame)
+  const ranges = read.ranges ?? keyRanges(table, access, frame)
   const lowest = keyspace.row(read.from ?? '')
   if (isPointLookup(table, access)) {
     const keys = ranges.map(({ from }) => keyspace.row(from)).filter((key) => key >= lowest)

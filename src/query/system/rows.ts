@@ -1,7 +1,7 @@
 /** System table dispatch: maps each system table to the function that produces its rows. */
 
 import { must } from '../../lib/assert.ts'
-import type { TableDefinition } from '../../sql/schema/definition.ts'
+import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
 import type { SystemNamespaceName, SystemTableName } from '../../sql/schema/system-tables.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import type { Actor } from '../actor.ts'
@@ -23,15 +23,16 @@ const sources: {
   information_schema: informationSchemaTables,
 }
 
-/** Yields values in column order, using the schema at the time when the first row is requested. */
+/** Yields values in column order. The default schema is that of the time of the call. */
 export function* systemRows(
   { namespace, name, columns }: TableDefinition,
   host: QueryHost,
   { role, user }: Actor,
+  catalogue: Catalogue = host.group.state.tables.catalogue,
 ): Generator<readonly Value[]> {
   const known: Readonly<Record<string, SystemRows>> = sources[namespace as SystemNamespaceName]
   const rows = must(known[name], 'source of a system table')
-  for (const row of rows(host, host.group.state.tables.catalogue, role, user)) {
+  for (const row of rows(host, catalogue, role, user)) {
     yield columns.map((column) => row[column.name] ?? null)
   }
 }
@@ -41,6 +42,12 @@ export function tupleOf({ columns }: TableDefinition, row: SystemRow): Tuple {
 }
 
 /** Like systemRows(), but as tuples for expressions. Column ids are 1, 2, 3 … */
-export function* systemTuples(table: TableDefinition, host: QueryHost, actor: Actor): Generator<Tuple> {
-  for (const row of systemRows(table, host, actor)) yield { at: (column) => row[column - 1] ?? null }
+export function* systemTuples(
+  table: TableDefinition,
+  host: QueryHost,
+  actor: Actor,
+  catalogue: Catalogue,
+): Generator<Tuple> {
+  for (const row of systemRows(table, host, actor, catalogue))
+    yield { at: (column) => row[column - 1] ?? null }
 }

@@ -73,7 +73,7 @@ test('EXPLAIN of INSERT tells of defaults, conflicts, and where the rows come fr
   const computed = await explain(
     'INSERT INTO items (id, name) SELECT kind, MAX(name) FROM items GROUP BY kind',
   )
-  assert.match(computed, /\n {2}-> Group by kind\n {4}-> Scan "default"\.items, about 3 rows\n/)
+  assert.match(computed, /\n {2}-> Group by kind, about 1 row\n {4}-> Scan "default"\.items, about 3 rows\n/)
   assert.match(
     computed,
     /returned by the query; the statement restarts if the source table changes before the write$/,

@@ -5,6 +5,7 @@
 
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { evaluateHoisted } from '../../sql/expression/hoist.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
@@ -15,27 +16,31 @@ import { targetOf } from '../../sql/write-plan/plan-target.ts'
 import { keysOf } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../host.ts'
 import { executeSelect } from '../reads/select.ts'
-import { type PreparedSelect, SelectRun } from '../reads/select-run.ts'
+import { SelectRun } from '../reads/select-run.ts'
 import { GatewayContext } from './gateway-context.ts'
 import { TargetKeySearch } from './key-search.ts'
 import type { StatementPart, WriteDeps } from './statement-part.ts'
 
 export function selectPart(
   deps: WriteDeps,
-  prepared: PreparedSelect,
+  prepared: CompiledPlan,
   call: StatementCall,
   given: EvalFrame,
 ): StatementPart {
   const { host, reads } = deps
-  const { source, where, taken } = prepared.plan
+  const { tableQuery: query, tables, taken } = prepared.plan
+  if (query === null && [...tables.keys()].some(({ kind }) => kind !== 'system')) {
+    const what = 'a query with joins, subqueries, WITH or set operations inside a transaction'
+    throw new SqlFailure('NOT_SUPPORTED', [what, 'run it as a statement of its own'])
+  }
   const values = evaluateHoisted(taken, given)
-  const frame = { values, context: source.kind === 'table' ? given.context : contextWithIds(deps, call) }
-  const run = new SelectRun(call, prepared, frame, reads.memory.open())
-  if (source.kind !== 'table') {
+  const frame = { values, context: query !== null ? given.context : contextWithIds(deps, call) }
+  const run = new SelectRun(call, prepared, frame, reads.memory)
+  if (query === null) {
     return { step: null, answer: (_applied, done) => executeSelect(host, reads, run, done) }
   }
-  if (source.isDeleted) throw new SqlFailure('NOT_IN_TRANSACTION', ['SELECT of deleted rows'])
-  const { table } = source
+  if (query.isDeleted) throw new SqlFailure('NOT_IN_TRANSACTION', ['SELECT of deleted rows'])
+  const { table, where } = query
   const { access, target } = targetOf(table, where)
   return {
     step: {
@@ -45,7 +50,7 @@ export function selectPart(
         access.keys === null
           ? new TargetKeySearch(deps, call, access, frame, true)
           : { rows: [], keys: keysOf(access, frame), found: null },
-      output: { columns: prepared.plan.columns, plan: prepared.plan, frame },
+      output: { columns: prepared.plan.columns, plan: query, frame },
       rows: [],
     },
     answer: (applied, done) => {
@@ -53,7 +58,7 @@ export function selectPart(
       const tuples = storedRows(table, call.actor.owner, applied.rows, run.frame)
       reads.run(
         call,
-        () => run.over(tuples),
+        () => run.overFound(tuples),
         (outcome) => done(run.end(outcome)),
       )
     },

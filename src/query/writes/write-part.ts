@@ -1,12 +1,12 @@
 /** Turns INSERT, UPDATE and DELETE into the StatementParts of a write. */
 
 import { must } from '../../lib/assert.ts'
+import type { PlanContext } from '../../sql/binder/statement.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
 import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
 import type { StatementInputs } from '../../sql/expression/inputs.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
-import type { PlanContext } from '../../sql/planner/relation.ts'
 import { planInsert } from '../../sql/write-plan/plan-insert.ts'
 import { planDelete, planUpdate } from '../../sql/write-plan/plan-update-delete.ts'
 import { evaluateAll, keysOf, type PreparedWrite } from '../../sql/write-plan/prepared-write.ts'

@@ -9,6 +9,7 @@ import type { SqlErrorSpec } from './error-spec.ts'
 import { expressionErrors } from './expression-errors.ts'
 import { jobErrors } from './job-errors.ts'
 import { queryErrors } from './query-errors.ts'
+import { relationErrors } from './relation-errors.ts'
 import { schemaErrors } from './schema-errors.ts'
 import { syntaxErrors } from './syntax-errors.ts'
 import { valueErrors } from './value-errors.ts'
@@ -21,6 +22,7 @@ const forms = {
   ...schemaErrors,
   ...writeErrors,
   ...queryErrors,
+  ...relationErrors,
   ...jobErrors,
   ...accountErrors,
 } as const

@@ -9,27 +9,45 @@ import type { ComputedRow, MemoryAccount, Operator } from './operator.ts'
 /** The memory of one Map entry. */
 const ENTRY_BYTES = 48
 
-export class Distinct implements Operator<ComputedRow> {
+export function sizeOfKey(key: HashKey): number {
+  return ENTRY_BYTES + (typeof key === 'string' ? 2 * key.length : 0)
+}
+
+export class SeenKeys {
   readonly #seen = new GrowingMap<HashKey, true>()
-  readonly #columns: readonly number[] | null
   readonly #memory: MemoryAccount
+  readonly #operator: string
+
+  constructor(memory: MemoryAccount, operator = 'DISTINCT') {
+    this.#memory = memory
+    this.#operator = operator
+  }
+
+  /** Returns false if the key has been added before. */
+  add(key: HashKey): boolean {
+    if (this.#seen.get(key) === true) return false
+    this.#seen.add(key, true)
+    this.#memory.take(sizeOfKey(key), this.#operator)
+    return true
+  }
+}
+
+export class Distinct implements Operator<ComputedRow> {
+  readonly #seen: SeenKeys
+  readonly #columns: readonly number[] | null
   readonly #next: Operator<ComputedRow>
 
   /** `columns` holds the indexes of the columns to compare; null means all. */
   constructor(columns: readonly number[] | null, memory: MemoryAccount, next: Operator<ComputedRow>) {
+    this.#seen = new SeenKeys(memory)
     this.#columns = columns
-    this.#memory = memory
     this.#next = next
   }
 
   add(row: ComputedRow): boolean {
     const values =
       this.#columns === null ? row.values : this.#columns.map((column) => row.at(column) as Value)
-    const identity = hashKeyOfRow(values)
-    if (this.#seen.get(identity) === true) return true
-    this.#seen.add(identity, true)
-    this.#memory.take(ENTRY_BYTES + (typeof identity === 'string' ? 2 * identity.length : 0), 'DISTINCT')
-    return this.#next.add(row)
+    return !this.#seen.add(hashKeyOfRow(values)) || this.#next.add(row)
   }
 
   finish(slice: Slice): boolean {

@@ -1,9 +1,12 @@
 /** Hash aggregation for GROUP BY and aggregates. It emits one row per group: the keys, then the aggregate results. */
 
+import { must } from '../../lib/assert.ts'
 import { GrowingMap } from '../../lib/growing-map.ts'
 import type { Slice } from '../../lib/slice.ts'
-import type { Evaluate } from '../expression/expression.ts'
-import type { Accumulator } from '../functions/aggregate.ts'
+import { accumulators } from '../expression/accumulate.ts'
+import type { Evaluate, Expression } from '../expression/expression.ts'
+import type { Accumulator, Aggregate } from '../functions/aggregate.ts'
+import { LONG_KINDS } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
 import { type HashKey, hashKeyOf, hashKeyOfRow } from './hash-key.ts'
 import { ComputedRow, type Operator, type RunContext } from './operator.ts'
@@ -18,6 +21,24 @@ export interface CompiledGrouping {
   readonly first: Evaluate | null
   /** Whether the memory of some aggregate can grow with each row. */
   readonly grows: boolean
+}
+
+/** With `isFirst`, the only aggregate is MIN or MAX, and the input is ordered so that its result comes first. */
+export function compileGrouping(
+  keys: readonly Expression[],
+  aggregates: readonly Aggregate[],
+  compile: (expression: Expression) => Evaluate,
+  isFirst = false,
+): CompiledGrouping {
+  return {
+    keys: keys.map(compile),
+    factories: aggregates.map((aggregate) => accumulators(aggregate, compile)),
+    first: isFirst ? compile(must(aggregates[0]?.args[0], 'argument')) : null,
+    grows: aggregates.some(
+      ({ isDistinct, aggregate, type }) =>
+        isDistinct || aggregate.dependsOnOrder || LONG_KINDS.has(type.kind),
+    ),
+  }
 }
 
 interface Group {

@@ -1,6 +1,7 @@
 /** Property tests of the operators against a model that keeps all rows in arrays, with time slices of any length. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { must } from '../../lib/assert.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { CountedSlice } from '../../testing/counted-slice.ts'
 import { MODEL_COLUMNS, randomQuery, randomRows } from '../../testing/queries/query-model.ts'
@@ -12,6 +13,8 @@ import { parse } from '../parser/parse.ts'
 import { planSelect } from '../planner/select.ts'
 import type { Catalogue } from '../schema/definition.ts'
 import type { Value } from '../types/value.ts'
+import { CompiledPlan } from './operators/compile-plan.ts'
+import { InMemoryRows, type RowSource } from './operators/row-source.ts'
 import { QueryPipeline } from './pipeline.ts'
 import { ResultSink } from './result-sink.ts'
 
@@ -42,13 +45,20 @@ function run(text: string, rows: readonly (readonly Value[])[], random: SeededRa
   }
   const found: Value[][] = []
   const answer = new ResultSink({ add: (row) => found.push([...row]) }, plan.columns.length, memory)
-  const isByAccess = random.below(2) === 0
-  const operator = new QueryPipeline(plan).open({ frame, memory }, answer, isByAccess)
-  const isReverse = isByAccess && plan.source.kind === 'table' && plan.source.access.isReverse
-  for (const row of isReverse ? rows.toReversed() : rows) {
-    if (!operator.add({ at: (column) => row[column - 1] ?? null })) break
+  const tuples = rows.map((row) => ({ at: (column: number) => row[column - 1] ?? null }))
+  if (random.below(2) === 0) {
+    const operator = new QueryPipeline(must(plan.tableQuery, 'table query')).open({ frame, memory }, answer)
+    for (const row of tuples) if (!operator.add(row)) break
+    while (!operator.finish(new CountedSlice(random.below(40)))) assert(bytes >= 0)
+  } else {
+    const source: RowSource = {
+      rowCount: rows.length,
+      read: ({ access }, visit) => new InMemoryRows(access.isReverse ? tuples.toReversed() : tuples, visit),
+    }
+    const options = { frame, memory, batchMemory: memory, sources: () => source, counts: null }
+    const work = new CompiledPlan(plan, inputs.meter).start(options, answer)
+    while (work.step(new CountedSlice(random.below(40))) !== 'done') assert(bytes >= 0)
   }
-  while (!operator.finish(new CountedSlice(random.below(40)))) assert(bytes >= 0)
   assert.equal(answer.count, found.length)
   return found
 }

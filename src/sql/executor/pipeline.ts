@@ -1,22 +1,43 @@
-/** Query pipeline: builds the chain of operators that turns the source rows of a plan into its result. */
+/**
+ * Query pipeline: a chain of row operators for a query on one table. Write plans run it at apply, where the order of
+ * evaluation and every charge are part of the replicated result, so they must never change. Other queries use the plan
+ * tree (operators/), which is free to.
+ */
 
-import { must } from '../../lib/assert.ts'
-import { SqlFailure } from '../errors/failure.ts'
-import { accumulators } from '../expression/accumulate.ts'
 import { compileOutput, evaluateOnce } from '../expression/compile.ts'
 import type { EvalFrame, Evaluate, Expression } from '../expression/expression.ts'
-import type { SelectPlan } from '../planner/plan.ts'
-import { LONG_KINDS } from '../types/sql-type.ts'
+import type { Aggregate } from '../functions/aggregate.ts'
+import type { SortKey } from '../planner/access-path.ts'
 import { Distinct } from './distinct.ts'
-import { type CompiledGrouping, HashAggregate } from './hash-aggregate.ts'
+import { type CompiledGrouping, compileGrouping, HashAggregate } from './hash-aggregate.ts'
 import type { ComputedRow, Operator, RunContext } from './operator.ts'
-import { Filter, Limit, Project } from './row-operators.ts'
+import { Filter, Limit, Project, rowCountOf } from './row-operators.ts'
 import { rowOrder } from './row-order.ts'
 import { FullSort, type SortSpec } from './sort.ts'
 import { TopN } from './top-n.ts'
 
 /** What a plan does with the rows of its source. */
-export type PipelinePlan = Omit<SelectPlan, 'columns' | 'source' | 'taken' | 'isVolatile'>
+export interface PipelinePlan {
+  readonly where: Expression | null
+  readonly grouping: PipelineGrouping | null
+  /** Expressions over the source rows or groups. Those beyond the result's columns only serve DISTINCT ON. */
+  readonly items: readonly Expression[]
+  /** The indexes of the items that DISTINCT compares, or null without DISTINCT. */
+  readonly distinct: readonly number[] | null
+  /** Over the source rows or groups; or over the items, by index, if `isSortedLast` (SELECT DISTINCT … ORDER BY). */
+  readonly order: readonly SortKey[]
+  readonly isSortedLast: boolean
+  /** Null means no limit. */
+  readonly limit: Expression | null
+  readonly offset: Expression | null
+}
+
+/** A group is a row of its keys, followed by its aggregates. */
+export interface PipelineGrouping {
+  readonly keys: readonly Expression[]
+  readonly aggregates: readonly Aggregate[]
+  readonly having: Expression | null
+}
 
 /** A plan with its expressions compiled, once for all executions. */
 export class QueryPipeline {
@@ -31,18 +52,7 @@ export class QueryPipeline {
     const { items, order, where, grouping, isSortedLast } = plan
     this.#plan = plan
     this.#where = where === null ? null : compile(where)
-    this.#grouped =
-      grouping === null
-        ? null
-        : {
-            keys: grouping.keys.map(compile),
-            factories: grouping.aggregates.map((aggregate) => accumulators(aggregate, compile)),
-            first: grouping.isFirst ? compile(must(grouping.aggregates[0]?.args[0], 'argument')) : null,
-            grows: grouping.aggregates.some(
-              ({ isDistinct, aggregate, type }) =>
-                isDistinct || aggregate.dependsOnOrder || LONG_KINDS.has(type.kind),
-            ),
-          }
+    this.#grouped = grouping && compileGrouping(grouping.keys, grouping.aggregates, compile)
     this.#having = grouping === null || grouping.having === null ? null : compile(grouping.having)
     this.#items = items.map(compile)
     this.#sort =
@@ -63,25 +73,22 @@ export class QueryPipeline {
 
   /**
    * Opens the pipeline for one execution and returns the operator that consumes the source rows. Result rows go to
-   * `output`, which drops the values after the plan's columns. `isByAccess` says that rows arrive in the order of the
-   * plan's access path.
+   * `output`, which drops the values after the plan's columns.
    */
-  open(context: RunContext, output: Operator<ComputedRow>, isByAccess: boolean): Operator {
-    const groups = this.openGroups(context, output, isByAccess)
-    const grouped = this.#grouped === null || isByAccess ? this.#grouped : { ...this.#grouped, first: null }
-    const rows = grouped === null ? groups : new HashAggregate(grouped, context, groups)
+  open(context: RunContext, output: Operator<ComputedRow>): Operator {
+    const groups = this.#openGroups(context, output)
+    const rows = this.#grouped === null ? groups : new HashAggregate(this.#grouped, context, groups)
     return this.#where === null ? rows : new Filter(this.#where, context.frame, rows)
   }
 
-  /** Like open(), for rows that are already filtered and, if the plan groups, already grouped. */
-  openGroups(context: RunContext, output: Operator<ComputedRow>, isByAccess = false): Operator {
+  /** The operators for rows that are already filtered and, if the plan groups, already grouped. */
+  #openGroups(context: RunContext, output: Operator<ComputedRow>): Operator {
     const { frame } = context
     const offset = countOf(this.#plan.offset, 'OFFSET', frame) ?? 0
     const limit = countOf(this.#plan.limit, 'LIMIT', frame) ?? Number.POSITIVE_INFINITY
     const isCut = offset > 0 || limit < Number.POSITIVE_INFINITY
     const end = isCut ? new Limit(limit, offset, output) : output
-    const sort = isByAccess && this.#plan.isInOrder ? null : this.#sort
-    const rows = this.#sortAndDistinct(sort, offset + limit, context, end)
+    const rows = this.#sortAndDistinct(this.#sort, offset + limit, context, end)
     return this.#having === null ? rows : new Filter(this.#having, frame, rows)
   }
 
@@ -116,8 +123,5 @@ function sortRows(
 
 /** Evaluates LIMIT or OFFSET. Returns null if the clause is absent or NULL. */
 function countOf(expression: Expression | null, clause: string, frame: EvalFrame): number | null {
-  const value = expression === null ? null : evaluateOnce(expression, frame)
-  if (value === null) return null
-  if (Number(value) < 0) throw new SqlFailure('NEGATIVE_LIMIT', [clause])
-  return Number(value)
+  return rowCountOf(expression === null ? null : evaluateOnce(expression, frame), clause)
 }

@@ -1,6 +1,7 @@
 /** Streaming operators, which retain no rows: filter, project and limit. */
 
 import type { Slice } from '../../lib/slice.ts'
+import { SqlFailure } from '../errors/failure.ts'
 import type { EvalFrame, Evaluate } from '../expression/expression.ts'
 import type { Tuple, Value } from '../types/value.ts'
 import { ComputedRow, type Operator } from './operator.ts'
@@ -49,6 +50,13 @@ export class Project implements Operator {
   finish(slice: Slice): boolean {
     return this.#next.finish(slice)
   }
+}
+
+/** Checks the value of LIMIT or OFFSET. NULL means that there is none. */
+export function rowCountOf(value: Value, clause: string): number | null {
+  if (value === null) return null
+  if (Number(value) < 0) throw new SqlFailure('NEGATIVE_LIMIT', [clause])
+  return Number(value)
 }
 
 /** LIMIT and OFFSET. */

@@ -50,6 +50,9 @@ export function bindComparison(
   at: number,
 ): Expression {
   if (left.kind === 'row' && right.kind === 'row') return compareRows(binder, number, left, right, at)
+  if (left.kind === 'row' && right.kind === 'subquery' && number !== FUNCTION.isDistinct) {
+    return binder.subquery({ kind: 'row', operand: left, comparison: number, query: right.query, at })
+  }
   if (left.kind === 'row') throw unsupportedExpression(left)
   if (right.kind === 'row') throw unsupportedExpression(right)
   return compare(binder, number, binder.bind(left), binder.bind(right), at)
@@ -116,8 +119,10 @@ export function bindIn(
   binder: Binder,
   { operand, items, isNegated, at }: Extract<ExpressionSyntax, { readonly kind: 'in' }>,
 ): Expression {
-  if (!Array.isArray(items)) throw new SqlFailure('NOT_SUPPORTED', ['a subquery in IN', ''], at)
-  const found = isIn(binder, operand, items, at)
+  const found =
+    'kind' in items
+      ? binder.subquery({ kind: 'any', operand, comparison: FUNCTION.equal, query: items, at })
+      : isIn(binder, operand, items, at)
   return isNegated ? negated(found) : found
 }
 
@@ -161,7 +166,10 @@ export function bindQuantified(
   { operator, left, quantifier, right, at }: Extract<ExpressionSyntax, { readonly kind: 'quantified' }>,
 ): Expression {
   const number = comparisonNumbers.get(operator)
-  const items = 'kind' in right && right.kind !== 'query' ? itemsOf(binder, right) : null
+  if (right.kind === 'query' && number !== undefined) {
+    return binder.subquery({ kind: quantifier, operand: left, comparison: number, query: right, at })
+  }
+  const items = right.kind !== 'query' ? itemsOf(binder, right) : null
   if (items === null || number === undefined) {
     const name = `${operator} ${quantifier.toUpperCase()}`
     throw new SqlFailure('NOT_SUPPORTED', [name, `${name} (ARRAY[1, 2]) works`], at)

@@ -26,7 +26,7 @@ import { BOOLEAN, coerce, condition, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { STRUCTURED } from './inputs.ts'
 import { chargeNodes, nodesOf } from './plan-size.ts'
-import type { Binder, NameScope } from './scope.ts'
+import type { Binder, NameScope, SubquerySyntax } from './scope.ts'
 import { unsupportedExpression } from './unsupported.ts'
 
 type Of<Kind extends ExpressionSyntax['kind']> = Extract<ExpressionSyntax, { readonly kind: Kind }>
@@ -109,6 +109,9 @@ class ExpressionBinder implements Binder {
         return this.#case(syntax)
       case 'array':
         return callNumber(FUNCTION.array, this.#all(syntax.items), syntax.at, this.scope.inputs)
+      case 'exists':
+      case 'subquery':
+        return this.subquery({ ...syntax, kind: syntax.kind === 'exists' ? 'exists' : 'scalar' })
       default:
         throw unsupportedExpression(syntax)
     }
@@ -116,6 +119,15 @@ class ExpressionBinder implements Binder {
 
   condition(syntax: ExpressionSyntax, what: string): Expression {
     return conditionOf(this.bind(syntax), what, syntax.at)
+  }
+
+  subquery(syntax: SubquerySyntax): Expression {
+    if (this.scope.subquery !== undefined) return this.scope.subquery(this, syntax)
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      ['a subquery outside SELECT', 'run the query first, and pass its result as a parameter'],
+      syntax.at,
+    )
   }
 
   inner(): Binder {
@@ -147,7 +159,7 @@ class ExpressionBinder implements Binder {
   }
 
   #column({ table, name, isQuoted, at }: Of<'column'>): Expression {
-    const found = this.scope.column(table, name) ?? this.#item(table, name)
+    const found = this.scope.column(table, name, at) ?? this.#item(table, name)
     if (found !== null) return found
     const shown = table === '' ? name : `${table}.${name}`
     const near = nearestWord(name, this.scope.columnNames())

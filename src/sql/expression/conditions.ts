@@ -3,7 +3,7 @@
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { compareValues } from '../types/compare.ts'
 import { extentOf, type Value } from '../types/value.ts'
-import { isSameType } from './coerce.ts'
+import { condition, isSameType } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import type { StatementInputs } from './inputs.ts'
 
@@ -31,6 +31,11 @@ const operators: ReadonlyMap<number, ComparisonOperator> = new Map<number, Compa
 export function conjunctsOf(condition: Expression): readonly Expression[] {
   if (condition.kind !== 'call' || condition.function !== FUNCTION.and) return [condition]
   return condition.args.flatMap(conjunctsOf)
+}
+
+/** Joins conditions with AND. Returns null if there are none. */
+export function conjunction(conjuncts: readonly Expression[]): Expression | null {
+  return conjuncts.length > 1 ? condition(FUNCTION.and, conjuncts) : (conjuncts[0] ?? null)
 }
 
 export function comparisonOf(condition: Expression): BoundComparison | null {
@@ -67,6 +72,7 @@ export function isSameExpression(
       return (
         b.kind === 'call' &&
         a.function === b.function &&
+        a.subquery === b.subquery &&
         a.args.length === b.args.length &&
         a.args.every((arg, at) => isSameExpression(arg, b.args[at] as Expression, inputs))
       )

@@ -10,7 +10,14 @@ import type { Integer, Tuple, Value } from '../types/value.ts'
 
 export type Expression =
   /** A value supplied for each execution: a literal, a parameter or a hoisted subexpression. */
-  | { readonly kind: 'value'; readonly type: SqlType; readonly index: number; readonly at?: number }
+  | {
+      readonly kind: 'value'
+      readonly type: SqlType
+      readonly index: number
+      readonly at?: number
+      /** It is a column of an enclosing query, so it changes during one execution. */
+      readonly isOuter?: boolean
+    }
   /** A constant that the binder inserts, such as INTERVAL '1 day' or the field of EXTRACT. */
   | { readonly kind: 'constant'; readonly type: SqlType; readonly value: Value }
   /** A column, read with Tuple.at(). */
@@ -25,6 +32,8 @@ export interface CallExpression {
   readonly function: number
   readonly args: readonly Expression[]
   readonly at?: number
+  /** For FUNCTION.subquery: the index among the statement's subqueries. */
+  readonly subquery?: number
 }
 
 /** The context that NOW(), SNOWFLAKE_ID() and similar functions read. A statement or transaction has one. */

@@ -114,6 +114,10 @@ export function isVolatile(expression: Expression): boolean {
   return hasCall(expression, ({ function: number }) => functionOf(number).stability === 'never')
 }
 
+export function hasSubquery(expression: Expression): boolean {
+  return hasCall(expression, ({ subquery }) => subquery !== undefined)
+}
+
 function hasCall(expression: Expression, holds: (call: CallExpression) => boolean): boolean {
   if (expression.kind !== 'call') return false
   return holds(expression) || expression.args.some((arg) => hasCall(arg, holds))

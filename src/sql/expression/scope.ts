@@ -1,14 +1,14 @@
 /** Scopes: name resolution for expressions. */
 
 import type { Aggregate } from '../functions/aggregate.ts'
-import type { ExpressionSyntax } from '../parser/query-syntax.ts'
+import type { ExpressionSyntax, QuerySyntax } from '../parser/query-syntax.ts'
 import { DELETED_COLUMN, liveColumns, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import type { Expression } from './expression.ts'
 import type { StatementInputs } from './inputs.ts'
 
 export interface NameScope {
   /** `table` is '' for an unqualified name. Returns null if there is no such column. */
-  column(table: string, name: string): Expression | null
+  column(table: string, name: string, at?: number): Expression | null
   /** For HAVING: resolves a select list alias. It is tried only if no column has the name. */
   item?(name: string): Expression | null
   /** For suggestions. */
@@ -16,7 +16,15 @@ export interface NameScope {
   readonly inputs: StatementInputs
   /** Returns the expression that stands for an aggregate's result. Null where aggregates are not allowed. */
   readonly aggregate: ((aggregate: Aggregate) => Expression) | null
+  /** Absent where subqueries are not allowed. */
+  subquery?(binder: Binder, syntax: SubquerySyntax): Expression
 }
+
+/** A subquery and its use. `row` compares a row with the only row of the query: (a, b) = (SELECT …). */
+export type SubquerySyntax = { readonly query: QuerySyntax; readonly at: number } & (
+  | { readonly kind: 'scalar' | 'exists' }
+  | { readonly kind: 'any' | 'all' | 'row'; readonly operand: ExpressionSyntax; readonly comparison: number }
+)
 
 /** Binds the parts of one expression within a scope. bind.ts implements it. */
 export interface Binder {
@@ -25,6 +33,7 @@ export interface Binder {
   readonly takesAggregates: boolean
   bind(syntax: ExpressionSyntax): Expression
   condition(syntax: ExpressionSyntax, what: string): Expression
+  subquery(syntax: SubquerySyntax): Expression
   /** A binder for the arguments of an aggregate. */
   inner(): Binder
   /** Returns `expression` for one more use in the result, and counts its nodes against the limit on copies. */

@@ -5,8 +5,6 @@ import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 
 const names: Readonly<Partial<Record<ExpressionSyntax['kind'], readonly [what: string, hint: string]>>> = {
   row: ['a row as a value', 'rows can only be compared, as in (a, b) = (1, 2)'],
-  exists: ['EXISTS', ''],
-  subquery: ['a subquery', ''],
   star: ['* as a value', 'use COUNT(*) to count rows'],
   default: ['DEFAULT as a value', 'DEFAULT can only be used as a whole value in VALUES or SET'],
   ordinal: ['a select list position as a value', ''],

@@ -135,7 +135,7 @@ export function isLookup({ args }: CallExpression): boolean {
   return (
     args.length > MIN_SET_SIZE &&
     (PLAIN.has(kind) || TEXTS.has(kind)) &&
-    args.every((item, at) => at === 0 || item.kind === 'value')
+    args.every((item, at) => at === 0 || (item.kind === 'value' && item.isOuter !== true))
   )
 }
 

@@ -37,4 +37,5 @@ export const FUNCTION = {
   left: 118,
   extract: 260,
   currentSchema: 351,
+  subquery: 900,
 } as const

@@ -11,7 +11,7 @@ import { embeddingFunctions } from './embeddings.ts'
 import type { SqlFunction } from './function.ts'
 import { jsonFunctions } from './json.ts'
 import { likeFunctions } from './like.ts'
-import { logicFunctions } from './logic.ts'
+import { logicFunctions, subqueryFunction } from './logic.ts'
 import { mathematicalFunctions } from './mathematics.ts'
 import { quoteFunctions } from './quotes.ts'
 import { textFunctions } from './strings.ts'
@@ -39,8 +39,8 @@ export const functionGroups: readonly {
 
 export const allFunctions = functionGroups.flatMap(({ functions }) => functions)
 
-const byNumber = new Map(allFunctions.map((each) => [each.number, each]))
-assert(byNumber.size === allFunctions.length, 'Two functions have the same number')
+const byNumber = new Map([...allFunctions, subqueryFunction].map((each) => [each.number, each]))
+assert(byNumber.size === allFunctions.length + 1, 'Two functions have the same number')
 
 const byName = grouped(allFunctions)
 const aggregatesByName = grouped(aggregateFunctions)

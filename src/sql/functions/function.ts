@@ -28,8 +28,11 @@ export type ResultTypeRule = (types: readonly SqlType[], constant: ConstantArgum
 /** Returns an argument's value if it is known at bind time. The plan is then valid only for that value. */
 export type ConstantArgument = (argument: number) => Value | undefined
 
-/** When equal arguments give equal results: always (immutable), within a statement (stable) or never (volatile). */
-export type Stability = 'always' | 'statement' | 'never'
+/**
+ * When equal arguments give equal results: always (immutable), within a statement (stable) or never (volatile). A
+ * subquery is stable, but only a running query can evaluate it.
+ */
+export type Stability = 'always' | 'statement' | 'never' | 'subquery'
 
 /** Compiles a call into a closure. `args` are the closures of its arguments. */
 export type CompileCall = (call: CallExpression, args: readonly Evaluate[]) => Evaluate

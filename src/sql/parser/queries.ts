@@ -6,7 +6,7 @@ import { ordinalOf, parseGroupBy } from './group-by.ts'
 import { isBareAlias } from './keywords.ts'
 import { END, QUOTED_NAME, WORD } from './lexer.ts'
 import type {
-  CommonTable,
+  CommonTableSyntax,
   ExpressionSyntax,
   OrderSyntax,
   QueryBody,
@@ -65,7 +65,7 @@ function queryOf(tables: With, body: QueryBody, at: number): QuerySyntax {
 function parseWith(reader: TokenReader): With {
   reader.expect('with')
   const isRecursive = reader.take('recursive')
-  const tables: CommonTable[] = []
+  const tables: CommonTableSyntax[] = []
   do {
     const name = reader.name('a query name')
     const columns = reader.word === '(' ? reader.names() : []

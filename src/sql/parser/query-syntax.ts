@@ -259,7 +259,7 @@ export type QueryBody =
       readonly right: QueryBody
     })
 
-export interface CommonTable {
+export interface CommonTableSyntax {
   readonly name: Name
   readonly columns: readonly Name[]
   readonly query: QuerySyntax
@@ -269,7 +269,7 @@ export interface CommonTable {
 
 export interface QuerySyntax extends Positioned {
   readonly kind: 'query'
-  readonly with: readonly CommonTable[]
+  readonly with: readonly CommonTableSyntax[]
   readonly isRecursive: boolean
   readonly body: QueryBody
   readonly order: readonly OrderSyntax[]

@@ -52,9 +52,9 @@ export interface AccessRequest {
   readonly hasBeginning?: (pattern: Expression) => boolean
 }
 
-/** Whether the table is still about the size that `access` was chosen for. If not, another path may be better. */
-export function fitsTableSize(access: AccessPath, tableRows: number): boolean {
-  const factor = (tableRows + SMALL_TABLE) / (access.tableRows + SMALL_TABLE)
+/** Whether a table is still about the size that a plan was made for. If not, another plan may be better. */
+export function fitsTableSize(plannedRows: number, tableRows: number): boolean {
+  const factor = (tableRows + SMALL_TABLE) / (plannedRows + SMALL_TABLE)
   return factor < SIZE_FACTOR && factor > 1 / SIZE_FACTOR
 }
 

@@ -1,57 +1,255 @@
-/** EXPLAIN for queries: prints a plan as text, with each operator above the one that feeds it. */
+/** EXPLAIN for queries: prints a plan as a tree of text, with each operator above the ones that feed it. */
 
 import { must } from '../../lib/assert.ts'
-import type { Expression } from '../expression/expression.ts'
+import { columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
+import type { NodeCounts } from '../executor/operators/operator-run.ts'
+import type { CallExpression, Expression } from '../expression/expression.ts'
+import { rewriteExpression } from '../expression/hoist.ts'
 import { printAggregate, printName, printOver } from '../expression/print.ts'
+import { functionOf } from '../functions/function-table.ts'
 import { DELETED_COLUMN, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import type { Value } from '../types/value.ts'
 import type { AccessPath, RangeBound, SortKey } from './access-path.ts'
-import type { Grouping, SelectPlan } from './plan.ts'
+import {
+  expressionsOf,
+  inputsOf,
+  type JoinNode,
+  type PlanNode,
+  type QueryPlan,
+  type ScanNode,
+  type SubqueryPlan,
+} from './plan.ts'
 
 type Print = (expression: Expression) => string
 
-/** `values` are those of one execution. */
-export function explainSelect(plan: SelectPlan, values: readonly Value[]): readonly string[] {
-  const { source, grouping, where, distinct, order, isSortedLast, isInOrder, limit, offset } = plan
-  const printer =
-    (columnText: (column: number) => string): Print =>
-    (expression) =>
-      printOver(expression, values, columnText)
-  const table = source.kind === 'table' || source.kind === 'system' ? source.table : null
-  const columnText = (column: number): string => nameOf(table, column)
-  const print = printer(columnText)
-  const groups =
-    grouping === null
-      ? null
-      : [
-          ...grouping.keys.map(print),
-          ...grouping.aggregates.map((aggregate) => printAggregate(aggregate, print)),
-        ]
-  const printOutput = groups === null ? print : printer((position) => groups[position] ?? '')
-  const items = plan.items.map(printOutput)
-  const printSorted = isSortedLast ? printer((position) => items[position] ?? '') : printOutput
-  const sort =
-    order.length === 0 || isInOrder
-      ? []
-      : [`Sort by ${order.map((key) => sortText(key, printSorted)).join(', ')}`]
-  const unique =
-    distinct === null ? [] : [`Distinct ${distinct.map((position) => items[position]).join(', ')}`]
-  const steps = [
-    ...(limit === null ? [] : [`Limit ${print(limit)}`]),
-    ...(offset === null ? [] : [`Offset ${print(offset)}`]),
-    ...(isSortedLast ? [...sort, ...unique] : [...unique, ...sort]),
-    ...(grouping === null || grouping.having === null ? [] : [`Filter ${printOutput(grouping.having)}`]),
-    ...(grouping === null ? [] : [groupText(grouping, print)]),
-    ...(where === null ? [] : [`Filter ${print(where)}`]),
-    sourceText(plan, print),
-  ]
-  return steps.map((step, depth) => (depth === 0 ? step : `${'  '.repeat(depth)}-> ${step}`))
+/** `values` are those of one execution, and `counts` are given if it has run. */
+export function explainSelect(
+  plan: QueryPlan,
+  values: readonly Value[],
+  counts: ReadonlyMap<PlanNode, NodeCounts> | null = null,
+): readonly string[] {
+  const explainer = new Explainer(plan, values, counts)
+  explainer.define(plan.root)
+  for (const { root } of plan.subqueries.values()) explainer.define(root)
+  explainer.add(plan.root, 0)
+  return explainer.lines
 }
 
-export function nameOf(table: TableDefinition | null, column: number): string {
+/** A long expression is cut, so that a plan that repeats it stays small. */
+const MAX_TEXT = 2_000
+
+class Explainer {
+  readonly lines: string[] = []
+  readonly #plan: QueryPlan
+  readonly #values: readonly Value[]
+  readonly #counts: ReadonlyMap<PlanNode, NodeCounts> | null
+  /** How to print the columns that nodes compute, and the slots of outer columns. */
+  readonly #columns = new Map<number, () => string>()
+  readonly #slots = new Map<number, Expression>()
+  readonly #tables = new Map<number, TableDefinition>()
+  readonly #shown = new Set<number>()
+
+  constructor(plan: QueryPlan, values: readonly Value[], counts: ReadonlyMap<PlanNode, NodeCounts> | null) {
+    this.#plan = plan
+    this.#values = values
+    this.#counts = counts
+  }
+
+  define(node: PlanNode): void {
+    if (node.kind === 'scan') this.#tables.set(node.relation, node.table)
+    if (node.kind === 'lateral')
+      for (const { slot, expression } of node.parameters) this.#slots.set(slot, expression)
+    if (node.kind === 'count') for (const column of node.columns) this.#columns.set(column, () => 'COUNT(*)')
+    const named = node.kind === 'project' ? node.items : node.kind === 'aggregate' ? node.keys : []
+    for (const { column, expression } of named) {
+      if (expression.kind !== 'column' || expression.column !== column)
+        this.#columns.set(column, () => this.#print(expression))
+    }
+    if (node.kind === 'aggregate') {
+      node.aggregates.forEach((aggregate, i) => {
+        this.#columns.set(columnNumber(node.relation, i), () => printAggregate(aggregate, this.#print))
+      })
+    }
+    for (const input of inputsOf(node)) this.define(input)
+  }
+
+  add(node: PlanNode, depth: number): void {
+    if (node.kind === 'scan') return this.#addScan(node, depth)
+    if (node.kind === 'with') {
+      this.add(node.input, depth)
+      for (const { name, root } of node.tables) this.#addTree(`WITH ${printName(name)}`, root, depth + 1)
+      return
+    }
+    const texts = this.#texts(node)
+    texts.forEach((text, i) => {
+      this.#line(`${text}, ${this.#rows(node, node.rows, 'rows')}`, depth + i)
+    })
+    const below = depth + texts.length
+    if (node.kind === 'join' && node.lookupSlots !== null) this.#addLookups(node, below)
+    else for (const input of inputsOf(node)) this.add(input, below)
+    for (const expression of expressionsOf(node)) this.#addSubqueries(expression, Math.max(1, below))
+  }
+
+  #addLookups({ left, right, keys, lookupSlots }: JoinNode, depth: number): void {
+    this.add(left, depth)
+    // All lookup joins share these slots.
+    keys.forEach(([key], i) => {
+      this.#slots.set(lookupSlots?.[i] as number, key)
+    })
+    this.add(right, depth)
+  }
+
+  #addScan(node: ScanNode, depth: number): void {
+    const { filter, relation, access } = node
+    if (filter !== null) {
+      const numbered = rewriteExpression(filter, (part) =>
+        part.kind === 'column' ? { ...part, column: columnNumber(relation, part.column) } : null,
+      )
+      this.#line(`Filter ${this.#print(numbered)}, ${this.#rows(node, node.rows, 'rows')}`, depth)
+    }
+    const { name = '' } = this.#plan.labels.get(relation) ?? {}
+    const alias = name.toLowerCase() === node.table.name.toLowerCase() ? '' : name
+    this.#line(
+      `${scanText(node, this.#print, alias)}, ${this.#rows(node, access.rows, 'read')}`,
+      filter === null ? depth : depth + 1,
+    )
+  }
+
+  #addSubqueries(expression: Expression, depth: number): void {
+    if (expression.kind !== 'call') return
+    for (const arg of expression.args) this.#addSubqueries(arg, depth)
+    const { subquery: index, args } = expression
+    if (index === undefined || this.#shown.has(index)) return
+    this.#shown.add(index)
+    const { root, slots, operands } = this.#plan.subqueries.get(index) as SubqueryPlan
+    slots.forEach((slot, i) => {
+      this.#slots.set(slot, args[operands + i] as Expression)
+    })
+    this.#addTree(
+      `Subquery ${index + 1}, ${slots.length === 0 ? 'run once' : 'run for each outer row'}`,
+      root,
+      depth,
+    )
+  }
+
+  #addTree(title: string, root: PlanNode, depth: number): void {
+    this.#line(title, depth)
+    this.add(root, depth + 1)
+  }
+
+  #line(text: string, depth: number): void {
+    this.lines.push(depth === 0 ? text : `${'  '.repeat(depth)}-> ${text}`)
+  }
+
+  #rows(node: PlanNode, estimate: number, counted: 'rows' | 'read'): string {
+    const about = `about ${rowsText(Math.round(estimate))}`
+    if (this.#counts === null) return about
+    const counts = this.#counts.get(node)
+    if (counts === undefined) return `${about}, never run`
+    return `${about}, actually ${counts[counted]}${counts.runs > 1 ? ` in ${counts.runs} runs` : ''}`
+  }
+
+  /** The lines of a node. A projection has none: its expressions appear where their results are used. */
+  #texts(node: Exclude<PlanNode, { readonly kind: 'scan' | 'with' }>): readonly string[] {
+    const print = this.#print
+    const list = (all: readonly Expression[]): string => all.map(print).join(', ')
+    switch (node.kind) {
+      case 'project':
+        return []
+      case 'count':
+        return [`Read the stored row count of ${tableText(node.table)}`]
+      case 'values':
+        return [node.values[0]?.length === 0 ? 'One row' : 'Values']
+      case 'filter':
+        return [`Filter ${print(node.condition)}`]
+      case 'join':
+        return [joinText(node, print)]
+      case 'lateral':
+        return [`Lateral ${node.type === 'left' ? 'left ' : ''}join`]
+      case 'aggregate':
+        if (node.isFirst) return ['Aggregate: stop at the first non-NULL value']
+        return [
+          node.keys.length === 0
+            ? 'Aggregate'
+            : `Group by ${list(node.keys.map(({ expression }) => expression))}`,
+        ]
+      case 'sort':
+        return [`Sort by ${node.keys.map((key) => sortText(key, print)).join(', ')}`]
+      case 'distinct':
+        return [`Distinct ${list(node.keys)}`]
+      case 'limit': {
+        const limit =
+          node.limit === null ? [] : [`Limit ${print(node.limit)}${node.ties.length > 0 ? ' with ties' : ''}`]
+        return [[...limit, ...(node.offset === null ? [] : [`Offset ${print(node.offset)}`])].join(' ')]
+      }
+      case 'set':
+        if (node.operator === 'union') return ['Append']
+        return [`${node.operator === 'except' ? 'Except' : 'Intersect'}${node.isAll ? ' all' : ''}`]
+      case 'common table':
+        return [`Read WITH ${printName(node.table.name)}`]
+      case 'recursive':
+        return [`Recursive union${node.isAll ? ' all' : ''}`]
+      case 'work table':
+        return ['Read the previous iteration']
+    }
+  }
+
+  readonly #print: Print = (expression) => {
+    const texts: string[] = []
+    // Slots and subqueries are printed as columns with negative numbers.
+    const printable = rewriteExpression(expression, (part) => {
+      const outer = part.kind === 'value' ? this.#slots.get(part.index) : undefined
+      const text =
+        outer !== undefined ? this.#print(outer) : part.kind === 'call' ? this.#subqueryText(part) : null
+      return text === null ? null : { kind: 'column', type: part.type, column: -texts.push(text) }
+    })
+    const text = printOver(printable, this.#values, (column) =>
+      column < 0 ? (texts[-column - 1] as string) : this.#columnText(column),
+    )
+    return text.length > MAX_TEXT ? `${text.slice(0, MAX_TEXT)}…` : text
+  }
+
+  #subqueryText({ subquery: index, args }: CallExpression): string | null {
+    if (index === undefined) return null
+    const { kind, comparison, operands } = this.#plan.subqueries.get(index) as SubqueryPlan
+    const name = `(subquery ${index + 1})`
+    if (kind === 'scalar' || kind === 'exists') return kind === 'scalar' ? name : `EXISTS ${name}`
+    const left = args.slice(0, operands).map(this.#print).join(', ')
+    const operator = `${functionOf(comparison).name}${kind === 'any' ? ' ANY' : ''}`
+    return `(${operands > 1 ? `(${left})` : left} ${operator} ${name})`
+  }
+
+  #columnText(column: number): string {
+    const { labels } = this.#plan
+    const relation = relationOf(column)
+    const label = labels.get(relation)
+    if (label === undefined) return this.#columns.get(column)?.() ?? '?'
+    const table = this.#tables.get(relation)
+    const name =
+      table === undefined
+        ? printName(label.columns[indexOf(column)]?.shown.name ?? '')
+        : nameOf(table, indexOf(column))
+    return labels.size === 1 || label.name === '' ? name : `${printName(label.name)}.${name}`
+  }
+}
+
+function joinText({ type, keys, condition, builds, isReused, lookupSlots }: JoinNode, print: Print): string {
+  const method = lookupSlots !== null ? 'Lookup' : keys.length > 0 ? 'Hash' : 'Nested loop'
+  const conditions = [
+    ...keys.map(([a, b]) => `${print(a)} = ${print(b)}`),
+    ...(condition === null ? [] : [print(condition)]),
+  ]
+  const on = conditions.length === 0 ? '' : ` on ${conditions.join(' AND ')}`
+  const held =
+    lookupSlots === null
+      ? `, holding the ${builds === 'left' ? 'first' : 'second'} input${isReused ? ' for all runs' : ''}`
+      : ''
+  return `${method} ${type === 'inner' ? '' : `${type} `}join${on}${held}`
+}
+
+export function nameOf(table: TableDefinition, column: number): string {
   if (column === SEQ_COLUMN) return '_seq'
   if (column === DELETED_COLUMN) return '_deleted'
-  if (table === null) return `column${column + 1}`
   return printName(
     must(
       table.columns.find(({ id }) => id === column),
@@ -66,25 +264,22 @@ function sortText({ expression, isDescending, nullsFirst }: SortKey, print: Prin
   return `${print(expression)}${direction}${nulls}`
 }
 
-function groupText({ keys, isFirst }: Grouping, print: Print): string {
-  if (isFirst) return 'Aggregate: stop at the first non-NULL value'
-  return keys.length === 0 ? 'Aggregate' : `Group by ${keys.map(print).join(', ')}`
+function tableText({ namespace, name }: TableDefinition): string {
+  return `${printName(namespace)}.${printName(name)}`
 }
 
-function sourceText({ source }: SelectPlan, print: Print): string {
-  if (source.kind === 'none') return 'One row'
-  if (source.kind === 'values') return `Values: ${rowsText(source.rows.length)}`
-  const { table } = source
-  const name = `${printName(table.namespace)}.${printName(table.name)}`
-  if (source.kind === 'system') return `Scan ${name}`
-  const { access, isDeleted, isCounted } = source
-  if (isCounted) return `Read the stored row count of ${name}`
+export function scanText(
+  { table, access, isDeleted }: Pick<ScanNode, 'table' | 'access' | 'isDeleted'>,
+  print: Print,
+  alias = '',
+): string {
   const conditions = accessTexts(table, access, print)
+  const name = `${tableText(table)}${alias === '' ? '' : ` as ${printName(alias)}`}`
   const index = access.index === null ? '' : ` using index ${printName(access.index.name)}`
   const operation = access.index === null && conditions.length === 0 ? 'Scan' : 'Read'
   const where = conditions.length === 0 ? '' : ` where ${conditions.join(' AND ')}`
-  const rest = `${access.isReverse ? ', backwards' : ''}, about ${rowsText(Math.round(access.rows))}`
-  return `${operation} ${isDeleted ? 'deleted rows of ' : ''}${name}${index}${where}${rest}`
+  const direction = access.isReverse ? ', backwards' : ''
+  return `${operation} ${isDeleted ? 'deleted rows of ' : ''}${name}${index}${where}${direction}`
 }
 
 export function rowsText(count: number): string {

@@ -1,109 +1,134 @@
-/** Planning of GROUP BY and aggregates: rewrites expressions over rows into expressions over groups. */
+/** Planning of GROUP BY and aggregates, together with the FROM clause that feeds them. */
 
-import { SqlFailure } from '../errors/failure.ts'
-import { isSameExpression } from '../expression/conditions.ts'
+import { type BoundQuery, type Grouping, mapAggregate, type NamedExpression } from '../binder/bound-query.ts'
+import { columnAt, columnNumber } from '../binder/column-numbers.ts'
 import type { Expression } from '../expression/expression.ts'
-import { rewriteExpression } from '../expression/hoist.ts'
-import type { StatementInputs } from '../expression/inputs.ts'
+import { hasSubquery } from '../expression/hoist.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
-import type { Relation } from './relation.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import { isOwned } from '../schema/definition.ts'
+import type { SortKey } from './access-path.ts'
+import { correlatedConditions } from './conjuncts.ts'
+import { planFrom } from './from-clause.ts'
+import type { AggregateNode, PlanNode } from './plan.ts'
+import { filtered, type PlanScope, projected, usesOuterValue } from './planning.ts'
+import { ANY_ORDER, HASHED_RUNS, isIndexed, probedByOuter } from './sources.ts'
 
-/** Placeholder column numbers for aggregates until the group keys are final. They exceed all column ids. */
-const FIRST_AGGREGATE = 2 ** 20
-/** Units of the cost meter for comparing two aggregates, without their arguments. */
-const AGGREGATE_COST = 20
+/** The assumed number of rows in a group. */
+const GROUP_ROWS = 10
 
-/** The aggregates of a query, without duplicates. */
-export class AggregateList {
-  readonly all: Aggregate[] = []
-  /** Omits the input values, because the plan is reused with other ones. */
-  readonly #inputs: Pick<StatementInputs, 'meter'>
-
-  constructor({ meter }: StatementInputs) {
-    this.#inputs = { meter }
-  }
-
-  /** The callback for scopes. It returns a placeholder column for the aggregate's result. */
-  readonly collect = (aggregate: Aggregate): Expression => {
-    this.#inputs.meter.charge(AGGREGATE_COST * this.all.length)
-    let at = this.all.findIndex((known) => isSameAggregate(known, aggregate, this.#inputs))
-    if (at < 0) at = this.all.push(aggregate) - 1
-    return { kind: 'column', type: aggregate.type, column: FIRST_AGGREGATE + at }
-  }
-}
-
-function isSameAggregate(a: Aggregate, b: Aggregate, inputs: Partial<StatementInputs>): boolean {
-  return (
-    a.aggregate === b.aggregate &&
-    a.isDistinct === b.isDistinct &&
-    a.order.length + b.order.length === 0 &&
-    a.args.length === b.args.length &&
-    a.args.every((arg, at) => isSameExpression(arg, b.args[at] as Expression, inputs)) &&
-    (a.filter === null || b.filter === null
-      ? a.filter === b.filter
-      : isSameExpression(a.filter, b.filter, inputs))
+/** Returns the groups that pass HAVING. */
+export function planGroups(query: BoundQuery, grouping: Grouping, scope: PlanScope): PlanNode {
+  const shortcut = scope.planning.rewrites
+    ? (storedCount(query, grouping) ?? groupedByOuter(query, grouping, scope))
+    : null
+  if (shortcut !== null) return filtered(shortcut, grouping.having)
+  const extreme = orderOfExtreme(grouping)
+  const { node, isOrdered } = planFrom(
+    query.from,
+    query.where,
+    extreme === null ? ANY_ORDER : { order: [extreme], take: 1 },
+    scope,
   )
+  return filtered(aggregated(node, grouping, extreme !== null && isOrdered, scope), grouping.having)
 }
 
-/** Returns `aggregate` with `other` applied to each of its expressions. */
-export function mapAggregate(aggregate: Aggregate, other: (part: Expression) => Expression): Aggregate {
-  return {
-    ...aggregate,
-    args: aggregate.args.map(other),
-    filter: aggregate.filter === null ? null : other(aggregate.filter),
-    order: aggregate.order.map((key) => ({ ...key, expression: other(key.expression) })),
-  }
-}
-
-/** Rewrites expressions over rows into expressions over groups. A group is a row of its keys, then its aggregates. */
-export class GroupRewriter {
-  readonly #keys: Expression[]
-  readonly #relation: Relation
-  readonly #inputs: StatementInputs
-  /** The keys include the primary key, so every column of the table has one value per group. */
-  readonly #includesPrimaryKey: boolean
-
-  /** Literals that are equal in `inputs` match each other, as in SELECT a + 1 … GROUP BY a + 1. */
-  constructor(keys: readonly Expression[], relation: Relation, inputs: StatementInputs) {
-    this.#keys = [...keys]
-    this.#relation = relation
-    this.#inputs = inputs
-    const primaryKey = relation.table?.primaryKey ?? []
-    const hasKey = (column: number): boolean =>
-      keys.some((key) => key.kind === 'column' && key.column === column)
-    this.#includesPrimaryKey = primaryKey.length > 0 && primaryKey.every(hasKey)
-  }
-
-  /** The keys, plus any referenced columns that are functionally dependent on them. */
-  get keys(): readonly Expression[] {
-    return this.#keys
-  }
-
-  /** Throws SqlFailure for a column that has no single value in a group. */
-  over(expression: Expression): Expression {
-    return rewriteExpression(expression, (part) => {
-      const key = this.#keys.findIndex((one) => isSameExpression(one, part, this.#inputs))
-      if (key >= 0) return columnAt(part, key)
-      if (part.kind !== 'column' || part.column >= FIRST_AGGREGATE) return null
-      if (this.#includesPrimaryKey) return columnAt(part, this.#keys.push(part) - 1)
-      throw new SqlFailure('UNGROUPED_COLUMN', [this.#nameOf(part.column)])
+function aggregated(
+  input: PlanNode,
+  grouping: Grouping,
+  isFirst: boolean,
+  { planning }: PlanScope,
+): AggregateNode {
+  const computed: NamedExpression[] = []
+  let relation = -1
+  /** Moves a subquery below the node. With FILTER, it runs only for the rows that pass. */
+  const below = (expression: Expression, filter: Expression | null = null): Expression => {
+    if (!hasSubquery(expression)) return expression
+    if (relation === -1) relation = planning.statement.newRelation()
+    const { type } = expression
+    const column = columnNumber(relation, computed.length)
+    const args = [filter as Expression, expression, { kind: 'constant', type, value: null } as const]
+    const isGuarded = filter !== null && filter !== expression
+    computed.push({
+      column,
+      expression: isGuarded ? { kind: 'call', type, function: FUNCTION.case, args } : expression,
     })
+    return columnAt(type, column)
   }
-
-  /** Call after all expressions are rewritten. It numbers the aggregates after the last key. */
-  resolveAggregates(expression: Expression): Expression {
-    return rewriteExpression(expression, (part) =>
-      part.kind === 'column' && part.column >= FIRST_AGGREGATE
-        ? columnAt(part, this.#keys.length + part.column - FIRST_AGGREGATE)
-        : null,
-    )
-  }
-
-  #nameOf(column: number): string {
-    return this.#relation.columns.find((one) => one.column === column)?.name ?? ''
-  }
+  const keys = grouping.keys.map((key) => ({ ...key, expression: below(key.expression) }))
+  const aggregates = grouping.aggregates.map((one) => mapAggregate(one, (part) => below(part, one.filter)))
+  const rows = keys.length === 0 ? 1 : Math.max(1, input.rows / GROUP_ROWS)
+  const node = { input: projected(input, computed), keys, relation: grouping.relation, aggregates, isFirst }
+  return { kind: 'aggregate', ...node, rows, cost: input.cost + input.rows }
 }
 
-export function columnAt({ type }: Expression, position: number): Expression {
-  return { kind: 'column', type, column: position }
+function isNamed({ aggregate }: Aggregate, ...names: readonly string[]): boolean {
+  return names.some((name) => aggregate.names.includes(name))
+}
+
+/** COUNT(*) of a whole table is its row counter. That counter is not kept per owner. */
+function storedCount({ from, where }: BoundQuery, { keys, relation, aggregates }: Grouping): PlanNode | null {
+  if (from.kind !== 'table' || from.table.kind === 'system' || isOwned(from.table)) return null
+  const countsRows = (one: Aggregate): boolean =>
+    isNamed(one, 'count') && one.args.length === 0 && one.filter === null
+  if (where.length > 0 || keys.length > 0 || aggregates.length === 0 || !aggregates.every(countsRows))
+    return null
+  const columns = aggregates.map((_aggregate, i) => columnNumber(relation, i))
+  return { kind: 'count', table: from.table, columns, rows: 1, cost: 1 }
+}
+
+/** The order that puts the result first: ascending for MIN(x), descending for MAX(x); otherwise null. */
+function orderOfExtreme({ keys, aggregates }: Grouping): SortKey | null {
+  const [first] = aggregates
+  if (first === undefined || aggregates.length > 1 || keys.length > 0 || first.filter !== null) return null
+  const [expression] = first.args
+  const isDescending = isNamed(first, 'max')
+  if (!isDescending && !isNamed(first, 'min')) return null
+  return expression?.kind === 'column' ? { expression, isDescending, nullsFirst: isDescending } : null
+}
+
+/**
+ * Aggregates that are correlated only by equality are computed for all keys at once, and each outer row then finds its
+ * group (P9). Returns null if the query has another form, or if an index finds the rows of one key.
+ */
+function groupedByOuter(
+  { from, where, with: tables }: BoundQuery,
+  grouping: Grouping,
+  scope: PlanScope,
+): PlanNode | null {
+  const { planning } = scope
+  if (scope.runs < HASHED_RUNS || grouping.keys.length > 0 || tables.length > 0 || from.kind !== 'table')
+    return null
+  const { keys, rest } = correlatedConditions(where)
+  // These need little memory for a group, and cannot fail for a key that no outer row has.
+  const isSimple = (one: Aggregate): boolean =>
+    isNamed(one, 'count', 'sum', 'avg', 'min', 'max') &&
+    one.filter === null &&
+    !one.isDistinct &&
+    one.args.every(({ kind }) => kind === 'column')
+  const hasIndex = keys.some(([, own]) => own.kind === 'column' && isIndexed(from, own.column))
+  if (keys.length === 0 || hasIndex || rest.some(usesOuterValue) || !grouping.aggregates.every(isSimple))
+    return null
+  const [keyRelation, relation] = [planning.statement.newRelation(), planning.statement.newRelation()]
+  const groupKeys = keys.map(([, expression], i) => ({ column: columnNumber(keyRelation, i), expression }))
+  const { node } = planFrom(from, rest, ANY_ORDER, { ...scope, runs: 1 })
+  const groups = aggregated(node, { ...grouping, keys: groupKeys, relation }, false, scope)
+  const probes = keys.map(
+    ([outer, { type }], i) => [outer, columnAt(type, columnNumber(keyRelation, i))] as const,
+  )
+  const results = grouping.aggregates.map((aggregate, i): NamedExpression => {
+    const { type } = aggregate
+    const found = columnAt(type, columnNumber(relation, i))
+    const orZero: Expression = {
+      kind: 'call',
+      type,
+      function: FUNCTION.coalesce,
+      args: [found, { kind: 'constant', type, value: 0 }],
+    }
+    return {
+      column: columnNumber(grouping.relation, i),
+      expression: isNamed(aggregate, 'count') ? orZero : found,
+    }
+  })
+  return projected({ ...probedByOuter('left', groups, probes, scope), rows: 1 }, results)
 }

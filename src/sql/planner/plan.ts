@@ -1,68 +1,244 @@
 /**
- * Query plan: the planner's output for a SELECT. It is plain data that is cached and executed with different inputs.
+ * Query plan: a tree of operators. It is plain data that is cached and executed with different inputs. Expressions
+ * refer to columns by their numbers in the statement (binder/column-numbers.ts), and to the hoisted expressions and
+ * outer columns by their slots in `taken`.
  */
 
+import {
+  aggregateArguments,
+  type NamedExpression,
+  type OutputColumn,
+  type Subquery,
+} from '../binder/bound-query.ts'
+import type { ColumnExpression } from '../binder/column-numbers.ts'
+import type { RelationLabel } from '../binder/statement.ts'
+import type { PipelinePlan } from '../executor/pipeline.ts'
+import type { SortDirection } from '../executor/row-order.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
-import type { AccessPath, SortKey } from './access-path.ts'
+import type { AccessPath } from './access-path.ts'
 
-export interface OutputColumn {
-  readonly name: string
-  readonly type: SqlType
-  /** These flags are set only for a plain reference to a table column. */
-  readonly isKey: boolean
-  readonly isRequired: boolean
-  readonly isUnique: boolean
-}
-
-export type PlanSource =
-  /** One row without columns: SELECT without FROM. */
-  | { readonly kind: 'none' }
-  | { readonly kind: 'values'; readonly rows: readonly (readonly Expression[])[] }
-  /** A virtual table that the node computes: system.*, information_schema.* */
-  | { readonly kind: 'system'; readonly table: TableDefinition }
-  | TableSource
-
-export interface TableSource {
-  readonly kind: 'table'
-  readonly table: TableDefinition
-  /** Reads the tombstones of deleted rows: WHERE _deleted = true. */
-  readonly isDeleted: boolean
-  /** The query needs only the number of rows, which the table's counter provides. */
-  readonly isCounted: boolean
-  readonly access: AccessPath
-}
-
-/** A group is a row of its keys, followed by its aggregates. */
-export interface Grouping {
-  readonly keys: readonly Expression[]
-  readonly aggregates: readonly Aggregate[]
-  readonly having: Expression | null
-  /** MIN or MAX of the column that the access path is ordered by: the first non-NULL value is the result. */
-  readonly isFirst: boolean
-}
-
-/** `value` expressions refer to the hoisted expressions in `taken`, which are evaluated once per execution. */
-export interface SelectPlan {
+export interface QueryPlan {
   readonly columns: readonly OutputColumn[]
-  readonly source: PlanSource
-  readonly where: Expression | null
-  readonly grouping: Grouping | null
-  /** Expressions over the source rows or groups. Those beyond the length of `columns` are hidden. */
-  readonly items: readonly Expression[]
-  /** The indexes of the items that DISTINCT compares, or null without DISTINCT. */
-  readonly distinct: readonly number[] | null
-  /** Over the source rows or groups; or over the items, by index, if `isSortedLast` (SELECT DISTINCT … ORDER BY). */
-  readonly order: readonly SortKey[]
-  readonly isSortedLast: boolean
-  /** The source's access path already returns the rows in this order. */
-  readonly isInOrder: boolean
-  /** Null means no limit. */
-  readonly limit: Expression | null
-  readonly offset: Expression | null
+  readonly root: PlanNode
+  /** The result columns are the first columns of this relation. */
+  readonly relation: number
+  /** The subqueries that are left in expressions, by the index in their calls. */
+  readonly subqueries: ReadonlyMap<number, SubqueryPlan>
+  /** Every table that the statement names, with its row count at the time of planning. */
+  readonly tables: ReadonlyMap<TableDefinition, number>
+  /** Null unless the query reads one stored table and needs none of the operators that write plans lack. */
+  readonly tableQuery: TableQuery | null
+  /** Evaluated once per execution. The slot of an outer column starts as NULL. */
   readonly taken: readonly Expression[]
   /** Some expression generates ids, so the execution needs a source of them. */
   readonly isVolatile: boolean
+  readonly labels: ReadonlyMap<number, RelationLabel>
+}
+
+/** The form of a query that write plans and live queries use. Its expressions refer to columns by id. */
+export interface TableQuery extends PipelinePlan {
+  readonly table: TableDefinition
+  readonly isDeleted: boolean
+  readonly access: AccessPath
+  /** The query needs only the number of rows, which the table's counter provides. */
+  readonly isCounted: boolean
+}
+
+export interface SubqueryPlan extends Omit<Subquery, 'query'> {
+  readonly root: PlanNode
+  readonly columns: readonly ColumnExpression[]
+  readonly operandTypes: readonly SqlType[]
+  /** The slots of the outer columns, in the order of the call's arguments. */
+  readonly slots: readonly number[]
+  /** Equal arguments give equal results. */
+  readonly isCacheable: boolean
+}
+
+/** The estimates are for one run of the node. The cost includes the inputs; its unit is the scan of one row. */
+export interface Estimate {
+  readonly rows: number
+  readonly cost: number
+}
+
+export type PlanNode =
+  | ScanNode
+  | JoinNode
+  | LateralNode
+  | AggregateNode
+  | SortNode
+  | LimitNode
+  | SetNode
+  | WithNode
+  | RecursiveNode
+  | (Estimate &
+      /** Each of `columns` is the table's stored row count. */
+      (
+        | { readonly kind: 'count'; readonly table: TableDefinition; readonly columns: readonly number[] }
+        | {
+            readonly kind: 'values'
+            readonly relation: number
+            readonly values: readonly (readonly Expression[])[]
+          }
+        | { readonly kind: 'filter'; readonly input: PlanNode; readonly condition: Expression }
+        /** Adds columns to those of its input. */
+        | { readonly kind: 'project'; readonly input: PlanNode; readonly items: readonly NamedExpression[] }
+        /** Keeps the first of the rows that have equal keys. */
+        | { readonly kind: 'distinct'; readonly input: PlanNode; readonly keys: readonly ColumnExpression[] }
+        | { readonly kind: 'common table'; readonly relation: number; readonly table: SharedTable }
+        | {
+            readonly kind: 'work table'
+            readonly relation: number
+            readonly width: number
+            readonly slot: number
+          }
+      ))
+
+export type NodeOf<Kind extends PlanNode['kind']> = Extract<PlanNode, { readonly kind: Kind }>
+
+export interface ScanNode extends Estimate {
+  readonly kind: 'scan'
+  readonly relation: number
+  readonly table: TableDefinition
+  readonly isDeleted: boolean
+  readonly access: AccessPath
+  /** It is evaluated on the stored row, so it refers to columns by id and has no subqueries. */
+  readonly filter: Expression | null
+}
+
+export type JoinKey = readonly [left: Expression, right: Expression]
+
+/** A hash join. Without keys it is a nested loop over the rows of the build side. */
+export interface JoinNode extends Estimate {
+  readonly kind: 'join'
+  readonly type: 'inner' | 'left' | 'full' | 'semi' | 'anti'
+  readonly left: PlanNode
+  readonly right: PlanNode
+  readonly keys: readonly JoinKey[]
+  readonly condition: Expression | null
+  /** The side that is held in memory. Rows come in the order of the other side. */
+  readonly builds: 'left' | 'right'
+  /** The hash table serves all runs of the node, because its side does not depend on outer columns. */
+  readonly isReused: boolean
+  /**
+   * If set, this is a lookup join: `right` is a scan, which reads only the ranges for the keys of one batch of `left`
+   * at a time. Its access path finds each key in these slots.
+   */
+  readonly lookupSlots: readonly number[] | null
+}
+
+/** Runs `right` once for each row of `left`, with columns of that row in slots. */
+export interface LateralNode extends Estimate {
+  readonly kind: 'lateral'
+  readonly type: 'inner' | 'left'
+  readonly left: PlanNode
+  readonly right: PlanNode
+  readonly parameters: readonly { readonly slot: number; readonly expression: Expression }[]
+}
+
+/** Its expressions have no subqueries, because an accumulator cannot take a row twice. */
+export interface AggregateNode extends Estimate {
+  readonly kind: 'aggregate'
+  readonly input: PlanNode
+  readonly keys: readonly NamedExpression[]
+  readonly relation: number
+  readonly aggregates: readonly Aggregate[]
+  /** MIN or MAX of the column that the input is ordered by: the first non-NULL value is the result. */
+  readonly isFirst: boolean
+}
+
+export interface ColumnOrder extends SortDirection {
+  readonly expression: ColumnExpression
+}
+
+export interface RowLimit {
+  readonly limit: Expression | null
+  readonly offset: Expression | null
+}
+
+export interface SortNode extends Estimate {
+  readonly kind: 'sort'
+  readonly input: PlanNode
+  readonly keys: readonly ColumnOrder[]
+  /** If set, only the rows up to this limit are needed. */
+  readonly top: RowLimit | null
+}
+
+export interface LimitNode extends Estimate, RowLimit {
+  readonly kind: 'limit'
+  readonly input: PlanNode
+  /** WITH TIES: further rows pass while they equal the last one in these columns. */
+  readonly ties: readonly ColumnExpression[]
+}
+
+/** All inputs produce `columns`. UNION is planned as UNION ALL below a distinct node. */
+export interface SetNode extends Estimate {
+  readonly kind: 'set'
+  readonly operator: 'union' | 'intersect' | 'except'
+  readonly isAll: boolean
+  readonly inputs: readonly PlanNode[]
+  readonly columns: readonly ColumnExpression[]
+}
+
+/** A WITH query that is computed once, as far as its readers need it. */
+export interface SharedTable {
+  readonly name: string
+  readonly root: PlanNode
+  readonly columns: readonly ColumnExpression[]
+  readonly isCorrelated: boolean
+}
+
+/** Each run of this node computes its tables again. */
+export interface WithNode extends Estimate {
+  readonly kind: 'with'
+  readonly input: PlanNode
+  readonly tables: readonly SharedTable[]
+}
+
+export interface RecursiveNode extends Estimate {
+  readonly kind: 'recursive'
+  readonly isAll: boolean
+  readonly anchor: PlanNode
+  readonly step: PlanNode
+  readonly columns: readonly ColumnExpression[]
+  /** Identifies the work table, and holds a number that differs in each iteration. */
+  readonly slot: number
+}
+
+export function inputsOf(node: PlanNode): readonly PlanNode[] {
+  if (node.kind === 'with') return [...node.tables.map(({ root }) => root), node.input]
+  if (node.kind === 'recursive') return [node.anchor, node.step]
+  if (node.kind === 'set') return node.inputs
+  if ('left' in node) return [node.left, node.right]
+  return 'input' in node ? [node.input] : []
+}
+
+/** The expressions that a node evaluates, apart from plain columns. */
+export function expressionsOf(node: PlanNode): readonly Expression[] {
+  const present = (...all: readonly (Expression | null)[]): Expression[] => all.filter((one) => one !== null)
+  switch (node.kind) {
+    case 'scan':
+      return present(node.filter)
+    case 'values':
+      return node.values.flat()
+    case 'filter':
+      return [node.condition]
+    case 'project':
+      return node.items.map(({ expression }) => expression)
+    case 'join':
+      return [...node.keys.flat(), ...present(node.condition)]
+    case 'lateral':
+      return node.parameters.map(({ expression }) => expression)
+    case 'aggregate':
+      return [
+        ...node.keys.map(({ expression }) => expression),
+        ...node.aggregates.flatMap(aggregateArguments),
+      ]
+    case 'limit':
+      return present(node.limit, node.offset)
+    default:
+      return []
+  }
 }

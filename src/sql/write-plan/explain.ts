@@ -3,10 +3,10 @@
  * of the work happens when the write plan is applied.
  */
 
+import type { Expression } from '../expression/expression.ts'
 import { printName, printOver } from '../expression/print.ts'
 import { chooseAccessPath } from '../planner/access-path.ts'
-import { explainSelect, nameOf, rowsText } from '../planner/explain.ts'
-import type { SelectPlan } from '../planner/plan.ts'
+import { nameOf, rowsText, scanText } from '../planner/explain.ts'
 import { type IndexDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { checkText, columnTypeText, defaultText } from '../schema/describe.ts'
 import type { Value } from '../types/value.ts'
@@ -80,21 +80,6 @@ function conflictNames(table: TableDefinition): (column: number) => string {
     column < EXCLUDED_COLUMNS ? nameOf(table, column) : `excluded.${nameOf(table, column - EXCLUDED_COLUMNS)}`
 }
 
-/** A query plan for the target rows, without its source and filter. */
-const ROWS: Omit<SelectPlan, 'source' | 'where'> = {
-  columns: [],
-  grouping: null,
-  items: [],
-  distinct: null,
-  order: [],
-  isSortedLast: false,
-  isInOrder: true,
-  limit: null,
-  offset: null,
-  taken: [],
-  isVolatile: false,
-}
-
 /** Describes how the existing rows are found. */
 function rowLines(
   { plan, values, rowsOf }: ExplainWriteInput,
@@ -108,11 +93,13 @@ function rowLines(
   const request = { tableRows, where: condition, order: [], take: Number.POSITIVE_INFINITY }
   const access = chooseAccessPath(found, request)
   const where = keys === null ? condition : (target?.condition ?? null)
-  const source = { kind: 'table', table, isDeleted: false, isCounted: false, access } as const
-  const lines = explainSelect({ ...ROWS, source, where }, values)
+  const print = (expression: Expression): string =>
+    printOver(expression, values, (column) => nameOf(table, column))
+  const scan = `${scanText({ table, isDeleted: false, access }, print)}, about ${rowsText(Math.round(access.rows))}`
+  const lines = where === null ? [scan] : [`Filter ${print(where)}`, `  -> ${scan}`]
   if (template.kind !== 'insert') return lines
   const columns = (template.forms[0] ?? []).flatMap(({ value }) => (value === null ? [] : [value]))
-  const texts = columns.map((value) => printOver(value, values, (column) => nameOf(table, column)))
+  const texts = columns.map(print)
   return [
     `Compute ${texts.join(', ')}`,
     ...lines.map((line, at) => (at === 0 ? `  -> ${line}` : `  ${line}`)),

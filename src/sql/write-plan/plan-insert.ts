@@ -1,6 +1,8 @@
 /** Planning of INSERT, with rows from VALUES or from a single-table query. */
 
 import { limits } from '../../protocol/limits.ts'
+import { checkRowLengths } from '../binder/set-operations.ts'
+import type { PlanContext } from '../binder/statement.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { mapRows } from '../errors/rows.ts'
 import { bind, bindCondition } from '../expression/bind.ts'
@@ -12,8 +14,7 @@ import { isFrozen, isVolatile, rewriteExpression } from '../expression/hoist.ts'
 import { emptyScope, type NameScope, tableScope } from '../expression/scope.ts'
 import type { ExpressionSyntax, QuerySyntax } from '../parser/query-syntax.ts'
 import type { ConflictSyntax, InsertSyntax } from '../parser/syntax.ts'
-import type { SelectPlan } from '../planner/plan.ts'
-import { checkRowLengths, type PlanContext } from '../planner/relation.ts'
+import type { QueryPlan, TableQuery } from '../planner/plan.ts'
 import { planSelect } from '../planner/select.ts'
 import {
   type ColumnDefinition,
@@ -291,38 +292,39 @@ function planInsertSelect(
   const width = plan.columns.length
   if (width !== columns.length)
     throw new SqlFailure('VALUE_COUNT', [`${columns.length}`, `${width}`], query.at)
-  const table = copiedTable(plan)
-  if (table === null) return computedRows(query, plan, columns)
+  const { tableQuery: copy } = plan
+  if (copy === null || !isCopy(copy)) return computedRows(query, plan, columns)
   const items = columns.map(({ id, type }, i) => ({
     column: id,
-    value: coerce(plan.items[i] as Expression, type, 'assignment', query.at),
+    value: coerce(copy.items[i] as Expression, type, 'assignment', query.at),
   }))
   if (!items.every(({ value }) => isFrozen(value))) return computedRows(query, plan, columns)
   taken.push(...plan.taken)
-  const { access, target } = targetOf(table, plan.where, query.at)
+  const { access, target } = targetOf(copy.table, copy.where, query.at)
   return { ...GIVEN_ROWS, forms: [items], rows: [], access, target }
 }
 
-/** The source table if the query only filters and projects it; otherwise null. */
-function copiedTable(plan: SelectPlan): TableDefinition | null {
-  const { source, grouping, distinct, order, limit, offset, where } = plan
-  if (source.kind !== 'table' || source.isDeleted) return null
-  const isCopy =
-    grouping === null && distinct === null && order.length === 0 && limit === null && offset === null
-  if (!isCopy || (where !== null && (!isFrozen(where) || isVolatile(where)))) return null
-  return source.table
+/** Whether the query only filters and projects its table. */
+function isCopy({ isDeleted, grouping, distinct, order, limit, offset, where }: TableQuery): boolean {
+  if (isDeleted || (where !== null && (!isFrozen(where) || isVolatile(where)))) return false
+  return grouping === null && distinct === null && order.length === 0 && limit === null && offset === null
 }
 
 function computedRows(
   query: QuerySyntax,
-  { columns: given, source }: SelectPlan,
+  { columns: given, tables }: QueryPlan,
   columns: readonly ColumnDefinition[],
 ): InsertSource {
   const values = columns.map(({ type }, index): Expression => {
     const from = given[index]?.type ?? type
     return coerce({ kind: 'value', type: from, index }, type, 'assignment', query.at)
   })
-  const table = source.kind === 'table' ? source.table : null
+  // Apply can verify that one table is unchanged (Q10).
+  const table = [...tables.keys()].find(({ kind }) => kind !== 'system') ?? null
+  if (table !== null && tables.size > 1) {
+    const hint = 'run the query first, and insert its rows'
+    throw new SqlFailure('NOT_SUPPORTED', ['INSERT … SELECT from several tables', hint], query.at)
+  }
   return {
     ...GIVEN_ROWS,
     forms: [columns.map(({ id, type }, index) => ({ column: id, value: { kind: 'value', type, index } }))],

@@ -1,5 +1,6 @@
 /** Planning of single-table UPDATE and DELETE. */
 
+import type { PlanContext } from '../binder/statement.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { bind } from '../expression/bind.ts'
 import { coerce } from '../expression/coerce.ts'
@@ -7,7 +8,6 @@ import type { Expression } from '../expression/expression.ts'
 import { type NameScope, tableScope } from '../expression/scope.ts'
 import type { ExpressionSyntax, Name } from '../parser/query-syntax.ts'
 import type { Assignment as AssignmentSyntax, DeleteSyntax, UpdateSyntax } from '../parser/syntax.ts'
-import type { PlanContext } from '../planner/relation.ts'
 import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
 import { hoistForReplicas, planTarget } from './plan-target.ts'
 import { compileAll, type PreparedWrite } from './prepared-write.ts'

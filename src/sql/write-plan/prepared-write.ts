@@ -3,6 +3,7 @@
  * with different inputs.
  */
 
+import type { PlannedItem } from '../binder/select-list.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { chargeKey } from '../executor/key-ranges.ts'
 import { compileOutput, evaluateOnce, NO_ROW } from '../expression/compile.ts'
@@ -10,7 +11,6 @@ import type { EvalFrame, Evaluate, Expression } from '../expression/expression.t
 import type { StatementInputs as PlanInputs } from '../expression/inputs.ts'
 import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
 import type { StatementSyntax } from '../parser/syntax.ts'
-import type { PlannedItem } from '../planner/select-list.ts'
 import { encodeKey } from '../rows/key-codec.ts'
 import { keyTypesOf } from '../rows/layout.ts'
 import type { TableDefinition } from '../schema/definition.ts'

@@ -7,14 +7,13 @@
 import { assert, must } from '../../lib/assert.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
-import type { PipelinePlan } from '../executor/pipeline.ts'
+import type { PipelineGrouping, PipelinePlan } from '../executor/pipeline.ts'
 import { readExpression, writeExpression } from '../expression/codec.ts'
 import type { EvalFrame, Expression } from '../expression/expression.ts'
 import { evaluateHoisted, isFrozen, rewriteExpression } from '../expression/hoist.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import { aggregateFunctions } from '../functions/aggregates.ts'
 import type { SortKey } from '../planner/access-path.ts'
-import type { Grouping } from '../planner/plan.ts'
 import { readType, writeType } from '../types/type-codec.ts'
 import type { Value } from '../types/value.ts'
 import { readOptional, readValues, writeOptional, writeValues } from './codec.ts'
@@ -36,7 +35,6 @@ export function projection(items: readonly Expression[]): PipelinePlan {
     distinct: null,
     order: [],
     isSortedLast: false,
-    isInOrder: false,
     limit: null,
     offset: null,
   }
@@ -140,7 +138,6 @@ export function decodeResultQuery(bytes: Buffer): ResultQuery {
     distinct: readOptional(reader, () => reader.list(() => reader.u32())),
     order: reader.list(() => readSortKey(reader)),
     isSortedLast: reader.u8() === 1,
-    isInOrder: false,
     limit: readOptional(reader, expression),
     offset: readOptional(reader, expression),
   }
@@ -149,12 +146,11 @@ export function decodeResultQuery(bytes: Buffer): ResultQuery {
   return { plan, width, values }
 }
 
-function readGrouping(reader: ByteReader): Grouping {
+function readGrouping(reader: ByteReader): PipelineGrouping {
   return {
     keys: reader.list(() => readExpression(reader)),
     aggregates: reader.list(() => readAggregate(reader)),
     having: readOptional(reader, () => readExpression(reader)),
-    isFirst: false,
   }
 }
 

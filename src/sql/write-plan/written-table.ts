@@ -1,10 +1,12 @@
 /** Planning steps that all writes share: resolving the table, refusing system tables, and RETURNING. */
 
+import { type PlannedItem, planItems } from '../binder/select-list.ts'
+import { tableNames } from '../binder/source-names.ts'
+import type { PlanContext } from '../binder/statement.ts'
+import { isPostgresCompatible } from '../binder/table-columns.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { tableScope } from '../expression/scope.ts'
 import type { Name, QualifiedName, SelectItem } from '../parser/query-syntax.ts'
-import { isPostgresCompatible, type PlanContext, tableColumns } from '../planner/relation.ts'
-import { type PlannedItem, planItems } from '../planner/select-list.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import { findTable } from '../schema/find-table.ts'
 import type { PreparedWrite } from './prepared-write.ts'
@@ -28,12 +30,16 @@ export function writableTable(
 }
 
 export function planReturning(
-  { returning, alias }: Writing,
+  { returning, alias, at }: Writing,
   table: TableDefinition,
   context: PlanContext,
 ): readonly PlannedItem[] {
   if (returning.length === 0) return []
   const isPlain = isPostgresCompatible(table, context)
-  const relation = { name: alias === '' ? table.name : alias, isPlain, columns: tableColumns(table, isPlain) }
-  return planItems(returning, relation, tableScope(table, alias, context.inputs))
+  const names = tableNames(table, 0, isPlain, { alias, columns: [], at })
+  return planItems(
+    returning,
+    { names, isPlain, omitsSystemColumns: false },
+    tableScope(table, alias, context.inputs),
+  )
 }

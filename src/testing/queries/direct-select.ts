@@ -6,7 +6,8 @@ import type { StatementCall } from '../../query/host.ts'
 import { QueryMemoryPool } from '../../query/reads/query-memory.ts'
 import type { QueryExecution } from '../../query/reads/query-task.ts'
 import { SelectRun } from '../../query/reads/select-run.ts'
-import { QueryPipeline } from '../../sql/executor/pipeline.ts'
+import { storedSource } from '../../query/reads/table-sources.ts'
+import { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import { evaluateHoisted } from '../../sql/expression/hoist.ts'
 import { inputsOf } from '../../sql/expression/inputs.ts'
 import { parse } from '../../sql/parser/parse.ts'
@@ -43,11 +44,11 @@ export class DirectSelect {
     }
     const rows = () => ({ add: (row: readonly Value[]) => this.rows.push([...row]) })
     const call = { rows, actor: { owner: 'root' } }
-    const prepared = { plan, pipeline: new QueryPipeline(plan) }
-    const run = new SelectRun(call as unknown as StatementCall, prepared, frame, new QueryMemoryPool().open())
-    assert(plan.source.kind === 'table', 'A SELECT from a table is wanted')
-    this.access = plan.source.access
-    this.#work = run.overTable(plan.source, tableRows, state, ready)
+    const prepared = new CompiledPlan(plan, inputs.meter)
+    const run = new SelectRun(call as unknown as StatementCall, prepared, frame, new QueryMemoryPool())
+    assert(plan.tableQuery !== null, 'A SELECT from a table is wanted')
+    this.access = plan.tableQuery.access
+    this.#work = run.over(() => storedSource(table, 'root', tableRows, { state, ready }))
   }
 
   step(slice: Slice): ReturnType<QueryExecution['step']> {

@@ -1,11 +1,12 @@
 /** Tests of the cost limit for evaluating conditions on _deleted during planning. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { tableOf } from '../../testing/sql/tables.ts'
 import type { Expression } from '../expression/expression.ts'
 import { inputsOf } from '../expression/inputs.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { DELETED_COLUMN } from '../schema/definition.ts'
-import { selectsDeletedRows } from './deleted-rows.ts'
+import { withDeletedRows } from './deleted-rows.ts'
 
 test('Q8: functions beside _deleted are counted', () => {
   const type = { kind: 'boolean' } as const
@@ -20,6 +21,8 @@ test('Q8: functions beside _deleted are counted', () => {
     ['a'.repeat(500_000), 'b'].map((text) => ({ kind: 'text', text })),
     [],
   )
-  assert.equal(selectsDeletedRows(oneOf(1), inputs), true)
-  assert.throws(() => selectsDeletedRows(oneOf(3000), inputs), { code: 'CPU_LIMIT' })
+  const table = tableOf([{ name: 'id', type: { kind: 'int' } }])
+  const from = { kind: 'table', relation: 0, table, isDeleted: false } as const
+  assert.deepEqual(withDeletedRows(from, [oneOf(1)], inputs), { ...from, isDeleted: true })
+  assert.throws(() => withDeletedRows(from, [oneOf(3000)], inputs), { code: 'CPU_LIMIT' })
 })

@@ -1,24 +1,41 @@
 /**
- * Planning of conditions on _deleted. Deleted rows are hidden unless the condition selects only them: WHERE _deleted =
+ * Binding of conditions on _deleted. Deleted rows are hidden unless the condition selects only them: WHERE _deleted =
  * true. Tombstones are stored apart from live rows and a query reads only one of the two, so a condition that needs
  * both is refused.
  */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { compile } from '../expression/compile.ts'
-import { columnsOf, conjunctsOf } from '../expression/conditions.ts'
+import { columnsOf } from '../expression/conditions.ts'
 import type { Expression, StatementContext } from '../expression/expression.ts'
 import { usesStatementContext } from '../expression/hoist.ts'
 import { assumeValues, type StatementInputs } from '../expression/inputs.ts'
 import { STEP_COST } from '../functions/costs.ts'
 import { DELETED_COLUMN } from '../schema/definition.ts'
+import type { Source } from './bound-query.ts'
+import { columnNumber, indexOf } from './column-numbers.ts'
 
-export function selectsDeletedRows(where: Expression, inputs: StatementInputs): boolean {
-  const context = planningContext(inputs)
-  return conjunctsOf(where)
-    .filter((condition) => columnsOf(condition).has(DELETED_COLUMN))
-    .map((condition) => matchesDeleted(condition, inputs, context))
-    .includes(true)
+/** Marks the tables of which WHERE or a join condition selects the deleted rows. */
+export function withDeletedRows(from: Source, where: readonly Expression[], inputs: StatementInputs): Source {
+  const byColumn = new Map<number, Expression[]>()
+  const note = (condition: Expression): void => {
+    for (const column of columnsOf(condition)) {
+      if (indexOf(column) !== DELETED_COLUMN) continue
+      if (byColumn.get(column)?.push(condition) === undefined) byColumn.set(column, [condition])
+    }
+  }
+  const mark = (source: Source): Source => {
+    if (source.kind === 'join') {
+      source.on.forEach(note)
+      return { ...source, left: mark(source.left), right: mark(source.right) }
+    }
+    if (source.kind !== 'table') return source
+    const conditions = byColumn.get(columnNumber(source.relation, DELETED_COLUMN)) ?? []
+    const matches = conditions.map((condition) => matchesDeleted(condition, inputs, planningContext(inputs)))
+    return { ...source, isDeleted: matches.includes(true) }
+  }
+  where.forEach(note)
+  return mark(from)
 }
 
 /** Whether a condition on _deleted selects deleted rows rather than live ones. */

@@ -4,6 +4,7 @@
  */
 
 import { SqlFailure } from '../errors/failure.ts'
+import type { SortDirection } from '../executor/row-order.ts'
 import { bind } from '../expression/bind.ts'
 import { resolveUnknown } from '../expression/coerce.ts'
 import { isSameExpression } from '../expression/conditions.ts'
@@ -11,23 +12,29 @@ import type { Expression } from '../expression/expression.ts'
 import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
 import type { NameScope } from '../expression/scope.ts'
 import type { ExpressionSyntax, OrderSyntax } from '../parser/query-syntax.ts'
-import type { SortKey } from './access-path.ts'
+import type { AggregateList } from './grouping.ts'
 import type { PlannedItem } from './select-list.ts'
+import type { SourceNames } from './source-names.ts'
 
 export function groupKey(
   syntax: ExpressionSyntax,
   items: readonly PlannedItem[],
+  names: SourceNames,
   scope: NameScope,
+  aggregates: AggregateList,
 ): Expression {
-  if (syntax.kind === 'ordinal') return itemAt(syntax.number, items, scope, 'GROUP BY', syntax.at)
-  if (syntax.kind === 'column' && syntax.table === '' && scope.column('', syntax.name) === null) {
-    const named = itemNamed(syntax.name, items, scope, 'GROUP BY', syntax.at)
-    if (named !== null) return named
-  }
-  return resolveUnknown(bind(syntax, scope))
+  const isColumn =
+    syntax.kind === 'column' && syntax.table === '' && names.find(syntax.name.toLowerCase()).length > 0
+  const key = isColumn ? bind(syntax, scope) : bindOutputReference(syntax, items, scope, 'GROUP BY')
+  aggregates.refuseIn(key, syntax.at)
+  return key
 }
 
-export function sortKey(order: OrderSyntax, items: readonly PlannedItem[], scope: NameScope): SortKey {
+export function sortKey(
+  order: OrderSyntax,
+  items: readonly PlannedItem[],
+  scope: NameScope,
+): SortDirection & { readonly expression: Expression } {
   const { isDescending } = order
   if (order.expression.kind === 'parameter')
     throw new SqlFailure('ORDER_BY_PARAMETER', [], order.expression.at)
@@ -38,7 +45,7 @@ export function sortKey(order: OrderSyntax, items: readonly PlannedItem[], scope
   }
 }
 
-/** Binds an expression of ORDER BY or DISTINCT ON. */
+/** Binds an expression in which the name of an item takes precedence over a column. */
 export function bindOutputReference(
   syntax: ExpressionSyntax,
   items: readonly PlannedItem[],

@@ -1,0 +1,101 @@
+/** Tests of joins, subqueries, WITH and set operations. Each query is compared with PostgreSQL's answer. */
+import assert from 'node:assert/strict'
+import { after, before, test } from 'node:test'
+import { PGlite } from '@electric-sql/pglite'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
+
+const node = new SqlNode()
+const postgres = new PGlite()
+
+before(async () => {
+  const numbers = (count: number) => Array.from({ length: count }, (_none, i) => i + 1)
+  const statements = [
+    'CREATE TABLE a (id INT PRIMARY KEY, x INT, s TEXT)',
+    'CREATE TABLE b (id INT PRIMARY KEY, x INT, d DECIMAL(6, 2))',
+    'CREATE TABLE big (id INT PRIMARY KEY, parent INT, n INT)',
+    'CREATE INDEX big_parent ON big (parent)',
+    "INSERT INTO a VALUES (1, 1, 'one'), (2, 2, 'two'), (3, NULL, 'three'), (4, 2, NULL), (5, 9, 'five')",
+    'INSERT INTO b VALUES (1, 1, 1), (2, 1, 2.5), (3, 2, NULL), (4, NULL, 2), (6, 7, 9)',
+    `INSERT INTO big VALUES ${numbers(3000).map((id) => `(${id}, ${id >> 1}, ${id % 7})`)}`,
+  ]
+  for (const text of statements) await Promise.all([node.rows(text), postgres.exec(text)])
+})
+after(() => postgres.close())
+
+const QUERIES = [
+  ...['', 'LEFT', 'RIGHT', 'FULL'].flatMap((join) => [
+    `SELECT a.id, b.id FROM a ${join} JOIN b ON a.x = b.x AND a.id <> b.id`,
+    `SELECT x, a.id, b.id FROM a ${join} JOIN b USING (x) WHERE x IS NULL OR x > 1`,
+    `SELECT id, x, s FROM a NATURAL ${join} JOIN b`,
+    `SELECT a.id, big.id FROM a ${join} JOIN big ON big.parent = a.x WHERE big.id IS NULL OR big.id < 9`,
+  ]),
+  'SELECT a.id, b.id FROM a JOIN b ON a.x = b.d',
+  'SELECT j.p, j.q FROM (a CROSS JOIN b) AS j (p, q) WHERE p < 3',
+  'SELECT c.id, p.id FROM big c JOIN big p ON p.id = c.parent ORDER BY c.id DESC LIMIT 3',
+  'SELECT COUNT(*), SUM(p.n) FROM big c JOIN big p ON p.id = c.parent JOIN a ON a.id = c.n',
+  'SELECT a.id, t.id FROM a LEFT JOIN LATERAL (SELECT id FROM b WHERE b.x = a.x ORDER BY id DESC LIMIT 1) t ON t.id > 2',
+  'SELECT a.id, b.id, t.v FROM a, b LEFT JOIN LATERAL (VALUES (a.x + b.x)) t (v) ON v < 4',
+  'SELECT id, (SELECT COUNT(*) FROM big WHERE n = a.x), (SELECT MAX(id) FROM b WHERE b.x <= a.x) FROM a',
+  'SELECT id, CASE WHEN x = 2 THEN (SELECT id FROM b WHERE b.x = a.x) END FROM a',
+  'SELECT id FROM big WHERE id = (SELECT MAX(id) FROM big)',
+  'SELECT id FROM big WHERE id IN (SELECT x FROM a)',
+  'SELECT id, x IN (SELECT x FROM b), x NOT IN (SELECT x FROM b WHERE id < 4), x > ALL (SELECT x FROM b WHERE b.id < a.id) FROM a',
+  'SELECT id, (id, x) IN (SELECT id, x FROM b), (id, x) < (SELECT 2, 3) FROM a',
+  'SELECT id FROM a WHERE EXISTS (SELECT y FROM (SELECT x AS y FROM b) t WHERE y = a.x)',
+  'SELECT id FROM a WHERE NOT EXISTS (SELECT 1 FROM b WHERE b.x = a.x AND b.id > a.id)',
+  'SELECT a.id, b.id FROM a LEFT JOIN b ON b.id = (SELECT MIN(id) FROM big WHERE parent = a.x + b.x)',
+  'SELECT x, (SELECT MAX(a.id) + COUNT(*) FROM b WHERE b.x = a.x) FROM a GROUP BY x',
+  'SELECT SUM((SELECT n FROM big WHERE big.id = a.id)) FROM a HAVING COUNT(*) > (SELECT 1)',
+  'SELECT * FROM (SELECT x, COUNT(*) AS c FROM a GROUP BY x) t WHERE x > 1 AND c < 2',
+  'WITH t AS (SELECT id, n FROM big WHERE id < 2000) SELECT COUNT(*) FROM t p JOIN t q ON p.id = q.n',
+  'SELECT id, (WITH t AS (SELECT id FROM b WHERE b.x = a.x) SELECT COUNT(*) FROM t p, t q) FROM a',
+  'WITH RECURSIVE t (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM t) SELECT n FROM t LIMIT 5',
+  'WITH RECURSIVE t AS (SELECT id FROM big WHERE id = 5 UNION SELECT big.id FROM big JOIN t ON parent = t.id) SELECT COUNT(*) FROM t',
+  'WITH RECURSIVE t (n) AS (SELECT 1 UNION SELECT n * 3 % 7 FROM t) SELECT n FROM t',
+  ...['UNION', 'INTERSECT', 'EXCEPT'].flatMap((set) => [
+    `SELECT x FROM a ${set} SELECT x FROM b`,
+    `SELECT * FROM (SELECT x FROM a ${set} ALL SELECT x FROM b ${set} ALL SELECT NULL) t WHERE x IS DISTINCT FROM 9`,
+  ]),
+  'SELECT DISTINCT ON (a.x) a.x, b.id FROM a JOIN b ON a.x = b.x ORDER BY a.x, b.id DESC',
+  'SELECT id FROM a ORDER BY x FETCH FIRST 2 ROWS WITH TIES',
+  'SELECT 10 / (3 - id) FROM (SELECT id FROM a ORDER BY id) t LIMIT 2',
+]
+
+test('queries give the rows that PostgreSQL gives', async () => {
+  const sorted = (rows: readonly unknown[]) => rows.map((row) => JSON.stringify(row)).sort()
+  for (const text of QUERIES) {
+    const { rows } = await postgres.query(text, [], { rowMode: 'array' })
+    assert.deepEqual(sorted(await node.rows(text)), sorted(rows), text)
+    assert.notEqual((await node.rows(`EXPLAIN ANALYZE ${text}`)).length, 0)
+  }
+})
+
+const MISTAKES = [
+  'SELECT id FROM a, b',
+  'SELECT 1 FROM a, a',
+  'SELECT 1 FROM a JOIN b USING (s)',
+  'SELECT 1 FROM a RIGHT JOIN LATERAL (SELECT a.x) t ON true',
+  'SELECT (SELECT id FROM a)',
+  'SELECT (SELECT id, x FROM a)',
+  'SELECT 1 IN (SELECT id, x FROM a)',
+  'SELECT (SELECT a.id) FROM a GROUP BY x',
+  'SELECT COUNT(*) FROM a GROUP BY 1',
+  'SELECT id FROM a UNION SELECT id, x FROM b',
+  'SELECT id FROM a UNION SELECT s FROM a',
+  'WITH t AS (SELECT 1), t AS (SELECT 2) SELECT 1',
+  'WITH RECURSIVE t AS (SELECT * FROM t) SELECT 1',
+  'WITH RECURSIVE t (n) AS (SELECT 1 UNION SELECT p.n FROM t p, t q) SELECT 1',
+]
+
+test('invalid queries fail with the SQLSTATE that PostgreSQL reports', async () => {
+  for (const text of MISTAKES) {
+    const expected = await postgres.query(text).catch(({ code }) => code)
+    const { error } = await node.answer(text)
+    assert.equal(error?.kind === 'sql' && error.failure.form.state, expected, text)
+  }
+})
+
+test('a cached plan does not match GROUP BY with a select list that has other literals', async () => {
+  assert.equal((await node.rows('SELECT x + 1 FROM a GROUP BY x + 1')).length, 4)
+  await assert.rejects(node.rows('SELECT x + 2 FROM a GROUP BY x + 1'), /GROUP BY/)
+})

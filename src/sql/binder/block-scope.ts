@@ -1,0 +1,67 @@
+/** The scope of a query's expressions: the names of its FROM clause, and then those of the queries around it. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { columnsOf } from '../expression/conditions.ts'
+import type { Expression } from '../expression/expression.ts'
+import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
+import type { NameScope } from '../expression/scope.ts'
+import type { Aggregate } from '../functions/aggregate.ts'
+import { aggregateArguments } from './bound-query.ts'
+import { relationOf } from './column-numbers.ts'
+import type { SourceNames } from './source-names.ts'
+import type { Environment } from './statement.ts'
+import { bindSubquery } from './subqueries.ts'
+
+/** Units of the cost meter for looking up a name in one relation. */
+const LOOKUP_COST = 30
+
+export interface BlockScopeOptions {
+  readonly names: SourceNames
+  /** The number of the query's first relation. */
+  readonly first: number
+  /** Collects the query's own aggregates; null where they are not allowed. */
+  readonly aggregate: NameScope['aggregate']
+}
+
+export function blockScope(environment: Environment, options: BlockScopeOptions): NameScope {
+  const { outer, statement } = environment
+  const { inputs } = statement.context
+  const { names } = options
+  const relations = statement.relations - options.first
+  return {
+    inputs,
+    aggregate: aggregateCollector(options, outer),
+    columnNames: () => names.columns().map(({ shown }) => shown.name),
+    column: (table, name, at) => {
+      inputs.meter.charge(LOOKUP_COST * (1 + relations))
+      const qualified = table === '' ? undefined : names.tables.get(table.toLowerCase())
+      const [found, other] = (table === '' ? names : qualified)?.find(name.toLowerCase()) ?? []
+      if (other !== undefined) throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', name], at)
+      // A qualifier hides the tables of the same name in enclosing queries.
+      if (found === undefined)
+        return qualified === undefined ? (outer?.column(table, name, at) ?? null) : null
+      if (found.expression.kind === 'call') chargeNodes(inputs, nodesOf(found.expression))
+      return found.expression
+    },
+    subquery: (binder, syntax) => {
+      const { scope, takesAggregates } = binder
+      const around = takesAggregates ? scope : { ...scope, aggregate: null }
+      return bindSubquery(binder, syntax, { ...environment, outer: around, omitsSystemColumns: true })
+    },
+  }
+}
+
+/** An aggregate over nothing but outer columns belongs to the enclosing query, as in (SELECT MAX(outer.x)). */
+function aggregateCollector(
+  { first, aggregate: own }: BlockScopeOptions,
+  outer: NameScope | null,
+): NameScope['aggregate'] {
+  if (outer === null) return own
+  return (aggregate: Aggregate): Expression => {
+    const columns = aggregateArguments(aggregate).flatMap((argument) => [...columnsOf(argument)])
+    const isOuter = columns.length > 0 && columns.every((column) => relationOf(column) < first)
+    const collect = isOuter ? outer.aggregate : own
+    if (collect === null) throw new SqlFailure('NO_AGGREGATE_HERE', [aggregate.aggregate.names[0] ?? ''])
+    return collect(aggregate)
+  }
+}

@@ -1,0 +1,185 @@
+/** Bound queries: the binder's output, with all names and types resolved. They say nothing about how to run. */
+
+import type { SortDirection } from '../executor/row-order.ts'
+import type { Expression } from '../expression/expression.ts'
+import type { Aggregate } from '../functions/aggregate.ts'
+import type { TableDefinition } from '../schema/definition.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import type { ColumnExpression } from './column-numbers.ts'
+
+export interface OutputColumn {
+  readonly name: string
+  readonly type: SqlType
+  /** These flags are set only for a plain reference to a column of the query's only table. */
+  readonly isKey: boolean
+  readonly isRequired: boolean
+  readonly isUnique: boolean
+}
+
+/** One SELECT. VALUES and set operations are bound as the source of a SELECT *. */
+export interface QueryBlock {
+  readonly with: readonly CommonTable[]
+  readonly from: Source
+  /** The conjuncts of WHERE. */
+  readonly where: readonly Expression[]
+  readonly grouping: Grouping | null
+  readonly columns: readonly OutputColumn[]
+  /** The expressions of `columns`, followed by those that only ORDER BY or DISTINCT ON needs. */
+  readonly items: readonly Expression[]
+  readonly distinct: { readonly items: readonly number[]; readonly isOn: boolean } | null
+  readonly order: readonly (SortDirection & { readonly item: number })[]
+  readonly limit: Expression | null
+  readonly offset: Expression | null
+  readonly withTies: boolean
+  /** The order of magnitude of LIMIT plus OFFSET, or Infinity. */
+  readonly take: number
+}
+
+export interface BoundQuery extends QueryBlock {
+  /** The columns of enclosing queries that it refers to, at any depth. */
+  readonly outer: readonly ColumnExpression[]
+  /** It calls a volatile function, at any depth. */
+  readonly isVolatile: boolean
+  /** An estimate of how deeply planning and executing it recurses. */
+  readonly depth: number
+}
+
+/** The definition of a column. */
+export interface NamedExpression {
+  readonly column: number
+  readonly expression: Expression
+}
+
+export interface Grouping {
+  /** A key that is a plain column keeps its column number. */
+  readonly keys: readonly NamedExpression[]
+  /** The results of the aggregates are the columns of this relation. */
+  readonly relation: number
+  readonly aggregates: readonly Aggregate[]
+  readonly having: readonly Expression[]
+}
+
+export type Source =
+  | TableSource
+  | JoinSource
+  | { readonly kind: 'query'; readonly relation: number; readonly query: BoundQuery }
+  | { readonly kind: 'common table'; readonly relation: number; readonly table: CommonTable }
+  /** A SELECT without FROM reads one row without columns. */
+  | { readonly kind: 'values'; readonly relation: number; readonly rows: readonly (readonly Expression[])[] }
+  | SetSource
+  | RecursiveSource
+  /** The rows of the previous iteration of a recursive query. */
+  | {
+      readonly kind: 'work table'
+      readonly relation: number
+      readonly width: number
+      readonly iteration: ColumnExpression
+    }
+
+export interface TableSource {
+  readonly kind: 'table'
+  readonly relation: number
+  readonly table: TableDefinition
+  /** Reads the tombstones of deleted rows: WHERE _deleted = true. */
+  readonly isDeleted: boolean
+}
+
+export interface JoinSource {
+  readonly kind: 'join'
+  /** A right join is bound as a left join with its sides swapped. */
+  readonly type: 'inner' | 'left' | 'full'
+  readonly left: Source
+  readonly right: Source
+  readonly on: readonly Expression[]
+}
+
+/** The operands have the same column types. A UNION may have more than two. */
+export interface SetSource {
+  readonly kind: 'set'
+  readonly relation: number
+  readonly operator: 'union' | 'intersect' | 'except'
+  readonly isAll: boolean
+  readonly operands: readonly BoundQuery[]
+}
+
+export interface RecursiveSource {
+  readonly kind: 'recursive'
+  readonly relation: number
+  readonly isAll: boolean
+  readonly anchor: BoundQuery
+  readonly step: BoundQuery
+  /** Stands for the work table among the outer columns of `step`. Its value differs in each iteration. */
+  readonly iteration: ColumnExpression
+}
+
+/** A query that WITH names. */
+export interface CommonTable {
+  readonly name: string
+  readonly query: BoundQuery
+  readonly isMaterialized: boolean
+  references: number
+}
+
+/** A subquery in an expression. The arguments of its call are the operands, followed by `query.outer`. */
+export interface Subquery {
+  /** `any` compares the operands with each row, and `row` with the only row. ALL is bound as NOT ANY. */
+  readonly kind: 'scalar' | 'exists' | 'any' | 'row'
+  /** The function number of the comparison, for `any` and `row`. */
+  readonly comparison: number
+  readonly operands: number
+  readonly query: BoundQuery
+}
+
+/** The sources that the joins of `source` combine. */
+export function leavesOf(source: Source): readonly Exclude<Source, JoinSource>[] {
+  return source.kind === 'join' ? [...leavesOf(source.left), ...leavesOf(source.right)] : [source]
+}
+
+/** The queries that a source reads directly. */
+export function queriesOf(source: Exclude<Source, JoinSource>): readonly BoundQuery[] {
+  if (source.kind === 'query') return [source.query]
+  if (source.kind === 'common table') return [source.table.query]
+  if (source.kind === 'recursive') return [source.anchor, source.step]
+  return source.kind === 'set' ? source.operands : []
+}
+
+type MapExpression = (expression: Expression) => Expression
+
+/** Applies `other` to each expression of a block, but not to those of the queries inside it. */
+export function mapExpressions<Block extends QueryBlock>(block: Block, other: MapExpression): Block {
+  const { grouping, limit, offset } = block
+  return {
+    ...block,
+    where: block.where.map(other),
+    from: mapSource(block.from, other),
+    grouping: grouping && {
+      ...grouping,
+      keys: grouping.keys.map((key) => ({ ...key, expression: other(key.expression) })),
+      aggregates: grouping.aggregates.map((aggregate) => mapAggregate(aggregate, other)),
+      having: grouping.having.map(other),
+    },
+    items: block.items.map(other),
+    limit: limit && other(limit),
+    offset: offset && other(offset),
+  }
+}
+
+function mapSource(source: Source, other: MapExpression): Source {
+  if (source.kind === 'values') return { ...source, rows: source.rows.map((row) => row.map(other)) }
+  if (source.kind !== 'join') return source
+  const { left, right, on } = source
+  return { ...source, left: mapSource(left, other), right: mapSource(right, other), on: on.map(other) }
+}
+
+export function mapAggregate(aggregate: Aggregate, other: MapExpression): Aggregate {
+  return {
+    ...aggregate,
+    args: aggregate.args.map(other),
+    filter: aggregate.filter && other(aggregate.filter),
+    order: aggregate.order.map((key) => ({ ...key, expression: other(key.expression) })),
+  }
+}
+
+export function aggregateArguments({ args, filter, order }: Aggregate): readonly Expression[] {
+  return [...args, ...(filter === null ? [] : [filter]), ...order.map(({ expression }) => expression)]
+}

@@ -1,0 +1,29 @@
+/**
+ * Column numbers (P7). Each table, subquery and grouping of a statement is a numbered relation. A column number
+ * combines that number with the column's index, which in a table is the column id. Relations are numbered from 0 in the
+ * order in which they are bound, so in a query on one table the column numbers are the column ids.
+ */
+
+import type { Expression } from '../expression/expression.ts'
+import type { SqlType } from '../types/sql-type.ts'
+
+export type ColumnExpression = Extract<Expression, { readonly kind: 'column' }>
+
+/** The limits on tokens and on planning memory keep a relation far below this many columns. */
+const RELATION_SPAN = 2 ** 20
+
+export function columnNumber(relation: number, index: number): number {
+  return relation * RELATION_SPAN + index
+}
+
+export function relationOf(column: number): number {
+  return Math.floor(column / RELATION_SPAN)
+}
+
+export function indexOf(column: number): number {
+  return column % RELATION_SPAN
+}
+
+export function columnAt(type: SqlType, column: number): ColumnExpression {
+  return { kind: 'column', type, column }
+}

@@ -1,0 +1,204 @@
+/** Binding of the FROM clause: tables, subqueries and joins, and the names that they make visible. */
+
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { bindCondition } from '../expression/bind.ts'
+import { coerceForComparison, unifyTypes } from '../expression/call.ts'
+import { condition } from '../expression/coerce.ts'
+import { conjunctsOf } from '../expression/conditions.ts'
+import type { Expression } from '../expression/expression.ts'
+import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import type { Name, SourceSyntax } from '../parser/query-syntax.ts'
+import { findTable } from '../schema/find-table.ts'
+import { blockScope } from './block-scope.ts'
+import { leavesOf, queriesOf, type Source } from './bound-query.ts'
+import { relationOf } from './column-numbers.ts'
+import { outputColumns } from './select-list.ts'
+import {
+  joinNames,
+  type NamedColumn,
+  NO_NAMES,
+  relationNames,
+  renamed,
+  type SourceNames,
+  tableNames,
+} from './source-names.ts'
+import type { Environment } from './statement.ts'
+import { COMPUTED, isPostgresCompatible } from './table-columns.ts'
+
+type Of<Kind extends SourceSyntax['kind']> = Extract<SourceSyntax, { readonly kind: Kind }>
+
+export interface BoundSource {
+  readonly source: Source
+  readonly names: SourceNames
+}
+
+const TOPICS = 'use Redis pub/sub channels'
+/** KalamDB system tables that do not exist here, with a hint for each. */
+const ABSENT: ReadonlyMap<string, string> = new Map([
+  ['topics', TOPICS],
+  ['topic_offsets', TOPICS],
+  ['server_logs', 'every node writes its log to standard output'],
+  ['transactions', 'a transaction lasts for only one request'],
+])
+
+/** Units of the cost meter for making one column visible. */
+const COLUMN_COST = 1_000
+
+/** `first` is the number of the query's first relation. */
+export function bindFrom(syntax: SourceSyntax, environment: Environment, first: number): BoundSource {
+  return new FromBinder(environment, first).bind(syntax, NO_NAMES)
+}
+
+class FromBinder {
+  readonly #environment: Environment
+  readonly #first: number
+  #sources = 0
+
+  constructor(environment: Environment, first: number) {
+    this.#environment = environment
+    this.#first = first
+  }
+
+  /** A LATERAL source can refer to the names in `preceding`. */
+  bind(syntax: SourceSyntax, preceding: SourceNames): BoundSource {
+    if (syntax.kind === 'join') return this.#join(syntax, preceding)
+    if (++this.#sources > limits.sqlJoinedTables) {
+      throw new SqlFailure('TOO_MANY_JOINS', [`${limits.sqlJoinedTables}`], syntax.at)
+    }
+    if (syntax.kind === 'function')
+      throw new SqlFailure('NOT_SUPPORTED', [`${syntax.name}() in FROM`, ''], syntax.at)
+    return syntax.kind === 'table' ? this.#table(syntax) : this.#query(syntax, preceding)
+  }
+
+  #table(syntax: Of<'table'>): BoundSource {
+    const { statement, commonTable } = this.#environment
+    const { context } = statement
+    const { namespace, name } = syntax.table
+    const alias = syntax.alias || name
+    const used = namespace === '' ? commonTable(name.toLowerCase(), syntax.at) : null
+    if (used !== null)
+      return this.#labeled(used.source, alias, relationNames(alias, renamed(used.columns, syntax)))
+    const hint = namespace.toLowerCase() === 'system' ? ABSENT.get(name.toLowerCase()) : undefined
+    if (hint !== undefined)
+      throw new SqlFailure('NOT_SUPPORTED', [`system.${name.toLowerCase()}`, hint], syntax.at)
+    const table = findTable(context.catalogue, context.namespace, syntax.table)
+    const relation = statement.newRelation()
+    statement.tables.add(table)
+    const isPlain = table.kind === 'system' || isPostgresCompatible(table, context)
+    const source = { kind: 'table', relation, table, isDeleted: false } as const
+    return this.#labeled(source, alias, tableNames(table, relation, isPlain, syntax))
+  }
+
+  #query(syntax: Of<'query'>, preceding: SourceNames): BoundSource {
+    const environment = this.#environment
+    const { statement } = environment
+    const outer = syntax.isLateral
+      ? blockScope(environment, { names: preceding, first: this.#first, aggregate: null })
+      : environment.outer
+    const { query, items } = statement.bindQuery(syntax.query, {
+      ...environment,
+      outer,
+      omitsSystemColumns: false,
+    })
+    const relation = statement.newRelation()
+    const names = relationNames(syntax.alias, renamed(outputColumns(items, relation), syntax))
+    return this.#labeled({ kind: 'query', relation, query }, syntax.alias, names)
+  }
+
+  #labeled(
+    source: Exclude<Source, { readonly kind: 'join' }>,
+    name: string,
+    names: SourceNames,
+  ): BoundSource {
+    const { labels, context } = this.#environment.statement
+    const columns = names.columns()
+    context.inputs.meter.charge(COLUMN_COST * columns.length)
+    context.inputs.meter.hold(COLUMN_BYTES * columns.length)
+    labels.set(source.relation, { name, columns })
+    return { source, names }
+  }
+
+  #join(syntax: Of<'join'>, preceding: SourceNames): BoundSource {
+    const { join, at } = syntax
+    const left = this.bind(syntax.left, preceding)
+    const right = this.bind(syntax.right, joinNames(preceding, left.names, [], at))
+    if (join === 'right' || join === 'full') refuseLateral(left.source, right.source, at)
+    const using = syntax.isNatural ? commonNames(left.names, right.names, at) : syntax.using
+    const pairs = this.#pairs(using, left.names, right.names)
+    const merged = pairs.map((pair) => mergedColumn(pair, join, at))
+    const names = joinNames(left.names, right.names, merged, at)
+    const scope = blockScope(this.#environment, { names, first: this.#first, aggregate: null })
+    const equal = (pair: ColumnPair): Expression =>
+      condition(
+        FUNCTION.equal,
+        coerceForComparison(
+          pair.map(({ expression }) => expression),
+          '=',
+          at,
+          scope.inputs,
+        ),
+      )
+    const on = syntax.on === null ? pairs.map(equal) : conjunctsOf(bindCondition(syntax.on, scope, 'JOIN/ON'))
+    const [first, second] = join === 'right' ? [right, left] : [left, right]
+    const type = join === 'cross' ? 'inner' : join === 'right' ? 'left' : join
+    const source = { kind: 'join', type, left: first.source, right: second.source, on } as const
+    if (syntax.alias === '') return { source, names }
+    const columns = names.columns()
+    scope.inputs.meter.charge(COLUMN_COST * columns.length)
+    return { source, names: relationNames(syntax.alias, renamed(columns, syntax)) }
+  }
+
+  /** The columns of both sides that USING names. */
+  #pairs(using: readonly Name[], left: SourceNames, right: SourceNames): readonly ColumnPair[] {
+    const seen = new Set<string>()
+    return using.map(({ text, at }) => {
+      const name = text.toLowerCase()
+      if (seen.has(name)) throw new SqlFailure('USING_REPEATED', [text], at)
+      seen.add(name)
+      const columnOf = (names: SourceNames, side: string): NamedColumn => {
+        const [found, other] = names.find(name)
+        if (found === undefined) throw new SqlFailure('USING_UNKNOWN', [text, side], at)
+        if (other !== undefined) throw new SqlFailure('USING_AMBIGUOUS', [text, side], at)
+        chargeNodes(this.#environment.statement.context.inputs, 2 * nodesOf(found.expression))
+        return found
+      }
+      return [columnOf(left, 'left'), columnOf(right, 'right')]
+    })
+  }
+}
+
+const COLUMN_BYTES = 300
+
+type ColumnPair = readonly [left: NamedColumn, right: NamedColumn]
+
+/** The columns of NATURAL JOIN. All tables have _seq and _deleted, so those do not count. */
+function commonNames(left: SourceNames, right: SourceNames, at: number): readonly Name[] {
+  const names = left.columns().flatMap(({ shown, isSystem }) => (isSystem ? [] : [shown.name.toLowerCase()]))
+  return [...new Set(names)].filter((name) => right.find(name).length > 0).map((text) => ({ text, at }))
+}
+
+/** The one column that USING makes of two. It takes the value of a side that is not filled with NULLs. */
+function mergedColumn(pair: ColumnPair, join: Of<'join'>['join'], at: number): NamedColumn {
+  const args = unifyTypes(
+    pair.map(({ expression }) => expression),
+    'JOIN/USING',
+    at,
+  )
+  const preserved = args[join === 'right' ? 1 : 0] as Expression
+  const { type } = preserved
+  const expression: Expression =
+    join === 'full' ? { kind: 'call', type, function: FUNCTION.coalesce, args } : preserved
+  return { shown: { name: pair[0].shown.name, type, ...COMPUTED }, expression, isSystem: false }
+}
+
+/** The unmatched rows of the right side would have no row of the left side to refer to. */
+function refuseLateral(left: Source, right: Source, at: number): void {
+  const relations = new Set(leavesOf(left).map(({ relation }) => relation))
+  const outer = leavesOf(right)
+    .flatMap(queriesOf)
+    .flatMap((query) => query.outer)
+  if (outer.some(({ column }) => relations.has(relationOf(column))))
+    throw new SqlFailure('LATERAL_IN_OUTER_JOIN', [], at)
+}

@@ -1,0 +1,118 @@
+/** Binding of GROUP BY and aggregates: rewrites expressions over rows into expressions over groups. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { columnsOf, isSameExpression } from '../expression/conditions.ts'
+import type { Expression } from '../expression/expression.ts'
+import { rewriteExpression } from '../expression/hoist.ts'
+import { assumeValues, type StatementInputs } from '../expression/inputs.ts'
+import type { Aggregate } from '../functions/aggregate.ts'
+import { aggregateArguments, leavesOf, type NamedExpression, type QueryBlock } from './bound-query.ts'
+import { columnAt, columnNumber, indexOf, relationOf } from './column-numbers.ts'
+import type { StatementBinding } from './statement.ts'
+
+/** Units of the cost meter for comparing two aggregates, without their arguments. */
+const AGGREGATE_COST = 20
+
+/** The aggregates of a query, without duplicates. Their results are the columns of `relation`. */
+export class AggregateList {
+  readonly relation: number
+  readonly all: Aggregate[] = []
+  /** Omits the input values, because the plan is reused with other ones. */
+  readonly #inputs: Pick<StatementInputs, 'meter'>
+
+  constructor(relation: number, { meter }: StatementInputs) {
+    this.relation = relation
+    this.#inputs = { meter }
+  }
+
+  /** The callback for scopes. It returns the column of the aggregate's result. */
+  readonly collect = (aggregate: Aggregate): Expression => {
+    for (const argument of aggregateArguments(aggregate)) this.refuseIn(argument)
+    this.#inputs.meter.charge(AGGREGATE_COST * this.all.length)
+    let at = this.all.findIndex((known) => isSameAggregate(known, aggregate, this.#inputs))
+    if (at < 0) at = this.all.push(aggregate) - 1
+    return columnAt(aggregate.type, columnNumber(this.relation, at))
+  }
+
+  /** Throws if an expression that is evaluated before grouping contains one of the aggregates. */
+  refuseIn(expression: Expression, at = -1): void {
+    for (const column of columnsOf(expression)) {
+      if (relationOf(column) !== this.relation) continue
+      throw new SqlFailure('NO_AGGREGATE_HERE', [this.all[indexOf(column)]?.aggregate.names[0] ?? ''], at)
+    }
+  }
+}
+
+function isSameAggregate(a: Aggregate, b: Aggregate, inputs: Partial<StatementInputs>): boolean {
+  return (
+    a.aggregate === b.aggregate &&
+    a.isDistinct === b.isDistinct &&
+    a.order.length + b.order.length === 0 &&
+    a.args.length === b.args.length &&
+    a.args.every((arg, at) => isSameExpression(arg, b.args[at] as Expression, inputs)) &&
+    (a.filter === null || b.filter === null
+      ? a.filter === b.filter
+      : isSameExpression(a.filter, b.filter, inputs))
+  )
+}
+
+export interface GroupClauses {
+  readonly keys: readonly Expression[]
+  readonly aggregates: AggregateList
+  readonly having: readonly Expression[]
+}
+
+/** Adds the grouping to a block. Throws SqlFailure if it uses a column that has no single value in a group. */
+export function groupedBy(block: QueryBlock, clauses: GroupClauses, statement: StatementBinding): QueryBlock {
+  const { inputs } = statement.context
+  const keyRelation = statement.newRelation()
+  const columns = new Map<number, NamedExpression>()
+  const computed: NamedExpression[] = []
+  for (const expression of clauses.keys) {
+    if (expression.kind === 'column')
+      columns.set(expression.column, { column: expression.column, expression })
+    else computed.push({ column: columnNumber(keyRelation, computed.length), expression })
+  }
+  // If the keys include a table's primary key, every column of that table has one value per group.
+  const isDetermined = new Map(
+    leavesOf(block.from).map((leaf) => {
+      const key = leaf.kind === 'table' ? leaf.table.primaryKey : []
+      return [
+        leaf.relation,
+        key.length > 0 && key.every((id) => columns.has(columnNumber(leaf.relation, id))),
+      ]
+    }),
+  )
+  const overGroup = (part: Expression): Expression | null => {
+    if (part.kind === 'column') {
+      const { column } = part
+      const isAllowed = isDetermined.get(relationOf(column))
+      if (isAllowed === undefined || columns.has(column)) return part
+      if (!isAllowed) throw new SqlFailure('UNGROUPED_COLUMN', [nameOf(column, statement)])
+      columns.set(column, { column, expression: part })
+      return part
+    }
+    // Equal literals match each other, as in SELECT a + 1 … GROUP BY a + 1, so the plan needs those values.
+    const key = computed.find(({ expression }) => isSameExpression(expression, part, inputs))
+    if (key === undefined) return null
+    if (key.expression !== part) for (const one of [key.expression, part]) assumeValues(one, inputs)
+    return columnAt(part.type, key.column)
+  }
+  const over = (expression: Expression): Expression => rewriteExpression(expression, overGroup)
+  const items = block.items.map(over)
+  const having = clauses.having.map(over)
+  const { relation, all: aggregates } = clauses.aggregates
+  return {
+    ...block,
+    items,
+    grouping: { keys: [...columns.values(), ...computed], relation, aggregates, having },
+  }
+}
+
+function nameOf(column: number, { labels }: StatementBinding): string {
+  const columns = labels.get(relationOf(column))?.columns ?? []
+  return (
+    columns.find(({ expression }) => expression.kind === 'column' && expression.column === column)?.shown
+      .name ?? ''
+  )
+}

@@ -1,0 +1,152 @@
+/** Binding of select lists and RETURNING lists: their expressions and output names. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { bind } from '../expression/bind.ts'
+import { resolveUnknown } from '../expression/coerce.ts'
+import type { Expression } from '../expression/expression.ts'
+import type { StatementInputs } from '../expression/inputs.ts'
+import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
+import type { NameScope } from '../expression/scope.ts'
+import type { ExpressionSyntax, SelectItem } from '../parser/query-syntax.ts'
+import type { BoundQuery } from './bound-query.ts'
+import { columnAt, columnNumber } from './column-numbers.ts'
+import type { NamedColumn, SourceNames } from './source-names.ts'
+import { COMPUTED } from './table-columns.ts'
+
+const UNNAMED = '?column?'
+
+export interface PlannedItem extends NamedColumn {
+  /** Like `expression`, but a string literal or NULL has no type yet. */
+  readonly untyped: Expression
+  /** The name is an alias or a column name, not a generated one. */
+  readonly isNamed: boolean
+}
+
+export interface ItemSource {
+  readonly names: SourceNames
+  /** PostgreSQL-compatible column names: generated names may be duplicates. */
+  readonly isPlain: boolean
+  readonly omitsSystemColumns: boolean
+}
+
+export function planItems(
+  items: readonly SelectItem[],
+  source: ItemSource,
+  scope: NameScope,
+): readonly PlannedItem[] {
+  const { names, omitsSystemColumns } = source
+  const planned = items.flatMap((item) => {
+    const { expression: syntax } = item
+    if (syntax.kind !== 'star') return [plannedItem(item, names, scope)]
+    const columns = (syntax.table === '' ? names : names.tables.get(syntax.table.toLowerCase()))?.columns()
+    if (columns === undefined) throw new SqlFailure('UNKNOWN_SOURCE', [syntax.table], syntax.at)
+    if (columns.length === 0) throw new SqlFailure('STAR_WITHOUT_TABLE', [], syntax.at)
+    for (const { expression } of columns) chargeNodes(scope.inputs, nodesOf(expression))
+    return columns
+      .filter(({ isSystem }) => !(isSystem && omitsSystemColumns))
+      .map((column) => ({ ...column, untyped: column.expression, isNamed: true }))
+  })
+  return source.isPlain ? planned : withUniqueNames(planned)
+}
+
+/** The items of a query as the columns of `relation`, for the query that reads it. */
+export function outputColumns(items: readonly PlannedItem[], relation: number): readonly NamedColumn[] {
+  return items.map(({ shown, isSystem }, i) => ({
+    shown,
+    expression: columnAt(shown.type, columnNumber(relation, i)),
+    isSystem,
+  }))
+}
+
+/** Replaces the items of a query by casts of them. DISTINCT and ORDER BY keep using the values before the cast. */
+export function withItems(
+  query: BoundQuery,
+  cast: readonly Expression[],
+  inputs: StatementInputs,
+): BoundQuery {
+  const items = [...cast, ...query.items.slice(cast.length)]
+  const moved = new Map<number, number>()
+  const original = (item: number): number => {
+    const expression = query.items[item] as Expression
+    if (expression === items[item]) return item
+    if (!moved.has(item)) {
+      chargeNodes(inputs, nodesOf(expression))
+      moved.set(item, items.push(expression) - 1)
+    }
+    return moved.get(item) as number
+  }
+  return {
+    ...query,
+    columns: query.columns.map((column, i) => ({ ...column, type: (cast[i] as Expression).type })),
+    distinct: query.distinct && { ...query.distinct, items: query.distinct.items.map(original) },
+    order: query.order.map((key) => ({ ...key, item: original(key.item) })),
+    items,
+  }
+}
+
+/** KalamDB's clients turn rows into objects, so a generated name must differ from all other column names. */
+function withUniqueNames(items: readonly PlannedItem[]): readonly PlannedItem[] {
+  const taken = new Set(items.filter(({ isNamed }) => isNamed).map(({ shown }) => shown.name))
+  const numbers = new Map<string, number>()
+  return items.map((item) => {
+    if (item.isNamed) return item
+    const { name: chosen } = item.shown
+    let name = chosen
+    while (taken.has(name)) {
+      const number = (numbers.get(chosen) ?? 1) + 1
+      numbers.set(chosen, number)
+      name = `${chosen}_${number}`
+    }
+    taken.add(name)
+    return { ...item, shown: { ...item.shown, name } }
+  })
+}
+
+function plannedItem(item: SelectItem, names: SourceNames, scope: NameScope): PlannedItem {
+  const { expression: syntax } = item
+  const untyped = bind(syntax, scope)
+  const expression = resolveUnknown(untyped)
+  let named = syntax
+  while (named.kind === 'cast') named = named.operand
+  const column =
+    named.kind === 'column' && expression.kind === 'column'
+      ? names.find(named.name.toLowerCase())[0]
+      : undefined
+  const { isKey, isRequired, isUnique } = column?.shown ?? COMPUTED
+  return {
+    shown: { name: outputName(item), type: expression.type, isKey, isRequired, isUnique },
+    expression,
+    untyped,
+    isSystem: false,
+    isNamed: item.alias !== '' || syntax.kind === 'column',
+  }
+}
+
+/** The alias of a result column, or else the default name that PostgreSQL chooses. */
+function outputName({ alias, expression }: SelectItem): string {
+  return alias === '' ? (nameOf(expression) ?? UNNAMED) : alias
+}
+
+function nameOf(syntax: ExpressionSyntax): string | null {
+  switch (syntax.kind) {
+    case 'column':
+    case 'call':
+      return syntax.name
+    case 'cast':
+      return nameOf(syntax.operand) ?? syntax.type.name
+    case 'case':
+      return (syntax.otherwise === null ? null : nameOf(syntax.otherwise)) ?? 'case'
+    case 'subquery': {
+      const { body } = syntax.query
+      const item = body.kind === 'select' ? body.items[0] : undefined
+      return item === undefined ? null : item.alias || nameOf(item.expression)
+    }
+    case 'array':
+    case 'row':
+    case 'exists':
+    case 'interval':
+      return syntax.kind
+    default:
+      return null
+  }
+}

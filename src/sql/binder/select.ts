@@ -1,0 +1,168 @@
+/** Binding of the clauses of one SELECT. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { bind, bindCondition } from '../expression/bind.ts'
+import { coerce } from '../expression/coerce.ts'
+import { conjunctsOf, isSameExpression } from '../expression/conditions.ts'
+import type { Expression } from '../expression/expression.ts'
+import { assume, assumeValues, type StatementInputs } from '../expression/inputs.ts'
+import type { NameScope } from '../expression/scope.ts'
+import type { ExpressionSyntax, QuerySyntax, SelectSyntax } from '../parser/query-syntax.ts'
+import { blockScope } from './block-scope.ts'
+import { type CommonTable, leavesOf, type QueryBlock } from './bound-query.ts'
+import { withDeletedRows } from './deleted-rows.ts'
+import { type BoundSource, bindFrom } from './from-clause.ts'
+import { AggregateList, groupedBy } from './grouping.ts'
+import { bindOutputReference, groupKey, itemNamed, sortKey } from './references.ts'
+import { type PlannedItem, planItems } from './select-list.ts'
+import { NO_NAMES } from './source-names.ts'
+import type { BoundSelect, Environment } from './statement.ts'
+import { COMPUTED, isPostgresCompatible } from './table-columns.ts'
+
+/** What surrounds a SELECT: its WITH, ORDER BY and LIMIT. */
+export interface BlockContext {
+  readonly syntax: QuerySyntax
+  readonly environment: Environment
+  /** The number of the query's first relation. */
+  readonly first: number
+  readonly with: readonly CommonTable[]
+}
+
+export function bindSelect(select: SelectSyntax, block: BlockContext): BoundSelect {
+  const { environment, first } = block
+  if (select.windows.length > 0) throw new SqlFailure('NOT_SUPPORTED', ['WINDOW', ''], select.at)
+  if (select.groupingSets !== null) {
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      ['GROUP BY with ROLLUP, CUBE, GROUPING SETS or ()', ''],
+      select.groupingSets.at,
+    )
+  }
+  if (select.from !== null) return bindClauses(select, bindFrom(select.from, environment, first), block)
+  const source = { kind: 'values', relation: environment.statement.newRelation(), rows: [[]] } as const
+  return bindClauses(select, { source, names: NO_NAMES }, block)
+}
+
+/** Binds SELECT * from a source that is already bound. */
+export function bindSelectAll(from: BoundSource, block: BlockContext): BoundSelect {
+  const { at } = block.syntax.body
+  const items = [{ expression: { kind: 'star', table: '', at }, alias: '' } as const]
+  return bindClauses({ distinct: 'all', items, where: null, group: [], having: null }, from, block)
+}
+
+type Clauses = Pick<SelectSyntax, 'distinct' | 'items' | 'where' | 'group' | 'having'>
+
+function bindClauses(select: Clauses, { source, names }: BoundSource, block: BlockContext): BoundSelect {
+  const { syntax, environment, first } = block
+  const { statement } = environment
+  const { inputs } = statement.context
+  const aggregates = new AggregateList(statement.newRelation(), inputs)
+  const rowScope = blockScope(environment, { names, first, aggregate: null })
+  const scope = blockScope(environment, { names, first, aggregate: aggregates.collect })
+  const where = select.where === null ? [] : conjunctsOf(bindCondition(select.where, rowScope))
+  const items = selectList(select, { source, names }, scope, environment)
+  const arranged = arrange(select.distinct, syntax, items, scope)
+  const having = select.having === null ? null : bindHaving(select.having, items, scope)
+  const countScope = blockScope(environment, { names: NO_NAMES, first, aggregate: null })
+  const count = (count: ExpressionSyntax | null): Expression | null =>
+    count && coerce(bind(count, countScope), { kind: 'bigint' }, 'assignment', count.at)
+  let bound: QueryBlock = {
+    with: block.with,
+    from: withDeletedRows(source, where, inputs),
+    where,
+    grouping: null,
+    columns: items.map(({ shown }) => shown),
+    ...arranged,
+    limit: count(syntax.limit),
+    offset: count(syntax.offset),
+    withTies: syntax.withTies,
+    take: estimatedLimit(syntax, inputs),
+  }
+  if (select.group.length > 0 || having !== null || aggregates.all.length > 0) {
+    const keys = select.group.map((key) => groupKey(key, items, names, rowScope, aggregates))
+    bound = groupedBy(
+      bound,
+      { keys, aggregates, having: having === null ? [] : conjunctsOf(having) },
+      statement,
+    )
+  }
+  const query = statement.complete(bound, first, syntax.at)
+  return { query, items: items.map((item, i) => overGroups(item, query.items[i] as Expression)) }
+}
+
+/** Grouping may have rewritten the item. A string literal or NULL keeps its untyped form unless it became a key. */
+function overGroups(item: PlannedItem, expression: Expression): PlannedItem {
+  return {
+    ...item,
+    expression,
+    untyped: expression.kind === 'value' || expression.kind === 'constant' ? item.untyped : expression,
+  }
+}
+
+function selectList(
+  select: Clauses,
+  { source, names }: BoundSource,
+  scope: NameScope,
+  { statement, omitsSystemColumns }: Environment,
+): readonly PlannedItem[] {
+  const table = leavesOf(source).find((leaf) => leaf.kind === 'table')?.table ?? null
+  const isPlain = isPostgresCompatible(table, statement.context)
+  const items = planItems(select.items, { names, isPlain, omitsSystemColumns }, scope)
+  return source.kind === 'table'
+    ? items
+    : items.map((item) => ({ ...item, shown: { ...item.shown, ...COMPUTED } }))
+}
+
+function bindHaving(syntax: ExpressionSyntax, items: readonly PlannedItem[], scope: NameScope): Expression {
+  const item = (name: string): Expression | null => itemNamed(name, items, scope, 'HAVING', syntax.at)
+  return bindCondition(syntax, { ...scope, item }, 'HAVING')
+}
+
+/** Binds ORDER BY and DISTINCT. Their expressions become items, unless the select list has them already. */
+function arrange(
+  distinct: SelectSyntax['distinct'],
+  syntax: QuerySyntax,
+  listed: readonly PlannedItem[],
+  scope: NameScope,
+): Pick<QueryBlock, 'items' | 'order' | 'distinct'> {
+  const { inputs } = scope
+  const items = listed.map(({ expression }) => expression)
+  // DISTINCT has to match literals by value, and the plan is then valid only for those values.
+  const compared = distinct === 'all' ? { meter: inputs.meter } : inputs
+  const itemOf = (expression: Expression): number => {
+    const found = items.findIndex((item) => isSameExpression(item, expression, compared))
+    if (found < 0) return items.push(expression) - 1
+    const item = items[found] as Expression
+    if (compared === inputs && item !== expression)
+      for (const one of [item, expression]) assumeValues(one, inputs)
+    return found
+  }
+  const order = syntax.order.map((one) => {
+    const { expression, ...direction } = sortKey(one, listed, scope)
+    return { item: itemOf(expression), ...direction }
+  })
+  if (distinct === 'all') return { items, order, distinct: null }
+  if (distinct === 'distinct') {
+    if (items.length > listed.length) throw new SqlFailure('DISTINCT_ORDER')
+    return { items, order, distinct: { items: items.map((_item, i) => i), isOn: false } }
+  }
+  const on = new Set(distinct.map((one) => itemOf(bindOutputReference(one, listed, scope, 'DISTINCT ON'))))
+  // DISTINCT ON keeps the first row of each set in ORDER BY order, so ORDER BY must start with its expressions.
+  const left = new Set(on)
+  for (const { item } of order) {
+    if (left.size > 0 && !on.has(item)) throw new SqlFailure('DISTINCT_ON_ORDER')
+    left.delete(item)
+  }
+  return { items, order, distinct: { items: [...on], isOn: true } }
+}
+
+/** The order of magnitude of LIMIT plus OFFSET. The plan is valid only for that magnitude. */
+function estimatedLimit({ limit, offset }: QuerySyntax, inputs: StatementInputs): number {
+  if (limit === null) return Number.POSITIVE_INFINITY
+  const [taken = 0, skipped = 0] = [limit, offset].map((syntax) => {
+    if (syntax?.kind !== 'literal' && syntax?.kind !== 'parameter') return 0
+    const index = syntax.kind === 'literal' ? syntax.index : inputs.literals + syntax.number - 1
+    return 10 ** Number(assume(inputs, index, (value) => Math.ceil(Math.log10(Number(value) + 1))))
+  })
+  return Math.max(1, taken + skipped) || 1
+}

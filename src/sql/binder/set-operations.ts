@@ -1,0 +1,132 @@
+/** Binding of UNION, INTERSECT, EXCEPT and VALUES: several lists of values that need a common type for each column. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { bind } from '../expression/bind.ts'
+import { unifyTypes } from '../expression/call.ts'
+import { coerce, commonType } from '../expression/coerce.ts'
+import type { Expression } from '../expression/expression.ts'
+import type { ExpressionSyntax, QueryBody, QuerySyntax } from '../parser/query-syntax.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import { blockScope } from './block-scope.ts'
+import type { BoundQuery } from './bound-query.ts'
+import { columnAt, columnNumber } from './column-numbers.ts'
+import type { BoundSource } from './from-clause.ts'
+import { withItems } from './select-list.ts'
+import { type NamedColumn, NO_NAMES, relationNames } from './source-names.ts'
+import type { BoundSelect, Environment, StatementBinding } from './statement.ts'
+import { COMPUTED } from './table-columns.ts'
+
+export type SetSyntax = Extract<QueryBody, { readonly kind: 'set' }>
+
+export function bindSet(syntax: SetSyntax, environment: Environment): BoundSource {
+  const bodies = [syntax.right]
+  let { left } = syntax
+  // A chain of unions becomes one operation, so that it may be long. A later UNION removes all duplicates anyway.
+  while (
+    syntax.operator === 'union' &&
+    left.kind === 'set' &&
+    left.operator === 'union' &&
+    (left.isAll || !syntax.isAll)
+  ) {
+    bodies.push(left.right)
+    left = left.left
+  }
+  const operands = [left, ...bodies.reverse()].map((body) => bindOperand(body, environment))
+  return combine(syntax, operands, environment.statement)
+}
+
+export function bindOperand(body: QueryBody, environment: Environment): BoundSelect {
+  const query: QuerySyntax = {
+    kind: 'query',
+    with: [],
+    isRecursive: false,
+    body,
+    order: [],
+    limit: null,
+    offset: null,
+    withTies: false,
+    at: body.at,
+  }
+  return environment.statement.bindQuery(query, { ...environment, omitsSystemColumns: true })
+}
+
+/** The columns are named after those of the first operand. */
+export function combine(
+  syntax: SetSyntax,
+  bound: readonly BoundSelect[],
+  statement: StatementBinding,
+): BoundSource {
+  const { operator, isAll } = syntax
+  const operands = unifyOperands(syntax, bound, statement)
+  const relation = statement.newRelation()
+  const columns = numberedColumns((operands[0] as BoundQuery).columns, relation)
+  statement.labels.set(relation, { name: '', columns })
+  return { source: { kind: 'set', relation, operator, isAll, operands }, names: relationNames('', columns) }
+}
+
+export function unifyOperands(
+  { operator, at }: SetSyntax,
+  operands: readonly BoundSelect[],
+  { context }: StatementBinding,
+): readonly BoundQuery[] {
+  const what = operator.toUpperCase()
+  const { items: first } = operands[0] as BoundSelect
+  if (operands.some(({ items }) => items.length !== first.length))
+    throw new SqlFailure('SET_COLUMNS', [what], at)
+  const columns = first.map((_item, i) =>
+    unifyTypes(
+      operands.map(({ items }) => items[i]?.untyped as Expression),
+      what,
+      at,
+    ),
+  )
+  return operands.map(({ query }, i) =>
+    withItems(
+      query,
+      columns.map((column) => column[i] as Expression),
+      context.inputs,
+    ),
+  )
+}
+
+export function numberedColumns(
+  columns: readonly { readonly name: string; readonly type: SqlType }[],
+  relation: number,
+): readonly NamedColumn[] {
+  return columns.map(({ name, type }, i) => ({
+    shown: { name, type, ...COMPUTED },
+    expression: columnAt(type, columnNumber(relation, i)),
+    isSystem: false,
+  }))
+}
+
+/** VALUES (1, 'a'), (2, 'b') has the columns column1 and column2. */
+export function bindValues(
+  { rows }: Extract<QueryBody, { readonly kind: 'values' }>,
+  environment: Environment,
+  first: number,
+): BoundSource {
+  const { statement } = environment
+  const scope = blockScope(environment, { names: NO_NAMES, first, aggregate: null })
+  const bound = rows.map((row) => row.map((item) => bind(item, scope)))
+  checkRowLengths(rows)
+  const types = (rows[0] ?? []).map(({ at }, i) => {
+    const type = commonType(bound.map((row) => (row[i] as Expression).type))
+    if (type === null) throw new SqlFailure('VALUES_TYPES', [`${i + 1}`], at)
+    return type
+  })
+  const coerced = bound.map((row) => row.map((item, i) => coerce(item, types[i] as SqlType, 'implicit')))
+  const relation = statement.newRelation()
+  const columns = numberedColumns(
+    types.map((type, i) => ({ name: `column${i + 1}`, type })),
+    relation,
+  )
+  statement.labels.set(relation, { name: '', columns })
+  return { source: { kind: 'values', relation, rows: coerced }, names: relationNames('', columns) }
+}
+
+/** Throws unless all rows of VALUES have the same length. */
+export function checkRowLengths(rows: readonly (readonly ExpressionSyntax[])[]): void {
+  const uneven = rows.find((row) => row.length !== rows[0]?.length)
+  if (uneven !== undefined) throw new SqlFailure('UNEVEN_VALUES', [], uneven[0]?.at)
+}

@@ -1,0 +1,145 @@
+/** What all queries of one statement share while they are bound, and what they can see of the queries around them. */
+
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import type { CallExpression, Expression } from '../expression/expression.ts'
+import type { StatementInputs } from '../expression/inputs.ts'
+import { chargeNodes } from '../expression/plan-size.ts'
+import type { NameScope } from '../expression/scope.ts'
+import { functionOf } from '../functions/function-table.ts'
+import type { QuerySyntax } from '../parser/query-syntax.ts'
+import type { Catalogue, TableDefinition } from '../schema/definition.ts'
+import {
+  type BoundQuery,
+  leavesOf,
+  mapExpressions,
+  type QueryBlock,
+  queriesOf,
+  type Source,
+  type Subquery,
+} from './bound-query.ts'
+import { type ColumnExpression, relationOf } from './column-numbers.ts'
+import type { PlannedItem } from './select-list.ts'
+import type { NamedColumn } from './source-names.ts'
+
+export interface PlanContext {
+  readonly catalogue: Catalogue
+  /** The default namespace for unqualified names. */
+  readonly namespace: string
+  readonly inputs: StatementInputs
+  /** Returns the row count of a table. */
+  readonly rowsOf: (table: number) => number
+  /** If false, the query is planned as written, with full scans and nested loops. Tests compare the results. */
+  readonly rewrites?: boolean
+}
+
+/** A bound query whose select list can still be given other types. */
+export interface BoundSelect {
+  readonly query: BoundQuery
+  readonly items: readonly PlannedItem[]
+}
+
+/** One use of a WITH query in FROM. */
+export interface CommonTableUse {
+  readonly source: Exclude<Source, { readonly kind: 'join' }>
+  readonly columns: readonly NamedColumn[]
+}
+
+/** The surroundings of a query. */
+export interface Environment {
+  readonly statement: StatementBinding
+  /** Resolves the columns of enclosing queries; null if there are none. */
+  readonly outer: NameScope | null
+  /** Binds a use of the WITH query of that name in lower case. Returns null if there is none. */
+  readonly commonTable: (name: string, at: number) => CommonTableUse | null
+  /** `*` omits _seq and _deleted, because the rows are going to be compared with others. */
+  readonly omitsSystemColumns: boolean
+}
+
+/** How EXPLAIN names the columns of a relation in FROM. */
+export interface RelationLabel {
+  readonly name: string
+  readonly columns: readonly NamedColumn[]
+}
+
+/** A relation costs as much to plan as this many expression nodes. */
+const RELATION_NODES = 10
+/** The depth of a query, and of a subquery call, in units of one join or one level of an expression. */
+const QUERY_DEPTH = 3
+
+export class StatementBinding {
+  readonly context: PlanContext
+  /** Binds a nested query. It is passed in because the clauses and the query refer to each other. */
+  readonly bindQuery: (syntax: QuerySyntax, environment: Environment) => BoundSelect
+  readonly tables = new Set<TableDefinition>()
+  readonly subqueries: Subquery[] = []
+  readonly labels = new Map<number, RelationLabel>()
+  /** The number of relations so far. */
+  relations = 0
+  /** How often a recursive query was bound again with wider types. */
+  widenings = 0
+  #nesting = 0
+
+  constructor(context: PlanContext, bindQuery: StatementBinding['bindQuery']) {
+    this.context = context
+    this.bindQuery = bindQuery
+  }
+
+  newRelation(): number {
+    chargeNodes(this.context.inputs, RELATION_NODES)
+    if (this.relations >= limits.sqlRelations)
+      throw new SqlFailure('TOO_MANY_RELATIONS', [`${limits.sqlRelations}`])
+    return this.relations++
+  }
+
+  /** Runs `bind` one query deeper. WITH queries that refer to later ones nest more deeply than their text. */
+  nested<Result>(at: number, bind: () => Result): Result {
+    this.#nesting += QUERY_DEPTH
+    checkDepth(this.#nesting, at)
+    const result = bind()
+    this.#nesting -= QUERY_DEPTH
+    return result
+  }
+
+  /** Derives the properties of a block. `first` is the number of the first relation that belongs to it. */
+  complete(block: QueryBlock, first: number, at: number): BoundQuery {
+    const outer = new Map<number, ColumnExpression>()
+    let isVolatile = false
+    let depth = 0
+    const addColumn = (column: ColumnExpression): void => {
+      if (relationOf(column.column) < first) outer.set(column.column, column)
+    }
+    const addQuery = (query: BoundQuery, level: number): void => {
+      isVolatile ||= query.isVolatile
+      depth = Math.max(depth, level + query.depth)
+    }
+    const addCall = (call: CallExpression, level: number): void => {
+      isVolatile ||= functionOf(call.function).stability === 'never'
+      if (call.subquery !== undefined)
+        addQuery((this.subqueries[call.subquery] as Subquery).query, level + QUERY_DEPTH)
+      for (const arg of call.args) add(arg, level + 1)
+    }
+    const add = (expression: Expression, level = 0): Expression => {
+      if (expression.kind === 'column') addColumn(expression)
+      else if (expression.kind === 'call') addCall(expression, level)
+      return expression
+    }
+    mapExpressions(block, (expression) => add(expression))
+    const leaves = leavesOf(block.from)
+    for (const leaf of leaves) {
+      if (leaf.kind === 'work table') addColumn(leaf.iteration)
+      for (const query of queriesOf(leaf)) {
+        chargeNodes(this.context.inputs, query.outer.length)
+        query.outer.forEach(addColumn)
+        addQuery(query, 0)
+      }
+    }
+    depth += QUERY_DEPTH + leaves.length - 1
+    checkDepth(depth, at)
+    return { ...block, outer: [...outer.values()], isVolatile, depth }
+  }
+}
+
+function checkDepth(depth: number, at: number): void {
+  if (depth > limits.sqlNesting) throw new SqlFailure('TOO_DEEP', [`${limits.sqlNesting}`], at)
+}

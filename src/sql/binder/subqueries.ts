@@ -1,0 +1,89 @@
+/** Binding of subqueries in expressions: scalar subqueries, EXISTS, IN, ANY, ALL and comparisons of a row. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { negated } from '../expression/bind-comparison.ts'
+import { coerceForComparison } from '../expression/call.ts'
+import { BOOLEAN } from '../expression/coerce.ts'
+import type { Expression } from '../expression/expression.ts'
+import { chargeNodes } from '../expression/plan-size.ts'
+import type { Binder, SubquerySyntax } from '../expression/scope.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import { functionOf } from '../functions/function-table.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import type { Subquery } from './bound-query.ts'
+import { withItems } from './select-list.ts'
+import type { Environment, StatementBinding } from './statement.ts'
+
+/** x < ALL (…) is NOT x >= ANY (…). */
+const NEGATIONS: ReadonlyMap<number, number> = new Map([
+  [FUNCTION.equal, FUNCTION.notEqual],
+  [FUNCTION.notEqual, FUNCTION.equal],
+  [FUNCTION.less, FUNCTION.greaterOrEqual],
+  [FUNCTION.greaterOrEqual, FUNCTION.less],
+  [FUNCTION.greater, FUNCTION.lessOrEqual],
+  [FUNCTION.lessOrEqual, FUNCTION.greater],
+])
+
+export function bindSubquery(binder: Binder, syntax: SubquerySyntax, environment: Environment): Expression {
+  const { statement } = environment
+  const { at } = syntax
+  if (syntax.kind === 'scalar' || syntax.kind === 'exists') {
+    const { query } = statement.bindQuery(syntax.query, environment)
+    const [first, second] = query.columns
+    const isScalar = syntax.kind === 'scalar'
+    if (isScalar && second !== undefined) throw new SqlFailure('SUBQUERY_NOT_SCALAR', [], at)
+    const subquery = { kind: syntax.kind, comparison: 0, operands: 0, query }
+    return callOf(statement, subquery, [], isScalar && first !== undefined ? first.type : BOOLEAN, at)
+  }
+  const {
+    operand,
+    comparison: written,
+    kind,
+  } = syntax as Extract<SubquerySyntax, { readonly operand: unknown }>
+  const given = (operand.kind === 'row' ? operand.items : [operand]).map((item) => binder.bind(item))
+  const { query, items } = statement.bindQuery(syntax.query, environment)
+  if (items.length !== given.length) {
+    throw new SqlFailure('SUBQUERY_COLUMNS', [items.length > given.length ? 'many' : 'few'], at)
+  }
+  const pairs = items.map(({ untyped }, i) =>
+    coerceForComparison([given[i] as Expression, untyped], functionOf(written).name, at, binder.scope.inputs),
+  ) as [Expression, Expression][]
+  const subquery: Subquery = {
+    kind: kind === 'row' ? 'row' : 'any',
+    comparison: kind === 'all' ? (NEGATIONS.get(written) as number) : written,
+    operands: given.length,
+    query: withItems(
+      query,
+      pairs.map(([, item]) => item),
+      binder.scope.inputs,
+    ),
+  }
+  const call = callOf(
+    statement,
+    subquery,
+    pairs.map(([value]) => value),
+    BOOLEAN,
+    at,
+  )
+  return kind === 'all' ? negated(call) : call
+}
+
+/** The outer columns are arguments, so that the call shows everything that its result depends on. */
+function callOf(
+  statement: StatementBinding,
+  subquery: Subquery,
+  operands: readonly Expression[],
+  type: SqlType,
+  at: number,
+): Expression {
+  const args = [...operands, ...subquery.query.outer]
+  chargeNodes(statement.context.inputs, args.length)
+  return {
+    kind: 'call',
+    type,
+    function: FUNCTION.subquery,
+    args,
+    at,
+    subquery: statement.subqueries.push(subquery) - 1,
+  }
+}

@@ -1,0 +1,50 @@
+/** The columns that a table shows to statements. */
+
+import {
+  type Catalogue,
+  type ColumnDefinition,
+  DELETED_COLUMN,
+  liveColumns,
+  SEQ_COLUMN,
+  type TableDefinition,
+} from '../schema/definition.ts'
+import type { OutputColumn } from './bound-query.ts'
+
+export interface VisibleColumn extends OutputColumn {
+  /** The column id. */
+  readonly column: number
+}
+
+/** The flags of a result column that is not a column of a table. */
+export const COMPUTED = { isKey: false, isRequired: false, isUnique: false }
+
+/** Whether PostgreSQL compatibility applies. For system tables, or without a table, the request's namespace decides. */
+export function isPostgresCompatible(
+  table: TableDefinition | null,
+  { catalogue, namespace }: { readonly catalogue: Catalogue; readonly namespace: string },
+): boolean {
+  const isOwn = table !== null && table.kind !== 'system'
+  return catalogue.namespace(isOwn ? table.namespace : namespace)?.isPlain === true
+}
+
+/** The visible columns of a table in declaration order, with system columns last. */
+export function tableColumns(table: TableDefinition, isPlain: boolean): readonly VisibleColumn[] {
+  const columns = liveColumns(table).map((column) => tableColumn(table, column))
+  return isPlain ? columns : [...columns, ...SYSTEM_COLUMNS]
+}
+
+function tableColumn(
+  table: TableDefinition,
+  { id, name, type, isNullable }: ColumnDefinition,
+): VisibleColumn {
+  const isUnique = table.indexes.some(
+    (index) =>
+      index.isUnique && index.state === 'ready' && index.columns.length === 1 && index.columns[0] === id,
+  )
+  return { column: id, name, type, isKey: table.primaryKey.includes(id), isRequired: !isNullable, isUnique }
+}
+
+const SYSTEM_COLUMNS: readonly VisibleColumn[] = [
+  { column: SEQ_COLUMN, name: '_seq', type: { kind: 'bigint' }, ...COMPUTED },
+  { column: DELETED_COLUMN, name: '_deleted', type: { kind: 'boolean' }, ...COMPUTED },
+]

@@ -1,0 +1,75 @@
+/** Batches: the rows that one operator passes to the next, stored by column (P8). */
+
+import { extentOf, type Value } from '../../types/value.ts'
+
+export type Column = readonly Value[]
+
+/** It never changes, so operators may share its columns. A column may be longer than `count`. */
+export interface Batch {
+  readonly count: number
+  readonly columns: readonly Column[]
+  /** The size of the long values that were made for this batch. */
+  readonly bytes: number
+}
+
+/** A batch ends at the first of these limits, so that wide or long rows cannot make it large. */
+const MAX_ROWS = 1_024
+const MAX_CELLS = 16_384
+const MAX_BYTES = 64 * 1024
+
+export class BatchBuilder {
+  count = 0
+  #columns: Value[][]
+  #bytes = 0
+  #capacity: number
+  readonly #maxRows: number
+
+  /** The first batch ends after `wanted` rows, so that a LIMIT causes no needless work. Later ones grow. */
+  constructor(width: number, wanted: number) {
+    this.#columns = emptyColumns(width)
+    this.#maxRows = Math.min(MAX_ROWS, Math.ceil(MAX_CELLS / (width + 1)))
+    this.#capacity = Math.min(this.#maxRows, Math.max(1, wanted))
+  }
+
+  get isFull(): boolean {
+    return this.count >= this.#capacity || this.#bytes >= MAX_BYTES
+  }
+
+  /** Sets a new value in the current row. A row that has not ended may be set again. */
+  set(position: number, value: Value): void {
+    ;(this.#columns[position] as Value[])[this.count] = value
+    if (typeof value !== 'number') this.#bytes += extentOf(value)
+  }
+
+  /** Copies row `index` of `from` into the columns from `start` on. An index of -1 stands for a row of NULLs. */
+  copy(start: number, from: readonly Column[], positions: readonly number[], index: number): void {
+    for (let i = 0; i < positions.length; i++) {
+      const value = index < 0 ? null : ((from[positions[i] as number] as Column)[index] as Value)
+      ;(this.#columns[start + i] as Value[])[this.count] = value
+    }
+  }
+
+  endRow(): void {
+    this.count++
+  }
+
+  take(): Batch {
+    const batch = { count: this.count, columns: this.#columns, bytes: this.#bytes }
+    if (this.isFull) this.#capacity = Math.min(this.#maxRows, 2 * this.#capacity)
+    this.count = 0
+    this.#bytes = 0
+    this.#columns = emptyColumns(batch.columns.length)
+    return batch
+  }
+}
+
+export function emptyColumns(width: number): Value[][] {
+  const columns: Value[][] = []
+  for (let i = 0; i < width; i++) columns.push([])
+  return columns
+}
+
+/** The same rows with the columns at `positions`. */
+export function pickColumns({ count, columns }: Batch, positions: readonly number[]): Batch {
+  return { count, columns: positions.map((position) => columns[position] as Column), bytes: 0 }
+}

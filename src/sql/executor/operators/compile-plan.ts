@@ -1,0 +1,120 @@
+/** Compiles a plan tree into operators, once for all executions, and runs it. Columns that nothing uses are dropped. */
+
+import type { Slice } from '../../../lib/slice.ts'
+import type { Meter } from '../../../protocol/cost-meter.ts'
+import { columnAt, columnNumber } from '../../binder/column-numbers.ts'
+import type { PlanNode, QueryPlan } from '../../planner/plan.ts'
+import type { Value } from '../../types/value.ts'
+import { ComputedRow, type Operator } from '../operator.ts'
+import { compileAggregate, compileSort } from './blocking.ts'
+import { compileCommonTable, compileRecursive, compileWith, compileWorkTable } from './common-tables.ts'
+import { compileJoin } from './join.ts'
+import { compileLateral } from './lateral.ts'
+import type { CompileNode, Needed } from './layout.ts'
+import { type CompiledNode, type Execution, eachRow, OperatorRun, type PauseReason } from './operator-run.ts'
+import { compileCount, compileScan } from './scan.ts'
+import { compileDistinct, compileExactly, compileSet } from './sets.ts'
+import { compileFilter, compileLimit, compileProject, compileValues } from './streaming.ts'
+import { compileSubquery } from './subqueries.ts'
+
+/** The cost and the memory of carrying one column through one node. */
+const COLUMN_COST = 400
+const COLUMN_BYTES = 64
+
+export type ExecutionOptions = Omit<Execution, 'subqueries' | 'state' | 'slice'>
+
+export class CompiledPlan {
+  readonly plan: QueryPlan
+  readonly #root: CompiledNode
+  readonly #subqueries: Execution['subqueries']
+
+  /** `meter` is that of planning. Throws SqlFailure. */
+  constructor(plan: QueryPlan, meter: Meter) {
+    const compile: CompileNode = (node, needed) => {
+      meter.charge(COLUMN_COST * needed.size)
+      const compiled = compileNode(node, needed, compile)
+      meter.hold(COLUMN_BYTES * compiled.columns.length)
+      return compiled
+    }
+    const columns = plan.columns.map(({ type }, i) => columnAt(type, columnNumber(plan.relation, i)))
+    this.plan = plan
+    this.#root = compileExactly(plan.root, columns, compile)
+    this.#subqueries = new Map(
+      [...plan.subqueries].map(([index, subquery]) => [index, compileSubquery(subquery, compile)]),
+    )
+  }
+
+  /** Starts an execution that passes its rows to `output`. step() may throw. */
+  start(
+    options: ExecutionOptions,
+    output: Operator<ComputedRow>,
+  ): { step(slice: Slice): PauseReason | 'done' } {
+    const { frame, memory, batchMemory, sources, counts } = options
+    const subqueries = this.#subqueries
+    const execution: Execution = {
+      frame,
+      memory,
+      batchMemory,
+      sources,
+      counts,
+      subqueries,
+      state: new Map(),
+      slice: NO_TIME,
+    }
+    const values: Value[] = []
+    const computed = new ComputedRow(values)
+    const run: CompiledNode['run'] = (operator) =>
+      eachRow(operator, operator.open(this.#root), null, (row) => {
+        for (let i = 0; i < row.columns.length; i++) values[i] = row.at(i)
+        return output.add(computed)
+      })
+    let result: OperatorRun | null = null
+    return {
+      step: (slice) => {
+        execution.slice = slice
+        frame.context.beginSlice?.(slice)
+        result ??= new OperatorRun(execution, { node: null, columns: [], run }, 0)
+        return (result.next().value as PauseReason | undefined) ?? 'done'
+      },
+    }
+  }
+}
+
+const NO_TIME: Slice = { shouldContinue: () => false }
+
+function compileNode(node: PlanNode, needed: Needed, compile: CompileNode): CompiledNode {
+  switch (node.kind) {
+    case 'scan':
+      return compileScan(node, needed)
+    case 'count':
+      return compileCount(node)
+    case 'values':
+      return compileValues(node)
+    case 'filter':
+      return compileFilter(node, needed, compile)
+    case 'project':
+      return compileProject(node, needed, compile)
+    case 'limit':
+      return compileLimit(node, needed, compile)
+    case 'join':
+      return compileJoin(node, needed, compile)
+    case 'lateral':
+      return compileLateral(node, needed, compile)
+    case 'aggregate':
+      return compileAggregate(node, compile)
+    case 'sort':
+      return compileSort(node, needed, compile)
+    case 'distinct':
+      return compileDistinct(node, needed, compile)
+    case 'set':
+      return compileSet(node, needed, compile)
+    case 'with':
+      return compileWith(node, needed, compile)
+    case 'common table':
+      return compileCommonTable(node)
+    case 'recursive':
+      return compileRecursive(node, compile)
+    case 'work table':
+      return compileWorkTable(node)
+  }
+}

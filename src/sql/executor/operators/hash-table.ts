@@ -1,0 +1,86 @@
+/** The hash table of joins and of IN: rows stored by column, with a chain through the rows of each key. */
+
+import { GrowingMap } from '../../../lib/growing-map.ts'
+import { rescale } from '../../types/decimal.ts'
+import type { SqlType } from '../../types/sql-type.ts'
+import type { Decimal, Value } from '../../types/value.ts'
+import { sizeOfValue } from '../../types/value-codec.ts'
+import { type HashKey, hashKeyOf, hashKeyOfRow } from '../hash-key.ts'
+import type { MemoryAccount } from '../operator.ts'
+import { type Column, emptyColumns } from './batch.ts'
+
+/** The end of a chain. */
+export const NO_ROW = -1
+
+const ROW_BYTES = 16
+const KEY_BYTES = 48
+
+/** Turns the values of a key into a key of the table; null if one of them is NULL, which equals nothing. */
+export type KeyOf = (values: Value[]) => HashKey
+
+/** `types` has the types that each value can have. Decimals are compared at the larger scale. */
+export function keyFunction(types: readonly (readonly SqlType[])[]): KeyOf {
+  const scales = types.map((all) =>
+    Math.max(...all.map((type) => (type.kind === 'decimal' ? type.scale : -1))),
+  )
+  return (values) => {
+    for (let i = 0; i < values.length; i++) {
+      if (values[i] === null) return null
+      const scale = scales[i] as number
+      if (scale >= 0) values[i] = rescale(values[i] as Decimal, scale)
+    }
+    return values.length === 1 ? hashKeyOf(values[0] as Value) : hashKeyOfRow(values)
+  }
+}
+
+export class HashTable {
+  count = 0
+  readonly columns: Value[][]
+  /** The next row with the same key, in the order of arrival. */
+  readonly next: number[] = []
+  /** For the first row of a chain: its last row. */
+  readonly #last: number[] = []
+  readonly #first = new GrowingMap<HashKey, number>()
+  readonly #memory: MemoryAccount
+  readonly #operator: string
+  #bytes = 0
+
+  constructor(width: number, memory: MemoryAccount, operator: string) {
+    this.columns = emptyColumns(width)
+    this.#memory = memory
+    this.#operator = operator
+  }
+
+  /** Adds row `index` of `from`. A row with the key null is in no chain. */
+  add(key: HashKey, from: readonly Column[], positions: readonly number[], index: number): void {
+    const row = this.count++
+    let bytes = ROW_BYTES
+    for (let i = 0; i < positions.length; i++) {
+      const value = (from[positions[i] as number] as Column)[index] as Value
+      ;(this.columns[i] as Value[]).push(value)
+      bytes += sizeOfValue(value)
+    }
+    this.next.push(NO_ROW)
+    this.#last.push(row)
+    const first = this.find(key)
+    if (first !== NO_ROW) {
+      this.next[this.#last[first] as number] = row
+      this.#last[first] = row
+    } else if (key !== null) {
+      this.#first.add(key, row)
+      bytes += KEY_BYTES + (typeof key === 'string' ? 2 * key.length : 0)
+    }
+    this.#memory.take(bytes, this.#operator)
+    this.#bytes += bytes
+  }
+
+  /** The first row with that key. */
+  find(key: HashKey): number {
+    return key === null ? NO_ROW : (this.#first.get(key) ?? NO_ROW)
+  }
+
+  release(): void {
+    this.#memory.take(-this.#bytes, this.#operator)
+    this.#bytes = 0
+  }
+}

@@ -1,0 +1,49 @@
+/** Layouts: which columns a compiled node must produce, and where an expression finds them in a batch. */
+
+import { must } from '../../../lib/assert.ts'
+import { columnAt } from '../../binder/column-numbers.ts'
+import { compileOutput } from '../../expression/compile.ts'
+import { columnsOf } from '../../expression/conditions.ts'
+import type { Evaluate, Expression } from '../../expression/expression.ts'
+import { rewriteExpression } from '../../expression/hoist.ts'
+import type { PlanNode } from '../../planner/plan.ts'
+import type { CompiledNode } from './operator-run.ts'
+
+/** The columns that the nodes above use. A node produces at least those of them that it has. */
+export type Needed = ReadonlySet<number>
+
+export type CompileNode = (node: PlanNode, needed: Needed) => CompiledNode
+
+export function withColumnsOf(
+  expressions: readonly (Expression | null)[],
+  needed: Needed = new Set(),
+): Needed {
+  const all = new Set(needed)
+  for (const expression of expressions) if (expression !== null) columnsOf(expression, all)
+  return all
+}
+
+export class Layout {
+  readonly #columns: readonly number[]
+  readonly #positions: ReadonlyMap<number, number>
+
+  constructor(columns: readonly number[]) {
+    this.#columns = columns
+    this.#positions = new Map(columns.map((column, position) => [column, position]))
+  }
+
+  readonly positionOf = (column: number): number => must(this.#positions.get(column), 'column of an input')
+
+  readonly compile = (expression: Expression): Evaluate =>
+    compileOutput(
+      rewriteExpression(expression, (part) =>
+        part.kind === 'column' ? columnAt(part.type, this.positionOf(part.column)) : null,
+      ),
+    )
+
+  /** The needed columns of this layout, and their positions. */
+  keep(needed: Needed): { readonly columns: readonly number[]; readonly positions: readonly number[] } {
+    const columns = this.#columns.filter((column) => needed.has(column))
+    return { columns, positions: columns.map(this.positionOf) }
+  }
+}

@@ -1,0 +1,293 @@
+/**
+ * Running operators (P8). An operator is a generator that pulls batches from its inputs and yields its own. It can
+ * pause anywhere by yielding 'again', when the time slice is over, or 'waiting', when a row source waits for the disk.
+ *
+ * Invariants:
+ * - A pause is passed on at once, before any other work. A wake-up could otherwise come before the query waits for it.
+ * - Rows that precede an error are yielded before it is thrown, so a LIMIT that ends early does not see the error.
+ * - The memory that an operator took is released when it ends or is closed.
+ */
+
+import type { Slice } from '../../../lib/slice.ts'
+import type { EvalFrame, Evaluate } from '../../expression/expression.ts'
+import type { PlanNode } from '../../planner/plan.ts'
+import type { Tuple, Value } from '../../types/value.ts'
+import type { AccessRange } from '../key-ranges.ts'
+import type { MemoryAccount, RunContext } from '../operator.ts'
+import type { Batch, BatchBuilder, Column } from './batch.ts'
+import type { RowSources } from './row-source.ts'
+
+export type PauseReason = 'again' | 'waiting'
+export type Steps<Result = void> = Generator<Batch | PauseReason, Result, void>
+/** Work that can pause, and yields no rows. */
+export type Pauses<Result = void> = Generator<PauseReason, Result, void>
+export type Input = Iterable<Batch | PauseReason>
+
+/** A plan node with its expressions compiled, once for all executions. */
+export interface CompiledNode {
+  readonly node: PlanNode | null
+  /** The numbers of the columns in its batches. */
+  readonly columns: readonly number[]
+  readonly run: (operator: OperatorRun) => Steps
+}
+
+export type RunSubquery = (execution: Execution, args: readonly Value[]) => Pauses<Value>
+
+/** What EXPLAIN ANALYZE shows of a node. `read` counts the rows of a scan before its filter. */
+export interface NodeCounts {
+  runs: number
+  rows: number
+  read: number
+}
+
+/** The state of one execution of a plan. */
+export interface Execution {
+  /** Operators write the slots of outer columns. */
+  readonly frame: EvalFrame & { readonly values: Value[] }
+  /** For what operators keep. */
+  readonly memory: MemoryAccount
+  /** For the batches that are on their way between operators. */
+  readonly batchMemory: MemoryAccount
+  readonly sources: RowSources
+  readonly subqueries: ReadonlyMap<number, RunSubquery>
+  /** What outlives one run of an operator, by the part of the plan that it belongs to. */
+  readonly state: Map<unknown, unknown>
+  readonly counts: Map<PlanNode, NodeCounts> | null
+  slice: Slice
+}
+
+/** Thrown through an expression whose subquery has to pause. The row is evaluated again once `rest` has run. */
+class Suspension {
+  readonly rest: Pauses
+
+  constructor(rest: Pauses) {
+    this.rest = rest
+  }
+}
+
+export type SubqueryCall = Parameters<NonNullable<Tuple['subquery']>>[0]
+
+/** An expression that holds more than this is abandoned before its subquery runs, so that nesting cannot add it up. */
+const MAX_HELD_BYTES = 64 * 1024
+const CELL_BYTES = 8
+const AGAIN = { done: false, value: 'again' } as const
+
+/** One run of an operator: the context that it works in, and the iterator that its consumer pulls. */
+export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunContext, MemoryAccount {
+  readonly execution: Execution
+  readonly frame: Execution['frame']
+  /** How many rows the consumer expects to need. It is only a hint. */
+  readonly wanted: number
+  /** For the scan of a lookup join. */
+  readonly ranges: readonly AccessRange[] | undefined
+  readonly counts: NodeCounts | null = null
+  readonly #steps: Steps
+  #isPaused = true
+  #bytes = 0
+  #batchBytes = 0
+  /** The subquery results of the current step. */
+  #results: Map<SubqueryCall, Value | Error> | null = null
+
+  constructor(execution: Execution, compiled: CompiledNode, wanted: number, ranges?: readonly AccessRange[]) {
+    this.execution = execution
+    this.frame = execution.frame
+    this.wanted = wanted
+    this.ranges = ranges
+    if (execution.counts !== null && compiled.node !== null) {
+      this.counts = execution.counts.get(compiled.node) ?? { runs: 0, rows: 0, read: 0 }
+      execution.counts.set(compiled.node, this.counts)
+      this.counts.runs++
+    }
+    this.#steps = compiled.run(this)
+  }
+
+  get memory(): MemoryAccount {
+    return this
+  }
+
+  take(bytes: number, operator: string): void {
+    this.execution.memory.take(bytes, operator)
+    this.#bytes += bytes
+  }
+
+  open(input: CompiledNode, wanted = Number.POSITIVE_INFINITY, ranges?: readonly AccessRange[]): OperatorRun {
+    return new OperatorRun(this.execution, input, wanted, ranges)
+  }
+
+  [Symbol.iterator](): this {
+    return this
+  }
+
+  next(): IteratorResult<Batch | PauseReason, void> {
+    // After a pause the slice is not checked on the way down, so that a deep plan always makes progress.
+    if (!this.#isPaused && !this.execution.slice.shouldContinue()) {
+      this.#isPaused = true
+      return AGAIN
+    }
+    this.#holdBatch(0)
+    const result = this.#steps.next()
+    this.#isPaused = typeof result.value === 'string'
+    if (result.done === true) this.take(-this.#bytes, '')
+    else if (typeof result.value !== 'string') {
+      const { count, columns, bytes } = result.value
+      this.#holdBatch(bytes + CELL_BYTES * count * columns.length)
+      if (this.counts !== null) this.counts.rows += count
+    }
+    return result
+  }
+
+  return(): IteratorResult<Batch | PauseReason, void> {
+    const result = this.#steps.return()
+    this.#holdBatch(0)
+    this.take(-this.#bytes, '')
+    return result
+  }
+
+  #holdBatch(bytes: number): void {
+    if (bytes === this.#batchBytes) return
+    this.execution.batchMemory.take(bytes - this.#batchBytes, 'A batch of rows')
+    this.execution.slice.weigh?.(bytes)
+    this.#batchBytes = bytes
+  }
+
+  /**
+   * Calls `step` until it returns false, and yields what it adds to `out`. A step evaluates expressions for one row. If
+   * one of them has a subquery, the step must change nothing before that is evaluated, because it may be repeated.
+   */
+  drive(out: null, step: () => boolean): Pauses
+  drive(out: BatchBuilder | null, step: () => boolean): Steps
+  *drive(out: BatchBuilder | null, step: () => boolean): Steps {
+    for (;;) {
+      const stop = this.#advance(out, step)
+      if (stop instanceof Suspension) {
+        yield* stop.rest
+        continue
+      }
+      if (out !== null && out.count > 0) yield out.take()
+      else if (stop === 'again') yield 'again'
+      if (stop === 'done') return
+      if (stop !== 'again') throw stop
+    }
+  }
+
+  /** The inner loop is outside the generator, where it is optimized better. */
+  #advance(out: BatchBuilder | null, step: () => boolean): unknown {
+    const { slice } = this.execution
+    const { context } = this.frame
+    try {
+      while (slice.shouldContinue()) {
+        context.beginRow?.()
+        const hasMore = step()
+        if (this.#results !== null) this.#results = null
+        if (!hasMore) return 'done'
+        if (out?.isFull === true) break
+      }
+      return 'again'
+    } catch (error) {
+      return error
+    }
+  }
+
+  /** Runs a subquery when an expression reaches it, so that it never runs under a CASE branch that is not taken. */
+  subquery(call: SubqueryCall, args: readonly Value[]): Value {
+    this.#results ??= new Map()
+    const known = this.#results.get(call)
+    if (known instanceof Error) throw known
+    if (known !== undefined) return known
+    const { meter } = this.frame.context
+    const held = meter?.heldBytes ?? 0
+    const work = this.#remember(call, args, this.#results)
+    if (held > MAX_HELD_BYTES) throw new Suspension(work)
+    const { done, value } = work.next()
+    if (done !== true) throw new Suspension(afterPause(value, work))
+    meter?.release(meter.heldBytes - held)
+    return this.subquery(call, args)
+  }
+
+  /** An error is kept too, because an expression that fails is evaluated again to find the position. */
+  *#remember(call: SubqueryCall, args: readonly Value[], results: Map<SubqueryCall, Value | Error>): Pauses {
+    const run = this.execution.subqueries.get(call.subquery as number) as RunSubquery
+    try {
+      results.set(call, yield* run(this.execution, args))
+    } catch (error) {
+      results.set(call, error as Error)
+    }
+  }
+}
+
+function* afterPause(pause: PauseReason, work: Pauses): Pauses {
+  yield pause
+  yield* work
+}
+
+/** One row of a batch, as expressions see it. Columns are numbered by their positions in the batch. */
+export class BatchRow implements Tuple {
+  columns: readonly Column[] = []
+  index = 0
+  readonly #operator: OperatorRun
+
+  constructor(operator: OperatorRun) {
+    this.#operator = operator
+  }
+
+  at(position: number): Value {
+    return (this.columns[position] as Column)[this.index] as Value
+  }
+
+  subquery(call: SubqueryCall, args: readonly Value[]): Value {
+    return this.#operator.subquery(call, args)
+  }
+}
+
+/** Calls `visit` as a step of drive() for each row of `input`, until it returns false. */
+export function eachRow(
+  operator: OperatorRun,
+  input: Input,
+  out: null,
+  visit: (row: BatchRow) => boolean,
+): Pauses
+export function eachRow(
+  operator: OperatorRun,
+  input: Input,
+  out: BatchBuilder,
+  visit: (row: BatchRow) => boolean,
+): Steps
+export function* eachRow(
+  operator: OperatorRun,
+  input: Input,
+  out: BatchBuilder | null,
+  visit: (row: BatchRow) => boolean,
+): Steps {
+  const row = new BatchRow(operator)
+  let count = 0
+  let goesOn = true
+  const step = (): boolean => {
+    goesOn = visit(row)
+    return goesOn && ++row.index < count
+  }
+  for (const batch of input) {
+    if (typeof batch === 'string') {
+      yield batch
+      continue
+    }
+    row.columns = batch.columns
+    row.index = 0
+    count = batch.count
+    yield* operator.drive(out, step)
+    if (!goesOn) return
+  }
+}
+
+/** Evaluates expressions that may have subqueries for one row. */
+export function* evaluateAll(
+  operator: OperatorRun,
+  items: readonly Evaluate[],
+  row = new BatchRow(operator),
+): Pauses<Value[]> {
+  let values: Value[] = []
+  yield* operator.drive(null, () => {
+    values = items.map((item) => item(row, operator.frame))
+    return false
+  })
+  return values
+}

@@ -1,0 +1,52 @@
+/** Row sources: how a plan reads tables. Each table has its own, so operators do not know where rows are stored. */
+
+import type { Slice } from '../../../lib/slice.ts'
+import type { EvalFrame } from '../../expression/expression.ts'
+import type { AccessPath } from '../../planner/access-path.ts'
+import type { TableDefinition } from '../../schema/definition.ts'
+import type { Tuple } from '../../types/value.ts'
+import type { AccessRange } from '../key-ranges.ts'
+import type { MemoryAccount } from '../operator.ts'
+
+export interface ReadRequest {
+  readonly access: AccessPath
+  /** The ranges to read, in key order. If absent, they follow from `access` and `frame`. */
+  readonly ranges: readonly AccessRange[] | undefined
+  readonly isDeleted: boolean
+  readonly frame: EvalFrame
+  readonly memory: MemoryAccount
+}
+
+/** step() returns 'again' as soon as the slice ends. After 'waiting', the source wakes the query when it is ready. */
+export interface RowReader {
+  step(slice: Slice): 'again' | 'waiting' | 'done' | Error
+}
+
+/** The rows of one table that the caller may see, in the statement's snapshot (P10, Q12). */
+export interface RowSource {
+  /** The stored row count. */
+  readonly rowCount: number
+  /** Visits the rows in the order of the access path. It may visit rows outside the ranges, and may reuse `row`. */
+  read(request: ReadRequest, visit: (row: Tuple) => void): RowReader
+}
+
+export type RowSources = (table: TableDefinition) => RowSource
+
+export class InMemoryRows<Item> implements RowReader {
+  readonly #items: Iterator<Item>
+  readonly #visit: (item: Item) => void
+
+  constructor(items: Iterable<Item>, visit: (item: Item) => void) {
+    this.#items = items[Symbol.iterator]()
+    this.#visit = visit
+  }
+
+  step(slice: Slice): 'again' | 'done' {
+    while (slice.shouldContinue()) {
+      const { done, value } = this.#items.next()
+      if (done === true) return 'done'
+      this.#visit(value)
+    }
+    return 'again'
+  }
+}

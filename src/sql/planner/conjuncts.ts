@@ -1,0 +1,113 @@
+/** Analysis of conditions by the relations that they refer to. */
+
+import { leavesOf, queriesOf, type Source } from '../binder/bound-query.ts'
+import { type ColumnExpression, relationOf } from '../binder/column-numbers.ts'
+import { columnsOf } from '../expression/conditions.ts'
+import type { Expression } from '../expression/expression.ts'
+import { hasSubquery, isVolatile } from '../expression/hoist.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import type { JoinKey } from './plan.ts'
+import { type PlanScope, usesOuterValue } from './planning.ts'
+
+export function relationsIn(expression: Expression): readonly number[] {
+  return [...new Set([...columnsOf(expression)].map(relationOf))]
+}
+
+export function relationsOfSource(source: Source): ReadonlySet<number> {
+  return new Set(leavesOf(source).map(({ relation }) => relation))
+}
+
+/** Whether the expression has columns, and all of them belong to `relations`. */
+export function isWithin(expression: Expression, relations: ReadonlySet<number>): boolean {
+  const used = relationsIn(expression)
+  return used.length > 0 && used.every((relation) => relations.has(relation))
+}
+
+/** Whether the expression may be evaluated elsewhere, or more than once for a row. */
+export function isMovable(expression: Expression): boolean {
+  return !isVolatile(expression) && !hasSubquery(expression)
+}
+
+export function partition<Item>(items: readonly Item[], test: (item: Item) => boolean): [Item[], Item[]] {
+  const groups: [Item[], Item[]] = [[], []]
+  for (const item of items) groups[test(item) ? 0 : 1].push(item)
+  return groups
+}
+
+/** The operands of a = b, in both orders; none for any other condition. */
+export function equalSides(condition: Expression): readonly JoinKey[] {
+  if (condition.kind !== 'call' || condition.function !== FUNCTION.equal || !isMovable(condition)) return []
+  const [a, b] = condition.args as [Expression, Expression]
+  return [
+    [a, b],
+    [b, a],
+  ]
+}
+
+export interface JoinConditions {
+  readonly keys: readonly JoinKey[]
+  readonly rest: readonly Expression[]
+}
+
+function splitKeys(conjuncts: readonly Expression[], isKey: (sides: JoinKey) => boolean): JoinConditions {
+  const keys: JoinKey[] = []
+  const rest: Expression[] = []
+  for (const condition of conjuncts) {
+    const key = equalSides(condition).find(isKey)
+    if (key === undefined) rest.push(condition)
+    else keys.push(key)
+  }
+  return { keys, rest }
+}
+
+/** Finds the equalities between the relations in `right` and other ones. */
+export function joinConditions(conjuncts: readonly Expression[], right: ReadonlySet<number>): JoinConditions {
+  return splitKeys(conjuncts, ([a, b]) => {
+    const used = relationsIn(a)
+    return used.length > 0 && !used.some((relation) => right.has(relation)) && isWithin(b, right)
+  })
+}
+
+/** Finds the equalities between outer columns, on the left of each key, and the query's own columns. */
+export function correlatedConditions(conjuncts: readonly Expression[]): JoinConditions {
+  return splitKeys(
+    conjuncts,
+    ([a, b]) => usesOuterValue(a) && columnsOf(a).size === 0 && !usesOuterValue(b) && columnsOf(b).size > 0,
+  )
+}
+
+/** The columns of earlier sources in the same FROM clause that a source refers to. */
+export function lateralColumns(source: Source, { outer }: PlanScope): readonly ColumnExpression[] {
+  const own = relationsOfSource(source)
+  return leavesOf(source)
+    .flatMap(queriesOf)
+    .flatMap((query) => query.outer)
+    .filter(({ column }) => !outer.has(column) && !own.has(relationOf(column)))
+}
+
+const STRICT: ReadonlySet<number> = new Set([
+  FUNCTION.equal,
+  FUNCTION.notEqual,
+  FUNCTION.less,
+  FUNCTION.lessOrEqual,
+  FUNCTION.greater,
+  FUNCTION.greaterOrEqual,
+  FUNCTION.like,
+  FUNCTION.ilike,
+])
+
+/** The relations for which the condition cannot be true if all their columns are NULL. */
+export function nullRejected(condition: Expression): readonly number[] {
+  if (condition.kind !== 'call') return []
+  const { function: number, args } = condition
+  const [first] = args
+  const isNotNull = number === FUNCTION.not && first?.kind === 'call' && first.function === FUNCTION.isNull
+  const operands = isNotNull
+    ? first.args
+    : STRICT.has(number)
+      ? args
+      : number === FUNCTION.in
+        ? args.slice(0, 1)
+        : []
+  return operands.flatMap((operand) => (operand.kind === 'column' ? [relationOf(operand.column)] : []))
+}

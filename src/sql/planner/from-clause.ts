@@ -1,0 +1,256 @@
+/** Planning of FROM and WHERE: pushes each condition down as far as it goes, and joins the sources. */
+
+import { type JoinSource, leavesOf, type Source } from '../binder/bound-query.ts'
+import { type ColumnExpression, relationOf } from '../binder/column-numbers.ts'
+import { columnsOf, comparisonOf } from '../expression/conditions.ts'
+import type { CallExpression, Expression } from '../expression/expression.ts'
+import { hasSubquery, isVolatile, rewriteExpression } from '../expression/hoist.ts'
+import {
+  isMovable,
+  isWithin,
+  joinConditions,
+  lateralColumns,
+  partition,
+  relationsIn,
+  relationsOfSource,
+} from './conjuncts.ts'
+import { equivalences, type JoinItem, joinItems } from './join-items.ts'
+import { lateralJoin, planJoin } from './join-methods.ts'
+import { type DependentItem, type JoinProblem, orderJoins, type Part } from './join-order.ts'
+import type { LateralNode, PlanNode } from './plan.ts'
+import { filtered, ONE_ROW, outerValue, type PlanScope, resolveOuter } from './planning.ts'
+import { ANY_ORDER, isIndexed, type OrderRequest, planScan, planSource } from './sources.ts'
+
+export interface PlannedFrom {
+  readonly node: PlanNode
+  /** The rows come in the requested order. */
+  readonly isOrdered: boolean
+}
+
+/** A guess of how often a LATERAL source runs, which is planned before the join order is known. */
+const LATERAL_RUNS = 100
+/** The cost of sorting one row. */
+export const SORT_COST = 2
+
+export function planFrom(
+  from: Source,
+  where: readonly Expression[],
+  request: OrderRequest,
+  scope: PlanScope,
+): PlannedFrom {
+  if (!scope.planning.rewrites) return { node: filtered(planAsWritten(from, scope), where), isOrdered: false }
+  const { conjuncts, parameters } = withSubqueriesAsKeys(from, where, scope)
+  const { node, isOrdered } = planItems(from, conjuncts, request, scope)
+  return { node: parameters.length === 0 ? node : lateralJoin('inner', ONE_ROW, node, parameters), isOrdered }
+}
+
+function planItems(
+  from: Source,
+  where: readonly Expression[],
+  request: OrderRequest,
+  scope: PlanScope,
+): PlannedFrom {
+  const { items, conjuncts: given } = joinItems(
+    from,
+    where.map((one) => resolveOuter(one, scope)),
+    scope,
+  )
+  const [first] = items as [JoinItem]
+  if (items.length === 1 && first.source.kind !== 'join') return planOnly(first.source, given, request, scope)
+  const isIndependent = ({ type, source }: JoinItem): boolean =>
+    type === 'inner' && lateralColumns(source, scope).length === 0
+  const [independent, dependent] = partition(items, isIndependent)
+  const relations = new Set(independent.flatMap(({ source }) => [...relationsOfSource(source)]))
+  const { conjuncts, classes } = equivalences(
+    given.map((one) => resolveOuter(one, scope)),
+    relations,
+  )
+  const { own, rest } = distribute(conjuncts, items)
+  const parts = independent.map((item): Part => {
+    const { source } = item
+    const filters = own.get(item) ?? []
+    const node =
+      source.kind === 'join'
+        ? filtered(planFullJoin(source, scope), filters)
+        : planSource(source, filters, ANY_ORDER, scope)
+    return { node, relations: relationsOfSource(source) }
+  })
+  const dependents = dependent.map((item) => planDependent(item, own.get(item) ?? [], scope))
+  const problem = { parts, dependents, conjuncts: rest, classes }
+  const node = orderJoins(problem, scope)
+  const ordered = inRequestedOrder(
+    problem,
+    independent.map((item) => ({ source: item.source, filters: own.get(item) ?? [] })),
+    node,
+    request,
+    scope,
+  )
+  return { node: ordered ?? node, isOrdered: ordered !== null }
+}
+
+function planOnly(
+  source: Exclude<Source, JoinSource>,
+  conjuncts: readonly Expression[],
+  request: OrderRequest,
+  scope: PlanScope,
+): PlannedFrom {
+  const staysAbove = (one: Expression): boolean =>
+    hasSubquery(one) || (isVolatile(one) && (source.kind !== 'table' || scope.runs > 1))
+  const [above, pushed] = partition(
+    conjuncts.map((one) => resolveOuter(one, scope)),
+    staysAbove,
+  )
+  const node = planSource(source, pushed, request, scope)
+  return { node: filtered(node, above), isOrdered: node.kind === 'scan' && node.access.isOrdered }
+}
+
+/** Gives each inner item the conditions that refer to nothing else. Those without columns go to the first one. */
+function distribute(
+  conjuncts: readonly Expression[],
+  items: readonly JoinItem[],
+): { readonly own: ReadonlyMap<JoinItem, readonly Expression[]>; readonly rest: readonly Expression[] } {
+  const itemOf = new Map(
+    items.flatMap((item) => leavesOf(item.source).map(({ relation }) => [relation, item] as const)),
+  )
+  const own = new Map(items.map((item) => [item, [] as Expression[]]))
+  const rest = conjuncts.filter((conjunct) => {
+    const [item = items[0], other] = new Set(relationsIn(conjunct).map((relation) => itemOf.get(relation)))
+    if (other !== undefined || item?.type !== 'inner' || !isMovable(conjunct)) return true
+    own.get(item)?.push(conjunct)
+    return false
+  })
+  return { own, rest }
+}
+
+function planFullJoin({ left, right, on }: JoinSource, scope: PlanScope): PlanNode {
+  const [first, second] = [left, right].map((side) => planFrom(side, [], ANY_ORDER, scope).node) as [
+    PlanNode,
+    PlanNode,
+  ]
+  const conditions = joinConditions(
+    on.map((one) => resolveOuter(one, scope)),
+    relationsOfSource(right),
+  )
+  return planJoin({ type: 'full', left: first, right: second, keepsOrder: false, ...conditions }, scope)
+}
+
+function planDependent(item: JoinItem, filters: readonly Expression[], scope: PlanScope): DependentItem {
+  const { type, source } = item
+  const relations = relationsOfSource(source)
+  const on = item.on.map((one) => resolveOuter(one, scope))
+  if (lateralColumns(source, scope).length > 0) {
+    const { inner, parameters } = lateralScope(source, on, scope)
+    const { node } = planFrom(source, [...on, ...filters], ANY_ORDER, inner)
+    const requires = parameters.flatMap(({ expression }) => relationsIn(expression))
+    return {
+      relations,
+      requires,
+      joinTo: (left) => lateralJoin(type === 'left' ? 'left' : 'inner', left, node, parameters),
+    }
+  }
+  const [pushed, shared] = partition(on, (one) => !isVolatile(one) && isWithin(one, relations))
+  const { node: right } = planFrom(source, pushed, ANY_ORDER, scope)
+  const conditions = joinConditions(shared, relations)
+  const requires = shared.flatMap(relationsIn).filter((relation) => !relations.has(relation))
+  return {
+    relations,
+    requires,
+    joinTo: (left, keepsOrder) => planJoin({ type, left, right, keepsOrder, ...conditions }, scope),
+  }
+}
+
+/** Assigns slots to the columns of other sources that a LATERAL source or its join conditions refer to. */
+function lateralScope(
+  source: Source,
+  on: readonly Expression[],
+  scope: PlanScope,
+): { readonly inner: PlanScope; readonly parameters: LateralNode['parameters'] } {
+  const { planning } = scope
+  const own = relationsOfSource(source)
+  const outer = new Map(scope.outer)
+  const parameters: LateralNode['parameters'][number][] = []
+  const add = (expression: ColumnExpression): void => {
+    if (outer.has(expression.column) || own.has(relationOf(expression.column))) return
+    const slot = planning.newSlot()
+    outer.set(expression.column, slot)
+    parameters.push({ slot, expression })
+  }
+  lateralColumns(source, scope).forEach(add)
+  for (const condition of on) {
+    rewriteExpression(condition, (part) => {
+      if (part.kind === 'column') add(part)
+      return null
+    })
+  }
+  return { inner: { planning, outer, runs: LATERAL_RUNS * scope.runs }, parameters }
+}
+
+/**
+ * With ORDER BY and LIMIT, it can be cheaper to read one table in that order and stop early. `sources` correspond to
+ * the parts of `problem`. Returns null if `unordered` and a sort are cheaper.
+ */
+function inRequestedOrder(
+  problem: JoinProblem,
+  sources: readonly { readonly source: Source; readonly filters: readonly Expression[] }[],
+  unordered: PlanNode,
+  { order, take }: OrderRequest,
+  scope: PlanScope,
+): PlanNode | null {
+  const key = order?.[0]?.expression
+  if (key?.kind !== 'column' || take >= unordered.rows) return null
+  const at = sources.findIndex(
+    ({ source }) => source.kind === 'table' && source.relation === relationOf(key.column),
+  )
+  const { source, filters = [] } = sources[at] ?? {}
+  if (source?.kind !== 'table') return null
+  const scan = planScan(source, filters, { order, take }, scope.planning)
+  if (!scan.access.isOrdered) return null
+  const share = take / unordered.rows
+  const node = { ...scan, rows: Math.max(1, share * scan.rows), cost: share * scan.cost }
+  const driver = { node, relations: relationsOfSource(source) }
+  const ordered = orderJoins({ ...problem, parts: problem.parts.with(at, driver) }, scope, driver)
+  return ordered.cost < unordered.cost + SORT_COST * unordered.rows ? ordered : null
+}
+
+/** In id = (SELECT MAX(id) …), the subquery runs first, so that its result can select a range of a key or index. */
+function withSubqueriesAsKeys(
+  from: Source,
+  where: readonly Expression[],
+  { planning }: PlanScope,
+): { readonly conjuncts: readonly Expression[]; readonly parameters: LateralNode['parameters'] } {
+  const parameters: LateralNode['parameters'][number][] = []
+  const conjuncts = where.map((conjunct) => {
+    const { operator = 'in', left, right = [] } = comparisonOf(conjunct) ?? {}
+    const [column, value] = left?.kind === 'column' ? [left, right[0]] : [right[0], left]
+    if (operator === 'in' || operator === '<>' || column?.kind !== 'column' || value === undefined)
+      return conjunct
+    if (!hasSubquery(value) || isVolatile(value) || columnsOf(value).size > 0) return conjunct
+    if (!leavesOf(from).some((leaf) => leaf.kind === 'table' && isIndexed(leaf, column.column)))
+      return conjunct
+    const slot = planning.newSlot()
+    parameters.push({ slot, expression: value })
+    const call = conjunct as CallExpression
+    return { ...call, args: call.args.map((arg) => (arg === value ? outerValue(value.type, slot) : arg)) }
+  })
+  return { conjuncts, parameters }
+}
+
+/** The plan without rewrites: nested loops in the order of the text. */
+function planAsWritten(source: Source, scope: PlanScope): PlanNode {
+  if (source.kind !== 'join') return planSource(source, [], ANY_ORDER, scope)
+  const { type } = source
+  const left = planAsWritten(source.left, scope)
+  const on = source.on.map((one) => resolveOuter(one, scope))
+  if (type === 'full' || lateralColumns(source.right, scope).length === 0) {
+    return planJoin(
+      { type, left, right: planAsWritten(source.right, scope), keys: [], rest: on, keepsOrder: true },
+      scope,
+    )
+  }
+  const { inner, parameters } = lateralScope(source.right, on, scope)
+  const right = filtered(
+    planAsWritten(source.right, inner),
+    on.map((one) => resolveOuter(one, inner)),
+  )
+  return lateralJoin(type, left, right, parameters)
+}

@@ -1,0 +1,162 @@
+/**
+ * Join items: a FROM clause and its conditions, flattened into a list that can be joined in many orders (P9). Inner
+ * joins become plain items, and their conditions join those of WHERE. The right side of a left join, and a subquery of
+ * EXISTS or IN, becomes a dependent item, which keeps its own conditions.
+ */
+
+import { leavesOf, type Source, type Subquery } from '../binder/bound-query.ts'
+import { type ColumnExpression, relationOf } from '../binder/column-numbers.ts'
+import { condition } from '../expression/coerce.ts'
+import { columnsOf } from '../expression/conditions.ts'
+import type { CallExpression, Expression } from '../expression/expression.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import {
+  equalSides,
+  isMovable,
+  joinConditions,
+  lateralColumns,
+  nullRejected,
+  relationsOfSource,
+} from './conjuncts.ts'
+import { columnsOfRelation, type PlanScope, prepareBlock } from './planning.ts'
+import { onlyFilters } from './table-query.ts'
+
+export interface JoinItem {
+  readonly type: 'inner' | 'left' | 'semi' | 'anti'
+  readonly source: Source
+  /** Empty for the type `inner`. */
+  readonly on: readonly Expression[]
+}
+
+export interface JoinItems {
+  readonly items: readonly JoinItem[]
+  readonly conjuncts: readonly Expression[]
+}
+
+/** Further subqueries stay in their conditions, so that the join order is found in bounded time. */
+const MAX_SEMI_JOINS = 16
+
+export function joinItems(from: Source, where: readonly Expression[], scope: PlanScope): JoinItems {
+  const items: JoinItem[] = []
+  let joined: readonly Expression[] = []
+  const rejected = new Set(where.flatMap(nullRejected))
+  const isRejected = (side: Source): boolean => leavesOf(side).some(({ relation }) => rejected.has(relation))
+  const add = (source: Source): void => {
+    if (source.kind !== 'join') {
+      items.push({ type: 'inner', source, on: [] })
+      return
+    }
+    const { type, left, right, on } = source
+    // An outer join is not needed on a side whose rows of NULLs a later condition discards.
+    const fillsRight = type !== 'inner' && !isRejected(right)
+    const fillsLeft = type === 'full' && !isRejected(left)
+    if (fillsLeft && fillsRight) items.push({ type: 'inner', source, on: [] })
+    else if (fillsLeft || fillsRight) {
+      add(fillsRight ? left : right)
+      items.push({ type: 'left', source: fillsRight ? right : left, on })
+    } else {
+      joined = on.concat(joined)
+      for (const relation of on.flatMap(nullRejected)) rejected.add(relation)
+      add(left)
+      add(right)
+    }
+  }
+  add(from)
+  const most = items.length + MAX_SEMI_JOINS
+  const conjuncts = joined.concat(where).filter((conjunct) => {
+    const item = items.length < most ? semiJoinOf(conjunct, scope) : null
+    if (item !== null) items.push(item)
+    return item === null
+  })
+  return { items, conjuncts }
+}
+
+/** Turns [NOT] EXISTS or IN into a join item. NOT IN stays a hashed subquery, which knows whether it has a NULL. */
+function semiJoinOf(conjunct: Expression, scope: PlanScope): JoinItem | null {
+  const isNegated = conjunct.kind === 'call' && conjunct.function === FUNCTION.not
+  const call = (isNegated ? conjunct.args[0] : conjunct) as CallExpression
+  if (call.subquery === undefined) return null
+  const { statement } = scope.planning
+  const { kind, comparison, operands: count, query } = statement.subqueries[call.subquery] as Subquery
+  const isIn = kind === 'any' && comparison === FUNCTION.equal && !isNegated
+  const operands = call.args.slice(0, count)
+  const isOperand = (operand: Expression): boolean => isMovable(operand) && columnsOf(operand).size > 0
+  if ((!isIn && kind !== 'exists') || query.isVolatile || !operands.every(isOperand)) return null
+  const equalTo = (values: readonly Expression[]): Expression[] =>
+    operands.map((operand, i) => condition(FUNCTION.equal, [operand, values[i] as Expression]))
+  const isCorrelated = query.outer.some(({ column }) => !scope.outer.has(column))
+  if (!isIn && !isCorrelated) return null
+  if (onlyFilters(query) && !isLateral(query.from, scope)) {
+    const { from, where, items } = prepareBlock(isIn ? query : { ...query, items: [] }, scope)
+    const on = [...where, ...equalTo(items)]
+    const hasKey = joinConditions(on, relationsOfSource(from)).keys.length > 0
+    if (hasKey) return { type: isNegated ? 'anti' : 'semi', source: from, on }
+  }
+  if (isCorrelated) return null
+  const relation = statement.newRelation()
+  return {
+    type: 'semi',
+    source: { kind: 'query', relation, query },
+    on: equalTo(columnsOfRelation(query, relation)),
+  }
+}
+
+/** Whether anything in the FROM clause of a subquery refers to the query around it. */
+function isLateral(from: Source, scope: PlanScope): boolean {
+  const own = relationsOfSource(from)
+  const isForeign = (expression: Expression): boolean =>
+    [...columnsOf(expression)].some((column) => !scope.outer.has(column) && !own.has(relationOf(column)))
+  const refers = (source: Source): boolean => {
+    if (source.kind === 'values') return source.rows.some((row) => row.some(isForeign))
+    return (
+      source.kind === 'join' && (source.on.some(isForeign) || refers(source.left) || refers(source.right))
+    )
+  }
+  return lateralColumns(from, scope).length > 0 || refers(from)
+}
+
+/** Larger sets of equal columns are left as written, because their pairs grow quadratically. */
+const MAX_CLASS = 8
+
+export interface Equivalences {
+  /** The given conjuncts, followed by those that they imply. */
+  readonly conjuncts: readonly Expression[]
+  /** For each equality within a class of equal columns, that class. Every pair of a class has an equality. */
+  readonly classes: ReadonlyMap<Expression, readonly ColumnExpression[]>
+}
+
+/** From a = b and b = c follows a = c, and from a = b and a = 1 follows b = 1. Only columns of `relations` count. */
+export function equivalences(given: readonly Expression[], relations: ReadonlySet<number>): Equivalences {
+  const isColumn = (side: Expression): side is ColumnExpression =>
+    side.kind === 'column' && relations.has(relationOf(side.column))
+  const classOf = new Map<number, ColumnExpression[]>()
+  const written = new Map<string, Expression>()
+  const constants = new Map<number, Expression>()
+  for (const conjunct of given) {
+    for (const [a, b] of equalSides(conjunct)) {
+      if (isColumn(a) && b.kind === 'value') constants.set(a.column, b)
+      if (!isColumn(a) || !isColumn(b)) continue
+      written.set(`${a.column} ${b.column}`, conjunct)
+      const [first, second] = [classOf.get(a.column) ?? [a], classOf.get(b.column) ?? [b]]
+      if (first === second || a.column === b.column || first.length + second.length > MAX_CLASS) continue
+      const merged = [...first, ...second]
+      for (const { column } of merged) classOf.set(column, merged)
+    }
+  }
+  const conjuncts = [...given]
+  const classes = new Map<Expression, readonly ColumnExpression[]>()
+  const imply = (a: Expression, b: Expression): Expression => {
+    const implied = condition(FUNCTION.equal, [a, b])
+    conjuncts.push(implied)
+    return implied
+  }
+  for (const members of new Set(classOf.values())) {
+    const constant = members.map(({ column }) => constants.get(column)).find((value) => value !== undefined)
+    members.forEach((a, i) => {
+      if (constant !== undefined && !constants.has(a.column)) imply(a, constant)
+      for (const b of members.slice(i + 1))
+        classes.set(written.get(`${a.column} ${b.column}`) ?? imply(a, b), members)
+    })
+  }
+  return { conjuncts, classes }
+}

@@ -1,0 +1,219 @@
+/** Join methods: the cheapest way to join two given plans, and the estimated size of the result. */
+
+import { columnAt, columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
+import { condition } from '../expression/coerce.ts'
+import { columnsOf, conjunction } from '../expression/conditions.ts'
+import type { Expression } from '../expression/expression.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import type { TableDefinition } from '../schema/definition.ts'
+import { chooseAccessPath, LOOKUP_COST } from './access-path.ts'
+import { type JoinConditions, relationsIn } from './conjuncts.ts'
+import type { JoinKey, JoinNode, LateralNode, PlanNode } from './plan.ts'
+import { distinctOn, type Planning, type PlanScope, ROW_COST, usesOuterValue } from './planning.ts'
+import { selectivityOf } from './selectivity.ts'
+
+/** The cost of adding a row to a hash table, of probing it, and of finding the start of one key's range in a table. */
+const BUILD_COST = 2
+const PROBE_COST = 0.5
+const SEEK_COST = 10
+
+/** Units of the cost meter for weighing the methods of one join. */
+const PLANNING_COST = 20_000
+
+export interface JoinInputs extends JoinConditions {
+  readonly type: JoinNode['type']
+  readonly left: PlanNode
+  readonly right: PlanNode
+  /** The rows must come in the order of `left`. */
+  readonly keepsOrder: boolean
+  /** The most distinct values that the keys can have, if something else than their own tables limits them. */
+  readonly maxDistinct?: number
+}
+
+export function planJoin(request: JoinInputs, scope: PlanScope): JoinNode {
+  const { type, keepsOrder } = request
+  const { planning } = scope
+  planning.charge(PLANNING_COST * (1 + request.keys.length))
+  const rows = joinedRows(request, planning)
+  const all = [hashJoin(request, 'right', rows, scope), lookupJoin(request, rows, planning)]
+  if (!keepsOrder && planning.rewrites) {
+    all.push(hashJoin(request, 'left', rows, scope))
+    if (type === 'inner') all.push(lookupJoin(swapped(request), rows, planning))
+    if (type === 'semi') all.push(lookupsFromSubquery(request, rows, planning))
+  }
+  return all.filter((node) => node !== null).reduce((best, node) => (node.cost < best.cost ? node : best))
+}
+
+function swapped(request: JoinInputs): JoinInputs {
+  return { ...request, left: request.right, right: request.left, keys: request.keys.map(([a, b]) => [b, a]) }
+}
+
+export function hashJoin(
+  request: JoinInputs,
+  builds: JoinNode['builds'],
+  rows: number,
+  { planning, runs }: PlanScope,
+): JoinNode {
+  const { type, left, right, keys, rest } = request
+  const [build, probe] = builds === 'left' ? [left, right] : [right, left]
+  // Unmatched rows of the build side are found by marks, which belong to one run.
+  const isMarked = type === 'full' || (builds === 'left' && type !== 'inner')
+  const isReused =
+    runs > 1 &&
+    !isMarked &&
+    planning.rewrites &&
+    !planning.isCorrelated(build) &&
+    !keys.some((key) => usesOuterValue(key[builds === 'left' ? 0 : 1]))
+  const building = (build.cost + BUILD_COST * build.rows) / (isReused ? runs : 1)
+  const pairs = keys.length === 0 ? left.rows * right.rows : rows
+  const cost = building + probe.cost + PROBE_COST * probe.rows + ROW_COST * pairs
+  return {
+    kind: 'join',
+    type,
+    left,
+    right,
+    keys,
+    condition: conjunction(rest),
+    builds,
+    isReused,
+    lookupSlots: null,
+    rows,
+    cost,
+  }
+}
+
+/** Returns null unless the right side is a table with a key or index that starts with one of the join keys. */
+function lookupJoin(request: JoinInputs, rows: number, planning: Planning): JoinNode | null {
+  const { type, left, right, keys, rest, keepsOrder } = request
+  if (right.kind !== 'scan' || right.isDeleted || right.table.kind === 'system' || type === 'full')
+    return null
+  const lookupSlots = keys.map((_key, i) => planning.lookupSlot(i))
+  const values = keys.map(
+    ([{ type }], i): Expression => ({ kind: 'value', type, index: lookupSlots[i] as number }),
+  )
+  const conditions = keys.flatMap(([, column], i) =>
+    column.kind === 'column'
+      ? [condition(FUNCTION.equal, [columnAt(column.type, indexOf(column.column)), values[i] as Expression])]
+      : [],
+  )
+  if (conditions.length === 0) return null
+  const { tableRows } = right.access
+  const where = conjunction(right.filter === null ? conditions : [...conditions, right.filter])
+  const access = chooseAccessPath(right.table, {
+    tableRows,
+    where,
+    order: null,
+    take: Number.POSITIVE_INFINITY,
+  })
+  const used = keys.filter((_key, i) => access.points.some(([point]) => point === values[i]))
+  // Each key must have one range, so that a batch of keys has a bounded number of them.
+  if (used.length === 0 || access.points.some(({ length }) => length > 1)) return null
+  const read = left.rows * Math.max(1, tableRows / distinctKeys({ ...request, keys: used }, planning))
+  const reading = SEEK_COST * left.rows + read * (access.index === null ? 1 : LOOKUP_COST)
+  const scan = {
+    ...right,
+    access: { ...access, rows: read },
+    rows: Math.max(1, (read * right.rows) / Math.max(1, tableRows)),
+    cost: reading,
+  }
+  // Holding the batch instead of its matches needs constant memory.
+  const builds = keepsOrder ? 'right' : 'left'
+  const cost = left.cost + reading + ROW_COST * rows
+  return {
+    kind: 'join',
+    type,
+    left,
+    right: scan,
+    keys,
+    condition: conjunction(rest),
+    builds,
+    isReused: false,
+    lookupSlots,
+    rows,
+    cost,
+  }
+}
+
+/** A semi-join equals an inner join with the subquery's distinct keys, which can then be looked up in the table. */
+function lookupsFromSubquery(request: JoinInputs, rows: number, planning: Planning): JoinNode | null {
+  const { left, right, keys, rest } = request
+  const columns = keys.flatMap(([, column]) => (column.kind === 'column' ? [column] : []))
+  if (rest.length > 0 || columns.length < keys.length) return null
+  return lookupJoin(
+    swapped({ ...request, type: 'inner', left, right: distinctOn(right, columns) }),
+    rows,
+    planning,
+  )
+}
+
+export function lateralJoin(
+  type: LateralNode['type'],
+  left: PlanNode,
+  right: PlanNode,
+  parameters: LateralNode['parameters'],
+): LateralNode {
+  const rows = left.rows * Math.max(1, right.rows)
+  return {
+    kind: 'lateral',
+    type,
+    left,
+    right,
+    parameters,
+    rows,
+    cost: left.cost + left.rows * (SEEK_COST + right.cost),
+  }
+}
+
+/** Keeps the estimates of large cross joins finite. */
+const MAX_ROWS = 1e15
+
+function joinedRows(request: JoinInputs, planning: Planning): number {
+  const { type, left, right, rest } = request
+  const selectivity = rest.reduce((all, one) => all * selectivityOf(one), 1)
+  const matches = (right.rows * selectivity) / distinctKeys(request, planning)
+  const perRow = {
+    inner: matches,
+    left: Math.max(1, matches),
+    full: Math.max(1, matches),
+    semi: Math.min(1, matches),
+    anti: Math.max(0.5, 1 - matches),
+  }
+  return Math.min(MAX_ROWS, Math.max(1, left.rows * perRow[type], type === 'full' ? right.rows : 0))
+}
+
+/**
+ * The number of distinct values of the keys. If they include a unique key of a table, that is its row count. Otherwise
+ * the smaller relation is assumed to have a different value in each row.
+ */
+function distinctKeys(
+  { keys, maxDistinct = Number.POSITIVE_INFINITY }: JoinInputs,
+  { sizes }: Planning,
+): number {
+  const columns = new Set(keys.flat().flatMap((side) => (side.kind === 'column' ? [side.column] : [])))
+  let unique = 0
+  for (const relation of new Set([...columns].map(relationOf))) {
+    const { rows = 0, table = null } = sizes.get(relation) ?? {}
+    const isCovered = (key: readonly number[]): boolean =>
+      key.length > 0 && key.every((id) => columns.has(columnNumber(relation, id)))
+    if (table !== null && uniqueKeysOf(table).some(isCovered)) unique = Math.max(unique, rows, 1)
+  }
+  if (unique > 0) return unique
+  const rowsOf = (side: Expression): number =>
+    Math.max(1, ...relationsIn(side).map((relation) => sizes.get(relation)?.rows ?? 1))
+  const distinctOf = ([a, b]: JoinKey): number =>
+    columnsOf(a).size === 0 ? rowsOf(b) : Math.min(rowsOf(a), rowsOf(b))
+  return Math.max(
+    1,
+    Math.min(
+      maxDistinct,
+      keys.reduce((most, key) => Math.max(most, distinctOf(key)), 1),
+    ),
+  )
+}
+
+function uniqueKeysOf({ primaryKey, indexes }: TableDefinition): readonly (readonly number[])[] {
+  return [
+    primaryKey,
+    ...indexes.filter(({ isUnique, state }) => isUnique && state === 'ready').map(({ columns }) => columns),
+  ]
+}

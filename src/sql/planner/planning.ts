@@ -1,0 +1,135 @@
+/** What all parts of one statement share while it is planned, and the constructors of the simplest nodes. */
+
+import {
+  type BoundQuery,
+  type CommonTable,
+  mapExpressions,
+  type NamedExpression,
+} from '../binder/bound-query.ts'
+import { type ColumnExpression, columnAt, columnNumber } from '../binder/column-numbers.ts'
+import type { StatementBinding } from '../binder/statement.ts'
+import { conjunction } from '../expression/conditions.ts'
+import type { Expression } from '../expression/expression.ts'
+import { hoist, rewriteExpression } from '../expression/hoist.ts'
+import type { TableDefinition } from '../schema/definition.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import { expressionsOf, inputsOf, type PlanNode, type SharedTable } from './plan.ts'
+import { selectivityOf } from './selectivity.ts'
+
+/** Where a part of the plan runs. */
+export interface PlanScope {
+  readonly planning: Planning
+  /** The slots of the outer columns, by column number. */
+  readonly outer: ReadonlyMap<number, number>
+  /** How many times the part is expected to run in one execution. */
+  readonly runs: number
+}
+
+/** Plans a query whose columns become those of `relation`. `filters` are conditions on these columns. */
+export type PlanQuery = (
+  query: BoundQuery,
+  relation: number,
+  filters: readonly Expression[],
+  scope: PlanScope,
+) => PlanNode
+
+export interface RelationSize {
+  /** For a table, the count before any filter. */
+  readonly rows: number
+  readonly table: TableDefinition | null
+}
+
+export class Planning {
+  readonly statement: StatementBinding
+  /** It is passed in because queries and their sources refer to each other. */
+  readonly planQuery: PlanQuery
+  readonly rewrites: boolean
+  readonly taken: Expression[] = []
+  readonly sizes = new Map<number, RelationSize>()
+  readonly shared = new Map<CommonTable, SharedTable>()
+  readonly #lookupSlots: number[] = []
+  readonly #correlated = new Map<PlanNode, boolean>()
+
+  constructor(statement: StatementBinding, planQuery: PlanQuery) {
+    this.statement = statement
+    this.planQuery = planQuery
+    this.rewrites = statement.context.rewrites !== false
+  }
+
+  /** Charges work whose amount does not follow from the size of the statement. One unit is about a nanosecond. */
+  charge(units: number): void {
+    this.statement.context.inputs.meter.charge(units)
+  }
+
+  newSlot(): number {
+    return this.taken.push({ kind: 'constant', type: { kind: 'boolean' }, value: null }) - 1
+  }
+
+  /** A lookup join needs its slots only while it computes one range, so all joins share them. */
+  lookupSlot(key: number): number {
+    while (this.#lookupSlots.length <= key) this.#lookupSlots.push(this.newSlot())
+    return this.#lookupSlots[key] as number
+  }
+
+  /** Whether the rows of a node may differ between its runs in one execution. */
+  isCorrelated(node: PlanNode): boolean {
+    const found =
+      this.#correlated.get(node) ??
+      (node.kind === 'work table' ||
+        (node.kind === 'common table' && node.table.isCorrelated) ||
+        expressionsOf(node).some(usesOuterValue) ||
+        inputsOf(node).some((input) => this.isCorrelated(input)))
+    this.#correlated.set(node, found)
+    return found
+  }
+}
+
+export function usesOuterValue(expression: Expression): boolean {
+  if (expression.kind === 'call') return expression.args.some(usesOuterValue)
+  return expression.kind === 'value' && expression.isOuter === true
+}
+
+export function outerValue(type: SqlType, slot: number): Expression {
+  return { kind: 'value', type, index: slot, isOuter: true }
+}
+
+/** Replaces outer columns by their slots. */
+export function resolveOuter(expression: Expression, { outer }: PlanScope): Expression {
+  if (outer.size === 0) return expression
+  return rewriteExpression(expression, (part) => {
+    const slot = part.kind === 'column' ? outer.get(part.column) : undefined
+    return slot === undefined ? null : outerValue(part.type, slot)
+  })
+}
+
+/** Hoists the constants of a block and resolves its outer columns. Each block must pass through this exactly once. */
+export function prepareBlock(query: BoundQuery, scope: PlanScope): BoundQuery {
+  return mapExpressions(query, (expression) =>
+    resolveOuter(hoist(expression, scope.planning.taken, true), scope),
+  )
+}
+
+export function columnsOfRelation({ columns }: BoundQuery, relation: number): readonly ColumnExpression[] {
+  return columns.map(({ type }, i) => columnAt(type, columnNumber(relation, i)))
+}
+
+/** The cost of passing one row through an operator. */
+export const ROW_COST = 0.3
+
+export function filtered(input: PlanNode, conjuncts: readonly Expression[]): PlanNode {
+  const condition = conjunction(conjuncts)
+  if (condition === null) return input
+  const rows = Math.max(1, input.rows * selectivityOf(condition))
+  return { kind: 'filter', input, condition, rows, cost: input.cost + ROW_COST * input.rows }
+}
+
+export function projected(input: PlanNode, items: readonly NamedExpression[]): PlanNode {
+  return items.length === 0 ? input : { kind: 'project', input, items, rows: input.rows, cost: input.cost }
+}
+
+export function distinctOn(input: PlanNode, keys: readonly ColumnExpression[]): PlanNode {
+  return { kind: 'distinct', input, keys, rows: Math.max(1, input.rows / 2), cost: input.cost + input.rows }
+}
+
+/** One row without columns. */
+export const ONE_ROW: PlanNode = { kind: 'values', relation: -1, values: [[]], rows: 1, cost: 0 }

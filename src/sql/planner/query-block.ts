@@ -1,0 +1,173 @@
+/** Planning of one query block: WITH, the select list, DISTINCT, ORDER BY and LIMIT, above its rows or groups. */
+
+import type { BoundQuery, CommonTable } from '../binder/bound-query.ts'
+import { type ColumnExpression, columnAt, columnNumber, indexOf } from '../binder/column-numbers.ts'
+import { columnsOf } from '../expression/conditions.ts'
+import type { Expression } from '../expression/expression.ts'
+import { rewriteExpression } from '../expression/hoist.ts'
+import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
+import { isMovable, partition } from './conjuncts.ts'
+import { type PlannedFrom, planFrom, SORT_COST } from './from-clause.ts'
+import { planGroups } from './grouping.ts'
+import type { PlanNode, SharedTable } from './plan.ts'
+import {
+  columnsOfRelation,
+  distinctOn,
+  filtered,
+  type PlanScope,
+  prepareBlock,
+  projected,
+} from './planning.ts'
+import type { OrderRequest } from './sources.ts'
+
+/** The largest select list item that is copied into a filter. Copies of copies would grow exponentially. */
+const MAX_COPIED_NODES = 20
+const MAX_PUSHED_NODES = 2_000
+
+/** Implements PlanQuery. */
+export function planQuery(
+  query: BoundQuery,
+  relation: number,
+  filters: readonly Expression[],
+  scope: PlanScope,
+): PlanNode {
+  return planPrepared(prepareBlock(query, scope), relation, filters, scope)
+}
+
+export function planPrepared(
+  prepared: BoundQuery,
+  relation: number,
+  filters: readonly Expression[],
+  scope: PlanScope,
+): PlanNode {
+  const tables = prepared.with.flatMap((table) => planShared(table, scope))
+  const { query, rest } = pushFilters(prepared, filters, scope)
+  const { grouping } = query
+  const rows =
+    grouping === null
+      ? planFrom(query.from, query.where, orderRequest(query), scope)
+      : { node: planGroups(query, grouping, scope), isOrdered: false }
+  const input = filtered(planOutput(query, relation, rows), rest)
+  if (tables.length === 0) return input
+  return {
+    kind: 'with',
+    input,
+    tables,
+    rows: input.rows,
+    cost: tables.reduce((sum, { root }) => sum + root.cost, input.cost),
+  }
+}
+
+/** A WITH query that is used once is planned where it is used, like a subquery in FROM. */
+function planShared(common: CommonTable, scope: PlanScope): readonly SharedTable[] {
+  const { name, query, references, isMaterialized } = common
+  const { planning } = scope
+  if (references === 0 || (references === 1 && !isMaterialized && !query.isVolatile && planning.rewrites))
+    return []
+  const relation = planning.statement.newRelation()
+  const root = planQuery(query, relation, [], scope)
+  const table = {
+    name,
+    root,
+    columns: columnsOfRelation(query, relation),
+    isCorrelated: query.outer.length > 0,
+  }
+  planning.shared.set(common, table)
+  return [table]
+}
+
+/** Moves the conditions on a query's result into its WHERE or HAVING, where that gives the same rows. */
+function pushFilters(
+  query: BoundQuery,
+  filters: readonly Expression[],
+  { planning }: PlanScope,
+): { readonly query: BoundQuery; readonly rest: readonly Expression[] } {
+  const { items, grouping, limit, offset, distinct } = query
+  if (filters.length === 0 || limit !== null || offset !== null || distinct?.isOn === true)
+    return { query, rest: filters }
+  const itemOf = (column: number): Expression => items[indexOf(column)] as Expression
+  const isCopied = (item: Expression): boolean => nodesOf(item) <= MAX_COPIED_NODES && isMovable(item)
+  const isPushed = (filter: Expression): boolean => {
+    const used = [...columnsOf(filter)].map(itemOf)
+    return (
+      used.every(({ kind }) => kind === 'column') ||
+      (nodesOf(filter) <= MAX_PUSHED_NODES && used.every(isCopied))
+    )
+  }
+  const [pushed, rest] = partition(filters, isPushed)
+  const conditions = pushed.map((filter) =>
+    rewriteExpression(filter, (part) =>
+      part.kind === 'column' ? withType(itemOf(part.column), part) : null,
+    ),
+  )
+  for (const one of conditions) chargeNodes(planning.statement.context.inputs, nodesOf(one))
+  if (grouping === null) return { query: { ...query, where: [...query.where, ...conditions] }, rest }
+  const keys = new Set(
+    grouping.keys.flatMap(({ column, expression }) => (expression.kind === 'column' ? [column] : [])),
+  )
+  const [where, having] = partition(
+    conditions,
+    (one) => keys.size > 0 && [...columnsOf(one)].every((column) => keys.has(column)),
+  )
+  const grouped = { ...grouping, having: [...grouping.having, ...having] }
+  return { query: { ...query, where: [...query.where, ...where], grouping: grouped }, rest }
+}
+
+/** A column may have been given a wider type without a cast. */
+function withType(item: Expression, { type }: Expression): Expression {
+  return item.kind === 'call' ? item : { ...item, type }
+}
+
+function orderRequest({ items, order, distinct, take }: BoundQuery): OrderRequest {
+  const isSortedLast = distinct?.isOn === false && order.length > 0
+  return {
+    order: isSortedLast
+      ? null
+      : order.map(({ item, ...direction }) => ({ expression: items[item] as Expression, ...direction })),
+    take: distinct === null ? take : Number.POSITIVE_INFINITY,
+  }
+}
+
+function planOutput(query: BoundQuery, relation: number, rows: PlannedFrom): PlanNode {
+  const { items, distinct, order, limit, offset, withTies, take } = query
+  const columnOf = (item: number): ColumnExpression =>
+    columnAt((items[item] as Expression).type, columnNumber(relation, item))
+  const keys = order.map(({ item, ...direction }) => ({ expression: columnOf(item), ...direction }))
+  const isSortedLast = distinct?.isOn === false
+  const isSorted = keys.length > 0 && (isSortedLast || !rows.isOrdered)
+  // With a limit, the other items are computed only for the rows that are returned.
+  const compared = new Set([...order.map(({ item }) => item), ...(distinct?.items ?? [])])
+  const named = items.map((expression, item) => ({ column: columnNumber(relation, item), expression }))
+  const [early, late] = partition(named, ({ column }) => limit === null || compared.has(indexOf(column)))
+  let node = projected(rows.node, early)
+  if (distinct !== null && isSortedLast) node = distinctOn(node, distinct.items.map(columnOf))
+  if (isSorted) {
+    const isTop =
+      limit !== null &&
+      !withTies &&
+      distinct?.isOn !== true &&
+      [limit, offset].every((one) => one === null || isMovable(one))
+    node = {
+      kind: 'sort',
+      input: node,
+      keys,
+      top: isTop ? { limit, offset } : null,
+      rows: node.rows,
+      cost: node.cost + SORT_COST * node.rows,
+    }
+  }
+  if (distinct !== null && !isSortedLast) node = distinctOn(node, distinct.items.map(columnOf))
+  if (limit !== null || offset !== null) {
+    const ties = withTies ? keys.map(({ expression }) => expression) : []
+    node = {
+      kind: 'limit',
+      input: node,
+      limit,
+      offset,
+      ties,
+      rows: Math.min(node.rows, take),
+      cost: node.cost,
+    }
+  }
+  return projected(node, late)
+}

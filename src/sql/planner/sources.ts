@@ -1,0 +1,233 @@
+/** Planning of one source in FROM, with the conditions that concern only that source pushed into it. */
+
+import type { JoinSource, RecursiveSource, SetSource, Source, TableSource } from '../binder/bound-query.ts'
+import { columnAt, columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
+import { conjunction } from '../expression/conditions.ts'
+import type { Expression } from '../expression/expression.ts'
+import { rewriteExpression } from '../expression/hoist.ts'
+import { assume } from '../expression/inputs.ts'
+import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
+import { likePrefix } from '../functions/like.ts'
+import { type AccessRequest, chooseAccessPath, LOOKUP_COST } from './access-path.ts'
+import { correlatedConditions, partition } from './conjuncts.ts'
+import { hashJoin } from './join-methods.ts'
+import type { JoinKey, PlanNode, ScanNode } from './plan.ts'
+import {
+  columnsOfRelation,
+  distinctOn,
+  filtered,
+  ONE_ROW,
+  type Planning,
+  type PlanScope,
+  resolveOuter,
+  usesOuterValue,
+} from './planning.ts'
+import { selectivityOf } from './selectivity.ts'
+
+/** The order in which a query would like its rows, and how many of them it is going to take. */
+export type OrderRequest = Pick<AccessRequest, 'order' | 'take'>
+
+export const ANY_ORDER: OrderRequest = { order: null, take: Number.POSITIVE_INFINITY }
+
+/** Guesses for what has no row count. */
+const SYSTEM_ROWS = 100
+const ITERATIONS = 10
+
+/** A source that runs this often is worth a hash table, unless it has more rows than memory is likely to hold. */
+export const HASHED_RUNS = 4
+const MAX_HASHED_ROWS = 200_000
+
+/** `conjuncts` must have no subqueries. */
+export function planSource(
+  source: Exclude<Source, JoinSource>,
+  conjuncts: readonly Expression[],
+  request: OrderRequest,
+  scope: PlanScope,
+): PlanNode {
+  const node = planRelation(source, conjuncts, request, scope)
+  const { sizes } = scope.planning
+  if (!sizes.has(source.relation)) sizes.set(source.relation, { rows: node.rows, table: null })
+  return node
+}
+
+function planRelation(...[source, conjuncts, request, scope]: Parameters<typeof planSource>): PlanNode {
+  const { planning } = scope
+  const { relation } = source
+  switch (source.kind) {
+    case 'table': {
+      const scan = planScan(source, conjuncts, request, planning)
+      const { tableRows, points } = scan.access
+      if (points.flat().some(usesOuterValue)) return scan
+      return (
+        hashedByOuter((own) => planScan(source, own, request, planning), tableRows, conjuncts, scope) ?? scan
+      )
+    }
+    case 'query':
+      return planning.planQuery(source.query, relation, conjuncts, scope)
+    case 'common table': {
+      const table = planning.shared.get(source.table)
+      if (table === undefined) return planning.planQuery(source.table.query, relation, conjuncts, scope)
+      const { rows } = table.root
+      const plan = (own: readonly Expression[]): PlanNode =>
+        filtered({ kind: 'common table', relation, table, rows, cost: rows }, own)
+      return hashedByOuter(plan, rows, conjuncts, scope) ?? plan(conjuncts)
+    }
+    case 'values': {
+      const values = source.rows.map((row) => row.map((item) => resolveOuter(item, scope)))
+      return filtered(
+        { kind: 'values', relation, values, rows: values.length, cost: values.length },
+        conjuncts,
+      )
+    }
+    case 'set':
+      return planSet(source, conjuncts, scope)
+    case 'recursive':
+      return filtered(planRecursive(source, scope), conjuncts)
+    case 'work table': {
+      const slot = scope.outer.get(source.iteration.column) as number
+      const rows = planning.sizes.get(relationOf(source.iteration.column))?.rows ?? 1
+      return filtered(
+        { kind: 'work table', relation, width: source.width, slot, rows, cost: rows },
+        conjuncts,
+      )
+    }
+  }
+}
+
+export function planScan(
+  { relation, table, isDeleted }: TableSource,
+  conjuncts: readonly Expression[],
+  { order, take }: OrderRequest,
+  planning: Planning,
+): ScanNode {
+  const { rowsOf, inputs } = planning.statement.context
+  const byId = (expression: Expression): Expression =>
+    relation === 0
+      ? expression
+      : rewriteExpression(expression, (part) =>
+          part.kind === 'column' ? columnAt(part.type, indexOf(part.column)) : null,
+        )
+  const filter = conjunction(conjuncts.map(byId))
+  const isSystem = table.kind === 'system'
+  const tableRows = isSystem ? SYSTEM_ROWS : rowsOf(table.id)
+  planning.sizes.set(relation, { rows: tableRows, table })
+  const hasBeginning = (pattern: Expression): boolean => {
+    const given = pattern.kind === 'value' ? planning.taken[pattern.index] : undefined
+    return (
+      given?.kind === 'value' && assume(inputs, given.index, (value) => likePrefix(value) !== '') === true
+    )
+  }
+  const isOwn = order?.every(
+    ({ expression }) => expression.kind === 'column' && relationOf(expression.column) === relation,
+  )
+  const usable = isSystem
+    ? { ...table, primaryKey: [], indexes: [] }
+    : isDeleted
+      ? { ...table, indexes: [] }
+      : table
+  const path = chooseAccessPath(usable, {
+    tableRows,
+    where: planning.rewrites ? filter : null,
+    order:
+      isOwn === false
+        ? UNKNOWN_ORDER
+        : (order?.map((key) => ({ ...key, expression: byId(key.expression) })) ?? null),
+    take,
+    hasBeginning,
+  })
+  const rows = Math.max(1, Math.min(path.rows, tableRows * (filter === null ? 1 : selectivityOf(filter))))
+  const cost = path.rows * (path.index === null ? 1 : LOOKUP_COST)
+  return { kind: 'scan', relation, table, isDeleted, access: path, filter, rows, cost }
+}
+
+/** An order that no access path has. */
+const UNKNOWN_ORDER: OrderRequest['order'] = [
+  {
+    expression: { kind: 'constant', type: { kind: 'boolean' }, value: null },
+    isDescending: false,
+    nullsFirst: false,
+  },
+]
+
+/**
+ * A source in a correlated subquery that is searched by equality with outer columns is read once into a hash table.
+ * `plan` plans it with the other conditions. Returns null if that is not possible or not worthwhile.
+ */
+function hashedByOuter(
+  plan: (conjuncts: readonly Expression[]) => PlanNode,
+  rows: number,
+  conjuncts: readonly Expression[],
+  scope: PlanScope,
+): PlanNode | null {
+  if (scope.runs < HASHED_RUNS || rows > MAX_HASHED_ROWS || !scope.planning.rewrites) return null
+  const { keys, rest } = correlatedConditions(conjuncts)
+  if (keys.length === 0) return null
+  const [correlated, own] = partition(rest, usesOuterValue)
+  return filtered(probedByOuter('inner', plan(own), keys, scope), correlated)
+}
+
+/** The rows of `right` whose keys equal outer values. */
+export function probedByOuter(
+  type: 'inner' | 'left',
+  right: PlanNode,
+  keys: readonly JoinKey[],
+  scope: PlanScope,
+): PlanNode {
+  const request = { type, left: ONE_ROW, right, keys, rest: [], keepsOrder: true }
+  return hashJoin(request, 'right', Math.max(1, right.rows / scope.runs), scope)
+}
+
+/** Whether a key or index of the table starts with the column. */
+export function isIndexed({ relation, table }: TableSource, column: number): boolean {
+  const keys = [
+    table.primaryKey,
+    ...table.indexes.filter(({ state }) => state === 'ready').map(({ columns }) => columns),
+  ]
+  return (
+    table.kind !== 'system' &&
+    keys.some(([first]) => first !== undefined && columnNumber(relation, first) === column)
+  )
+}
+
+function planSet(
+  { relation, operator, isAll, operands }: SetSource,
+  conjuncts: readonly Expression[],
+  scope: PlanScope,
+): PlanNode {
+  const { planning } = scope
+  const nodes = conjuncts.reduce((sum, conjunct) => sum + nodesOf(conjunct), 0)
+  chargeNodes(planning.statement.context.inputs, nodes * operands.length)
+  const inputs = operands.map((operand) => planning.planQuery(operand, relation, conjuncts, scope))
+  const columns = columnsOfRelation(operands[0] as SetSource['operands'][number], relation)
+  const rows =
+    operator === 'union' ? inputs.reduce((sum, input) => sum + input.rows, 0) : (inputs[0] as PlanNode).rows
+  const cost = inputs.reduce((sum, input) => sum + input.cost + input.rows, 0)
+  const set = { kind: 'set', operator, isAll, inputs, columns, rows, cost } as const
+  return operator === 'union' && !isAll ? distinctOn(set, columns) : set
+}
+
+function planRecursive(source: RecursiveSource, scope: PlanScope): PlanNode {
+  const { relation, isAll, iteration } = source
+  const { planning } = scope
+  const anchor = planning.planQuery(source.anchor, relation, [], scope)
+  const slot = planning.newSlot()
+  planning.sizes.set(relationOf(iteration.column), { rows: ITERATIONS * anchor.rows, table: null })
+  const outer = new Map(scope.outer).set(iteration.column, slot)
+  const step = planning.planQuery(source.step, relation, [], {
+    planning,
+    outer,
+    runs: ITERATIONS * scope.runs,
+  })
+  const columns = columnsOfRelation(source.anchor, relation)
+  const rows = anchor.rows + ITERATIONS * step.rows
+  return {
+    kind: 'recursive',
+    isAll,
+    anchor,
+    step,
+    columns,
+    slot,
+    rows,
+    cost: anchor.cost + ITERATIONS * step.cost,
+  }
+}
