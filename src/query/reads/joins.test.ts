@@ -61,7 +61,7 @@ const QUERIES = [
   'SELECT 10 / (3 - id) FROM (SELECT id FROM a ORDER BY id) t LIMIT 2',
 ]
 
-test('queries give the rows that PostgreSQL gives', async () => {
+test('P9: queries give the rows that PostgreSQL gives', async () => {
   const sorted = (rows: readonly unknown[]) => rows.map((row) => JSON.stringify(row)).sort()
   for (const text of QUERIES) {
     const { rows } = await postgres.query(text, [], { rowMode: 'array' })
@@ -87,7 +87,7 @@ const MISTAKES = [
   'WITH RECURSIVE t (n) AS (SELECT 1 UNION SELECT p.n FROM t p, t q) SELECT 1',
 ]
 
-test('invalid queries fail with the SQLSTATE that PostgreSQL reports', async () => {
+test('P7: invalid queries fail with the SQLSTATE that PostgreSQL reports', async () => {
   for (const text of MISTAKES) {
     const expected = await postgres.query(text).catch(({ code }) => code)
     const { error } = await node.answer(text)

@@ -63,7 +63,7 @@ function run(text: string, rows: readonly (readonly Value[])[], random: SeededRa
   return found
 }
 
-test('random queries answer what a plain model does, however they are sliced', () => {
+test('P8: random queries answer what a plain model does, however they are sliced', () => {
   const random = new SeededRandom(11)
   for (let i = 0; i < 1_500; i++) {
     const rows = randomRows(random, random.below(random.below(20) === 0 ? 1_500 : 40))
