@@ -37,7 +37,7 @@ export function explainRunner(host: QueryHost, reads: SqlReads, plans: SelectPla
       if (outcome.kind !== 'result') return done(outcome)
       const read = [...counted.values()].reduce((sum, { read }) => sum + read, 0)
       const counts = `Returned ${rowsText(run.resultRows)}, read ${rowsText(read)}`
-      const summary = `${counts}, execution time ${workMs.toFixed(3)} ms`
+      const summary = `${counts}, peak memory ${run.peakBytes} bytes, execution time ${workMs.toFixed(3)} ms`
       done(explainResult(call, [...explainSelect(prepared.plan, frame.values, counted), summary]))
     })
   }

@@ -16,6 +16,8 @@ export class QueryMemoryPool {
 }
 
 export class QueryMemory implements MemoryAccount {
+  /** The most that the query has held at one time. */
+  peakBytes = 0
   readonly #node: QueryMemoryPool
   #bytes = 0
 
@@ -33,6 +35,7 @@ export class QueryMemory implements MemoryAccount {
     }
     this.#bytes += bytes
     this.#node.bytes = all
+    if (this.#bytes > this.peakBytes) this.peakBytes = this.#bytes
     assert(this.#bytes >= 0, 'A query released more memory than it reserved')
   }
 

@@ -48,6 +48,11 @@ export class SelectRun {
     return this.#answer?.count ?? 0
   }
 
+  /** The most memory that has counted toward the limit queryBytes at one time. */
+  get peakBytes(): number {
+    return this.#memory.peakBytes
+  }
+
   /** Runs the plan on the rows of `sources`. */
   over(sources: RowSources): QueryExecution {
     const { counts } = this

@@ -106,7 +106,7 @@ test('EXPLAIN says where rows come from and what is done with them', async () =>
     '          -> Read "default".sales where id > 2, about 2 rows',
   ])
   const analyzed = await node.rows('EXPLAIN ANALYZE SELECT * FROM sales WHERE id IN (1, 2, 9) LIMIT 1')
-  assert.match(`${analyzed.at(-1)}`, /^Returned 1 row, read 1 row, execution time [0-9.]+ ms$/)
+  assert.match(`${analyzed.at(-1)}`, /^Returned 1 row, read 1 row, peak memory \d+ bytes, execution time [0-9.]+ ms$/)
 })
 
 test('LIKE with a fixed beginning reads a range of the key or of an index, and no other pattern does', async () => {

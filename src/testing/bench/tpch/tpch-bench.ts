@@ -81,7 +81,7 @@ async function measure(
   })
   const [kvorumMs = 0, postgresMs = 0] = times.map(([, { ms }]) => ms)
   const plan = (await kvorum(`EXPLAIN ANALYZE ${text}`)).join('\n')
-  const peak = /Peak memory: (\d+) bytes/.exec(plan) ?? assert.fail(`${name}: no peak memory in ${plan}`)
+  const peak = /peak memory (\d+) bytes/.exec(plan) ?? assert.fail(`${name}: no peak memory in ${plan}`)
   return { kvorumMs, postgresMs, peakBytes: Number(peak[1]) }
 }
 
