@@ -18,7 +18,7 @@ const { values } = parseArgs({
 })
 const target = Number(values.statements)
 let seed = Number(values.seed)
-let [statements, refused, notified] = [0, 0, 0]
+let [statements, refused, notified, combined] = [0, 0, 0, 0]
 let reportMs = performance.now() + REPORT_MS
 try {
   for (; statements < target; seed++) {
@@ -26,6 +26,7 @@ try {
     statements += compared.statements
     refused += compared.refused
     notified += compared.notified
+    combined += compared.combined
     if (performance.now() < reportMs) continue
     reportMs += REPORT_MS
     report()
@@ -39,6 +40,7 @@ try {
 
 function report(): void {
   console.log(
-    `up to seed ${seed - 1}: ${statements} statements, ${refused} requests refused, live queries told ${notified} times`,
+    `up to seed ${seed - 1}: ${statements} statements, ${refused} requests refused, ` +
+      `${combined} results from several tables, ${notified} live query messages`,
   )
 }

@@ -23,6 +23,8 @@ export interface SeenNumber {
 export interface IsolationRequest {
   readonly text: string
   readonly parameters: readonly (ParameterValue | SeenNumber)[]
+  /** It names a table that the role user may not read. */
+  readonly isPrivate?: boolean
 }
 
 /** Columns whose values each database generates differently. */

@@ -9,6 +9,7 @@ import { must } from '../../lib/assert.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
 import { check } from '../node-sim/violation.ts'
 import { type GeneratedTableShape, shapes } from '../sql/arbitrary-statements.ts'
+import { SECRET } from './combined-queries.ts'
 import { ComparedDatabase, type IsolationRequest } from './compared-database.ts'
 import { RequestGenerator } from './requests.ts'
 
@@ -37,6 +38,8 @@ export interface ComparisonStats {
   readonly refused: number
   /** Messages of live queries. */
   readonly notified: number
+  /** Queries that combined tables and returned rows. */
+  readonly combined: number
 }
 
 class Comparison {
@@ -53,6 +56,7 @@ class Comparison {
   #columns = 0
   refused = 0
   notified = 0
+  combined = 0
 
   constructor(seed: number) {
     const random = new SeededRandom(seed)
@@ -108,7 +112,14 @@ class Comparison {
     const asked = isActing ? actingAs(owner, request) : request
     const sides = [this.#common, this.#aloneOf(owner)]
     const [together = '', alone = ''] = await Promise.all(sides.map((side) => side.ask(user, owner, asked)))
-    if (/^\d/.test(together)) this.refused++
+    const isRefused = /^\d/.test(together)
+    if (isRefused) this.refused++
+    if (request.isPrivate !== undefined && together.includes('"rows":[[')) this.combined++
+    // Both databases have the private tables, so the comparison would miss a leak from them.
+    if (isActing || !ACTORS.includes(user)) {
+      const isHidden = !together.includes(SECRET) && (isRefused || request.isPrivate !== true)
+      check(isHidden, () => `${this.#where}, ${user} read a private table: ${asked.text}\n${together}`)
+    }
     this.#compare(`${user}: ${asked.text} ${JSON.stringify(asked.parameters)}`, together, alone)
   }
 
@@ -169,6 +180,6 @@ export async function compareUsers(seed: number, rounds: number): Promise<Compar
   const comparison = new Comparison(seed)
   await comparison.begin()
   for (let round = 0; round < rounds; round++) await comparison.round()
-  const { statements, refused, notified } = comparison
-  return { statements, refused, notified }
+  const { statements, refused, notified, combined } = comparison
+  return { statements, refused, notified, combined }
 }

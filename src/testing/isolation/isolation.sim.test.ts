@@ -8,14 +8,16 @@ const SEEDS = 8
 const ROUNDS = 60
 
 test('Q12: what a user is answered does not depend on the rows of others', async () => {
-  let [answers, refused, notified] = [0, 0, 0]
+  let [answers, refused, notified, combined] = [0, 0, 0, 0]
   for (let seed = 1; seed <= SEEDS; seed++) {
     const compared = await compareUsers(seed, ROUNDS)
     answers += compared.statements
     refused += compared.refused
     notified += compared.notified
+    combined += compared.combined
   }
   assert.ok(refused < answers / 3, `${refused} of ${answers} were refused`)
+  assert.ok(combined > 50, `${combined} queries of several tables returned rows`)
   assert.ok(notified > 20, `live queries told ${notified} times`)
 })
 

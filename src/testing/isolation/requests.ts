@@ -3,6 +3,7 @@
 import fc from 'fast-check'
 import type { Random } from '../../lib/random.ts'
 import { type GeneratedTableShape, schemaOf, statementOn } from '../sql/arbitrary-statements.ts'
+import { COMBINED_SCHEMA, CombinedQueries } from './combined-queries.ts'
 import type { IsolationRequest } from './compared-database.ts'
 
 /** The number of statements generated per batch. */
@@ -18,11 +19,13 @@ const MANY = 700
 export class RequestGenerator {
   readonly #random: Random
   readonly #shape: GeneratedTableShape
+  readonly #combined: CombinedQueries
   #drawn: string[] = []
 
   constructor(random: Random, shape: GeneratedTableShape) {
     this.#random = random
     this.#shape = shape
+    this.#combined = new CombinedQueries(random)
   }
 
   /** The statements that create the tables. */
@@ -32,11 +35,14 @@ export class RequestGenerator {
       'CREATE SCHEMA o',
       ...drawn.map((text) => text.replace('CREATE TABLE', 'CREATE USER TABLE')),
       ...LOG,
+      ...COMBINED_SCHEMA,
     ]
   }
 
   next(): IsolationRequest {
-    const kind = this.#random.below(20)
+    const kind = this.#random.below(27)
+    if (kind > 20) return this.#combined.next()
+    if (kind === 20) return this.#feed()
     if (kind < 11) return plain(this.#statement())
     if (kind < 13) return this.#transaction()
     if (kind < 19) return this.#special()
@@ -64,6 +70,11 @@ export class RequestGenerator {
   #statement(): string {
     if (this.#drawn.length === 0) this.#drawn = this.#sample(statementOn(this.#shape), DRAWN)
     return this.#drawn.pop() as string
+  }
+
+  #feed(): IsolationRequest {
+    const rows = [1, 2, 3].map(() => `(${this.#random.below(8)}, '${this.#random.below(100)}')`)
+    return plain(`INSERT INTO o.feed VALUES ${rows.join()} ON CONFLICT DO NOTHING`)
   }
 
   #transaction(): IsolationRequest {
