@@ -1,11 +1,14 @@
 /** The binder's entry point (P7): resolves the names and types of a query against one snapshot of the catalogue. */
 
 import type { QuerySyntax } from '../parser/query-syntax.ts'
-import type { BoundQuery } from './bound-query.ts'
+import type { TableDefinition } from '../schema/definition.ts'
+import type { BoundQuery, OutputColumn } from './bound-query.ts'
 import { bindWith } from './common-tables.ts'
 import { bindSelect, bindSelectAll } from './select.ts'
+import { withUniqueNames } from './select-list.ts'
 import { bindSet, bindValues } from './set-operations.ts'
 import { type BoundSelect, type Environment, type PlanContext, StatementBinding } from './statement.ts'
+import { isPostgresCompatible } from './table-columns.ts'
 
 export interface BoundStatement {
   readonly query: BoundQuery
@@ -17,7 +20,18 @@ export function bindStatement(syntax: QuerySyntax, context: PlanContext): BoundS
   const inputs = { ...context.inputs, namespace: context.namespace }
   const statement = new StatementBinding({ ...context, inputs }, bindQuery)
   const environment = { statement, outer: null, commonTable: () => null, omitsSystemColumns: false }
-  return { query: bindQuery(syntax, environment).query, statement }
+  const { query } = bindQuery(syntax, environment)
+  const isKalam = (table: TableDefinition): boolean =>
+    table.kind !== 'system' && !isPostgresCompatible(table, context)
+  const isRenamed = statement.labels.size > 1 && [...statement.tables].some(isKalam)
+  return { query: isRenamed ? { ...query, columns: numberedRepeats(query.columns) } : query, statement }
+}
+
+/** KalamDB's clients turn rows into objects, so they would lose one of two joined columns with the same name. */
+function numberedRepeats(columns: readonly OutputColumn[]): readonly OutputColumn[] {
+  const first = new Map(columns.map(({ name }, at) => [name, at] as const).reverse())
+  const items = columns.map((shown, at) => ({ shown, isNamed: first.get(shown.name) === at }))
+  return withUniqueNames(items).map(({ shown }) => shown)
 }
 
 function bindQuery(syntax: QuerySyntax, around: Environment): BoundSelect {

@@ -85,7 +85,9 @@ export function withItems(
 }
 
 /** KalamDB's clients turn rows into objects, so a generated name must differ from all other column names. */
-function withUniqueNames(items: readonly PlannedItem[]): readonly PlannedItem[] {
+export function withUniqueNames<Item extends Pick<PlannedItem, 'shown' | 'isNamed'>>(
+  items: readonly Item[],
+): readonly Item[] {
   const taken = new Set(items.filter(({ isNamed }) => isNamed).map(({ shown }) => shown.name))
   const numbers = new Map<string, number>()
   return items.map((item) => {

@@ -188,6 +188,21 @@ const cases: Readonly<Record<string, readonly Step[]>> = {
       rows(['A', '2', '30'], ['B', '2', '70'], ['C', '1', '50']),
     ],
   ],
+  'a join with GROUP BY, and unique names for clients that make objects of rows': [
+    ...NAMES,
+    ['CREATE TABLE n.orders (id INT PRIMARY KEY, item BIGINT, amount INT)', OK],
+    ['INSERT INTO n.orders VALUES (7, 1, 10), (8, 1, 20), (9, 2, 5)', OK],
+    [
+      'SELECT i.name, SUM(o.amount) FROM n.items i JOIN n.orders o ON o.item = i.id GROUP BY i.name ORDER BY 1',
+      rows(['Alice', '5'], ['Bob', '30']),
+    ],
+    [
+      'SELECT i.id, o.id, o.amount AS id_2 FROM n.items i JOIN n.orders o ON o.item = i.id WHERE o.id = 9',
+      /"name":"id",.*"name":"id_3",.*"name":"id_2",.*"rows":\[\["2",9,5\]\]/,
+    ],
+    ['SELECT * FROM n.items, n.orders', /"name":"_seq",.*"name":"id_2",.*"name":"_seq_2",/],
+    ['SELECT id, id FROM n.items', /"name":"id",.*"name":"id",/],
+  ],
   'without ORDER BY rows come by their key': [
     [ITEMS, OK],
     ['INSERT INTO n.items (id) VALUES (3), (1), (2)', OK],
