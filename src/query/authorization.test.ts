@@ -166,15 +166,9 @@ describe('what roles may do', () => {
 
   test('a WITH name hides a table only where it is in scope', async () => {
     const node = await nodeWithTables()
-    const { catalogue } = node.executor.engine.tables
-    const actor = { user: 'ann', owner: 'ann', role: 'user', revision: 1 } as const
+    const { principal } = accountOf('user')
     const own = 'private_t AS (SELECT 7 AS n)'
     const read = 'SELECT n FROM private_t'
-    const authorize = (text: string): void =>
-      authorizeStatement(actor, must(parse(text)[0], 'statement').statement, {
-        catalogue,
-        namespace: 'default',
-      })
     for (const text of [
       `WITH ${own} ${read}`,
       `WITH "PRIVATE_T" AS (SELECT 7 AS n) ${read}`,
@@ -187,7 +181,7 @@ describe('what roles may do', () => {
       `WITH ${own} SELECT 7 UNION ${read} LIMIT (${read})`,
       `WITH ${own} SELECT b.n FROM public_t, LATERAL (${read}) b`,
     ]) {
-      authorize(text)
+      assert.deepEqual(await node.rowsAs(principal, text), [[7]], text)
     }
     for (const text of [
       `WITH private_t AS (${read}) ${read}`,
@@ -205,7 +199,7 @@ describe('what roles may do', () => {
       `SELECT COUNT(*) FILTER (WHERE n = ANY (${read})) FROM public_t`,
       `SELECT 1 FROM public_t GROUP BY ROLLUP ((${read}))`,
     ]) {
-      assert.throws(() => authorize(text), { message: HIDDEN }, text)
+      assert.equal(await node.message(text, principal), HIDDEN, text)
     }
   })
 

@@ -95,7 +95,8 @@ function onlyStatement(statements: readonly ParsedStatement[]): ParsedStatement 
 
 function withValues(parsed: ParsedStatement, values: readonly ParameterValue[]): RequestStatement {
   const { statement, text, literals, parameters } = parsed
-  if (parameters > values.length)
+  const isGeneric = statement.kind === 'explain' && !statement.isAnalyze && values.length === 0
+  if (parameters > values.length && !isGeneric)
     throw new SqlFailure('MISSING_PARAMETER', [`${parameters}`, `${values.length}`])
   return { statement, text, literals, parameters, values }
 }

@@ -13,6 +13,7 @@ import { evaluateHoisted, rewriteExpression, usesStatementContext } from '../../
 import type { StatementInputs } from '../../sql/expression/inputs.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { QuerySyntax, SelectSyntax } from '../../sql/parser/query-syntax.ts'
+import { firstFeature } from '../../sql/parser/walk.ts'
 import { fitsTableSize } from '../../sql/planner/access-path.ts'
 import type { TableQuery } from '../../sql/planner/plan.ts'
 import { planSelect } from '../../sql/planner/select.ts'
@@ -134,6 +135,9 @@ export class LivePlans {
 
   #bind({ parsed: { statement }, catalogue, namespace }: PlannedCall, inputs: StatementInputs): LiveTemplate {
     if (statement.kind !== 'select') throw new LiveFailure('INVALID_SQL', SYNTAX_HINT)
+    const feature = firstFeature(statement)
+    if (feature !== null)
+      throw new LiveFailure('INVALID_SQL', `${feature.name} in a live query is not supported: ${SYNTAX_HINT}`)
     const { tables } = this.#host.group.state
     const rowsOf = (table: number): number => tables.rowsOf(table)
     const plan = planSelect(simpleQuery(statement.query), { catalogue, namespace, inputs, rowsOf })

@@ -9,6 +9,7 @@ import type { RunStatement, StatementCall } from '../host.ts'
 import type { PlanCache } from '../plan-cache.ts'
 import { explainResult } from '../reads/explain.ts'
 import { prepare } from '../reads/select.ts'
+import { explainGeneric } from './explain-generic.ts'
 import { GatewayContext } from './gateway-context.ts'
 import type { WriteDeps } from './statement-part.ts'
 
@@ -23,6 +24,9 @@ export function explainWriteRunner(
       StatementSyntax,
       { readonly kind: 'explain' }
     >
+    const explained = { ...call, parsed: { ...call.parsed, statement } }
+    if (call.parsed.parameters > call.parameters.length)
+      return done(explainResult(call, explainGeneric(deps.host, explained)))
     if (statement.kind === 'select') return explainQuery(call, done)
     if (isAnalyze) {
       const hint = 'use EXPLAIN without ANALYZE, or test the statement with BEGIN; …; ROLLBACK'
@@ -32,7 +36,7 @@ export function explainWriteRunner(
         call.parsed.statement.at,
       )
     }
-    done(explainResult(call, linesOf(deps, plans, { ...call, parsed: { ...call.parsed, statement } })))
+    done(explainResult(call, linesOf(deps, plans, explained)))
   }
 }
 

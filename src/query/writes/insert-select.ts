@@ -19,6 +19,8 @@ import type { FinderDone, InputFinder, WriteDeps } from './statement-part.ts'
 
 /** The statement fails if the source table changes during each of this many attempts. */
 const ROUNDS = 20
+/** The most rows that are counted for the error of a statement with too many, whose query may be endless. */
+const COUNTED_ROWS = 1_000_000
 
 export class InsertSelectFinder implements InputFinder {
   readonly #deps: WriteDeps
@@ -98,6 +100,8 @@ class InsertRowSink implements RowSink {
   }
 
   add(row: readonly Value[]): number {
+    if (this.count === COUNTED_ROWS)
+      throw new SqlFailure('TOO_MANY_ROWS', [`more than ${COUNTED_ROWS}`, `${limits.sqlChangedRows}`])
     if (++this.count > limits.sqlChangedRows) return 0
     const values = evaluateAll(this.#columns, { values: row, context: this.#context })
     this.rows.push({ form: 0, values })

@@ -8,6 +8,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { evaluateHoisted } from '../../sql/expression/hoist.ts'
+import { firstFeature } from '../../sql/parser/walk.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
@@ -30,8 +31,10 @@ export function selectPart(
   const { host, reads } = deps
   const { tableQuery: query, tables, taken } = prepared.plan
   if (query === null && [...tables.keys()].some(({ kind }) => kind !== 'system')) {
-    const what = 'a query with joins, subqueries, WITH or set operations inside a transaction'
-    throw new SqlFailure('NOT_SUPPORTED', [what, 'run it as a statement of its own'])
+    const { name, at } = firstFeature(call.parsed.statement) ?? { name: 'this query', at: -1 }
+    const hint =
+      'run the query outside BEGIN … COMMIT or the batch; one statement reads all its tables from one snapshot'
+    throw new SqlFailure('NOT_SUPPORTED', [`${name} in a transaction`, hint], at)
   }
   const values = evaluateHoisted(taken, given)
   const frame = { values, context: query !== null ? given.context : contextWithIds(deps, call) }

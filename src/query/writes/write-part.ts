@@ -26,7 +26,7 @@ export function writePlans({ group }: QueryHost): PlanCache<PreparedWrite> {
   )
 }
 
-function planWrite(statement: StatementSyntax, context: PlanContext): PreparedWrite {
+export function planWrite(statement: StatementSyntax, context: PlanContext): PreparedWrite {
   switch (statement.kind) {
     case 'insert':
       return planInsert(statement, context)

@@ -189,6 +189,12 @@ const LIST_CHARACTER_COST = 100
 function itemsOf(binder: Binder, list: ExpressionSyntax): Expression[] | null {
   if (list.kind === 'array') return list.items.map((item) => binder.bind(item))
   const bound = binder.bind(list)
+  const { listParameters, literals } = binder.scope.inputs
+  if (list.kind === 'parameter' && listParameters !== undefined) {
+    // One item stands for the whole list.
+    listParameters.add(literals + list.number - 1)
+    return [bound]
+  }
   if (bound.kind !== 'value' || bound.type.kind !== 'unknown') return null
   const text = assume(binder.scope.inputs, bound.index)
   if (typeof text !== 'string') return null

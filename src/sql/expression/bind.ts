@@ -125,7 +125,10 @@ class ExpressionBinder implements Binder {
     if (this.scope.subquery !== undefined) return this.scope.subquery(this, syntax)
     throw new SqlFailure(
       'NOT_SUPPORTED',
-      ['a subquery outside SELECT', 'run the query first, and pass its result as a parameter'],
+      [
+        'a subquery in INSERT, UPDATE or DELETE',
+        'run the query first, and pass its result as a parameter, or use INSERT … SELECT',
+      ],
       syntax.at,
     )
   }

@@ -8,6 +8,7 @@ import { typeText } from '../types/print.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
 import { INTEGER_DIGITS, isSameRepresentation } from '../types/widening.ts'
 import type { Expression } from './expression.ts'
+import { OpenType } from './open-type.ts'
 
 export const TEXT: SqlType = { kind: 'text' }
 export const BOOLEAN: SqlType = { kind: 'boolean' }
@@ -48,6 +49,7 @@ export function coerce(
 ): Expression {
   const from = expression.type
   if (isSameType(from, type)) return expression
+  if (from instanceof OpenType) from.determine(type)
   if (isBinaryCoercible(from, type) || isText(from, type)) {
     return expression.kind === 'call' ? castTo(expression, type, at) : { ...expression, type }
   }
@@ -80,9 +82,11 @@ export function condition(number: number, args: readonly Expression[]): Expressi
   return { kind: 'call', type: BOOLEAN, function: number, args }
 }
 
-/** Resolves the type `unknown` to text, as a select list requires. */
+/** Resolves the type `unknown` to text, as a select list requires. It leaves a parameter's type open for other uses. */
 export function resolveUnknown(expression: Expression): Expression {
-  return expression.type.kind === 'unknown' ? coerce(expression, TEXT, 'implicit') : expression
+  return expression.type.kind === 'unknown'
+    ? coerce({ ...expression, type: UNKNOWN }, TEXT, 'implicit')
+    : expression
 }
 
 /** The type that can hold all of `types`, or null if there is none. It is text if all are unknown. */

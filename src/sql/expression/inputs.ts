@@ -23,6 +23,8 @@ export interface StatementInputs {
   readonly assumptions: Assumption[]
   /** The default namespace; a plan is valid only for this one. Undefined where it must not be used. */
   readonly namespace?: string
+  /** Present only if the parameters have no values (P7). Collects the indexes of those that are used as lists. */
+  readonly listParameters?: Set<number>
   /** Is charged for planning work that can exceed what the length of the text suggests. */
   readonly meter: Meter
 }

@@ -12,6 +12,17 @@ import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import type { CallExpression, Expression } from './expression.ts'
 
+/** The text to print in place of a value that is not known, such as $1. */
+export class Placeholder {
+  readonly text: string
+
+  constructor(text: string) {
+    this.text = text
+  }
+}
+
+export type PrintedValue = Value | Placeholder
+
 /** `values` are the values that the expression refers to, and `nameOf` returns the name of a column. */
 export function printExpression(
   expression: Expression,
@@ -24,7 +35,7 @@ export function printExpression(
 /** Like printExpression(), but `textOf` returns arbitrary SQL text for each column. */
 export function printOver(
   expression: Expression,
-  values: readonly Value[],
+  values: readonly PrintedValue[],
   textOf: (column: number) => string,
 ): string {
   const print = (part: Expression): string => {
@@ -74,7 +85,8 @@ export function printText(text: string): string {
   return `E'${escaped}'`
 }
 
-export function printLiteral(value: Value, type: SqlType): string {
+export function printLiteral(value: PrintedValue, type: SqlType): string {
+  if (value instanceof Placeholder) return value.text
   if (value === null) return 'NULL'
   const text = printValue(value, type)
   switch (type.kind) {

@@ -5,6 +5,7 @@
  */
 
 import { isBinaryCoercible } from '../expression/coerce.ts'
+import { OpenType } from '../expression/open-type.ts'
 import { isCastable } from '../types/cast.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { type FunctionSignature, isIntegerType, type ParameterType } from './function.ts'
@@ -30,7 +31,7 @@ export function resolve<Kind extends Callable>(
       .filter((signature) => fits(signature, types))
       .map((signature) => ({ callee, signature })),
   )
-  const rules = [isExact, isExactOrPreferred, isTextForUnknown]
+  const rules = [isExact, isExactOrPreferred, isTextForUnknown, isDoubleForOpen]
   for (const rule of rules) {
     if (left.length < 2) break
     const scores = left.map(({ signature }) => countOf(signature, types, rule))
@@ -78,6 +79,9 @@ const isExactOrPreferred: Rule = (type, parameter) =>
 
 const isTextForUnknown: Rule = ({ kind }, parameter) =>
   kind === 'unknown' && (parameter === 'text' || parameter === 'shown')
+
+/** P7: a parameter without a value may turn out to be any number. */
+const isDoubleForOpen: Rule = (type, parameter) => type instanceof OpenType && parameter === 'double'
 
 function countOf(signature: FunctionSignature, types: readonly SqlType[], rule: Rule): number {
   return types.filter((type, at) => rule(type, parameterAt(signature, at))).length

@@ -118,7 +118,8 @@ function parseSeveral(reader: TokenReader): Assignment[] {
   reader.expect('=')
   const { at } = reader
   const value = reader.expression()
-  if (value.kind === 'subquery') reader.unsupported('SET (…) = (SELECT …)', '', at)
+  if (value.kind === 'subquery')
+    reader.unsupported('SET (…) = (SELECT …)', 'run the query first, and pass its result as parameters', at)
   const values = value.kind === 'row' ? value.items : [value]
   if (values.length !== columns.length) {
     reader.moveTo(at)

@@ -72,11 +72,19 @@ function parseWith(reader: TokenReader): With {
     reader.expect('as')
     const isMaterialized = reader.take('materialized') || (reader.takeAll('not materialized') ? false : null)
     reader.expect('(')
-    if (CHANGE_WORDS.has(reader.word)) reader.unsupported(`${reader.word.toUpperCase()} within WITH`)
+    if (CHANGE_WORDS.has(reader.word))
+      reader.unsupported(
+        `${reader.word.toUpperCase()} within WITH`,
+        'send it as a separate statement, with RETURNING if you need its rows',
+      )
     tables.push({ name, columns, query: parseQuery(reader), isMaterialized })
     reader.expect(')')
   } while (reader.take(','))
-  if (CHANGE_WORDS.has(reader.word)) reader.unsupported(`WITH before ${reader.word.toUpperCase()}`)
+  if (CHANGE_WORDS.has(reader.word))
+    reader.unsupported(
+      `WITH before ${reader.word.toUpperCase()}`,
+      'write INSERT INTO table WITH … SELECT …, or run the query first',
+    )
   return { with: tables, isRecursive }
 }
 

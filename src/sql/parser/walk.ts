@@ -1,6 +1,7 @@
 /** Syntax tree traversal, and the facts about a statement that it finds without the schema. */
 
-import type { QualifiedName, QuerySyntax, SourceSyntax } from './query-syntax.ts'
+import type { ExpressionSyntax, QualifiedName, QueryBody, QuerySyntax, SourceSyntax } from './query-syntax.ts'
+import type { StatementSyntax } from './syntax.ts'
 
 /** Any object in a syntax tree other than an array. */
 export interface SyntaxNode {
@@ -40,7 +41,10 @@ interface WithScope {
   readonly outer: WithScope | null
 }
 
-/** The tables in the FROM clauses of a statement, in the order written. A name that refers to a WITH query is none. */
+/**
+ * The tables in the FROM clauses of a statement, in the order written. Authorization relies on this, so a name must be
+ * taken for a WITH query only where the binder does the same (binder/common-tables.ts).
+ */
 export function tablesInFrom(statement: object): QualifiedName[] {
   const tables: QualifiedName[] = []
   walkSyntax<WithScope | null>(statement, null, (node, scope) => {
@@ -58,7 +62,7 @@ export function tablesInFrom(statement: object): QualifiedName[] {
 function scopeOf({ with: queries, isRecursive }: QuerySyntax, outer: WithScope | null): WithScope | null {
   if (queries.length === 0) return outer
   return {
-    byName: new Map(queries.map(({ name }, position) => [withKey(name.text), position])),
+    byName: new Map(queries.map(({ name }, position) => [name.text.toLowerCase(), position])),
     byNode: new Map(isRecursive ? [] : queries.map((query, position) => [query, position])),
     visible: queries.length,
     outer,
@@ -67,16 +71,54 @@ function scopeOf({ with: queries, isRecursive }: QuerySyntax, outer: WithScope |
 
 function isInScope({ namespace, name }: QualifiedName, innermost: WithScope | null): boolean {
   if (namespace !== '' || innermost === null) return false
-  const key = withKey(name)
+  const key = name.toLowerCase()
   for (let scope: WithScope | null = innermost; scope !== null; scope = scope.outer) {
     if ((scope.byName.get(key) ?? scope.visible) < scope.visible) return true
   }
   return false
 }
 
-/** The names of WITH queries are equal if they differ only in ASCII case. */
-function withKey(name: string): string {
-  return name.replace(/[A-Z]+/g, (letters) => letters.toLowerCase())
+/** A query feature by the name that errors use, and its position. */
+export interface QueryFeature {
+  readonly name: string
+  readonly at: number
+}
+
+/** The first feature in a SELECT statement that goes beyond filtering, grouping and sorting one table. */
+export function firstFeature(statement: StatementSyntax): QueryFeature | null {
+  if (statement.kind !== 'select') return null
+  const { query } = statement
+  let first: QueryFeature | null = null
+  walkSyntax(query, null, (node) => {
+    const isNested = node.kind === 'query' && node !== query
+    const name = isNested
+      ? 'a subquery'
+      : featureName(node as QuerySyntax | QueryBody | SourceSyntax | ExpressionSyntax)
+    const { at = 0 } = node
+    if (name !== null && (first === null || at < first.at)) first = { name, at }
+    return null
+  })
+  return first
+}
+
+function featureName(node: QuerySyntax | QueryBody | SourceSyntax | ExpressionSyntax): string | null {
+  switch (node.kind) {
+    case 'query':
+      if ('with' in node && node.with.length > 0) return 'WITH'
+      return 'withTies' in node && node.withTies ? 'WITH TIES' : null
+    case 'select':
+      return node.groupingSets === null ? null : 'a grouping set'
+    case 'set':
+      return node.operator.toUpperCase()
+    case 'join':
+      return 'a join'
+    case 'function':
+      return 'a function in FROM'
+    case 'call':
+      return node.window === null ? null : 'a window function'
+    default:
+      return null
+  }
 }
 
 /** The number of nodes on the longest path from the root. */

@@ -5,10 +5,9 @@ import { columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
 import type { NodeCounts } from '../executor/operators/operator-run.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { rewriteExpression } from '../expression/hoist.ts'
-import { printAggregate, printName, printOver } from '../expression/print.ts'
+import { type PrintedValue, printAggregate, printName, printOver } from '../expression/print.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { DELETED_COLUMN, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
-import type { Value } from '../types/value.ts'
 import type { AccessPath, RangeBound, SortKey } from './access-path.ts'
 import {
   expressionsOf,
@@ -25,7 +24,7 @@ type Print = (expression: Expression) => string
 /** `values` are those of one execution, and `counts` are given if it has run. */
 export function explainSelect(
   plan: QueryPlan,
-  values: readonly Value[],
+  values: readonly PrintedValue[],
   counts: ReadonlyMap<PlanNode, NodeCounts> | null = null,
 ): readonly string[] {
   const explainer = new Explainer(plan, values, counts)
@@ -41,7 +40,7 @@ const MAX_TEXT = 2_000
 class Explainer {
   readonly lines: string[] = []
   readonly #plan: QueryPlan
-  readonly #values: readonly Value[]
+  readonly #values: readonly PrintedValue[]
   readonly #counts: ReadonlyMap<PlanNode, NodeCounts> | null
   /** How to print the columns that nodes compute, and the slots of outer columns. */
   readonly #columns = new Map<number, () => string>()
@@ -49,7 +48,11 @@ class Explainer {
   readonly #tables = new Map<number, TableDefinition>()
   readonly #shown = new Set<number>()
 
-  constructor(plan: QueryPlan, values: readonly Value[], counts: ReadonlyMap<PlanNode, NodeCounts> | null) {
+  constructor(
+    plan: QueryPlan,
+    values: readonly PrintedValue[],
+    counts: ReadonlyMap<PlanNode, NodeCounts> | null,
+  ) {
     this.#plan = plan
     this.#values = values
     this.#counts = counts

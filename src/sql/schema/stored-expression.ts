@@ -7,7 +7,7 @@ import { evaluateOnce } from '../expression/compile.ts'
 import type { Expression, StatementContext } from '../expression/expression.ts'
 import { evaluateHoisted, hoist, isFrozen, isVolatile, usesStatementContext } from '../expression/hoist.ts'
 import type { StatementInputs } from '../expression/inputs.ts'
-import { emptyScope, tableScope } from '../expression/scope.ts'
+import { type Binder, emptyScope, type SubquerySyntax, tableScope } from '../expression/scope.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
@@ -25,7 +25,7 @@ export function storedDefault(
   type: SqlType,
   ddl: DdlContext,
 ): StoredExpression | null {
-  const bound = bind(syntax, emptyScope(ddl.inputs))
+  const bound = bind(syntax, { ...emptyScope(ddl.inputs), subquery: refuseSubquery('DEFAULT') })
   const stored = keep(coerce(bound, type, 'assignment', syntax.at), ddl, 'DEFAULT', syntax.at)
   return stored.expression.kind === 'value' && stored.values[0] === null ? null : stored
 }
@@ -38,6 +38,7 @@ export function storedCheck(
   const scope = tableScope(table, '', ddl.inputs)
   const own = {
     ...scope,
+    subquery: refuseSubquery('CHECK'),
     column: (of: string, name: string): Expression | null => {
       const found = scope.column(of, name)
       return found?.kind === 'column' && found.column >= SEQ_COLUMN ? null : found
@@ -53,6 +54,12 @@ export function storedCheck(
     )
   }
   return keep(bound, ddl, 'CHECK', syntax.at)
+}
+
+function refuseSubquery(clause: string): (binder: Binder, syntax: SubquerySyntax) => never {
+  return (_binder, { at }) => {
+    throw new SqlFailure('NOT_SUPPORTED', [`a subquery in ${clause}`, `${clause} cannot read other rows`], at)
+  }
 }
 
 /** The value that existing rows get from the default of a new column. */

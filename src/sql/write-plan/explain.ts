@@ -4,19 +4,18 @@
  */
 
 import type { Expression } from '../expression/expression.ts'
-import { printName, printOver } from '../expression/print.ts'
+import { type PrintedValue, printName, printOver } from '../expression/print.ts'
 import { chooseAccessPath } from '../planner/access-path.ts'
 import { nameOf, rowsText, scanText } from '../planner/explain.ts'
 import { type IndexDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { checkText, columnTypeText, defaultText } from '../schema/describe.ts'
-import type { Value } from '../types/value.ts'
 import type { PreparedWrite, TargetAccess } from './prepared-write.ts'
 import { ANY_CONSTRAINT, type ColumnAssignment, EXCLUDED_COLUMNS, type OnConflictRule } from './write-plan.ts'
 
 export interface ExplainWriteInput {
   readonly plan: PreparedWrite
   /** The values of one execution. */
-  readonly values: readonly Value[]
+  readonly values: readonly PrintedValue[]
   /** The plan of the query that is computed beforehand; empty if there is none. */
   readonly query: readonly string[]
   readonly rowsOf: (table: number) => number
@@ -65,7 +64,7 @@ function headOf({ plan, values }: ExplainWriteInput): string {
 function assigned(
   table: TableDefinition,
   list: readonly ColumnAssignment[],
-  values: readonly Value[],
+  values: readonly PrintedValue[],
 ): string {
   return list
     .map(({ column, value }) => {

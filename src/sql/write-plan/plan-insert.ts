@@ -11,6 +11,7 @@ import { compile, compileOutput } from '../expression/compile.ts'
 import { isSameExpression } from '../expression/conditions.ts'
 import type { Evaluate, Expression } from '../expression/expression.ts'
 import { isFrozen, isVolatile, rewriteExpression } from '../expression/hoist.ts'
+import { OpenType } from '../expression/open-type.ts'
 import { emptyScope, type NameScope, tableScope } from '../expression/scope.ts'
 import type { ExpressionSyntax, QuerySyntax } from '../parser/query-syntax.ts'
 import type { ConflictSyntax, InsertSyntax } from '../parser/syntax.ts'
@@ -58,6 +59,7 @@ export function planInsert(syntax: InsertSyntax, context: PlanContext): Prepared
       source: target,
       basis,
     },
+    taken: hoisted,
     values: compileAll(hoisted, context.inputs),
     rows: source.rows,
     access: source.access,
@@ -164,8 +166,8 @@ class Forms {
     if (syntax.kind !== 'literal' && syntax.kind !== 'parameter') return null
     const index = syntax.kind === 'literal' ? syntax.index : literals + syntax.number - 1
     const type = types[index] as SqlType
-    // Each decimal has its own precision and scale.
-    if (type.kind === 'decimal') return null
+    // Each decimal has its own precision and scale, and each open type must see its coercion.
+    if (type.kind === 'decimal' || type instanceof OpenType) return null
     const name = `${column.id} ${type.kind}`
     let cast = this.#casts.get(name)
     if (cast === undefined) {
@@ -322,7 +324,7 @@ function computedRows(
   // Apply can verify that one table is unchanged (Q10).
   const table = [...tables.keys()].find(({ kind }) => kind !== 'system') ?? null
   if (table !== null && tables.size > 1) {
-    const hint = 'run the query first, and insert its rows'
+    const hint = 'run the query first, and pass its rows as parameters of INSERT … VALUES'
     throw new SqlFailure('NOT_SUPPORTED', ['INSERT … SELECT from several tables', hint], query.at)
   }
   return {

@@ -38,6 +38,8 @@ export interface PreparedWrite {
   /** The table whose rows change. */
   readonly table: TableDefinition
   readonly template: WriteTemplate
+  /** The hoisted expressions, and the same compiled. */
+  readonly taken: readonly Expression[]
   readonly values: readonly Evaluate[]
   readonly rows: readonly PlannedRow[]
   /** Null for INSERT … VALUES, which targets no existing rows. */

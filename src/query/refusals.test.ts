@@ -1,0 +1,100 @@
+/** Tests that live queries, writes and transactions refuse the query features that they lack, each by its name. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { LiveNode } from '../testing/live/live-node.ts'
+import { SqlNode } from '../testing/queries/sql-node.ts'
+
+const FEATURES: readonly (readonly [name: string, query: string])[] = [
+  ['a join', 'SELECT a.id FROM a JOIN b USING (id)'],
+  ['a join', 'SELECT a.id FROM a, a other'],
+  ['a subquery', 'SELECT id FROM (SELECT id FROM a) s'],
+  ['a subquery', 'SELECT (SELECT MAX(id) FROM b) FROM a'],
+  ['a subquery', 'SELECT id FROM a WHERE EXISTS (TABLE b)'],
+  ['a subquery', 'SELECT id FROM a WHERE id NOT IN (SELECT id FROM b)'],
+  ['a subquery', 'SELECT id FROM a WHERE id > ALL (SELECT 0)'],
+  ['WITH', 'WITH c AS (SELECT id FROM a) TABLE c'],
+  ['UNION', 'SELECT id FROM a UNION SELECT id FROM b'],
+  ['EXCEPT', 'SELECT id FROM a EXCEPT SELECT 1'],
+]
+
+const SUBQUERY = 'a subquery in INSERT, UPDATE or DELETE'
+
+async function withTables<Node extends SqlNode | LiveNode>(node: Node): Promise<Node> {
+  await node.rows(`CREATE TABLE a (id INT PRIMARY KEY, n INT); CREATE TABLE b (id INT PRIMARY KEY);
+    CREATE TABLE target (id INT PRIMARY KEY); INSERT INTO a VALUES (1, 1); INSERT INTO b VALUES (1)`)
+  return node
+}
+
+async function assertRefused(node: SqlNode, text: string, what: string, request = {}): Promise<void> {
+  const { error, effect } = await node.answer(text, [], {}, request)
+  assert.ok(error?.kind === 'sql', text)
+  const { message, form, hint, at } = error.failure
+  assert.deepEqual([message, form.state, effect], [`${what} is not supported`, '0A000', 'none'], text)
+  assert.ok(hint !== '' && at >= 0, `${text} has a hint and a position`)
+}
+
+test('a live query names the feature that it cannot have', async () => {
+  const node = await withTables(new LiveNode())
+  for (const [name, query] of FEATURES) {
+    const { error } = await node.subscribed(query)
+    assert.equal(error?.code, 'INVALID_SQL', query)
+    assert.ok(error.text.startsWith(`${name} in a live query is not supported`), `${query}: ${error.text}`)
+  }
+  await assert.rejects(node.rows('SUBSCRIBE TO a WHERE id IN (TABLE b)'), /a subquery in a live query/)
+})
+
+test('a transaction or batch names the feature that it cannot have, and changes nothing', async () => {
+  const node = await withTables(new SqlNode())
+  const insert = 'INSERT INTO target VALUES (1)'
+  for (const [name, query] of FEATURES) {
+    await assertRefused(node, `BEGIN; ${insert}; ${query}; COMMIT`, `${name} in a transaction`)
+    const batch = [insert, query].map((text) => ({ text, parameters: [] }))
+    await assertRefused(node, '', `${name} in a transaction`, { batch })
+  }
+  assert.deepEqual(await node.rows('TABLE target'), [])
+})
+
+test('a write names the feature that it cannot have', async () => {
+  const node = await withTables(new SqlNode())
+  const one = '(SELECT id FROM b)'
+  for (const [text, what] of [
+    ['INSERT INTO target SELECT a.id FROM a JOIN b USING (id)', 'INSERT … SELECT from several tables'],
+    [`INSERT INTO target SELECT id FROM a WHERE id IN ${one}`, 'INSERT … SELECT from several tables'],
+    ['INSERT INTO target SELECT id FROM a, system.tables', 'INSERT … SELECT from several tables'],
+    [`INSERT INTO target VALUES (${one})`, SUBQUERY],
+    [`INSERT INTO target VALUES (2) RETURNING ${one}`, SUBQUERY],
+    [`INSERT INTO a VALUES (1) ON CONFLICT (id) DO UPDATE SET n = ${one}`, SUBQUERY],
+    [`UPDATE a SET n = ${one}`, SUBQUERY],
+    [`UPDATE a SET n = 2 WHERE id IN ${one}`, SUBQUERY],
+    [`UPDATE a SET (n) = ${one}`, 'SET (…) = (SELECT …)'],
+    ['UPDATE a SET n = 2 FROM b', 'UPDATE … FROM'],
+    [`DELETE FROM a WHERE EXISTS ${one}`, SUBQUERY],
+    [`DELETE FROM a RETURNING id = ANY ${one}`, SUBQUERY],
+    ['DELETE FROM a USING b', 'DELETE … USING'],
+    [`WITH c AS ${one} DELETE FROM a`, 'WITH before DELETE'],
+    ['WITH c AS (DELETE FROM a RETURNING id) TABLE c', 'DELETE within WITH'],
+    [`CREATE TABLE c (id INT PRIMARY KEY DEFAULT ${one})`, 'a subquery in DEFAULT'],
+    [`ALTER TABLE a ADD CHECK (id IN ${one})`, 'a subquery in CHECK'],
+  ] as const) {
+    await assertRefused(node, text, what)
+  }
+  assert.deepEqual(await node.rows('SELECT id, n FROM a UNION ALL SELECT id, 0 FROM target'), [[1, 1]])
+})
+
+test('INSERT … SELECT may use every feature if it reads at most one table', async () => {
+  const node = await withTables(new SqlNode())
+  for (const [query, expected] of [
+    ['SELECT x + y FROM (VALUES (1), (2)) v (x), (VALUES (10)) w (y)', [11, 12]],
+    ['SELECT a.id + other.n FROM a, a other UNION SELECT MAX(id) FROM a', [1, 2]],
+    ['SELECT 1 UNION SELECT (SELECT 2)', [1, 2]],
+    ['WITH RECURSIVE a (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM a WHERE n < 3) TABLE a', [1, 2, 3]],
+  ] as const) {
+    for (const text of [`INSERT INTO target ${query}`, `BEGIN; INSERT INTO target ${query}; COMMIT`]) {
+      await node.rows(`DELETE FROM target; ${text}`)
+      assert.deepEqual((await node.rows('SELECT id FROM target')).flat(), expected, text)
+    }
+  }
+  const endless =
+    'INSERT INTO target WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) TABLE r'
+  assert.match(await node.message(endless), /would change more than 1000000 rows; the maximum is 5000/)
+})

@@ -1,0 +1,68 @@
+/** EXPLAIN of a statement whose parameters have no values: its generic plan, and the types inferred for them (P7). */
+
+import { type GenericPlan, type InferredParameter, planGeneric } from '../../sql/binder/parameters.ts'
+import type { PlanContext } from '../../sql/binder/statement.ts'
+import { evaluateOnce } from '../../sql/expression/compile.ts'
+import type { Expression } from '../../sql/expression/expression.ts'
+import type { StatementInputs } from '../../sql/expression/inputs.ts'
+import { Placeholder, type PrintedValue, printOver } from '../../sql/expression/print.ts'
+import { explainSelect } from '../../sql/planner/explain.ts'
+import type { QueryPlan } from '../../sql/planner/plan.ts'
+import { planSelect } from '../../sql/planner/select.ts'
+import { typeText } from '../../sql/types/print.ts'
+import { explainWrite } from '../../sql/write-plan/explain.ts'
+import type { QueryHost, StatementCall } from '../host.ts'
+import { GatewayContext } from './gateway-context.ts'
+import { planWrite } from './write-part.ts'
+
+/** `call` has the explained statement. Throws SqlFailure. */
+export function explainGeneric(host: QueryHost, call: StatementCall): readonly string[] {
+  const { parsed, catalogue, namespace } = call
+  const { statement } = parsed
+  const rowsOf = (table: number): number => host.group.state.tables.rowsOf(table)
+  const contextOf = (inputs: StatementInputs): PlanContext => ({ catalogue, namespace, inputs, rowsOf })
+  const context = new GatewayContext(host, call.actor.user)
+  /** Hoisted expressions are evaluated, unless they depend on a parameter. */
+  const valuesOf = (
+    taken: readonly Expression[],
+    { inputs, parameters }: GenericPlan<unknown>,
+  ): PrintedValue[] => {
+    const given = [...inputs.values.slice(0, inputs.literals), ...parameters.map(placeholderOf)]
+    return taken.map((expression) =>
+      usesParameter(expression, inputs)
+        ? new Placeholder(printOver(expression, given, String))
+        : evaluateOnce(expression, { values: inputs.values, context }),
+    )
+  }
+  const queryLines = (plan: QueryPlan, generic: GenericPlan<unknown>): readonly string[] =>
+    explainSelect(plan, valuesOf(plan.taken, generic))
+  if (statement.kind === 'select') {
+    const generic = planGeneric(parsed, (inputs) => planSelect(statement.query, contextOf(inputs)))
+    return [...queryLines(generic.plan, generic), parametersLine(generic.parameters)]
+  }
+  const generic = planGeneric(parsed, (inputs) => planWrite(statement, contextOf(inputs)))
+  const { plan, inputs } = generic
+  const select = plan.computed && planSelect(plan.computed.select.query, contextOf(inputs))
+  const query = select === null ? [] : queryLines(select, generic)
+  return [
+    ...explainWrite({ plan, values: valuesOf(plan.taken, generic), query, rowsOf }),
+    parametersLine(generic.parameters),
+  ]
+}
+
+function usesParameter(expression: Expression, inputs: StatementInputs): boolean {
+  if (expression.kind === 'call') return expression.args.some((arg) => usesParameter(arg, inputs))
+  return expression.kind === 'value' && expression.index >= inputs.literals
+}
+
+function placeholderOf({ isList }: InferredParameter, at: number): Placeholder {
+  return new Placeholder(`$${at + 1}${isList ? '[*]' : ''}`)
+}
+
+function parametersLine(parameters: readonly InferredParameter[]): string {
+  const texts = parameters.map(
+    ({ type, isList }, at) =>
+      `$${at + 1} ${type.kind === 'decimal' ? 'DECIMAL' : typeText(type)}${isList ? '[]' : ''}`,
+  )
+  return `Parameters: ${texts.join(', ')}`
+}
