@@ -20,7 +20,8 @@ import { type ColumnSlot, FORM, HEADER_SIZE, layoutOf, type RowLayout } from './
 import { readText } from './short-texts.ts'
 import { SHARED_START, suffixStart, suffixStartIn } from './storage-keys.ts'
 
-const FORMAT = 1
+export const FORMAT = 1
+export const VERSION_AT = 2
 const HIGH = 2 ** 32
 /** Longer strings use Node's native encoder, which has a higher fixed cost. */
 const SHORT_TEXT = 40
@@ -40,7 +41,7 @@ export function encodeRow(
   let row: Buffer = textsAt > SCRATCH_SIZE ? Buffer.allocUnsafe(textsAt) : scratch
   row[0] = FORMAT
   row[1] = 0
-  writeU16(row, 2, table.version)
+  writeU16(row, VERSION_AT, table.version)
   writeU56(row, 4, seq)
   writeU56(row, 11, born)
   for (let at = HEADER_SIZE; at < HEADER_SIZE + Math.ceil(stored.length / 8); at++) row[at] = 0
@@ -219,7 +220,7 @@ export class StoredRow implements Tuple {
   /** `row` must stay unchanged until the next call. */
   read(table: TableDefinition, row: RowBytes): this {
     const { bytes, start } = row
-    const version = readU16(bytes, start + 2)
+    const version = readU16(bytes, start + VERSION_AT)
     if (this.#table !== table || this.#version !== version) this.#setLayout(table, version, bytes[start])
     this.#row = row
     this.#bytes = bytes

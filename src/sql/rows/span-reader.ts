@@ -1,0 +1,195 @@
+/**
+ * SpanReader: reads the encoded rows of a span column by column. Filters narrow a selection of its rows in loops over
+ * the stored bytes, and only the rows that remain are decoded. It charges no cost meter, because a span is small.
+ */
+
+import type { ByteString } from '../../lib/bytes.ts'
+import { type RowSpan, SPAN_ROWS } from '../../lib/row-span.ts'
+import type { TableDefinition } from '../schema/definition.ts'
+import { readI128 } from '../types/int128-codec.ts'
+import type { Value } from '../types/value.ts'
+import { type ColumnSlot, FORM, layoutOf, type RowLayout } from './layout.ts'
+import { FORMAT, type RowBytes, type StoredRow, VERSION_AT } from './row-codec.ts'
+import { readText } from './short-texts.ts'
+import { suffixStartIn } from './storage-keys.ts'
+
+const HIGH = 2 ** 32
+const SIGN = 0x8000_0000
+
+/** Tests the UTF-8 in [begin, end). */
+export type TextTest = (bytes: Buffer, begin: number, end: number) => boolean
+
+/** One row of a span. */
+class SpanRow implements RowBytes {
+  readonly #span: RowSpan
+  index = 0
+
+  constructor(span: RowSpan) {
+    this.#span = span
+  }
+
+  get key(): ByteString {
+    return this.#span.key(this.index)
+  }
+
+  get bytes(): Buffer {
+    return this.#span.bytes
+  }
+
+  get keyStart(): number {
+    return this.#span.keyStarts[this.index] as number
+  }
+
+  get start(): number {
+    return this.#span.starts[this.index] as number
+  }
+
+  get end(): number {
+    return this.#span.ends[this.index] as number
+  }
+}
+
+/** Only one span is read at a time, so all readers share these. */
+const selected = new Int32Array(SPAN_ROWS)
+const scratch = new Float64Array(SPAN_ROWS)
+
+/** Reads the first rows of a span that have the same schema version. All rows must have the same owner. */
+export class SpanReader {
+  /** The indexes of the selected rows in the span, ascending. Only the first `count` are valid. */
+  readonly selected = selected
+  count: number
+  readonly #table: TableDefinition
+  readonly #span: RowSpan
+  readonly #view: DataView
+  readonly #layout: RowLayout
+  #row: SpanRow | null = null
+
+  constructor(table: TableDefinition, span: RowSpan) {
+    const { bytes, starts } = span
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+    const version = view.getUint16((starts[0] as number) + VERSION_AT, true)
+    let count = 0
+    for (; count < span.count; count++) {
+      const start = starts[count] as number
+      if (bytes[start] !== FORMAT || view.getUint16(start + VERSION_AT, true) !== version) break
+      selected[count] = count
+    }
+    this.count = count
+    this.#table = table
+    this.#span = span
+    this.#view = view
+    this.#layout = layoutOf(table, version)
+  }
+
+  /** Points `stored` at the selected row number `i`. */
+  read(i: number, stored: StoredRow): StoredRow {
+    this.#row ??= new SpanRow(this.#span)
+    this.#row.index = selected[i] as number
+    return stored.read(this.#table, this.#row)
+  }
+
+  /**
+   * Writes a number for each selected row to `numbers`: an integer, the units of a decimal, or a double. NULL becomes
+   * NaN, and NaN becomes Infinity. A number beyond 2^53 is rounded, but stays beyond it. Returns false if these rows
+   * do not store the column as such a number.
+   */
+  numbers(column: number, numbers: Float64Array): boolean {
+    const slot = this.#layout.slots[column]
+    if (slot === undefined) return false
+    const { form, at, nullAt, nullBit } = slot
+    const { count } = this
+    const { bytes, starts, keyStarts } = this.#span
+    const view = this.#view
+    if (form === FORM.keyInteger) {
+      const offset = suffixStartIn(bytes, keyStarts[0] as number) - (keyStarts[0] as number) + at
+      for (let i = 0; i < count; i++) {
+        const key = (keyStarts[selected[i] as number] as number) + offset
+        numbers[i] = (view.getInt32(key) ^ SIGN) * HIGH + view.getUint32(key + 4)
+      }
+      return true
+    }
+    if (form !== FORM.integer && form !== FORM.decimal && form !== FORM.double) return false
+    for (let i = 0; i < count; i++) {
+      const start = starts[selected[i] as number] as number
+      if (((bytes[start + nullAt] as number) & nullBit) !== 0) {
+        numbers[i] = Number.NaN
+      } else if (form === FORM.double) {
+        const value = view.getFloat64(start + at, true)
+        numbers[i] = Number.isNaN(value) ? Number.POSITIVE_INFINITY : value
+      } else {
+        const high = view.getInt32(start + at + 4, true)
+        numbers[i] = high * HIGH + view.getUint32(start + at, true)
+        if (form === FORM.decimal && !fits64Bits(view, start + at)) {
+          numbers[i] = view.getInt32(start + at + 12, true) < 0 ? -(HIGH * HIGH) : HIGH * HIGH
+        }
+      }
+    }
+    return true
+  }
+
+  /** Keeps the rows whose text is not NULL and gets `expected` from `test`. Returns false if it is not stored as text. */
+  keepTexts(column: number, test: TextTest, expected: boolean): boolean {
+    const slot = this.#layout.slots[column]
+    if (slot?.form !== FORM.text) return false
+    const { bytes, starts } = this.#span
+    let kept = 0
+    for (let i = 0; i < this.count; i++) {
+      const row = selected[i] as number
+      const start = starts[row] as number
+      if (((bytes[start + slot.nullAt] as number) & slot.nullBit) !== 0) continue
+      if (test(bytes, this.#begin(slot, start), this.#end(slot, start)) === expected) selected[kept++] = row
+    }
+    this.count = kept
+    return true
+  }
+
+  /** Appends the column's value in each selected row to `values`. Other types are read through `stored`. */
+  decode(column: number, values: Value[], stored: StoredRow): void {
+    const slot = this.#layout.slots[column]
+    const form = slot?.form
+    const { count } = this
+    if (form === FORM.integer || form === FORM.keyInteger) {
+      this.numbers(column, scratch)
+      for (let i = 0; i < count; i++) {
+        const value = scratch[i] as number
+        if ((value | 0) === value) values.push(value | 0)
+        else values.push(Number.isSafeInteger(value) ? value : this.read(i, stored).at(column))
+      }
+    } else if (form === FORM.decimal || form === FORM.text) {
+      const { bytes, starts } = this.#span
+      const view = this.#view
+      const { at, nullAt, nullBit, scale } = slot as ColumnSlot
+      for (let i = 0; i < count; i++) {
+        const start = starts[selected[i] as number] as number
+        if (((bytes[start + nullAt] as number) & nullBit) !== 0) {
+          values.push(null)
+        } else if (form === FORM.text) {
+          values.push(
+            readText(bytes, this.#begin(slot as ColumnSlot, start), this.#end(slot as ColumnSlot, start)),
+          )
+        } else {
+          const units = fits64Bits(view, start + at)
+            ? view.getBigInt64(start + at, true)
+            : readI128(bytes, start + at)
+          values.push({ units, scale })
+        }
+      }
+    } else {
+      for (let i = 0; i < count; i++) values.push(this.read(i, stored).at(column))
+    }
+  }
+
+  #begin({ before }: ColumnSlot, start: number): number {
+    return start + (before === 0 ? this.#layout.textsAt : this.#view.getInt32(start + before, true))
+  }
+
+  #end({ at }: ColumnSlot, start: number): number {
+    return start + this.#view.getInt32(start + at, true)
+  }
+}
+
+/** Whether the upper half of the 128-bit integer at `at` only repeats the sign of the lower half. */
+function fits64Bits(view: DataView, at: number): boolean {
+  const sign = view.getInt32(at + 4, true) >> 31
+  return view.getInt32(at + 8, true) === sign && view.getInt32(at + 12, true) === sign
+}
