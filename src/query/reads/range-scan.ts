@@ -31,6 +31,12 @@ export class RangeScan implements QueryExecution {
       this.#isEnded = true
       return false
     }
+    const { span } = visit
+    if (span === undefined) return
+    this.#visit.span = (rows) => {
+      this.#slice?.weigh?.(rows.size)
+      return span(rows)
+    }
   }
 
   step(slice: Slice): 'again' | 'waiting' | 'done' | Error {

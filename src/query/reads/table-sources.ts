@@ -31,12 +31,13 @@ export function storedSource(
   const keyspace = TableKeyspace.visibleTo(owner, table)
   return {
     rowCount,
-    read: ({ access, ranges, isDeleted, frame, memory }, onRow) => {
+    read: ({ access, ranges, isDeleted, frame, memory, visitSpan }, onRow) => {
       const row = isDeleted ? new DeletedRow() : new StoredRow(frame.context.meter)
       const visit: VisitBorrowedRow = (record) => {
         onRow(row instanceof StoredRow ? row.read(table, record) : row.set(table, record.key, record.value))
         return true
       }
+      if (!isDeleted) visit.span = visitSpan
       const read = { table, keyspace, access, ranges, tableRows: rowCount, frame, memory, visit }
       return (isDeleted ? scanDeleted : scanByAccess)(read, state, ready)
     },

@@ -7,8 +7,8 @@ import { accumulators } from '../expression/accumulate.ts'
 import type { Evaluate, Expression } from '../expression/expression.ts'
 import type { Accumulator, Aggregate } from '../functions/aggregate.ts'
 import { LONG_KINDS } from '../types/sql-type.ts'
-import type { Tuple, Value } from '../types/value.ts'
-import { type HashKey, hashKeyOf, hashKeyOfRow } from './hash-key.ts'
+import { extentOf, type Tuple, type Value } from '../types/value.ts'
+import { type HashKey, hashKeyOfRow } from './hash-key.ts'
 import { ComputedRow, type Operator, type RunContext } from './operator.ts'
 import { retainValue, sizeOfValues } from './retained-values.ts'
 
@@ -51,6 +51,23 @@ interface Group {
 
 /** The memory of a Map entry and a group, without its keys. */
 const GROUP_BYTES = 96
+const RECENT_GROUPS = 256
+/** addColumns() returns once it has hashed this many characters. */
+const MAX_KEYS_LENGTH = 64 * 1024
+
+type Values = readonly Value[]
+
+/** Whether addColumns() can feed the aggregate: it takes one short value or none, skips NULLs and does not grow. */
+export function isPlainAggregate({ aggregate, args, filter, isDistinct, type }: Aggregate): boolean {
+  const isShort = aggregate.names[0] === 'count' || args.every((arg) => !LONG_KINDS.has(arg.type.kind))
+  const isSimple = !aggregate.dependsOnOrder && !aggregate.takesNulls && !LONG_KINDS.has(type.kind)
+  return isShort && isSimple && args.length <= 1 && filter === null && !isDistinct
+}
+
+function isIdentical(a: Values, b: Values): boolean {
+  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false
+  return true
+}
 
 export class HashAggregate implements Operator {
   readonly #grouped: CompiledGrouping
@@ -60,6 +77,8 @@ export class HashAggregate implements Operator {
   /** The groups in order of first appearance. */
   readonly #inOrder: Group[] = []
   readonly #values: Value[]
+  /** A direct-mapped cache of groups, which saves building and hashing a key. */
+  #recent: (Group | undefined)[] | null = null
   #at = 0
   #isEmitted = false
 
@@ -82,6 +101,52 @@ export class HashAggregate implements Operator {
     return first === null || first(row, frame) === null
   }
 
+  /**
+   * Adds the rows in [from, to), given the values of their keys and of each aggregate's argument (null for COUNT(*)).
+   * All aggregates must be plain. Returns the index after the last row that it added, which long keys make lower.
+   */
+  addColumns(keys: readonly Values[], args: readonly (Values | null)[], from: number, to: number): number {
+    const groups = this.#groupsOf(keys, from, to)
+    for (let a = 0; a < args.length; a++) {
+      const values = args[a] as Values | null
+      for (let i = 0; i < groups.length; i++) {
+        const value = values === null ? true : (values[from + i] as Value)
+        if (value !== null) ((groups[i] as Group).accumulators[a] as Accumulator).collector.add(value, null)
+      }
+    }
+    return from + groups.length
+  }
+
+  #groupsOf(keys: readonly Values[], from: number, to: number): readonly Group[] {
+    const groups = new Array<Group>(to - from)
+    if (keys.length === 0) return groups.fill(this.#inOrder[0] as Group)
+    const values = this.#values
+    this.#recent ??= new Array(RECENT_GROUPS)
+    let length = 0
+    for (let i = from; i < to; i++) {
+      let hash = 0
+      for (let k = 0; k < keys.length; k++) {
+        const value = (keys[k] as Values)[i] as Value
+        values[k] = value
+        if (typeof value === 'number') hash = (Math.imul(hash, 31) + value) | 0
+        else if (typeof value !== 'string') length += extentOf(value)
+        else if (value.length > 0) {
+          length += value.length
+          hash = (Math.imul(hash, 31) + 7 * value.charCodeAt(0) + value.charCodeAt(value.length - 1)) | 0
+        }
+      }
+      const slot = hash & (RECENT_GROUPS - 1)
+      let group = this.#recent[slot]
+      if (group === undefined || !isIdentical(group.keys, values)) {
+        group = this.#findGroup()
+        this.#recent[slot] = group
+      }
+      groups[i - from] = group
+      if (length > MAX_KEYS_LENGTH) return groups.slice(0, i - from + 1)
+    }
+    return groups
+  }
+
   finish(slice: Slice): boolean {
     if (!this.#isEmitted && !this.#emit(slice)) return false
     this.#isEmitted = true
@@ -93,8 +158,12 @@ export class HashAggregate implements Operator {
     const values = this.#values
     const { keys } = this.#grouped
     for (let i = 0; i < keys.length; i++) values[i] = (keys[i] as Evaluate)(row, frame)
-    const identity =
-      keys.length === 1 ? hashKeyOf(values[0] as Value) : keys.length === 0 ? '' : hashKeyOfRow(values)
+    return this.#findGroup()
+  }
+
+  /** The group of the keys that were just computed. */
+  #findGroup(): Group {
+    const identity = hashKeyOfRow(this.#values)
     const known = this.#groups.get(identity)
     if (known !== undefined) return known
     const group = this.#newGroup()

@@ -38,6 +38,11 @@ export class TopN implements Operator {
     this.#keys = options.keys.map(() => null)
   }
 
+  /** The first sort key of the last row that is kept, once N are. A row whose key sorts after it is not needed. */
+  get bound(): Value | undefined {
+    return this.#heap.length === this.#count ? this.#heap[0]?.keys[0] : undefined
+  }
+
   add(row: Tuple): boolean {
     const { keys, values, order } = this.#options
     const { frame, memory } = this.#context

@@ -57,18 +57,18 @@ export function accumulators(
 
 class PlainAccumulator implements Accumulator {
   readonly #compiled: Compiled
-  readonly #collector: Collector
+  readonly collector: Collector
 
   constructor(compiled: Compiled, collector: Collector) {
     this.#compiled = compiled
-    this.#collector = collector
+    this.collector = collector
   }
 
   add(row: Tuple, frame: EvalFrame): void {
     const { first, second, filter, takesNulls } = this.#compiled
     if (filter !== null && filter(row, frame) !== true) return
     const value = first(row, frame)
-    if (value !== null || takesNulls) this.#collector.add(value, second(row, frame))
+    if (value !== null || takesNulls) this.collector.add(value, second(row, frame))
   }
 
   finish(): boolean {
@@ -76,11 +76,11 @@ class PlainAccumulator implements Accumulator {
   }
 
   result(): Value {
-    return this.#collector.result()
+    return this.collector.result()
   }
 
   get bytes(): number {
-    return OWN_BYTES + this.#collector.heldBytes
+    return OWN_BYTES + this.collector.heldBytes
   }
 }
 
@@ -128,7 +128,7 @@ interface Ordered extends Compiled {
 /** Buffers its input, and sorts it at the end. */
 class OrderedAccumulator implements Accumulator {
   readonly #ordered: Ordered
-  readonly #collector: Collector
+  readonly collector: Collector
   readonly #held: BufferedRow[] = []
   #heldBytes = 0
   /** Progress of finish(): first the rows added to #sort, then the rows passed to the collector. */
@@ -138,7 +138,7 @@ class OrderedAccumulator implements Accumulator {
 
   constructor(ordered: Ordered, collector: Collector) {
     this.#ordered = ordered
-    this.#collector = collector
+    this.collector = collector
   }
 
   add(row: Tuple, frame: EvalFrame): void {
@@ -168,16 +168,16 @@ class OrderedAccumulator implements Accumulator {
     while (this.#at < this.#sorted.length) {
       if (!slice.shouldContinue()) return false
       const { value, second } = this.#sorted[this.#at++] as BufferedRow
-      this.#collector.add(value, second)
+      this.collector.add(value, second)
     }
     return true
   }
 
   result(): Value {
-    return this.#collector.result()
+    return this.collector.result()
   }
 
   get bytes(): number {
-    return OWN_BYTES + this.#heldBytes + this.#collector.heldBytes
+    return OWN_BYTES + this.#heldBytes + this.collector.heldBytes
   }
 }

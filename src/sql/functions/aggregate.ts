@@ -24,6 +24,8 @@ export interface Aggregate {
 
 /** The running state of an aggregate for one group. */
 export interface Accumulator {
+  /** Where the argument values of the qualifying rows end up. */
+  readonly collector: Collector
   add(row: Tuple, frame: EvalFrame): void
   /** Ends the input. Returns false if the time slice ran out: call it again. Once true, call result(). */
   finish(slice: Slice): boolean

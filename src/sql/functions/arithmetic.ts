@@ -90,25 +90,40 @@ function finite(result: number, a: number, b: number): number {
   throw new SqlFailure('OUT_OF_RANGE', ['double precision'])
 }
 
-function arithmetic({ whole, decimal, double }: Arithmetic): CompileCall {
-  return (call, args) => strict(operationOf(call))(call, args)
+function arithmetic(operation: Arithmetic): CompileCall {
+  return (call, args) => strict(operationOf(operation, call))(call, args)
+}
 
-  function operationOf({ type }: CallExpression): (...values: never[]) => Value {
-    switch (type.kind) {
-      case 'bigint':
-        return whole
-      case 'decimal': {
-        const { precision, scale } = type
-        return (a: Decimal, b: Decimal) => checkPrecision(decimal(a, b, scale), precision)
-      }
-      case 'double':
-        return (a: number, b: number) => finite(double(a, b), a, b)
-      default: {
-        const kind = type.kind as IntegerKind
-        return (a: Integer, b: Integer) => checkRange(whole(a, b), kind)
-      }
+function operationOf(
+  { whole, decimal, double }: Arithmetic,
+  { type }: CallExpression,
+): (a: never, b: never) => Value {
+  switch (type.kind) {
+    case 'bigint':
+      return whole
+    case 'decimal': {
+      const { precision, scale } = type
+      return (a: Decimal, b: Decimal) => checkPrecision(decimal(a, b, scale), precision)
+    }
+    case 'double':
+      return (a: number, b: number) => finite(double(a, b), a, b)
+    default: {
+      const kind = type.kind as IntegerKind
+      return (a: Integer, b: Integer) => checkRange(whole(a, b), kind)
     }
   }
+}
+
+const CHEAP: ReadonlyMap<number, Arithmetic> = new Map<number, Arithmetic>([
+  [FUNCTION.plus, operations.plus],
+  [FUNCTION.minus, operations.minus],
+  [FUNCTION.times, operations.times],
+])
+
+/** The function that a call of +, - or * on numbers applies to operands that are not NULL; otherwise null. */
+export function cheapOperationOf(call: CallExpression): ((a: Value, b: Value) => Value) | null {
+  const operation = CHEAP.get(call.function)
+  return operation === undefined ? null : (operationOf(operation, call) as (a: Value, b: Value) => Value)
 }
 
 function signaturesOf({ scale }: Arithmetic): ReturnType<typeof signature>[] {

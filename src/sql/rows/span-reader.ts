@@ -1,6 +1,6 @@
 /**
  * SpanReader: reads the encoded rows of a span column by column. Filters narrow a selection of its rows in loops over
- * the stored bytes, and only the rows that remain are decoded. It charges no cost meter, because a span is small.
+ * the stored bytes, and only the rows that remain are decoded. It charges no cost meter, so a span must be small.
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
@@ -9,7 +9,7 @@ import type { TableDefinition } from '../schema/definition.ts'
 import { readI128 } from '../types/int128-codec.ts'
 import type { Value } from '../types/value.ts'
 import { type ColumnSlot, FORM, layoutOf, type RowLayout } from './layout.ts'
-import { FORMAT, type RowBytes, type StoredRow, VERSION_AT } from './row-codec.ts'
+import { FORMAT, type RowBytes, StoredRow, VERSION_AT } from './row-codec.ts'
 import { readText } from './short-texts.ts'
 import { suffixStartIn } from './storage-keys.ts'
 
@@ -58,6 +58,8 @@ export class SpanReader {
   /** The indexes of the selected rows in the span, ascending. Only the first `count` are valid. */
   readonly selected = selected
   count: number
+  /** The length of all texts that decode() has written. */
+  textLength = 0
   readonly #table: TableDefinition
   readonly #span: RowSpan
   readonly #view: DataView
@@ -127,7 +129,7 @@ export class SpanReader {
     return true
   }
 
-  /** Keeps the rows whose text is not NULL and gets `expected` from `test`. Returns false if it is not stored as text. */
+  /** Keeps the rows whose text is not NULL and gets `expected` from `test`. Returns false for another type. */
   keepTexts(column: number, test: TextTest, expected: boolean): boolean {
     const slot = this.#layout.slots[column]
     if (slot?.form !== FORM.text) return false
@@ -143,39 +145,55 @@ export class SpanReader {
     return true
   }
 
-  /** Appends the column's value in each selected row to `values`. Other types are read through `stored`. */
-  decode(column: number, values: Value[], stored: StoredRow): void {
+  /**
+   * Writes the column's value in each selected row to `values`, from index `to` on. Returns false, and writes nothing,
+   * unless these rows store the column as an integer, a decimal or a text.
+   */
+  decode(column: number, values: Value[], to: number): boolean {
     const slot = this.#layout.slots[column]
-    const form = slot?.form
+    switch (slot?.form) {
+      case FORM.integer:
+      case FORM.keyInteger:
+        return this.#decodeIntegers(column, values, to)
+      case FORM.decimal:
+      case FORM.text:
+        this.#decodeObjects(slot, values, to)
+        return true
+      default:
+        return false
+    }
+  }
+
+  #decodeIntegers(column: number, values: Value[], to: number): boolean {
     const { count } = this
-    if (form === FORM.integer || form === FORM.keyInteger) {
-      this.numbers(column, scratch)
-      for (let i = 0; i < count; i++) {
-        const value = scratch[i] as number
-        if ((value | 0) === value) values.push(value | 0)
-        else values.push(Number.isSafeInteger(value) ? value : this.read(i, stored).at(column))
+    this.numbers(column, scratch)
+    for (let i = 0; i < count; i++) {
+      const value = scratch[i] as number
+      if ((value | 0) === value) values[to + i] = value | 0
+      else if (Number.isNaN(value)) values[to + i] = null
+      else values[to + i] = Number.isSafeInteger(value) ? value : this.read(i, new StoredRow()).at(column)
+    }
+    return true
+  }
+
+  #decodeObjects(slot: ColumnSlot, values: Value[], to: number): void {
+    const { form, at, nullAt, nullBit, scale } = slot
+    const { bytes, starts } = this.#span
+    const view = this.#view
+    for (let i = 0; i < this.count; i++) {
+      const start = starts[selected[i] as number] as number
+      if (((bytes[start + nullAt] as number) & nullBit) !== 0) {
+        values[to + i] = null
+      } else if (form === FORM.text) {
+        const text = readText(bytes, this.#begin(slot, start), this.#end(slot, start))
+        this.textLength += text.length
+        values[to + i] = text
+      } else {
+        const units = fits64Bits(view, start + at)
+          ? view.getBigInt64(start + at, true)
+          : readI128(bytes, start + at)
+        values[to + i] = { units, scale }
       }
-    } else if (form === FORM.decimal || form === FORM.text) {
-      const { bytes, starts } = this.#span
-      const view = this.#view
-      const { at, nullAt, nullBit, scale } = slot as ColumnSlot
-      for (let i = 0; i < count; i++) {
-        const start = starts[selected[i] as number] as number
-        if (((bytes[start + nullAt] as number) & nullBit) !== 0) {
-          values.push(null)
-        } else if (form === FORM.text) {
-          values.push(
-            readText(bytes, this.#begin(slot as ColumnSlot, start), this.#end(slot as ColumnSlot, start)),
-          )
-        } else {
-          const units = fits64Bits(view, start + at)
-            ? view.getBigInt64(start + at, true)
-            : readI128(bytes, start + at)
-          values.push({ units, scale })
-        }
-      }
-    } else {
-      for (let i = 0; i < count; i++) values.push(this.read(i, stored).at(column))
     }
   }
 

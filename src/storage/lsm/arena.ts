@@ -1,7 +1,7 @@
 /**
  * Arena: append-only memory for the records of one memtable, shared with the thread that flushes it. A record never
- * moves, and its key and value never change, so a view of them stays valid while it is referenced. Records are stored in write order, chunk after
- * chunk, so the later of two records with the same key is the newer one.
+ * moves, and its key and value never change, so a view of them stays valid while it is referenced. Records are stored
+ * in write order, chunk after chunk, so the later of two records with the same key is the newer one.
  *
  * Record (8-byte aligned):   0  7  version (log index of its entry)
  *                            7  1  1 once the memtable has a newer record of the key

@@ -65,7 +65,7 @@ export interface BorrowedRow extends Row {
   readonly bytes: Buffer
   readonly start: number
   readonly end: number
-  /** The offset of the key in `bytes`, where it can be read without creating a string. Absent or -1 if it is not there. */
+  /** The offset of the key in `bytes`, where reading it creates no string. Absent or -1 if it is not there. */
   readonly keyStart?: number
 }
 

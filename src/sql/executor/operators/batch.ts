@@ -35,6 +35,22 @@ export class BatchBuilder {
     return this.count >= this.#capacity || this.#bytes >= MAX_BYTES
   }
 
+  /** The number of rows that still fit. */
+  get room(): number {
+    return this.#capacity - this.count
+  }
+
+  /** For a caller that writes a column of several rows at once, from index `count` on, and then calls endRows(). */
+  column(position: number): Value[] {
+    return this.#columns[position] as Value[]
+  }
+
+  /** `bytes` is the size of the long values in the rows. */
+  endRows(count: number, bytes: number): void {
+    this.count += count
+    this.#bytes += bytes
+  }
+
   /** Sets a new value in the current row. A row that has not ended may be set again. */
   set(position: number, value: Value): void {
     ;(this.#columns[position] as Value[])[this.count] = value

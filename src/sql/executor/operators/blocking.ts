@@ -5,18 +5,27 @@
 
 import { columnNumber } from '../../binder/column-numbers.ts'
 import type { Evaluate } from '../../expression/expression.ts'
+import { nodesOf } from '../../expression/plan-size.ts'
 import { type AggregateNode, expressionsOf, type SortNode } from '../../planner/plan.ts'
 import type { Value } from '../../types/value.ts'
-import { compileGrouping, HashAggregate } from '../hash-aggregate.ts'
+import { compileGrouping, HashAggregate, isPlainAggregate } from '../hash-aggregate.ts'
 import type { ComputedRow, Operator } from '../operator.ts'
 import { rowOrder } from '../row-order.ts'
 import { FullSort } from '../sort.ts'
 import { TopN } from '../top-n.ts'
-import { BatchBuilder } from './batch.ts'
+import { BatchBuilder, type Column } from './batch.ts'
 import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
-import { type CompiledNode, eachRow, type Input, type OperatorRun, type Steps } from './operator-run.ts'
+import {
+  type CompiledNode,
+  eachRow,
+  type Input,
+  type OperatorRun,
+  type Pauses,
+  type Steps,
+} from './operator-run.ts'
 import { batchesOf } from './scan.ts'
 import { compileCounts } from './streaming.ts'
+import { compileVector, type EvaluateBatch } from './vectors.ts'
 
 export function compileAggregate(node: AggregateNode, compile: CompileNode): CompiledNode {
   const { keys, aggregates, isFirst } = node
@@ -33,6 +42,7 @@ export function compileAggregate(node: AggregateNode, compile: CompileNode): Com
     ...aggregates.map((_one, i) => columnNumber(node.relation, i)),
   ]
   const wanted = isFirst ? 1 : Number.POSITIVE_INFINITY
+  const vectors = isFirst ? null : compileVectors(node, layout)
   return {
     node,
     columns,
@@ -42,7 +52,61 @@ export function compileAggregate(node: AggregateNode, compile: CompileNode): Com
         operator.open(input, wanted),
         columns.length,
         (next) => new HashAggregate(grouped, operator, next),
+        vectors === null ? addRows : (_operator, sink, rows) => addBatches(operator, sink, rows, vectors),
       ),
+  }
+}
+
+/** The keys and the arguments of a grouping that can take whole columns. */
+interface GroupingVectors {
+  readonly keys: readonly EvaluateBatch[]
+  readonly args: readonly (EvaluateBatch | null)[]
+}
+
+/** These limit the work between two looks at the time slice: for the expressions of a batch, and for its rows. */
+const MAX_VECTOR_NODES = 64
+const STEP_CELLS = 2_048
+/** What a step reports to the time slice, so that it reads the clock. */
+const STEP_BYTES = 16 * 1024
+
+function compileVectors(node: AggregateNode, layout: Layout): GroupingVectors | null {
+  const nodes = expressionsOf(node).reduce((sum, expression) => sum + nodesOf(expression), 0)
+  if (nodes > MAX_VECTOR_NODES || !node.aggregates.every(isPlainAggregate)) return null
+  const keys = node.keys.map(({ expression }) => compileVector(expression, layout))
+  const args = node.aggregates.map(({ args: [arg] }) => arg && compileVector(arg, layout))
+  if (keys.includes(null) || args.includes(null)) return null
+  return { keys: keys as EvaluateBatch[], args: args.map((arg) => arg ?? null) }
+}
+
+function* addBatches(
+  operator: OperatorRun,
+  sink: HashAggregate,
+  input: Input,
+  vectors: GroupingVectors,
+): Pauses {
+  const { frame, execution } = operator
+  const stepRows = Math.ceil(STEP_CELLS / (1 + vectors.keys.length + vectors.args.length))
+  for (const batch of input) {
+    if (typeof batch === 'string') {
+      yield batch
+      continue
+    }
+    let keys: Column[]
+    let args: (Column | null)[]
+    try {
+      keys = vectors.keys.map((key) => key(batch, frame))
+      args = vectors.args.map((arg) => arg?.(batch, frame) ?? null)
+    } catch {
+      // The closures decide whether this is an error, and where.
+      yield* addRows(operator, sink, [batch])
+      continue
+    }
+    let at = 0
+    yield* operator.drive(null, () => {
+      execution.slice.weigh?.(STEP_BYTES)
+      at = sink.addColumns(keys, args, at, Math.min(batch.count, at + stepRows))
+      return at < batch.count
+    })
   }
 }
 
@@ -58,26 +122,58 @@ export function compileSort(node: SortNode, needed: Needed, compile: CompileNode
   )
   const spec = { keys: keys.map(layout.compile), order: rowOrder(node.keys), values }
   const counts = node.top && compileCounts(node.top)
+  const [first] = node.keys
+  const addTop = first && topRows(layout.positionOf(first.expression.column), first.isDescending)
   return {
     node,
     columns,
     *run(operator) {
       const { limit = Number.POSITIVE_INFINITY, offset = 0 } = counts === null ? {} : yield* counts(operator)
-      yield* throughSink(operator, operator.open(input), columns.length, (next) =>
-        limit === Number.POSITIVE_INFINITY
-          ? new FullSort(spec, operator, next)
-          : new TopN(offset + limit, spec, operator, next),
-      )
+      const rows = operator.open(input)
+      yield* limit === Number.POSITIVE_INFINITY
+        ? throughSink(operator, rows, columns.length, (next) => new FullSort(spec, operator, next))
+        : throughSink(
+            operator,
+            rows,
+            columns.length,
+            (next) => new TopN(offset + limit, spec, operator, next),
+            addTop,
+          )
     },
   }
 }
 
+/** Feeds a top-N sort, but skips the rows whose first key is a number beyond its bound. */
+function topRows(position: number, isDescending: boolean): Feed<TopN> {
+  return (operator, sink, input) =>
+    eachRow(operator, input, null, (row) => {
+      const { bound } = sink
+      if (typeof bound === 'number') {
+        const values = row.columns[position] as Column
+        let { index } = row
+        for (; index < row.count - 1; index++) {
+          const value = values[index]
+          if (typeof value !== 'number' || !(isDescending ? value < bound : value > bound)) break
+        }
+        row.index = index
+      }
+      return sink.add(row)
+    })
+}
+
+/** Passes all of an input to a row operator. */
+type Feed<Sink> = (operator: OperatorRun, sink: Sink, input: Input) => Pauses
+
+const addRows: Feed<Operator> = (operator, sink, input) =>
+  eachRow(operator, input, null, (row) => sink.add(row))
+
 /** Feeds `input` to the row operator that `open` creates, and yields what that emits at the end. */
-export function* throughSink(
+export function* throughSink<Sink extends Operator>(
   operator: OperatorRun,
   input: Input,
   width: number,
-  open: (next: Operator<ComputedRow>) => Operator,
+  open: (next: Operator<ComputedRow>) => Sink,
+  feed: Feed<Sink> = addRows,
 ): Steps {
   const out = new BatchBuilder(width, operator.wanted)
   const sink = open({
@@ -88,6 +184,6 @@ export function* throughSink(
     },
     finish: () => true,
   })
-  yield* eachRow(operator, input, null, (row) => sink.add(row))
+  yield* feed(operator, sink, input)
   yield* batchesOf(operator, out, { step: (slice) => (sink.finish(slice) ? 'done' : 'again') })
 }

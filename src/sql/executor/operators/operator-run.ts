@@ -224,6 +224,8 @@ function* afterPause(pause: PauseReason, work: Pauses): Pauses {
 export class BatchRow implements Tuple {
   columns: readonly Column[] = []
   index = 0
+  /** The number of rows in the batch. */
+  count = 0
   readonly #operator: OperatorRun
 
   constructor(operator: OperatorRun) {
@@ -259,11 +261,10 @@ export function* eachRow(
   visit: (row: BatchRow) => boolean,
 ): Steps {
   const row = new BatchRow(operator)
-  let count = 0
   let goesOn = true
   const step = (): boolean => {
     goesOn = visit(row)
-    return goesOn && ++row.index < count
+    return goesOn && ++row.index < row.count
   }
   for (const batch of input) {
     if (typeof batch === 'string') {
@@ -272,7 +273,7 @@ export function* eachRow(
     }
     row.columns = batch.columns
     row.index = 0
-    count = batch.count
+    row.count = batch.count
     yield* operator.drive(out, step)
     if (!goesOn) return
   }

@@ -1,5 +1,6 @@
 /** Row sources: how a plan reads tables. Each table has its own, so operators do not know where rows are stored. */
 
+import type { RowSpan } from '../../../lib/row-span.ts'
 import type { Slice } from '../../../lib/slice.ts'
 import type { EvalFrame } from '../../expression/expression.ts'
 import type { AccessPath } from '../../planner/access-path.ts'
@@ -15,6 +16,8 @@ export interface ReadRequest {
   readonly isDeleted: boolean
   readonly frame: EvalFrame
   readonly memory: MemoryAccount
+  /** A source of stored rows may offer some in spans. This consumes the first rows of one, and returns their number. */
+  readonly visitSpan?: (span: RowSpan) => number
 }
 
 /** step() returns 'again' as soon as the slice ends. After 'waiting', the source wakes the query when it is ready. */

@@ -1,42 +1,180 @@
-/** The scan operator. It filters stored rows, and decodes the needed columns of those that match. */
+/**
+ * The scan operator. It filters stored rows, and decodes the needed columns of those that match. Most rows of a long
+ * scan arrive in spans, which it handles column by column.
+ */
 
+import type { RowSpan } from '../../../lib/row-span.ts'
 import type { Slice } from '../../../lib/slice.ts'
 import { indexOf, relationOf } from '../../binder/column-numbers.ts'
 import { compileOutput } from '../../expression/compile.ts'
-import type { Evaluate } from '../../expression/expression.ts'
+import { conjunctsOf } from '../../expression/conditions.ts'
+import type { Evaluate, Expression } from '../../expression/expression.ts'
 import type { NodeOf, ScanNode } from '../../planner/plan.ts'
-import type { Tuple } from '../../types/value.ts'
+import { StoredRow } from '../../rows/row-codec.ts'
+import { SpanReader } from '../../rows/span-reader.ts'
+import type { TableDefinition } from '../../schema/definition.ts'
+import { extentOf, type Tuple, type Value } from '../../types/value.ts'
 import { retainValue } from '../retained-values.ts'
 import { BatchBuilder } from './batch.ts'
 import type { Needed } from './layout.ts'
 import type { CompiledNode, OperatorRun, Steps } from './operator-run.ts'
 import type { RowReader } from './row-source.ts'
+import { type SpanFilter, spanFilterOf } from './span-filters.ts'
 
-export function compileScan(node: ScanNode, needed: Needed): CompiledNode {
-  const columns = [...needed].filter((column) => relationOf(column) === node.relation)
-  const ids = columns.map(indexOf)
-  const filter = node.filter && compileOutput(node.filter)
-  return { node, columns, run: (operator) => scan(operator, node, ids, filter) }
+/** Larger spans have a long row, which must be charged to the cost meter. */
+const MAX_SPAN_BYTES = 32 * 1024
+/** Span filters run without a look at the time slice, so their number is limited. */
+const MAX_SPAN_FILTERS = 16
+
+interface Conjunct {
+  readonly expression: Expression
+  readonly holds: Evaluate
 }
 
-function scan(operator: OperatorRun, node: ScanNode, ids: readonly number[], filter: Evaluate | null): Steps {
-  const { frame, memory, ranges, counts } = operator
-  const { context } = frame
-  const out = new BatchBuilder(ids.length, operator.wanted)
-  const visit = (row: Tuple): void => {
-    if (counts !== null) counts.read++
-    context.beginRow?.()
-    if (filter !== null && filter(row, frame) !== true) return
-    for (let i = 0; i < ids.length; i++) out.set(i, retainValue(row.at(ids[i] as number)))
-    out.endRow()
+export function compileScan(node: ScanNode, needed: Needed): CompiledNode {
+  const { table, access, isDeleted, filter } = node
+  const columns = [...needed].filter((column) => relationOf(column) === node.relation)
+  const ids = columns.map(indexOf)
+  const conjuncts = (filter === null ? [] : conjunctsOf(filter)).map((expression) => ({
+    expression,
+    holds: compileOutput(expression),
+  }))
+  const run = (operator: OperatorRun): Steps => {
+    const { frame, memory, ranges, execution } = operator
+    const scan = new Scan(operator, table, ids, conjuncts)
+    frame.context.beginRow?.()
+    const request = {
+      access,
+      ranges,
+      isDeleted,
+      frame,
+      memory,
+      visitSpan: (span: RowSpan) => scan.visitSpan(span),
+    }
+    return batchesOf(
+      operator,
+      scan.out,
+      execution.sources(table).read(request, (row) => scan.visit(row)),
+    )
   }
-  const { table, access, isDeleted } = node
-  context.beginRow?.()
-  return batchesOf(
-    operator,
-    out,
-    operator.execution.sources(table).read({ access, ranges, isDeleted, frame, memory }, visit),
-  )
+  return { node, columns, run }
+}
+
+/** A filter, split into its loops over spans and the conjuncts that are left. */
+interface SplitFilter {
+  readonly loops: readonly SpanFilter[]
+  readonly rest: readonly Conjunct[]
+}
+
+class Scan {
+  readonly out: BatchBuilder
+  readonly #operator: OperatorRun
+  readonly #table: TableDefinition
+  readonly #ids: readonly number[]
+  readonly #conjuncts: readonly Conjunct[]
+  /** Made for the first span, because a read by key has none. */
+  #split: SplitFilter | null = null
+
+  constructor(
+    operator: OperatorRun,
+    table: TableDefinition,
+    ids: readonly number[],
+    conjuncts: readonly Conjunct[],
+  ) {
+    this.out = new BatchBuilder(ids.length, operator.wanted)
+    this.#operator = operator
+    this.#table = table
+    this.#ids = ids
+    this.#conjuncts = conjuncts
+  }
+
+  visit(row: Tuple): void {
+    const { counts } = this.#operator
+    const ids = this.#ids
+    if (counts !== null) counts.read++
+    if (!this.#matches(row, this.#conjuncts)) return
+    for (let i = 0; i < ids.length; i++) this.out.set(i, retainValue(row.at(ids[i] as number)))
+    this.out.endRow()
+  }
+
+  visitSpan(span: RowSpan): number {
+    if (span.size > MAX_SPAN_BYTES) return 0
+    const { frame, counts } = this.#operator
+    this.#split ??= splitFilter(this.#conjuncts, frame.values)
+    const rows = new SpanReader(this.#table, span)
+    const offered = rows.count
+    let { rest } = this.#split
+    for (const loop of this.#split.loops) if (!loop(rows)) rest = this.#conjuncts
+    const stored = new StoredRow(frame.context.meter)
+    const consumed = this.#select(rows, rest, stored) ?? offered
+    this.#decode(rows, stored)
+    if (counts !== null) counts.read += consumed
+    return consumed
+  }
+
+  #matches(row: Tuple, conjuncts: readonly Conjunct[]): boolean {
+    const { frame } = this.#operator
+    frame.context.beginRow?.()
+    for (let i = 0; i < conjuncts.length; i++)
+      if ((conjuncts[i] as Conjunct).holds(row, frame) !== true) return false
+    return true
+  }
+
+  /**
+   * Narrows the selection to the rows that match `conjuncts` and fit into the batch. If it stops early, it returns how
+   * many rows of the span it has dealt with.
+   */
+  #select(rows: SpanReader, conjuncts: readonly Conjunct[], stored: StoredRow): number | null {
+    const { selected, count } = rows
+    const { room } = this.out
+    if (conjuncts.length === 0) {
+      rows.count = Math.min(count, room)
+      return count < room ? null : (selected[room - 1] as number) + 1
+    }
+    const { slice } = this.#operator.execution
+    let kept = 0
+    let stop: number | null = null
+    for (let i = 0; i < count && stop === null; i++) {
+      const index = selected[i] as number
+      try {
+        if (this.#matches(rows.read(i, stored), conjuncts)) selected[kept++] = index
+        if (kept === room || !slice.shouldContinue()) stop = index + 1
+      } catch {
+        // The row is visited alone next, and fails again after the rows before it have been added.
+        stop = index
+      }
+    }
+    rows.count = kept
+    return stop
+  }
+
+  #decode(rows: SpanReader, stored: StoredRow): void {
+    const { out } = this
+    const ids = this.#ids
+    let bytes = 0
+    this.#operator.frame.context.beginRow?.()
+    for (let position = 0; position < ids.length && rows.count > 0; position++) {
+      const id = ids[position] as number
+      const values = out.column(position)
+      if (rows.decode(id, values, out.count)) continue
+      for (let i = 0; i < rows.count; i++) {
+        const value = retainValue(rows.read(i, stored).at(id))
+        values[out.count + i] = value
+        bytes += extentOf(value)
+      }
+    }
+    out.endRows(rows.count, bytes + rows.textLength)
+  }
+}
+
+function splitFilter(conjuncts: readonly Conjunct[], values: readonly Value[]): SplitFilter {
+  const loops: SpanFilter[] = []
+  const rest = conjuncts.filter(({ expression }, i) => {
+    const loop = i < MAX_SPAN_FILTERS ? spanFilterOf(expression, values) : null
+    if (loop !== null) loops.push(loop)
+    return loop === null
+  })
+  return { loops, rest }
 }
 
 /** Runs a reader that adds rows to `out`. Its slice also ends whenever a batch is full. */

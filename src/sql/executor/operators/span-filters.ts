@@ -3,16 +3,16 @@
  * compare a column with values or with another column, and cannot fail, so they may run in any order.
  */
 
-import { SPAN_ROWS } from '../../lib/row-span.ts'
-import { type ComparisonOperator, comparisonOf } from '../expression/conditions.ts'
-import type { Expression } from '../expression/expression.ts'
-import { FUNCTION } from '../functions/function-numbers.ts'
-import type { SpanReader, TextTest } from '../rows/span-reader.ts'
-import { powerOfTen } from '../types/decimal.ts'
-import type { SqlType, TypeKind } from '../types/sql-type.ts'
-import { DAY } from '../types/times.ts'
-import type { Decimal, Integer, Value } from '../types/value.ts'
-import { isWidening } from '../types/widening.ts'
+import { SPAN_ROWS } from '../../../lib/row-span.ts'
+import { type ComparisonOperator, comparisonOf } from '../../expression/conditions.ts'
+import type { Expression } from '../../expression/expression.ts'
+import { FUNCTION } from '../../functions/function-numbers.ts'
+import type { SpanReader, TextTest } from '../../rows/span-reader.ts'
+import { powerOfTen } from '../../types/decimal.ts'
+import type { SqlType, TypeKind } from '../../types/sql-type.ts'
+import { DAY } from '../../types/times.ts'
+import type { Decimal, Integer, Value } from '../../types/value.ts'
+import { isWidening } from '../../types/widening.ts'
 
 /** Narrows the selection to the rows that satisfy a conjunct. Returns false, and does nothing, if it cannot. */
 export type SpanFilter = (rows: SpanReader) => boolean

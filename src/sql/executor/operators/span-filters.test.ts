@@ -2,27 +2,27 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { SeededRandom } from '../../lib/random.ts'
-import { RowSpan } from '../../lib/row-span.ts'
-import { fixedStatementContext } from '../../testing/sql/expressions.ts'
-import { COLUMN_TYPES, pick, randomValue } from '../../testing/sql/random-values.ts'
-import { tableOf } from '../../testing/sql/tables.ts'
-import { SqlFailure } from '../errors/failure.ts'
-import { coerceForComparison } from '../expression/call.ts'
-import { commonType, condition, TEXT } from '../expression/coerce.ts'
-import { compile } from '../expression/compile.ts'
-import type { Expression } from '../expression/expression.ts'
-import { evaluateHoisted, hoist } from '../expression/hoist.ts'
-import { inputsOf } from '../expression/inputs.ts'
-import { FUNCTION } from '../functions/function-numbers.ts'
-import { encodeKey } from '../rows/key-codec.ts'
-import { encodeRow, StoredRow } from '../rows/row-codec.ts'
-import { SpanReader } from '../rows/span-reader.ts'
-import { TableKeyspace } from '../rows/storage-keys.ts'
-import type { TableDefinition } from '../schema/definition.ts'
-import { castValue } from '../types/cast.ts'
-import type { SqlType } from '../types/sql-type.ts'
-import type { Value } from '../types/value.ts'
+import { SeededRandom } from '../../../lib/random.ts'
+import { RowSpan } from '../../../lib/row-span.ts'
+import { fixedStatementContext } from '../../../testing/sql/expressions.ts'
+import { COLUMN_TYPES, pick, randomValue } from '../../../testing/sql/random-values.ts'
+import { tableOf } from '../../../testing/sql/tables.ts'
+import { SqlFailure } from '../../errors/failure.ts'
+import { coerceForComparison } from '../../expression/call.ts'
+import { commonType, condition, TEXT } from '../../expression/coerce.ts'
+import { compile } from '../../expression/compile.ts'
+import type { Expression } from '../../expression/expression.ts'
+import { evaluateHoisted, hoist } from '../../expression/hoist.ts'
+import { inputsOf } from '../../expression/inputs.ts'
+import { FUNCTION } from '../../functions/function-numbers.ts'
+import { encodeKey } from '../../rows/key-codec.ts'
+import { encodeRow, StoredRow } from '../../rows/row-codec.ts'
+import { SpanReader } from '../../rows/span-reader.ts'
+import { TableKeyspace } from '../../rows/storage-keys.ts'
+import type { TableDefinition } from '../../schema/definition.ts'
+import { castValue } from '../../types/cast.ts'
+import type { SqlType } from '../../types/sql-type.ts'
+import type { Value } from '../../types/value.ts'
 import { spanFilterOf } from './span-filters.ts'
 
 const { equal, notEqual, less, lessOrEqual, greater, greaterOrEqual, like, not } = FUNCTION
@@ -60,7 +60,9 @@ function check(table: TableDefinition, span: RowSpan, conjunct: Expression): boo
   ).filter((row) => holds(row, frame) === true)
   for (const { id } of table.columns) {
     const values: Value[] = []
-    reader.decode(id, values, new StoredRow())
+    if (!reader.decode(id, values, 0)) {
+      for (let i = 0; i < reader.count; i++) values.push(reader.read(i, new StoredRow()).at(id))
+    }
     assert.deepEqual(
       values,
       expected.map((row) => row.at(id)),
