@@ -5,6 +5,7 @@ import type { Expression } from '../expression/expression.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
+import { type BoundWindow, mapWindow } from './bound-window.ts'
 import type { ColumnExpression } from './column-numbers.ts'
 
 export interface OutputColumn {
@@ -23,6 +24,8 @@ export interface QueryBlock {
   /** The conjuncts of WHERE. */
   readonly where: readonly Expression[]
   readonly grouping: Grouping | null
+  /** They are computed after grouping and HAVING. */
+  readonly windows: readonly BoundWindow[]
   readonly columns: readonly OutputColumn[]
   /** The expressions of `columns`, followed by those that only ORDER BY or DISTINCT ON needs. */
   readonly items: readonly Expression[]
@@ -158,6 +161,7 @@ export function mapExpressions<Block extends QueryBlock>(block: Block, other: Ma
       aggregates: grouping.aggregates.map((aggregate) => mapAggregate(aggregate, other)),
       having: grouping.having.map(other),
     },
+    windows: block.windows.map((window) => mapWindow(window, other)),
     items: block.items.map(other),
     limit: limit && other(limit),
     offset: offset && other(offset),

@@ -7,6 +7,7 @@ import { rewriteExpression } from '../expression/hoist.ts'
 import { assumeValues, type StatementInputs } from '../expression/inputs.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import { aggregateArguments, leavesOf, type NamedExpression, type QueryBlock } from './bound-query.ts'
+import { mapWindow } from './bound-window.ts'
 import { columnAt, columnNumber, indexOf, relationOf } from './column-numbers.ts'
 import type { StatementBinding } from './statement.ts'
 
@@ -101,10 +102,12 @@ export function groupedBy(block: QueryBlock, clauses: GroupClauses, statement: S
   const over = (expression: Expression): Expression => rewriteExpression(expression, overGroup)
   const items = block.items.map(over)
   const having = clauses.having.map(over)
+  const windows = block.windows.map((window) => mapWindow(window, over))
   const { relation, all: aggregates } = clauses.aggregates
   return {
     ...block,
     items,
+    windows,
     grouping: { keys: [...columns.values(), ...computed], relation, aggregates, having },
   }
 }

@@ -18,6 +18,7 @@ import { type PlannedItem, planItems } from './select-list.ts'
 import { NO_NAMES } from './source-names.ts'
 import type { BoundSelect, Environment } from './statement.ts'
 import { COMPUTED, isPostgresCompatible } from './table-columns.ts'
+import { WindowList } from './windows.ts'
 
 /** What surrounds a SELECT: its WITH, ORDER BY and LIMIT. */
 export interface BlockContext {
@@ -30,7 +31,6 @@ export interface BlockContext {
 
 export function bindSelect(select: SelectSyntax, block: BlockContext): BoundSelect {
   const { environment, first } = block
-  if (select.windows.length > 0) throw new SqlFailure('NOT_SUPPORTED', ['WINDOW', ''], select.at)
   if (select.groupingSets !== null) {
     throw new SqlFailure(
       'NOT_SUPPORTED',
@@ -47,10 +47,14 @@ export function bindSelect(select: SelectSyntax, block: BlockContext): BoundSele
 export function bindSelectAll(from: BoundSource, block: BlockContext): BoundSelect {
   const { at } = block.syntax.body
   const items = [{ expression: { kind: 'star', table: '', at }, alias: '' } as const]
-  return bindClauses({ distinct: 'all', items, where: null, group: [], having: null }, from, block)
+  return bindClauses(
+    { distinct: 'all', items, where: null, group: [], having: null, windows: [] },
+    from,
+    block,
+  )
 }
 
-type Clauses = Pick<SelectSyntax, 'distinct' | 'items' | 'where' | 'group' | 'having'>
+type Clauses = Pick<SelectSyntax, 'distinct' | 'items' | 'where' | 'group' | 'having' | 'windows'>
 
 function bindClauses(select: Clauses, { source, names }: BoundSource, block: BlockContext): BoundSelect {
   const { syntax, environment, first } = block
@@ -60,8 +64,10 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
   const rowScope = blockScope(environment, { names, first, aggregate: null })
   const scope = blockScope(environment, { names, first, aggregate: aggregates.collect })
   const where = select.where === null ? [] : conjunctsOf(bindCondition(select.where, rowScope))
-  const items = selectList(select, { source, names }, scope, environment)
-  const arranged = arrange(select.distinct, syntax, items, scope)
+  const windows = new WindowList(select.windows, scope, statement, first)
+  const outputScope = { ...scope, window: windows.collect }
+  const items = selectList(select, { source, names }, outputScope, environment)
+  const arranged = arrange(select.distinct, syntax, items, outputScope)
   const having = select.having === null ? null : bindHaving(select.having, items, scope)
   const countScope = blockScope(environment, { names: NO_NAMES, first, aggregate: null })
   const count = (count: ExpressionSyntax | null): Expression | null =>
@@ -71,6 +77,7 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
     from: withDeletedRows(source, where, inputs),
     where,
     grouping: null,
+    windows: windows.all,
     columns: items.map(({ shown }) => shown),
     ...arranged,
     limit: count(syntax.limit),
@@ -80,6 +87,7 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
   }
   if (select.group.length > 0 || having !== null || aggregates.all.length > 0) {
     const keys = select.group.map((key) => groupKey(key, items, names, rowScope, aggregates))
+    for (const expression of having === null ? keys : [...keys, having]) windows.refuseIn(expression)
     bound = groupedBy(
       bound,
       { keys, aggregates, having: having === null ? [] : conjunctsOf(having) },

@@ -134,7 +134,7 @@ export class StatementBinding {
         addQuery(query, 0)
       }
     }
-    depth += QUERY_DEPTH + leaves.length - 1
+    depth += QUERY_DEPTH + leaves.length - 1 + block.windows.length
     checkDepth(depth, at)
     return { ...block, outer: [...outer.values()], isVolatile, depth }
   }

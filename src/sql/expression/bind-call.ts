@@ -5,24 +5,29 @@ import { nearestWord } from '../../lib/suggest.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Aggregate, AggregateFunction, AggregateOrder } from '../functions/aggregate.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
-import { aggregatesNamed, callableNames, functionsNamed } from '../functions/function-table.ts'
+import {
+  aggregatesNamed,
+  callableNames,
+  functionsNamed,
+  windowFunctionsNamed,
+} from '../functions/function-table.ts'
 import { resolve } from '../functions/resolve.ts'
-import type { ExpressionSyntax, OrderSyntax } from '../parser/query-syntax.ts'
+import type { OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
 import { typeText } from '../types/print.ts'
 import { callOf, castArguments, isRowIndependent, resultOf } from './call.ts'
 import type { Expression } from './expression.ts'
-import type { Binder } from './scope.ts'
+import type { Binder, CallSyntax } from './scope.ts'
 import { refuseUnsupportedFunction } from './unsupported.ts'
 
 const ASCENDING = { isDescending: false, nullsFirst: null }
 
-type CallSyntax = Extract<ExpressionSyntax, { readonly kind: 'call' }>
-
 export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
   const { name, args, at } = syntax
-  if (syntax.window !== null) throw new SqlFailure('NOT_SUPPORTED', ['a window function', ''], at)
+  if (syntax.window !== null) return bindWindowCall(binder, syntax, syntax.window)
   const aggregates = aggregatesNamed(name)
   if (aggregates.length > 0) return bindAggregate(binder, aggregates, syntax)
+  if (windowFunctionsNamed(name).length > 0 && !syntax.isWithinGroup)
+    throw new SqlFailure('NEEDS_OVER', [name], at)
   const callees = functionsNamed(name)
   // Refuse before binding the arguments, which may not bind at all, as in FILE("photo").
   if (callees.length === 0) refuseUnsupportedFunction(name, at)
@@ -35,25 +40,35 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
   }
   const { inputs } = binder.scope
   const bound = args.map((arg) => binder.bind(arg))
-  const call = callOf(callees, bound, at, inputs) ?? refuse(name, bound, at)
+  const call = callOf(callees, bound, at, inputs) ?? refuseCall(name, bound, at)
   const isSchema = call.kind === 'call' && call.function === FUNCTION.currentSchema
   if (!isSchema || inputs.namespace === undefined) return call
   return { kind: 'constant', type: call.type, value: inputs.namespace }
 }
 
+function bindWindowCall(
+  { scope, takesAggregates }: Binder,
+  syntax: CallSyntax,
+  over: WindowSyntax,
+): Expression {
+  if (scope.window === undefined) throw new SqlFailure('NO_WINDOW_HERE', [syntax.name], syntax.at)
+  if (!takesAggregates) throw new SqlFailure('WINDOW_IN_AGGREGATE', [], syntax.at)
+  return scope.window(syntax, over)
+}
+
 /** Throws an error with the argument types, and the valid signatures or a similar name as a hint. */
-function refuse(name: string, args: readonly Expression[], at: number): never {
+export function refuseCall(name: string, args: readonly Expression[], at: number): never {
   const shown = `${name}(${args.map(({ type }) => typeText(type)).join(', ')})`
-  const named = [...functionsNamed(name), ...aggregatesNamed(name)]
+  const named = [...functionsNamed(name), ...aggregatesNamed(name), ...windowFunctionsNamed(name)]
   const forms = named.flatMap(({ signatures }) =>
     signatures.map(({ text }) => `${name}(${text.replace(/ ?->.*/, '').replaceAll(' ', ', ')})`),
   )
   const near = named.length > 0 ? null : nearestWord(name, callableNames())
-  const hint = near === null ? forms.join(', ') : `did you mean ${near}?`
+  const hint = near === null ? [...new Set(forms)].join(', ') : `did you mean ${near}?`
   throw new SqlFailure('UNKNOWN_FUNCTION', [shown, hint], at)
 }
 
-function orderBy(
+export function orderBy(
   expression: Expression,
   { isDescending, nullsFirst }: Pick<OrderSyntax, 'isDescending' | 'nullsFirst'> = ASCENDING,
 ): AggregateOrder {
@@ -79,7 +94,7 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
     named,
     bound.map(({ type }) => type),
   )
-  if (found === null || (name === 'count' && args.length === 0)) return refuse(name, bound, at)
+  if (found === null || (name === 'count' && args.length === 0)) return refuseCall(name, bound, at)
   const cast = castArguments(found.signature, bound, name, at, scope.inputs)
   const { isOrderedSet } = found.callee
   if (isOrderedSet && !isWithinGroup && syntax.order.length > 0) {
@@ -92,7 +107,10 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
     type: resultOf(found.signature, cast, scope.inputs),
     args: cast,
     isDistinct,
-    filter: syntax.filter === null ? null : inner.condition(syntax.filter, 'FILTER'),
+    filter:
+      syntax.filter === null
+        ? null
+        : binder.inner({ ...scope, window: undefined }).condition(syntax.filter, 'FILTER'),
     order: isOrderedSet
       ? [orderBy(must(cast[0], 'argument'), isWithinGroup ? syntax.order[0] : undefined)]
       : syntax.order.map((key) => orderBy(inner.bind(key.expression), key)),

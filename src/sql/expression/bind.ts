@@ -133,8 +133,8 @@ class ExpressionBinder implements Binder {
     )
   }
 
-  inner(): Binder {
-    return new ExpressionBinder(this.scope, false)
+  inner(scope = this.scope): Binder {
+    return new ExpressionBinder(scope, false)
   }
 
   copy(expression: Expression, at: number): Expression {

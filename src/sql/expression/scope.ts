@@ -1,7 +1,7 @@
 /** Scopes: name resolution for expressions. */
 
 import type { Aggregate } from '../functions/aggregate.ts'
-import type { ExpressionSyntax, QuerySyntax } from '../parser/query-syntax.ts'
+import type { ExpressionSyntax, QuerySyntax, WindowSyntax } from '../parser/query-syntax.ts'
 import { DELETED_COLUMN, liveColumns, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import type { Expression } from './expression.ts'
 import type { StatementInputs } from './inputs.ts'
@@ -18,7 +18,11 @@ export interface NameScope {
   readonly aggregate: ((aggregate: Aggregate) => Expression) | null
   /** Absent where subqueries are not allowed. */
   subquery?(binder: Binder, syntax: SubquerySyntax): Expression
+  /** Returns the expression that stands for a window call's result. Absent where those are not allowed. */
+  readonly window?: ((syntax: CallSyntax, over: WindowSyntax) => Expression) | undefined
 }
+
+export type CallSyntax = Extract<ExpressionSyntax, { readonly kind: 'call' }>
 
 /** A subquery and its use. `row` compares a row with the only row of the query: (a, b) = (SELECT …). */
 export type SubquerySyntax = { readonly query: QuerySyntax; readonly at: number } & (
@@ -35,7 +39,7 @@ export interface Binder {
   condition(syntax: ExpressionSyntax, what: string): Expression
   subquery(syntax: SubquerySyntax): Expression
   /** A binder for the arguments of an aggregate. */
-  inner(): Binder
+  inner(scope?: NameScope): Binder
   /** Returns `expression` for one more use in the result, and counts its nodes against the limit on copies. */
   copy(expression: Expression, at: number): Expression
   /** Counts the items of a list that was given as one value against the limit on parameters. */

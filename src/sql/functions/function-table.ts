@@ -19,6 +19,7 @@ import { timeFieldFunctions } from './time-fields.ts'
 import { timeFunctions } from './times.ts'
 import { toCharFunctions } from './to-char.ts'
 import { numberTextFunctions } from './to-char-number.ts'
+import { type WindowFunction, windowFunctions } from './window-functions.ts'
 
 /** The functions grouped by topic. */
 export const functionGroups: readonly {
@@ -44,6 +45,7 @@ assert(byNumber.size === allFunctions.length + 1, 'Two functions have the same n
 
 const byName = grouped(allFunctions)
 const aggregatesByName = grouped(aggregateFunctions)
+const windowFunctionsByName = grouped(windowFunctions)
 
 function grouped<Kind extends { readonly names: readonly string[] }>(
   all: readonly Kind[],
@@ -68,7 +70,13 @@ export function aggregatesNamed(name: string): readonly AggregateFunction[] {
   return aggregatesByName.get(name) ?? []
 }
 
+export function windowFunctionsNamed(name: string): readonly WindowFunction[] {
+  return windowFunctionsByName.get(name) ?? []
+}
+
 /** All callable names, for suggestions. */
 export function callableNames(): readonly string[] {
-  return [...byName.keys(), ...aggregatesByName.keys()].filter((name) => /^[a-z_0-9]+$/.test(name))
+  return [...byName.keys(), ...aggregatesByName.keys(), ...windowFunctionsByName.keys()].filter((name) =>
+    /^[a-z_0-9]+$/.test(name),
+  )
 }

@@ -107,6 +107,7 @@ function featureName(node: QuerySyntax | QueryBody | SourceSyntax | ExpressionSy
       if ('with' in node && node.with.length > 0) return 'WITH'
       return 'withTies' in node && node.withTies ? 'WITH TIES' : null
     case 'select':
+      if (node.windows.length > 0) return 'a window function'
       return node.groupingSets === null ? null : 'a grouping set'
     case 'set':
       return node.operator.toUpperCase()

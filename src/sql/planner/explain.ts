@@ -1,7 +1,8 @@
 /** EXPLAIN for queries: prints a plan as a tree of text, with each operator above the ones that feed it. */
 
 import { must } from '../../lib/assert.ts'
-import { columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
+import type { WindowCall } from '../binder/bound-window.ts'
+import { columnAt, columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
 import type { NodeCounts } from '../executor/operators/operator-run.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { rewriteExpression } from '../expression/hoist.ts'
@@ -17,6 +18,7 @@ import {
   type QueryPlan,
   type ScanNode,
   type SubqueryPlan,
+  type WindowNode,
 } from './plan.ts'
 
 type Print = (expression: Expression) => string
@@ -72,6 +74,9 @@ class Explainer {
       node.aggregates.forEach((aggregate, i) => {
         this.#columns.set(columnNumber(node.relation, i), () => printAggregate(aggregate, this.#print))
       })
+    }
+    if (node.kind === 'window') {
+      for (const call of node.calls) this.#columns.set(call.column, () => windowCallText(call, this.#print))
     }
     for (const input of inputsOf(node)) this.define(input)
   }
@@ -176,6 +181,8 @@ class Explainer {
             ? 'Aggregate'
             : `Group by ${list(node.keys.map(({ expression }) => expression))}`,
         ]
+      case 'window':
+        return [windowText(node, print)]
       case 'sort':
         return [`Sort by ${node.keys.map((key) => sortText(key, print)).join(', ')}`]
       case 'distinct':
@@ -248,6 +255,33 @@ function joinText({ type, keys, condition, builds, isReused, lookupSlots }: Join
       ? `, holding the ${builds === 'left' ? 'first' : 'second'} input${isReused ? ' for all runs' : ''}`
       : ''
   return `${method} ${type === 'inner' ? '' : `${type} `}join${on}${held}`
+}
+
+function windowText({ partition, order, calls }: WindowNode, print: Print): string {
+  const clauses = [
+    ...(partition.length === 0 ? [] : [`PARTITION BY ${partition.map(print).join(', ')}`]),
+    ...(order.length === 0 ? [] : [`ORDER BY ${order.map((key) => sortText(key, print)).join(', ')}`]),
+  ]
+  const results = calls.map(({ type, column }) => print(columnAt(type, column)))
+  return `Window ${results.join(', ')} over (${clauses.join(' ')})`
+}
+
+/** The frame is shown unless it is the default. */
+function windowCallText({ callee, args, filter, frame }: WindowCall, print: Print): string {
+  const { unit, start, end, exclude } = frame
+  const [from, to] = [start, end].map(({ side, offset }) =>
+    side === 'current row'
+      ? 'CURRENT ROW'
+      : `${offset === null ? 'UNBOUNDED' : print(offset)} ${side.toUpperCase()}`,
+  )
+  const inside = args.length === 0 && 'collectors' in callee ? '*' : args.map(print).join(', ')
+  return [
+    `${callee.names[0]?.toUpperCase()}(${inside})`,
+    ...(filter === null ? [] : [`FILTER (WHERE ${print(filter)})`]),
+    `${unit.toUpperCase()} BETWEEN ${from} AND ${to}${exclude === 'no others' ? '' : ` EXCLUDE ${exclude.toUpperCase()}`}`,
+  ]
+    .filter((part) => part !== 'RANGE BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW')
+    .join(' ')
 }
 
 export function nameOf(table: TableDefinition, column: number): string {

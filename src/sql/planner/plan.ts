@@ -10,6 +10,7 @@ import {
   type OutputColumn,
   type Subquery,
 } from '../binder/bound-query.ts'
+import { callExpressions, type WindowCall } from '../binder/bound-window.ts'
 import type { ColumnExpression } from '../binder/column-numbers.ts'
 import type { RelationLabel } from '../binder/statement.ts'
 import type { PipelinePlan } from '../executor/pipeline.ts'
@@ -68,6 +69,7 @@ export type PlanNode =
   | JoinNode
   | LateralNode
   | AggregateNode
+  | WindowNode
   | SortNode
   | LimitNode
   | SetNode
@@ -153,6 +155,15 @@ export interface ColumnOrder extends SortDirection {
   readonly expression: ColumnExpression
 }
 
+/** Adds the results of its calls to sorted rows. Their arguments and filters are columns or values. */
+export interface WindowNode extends Estimate {
+  readonly kind: 'window'
+  readonly input: PlanNode
+  readonly partition: readonly ColumnExpression[]
+  readonly order: readonly ColumnOrder[]
+  readonly calls: readonly WindowCall[]
+}
+
 export interface RowLimit {
   readonly limit: Expression | null
   readonly offset: Expression | null
@@ -236,6 +247,8 @@ export function expressionsOf(node: PlanNode): readonly Expression[] {
         ...node.keys.map(({ expression }) => expression),
         ...node.aggregates.flatMap(aggregateArguments),
       ]
+    case 'window':
+      return node.calls.flatMap(callExpressions)
     case 'limit':
       return present(node.limit, node.offset)
     default:

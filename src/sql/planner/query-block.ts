@@ -19,6 +19,7 @@ import {
   projected,
 } from './planning.ts'
 import type { OrderRequest } from './sources.ts'
+import { isPartitionKey, planWindows } from './windows.ts'
 
 /** The largest select list item that is copied into a filter. Copies of copies would grow exponentially. */
 const MAX_COPIED_NODES = 20
@@ -43,10 +44,11 @@ export function planPrepared(
   const tables = prepared.with.flatMap((table) => planShared(table, scope))
   const { query, rest } = pushFilters(prepared, filters, scope)
   const { grouping } = query
-  const rows =
+  const planRows = (request: OrderRequest): PlannedFrom =>
     grouping === null
-      ? planFrom(query.from, query.where, orderRequest(query), scope)
+      ? planFrom(query.from, query.where, request, scope)
       : { node: planGroups(query, grouping, scope), isOrdered: false }
+  const rows = planWindows(query, orderRequest(query), planRows, scope.planning)
   const input = filtered(planOutput(query, relation, rows), rest)
   if (tables.length === 0) return input
   return {
@@ -89,6 +91,7 @@ function pushFilters(
   const isCopied = (item: Expression): boolean => nodesOf(item) <= MAX_COPIED_NODES && isMovable(item)
   const isPushed = (filter: Expression): boolean => {
     const used = [...columnsOf(filter)].map(itemOf)
+    if (!used.every((item) => isPartitionKey(item, query, planning))) return false
     return (
       used.every(({ kind }) => kind === 'column') ||
       (nodesOf(filter) <= MAX_PUSHED_NODES && used.every(isCopied))

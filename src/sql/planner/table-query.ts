@@ -9,9 +9,21 @@ import { chooseAccessPath } from './access-path.ts'
 import { inputsOf, type PlanNode, type TableQuery } from './plan.ts'
 
 /** Whether each row of FROM that passes WHERE gives one row of the result, apart from DISTINCT. */
-export function onlyFilters({ with: tables, grouping, distinct, limit, offset }: BoundQuery): boolean {
+export function onlyFilters({
+  with: tables,
+  grouping,
+  windows,
+  distinct,
+  limit,
+  offset,
+}: BoundQuery): boolean {
   return (
-    tables.length === 0 && grouping === null && distinct?.isOn !== true && limit === null && offset === null
+    tables.length === 0 &&
+    grouping === null &&
+    windows.length === 0 &&
+    distinct?.isOn !== true &&
+    limit === null &&
+    offset === null
   )
 }
 
@@ -20,6 +32,7 @@ export function tableQueryOf(query: BoundQuery, root: PlanNode): TableQuery | nu
   const { from, grouping, distinct, limit, offset } = query
   if (from.kind !== 'table' || from.table.kind === 'system' || query.with.length > 0 || query.withTies)
     return null
+  if (query.windows.length > 0) return null
   // A group is a row of its keys, followed by its aggregates.
   const columns = [
     ...(grouping?.keys ?? []).map(({ column }) => column),

@@ -16,6 +16,7 @@ import { compileCount, compileScan } from './scan.ts'
 import { compileDistinct, compileExactly, compileSet } from './sets.ts'
 import { compileFilter, compileLimit, compileProject, compileValues } from './streaming.ts'
 import { compileSubquery } from './subqueries.ts'
+import { compileWindow } from './window.ts'
 
 /** The cost and the memory of carrying one column through one node. */
 const COLUMN_COST = 400
@@ -102,6 +103,8 @@ function compileNode(node: PlanNode, needed: Needed, compile: CompileNode): Comp
       return compileLateral(node, needed, compile)
     case 'aggregate':
       return compileAggregate(node, compile)
+    case 'window':
+      return compileWindow(node, needed, compile)
     case 'sort':
       return compileSort(node, needed, compile)
     case 'distinct':

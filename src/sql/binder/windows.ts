@@ -1,0 +1,282 @@
+/** Binding of window functions: the calls with OVER, the WINDOW clause, and frames. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { bind, bindCondition } from '../expression/bind.ts'
+import { orderBy, refuseCall } from '../expression/bind-call.ts'
+import { castArguments, isRowIndependent, resultOf } from '../expression/call.ts'
+import { coerce, resolveUnknown } from '../expression/coerce.ts'
+import { columnsOf, isSameExpression } from '../expression/conditions.ts'
+import type { Expression } from '../expression/expression.ts'
+import { assumeValues } from '../expression/inputs.ts'
+import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
+import type { CallSyntax, NameScope } from '../expression/scope.ts'
+import { signature } from '../functions/function.ts'
+import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functions/function-table.ts'
+import { resolve } from '../functions/resolve.ts'
+import type {
+  ExpressionSyntax,
+  FrameBound,
+  SelectSyntax,
+  WindowFrame,
+  WindowSyntax,
+} from '../parser/query-syntax.ts'
+import { isCastable } from '../types/cast.ts'
+import { typeText } from '../types/print.ts'
+import type { SqlType, TypeKind } from '../types/sql-type.ts'
+import { type BoundWindow, callExpressions, mapFrame, type WindowCall, windowKeys } from './bound-window.ts'
+import { columnAt, columnNumber, relationOf } from './column-numbers.ts'
+import type { StatementBinding } from './statement.ts'
+
+interface Definition extends Pick<BoundWindow, 'partition' | 'order'> {
+  readonly frame: WindowFrame<Expression> | null
+}
+
+type ListedWindow = BoundWindow & { readonly calls: WindowCall[] }
+
+const EMPTY: Definition = { partition: [], order: [], frame: null }
+const DEFAULT_FRAME: WindowFrame<Expression> = {
+  unit: 'range',
+  start: { side: 'preceding', offset: null },
+  end: { side: 'current row', offset: null },
+  exclude: 'no others',
+}
+
+/** Units of the cost meter for comparing two calls or windows, without their expressions. */
+const COMPARISON_COST = 300
+
+/** The window calls of a query, without duplicates, and grouped by their PARTITION BY and ORDER BY. */
+export class WindowList {
+  /** A named window is listed even if it has no calls, because its columns must be valid after grouping. */
+  readonly all: ListedWindow[] = []
+  readonly #named = new Map<string, Definition>()
+  /** It allows aggregates, but no window functions. */
+  readonly #scope: NameScope
+  readonly #statement: StatementBinding
+  /** The number of the query's first relation. */
+  readonly #first: number
+  /** The results of the calls are the columns of this relation. */
+  #relation = -1
+  readonly #calls = new Map<number, WindowCall>()
+
+  constructor(named: SelectSyntax['windows'], scope: NameScope, statement: StatementBinding, first: number) {
+    this.#scope = scope
+    this.#statement = statement
+    this.#first = first
+    for (const { name, window } of named) {
+      if (this.#named.has(name)) throw invalid(`window "${name}" is already defined`, window.at)
+      const definition = this.#define(window)
+      this.#named.set(name, definition)
+      this.#listed(definition)
+    }
+  }
+
+  /** The callback for scopes. It returns the column of the call's result. */
+  readonly collect = (syntax: CallSyntax, over: WindowSyntax): Expression => {
+    const bound = bindCallee(syntax, this.#scope)
+    const definition = this.#define(over)
+    if (this.#relation === -1) this.#relation = this.#statement.newRelation()
+    const column = columnNumber(this.#relation, this.#calls.size)
+    const call = { ...bound, frame: definition.frame ?? DEFAULT_FRAME, column }
+    const expressions = this.#copied(callExpressions(call))
+    const { calls } = this.#listed(definition)
+    this.#scope.inputs.meter.charge(COMPARISON_COST * calls.length)
+    const known = calls.find(
+      (other) => isSameForm(other, call) && this.#isSame(callExpressions(other), expressions),
+    )
+    if (known !== undefined) return columnAt(known.type, known.column)
+    calls.push(call)
+    this.#calls.set(column, call)
+    return columnAt(call.type, column)
+  }
+
+  /** Throws if an expression that is evaluated before the windows refers to a select list item with a call. */
+  refuseIn(expression: Expression): void {
+    for (const column of this.#calls.size === 0 ? [] : columnsOf(expression)) {
+      const call = this.#calls.get(column)
+      if (call !== undefined) throw new SqlFailure('NO_WINDOW_HERE', [call.callee.names[0] ?? ''])
+    }
+  }
+
+  #listed({ partition, order }: Definition): ListedWindow {
+    const window = { partition, order, calls: [] }
+    const expressionsOf = (one: BoundWindow): Expression[] =>
+      windowKeys(one).map(({ expression }) => expression)
+    const keys = this.#copied(expressionsOf(window))
+    const hasSameDirections = (other: BoundWindow): boolean =>
+      other.partition.length === partition.length &&
+      other.order.length === order.length &&
+      other.order.every(
+        (key, i) => key.isDescending === order[i]?.isDescending && key.nullsFirst === order[i]?.nullsFirst,
+      )
+    this.#scope.inputs.meter.charge(COMPARISON_COST * this.all.length * (1 + keys.length))
+    const known = this.all.find(
+      (other) => hasSameDirections(other) && this.#isSame(expressionsOf(other), keys),
+    )
+    if (known === undefined) this.all.push(window)
+    return known ?? window
+  }
+
+  /** Each use of a named window may copy its expressions into the plan. */
+  #copied(expressions: readonly Expression[]): readonly Expression[] {
+    for (const expression of expressions) chargeNodes(this.#scope.inputs, nodesOf(expression))
+    return expressions
+  }
+
+  /** Literals match by value, and the plan is then valid only for those values. */
+  #isSame(a: readonly Expression[], b: readonly Expression[]): boolean {
+    const { inputs } = this.#scope
+    if (a.length !== b.length || !a.every((one, i) => isSameExpression(one, b[i] as Expression, inputs)))
+      return false
+    for (const [i, one] of a.entries()) {
+      if (one !== b[i]) for (const side of [one, b[i] as Expression]) assumeValues(side, inputs)
+    }
+    return true
+  }
+
+  #define(syntax: WindowSyntax): Definition {
+    const { name, at } = syntax
+    const base = name === '' ? EMPTY : this.#named.get(name)
+    if (base === undefined) throw new SqlFailure('UNKNOWN_WINDOW', [name], at)
+    if (syntax.isReference) return base
+    if (name !== '' && syntax.partition.length > 0) {
+      throw invalid(`cannot override PARTITION BY clause of window "${name}"`, at)
+    }
+    if (base.order.length > 0 && syntax.order.length > 0) {
+      throw invalid(`cannot override ORDER BY clause of window "${name}"`, at)
+    }
+    if (base.frame !== null) throw invalid(`cannot copy window "${name}" because it has a frame clause`, at)
+    // A number is a constant here, not a position in the select list.
+    const key = (one: ExpressionSyntax): Expression =>
+      one.kind === 'ordinal'
+        ? { kind: 'constant', type: BIGINT, value: 0 }
+        : resolveUnknown(bind(one, this.#scope))
+    const partition = [...base.partition, ...syntax.partition.map(key)]
+    const order = [...base.order, ...syntax.order.map((one) => orderBy(key(one.expression), one))]
+    return { partition, order, frame: syntax.frame && this.#frame(syntax.frame, order, at) }
+  }
+
+  #frame(
+    syntax: WindowFrame<ExpressionSyntax>,
+    order: Definition['order'],
+    at: number,
+  ): WindowFrame<Expression> {
+    checkBounds(syntax, at)
+    const { unit } = syntax
+    if (unit === 'groups' && order.length === 0) throw invalid('GROUPS mode requires an ORDER BY clause', at)
+    return mapFrame(syntax, (written) => {
+      const offset = bind(written, { ...this.#scope, aggregate: null })
+      if ([...columnsOf(offset)].some((column) => relationOf(column) >= this.#first)) {
+        throw new SqlFailure('FRAME_OFFSET_OF_ROW', [unit.toUpperCase()], written.at)
+      }
+      if (unit !== 'range') return countOffset(offset, unit, written.at)
+      const [key, second] = order
+      if (key !== undefined && second === undefined)
+        return rangeOffset(offset, key.expression.type, this.#scope, written.at)
+      throw invalid('RANGE with offset PRECEDING/FOLLOWING requires exactly one ORDER BY column', at)
+    })
+  }
+}
+
+/** Whether two calls differ at most in their expressions. */
+function isSameForm(a: WindowCall, b: WindowCall): boolean {
+  const isSameBound = (bound: 'start' | 'end'): boolean =>
+    a.frame[bound].side === b.frame[bound].side &&
+    (a.frame[bound].offset === null) === (b.frame[bound].offset === null)
+  return (
+    a.callee === b.callee &&
+    a.args.length === b.args.length &&
+    a.frame.unit === b.frame.unit &&
+    a.frame.exclude === b.frame.exclude &&
+    isSameBound('start') &&
+    isSameBound('end')
+  )
+}
+
+function invalid(message: string, at: number): SqlFailure {
+  return new SqlFailure('INVALID_WINDOW', [message], at)
+}
+
+function bindCallee(syntax: CallSyntax, scope: NameScope): Omit<WindowCall, 'frame' | 'column'> {
+  const { name, filter, at } = syntax
+  const functions = windowFunctionsNamed(name)
+  const callees: readonly WindowCall['callee'][] = functions.length > 0 ? functions : aggregatesNamed(name)
+  if (callees.length === 0 && functionsNamed(name).length > 0)
+    throw new SqlFailure('NOT_A_WINDOW_FUNCTION', [name], at)
+  for (const [isPresent, what] of [
+    [syntax.isDistinct, 'DISTINCT in a window function'],
+    [syntax.isWithinGroup, 'WITHIN GROUP in a window function'],
+    [syntax.order.length > 0, 'ORDER BY in the arguments of a window function'],
+    [filter !== null && functions.length > 0, 'FILTER in a window function that is not an aggregate'],
+  ] as const) {
+    if (isPresent) throw new SqlFailure('NOT_SUPPORTED', [what, ''], at)
+  }
+  const isStar = syntax.args.length === 1 && syntax.args[0]?.kind === 'star' && syntax.args[0].table === ''
+  const bound = isStar ? [] : syntax.args.map((arg) => bind(arg, scope))
+  const found = resolve(
+    callees,
+    bound.map(({ type }) => type),
+  )
+  if (found === null || (name === 'count' && syntax.args.length === 0)) return refuseCall(name, bound, at)
+  const { callee } = found
+  const args = castArguments(found.signature, bound, name, at, scope.inputs)
+  if ('isOrderedSet' in callee && callee.isOrderedSet && !args.slice(1).every(isRowIndependent)) {
+    throw new SqlFailure('SHARE_OF_ROW', [name], at)
+  }
+  return {
+    callee,
+    type: resultOf(found.signature, args, scope.inputs),
+    args,
+    filter: filter && bindCondition(filter, { ...scope, aggregate: null }, 'FILTER'),
+  }
+}
+
+const SIDES: readonly FrameBound<unknown>['side'][] = ['preceding', 'current row', 'following']
+
+function checkBounds({ start, end }: WindowFrame<unknown>, at: number): void {
+  if (start.side === 'following' && start.offset === null)
+    throw invalid('frame start cannot be UNBOUNDED FOLLOWING', at)
+  if (end.side === 'preceding' && end.offset === null)
+    throw invalid('frame end cannot be UNBOUNDED PRECEDING', at)
+  if (SIDES.indexOf(start.side) <= SIDES.indexOf(end.side)) return
+  const from = start.side === 'following' ? 'following row' : start.side
+  const to = end.side === 'preceding' ? 'have preceding rows' : 'end with current row'
+  throw invalid(`frame starting from ${from} cannot ${to}`, at)
+}
+
+const BIGINT: SqlType = { kind: 'bigint' }
+
+/** The offset of ROWS or GROUPS. A fraction is rounded. */
+function countOffset(offset: Expression, unit: string, at: number): Expression {
+  const { type } = offset
+  if (type.kind === 'unknown' || isCastable(type, BIGINT, 'assignment'))
+    return coerce(offset, BIGINT, 'explicit', at)
+  throw new SqlFailure('FRAME_OFFSET_TYPE', [unit.toUpperCase(), typeText(type)], at)
+}
+
+/** The type of a RANGE offset, by the type of the ORDER BY key. */
+const OFFSET_TYPES: Readonly<Partial<Record<TypeKind, string>>> = {
+  smallint: 'whole',
+  int: 'whole',
+  bigint: 'whole',
+  decimal: 'decimal',
+  float: 'double',
+  double: 'double',
+  date: 'interval',
+  time: 'interval',
+  timestamp: 'interval',
+  datetime: 'interval',
+  interval: 'interval',
+}
+
+function rangeOffset(offset: Expression, key: SqlType, { inputs }: NameScope, at: number): Expression {
+  const parameter = OFFSET_TYPES[key.kind]
+  const signatures = parameter === undefined ? [] : [signature(`${parameter} -> first`)]
+  const found = resolve([{ signatures }], [offset.type])
+  if (found !== null) return castArguments(found.signature, [offset], 'RANGE', at, inputs)[0] as Expression
+  const what = `a RANGE offset of type ${typeText(offset.type)} for an ORDER BY column of type ${typeText(key)}`
+  throw new SqlFailure(
+    'NOT_SUPPORTED',
+    [what, parameter === 'interval' ? "use an interval, such as '1 day'" : ''],
+    at,
+  )
+}

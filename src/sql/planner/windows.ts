@@ -1,0 +1,115 @@
+/** Planning of window functions: a chain of window nodes, with a sort wherever the rows are not yet in order. */
+
+import type { BoundQuery, NamedExpression } from '../binder/bound-query.ts'
+import { type BoundWindow, isStreamed, type WindowCall, windowKeys } from '../binder/bound-window.ts'
+import { type ColumnExpression, columnAt, columnNumber } from '../binder/column-numbers.ts'
+import { isSameExpression } from '../expression/conditions.ts'
+import type { Expression } from '../expression/expression.ts'
+import { isVolatile } from '../expression/hoist.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import type { SortKey } from './access-path.ts'
+import { type PlannedFrom, SORT_COST } from './from-clause.ts'
+import type { PlanNode } from './plan.ts'
+import { type Planning, projected } from './planning.ts'
+import type { OrderRequest } from './sources.ts'
+
+/**
+ * Plans the windows of a query above the rows that `planRows` returns. `request` is the order that the query would like
+ * for the result.
+ */
+export function planWindows(
+  query: BoundQuery,
+  request: OrderRequest,
+  planRows: (request: OrderRequest) => PlannedFrom,
+  planning: Planning,
+): PlannedFrom {
+  // A sort also serves the windows whose keys are a prefix of its own, so the longest keys come first.
+  const left = query.windows
+    .filter(({ calls }) => calls.length > 0)
+    .map((window) => ({ window, keys: windowKeys(window) }))
+    .sort((a, b) => b.keys.length - a.keys.length)
+  const [first] = left
+  if (first === undefined) return planRows(request)
+  const isLimited =
+    left.length === 1 && first.window.calls.every(isStreamed) && isPrefix(request.order, first.keys, planning)
+  const rows = planRows({ order: first.keys, take: isLimited ? request.take : Number.POSITIVE_INFINITY })
+  let { node } = rows
+  let sorted = rows.isOrdered ? first.keys : []
+  while (left.length > 0) {
+    const served = left.findIndex(({ keys }) => isPrefix(keys, sorted, planning))
+    const [{ window, keys }] = left.splice(Math.max(served, 0), 1) as [typeof first]
+    if (served < 0) sorted = keys
+    node = planWindow(node, window, served < 0, planning)
+  }
+  return { node, isOrdered: planning.rewrites && isPrefix(request.order, sorted, planning) }
+}
+
+/** Whether rows that are sorted by `sorted` are also sorted by `keys`. */
+function isPrefix(
+  keys: readonly SortKey[] | null,
+  sorted: readonly SortKey[],
+  { statement }: Planning,
+): boolean {
+  const { meter } = statement.context.inputs
+  if (keys === null) return false
+  return keys.every((key, i) => {
+    const other = sorted[i]
+    return (
+      key.isDescending === other?.isDescending &&
+      key.nullsFirst === other.nullsFirst &&
+      isSameExpression(key.expression, other.expression, { meter }) &&
+      !isVolatile(key.expression)
+    )
+  })
+}
+
+/** Whether a condition on this expression keeps or removes whole partitions of every window. */
+export function isPartitionKey(
+  expression: Expression,
+  { windows }: BoundQuery,
+  { statement }: Planning,
+): boolean {
+  const { meter } = statement.context.inputs
+  return windows.every(
+    ({ partition, calls }) =>
+      calls.length === 0 || partition.some((key) => isSameExpression(key, expression, { meter })),
+  )
+}
+
+/** Keys and arguments are computed below the node, once for each row. */
+function planWindow(
+  input: PlanNode,
+  window: BoundWindow,
+  needsSort: boolean,
+  { statement }: Planning,
+): PlanNode {
+  const relation = statement.newRelation()
+  const early: NamedExpression[] = []
+  const late: NamedExpression[] = []
+  const columnOf = (expression: Expression, items = early): ColumnExpression => {
+    if (expression.kind === 'column') return expression
+    const column = columnNumber(relation, early.length + late.length)
+    items.push({ column, expression })
+    return columnAt(expression.type, column)
+  }
+  const calls = window.calls.map((call): WindowCall => {
+    const filter = call.filter && columnOf(call.filter)
+    const args = call.args.map((arg) => {
+      if (arg.kind !== 'call') return arg
+      if (filter === null) return columnOf(arg)
+      // The argument could fail for a row that FILTER rejects.
+      const { type } = arg
+      const nothing: Expression = { kind: 'constant', type, value: null }
+      return columnOf({ kind: 'call', type, function: FUNCTION.case, args: [filter, arg, nothing] }, late)
+    })
+    return { ...call, args, filter }
+  })
+  const keys = windowKeys(window).map((key) => ({ ...key, expression: columnOf(key.expression) }))
+  const { rows } = input
+  let node = projected(projected(input, early), late)
+  if (needsSort)
+    node = { kind: 'sort', input: node, keys, top: null, rows, cost: node.cost + SORT_COST * rows }
+  const partition = keys.slice(0, window.partition.length).map(({ expression }) => expression)
+  const order = keys.slice(partition.length)
+  return { kind: 'window', input: node, partition, order, calls, rows, cost: node.cost + rows * calls.length }
+}
