@@ -65,6 +65,8 @@ function planItems(
     given.map((one) => resolveOuter(one, scope)),
     relations,
   )
+  for (const members of new Set(classes.values()))
+    for (const { column } of members) scope.planning.equalColumns.set(column, members)
   const { own, rest } = distribute(conjuncts, items)
   const parts = independent.map((item): Part => {
     const { source } = item
@@ -148,7 +150,14 @@ function planDependent(item: JoinItem, filters: readonly Expression[], scope: Pl
       joinTo: (left) => lateralJoin(type === 'left' ? 'left' : 'inner', left, node, parameters),
     }
   }
-  const [pushed, shared] = partition(on, (one) => !isVolatile(one) && isWithin(one, relations))
+  // A subquery that runs for each row is left to the join, which evaluates it only for the rows that have a match.
+  const runsForEachRow = (one: Expression): boolean =>
+    comparisonOf(one) !== null &&
+    (one as CallExpression).args.some((arg) => hasSubquery(arg) && columnsOf(arg).size > 0)
+  const [pushed, shared] = partition(
+    on,
+    (one) => !isVolatile(one) && isWithin(one, relations) && !runsForEachRow(one),
+  )
   const { node: right } = planFrom(source, pushed, ANY_ORDER, scope)
   const conditions = joinConditions(shared, relations)
   const requires = shared.flatMap(relationsIn).filter((relation) => !relations.has(relation))

@@ -10,6 +10,7 @@ import { condition } from '../expression/coerce.ts'
 import { columnsOf } from '../expression/conditions.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
+import { withImpliedByOr } from './alternatives.ts'
 import {
   equalSides,
   isMovable,
@@ -53,7 +54,7 @@ export function joinItems(from: Source, where: readonly Expression[], scope: Pla
     if (fillsLeft && fillsRight) items.push({ type: 'inner', source, on: [] })
     else if (fillsLeft || fillsRight) {
       add(fillsRight ? left : right)
-      items.push({ type: 'left', source: fillsRight ? right : left, on })
+      items.push({ type: 'left', source: fillsRight ? right : left, on: withImpliedByOr(on) })
     } else {
       joined = on.concat(joined)
       for (const relation of on.flatMap(nullRejected)) rejected.add(relation)
@@ -68,7 +69,7 @@ export function joinItems(from: Source, where: readonly Expression[], scope: Pla
     if (item !== null) items.push(item)
     return item === null
   })
-  return { items, conjuncts }
+  return { items, conjuncts: withImpliedByOr(conjuncts) }
 }
 
 /** Turns [NOT] EXISTS or IN into a join item. NOT IN stays a hashed subquery, which knows whether it has a NULL. */
@@ -88,7 +89,7 @@ function semiJoinOf(conjunct: Expression, scope: PlanScope): JoinItem | null {
   if (!isIn && !isCorrelated) return null
   if (onlyFilters(query) && !isLateral(query.from, scope)) {
     const { from, where, items } = prepareBlock(isIn ? query : { ...query, items: [] }, scope)
-    const on = [...where, ...equalTo(items)]
+    const on = [...withImpliedByOr(where), ...equalTo(items)]
     const hasKey = joinConditions(on, relationsOfSource(from)).keys.length > 0
     if (hasKey) return { type: isNegated ? 'anti' : 'semi', source: from, on }
   }

@@ -26,8 +26,6 @@ export interface JoinInputs extends JoinConditions {
   readonly right: PlanNode
   /** The rows must come in the order of `left`. */
   readonly keepsOrder: boolean
-  /** The most distinct values that the keys can have, if something else than their own tables limits them. */
-  readonly maxDistinct?: number
 }
 
 export function planJoin(request: JoinInputs, scope: PlanScope): JoinNode {
@@ -108,7 +106,7 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
   const used = keys.filter((_key, i) => access.points.some(([point]) => point === values[i]))
   // Each key must have one range, so that a batch of keys has a bounded number of them.
   if (used.length === 0 || access.points.some(({ length }) => length > 1)) return null
-  const read = left.rows * Math.max(1, tableRows / distinctKeys({ ...request, keys: used }, planning))
+  const read = left.rows * Math.max(1, tableRows / distinctKeys(used, planning))
   const reading = SEEK_COST * left.rows + read * (access.index === null ? 1 : LOOKUP_COST)
   const scan = {
     ...right,
@@ -170,7 +168,7 @@ const MAX_ROWS = 1e15
 function joinedRows(request: JoinInputs, planning: Planning): number {
   const { type, left, right, rest } = request
   const selectivity = rest.reduce((all, one) => all * selectivityOf(one), 1)
-  const matches = (right.rows * selectivity) / distinctKeys(request, planning)
+  const matches = (right.rows * selectivity) / distinctKeys(request.keys, planning)
   const perRow = {
     inner: matches,
     left: Math.max(1, matches),
@@ -182,38 +180,37 @@ function joinedRows(request: JoinInputs, planning: Planning): number {
 }
 
 /**
- * The number of distinct values of the keys. If they include a unique key of a table, that is its row count. Otherwise
- * the smaller relation is assumed to have a different value in each row.
+ * The number of distinct values of the keys. Keys that equal a unique key of a table are assumed to refer to it, and to
+ * be independent of the other keys. If there are none, the smaller relation is assumed to have a different value in
+ * each row.
  */
-function distinctKeys(
-  { keys, maxDistinct = Number.POSITIVE_INFINITY }: JoinInputs,
-  { sizes }: Planning,
-): number {
-  const columns = new Set(keys.flat().flatMap((side) => (side.kind === 'column' ? [side.column] : [])))
-  let unique = 0
-  for (const relation of new Set([...columns].map(relationOf))) {
-    const { rows = 0, table = null } = sizes.get(relation) ?? {}
-    const isCovered = (key: readonly number[]): boolean =>
-      key.length > 0 && key.every((id) => columns.has(columnNumber(relation, id)))
-    if (table !== null && uniqueKeysOf(table).some(isCovered)) unique = Math.max(unique, rows, 1)
+function distinctKeys(keys: readonly JoinKey[], { sizes, equalColumns }: Planning): number {
+  const keyOf = new Map<number, JoinKey>()
+  for (const key of keys) {
+    for (const side of key.filter((one) => one.kind === 'column'))
+      for (const { column } of equalColumns.get(side.column) ?? [side]) keyOf.set(column, key)
   }
-  if (unique > 0) return unique
-  const rowsOf = (side: Expression): number =>
-    Math.max(1, ...relationsIn(side).map((relation) => sizes.get(relation)?.rows ?? 1))
+  const rowsOf = (relation: number): number => Math.max(1, sizes.get(relation)?.rows ?? 1)
+  const relations = [...new Set([...keyOf.keys()].map(relationOf))].sort((a, b) => rowsOf(b) - rowsOf(a))
+  const left = new Set<JoinKey | undefined>(keys)
+  let distinct = 1
+  for (const relation of relations) {
+    const covered = uniqueKeysOf(sizes.get(relation)?.table ?? null)
+      .map((ids) => ids.map((id) => keyOf.get(columnNumber(relation, id))))
+      .find((unique) => unique.length > 0 && unique.every((key) => left.has(key)))
+    if (covered === undefined) continue
+    for (const key of covered) left.delete(key)
+    distinct *= rowsOf(relation)
+  }
+  if (left.size < keys.length) return distinct
+  const mostRows = (side: Expression): number => Math.max(1, ...relationsIn(side).map(rowsOf))
   const distinctOf = ([a, b]: JoinKey): number =>
-    columnsOf(a).size === 0 ? rowsOf(b) : Math.min(rowsOf(a), rowsOf(b))
-  return Math.max(
-    1,
-    Math.min(
-      maxDistinct,
-      keys.reduce((most, key) => Math.max(most, distinctOf(key)), 1),
-    ),
-  )
+    columnsOf(a).size === 0 ? mostRows(b) : Math.min(mostRows(a), mostRows(b))
+  return keys.reduce((most, key) => Math.max(most, distinctOf(key)), 1)
 }
 
-function uniqueKeysOf({ primaryKey, indexes }: TableDefinition): readonly (readonly number[])[] {
-  return [
-    primaryKey,
-    ...indexes.filter(({ isUnique, state }) => isUnique && state === 'ready').map(({ columns }) => columns),
-  ]
+function uniqueKeysOf(table: TableDefinition | null): readonly (readonly number[])[] {
+  if (table === null) return []
+  const indexes = table.indexes.filter(({ isUnique, state }) => isUnique && state === 'ready')
+  return [table.primaryKey, ...indexes.map(({ columns }) => columns)]
 }

@@ -1,9 +1,10 @@
 /**
- * Greedy join ordering (P9). Each inner item starts as a part. The planner repeatedly takes the step that adds the
- * least work and the fewest rows: a join of two parts that a condition connects, or of a part and a dependent item.
+ * Join ordering (P9). Each inner item starts as a part. A step joins two parts that a condition connects, or a part and
+ * a dependent item. The planner first takes, again and again, the step that adds the least work and the fewest rows.
+ * If that greedy plan is expensive and has few items, it then searches all orders by dynamic programming.
  */
 
-import { type ColumnExpression, relationOf } from '../binder/column-numbers.ts'
+import type { ColumnExpression } from '../binder/column-numbers.ts'
 import type { Expression } from '../expression/expression.ts'
 import { hasSubquery, isVolatile } from '../expression/hoist.ts'
 import { joinConditions, partition, relationsIn } from './conjuncts.ts'
@@ -46,6 +47,10 @@ interface Step {
 
 /** Units of the cost meter for looking at one condition in one round. */
 const CONJUNCT_COST = 300
+/** The search of all orders weighs at most one step for this much cost of the greedy plan, up to a limit. */
+const COST_PER_STEP = 500
+const MAX_STEPS = 400
+const MAX_SEARCHED_ITEMS = 10
 
 /** With a `driver`, which must be one of the parts, the result keeps the order of its rows. */
 export function orderJoins(problem: JoinProblem, scope: PlanScope, driver: Part | null = null): PlanNode {
@@ -80,12 +85,56 @@ class JoinOrder {
   }
 
   plan(): PlanNode {
+    const items = [...this.#parts, ...this.#dependents]
+    const conjuncts = this.#pending
     while (this.#parts.size > 1 || this.#dependents.size > 0) this.#take(this.#bestStep())
-    const [part] = this.#parts
-    return filtered((part as Part).node, [
+    const [{ node: greedy }] = [...this.#parts] as [Part]
+    const isSearched = this.#driver === null && items.length > 2 && items.length <= MAX_SEARCHED_ITEMS
+    const steps = Math.min(MAX_STEPS, greedy.cost / COST_PER_STEP)
+    const found = isSearched && steps > items.length ? this.#search(items, conjuncts, steps) : undefined
+    return filtered(found !== undefined && found.cost < greedy.cost ? found : greedy, [
       ...this.#pending.map(({ expression }) => expression),
       ...this.#last,
     ])
+  }
+
+  /** Finds the cheapest plan for each set of items. It gives up after `steps`, and if a cross join is needed. */
+  #search(
+    items: readonly Step['right'][],
+    conjuncts: readonly Conjunct[],
+    steps: number,
+  ): PlanNode | undefined {
+    // A set of items is a bit mask.
+    const setOf = (relations: readonly number[]): number =>
+      items.reduce(
+        (set, item, i) => (relations.some((one) => item.relations.has(one)) ? set | (1 << i) : set),
+        0,
+      )
+    const edges = [...new Set(conjuncts.map(({ relations }) => setOf(relations)))]
+    const best = new Map(items.map((item, i) => [1 << i, item]))
+    const all = 2 ** items.length - 1
+    this.#scope.planning.charge(CONJUNCT_COST * all * (1 + edges.length))
+    let weighed = 0
+    for (let set = 1; set <= all; set++) {
+      const inside = edges.filter((edge) => (edge & set) === edge)
+      for (let first = set & (set - 1); first > 0; first = set & (first - 1)) {
+        const second = set - first
+        const left = best.get(first)
+        const right = left && best.get(second)
+        if (left === undefined || right === undefined || 'joinTo' in left) continue
+        const isPossible =
+          'joinTo' in right
+            ? right.requires.every((relation) => left.relations.has(relation))
+            : first < second && inside.some((edge) => (edge & first) !== 0 && (edge & second) !== 0)
+        if (!isPossible) continue
+        if (++weighed > steps) return undefined
+        const step = this.#weigh(left, right, conjuncts)
+        const known = (best.get(set) as Part | undefined)?.node
+        if (known === undefined || step.node.cost + step.node.rows < known.cost + known.rows)
+          best.set(set, partOf(step))
+      }
+    }
+    return (best.get(all) as Part | undefined)?.node
   }
 
   #bestStep(): Step {
@@ -122,15 +171,16 @@ class JoinOrder {
   #step(left: Part, right: Step['right']): Step {
     const known = this.#steps.get(left) ?? new Map<Step['right'], Step>()
     this.#steps.set(left, known)
-    const step = known.get(right) ?? this.#weigh(left, right)
+    const step = known.get(right) ?? this.#weigh(left, right, this.#pending)
     known.set(right, step)
     return step
   }
 
-  #weigh(left: Part, right: Step['right']): Step {
-    this.#scope.planning.charge(CONJUNCT_COST * this.#pending.length)
-    const conjuncts = this.#pending
-      .filter((one) => isCovered(one, left, right))
+  #weigh(left: Part, right: Step['right'], candidates: readonly Conjunct[]): Step {
+    this.#scope.planning.charge(CONJUNCT_COST * candidates.length)
+    const joined = [left, right].filter((side): side is Part => 'node' in side && !this.#leaves.has(side))
+    const conjuncts = candidates
+      .filter((one) => isCovered(one, left, right) && !joined.some((part) => isCovered(one, part, part)))
       .map(({ expression }) => expression)
     const keepsOrder = this.#driver !== null
     const node =
@@ -138,40 +188,30 @@ class JoinOrder {
         ? filtered(right.joinTo(left.node, keepsOrder), conjuncts)
         : this.#join(left, right, conjuncts)
     // Reading a table is not paid for yet, because a lookup join would avoid it.
-    const paid = (side: Step['right']): number =>
-      'node' in side && !this.#leaves.has(side) ? side.node.cost : 0
-    return { left, right, node, score: node.cost - paid(left) - paid(right) + node.rows }
+    const paid = joined.reduce((sum, part) => sum + part.node.cost, 0)
+    return { left, right, node, score: node.cost - paid + node.rows }
   }
 
   #join(left: Part, right: Part, conjuncts: readonly Expression[]): PlanNode {
-    const { sizes } = this.#scope.planning
     // Within each part, the columns of a class are equal already, so one equality of the class is enough.
     const seen = new Set<readonly ColumnExpression[]>()
     const needed = conjuncts.filter((conjunct) => {
       const members = this.#classes.get(conjunct)
       return members === undefined || seen.size < seen.add(members).size
     })
-    const distinctOf = (members: readonly ColumnExpression[]): number =>
-      Math.min(
-        ...members.map(({ column }) => sizes.get(relationOf(column))?.rows ?? Number.POSITIVE_INFINITY),
-      )
     const conditions = joinConditions(needed, right.relations)
-    const isBounded = seen.size === conditions.keys.length
-    const maxDistinct = isBounded
-      ? [...seen].reduce((all, members) => all * distinctOf(members), 1)
-      : Number.POSITIVE_INFINITY
     const request = {
       type: 'inner',
       left: left.node,
       right: right.node,
       keepsOrder: this.#driver !== null,
-      maxDistinct,
     } as const
     return planJoin({ ...request, ...conditions }, this.#scope)
   }
 
-  #take({ left, right, node }: Step): void {
-    const part = { node, relations: new Set([...left.relations, ...right.relations]) }
+  #take(step: Step): void {
+    const { left, right } = step
+    const part = partOf(step)
     this.#pending = this.#pending.filter((one) => !isCovered(one, left, right))
     this.#parts.delete(left)
     if ('joinTo' in right) this.#dependents.delete(right)
@@ -180,6 +220,10 @@ class JoinOrder {
     for (const relation of part.relations) this.#partOf.set(relation, part)
     if (this.#driver !== null) this.#driver = part
   }
+}
+
+function partOf({ left, right, node }: Step): Part {
+  return { node, relations: new Set([...left.relations, ...right.relations]) }
 }
 
 function isCovered({ relations }: Conjunct, left: Part, right: Step['right']): boolean {

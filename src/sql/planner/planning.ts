@@ -46,6 +46,8 @@ export class Planning {
   readonly rewrites: boolean
   readonly taken: Expression[] = []
   readonly sizes = new Map<number, RelationSize>()
+  /** For a column that inner joins make equal to others: all of these columns. */
+  readonly equalColumns = new Map<number, readonly ColumnExpression[]>()
   readonly shared = new Map<CommonTable, SharedTable>()
   readonly #lookupSlots: number[] = []
   readonly #correlated = new Map<PlanNode, boolean>()
