@@ -57,6 +57,8 @@ const QUERIES = [
     `SELECT * FROM (SELECT x FROM a ${set} ALL SELECT x FROM b ${set} ALL SELECT NULL) t WHERE x IS DISTINCT FROM 9`,
   ]),
   'SELECT DISTINCT ON (a.x) a.x, b.id FROM a JOIN b ON a.x = b.x ORDER BY a.x, b.id DESC',
+  'SELECT DISTINCT ON (2, 1) x, id % 2 FROM a',
+  'SELECT DISTINCT (SELECT MAX(d) > 2 FROM b WHERE b.x = a.x) FROM a ORDER BY (SELECT MAX(d) > 2 FROM b WHERE b.x = a.x)',
   'SELECT id FROM a ORDER BY x FETCH FIRST 2 ROWS WITH TIES',
   'SELECT 10 / (3 - id) FROM (SELECT id FROM a ORDER BY id) t LIMIT 2',
 ]
@@ -98,4 +100,7 @@ test('P7: invalid queries fail with the SQLSTATE that PostgreSQL reports', async
 test('a cached plan does not match GROUP BY with a select list that has other literals', async () => {
   assert.equal((await node.rows('SELECT x + 1 FROM a GROUP BY x + 1')).length, 4)
   await assert.rejects(node.rows('SELECT x + 2 FROM a GROUP BY x + 1'), /GROUP BY/)
+  const grouped = (n: number) => node.rows(`SELECT (SELECT x + ${n}) FROM a GROUP BY (SELECT x + 1)`)
+  assert.equal((await grouped(1)).length, 4)
+  await assert.rejects(grouped(2), /GROUP BY/)
 })

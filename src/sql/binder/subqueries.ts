@@ -33,7 +33,7 @@ export function bindSubquery(binder: Binder, syntax: SubquerySyntax, environment
     const isScalar = syntax.kind === 'scalar'
     if (isScalar && second !== undefined) throw new SqlFailure('SUBQUERY_NOT_SCALAR', [], at)
     const subquery = { kind: syntax.kind, comparison: 0, operands: 0, query }
-    return callOf(statement, subquery, [], isScalar && first !== undefined ? first.type : BOOLEAN, at)
+    return callOf(statement, subquery, [], isScalar && first !== undefined ? first.type : BOOLEAN, syntax)
   }
   const {
     operand,
@@ -63,7 +63,7 @@ export function bindSubquery(binder: Binder, syntax: SubquerySyntax, environment
     subquery,
     pairs.map(([value]) => value),
     BOOLEAN,
-    at,
+    syntax,
   )
   return kind === 'all' ? negated(call) : call
 }
@@ -74,7 +74,7 @@ function callOf(
   subquery: Subquery,
   operands: readonly Expression[],
   type: SqlType,
-  at: number,
+  syntax: SubquerySyntax,
 ): Expression {
   const args = [...operands, ...subquery.query.outer]
   chargeNodes(statement.context.inputs, args.length)
@@ -83,7 +83,8 @@ function callOf(
     type,
     function: FUNCTION.subquery,
     args,
-    at,
+    at: syntax.at,
+    syntax,
     subquery: statement.subqueries.push(subquery) - 1,
   }
 }

@@ -5,7 +5,7 @@ import { compareValues } from '../types/compare.ts'
 import { extentOf, type Value } from '../types/value.ts'
 import { condition, isSameType } from './coerce.ts'
 import type { Expression } from './expression.ts'
-import type { StatementInputs } from './inputs.ts'
+import { isLiteral, type StatementInputs } from './inputs.ts'
 
 export type ComparisonOperator = '=' | '<>' | '<' | '<=' | '>' | '>=' | 'in' | 'is null'
 
@@ -47,6 +47,7 @@ export function comparisonOf(condition: Expression): BoundComparison | null {
 
 /** Cost meter units for comparing two nodes. The planner compares lists pairwise. */
 const COMPARISON_COST = 40
+const SYNTAX_COMPARISON_COST = 600
 
 /** Compares inputs by their `values`, so that SELECT x % 2 matches GROUP BY x % 2. */
 export function isSameExpression(
@@ -72,11 +73,28 @@ export function isSameExpression(
       return (
         b.kind === 'call' &&
         a.function === b.function &&
-        a.subquery === b.subquery &&
+        (a.subquery === b.subquery || isSameSyntax(a.syntax, b.syntax, inputs)) &&
         a.args.length === b.args.length &&
         a.args.every((arg, at) => isSameExpression(arg, b.args[at] as Expression, inputs))
       )
   }
+}
+
+/** Whether two syntax trees differ only in their positions. */
+function isSameSyntax(a: unknown, b: unknown, inputs: Partial<StatementInputs>): boolean {
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b
+  const { types, values, meter } = inputs
+  meter?.charge(SYNTAX_COMPARISON_COST)
+  if (isLiteral(a) && isLiteral(b)) {
+    const [first, second] = [types?.[a.index], types?.[b.index]]
+    if (first === undefined || second === undefined || !isSameType(first, second)) return false
+    return isSameValue(values?.[a.index], values?.[b.index], inputs)
+  }
+  const parts = Object.entries(a)
+  return (
+    parts.length === Object.keys(b).length &&
+    parts.every(([key, part]) => key === 'at' || isSameSyntax(part, Reflect.get(b, key), inputs))
+  )
 }
 
 /** Both values must have the same type. */

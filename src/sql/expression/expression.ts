@@ -34,6 +34,8 @@ export interface CallExpression {
   readonly at?: number
   /** For FUNCTION.subquery: the index among the statement's subqueries. */
   readonly subquery?: number
+  /** For FUNCTION.subquery: its syntax tree, by which GROUP BY and DISTINCT recognize it when it is repeated. */
+  readonly syntax?: object
 }
 
 /** The context that NOW(), SNOWFLAKE_ID() and similar functions read. A statement or transaction has one. */

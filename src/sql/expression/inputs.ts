@@ -4,7 +4,7 @@ import { JsonNumber } from '../../lib/exact-json.ts'
 import { isWellFormed } from '../../lib/well-formed.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { Literal } from '../parser/query-syntax.ts'
+import type { ExpressionSyntax, Literal } from '../parser/query-syntax.ts'
 import { readDecimal } from '../types/decimal.ts'
 import { readDouble } from '../types/double.ts'
 import { integerOf } from '../types/integer.ts'
@@ -88,7 +88,20 @@ export function assume(inputs: StatementInputs, index: number, probe: Probe = (v
 /** Records that the plan is valid only for the values that `expression` refers to. */
 export function assumeValues(expression: Expression, inputs: StatementInputs): void {
   if (expression.kind === 'value') assume(inputs, expression.index)
-  else if (expression.kind === 'call') for (const arg of expression.args) assumeValues(arg, inputs)
+  if (expression.kind !== 'call') return
+  for (const arg of expression.args) assumeValues(arg, inputs)
+  assumeLiterals(expression.syntax, inputs)
+}
+
+function assumeLiterals(syntax: unknown, inputs: StatementInputs): void {
+  if (typeof syntax !== 'object' || syntax === null) return
+  if (isLiteral(syntax)) assume(inputs, syntax.index)
+  else for (const part of Object.values(syntax)) assumeLiterals(part, inputs)
+}
+
+/** For any node of a syntax tree. */
+export function isLiteral(syntax: object): syntax is Extract<ExpressionSyntax, { readonly kind: 'literal' }> {
+  return 'kind' in syntax && syntax.kind === 'literal'
 }
 
 /** Call this after the statement has been bound. */

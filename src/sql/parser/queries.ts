@@ -217,7 +217,7 @@ function parseDistinct(reader: TokenReader): SelectSyntax['distinct'] {
   }
   if (!reader.take('on')) return 'distinct'
   reader.expect('(')
-  const found = reader.expressions()
+  const found = reader.expressions().map((key) => ordinalOf(reader, key))
   reader.expect(')')
   return found
 }
