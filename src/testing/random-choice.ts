@@ -27,6 +27,27 @@ export class SeededChoices {
     return pick(this.#random, items)
   }
 
+  /** True in `percent` of 100 calls. */
+  chance(percent: number): boolean {
+    return this.below(100) < percent
+  }
+
+  /** Calls one of the functions. Each is chosen in proportion to its weight. */
+  weighted<T>(...options: readonly (readonly [weight: number, make: () => T])[]): T {
+    let left = this.below(options.reduce((sum, [weight]) => sum + weight, 0))
+    for (const [weight, make] of options) {
+      left -= weight
+      if (left < 0) return make()
+    }
+    throw new Error('All weights are zero')
+  }
+
+  /** Between one and `most` different items, in random order. */
+  some<T>(items: readonly T[], most: number): T[] {
+    const left = [...items]
+    return Array.from({ length: 1 + this.below(most) }).flatMap(() => left.splice(this.below(left.length), 1))
+  }
+
   /** Calls `make` between zero and `most` times. */
   times<T>(most: number, make: () => T): T[] {
     return Array.from({ length: this.below(most + 1) }, make)

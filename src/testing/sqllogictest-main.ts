@@ -9,7 +9,15 @@ import { parseArgs } from 'node:util'
 import { gunzipSync } from 'node:zlib'
 import { withCluster } from './processes/cluster.ts'
 import { readRecords } from './sql/records.ts'
-import { causesOf, failuresOf, type FileOutcomes, markdownOf, missedTargets, rowOfFile, TARGETS } from './sql/report.ts'
+import {
+  causesOf,
+  type FileOutcomes,
+  failuresOf,
+  markdownOf,
+  missedTargets,
+  rowOfFile,
+  TARGETS,
+} from './sql/report.ts'
 import { runRecords } from './sql/run-records.ts'
 import { SqlHttp } from './sql/sql-http.ts'
 
@@ -73,6 +81,6 @@ if (values.failures === true) {
   }
 }
 const missed = missedTargets(files)
-const met = `At least ${TARGETS.total}% of all records without views passed, and at least ${TARGETS.file}% in each file.`
+const met = `The targets are met: ${TARGETS.total}% of all records without views, and ${TARGETS.file}% in each file.`
 console.log(missed.join('\n') || met)
 if (missed.length > 0) process.exitCode = 1

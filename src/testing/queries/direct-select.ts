@@ -1,4 +1,4 @@
-/** Direct SELECT over one table of a pinned state, without the SQL service or scheduler. The test runs its slices. */
+/** Direct SELECT: plans and runs a query without the SQL service or scheduler. The test runs its slices. */
 
 import { assert } from '../../lib/assert.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -7,20 +7,53 @@ import { QueryMemoryPool } from '../../query/reads/query-memory.ts'
 import type { QueryExecution } from '../../query/reads/query-task.ts'
 import { SelectRun } from '../../query/reads/select-run.ts'
 import { storedSource } from '../../query/reads/table-sources.ts'
+import type { PlanContext } from '../../sql/binder/statement.ts'
 import { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
+import type { RowSources } from '../../sql/executor/operators/row-source.ts'
 import { evaluateHoisted } from '../../sql/expression/hoist.ts'
 import { inputsOf } from '../../sql/expression/inputs.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { AccessPath } from '../../sql/planner/access-path.ts'
+import type { QueryPlan } from '../../sql/planner/plan.ts'
 import { planSelect } from '../../sql/planner/select.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
 import { fixedStatementContext } from '../sql/expressions.ts'
 
+export interface StartedSelect {
+  readonly plan: QueryPlan
+  /** The values of the plan's inputs. */
+  readonly values: readonly Value[]
+  /** Filled as `work` runs. */
+  readonly rows: Value[][]
+  readonly work: QueryExecution
+}
+
+/** Plans a SELECT and opens its operators on `sources`. Throws SqlFailure. */
+export function startSelect(
+  text: string,
+  context: Omit<PlanContext, 'inputs'>,
+  sources: RowSources,
+): StartedSelect {
+  const [parsed] = parse(text)
+  assert(parsed?.statement.kind === 'select', 'Expected a SELECT')
+  const inputs = inputsOf(parsed.literals, [])
+  const plan = planSelect(parsed.statement.query, { ...context, inputs })
+  const statementContext = fixedStatementContext()
+  const values = evaluateHoisted(plan.taken, { values: inputs.values, context: statementContext })
+  const rows: Value[][] = []
+  const call = { rows: () => ({ add: (row: readonly Value[]) => rows.push([...row]) }) }
+  const prepared = new CompiledPlan(plan, inputs.meter)
+  const frame = { values, context: statementContext }
+  const run = new SelectRun(call as unknown as StatementCall, prepared, frame, new QueryMemoryPool())
+  return { plan, values, rows, work: run.over(sources) }
+}
+
+/** A SELECT from one table. */
 export class DirectSelect {
   readonly access: AccessPath
-  readonly rows: Value[][] = []
+  readonly rows: Value[][]
   readonly #work: QueryExecution
 
   /** `ready` is called when the query can continue after 'waiting'. */
@@ -31,24 +64,16 @@ export class DirectSelect {
     state: PinnedState,
     ready: () => void = () => {},
   ) {
-    const [parsed] = parse(text)
-    assert(parsed?.statement.kind === 'select', 'A SELECT is wanted')
     const catalogue = { table: () => table, namespace: () => null } as unknown as Catalogue
-    const inputs = inputsOf(parsed.literals, [])
-    const context = { catalogue, namespace: 'app', inputs, rowsOf: () => tableRows }
-    const plan = planSelect(parsed.statement.query, context)
-    const statementContext = fixedStatementContext()
-    const frame = {
-      values: evaluateHoisted(plan.taken, { values: inputs.values, context: statementContext }),
-      context: statementContext,
-    }
-    const rows = () => ({ add: (row: readonly Value[]) => this.rows.push([...row]) })
-    const call = { rows, actor: { owner: 'root' } }
-    const prepared = new CompiledPlan(plan, inputs.meter)
-    const run = new SelectRun(call as unknown as StatementCall, prepared, frame, new QueryMemoryPool())
-    assert(plan.tableQuery !== null, 'A SELECT from a table is wanted')
+    const { plan, rows, work } = startSelect(
+      text,
+      { catalogue, namespace: 'app', rowsOf: () => tableRows },
+      () => storedSource(table, 'root', tableRows, { state, ready }),
+    )
+    assert(plan.tableQuery !== null, 'Expected a SELECT from one table')
     this.access = plan.tableQuery.access
-    this.#work = run.over(() => storedSource(table, 'root', tableRows, { state, ready }))
+    this.rows = rows
+    this.#work = work
   }
 
   step(slice: Slice): ReturnType<QueryExecution['step']> {

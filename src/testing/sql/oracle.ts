@@ -2,8 +2,10 @@
  * PostgreSQL oracle: runs the same statements on PostgreSQL (PGlite) and on a Kvorum node, and compares the results.
  */
 
-import { PGlite } from '@electric-sql/pglite'
+import { PGlite, type Results } from '@electric-sql/pglite'
 import { printValue } from '../../sql/types/print.ts'
+import type { SqlType } from '../../sql/types/sql-type.ts'
+import type { Value } from '../../sql/types/value.ts'
 import { RowList, SqlNode } from '../queries/sql-node.ts'
 
 /** Rows as text, or the SQLSTATE of an error. */
@@ -35,34 +37,39 @@ export class PostgresOracle {
     return this.#theirs.close()
   }
 
-  /** Resets both databases to an empty schema `o`. */
+  /** Resets both databases to an empty schema `o`, which is also the default for unqualified names. */
   async reset(): Promise<void> {
-    await this.#theirs.exec('DROP SCHEMA IF EXISTS o CASCADE; CREATE SCHEMA o')
+    await this.#theirs.exec('DROP SCHEMA IF EXISTS o CASCADE; CREATE SCHEMA o; SET search_path = o')
     this.#ours = new SqlNode()
     await this.#ours.rows('CREATE SCHEMA o')
   }
 
+  get node(): SqlNode {
+    return this.#ours
+  }
+
   async theirs(text: string): Promise<OracleResult> {
     try {
-      const { rows, fields } = await this.#theirs.query<(string | null)[]>(text, [], {
-        rowMode: 'array',
-        parsers,
-      })
-      const isDouble = fields.map(({ dataTypeID }) => DOUBLES.includes(dataTypeID))
-      return {
-        kind: 'rows',
-        rows: rows.map((row) =>
-          row.map((cell, at) => (cell !== null && isDouble[at] ? `${Number(cell)}` : cell)),
-        ),
-      }
+      return resultOfTheirs(await this.#theirs.query(text, [], { rowMode: 'array', parsers }))
     } catch (error) {
       const { code = '', message } = error as Error & { code?: string }
       return { kind: 'error', state: code, message }
     }
   }
 
+  /** Like theirs() for each statement, but faster: they are sent in one message, and one by one only if that fails. */
+  async allTheirs(texts: readonly string[]): Promise<OracleResult[]> {
+    try {
+      return (await this.#theirs.exec(texts.join(';'), { rowMode: 'array', parsers })).map(resultOfTheirs)
+    } catch {
+      const results: OracleResult[] = []
+      for (const text of texts) results.push(await this.theirs(text))
+      return results
+    }
+  }
+
   async ours(text: string): Promise<OracleResult> {
-    const { results, error } = await this.#ours.answer(text)
+    const { results, error } = await this.#ours.answer(text, [], {}, { namespace: 'o' })
     if (error !== null) {
       const state = error.kind === 'sql' ? error.failure.form.state : error.code
       return { kind: 'error', state, message: error.kind === 'sql' ? error.failure.message : error.detail }
@@ -70,19 +77,35 @@ export class PostgresOracle {
     const result = results.at(-1)
     const found = result?.kind === 'rows' ? result : result?.kind === 'changed' ? result.returned : null
     if (found === null || found === undefined) return { kind: 'rows', rows: [] }
-    const rows = found.sink instanceof RowList ? found.sink.rows : []
-    return {
-      kind: 'rows',
-      rows: rows.map((row) =>
-        row.map((value, at) => {
-          const type = found.columns[at]?.type
-          if (value === null || type === undefined) return null
-          const text = printValue(value, type)
-          if (type.kind === 'boolean') return text === 'true' ? 't' : 'f'
-          return type.kind === 'double' || type.kind === 'float' ? `${Number(text)}` : text
-        }),
-      ),
-    }
+    return resultOfOurs(found.columns, found.sink instanceof RowList ? found.sink.rows : [])
+  }
+}
+
+function resultOfTheirs({ rows, fields }: Results<unknown>): OracleResult {
+  const isDouble = fields.map(({ dataTypeID }) => DOUBLES.includes(dataTypeID))
+  return {
+    kind: 'rows',
+    rows: (rows as (string | null)[][]).map((row) =>
+      row.map((cell, at) => (cell !== null && isDouble[at] ? `${Number(cell)}` : cell)),
+    ),
+  }
+}
+
+export function resultOfOurs(
+  columns: readonly { readonly type: SqlType }[],
+  rows: readonly (readonly Value[])[],
+): OracleResult {
+  return {
+    kind: 'rows',
+    rows: rows.map((row) =>
+      row.map((value, at) => {
+        const type = columns[at]?.type
+        if (value === null || type === undefined) return null
+        const text = printValue(value, type)
+        if (type.kind === 'boolean') return text === 'true' ? 't' : 'f'
+        return type.kind === 'double' || type.kind === 'float' ? `${Number(text)}` : text
+      }),
+    ),
   }
 }
 

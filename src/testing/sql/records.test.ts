@@ -114,7 +114,12 @@ describe('sqllogictest', () => {
   })
 
   test('only records that create, drop or name a view are left out of the percentage', async () => {
-    const statements = ['CREATE TEMP VIEW V1 AS SELECT 1', 'SELECT * FROM t, v1', 'SELECT v10', 'DROP VIEW v2']
+    const statements = [
+      'CREATE TEMP VIEW V1 AS SELECT 1',
+      'SELECT * FROM t, v1',
+      'SELECT v10',
+      'DROP VIEW v2',
+    ]
     const text = statements.map((sql) => `statement ok\n${sql}\n`).join('\n')
     const outcomes = await runRecords(readRecords(text, false, 'postgresql', none), async (sql) =>
       sql === 'SELECT v10' ? answer([]) : { kind: 'error', message: 'not supported' },

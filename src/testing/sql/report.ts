@@ -1,4 +1,4 @@
-/** sqllogictest report: a table of the outcomes of all files, the targets that were missed, and the failures by cause. */
+/** sqllogictest report: a table of the outcomes of all files, the missed targets, and the failures by cause. */
 
 import type { RecordOutcome } from './run-records.ts'
 
