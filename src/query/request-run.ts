@@ -306,7 +306,7 @@ export class RequestRun {
         this.#workMs += this.#host.clock.monotonicMs() - beganMs
       } catch (error) {
         const failure = outcomeOfThrown(this.#host, error)
-        if (isConfirmed) return end(failure)
+        if (isConfirmed || isTooExpensive(failure.error)) return end(failure)
         isConfirmed = true
         this.#readBarrier(end, plan)
       }
@@ -408,4 +408,11 @@ export class RequestRun {
     const own = mayChange(this.#current) ? effectOfError(error) : 'none'
     return effectOfRequest(own, this.#hasChanged, this.#at + this.#current.length === this.#statements.length)
   }
+}
+
+/** Planning such a statement again would stall the node a second time. */
+function isTooExpensive(error: StatementError): boolean {
+  return (
+    error.kind === 'sql' && ['CPU_LIMIT', 'MEMORY_LIMIT', 'PLAN_TOO_COMPLEX'].includes(error.failure.code)
+  )
 }

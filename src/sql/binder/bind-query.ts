@@ -1,5 +1,6 @@
 /** The binder's entry point (P7): resolves the names and types of a query against one snapshot of the catalogue. */
 
+import { withPlanningLimit } from '../expression/plan-size.ts'
 import type { QuerySyntax } from '../parser/query-syntax.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { BoundQuery, OutputColumn } from './bound-query.ts'
@@ -17,8 +18,9 @@ export interface BoundStatement {
 
 /** Throws SqlFailure. */
 export function bindStatement(syntax: QuerySyntax, context: PlanContext): BoundStatement {
-  const inputs = { ...context.inputs, namespace: context.namespace }
-  const statement = new StatementBinding({ ...context, inputs }, bindQuery)
+  const meter = withPlanningLimit(context.inputs.meter, () => statement.labels.size)
+  const inputs = { ...context.inputs, meter, namespace: context.namespace }
+  const statement: StatementBinding = new StatementBinding({ ...context, inputs }, bindQuery)
   const environment = { statement, outer: null, commonTable: () => null, omitsSystemColumns: false }
   const { query } = bindQuery(syntax, environment)
   const isKalam = (table: TableDefinition): boolean =>

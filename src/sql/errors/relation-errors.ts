@@ -49,4 +49,10 @@ export const relationErrors = {
     state: '54001',
     text: 'the statement has too many tables and subqueries: more than {0} relations (limit sqlRelations)',
   },
+  PLAN_TOO_COMPLEX: {
+    number: 599,
+    state: '54001',
+    text: 'the query is too complex to plan (limit sqlPlanningCost)',
+    hint: 'use fewer tables, subqueries and join conditions, and list the columns that you need instead of *',
+  },
 } as const satisfies SqlErrorSpecs

@@ -94,13 +94,15 @@ const MEGABYTE = "REPEAT('x', 1000000)"
 
 /** Queries that would run for hours in little memory. */
 export const ENDLESS: Readonly<Record<string, string>> = {
-  'a cross join': `SELECT COUNT(*) FROM ${tables(4, 'many')}`,
+  'a cross join': `SELECT COUNT(*) FROM ${tables(3, 'many')}`,
   'a join without matches': `SELECT 1 FROM ${tables(3, 'many')} WHERE t0.k + t1.k + t2.k < 0`,
   'a hash join on few values': `SELECT COUNT(*) FROM many a ${list(4, (at) => `JOIN many t${at} USING (n)`, ' ')}`,
   'correlated subqueries':
     'SELECT SUM((SELECT SUM((SELECT COUNT(*) FROM many c WHERE c.k + a.k > b.k)) FROM many b)) FROM many a',
   'a join with an expensive condition': `SELECT 1 FROM many a, many b WHERE MD5(REPEAT('x', 500000 + a.k + b.k)) = ''`,
-  'skipped rows': `SELECT 1 FROM ${tables(4, 'many')} OFFSET 1000000000000000`,
+  'skipped rows': `SELECT 1 FROM ${tables(3, 'many')} OFFSET 1000000000000000`,
+  'a recursion': `${FOREVER} SELECT COUNT(*) FROM r`,
+  'a recursion without results': `${FOREVER} SELECT n FROM r WHERE n < 0`,
   'a series': 'SELECT COUNT(*) FROM generate_series(1, 1000000000000000)',
 }
 

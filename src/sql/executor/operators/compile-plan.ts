@@ -3,6 +3,7 @@
 import type { Slice } from '../../../lib/slice.ts'
 import type { Meter } from '../../../protocol/cost-meter.ts'
 import { columnAt, columnNumber } from '../../binder/column-numbers.ts'
+import { withPlanningLimit } from '../../expression/plan-size.ts'
 import type { PlanNode, QueryPlan } from '../../planner/plan.ts'
 import type { Value } from '../../types/value.ts'
 import { ComputedRow, type Operator } from '../operator.ts'
@@ -29,8 +30,9 @@ export class CompiledPlan {
   readonly #root: CompiledNode
   readonly #subqueries: Execution['subqueries']
 
-  /** `meter` is that of planning. Throws SqlFailure. */
-  constructor(plan: QueryPlan, meter: Meter) {
+  /** Throws SqlFailure. */
+  constructor(plan: QueryPlan, planningMeter: Meter) {
+    const meter = withPlanningLimit(planningMeter, () => plan.labels.size)
     const compile: CompileNode = (node, needed) => {
       meter.charge(COLUMN_COST * needed.size)
       const compiled = compileNode(node, needed, compile)
