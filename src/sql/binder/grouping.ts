@@ -1,10 +1,10 @@
 /** Binding of GROUP BY and aggregates: rewrites expressions over rows into expressions over groups. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { columnsOf, isSameExpression } from '../expression/conditions.ts'
+import { columnsOf, matchByValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { rewriteExpression } from '../expression/hoist.ts'
-import { assumeValues, type StatementInputs } from '../expression/inputs.ts'
+import type { StatementInputs } from '../expression/inputs.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import { aggregateArguments, leavesOf, type NamedExpression, type QueryBlock } from './bound-query.ts'
 import { mapWindow } from './bound-window.ts'
@@ -14,23 +14,27 @@ import type { StatementBinding } from './statement.ts'
 /** Units of the cost meter for comparing two aggregates, without their arguments. */
 const AGGREGATE_COST = 20
 
+/** Whether a query computes two of its expressions only once. */
+export type IsRepeated = (a: Expression, b: Expression) => boolean
+
 /** The aggregates of a query, without duplicates. Their results are the columns of `relation`. */
 export class AggregateList {
   readonly relation: number
   readonly all: Aggregate[] = []
-  /** Omits the input values, because the plan is reused with other ones. */
-  readonly #inputs: Pick<StatementInputs, 'meter'>
+  readonly #inputs: StatementInputs
+  readonly #isRepeated: IsRepeated
 
-  constructor(relation: number, { meter }: StatementInputs) {
+  constructor(relation: number, inputs: StatementInputs, isRepeated: IsRepeated) {
     this.relation = relation
-    this.#inputs = { meter }
+    this.#inputs = inputs
+    this.#isRepeated = isRepeated
   }
 
   /** The callback for scopes. It returns the column of the aggregate's result. */
   readonly collect = (aggregate: Aggregate): Expression => {
     for (const argument of aggregateArguments(aggregate)) this.refuseIn(argument)
     this.#inputs.meter.charge(AGGREGATE_COST * this.all.length)
-    let at = this.all.findIndex((known) => isSameAggregate(known, aggregate, this.#inputs))
+    let at = this.all.findIndex((known) => isSameAggregate(known, aggregate, this.#isRepeated))
     if (at < 0) at = this.all.push(aggregate) - 1
     return columnAt(aggregate.type, columnNumber(this.relation, at))
   }
@@ -44,17 +48,19 @@ export class AggregateList {
   }
 }
 
-function isSameAggregate(a: Aggregate, b: Aggregate, inputs: Partial<StatementInputs>): boolean {
-  return (
+function isSameAggregate(a: Aggregate, b: Aggregate, isRepeated: IsRepeated): boolean {
+  const isSameForm =
     a.aggregate === b.aggregate &&
     a.isDistinct === b.isDistinct &&
-    a.order.length + b.order.length === 0 &&
     a.args.length === b.args.length &&
-    a.args.every((arg, at) => isSameExpression(arg, b.args[at] as Expression, inputs)) &&
-    (a.filter === null || b.filter === null
-      ? a.filter === b.filter
-      : isSameExpression(a.filter, b.filter, inputs))
-  )
+    (a.filter === null) === (b.filter === null) &&
+    a.order.length === b.order.length &&
+    a.order.every(
+      (key, i) => key.isDescending === b.order[i]?.isDescending && key.nullsFirst === b.order[i]?.nullsFirst,
+    )
+  if (!isSameForm) return false
+  const others = aggregateArguments(b)
+  return aggregateArguments(a).every((argument, i) => isRepeated(argument, others[i] as Expression))
 }
 
 export interface GroupClauses {
@@ -94,10 +100,8 @@ export function groupedBy(block: QueryBlock, clauses: GroupClauses, statement: S
       return part
     }
     // Equal literals match each other, as in SELECT a + 1 … GROUP BY a + 1, so the plan needs those values.
-    const key = computed.find(({ expression }) => isSameExpression(expression, part, inputs))
-    if (key === undefined) return null
-    if (key.expression !== part) for (const one of [key.expression, part]) assumeValues(one, inputs)
-    return columnAt(part.type, key.column)
+    const key = computed.find(({ expression }) => matchByValue([expression], [part], inputs))
+    return key === undefined ? null : columnAt(part.type, key.column)
   }
   const over = (expression: Expression): Expression => rewriteExpression(expression, overGroup)
   const items = block.items.map(over)

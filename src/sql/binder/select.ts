@@ -3,16 +3,16 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { bind, bindCondition } from '../expression/bind.ts'
 import { coerce } from '../expression/coerce.ts'
-import { conjunctsOf, isSameExpression } from '../expression/conditions.ts'
+import { conjunctsOf, isSameExpression, matchByValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
-import { assume, assumeValues, type StatementInputs } from '../expression/inputs.ts'
+import { assume, type StatementInputs } from '../expression/inputs.ts'
 import type { NameScope } from '../expression/scope.ts'
 import type { ExpressionSyntax, QuerySyntax, SelectSyntax } from '../parser/query-syntax.ts'
 import { blockScope } from './block-scope.ts'
 import { type CommonTable, leavesOf, type QueryBlock } from './bound-query.ts'
 import { withDeletedRows } from './deleted-rows.ts'
 import { type BoundSource, bindFrom } from './from-clause.ts'
-import { AggregateList, groupedBy } from './grouping.ts'
+import { AggregateList, groupedBy, type IsRepeated } from './grouping.ts'
 import { bindOutputReference, groupKey, itemNamed, sortKey } from './references.ts'
 import { type PlannedItem, planItems } from './select-list.ts'
 import { NO_NAMES } from './source-names.ts'
@@ -60,14 +60,19 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
   const { syntax, environment, first } = block
   const { statement } = environment
   const { inputs } = statement.context
-  const aggregates = new AggregateList(statement.newRelation(), inputs)
+  // Only DISTINCT has to match literals by value. Other plans stay valid for all values.
+  const isRepeated = (a: Expression, b: Expression): boolean =>
+    select.distinct === 'all'
+      ? isSameExpression(a, b, { meter: inputs.meter })
+      : matchByValue([a], [b], inputs)
+  const aggregates = new AggregateList(statement.newRelation(), inputs, isRepeated)
   const rowScope = blockScope(environment, { names, first, aggregate: null })
   const scope = blockScope(environment, { names, first, aggregate: aggregates.collect })
   const where = select.where === null ? [] : conjunctsOf(bindCondition(select.where, rowScope))
   const windows = new WindowList(select.windows, scope, statement, first)
   const outputScope = { ...scope, window: windows.collect }
   const items = selectList(select, { source, names }, outputScope, environment)
-  const arranged = arrange(select.distinct, syntax, items, outputScope)
+  const arranged = arrange(select.distinct, syntax, items, outputScope, isRepeated)
   const having = select.having === null ? null : bindHaving(select.having, items, scope)
   const countScope = blockScope(environment, { names: NO_NAMES, first, aggregate: null })
   const count = (count: ExpressionSyntax | null): Expression | null =>
@@ -132,18 +137,12 @@ function arrange(
   syntax: QuerySyntax,
   listed: readonly PlannedItem[],
   scope: NameScope,
+  isRepeated: IsRepeated,
 ): Pick<QueryBlock, 'items' | 'order' | 'distinct'> {
-  const { inputs } = scope
   const items = listed.map(({ expression }) => expression)
-  // DISTINCT has to match literals by value, and the plan is then valid only for those values.
-  const compared = distinct === 'all' ? { meter: inputs.meter } : inputs
   const itemOf = (expression: Expression): number => {
-    const found = items.findIndex((item) => isSameExpression(item, expression, compared))
-    if (found < 0) return items.push(expression) - 1
-    const item = items[found] as Expression
-    if (compared === inputs && item !== expression)
-      for (const one of [item, expression]) assumeValues(one, inputs)
-    return found
+    const found = items.findIndex((item) => isRepeated(item, expression))
+    return found < 0 ? items.push(expression) - 1 : found
   }
   const order = syntax.order.map((one) => {
     const { expression, ...direction } = sortKey(one, listed, scope)

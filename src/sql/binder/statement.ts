@@ -134,6 +134,8 @@ export class StatementBinding {
         addQuery(query, 0)
       }
     }
+    // A WITH query that only an unused one reads is planned too.
+    for (const { query, references } of block.with) if (references > 0) query.outer.forEach(addColumn)
     depth += QUERY_DEPTH + leaves.length - 1 + block.windows.length
     checkDepth(depth, at)
     return { ...block, outer: [...outer.values()], isVolatile, depth }

@@ -5,9 +5,8 @@ import { bind, bindCondition } from '../expression/bind.ts'
 import { orderBy, refuseCall } from '../expression/bind-call.ts'
 import { castArguments, isRowIndependent, resultOf } from '../expression/call.ts'
 import { coerce, resolveUnknown } from '../expression/coerce.ts'
-import { columnsOf, isSameExpression } from '../expression/conditions.ts'
+import { columnsOf, matchByValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
-import { assumeValues } from '../expression/inputs.ts'
 import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
 import type { CallSyntax, NameScope } from '../expression/scope.ts'
 import { signature } from '../functions/function.ts'
@@ -81,7 +80,8 @@ export class WindowList {
     const { calls } = this.#listed(definition)
     this.#scope.inputs.meter.charge(COMPARISON_COST * calls.length)
     const known = calls.find(
-      (other) => isSameForm(other, call) && this.#isSame(callExpressions(other), expressions),
+      (other) =>
+        isSameForm(other, call) && matchByValue(callExpressions(other), expressions, this.#scope.inputs),
     )
     if (known !== undefined) return columnAt(known.type, known.column)
     calls.push(call)
@@ -110,7 +110,7 @@ export class WindowList {
       )
     this.#scope.inputs.meter.charge(COMPARISON_COST * this.all.length * (1 + keys.length))
     const known = this.all.find(
-      (other) => hasSameDirections(other) && this.#isSame(expressionsOf(other), keys),
+      (other) => hasSameDirections(other) && matchByValue(expressionsOf(other), keys, this.#scope.inputs),
     )
     if (known === undefined) this.all.push(window)
     return known ?? window
@@ -120,17 +120,6 @@ export class WindowList {
   #copied(expressions: readonly Expression[]): readonly Expression[] {
     for (const expression of expressions) chargeNodes(this.#scope.inputs, nodesOf(expression))
     return expressions
-  }
-
-  /** Literals match by value, and the plan is then valid only for those values. */
-  #isSame(a: readonly Expression[], b: readonly Expression[]): boolean {
-    const { inputs } = this.#scope
-    if (a.length !== b.length || !a.every((one, i) => isSameExpression(one, b[i] as Expression, inputs)))
-      return false
-    for (const [i, one] of a.entries()) {
-      if (one !== b[i]) for (const side of [one, b[i] as Expression]) assumeValues(side, inputs)
-    }
-    return true
   }
 
   #define(syntax: WindowSyntax): Definition {

@@ -178,7 +178,10 @@ class ExpressionBinder implements Binder {
 
   #unary({ operator, operand, at }: Of<'unary'>): Expression {
     if (operator === 'not') return negated(this.condition(operand, 'NOT'))
-    return callOperator(operator, [this.bind(operand)], at, this.scope.inputs)
+    const bound = this.bind(operand)
+    // As in SQLite, a plus sign before text has no effect.
+    if (operator === '+' && bound.type.kind === 'text') return bound
+    return callOperator(operator, [bound], at, this.scope.inputs)
   }
 
   #binary({ operator, left, right, at }: Of<'binary'>): Expression {

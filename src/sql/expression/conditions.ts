@@ -5,7 +5,7 @@ import { compareValues } from '../types/compare.ts'
 import { extentOf, type Value } from '../types/value.ts'
 import { condition, isSameType } from './coerce.ts'
 import type { Expression } from './expression.ts'
-import { isLiteral, type StatementInputs } from './inputs.ts'
+import { assumeValues, isLiteral, type StatementInputs } from './inputs.ts'
 
 export type ComparisonOperator = '=' | '<>' | '<' | '<=' | '>' | '>=' | 'in' | 'is null'
 
@@ -78,6 +78,20 @@ export function isSameExpression(
         a.args.every((arg, at) => isSameExpression(arg, b.args[at] as Expression, inputs))
       )
   }
+}
+
+/** Like isSameExpression() for each pair. If literals match by value, the plan is then valid only for those values. */
+export function matchByValue(
+  a: readonly Expression[],
+  b: readonly Expression[],
+  inputs: StatementInputs,
+): boolean {
+  if (a.length !== b.length || !a.every((one, i) => isSameExpression(one, b[i] as Expression, inputs)))
+    return false
+  for (const [i, one] of a.entries()) {
+    if (one !== b[i]) for (const side of [one, b[i] as Expression]) assumeValues(side, inputs)
+  }
+  return true
 }
 
 /** Whether two syntax trees differ only in their positions. */

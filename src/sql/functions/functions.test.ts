@@ -247,6 +247,7 @@ test('unknown names are answered with the nearest known', () => {
     message: 'function length(INT) does not exist',
     hint: 'length(text), length(bytes)',
   })
+  assert.equal(shown("+ 'a'::text"), 'a')
   assert.throws(() => shown('1 + TRUE'), { message: 'operator does not exist: INT + BOOLEAN' })
 })
 
