@@ -5,7 +5,7 @@ import { GrowingMap } from '../../lib/growing-map.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { accumulators } from '../expression/accumulate.ts'
 import type { Evaluate, Expression } from '../expression/expression.ts'
-import type { Accumulator, Aggregate } from '../functions/aggregate.ts'
+import type { Accumulator, Aggregate, Collector } from '../functions/aggregate.ts'
 import { LONG_KINDS } from '../types/sql-type.ts'
 import { extentOf, type Tuple, type Value } from '../types/value.ts'
 import { type HashKey, hashKeyOfRow } from './hash-key.ts'
@@ -64,6 +64,13 @@ export function isPlainAggregate({ aggregate, args, filter, isDistinct, type }: 
   return isShort && isSimple && args.length <= 1 && filter === null && !isDistinct
 }
 
+function addValues(collector: Collector, values: Values | null, from: number, to: number): void {
+  for (let i = from; i < to; i++) {
+    const value = values === null ? true : (values[i] as Value)
+    if (value !== null) collector.add(value, null)
+  }
+}
+
 function isIdentical(a: Values, b: Values): boolean {
   for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false
   return true
@@ -106,6 +113,12 @@ export class HashAggregate implements Operator {
    * All aggregates must be plain. Returns the index after the last row that it added, which long keys make lower.
    */
   addColumns(keys: readonly Values[], args: readonly (Values | null)[], from: number, to: number): number {
+    if (keys.length === 0) {
+      this.#inOrder[0]?.accumulators.forEach(({ collector }, a) => {
+        addValues(collector, args[a] as Values | null, from, to)
+      })
+      return to
+    }
     const groups = this.#groupsOf(keys, from, to)
     for (let a = 0; a < args.length; a++) {
       const values = args[a] as Values | null
@@ -119,7 +132,6 @@ export class HashAggregate implements Operator {
 
   #groupsOf(keys: readonly Values[], from: number, to: number): readonly Group[] {
     const groups = new Array<Group>(to - from)
-    if (keys.length === 0) return groups.fill(this.#inOrder[0] as Group)
     const values = this.#values
     this.#recent ??= new Array(RECENT_GROUPS)
     let length = 0

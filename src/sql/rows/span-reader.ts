@@ -16,8 +16,13 @@ import { suffixStartIn } from './storage-keys.ts'
 const HIGH = 2 ** 32
 const SIGN = 0x8000_0000
 
-/** Tests the UTF-8 in [begin, end). */
-export type TextTest = (bytes: Buffer, begin: number, end: number) => boolean
+export interface TextTest {
+  /** No text with fewer or more bytes matches. */
+  readonly shortest: number
+  readonly longest: number
+  /** Tests the UTF-8 in [begin, end), whose length is within those bounds. */
+  readonly matches: (bytes: Buffer, begin: number, end: number) => boolean
+}
 
 /** One row of a span. */
 class SpanRow implements RowBytes {
@@ -69,13 +74,13 @@ export class SpanReader {
   constructor(table: TableDefinition, span: RowSpan) {
     const { bytes, starts } = span
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+    // The first four bytes of a row are its format, flags and version.
+    const header = view.getInt32(starts[0] as number, true)
     const version = view.getUint16((starts[0] as number) + VERSION_AT, true)
+    const offered = (header & 0xff) === FORMAT ? span.count : 0
     let count = 0
-    for (; count < span.count; count++) {
-      const start = starts[count] as number
-      if (bytes[start] !== FORMAT || view.getUint16(start + VERSION_AT, true) !== version) break
+    for (; count < offered && view.getInt32(starts[count] as number, true) === header; count++)
       selected[count] = count
-    }
     this.count = count
     this.#table = table
     this.#span = span
@@ -113,33 +118,35 @@ export class SpanReader {
     if (form !== FORM.integer && form !== FORM.decimal && form !== FORM.double) return false
     for (let i = 0; i < count; i++) {
       const start = starts[selected[i] as number] as number
-      if (((bytes[start + nullAt] as number) & nullBit) !== 0) {
-        numbers[i] = Number.NaN
-      } else if (form === FORM.double) {
-        const value = view.getFloat64(start + at, true)
-        numbers[i] = Number.isNaN(value) ? Number.POSITIVE_INFINITY : value
-      } else {
-        const high = view.getInt32(start + at + 4, true)
-        numbers[i] = high * HIGH + view.getUint32(start + at, true)
-        if (form === FORM.decimal && !fits64Bits(view, start + at)) {
-          numbers[i] = view.getInt32(start + at + 12, true) < 0 ? -(HIGH * HIGH) : HIGH * HIGH
-        }
-      }
+      const isNull = (view.getUint8(start + nullAt) & nullBit) !== 0
+      numbers[i] = isNull
+        ? Number.NaN
+        : form === FORM.integer
+          ? readInteger(view, start + at)
+          : readOther(view, start + at, form)
     }
     return true
   }
 
-  /** Keeps the rows whose text is not NULL and gets `expected` from `test`. Returns false for another type. */
-  keepTexts(column: number, test: TextTest, expected: boolean): boolean {
+  /** Keeps the rows whose text is not NULL and whose test gives `expected`. Returns false for another type. */
+  keepTexts(column: number, { shortest, longest, matches }: TextTest, expected: boolean): boolean {
     const slot = this.#layout.slots[column]
     if (slot?.form !== FORM.text) return false
     const { bytes, starts } = this.#span
+    const { at, before, nullAt, nullBit } = slot
+    const { textsAt } = this.#layout
+    const { count } = this
+    const view = this.#view
     let kept = 0
-    for (let i = 0; i < this.count; i++) {
+    for (let i = 0; i < count; i++) {
       const row = selected[i] as number
       const start = starts[row] as number
-      if (((bytes[start + slot.nullAt] as number) & slot.nullBit) !== 0) continue
-      if (test(bytes, this.#begin(slot, start), this.#end(slot, start)) === expected) selected[kept++] = row
+      if ((view.getUint8(start + nullAt) & nullBit) !== 0) continue
+      const begin = before === 0 ? textsAt : view.getInt32(start + before, true)
+      const length = view.getInt32(start + at, true) - begin
+      const isMatch =
+        length >= shortest && length <= longest && matches(bytes, start + begin, start + begin + length)
+      if (isMatch === expected) selected[kept++] = row
     }
     this.count = kept
     return true
@@ -177,7 +184,7 @@ export class SpanReader {
   }
 
   #decodeObjects(slot: ColumnSlot, values: Value[], to: number): void {
-    const { form, at, nullAt, nullBit, scale } = slot
+    const { form, at, before, nullAt, nullBit, scale } = slot
     const { bytes, starts } = this.#span
     const view = this.#view
     for (let i = 0; i < this.count; i++) {
@@ -185,7 +192,8 @@ export class SpanReader {
       if (((bytes[start + nullAt] as number) & nullBit) !== 0) {
         values[to + i] = null
       } else if (form === FORM.text) {
-        const text = readText(bytes, this.#begin(slot, start), this.#end(slot, start))
+        const begin = before === 0 ? this.#layout.textsAt : view.getInt32(start + before, true)
+        const text = readText(bytes, start + begin, start + view.getInt32(start + at, true))
         this.textLength += text.length
         values[to + i] = text
       } else {
@@ -196,14 +204,23 @@ export class SpanReader {
       }
     }
   }
+}
 
-  #begin({ before }: ColumnSlot, start: number): number {
-    return start + (before === 0 ? this.#layout.textsAt : this.#view.getInt32(start + before, true))
-  }
+function readInteger(view: DataView, at: number): number {
+  const low = view.getInt32(at, true)
+  const high = view.getInt32(at + 4, true)
+  return high === low >> 31 ? low : high * HIGH + (low >>> 0)
+}
 
-  #end({ at }: ColumnSlot, start: number): number {
-    return start + this.#view.getInt32(start + at, true)
+/** Reads a decimal or a double as numbers() describes. */
+function readOther(view: DataView, at: number, form: number): number {
+  if (form === FORM.decimal) {
+    return fits64Bits(view, at)
+      ? readInteger(view, at)
+      : (view.getInt32(at + 12, true) < 0 ? -HIGH : HIGH) * HIGH
   }
+  const value = view.getFloat64(at, true)
+  return Number.isNaN(value) ? Number.POSITIVE_INFINITY : value
 }
 
 /** Whether the upper half of the 128-bit integer at `at` only repeats the sign of the lower half. */

@@ -11,7 +11,7 @@ import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { readU32 } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
-import type { RowSpan } from '../../lib/row-span.ts'
+import { type RowSpan, SPAN_ROWS } from '../../lib/row-span.ts'
 import { compareBytes, type SortedKeys, searchKeys } from './key-search.ts'
 import type { RowView } from './row-view.ts'
 import { VarintWriter } from './varint.ts'
@@ -116,18 +116,35 @@ export class SSTableBlock implements SortedKeys {
   /** Fills `span` with the first rows in [from, to). It stops at a tombstone. */
   fill(span: RowSpan, from: number, to: number): void {
     const { bytes } = this
-    span.reset(bytes)
+    const { keyStarts, keyEnds, starts, ends } = span
+    const most = Math.min(to - from, SPAN_ROWS) | 0
+    let count = 0
     // Records are stored back to back.
-    let at = this.#offset(from)
-    for (let position = from; position < to; position++) {
-      const keySize = this.#varint(at)
-      const keyStart = this.#at
-      at = keyStart + keySize
+    const first = this.#offset(from) | 0
+    let at = first
+    for (; count < most; count++) {
+      let size = bytes[at++] as number
+      if (size >= 128) {
+        size = this.#longVarint(at - 1) | 0
+        at = this.#at | 0
+      }
+      keyStarts[count] = at
+      at = (at + size) | 0
+      keyEnds[count] = at
       while ((bytes[at++] as number) >= 128);
-      const size = this.#varint(at) - 1
-      if (size < 0 || !span.add(keyStart, keyStart + keySize, this.#at, size)) return
-      at = this.#at + size
+      size = bytes[at++] as number
+      if (size >= 128) {
+        size = this.#longVarint(at - 1) | 0
+        at = this.#at | 0
+      }
+      if (size === 0) break
+      starts[count] = at
+      at = (at + size - 1) | 0
+      ends[count] = at
     }
+    span.bytes = bytes
+    span.count = count
+    span.size = at - first
   }
 
   /** First position whose key is >= `key`; `count` when there is none. */

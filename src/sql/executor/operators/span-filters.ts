@@ -160,20 +160,22 @@ function textTestOf(texts: readonly string[], isPattern: boolean): TextTest | nu
   if (isPattern && (texts.length > 1 || /[_\\]/.test(texts[0] as string))) return null
   const pieces = (isPattern ? (texts[0] as string).split('%') : texts).map((text) => Buffer.from(text))
   if (isPattern && pieces.length > 1) return likeTest(pieces)
-  return (bytes, begin, end) => {
+  const lengths = pieces.map(({ length }) => length)
+  const matches: TextTest['matches'] = (bytes, begin, end) => {
     for (const text of pieces) if (text.length === end - begin && isAt(bytes, begin, text)) return true
     return false
   }
+  return { shortest: Math.min(...lengths), longest: Math.max(...lengths), matches }
 }
 
 function likeTest(pieces: readonly Buffer[]): TextTest {
   const first = pieces[0] as Buffer
   const last = pieces.at(-1) as Buffer
   const middle = pieces.slice(1, -1).filter(({ length }) => length > 0)
-  return (bytes, begin, end) => {
+  const matches: TextTest['matches'] = (bytes, begin, end) => {
     let at = begin + first.length
     const to = end - last.length
-    if (at > to || !isAt(bytes, begin, first) || !isAt(bytes, to, last)) return false
+    if (!isAt(bytes, begin, first) || !isAt(bytes, to, last)) return false
     for (const piece of middle) {
       const lastStart = to - piece.length
       const firstByte = piece[0]
@@ -183,6 +185,7 @@ function likeTest(pieces: readonly Buffer[]): TextTest {
     }
     return true
   }
+  return { shortest: first.length + last.length, longest: Number.POSITIVE_INFINITY, matches }
 }
 
 function isAt(bytes: Buffer, at: number, text: Buffer): boolean {
