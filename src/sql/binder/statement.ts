@@ -66,6 +66,8 @@ export interface RelationLabel {
 const RELATION_NODES = 10
 /** The depth of a query, and of a subquery call, in units of one join or one level of an expression. */
 const QUERY_DEPTH = 3
+/** A window takes up to four operators: two projections, a sort and its own. */
+const WINDOW_DEPTH = 4
 
 export class StatementBinding {
   readonly context: PlanContext
@@ -136,7 +138,7 @@ export class StatementBinding {
     }
     // A WITH query that only an unused one reads is planned too.
     for (const { query, references } of block.with) if (references > 0) query.outer.forEach(addColumn)
-    depth += QUERY_DEPTH + leaves.length - 1 + block.windows.length
+    depth += QUERY_DEPTH + leaves.length - 1 + WINDOW_DEPTH * block.windows.length
     checkDepth(depth, at)
     return { ...block, outer: [...outer.values()], isVolatile, depth }
   }

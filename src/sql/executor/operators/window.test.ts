@@ -159,3 +159,12 @@ test('P9: windows share sorts, and only conditions on partition keys move below 
     ['Limit 2', 'Window ROW_NUMBER() over (ORDER BY id DESC)', 'Scan "default".t, backwards'],
   )
 })
+
+test('a chain of windows is refused before it can overflow the stack', async () => {
+  const node = await nodeWithRows()
+  const call = (_none: unknown, i: number): string =>
+    `sum(n + 1) FILTER (WHERE n > 0) OVER (ORDER BY id + ${i})`
+  const query = (length: number): string => `SELECT ${Array.from({ length }, call)} FROM t`
+  assert.deepEqual((await node.rows(query(120))).at(-1), Array(120).fill(174))
+  await assert.rejects(node.rows(query(490)), { code: 'TOO_DEEP' })
+})
