@@ -41,7 +41,7 @@ const DEFAULT_FRAME: WindowFrame<Expression> = {
 }
 
 /** Units of the cost meter for comparing two calls or windows, without their expressions. */
-const COMPARISON_COST = 300
+const COMPARISON_COST = 1_000
 
 /** The window calls of a query, without duplicates, and grouped by their PARTITION BY and ORDER BY. */
 export class WindowList {
@@ -56,6 +56,8 @@ export class WindowList {
   /** The results of the calls are the columns of this relation. */
   #relation = -1
   readonly #calls = new Map<number, WindowCall>()
+  /** The expressions of each call, which every later call is compared with. */
+  readonly #expressions = new Map<WindowCall, readonly Expression[]>()
 
   constructor(named: SelectSyntax['windows'], scope: NameScope, statement: StatementBinding, first: number) {
     this.#scope = scope
@@ -86,6 +88,7 @@ export class WindowList {
     if (known !== undefined) return columnAt(known.type, known.column)
     calls.push(call)
     this.#calls.set(column, call)
+    this.#expressions.set(call, expressions)
     return columnAt(call.type, column)
   }
 
@@ -168,17 +171,18 @@ export class WindowList {
 
 /** Whether two calls differ at most in their expressions. */
 function isSameForm(a: WindowCall, b: WindowCall): boolean {
-  const isSameBound = (bound: 'start' | 'end'): boolean =>
-    a.frame[bound].side === b.frame[bound].side &&
-    (a.frame[bound].offset === null) === (b.frame[bound].offset === null)
   return (
     a.callee === b.callee &&
     a.args.length === b.args.length &&
     a.frame.unit === b.frame.unit &&
     a.frame.exclude === b.frame.exclude &&
-    isSameBound('start') &&
-    isSameBound('end')
+    isSameBound(a.frame.start, b.frame.start) &&
+    isSameBound(a.frame.end, b.frame.end)
   )
+}
+
+function isSameBound(a: FrameBound<Expression>, b: FrameBound<Expression>): boolean {
+  return a.side === b.side && (a.offset === null) === (b.offset === null)
 }
 
 function invalid(message: string, at: number): SqlFailure {
