@@ -12,6 +12,7 @@ import { decodeIndexColumns } from '../../sql/rows/key-codec.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import { RowView } from '../../storage/lsm/row-view.ts'
 import type { Row, ScanRange, SlicedRead, VisitBorrowedRow, VisitValue } from '../../storage/lsm/types.ts'
 import type { ReadableState } from './keyspace-guard.ts'
 import type { QueryExecution } from './query-task.ts'
@@ -20,6 +21,8 @@ import { RangeScan } from './range-scan.ts'
 /** The size of a batch of lookups in an ordered scan. It starts small, for LIMIT. */
 const BATCH_MIN = 16
 const BATCH_MAX = 1_024
+/** The keys of one read of the store, which are prepared without a look at the time slice. */
+const LOOKUP_KEYS = 512
 /** The memory overhead of one collected key. */
 const KEY_BYTES = 40
 
@@ -30,7 +33,7 @@ interface IndexRead {
   readonly keyspace: TableKeyspace
   readonly index: IndexDefinition
   /** Ranges of the index. */
-  readonly ranges: readonly ScanRange[]
+  readonly ranges: Iterable<ScanRange>
   /** Rows with lower storage keys are skipped. */
   readonly lowest: ByteString
   readonly memory: MemoryAccount
@@ -149,22 +152,48 @@ export class SortedKeyIndexScan implements QueryExecution {
 /** Reads the rows at the given storage keys, in that order. */
 export function lookUp(
   { state, ready }: Pick<IndexRead, 'state' | 'ready'>,
-  keys: readonly ByteString[],
+  all: Iterable<ByteString>,
   visit: VisitBorrowedRow,
 ): SlicedRead {
+  const rest: Iterator<ByteString, undefined> = all[Symbol.iterator]()
+  const view = new RowView()
+  let keys: ByteString[] = []
+  let walk: SlicedRead | null = null
   let slice: Slice | null = null
+  let goesOn = true
   const found: VisitValue = (value, at) => {
     if (value === null) return true
     slice?.weigh?.(value.length)
-    return visit({ key: keys[at] as ByteString, value, bytes: value, start: 0, end: value.length })
+    goesOn = visit(view.set(keys[at] as ByteString, value))
+    return goesOn
   }
-  const walk = state.get(keys, found, ready)
   return {
     step: (next) => {
       slice = next
-      return walk.step(next)
+      while (goesOn) {
+        if (walk === null) {
+          keys = take(rest, LOOKUP_KEYS)
+          if (keys.length === 0) break
+          next.weigh?.(KEY_BYTES * keys.length)
+          walk = state.get(keys, found, ready)
+        }
+        const outcome = walk.step(next)
+        if (outcome !== 'done') return outcome
+        walk = null
+      }
+      return 'done'
     },
   }
+}
+
+function take(keys: Iterator<ByteString, undefined>, count: number): ByteString[] {
+  const taken: ByteString[] = []
+  while (taken.length < count) {
+    const { value } = keys.next()
+    if (value === undefined) break
+    taken.push(value)
+  }
+  return taken
 }
 
 /** A slice that is limited to a number of steps. */

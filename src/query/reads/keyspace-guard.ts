@@ -16,7 +16,8 @@ export function guardKeyspace({ prefix }: TableKeyspace, state: ReadableState): 
   return {
     walk: (range, visit, ready) => {
       check(range.from)
-      check(range.to)
+      // The store checks that the ranges ascend, so all lie between these two keys.
+      check((range.following?.at(-1) ?? range).to)
       return state.walk(range, visit, ready)
     },
     get: (keys, visit, ready) => {

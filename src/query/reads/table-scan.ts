@@ -6,7 +6,7 @@ import type { MemoryAccount } from '../../sql/executor/operator.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { LOOKUP_COST } from '../../sql/planner/access-path.ts'
 import type { ScanNode } from '../../sql/planner/plan.ts'
-import { kinds, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { kinds, type StorageKeyRange, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { PinnedState, ScanRange, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { lookUp, OrderedIndexScan, SortedKeyIndexScan } from './index-scan.ts'
 import { guardKeyspace } from './keyspace-guard.ts'
@@ -31,7 +31,12 @@ export function scanDeleted(
   state: PinnedState,
   ready: () => void,
 ): QueryExecution {
-  return new RangeScan(state, storageRanges(keyspace, kinds.deleted, ranges, access.isReverse), visit, ready)
+  return new RangeScan(
+    state,
+    storageRanges(keyspace.range(kinds.deleted), ranges, access.isReverse),
+    visit,
+    ready,
+  )
 }
 
 export function scanByAccess(read: AccessRead, pinned: PinnedState, ready: () => void): QueryExecution {
@@ -40,54 +45,53 @@ export function scanByAccess(read: AccessRead, pinned: PinnedState, ready: () =>
   const { index, isReverse } = access
   const ranges = read.ranges ?? keyRanges(table, access, frame)
   const lowest = keyspace.row(read.from ?? '')
+  const rows = keyspace.range(kinds.row)
+  const rowRanges = (within: readonly AccessRange[], reverse: boolean): Iterable<ScanRange> => {
+    const all = storageRanges(rows, within, reverse)
+    return read.from === undefined ? all : rangesFrom(lowest, all)
+  }
   if (isPointLookup(table, access)) {
-    const keys = ranges.map(({ from }) => keyspace.row(from)).filter((key) => key >= lowest)
-    return lookUp({ state, ready }, isReverse ? keys.reverse() : keys, visit)
+    return lookUp(
+      { state, ready },
+      rowKeys(rows.from, isReverse ? ranges.toReversed() : ranges, read.from ?? ''),
+      visit,
+    )
   }
-  if (index === null) {
-    const left = rangesFrom(lowest, storageRanges(keyspace, kinds.row, ranges, isReverse))
-    return new RangeScan(state, left, visit, ready)
-  }
-  const indexRanges = indexed(keyspace, index.id, ranges, isReverse)
+  if (index === null) return new RangeScan(state, rowRanges(ranges, isReverse), visit, ready)
+  const entries = { from: keyspace.index(index.id), to: keyspace.index(index.id + 1) }
+  const indexRanges = storageRanges(entries, ranges, isReverse)
   const indexRead = { state, ready, table, keyspace, index, ranges: indexRanges, lowest, memory, visit }
   if (access.isOrdered) return new OrderedIndexScan(indexRead)
-  const all = rangesFrom(lowest, [{ ...keyspace.range(kinds.row), reverse: false }])
   return new SortedKeyIndexScan(
     indexRead,
     read.tableRows / LOOKUP_COST,
-    () => new RangeScan(state, all, visit, ready),
+    () => new RangeScan(state, rowRanges([{ from: '', to: null }], false), visit, ready),
   )
 }
 
+/** The keys and ranges are made as the scan reaches them, because a lookup join passes tens of thousands. */
+function* rowKeys(
+  prefix: ByteString,
+  ranges: readonly AccessRange[],
+  lowest: ByteString,
+): Iterable<ByteString> {
+  for (const { from } of ranges) if (lowest === '' || from >= lowest) yield prefix + from
+}
+
+/** `all` holds the records of one kind, and starts at their common prefix. */
+function* storageRanges(
+  all: StorageKeyRange,
+  ranges: readonly AccessRange[],
+  reverse: boolean,
+): Iterable<ScanRange> {
+  for (const { from, to } of reverse ? ranges.toReversed() : ranges) {
+    yield { from: all.from + from, to: to === null ? all.to : all.from + to, reverse }
+  }
+}
+
 /** Clips `ranges` to the keys from `lowest` on. */
-function rangesFrom(lowest: ByteString, ranges: readonly ScanRange[]): readonly ScanRange[] {
-  return ranges
-    .filter(({ to }) => to === null || to > lowest)
-    .map((range) => (range.from < lowest ? { ...range, from: lowest } : range))
-}
-
-function storageRanges(
-  keyspace: TableKeyspace,
-  kind: (typeof kinds)['row' | 'deleted'],
-  ranges: readonly AccessRange[],
-  reverse: boolean,
-): readonly ScanRange[] {
-  const all = ranges.map(({ from, to }) => ({ ...keyspace.range(kind, from, to), reverse }))
-  return reverse ? all.reverse() : all
-}
-
-function indexed(
-  keyspace: TableKeyspace,
-  index: number,
-  ranges: readonly AccessRange[],
-  reverse: boolean,
-): readonly ScanRange[] {
-  const prefix = keyspace.index(index)
-  const end = keyspace.index(index + 1)
-  const all = ranges.map(({ from, to }) => ({
-    from: prefix + from,
-    to: to === null ? end : prefix + to,
-    reverse,
-  }))
-  return reverse ? all.reverse() : all
+function* rangesFrom(lowest: ByteString, ranges: Iterable<ScanRange>): Iterable<ScanRange> {
+  for (const range of ranges) {
+    if (range.to === null || range.to > lowest) yield range.from < lowest ? { ...range, from: lowest } : range
+  }
 }

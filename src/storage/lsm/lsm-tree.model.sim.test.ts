@@ -72,9 +72,9 @@ lives('a pinned state stays as it was, through writes, drops, flushes and compac
     const what = model.random.below(20)
     if (what === 0) model.pinState()
     else if (what < 4) model.startPage()
-    else if (what < 6) model.startLookup()
-    else if (what === 6) model.releaseState()
-    else if (what === 7 && model.random.below(20) === 0) model.restart()
+    else if (what < 7) model.startLookup()
+    else if (what === 7) model.releaseState()
+    else if (what === 8 && model.random.below(20) === 0) model.restart()
   }
   model.waitForScans()
   assert(model.pages > 10 && model.lookups > 10)

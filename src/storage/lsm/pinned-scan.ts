@@ -2,6 +2,7 @@
  * Range scan over a pinned state, forward or in reverse, in time slices. A block that is not in memory ends the slice.
  * The next slice resumes after the last visited row, so each row is visited once.
  */
+import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { RowSpan } from '../../lib/row-span.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -14,8 +15,8 @@ import { RowView } from './row-view.ts'
 import { RunSource } from './run-source.ts'
 import type { SSTable } from './sstable.ts'
 import type { BlockReader, PinnedSources } from './state.ts'
-import { MISS, type ScanRange, type VisitBorrowedRow } from './types.ts'
-import { type HeldBlock, type MissingBlock, runParts } from './version.ts'
+import { ascends, MISS, type ScanBounds, type ScanRange, type VisitBorrowedRow } from './types.ts'
+import { type HeldBlock, type MissingBlock, runParts, type SortedRun } from './version.ts'
 
 /** The blocks read ahead of a missing one, in the direction of the scan. */
 const READ_AHEAD = 3
@@ -24,6 +25,8 @@ const SHORT_LOADS = 8
 /** The blocks that a long scan reads in one request: 256 KiB. */
 const LONG_READ_AHEAD = 64
 
+/** A range with this many tombstones triggers a scan of the newest state, so later pins know its gaps. */
+const DELETED_MANY = 8_000
 /** Fewer rows are visited one by one. */
 const SPAN_MIN = 8
 const STOPPED = -1
@@ -34,11 +37,22 @@ const span = new RowSpan()
 type SSTableSource = RunSource | ReverseRunSource
 type AnySource = PinnedMemtableSource | SSTableSource
 
+/** Scans a range of the newest state to discover its tombstone gaps. */
+export type FindGaps = (from: ByteString, to: ByteString | null) => void
+
 export class PinnedScan {
   readonly #pin: PinnedSources
   readonly #visit: VisitBorrowedRow
-  readonly #from: ByteString
-  readonly #to: ByteString | null
+  readonly #findGaps: FindGaps
+  /** The current range. */
+  #from: ByteString
+  #to: ByteString | null
+  readonly #following: readonly ScanBounds[]
+  /** The number of following ranges that have begun. */
+  #begun = 0
+  /** The end of the last range. */
+  readonly #end: ByteString | null
+  #isStopped = false
   readonly #isReverse: boolean
   /** Forward: the lowest unvisited key. Reverse: the lowest visited key, initially `to` (null if unbounded). */
   #cursor: ByteString | null
@@ -50,17 +64,25 @@ export class PinnedScan {
   #loads = 0
   readonly #view = new RowView()
   readonly #hasDrops: boolean
-  /** The number of deleted keys that were skipped. */
-  deleted = 0
+  /** The number of deleted keys that were skipped in the current range. */
+  #deleted = 0
 
-  constructor(pin: PinnedSources, { from, to, reverse }: ScanRange, visit: VisitBorrowedRow) {
+  constructor(pin: PinnedSources, range: ScanRange, visit: VisitBorrowedRow, findGaps: FindGaps) {
+    const { from, to, reverse, following = [] } = range
+    assert(
+      following.every((next, i) => !reverse && ascends(following[i - 1] ?? range, next)),
+      'The ranges of a scan must ascend',
+    )
     this.#pin = pin
     this.#visit = visit
+    this.#findGaps = findGaps
     this.#from = from
     this.#to = to
+    this.#following = following
+    this.#end = (following.at(-1) ?? range).to
     this.#isReverse = reverse
     this.#cursor = reverse ? to : from
-    this.#hasDrops = pin.drops.touches(from, to)
+    this.#hasDrops = pin.drops.touches(from, this.#end)
   }
 
   /** Runs one time slice. Returns 'done', 'again' if the slice ran out, or the blocks to load first. */
@@ -70,7 +92,10 @@ export class PinnedScan {
     if (before !== null) this.#cursor = this.#pin.gaps[this.#isReverse ? 'ahead' : 'behind'](before)
     try {
       const sources = this.#sources()
-      if (this.#missing.length === 0) return this.#walk(sources, slice) ? 'done' : 'again'
+      while (this.#missing.length === 0) {
+        if (!this.#walk(sources, slice)) return 'again'
+        if (!this.#nextRange(sources)) return 'done'
+      }
     } catch (error) {
       if (error !== MISS) throw error
     } finally {
@@ -96,7 +121,32 @@ export class PinnedScan {
     return this.#isReverse ? block > current : block < current
   }
 
-  /** Returns true at the end of the scan. Throws MISS after visiting every row before the missing block. */
+  /** Ends the current range, and moves the sources to the next one, if there is any. May throw MISS. */
+  #nextRange(sources: AnySource[]): boolean {
+    if (this.#deleted >= DELETED_MANY) this.#findGaps(this.#from, this.#to)
+    const range = this.#isStopped ? undefined : this.#following[this.#begun++]
+    if (range === undefined) return false
+    const from = this.#pin.gaps.behind(range.from)
+    this.#from = range.from
+    this.#to = range.to
+    this.#cursor = from
+    this.#deleted = 0
+    this.#loads = 0
+    for (let i = sources.length - 1; i >= 0; i--) {
+      const source = sources[i] as PinnedMemtableSource | RunSource
+      if (source.key >= from) continue
+      const records = source instanceof RunSource ? source.block : source
+      const at = seekNear(records, source.position + 1, records.count, from)
+      let next: AnySource | null = source
+      if (at < records.count) source.moveTo(at)
+      else next = source instanceof RunSource ? this.#runSource(source.age) : null
+      if (next === null) sources.splice(i, 1)
+      else sources[i] = next
+    }
+    return true
+  }
+
+  /** Returns false if the slice ran out. Throws MISS after visiting every row before the missing block. */
   #walk(sources: AnySource[], slice: Slice): boolean {
     let mustFinishKey = false
     while (mustFinishKey || slice.shouldContinue()) {
@@ -120,8 +170,9 @@ export class PinnedScan {
       const isDropped = this.#hasDrops && this.#pin.drops.covers(key, top.version(address))
       const value = isDropped ? null : top.value(address)
       this.#cursor = this.#isReverse ? key : `${key}\0`
-      if (value === null) this.deleted++
-      else if (!this.#visit(this.#view.set(key, value))) return true
+      if (value === null) this.#deleted++
+      else this.#isStopped = !this.#visit(this.#view.set(key, value))
+      if (this.#isStopped) return true
       advance(
         sources,
         sources.filter((source) => source.key === key),
@@ -148,7 +199,8 @@ export class PinnedScan {
       const isWhole = limit === null || records.compareKey(count - 1, limit, 0) < 0
       const end = isWhole ? count : seekNear(records, from + 1, count, limit as ByteString)
       const at = this.#visitRecords(records, from, end, slice)
-      if (at === STOPPED || (at === end && !isWhole && limit === this.#to)) return 'ended'
+      this.#isStopped = at === STOPPED
+      if (this.#isStopped || (at === end && !isWhole && limit === this.#to)) return 'ended'
       let staysAlone = false
       try {
         if (!top.moveTo(at)) sources.splice(sources.indexOf(top), 1)
@@ -184,7 +236,7 @@ export class PinnedScan {
         if (consumed > 0) continue
       }
       const isRow = records.view(at++, view)
-      if (isRow === false) this.deleted++
+      if (isRow === false) this.#deleted++
       else if (isRow === true && !visit(view)) return STOPPED
     } while (at < end && slice.shouldContinue())
     return at
@@ -212,26 +264,32 @@ export class PinnedScan {
     const step = this.#isReverse ? -1 : 1
     const sources: AnySource[] = []
     memtables.forEach((memtable, i) => {
-      for (const keys of memtable.orderedRuns(this.#from, this.#to)) {
+      for (const keys of memtable.orderedRuns(this.#from, this.#end)) {
         const source = new PinnedMemtableSource(-1 - i, memtable, keys, index, step)
-        if (source.seek(this.#cursor, this.#to)) sources.push(source)
+        if (source.seek(this.#cursor, this.#end)) sources.push(source)
       }
     })
-    version.runs.forEach((run, age) => {
+    for (let age = 0; age < version.runs.length; age++) {
       try {
-        if (this.#isReverse) {
-          const source = new ReverseRunSource(age, run, this.#block)
-          if (source.seek(this.#cursor)) sources.push(source)
-        } else {
-          const from = this.#cursor ?? ''
-          const source = new RunSource(age, runParts(run, from, this.#to, this.#block))
-          if (source.seek(from)) sources.push(source)
-        }
+        const source = this.#runSource(age)
+        if (source !== null) sources.push(source)
       } catch (error) {
         if (error !== MISS) throw error
       }
-    })
+    }
     return sources
+  }
+
+  /** A source at the cursor, or null if the run has no more keys. May throw MISS. */
+  #runSource(age: number): SSTableSource | null {
+    const run = this.#pin.version.runs[age] as SortedRun
+    if (this.#isReverse) {
+      const source = new ReverseRunSource(age, run, this.#block)
+      return source.seek(this.#cursor) ? source : null
+    }
+    const from = this.#cursor ?? ''
+    const source = new RunSource(age, runParts(run, from, this.#end, this.#block))
+    return source.seek(from) ? source : null
   }
 
   readonly #block: BlockReader = (table, block) => {

@@ -12,23 +12,17 @@ import type { Callback } from '../disk.ts'
 import { SnapshotGoneError } from './errors.ts'
 import type { Memtable } from './memtable.ts'
 import { PinnedLookup } from './pinned-lookup.ts'
-import { PinnedScan } from './pinned-scan.ts'
+import { type FindGaps, PinnedScan } from './pinned-scan.ts'
 import type { RangeTombstoneSet } from './range-tombstones.ts'
 import type { LsmState } from './state.ts'
 import type { TombstoneGaps } from './tombstone-gaps.ts'
 import type { PinnedState, ScanRange, SlicedRead, VisitBorrowedRow, VisitRow, VisitValue } from './types.ts'
 import { type BlockHolder, type LsmVersion, loadMissing, type MissingBlock } from './version.ts'
 
-/** A scan that skips this many tombstones triggers a scan of the newest state, so later pins know its gaps. */
-const DELETED_MANY = 8_000
-
 /** A reader that works in time slices and returns the blocks that it needs for the next one. */
 interface PinnedReader extends BlockHolder {
   step(slice: Slice): 'done' | 'again' | readonly MissingBlock[]
 }
-
-/** Scans a range of the newest state to discover its tombstone gaps. */
-export type FindGaps = (from: ByteString, to: ByteString | null) => void
 
 export class StatePin implements PinnedState {
   readonly index: number
@@ -94,25 +88,21 @@ export class StatePin implements PinnedState {
   }
 
   walk(range: ScanRange, visit: VisitBorrowedRow, ready: () => void): SlicedRead {
-    const scan = new PinnedScan(this, range, visit)
-    return this.#reading(scan, ready, () => {
-      if (scan.deleted >= DELETED_MANY) this.#findGaps(range.from, range.to)
-    })
+    return this.#reading(new PinnedScan(this, range, visit, this.#findGaps), ready)
   }
 
   get(keys: readonly ByteString[], visit: VisitValue, ready: () => void): SlicedRead {
-    return this.#reading(new PinnedLookup(this, keys, visit), ready, () => {})
+    return this.#reading(new PinnedLookup(this, keys, visit), ready)
   }
 
   /** Runs `reader` in slices, and loads the blocks that it needs between them. */
-  #reading(reader: PinnedReader, ready: () => void, ended: () => void): SlicedRead {
+  #reading(reader: PinnedReader, ready: () => void): SlicedRead {
     let failure: Error | null = null
     return {
       step: (slice) => {
         if (this.#hasEnded) return new SnapshotGoneError()
         if (failure !== null) return failure
         const step = reader.step(slice)
-        if (step === 'done') ended()
         if (step === 'done' || step === 'again') return step
         loadMissing(reader, step, (error) => {
           failure = error

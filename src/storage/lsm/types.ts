@@ -49,11 +49,25 @@ export interface SamplePoint {
   readonly rows: number
 }
 
-/** The key range [from, to); a null `to` means no bound. `reverse` scans from the highest key down. */
-export interface ScanRange {
+/** The key range [from, to); a null `to` means no bound. */
+export interface ScanBounds {
   readonly from: ByteString
   readonly to: ByteString | null
+}
+
+/** Whether the four bounds are in order, so that `b` may follow `a` in a scan. */
+export function ascends(a: ScanBounds, b: ScanBounds): boolean {
+  return a.to !== null && a.from <= a.to && a.to <= b.from && (b.to === null || b.from <= b.to)
+}
+
+export interface ScanRange extends ScanBounds {
+  /** Scans from the highest key down. */
   readonly reverse: boolean
+  /**
+   * Further ranges of a forward scan, each at or above the end of the one before. The scan seeks from one to the next,
+   * which is several times faster than starting another.
+   */
+  readonly following?: readonly ScanBounds[]
 }
 
 /** Receives each row of a scan, and returns false to stop. A value stays valid and unchanged. */

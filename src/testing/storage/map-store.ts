@@ -118,8 +118,10 @@ export class MapStore implements EngineStore, StateView {
       }
     }
     return {
-      walk({ from, to, reverse }, visit) {
-        const range = rows.filter(({ key }) => key >= from && (to === null || key < to))
+      walk({ reverse, following = [], ...first }, visit) {
+        const range = [first, ...following].flatMap(({ from, to }) =>
+          rows.filter(({ key }) => key >= from && (to === null || key < to)),
+        )
         return reading(reverse ? range.reverse() : range, ({ key, value }) => visit(view.set(key, value)))
       },
       get: (keys, visit) => reading(keys, (key, index) => visit(values.get(key) ?? null, index)),

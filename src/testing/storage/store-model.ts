@@ -12,6 +12,7 @@ import {
   type Pin,
   type PinnedState,
   type Row,
+  type ScanBounds,
   type SlicedRead,
   type StoreOptions,
   type VisitBorrowedRow,
@@ -198,8 +199,12 @@ export class StoreModel {
   startPage(): void {
     const state = this.#states[this.random.below(Math.max(1, this.#states.length))]
     if (state === undefined) return
-    const [from, to] = [this.key(), this.random.below(3) === 0 ? null : this.key()]
     const reverse = this.random.below(2) === 0
+    const isSplit = !reverse && this.random.below(2) === 0
+    const ranges = isSplit
+      ? this.#ascendingRanges()
+      : [{ from: this.key(), to: this.random.below(3) === 0 ? null : this.key() }]
+    const [first, ...following] = ranges as [ScanBounds, ...ScanBounds[]]
     const limit = 1 + this.random.below(150)
     const rows: Row[] = []
     const visit: VisitBorrowedRow = ({ key, value }) => rows.push({ key, value }) < limit
@@ -214,14 +219,22 @@ export class StoreModel {
       }
     }
     this.#read(
-      (ready) => state.pinned.walk({ from, to, reverse }, visit, ready),
+      (ready) => state.pinned.walk({ ...first, reverse, following }, visit, ready),
       () => {
-        const expected = rowsOf(state.map, from, to)
+        const expected = ranges.flatMap(({ from, to }) => rowsOf(state.map, from, to))
         if (reverse) expected.reverse()
         assert.deepEqual(rows.map(text), expected.slice(0, limit))
         this.pages++
       },
     )
+  }
+
+  /** Some of the ranges are empty, and some begin where the one before ends. */
+  #ascendingRanges(): ScanBounds[] {
+    const bounds = Array.from({ length: 2 + this.random.below(100) }, () => this.key()).sort()
+    return bounds
+      .map((from, i) => ({ from, to: bounds[i + 1] ?? null }))
+      .filter((_range, i) => i === 0 || this.random.below(3) === 0)
   }
 
   /** Looks up some keys of a pinned state, in slices, while writes continue. */
