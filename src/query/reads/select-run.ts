@@ -12,7 +12,7 @@ import { QueryPipeline } from '../../sql/executor/pipeline.ts'
 import { ResultSink } from '../../sql/executor/result-sink.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { QueryPlan } from '../../sql/planner/plan.ts'
-import type { Tuple } from '../../sql/types/value.ts'
+import { extentOf, type Tuple } from '../../sql/types/value.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
 import type { QueryMemory, QueryMemoryPool } from './query-memory.ts'
 import type { QueryExecution } from './query-task.ts'
@@ -58,7 +58,15 @@ export class SelectRun {
     const { counts } = this
     const frame = this.frame as Execution['frame']
     const options = { frame, memory: this.#memory, batchMemory: this.#batchMemory, sources, counts }
-    const work = this.#compiled.start(options, this.#begin())
+    const result = this.#begin()
+    const work = this.#compiled.start(options, {
+      add: (row) => {
+        // Operators repeat a column without evaluating it, so this is the first place that sees a row's full size.
+        frame.context.meter?.hold(row.values.reduce<number>((bytes, value) => bytes + extentOf(value), 0))
+        return result.add(row)
+      },
+      finish: () => true,
+    })
     return {
       step: (slice) => {
         this.#slice = slice
