@@ -97,6 +97,9 @@ export class MapStore implements EngineStore, StateView {
   /** Pins the state by copying it. */
   pin(): PinnedState {
     const rows = this.range('', null, Infinity)
+    const keys = this.#keys()
+    const between = (from: ByteString, to: ByteString | null): Row[] =>
+      rows.slice(lowerBound(keys, from), to === null ? keys.length : lowerBound(keys, to))
     const values = new Map(this.#rows)
     let isGone = false
     const view = new RowView()
@@ -119,15 +122,13 @@ export class MapStore implements EngineStore, StateView {
     }
     return {
       walk({ reverse, following = [], ...first }, visit) {
-        const range = [first, ...following].flatMap(({ from, to }) =>
-          rows.filter(({ key }) => key >= from && (to === null || key < to)),
-        )
+        const range = [first, ...following].flatMap(({ from, to }) => between(from, to))
         return reading(reverse ? range.reverse() : range, ({ key, value }) => visit(view.set(key, value)))
       },
       get: (keys, visit) => reading(keys, (key, index) => visit(values.get(key) ?? null, index)),
       scan({ from, to, reverse }, visit, done) {
         if (isGone) return done(new SnapshotGoneError())
-        const range = rows.filter(({ key }) => key >= from && (to === null || key < to))
+        const range = between(from, to)
         if (reverse) range.reverse()
         range.every(visit)
         done(null)

@@ -152,7 +152,10 @@ export class ExpressionGenerator {
   #form(scope: GeneratorScope, family: TypeFamily, depth: number): SqlFragment {
     const choices = this.#choices
     const operands: SqlFragment[] = []
-    const pieces = choices.pick(choices.chance(40) ? ANY_FORMS : FORMS[family]).split(/(#|\{\w+\})/)
+    const form = choices.pick(choices.chance(40) ? ANY_FORMS : FORMS[family])
+    // Here a choice between decimals has the scale of the one with 38 digits, so all must have the largest scale.
+    const isChoice = family === 'number' && /^(coalesce|CASE|greatest)/.test(form)
+    const pieces = (isChoice ? form.replaceAll('#', '(# + 0.00)') : form).split(/(#|\{\w+\})/)
     const parts = pieces.map((piece, at) => {
       if (at % 2 === 0) return piece
       const operand = this.value(
