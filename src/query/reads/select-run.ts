@@ -11,12 +11,15 @@ import type { RowSources } from '../../sql/executor/operators/row-source.ts'
 import { QueryPipeline } from '../../sql/executor/pipeline.ts'
 import { ResultSink } from '../../sql/executor/result-sink.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
-import type { QueryPlan } from '../../sql/planner/plan.ts'
+import type { QueryPlan, TableQuery } from '../../sql/planner/plan.ts'
 import { extentOf, type Tuple } from '../../sql/types/value.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
 import type { QueryMemory, QueryMemoryPool } from './query-memory.ts'
 import type { QueryExecution } from './query-task.ts'
 import type { SqlReadOutcome } from './reads.ts'
+
+/** Compiled when a cached plan first needs one. */
+const pipelines = new WeakMap<TableQuery, QueryPipeline>()
 
 export class SelectRun {
   readonly call: StatementCall
@@ -75,10 +78,15 @@ export class SelectRun {
     }
   }
 
-  /** Runs a query on one table as a write plan would, on the rows that a transaction has found for it. */
+  /** Runs a query on one table as a write plan would, on rows that a transaction or a point read has found. */
   overFound(rows: Iterable<Tuple>): QueryExecution {
     const { frame } = this
-    const pipeline = new QueryPipeline(must(this.plan.tableQuery, 'query on one table'))
+    const query = must(this.plan.tableQuery, 'query on one table')
+    let pipeline = pipelines.get(query)
+    if (pipeline === undefined) {
+      pipeline = new QueryPipeline(query)
+      pipelines.set(query, pipeline)
+    }
     const input = pipeline.open({ frame, memory: this.#memory }, this.#begin())
     const left = rows[Symbol.iterator]()
     let isRead = false

@@ -8,6 +8,7 @@ import { evaluateHoisted } from '../../sql/expression/hoist.ts'
 import { fitsTableSize } from '../../sql/planner/access-path.ts'
 import type { TableQuery } from '../../sql/planner/plan.ts'
 import { planSelect } from '../../sql/planner/select.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { QueryHost, RunStatement, StatementCall, StatementOutcome } from '../host.ts'
 import { PlanCache } from '../plan-cache.ts'
@@ -148,7 +149,12 @@ function readOneTable(
   if (pointArgs === null) return readTables(host, reads, run, end)
   pointRead(host, query, pointArgs, call.options, (outcome) => {
     if (outcome.kind === 'many') readTables(host, reads, run, end)
-    else if (outcome.kind === 'rows') answer(fetchedSource(table, outcome.rows))
-    else end(outcome)
+    else if (outcome.kind !== 'rows') end(outcome)
+    else if (outcome.rows.length > 1 || run.counts !== null) answer(fetchedSource(table, outcome.rows))
+    else {
+      // For a single row, starting the tree of generators would take longer than running it.
+      const found = outcome.rows.map(({ key, value }) => new StoredRow(frame.context.meter).set(table, key, value))
+      reads.runAtOnce(call, () => run.overFound(found), end)
+    }
   })
 }

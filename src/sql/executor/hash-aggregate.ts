@@ -207,12 +207,17 @@ export class HashAggregate implements Operator {
       if (!slice.shouldContinue()) return false
       const group = this.#inOrder[this.#at]
       if (group === undefined) return true
-      const isFinished = group.accumulators.every((accumulator) => accumulator.finish(slice))
+      const { keys, accumulators: all } = group
+      let isFinished = true
+      for (let i = 0; isFinished && i < all.length; i++) isFinished = (all[i] as Accumulator).finish(slice)
       this.#accountMemory(group)
       if (!isFinished) return false
       this.#at++
       this.#context.frame.context.beginRow?.()
-      row.values = [...group.keys, ...group.accumulators.map((accumulator) => accumulator.result())]
+      const values = new Array<Value>(keys.length + all.length)
+      for (let i = 0; i < keys.length; i++) values[i] = keys[i] as Value
+      for (let i = 0; i < all.length; i++) values[keys.length + i] = (all[i] as Accumulator).result()
+      row.values = values
       const goesOn = this.#next.add(row)
       group.accumulators = []
       this.#accountMemory(group)

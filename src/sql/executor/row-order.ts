@@ -12,26 +12,19 @@ export interface SortDirection {
 export type CompareRows = (a: readonly Value[], b: readonly Value[]) => number
 
 export function rowOrder(directions: readonly SortDirection[]): CompareRows {
-  const compares = directions.map(compareColumn)
-  const [first] = compares
-  if (first !== undefined && compares.length === 1) return first
+  const signs = directions.map(({ isDescending }) => (isDescending ? -1 : 1))
+  const nullOrders = directions.map(({ nullsFirst }) => (nullsFirst ? -1 : 1))
   return (a, b) => {
-    for (const compare of compares) {
-      const order = compare(a, b)
-      if (order !== 0) return order
+    for (let i = 0; i < signs.length; i++) {
+      const left = a[i] as Value
+      const right = b[i] as Value
+      if (left === null || right === null) {
+        if (left !== right) return left === null ? (nullOrders[i] as number) : -(nullOrders[i] as number)
+      } else {
+        const order = compareValues(left, right)
+        if (order !== 0) return (signs[i] as number) * order
+      }
     }
     return 0
-  }
-}
-
-function compareColumn({ isDescending, nullsFirst }: SortDirection, column: number): CompareRows {
-  const sign = isDescending ? -1 : 1
-  const nullOrder = nullsFirst ? -1 : 1
-  return (a, b) => {
-    const left = a[column] as Value
-    const right = b[column] as Value
-    if (left === null) return right === null ? 0 : nullOrder
-    if (right === null) return -nullOrder
-    return sign * compareValues(left, right)
   }
 }
