@@ -25,7 +25,7 @@ export function withImpliedByOr(conjuncts: readonly Expression[]): readonly Expr
   })
 }
 
-function isOr(expression: Expression): boolean {
+export function isOr(expression: Expression): boolean {
   return expression.kind === 'call' && expression.function === FUNCTION.or
 }
 

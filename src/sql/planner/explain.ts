@@ -93,16 +93,16 @@ class Explainer {
       this.#line(`${text}, ${this.#rows(node, node.rows, 'rows')}`, depth + i)
     })
     const below = depth + texts.length
-    if (node.kind === 'join' && node.lookupSlots !== null) this.#addLookups(node, below)
+    if (node.kind === 'join' && node.lookups !== null) this.#addLookups(node, below)
     else for (const input of inputsOf(node)) this.add(input, below)
     for (const expression of expressionsOf(node)) this.#addSubqueries(expression, Math.max(1, below))
   }
 
-  #addLookups({ left, right, keys, lookupSlots }: JoinNode, depth: number): void {
+  #addLookups({ left, right, keys, lookups }: JoinNode, depth: number): void {
     this.add(left, depth)
     // All lookup joins share these slots.
     keys.forEach(([key], i) => {
-      this.#slots.set(lookupSlots?.[i] as number, key)
+      this.#slots.set(lookups?.slots[i] as number, key)
     })
     this.add(right, depth)
   }
@@ -243,17 +243,20 @@ class Explainer {
   }
 }
 
-function joinText({ type, keys, condition, builds, isReused, lookupSlots }: JoinNode, print: Print): string {
-  const method = lookupSlots !== null ? 'Lookup' : keys.length > 0 ? 'Hash' : 'Nested loop'
+function joinText(
+  { type, keys, condition, builds, isReused, lookups, right }: JoinNode,
+  print: Print,
+): string {
+  const isLookup = right.kind === 'scan' && right.access === lookups?.access
+  const method = isLookup ? 'Lookup' : keys.length > 0 ? 'Hash' : 'Nested loop'
   const conditions = [
     ...keys.map(([a, b]) => `${print(a)} = ${print(b)}`),
     ...(condition === null ? [] : [print(condition)]),
   ]
   const on = conditions.length === 0 ? '' : ` on ${conditions.join(' AND ')}`
-  const held =
-    lookupSlots === null
-      ? `, holding the ${builds === 'left' ? 'first' : 'second'} input${isReused ? ' for all runs' : ''}`
-      : ''
+  const held = !isLookup
+    ? `, holding the ${builds === 'left' ? 'first' : 'second'} input${isReused ? ' for all runs' : ''}`
+    : ''
   return `${method} ${type === 'inner' ? '' : `${type} `}join${on}${held}`
 }
 

@@ -1,21 +1,31 @@
 /** Join methods: the cheapest way to join two given plans, and the estimated size of the result. */
 
 import { columnAt, columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
+import { isPointLookup } from '../executor/key-ranges.ts'
 import { condition } from '../expression/coerce.ts'
 import { columnsOf, conjunction } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { TableDefinition } from '../schema/definition.ts'
-import { chooseAccessPath, LOOKUP_COST } from './access-path.ts'
+import { chooseAccessPath } from './access-path.ts'
+import { isOr } from './alternatives.ts'
 import { type JoinConditions, relationsIn } from './conjuncts.ts'
 import type { JoinKey, JoinNode, LateralNode, PlanNode } from './plan.ts'
 import { distinctOn, type Planning, type PlanScope, ROW_COST, usesOuterValue } from './planning.ts'
 import { selectivityOf } from './selectivity.ts'
 
-/** The cost of adding a row to a hash table, of probing it, and of finding the start of one key's range in a table. */
-const BUILD_COST = 2
+/** The cost of adding a row to a hash table, and of probing it. */
+const BUILD_COST = 3
 const PROBE_COST = 0.5
-const SEEK_COST = 10
+/** The cost of reading a row by its primary key, of finding the start of a range, and of a row found in an index. */
+const GET_COST = 20
+const SEEK_COST = 35
+const INDEXED_ROW_COST = 20
+/** The rows that a hash table is expected to hold within the memory limit, and that a chunk of a lookup join holds. */
+const MAX_BUILD_ROWS = 300_000
+const CHUNK_ROWS = 80_000
+/** Added to the cost of each row beyond that, so that almost any plan that fits is preferred. */
+const OVERFLOW_COST = 100
 
 /** Units of the cost meter for weighing the methods of one join. */
 const PLANNING_COST = 20_000
@@ -33,12 +43,13 @@ export function planJoin(request: JoinInputs, scope: PlanScope): JoinNode {
   const { planning } = scope
   planning.charge(PLANNING_COST * (1 + request.keys.length))
   const rows = joinedRows(request, planning)
-  const all = [hashJoin(request, 'right', rows, scope), lookupJoin(request, rows, planning)]
-  if (!keepsOrder && planning.rewrites) {
-    all.push(hashJoin(request, 'left', rows, scope))
-    if (type === 'inner') all.push(lookupJoin(swapped(request), rows, planning))
-    if (type === 'semi') all.push(lookupsFromSubquery(request, rows, planning))
-  }
+  // A lookup join wins a tie, because it adapts to the actual number of rows.
+  const all = [lookupJoin(request, rows, planning)]
+  const isFree = !keepsOrder && planning.rewrites
+  if (isFree && type === 'inner') all.push(lookupJoin(swapped(request), rows, planning))
+  if (isFree && type === 'semi') all.push(lookupsFromSubquery(request, rows, planning))
+  all.push(hashJoin(request, 'right', rows, scope))
+  if (isFree) all.push(hashJoin(request, 'left', rows, scope))
   return all.filter((node) => node !== null).reduce((best, node) => (node.cost < best.cost ? node : best))
 }
 
@@ -62,9 +73,10 @@ export function hashJoin(
     planning.rewrites &&
     !planning.isCorrelated(build) &&
     !keys.some((key) => usesOuterValue(key[builds === 'left' ? 0 : 1]))
-  const building = (build.cost + BUILD_COST * build.rows) / (isReused ? runs : 1)
+  const overflow = OVERFLOW_COST * Math.max(0, build.rows - MAX_BUILD_ROWS)
+  const building = (buildCost(build) + overflow) / (isReused ? runs : 1)
   const pairs = keys.length === 0 ? left.rows * right.rows : rows
-  const cost = building + probe.cost + PROBE_COST * probe.rows + ROW_COST * pairs
+  const cost = building + probeCost(probe) + ROW_COST * pairs
   return {
     kind: 'join',
     type,
@@ -74,10 +86,18 @@ export function hashJoin(
     condition: conjunction(rest),
     builds,
     isReused,
-    lookupSlots: null,
+    lookups: null,
     rows,
     cost,
   }
+}
+
+function buildCost({ cost, rows }: PlanNode): number {
+  return cost + BUILD_COST * rows
+}
+
+function probeCost({ cost, rows }: PlanNode): number {
+  return cost + PROBE_COST * rows
 }
 
 /** Returns null unless the right side is a table with a key or index that starts with one of the join keys. */
@@ -85,10 +105,8 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
   const { type, left, right, keys, rest, keepsOrder } = request
   if (right.kind !== 'scan' || right.isDeleted || right.table.kind === 'system' || type === 'full')
     return null
-  const lookupSlots = keys.map((_key, i) => planning.lookupSlot(i))
-  const values = keys.map(
-    ([{ type }], i): Expression => ({ kind: 'value', type, index: lookupSlots[i] as number }),
-  )
+  const slots = keys.map((_key, i) => planning.lookupSlot(i))
+  const values = keys.map(([{ type }], i): Expression => ({ kind: 'value', type, index: slots[i] as number }))
   const conditions = keys.flatMap(([, column], i) =>
     column.kind === 'column'
       ? [condition(FUNCTION.equal, [columnAt(column.type, indexOf(column.column)), values[i] as Expression])]
@@ -106,29 +124,32 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
   const used = keys.filter((_key, i) => access.points.some(([point]) => point === values[i]))
   // Each key must have one range, so that a batch of keys has a bounded number of them.
   if (used.length === 0 || access.points.some(({ length }) => length > 1)) return null
-  const read = left.rows * Math.max(1, tableRows / distinctKeys(used, planning))
-  const reading = SEEK_COST * left.rows + read * (access.index === null ? 1 : LOOKUP_COST)
-  const scan = {
+  const rowsPerKey = Math.max(1, tableRows / distinctKeys(used, planning))
+  const keyCost = isPointLookup(right.table, access)
+    ? GET_COST
+    : SEEK_COST + rowsPerKey * (access.index === null ? 1 : INDEXED_ROW_COST)
+  const read = left.rows * rowsPerKey
+  const lookedUp = {
     ...right,
     access: { ...access, rows: read },
     rows: Math.max(1, (read * right.rows) / Math.max(1, tableRows)),
-    cost: reading,
+    cost: left.rows * keyCost,
   }
-  // Holding the batch instead of its matches needs constant memory.
-  const builds = keepsOrder ? 'right' : 'left'
-  const cost = left.cost + reading + ROW_COST * rows
+  // To keep the order, the join holds the matches of a chunk instead of the chunk, so it must not read all rows.
+  const scanning = keepsOrder ? Number.POSITIVE_INFINITY : probeCost(right)
+  const scans = Math.ceil(left.rows / CHUNK_ROWS) * scanning
   return {
     kind: 'join',
     type,
     left,
-    right: scan,
+    right: lookedUp.cost <= scans ? lookedUp : right,
     keys,
     condition: conjunction(rest),
-    builds,
+    builds: keepsOrder ? 'right' : 'left',
     isReused: false,
-    lookupSlots,
+    lookups: { access: lookedUp.access, slots, scan: right.access, maxKeys: scanning / keyCost },
     rows,
-    cost,
+    cost: buildCost(left) + Math.min(lookedUp.cost, scans) + ROW_COST * rows,
   }
 }
 
@@ -162,12 +183,15 @@ export function lateralJoin(
   }
 }
 
+const OR_SELECTIVITY = 0.5
+const ROWS_PER_INDEXED_VALUE = 20
 /** Keeps the estimates of large cross joins finite. */
 const MAX_ROWS = 1e15
 
 function joinedRows(request: JoinInputs, planning: Planning): number {
   const { type, left, right, rest } = request
-  const selectivity = rest.reduce((all, one) => all * selectivityOf(one), 1)
+  // Most of what an OR discards is gone already, because the inputs are filtered by what it implies.
+  const selectivity = rest.reduce((all, one) => all * (isOr(one) ? OR_SELECTIVITY : selectivityOf(one)), 1)
   const matches = (right.rows * selectivity) / distinctKeys(request.keys, planning)
   const perRow = {
     inner: matches,
@@ -182,7 +206,7 @@ function joinedRows(request: JoinInputs, planning: Planning): number {
 /**
  * The number of distinct values of the keys. Keys that equal a unique key of a table are assumed to refer to it, and to
  * be independent of the other keys. If there are none, the smaller relation is assumed to have a different value in
- * each row.
+ * each row, and an index to have few rows for each value.
  */
 function distinctKeys(keys: readonly JoinKey[], { sizes, equalColumns }: Planning): number {
   const keyOf = new Map<number, JoinKey>()
@@ -204,8 +228,17 @@ function distinctKeys(keys: readonly JoinKey[], { sizes, equalColumns }: Plannin
   }
   if (left.size < keys.length) return distinct
   const mostRows = (side: Expression): number => Math.max(1, ...relationsIn(side).map(rowsOf))
+  const atLeast = (side: Expression): number => {
+    const indexes = side.kind === 'column' ? sizes.get(relationOf(side.column))?.table?.indexes : undefined
+    const isIndexed = indexes?.some(
+      ({ columns }) => side.kind === 'column' && columns[0] === indexOf(side.column),
+    )
+    return isIndexed === true ? mostRows(side) / ROWS_PER_INDEXED_VALUE : 1
+  }
   const distinctOf = ([a, b]: JoinKey): number =>
-    columnsOf(a).size === 0 ? mostRows(b) : Math.min(mostRows(a), mostRows(b))
+    columnsOf(a).size === 0
+      ? mostRows(b)
+      : Math.max(Math.min(mostRows(a), mostRows(b)), atLeast(a), atLeast(b))
   return keys.reduce((most, key) => Math.max(most, distinctOf(key)), 1)
 }
 

@@ -124,11 +124,18 @@ export interface JoinNode extends Estimate {
   readonly builds: 'left' | 'right'
   /** The hash table serves all runs of the node, because its side does not depend on outer columns. */
   readonly isReused: boolean
-  /**
-   * If set, this is a lookup join: `right` is a scan, which reads only the ranges for the keys of one batch of `left`
-   * at a time. Its access path finds each key in these slots.
-   */
-  readonly lookupSlots: readonly number[] | null
+  /** If set, `right` is a scan, and the join handles the rows of `left` in chunks, reading `right` once for each. */
+  readonly lookups: JoinLookups | null
+}
+
+/** The two ways to read the right side for a chunk. The scan node has the one that the planner expects. */
+export interface JoinLookups {
+  /** Selects the rows of one key, which it finds in `slots`. */
+  readonly access: AccessPath
+  readonly slots: readonly number[]
+  /** Selects the rows of all keys. It is faster for a chunk with more than `maxKeys` keys. */
+  readonly scan: AccessPath
+  readonly maxKeys: number
 }
 
 /** Runs `right` once for each row of `left`, with columns of that row in slots. */

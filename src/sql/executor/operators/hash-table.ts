@@ -74,6 +74,14 @@ export class HashTable {
     this.#bytes += bytes
   }
 
+  get keyCount(): number {
+    return this.#first.size
+  }
+
+  get bytes(): number {
+    return this.#bytes
+  }
+
   /** The first row with that key. */
   find(key: HashKey): number {
     return key === null ? NO_ROW : (this.#first.get(key) ?? NO_ROW)

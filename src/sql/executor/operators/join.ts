@@ -1,16 +1,22 @@
 /**
  * The hash join, for all join types. Either side can be the one in memory. Without keys, all its rows are in one chain,
- * which makes it a nested loop. A lookup join is a hash join of each left batch with the rows that its keys select.
+ * which makes it a nested loop. A lookup join is a hash join of each chunk of left rows with the rows that its keys
+ * select. If a chunk has so many keys that a scan is faster, it scans instead, whatever the planner expected.
  */
 
-import type { Evaluate } from '../../expression/expression.ts'
-import type { JoinNode, ScanNode } from '../../planner/plan.ts'
+import { GrowingMap } from '../../../lib/growing-map.ts'
+import { StepSort } from '../../../lib/step-sort.ts'
+import type { ColumnExpression } from '../../binder/column-numbers.ts'
+import type { Evaluate, Expression } from '../../expression/expression.ts'
+import { isIntegerType } from '../../functions/function.ts'
+import type { JoinLookups, JoinNode, ScanNode } from '../../planner/plan.ts'
 import type { Tuple, Value } from '../../types/value.ts'
 import type { HashKey } from '../hash-key.ts'
 import { type AccessRange, keyRanges } from '../key-ranges.ts'
 import type { MemoryAccount } from '../operator.ts'
 import { type Batch, BatchBuilder, type Column } from './batch.ts'
 import { HashTable, type KeyOf, keyFunction, NO_ROW } from './hash-table.ts'
+import { type KeyFilter, keyFilter } from './key-filter.ts'
 import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
 import {
   type CompiledNode,
@@ -18,11 +24,19 @@ import {
   type Input,
   type OperatorRun,
   type Pauses,
+  type ScanOptions,
   type Steps,
   type SubqueryCall,
+  stateOf,
 } from './operator-run.ts'
 
 const OPERATOR = 'JOIN'
+/** The memory for the chunks of all lookup joins of one execution. A chunk takes half of what the others leave. */
+const CHUNKS_BYTES = 16 * 1024 * 1024
+/** A cheaper probe side is not worth key filters. */
+const MIN_FILTERED_COST = 1_000
+const MAX_KEY_FILTERS = 2
+const RANGE_BYTES = 96
 
 interface Side {
   readonly input: CompiledNode
@@ -40,10 +54,14 @@ interface Join {
   readonly keyOf: KeyOf
   /** Over the columns of the probe side, followed by those of the hash table. */
   readonly condition: Evaluate | null
+  /** For each key filter, the number of the probed column and the position of the key in the hash table. */
+  readonly filtered: readonly (readonly [column: number, position: number])[]
+  /** The keys of a lookup join's left side, over the rows of a chunk. */
+  readonly lookupKeys: readonly Evaluate[]
 }
 
 export function compileJoin(node: JoinNode, needed: Needed, compile: CompileNode): CompiledNode {
-  const { keys, builds } = node
+  const { keys, builds, lookups } = node
   const used = withColumnsOf([node.condition], needed)
   const all = withColumnsOf(keys.flat(), used)
   const sideOf = (side: 0 | 1): Omit<Side, 'shown'> & { readonly layout: Layout } => {
@@ -52,8 +70,11 @@ export function compileJoin(node: JoinNode, needed: Needed, compile: CompileNode
     return { input, layout, keys: keys.map((key) => layout.compile(key[side])) }
   }
   const [build, probe] = builds === 'left' ? [sideOf(0), sideOf(1)] : [sideOf(1), sideOf(0)]
-  const stored = build.layout.keep(used)
-  const [fromProbe, fromTable] = [probe.layout.keep(needed), new Layout(stored.columns).keep(needed)]
+  const filtered = filteredColumns(node)
+  const holdsChunks = lookups !== null && builds === 'left'
+  const stored = build.layout.keep(holdsChunks || filtered.length > 0 ? all : used)
+  const inTable = new Layout(stored.columns)
+  const [fromProbe, fromTable] = [probe.layout.keep(needed), inTable.keep(needed)]
   const join: Join = {
     node,
     build: { ...build, shown: fromTable.positions },
@@ -62,8 +83,10 @@ export function compileJoin(node: JoinNode, needed: Needed, compile: CompileNode
     keyOf: keyFunction(keys.map((key) => key.map(({ type }) => type))),
     condition:
       node.condition && new Layout([...probe.input.columns, ...stored.columns]).compile(node.condition),
+    filtered: filtered.map(([probed, built]) => [probed, inTable.positionOf(built)]),
+    lookupKeys: holdsChunks ? keys.map(([key]) => inTable.compile(key)) : probe.keys,
   }
-  const run = node.lookupSlots === null ? hashJoin : lookupJoin
+  const run = lookups === null ? hashJoin : holdsChunks ? lookupJoin : orderedLookupJoin
   return {
     node,
     columns: [...fromProbe.columns, ...fromTable.columns],
@@ -71,57 +94,138 @@ export function compileJoin(node: JoinNode, needed: Needed, compile: CompileNode
   }
 }
 
+/** The keys that can filter the scans of the probe side, as the numbers of their probed and built columns. */
+function filteredColumns(node: JoinNode): readonly (readonly [number, number])[] {
+  const [probe, side] = node.builds === 'left' ? ([node.right, 1] as const) : ([node.left, 0] as const)
+  const isScanned = probe.kind === 'scan' || probe.kind === 'join'
+  const cost = node.lookups?.scan.rows ?? probe.cost
+  if (!isScanned || cost < MIN_FILTERED_COST || keepsUnmatched(node, 'probe')) return []
+  const isInteger = (key: Expression): key is ColumnExpression =>
+    key.kind === 'column' && isIntegerType(key.type)
+  return node.keys
+    .flatMap((key) => {
+      const [probed, built] = side === 0 ? key : [key[1], key[0]]
+      return isInteger(probed) && isInteger(built) ? [[probed.column, built.column] as const] : []
+    })
+    .slice(0, MAX_KEY_FILTERS)
+}
+
+/** The filters for the probe side: those of the joins above, and those for the keys in the table. */
+function filtersOf(
+  { scanned }: OperatorRun,
+  { filtered }: Join,
+  { columns }: HashTable,
+): readonly KeyFilter[] {
+  const own = filtered.map(([column, position]) => keyFilter(column, columns[position] as Column))
+  return [...(scanned?.filters ?? []), ...own]
+}
+
 function* hashJoin(operator: OperatorRun, join: Join): Steps {
   const { node, build, probe } = join
   const { state, memory } = operator.execution
   let table = state.get(node) as HashTable | undefined
-  table ??= yield* buildTable(operator, join, operator.open(build.input), node.isReused ? memory : operator)
-  if (node.isReused) state.set(node, table)
+  // Filters are made only with the table, because a run that reuses it must not take time for all of its rows.
+  let filters = operator.scanned?.filters
+  if (table === undefined) {
+    table = newTable(join, node.isReused ? memory : operator)
+    yield* addRows(
+      operator,
+      join,
+      table,
+      operator.open(build.input, undefined, node.isReused ? {} : { filters }),
+    )
+    if (node.isReused) state.set(node, table)
+    filters = filtersOf(operator, join, table)
+  }
   if (table.count === 0 && !keepsUnmatched(node, 'probe')) return
-  yield* probeTable(operator, join, table, operator.open(probe.input, operator.wanted))
+  yield* probeTable(operator, join, table, operator.open(probe.input, operator.wanted, { filters }))
 }
 
+/** Chunks start as small as a LIMIT needs, and double. */
 function* lookupJoin(operator: OperatorRun, join: Join): Steps {
-  const buildsLeft = join.node.builds === 'left'
-  const [left, right] = buildsLeft ? [join.build, join.probe] : [join.probe, join.build]
-  for (const batch of operator.open(left.input, operator.wanted)) {
+  const chunks = stateOf(operator.execution, lookupJoin, () => new Set<HashTable>())
+  let table = newTable(join, operator)
+  let size = operator.wanted
+  try {
+    for (const batch of operator.open(join.build.input, size, operator.scanned)) {
+      if (typeof batch === 'string') {
+        yield batch
+        continue
+      }
+      chunks.add(table)
+      yield* addRows(operator, join, table, [batch])
+      let bytes = table.bytes
+      for (const chunk of chunks) bytes += chunk.bytes
+      if (table.count < size && bytes < CHUNKS_BYTES) continue
+      yield* joinChunk(operator, join, table)
+      chunks.delete(table)
+      table = newTable(join, operator)
+      size *= 2
+    }
+    yield* joinChunk(operator, join, table)
+  } finally {
+    chunks.delete(table)
+  }
+}
+
+function* joinChunk(operator: OperatorRun, join: Join, table: HashTable): Steps {
+  if (table.count === 0) return
+  const { scan, maxKeys } = join.node.lookups as JoinLookups
+  const { count, columns, keyCount } = table
+  const { options, bytes } =
+    keyCount > maxKeys
+      ? { options: { access: scan, filters: filtersOf(operator, join, table) }, bytes: 0 }
+      : yield* lookupsOf(operator, join, { count, columns, bytes: 0 })
+  yield* probeTable(operator, join, table, operator.open(join.probe.input, operator.wanted, options))
+  table.release()
+  operator.take(-bytes, OPERATOR)
+}
+
+/** Keeps the order of the left side. Each of its batches is a chunk, whose matches go into the hash table. */
+function* orderedLookupJoin(operator: OperatorRun, join: Join): Steps {
+  for (const batch of operator.open(join.probe.input, operator.wanted, operator.scanned)) {
     if (typeof batch === 'string') {
       yield batch
       continue
     }
-    const { ranges, bytes } = yield* rangesOf(operator, join.node, left, batch)
-    const matches = operator.open(right.input, buildsLeft ? operator.wanted : undefined, ranges)
-    const table = yield* buildTable(operator, join, buildsLeft ? [batch] : matches, operator)
-    yield* probeTable(operator, join, table, buildsLeft ? matches : [batch])
+    const { options, bytes } = yield* lookupsOf(operator, join, batch)
+    const table = newTable(join, operator)
+    yield* addRows(operator, join, table, operator.open(join.build.input, undefined, options))
+    yield* probeTable(operator, join, table, [batch])
     table.release()
     operator.take(-bytes, OPERATOR)
   }
 }
 
-/** The ranges of the right side's table that can match a batch, in key order, and the memory taken for them. */
-function* rangesOf(
+/** The ranges of the right side's table that can match a chunk, in key order, and the memory taken for them. */
+function* lookupsOf(
   operator: OperatorRun,
-  { right, lookupSlots }: JoinNode,
-  { keys }: Side,
-  batch: Batch,
-): Pauses<{ readonly ranges: readonly AccessRange[]; readonly bytes: number }> {
+  { node, lookupKeys }: Join,
+  chunk: Batch,
+): Pauses<{ readonly options: ScanOptions; readonly bytes: number }> {
   const { frame } = operator
-  const { table, access } = right as ScanNode
-  const found = new Map<string, AccessRange>()
+  const { access, slots } = node.lookups as JoinLookups
+  const seen = new GrowingMap<string, true>()
+  const found = new StepSort<AccessRange>((a, b) => (a.from < b.from ? -1 : 1))
   let bytes = 0
-  yield* eachRow(operator, [batch], null, (row) => {
-    keys.forEach((key, i) => {
-      frame.values[lookupSlots?.[i] as number] = key(row, frame)
-    })
-    for (const range of keyRanges(table, access, frame)) {
-      if (found.has(range.from)) continue
-      operator.take(2 * range.from.length, OPERATOR)
-      bytes += 2 * range.from.length
-      found.set(range.from, range)
+  yield* eachRow(operator, [chunk], null, (row) => {
+    for (let i = 0; i < slots.length; i++)
+      frame.values[slots[i] as number] = (lookupKeys[i] as Evaluate)(row, frame)
+    for (const range of keyRanges((node.right as ScanNode).table, access, frame)) {
+      if (seen.get(range.from) === true) continue
+      const size = RANGE_BYTES + 2 * range.from.length
+      operator.take(size, OPERATOR)
+      bytes += size
+      seen.add(range.from, true)
+      found.add(range)
     }
     return true
   })
-  return { ranges: [...found.values()].sort((a, b) => (a.from < b.from ? -1 : 1)), bytes }
+  for (;;) {
+    const ranges = found.finish(operator.execution.slice)
+    if (ranges !== null) return { options: { access, ranges, filters: operator.scanned?.filters }, bytes }
+    yield 'again'
+  }
 }
 
 /** Whether the rows of a side that have no match are part of the result. */
@@ -138,22 +242,19 @@ function keyReader({ frame }: OperatorRun, keys: readonly Evaluate[], keyOf: Key
   }
 }
 
-function* buildTable(
-  operator: OperatorRun,
-  join: Join,
-  input: Input,
-  memory: MemoryAccount,
-): Pauses<HashTable> {
+function newTable({ stored }: Join, memory: MemoryAccount): HashTable {
+  return new HashTable(stored.length, memory, OPERATOR)
+}
+
+function addRows(operator: OperatorRun, join: Join, table: HashTable, input: Input): Pauses {
   const { stored } = join
-  const table = new HashTable(stored.length, memory, OPERATOR)
   const keyOf = keyReader(operator, join.build.keys, join.keyOf)
   const keepsNulls = keepsUnmatched(join.node, 'build')
-  yield* eachRow(operator, input, null, (row) => {
+  return eachRow(operator, input, null, (row) => {
     const key = keyOf(row)
     if (key !== null || keepsNulls) table.add(key, row.columns, stored, row.index)
     return true
   })
-  return table
 }
 
 function* probeTable(operator: OperatorRun, join: Join, table: HashTable, input: Input): Steps {

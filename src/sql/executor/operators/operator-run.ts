@@ -10,11 +10,13 @@
 
 import type { Slice } from '../../../lib/slice.ts'
 import type { EvalFrame, Evaluate } from '../../expression/expression.ts'
+import type { AccessPath } from '../../planner/access-path.ts'
 import type { PlanNode } from '../../planner/plan.ts'
 import type { Tuple, Value } from '../../types/value.ts'
 import type { AccessRange } from '../key-ranges.ts'
 import type { MemoryAccount, RunContext } from '../operator.ts'
 import type { Batch, BatchBuilder, Column } from './batch.ts'
+import type { KeyFilter } from './key-filter.ts'
 import type { RowSources } from './row-source.ts'
 
 export type PauseReason = 'again' | 'waiting'
@@ -29,6 +31,14 @@ export interface CompiledNode {
   /** The numbers of the columns in its batches. */
   readonly columns: readonly number[]
   readonly run: (operator: OperatorRun) => Steps
+}
+
+/** How a join narrows the scan that it opens. Another join gets only filters, and passes them on to its inputs. */
+export interface ScanOptions {
+  /** Replaces that of the node. */
+  readonly access?: AccessPath | undefined
+  readonly ranges?: readonly AccessRange[]
+  readonly filters?: readonly KeyFilter[] | undefined
 }
 
 export type RunSubquery = (execution: Execution, args: readonly Value[]) => Pauses<Value>
@@ -56,6 +66,12 @@ export interface Execution {
   slice: Slice
 }
 
+/** The execution's state under `key`, which is created when it is first needed. */
+export function stateOf<State>({ state }: Execution, key: unknown, create: () => State): State {
+  if (!state.has(key)) state.set(key, create())
+  return state.get(key) as State
+}
+
 /** Thrown through an expression whose subquery has to pause. The row is evaluated again once `rest` has run. */
 class Suspension {
   readonly rest: Pauses
@@ -78,8 +94,8 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
   readonly frame: Execution['frame']
   /** How many rows the consumer expects to need. It is only a hint. */
   readonly wanted: number
-  /** For the scan of a lookup join. */
-  readonly ranges: readonly AccessRange[] | undefined
+  /** Set if the consumer is a join. */
+  readonly scanned: ScanOptions | undefined
   readonly counts: NodeCounts | null = null
   readonly #steps: Steps
   #isPaused = true
@@ -88,11 +104,11 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
   /** The subquery results of the current step. */
   #results: Map<SubqueryCall, Value | Error> | null = null
 
-  constructor(execution: Execution, compiled: CompiledNode, wanted: number, ranges?: readonly AccessRange[]) {
+  constructor(execution: Execution, compiled: CompiledNode, wanted: number, scanned?: ScanOptions) {
     this.execution = execution
     this.frame = execution.frame
     this.wanted = wanted
-    this.ranges = ranges
+    this.scanned = scanned
     if (execution.counts !== null && compiled.node !== null) {
       this.counts = execution.counts.get(compiled.node) ?? { runs: 0, rows: 0, read: 0 }
       execution.counts.set(compiled.node, this.counts)
@@ -110,8 +126,8 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
     this.#bytes += bytes
   }
 
-  open(input: CompiledNode, wanted = Number.POSITIVE_INFINITY, ranges?: readonly AccessRange[]): OperatorRun {
-    return new OperatorRun(this.execution, input, wanted, ranges)
+  open(input: CompiledNode, wanted = Number.POSITIVE_INFINITY, scanned?: ScanOptions): OperatorRun {
+    return new OperatorRun(this.execution, input, wanted, scanned)
   }
 
   [Symbol.iterator](): this {

@@ -16,6 +16,7 @@ import type { TableDefinition } from '../../schema/definition.ts'
 import { extentOf, type Tuple, type Value } from '../../types/value.ts'
 import { retainValue } from '../retained-values.ts'
 import { BatchBuilder } from './batch.ts'
+import type { KeyFilter } from './key-filter.ts'
 import type { Needed } from './layout.ts'
 import type { CompiledNode, OperatorRun, Steps } from './operator-run.ts'
 import type { RowReader } from './row-source.ts'
@@ -40,12 +41,12 @@ export function compileScan(node: ScanNode, needed: Needed): CompiledNode {
     holds: compileOutput(expression),
   }))
   const run = (operator: OperatorRun): Steps => {
-    const { frame, memory, ranges, execution } = operator
-    const scan = new Scan(operator, table, ids, conjuncts)
+    const { frame, memory, scanned, execution } = operator
+    const scan = new Scan(operator, node, ids, conjuncts)
     frame.context.beginRow?.()
     const request = {
-      access,
-      ranges,
+      access: scanned?.access ?? access,
+      ranges: scanned?.ranges,
       isDeleted,
       frame,
       memory,
@@ -72,12 +73,13 @@ class Scan {
   readonly #table: TableDefinition
   readonly #ids: readonly number[]
   readonly #conjuncts: readonly Conjunct[]
+  readonly #keyFilters: readonly KeyFilter[]
   /** Made for the first span, because a read by key has none. */
   #split: SplitFilter | null = null
 
   constructor(
     operator: OperatorRun,
-    table: TableDefinition,
+    { table, relation }: ScanNode,
     ids: readonly number[],
     conjuncts: readonly Conjunct[],
   ) {
@@ -86,12 +88,15 @@ class Scan {
     this.#table = table
     this.#ids = ids
     this.#conjuncts = conjuncts
+    this.#keyFilters =
+      operator.scanned?.filters?.filter(({ column }) => relationOf(column) === relation) ?? []
   }
 
   visit(row: Tuple): void {
     const { counts } = this.#operator
     const ids = this.#ids
     if (counts !== null) counts.read++
+    for (const { passes } of this.#keyFilters) if (!passes(row)) return
     if (!this.#matches(row, this.#conjuncts)) return
     for (let i = 0; i < ids.length; i++) this.out.set(i, retainValue(row.at(ids[i] as number)))
     this.out.endRow()
@@ -105,6 +110,7 @@ class Scan {
     const offered = rows.count
     let { rest } = this.#split
     for (const loop of this.#split.loops) if (!loop(rows)) rest = this.#conjuncts
+    for (const { narrow } of this.#keyFilters) narrow(rows)
     const stored = new StoredRow(frame.context.meter)
     const consumed = this.#select(rows, rest, stored) ?? offered
     this.#decode(rows, stored)

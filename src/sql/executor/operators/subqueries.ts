@@ -24,6 +24,7 @@ import {
   OperatorRun,
   type Pauses,
   type RunSubquery,
+  stateOf,
 } from './operator-run.ts'
 import { compileExactly } from './sets.ts'
 
@@ -54,11 +55,6 @@ export function compileSubquery(plan: SubqueryPlan, compile: CompileNode): RunSu
         ? (row[0] as Value)
         : compareRows(plan.comparison, args, row)
   }
-}
-
-function stateOf<State>({ state }: Execution, key: unknown, create: () => State): State {
-  if (!state.has(key)) state.set(key, create())
-  return state.get(key) as State
 }
 
 /** Takes memory for a cached result, unless the caches are full and the result can be computed again. */

@@ -17,6 +17,7 @@ describe('TPC-H', () => {
   ]
   before(async () => {
     oracle = await PostgresOracle.open()
+    await oracle.reset()
     for (const text of loadStatements(MIN_SCALE)) await onBoth(text)
     await oracle.theirs('ANALYZE')
   })

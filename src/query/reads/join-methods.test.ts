@@ -1,0 +1,67 @@
+/** Tests of how joins read their tables: by lookups or by a scan, in chunks, and through key filters. */
+import assert from 'node:assert/strict'
+import { before, test } from 'node:test'
+import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
+import { runSql } from '../../testing/node-sim/sql-client.ts'
+
+const PARENTS = 2_000
+const CHILDREN = 2 * PARENTS
+/** Beyond 2^53, where neighboring integers are the same double. */
+const BASE = 2n ** 60n
+
+/** Only a node's real store offers rows in spans. */
+const cluster = new SmallCluster({ names: ['n1'] })
+const rowsOf = (text: string) => runSql(cluster, cluster.leader, text)
+
+before(() => {
+  const values = (count: number, row: (n: number) => string) =>
+    Array.from({ length: count }, (_, n) => `(${row(n)})`)
+  rowsOf('CREATE NAMESPACE app')
+  rowsOf('CREATE TABLE parents (id INT PRIMARY KEY, flag INT, big BIGINT)')
+  rowsOf('CREATE TABLE children (parent INT, line INT, big BIGINT, PRIMARY KEY (parent, line))')
+  rowsOf(`INSERT INTO parents VALUES ${values(PARENTS, (n) => `${n}, 1, ${BASE + BigInt(n)}`)}`)
+  const child = (n: number) => `${n >> 1}, ${n & 1}, ${n % 5 === 4 ? 'NULL' : BASE + BigInt(n)}`
+  rowsOf(`INSERT INTO children VALUES ${values(CHILDREN, child)}`)
+})
+
+/** The line of the analyzed plan that matches `pattern`. */
+function planLine(text: string, pattern: RegExp): string {
+  const lines = [...rowsOf(`EXPLAIN ANALYZE ${text}`)].map(String)
+  return lines.find((line) => pattern.test(line)) ?? assert.fail(lines.join('\n'))
+}
+
+const JOIN = 'parents p JOIN children c ON c.parent = p.id'
+
+test('a lookup join scans instead if it gets far more keys than expected', () => {
+  const text = `SELECT COUNT(*) FROM ${JOIN} WHERE p.flag = 1 AND p.id % 2 = 0`
+  assert.deepEqual(rowsOf(text), [[PARENTS]])
+  assert.match(planLine(text, /Read .*children/), new RegExp(`actually ${CHILDREN}$`))
+})
+
+test('a hash join looks up its keys instead if it gets far fewer than expected', () => {
+  const text = `SELECT COUNT(*) FROM ${JOIN} WHERE p.id + p.flag < 4`
+  assert.deepEqual(rowsOf(text), [[6]])
+  assert.match(planLine(text, /Scan .*children/), /actually 6$/)
+})
+
+test('a left side that is larger than the memory of a query is joined in chunks', () => {
+  const long = `SELECT id, repeat(CAST(id AS TEXT), 10000) AS t FROM parents WHERE flag = 1`
+  const text = `SELECT COUNT(*), COUNT(c.line), SUM(length(t))
+    FROM (${long}) p LEFT JOIN children c ON c.parent = p.id + 500`
+  const digits = 2 * (10 + 2 * 90 + 3 * 900 + 4 * 500) + 4 * 500
+  assert.deepEqual(rowsOf(text), [[2 * 1_500 + 500, 2 * 1_500, 10_000 * digits]])
+  assert.match(planLine(text, /children/), /in \d+ runs$/)
+})
+
+test('a key filter drops rows without a match in the scan', () => {
+  const text = `SELECT COUNT(*) FROM parents p JOIN children c ON c.line = p.id
+    WHERE p.id BETWEEN 1 AND 9 AND c.parent >= 0`
+  assert.deepEqual(rowsOf(text), [[PARENTS]])
+  assert.match(planLine(text, /Filter.*c\.parent/), new RegExp(`actually ${PARENTS}$`))
+})
+
+test('a key filter keeps every match of the largest integers, and the unmatched rows of an outer join', () => {
+  const few = '(SELECT big FROM parents WHERE id BETWEEN 1 AND 10) p'
+  assert.deepEqual(rowsOf(`SELECT COUNT(*) FROM children JOIN ${few} USING (big)`), [[8]])
+  assert.deepEqual(rowsOf(`SELECT COUNT(*) FROM children LEFT JOIN ${few} USING (big)`), [[CHILDREN]])
+})
